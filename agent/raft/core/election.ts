@@ -103,8 +103,9 @@ function grantedBy(state: RaftState, id: string, askedId = id): void {
 	else if (isVoter(configuration, askedId)) state.votesInPlace.add(askedId);
 	else return;
 	const count = voterCount(state);
-	const isElected = isMajority(state.votes.size, count) || state.votes.size + state.votesInPlace.size === count;
-	if (!isElected) return;
+	// A voter that has moved to the address of another one can be in both sets.
+	const agreeing = new Set([...state.votes, ...state.votesInPlace]);
+	if (!isMajority(state.votes.size, count) && agreeing.size < count) return;
 	if (state.role === "pre-candidate") startElection(state, false);
 	else becomeLeader(state);
 }
