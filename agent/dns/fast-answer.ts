@@ -116,7 +116,7 @@ export function writeAnswer(
 	scratch.writeUInt16BE(question.flags, 2);
 	scratch.writeUInt32BE(0x10000 | chosen.length, 4);
 	scratch.writeUInt16BE(0, 8);
-	wire.copy(scratch, headerBytes);
+	scratch.set(wire, headerBytes);
 	const writer = new AnswerWriter(headerBytes + wire.length, question.datacenterOffset);
 	for (const record of chosen) if (!writer.answer(record)) return undefined;
 	if (chosen[0]?.srv !== undefined && !writer.additional(chosen, additional)) return undefined;
@@ -141,7 +141,7 @@ class AnswerWriter {
 	answer({ bytes, srv }: PreparedRecord): boolean {
 		if (this.at + bytes.length > messageBytesMax) return false;
 		if (srv !== undefined) this.#rememberTarget(srv, this.at + beforeTargetBytes);
-		this.at += bytes.copy(scratch, this.at);
+		this.#append(bytes);
 		return true;
 	}
 
@@ -208,18 +208,23 @@ class AnswerWriter {
 			this.#pointer(offset);
 		} else {
 			if (this.at <= pointerMax) table.set(number, this.at);
-			this.at += label.copy(scratch, this.at);
+			this.#append(label);
 			if (known[kind] !== 0) {
 				this.#pointer(known[kind]);
 			} else {
 				if (this.at <= pointerMax) known[kind] = this.at;
-				this.at += kindLabel.copy(scratch, this.at);
+				this.#append(kindLabel);
 				this.#pointer(known.datacenter);
 			}
 		}
-		this.at += rest.copy(scratch, this.at);
+		this.#append(rest);
 		this.additionalCount++;
 		return true;
+	}
+
+	#append(bytes: Buffer): void {
+		scratch.set(bytes, this.at);
+		this.at += bytes.length;
 	}
 
 	#pointer(offset: number): void {

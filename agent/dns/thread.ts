@@ -55,7 +55,7 @@ export function start(port: {
 				// Node throws if it has to send to port 0.
 				if (from === 0) return;
 				const reply = orUndefined(() => answer(packet, "udp", address));
-				if (reply !== undefined) socket.send(reply, from, address, () => undefined);
+				if (reply !== undefined) socket.send(reply, from, address);
 				else send({ kind: "question", packet: new Uint8Array(packet), socket: number, address, port: from });
 			});
 		},

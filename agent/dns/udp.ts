@@ -32,8 +32,8 @@ export function createUdpSocket(host: string, respond: ClientResponder): Socket 
 		// Ignore packets from port 0, because Node throws if it has to send there.
 		if (waiting >= waitingQuestionsMax || from.port === 0) return;
 		const send = (reply: Reply) => {
-			// Ignore send errors: UDP does not guarantee delivery.
-			if (reply !== undefined && !closed) socket.send(reply, from.port, from.address, ignore);
+			// Without a callback, Node ignores send errors and saves a tick for each answer. UDP does not guarantee delivery anyway.
+			if (reply !== undefined && !closed) socket.send(reply, from.port, from.address);
 		};
 		const answer = respond(packet, "udp", from.address);
 		if (!(answer instanceof Promise)) {
@@ -47,8 +47,4 @@ export function createUdpSocket(host: string, respond: ClientResponder): Socket 
 		});
 	});
 	return socket;
-}
-
-function ignore(): void {
-	// Nothing.
 }

@@ -229,15 +229,20 @@ function datagramsOf(shared: Handle): DatagramSocket {
 	const handle = shared as unknown as DatagramHandle;
 	const name = { address: "" };
 	handle.getsockname(name);
+	const family = isIPv6(name.address) ? 6 : 4;
 	// The thread has loaded this module if it expects UDP sockets. Others do not need the memory for it.
-	const socket = process.getBuiltinModule("node:dgram").createSocket(isIPv6(name.address) ? "udp6" : "udp4");
+	const socket = process.getBuiltinModule("node:dgram").createSocket({
+		type: `udp${family}`,
+		// Answers are sent to IP addresses, for which Node's own lookup would take a further tick.
+		lookup: (address, _options, callback) => callback(null, address, family),
+	});
 	const state = datagramStateOf(socket);
 	const { handle: unused } = state;
 	for (const key of Reflect.ownKeys(unused)) handle[key] = unused[key];
 	handle["send"] = unused["send"];
 	handle.onmessage = (size, _handle, packet, from) => {
 		if (size < 0) socket.emit("error", new Error(`cannot receive packets: ${size}`));
-		else if (packet !== undefined) socket.emit("message", packet, { ...from, size: packet.length });
+		else if (packet !== undefined) socket.emit("message", packet, Object.assign(from, { size: packet.length }));
 	};
 	unused.close();
 	Object.assign(state, { handle, receiving: true, bindState: isBound });
