@@ -240,7 +240,7 @@ describe("front threads", () => {
 		for (const client of clients) client.destroy();
 	});
 
-	it("answer on Unix sockets, and return connections for event streams", async () => {
+	it("answer on Unix sockets, and return connections for unusual event streams", async () => {
 		const folder = await mkdtemp(join(tmpdir(), "disco-front-"));
 		const path = join(folder, "http.sock");
 		const { base, port, repeatableReads } = await agent(
@@ -257,7 +257,7 @@ describe("front threads", () => {
 		}
 		expect(repeatableReads()).toBeGreaterThan(0);
 		const controller = new AbortController();
-		const stream = await fetch(`${base}/v1/kv/a?stream`, { signal: controller.signal });
+		const stream = await fetch(`${base}/v1/kv/a?stream&consistent`, { signal: controller.signal });
 		const events = (stream.body as ReadableStream<Uint8Array>).pipeThrough(new TextDecoderStream()).getReader();
 		expect((await events.read()).value).toContain("event: snapshot");
 		await client.send(request("PUT /v1/kv/a", "", "2")).answer();

@@ -1,7 +1,7 @@
 import type { Logger } from "../../../lib/log/index.ts";
 import { parseHead, type QuickHead, type QuickRequest } from "../quick/quick-request.ts";
 import { FrontExchange } from "./front-exchange.ts";
-import type { FromFront, ToFront } from "./messages.ts";
+import type { AboutRequest, FromFront } from "./messages.ts";
 import type { VersionWriter } from "./versions.ts";
 
 /** Limits the header lines whose parsed form is remembered. Most clients always send the same ones. */
@@ -13,7 +13,7 @@ export interface AskedQuestionsParts {
 	readonly take: (request: QuickRequest, exchange: FrontExchange, destroy: () => void) => boolean;
 	/** Returns the path of a request's route. */
 	readonly routeOf: (request: QuickRequest) => string;
-	readonly send: (message: ToFront) => void;
+	readonly send: (message: AboutRequest) => void;
 	readonly logger: Logger;
 }
 
@@ -30,7 +30,7 @@ export class AskedQuestions {
 
 	/** Answers a request later. `client` is undefined if its connection is closed. */
 	take(
-		message: FromFront & { readonly kind: "request" },
+		message: Omit<FromFront & { readonly kind: "request" }, "kind" | "connection">,
 		client: { readonly remoteAddress?: string | undefined; readonly remotePort?: number | undefined } | undefined,
 	): void {
 		const { request: number, method, url, search, lines, body } = message;
@@ -69,11 +69,20 @@ export class AskedQuestions {
 					changes: (notes?.changes ?? changesBefore) | 0,
 				});
 			},
+			stream: (part, isShareable) => {
+				if (part !== undefined) send({ kind: "stream-part", request: number, part, isShareable });
+				else if (this.#exchanges.delete(number)) send({ kind: "stream-end", request: number });
+			},
 		});
 		this.#exchanges.set(number, exchange);
 		if (take(request, exchange, drop)) return;
 		logger.error("a front thread sent a request that belongs to node:http", { method });
 		drop();
+	}
+
+	/** Sends the next part of a stream when it is ready. */
+	more(request: number): void {
+		this.#exchanges.get(request)?.more();
 	}
 
 	cancel(request: number): void {

@@ -1,9 +1,11 @@
 import type { Clock } from "../../../lib/env/index.ts";
 import type { QuickConnection, QuickExchange } from "../quick/quick-connection.ts";
 import type { QuickRequest } from "../quick/quick-request.ts";
+import { isQuickStream } from "../quick/quick-routes.ts";
 import { type KnownAnswer, KnownAnswers } from "./known-answers.ts";
-import { type FromFront, type FrontSettings, type MainAnswer, ownBytes, type ToFront } from "./messages.ts";
+import { type AboutRequest, type FromFront, type FrontSettings, type MainAnswer, ownBytes } from "./messages.ts";
 import { Polls } from "./polls.ts";
+import { Streams } from "./streams.ts";
 import type { VersionReader } from "./versions.ts";
 
 /** A request that the main thread is answering. */
@@ -30,6 +32,7 @@ export class FrontAnswers {
 	readonly #known: KnownAnswers<KnownAnswer & { readonly path: string }>;
 	readonly #asked = new Map<number, Asked>();
 	readonly #polls: Polls;
+	readonly #streams: Streams;
 	#lastRequest = 0;
 
 	constructor(parts: FrontAnswersParts) {
@@ -41,6 +44,11 @@ export class FrontAnswers {
 			ask: (request, exchange, search, onAnswer) => this.#ask(request, exchange, search, onAnswer),
 			cancel: (request) => this.#cancel(request),
 		});
+		this.#streams = new Streams({
+			versions,
+			send: parts.send,
+			ask: (request, lines, connection) => this.#sendRequest(request, { search: request.search, lines }, connection),
+		});
 	}
 
 	/** Sends a known answer, and returns the path of its route. Returns undefined if the thread does not know one. */
@@ -51,9 +59,11 @@ export class FrontAnswers {
 		return known.path;
 	}
 
-	/** Answers a blocking query together with others. Returns false if the request does not wait. */
+	/** Answers a blocking query or an event stream together with others. Returns false if the request does not wait. */
 	join(request: QuickRequest, exchange: QuickExchange): boolean {
-		return this.#polls.join(request, exchange);
+		if (!isQuickStream(request)) return this.#polls.join(request, exchange);
+		this.#streams.add(request, exchange);
+		return true;
 	}
 
 	/** Lets the main thread answer a request. */
@@ -63,11 +73,12 @@ export class FrontAnswers {
 	}
 
 	/** Receives the main thread's answer. */
-	receive(message: ToFront & { readonly kind: "answer" | "drop" }): void {
+	receive(message: AboutRequest): void {
+		if (this.#streams.receive(message)) return;
 		const asked = this.#asked.get(message.request);
 		if (asked === undefined) return;
 		this.#asked.delete(message.request);
-		if (message.kind === "drop") {
+		if (message.kind !== "answer") {
 			asked.onAnswer(undefined);
 			return;
 		}
@@ -81,13 +92,20 @@ export class FrontAnswers {
 
 	/** Sends a request to the main thread, and returns its number. */
 	#ask(request: QuickRequest, exchange: QuickExchange, search: string, onAnswer: Asked["onAnswer"]): number {
+		const number = this.#sendRequest(request, { search, lines: request.head.lines }, exchange.connection);
+		this.#asked.set(number, { question: exchange.question, onAnswer });
+		return number;
+	}
+
+	#sendRequest(
+		{ method, url, hasBody, body }: QuickRequest,
+		{ search, lines }: { readonly search: string; readonly lines: string },
+		connection: QuickConnection,
+	): number {
 		const { send, numberOf } = this.#parts;
 		const number = ++this.#lastRequest;
-		const { method, url, head, hasBody, body } = request;
-		const { lines } = head;
-		this.#asked.set(number, { question: exchange.question, onAnswer });
 		send({
-			...{ kind: "request", request: number, connection: numberOf(exchange.connection) },
+			...{ kind: "request", request: number, connection: numberOf(connection) },
 			...{ method, url, search, lines, body: hasBody ? ownBytes(body) : undefined },
 		});
 		return number;

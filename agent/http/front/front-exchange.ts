@@ -1,10 +1,12 @@
+import { assert } from "../../../lib/errors.ts";
 import type { WatchSet } from "../../rpc/index.ts";
 import { headOf, ParsedExchange } from "../quick/parsed-exchange.ts";
 import type { QuickRequest } from "../quick/quick-request.ts";
 import type { EncodedBody } from "../wire/encode-body.ts";
-import { type FrontBody, ownBytes } from "./messages.ts";
+import { type FrontBody, ownBytes, type StreamPart } from "./messages.ts";
 import { notesFor } from "./notes.ts";
 import { minIndexOf } from "./questions.ts";
+import { partsOf } from "./stream-parts.ts";
 
 /** The connection of a request, which belongs to a front thread. */
 interface FrontConnection {
@@ -16,6 +18,8 @@ interface FrontConnection {
 		body: FrontBody | undefined,
 		repeat: { readonly notes: WatchSet | undefined; readonly isRepeatable: boolean },
 	): void;
+	/** Sends a part of an event stream, or its end. Absent if the request cannot ask for one. */
+	stream?(part: StreamPart | undefined, isShareable: boolean): void;
 }
 
 /** A request that a front thread could not answer. */
@@ -23,6 +27,9 @@ export class FrontExchange extends ParsedExchange {
 	readonly #connection: FrontConnection;
 	readonly notes: WatchSet | undefined;
 	#isRepeatable: boolean;
+	/** Whether clients with the same address and question may get the events of this stream. */
+	#isShareable = true;
+	#onMore: (() => void) | undefined;
 
 	constructor(request: QuickRequest, connection: FrontConnection) {
 		super(request);
@@ -47,6 +54,7 @@ export class FrontExchange extends ParsedExchange {
 	}
 
 	repeatNot(): void {
+		this.#isShareable = false;
 		this.#isRepeatable = false;
 	}
 
@@ -59,6 +67,33 @@ export class FrontExchange extends ParsedExchange {
 			notes: this.notes,
 			isRepeatable: this.#isRepeatable && isNews,
 		});
+	}
+
+	override async stream(
+		status: number,
+		headers: readonly string[],
+		pieces: AsyncIterable<Uint8Array | string>,
+	): Promise<void> {
+		const connection = this.#connection;
+		assert(connection.stream !== undefined, "the request has asked for a stream");
+		for await (const part of partsOf(headOf(status, headers), pieces)) {
+			if (this.isGone) return;
+			connection.stream(part, this.#isShareable);
+			await new Promise<void>((resolve) => {
+				this.#onMore = resolve;
+			});
+		}
+		if (!this.isGone) connection.stream(undefined, false);
+	}
+
+	/** Lets a stream make its next part. */
+	more(): void {
+		this.#onMore?.();
+	}
+
+	override gone(): void {
+		super.gone();
+		this.more();
 	}
 }
 

@@ -31,7 +31,7 @@ interface Given {
 	readonly socket: Socket;
 	readonly returned: Parameters<GiveAway>[1]["returned"];
 	/** A connection comes back in two parts: through the pipe, and what was already read of it. */
-	back: { socket?: Socket; data?: Uint8Array };
+	back: { socket?: Socket; data?: Uint8Array; stream?: string | undefined };
 }
 
 /**
@@ -118,10 +118,13 @@ export class FrontLink {
 		return this.#given.size + this.#tunnels.size;
 	}
 
-	give(socket: Socket, { returned, ...kind }: Parameters<GiveAway>[1]): void {
-		const number = numberOf(++this.#lastCount, kind);
+	give(socket: Socket, { returned, stream, ...kind }: Parameters<GiveAway>[1]): void {
+		const number = numberOf(++this.#lastCount, { ...kind, hasStream: stream !== undefined });
+		if (stream !== undefined) this.send({ kind: "continue", connection: number, stream });
 		this.#given.set(number, { socket: inServer.get(socket) ?? socket, returned, back: {} });
-		this.#pipe?.send(number, socket, (again) => this.#comesBack(number, { socket: again, data: new Uint8Array() }));
+		this.#pipe?.send(number, socket, (again) =>
+			this.#comesBack(number, { socket: again, data: new Uint8Array(), stream }),
+		);
 	}
 
 	send(message: ToFront): void {
@@ -166,6 +169,9 @@ export class FrontLink {
 			case "cancel":
 				this.#questions.cancel(message.request);
 				break;
+			case "more":
+				this.#questions.more(message.request);
+				break;
 			case "answered":
 				this.#parts.onAnswered(message.path, message.count, message.sumMs);
 				break;
@@ -192,7 +198,7 @@ export class FrontLink {
 			part.socket?.destroy();
 			return;
 		}
-		const { socket, data } = Object.assign(given.back, part);
+		const { socket, data, stream } = Object.assign(given.back, part);
 		if (socket === undefined || data === undefined) return;
 		this.#given.delete(number);
 		inServer.set(socket, given.socket);
@@ -201,7 +207,7 @@ export class FrontLink {
 		Object.defineProperties(socket, { remoteAddress: { value: remoteAddress }, remotePort: { value: remotePort } });
 		socket.once("close", () => given.socket.destroy());
 		if (data.length > 0) socket.unshift(data);
-		given.returned(socket);
+		given.returned(socket, stream);
 	}
 
 	#close(number: number): void {

@@ -38,19 +38,27 @@ export type FromFront =
 			/** Undefined if the request has none. */
 			readonly body: Uint8Array | undefined;
 	  }
-	/** The connection comes back through the pipe, because its next request is unusual. `data` was already read. */
-	| { readonly kind: "back"; readonly connection: number; readonly data: Uint8Array }
+	/** The connection comes back through the pipe, because its next request is unusual or the thread ends. `data` was already read. */
+	| {
+			readonly kind: "back";
+			readonly connection: number;
+			readonly data: Uint8Array;
+			readonly stream?: string | undefined;
+	  }
 	| { readonly kind: "gone"; readonly connection: number }
 	/** The TLS handshake of a connection failed, which is then closed. */
 	| { readonly kind: "unsafe"; readonly connection: number; readonly error: string }
 	/** No client waits for the answer any more. */
 	| { readonly kind: "cancel"; readonly request: number }
+	/** Asks for the next part of a stream. */
+	| { readonly kind: "more"; readonly request: number }
 	/** Requests to a route that were answered without the main thread. */
 	| { readonly kind: "answered"; readonly path: string; readonly count: number; readonly sumMs: number }
 	| PartMessage
 	| { readonly kind: "alive" };
 
-export type ToFront =
+/** The main thread's messages about a request. */
+export type AboutRequest =
 	| {
 			readonly kind: "answer";
 			readonly request: number;
@@ -63,6 +71,23 @@ export type ToFront =
 	  }
 	/** Closes the connection of a request that failed. */
 	| { readonly kind: "drop"; readonly request: number }
+	/** The answer is an event stream. Each further part follows a message `more`. */
+	| { readonly kind: "stream-part"; readonly request: number; readonly part: StreamPart; readonly isShareable: boolean }
+	| { readonly kind: "stream-end"; readonly request: number };
+
+/** An event of a stream, or a part of a long one. */
+export interface StreamPart {
+	/** The head of the answer, in the first part. That part contains no event. */
+	readonly head: string | undefined;
+	readonly chunk: Uint8Array;
+	readonly id: string | undefined;
+	readonly endsEvent: boolean;
+}
+
+export type ToFront =
+	| AboutRequest
+	/** A connection arrives through the pipe in the middle of a stream, which this request continues. */
+	| { readonly kind: "continue"; readonly connection: number; readonly stream: string }
 	| { readonly kind: "close"; readonly which: "idle" | "all" }
 	/** Returns all connections to the main thread. */
 	| { readonly kind: "end" }
@@ -94,15 +119,17 @@ export interface ConnectionKind {
 	readonly isUsed: boolean;
 	/** Whether it begins with a TLS handshake. */
 	readonly isSecure: boolean;
+	/** Whether a message `continue` belongs to it. */
+	readonly hasStream: boolean;
 }
 
 /** Returns the number of the connection that is the `count`th one of a thread. It contains the connection's kind. */
-export function numberOf(count: number, { isUsed, isSecure }: ConnectionKind): number {
-	return 4 * count + (isUsed ? 2 : 0) + (isSecure ? 1 : 0);
+export function numberOf(count: number, { isUsed, isSecure, hasStream }: ConnectionKind): number {
+	return 8 * count + (hasStream ? 4 : 0) + (isUsed ? 2 : 0) + (isSecure ? 1 : 0);
 }
 
 export function kindOf(connection: number): ConnectionKind {
-	return { isUsed: connection % 4 >= 2, isSecure: connection % 2 === 1 };
+	return { hasStream: connection % 8 >= 4, isUsed: connection % 4 >= 2, isSecure: connection % 2 === 1 };
 }
 
 /** Collects the messages of one turn of the event loop, because waking the other thread costs more than a message. */

@@ -27,6 +27,11 @@ interface Given {
 	misses: number;
 }
 
+interface Arriving {
+	readonly socket?: Socket;
+	readonly stream?: string;
+}
+
 /**
  * A front thread: reads requests, repeats known answers, and asks the main thread for all others. Connections with unusual requests go back to
  * the main thread.
@@ -38,6 +43,8 @@ class FrontThread {
 	readonly #routeOf: (request: QuickRequest) => object | undefined;
 	readonly #given = new Map<QuickConnection, Given>();
 	readonly #answered = new Map<string, { count: number; sumMs: number }>();
+	/** A connection with a stream arrives in two parts: through the pipe, and as a message. */
+	readonly #arriving = new Map<number, Arriving>();
 	#pipe: SocketPipe | undefined;
 	#isEnding = false;
 	/** Present if the agent has TLS settings. */
@@ -84,14 +91,14 @@ class FrontThread {
 		{
 			take: (request, exchange) => this.#take(request, exchange),
 			repeat: (question, connection) => this.#repeat(question, connection),
-			handOver: (connection, socket) => this.#giveBack(connection, socket),
+			handOver: (connection, socket, stream) => this.#giveBack(connection, socket, stream),
 			gone: (connection) => this.#outbox.send({ kind: "gone", connection: this.#forget(connection) }),
 		},
 		{ clock: nodeClock, limits: (workerData as FrontSettings).limits },
 	);
 
 	/** Returns a connection to the main thread, together with what was read of its next request. */
-	#giveBack(from: QuickConnection, socket: Socket): void {
+	#giveBack(from: QuickConnection, socket: Socket, stream: string | undefined): void {
 		const connection = this.#forget(from);
 		const gone = () => this.#outbox.send({ kind: "gone", connection });
 		socket.on("error", () => socket.destroy());
@@ -106,7 +113,7 @@ class FrontThread {
 			socket.off("close", gone);
 			// More of the request can have arrived while the answer was sent.
 			const data = ownBytes((socket.read() as Buffer | null) ?? new Uint8Array());
-			this.#outbox.send({ kind: "back", connection, data });
+			this.#outbox.send({ kind: "back", connection, data, stream });
 			this.#pipe?.send(connection, socket, (again) => {
 				again.destroy();
 				gone();
@@ -155,7 +162,11 @@ class FrontThread {
 	}
 
 	#accept(number: number, socket: Socket): void {
-		const { isUsed, isSecure } = kindOf(number);
+		const { isUsed, isSecure, hasStream } = kindOf(number);
+		if (hasStream) {
+			this.#acceptStream(number, { socket });
+			return;
+		}
 		if (!isSecure) {
 			this.#given.set(this.#connections.add(socket, isUsed), { number, misses: 0 });
 			return;
@@ -175,8 +186,20 @@ class FrontThread {
 		});
 	}
 
+	#acceptStream(number: number, part: Arriving): void {
+		const { socket, stream } = { ...this.#arriving.get(number), ...part };
+		if (socket === undefined || stream === undefined) {
+			this.#arriving.set(number, part);
+			return;
+		}
+		this.#arriving.delete(number);
+		const connection = this.#connections.add(socket, true);
+		this.#given.set(connection, { number, misses: 0 });
+		connection.continueStream(stream);
+	}
+
 	#take(request: QuickRequest, exchange: QuickExchange): boolean {
-		if (this.#isEnding || this.#routeOf(request) === undefined) return false;
+		if ((this.#isEnding && !exchange.isContinued) || this.#routeOf(request) === undefined) return false;
 		const { connection } = exchange;
 		const isRead = request.method === "GET";
 		if (isRead && this.#answers.join(request, exchange)) return true;
@@ -213,6 +236,7 @@ class FrontThread {
 	#receive(message: ToFront): void {
 		if (message.kind === "alive?") this.#outbox.send({ kind: "alive" });
 		else if (message.kind === "end") this.#empty();
+		else if (message.kind === "continue") this.#acceptStream(message.connection, message);
 		else if (message.kind === "part") this.#parts[message.part]?.receive(message.message);
 		else if (message.kind === "tls") this.#secure?.replace(message.tls);
 		else if (message.kind === "close") {

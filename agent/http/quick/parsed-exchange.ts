@@ -5,7 +5,7 @@ import type { Exchange } from "../wire/exchange.ts";
 import type { ReadBody } from "../wire/read-body.ts";
 import type { QuickRequest } from "./quick-request.ts";
 
-/** A request that was read completely before it is answered, and whose answer is sent as a whole. */
+/** A request that was read completely before it is answered. */
 export abstract class ParsedExchange implements Exchange {
 	protected readonly request: QuickRequest;
 	#onGone: (() => void) | undefined;
@@ -51,7 +51,7 @@ export abstract class ParsedExchange implements Exchange {
 		this.#onGone?.();
 	}
 
-	stream(): Promise<void> {
+	stream(_status: number, _headers: readonly string[], _pieces: AsyncIterable<Uint8Array | string>): Promise<void> {
 		throw new Error("routes that stream their answer are not quick");
 	}
 }

@@ -1,8 +1,10 @@
 import type { Socket } from "node:net";
 import type { FairQueue, Guest } from "../../../lib/fair-queue/index.ts";
 import type { WatchSet } from "../../rpc/index.ts";
-import { type EncodedBody, piecesOf, type SentAnswer } from "../wire/encode-body.ts";
+import { type EncodedBody, piecesOf } from "../wire/encode-body.ts";
+import { keepAliveMs } from "../wire/exchange.ts";
 import { hasRoomFor, isLarge, writePaced } from "../wire/paced-write.ts";
+import { knownBytes } from "./known-bytes.ts";
 import { headOf, ParsedExchange } from "./parsed-exchange.ts";
 import {
 	asLastRequest,
@@ -32,11 +34,19 @@ export interface QuickParts {
 	readonly queue?: FairQueue | undefined;
 	/** Calls back when a connection whose request was refused may send its next one. */
 	readonly rest: (callback: () => void) => void;
-	/** Passes the connection on permanently. The socket is paused, and contains the bytes read so far. */
-	readonly handOver: (connection: QuickConnection, socket: Socket) => void;
+	/** Passes the connection on permanently. The socket is paused, and contains the bytes read so far. `stream` is for `continueStream`. */
+	readonly handOver: (connection: QuickConnection, socket: Socket, stream?: string) => void;
 	/** Returns the end of each answer's head: `Date`, `Connection` and `Keep-Alive`, as node:http writes them, and an empty line. */
 	readonly headEnd: () => string;
 	readonly gone: (connection: QuickConnection) => void;
+}
+
+/** An event stream that a connection is sending. */
+export interface OpenStream {
+	/** Called when `QuickConnection.needsDrain` has become false. */
+	onDrain(): void;
+	/** Returns the request with which another thread can continue the stream, or undefined in the middle of an event. */
+	requestForRest(): string | undefined;
 }
 
 /**
@@ -49,6 +59,7 @@ export class QuickConnection implements Guest {
 	readonly #parts: QuickParts;
 	#head: QuickHead | undefined;
 	#exchange: QuickExchange | undefined;
+	#stream: OpenStream | undefined;
 	#pending: Buffer | undefined;
 	/** See `Guest`. */
 	sizeBytes = 0;
@@ -66,7 +77,7 @@ export class QuickConnection implements Guest {
 	isUsed = false;
 	/** Whether `QuickConnections.releaseIdle` leaves it where it is. */
 	stays = false;
-	/** Counts the latest requests in a row that a front thread would answer alone: repeated questions and blocking queries. */
+	/** Counts the latest requests in a row that a front thread would answer alone: repeated questions, blocking queries and shared events. */
 	readsInRow = 0;
 	/** Whether to hand over the connection after its next answer. */
 	#leaves = false;
@@ -90,6 +101,16 @@ export class QuickConnection implements Guest {
 	get isIdle(): boolean {
 		const isUsed = this.#exchange !== undefined || this.#isWaiting || this.#isSending;
 		return !isUsed && this.#socket.writableLength === 0;
+	}
+
+	/** Whether the client has to read more before something else should be written. */
+	get needsDrain(): boolean {
+		return this.#socket.writableNeedDrain;
+	}
+
+	/** Whether it waits for the next event of a stream, which may take any time. */
+	get awaitsEvent(): boolean {
+		return this.#stream !== undefined && !this.needsDrain;
 	}
 
 	/** Whether another request has already arrived. */
@@ -157,6 +178,37 @@ export class QuickConnection implements Guest {
 		writePaced(socket, body, onEnd, { head: head + end });
 	}
 
+	/** Begins an answer in chunks. It needs no `head` if another thread has sent that. */
+	beginStream(head: string | undefined, stream: OpenStream): void {
+		this.#stream = stream;
+		if (head === undefined || !this.#socket.writable) return;
+		this.#socket.setKeepAlive(true, keepAliveMs);
+		this.#socket.write(`${head}${this.#parts.headEnd().slice(0, -2)}Transfer-Encoding: chunked\r\n\r\n`, "latin1");
+	}
+
+	writeChunk(chunk: Buffer | string): void {
+		this.stillTurns = 0;
+		if (this.#socket.writable) this.#socket.write(chunk);
+	}
+
+	endStream(): void {
+		this.writeChunk("0\r\n\r\n");
+		this.#stream = undefined;
+		this.#exchange = undefined;
+		this.#answered();
+	}
+
+	/** Sends the rest of a stream that another thread has begun. The text comes from `OpenStream.requestForRest`. */
+	continueStream(text: string): void {
+		const request = parseQuickRequest(Buffer.from(text, "latin1"), undefined, text);
+		if (request !== undefined) {
+			this.#exchange = new QuickExchange(request, this, undefined);
+			this.#exchange.isContinued = true;
+			if (this.#parts.take(request, this.#exchange, this.#onError)) return;
+		}
+		this.destroy();
+	}
+
 	#answered(): void {
 		if (this.#isEnding) this.#socket.end();
 		if (this.#pending !== undefined) this.#next();
@@ -176,13 +228,14 @@ export class QuickConnection implements Guest {
 
 	/** The client closed its side, so the request in progress is dropped and our side is closed, too. */
 	readonly #onEnd = (): void => {
-		this.#exchange?.gone();
+		this.#dropRequest();
 		if (this.#isSending) this.#isEnding = true;
 		else this.#socket.end();
 	};
 
 	readonly #onDrain = (): void => {
 		this.stillTurns = 0;
+		this.#stream?.onDrain();
 		this.#next();
 	};
 
@@ -192,8 +245,13 @@ export class QuickConnection implements Guest {
 
 	readonly #onClose = (): void => {
 		this.#parts.gone(this);
-		this.#exchange?.gone();
+		this.#dropRequest();
 	};
+
+	#dropRequest(): void {
+		this.#stream = undefined;
+		this.#exchange?.gone();
+	}
 
 	#keep(chunk: Buffer): void {
 		this.#pending = this.#pending === undefined ? chunk : Buffer.concat([this.#pending, chunk]);
@@ -304,15 +362,18 @@ export class QuickConnection implements Guest {
 		this.#leaves = this.readsInRow > 0 && !this.release();
 	}
 
-	/** Hands the connection over before its next request. Returns false if it is in use. */
+	/** Hands the connection over before its next request, or between two events. Returns false if it is in use. */
 	release(): boolean {
 		const socket = this.#socket;
-		if (!this.isIdle || this.hasNext || !socket.writable || !socket.readable) return false;
-		this.#handOver(undefined);
+		if (this.hasNext || !socket.writable || !socket.readable || socket.writableLength > 0) return false;
+		const stream = this.#stream?.requestForRest();
+		if (stream === undefined && !this.isIdle) return false;
+		this.#dropRequest();
+		this.#handOver(undefined, stream);
 		return true;
 	}
 
-	#handOver(chunk: Buffer | undefined): void {
+	#handOver(chunk: Buffer | undefined, stream?: string): void {
 		const socket = this.#socket;
 		this.#leaves = false;
 		socket.off("data", this.#onData);
@@ -322,31 +383,8 @@ export class QuickConnection implements Guest {
 		socket.off("close", this.#onClose);
 		socket.pause();
 		if (chunk !== undefined) socket.unshift(chunk);
-		this.#parts.handOver(this, socket);
+		this.#parts.handOver(this, socket, stream);
 	}
-}
-
-/**
- * Returns the bytes of an answer that was already sent with the same head. Within one second, the head is the same for all clients that
- * ask the same question. The bytes are joined only at the second use, because most answers are requested once.
- */
-function knownBytes(
-	{ content, isAscii }: EncodedBody,
-	sent: SentAnswer,
-	{ head, end }: { readonly head: string; readonly end: string },
-): Buffer | undefined {
-	if (Array.isArray(content)) return undefined;
-	if (sent.end !== end || sent.head !== head) {
-		sent.head = head;
-		sent.end = end;
-		sent.bytes = undefined;
-		return undefined;
-	}
-	sent.bytes ??=
-		typeof content === "string"
-			? Buffer.from(head + end + content, isAscii ? "latin1" : "utf8")
-			: Buffer.concat([Buffer.from(head + end, "latin1"), content as Uint8Array]);
-	return sent.bytes;
 }
 
 /** What is needed to repeat an answer. */
@@ -365,6 +403,8 @@ export class QuickExchange extends ParsedExchange {
 	repeating: Repeating | undefined;
 	/** Called when the request was answered, or its client has disconnected. */
 	onEnd: (() => void) | undefined;
+	/** Whether another thread has sent the beginning of the answer, which is an event stream. */
+	isContinued = false;
 
 	constructor(request: QuickRequest, connection: QuickConnection, question: string | undefined) {
 		super(request);

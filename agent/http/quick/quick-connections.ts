@@ -21,14 +21,15 @@ const readersMax = 200;
 /**
  * Passes a connection to another thread, and returns whether it did. `isUsed` says whether it has already had a request, and `isSecure`
  * whether it begins with a TLS handshake. `returned` is called if the connection comes back, without TLS, because the thread ends or cannot
- * answer its next requests itself.
+ * answer its next requests itself. In both directions, `stream` is for `QuickConnection.continueStream`.
  */
 export type GiveAway = (
 	socket: Socket,
 	connection: {
 		readonly isUsed: boolean;
 		readonly isSecure: boolean;
-		readonly returned: (socket: Socket) => void;
+		readonly stream?: string | undefined;
+		readonly returned: (socket: Socket, stream?: string) => void;
 	},
 ) => boolean;
 
@@ -39,7 +40,7 @@ export interface QuickConnections {
 	/** Closes the connections without a request in progress. */
 	closeIdleConnections(): void;
 	closeAllConnections(): void;
-	/** Hands over the connections that were used and have no request in progress. */
+	/** Hands over the connections that were used and have no request in progress, and those with event streams. */
 	releaseIdle(): void;
 	/** Whether `releaseReaders` would hand over a connection. */
 	readonly hasReaders: boolean;
@@ -86,9 +87,9 @@ export function createQuickConnections(
 		repeat,
 		queue,
 		rest: createRests(clock),
-		handOver(connection, socket) {
+		handOver(connection, socket, stream) {
 			connections.delete(connection);
-			handOver(connection, socket);
+			handOver(connection, socket, stream);
 		},
 		headEnd() {
 			const nowMs = clock.nowMs();
@@ -110,6 +111,7 @@ export function createQuickConnections(
 	let timer: Timer = clock.after(checkEveryMs, lookThrough);
 	function lookThrough(): void {
 		for (const connection of connections) {
+			if (connection.awaitsEvent) continue;
 			const unmoved = connection.stillTurns++;
 			if (connection.isBusy) {
 				if (unmoved > turns(limits.idleTimeoutMs)) connection.destroy();

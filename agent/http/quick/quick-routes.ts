@@ -16,11 +16,23 @@ export function createQuickRoutes<Route extends QuickRoute>(
 ): (request: QuickRequest) => Route | undefined {
 	const exact = new Map(routes.filter(({ path }) => !path.endsWith("/")).map((route) => [route.path, route]));
 	const prefixes = routes.filter(({ path }) => path.endsWith("/"));
-	return ({ url, path, search, method, head }) => {
-		if (url.length + head.lines.length > headerBytesMax || mayStream(search)) return undefined;
+	return (request) => {
+		const { url, path, search, method, head } = request;
+		if (url.length + head.lines.length > headerBytesMax) return undefined;
+		if (mayStream(search) && !isQuickStream(request)) return undefined;
 		const route = exact.get(path) ?? prefixes.find((each) => path.startsWith(each.path));
 		return route !== undefined && Object.hasOwn(route.methods, method) ? route : undefined;
 	};
+}
+
+/** Parameters of event streams whose events depend only on the state, so that clients can share them. */
+const ofQuickStreams = new Set("stream delta recurse keys separator passing tag node-meta filter stale".split(" "));
+
+/** Returns whether a request asks for an event stream that quick connections can send. */
+export function isQuickStream({ method, search }: Pick<QuickRequest, "method" | "search">): boolean {
+	if (method !== "GET" || !search.includes("stream") || search.includes("%")) return false;
+	const names = search.split("&").map((pair) => pair.split("=", 1)[0] ?? "");
+	return names.includes("stream") && names.every((name) => ofQuickStreams.has(name));
 }
 
 /** Returns whether the query may contain `stream`, which could also be written with percent escapes. */

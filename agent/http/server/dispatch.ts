@@ -129,6 +129,7 @@ async function answerTo(
 		const asked = new Asked(incoming, { route, body, token, ownToken, caller, operation, dispatcher });
 		authorizeOperation(asked, operation, context);
 		const isStreamed = method === "GET" && query.has("stream");
+		if (isStreamed && options.front?.hasLastingRights(token) !== true) exchange.repeatNot?.();
 		const answer = isStreamed
 			? await eventStream(asked, context, operation, dispatcher)
 			: await operation.handle(asked, context);

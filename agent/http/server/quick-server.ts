@@ -38,11 +38,11 @@ export function putQuickBefore(
 			take,
 			repeat,
 			queue,
-			handOver(_connection, socket) {
+			handOver(_connection, socket, stream) {
 				// Without the beginning of a request, the connection was released for another thread.
 				const isReleased = socket.readableLength === 0;
-				if (isReleased && giveAway?.(socket, { isUsed: true, isSecure: false, returned }) === true) return;
-				if (isReleased) connections.add(socket, true);
+				if (isReleased && giveAway?.(socket, { isUsed: true, isSecure: false, stream, returned }) === true) return;
+				if (isReleased) returned(socket, stream);
 				else {
 					onGeneral?.(socket);
 					for (const accept of general) accept.call(server, socket);
@@ -53,8 +53,9 @@ export function putQuickBefore(
 		},
 		{ clock, limits },
 	);
-	function returned(socket: Socket): void {
-		connections.add(socket, true);
+	function returned(socket: Socket, stream?: string): void {
+		const connection = connections.add(socket, true);
+		if (stream !== undefined) connection.continueStream(stream);
 	}
 	const handshakes = isSecure ? (server.listeners("connection") as typeof general) : [];
 	if (isSecure) server.removeAllListeners("connection");

@@ -5,6 +5,7 @@ import { assert, DiscoError, errorCode, errorMessage } from "../../../lib/errors
 import { FairQueue } from "../../../lib/fair-queue/index.ts";
 import type { SocketRights } from "../../../lib/node/index.ts";
 import { type FrontThreads, startFrontThreads } from "../front/front-threads.ts";
+import type { Streams } from "../front/streams.ts";
 import { takeInTurn } from "../front/take-in-turn.ts";
 import { ServerVersions } from "../front/versions.ts";
 import type { HttpListenAddress, HttpServer, HttpServerOptions, HttpTls } from "../handler/options.ts";
@@ -13,7 +14,7 @@ import { replaceTls } from "../handler/tls-settings.ts";
 import type { QuickParts } from "../quick/quick-connection.ts";
 import type { QuickConnections } from "../quick/quick-connections.ts";
 import type { QuickRequest } from "../quick/quick-request.ts";
-import { createQuickRoutes } from "../quick/quick-routes.ts";
+import { createQuickRoutes, isQuickStream } from "../quick/quick-routes.ts";
 import { acceptFaster } from "./accept-faster.ts";
 import { limitConnections } from "./connection-limit.ts";
 import { ownDescriptorWarning } from "./descriptor-limit.ts";
@@ -23,6 +24,7 @@ import { createDispatcher, createListener, createQuickTake, quickRoutes } from "
 import { createOpenRequests } from "./open-requests.ts";
 import { OwnAnswers } from "./own-answers.ts";
 import { OwnPolls } from "./own-polls.ts";
+import { createOwnStreams } from "./own-streams.ts";
 import { putQuickBefore } from "./quick-server.ts";
 import { refuseBroken } from "./refuse-broken.ts";
 import { createSecureServer, logUnsafe } from "./secure-server.ts";
@@ -157,7 +159,9 @@ function answerQuick(
 	take: ReturnType<typeof createQuickTake>,
 ): Pick<QuickParts, "take" | "repeat"> & { readonly close?: () => void } {
 	const { front, clock, logger, config } = options;
-	if (front === undefined || versions === undefined) return { take };
+	if (front === undefined || versions === undefined) {
+		return { take: (request, exchange, destroy) => !isQuickStream(request) && take(request, exchange, destroy) };
+	}
 	front.onLeadership(() => versions.rulesChanged());
 	const routeOf = createQuickRoutes(quickRoutes(options), config.headerBytesMax);
 	const parts = {
@@ -169,9 +173,15 @@ function answerQuick(
 	};
 	const answers = new OwnAnswers(parts);
 	const polls = new OwnPolls({ ...parts, take, waits: dispatcher.readLimits });
+	let streams: Streams | undefined;
 	return {
 		repeat: answers.repeat,
 		take(request, exchange, destroy) {
+			if (isQuickStream(request) && routeOf(request) !== undefined) {
+				streams ??= createOwnStreams({ ...parts, take });
+				streams.add(request, exchange);
+				return true;
+			}
 			if (request.method === "GET") {
 				if (polls.join(request, exchange)) return true;
 				answers.watch(request, exchange);

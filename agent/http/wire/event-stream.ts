@@ -7,6 +7,7 @@ import { type Reply, stream } from "../handler/reply.ts";
 import type { ApiRequest, Context, Operation } from "../handler/route.ts";
 import { deltaJson, type Elements, type EncodedElements, elementsOf, noElements, snapshotJson } from "./delta.ts";
 import { type EncodedAnswers, encodePieces, piecesOf } from "./encode-body.ts";
+import { errorEvent, eventEnd, eventStart, frame } from "./event-frames.ts";
 import type { RecentAnswers } from "./recent-answers.ts";
 import type { Turns } from "./turns.ts";
 
@@ -36,7 +37,7 @@ interface StreamParts {
  *
  * The event `snapshot` contains the answer as it is without `?stream` (`[]` for a key that does not exist). With `&delta`, it contains an
  * object with the answer's elements by key, and the following events are `delta`:
- * `{"Added":{key:element},"Changed":{...},"Removed":[key]}`.
+ * `{"Added":{key:element},"Changed":{...},"Removed":[key]}`. A later `snapshot` replaces all elements (`front/streams.ts` says when).
  *
  * Fails with 400 for `?raw`, and if the endpoint does not support blocking queries.
  */
@@ -103,7 +104,7 @@ async function* eventsOf(first: Reply, seen: string, source: Source): AsyncGener
 		try {
 			reply = await source.next(index);
 		} catch (error) {
-			if (!signal.aborted) yield frame("error", undefined, encodeJson(errorMessage(error)));
+			if (!signal.aborted) yield errorEvent(errorMessage(error));
 			return;
 		}
 		await parts.turns.next();
@@ -144,7 +145,7 @@ async function snapshot(
 	const elements = delta ? keyed(reply, parts) : undefined;
 	if (elements !== undefined) return { elements, pieces: [frame("snapshot", index, snapshotJson(elements))] };
 	const data = await wholeBody(reply, context, parts);
-	return { elements: undefined, pieces: [`id: ${index}\nevent: snapshot\ndata: `, ...data, "\n\n"] };
+	return { elements: undefined, pieces: [eventStart("snapshot", index), ...data, eventEnd] };
 }
 
 /** Returns the body on one line, because the data of an event must be. Its encoding is shared with the answers of long polls. */
@@ -171,10 +172,6 @@ async function wholeBody(
 function keyed({ body }: Reply, { encodedElements }: StreamParts): Elements | undefined {
 	if (body.kind === "empty") return noElements;
 	return body.kind === "json-pieces" ? elementsOf(body.pieces, encodedElements) : undefined;
-}
-
-function frame(event: string, id: string | undefined, data: string): string {
-	return `${id === undefined ? "" : `id: ${id}\n`}event: ${event}\ndata: ${data}\n\n`;
 }
 
 function indexOf({ headers }: Reply): string | undefined {

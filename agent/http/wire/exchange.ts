@@ -40,7 +40,7 @@ export interface Exchange {
 }
 
 /** Time without traffic after which TCP checks whether the client of a stream still exists. */
-const keepAliveMs = 60_000;
+export const keepAliveMs = 60_000;
 
 /** An exchange through node:http. */
 export class NodeExchange implements Exchange {

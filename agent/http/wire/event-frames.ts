@@ -1,0 +1,29 @@
+import { encodeJson } from "../../../lib/json/index.ts";
+
+/** The text of Server-Sent Events. A stream yields each event in one or more pieces, of which the first and the last are strings. */
+
+export const eventEnd = "\n\n";
+
+/** Returns the text before the data of an event, which must be on one line. */
+export function eventStart(event: string, id: string | undefined): string {
+	return `${id === undefined ? "" : `id: ${id}\n`}event: ${event}\ndata: `;
+}
+
+export function frame(event: string, id: string | undefined, data: string): string {
+	return eventStart(event, id) + data + eventEnd;
+}
+
+/** Returns the last event of a stream that failed. */
+export function errorEvent(message: string): string {
+	return frame("error", undefined, encodeJson(message));
+}
+
+/** Returns the ID of the event that begins with this piece, if it has one. */
+export function idOfEvent(piece: Uint8Array | string): string | undefined {
+	return typeof piece === "string" ? /^id: (.*)/.exec(piece)?.[1] : undefined;
+}
+
+/** Returns whether this is the last piece of an event or a comment. */
+export function endsEvent(piece: Uint8Array | string): boolean {
+	return typeof piece === "string" && piece.endsWith(eventEnd);
+}
