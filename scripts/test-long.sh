@@ -33,8 +33,11 @@ if [ $# = 0 ]; then
 	# Run the tests of clusters that do not read Raft's files again, with servers whose log is in etcd.
 	DISCO_TEST_ENGINE=etcd npx vitest run --project e2e \
 		test/cluster/{access-rollout,acl,consul,kill,roles,rolling,secure-stages,tls}.test.ts test/dns/stale.test.ts
-	# Replay the HTTP API also with front threads.
-	bash scripts/test.sh http
+	# Replay the HTTP API and DNS, and compare random requests with Consul, also with front threads.
+	bash scripts/test.sh http dns
+	for threads in 1 4; do
+		DISCO_TEST_FRONT_THREADS=$threads npx vitest run --project e2e test/{agent,dns}/differential.test.ts
+	done
 	# Run real agents under load and faults, with containers in a real Docker engine.
 	bash scripts/soak.sh 30m --docker
 	# Run the tests with containers, in a private Docker engine with images of the build.

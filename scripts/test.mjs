@@ -126,6 +126,17 @@ const replayHttp = (host, name, frontThreads) => ({
 	]),
 });
 
+/** Replays the recorded DNS answers. */
+const replayDns = (frontThreads) => ({
+	name: `replay dns (front threads: ${frontThreads})`,
+	floor: "dns",
+	command: replay("dns", "replay.mjs", [
+		"--agent",
+		`${program("")} agent -dev -config-file {config} -hcl performance{front_threads=${frontThreads}}`,
+		...scenarios("dns"),
+	]),
+});
+
 /**
  * The steps of each lane: name, command, and maybe its environment. A replay has a `floor` (its key in floors.json) and the `agent`
  * that it needs, and maybe a `secondAgent`, which joins the first one from the datacenter dc2.
@@ -167,17 +178,7 @@ const lanes = {
 			]),
 		},
 	],
-	dns: [
-		{
-			name: "replay dns",
-			floor: "dns",
-			command: replay("dns", "replay.mjs", [
-				"--agent",
-				`${program("")} agent -dev -config-file {config}`,
-				...scenarios("dns"),
-			]),
-		},
-	],
+	dns: [replayDns(0), ...(process.env.DISCO_LONG === undefined ? [] : [replayDns(1), replayDns(4)])],
 	cli: [
 		{
 			name: "replay cli",
