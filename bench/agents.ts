@@ -28,7 +28,7 @@ export const toolsFolder = join(
 export async function startAgent(
 	name: Agent["name"],
 	host: string,
-	{ managementToken = "", cores = "" } = {},
+	{ managementToken = "", cores = "", threads = process.env["BENCH_FRONT_THREADS"] ?? "" } = {},
 ): Promise<Agent> {
 	const folder = mkdtempSync(join(tmpdir(), `bench-${name}-`));
 	const options = [
@@ -47,7 +47,7 @@ export async function startAgent(
 	const consul = existsSync(join(toolsFolder, "consul")) ? join(toolsFolder, "consul") : "consul";
 	const [program, args] =
 		name === "disco"
-			? [process.execPath, ["dist/disco.js", ...options, "-bootstrap", "-ui", ...frontThreads()]]
+			? [process.execPath, ["dist/disco.js", ...options, "-bootstrap", "-ui", ...frontThreads(threads)]]
 			: [
 					consul,
 					[
@@ -87,9 +87,8 @@ export function onCores(cores: string, program: string, args: readonly string[])
 	return cores === "" ? [program, args] : ["taskset", ["-c", cores, program, ...args]];
 }
 
-/** Returns the option for `BENCH_FRONT_THREADS`, which is a number or `auto`. */
-function frontThreads(): readonly string[] {
-	const count = process.env["BENCH_FRONT_THREADS"] ?? "";
+/** Returns the option for a number of front threads or `auto`. */
+function frontThreads(count: string): readonly string[] {
 	return count === "" ? [] : ["-hcl", `performance { front_threads = ${count === "auto" ? '"auto"' : count} }`];
 }
 

@@ -14,18 +14,24 @@ export interface Wake {
 /**
  * Opens `count` connections with a blocking query on one key each, then writes that key. Uses sockets without an HTTP library,
  * because this program shares the processors with the server, and a client that needs 50 us for each answer would dominate the
- * result.
+ * result. With `isStream`, the clients wait for the next event of a stream instead.
  */
-export async function wake({ host, process: { pid } }: Pick<Agent, "host" | "process">, count: number): Promise<Wake> {
+export async function wake(
+	{ host, process: { pid } }: Pick<Agent, "host" | "process">,
+	count: number,
+	{ isStream = false } = {},
+): Promise<Wake> {
 	const path = "/v1/kv/bench-wake";
 	await exchange(host, "PUT", path, `before ${process.hrtime.bigint()}`);
 	const { index } = await exchange(host, "GET", path);
-	const question = Buffer.from(`GET ${path}?index=${index}&wait=120s HTTP/1.1\r\nHost: ${host}:8500\r\n\r\n`);
+	const search = isStream ? "stream" : `index=${index}&wait=120s`;
+	const question = Buffer.from(`GET ${path}?${search} HTTP/1.1\r\nHost: ${host}:8500\r\n\r\n`);
 	const sockets: Socket[] = [];
 	try {
 		for (let at = 0; at < count; at += 250) {
 			const some = Array.from({ length: Math.min(250, count - at) }, () => connected(host));
 			sockets.push(...(await Promise.all(some)));
+			if (isStream) await Promise.all(sockets.slice(at).map((socket) => firstEvent(socket, question)));
 		}
 		const writer = await connected(host);
 		sockets.push(writer);
@@ -34,11 +40,12 @@ export async function wake({ host, process: { pid } }: Pick<Agent, "host" | "pro
 			for (const socket of sockets.slice(0, count)) {
 				socket.once("data", (chunk: Buffer) => {
 					answered.push(performance.now());
-					if (chunk.toString("latin1", 9, 12) !== "200") reject(new Error(`woken with ${chunk.toString("latin1")}`));
+					const isRight = isStream ? chunk.includes("event: snapshot") : chunk.toString("latin1", 9, 12) === "200";
+					if (!isRight) reject(new Error(`woken with ${chunk.toString("latin1")}`));
 					if (answered.length === count) resolve();
 				});
 				socket.once("close", () => reject(new Error("a blocking query was cut off")));
-				socket.write(question);
+				if (!isStream) socket.write(question);
 			}
 		});
 		// An answer to a later request does not prove that earlier requests are already waiting. Both servers need much less
@@ -61,6 +68,20 @@ export async function wake({ host, process: { pid } }: Pick<Agent, "host" | "pro
 			socket.destroy();
 		}
 	}
+}
+
+function firstEvent(socket: Socket, question: Buffer): Promise<void> {
+	return new Promise((resolve, reject) => {
+		let text = "";
+		socket.once("close", () => reject(new Error(`a stream ended with ${text}`)));
+		socket.on("data", function read(chunk: Buffer) {
+			text += chunk.toString("latin1");
+			if (!text.includes("event: snapshot") || !text.endsWith("\n\n\r\n")) return;
+			socket.off("data", read);
+			resolve();
+		});
+		socket.write(question);
+	});
 }
 
 function connected(host: string): Promise<Socket> {
