@@ -62,6 +62,10 @@ describe("one server", () => {
 		const first = server("s1", "127.146.20.1", ["-bootstrap", "-retry-join=127.146.20.2"]);
 		await leads(first);
 		await votersAre(first, [first]);
+		// A session needs the node and its check, which the leader registers after its election.
+		await soon(first, "it is in the catalog", async () => {
+			return (await first.client.health.node(first.name)).value.some(({ CheckID }) => CheckID === "serfHealth");
+		});
 		const session = await first.client.session.create({ TTL: "600s" });
 		expect(await first.client.kv.put("lock", "held", { acquire: session })).toBe(true);
 		const { index } = await first.client.kv.get("awaited");
