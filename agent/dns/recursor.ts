@@ -1,11 +1,11 @@
 import { createSocket } from "node:dgram";
 import { connect } from "node:net";
-import { decode } from "dns-packet";
 import { type Address, type Clock, type Random, shuffle } from "../../lib/env/index.ts";
 import { errorMessage } from "../../lib/errors.ts";
 import { parseIpAddress } from "../../lib/ip-address.ts";
 import type { Logger } from "../../lib/log/index.ts";
 import type { DnsConfig } from "../config/index.ts";
+import { decodeReply } from "./decode-reply.ts";
 import { headerBytes, type QueryMessage } from "./message.ts";
 import { type DnsRecord, isEncodableName, recordType, responseCode } from "./records.ts";
 
@@ -106,13 +106,7 @@ function addressQuestion(name: string): Buffer {
 
 /** Returns a reply's addresses and aliases in their order. Leaves out other records, and names that cannot be sent. */
 function readRecords(reply: Buffer): readonly DnsRecord[] {
-	let answers: ReturnType<typeof decode>["answers"];
-	try {
-		answers = decode(reply).answers;
-	} catch {
-		return [];
-	}
-	return (answers ?? []).flatMap((answer): DnsRecord[] => {
+	return (decodeReply(reply)?.answers ?? []).flatMap((answer): DnsRecord[] => {
 		const owner = withoutRootDot(answer.name);
 		if (!isEncodableName(owner)) return [];
 		if (answer.type === "CNAME") {

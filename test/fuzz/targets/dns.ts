@@ -1,5 +1,6 @@
 import { decode, encode } from "dns-packet";
 import { compressNames } from "../../../agent/dns/compress-names.ts";
+import { decodeReply } from "../../../agent/dns/decode-reply.ts";
 import { decodeQuery, encodeResponse } from "../../../agent/dns/message.ts";
 import { parseName, zoneNameOf } from "../../../agent/dns/name.ts";
 import { responseCode } from "../../../agent/dns/records.ts";
@@ -42,10 +43,7 @@ type Query = Extract<ReturnType<typeof decodeQuery>, { readonly kind: "query" }>
 
 function checkQuery(input: Buffer, query: Query): void {
 	const { question } = query;
-	const expected = refused(
-		() => decode(input),
-		() => true,
-	)?.questions?.[0]?.name;
+	const expected = decodeReply(input)?.questions?.[0]?.name;
 	if (expected !== undefined && question.name !== (expected === "." ? "" : expected))
 		throw new Error(`the name is ${question.name} instead of ${expected}`);
 	const zone = zoneNameOf(question.name, ["consul"]);
@@ -64,10 +62,7 @@ function checkQuery(input: Buffer, query: Query): void {
 }
 
 function checkReply(input: Buffer): void {
-	const before = refused(
-		() => decode(input),
-		() => true,
-	);
+	const before = decodeReply(input);
 	const compressed = compressNames(Buffer.from(input));
 	if (compressed.length > input.length) throw new Error("compression makes the reply larger");
 	if (before === undefined) return;
