@@ -51,6 +51,7 @@ function takeEscape(cursor: Cursor): string {
 
 /** Returns the message about an unknown escape at the cursor. Most often it is a Windows path with single backslashes. */
 export function unknownEscape(cursor: Cursor): string {
+	if (/[\r\n]/.test(cursor.peek(1))) return "the line ends with a backslash; write \\\\ for a backslash";
 	return `unknown escape "\\${cursor.peek(1)}"; write \\\\ for a backslash`;
 }
 
