@@ -4,6 +4,8 @@ export function nearest(word: string, known: Iterable<string>): string | undefin
 	// In a word of one or two letters, not all letters can be wrong.
 	let bestDistance = Math.min(3, word.length);
 	for (const each of known) {
+		// The distance is at least the difference of the lengths, so very long words need no comparison.
+		if (Math.abs(word.length - each.length) >= bestDistance) continue;
 		const distance = editDistance(word, each);
 		if (distance < bestDistance) {
 			best = each;
