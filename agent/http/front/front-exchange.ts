@@ -78,7 +78,7 @@ export class FrontExchange extends ParsedExchange {
 		assert(connection.stream !== undefined, "the request has asked for a stream");
 		for await (const part of partsOf(headOf(status, headers), pieces)) {
 			if (this.isGone) return;
-			connection.stream(part, this.#isShareable);
+			connection.stream(part, this.#isShareable && !part.isError);
 			await new Promise<void>((resolve) => {
 				this.#onMore = resolve;
 			});

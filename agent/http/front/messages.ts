@@ -82,6 +82,8 @@ export interface StreamPart {
 	readonly chunk: Uint8Array;
 	readonly id: string | undefined;
 	readonly endsEvent: boolean;
+	/** Whether the stream has failed. It then ends, so it must not be shared with others. */
+	readonly isError: boolean;
 }
 
 export type ToFront =

@@ -1,4 +1,4 @@
-import { endsEvent, idOfEvent } from "../wire/event-frames.ts";
+import { endsEvent, idOfEvent, isErrorEvent } from "../wire/event-frames.ts";
 import type { StreamPart } from "./messages.ts";
 
 /** A longer event is divided between two of its pieces, so that only the part is copied that its clients read next. */
@@ -17,7 +17,13 @@ export async function* partsOf(head: string, pieces: AsyncIterable<Uint8Array | 
 		collected.push(piece);
 		length += piece.length;
 		if (isInEvent && length < partBytesUsual) continue;
-		yield { head: isFirst ? head : undefined, chunk: chunkOf(collected), id, endsEvent: !isInEvent };
+		yield {
+			head: isFirst ? head : undefined,
+			chunk: chunkOf(collected),
+			id,
+			endsEvent: !isInEvent,
+			isError: isErrorEvent(piece),
+		};
 		[collected, length, isFirst] = [[], 0, false];
 	}
 }

@@ -18,6 +18,10 @@ export function errorEvent(message: string): string {
 	return frame("error", undefined, encodeJson(message));
 }
 
+export function isErrorEvent(piece: Uint8Array | string): boolean {
+	return typeof piece === "string" && piece.startsWith(eventStart("error", undefined));
+}
+
 /** Returns the ID of the event that begins with this piece, if it has one. */
 export function idOfEvent(piece: Uint8Array | string): string | undefined {
 	return typeof piece === "string" ? /^id: (.*)/.exec(piece)?.[1] : undefined;
