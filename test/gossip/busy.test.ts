@@ -11,6 +11,7 @@ const answerBytesMin = 25_000_000;
 /** Share of a processor that the agent must get during an observation. */
 const shareMin = 0.6;
 const looksMax = 6;
+const answersMsMax = 90_000;
 
 describe.skipIf(!hasSerf)("an agent whose HTTP server encodes answers of 31 MB all the time", () => {
 	it("keeps gossip's schedule, so that its probes succeed and no member suspects it", async () => {
@@ -43,8 +44,10 @@ describe.skipIf(!hasSerf)("an agent whose HTTP server encodes answers of 31 MB a
 			for (const one of [serf, other])
 				await eventually(`${one.name} sees it`, async () => (await one.statusOf("n1")) === "alive");
 			clients = [...askForEver(questions), changeForEver(agent)];
-			await eventually("everybody is answered", async () =>
-				(await state()).answers.slice(0, 4).every((count) => count > 0),
+			await eventually(
+				"an answer to each client",
+				async () => (await state()).answers.slice(0, 4).every((count) => count > 0),
+				answersMsMax,
 			);
 			for (let look = 1; ; look++) {
 				const before = await state();
@@ -56,7 +59,7 @@ describe.skipIf(!hasSerf)("an agent whose HTTP server encodes answers of 31 MB a
 						const isAnswered = now.answers.slice(0, 4).every((count, at) => count > (before.answers[at] ?? 0));
 						return isAnswered && now.probes >= before.probes + probesPerLook ? now : undefined;
 					},
-					90_000,
+					answersMsMax,
 				);
 				const share = (cpuMs(agent.child.pid) - startCpuMs) / (performance.now() - startMs);
 				// If other programs use the processor, the agent can be late although it works correctly. Observe it again in

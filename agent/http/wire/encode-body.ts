@@ -1,11 +1,11 @@
-import { Readable } from "node:stream";
 import { promisify } from "node:util";
-import { constants, createGzip, gzip } from "node:zlib";
+import { constants, gzip } from "node:zlib";
 import type { Clock } from "../../../lib/env/index.ts";
 import { encodeJson, joined } from "../../../lib/json/index.ts";
 import type { JsonPieces } from "../handler/reply.ts";
 import { type Block, KnownBlocks, nextBlock } from "./encoded-blocks.ts";
 import { EncodingTurns } from "./encoding-turns.ts";
+import { gzipPieces } from "./gzip-pieces.ts";
 
 /**
  * Time after which encoding gives other tasks a turn. A new connection needs about three turns until its request is answered, so it can wait for
@@ -223,7 +223,7 @@ export function squeezed(body: EncodedBody, gzip: boolean): EncodedBody | Promis
 	if (!gzip || body.byteLength < gzipBytesMin) return body;
 	const { content, contentType } = body;
 	if (isPieces(content)) {
-		return squeezedPieces(content).then((pieces) => ({
+		return gzipPieces(content, gzipOptions).then((pieces) => ({
 			content: pieces,
 			byteLength: pieces.reduce((sum, { length }) => sum + length, 0),
 			contentType,
@@ -238,13 +238,6 @@ export function squeezed(body: EncodedBody, gzip: boolean): EncodedBody | Promis
 		isCompressed: true,
 		isAscii: false,
 	}));
-}
-
-async function squeezedPieces(pieces: readonly Uint8Array[]): Promise<readonly Uint8Array[]> {
-	const squeezing = Readable.from(pieces, { objectMode: true }).pipe(createGzip(gzipOptions));
-	const compressed: Buffer[] = [];
-	for await (const piece of squeezing) compressed.push(piece as Buffer);
-	return compressed;
 }
 
 function isPieces(content: EncodedBody["content"]): content is readonly Uint8Array[] {
