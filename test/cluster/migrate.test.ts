@@ -24,8 +24,13 @@ const hosts = {
 const key = Buffer.alloc(32, 7).toString("base64");
 /** Management tokens. The new servers have another one until they have the state of the old ones. */
 const tokens = { old: "7fd1b2a0-55c5-4b7e-9d3f-0a1b2c3d4e5f", new: "8fd1b2a0-55c5-4b7e-9d3f-0a1b2c3d4e5f" };
+/**
+ * The tests of each commit share a busy machine, where servers with the shortest times lose their leader, which stops a move (docs/move.md). The long suite runs
+ * alone, and prints how long writes wait with these times.
+ */
+const raftMultiplier = process.env["DISCO_LONG"] === undefined ? 5 : 1;
 const settings = (token: string) =>
-	`performance { raft_multiplier = 1 } acl { enabled = true, default_policy = "deny", tokens { initial_management = "${token}", agent = "${token}", default = "${token}" } }`;
+	`performance { raft_multiplier = ${raftMultiplier} } acl { enabled = true, default_policy = "deny", tokens { initial_management = "${token}", agent = "${token}", default = "${token}" } }`;
 
 describe.skipIf(consul === undefined)("disco migrate", () => {
 	const folder = temporaryFolder();
