@@ -123,8 +123,15 @@ function exchange({ host, port }: Server, name: string, type: string, ednsBytes:
 		const finish = (error: Error | undefined, reply?: Buffer) => {
 			clearTimeout(timer);
 			socket.close();
-			if (reply === undefined) reject(error ?? new Error("closed"));
-			else resolve({ ...decode(reply), sizeBytes: reply.length, elapsedMs: performance.now() - startMs });
+			if (reply === undefined) {
+				reject(error ?? new Error("closed"));
+				return;
+			}
+			try {
+				resolve({ ...decode(reply), sizeBytes: reply.length, elapsedMs: performance.now() - startMs });
+			} catch (cause) {
+				reject(new DiscoError("DNS_FAILED", `${host}:${port} sent an answer that is not valid DNS`, { cause }));
+			}
 		};
 		const timer = setTimeout(
 			() => finish(new DiscoError("DNS_TIMEOUT", `no answer from ${host}:${port} within ${timeoutMs / 1000} s`)),
