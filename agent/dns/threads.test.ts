@@ -119,16 +119,16 @@ it("threads are worth their memory while there are many questions", () => {
 	expect(busy).toEqual([false, true, false]);
 });
 
-it("threads get no sockets if the main thread has to answer every question", () => {
-	expect(connected().main.sockets).toHaveLength(1);
+it("threads read no packets while the main thread has to answer every question", () => {
+	expect(connected().main.mayShare()).toBe(true);
 	for (const options of [
 		{ clientRateLimit: 5 },
 		{ logQueries: true },
 		{ staleIfErrorMs: 1 },
 		{ weightedAnswers: true },
 	])
-		expect(connected(options).main.sockets).toEqual([]);
+		expect(connected(options).main.mayShare()).toBe(false);
 	const { main, follow } = connected();
 	follow();
-	expect(main.sockets).toEqual([]);
+	expect(main.mayShare()).toBe(false);
 });

@@ -15,8 +15,10 @@ interface Thread {
 export interface DnsThreads {
 	readonly program: URL;
 	readonly settings: () => ThreadSettings;
-	/** The UDP sockets that new threads share. There are none if the main thread has to answer every question. */
+	/** The UDP sockets that the threads share. */
 	readonly sockets: readonly Socket[];
+	/** Returns false while the main thread has to answer every question. */
+	readonly mayShare: () => boolean;
 	readonly receive: (message: unknown, thread: Thread) => void;
 	/** Returns whether there were many questions since the last call, which is made every second. */
 	readonly isBusy: () => boolean;
@@ -68,8 +70,9 @@ export function dnsThreads(
 		program: new URL(import.meta.url.endsWith(".ts") ? `../../dist/${fileName}` : fileName, import.meta.url),
 		settings: () => ({ datacenter: parts.datacenter, options: parts.options() }),
 		get sockets() {
-			return parts.mayAnswer() && isShared() ? parts.sockets() : [];
+			return parts.sockets();
 		},
+		mayShare: () => parts.mayAnswer() && isShared(),
 		isBusy() {
 			const before = seenCount;
 			seenCount = parts.questionCount();

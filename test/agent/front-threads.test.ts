@@ -1,5 +1,3 @@
-import { createSocket } from "node:dgram";
-import { once } from "node:events";
 import { readFileSync } from "node:fs";
 import { mkdtemp, rm } from "node:fs/promises";
 import { connect } from "node:net";
@@ -8,7 +6,6 @@ import { join } from "node:path";
 import { text } from "node:stream/consumers";
 import type { Worker } from "node:worker_threads";
 import { afterEach, describe, expect, it } from "vitest";
-import type { PartThread } from "../../agent/http/handler/front-part.ts";
 import { RawClient, request, sendAndReset } from "../../agent/http/testing/raw-client.ts";
 import { agent, closeAgents, list, put } from "../../agent/http/testing/test-agent.ts";
 import { silentLogger } from "../../lib/log/index.ts";
@@ -267,33 +264,6 @@ describe("front threads", () => {
 		controller.abort();
 		for (const each of [client, other]) each.destroy();
 		await rm(folder, { recursive: true });
-	});
-
-	it("do further work and share its UDP sockets", async () => {
-		const socket = createSocket("udp4").bind(0, "127.0.0.1");
-		await once(socket, "listening");
-		const part = {
-			program: new URL("../support/echo-part.mjs", import.meta.url),
-			settings: () => "echo",
-			sockets: [socket],
-			receive: (message: unknown, thread: PartThread) => thread.send(`main ${message}`),
-		};
-		await agent({}, { frontThreads: 1, frontParts: [part] });
-		const { port } = socket.address();
-		const client = createSocket("udp4");
-		const answers: string[] = [];
-		client.on("message", (packet) => answers.push(String(packet)));
-		// The system gives some of the packets to this thread, which does not answer.
-		await eventually("an answer of the front thread", () => {
-			client.send("packet", port, "127.0.0.1");
-			return answers.includes("echo main packet");
-		});
-		await closeAgents();
-		// The thread had a descriptor of its own.
-		const received = once(socket, "message");
-		client.send("after", port, "127.0.0.1");
-		await received;
-		for (const each of [client, socket]) each.close();
 	});
 
 	it("answer clients that close their side after an unusual request", async () => {

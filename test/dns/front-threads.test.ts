@@ -21,7 +21,7 @@ it("front threads and the main thread answer with what was registered last", asy
 	for (let round = 1; round <= 20; round++) {
 		const address = `10.0.0.${round}`;
 		await agent.client.catalog.register({ Node: "n1", Address: address, Service: { ID: "web", Service: "web" } });
-		// The threads know the answer after some questions. Each socket of a client may reach another thread.
+		// A thread knows the answer after some questions.
 		for (let count = 0; count < 10; count++) {
 			const reply = await overUdp(server, packet);
 			expect(decode(reply as Buffer).answers).toMatchObject([{ data: address }]);

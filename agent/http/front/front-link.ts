@@ -7,6 +7,7 @@ import type { GiveAway } from "../quick/quick-connections.ts";
 import { AskedQuestions, type AskedQuestionsParts } from "./asked-questions.ts";
 import { type FromFront, type FrontSettings, kindOf, numberOf, Outbox, type ToFront } from "./messages.ts";
 import { awaitPipe, type SocketPipe } from "./socket-pipe.ts";
+import type { Reader } from "./udp-readers.ts";
 
 export interface LinkParts extends Omit<AskedQuestionsParts, "send"> {
 	/** The built program of the thread. */
@@ -19,6 +20,10 @@ export interface LinkParts extends Omit<AskedQuestionsParts, "send"> {
 	readonly onUnsafe: (remoteAddress: string, error: string) => void;
 	/** Called when the thread accepts connections. */
 	readonly onReady: () => void;
+	/** Called when UDP packets arrive faster than the thread can answer them. */
+	readonly onUdpBusy: () => void;
+	/** Offers a connection that came back between two requests to another thread. */
+	readonly passOn: GiveAway;
 	/** Called with each batch of messages. */
 	readonly onActivity: () => void;
 	/** Called when the thread has ended, with the reason. */
@@ -56,9 +61,15 @@ export class FrontLink {
 	#silentChecks = 0;
 	#failure: string | undefined;
 	#lastUtilization: EventLoopUtilization | undefined;
+	/** The part of the time between the last two checks in which the thread was busy. */
+	load = 0;
 	isEnding = false;
 	/** Counts the measurements since `end`. The caller increments it. */
 	endingTicks = 0;
+	readonly udp: Reader = {
+		setFirst: (isFirst) => this.send({ kind: "udp-first", isFirst }),
+		help: () => this.send({ kind: "udp-help" }),
+	};
 
 	constructor(parts: LinkParts) {
 		this.#parts = parts;
@@ -71,6 +82,7 @@ export class FrontLink {
 				for (const [part, { sockets }] of parts.parts.entries()) {
 					for (const socket of sockets) pipe.sendDatagrams(part, socket);
 				}
+				this.#measureLoad();
 				parts.onReady();
 			},
 			(number, socket) => this.#comesBack(number, { socket }),
@@ -99,12 +111,13 @@ export class FrontLink {
 		return this.#pipe !== undefined && !this.isEnding;
 	}
 
-	/** Returns the part of the time since the last call in which the thread was busy. */
-	takeUtilization(): number {
-		const now = this.#worker.performance.eventLoopUtilization();
-		const { utilization } = this.#worker.performance.eventLoopUtilization(now, this.#lastUtilization);
-		this.#lastUtilization = now;
-		return utilization;
+	#measureLoad(): void {
+		const { performance } = this.#worker;
+		const now = performance.eventLoopUtilization();
+		// The start of a thread is not load.
+		const isMeasured = this.#pipe !== undefined && this.#lastUtilization !== undefined;
+		this.load = isMeasured ? performance.eventLoopUtilization(now, this.#lastUtilization).utilization || 0 : 0;
+		this.#lastUtilization = this.#pipe === undefined ? undefined : now;
 	}
 
 	/** Lets the thread return its connections. The caller closes it when it has none. */
@@ -136,8 +149,9 @@ export class FrontLink {
 		return this.#silentChecks <= 1;
 	}
 
-	/** Asks the thread for a sign of life. Returns how many earlier checks in a row it did not answer. */
+	/** Asks the thread for a sign of life, and measures its load. Returns how many earlier checks in a row it did not answer. */
 	check(): number {
+		this.#measureLoad();
 		this.send({ kind: "alive?" });
 		return this.#silentChecks++;
 	}
@@ -187,6 +201,12 @@ export class FrontLink {
 				});
 				break;
 			}
+			case "udp-busy":
+				this.#parts.onUdpBusy();
+				break;
+			case "caught-up?":
+				this.send({ kind: "caught-up" });
+				break;
 			case "alive":
 				break;
 		}
@@ -206,8 +226,14 @@ export class FrontLink {
 		const { remoteAddress, remotePort } = given.socket;
 		Object.defineProperties(socket, { remoteAddress: { value: remoteAddress }, remotePort: { value: remotePort } });
 		socket.once("close", () => given.socket.destroy());
+		const { returned } = given;
 		if (data.length > 0) socket.unshift(data);
-		given.returned(socket, stream);
+		else if (
+			!kindOf(number).isSecure &&
+			this.#parts.passOn(socket, { isUsed: true, isSecure: false, stream, returned })
+		)
+			return;
+		returned(socket, stream);
 	}
 
 	#close(number: number): void {

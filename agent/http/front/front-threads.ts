@@ -12,7 +12,9 @@ import { Confirmations } from "./confirmations.ts";
 import { FrontLink, type LinkParts } from "./front-link.ts";
 import type { FrontSettings } from "./messages.ts";
 import { isSupported } from "./socket-pipe.ts";
+import { connectionsBeforeNext } from "./thread-choice.ts";
 import type { ServerVersions, VersionWriter } from "./versions.ts";
+import { WorkSharing } from "./work-sharing.ts";
 
 /** How often each thread is asked for a sign of life. */
 const checkMs = 1_000;
@@ -93,7 +95,7 @@ export function startFrontThreads(parts: FrontParts): FrontThreads | undefined {
 		: existsSync(program)
 			? undefined
 			: "the program was not built";
-	if (why === undefined) return new Fronts(parts, { program, count, isAutomatic });
+	if (why === undefined) return new Fronts(parts, { program, count, cores, isAutomatic });
 	parts.logger[isAutomatic ? "debug" : "warn"](`front threads are off: ${why}`);
 	return undefined;
 }
@@ -106,6 +108,7 @@ interface Shared {
 interface Plan {
 	readonly program: URL;
 	readonly count: number;
+	readonly cores: number;
 	/** Whether the threads start under load and end when it is quiet. */
 	readonly isAutomatic: boolean;
 }
@@ -119,6 +122,7 @@ class Fronts implements FrontThreads {
 	readonly #links = new Set<FrontLink>();
 	readonly #timers = new Map<"check" | "load", Timer>();
 	readonly #confirmations: Confirmations;
+	readonly #work: WorkSharing;
 	readonly ready: Promise<void>;
 	#markReady: () => void = () => {};
 	#isClosing = false;
@@ -139,9 +143,17 @@ class Fronts implements FrontThreads {
 			this.#markReady = resolve;
 		});
 		const { options } = parts;
+		this.#work = new WorkSharing({
+			threads: () => (this.#isClosing ? [] : [...this.#links].filter(({ isReady, answers }) => isReady && answers)),
+			parts: options.parts ?? [],
+			cores: plan.cores,
+			sizeMax: options.connectionsBeforeNext ?? connectionsBeforeNext,
+			clock,
+		});
 		options.onLeadership(() => {
 			parts.versions.rulesChanged();
 			this.#confirm();
+			this.#work.chooseUdpReaders();
 		});
 		if (plan.isAutomatic) {
 			this.#markReady();
@@ -149,18 +161,11 @@ class Fronts implements FrontThreads {
 		} else this.#start();
 	}
 
-	/** Gives a connection to the thread that has the fewest. */
 	readonly giveAway: GiveAway = (socket, connection) => {
 		// A thread answers writes and new questions with the main thread's help, which costs more than without it. So with `auto`, a
 		// connection has to prove itself first. With TLS it can only move before the handshake.
 		if (this.#plan.isAutomatic && !connection.isUsed && !connection.isSecure) return false;
-		let chosen: FrontLink | undefined;
-		for (const link of this.#links) {
-			if (link.isReady && link.answers && (chosen === undefined || link.size < chosen.size)) chosen = link;
-		}
-		if (chosen === undefined || this.#isClosing) return false;
-		chosen.give(socket, connection);
-		return true;
+		return this.#work.give(socket, connection);
 	};
 
 	replaceTls(tls: HttpTls): void {
@@ -180,6 +185,7 @@ class Fronts implements FrontThreads {
 		this.#confirmations.close();
 		for (const timer of this.#timers.values()) timer.cancel();
 		this.#attempts.close();
+		this.#work.chooseUdpReaders();
 		await Promise.all([...this.#links].map((link) => link.close()));
 	}
 
@@ -215,7 +221,7 @@ class Fronts implements FrontThreads {
 		this.#lastUtilization = now;
 		let sum = utilization;
 		for (const link of this.#links) {
-			sum += link.takeUtilization();
+			sum += link.load;
 			if (link.isEnding && (link.size === 0 || ++link.endingTicks > endingTicksMax)) this.#close(link);
 		}
 		this.#quietTicks = sum > quietLoad ? 0 : this.#quietTicks + 1;
@@ -273,10 +279,16 @@ class Fronts implements FrontThreads {
 			parts,
 			onAnswered,
 			onUnsafe,
-			onReady: () => this.#countReady(),
+			onReady: () => {
+				this.#work.chooseUdpReaders();
+				this.#countReady();
+			},
+			onUdpBusy: () => this.#work.helpWithUdp(link),
+			passOn: (socket, connection) => this.#work.passOn(link, socket, connection),
 			onActivity: () => this.#confirmations.isActive(),
 			onEnd: (reason) => {
 				this.#links.delete(link);
+				this.#work.chooseUdpReaders();
 				this.#countReady();
 				if (this.#isClosing) return;
 				if (link.isEnding) this.#stopSharing();
@@ -314,6 +326,8 @@ class Fronts implements FrontThreads {
 				this.#parts.logger.error("failed to end a front thread", { error: errorMessage(error) });
 			});
 		}
+		this.#work.chooseUdpReaders();
+		this.#work.balance();
 		const threads = this.#active();
 		if (threads.every(({ isReady, answers }) => isReady && answers)) this.#attempts.succeeded();
 		if (threads.some(({ isReady }) => isReady)) for (const each of this.#parts.connections()) each.releaseReaders();

@@ -55,6 +55,10 @@ export type FromFront =
 	/** Requests to a route that were answered without the main thread. */
 	| { readonly kind: "answered"; readonly path: string; readonly count: number; readonly sumMs: number }
 	| PartMessage
+	/** UDP packets arrive faster than the thread can answer them. */
+	| { readonly kind: "udp-busy" }
+	/** Asks for `caught-up` when the main thread has received the earlier messages. */
+	| { readonly kind: "caught-up?" }
 	| { readonly kind: "alive" };
 
 /** The main thread's messages about a request. */
@@ -93,9 +97,15 @@ export type ToFront =
 	| { readonly kind: "close"; readonly which: "idle" | "all" }
 	/** Returns all connections to the main thread. */
 	| { readonly kind: "end" }
+	/** Returns half of the connections that cause the thread's load, so that another thread can take them. */
+	| { readonly kind: "release-half" }
 	/** Other TLS settings for new connections. */
 	| { readonly kind: "tls"; readonly tls: HttpTls }
 	| PartMessage
+	/** These two call the methods of the thread's `UdpReader`. */
+	| { readonly kind: "udp-first"; readonly isFirst: boolean }
+	| { readonly kind: "udp-help" }
+	| { readonly kind: "caught-up" }
 	| { readonly kind: "alive?" };
 
 /** A message between the two ends of a part (`FrontPart`). */

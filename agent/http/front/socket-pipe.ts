@@ -1,5 +1,6 @@
 import type { Socket as DatagramSocket } from "node:dgram";
-import { isIPv6, type Server, Socket } from "node:net";
+import { type Server, Socket } from "node:net";
+import { datagramsOf, handleOf } from "./udp-handles.ts";
 
 /**
  * Passes open connections between the threads of this process. Each thread then has a descriptor of its own, so that it can close its
@@ -188,7 +189,7 @@ function pipeOf(pipe: Handle, node: Bindings, onSocket: OnSocket, onDatagrams?: 
 			if (status !== 0) failed(socketOf(handle));
 		},
 		sendDatagrams(number, socket) {
-			const handle = datagramStateOf(socket).handle as unknown as Handle;
+			const handle = handleOf(socket) as Handle;
 			pipe.writeLatin1String(new node.WriteWrap(), numberText(number), handle);
 		},
 		sendListener(number, server) {
@@ -204,57 +205,6 @@ function pipeOf(pipe: Handle, node: Bindings, onSocket: OnSocket, onDatagrams?: 
 
 function numberText(number: number): string {
 	return number.toString(16).padStart(numberLength, "0");
-}
-
-/** The part of a UDP socket's handle and state that we use. */
-interface DatagramHandle {
-	[name: string | symbol]: unknown;
-	onmessage: (size: number, handle: unknown, packet: Buffer | undefined, from: object) => void;
-	getsockname(into: object): number;
-	recvStart(): number;
-	close(): void;
-}
-interface DatagramState {
-	handle: DatagramHandle;
-	receiving: boolean;
-	bindState: number;
-}
-const isBound = 2;
-
-/**
- * Makes a UDP socket of a shared handle, as Node does in the processes of a cluster. `socket.bind({ fd })` would make a second handle for the same
- * descriptor. When the thread ends, Node closes both, and the descriptor may belong to another thread before the second one is closed.
- */
-function datagramsOf(shared: Handle): DatagramSocket {
-	const handle = shared as unknown as DatagramHandle;
-	const name = { address: "" };
-	handle.getsockname(name);
-	const family = isIPv6(name.address) ? 6 : 4;
-	// The thread has loaded this module if it expects UDP sockets. Others do not need the memory for it.
-	const socket = process.getBuiltinModule("node:dgram").createSocket({
-		type: `udp${family}`,
-		// Answers are sent to IP addresses, for which Node's own lookup would take a further tick.
-		lookup: (address, _options, callback) => callback(null, address, family),
-	});
-	const state = datagramStateOf(socket);
-	const { handle: unused } = state;
-	for (const key of Reflect.ownKeys(unused)) handle[key] = unused[key];
-	handle["send"] = unused["send"];
-	handle.onmessage = (size, _handle, packet, from) => {
-		if (size < 0) socket.emit("error", new Error(`cannot receive packets: ${size}`));
-		else if (packet !== undefined) socket.emit("message", packet, Object.assign(from, { size: packet.length }));
-	};
-	unused.close();
-	Object.assign(state, { handle, receiving: true, bindState: isBound });
-	handle.recvStart();
-	return socket;
-}
-
-function datagramStateOf(socket: DatagramSocket): DatagramState {
-	const inside = Object.getOwnPropertySymbols(socket).find(({ description }) => description === "state symbol");
-	const state = (socket as unknown as Record<symbol, DatagramState | undefined>)[inside as symbol];
-	if (state === undefined) throw new Error("this version of Node cannot share UDP sockets between threads");
-	return state;
 }
 
 /** Takes the connection out of a socket, which has read nothing that was not used yet. */

@@ -6,10 +6,12 @@ import type { QuickConnection, QuickExchange } from "../quick/quick-connection.t
 import { createQuickConnections } from "../quick/quick-connections.ts";
 import { asLastRequest, type QuickRequest } from "../quick/quick-request.ts";
 import { createQuickRoutes } from "../quick/quick-routes.ts";
+import { Backlog } from "./backlog.ts";
 import { FrontAnswers } from "./front-answers.ts";
 import { type FromFront, type FrontSettings, kindOf, Outbox, ownBytes, type ToFront } from "./messages.ts";
 import type { SecureConnections } from "./secure-connections.ts";
 import { openPipe, type SocketPipe } from "./socket-pipe.ts";
+import { createUdpReader, sharedSocket } from "./udp-handles.ts";
 import { VersionReader } from "./versions.ts";
 
 /** How often the main thread learns of requests that were answered here. */
@@ -52,6 +54,12 @@ class FrontThread {
 
 	/** Further work of this thread, such as DNS (`handler/front-part.ts`). */
 	readonly #parts: readonly ReturnType<StartPart>[];
+	readonly #udp = createUdpReader(() => this.#outbox.send({ kind: "udp-busy" }));
+	/** The parts send packets that they cannot answer to the main thread. */
+	readonly #partsBacklog = new Backlog({
+		ask: () => this.#outbox.send({ kind: "caught-up?" }),
+		setFull: (isFull) => this.#udp.setHeld(isFull),
+	});
 
 	constructor(
 		settings: FrontSettings,
@@ -73,7 +81,10 @@ class FrontThread {
 			start({
 				settings: settings.parts[part]?.settings,
 				versions,
-				send: (message) => this.#outbox.send({ kind: "part", part, message }),
+				send: (message) => {
+					this.#outbox.send({ kind: "part", part, message });
+					this.#partsBacklog.sent();
+				},
 			}),
 		);
 		this.#answers = new FrontAnswers({
@@ -156,7 +167,10 @@ class FrontThread {
 			},
 			{
 				onSocket: (number, socket) => this.#accept(number, socket),
-				onDatagrams: (part, socket) => this.#parts[part]?.socket(socket),
+				onDatagrams: (part, socket) => {
+					this.#parts[part]?.socket(socket);
+					this.#udp.add(sharedSocket(socket));
+				},
 			},
 		);
 	}
@@ -236,8 +250,12 @@ class FrontThread {
 	#receive(message: ToFront): void {
 		if (message.kind === "alive?") this.#outbox.send({ kind: "alive" });
 		else if (message.kind === "end") this.#empty();
+		else if (message.kind === "release-half") this.#connections.releaseHalf();
 		else if (message.kind === "continue") this.#acceptStream(message.connection, message);
 		else if (message.kind === "part") this.#parts[message.part]?.receive(message.message);
+		else if (message.kind === "udp-first") this.#udp.setFirst(message.isFirst);
+		else if (message.kind === "udp-help") this.#udp.help();
+		else if (message.kind === "caught-up") this.#partsBacklog.caughtUp();
 		else if (message.kind === "tls") this.#secure?.replace(message.tls);
 		else if (message.kind === "close") {
 			if (message.which === "idle") this.#connections.closeIdleConnections();

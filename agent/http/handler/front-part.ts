@@ -10,8 +10,10 @@ export interface FrontPart {
 	readonly program: URL;
 	/** Returns the settings for the module of a new thread: anything that can be sent to a thread. */
 	readonly settings: () => unknown;
-	/** UDP sockets. Each thread gets a descriptor of its own for them, and the system gives each packet to one of the threads. */
+	/** UDP sockets. Each thread gets a descriptor of its own for them, and one of the threads reads each packet (`front/udp-readers.ts`). */
 	readonly sockets: readonly Socket[];
+	/** Returns whether threads can answer packets now. Otherwise the main thread reads them all. Called every second. */
+	readonly mayShare: () => boolean;
 	/** Returns whether threads would take over much work now. Called every second; a busy agent then starts them. */
 	readonly isBusy?: () => boolean;
 	/** Receives the module's messages. */

@@ -77,8 +77,10 @@ export type DnsLookup = (name: string, type: DnsQuestionType, token: string) => 
 export interface FrontOptions {
 	/** `auto` starts threads while the main thread is busy. */
 	readonly threadCount: number | "auto";
-	/** The number of cores that this process can use (default: what the system says). It limits `auto`. */
+	/** The number of cores that this process can use (default: what the system says). It limits `auto`, and how far load is spread. */
 	readonly cores?: number;
+	/** The number of connections that a thread gets before the next one gets any (default: 256). */
+	readonly connectionsBeforeNext?: number;
 	/** Further work for the threads. */
 	readonly parts?: readonly FrontPart[];
 	/** The program of a thread (default: the built one). */

@@ -46,6 +46,8 @@ export interface QuickConnections {
 	readonly hasReaders: boolean;
 	/** Hands over connections whose latest requests a front thread would answer alone. Call it regularly, because it takes some at a time. */
 	releaseReaders(): void;
+	/** Hands over every second one of the connections with the most such requests, unless it has to stay. */
+	releaseHalf(): void;
 	/** Stops the search for connections without traffic. */
 	stop(): void;
 }
@@ -151,6 +153,11 @@ export function createQuickConnections(
 				connection.leave();
 				if (++count === readersMax) break;
 			}
+		},
+		releaseHalf() {
+			const readers = [...connections].filter((each) => isReader(each) && !each.stays);
+			const busiest = readers.sort((a, b) => b.readsInRow - a.readsInRow).slice(0, 2 * readersMax);
+			for (const [at, connection] of busiest.entries()) if (at % 2 === 1) connection.leave();
 		},
 		stop: () => timer.cancel(),
 	};

@@ -38,12 +38,15 @@ export async function agent(
 		frontThreads = 0,
 		frontProgram,
 		frontParts = [],
+		connectionsBeforeNext = 1,
 		presentRights,
 		...parts
 	}: Partial<HttpServerOptions> & {
 		readonly frontThreads?: number | "auto";
 		readonly frontProgram?: URL;
 		readonly frontParts?: NonNullable<HttpServerOptions["front"]>["parts"];
+		/** By default, each further client uses another thread. */
+		readonly connectionsBeforeNext?: number;
 		readonly presentRights?: () => HttpServerOptions["rights"];
 	} = {},
 	/** The clock of the endpoints, for their waits, batches and delays. */
@@ -99,6 +102,7 @@ export async function agent(
 		front: {
 			threadCount: frontThreads,
 			cores: 3,
+			connectionsBeforeNext,
 			parts: frontParts,
 			...(frontProgram === undefined ? {} : { program: frontProgram }),
 			store,
