@@ -6,21 +6,21 @@ import { promisify } from "node:util";
 
 const run = promisify(execFile);
 
-/** Returns the number of GET requests per second that wrk measures. Fails if an answer is not 2xx or 3xx. */
+/** Returns the number of GET requests per second that wrk measures. With `pauseMs`, each connection waits between two requests. Fails if an answer is not 2xx or 3xx. */
 export async function getsPerSecond(
 	host: string,
 	path: string,
 	durationS: number,
-	{ token = "", connections = 32 } = {},
+	{ token = "", connections = 32, pauseMs = 0 } = {},
 ): Promise<number> {
 	const header = token === "" ? [] : ["-H", `X-Consul-Token: ${token}`];
-	const { stdout } = await run("wrk", [
-		"-t1",
-		`-c${connections}`,
-		`-d${durationS}s`,
-		...header,
-		`http://${host}:8500${path}`,
-	]);
+	const args = ["-t1", `-c${connections}`, `-d${durationS}s`, ...header];
+	const url = `http://${host}:8500${path}`;
+	// The pauses differ, so that the connections do not ask in step.
+	const pauses = `delay = function() return math.random(0, ${2 * pauseMs}) end`;
+	const { stdout } = await (pauseMs === 0
+		? run("wrk", [...args, url])
+		: withFile(pauses, (script) => run("wrk", [...args, "-s", script, url])));
 	if (/Non-2xx/.test(stdout)) throw new Error(`${host}${path}: ${/Non-2xx.*/.exec(stdout)?.[0]}`);
 	return Number(/Requests\/sec:\s+([\d.]+)/.exec(stdout)?.[1] ?? Number.NaN);
 }
@@ -30,23 +30,11 @@ export async function getsPerSecond(
  * wrk, because a client in Node needs as much processor time as the servers. Fails if an answer is not 2xx.
  */
 export async function putsPerSecond(host: string, clients: number, durationS: number): Promise<number> {
-	const folder = mkdtempSync(join(tmpdir(), "bench-put-"));
-	try {
-		const script = join(folder, "put.lua");
-		writeFileSync(script, putScript);
-		const { stdout } = await run("wrk", [
-			"-t1",
-			`-c${clients}`,
-			`-d${durationS}s`,
-			"-s",
-			script,
-			`http://${host}:8500/`,
-		]);
-		if (/Non-2xx/.test(stdout)) throw new Error(`PUT ${host}: ${/Non-2xx.*/.exec(stdout)?.[0]}`);
-		return Number(/Requests\/sec:\s+([\d.]+)/.exec(stdout)?.[1] ?? Number.NaN);
-	} finally {
-		rmSync(folder, { recursive: true, force: true });
-	}
+	const { stdout } = await withFile(putScript, (script) =>
+		run("wrk", ["-t1", `-c${clients}`, `-d${durationS}s`, "-s", script, `http://${host}:8500/`]),
+	);
+	if (/Non-2xx/.test(stdout)) throw new Error(`PUT ${host}: ${/Non-2xx.*/.exec(stdout)?.[0]}`);
+	return Number(/Requests\/sec:\s+([\d.]+)/.exec(stdout)?.[1] ?? Number.NaN);
 }
 
 const putScript = `
@@ -58,32 +46,35 @@ request = function()
 end
 `;
 
-/** Returns the number of DNS answers per second that dnsperf measures with 8 clients. Fails if more than one in a thousand was lost. */
-export async function questionsPerSecond(host: string, question: string, durationS: number): Promise<number> {
-	const folder = mkdtempSync(join(tmpdir(), "bench-dns-"));
+/**
+ * Returns the number of DNS answers per second that dnsperf measures with 8 clients, which ask at most `rate` questions a second. Fails if more than one in a thousand
+ * was lost.
+ */
+export async function questionsPerSecond(
+	host: string,
+	question: string,
+	durationS: number,
+	rate?: number,
+): Promise<number> {
+	const load = ["-c", "8", "-q", "50", "-l", String(durationS), ...(rate === undefined ? [] : ["-Q", String(rate)])];
+	const { stdout } = await withFile(`${question}\n`, (file) =>
+		run("dnsperf", ["-s", host, "-p", "8600", "-d", file, ...load]),
+	);
+	const lost = Number(/Queries lost:\s+(\d+)/.exec(stdout)?.[1] ?? 0);
+	const sent = Number(/Queries sent:\s+(\d+)/.exec(stdout)?.[1] ?? 0);
+	const good = Number(/NOERROR (\d+)/.exec(stdout)?.[1] ?? 0);
+	if (lost > sent / 1000 || good < sent * 0.99)
+		throw new Error(`${host} ${question}: of ${sent} sent ${lost} lost, ${good} good`);
+	return Number(/Queries per second:\s+([\d.]+)/.exec(stdout)?.[1] ?? Number.NaN);
+}
+
+/** Calls `use` with the path of a temporary file that contains the text. */
+async function withFile<Result>(text: string, use: (path: string) => Promise<Result>): Promise<Result> {
+	const folder = mkdtempSync(join(tmpdir(), "bench-load-"));
 	try {
-		const file = join(folder, "questions");
-		writeFileSync(file, `${question}\n`);
-		const { stdout } = await run("dnsperf", [
-			"-s",
-			host,
-			"-p",
-			"8600",
-			"-d",
-			file,
-			"-c",
-			"8",
-			"-q",
-			"50",
-			"-l",
-			String(durationS),
-		]);
-		const lost = Number(/Queries lost:\s+(\d+)/.exec(stdout)?.[1] ?? 0);
-		const sent = Number(/Queries sent:\s+(\d+)/.exec(stdout)?.[1] ?? 0);
-		const good = Number(/NOERROR (\d+)/.exec(stdout)?.[1] ?? 0);
-		if (lost > sent / 1000 || good < sent * 0.99)
-			throw new Error(`${host} ${question}: of ${sent} sent ${lost} lost, ${good} good`);
-		return Number(/Queries per second:\s+([\d.]+)/.exec(stdout)?.[1] ?? Number.NaN);
+		const path = join(folder, "input");
+		writeFileSync(path, text);
+		return await use(path);
 	} finally {
 		rmSync(folder, { recursive: true, force: true });
 	}

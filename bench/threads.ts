@@ -17,18 +17,24 @@ export async function threads(rounds: number, seconds: number, cores: Cores): Pr
 	// This process mostly waits, so its timers show the pauses of the whole machine.
 	const ownDelay = monitorEventLoopDelay({ resolution: resolutionMs });
 	const agents: Agent[] = [];
-	const printRow = async (label: string, measure: (agent: Agent) => Promise<number>) => {
+	/** Returns the values of each agent. The first round is dropped, because each thread compiles its own code. */
+	const inTurns = async (measure: (agent: Agent) => Promise<number>) => {
 		const values = new Map(agents.map((agent) => [agent, [] as number[]]));
-		for (let round = 0; round < rounds; round++) for (const [agent, list] of values) list.push(await measure(agent));
-		console.log(`| ${label} | ${[...values.values()].map((list) => formatSpread(spread(list))).join(" | ")} |`);
+		for (let round = 0; round <= rounds; round++) {
+			for (const agent of round % 2 === 0 ? agents : agents.toReversed()) values.get(agent)?.push(await measure(agent));
+		}
+		return [...values.values()].map((list) => list.slice(1));
 	};
-	const processorUs =
-		(perSecond: (host: string) => Promise<number>) =>
-		async ({ host, process: { pid } }: Agent) => {
+	const printRow = (label: string, values: readonly (readonly number[])[]) =>
+		console.log(`| ${label} | ${values.map((list) => formatSpread(spread(list))).join(" | ")} |`);
+	const printProcessorUs = async (label: string, perSecond: (host: string) => Promise<number>) => {
+		const values = await inTurns(async ({ host, process: { pid } }) => {
 			const beforeMs = cpuMs(pid);
 			const answers = (await perSecond(host)) * seconds;
 			return (1_000 * (cpuMs(pid) - beforeMs)) / answers;
-		};
+		});
+		printRow(`${label}, us`, values);
+	};
 	try {
 		for (const count of counts) {
 			const host = `127.31.1.${count + 1}`;
@@ -43,20 +49,20 @@ export async function threads(rounds: number, seconds: number, cores: Cores): Pr
 		console.log(
 			`| front threads, on ${cores.count} of the cores | ${counts.join(" | ")} |\n|---|${"---|".repeat(counts.length)}`,
 		);
-		await printRow(
-			"processor time for a GET of a key, 64 connections, us",
-			processorUs((host) => getsPerSecond(host, "/v1/kv/bench-1k", seconds, { connections: 64 })),
-		);
-		await printRow(
-			"processor time for a DNS answer, us",
-			processorUs((host) => questionsPerSecond(host, "one.service.consul A", seconds)),
-		);
+		const gets = (pauseMs: number) => (host: string) =>
+			getsPerSecond(host, "/v1/kv/bench-1k", seconds, { connections: 64, pauseMs });
+		const questions = (rate?: number) => (host: string) =>
+			questionsPerSecond(host, "one.service.consul A", seconds, rate);
+		await printProcessorUs("processor time for a GET, about 6,000 a second", gets(10));
+		await printProcessorUs("processor time for a DNS answer, 6,000 a second", questions(6_000));
+		await printProcessorUs("processor time for a GET, as many as possible", gets(0));
+		await printProcessorUs("processor time for a DNS answer, as many as possible", questions());
 		ownDelay.disable();
 		const delays = await Promise.all(agents.map(latenessMs));
 		console.log(`| longest delay of a gossip timer during these loads, ms | ${delays.map(Math.round).join(" | ")} |`);
-		await printRow(
+		printRow(
 			"a PUT reaches the last of 5,000 event streams, ms",
-			async (agent) => (await wake(agent, waiting, { isStream: true })).lastMs,
+			await inTurns(async (agent) => (await wake(agent, waiting, { isStream: true })).lastMs),
 		);
 		console.log(
 			`\nA timer of an idle process was up to ${Math.round(ownDelay.max / 1e6 - resolutionMs)} ms late during these loads.\n`,
