@@ -5,9 +5,12 @@ export interface Target {
 	/**
 	 * Parses an input, and throws for every result that is a bug. Errors that the parser is supposed to report must be caught
 	 * (`refused`).
+	 *
+	 * `nextPass` starts the time again. Call it only between steps that disco never does in one turn of the event loop: two parsers
+	 * for different requests or files, or a parser and the comparison with its reference.
 	 */
-	run(input: Buffer): unknown;
-	/** Size of the largest inputs that are tried. Each must be parsed within 50 ms. */
+	run(input: Buffer, nextPass: () => void): unknown;
+	/** Size of the largest inputs that are tried. Each pass over them must end within 50 ms. */
 	readonly bytesMax: number;
 }
 

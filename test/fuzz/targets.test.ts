@@ -14,7 +14,7 @@ it.each(names)("%s: real and changed inputs are parsed or refused", { timeout: 6
 	const { target } = (await import(`./targets/${name}.ts`)) as { readonly target: Target };
 	const run = async (input: Buffer) => {
 		try {
-			await target.run(input);
+			await target.run(input, () => undefined);
 		} catch (error) {
 			throw new Error(`the input was ${lineOf(input)}`, { cause: error });
 		}

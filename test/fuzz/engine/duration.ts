@@ -1,12 +1,21 @@
-/** Longest time for one input, in milliseconds. */
+/** Longest time for one pass over an input, in milliseconds. */
 export const waitMax = 50;
 
-/** Returns the time that `run` takes, in milliseconds. Times in which other programs had the processor do not count. */
-export async function durationOf(run: () => unknown): Promise<number> {
-	const cpu = process.cpuUsage();
-	const started = performance.now();
-	await run();
-	const elapsed = performance.now() - started;
-	const { user, system } = process.cpuUsage(cpu);
-	return Math.min(elapsed, (user + system) / 1000);
+/**
+ * Returns the time of the longest pass of `run`, in milliseconds. A pass ends when `run` calls its argument or ends. Times in which other programs had the
+ * processor do not count.
+ */
+export async function longestPassMs(run: (nextPass: () => void) => unknown): Promise<number> {
+	let longestMs = 0;
+	let cpu = process.cpuUsage();
+	let startMs = performance.now();
+	const nextPass = () => {
+		const { user, system } = process.cpuUsage(cpu);
+		longestMs = Math.max(longestMs, Math.min(performance.now() - startMs, (user + system) / 1000));
+		cpu = process.cpuUsage();
+		startMs = performance.now();
+	};
+	await run(nextPass);
+	nextPass();
+	return longestMs;
 }

@@ -4,7 +4,7 @@ import fc from "fast-check";
 import ts from "typescript";
 import type { Random } from "../../../lib/env/index.ts";
 import { fakeRandom } from "../../../lib/env/testing/index.ts";
-import { durationOf, waitMax } from "./duration.ts";
+import { longestPassMs, waitMax } from "./duration.ts";
 
 /** Programs whose expressions are checked. Those of `agent/commands` and `agent/config` read only what the operator writes. */
 const folders = ["agent", "lib", "registrator", "template"];
@@ -94,7 +94,7 @@ async function slowText(expression: RegExp, seed: number, random: Random) {
 		const text = start + repeated.repeat(textLength / repeated.length) + end;
 		let ms = Number.POSITIVE_INFINITY;
 		for (let again = 0; again < 3 && ms > waitMax; again++) {
-			ms = Math.min(ms, await durationOf(() => tryExpression(expression, text)));
+			ms = Math.min(ms, await longestPassMs(() => tryExpression(expression, text)));
 		}
 		if (ms > waitMax) return { ms, description: JSON.stringify([start, repeated, end]) };
 	}

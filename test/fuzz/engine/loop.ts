@@ -1,7 +1,7 @@
 import { parentPort, workerData } from "node:worker_threads";
 import { fakeRandom } from "../../../lib/env/testing/index.ts";
 import type { Target } from "../target.ts";
-import { durationOf, waitMax } from "./duration.ts";
+import { longestPassMs, waitMax } from "./duration.ts";
 import { type Finding, headerBytes, type LoopData, type LoopMessage } from "./loop-messages.ts";
 import { createMutator } from "./mutate.ts";
 import { shrink } from "./shrink.ts";
@@ -15,6 +15,7 @@ export interface Edges {
 }
 
 const progressEveryMs = 1000;
+const untimed = (): void => undefined;
 
 /** Runs in a thread of its own until the main thread ends it. Looks for inputs that reach new branches, and for bugs. */
 export function startLoop(target: Target, edges: Edges, words: readonly string[]): void {
@@ -37,9 +38,9 @@ async function loop(target: Target, edges: Edges, words: readonly string[]): Pro
 	const corpus: Buffer[] = [];
 	const random = fakeRandom(seed);
 
-	const failureOf = (tried: Target, input: Buffer) => {
+	const failureOf = (tried: Target, input: Buffer, nextPass = untimed) => {
 		header[2] = (header[2] ?? 0) + 1;
-		return outcomeOf(tried, input);
+		return outcomeOf(tried, input, nextPass);
 	};
 	const tryInput = async (input: Buffer) => {
 		header[1] = input.length;
@@ -59,7 +60,7 @@ async function loop(target: Target, edges: Edges, words: readonly string[]): Pro
 			post({ kind: "finding", finding: { ...failure, input: least } });
 			coverage.forget();
 		} else if (isSlow) {
-			const slow = await slownessOf(() => failureOf(plainTarget, input));
+			const slow = await slownessOf((nextPass) => failureOf(plainTarget, input, nextPass));
 			if (slow !== undefined && !reported.has(slow.key)) {
 				reported.add(slow.key);
 				post({ kind: "finding", finding: { ...slow, input } });
@@ -99,9 +100,13 @@ async function loop(target: Target, edges: Edges, words: readonly string[]): Pro
 	}
 }
 
-async function outcomeOf(target: Target, input: Buffer): Promise<Omit<Finding, "input"> | undefined> {
+async function outcomeOf(
+	target: Target,
+	input: Buffer,
+	nextPass: () => void,
+): Promise<Omit<Finding, "input"> | undefined> {
 	try {
-		const result = target.run(input);
+		const result = target.run(input, nextPass);
 		// Waiting costs more time than most parsers need.
 		if (result instanceof Promise) await result;
 		return undefined;
@@ -114,13 +119,15 @@ async function outcomeOf(target: Target, input: Buffer): Promise<Omit<Finding, "
 }
 
 /** Measures an input again without instrumentation, and several times, because other programs can delay it. */
-async function slownessOf(run: () => Promise<unknown>): Promise<Omit<Finding, "input"> | undefined> {
+async function slownessOf(
+	run: (nextPass: () => void) => Promise<unknown>,
+): Promise<Omit<Finding, "input"> | undefined> {
 	let least = Number.POSITIVE_INFINITY;
 	for (let attempt = 0; attempt < 4; attempt++) {
-		least = Math.min(least, await durationOf(run));
+		least = Math.min(least, await longestPassMs(run));
 		if (least <= waitMax) return undefined;
 	}
-	const place = await slowestFunction(run);
+	const place = await slowestFunction(() => run(untimed));
 	return { key: `slow: ${place}`, text: `${least.toFixed(0)} ms, most of them in ${place}` };
 }
 

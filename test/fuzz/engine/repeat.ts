@@ -1,7 +1,7 @@
 import { readFileSync } from "node:fs";
 import type { Target } from "../target.ts";
 import { bundleTarget } from "./bundle.ts";
-import { durationOf, waitMax } from "./duration.ts";
+import { longestPassMs, waitMax } from "./duration.ts";
 
 /** Parses the input in a file, and prints the time and the error. Returns whether the parser behaves as it must. */
 export async function repeat(name: string, path: string, say: (line: string) => void): Promise<boolean> {
@@ -11,7 +11,7 @@ export async function repeat(name: string, path: string, say: (line: string) => 
 	let least = Number.POSITIVE_INFINITY;
 	try {
 		for (let attempt = 0; attempt < 5; attempt++) {
-			least = Math.min(least, await durationOf(() => target.run(input)));
+			least = Math.min(least, await longestPassMs((nextPass) => target.run(input, nextPass)));
 		}
 	} catch (error) {
 		say(`${name}: ${(error as Error).stack}`);

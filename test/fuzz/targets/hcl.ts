@@ -14,9 +14,10 @@ export const target: Target = {
 		// biome-ignore lint/suspicious/noTemplateCurlyInString: HCL's own syntax
 		'a = <<-EOH\n  x\n  EOH\nb = [1, 0x1f, -1.5e3, "${f("x")}", true,] /* c */ # d',
 	],
-	run(input) {
+	run(input, nextPass) {
 		const text = input.toString();
 		refused(() => parseConfig(text, "f"), isPlaced);
+		nextPass();
 		refused(() => parsePolicy(text, "f"), isPlaced);
 	},
 };

@@ -10,11 +10,13 @@ export const target: Target = {
 		"[1, 18446744073709551615, 0.1, []]",
 		...filesIn("test/conformance/cli/cases", /^[a-d].*\.json$/).slice(0, 10),
 	],
-	run(input) {
+	run(input, nextPass) {
 		const text = input.toString();
 		const mine = refused(() => parseFirstJson(text), withCode("JSON_INVALID"));
+		nextPass();
 		const mistake = jsonMistake(text);
 		if (mistake !== undefined && mistake.offset > text.length) throw new Error("the mistake is behind the end");
+		nextPass();
 		const isStandard =
 			refused(
 				() => JSON.parse(text) !== undefined,
@@ -24,12 +26,14 @@ export const target: Target = {
 		if (isStandard !== (mistake === undefined) && !isTooDeep)
 			throw new Error(`JSON.parse disagrees: ${mistake?.reason}`);
 		if (!isStandard || mine === undefined) return;
+		nextPass();
 		const standard: unknown = JSON.parse(text);
 		if (typeof standard === "string" && standard !== mine) throw new Error("the strings differ");
-		const again = refused(
-			() => parseFirstJson(encodeJson(mine)),
-			() => false,
-		);
-		if (again === undefined || encodeJson(again) !== encodeJson(mine)) throw new Error("the value changes");
+		nextPass();
+		const encoded = encodeJson(mine);
+		nextPass();
+		const again = parseFirstJson(encoded);
+		nextPass();
+		if (encodeJson(again) !== encoded) throw new Error("the value changes");
 	},
 };

@@ -33,17 +33,24 @@ export const target: Target = {
 		const batches = entries.map((entry) => encodeBatch([entry], 9));
 		yield Buffer.concat([encodeSegmentHeader({ firstIndex: 5, salt: 9 }), ...batches]);
 	},
-	run(input) {
+	run(input, nextPass) {
 		refused(() => decodeRequest(input[0] ?? 0, new Reader(input, 1)), isMessageRefusal);
-		for (const kind of kinds) refused(() => decodeResponse(kind, new Reader(input)), isMessageRefusal);
+		for (const kind of kinds) {
+			nextPass();
+			refused(() => decodeResponse(kind, new Reader(input)), isMessageRefusal);
+		}
+		nextPass();
 		refused(() => scanSegment(input, segment), withCode("LOG_CORRUPT", "LOG_FORMAT_UNKNOWN"));
+		nextPass();
 		checkDamaged(input);
+		nextPass();
 		// Checksums protect commands from damage, so that texts in them are always JSON.
 		const isBroken = withCode("DATA_NEWER", "BYTES_CUT_SHORT", "BYTES_INVALID");
 		refused(
 			() => decodeCommand(input),
 			(error) => isBroken(error) || error instanceof SyntaxError,
 		);
+		nextPass();
 		refused(
 			() => decodeBatch("log/5", input),
 			(error) => error instanceof RangeError || /is complete/.test(error.message),

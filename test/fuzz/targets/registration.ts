@@ -21,12 +21,16 @@ export const target: Target = {
 		))
 			yield* bodiesIn(file);
 	},
-	run(input) {
+	run(input, nextPass) {
 		const text = input.toString();
 		refused(() => parseServiceRegistration(text, rules), isRefusal);
+		nextPass();
 		refused(() => parseServiceRegistrations(text, rules), isRefusal);
+		nextPass();
 		refused(() => parseRegistration(text, "dc1"), isRefusal);
+		nextPass();
 		refused(() => parseDeregistration(text), isRefusal);
+		nextPass();
 		refused(() => parseTxn(text, "dc1"), isRefusal);
 	},
 };

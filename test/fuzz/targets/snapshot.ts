@@ -23,9 +23,11 @@ export const target: Target = {
 			yield Buffer.from(decodeTar(tar).get("state.bin") ?? "").subarray(0, 3000);
 		}
 	},
-	run(input) {
+	run(input, nextPass) {
 		refused(() => decodeTar(input), isRefusal);
+		nextPass();
 		refused(() => [...snapshotRecordsOf(input)], isRefusal);
+		nextPass();
 		refused(
 			() => [...consulStateRecords(input, new Map())],
 			withCode("SNAPSHOT_INVALID", "MSGPACK_INVALID", "MSGPACK_TRUNCATED"),
