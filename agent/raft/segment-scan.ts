@@ -85,7 +85,7 @@ function* scan(bytes: Uint8Array, segment: Segment): Generator<undefined, Scanne
 		if (entry === undefined || entry.index !== expected) {
 			if (offset === bytes.length) return { entries, wholeSizeBytes: offset, salt };
 			const unreadable = { offset, index: expected, salt };
-			if (!last || laterBatchFollows(bytes, unreadable))
+			if (!last || (yield* laterBatchFollows(bytes, unreadable)))
 				throw corrupt(path, offset, `entry ${expected} is damaged though later ones are whole`);
 			if (!mayBeUnfinished(bytes, unreadable))
 				throw corrupt(

@@ -2,7 +2,8 @@ import { expect, it } from "vitest";
 import { FakeDisk, fakeRandom } from "../../lib/env/testing/index.ts";
 import type { Entry } from "./core/index.ts";
 import { RaftStore } from "./raft-store.ts";
-import { encodeSegmentHeader } from "./segment-format.ts";
+import { encodeBatch, encodeSegmentHeader } from "./segment-format.ts";
+import { scanSegmentInParts } from "./segment-scan.ts";
 
 const folder = "raft";
 const open = (disk: FakeDisk) => RaftStore.open({ disk, folder, random: fakeRandom(1) });
@@ -95,4 +96,22 @@ it("a write that a full disk cut short does not stay in front of a new segment",
 	await store.append([command(2, 10)]);
 	await store.close();
 	expect((await open(disk)).restored.entries.map(({ index }) => index)).toEqual([1, 2]);
+});
+
+/** Returns how often the reader of a segment pauses whose only entry is unfinished, and has a value that repeats these bytes. */
+async function pausesFor(repeated: Uint8Array): Promise<number> {
+	const batch = encodeBatch([{ type: "command", term: 1, index: 1, command: Buffer.alloc(256 * 1024, repeated) }], 9);
+	const file = Buffer.concat([encodeSegmentHeader({ firstIndex: 1, salt: 9 }), batch.subarray(0, -1)]);
+	let pauses = 0;
+	const { entries } = await scanSegmentInParts(file, { path: "log", firstIndex: 1, last: true }, async () => {
+		pauses++;
+	});
+	expect(entries).toEqual([]);
+	return pauses;
+}
+
+it("an unfinished value with many zeros costs no checksums, and one that imitates entries is searched with pauses", async () => {
+	expect(await pausesFor(Uint8Array.of(0, 2))).toBe(0);
+	const other = encodeBatch([{ type: "command", term: 1, index: 2, command: new Uint8Array(8_192) }], 1);
+	expect(await pausesFor(other.subarray(0, 32))).toBeGreaterThan(10);
 });

@@ -12,15 +12,32 @@ export interface Unreadable {
 
 /** The smallest unit that a drive writes. After a power failure, each one of an unsynced write is either there, or zero. */
 const sectorBytes = 512;
+/** An entry of the same segment is fewer entries away than this, because a segment has fewer bytes. */
+const distanceMax = 2 ** 32;
+/** Amount of data whose checksums are computed between two pauses. Each attempt counts as at least `attemptBytes`. */
+const bytesPerPart = 4 * 1024 * 1024;
+const attemptBytes = 1024;
 
 /**
  * Returns true if an entry of a later batch follows the unreadable one. It was written after the unreadable entry was synced, so the file
- * is damaged.
+ * is damaged. Yields between parts of the search, because a value can contain many things that look like the beginning of a long entry.
  */
-export function laterBatchFollows(bytes: Uint8Array, { offset: from, index, salt }: Unreadable): boolean {
+export function* laterBatchFollows(
+	bytes: Uint8Array,
+	{ offset: from, index, salt }: Unreadable,
+): Generator<undefined, boolean, undefined> {
 	const end = Math.min(bytes.length - entryHeaderBytes, endOfData(bytes));
+	const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength);
+	let checkedBytes = 0;
 	for (let offset = from; offset <= end; offset++) {
 		if (!mayBeEntry(bytes, offset)) continue;
+		const distance = view.getUint32(offset + 16) * 2 ** 32 + view.getUint32(offset + 20) - index;
+		if (distance <= 0 || distance > distanceMax) continue;
+		checkedBytes += attemptBytes + Math.min(view.getUint32(offset + 4), bytes.length - offset);
+		if (checkedBytes > bytesPerPart) {
+			checkedBytes = 0;
+			yield;
+		}
 		const entry = decodeEntry(bytes, offset, salt);
 		if (entry !== undefined && batchBegin(entry) > index) return true;
 	}

@@ -6,7 +6,7 @@ import {
 	entryHeaderBytes,
 	type LogEntry,
 } from "../../../agent/raft/segment-format.ts";
-import { scanSegment } from "../../../agent/raft/segment-scan.ts";
+import { scanSegmentInParts } from "../../../agent/raft/segment-scan.ts";
 import { decodeRequest, decodeResponse } from "../../../agent/raft/wire/messages.ts";
 import { Reader } from "../../../lib/msgpack/index.ts";
 import { vectors } from "../samples.ts";
@@ -33,16 +33,16 @@ export const target: Target = {
 		const batches = entries.map((entry) => encodeBatch([entry], 9));
 		yield Buffer.concat([encodeSegmentHeader({ firstIndex: 5, salt: 9 }), ...batches]);
 	},
-	run(input, nextPass) {
+	async run(input, nextPass) {
 		refused(() => decodeRequest(input[0] ?? 0, new Reader(input, 1)), isMessageRefusal);
 		for (const kind of kinds) {
 			nextPass();
 			refused(() => decodeResponse(kind, new Reader(input)), isMessageRefusal);
 		}
 		nextPass();
-		refused(() => scanSegment(input, segment), withCode("LOG_CORRUPT", "LOG_FORMAT_UNKNOWN"));
+		await scanned(input, nextPass, withCode("LOG_CORRUPT", "LOG_FORMAT_UNKNOWN"));
 		nextPass();
-		checkDamaged(input);
+		await checkDamaged(input, nextPass);
 		nextPass();
 		// Checksums protect commands from damage, so that texts in them are always JSON.
 		const isBroken = withCode("DATA_NEWER", "BYTES_CUT_SHORT", "BYTES_INVALID");
@@ -58,11 +58,19 @@ export const target: Target = {
 	},
 };
 
+/** Reads a segment with the pauses of a server. Returns undefined if it is refused. */
+async function scanned(file: Buffer, nextPass: () => void, isExpected: (error: Error) => boolean) {
+	return scanSegmentInParts(file, segment, async () => nextPass()).catch((error: Error) => {
+		if (!isExpected(error)) throw error;
+		return undefined;
+	});
+}
+
 /** Puts the input behind a whole entry, which must then still be found. */
-function checkDamaged(input: Buffer): void {
+async function checkDamaged(input: Buffer, nextPass: () => void): Promise<void> {
 	const whole = encodeBatch([{ type: "command", term: 1, index: 5, command: commands[0] as Uint8Array }], 9);
 	const file = Buffer.concat([encodeSegmentHeader({ firstIndex: 5, salt: 9 }), whole, input]);
-	const { entries } = refused(() => scanSegment(file, segment), withCode("LOG_CORRUPT")) ?? {};
+	const { entries } = (await scanned(file, nextPass, withCode("LOG_CORRUPT"))) ?? {};
 	if (entries !== undefined && entries[0]?.command.length !== whole.length - entryHeaderBytes)
 		throw new Error("the whole entry is lost");
 }
