@@ -1,6 +1,6 @@
-import { RE2JS } from "re2js";
 import { type Clock, type Random, uuid } from "../../lib/env/index.ts";
 import { DiscoError, errorMessage } from "../../lib/errors.ts";
+import { compileRe2 } from "../../lib/re2.ts";
 import type { EndSignal, EventEndpoints, UserEvent, WriteOptions } from "./endpoints.ts";
 import { datacenterUnknown } from "./error-texts.ts";
 
@@ -122,7 +122,7 @@ function isMeantFor(event: UserEvent, { node, services }: EventAudience): boolea
 /** Returns false if the expression does not compile, because another agent may have sent it. */
 function matches(filter: string, text: string): boolean {
 	try {
-		return RE2JS.compile(filter).matcher(text).find();
+		return compileRe2(filter).matcher(text).find();
 	} catch {
 		return false;
 	}
@@ -135,7 +135,7 @@ function assertEvent(event: Parameters<EventEndpoints["fire"]>[0]): void {
 		throw invalid("Cannot provide tag filter without service filter");
 	for (const kind of ["node", "service", "tag"] as const) {
 		try {
-			RE2JS.compile(event[`${kind}Filter`]);
+			compileRe2(event[`${kind}Filter`]);
 		} catch (error) {
 			const why = errorMessage(error).replace(/^error parsing regexp: /, "");
 			throw invalid(`Invalid ${kind} filter: error parsing regexp: ${why}`);

@@ -1,6 +1,7 @@
 // biome-ignore-all lint/suspicious/noTemplateCurlyInString: it is the templates' own syntax
-import { RE2JS } from "re2js";
+import type { RE2JS } from "re2js";
 import { DiscoError, errorMessage } from "../../lib/errors.ts";
+import { compileRe2, type Re2Budget } from "../../lib/re2.ts";
 import type { PreparedQueryContent, PreparedQueryRecord, QueryService, StringMap } from "../state/index.ts";
 
 /** The values that a template's `${...}` can refer to. */
@@ -52,13 +53,9 @@ export function renderTemplate(query: PreparedQueryRecord, name: string): Prepar
 	return { ...query, service: { ...service, tags } };
 }
 
-/** Longer regular expressions would take more than 50 ms. */
-const regexpLengthMax = 16_384;
-
-function compileRegexp(regexp: string): RE2JS {
-	if (regexp.length > regexpLengthMax) throw invalid(`Bad Regexp: longer than ${regexpLengthMax} characters`);
+function compileRegexp(regexp: string, budget?: Re2Budget): RE2JS {
 	try {
-		return RE2JS.compile(regexp);
+		return compileRe2(regexp, budget);
 	} catch (error) {
 		const why = errorMessage(error).replace(/^error parsing regexp: /, "");
 		throw invalid(`Bad Regexp: error parsing regexp: ${why}`);
@@ -66,7 +63,8 @@ function compileRegexp(regexp: string): RE2JS {
 }
 
 function matchesOf(regexp: string, name: string): string[] {
-	const matcher = compileRegexp(regexp).matcher(name);
+	// The size was checked when the query was stored, maybe by a version or by Consul with another limit.
+	const matcher = compileRegexp(regexp, { left: Number.POSITIVE_INFINITY }).matcher(name);
 	if (!matcher.find()) return [];
 	return Array.from({ length: matcher.groupCount() + 1 }, (_, group) => matcher.group(group) ?? "");
 }

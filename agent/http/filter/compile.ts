@@ -1,6 +1,7 @@
-import { RE2JS } from "re2js";
+import type { RE2JS } from "re2js";
 import { DiscoError, errorMessage } from "../../../lib/errors.ts";
 import type { Encodable } from "../../../lib/json/index.ts";
+import { compileRe2, newRe2Budget, type Re2Budget } from "../../../lib/re2.ts";
 import type { Selectors, SelectorType } from "../../structs/index.ts";
 import type { Expression, Match } from "./syntax.ts";
 
@@ -10,24 +11,24 @@ export type Predicate = (value: Encodable) => boolean;
  * Compiles an expression for records with these fields. Fails with `FILTER_INVALID` for an unknown selector, for an operator that the
  * field does not support, and for a value that does not have the field's type.
  */
-export function compileFilter(expression: Expression, fields: Selectors): Predicate {
+export function compileFilter(expression: Expression, fields: Selectors, budget = newRe2Budget()): Predicate {
 	switch (expression.kind) {
 		case "and":
 		case "or": {
-			const left = compileFilter(expression.left, fields);
-			const right = compileFilter(expression.right, fields);
+			const left = compileFilter(expression.left, fields, budget);
+			const right = compileFilter(expression.right, fields, budget);
 			return expression.kind === "and"
 				? (value) => left(value) && right(value)
 				: (value) => left(value) || right(value);
 		}
 		case "not": {
-			const operand = compileFilter(expression.operand, fields);
+			const operand = compileFilter(expression.operand, fields, budget);
 			return (value) => !operand(value);
 		}
 		case "match": {
 			const type = typeAt({ fields }, expression.selector);
 			if (type === undefined) throw invalid(`Selector "${expression.selector.join(".")}" is not valid`);
-			const test = compileMatch(expression, type);
+			const test = compileMatch(expression, type, budget);
 			return (value) =>
 				holds(expression, { value, type: { fields } }, 0, (field) => test(field) !== expression.negated);
 		}
@@ -68,7 +69,7 @@ function memberOf(value: Encodable | undefined, name: string): Encodable | undef
 /** Tests a field's value, which is undefined if the answer omits an empty field. */
 type FieldTest = (field: Encodable | undefined) => boolean;
 
-function compileMatch(match: Match, type: SelectorType): FieldTest {
+function compileMatch(match: Match, type: SelectorType, budget: Re2Budget): FieldTest {
 	const value = match.value ?? "";
 	switch (match.operator) {
 		case "equal":
@@ -85,7 +86,7 @@ function compileMatch(match: Match, type: SelectorType): FieldTest {
 			return (field) => sizeOf(field) === 0;
 		case "matches": {
 			if (type !== "string") throw wrongOperator(match);
-			const pattern = regularExpression(value);
+			const pattern = regularExpression(value, budget);
 			return (field) => pattern.matcher(textOf(field)).find();
 		}
 	}
@@ -120,9 +121,9 @@ function equalTest(match: Match, type: SelectorType, value: string): FieldTest {
 	}
 }
 
-function regularExpression(pattern: string): RE2JS {
+function regularExpression(pattern: string, budget: Re2Budget): RE2JS {
 	try {
-		return RE2JS.compile(pattern);
+		return compileRe2(pattern, budget);
 	} catch (error) {
 		throw invalid(`Failed to compile regular expression ${JSON.stringify(pattern)}: ${errorMessage(error)}`);
 	}

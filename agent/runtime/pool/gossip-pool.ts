@@ -1,11 +1,11 @@
 import { randomBytes } from "node:crypto";
 import { join } from "node:path";
-import { RE2JS } from "re2js";
 import { keyReference } from "../../../lib/crypto/index.ts";
 import { type Address, type Clock, type Disk, type Network, type Random, shuffle } from "../../../lib/env/index.ts";
 import { DiscoError, errorCode, errorMessage } from "../../../lib/errors.ts";
 import { ipNetworks } from "../../../lib/ip-networks.ts";
 import type { Logger } from "../../../lib/log/index.ts";
+import { compileRe2 } from "../../../lib/re2.ts";
 import type { GossipConfig, RuntimeConfig } from "../../config/index.ts";
 import {
 	type Framing,
@@ -318,7 +318,7 @@ async function rejoin(serf: Serf, snapshot: PoolSnapshot | undefined, random: Ra
 
 function matchesRe2(expression: string, text: string): boolean {
 	try {
-		return RE2JS.compile(expression).matcher(text).find();
+		return compileRe2(expression).matcher(text).find();
 	} catch {
 		return false;
 	}

@@ -11,7 +11,7 @@ export const target: Target = {
 		'^geo-(.*?)-([^\\-]+?)$\ngeo-db-customer-master\n${match(1)}-${name.suffix} $${x} ${"}"}',
 		"\na\n${name.full}",
 	],
-	run(input) {
+	run(input, nextPass) {
 		const [regexp = "", name = "", ...rest] = input.toString().split("\n");
 		const text = rest.join("\n");
 		const failover = { nearestN: 0, datacenters: [text] };
@@ -28,6 +28,7 @@ export const target: Target = {
 		const query = { name: "geo", template, service } as unknown as PreparedQueryRecord;
 		const isRefusal = withCode("QUERY_INVALID");
 		const accepted = refused(() => assertTemplate(query) ?? true, isRefusal);
+		nextPass();
 		if (accepted === true) renderTemplate(query, name);
 	},
 };
