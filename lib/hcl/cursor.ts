@@ -60,8 +60,7 @@ export function createCursor(source: string, file: string): Cursor {
 		at: (expected) => text.startsWith(expected, offset),
 		take(pattern) {
 			pattern.lastIndex = offset;
-			const match = pattern.exec(text);
-			return match === null ? undefined : skip(match[0].length);
+			return pattern.test(text) ? skip(pattern.lastIndex - offset) : undefined;
 		},
 		skip,
 		get ended() {

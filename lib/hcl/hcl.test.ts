@@ -76,6 +76,7 @@ test.each<[string, string]>([
 
 test("nesting has a limit", () => {
 	expect(() => plain(`a = ${"[".repeat(200)}`)).toThrow("more than 100 objects and lists inside each other");
+	expect(() => plain(`${"a ".repeat(5000)}{}`)).toThrow("more than 100");
 	expect(() => plain("a {".repeat(5000))).toThrow("more than 100");
 });
 

@@ -40,6 +40,8 @@ function takeEntry(cursor: Cursor, depth: number): ConfigEntry {
 		const at = cursor.position();
 		const key = cursor.peek() === '"' ? takeHclString(cursor) : cursor.take(/[\p{L}_][\p{L}\p{Nd}_.-]*/uy);
 		if (key === undefined) break;
+		// Each label makes an object.
+		if (depth + keys.length > depthMax) throw tooDeep(cursor);
 		keys.push({ key, at });
 		skipBlanks(cursor);
 	}
@@ -62,7 +64,7 @@ function takeEntry(cursor: Cursor, depth: number): ConfigEntry {
 		const advice = cursor.peek() === ":" ? `; write ${asKey(key)} = ... (YAML is not supported)` : "";
 		throw cursor.fail(`expected "=" or "{" after the key ${quoteText(key)}, found ${found(cursor)}${advice}`);
 	}
-	let value: ConfigNode = takeObject(cursor, depth + 1);
+	let value: ConfigNode = takeObject(cursor, depth + keys.length);
 	for (const label of labels.reverse()) {
 		value = { kind: "object", entries: [{ key: label.key, at: label.at, value }], at: label.at };
 	}
@@ -74,8 +76,12 @@ function asKey(key: string): string {
 	return /^[\p{L}_][\p{L}\p{Nd}_.-]*$/u.test(key) ? key : quoteText(key);
 }
 
+function tooDeep(cursor: Cursor): Error {
+	return cursor.fail(`more than ${depthMax} objects and lists inside each other`);
+}
+
 function takeObject(cursor: Cursor, depth: number): ConfigObject {
-	if (depth > depthMax) throw cursor.fail(`more than ${depthMax} objects and lists inside each other`);
+	if (depth > depthMax) throw tooDeep(cursor);
 	const at = cursor.position();
 	cursor.skip(1);
 	const entries = takeEntries(cursor, depth);
@@ -85,7 +91,7 @@ function takeObject(cursor: Cursor, depth: number): ConfigObject {
 }
 
 function takeList(cursor: Cursor, depth: number): ConfigNode {
-	if (depth > depthMax) throw cursor.fail(`more than ${depthMax} objects and lists inside each other`);
+	if (depth > depthMax) throw tooDeep(cursor);
 	const at = cursor.position();
 	const items: ConfigNode[] = [];
 	cursor.skip(1);

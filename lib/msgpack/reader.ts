@@ -46,6 +46,11 @@ export class Reader {
 		return true;
 	}
 
+	/** Reads a byte that is not part of a value. */
+	byte(): number {
+		return this.#take8();
+	}
+
 	/** Returns the first byte of the next value, which determines its type. */
 	peek(): number {
 		return this.#peek();

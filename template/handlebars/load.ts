@@ -160,6 +160,8 @@ function namedPartials(
 /** Returns the names in `{{> name}}`, except for partials that the text itself defines inline. */
 function partialNames(engine: typeof Handlebars, name: string, text: string): readonly string[] {
 	refuseDeepNesting(name, text);
+	// Parsing takes most of the time of loading a template.
+	if (!/\{\{~?>/.test(text)) return [];
 	let program: hbs.AST.Program;
 	try {
 		program = engine.parse(text);

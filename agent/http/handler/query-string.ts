@@ -46,23 +46,28 @@ function queryOf(values: ReadonlyMap<string, readonly string[]>): Query {
 /** The query of a request without parameters. */
 export const noParameters = queryOf(new Map());
 
+const percent = 0x25;
+
+/**
+ * Decodes a name or value. Returns undefined for an invalid escape. Bytes that are not UTF-8, for example in a note from a Latin-1 terminal, become U+FFFD, as in Go's
+ * JSON. `decodeURIComponent` would throw for them, which takes too long if there are thousands of parameters.
+ */
 function resolved(text: string): string | undefined {
 	const spaced = text.includes("+") ? text.replaceAll("+", " ") : text;
 	if (!spaced.includes("%")) return spaced;
-	return decodePercent(spaced) ?? lossy(spaced);
+	if (/%(?![0-9a-f]{2})/i.test(spaced)) return undefined;
+	const bytes = Buffer.from(spaced);
+	let length = 0;
+	for (let at = 0; at < bytes.length; at++) {
+		const byte = bytes[at] as number;
+		bytes[length++] = byte === percent ? 16 * hexDigit(bytes[++at]) + hexDigit(bytes[++at]) : byte;
+	}
+	return bytes.toString("utf8", 0, length);
 }
 
-/**
- * Decodes valid escapes of bytes that are not UTF-8, for example in a note from a Latin-1 terminal. These bytes become U+FFFD, as in Go's
- * JSON.
- */
-function lossy(text: string): string | undefined {
-	if (/%(?![0-9a-f]{2})/i.test(text)) return undefined;
-	const bytes = Buffer.from(text, "utf8").toString("latin1");
-	const unescaped = bytes.replaceAll(/%([0-9a-f]{2})/gi, (_, hex: string) =>
-		String.fromCharCode(Number.parseInt(hex, 16)),
-	);
-	return Buffer.from(unescaped, "latin1").toString("utf8");
+/** Returns the value of the character code of a hexadecimal digit. */
+function hexDigit(code = 0): number {
+	return (code & 0x0f) + (code > 0x39 ? 9 : 0);
 }
 
 /** Decodes percent escapes. Returns undefined for an invalid escape, and for bytes that are not UTF-8. */

@@ -62,18 +62,20 @@ export function isConsulState(state: Uint8Array): boolean {
  * their number. Fails with `SNAPSHOT_INVALID`.
  */
 export function* consulStateRecords(state: Uint8Array, skipped: Map<string, number>): Generator<SnapshotRecord> {
-	const start = new Reader(state);
-	const { LastIndex: lastIndex } = header.read(start);
+	const reader = new Reader(state);
+	const { LastIndex: lastIndex } = header.read(reader);
 	const indexes = new IndexRows(lastIndex);
-	for (let at = start.offset; at < state.length; ) {
-		const number = (state[at] ?? 0) & ~consulSkippable;
-		const reader = new Reader(state, at + 1);
+	/** The number of records that were skipped, by their type. */
+	const counts = new Map<number, number>();
+	while (reader.leftBytes > 0) {
+		const at = reader.offset;
+		const number = reader.byte() & ~consulSkippable;
 		try {
 			const known = readers[number];
 			if (number === indexType) indexes.add(indexRow.read(reader));
 			else if (known === undefined) {
 				readValue(reader);
-				skipped.set(nameOf(number), (skipped.get(nameOf(number)) ?? 0) + 1);
+				counts.set(number, (counts.get(number) ?? 0) + 1);
 			} else {
 				for (const record of known(reader)) {
 					indexes.note(record);
@@ -87,8 +89,8 @@ export function* consulStateRecords(state: Uint8Array, skipped: Map<string, numb
 				`the snapshot cannot be read: record ${name} at byte ${at}: ${errorMessage(error)}`,
 			);
 		}
-		at = reader.offset;
 	}
+	for (const [number, count] of counts) skipped.set(nameOf(number), (skipped.get(nameOf(number)) ?? 0) + count);
 	yield* indexes.records();
 }
 

@@ -1,4 +1,5 @@
 // biome-ignore-all lint/suspicious/noTemplateCurlyInString: it is the syntax of the texts
+import { DiscoError } from "../../../lib/errors.ts";
 import { plainYaml, readYamlDocuments } from "../../../lib/yaml/index.ts";
 import { parseEnvFile } from "../../../registrator/sources/compose/env-file.ts";
 import type { ProjectFiles } from "../../../registrator/sources/compose/files.ts";
@@ -8,6 +9,7 @@ import { filesIn } from "../samples.ts";
 import { refused, type Target, withCode } from "../target.ts";
 
 const isExpected = withCode("SOURCE_INVALID", "SOURCE_UNREADABLE");
+const pathBytesMax = 4096;
 const lookup = (name: string) => (name.length > 3 ? undefined : name);
 
 /** Files of Docker Compose: variables (`.env`), and projects, in which every file that is named has the same text. */
@@ -17,13 +19,20 @@ export const target: Target = {
 		...filesIn("test/docker/compose-files", /\.(?:env|yaml)$/),
 		"export A=1\nB: \"x\\n$A ${C:-${D:+e}}\" # f\nG='$A'\nH\nI=${J:?no}",
 	],
-	async run(input) {
+	async run(input, nextPass) {
 		const text = input.toString();
 		refused(() => parseEnvFile(text, lookup, new Map()), isExpected);
+		nextPass();
 		refused(() => fillIn(text, lookup), isExpected);
+		/** Like a real file, this one is read in a later turn of the event loop, and cannot have a longer path than the system allows. */
+		const read = async (path: string, content: string) => {
+			if (path.length > pathBytesMax) throw new DiscoError("SOURCE_UNREADABLE", "name too long");
+			nextPass();
+			return content;
+		};
 		const files: ProjectFiles = {
-			readText: (path) => (path.endsWith("a") ? Promise.resolve(text) : Promise.resolve("services: {b: {image: c}}")),
-			readOptionalText: (path) => Promise.resolve(path.endsWith("/.env") ? "A=b" : text),
+			readText: (path) => read(path, path.endsWith("a") ? text : "services: {b: {image: c}}"),
+			readOptionalText: (path) => read(path, path.endsWith("/.env") ? "A=b" : text),
 			parse: (yaml, name) => readYamlDocuments(yaml, { name }).map(plainYaml),
 		};
 		await readProject(["/a"], { A: "1" }, files).catch((error: Error) => {

@@ -27,13 +27,14 @@ export const target: Target = {
 		"{{#if (eq 1 2)}}a{{else if true}}b{{~else}}c{{/if~}} {{! x }}{{!-- y --}}{{{{raw}}}} {{a}} {{{{/raw}}}}",
 		'{{#*inline "p"}}{{x}}{{/inline}}{{> p x="1"}}{{{toJSON (services)}}}{{lookup (services) 0}}{{env "HOME"}}\\{{a}}',
 	],
-	async run(input) {
+	async run(input, nextPass) {
 		const text = input.toString();
 		const template = await loadHandlebarsTemplate("t.hbs", text, config, world).catch((error: Error) => {
 			if ((error as { readonly code?: string }).code === "TEMPLATE_PARSE") return undefined;
 			throw error;
 		});
 		if (template === undefined) return;
+		nextPass();
 		let steps = 0;
 		const stopped = new Error("stopped");
 		const pacer = { due: () => ++steps > stepsMax, rest: () => Promise.reject(stopped) };

@@ -19,13 +19,17 @@ export const target: Target = {
 		yield `backend api\n${sectionText({ backend: "api", slots: 3, options: "check cookie {name}", servers })}\n\tserver b 10.0.0.2:80\n`;
 		yield 'check inter 2s cookie \'a b\' sni str("c\\"d") ssl verify none';
 	},
-	run(input) {
+	run(input, nextPass) {
 		const text = input.toString();
-		for (const parse of [parseInfo, parseBackends, parseServers])
+		for (const parse of [parseInfo, parseBackends, parseServers]) {
 			refused(() => parse(text), withCode("HAPROXY_ANSWER"));
+			nextPass();
+		}
 		parseServerOptions(text);
 		parseSections(text);
 		otherServers(text);
-		if (structureOf(structureOf(text)) !== structureOf(text)) throw new Error("the structure has another structure");
+		const structure = structureOf(text);
+		nextPass();
+		if (structureOf(structure) !== structure) throw new Error("the structure has another structure");
 	},
 };

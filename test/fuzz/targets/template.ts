@@ -9,13 +9,16 @@ const isExpected = withCode("TEMPLATE_PARSE", "TEMPLATE_EXECUTE");
 export const target: Target = {
 	bytesMax: 16 * 1024,
 	samples: () => [...recorded("template/gotext", "template").slice(0, 600), ...filesIn("examples", /\.ctmpl$/)],
-	run(input) {
+	run(input, nextPass) {
 		const text = input.toString();
 		const template = refused(() => parse({ name: "t", text, functions: engineFunctions }), isExpected);
 		if (template === undefined) return;
+		refused(() => template.execute({ functions: engineFunctions, budget: newBudget({ steps: 1000 }) }), isExpected);
+		nextPass();
 		const printed = String(template);
+		// As in Go, a text that ends with a brace is printed directly before the next action: `{ {{- 1}}` becomes `{{{1}}`.
+		if (printed.includes("{{{")) return;
 		const again = parse({ name: "t", text: printed, functions: engineFunctions });
 		if (String(again) !== printed) throw new Error(`${printed} becomes ${String(again)}`);
-		refused(() => template.execute({ functions: engineFunctions, budget: newBudget({ steps: 1000 }) }), isExpected);
 	},
 };
