@@ -1,14 +1,28 @@
-import { encode } from "dns-packet";
+import { type Answer, encode } from "dns-packet";
 import { expect, it } from "vitest";
-import { decodeReply } from "./decode-reply.ts";
+import { decodeAddresses } from "./decode-reply.ts";
 
-it("decodes a reply with the smallest question and record", () => {
-	const answers = [{ type: "NULL", name: ".", data: Buffer.alloc(0) } as const];
-	const reply = encode({ type: "response", questions: [{ type: "A", name: "." }], answers });
-	expect(decodeReply(reply)?.answers).toMatchObject(answers);
+const alias = { type: "CNAME", name: "a.example", data: "b.example" } as const;
+const address = { type: "A", name: "b.example", data: "10.0.0.1" } as const;
+const replyWith = (answers: Answer[], additionals: Answer[] = []) =>
+	encode({ type: "response", questions: [{ type: "A", name: alias.name }], answers, additionals });
+
+it("returns the addresses and aliases of the answer section, and leaves the reply as it is", () => {
+	const other: Answer = { type: "NSEC", name: "a.example", data: { nextDomain: "c.example", rrtypes: ["A"] } };
+	const reply = replyWith([alias, other, address], [address]);
+	const before = Buffer.from(reply);
+	expect(decodeAddresses(reply)).toMatchObject([alias, address]);
+	expect(reply).toEqual(before);
 });
 
-it("refuses a reply that announces more records than it can contain", () => {
-	const reply = Buffer.from("\0\x01\x80\0\0\0\x80\x01\0\0\0\0\0\0\x10duplicates\0\0!\0\x01", "latin1");
-	expect(decodeReply(reply)).toBeUndefined();
+it("reads the first 256 records", () => {
+	expect(decodeAddresses(replyWith(Array(300).fill(address)))).toHaveLength(256);
+});
+
+it("refuses a reply that announces more records than it contains, or has an address of the wrong size", () => {
+	const short = replyWith([address]);
+	short.writeUInt16BE(0x8001, 6);
+	const wrong = replyWith([address, address]);
+	wrong.writeUInt16BE(3, wrong.length - 6);
+	expect([short, wrong].map(decodeAddresses)).toEqual([undefined, undefined]);
 });

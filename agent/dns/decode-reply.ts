@@ -1,20 +1,47 @@
-import { type DecodedPacket, decode } from "dns-packet";
-import { headerBytes } from "./message.ts";
+import { type Answer, decode } from "dns-packet";
+import { headerBytes, skipName } from "./message.ts";
+import { recordType } from "./records.ts";
 
-/** Sizes with the root as the name, and without data. */
-const questionBytesMin = 5;
-const recordBytesMin = 11;
+/** Further records of a reply are ignored. */
+const answersMax = 256;
+/** Size of a question's type and class, and of a record's type, class, TTL and content length. */
+const questionFixedBytes = 4;
+const recordFixedBytes = 10;
+/** The type of records whose content has no structure (RFC 1035 section 3.3.10). */
+const nullType = 10;
+const addressBytes: Readonly<Record<number, number>> = { [recordType.A]: 4, [recordType.AAAA]: 16 };
 
-/** Decodes the reply of another DNS server. Returns undefined if it is malformed. */
-export function decodeReply(reply: Buffer): DecodedPacket | undefined {
-	if (reply.length < headerBytes) return undefined;
-	// dns-packet trusts the counts in the header, and can need more than 50 ms for a reply of 30 bytes.
-	const records = reply.readUInt16BE(6) + reply.readUInt16BE(8) + reply.readUInt16BE(10);
-	const bytesMin = headerBytes + reply.readUInt16BE(4) * questionBytesMin + records * recordBytesMin;
-	if (reply.length < bytesMin) return undefined;
+/**
+ * Returns the addresses and aliases in the reply of another DNS server to one question, or undefined if it is malformed. dns-packet gets only these, because it trusts
+ * the counts in the header, and can need half a second for other records.
+ */
+export function decodeAddresses(reply: Buffer): readonly Answer[] | undefined {
+	if (reply.length < headerBytes || reply.readUInt16BE(4) !== 1) return undefined;
+	const copy = Buffer.from(reply);
+	const count = Math.min(answersMax, reply.readUInt16BE(6));
+	copy.writeUInt16BE(count, 6);
+	copy.writeUInt32BE(0, 8);
+	let at: number | undefined = (skipName(copy, headerBytes) ?? copy.length) + questionFixedBytes;
+	for (let left = count; left > 0 && at !== undefined; left--) at = simplifyRecord(copy, at);
+	if (at === undefined) return undefined;
 	try {
-		return decode(reply);
+		return decode(copy).answers?.filter(({ type }) => type !== "NULL");
 	} catch {
 		return undefined;
 	}
+}
+
+/** Changes the type of a record to NULL unless it is an address or an alias. Returns its end, or undefined if it is malformed. */
+function simplifyRecord(packet: Buffer, start: number): number | undefined {
+	const fixed = skipName(packet, start);
+	if (fixed === undefined || fixed + recordFixedBytes > packet.length) return undefined;
+	const type = packet.readUInt16BE(fixed);
+	const content = fixed + recordFixedBytes;
+	const end = content + packet.readUInt16BE(content - 2);
+	if (end > packet.length) return undefined;
+	if (type === recordType.CNAME) return skipName(packet, content) === end ? end : undefined;
+	const size = addressBytes[type];
+	if (size !== undefined) return content + size === end ? end : undefined;
+	packet.writeUInt16BE(nullType, fixed);
+	return end;
 }

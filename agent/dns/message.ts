@@ -138,7 +138,7 @@ function readEdns(packet: Buffer, start: number): Edns | undefined | "malformed"
 }
 
 /** Returns the end of a name. Pointers are not followed, so their targets do not matter. */
-function skipName(packet: Buffer, start: number): number | undefined {
+export function skipName(packet: Buffer, start: number): number | undefined {
 	let at = start;
 	for (;;) {
 		const length = packet[at];

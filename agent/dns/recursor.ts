@@ -5,7 +5,7 @@ import { errorMessage } from "../../lib/errors.ts";
 import { parseIpAddress } from "../../lib/ip-address.ts";
 import type { Logger } from "../../lib/log/index.ts";
 import type { DnsConfig } from "../config/index.ts";
-import { decodeReply } from "./decode-reply.ts";
+import { decodeAddresses } from "./decode-reply.ts";
 import { headerBytes, type QueryMessage } from "./message.ts";
 import { type DnsRecord, isEncodableName, recordType, responseCode } from "./records.ts";
 
@@ -106,7 +106,7 @@ function addressQuestion(name: string): Buffer {
 
 /** Returns a reply's addresses and aliases in their order. Leaves out other records, and names that cannot be sent. */
 function readRecords(reply: Buffer): readonly DnsRecord[] {
-	return (decodeReply(reply)?.answers ?? []).flatMap((answer): DnsRecord[] => {
+	return (decodeAddresses(reply) ?? []).flatMap((answer): DnsRecord[] => {
 		const owner = withoutRootDot(answer.name);
 		if (!isEncodableName(owner)) return [];
 		if (answer.type === "CNAME") {

@@ -1,6 +1,6 @@
-import { decode, encode } from "dns-packet";
+import { type DecodedPacket, decode, encode } from "dns-packet";
 import { compressNames } from "../../../agent/dns/compress-names.ts";
-import { decodeReply } from "../../../agent/dns/decode-reply.ts";
+import { decodeAddresses } from "../../../agent/dns/decode-reply.ts";
 import { decodeQuery, encodeResponse } from "../../../agent/dns/message.ts";
 import { parseName, zoneNameOf } from "../../../agent/dns/name.ts";
 import { responseCode } from "../../../agent/dns/records.ts";
@@ -32,18 +32,36 @@ export const target: Target = {
 		} as never;
 		yield encode({ type: "query", id: 1, questions: [{ type: "A", name: address.name }], additionals: [edns] });
 	},
-	run(input) {
+	run(input, nextPass) {
 		const decoded = decodeQuery(input);
 		if (decoded.kind === "query") checkQuery(input, decoded.query);
-		if (input.length >= 12) checkReply(input);
+		if (input.length < 12) return;
+		nextPass();
+		const addresses = decodeAddresses(input);
+		nextPass();
+		checkReply(input, addresses);
 	},
 };
+
+/** The package is slow with large packets and large counts, so these are not compared. */
+const comparedBytesMax = 1024;
+const comparedCountMax = 16;
+
+function reference(packet: Buffer): DecodedPacket | undefined {
+	const isSlow =
+		packet.length > comparedBytesMax || [4, 6, 8, 10].some((at) => packet.readUInt16BE(at) > comparedCountMax);
+	if (isSlow) return undefined;
+	return refused(
+		() => decode(packet),
+		() => true,
+	);
+}
 
 type Query = Extract<ReturnType<typeof decodeQuery>, { readonly kind: "query" }>["query"];
 
 function checkQuery(input: Buffer, query: Query): void {
 	const { question } = query;
-	const expected = decodeReply(input)?.questions?.[0]?.name;
+	const expected = reference(input)?.questions?.[0]?.name;
 	if (expected !== undefined && question.name !== (expected === "." ? "" : expected))
 		throw new Error(`the name is ${question.name} instead of ${expected}`);
 	const zone = zoneNameOf(question.name, ["consul"]);
@@ -61,11 +79,15 @@ function checkQuery(input: Buffer, query: Query): void {
 	if (reply === undefined || decode(reply).id !== query.id) throw new Error("the reply cannot be read");
 }
 
-function checkReply(input: Buffer): void {
-	const before = decodeReply(input);
+function checkReply(input: Buffer, addresses: ReturnType<typeof decodeAddresses>): void {
+	const before = reference(input);
 	const compressed = compressNames(Buffer.from(input));
 	if (compressed.length > input.length) throw new Error("compression makes the reply larger");
 	if (before === undefined) return;
+	const expected = before.answers?.filter(({ type }) => type === "A" || type === "AAAA" || type === "CNAME");
+	// The reference ignores the length of the content of most records, so it can find other ones after them.
+	const isComparable = addresses !== undefined && expected?.length === before.answers?.length;
+	if (isComparable && JSON.stringify(addresses) !== JSON.stringify(expected)) throw new Error("the addresses differ");
 	const after = decode(compressed);
 	if (JSON.stringify(after.answers) !== JSON.stringify(before.answers))
 		throw new Error("compression changes the reply");
