@@ -1,4 +1,5 @@
 import { DiscoError } from "../errors.ts";
+import { type Reader, readNumber } from "./number.ts";
 
 /** A parsed JSON value. Integers beyond 2^53 with up to 1,000 digits are bigint. If a name is repeated, its last value is used. */
 export type Json = string | number | bigint | boolean | null | readonly Json[] | ReadonlyMap<string, Json>;
@@ -33,11 +34,6 @@ export function jsonMistake(text: string): { readonly offset: number; readonly r
 	}
 }
 
-interface Reader {
-	readonly text: string;
-	at: number;
-}
-
 function readValue(reader: Reader, depth: number): Json {
 	if (depth > depthMax) throw new DiscoError("JSON_INVALID", `nested deeper than ${depthMax} levels`);
 	skipSpace(reader);
@@ -57,19 +53,25 @@ function readValue(reader: Reader, depth: number): Json {
 			return readWord(reader, "false", false);
 		case "n":
 			return readWord(reader, "null", null);
-		default:
-			return readNumber(reader);
+		default: {
+			const number = readNumber(reader);
+			if (number === undefined) throw unexpected(reader, "looking for beginning of value");
+			return number;
+		}
 	}
 }
 
+/** All empty objects are this one, because a map takes 200 bytes for two characters. */
+const emptyObject: ReadonlyMap<string, Json> = new Map();
+
 function readObject(reader: Reader, depth: number): ReadonlyMap<string, Json> {
-	const members = new Map<string, Json>();
 	reader.at++;
 	skipSpace(reader);
 	if (reader.text[reader.at] === "}") {
 		reader.at++;
-		return members;
+		return emptyObject;
 	}
+	const members = new Map<string, Json>();
 	for (;;) {
 		skipSpace(reader);
 		if (reader.text[reader.at] !== '"') throw unexpected(reader, "looking for beginning of object key string");
@@ -108,20 +110,28 @@ function readArray(reader: Reader, depth: number): readonly Json[] {
 	return items;
 }
 
+/** V8 copies slices up to this length. */
+const copiedLengthMax = 12;
+
 function readString(reader: Reader): string {
 	const start = reader.at;
 	let end = start + 1;
+	let hasEscape = false;
 	for (; ; end++) {
 		const code = reader.text.charCodeAt(end);
 		if (Number.isNaN(code)) throw cutOff();
 		if (code === 0x22) break;
-		if (code === 0x5c) end++;
-		else if (code < 0x20) {
+		if (code === 0x5c) {
+			end++;
+			hasEscape = true;
+		} else if (code < 0x20) {
 			reader.at = end;
 			throw unexpected(reader, "in string literal");
 		}
 	}
 	reader.at = end + 1;
+	// Longer slices would keep the whole text in memory.
+	if (!hasEscape && end - start <= copiedLengthMax) return reader.text.slice(start + 1, end);
 	const literal = reader.text.slice(start, end + 1);
 	try {
 		const parsed: unknown = JSON.parse(literal);
@@ -132,7 +142,8 @@ function readString(reader: Reader): string {
 }
 
 function readWord<Value>(reader: Reader, word: string, value: Value): Value {
-	for (const [offset, character] of [...word].entries()) {
+	for (let offset = 0; offset < word.length; offset++) {
+		const character = word[offset];
 		if (reader.text[reader.at + offset] !== character) {
 			reader.at += offset;
 			throw unexpected(reader, `in literal ${word} (expecting '${character}')`);
@@ -140,20 +151,6 @@ function readWord<Value>(reader: Reader, word: string, value: Value): Value {
 	}
 	reader.at += word.length;
 	return value;
-}
-
-/** Longer integers are treated as infinite, because converting many digits takes a time that grows faster than their number. */
-const digitsMax = 1000;
-
-function readNumber(reader: Reader): number | bigint {
-	const pattern = /-?(?:0|[1-9]\d*)(\.\d+)?([eE][+-]?\d+)?/y;
-	pattern.lastIndex = reader.at;
-	const match = pattern.exec(reader.text);
-	if (match === null) throw unexpected(reader, "looking for beginning of value");
-	reader.at = pattern.lastIndex;
-	const value = Number(match[0]);
-	const isInteger = match[1] === undefined && match[2] === undefined && match[0].length <= digitsMax;
-	return isInteger && !Number.isSafeInteger(value) ? BigInt(match[0]) : value;
 }
 
 function skipSpace(reader: Reader): void {

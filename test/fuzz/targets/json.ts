@@ -2,6 +2,9 @@ import { encodeJson, jsonMistake, parseFirstJson } from "../../../lib/json/index
 import { filesIn } from "../samples.ts";
 import { refused, type Target, withCode } from "../target.ts";
 
+/** Larger inputs are only parsed, because the reference and the encoder need more time than the parser. */
+const comparedMax = 64 * 1024;
+
 /** Bodies of requests. `JSON.parse` is the reference. */
 export const target: Target = {
 	bytesMax: 512 * 1024,
@@ -16,6 +19,7 @@ export const target: Target = {
 		nextPass();
 		const mistake = jsonMistake(text);
 		if (mistake !== undefined && mistake.offset > text.length) throw new Error("the mistake is behind the end");
+		if (input.length > comparedMax) return;
 		nextPass();
 		const isStandard =
 			refused(
@@ -26,12 +30,10 @@ export const target: Target = {
 		if (isStandard !== (mistake === undefined) && !isTooDeep)
 			throw new Error(`JSON.parse disagrees: ${mistake?.reason}`);
 		if (!isStandard || mine === undefined) return;
-		nextPass();
 		const standard: unknown = JSON.parse(text);
 		if (typeof standard === "string" && standard !== mine) throw new Error("the strings differ");
 		nextPass();
 		const encoded = encodeJson(mine);
-		nextPass();
 		const again = parseFirstJson(encoded);
 		nextPass();
 		if (encodeJson(again) !== encoded) throw new Error("the value changes");

@@ -1,0 +1,61 @@
+/** Longer integers are treated as infinite, because converting many digits takes a time that grows faster than their number. */
+const digitsMax = 1000;
+/** Integers with this many digits and these powers of ten are exact, so their quotient is rounded correctly. */
+const exactDigitsMax = 15;
+const exactPowers = Array.from({ length: exactDigitsMax }, (_, exponent) => Number(`1e${exponent}`));
+
+const code = { plus: 0x2b, minus: 0x2d, point: 0x2e, zero: 0x30, nine: 0x39, upperE: 0x45, lowerE: 0x65 } as const;
+
+/** A position in a text. */
+export interface Reader {
+	readonly text: string;
+	at: number;
+}
+
+/**
+ * Reads the longest JSON number at the position, or returns undefined if there is none. Integers beyond 2^53 are bigint. It computes short numbers itself, because a
+ * body can contain a hundred thousand of them.
+ */
+export function readNumber(reader: Reader): number | bigint | undefined {
+	const { text, at: start } = reader;
+	const first = text.charCodeAt(start) === code.minus ? start + 1 : start;
+	const wholeEnd = text.charCodeAt(first) === code.zero ? first + 1 : digitsEnd(text, first);
+	if (wholeEnd === first) return undefined;
+	const fractionDigits = text.charCodeAt(wholeEnd) === code.point ? digitsEnd(text, wholeEnd + 1) - wholeEnd - 1 : 0;
+	const fractionEnd = fractionDigits === 0 ? wholeEnd : wholeEnd + 1 + fractionDigits;
+	const end = exponentEnd(text, fractionEnd);
+	reader.at = end;
+	if (end === fractionEnd && wholeEnd - first + fractionDigits <= exactDigitsMax) {
+		const size = digitsValue(text, first, end) / (exactPowers[fractionDigits] as number);
+		return first === start ? size : -size;
+	}
+	const written = text.slice(start, end);
+	const value = Number(written);
+	return end === wholeEnd && written.length <= digitsMax && !Number.isSafeInteger(value) ? BigInt(written) : value;
+}
+
+function digitsEnd(text: string, from: number): number {
+	let end = from;
+	while (end < text.length && text.charCodeAt(end) >= code.zero && text.charCodeAt(end) <= code.nine) end++;
+	return end;
+}
+
+/** Returns `from` if no exponent begins there. */
+function exponentEnd(text: string, from: number): number {
+	const letter = text.charCodeAt(from);
+	if (letter !== code.lowerE && letter !== code.upperE) return from;
+	const sign = text.charCodeAt(from + 1);
+	const first = sign === code.plus || sign === code.minus ? from + 2 : from + 1;
+	const end = digitsEnd(text, first);
+	return end === first ? from : end;
+}
+
+/** Returns the integer that the digits form without their point. */
+function digitsValue(text: string, from: number, to: number): number {
+	let value = 0;
+	for (let at = from; at < to; at++) {
+		const digit = text.charCodeAt(at);
+		if (digit !== code.point) value = 10 * value + (digit - code.zero);
+	}
+	return value;
+}
