@@ -62,7 +62,12 @@ function compileRegexp(regexp: string, budget?: Re2Budget): RE2JS {
 	}
 }
 
+/** Matching takes time for each character. Names in DNS have at most 253. */
+const nameLengthMax = 512;
+
 function matchesOf(regexp: string, name: string): string[] {
+	if (name.length > nameLengthMax)
+		throw new DiscoError("QUERY_INVALID", `the name for a template is longer than ${nameLengthMax} characters`);
 	// The size was checked when the query was stored, maybe by a version or by Consul with another limit.
 	const matcher = compileRegexp(regexp, { left: Number.POSITIVE_INFINITY }).matcher(name);
 	if (!matcher.find()) return [];

@@ -29,6 +29,10 @@ export const target: Target = {
 		const isRefusal = withCode("QUERY_INVALID");
 		const accepted = refused(() => assertTemplate(query) ?? true, isRefusal);
 		nextPass();
-		if (accepted === true) renderTemplate(query, name);
+		if (accepted === true)
+			refused(
+				() => renderTemplate(query, name),
+				({ message }) => message.startsWith("the name"),
+			);
 	},
 };
