@@ -1,6 +1,7 @@
 import fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import {
+	bodyValue,
 	boolean,
 	durationMs,
 	encodeJson,
@@ -64,6 +65,13 @@ describe("parseFirstJson", () => {
 
 	it("reads only the first value and keeps big integers", () => {
 		expect(parseFirstJson('{"a":18446744073709551615} trailing')).toEqual(new Map([["a", 18446744073709551615n]]));
+	});
+
+	it("refuses a body with too many values, but not other texts", () => {
+		const list = (count: number) => JSON.stringify(Array(count).fill(0));
+		expect(bodyValue(list(131_071))).toHaveLength(131_071);
+		expect(() => bodyValue(list(131_072))).toThrow("more than 131072 values");
+		expect(parseFirstJson(list(131_072))).toHaveLength(131_072);
 	});
 
 	it("agrees with JSON.parse on every value", () => {

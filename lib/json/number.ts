@@ -7,7 +7,7 @@ const exactPowers = Array.from({ length: exactDigitsMax }, (_, exponent) => Numb
 const code = { plus: 0x2b, minus: 0x2d, point: 0x2e, zero: 0x30, nine: 0x39, upperE: 0x45, lowerE: 0x65 } as const;
 
 /** A position in a text. */
-export interface Reader {
+export interface Position {
 	readonly text: string;
 	at: number;
 }
@@ -16,7 +16,7 @@ export interface Reader {
  * Reads the longest JSON number at the position, or returns undefined if there is none. Integers beyond 2^53 are bigint. It computes short numbers itself, because a
  * body can contain a hundred thousand of them.
  */
-export function readNumber(reader: Reader): number | bigint | undefined {
+export function readNumber(reader: Position): number | bigint | undefined {
 	const { text, at: start } = reader;
 	const first = text.charCodeAt(start) === code.minus ? start + 1 : start;
 	const wholeEnd = text.charCodeAt(first) === code.zero ? first + 1 : digitsEnd(text, first);

@@ -1,5 +1,5 @@
 import { DiscoError } from "../errors.ts";
-import { type Reader, readNumber } from "./number.ts";
+import { type Position, readNumber } from "./number.ts";
 
 /** A parsed JSON value. Integers beyond 2^53 with up to 1,000 digits are bigint. If a name is repeated, its last value is used. */
 export type Json = string | number | bigint | boolean | null | readonly Json[] | ReadonlyMap<string, Json>;
@@ -10,10 +10,10 @@ const depthMax = 200;
 /**
  * Returns the first JSON value of `text` and ignores what follows it, as Go's `json.Decoder` does. Fails with `JSON_INVALID`. The
  * message is `EOF` if there is only whitespace, `unexpected EOF` if the value is incomplete, and otherwise names the unexpected
- * character and its position.
+ * character and its position. It also fails if the value consists of more than `valuesMax` values.
  */
-export function parseFirstJson(text: string): Json {
-	const state: Reader = { text, at: 0 };
+export function parseFirstJson(text: string, valuesMax = Number.POSITIVE_INFINITY): Json {
+	const state: Reader = { text, at: 0, values: 0, valuesMax };
 	skipSpace(state);
 	if (state.at >= text.length) throw new DiscoError("JSON_INVALID", "EOF");
 	return readValue(state, 0);
@@ -21,7 +21,7 @@ export function parseFirstJson(text: string): Json {
 
 /** Returns the first mistake in a JSON text, which must be a single value, with its position in UTF-16 units. */
 export function jsonMistake(text: string): { readonly offset: number; readonly reason: string } | undefined {
-	const reader: Reader = { text, at: 0 };
+	const reader: Reader = { text, at: 0, values: 0, valuesMax: Number.POSITIVE_INFINITY };
 	try {
 		readValue(reader, 0);
 		skipSpace(reader);
@@ -34,8 +34,15 @@ export function jsonMistake(text: string): { readonly offset: number; readonly r
 	}
 }
 
+interface Reader extends Position {
+	/** The number of values that were read. */
+	values: number;
+	readonly valuesMax: number;
+}
+
 function readValue(reader: Reader, depth: number): Json {
 	if (depth > depthMax) throw new DiscoError("JSON_INVALID", `nested deeper than ${depthMax} levels`);
+	if (++reader.values > reader.valuesMax) throw new DiscoError("JSON_INVALID", `more than ${reader.valuesMax} values`);
 	skipSpace(reader);
 	const character = reader.text[reader.at];
 	switch (character) {

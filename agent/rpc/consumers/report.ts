@@ -106,7 +106,12 @@ const reportBody = objectOf(
 
 /** Reads a report that another agent has encoded as JSON. Fails with `JSON_FIELD_INVALID`. */
 export function decodeReport(encoded: string): ConsumerReport {
-	const { Node: node, Clients: clients = [], Tools: tools = [], SentMs: sentMs } = decodeBody(encoded, reportBody);
+	const {
+		Node: node,
+		Clients: clients = [],
+		Tools: tools = [],
+		SentMs: sentMs,
+	} = decodeBody(encoded, reportBody, Number.POSITIVE_INFINITY);
 	return {
 		Node: short(node),
 		Clients: clients.map((client) => ({

@@ -1,4 +1,4 @@
-import { encodeJson, jsonMistake, parseFirstJson } from "../../../lib/json/index.ts";
+import { bodyValue, encodeJson, jsonMistake, parseFirstJson } from "../../../lib/json/index.ts";
 import { filesIn } from "../samples.ts";
 import { refused, type Target, withCode } from "../target.ts";
 
@@ -7,7 +7,7 @@ const comparedMax = 64 * 1024;
 
 /** Bodies of requests. `JSON.parse` is the reference. */
 export const target: Target = {
-	bytesMax: 512 * 1024,
+	bytesMax: 4 * 1024 * 1024,
 	samples: () => [
 		'{"Name": "web", "Port": 80, "Tags": ["a", "\\u00e9\\n"], "Meta": {"a": "b"}, "Check": null, "X": [true, false, -1.5e3]}',
 		"[1, 18446744073709551615, 0.1, []]",
@@ -15,11 +15,13 @@ export const target: Target = {
 	],
 	run(input, nextPass) {
 		const text = input.toString();
+		refused(() => bodyValue(text), withCode("JSON_INVALID"));
+		if (input.length > comparedMax) return;
+		nextPass();
 		const mine = refused(() => parseFirstJson(text), withCode("JSON_INVALID"));
 		nextPass();
 		const mistake = jsonMistake(text);
 		if (mistake !== undefined && mistake.offset > text.length) throw new Error("the mistake is behind the end");
-		if (input.length > comparedMax) return;
 		nextPass();
 		const isStandard =
 			refused(
