@@ -7,10 +7,7 @@ import { type Block, KnownBlocks, nextBlock } from "./encoded-blocks.ts";
 import { EncodingTurns } from "./encoding-turns.ts";
 import { gzipPieces } from "./gzip-pieces.ts";
 
-/**
- * Time after which encoding gives other tasks a turn. A new connection needs about three turns until its request is answered, so it can wait for
- * three slices.
- */
+/** Time after which encoding gives other tasks a turn. */
 const sliceMs = 1;
 /** Lists with up to as many items and about as much text are encoded immediately. */
 const shortList = { items: 32, characters: 128 * 1024 };

@@ -1,3 +1,5 @@
+import { afterOthers } from "./after-others.ts";
+
 /** Number of answers that are encoded in one turn of the event loop. Each slice takes about two milliseconds. */
 const slicesPerTurn = 2;
 /** Maximum size of all answers that are being encoded or compressed. Above it, only the oldest one continues. */
@@ -39,7 +41,7 @@ export class EncodingTurns {
 	#schedule(): void {
 		if (this.#isScheduled || this.#waiting.size === 0) return;
 		this.#isScheduled = true;
-		setImmediate(this.#run);
+		afterOthers(this.#run);
 	}
 
 	readonly #run = (): void => {

@@ -39,7 +39,7 @@ it("sends the answers of several clients in turns", async () => {
 	const clients = [client("a"), client("b")];
 	for (const each of clients) writePaced(each, body, () => each.end());
 	await Promise.all(clients.map((each) => once(each, "finish")));
-	expect(order.join("")).toBe("abababab");
+	expect(order.join("")).toBe("ab".repeat(8));
 });
 
 it("forgets answers that node:http could not send before the connection closed", async () => {

@@ -1,13 +1,14 @@
 import type { Writable } from "node:stream";
 import { Fifo } from "../../../lib/fair-queue/index.ts";
+import { afterOthers } from "./after-others.ts";
 import { type EncodedBody, piecesOf } from "./encode-body.ts";
 
 /** Answers up to this size are written in one piece. */
 const smallBytesMax = 512 * 1024;
 /** Amount of data that is written before other tasks get a turn. The system copies it within about a millisecond. */
 const bytesPerTurn = 2 * 1024 * 1024;
-/** Maximum size of a piece. */
-const pieceBytesMax = 1024 * 1024;
+/** Size of a piece. The system continues to copy it whenever its client has read something, so it must be small if there are many clients. */
+const pieceBytes = 512 * 1024;
 /** Maximum size of all large answers that are being sent. An answer for several clients counts once. */
 const sendingBytesMax = 512 * 1024 * 1024;
 
@@ -30,7 +31,6 @@ interface Sending {
 /** The number of clients to which each answer is being sent, by its first part. */
 const clientCounts = new Map<unknown, number>();
 let sendingBytes = 0;
-let sendingCount = 0;
 const ready = new Fifo<Sending>();
 let isScheduled = false;
 
@@ -60,7 +60,6 @@ export function writePaced(
 	const count = clientCounts.get(keyOf(body)) ?? 0;
 	clientCounts.set(keyOf(body), count + 1);
 	if (count === 0) sendingBytes += body.byteLength;
-	sendingCount++;
 	const sending: Sending = {
 		...{ to, connection, head, body, parts: piecesOf(body.content), onEnd, part: 0, offset: 0, isReleased: false },
 		onClose: () => release(sending),
@@ -74,7 +73,6 @@ function release(sending: Sending): void {
 	sending.isReleased = true;
 	const { body, connection, onClose } = sending;
 	connection.off("close", onClose);
-	sendingCount--;
 	const count = clientCounts.get(keyOf(body)) ?? 1;
 	if (count > 1) {
 		clientCounts.set(keyOf(body), count - 1);
@@ -92,22 +90,20 @@ function proceed(sending: Sending): void {
 	ready.push(sending);
 	if (isScheduled) return;
 	isScheduled = true;
-	setImmediate(writeSome);
+	afterOthers(writeSome);
 }
 
 function writeSome(): void {
-	// The system continues to copy a piece whenever its client has read something, so many clients get small ones.
-	const pieceBytes = Math.min(pieceBytesMax, Math.max(smallBytesMax, Math.floor(bytesPerTurn / sendingCount)));
 	for (let left = bytesPerTurn; left > 0; left -= pieceBytes) {
 		const sending = ready.shift();
 		if (sending === undefined) break;
-		writeNext(sending, pieceBytes);
+		writeNext(sending);
 	}
 	isScheduled = ready.length > 0;
-	if (isScheduled) setImmediate(writeSome);
+	if (isScheduled) afterOthers(writeSome);
 }
 
-function writeNext(sending: Sending, pieceBytes: number): void {
+function writeNext(sending: Sending): void {
 	const { to, connection, head, onEnd } = sending;
 	if (sending.isReleased || connection.destroyed || to.destroyed || !to.writable) {
 		release(sending);
