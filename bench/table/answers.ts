@@ -3,7 +3,7 @@ import { instancePut, putAll } from "../fill.ts";
 import { getsPerSecond, putsPerSecond, questionsPerSecond } from "../load.ts";
 import { cpuMs } from "../process-figures.ts";
 import { wake } from "../wake.ts";
-import { inTurns, type Row, type Sample, type Stage } from "./rows.ts";
+import { inTurns, type Row, type Sample, type Stage, shortTimeFactor } from "./rows.ts";
 
 /** Measures one agent with a load of this many seconds. */
 type Measure = (agent: Agent, seconds: number) => Promise<Sample>;
@@ -31,7 +31,7 @@ function woken(count: number): AnswerRow {
 		name: `wake-${count}`,
 		label: `a PUT wakes ${count.toLocaleString("en-US")} blocking queries, until the last one`,
 		unit: "ms",
-		durationS: 25,
+		durationS: 90,
 		async measure(agent) {
 			const { lastMs, cpuMs: processorMs } = await wake(agent, count);
 			return { value: lastMs, processorMs };
@@ -85,7 +85,8 @@ export const answers: Stage = {
 			const sides = { disco: await start("disco", "127.31.0.1"), peer: await start("consul", "127.31.0.2") };
 			for (const row of rows) {
 				if (!wanted.includes(row) || !run.hasTime(row)) continue;
-				await run.measure(row, () => inTurns(run.rounds, sides, (agent) => row.measure(agent, run.seconds)));
+				const rounds = row.unit === "ms" ? shortTimeFactor * run.rounds : run.rounds;
+				await run.measure(row, () => inTurns(rounds, sides, (agent) => row.measure(agent, run.seconds)));
 			}
 		} finally {
 			for (const agent of open) await agent.close();

@@ -9,6 +9,9 @@ export interface Row {
 	readonly durationS: number;
 }
 
+/** Single times of some milliseconds vary much more than rates, so their rows have this many times as many rounds. */
+export const shortTimeFactor = 5;
+
 export type Unit = "per second" | "ms" | "MB";
 
 /** One measurement of one program. */
