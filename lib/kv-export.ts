@@ -36,7 +36,11 @@ export function parseExport(data: string, name: string): readonly KvEntry[] {
 function decoded(data: string, name: string): readonly Decoded<typeof entryFields>[] {
 	try {
 		const lines = objectLines(data);
-		if (lines !== undefined) return decodeEntries(lines.map(parseFirstJson), "");
+		if (lines !== undefined)
+			return decodeEntries(
+				lines.map((line) => parseFirstJson(line)),
+				"",
+			);
 		const json = parseFirstJson(data);
 		requireEnd(data);
 		// A watch prints a single key as an object.

@@ -11,5 +11,5 @@ export function decodeBody<Value>(text: string, decode: Decoder<Value>, valuesMa
 
 /** Returns the first JSON value of a body. `null` counts as an empty object, because in Go it leaves every field unchanged. */
 export function bodyValue(text: string, valuesMax = bodyValuesMax): Json {
-	return parseFirstJson(text, valuesMax) ?? new Map<string, Json>();
+	return parseFirstJson(text, { valuesMax }) ?? new Map<string, Json>();
 }

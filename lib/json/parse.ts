@@ -12,7 +12,10 @@ const depthMax = 200;
  * message is `EOF` if there is only whitespace, `unexpected EOF` if the value is incomplete, and otherwise names the unexpected
  * character and its position. It also fails if the value consists of more than `valuesMax` values.
  */
-export function parseFirstJson(text: string, valuesMax = Number.POSITIVE_INFINITY): Json {
+export function parseFirstJson(
+	text: string,
+	{ valuesMax }: { readonly valuesMax: number } = { valuesMax: Number.POSITIVE_INFINITY },
+): Json {
 	const state: Reader = { text, at: 0, values: 0, valuesMax };
 	skipSpace(state);
 	if (state.at >= text.length) throw new DiscoError("JSON_INVALID", "EOF");
