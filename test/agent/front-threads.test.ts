@@ -27,7 +27,6 @@ const clockOf = (factor: number) => ({
 	...nodeClock,
 	after: (delayMs: number, done: () => void) => nodeClock.after(delayMs / factor, done),
 });
-const fast = clockOf(50);
 /** The program of a front thread that hangs on demand. */
 const canHang = new URL("../support/hanging-thread.mjs", import.meta.url);
 const failing = new URL("../support/failing-thread.mjs", import.meta.url);
@@ -209,7 +208,7 @@ describe("front threads", () => {
 		const lines: string[] = [];
 		const log = (level: string) => (text: string) => void lines.push(`${level} ${text}`);
 		const logger = { ...silentLogger, warn: log("warn"), debug: log("debug"), error: log("error") };
-		const { port } = await agent({}, { frontThreads: 2, frontProgram: failing, clock: fast, logger });
+		const { port } = await agent({}, { frontThreads: 2, frontProgram: failing, clock: clockOf(5), logger });
 		expect(await new RawClient(port).send(request("GET /v1/kv/a")).answer()).toMatch(/^HTTP\/1.1 404 /);
 		await eventually("three attempts", () => lines.length >= 3);
 		expect(lines[0]).toMatch(/^warn a front thread failed: no use; the other threads answer/);
