@@ -57,7 +57,7 @@ export default defineConfig({
 					sequence: { groupOrder: 1 },
 					include: ["test/**/*.test.ts"],
 					exclude: ["test/docker/**", "test/conformance/**", "test/fuzz/**", "node_modules/**"],
-					// Many real programs share two cores here; what needed the second attempt is printed by scripts/test.mjs.
+					// Many real programs share two cores here. `npm test` repeats failed files after all lanes instead (scripts/second-attempts.mjs).
 					retry: 1,
 					testTimeout: 120_000,
 					hookTimeout: 120_000,

@@ -5,6 +5,7 @@ import { spawn } from "node:child_process";
 import { createWriteStream, existsSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync } from "node:fs";
 import { cpus, tmpdir } from "node:os";
 import { join, resolve } from "node:path";
+import { afterSecondAttempts, filesToRepeat } from "./second-attempts.mjs";
 
 const ci = Boolean(process.env.CI);
 
@@ -82,6 +83,7 @@ const token = "2b778dd9-f5f1-6f29-b4b4-9a5fa948757a";
 /** An agent with access control that denies by default. Unlike the agents above, it is not in dev mode, and has front threads. */
 const guarded = (host, name, tokens) => ({
 	host,
+	folder: join(logs, name),
 	command: [
 		process.execPath,
 		"dist/disco.js",
@@ -146,7 +148,7 @@ const lanes = {
 	package: [{ name: "package", command: ["bash", "scripts/package-check.sh"], environment: certificatesOfNpm }],
 	unit: [{ name: "unit", command: vitest("unit"), vitest: true }],
 	sim: [{ name: "sim", command: vitest("sim"), vitest: true }],
-	e2e: [{ name: "e2e", command: vitest("e2e"), vitest: true }],
+	e2e: [{ name: "e2e", command: [...vitest("e2e"), "--retry=0"], vitest: true, repeatsFiles: true }],
 	http: [
 		replayHttp("127.21.0.1", "dev", 0),
 		// The answers have to be the same with front threads.
@@ -275,6 +277,8 @@ const lanes = {
 const longest = ["docker", "e2e"];
 
 const results = [];
+/** The results of failed steps, each with the functions that repeat it. */
+const secondAttempts = new Map();
 let open = 0;
 
 /** Leaders of the process groups of running steps. The processes that a step leaves behind end together with it. */
@@ -409,20 +413,22 @@ function record(step, counts, log, code) {
 	if (step.floor !== undefined) {
 		const floor = floors[step.floor] ?? 0;
 		const below = Math.max(0, floor - result.passed);
-		open += Math.max(0, result.failed - below);
+		if (!step.isRepeated) open += Math.max(0, result.failed - below);
 		result.note = `floor ${floor}${result.passed > floor ? ", can be raised" : ""}${result.failed > 0 ? `, ${result.failed} open` : ""}`;
 		result.failed = counts === undefined ? 1 : below;
 	} else if (code !== 0 && result.failed === 0) {
 		result.failed = 1;
 		result.note = `exit status ${code}`;
 	}
-	results.push(result);
+	if (!step.isRepeated) results.push(result);
 	return result;
 }
 
 async function runStep(step, wrap = (command) => command, environment = {}) {
 	const startedMs = Date.now();
 	const log = join(logs, `${step.name.replaceAll(/[^a-z0-9]+/gi, "-")}.log`);
+	// A second attempt must not find the state of the first one.
+	if (step.agent?.folder !== undefined) rmSync(step.agent.folder, { recursive: true, force: true });
 	const stopAgent = step.agent && (await startAgent(step.agent, `${log}.agent`, environment, wrap));
 	const stopSecond = step.secondAgent && (await startSecondAgent(step, `${log}.second`, environment, wrap));
 	const compat = step.floor === undefined ? {} : { DISCO_COMPAT: "1" };
@@ -449,6 +455,24 @@ async function runStep(step, wrap = (command) => command, environment = {}) {
 			.slice(0, 40);
 		say([...telling, "  ...", ...lines.slice(-40)].map((line) => `      ${line}`).join("\n"));
 	}
+	return result;
+}
+
+function repeated(step, what = "") {
+	return { ...step, name: `second attempt of ${step.name} ${what}`.trim(), isRepeated: true };
+}
+
+/** Runs a step of a lane, and plans its second attempt if it has real programs and has failed. */
+async function runLaneStep(step) {
+	const result = await runStep(step);
+	if (result.failed === 0) return;
+	const again = step.floor === undefined ? [] : [repeated(step)];
+	for (const file of step.repeatsFiles ? filesToRepeat(textOf(result.log)) : [])
+		again.push({ ...repeated(step, file), command: [...step.command, file] });
+	secondAttempts.set(
+		result,
+		again.map((each) => () => runStep(each)),
+	);
 }
 
 /**
@@ -471,7 +495,7 @@ async function withEngine(name, number, use) {
 	const environment = { DOCKER_HOST: `unix://${folder}/docker.sock`, DISCO_ENGINE: folder };
 	const inside = (command) => [...first, "bash", "scripts/docker-engine.sh", "run", folder, ...command];
 	try {
-		await use(inside, environment, log);
+		return await use(inside, environment, log);
 	} finally {
 		await run(["bash", "scripts/docker-engine.sh", "stop", folder], log);
 	}
@@ -498,9 +522,10 @@ async function testWithDocker(inside, environment, log) {
 }
 
 /** Replays the recorded behaviour of disco-registrator with a registry of each kind. */
-async function replayRegistrator(inside, environment) {
+async function replayRegistrator(inside, environment, isRepeated) {
+	const data = mkdtempSync(join(logs, "registries-"));
 	const etcdLog = join(logs, "etcd.log");
-	const etcd = inside(["etcd", "--enable-v2", "--data-dir", join(logs, "etcd"), "--logger=zap"]);
+	const etcd = inside(["etcd", "--enable-v2", "--data-dir", join(data, "etcd"), "--logger=zap"]);
 	const stopEtcd = await startProgram(
 		etcd,
 		etcdLog,
@@ -508,32 +533,38 @@ async function replayRegistrator(inside, environment) {
 		async () => (await get("http://127.0.0.1:2379/version", inside)) !== "",
 	);
 	const stopZooKeeper = await startProgram(
-		inside(["bash", "scripts/zookeeper.sh", join(logs, "zookeeper"), "127.0.0.1"]),
+		inside(["bash", "scripts/zookeeper.sh", join(data, "zookeeper"), "127.0.0.1"]),
 		join(logs, "zookeeper.log"),
 		{},
 		async () => (await run(inside(["bash", "scripts/zookeeper.sh", "ask", "127.0.0.1"]), "/dev/null")) === 0,
 	);
-	await runStep(
-		{
-			name: "replay registrator",
-			floor: "registrator",
-			agent: consul("127.0.0.1", ["-enable-script-checks"]),
-			command: replay("registrator", "replay.mjs", [
-				"--bin",
-				`${program("-registrator")} -compat`,
-				"--consul",
-				"http://127.0.0.1:8500",
-				"--etcd2",
-				"http://127.0.0.1:2379",
-				"--zk",
-				"127.0.0.1:2181",
-			]),
-		},
-		inside,
-		environment,
-	);
+	const step = {
+		name: "replay registrator",
+		floor: "registrator",
+		agent: consul("127.0.0.1", ["-enable-script-checks"]),
+		command: replay("registrator", "replay.mjs", [
+			"--bin",
+			`${program("-registrator")} -compat`,
+			"--consul",
+			"http://127.0.0.1:8500",
+			"--etcd2",
+			"http://127.0.0.1:2379",
+			"--zk",
+			"127.0.0.1:2181",
+		]),
+	};
+	const result = await runStep(isRepeated ? repeated(step) : step, inside, environment);
 	await stopEtcd();
 	await stopZooKeeper();
+	return result;
+}
+
+/** Runs that replay in an engine of its own, because it observes all containers. */
+async function testRegistrator() {
+	const attempt = (name, isRepeated) =>
+		withEngine(name, 41, (inside, environment) => replayRegistrator(inside, environment, isRepeated));
+	const result = await attempt("engine-registrator", false);
+	if (result?.failed > 0) secondAttempts.set(result, [() => attempt("engine-again", true)]);
 }
 
 /** Compares copies with the originals, if these are next to the project. */
@@ -576,16 +607,17 @@ async function main() {
 	const queue = chosen.filter((name) => name !== "lint");
 	// Start with the longest lanes, so that all workers end at about the same time.
 	queue.sort((a, b) => Number(longest.includes(b)) - Number(longest.includes(a)));
-	// These mostly wait, so they run next to the lanes. The replay has its own engine, because it observes all containers.
+	// These mostly wait, so they run next to the lanes.
 	const beside = queue.includes("soak") ? [runStep(lanes.soak[0])] : [];
-	if (queue.includes("docker")) beside.push(withEngine("engine-registrator", 41, replayRegistrator));
+	if (queue.includes("docker")) beside.push(testRegistrator());
 	const worker = async () => {
 		for (let lane = queue.shift(); lane !== undefined; lane = queue.shift()) {
 			if (lane === "docker") await withEngine("engine", 40, testWithDocker);
-			else if (lane !== "soak") for (const step of lanes[lane]) await runStep(step);
+			else if (lane !== "soak") for (const step of lanes[lane]) await runLaneStep(step);
 		}
 	};
 	await Promise.all([...beside, ...Array.from({ length: lanesAtOnce }, worker)]);
+	for (const [result, attempts] of secondAttempts) Object.assign(result, await afterSecondAttempts(result, attempts));
 	const total = results.reduce(
 		(sum, { passed, failed, skipped }) => ({
 			passed: sum.passed + passed,
