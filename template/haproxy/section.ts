@@ -47,19 +47,26 @@ function serverLine(one: Server, options: string, freeWeight: number): string {
 		.join(" ");
 }
 
+/** Returns whether a line begins or ends a section. */
+function markOf(line: string): "begin" | "end" | undefined {
+	if (!line.includes("# disco-template: ")) return undefined;
+	return begin.test(line) ? "begin" : end.test(line) ? "end" : undefined;
+}
+
 /** Returns the sections of a file that was written before; skips everything else. */
 export function parseSections(text: string): readonly Section[] {
 	const sections: Section[] = [];
 	let open: { backend: string; slots: number; options: string; servers: Server[] } | undefined;
 	for (const line of text.split("\n")) {
-		const started = begin.exec(line)?.groups;
+		const mark = markOf(line);
+		const started = mark === "begin" ? begin.exec(line)?.groups : undefined;
 		if (started !== undefined) {
 			const { backend = "", slots = "0", options = "" } = started;
 			open = { backend, slots: Number(slots), options, servers: [] };
 			continue;
 		}
 		if (open === undefined) continue;
-		if (end.exec(line)?.groups?.["backend"] === open.backend) {
+		if (mark === "end" && end.exec(line)?.groups?.["backend"] === open.backend) {
 			sections.push(open);
 			open = undefined;
 			continue;
@@ -75,7 +82,7 @@ export function parseSections(text: string): readonly Section[] {
  * "disabled".
  */
 function parseServerLine(line: string, options: string): Server | undefined {
-	const groups = server.exec(line)?.groups;
+	const groups = line.includes("server ") ? server.exec(line)?.groups : undefined;
 	if (groups === undefined) return undefined;
 	const { name = "", endpoint = "", port, weight, rest = "" } = groups;
 	const free = / disabled$/.test(rest) && rest.trim() !== parseServerOptions(options).fileText(name);
@@ -92,9 +99,9 @@ function parseServerLine(line: string, options: string): Server | undefined {
 export function structureOf(text: string): string {
 	let inside = false;
 	const kept = text.split("\n").filter((line) => {
-		if (begin.test(line)) inside = true;
-		else if (end.test(line)) inside = false;
-		else if (inside) return !server.test(line);
+		const mark = markOf(line);
+		if (mark !== undefined) inside = mark === "begin";
+		else if (inside) return !(line.includes("server ") && server.test(line));
 		return true;
 	});
 	return kept.join("\n");
@@ -118,12 +125,13 @@ const templateMax = 10_000;
 export function otherServers(text: string): ReadonlyMap<string, ReadonlySet<string>> {
 	const ours = new Set(parseSections(text).map(({ backend }) => backend));
 	const found = new Map<string, Set<string>>();
+	if (ours.size === 0) return found;
 	let backend = "";
 	let inside = false;
 	for (const line of text.split("\n")) {
 		if (otherSection.test(line)) backend = proxy.exec(line)?.groups?.["name"] ?? "";
-		if (begin.test(line)) inside = true;
-		else if (end.test(line)) inside = false;
+		const mark = markOf(line);
+		if (mark !== undefined) inside = mark === "begin";
 		const groups = inside || !ours.has(backend) ? undefined : otherServer.exec(line)?.groups;
 		if (groups === undefined) continue;
 		const names = found.get(backend) ?? new Set();

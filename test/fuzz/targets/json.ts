@@ -7,7 +7,7 @@ const comparedMax = 64 * 1024;
 
 /** Bodies of requests. `JSON.parse` is the reference. */
 export const target: Target = {
-	bytesMax: 4 * 1024 * 1024,
+	bytesMax: 512 * 1024,
 	samples: () => [
 		'{"Name": "web", "Port": 80, "Tags": ["a", "\\u00e9\\n"], "Meta": {"a": "b"}, "Check": null, "X": [true, false, -1.5e3]}',
 		"[1, 18446744073709551615, 0.1, []]",

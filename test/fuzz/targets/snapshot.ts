@@ -1,7 +1,7 @@
 import { readFileSync } from "node:fs";
 import { gunzipSync } from "node:zlib";
 import { ByteWriter } from "../../../agent/fsm/bytes.ts";
-import { snapshotRecordsOf } from "../../../agent/fsm/index.ts";
+import { encodeSnapshot, snapshotRecordsOf } from "../../../agent/fsm/index.ts";
 import { recordTypes, writeRecord } from "../../../agent/fsm/snapshot-records.ts";
 import { consulStateRecords } from "../../../agent/rpc/consul-snapshot/consul-state.ts";
 import { decodeTar } from "../../../agent/rpc/tar.ts";
@@ -28,12 +28,16 @@ export const target: Target = {
 		nextPass();
 		refused(() => [...snapshotRecordsOf(input)], isRefusal);
 		nextPass();
-		refused(
-			() => [...consulStateRecords(input, new Map())],
-			withCode("SNAPSHOT_INVALID", "MSGPACK_INVALID", "MSGPACK_TRUNCATED"),
-		);
+		refused(() => convert(input, nextPass), withCode("SNAPSHOT_INVALID", "MSGPACK_INVALID", "MSGPACK_TRUNCATED"));
 	},
 };
+
+/** Converts the state of Consul with the pauses of a server (`agent/rpc/snapshot.ts`). */
+function convert(input: Buffer, nextPass: () => void): void {
+	let pieces = 0;
+	for (const _piece of encodeSnapshot({ records: consulStateRecords(input, new Map()) }))
+		if (++pieces % 8 === 0) nextPass();
+}
 
 function state(...records: readonly SnapshotRecord[]): Uint8Array {
 	const writer = new ByteWriter();
