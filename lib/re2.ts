@@ -1,6 +1,6 @@
 import { RE2JS } from "re2js";
 
-/** Maximum size of the regular expressions of one request. Compiling them takes up to 30 ms. */
+/** Maximum size of the regular expressions of one request. */
 const sizeMax = 8192;
 
 /** The size that further regular expressions of a request may have. */

@@ -13,7 +13,7 @@ export interface Position {
 }
 
 /**
- * Reads the longest JSON number at the position, or returns undefined if there is none. Integers beyond 2^53 are bigint. It computes short numbers itself, because a
+ * Reads the longest JSON number at the position, or returns undefined if no number begins there. Integers beyond 2^53 are bigint. It computes short numbers itself, because a
  * body can contain a hundred thousand of them.
  */
 export function readNumber(reader: Position): number | bigint | undefined {

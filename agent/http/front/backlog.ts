@@ -1,6 +1,6 @@
 /** The receiver is asked after this many messages whether it has received them. */
 const messagesPerQuestion = 64;
-/** The backlog is full while this many questions are open. The main thread answers their 256 DNS questions within about 25 ms. */
+/** The backlog is full while this many questions are open. */
 const questionsMax = 4;
 
 interface BacklogParts {

@@ -189,8 +189,9 @@ function pipeOf(pipe: Handle, node: Bindings, onSocket: OnSocket, onDatagrams?: 
 			if (status !== 0) failed(socketOf(handle));
 		},
 		sendDatagrams(number, socket) {
-			const handle = handleOf(socket) as Handle;
-			pipe.writeLatin1String(new node.WriteWrap(), numberText(number), handle);
+			const handle = handleOf(socket) as Handle | null;
+			// A thread can become ready while the agent stops.
+			if (handle !== null) pipe.writeLatin1String(new node.WriteWrap(), numberText(number), handle);
 		},
 		sendListener(number, server) {
 			const { _handle: handle } = server as unknown as { readonly _handle: Handle };

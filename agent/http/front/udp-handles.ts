@@ -57,11 +57,9 @@ function datagramStateOf(socket: DatagramSocket): DatagramState {
 	return state;
 }
 
-/** Returns the handle of an open socket, which a pipe can send. */
-export function handleOf(socket: DatagramSocket): object {
-	const { handle } = datagramStateOf(socket);
-	if (handle === null) throw new Error("the UDP socket is closed");
-	return handle;
+/** Returns the handle of a socket, which a pipe can send, or null if the socket is closed. */
+export function handleOf(socket: DatagramSocket): object | null {
+	return datagramStateOf(socket).handle;
 }
 
 export function sharedSocket(socket: DatagramSocket): SharedSocket {

@@ -1,4 +1,4 @@
-/** A thread that has read this many packets without a pause asks for help. They take about 8 ms. */
+/** A thread that has read this many packets without a pause asks for help. */
 const busyPackets = 512;
 
 /** A thread's descriptor of a UDP socket that several threads share. */

@@ -37,7 +37,7 @@ export class WorkSharing {
 		return chosen !== undefined;
 	};
 
-	/** Gives a connection that a thread has released to the one that relieves it. Returns false if there is none. */
+	/** Passes a connection from a busy thread to its helper. Returns false if the thread has no helper. */
 	passOn(from: FrontLink, ...[socket, connection]: Parameters<GiveAway>): boolean {
 		const helper = this.#reliefs.get(from);
 		if (helper === undefined || !this.#parts.threads().includes(helper)) return false;

@@ -16,7 +16,7 @@ export const target: Target = {
 		refused(() => template.execute({ functions: engineFunctions, budget: newBudget({ steps: 1000 }) }), isExpected);
 		nextPass();
 		const printed = String(template);
-		// As in Go, a text that ends with a brace is printed directly before the next action: `{ {{- 1}}` becomes `{{{1}}`.
+		// The printed form cannot be parsed if a text ends with a brace: `{ {{- 1}}` becomes `{{{1}}`.
 		if (printed.includes("{{{")) return;
 		const again = parse({ name: "t", text: printed, functions: engineFunctions });
 		if (String(again) !== printed) throw new Error(`${printed} becomes ${String(again)}`);
