@@ -1,25 +1,19 @@
 // Runs the lanes of the test suite, three at a time because they often wait, and adds up the results. A lane is a list of steps,
 // and a step is a command whose output contains the number of passed tests. A replay of recorded behaviour fails if fewer cases
 // pass than test/floors.json requires. If more pass, this is printed, so that the number can be raised in the same commit.
-import { spawn } from "node:child_process";
-import { createWriteStream, existsSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync } from "node:fs";
-import { cpus, tmpdir } from "node:os";
+import { existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync } from "node:fs";
+import { cpus } from "node:os";
 import { join, resolve } from "node:path";
 import { afterSecondAttempts, filesToRepeat } from "./second-attempts.mjs";
+import { plainCounts, vitestCounts } from "./test-counts.mjs";
+import { consul, first, lanes, logs, program, replay, vitest } from "./test-lanes.mjs";
+import { get, run, startAgent, startProgram, startSecondAgent } from "./test-processes.mjs";
 
 const ci = Boolean(process.env.CI);
-
-/**
- * Node parses these certificates at every start, which takes two to three times as long as the rest of its start. The tests start
- * thousands of programs, and only npm needs the certificates (lane `package`).
- */
-const certificatesOfNpm = { NODE_EXTRA_CA_CERTS: process.env.NODE_EXTRA_CA_CERTS };
-delete process.env.NODE_EXTRA_CA_CERTS;
 
 /** CI has two cores, but no lane uses one all the time. */
 const lanesAtOnce = Number(process.env.DISCO_LANES ?? 3);
 const floors = JSON.parse(readFileSync("test/floors.json", "utf8"));
-const logs = mkdtempSync(join(tmpdir(), "disco-test-"));
 const started = Date.now();
 /** Returns the processor time of this machine since its start, in milliseconds. */
 const processorTime = () =>
@@ -34,246 +28,6 @@ const processorTimeBefore = processorTime();
 const seconds = (sinceMs) => `${((Date.now() - sinceMs) / 1000).toFixed(0)} s`;
 const say = (text) => console.log(text);
 
-const recorded = "test/conformance";
-const scenarios = (suite) =>
-	readdirSync(`${recorded}/${suite}/scenarios`)
-		.sort()
-		.map((name) => `${recorded}/${suite}/scenarios/${name}`);
-// Only the reporter `verbose` prints second attempts.
-const vitest = (project) => [
-	"node_modules/.bin/vitest",
-	"run",
-	"--project",
-	project,
-	"--reporter",
-	project === "sim" ? "default" : "verbose",
-];
-const program = (name) => `node dist/disco${name}.js`;
-
-/**
- * Gives a command processor time before the others: the lane with Docker, which takes longest and whose containers inherit this from their
- * engine, recorded cases that wait for a fixed time, and the soak, whose servers would otherwise lose their leader all the time.
- */
-const first = ["nice", "-n", "-5"];
-
-/** Starts a new agent for one replay on its own loopback address, so that it can use the usual ports. */
-const disco = (host, extra = []) => ({
-	host,
-	command: [
-		process.execPath,
-		"dist/disco.js",
-		"agent",
-		"-dev",
-		"-bind",
-		host,
-		"-client",
-		host,
-		"-log-level=warn",
-		...extra,
-	],
-});
-const consul = (host, extra = []) => ({
-	host,
-	command: ["consul", "agent", "-dev", "-bind", host, "-client", host, "-log-level=warn", ...extra],
-});
-
-/** The management token of the replay with access control. */
-const token = "2b778dd9-f5f1-6f29-b4b4-9a5fa948757a";
-
-/** An agent with access control that denies by default. Unlike the agents above, it is not in dev mode, and has front threads. */
-const guarded = (host, name, tokens) => ({
-	host,
-	folder: join(logs, name),
-	command: [
-		process.execPath,
-		"dist/disco.js",
-		"agent",
-		"-server",
-		"-bootstrap",
-		"-datacenter=dc1",
-		`-data-dir=${join(logs, name)}`,
-		"-bind",
-		host,
-		"-client",
-		host,
-		"-log-level=warn",
-		"-compat",
-		"-enable-script-checks",
-		"-encrypt=pUqJrVyVRj5jsiYEkM/tFQYfWyJIv4s3XkvDwy7Cu5s=",
-		"-hcl",
-		`acl { enabled = true, default_policy = "deny", enable_token_persistence = true, tokens { ${tokens} } }`,
-		"-hcl",
-		"performance { front_threads = 2 }",
-	],
-});
-
-const replay = (suite, name, args) => ["node", `${recorded}/${suite}/${name}`, ...args];
-
-/** Replays the recorded HTTP API in dev mode. */
-const replayHttp = (host, name, frontThreads) => ({
-	name: `replay http (${name})`,
-	floor: "http",
-	agent: disco(host, [
-		"-compat",
-		"-enable-script-checks",
-		"-hcl",
-		`telemetry { prometheus_retention_time = "60s" } performance { front_threads = ${frontThreads} }`,
-	]),
-	command: replay("http", "replay.mjs", [
-		"--base",
-		`http://${host}:8500`,
-		// Run one scenario at a time, because `block-kv-missing` fails in parallel with other writes, also with the real Consul.
-		"--no-slow",
-		...scenarios("http"),
-	]),
-});
-
-/** Replays the recorded DNS answers. */
-const replayDns = (frontThreads) => ({
-	name: `replay dns (front threads: ${frontThreads})`,
-	floor: "dns",
-	command: replay("dns", "replay.mjs", [
-		"--agent",
-		`${program("")} agent -dev -config-file {config} -hcl performance{front_threads=${frontThreads}}`,
-		...scenarios("dns"),
-	]),
-});
-
-/**
- * The steps of each lane: name, command, and maybe its environment. A replay has a `floor` (its key in floors.json) and the `agent`
- * that it needs, and maybe a `secondAgent`, which joins the first one from the datacenter dc2.
- */
-const lanes = {
-	lint: [{ name: "lint", command: ["bash", "scripts/lint.sh"] }],
-	package: [{ name: "package", command: ["bash", "scripts/package-check.sh"], environment: certificatesOfNpm }],
-	unit: [{ name: "unit", command: vitest("unit"), vitest: true }],
-	sim: [{ name: "sim", command: vitest("sim"), vitest: true }],
-	e2e: [{ name: "e2e", command: [...vitest("e2e"), "--retry=0"], vitest: true, repeatsFiles: true }],
-	http: [
-		replayHttp("127.21.0.1", "dev", 0),
-		// The answers have to be the same with front threads.
-		...(process.env.DISCO_LONG === undefined
-			? []
-			: [replayHttp("127.21.0.4", "dev, 1 front thread", 1), replayHttp("127.21.0.5", "dev, 4 front threads", 4)]),
-		{
-			name: "replay http (acl)",
-			floor: "http, acl",
-			agent: { ...guarded("127.21.0.2", "acl", `initial_management = "${token}", agent = "${token}"`), token },
-			command: replay("http", "replay.mjs", [
-				"--base",
-				"http://127.21.0.2:8500",
-				"--token",
-				token,
-				...scenarios("http"),
-			]),
-		},
-		{
-			name: "replay http (bootstrap)",
-			floor: "http, bootstrap",
-			agent: { ...guarded("127.21.0.3", "bootstrap", ""), isHidden: true },
-			command: replay("http", "replay.mjs", [
-				"--base",
-				"http://127.21.0.3:8500",
-				"--profile",
-				"bootstrap",
-				...scenarios("http"),
-			]),
-		},
-	],
-	dns: [replayDns(0), ...(process.env.DISCO_LONG === undefined ? [] : [replayDns(1), replayDns(4)])],
-	cli: [
-		{
-			name: "replay cli",
-			floor: "cli",
-			command: [
-				...first,
-				...replay("cli", "run.mjs", [
-					"--bin",
-					"node dist/disco.js",
-					...readdirSync(`${recorded}/cli/cases`)
-						.sort()
-						.map((name) => `${recorded}/cli/cases/${name}`),
-				]),
-			],
-		},
-	],
-	"go-client": [
-		{
-			name: "tests of Consul's Go client",
-			floor: "go-client",
-			command: ["node", "test/go-client/run.mjs", "1.34.5"],
-		},
-	],
-	template: [
-		{
-			name: "replay template/gotext",
-			floor: "template/gotext",
-			command: replay("template", "replay.mjs", [
-				"gotext",
-				"--engine",
-				"node dist/gotext-engine.js",
-				"--errors",
-				"full",
-			]),
-		},
-		...["functions", "runner", "handlebars"].map((part, number) => ({
-			name: `replay template/${part}`,
-			floor: `template/${part}`,
-			agent: consul(`127.22.0.${number + 1}`),
-			command: replay("template", "replay.mjs", [
-				part,
-				"--bin",
-				`${program("-template")} -compat`,
-				"--http",
-				`http://127.22.0.${number + 1}:8500`,
-			]),
-		})),
-		...["functions", "handlebars"].map((part, number) => {
-			const [host, otherHost] = [`127.22.0.${2 * number + 4}`, `127.22.0.${2 * number + 5}`];
-			return {
-				name: `replay template/${part}, two datacenters of disco`,
-				floor: `template/${part}, two datacenters`,
-				agent: disco(host),
-				secondAgent: disco(otherHost, ["-datacenter", "dc2", "-retry-join-wan", host]),
-				command: replay("template", "replay.mjs", [
-					part,
-					"--dc2",
-					"--bin",
-					`${program("-template")} -compat`,
-					"--http",
-					`http://${host}:8500`,
-				]),
-			};
-		}),
-	],
-	env: [
-		{
-			name: "replay envconsul",
-			floor: "envconsul",
-			agent: consul("127.23.0.1"),
-			command: replay("envconsul", "replay.mjs", [
-				"--bin",
-				`${program("-env")} -compat`,
-				"--http",
-				"http://127.23.0.1:8500",
-			]),
-		},
-		{
-			name: "replay envconsul on disco",
-			floor: "envconsul on disco",
-			agent: disco("127.23.0.2"),
-			command: replay("envconsul", "replay.mjs", [
-				"--bin",
-				`${program("-env")} -compat`,
-				"--http",
-				"http://127.23.0.2:8500",
-			]),
-		},
-	],
-	docker: [{ name: "docker", docker: true }],
-	soak: [{ name: "soak", command: [...first, "bash", "scripts/soak.sh", "2m", "--load", "0.3", "--seed", "24"] }],
-};
-
 const longest = ["docker", "e2e"];
 
 const results = [];
@@ -281,132 +35,7 @@ const results = [];
 const secondAttempts = new Map();
 let open = 0;
 
-/** Leaders of the process groups of running steps. The processes that a step leaves behind end together with it. */
-const groups = new Set();
-function endGroup(pid) {
-	groups.delete(pid);
-	try {
-		process.kill(-pid, "SIGKILL");
-	} catch (error) {
-		if (error.code !== "ESRCH") throw error;
-	}
-}
-for (const signal of ["SIGINT", "SIGTERM"]) {
-	process.on(signal, () => {
-		for (const pid of groups) endGroup(pid);
-		process.exit(130);
-	});
-}
-
-/** Runs a command with its output in a log file, and resolves with its exit code. */
-function run(command, log, environment = {}, { keepsGroup = false } = {}) {
-	return new Promise((done) => {
-		const child = spawn(command[0], command.slice(1), {
-			stdio: ["ignore", "pipe", "pipe"],
-			env: { ...process.env, DISCO_COMPAT: undefined, NO_COLOR: "1", ...environment },
-			detached: true,
-		});
-		if (child.pid !== undefined) groups.add(child.pid);
-		const file = createWriteStream(log, { flags: "a" });
-		child.stdout.pipe(file, { end: false });
-		child.stderr.pipe(file, { end: false });
-		child.on("error", (error) => {
-			file.end(`cannot start ${command[0]}: ${error.message}\n`, () => done(127));
-		});
-		// Wait for the end of the process, not of its output, because processes that it left behind can keep the output open.
-		child.on("exit", (code, signal) => {
-			if (keepsGroup) groups.delete(child.pid);
-			else endGroup(child.pid);
-			const how = signal === null ? `exit status ${code}` : `ended by ${signal}`;
-			child.on("close", () => file.end(code === 0 ? "" : `${command[0]}: ${how}\n`, () => done(code ?? 1)));
-		});
-	});
-}
-
 const textOf = (log) => (existsSync(log) ? readFileSync(log, "utf8") : "");
-
-/** Reads `N passed, N failed[, N skipped]`, the last line of the replays and of lint.sh. */
-function plainCounts(text) {
-	const lines = [...text.matchAll(/(\d+) passed, (\d+) failed(?:, (\d+) skipped)?/g)];
-	const last = lines.at(-1);
-	return last && { passed: Number(last[1]), failed: Number(last[2]), skipped: Number(last[3] ?? 0) };
-}
-
-/** Reads vitest's `Tests  1 failed | 41 passed | 2 skipped (44)`. A file that cannot be loaded counts as one failure. */
-function vitestCounts(text) {
-	const count = (line, word) => Number(new RegExp(`(\\d+) ${word}`).exec(line)?.[1] ?? 0);
-	const tests = /^\s*Tests\s+(.*)$/m.exec(text)?.[1];
-	const files = /^\s*Test Files\s+(.*)$/m.exec(text)?.[1] ?? "";
-	if (tests === undefined) return undefined;
-	const failed = count(tests, "failed");
-	return {
-		passed: count(tests, "passed"),
-		failed: failed === 0 ? count(files, "failed") : failed,
-		skipped: count(tests, "skipped"),
-	};
-}
-
-/** Returns the body at `url`, or an empty text. Uses curl, so that it also works inside a network namespace. */
-function get(url, wrap, token = "") {
-	return new Promise((done) => {
-		const [program, ...args] = wrap(["curl", "-sf", "--max-time", "2", "-H", `X-Consul-Token: ${token}`, url]);
-		const child = spawn(program, args, { stdio: ["ignore", "pipe", "ignore"] });
-		let text = "";
-		child.stdout.on("data", (chunk) => {
-			text += chunk;
-		});
-		child.on("error", () => done(""));
-		child.on("close", () => done(text));
-	});
-}
-
-/** Starts a program for the duration of a step and waits up to 30 s until `ready` returns true. Returns a function that stops it. */
-async function startProgram(command, log, environment, ready) {
-	const file = createWriteStream(log, { flags: "a" });
-	const child = spawn(command[0], command.slice(1), {
-		stdio: ["ignore", "pipe", "pipe"],
-		env: { ...process.env, ...environment },
-	});
-	child.stdout.pipe(file, { end: false });
-	child.stderr.pipe(file, { end: false });
-	let over = false;
-	const ended = new Promise((done) => {
-		child.on("close", done);
-		child.on("error", done);
-	}).then(() => {
-		over = true;
-	});
-	const deadline = Date.now() + 30_000;
-	while (!over && Date.now() < deadline && !(await ready())) await new Promise((tick) => setTimeout(tick, 100));
-	return async () => {
-		const killer = setTimeout(() => child.kill("SIGKILL"), 10_000);
-		child.kill("SIGINT");
-		if (!over) await ended;
-		clearTimeout(killer);
-	};
-}
-
-/**
- * Starts a new agent and waits until it has a leader and its own node is in the catalog. Without a token, nobody can see the node of an
- * agent with access control (`isHidden`).
- */
-function startAgent(agent, log, environment, wrap) {
-	const base = `http://${agent.host}:8500/v1`;
-	return startProgram(wrap(agent.command), log, environment, async () => {
-		const leader = await get(`${base}/status/leader`, wrap);
-		if (leader.length <= 4 || agent.isHidden) return leader.length > 4;
-		return (await get(`${base}/health/service/consul?passing`, wrap, agent.token)).length > 10;
-	});
-}
-
-/** Like `startAgent`, for the agent of the second datacenter. Waits until the first agent knows it. */
-function startSecondAgent({ agent, secondAgent }, log, environment, wrap) {
-	return startProgram(wrap(secondAgent.command), log, environment, async () => {
-		const leader = await get(`http://${secondAgent.host}:8500/v1/status/leader`, wrap);
-		const services = await get(`http://${agent.host}:8500/v1/health/service/consul?passing&dc=dc2`, wrap);
-		return leader.length > 4 && services.length > 10;
-	});
-}
 
 function record(step, counts, log, code) {
 	const result = { name: step.name, log, ...(counts ?? { passed: 0, failed: 1, skipped: 0 }) };
@@ -482,7 +111,7 @@ async function runLaneStep(step) {
 async function withEngine(name, number, use) {
 	const folder = join(logs, name);
 	const log = join(logs, `${name}.log`);
-	const start = [...first, "bash", "scripts/docker-engine.sh", "start", folder, String(number)];
+	const start = ["nice", "-n", "-5", "bash", "scripts/docker-engine.sh", "start", folder, String(number)];
 	if ((await run(start, log, {}, { keepsGroup: true })) !== 0) {
 		if (!ci) {
 			say(`SKIP  ${name}: no private Docker engine could be started (needs root and dockerd)`);
@@ -509,7 +138,7 @@ async function testWithDocker(inside, environment, log) {
 		["bash", "scripts/image.sh"],
 	];
 	for (const command of images) {
-		const code = await run([...first, ...command], log, { ...environment, SKIP_BUILD: "1", DOCKER_BUILDKIT: "0" });
+		const code = await run(command, log, { ...environment, SKIP_BUILD: "1", DOCKER_BUILDKIT: "0" });
 		if (code !== 0) {
 			record({ name: command[1] }, { passed: 0, failed: 1, skipped: 0 }, log, code);
 			say(`FAIL  ${command[1]}\n${textOf(log)}`);

@@ -9,8 +9,8 @@ import { chmodSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "nod
 import { tmpdir } from "node:os";
 import { join, resolve } from "node:path";
 
-/** Run several at the same time, because the tests mostly wait. */
-const parallelFirst = 3;
+/** The tests mostly wait. More agents that start at the same time would miss their two seconds on a slow machine. */
+const parallel = "2";
 const attemptMsMax = 400_000;
 const outputBytesMax = 256 * 1024 * 1024;
 
@@ -44,8 +44,7 @@ function goTest(version, args) {
 		'ip link set lo up; exec "$@"',
 	];
 	const command = [...inside, "sh", `go-client-tests-${version}`, ...args];
-	// An agent must answer within two seconds, whatever other lanes do.
-	const { stdout, stderr, error } = spawnSync("nice", ["-n", "-5", "unshare", ...command], {
+	const { stdout, stderr, error } = spawnSync("unshare", command, {
 		cwd: folder,
 		// The tests also expect the newer fields.
 		env: { ...process.env, DISCO_COMPAT: "", PATH: `${folder}:${process.env.PATH}`, TMPDIR: folder },
@@ -69,13 +68,13 @@ function runVersion(version) {
 	const listed = goTest(version, ["-test.list", "."]);
 	const names = listed.text.split("\n").filter((line) => /^Test\w+$/.test(line) && !excluded.has(line));
 	if (names.length === 0) throw new Error(`go-client-tests-${version} lists no tests: ${listed.error ?? listed.text}`);
-	const first = goTest(version, [...only(names), "-test.parallel", String(parallelFirst)]);
+	const first = goTest(version, [...only(names), "-test.parallel", parallel]);
 	const results = outcomes(first.text);
 	const again = names.filter((name) => !["PASS", "SKIP"].includes(results.get(name)));
 	let { text } = first;
 	if (again.length > 0) {
 		console.log(`${version}: second attempt of ${again.join(" ")}`);
-		text = goTest(version, [...only(again), "-test.parallel", "2"]).text;
+		text = goTest(version, [...only(again), "-test.parallel", parallel]).text;
 		for (const [name, outcome] of outcomes(text)) results.set(name, outcome);
 	}
 	const failed = names.filter((name) => !["PASS", "SKIP"].includes(results.get(name)));
