@@ -19,7 +19,9 @@ step "A semaphore: at most two of four programs run at the same time:"
 mkdir "$work/running"
 crawlers=""
 for number in 1 2 3 4; do
-	disco lock -n 2 jobs/crawl "touch $work/running/$number; ls $work/running | grep -c . >>$work/counts; sleep 0.3; rm $work/running/$number" &
+	# The first program waits for a second one, however long that one needs to start.
+	disco lock -n 2 jobs/crawl "touch $work/running/$number; ls $work/running | grep -c . >>$work/counts
+		until grep -qvx 1 $work/counts; do sleep 0.05; done; sleep 0.3; rm $work/running/$number" &
 	crawlers="$crawlers $!"
 done
 for crawler in $crawlers; do wait "$crawler"; done

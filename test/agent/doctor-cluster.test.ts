@@ -43,7 +43,7 @@ describe("disco doctor in a cluster that loses its servers", () => {
 	let cluster: TestCluster;
 	beforeAll(async () => {
 		const args = ["-hcl", 'autopilot { server_stabilization_time = "0s" }'];
-		cluster = await startCluster(prefix, { folder, args });
+		cluster = await startCluster(prefix, { folder, args, multiplier: 2 });
 	}, 60_000);
 	afterAll(() => cluster.close());
 

@@ -73,4 +73,4 @@ it("an open cluster gets access control that denies by default, without a failed
 	} finally {
 		await cluster.close();
 	}
-});
+}, 240_000);

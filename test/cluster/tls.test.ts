@@ -44,7 +44,7 @@ const common = (name: string, hcl: string) => [
 	`-data-dir=${join(folder, name)}`,
 	"-retry-interval=500ms",
 	"-hcl",
-	`${hcl} performance { raft_multiplier = 1 rpc_hold_timeout = "1s" }`,
+	`${hcl} performance { raft_multiplier = 2 rpc_hold_timeout = "1s" }`,
 ];
 
 function ours(name: string, number: number, hcl: string, role: readonly string[] = []): ClusterAgent {

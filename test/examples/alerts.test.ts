@@ -165,7 +165,7 @@ beforeEach(async () => {
 		// The failed server stays one of three.
 		"autopilot { cleanup_dead_servers = false }",
 	];
-	cluster = await startCluster(prefix, { args: settings.flatMap((setting) => ["-hcl", setting]) });
+	cluster = await startCluster(prefix, { multiplier: 3, args: settings.flatMap((setting) => ["-hcl", setting]) });
 });
 
 afterEach(async ({ task }) => {
@@ -213,6 +213,8 @@ test.skipIf(isMissing)("real faults raise the alerts, and a healthy cluster none
 	// Without a leader, a program that starts gets no variables.
 	await second?.end("SIGKILL");
 	await env.stop();
+	// The last server answers for a moment: first as the leader, and then until its data is older than `max_stale`.
+	await expectAlerts(["DiscoNoLeader"]);
 	runEnv();
 	await expectAlerts(twoServersFail);
 	expect(await fired()).toEqual([...toolsFail, ...oneServerFails, ...twoServersFail].sort());

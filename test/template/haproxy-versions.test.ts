@@ -106,6 +106,7 @@ describe.each(programs)("%s", (program) => {
 			await serves(balancer, [one, two]);
 			await maintenance("n2", true);
 			await serves(balancer, [one]);
+			await fileHas(balancer, await balancer.servers());
 			// The new process starts with the file, in which a draining server has the weight 0, and refuses all other weights.
 			await balancer.kill();
 			await balancer.start();

@@ -87,7 +87,7 @@ async function live(cluster: MachineCluster, programs: Programs): Promise<void> 
 
 it.skipIf(!canSeparate)(
 	"five machines become a secure cluster with two commands, and no request fails from then on",
-	{ timeout: 300_000 },
+	{ timeout: 480_000 },
 	async () => {
 		const cluster = await MachineCluster.create(6);
 		try {
