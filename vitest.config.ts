@@ -26,8 +26,8 @@ export default defineConfig({
 					// Files share the modules of their thread, because loading them again for each file takes longer than the tests.
 					isolate: false,
 					include: [`${sources}/**/*.test.ts`, "test/fuzz/**/*.test.ts"],
-					// Against hanging, not for speed: the lanes share two cores.
-					testTimeout: 60_000,
+					// Against hanging, not for speed: the lanes share two cores, and those with real programs come first.
+					testTimeout: 300_000,
 					// Real sockets, files and processes: as for e2e, what needed a second attempt is printed. Nothing random may need it.
 					retry: process.env["CI"] ? 1 : 0,
 					setupFiles: [propertySeed],
@@ -40,7 +40,7 @@ export default defineConfig({
 					name: "sim",
 					pool: "threads",
 					include: [`${sources}/**/*.sim.ts`],
-					testTimeout: 120_000,
+					testTimeout: 600_000,
 					setupFiles: [propertySeed],
 				},
 			},

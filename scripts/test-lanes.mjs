@@ -128,7 +128,7 @@ const replayDns = (frontThreads) => ({
 export const lanes = {
 	lint: [{ name: "lint", command: ["bash", "scripts/lint.sh"] }],
 	package: [{ name: "package", command: ["bash", "scripts/package-check.sh"], environment: certificatesOfNpm }],
-	unit: [{ name: "unit", command: vitest("unit"), vitest: true }],
+	unit: [{ name: "unit", command: vitest("unit"), vitest: true, repeatsFiles: true }],
 	sim: [{ name: "sim", command: vitest("sim"), vitest: true }],
 	e2e: [{ name: "e2e", command: [...preferred(-3), ...vitest("e2e"), "--retry=0"], vitest: true, repeatsFiles: true }],
 	http: [
