@@ -1,5 +1,16 @@
 import { DiscoError, errorMessage } from "./errors.ts";
-import { type Decoded, isObject, type Json, listOf, objectOf, parseFirstJson, text, unsigned64 } from "./json/index.ts";
+import {
+	type Decoded,
+	isObject,
+	type Json,
+	type JsonLimits,
+	listOf,
+	objectOf,
+	readJson,
+	text,
+	unsigned64,
+} from "./json/index.ts";
+import { type Steps, withoutPause } from "./steps.ts";
 
 /** A key with its value, as `kv export` prints it. */
 export interface KvEntry {
@@ -20,54 +31,64 @@ const decodeEntries = listOf(objectOf(entryFields, { ignoreUnknown: true }));
  * in errors. Fails with `KV_EXPORT_INVALID`, which names the key. Callers parse everything before they write.
  */
 export function parseExport(data: string, name: string): readonly KvEntry[] {
-	if (data.trim() === "") throw invalid(`${name} is empty`);
-	return decoded(data, name).map(({ key, flags = 0n, value = "" }, at) => {
-		if (key === undefined || key === "") throw invalid(`entry ${at + 1} has no key`);
+	return withoutPause(readExport(data, name));
+}
+
+/** Works like `parseExport`, in steps. The limits apply to a list or to each line, and also to the number of lines. */
+export function* readExport(data: string, name: string, limits?: JsonLimits): Steps<readonly KvEntry[]> {
+	if (!/\S/.test(data)) throw invalid(`${name} is empty`);
+	const entries: KvEntry[] = [];
+	let sincePause = 0;
+	for (const { key, flags = 0n, value = "" } of yield* decoded(data, name, limits)) {
+		if (key === undefined || key === "") throw invalid(`entry ${entries.length + 1} has no key`);
 		const bytes = fromBase64(value);
 		if (bytes === undefined) {
 			throw invalid(
 				`the value of key ${JSON.stringify(key)} is not base64; write a plain value with disco kv put, or encode it (printf %s TEXT | base64 -w0)`,
 			);
 		}
-		return { key, flags, value: bytes };
-	});
+		entries.push({ key, flags, value: bytes });
+		sincePause += entryLength + value.length;
+		if (sincePause < stepLength) continue;
+		sincePause = 0;
+		yield;
+	}
+	return entries;
 }
 
-function decoded(data: string, name: string): readonly Decoded<typeof entryFields>[] {
+/** Number of characters of base64 between two pauses, and the number that an entry counts as. */
+const stepLength = 128 * 1024;
+const entryLength = 256;
+
+function* decoded(data: string, name: string, limits?: JsonLimits): Steps<readonly Decoded<typeof entryFields>[]> {
 	try {
-		const lines = objectLines(data);
-		if (lines !== undefined)
-			return decodeEntries(
-				lines.map((line) => parseFirstJson(line)),
-				"",
-			);
-		const json = parseFirstJson(data);
-		requireEnd(data);
+		const reader = { text: data, at: 0 };
+		const first = yield* readJson(reader, limits);
+		const values = [first];
+		// `jq -c '.[]'` prints an object on each line.
+		while (isObject(first) && isAt(nextObject, reader)) {
+			if (values.length === limits?.valuesMax) throw new DiscoError("JSON_INVALID", `more than ${values.length} lines`);
+			values.push(yield* readJson(reader, limits));
+			if (values.length % 256 === 0) yield;
+		}
+		// Keys in further text would be lost silently.
+		if (!isAt(end, reader)) {
+			const advice = "jq -s '.' makes one list of several objects";
+			throw new DiscoError("JSON_INVALID", `more text follows the first value; ${advice}`);
+		}
 		// A watch prints a single key as an object.
-		const list: Json = isObject(json) && hasKey(json) ? [json] : json;
-		return decodeEntries(list, "");
+		return decodeEntries(values.length > 1 || (isObject(first) && hasKey(first)) ? values : first, "");
 	} catch (error) {
 		throw invalid(`${name} is not a list of keys as kv export prints it (${errorMessage(error)})`);
 	}
 }
 
-/** Returns the lines if each of them is an object (`jq -c '.[]'`), otherwise undefined. */
-function objectLines(data: string): readonly string[] | undefined {
-	if (!data.trimStart().startsWith("{")) return undefined;
-	const lines = data.split("\n").filter((line) => line.trim() !== "");
-	return lines.length > 1 && lines.every((line) => /^\s*\{.*\}\s*$/.test(line)) ? lines : undefined;
-}
+const nextObject = /[^\S\n]*\n\s*\{/y;
+const end = /\s*$/y;
 
-/** Fails if more text follows the first value. `parseFirstJson` ignores it, so keys would be lost silently. */
-function requireEnd(data: string): void {
-	try {
-		JSON.parse(data);
-	} catch {
-		throw new DiscoError(
-			"JSON_INVALID",
-			"more text follows the first value; jq -s '.' makes one list of several objects",
-		);
-	}
+function isAt(pattern: RegExp, { text: data, at }: { readonly text: string; readonly at: number }): boolean {
+	pattern.lastIndex = at;
+	return pattern.test(data);
 }
 
 function hasKey(object: ReadonlyMap<string, Json>): boolean {

@@ -1,4 +1,4 @@
-import { RE2JS } from "re2js";
+import { type Matcher, RE2JS } from "re2js";
 
 /** Maximum size of the regular expressions of one request. */
 const sizeMax = 8192;
@@ -24,6 +24,21 @@ export function compileRe2(pattern: string, budget = newRe2Budget()): RE2JS {
 			`expression too large: more than ${sizeMax} characters when repetitions and classes are written out`,
 		);
 	return RE2JS.compile(pattern);
+}
+
+/** Maximum work for matching one text. */
+const matchingWorkMax = 2 ** 19;
+
+/** Returns the most comparisons that matching can need: each character with each instruction. */
+export function matchingWork(pattern: RE2JS, text: string): number {
+	return pattern.programSize() * (text.length + 1);
+}
+
+/** Returns a matcher for the text. Throws if matching could block the event loop, because it cannot be interrupted. */
+export function matcherOf(pattern: RE2JS, text: string): Matcher {
+	if (matchingWork(pattern, text) <= matchingWorkMax) return pattern.matcher(text);
+	const most = Math.floor(matchingWorkMax / pattern.programSize()) - 1;
+	throw new Error(`the text has ${text.length} characters, and an expression of this size can match up to ${most}`);
 }
 
 /** Matches quoted text, an escape, a class in brackets, a repetition with its counts, or a single character. */

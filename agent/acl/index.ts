@@ -14,9 +14,9 @@ export { type Explanation, explain, explainTree, type Overruled } from "./explai
 export { explainedNeeds, hasName, type NamedNeed, nameOfPermission, permissionNames } from "./explained.ts";
 export { type Granted, grantedPolicies } from "./granted-policies.ts";
 export { observer } from "./observed-rights.ts";
-export { parsePolicy } from "./parse-policy.ts";
+export { parsePolicy, readPolicy } from "./parse-policy.ts";
 export { permissionDenied, requireEvery, requirePermission } from "./require-permission.ts";
-export { compileRights, type DefaultPolicy, type Rights } from "./rights.ts";
+export { compileInSteps, compileRights, type DefaultPolicy, type Rights } from "./rights.ts";
 export { RightsCache } from "./rights-cache.ts";
 export type { RightsSource, TokenRights } from "./rights-source.ts";
 export {

@@ -4,24 +4,29 @@ import {
 	type ConfigNode,
 	type ConfigObject,
 	type Position,
-	parseConfig,
+	readConfig,
 } from "../../lib/hcl/index.ts";
 import { nearest } from "../../lib/nearest.ts";
+import { type Steps, withoutPause } from "../../lib/steps.ts";
 import { quoteText } from "../../lib/text/index.ts";
 import type { Resource } from "./authorizer.ts";
 import { type Level, namedResources, type Policy, type Rule, wholeResources } from "./rule.ts";
 
 /** Accepted, because policies of clusters with a service mesh have them; disco has nothing that they could protect. */
 const withoutEffect: readonly string[] = ["mesh", "peering"];
+const wholeKeys: readonly string[] = [...wholeResources, ...withoutEffect];
 const knownKeys: readonly string[] = [
 	...namedResources,
 	...namedResources.map((each) => `${each}_prefix`),
-	...wholeResources,
-	...withoutEffect,
+	...wholeKeys,
 ];
 
 /** Limits the number of faults that one error lists. */
 const faultsMax = 20;
+/** Limits the number of warnings about a policy. */
+const warningsMax = 100;
+/** Number of entries, blocks and strings that are looked at between two pauses. */
+const perStep = 512;
 
 /**
  * Reads the rules of a policy, in HCL or JSON. Unknown resources are accepted with a warning, because Consul accepts them, too.
@@ -29,8 +34,13 @@ const faultsMax = 20;
  * Errors: `CONFIG_SYNTAX`, and `CONFIG_VALUE_INVALID` with a line for each fault. Every line begins with `NAME:LINE:COLUMN: `.
  */
 export function parsePolicy(text: string, name: string): Policy {
+	return withoutPause(readPolicy(text, name));
+}
+
+/** Works like `parsePolicy`, in steps. */
+export function* readPolicy(text: string, name: string): Steps<Policy> {
 	const reader = new RuleReader(name);
-	if (/\S/.test(text)) reader.readAll(parseConfig(withoutLastCommas(text), name));
+	if (/\S/.test(text)) yield* reader.readAll(yield* readConfig(yield* withoutLastCommas(text), name));
 	if (reader.faults.length > 0) {
 		const { faults } = reader;
 		const lines = faults.length > faultsMax ? [...faults.slice(0, faultsMax), "and more"] : faults;
@@ -42,10 +52,19 @@ export function parsePolicy(text: string, name: string): Policy {
 /**
  * Replaces commas before a closing bracket in JSON with blanks, because Consul accepts them in policies. Positions in errors stay correct.
  */
-function withoutLastCommas(text: string): string {
+function* withoutLastCommas(text: string): Steps<string> {
 	if (!/^\ufeff?\s*\{/.test(text)) return text;
+	const pieces: string[] = [];
+	let from = 0;
+	let count = 0;
 	// A string without its end reaches to the end of the text, so that no part of a text is read twice.
-	return text.replace(/("(?:[^"\\]|\\[\s\S])*(?:"|\\?$))|,(?=\s*[}\]])/g, (_comma, string?: string) => string ?? " ");
+	for (const found of text.matchAll(/"(?:[^"\\]|\\[\s\S])*(?:"|\\?$)|,(?=\s*[}\]])/g)) {
+		if (++count % perStep === 0) yield;
+		if (found[0] !== ",") continue;
+		pieces.push(text.slice(from, found.index));
+		from = found.index + 1;
+	}
+	return [...pieces, text.slice(from)].join(" ");
 }
 
 class RuleReader {
@@ -53,20 +72,27 @@ class RuleReader {
 	readonly faults: string[] = [];
 	readonly warnings: string[] = [];
 	readonly #policy: string;
+	#count = 0;
 
 	constructor(policy: string) {
 		this.#policy = policy;
 	}
 
-	readAll(top: ConfigObject): void {
+	*readAll(top: ConfigObject): Steps<void> {
+		const wholes: ConfigEntry[] = [];
 		for (const entry of top.entries) {
+			if (this.#isPauseDue()) yield;
 			const key = entry.key.toLowerCase();
 			const resource = namedResources.find((each) => key === each || key === `${each}_prefix`);
-			if (resource !== undefined) this.#readNamed(entry, resource, key === resource ? "exact" : "prefix");
-			else if (![...wholeResources, ...withoutEffect].includes(key)) this.#unknown(entry, "resource", knownKeys);
+			if (resource !== undefined) yield* this.#readNamed(entry, resource, key === resource ? "exact" : "prefix");
+			else if (wholeKeys.includes(key)) wholes.push(entry);
+			else this.#unknown(entry, "resource", knownKeys);
 		}
-		for (const key of [...wholeResources, ...withoutEffect])
-			this.#readWhole(lastOf(top.entries, key, this.#replaced), key);
+		for (const key of wholeKeys) this.#readWhole(lastOf(wholes, key, this.#replaced), key);
+	}
+
+	#isPauseDue(): boolean {
+		return ++this.#count % perStep === 0;
 	}
 
 	/** Reads a rule without a name, such as `operator = "read"`. An empty string is the same as no rule. */
@@ -80,19 +106,21 @@ class RuleReader {
 	}
 
 	/** Reads the blocks of a resource with names: `key "a" { ... }`, `{"key": {"a": { ... }}}`, and lists of these objects. */
-	#readNamed({ key, value, at }: ConfigEntry, resource: Resource, match: "exact" | "prefix"): void {
+	*#readNamed({ key, value, at }: ConfigEntry, resource: Resource, match: "exact" | "prefix"): Steps<void> {
 		if (value.kind === "null") return;
 		const objects = value.kind === "list" ? value.items : [value];
 		for (const object of objects) {
+			if (this.#isPauseDue()) yield;
 			if (object.kind !== "object") {
 				this.#fault(at, `${key} needs a name and a block, as in ${key} "web" { policy = "read" }`);
 				continue;
 			}
-			for (const entry of object.entries) this.#readBlocks(entry, key, resource, match);
+			for (const entry of object.entries) yield* this.#readBlocks(entry, key, resource, match);
 		}
 	}
 
-	#readBlocks(entry: ConfigEntry, key: string, resource: Resource, match: "exact" | "prefix"): void {
+	*#readBlocks(entry: ConfigEntry, key: string, resource: Resource, match: "exact" | "prefix"): Steps<void> {
+		if (this.#isPauseDue()) yield;
 		const { key: name, value, at } = entry;
 		const path = `${key} ${quoteText(name)}`;
 		if (value.kind === "string" && name.toLowerCase() === "policy") {
@@ -102,14 +130,16 @@ class RuleReader {
 			return;
 		}
 		for (const block of value.kind === "list" ? value.items : [value]) {
-			if (block.kind === "object") this.#readBlock(block, path, { resource, match, name, at });
+			if (this.#isPauseDue()) yield;
+			if (block.kind === "object") yield* this.#readBlock(block, path, { resource, match, name, at });
 			else this.#fault(at, `${path} needs a block, as in ${path} { policy = "read" }`);
 		}
 	}
 
-	#readBlock(block: ConfigObject, path: string, rule: RulePlace): void {
+	*#readBlock(block: ConfigObject, path: string, rule: RulePlace): Steps<void> {
 		const fields = rule.resource === "service" ? ["policy", "intentions"] : ["policy"];
 		for (const entry of block.entries) {
+			if (this.#isPauseDue()) yield;
 			if (!fields.includes(entry.key.toLowerCase())) this.#unknown(entry, `field in ${path}:`, fields);
 		}
 		const policy = lastOf(block.entries, "policy", this.#replaced);
@@ -138,7 +168,7 @@ class RuleReader {
 
 	#unknown(entry: ConfigEntry, kind: string, known: readonly string[]): void {
 		// People write comments in JSON as {"//": "..."}.
-		if (entry.key === "//") return;
+		if (entry.key === "//" || this.warnings.length >= warningsMax) return;
 		const meant = nearest(entry.key.toLowerCase(), known);
 		const advice = meant === undefined ? "" : `; did you mean ${meant}?`;
 		this.#warn(entry.at, `unknown ${kind} ${quoteText(entry.key)} has no effect${advice}`);
@@ -149,11 +179,11 @@ class RuleReader {
 	};
 
 	#fault(at: Position, text: string): void {
-		this.faults.push(`${place(at)}: ${text}`);
+		if (this.faults.length <= faultsMax) this.faults.push(`${place(at)}: ${text}`);
 	}
 
 	#warn(at: Position, text: string): void {
-		this.warnings.push(`${place(at)}: ${text}`);
+		if (this.warnings.length < warningsMax) this.warnings.push(`${place(at)}: ${text}`);
 	}
 }
 

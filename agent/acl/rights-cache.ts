@@ -1,6 +1,7 @@
+import { type Steps, sharedSteps, withoutPause } from "../../lib/steps.ts";
 import { type Granted, grantedPolicies, type PolicyText } from "./granted-policies.ts";
-import { parsePolicy } from "./parse-policy.ts";
-import { compileRights, type DefaultPolicy, type Rights } from "./rights.ts";
+import { readPolicy } from "./parse-policy.ts";
+import { compileInSteps, type DefaultPolicy, type Rights } from "./rights.ts";
 import type { Policy } from "./rule.ts";
 
 /**
@@ -11,8 +12,8 @@ export class RightsCache {
 	readonly #datacenter: string;
 	readonly #defaultPolicy: DefaultPolicy;
 	readonly #countMax: number;
-	readonly #policies = new Map<string, Policy>();
-	readonly #rights = new Map<string, Rights>();
+	readonly #policies = new Map<string, () => Steps<Policy>>();
+	readonly #rights = new Map<string, () => Steps<Rights>>();
 
 	/** Keeps at most `countMax` policies and `countMax` sets of policies, and removes the least recently used ones first. */
 	constructor(options: {
@@ -27,29 +28,41 @@ export class RightsCache {
 
 	/** Fails with an error of `parsePolicy` if a stored policy cannot be read, because leaving it out could leave out a `deny`. */
 	rightsOf(granted: Granted): Rights {
+		return withoutPause(this.rightsInSteps(granted));
+	}
+
+	/** Works like `rightsOf`, in steps. Callers that need the same policy at the same time parse it only once. */
+	rightsInSteps(granted: Granted): Steps<Rights> {
 		// The order of policies does not influence a decision.
 		const texts = new Map(grantedPolicies(granted, this.#datacenter).map((text) => [keyOf(text), text]));
 		const keys = [...texts.keys()].sort();
-		return this.#remembered(this.#rights, JSON.stringify(keys), () => {
-			const policies = keys.map((key) => {
-				const { name, rules } = texts.get(key) as PolicyText;
-				return this.#remembered(this.#policies, key, () => parsePolicy(rules, name));
-			});
-			return compileRights(policies, this.#defaultPolicy);
-		});
+		return this.#remembered(this.#rights, JSON.stringify(keys), () => this.#compile(keys, texts));
 	}
 
-	#remembered<Value>(known: Map<string, Value>, key: string, make: () => Value): Value {
-		const value = known.get(key) ?? make();
+	*#compile(keys: readonly string[], texts: ReadonlyMap<string, PolicyText>): Steps<Rights> {
+		const policies: Policy[] = [];
+		for (const key of keys) {
+			const { name, rules } = texts.get(key) as PolicyText;
+			policies.push(yield* this.#remembered(this.#policies, key, () => readPolicy(rules, name)));
+			if (policies.length % policiesPerStep === 0) yield;
+		}
+		return yield* compileInSteps(policies, this.#defaultPolicy);
+	}
+
+	#remembered<Value>(known: Map<string, () => Steps<Value>>, key: string, make: () => Steps<Value>): Steps<Value> {
+		const steps = known.get(key) ?? sharedSteps(make());
 		known.delete(key);
-		known.set(key, value);
+		known.set(key, steps);
 		for (const oldest of known.keys()) {
 			if (known.size <= this.#countMax) break;
 			known.delete(oldest);
 		}
-		return value;
+		return steps();
 	}
 }
+
+/** Number of small policies that are parsed between two pauses. */
+const policiesPerStep = 16;
 
 function keyOf({ name, rules }: PolicyText): string {
 	return JSON.stringify([name, rules]);

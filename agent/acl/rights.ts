@@ -1,3 +1,4 @@
+import { type Steps, withoutPause } from "../../lib/steps.ts";
 import type { Access, Authorizer, Permission, Resource } from "./authorizer.ts";
 import { type Level, namedResources, type Policy, wholeResources } from "./rule.ts";
 import { type Decision, RuleTable } from "./rule-table.ts";
@@ -32,7 +33,18 @@ const strengths: Readonly<Record<Level | Access, number>> = { deny: 0, read: 1, 
 
 /** Compiles the policies of a token. A rule for exactly the name decides, then the longest prefix, then the default policy. */
 export function compileRights(policies: readonly Policy[], defaultPolicy: DefaultPolicy): Rights {
-	return new CompiledRights(policies, defaultPolicy);
+	return withoutPause(compileInSteps(policies, defaultPolicy));
+}
+
+type Tables = Readonly<Record<Resource, RuleTable>>;
+
+/** Works like `compileRights`, in steps. */
+export function* compileInSteps(policies: readonly Policy[], defaultPolicy: DefaultPolicy): Steps<Rights> {
+	const rules = policies.flatMap((policy) => policy.rules);
+	const tables: Partial<Record<Resource, RuleTable>> = {};
+	for (const resource of [...namedResources, ...wholeResources])
+		tables[resource] = yield* RuleTable.of(rules.filter((rule) => rule.resource === resource));
+	return new CompiledRights(tables as Tables, defaultPolicy);
 }
 
 /**
@@ -50,17 +62,11 @@ export function includes(level: Level, access: Access): boolean {
 
 class CompiledRights implements Rights {
 	readonly defaultPolicy: DefaultPolicy;
-	readonly #tables: Readonly<Record<Resource, RuleTable>>;
+	readonly #tables: Tables;
 
-	constructor(policies: readonly Policy[], defaultPolicy: DefaultPolicy) {
+	constructor(tables: Tables, defaultPolicy: DefaultPolicy) {
 		this.defaultPolicy = defaultPolicy;
-		const rules = policies.flatMap((policy) => policy.rules);
-		this.#tables = Object.fromEntries(
-			[...namedResources, ...wholeResources].map((resource) => [
-				resource,
-				new RuleTable(rules.filter((rule) => rule.resource === resource)),
-			]),
-		) as Record<Resource, RuleTable>;
+		this.#tables = tables;
 	}
 
 	allows({ resource, access }: Permission, name: string): boolean {

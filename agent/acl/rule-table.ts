@@ -1,3 +1,4 @@
+import type { Steps } from "../../lib/steps.ts";
 import type { Level, Rule } from "./rule.ts";
 
 /** All rules with the same kind of match and the same name, merged into one decision. */
@@ -13,6 +14,9 @@ export interface Decision {
 /** The precedence of levels if several policies have a rule for the same name: the first of these that one of the rules sets applies. */
 const precedence: readonly Level[] = ["deny", "write", "list", "read"];
 
+/** Number of rules that are added between two pauses. */
+const rulesPerStep = 1024;
+
 /** The rules for one resource, prepared for look-ups by name. */
 export class RuleTable {
 	readonly #exact = new Map<string, Decision>();
@@ -20,17 +24,30 @@ export class RuleTable {
 	readonly #prefixes: readonly string[];
 	readonly #decisions: Decision[] = [];
 
-	constructor(rules: readonly Rule[]) {
-		// A rule for a resource without names covers every request, as the empty prefix does.
-		const prefixes = byName(rules.filter(({ match }) => match !== "exact"));
-		this.#prefixes = [...prefixes.keys()].sort(byCodeUnits);
-		for (const name of this.#prefixes) {
+	/** Makes the table of the rules, which are all for the same resource. */
+	static *of(rules: readonly Rule[]): Steps<RuleTable> {
+		const [exact, prefixes] = [new Map<string, Rule[]>(), new Map<string, Rule[]>()];
+		let count = 0;
+		for (const rule of rules) {
+			// A rule for a resource without names covers every request, as the empty prefix does.
+			addByName(rule.match === "exact" ? exact : prefixes, rule);
+			if (++count % rulesPerStep === 0) yield;
+		}
+		const table = new RuleTable([...prefixes.keys()].sort());
+		for (const name of table.#prefixes) {
 			// All shorter prefixes of this one are sorted before it.
-			this.#decisions.push(merged(prefixes.get(name) ?? [], this.longestPrefix(name)));
+			table.#decisions.push(merged(prefixes.get(name) ?? [], table.longestPrefix(name)));
+			if (++count % rulesPerStep === 0) yield;
 		}
-		for (const [name, same] of byName(rules.filter(({ match }) => match === "exact"))) {
-			this.#exact.set(name, merged(same, this.longestPrefix(name)));
+		for (const [name, same] of exact) {
+			table.#exact.set(name, merged(same, table.longestPrefix(name)));
+			if (++count % rulesPerStep === 0) yield;
 		}
+		return table;
+	}
+
+	private constructor(prefixes: readonly string[]) {
+		this.#prefixes = prefixes;
 	}
 
 	/** Returns the decision for a name: that of the rule for exactly this name, otherwise that of the longest prefix. */
@@ -69,7 +86,7 @@ export class RuleTable {
 
 	/**
 	 * Returns the position of the first prefix that sorts after the name. It looks only at prefixes whose decision exists already, because
-	 * the constructor calls it while it adds them.
+	 * `of` calls it while it adds them.
 	 */
 	#firstAfter(name: string): number {
 		let [low, high] = [0, this.#decisions.length];
@@ -93,16 +110,8 @@ function merged(rules: readonly Rule[], wider: Decision | undefined): Decision {
 	return { name: first.name, level: first.level, rules: [first, ...others], wider };
 }
 
-function byName(rules: readonly Rule[]): ReadonlyMap<string, readonly Rule[]> {
-	const groups = new Map<string, Rule[]>();
-	for (const rule of rules) {
-		const same = groups.get(rule.name);
-		if (same === undefined) groups.set(rule.name, [rule]);
-		else same.push(rule);
-	}
-	return groups;
-}
-
-function byCodeUnits(a: string, b: string): number {
-	return a < b ? -1 : 1;
+function addByName(groups: Map<string, Rule[]>, rule: Rule): void {
+	const same = groups.get(rule.name);
+	if (same === undefined) groups.set(rule.name, [rule]);
+	else same.push(rule);
 }

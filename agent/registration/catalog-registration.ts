@@ -1,8 +1,20 @@
 import { DiscoError } from "../../lib/errors.ts";
-import { anything, boolean, type Decoded, decodeBody, listOf, mapOf, objectOf, text } from "../../lib/json/index.ts";
+import type { JsonBody } from "../../lib/json/index.ts";
+import {
+	anything,
+	bodyValue,
+	boolean,
+	type Decoded,
+	decodeBody,
+	listOf,
+	mapOf,
+	objectOf,
+	text,
+} from "../../lib/json/index.ts";
 import type { Deregistration, Registration, ServiceContent } from "../state/index.ts";
 import { checkInput } from "../structs/index.ts";
 import { completeDeregistration, completeRegistration } from "./catalog-entry.ts";
+import { requireFewChecks } from "./checks-limit.ts";
 import { localityField, localityOf } from "./locality.ts";
 import { serviceContent } from "./service-content.ts";
 import { aliases, commonFields } from "./service-fields.ts";
@@ -56,10 +68,12 @@ type ServiceBody = Decoded<typeof serviceShape>;
  * answered with 500, because Consul notices them only behind its HTTP layer.
  */
 export function parseRegistration(
-	body: string,
+	body: JsonBody,
 	ownDatacenter: string,
 ): { readonly registration: Registration; readonly datacenter: string } {
-	const fields = decodeBody(body, registrationObject);
+	const value = bodyValue(body);
+	requireFewChecks(value);
+	const fields = registrationObject(value, "");
 	const registration = completeRegistration({
 		node: fields.Node ?? "",
 		id: fields.ID ?? "",
@@ -93,7 +107,7 @@ function weightsOf(weights: ServiceBody["Weights"]): ServiceContent["weights"] {
 }
 
 /** Parses the body of `PUT /v1/catalog/deregister`. Fails like `parseRegistration`. */
-export function parseDeregistration(body: string): {
+export function parseDeregistration(body: JsonBody): {
 	readonly deregistration: Deregistration;
 	readonly datacenter: string;
 } {

@@ -1,5 +1,8 @@
 import { DiscoError, errorMessage } from "../../lib/errors.ts";
+import type { JsonBody } from "../../lib/json/index.ts";
 import { bodyValue, type Decoder, isObject, type Json, listOf } from "../../lib/json/index.ts";
+import type { Steps } from "../../lib/steps.ts";
+import { requireFewChecks } from "./checks-limit.ts";
 import type { RegistrationRules } from "./rules.ts";
 import { lenientServiceFields, serviceFields } from "./service-fields.ts";
 import { registrationOf, type ServiceRegistration } from "./service-registration.ts";
@@ -12,7 +15,7 @@ export const servicesBody: Decoder<unknown> = listOf(serviceFields);
  * Parses the body of `PUT /v1/agent/service/register`. Fails with `JSON_INVALID`, `JSON_FIELD_INVALID`, `SERVICE_INVALID` or
  * `CHECK_INVALID`.
  */
-export function parseServiceRegistration(body: string, rules: RegistrationRules): ServiceRegistration {
+export function parseServiceRegistration(body: JsonBody, rules: RegistrationRules): ServiceRegistration {
 	return decodedRegistration(bodyValue(body), rules);
 }
 
@@ -20,35 +23,37 @@ export function parseServiceRegistration(body: string, rules: RegistrationRules)
  * Parses the body of `PUT /v1/agent/services/register`: a list of registrations as in `parseServiceRegistration`, each with a different
  * ID. Fails with `JSON_INVALID`, or with `SERVICE_INVALID`, which names the position of the invalid element.
  */
-export function parseServiceRegistrations(body: string, rules: RegistrationRules): readonly ServiceRegistration[] {
+export function* parseServiceRegistrations(
+	body: JsonBody,
+	rules: RegistrationRules,
+): Steps<readonly ServiceRegistration[]> {
 	const value = bodyValue(body);
 	if (!Array.isArray(value)) throw invalid("the body must be a list such as [{...}, {...}]");
 	if (value.length > registrationsMax) {
 		throw invalid(`${value.length} services are too many for one request; send at most ${registrationsMax}`);
 	}
-	const ids = new Set<string>();
-	return value.map((each: Json, position) => {
+	const registrations = new Map<string, ServiceRegistration>();
+	for (const each of value as readonly Json[]) {
+		if (registrations.size > 0) yield;
 		try {
 			const registration = decodedRegistration(each, rules);
-			if (ids.has(registration.service.id)) {
-				throw invalid(`id ${JSON.stringify(registration.service.id)} is in the list twice`);
-			}
-			ids.add(registration.service.id);
-			return registration;
+			const { id } = registration.service;
+			if (registrations.has(id)) throw invalid(`id ${JSON.stringify(id)} is in the list twice`);
+			registrations.set(id, registration);
 		} catch (error) {
-			throw new DiscoError("SERVICE_INVALID", `[${position}]: ${errorMessage(error)}`, { cause: error });
+			throw new DiscoError("SERVICE_INVALID", `[${registrations.size}]: ${errorMessage(error)}`, { cause: error });
 		}
-	});
+	}
+	return [...registrations.values()];
 }
 
 /** Maximum number of services in one request. */
 const registrationsMax = 1_000;
 
-function decodedRegistration(value: Json, rules: RegistrationRules): ServiceRegistration {
-	return registrationOf(
-		rules.lenient ? lenientServiceFields(withoutEnvelope(value), "") : serviceFields(value, ""),
-		rules,
-	);
+function decodedRegistration(given: Json, rules: RegistrationRules): ServiceRegistration {
+	const value = rules.lenient ? withoutEnvelope(given) : given;
+	requireFewChecks(value);
+	return registrationOf((rules.lenient ? lenientServiceFields : serviceFields)(value, ""), rules);
 }
 
 /** Unwraps the published example, which is in an object whose only field is `service`. */

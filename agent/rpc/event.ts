@@ -1,6 +1,6 @@
 import { type Clock, type Random, uuid } from "../../lib/env/index.ts";
 import { DiscoError, errorMessage } from "../../lib/errors.ts";
-import { compileRe2 } from "../../lib/re2.ts";
+import { compileRe2, matcherOf } from "../../lib/re2.ts";
 import type { EndSignal, EventEndpoints, UserEvent, WriteOptions } from "./endpoints.ts";
 import { datacenterUnknown } from "./error-texts.ts";
 
@@ -122,7 +122,7 @@ function isMeantFor(event: UserEvent, { node, services }: EventAudience): boolea
 /** Returns false if the expression does not compile, because another agent may have sent it. */
 function matches(filter: string, text: string): boolean {
 	try {
-		return compileRe2(filter).matcher(text).find();
+		return matcherOf(compileRe2(filter), text).find();
 	} catch {
 		return false;
 	}

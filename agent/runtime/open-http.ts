@@ -131,7 +131,10 @@ function isLasting(rights: ServerRights, token: string): boolean {
 	if (rights.countsOnly === true) return false;
 	try {
 		const found = rights.rightsOf(token);
-		return !(found instanceof Promise) && found.expiresMs === Number.POSITIVE_INFINITY;
+		if (!(found instanceof Promise)) return found.expiresMs === Number.POSITIVE_INFINITY;
+		// The request itself asks again, and reports the error.
+		found.catch(() => undefined);
+		return false;
 	} catch {
 		// The token is unknown. The answer says so.
 		return false;

@@ -13,6 +13,8 @@ export interface Cursor {
 	/** Skips and returns `count` characters (UTF-16 units). */
 	skip(count: number): string;
 	readonly ended: boolean;
+	/** Returns whether so much was read since it last returned true that the parser should pause. */
+	isPauseDue(): boolean;
 	position(): Position;
 	/** Returns an error with the code `CONFIG_SYNTAX` and `FILE:LINE:COLUMN: ` before the message. */
 	fail(message: string, at?: Position): DiscoError;
@@ -35,9 +37,14 @@ class Place implements Position {
 	}
 
 	get column(): number {
-		return [...this.#text.slice(this.#lineStart, this.#offset)].length + 1;
+		const before = this.#text.slice(this.#lineStart, this.#offset);
+		// A character outside of the Basic Multilingual Plane has two UTF-16 units.
+		return before.replaceAll(/[\udc00-\udfff]+/g, "").length + 1;
 	}
 }
+
+/** Number of characters that are read between two pauses. */
+const stepLength = 4096;
 
 /** Creates a cursor. Removes a byte-order mark, and treats all line ends as `\n`. */
 export function createCursor(source: string, file: string): Cursor {
@@ -45,6 +52,7 @@ export function createCursor(source: string, file: string): Cursor {
 	let offset = 0;
 	let line = 1;
 	let lineStart = 0;
+	let pauseAt = stepLength;
 	const skip = (count: number) => {
 		const taken = text.slice(offset, offset + count);
 		for (let newline = taken.indexOf("\n"); newline >= 0; newline = taken.indexOf("\n", newline + 1)) {
@@ -65,6 +73,11 @@ export function createCursor(source: string, file: string): Cursor {
 		skip,
 		get ended() {
 			return offset >= text.length;
+		},
+		isPauseDue() {
+			if (offset < pauseAt) return false;
+			pauseAt = offset + stepLength;
+			return true;
 		},
 		position,
 		fail: (message, at = position()) => configError("CONFIG_SYNTAX", at, message),

@@ -1,3 +1,4 @@
+import { type Steps, withoutPause } from "../steps.ts";
 import { quoteText } from "../text/index.ts";
 import { blanks, type Cursor, createCursor, found } from "./cursor.ts";
 import { takeHeredoc } from "./heredoc.ts";
@@ -15,35 +16,40 @@ const depthMax = 100;
  * Error: `CONFIG_SYNTAX`; its message starts with `FILE:LINE:COLUMN: `.
  */
 export function parseHcl(text: string, file: string): ConfigObject {
+	return withoutPause(readHcl(text, file));
+}
+
+/** Works like `parseHcl`, in steps. */
+export function* readHcl(text: string, file: string): Steps<ConfigObject> {
 	const cursor = createCursor(text, file);
 	const at = cursor.position();
-	const entries = takeEntries(cursor, 0);
+	const entries = yield* takeEntries(cursor, 0);
 	if (!cursor.ended) throw cursor.fail(`expected a key, found ${found(cursor)}`);
 	return { kind: "object", entries, at };
 }
 
 /** Reads entries up to a closing brace or the end of the file. */
-function takeEntries(cursor: Cursor, depth: number): ConfigEntry[] {
+function* takeEntries(cursor: Cursor, depth: number): Steps<ConfigEntry[]> {
 	const entries: ConfigEntry[] = [];
 	for (;;) {
-		skipBlanks(cursor);
+		yield* skipBlanks(cursor);
 		if (cursor.ended || cursor.peek() === "}") return entries;
-		entries.push(takeEntry(cursor, depth));
-		skipBlanks(cursor);
+		entries.push(yield* takeEntry(cursor, depth));
+		yield* skipBlanks(cursor);
 		if (cursor.peek() === ",") cursor.skip(1);
 	}
 }
 
-function takeEntry(cursor: Cursor, depth: number): ConfigEntry {
+function* takeEntry(cursor: Cursor, depth: number): Steps<ConfigEntry> {
 	const keys: { readonly key: string; readonly at: Position }[] = [];
 	for (;;) {
 		const at = cursor.position();
-		const key = cursor.peek() === '"' ? takeHclString(cursor) : cursor.take(/[\p{L}_][\p{L}\p{Nd}_.-]*/uy);
+		const key = cursor.peek() === '"' ? yield* takeHclString(cursor) : cursor.take(/[\p{L}_][\p{L}\p{Nd}_.-]*/uy);
 		if (key === undefined) break;
 		// Each label makes an object.
 		if (depth + keys.length > depthMax) throw tooDeep(cursor);
 		keys.push({ key, at });
-		skipBlanks(cursor);
+		yield* skipBlanks(cursor);
 	}
 	const [first, ...labels] = keys;
 	if (first === undefined) {
@@ -56,15 +62,15 @@ function takeEntry(cursor: Cursor, depth: number): ConfigEntry {
 			throw cursor.fail(`${name} has a label, so "{" must follow, not "="; or write ${asKey(first.key)} = ...`);
 		}
 		cursor.skip(1);
-		skipBlanks(cursor);
-		return { key: first.key, at: first.at, value: takeValue(cursor, depth + 1) };
+		yield* skipBlanks(cursor);
+		return { key: first.key, at: first.at, value: yield* takeValue(cursor, depth + 1) };
 	}
 	if (cursor.peek() !== "{") {
 		const key = keys.at(-1)?.key ?? "";
 		const advice = cursor.peek() === ":" ? `; write ${asKey(key)} = ... (YAML is not supported)` : "";
 		throw cursor.fail(`expected "=" or "{" after the key ${quoteText(key)}, found ${found(cursor)}${advice}`);
 	}
-	let value: ConfigNode = takeObject(cursor, depth + keys.length);
+	let value: ConfigNode = yield* takeObject(cursor, depth + keys.length);
 	for (const label of labels.reverse()) {
 		value = { kind: "object", entries: [{ key: label.key, at: label.at, value }], at: label.at };
 	}
@@ -80,27 +86,27 @@ function tooDeep(cursor: Cursor): Error {
 	return cursor.fail(`more than ${depthMax} objects and lists inside each other`);
 }
 
-function takeObject(cursor: Cursor, depth: number): ConfigObject {
+function* takeObject(cursor: Cursor, depth: number): Steps<ConfigObject> {
 	if (depth > depthMax) throw tooDeep(cursor);
 	const at = cursor.position();
 	cursor.skip(1);
-	const entries = takeEntries(cursor, depth);
+	const entries = yield* takeEntries(cursor, depth);
 	if (cursor.ended) throw cursor.fail('expected "}", found the end of the file', at);
 	cursor.skip(1);
 	return { kind: "object", entries, at };
 }
 
-function takeList(cursor: Cursor, depth: number): ConfigNode {
+function* takeList(cursor: Cursor, depth: number): Steps<ConfigNode> {
 	if (depth > depthMax) throw tooDeep(cursor);
 	const at = cursor.position();
 	const items: ConfigNode[] = [];
 	cursor.skip(1);
 	for (;;) {
-		skipBlanks(cursor);
+		yield* skipBlanks(cursor);
 		if (cursor.peek() === "]") break;
 		if (cursor.ended) throw cursor.fail('expected "]", found the end of the file', at);
-		items.push(takeValue(cursor, depth + 1));
-		skipBlanks(cursor);
+		items.push(yield* takeValue(cursor, depth + 1));
+		yield* skipBlanks(cursor);
 		if (cursor.peek() === ",") cursor.skip(1);
 		else if (cursor.peek() !== "]") throw cursor.fail(`expected "," or "]" in the list, found ${found(cursor)}`);
 	}
@@ -108,13 +114,13 @@ function takeList(cursor: Cursor, depth: number): ConfigNode {
 	return { kind: "list", items, at };
 }
 
-function takeValue(cursor: Cursor, depth: number): ConfigNode {
+function* takeValue(cursor: Cursor, depth: number): Steps<ConfigNode> {
 	const at = cursor.position();
 	const character = cursor.peek();
-	if (character === '"') return { kind: "string", value: takeHclString(cursor), at };
-	if (character === "{") return takeObject(cursor, depth);
-	if (character === "[") return takeList(cursor, depth);
-	if (cursor.at("<<")) return { kind: "string", value: takeHeredoc(cursor), at };
+	if (character === '"') return { kind: "string", value: yield* takeHclString(cursor), at };
+	if (character === "{") return yield* takeObject(cursor, depth);
+	if (character === "[") return yield* takeList(cursor, depth);
+	if (cursor.at("<<")) return { kind: "string", value: yield* takeHeredoc(cursor), at };
 	if (/[-\d]/.test(character)) return takeNumber(cursor);
 	const word = cursor.take(/[\p{L}_][\p{L}\p{Nd}_.-]*/uy);
 	if (word === "true" || word === "false") return { kind: "bool", value: word === "true", at };
@@ -132,8 +138,9 @@ const boolWords: ReadonlyMap<string, string> = new Map([
 ]);
 
 /** Skips whitespace, newlines and comments (`#`, `//`, `/* ... *\/`). */
-function skipBlanks(cursor: Cursor): void {
+function* skipBlanks(cursor: Cursor): Steps<void> {
 	for (;;) {
+		if (cursor.isPauseDue()) yield;
 		if (cursor.take(blanks) !== undefined || cursor.take(/#[^\n]*|\/\/[^\n]*/y) !== undefined) continue;
 		if (!cursor.at("/*")) return;
 		const at = cursor.position();

@@ -1,3 +1,4 @@
+import type { Steps } from "../steps.ts";
 import { withoutEnd } from "../text/index.ts";
 import type { Cursor } from "./cursor.ts";
 
@@ -5,7 +6,7 @@ import type { Cursor } from "./cursor.ts";
  * Reads `<<MARK` up to a line that contains only `MARK`. As in HCL 1, the text keeps its last newline, and the whitespace before
  * the closing `MARK`. With `<<-MARK` this whitespace is removed from every line instead, unless a line is indented less.
  */
-export function takeHeredoc(cursor: Cursor): string {
+export function* takeHeredoc(cursor: Cursor): Steps<string> {
 	const start = cursor.position();
 	const opening = cursor.take(/<<-?[\p{L}\p{Nd}_]+[ \t]*\r?\n/uy);
 	if (opening === undefined) throw cursor.fail('expected a name after "<<" and then a new line, as in <<EOF', start);
@@ -13,6 +14,7 @@ export function takeHeredoc(cursor: Cursor): string {
 	const mark = opening.replace(/^<<-?/, "").trim();
 	const lines: string[] = [];
 	for (;;) {
+		if (cursor.isPauseDue()) yield;
 		if (cursor.ended) throw cursor.fail(`the text after <<${mark} has no end: a line with only ${mark}`, start);
 		const line = cursor.take(/[^\n]*/y) ?? "";
 		const bare = withoutEnd(line, /\r/);
@@ -26,10 +28,10 @@ export function takeHeredoc(cursor: Cursor): string {
 }
 
 function unindented(lines: readonly string[], indentation: string): string {
-	if (!lines.every((line) => line.startsWith(indentation))) return joined(lines);
+	if (indentation === "" || !lines.every((line) => line.startsWith(indentation))) return joined(lines);
 	return joined(lines.map((line) => line.slice(indentation.length)));
 }
 
 function joined(lines: readonly string[]): string {
-	return lines.map((line) => `${line}\n`).join("");
+	return lines.length === 0 ? "" : `${lines.join("\n")}\n`;
 }

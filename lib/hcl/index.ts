@@ -6,5 +6,5 @@ export { type Cursor, createCursor, found } from "./cursor.ts";
 export { parseHcl } from "./hcl.ts";
 export { parseJsonConfig } from "./json.ts";
 export { type ConfigEntry, type ConfigNode, type ConfigObject, type Position, plainValue } from "./node.ts";
-export { parseConfig } from "./parse.ts";
+export { parseConfig, readConfig } from "./parse.ts";
 export { type Decoded, decodeObject, type Field, type Fields, field, invalidValue, isConfigError } from "./schema.ts";

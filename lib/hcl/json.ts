@@ -1,4 +1,5 @@
 import type { DiscoError } from "../errors.ts";
+import { type Steps, withoutPause } from "../steps.ts";
 import { quoteText } from "../text/index.ts";
 import { blanks, type Cursor, createCursor, found } from "./cursor.ts";
 import type { ConfigEntry, ConfigNode, ConfigObject, Position } from "./node.ts";
@@ -12,23 +13,28 @@ const depthMax = 100;
  * Error: `CONFIG_SYNTAX`; its message starts with `FILE:LINE:COLUMN: `.
  */
 export function parseJsonConfig(text: string, file: string): ConfigObject {
+	return withoutPause(readJsonConfig(text, file));
+}
+
+/** Works like `parseJsonConfig`, in steps. */
+export function* readJsonConfig(text: string, file: string): Steps<ConfigObject> {
 	const cursor = createCursor(text, file);
 	skipBlanks(cursor);
 	if (cursor.peek() !== "{") throw cursor.fail(`expected "{", found ${found(cursor)}${commentAdvice(cursor)}`);
-	const top = takeObject(cursor, 0);
+	const top = yield* takeObject(cursor, 0);
 	skipBlanks(cursor);
 	if (!cursor.ended) throw cursor.fail(`expected the end of the file, found ${found(cursor)}`);
 	return top;
 }
 
-function takeValue(cursor: Cursor, depth: number): ConfigNode {
+function* takeValue(cursor: Cursor, depth: number): Steps<ConfigNode> {
 	if (depth > depthMax) throw cursor.fail(`more than ${depthMax} objects and lists inside each other`);
 	const at = cursor.position();
 	switch (cursor.peek()) {
 		case "{":
-			return takeObject(cursor, depth);
+			return yield* takeObject(cursor, depth);
 		case "[":
-			return { kind: "list", items: takeSeparated(cursor, "]", () => takeValue(cursor, depth + 1)), at };
+			return { kind: "list", items: yield* takeSeparated(cursor, "]", () => takeValue(cursor, depth + 1)), at };
 		case '"':
 			return { kind: "string", value: takeString(cursor), at };
 	}
@@ -42,12 +48,12 @@ function takeValue(cursor: Cursor, depth: number): ConfigNode {
 	return word === "null" ? { kind: "null", at } : { kind: "bool", value: word === "true", at };
 }
 
-function takeObject(cursor: Cursor, depth: number): ConfigObject {
+function* takeObject(cursor: Cursor, depth: number): Steps<ConfigObject> {
 	const at = cursor.position();
-	return { kind: "object", entries: takeSeparated(cursor, "}", () => takeEntry(cursor, depth)), at };
+	return { kind: "object", entries: yield* takeSeparated(cursor, "}", () => takeEntry(cursor, depth)), at };
 }
 
-function takeEntry(cursor: Cursor, depth: number): ConfigEntry {
+function* takeEntry(cursor: Cursor, depth: number): Steps<ConfigEntry> {
 	const at = cursor.position();
 	if (cursor.peek() !== '"') {
 		const advice = cursor.peek() === "}" ? "; delete the comma before it" : commentAdvice(cursor);
@@ -58,11 +64,11 @@ function takeEntry(cursor: Cursor, depth: number): ConfigEntry {
 	if (cursor.peek() !== ":") throw cursor.fail(`expected ":" after the key ${quoteText(key)}, found ${found(cursor)}`);
 	cursor.skip(1);
 	skipBlanks(cursor);
-	return { key, at, value: takeValue(cursor, depth + 1) };
+	return { key, at, value: yield* takeValue(cursor, depth + 1) };
 }
 
 /** Reads an opening bracket, elements separated by commas, and the closing bracket. */
-function takeSeparated<T>(cursor: Cursor, closing: string, takeElement: () => T): T[] {
+function* takeSeparated<T>(cursor: Cursor, closing: string, takeElement: () => Steps<T>): Steps<T[]> {
 	const elements: T[] = [];
 	cursor.skip(1);
 	skipBlanks(cursor);
@@ -71,7 +77,8 @@ function takeSeparated<T>(cursor: Cursor, closing: string, takeElement: () => T)
 		return elements;
 	}
 	for (;;) {
-		elements.push(takeElement());
+		if (cursor.isPauseDue()) yield;
+		elements.push(yield* takeElement());
 		skipBlanks(cursor);
 		const separator = cursor.peek();
 		if (separator !== "," && separator !== closing) {

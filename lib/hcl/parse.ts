@@ -1,5 +1,6 @@
-import { parseHcl } from "./hcl.ts";
-import { parseJsonConfig } from "./json.ts";
+import { type Steps, withoutPause } from "../steps.ts";
+import { readHcl } from "./hcl.ts";
+import { readJsonConfig } from "./json.ts";
 import type { ConfigObject } from "./node.ts";
 
 /**
@@ -9,12 +10,17 @@ import type { ConfigObject } from "./node.ts";
  * Error: `CONFIG_SYNTAX`; its message starts with `FILE:LINE:COLUMN: `.
  */
 export function parseConfig(text: string, file: string): ConfigObject {
-	if (/^\ufeff?\s*\{/.test(text)) return parseJsonConfig(text, file);
+	return withoutPause(readConfig(text, file));
+}
+
+/** Works like `parseConfig`, in steps. */
+export function* readConfig(text: string, file: string): Steps<ConfigObject> {
+	if (/^\ufeff?\s*\{/.test(text)) return yield* readJsonConfig(text, file);
 	try {
-		return parseHcl(text, file);
+		return yield* readHcl(text, file);
 	} catch (error) {
 		// The author of a file with this name meant to write JSON, so report its errors as JSON.
-		if (file.toLowerCase().endsWith(".json")) parseJsonConfig(text, file);
+		if (file.toLowerCase().endsWith(".json")) yield* readJsonConfig(text, file);
 		throw error;
 	}
 }

@@ -1,3 +1,4 @@
+import type { Steps } from "../steps.ts";
 import type { Cursor } from "./cursor.ts";
 
 const escapes: Readonly<Record<string, string>> = {
@@ -13,11 +14,12 @@ const escapes: Readonly<Record<string, string>> = {
 };
 
 /** Reads a string in double quotes. `${...}` is kept unchanged, including quotes and newlines inside it. */
-export function takeHclString(cursor: Cursor): string {
+export function* takeHclString(cursor: Cursor): Steps<string> {
 	const start = cursor.position();
 	cursor.skip(1);
 	let value = "";
 	for (;;) {
+		if (cursor.isPauseDue()) yield;
 		value += cursor.take(/[^"\\\n$]+/y) ?? "";
 		const character = cursor.peek();
 		if (character === '"') {
@@ -26,7 +28,7 @@ export function takeHclString(cursor: Cursor): string {
 		}
 		if (character === "" || character === "\n") throw cursor.fail("the string has no closing quote", start);
 		if (character === "\\") value += takeEscape(cursor);
-		else if (cursor.at("${")) value += takeInterpolation(cursor);
+		else if (cursor.at("${")) value += yield* takeInterpolation(cursor);
 		else value += cursor.skip(1);
 	}
 }
@@ -56,11 +58,12 @@ export function unknownEscape(cursor: Cursor): string {
 }
 
 /** Reads from `${` to the brace that closes it. */
-function takeInterpolation(cursor: Cursor): string {
+function* takeInterpolation(cursor: Cursor): Steps<string> {
 	const start = cursor.position();
 	let text = cursor.skip(2);
 	let open = 1;
 	while (open > 0) {
+		if (cursor.isPauseDue()) yield;
 		text += cursor.take(/[^{}]+/y) ?? "";
 		const brace = cursor.skip(1);
 		if (brace === "") throw cursor.fail('"${" has no closing brace', start);

@@ -1,15 +1,46 @@
+import type { Steps } from "../steps.ts";
 import type { Decoder } from "./decode.ts";
-import { type Json, parseFirstJson } from "./parse.ts";
+import { type Json, type JsonLimits, parseFirstJson, readJson } from "./parse.ts";
 
-/** Maximum number of strings, numbers, lists, objects and other values in a body. A few megabytes of tiny ones would block the event loop. */
-const bodyValuesMax = 131_072;
+/** Limits the values in a body. Decoding more of them would block the event loop. */
+export const bodyLimits: JsonLimits = { valuesMax: 131_072, membersMax: 4096 };
+
+/** A body that was parsed in advance. `value` throws if it is invalid, because each handler reports that in its own way. */
+export interface ParsedBody {
+	readonly text: string;
+	value(): Json;
+}
+
+/** The text of a body, or a body that is parsed already. */
+export type JsonBody = string | ParsedBody;
 
 /** Decodes the first JSON value of a request's body. Fails with `JSON_INVALID` or `JSON_FIELD_INVALID`. */
-export function decodeBody<Value>(text: string, decode: Decoder<Value>, valuesMax = bodyValuesMax): Value {
-	return decode(bodyValue(text, valuesMax), "");
+export function decodeBody<Value>(body: JsonBody, decode: Decoder<Value>): Value {
+	return decode(bodyValue(body), "");
 }
 
 /** Returns the first JSON value of a body. `null` counts as an empty object, because in Go it leaves every field unchanged. */
-export function bodyValue(text: string, valuesMax = bodyValuesMax): Json {
-	return parseFirstJson(text, { valuesMax }) ?? new Map<string, Json>();
+export function bodyValue(body: JsonBody): Json {
+	const value = typeof body === "string" ? parseFirstJson(body, bodyLimits) : body.value();
+	return value ?? new Map<string, Json>();
+}
+
+/** Returns the text of a body. */
+export function textOfBody(body: JsonBody): string {
+	return typeof body === "string" ? body : body.text;
+}
+
+/** Parses a body in steps. */
+export function* parseBody(text: string, limits = bodyLimits): Steps<ParsedBody> {
+	try {
+		const value = yield* readJson({ text, at: 0 }, limits);
+		return { text, value: () => value };
+	} catch (error) {
+		return {
+			text,
+			value: () => {
+				throw error;
+			},
+		};
+	}
 }

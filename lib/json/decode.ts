@@ -123,12 +123,10 @@ export function mapOf<Item>(item: Decoder<Item>): Decoder<Readonly<Record<string
 		if (!isObject(value)) throw wrongType(value, field, "an object");
 		const decoded: Record<string, Item> = {};
 		for (const [name, member] of value) {
-			Object.defineProperty(decoded, name, {
-				value: item(member, `${field}.${name}`),
-				enumerable: true,
-				configurable: true,
-				writable: true,
-			});
+			const each = item(member, `${field}.${name}`);
+			// An assignment is faster, but with this name it would set the prototype.
+			if (name !== "__proto__") decoded[name] = each;
+			else Object.defineProperty(decoded, name, { value: each, enumerable: true, configurable: true, writable: true });
 		}
 		return decoded;
 	});

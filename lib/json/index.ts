@@ -14,11 +14,12 @@ export {
 	text,
 	unsigned64,
 } from "./decode.ts";
-export { bodyValue, decodeBody } from "./decode-body.ts";
+export type { JsonBody, ParsedBody } from "./decode-body.ts";
+export { bodyLimits, bodyValue, decodeBody, parseBody, textOfBody } from "./decode-body.ts";
 export type { Encodable } from "./encode.ts";
 export { compareUtf8, encodeJson, joined } from "./encode.ts";
-export type { Json } from "./parse.ts";
-export { jsonMistake, parseFirstJson } from "./parse.ts";
+export type { Json, JsonLimits } from "./parse.ts";
+export { jsonMistake, parseFirstJson, readJson } from "./parse.ts";
 export { jsonOf, plainData } from "./plain.ts";
 export type { JsonSchema } from "./schema.ts";
 export { schemaOf, withSchema } from "./schema.ts";

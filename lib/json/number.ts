@@ -34,9 +34,17 @@ export function readNumber(reader: Position): number | bigint | undefined {
 	return end === wholeEnd && written.length <= digitsMax && !Number.isSafeInteger(value) ? BigInt(written) : value;
 }
 
+/** Matches digits. It is several times as fast as a loop, but only for long runs. */
+const digits = /\d*/y;
+
 function digitsEnd(text: string, from: number): number {
 	let end = from;
-	while (end < text.length && text.charCodeAt(end) >= code.zero && text.charCodeAt(end) <= code.nine) end++;
+	while (end < text.length && text.charCodeAt(end) >= code.zero && text.charCodeAt(end) <= code.nine) {
+		if (++end - from < 64) continue;
+		digits.lastIndex = end;
+		digits.test(text);
+		return digits.lastIndex;
+	}
 	return end;
 }
 

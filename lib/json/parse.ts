@@ -1,5 +1,8 @@
 import { DiscoError } from "../errors.ts";
+import { type Steps, withoutPause } from "../steps.ts";
 import { type Position, readNumber } from "./number.ts";
+import { skipSpace, stepLength, unexpected } from "./reader.ts";
+import { readLongString, readString } from "./string.ts";
 
 /** A parsed JSON value. Integers beyond 2^53 with up to 1,000 digits are bigint. If a name is repeated, its last value is used. */
 export type Json = string | number | bigint | boolean | null | readonly Json[] | ReadonlyMap<string, Json>;
@@ -7,56 +10,109 @@ export type Json = string | number | bigint | boolean | null | readonly Json[] |
 /** Maximum nesting. Deeper values are refused, because they could overflow the stack. */
 const depthMax = 200;
 
+/** The maximum number of all values in a text, and of the members of one object. */
+export interface JsonLimits {
+	readonly valuesMax: number;
+	readonly membersMax: number;
+}
+
+const noLimits: JsonLimits = { valuesMax: Number.POSITIVE_INFINITY, membersMax: Number.POSITIVE_INFINITY };
+
 /**
  * Returns the first JSON value of `text` and ignores what follows it, as Go's `json.Decoder` does. Fails with `JSON_INVALID`. The
  * message is `EOF` if there is only whitespace, `unexpected EOF` if the value is incomplete, and otherwise names the unexpected
- * character and its position. It also fails if the value consists of more than `valuesMax` values.
+ * character and its position. It also fails above the limits.
  */
-export function parseFirstJson(
-	text: string,
-	{ valuesMax }: { readonly valuesMax: number } = { valuesMax: Number.POSITIVE_INFINITY },
-): Json {
-	const state: Reader = { text, at: 0, values: 0, valuesMax };
-	skipSpace(state);
-	if (state.at >= text.length) throw new DiscoError("JSON_INVALID", "EOF");
-	return readValue(state, 0);
+export function parseFirstJson(text: string, limits = noLimits): Json {
+	return withoutPause(readJson({ text, at: 0 }, limits));
 }
 
 /** Returns the first mistake in a JSON text, which must be a single value, with its position in UTF-16 units. */
 export function jsonMistake(text: string): { readonly offset: number; readonly reason: string } | undefined {
-	const reader: Reader = { text, at: 0, values: 0, valuesMax: Number.POSITIVE_INFINITY };
+	const reader: Position = { text, at: 0 };
 	try {
-		readValue(reader, 0);
+		withoutPause(readJson(reader));
 		skipSpace(reader);
 		if (reader.at === text.length) return undefined;
 		return { offset: reader.at, reason: "more text follows the value" };
 	} catch (error) {
 		if (!(error instanceof DiscoError)) throw error;
-		const isCut = error.message === cutOff().message;
+		const isCut = error.message.endsWith("EOF");
 		return { offset: reader.at, reason: isCut ? "the text ends before the value is complete" : error.message };
 	}
 }
 
-interface Reader extends Position {
-	/** The number of values that were read. */
-	values: number;
-	readonly valuesMax: number;
+/** A list or an object whose end has not been read yet. `name` belongs to the member of an object that is being read. */
+interface Open {
+	readonly values: Json[] | Map<string, Json>;
+	name: string;
 }
 
-function readValue(reader: Reader, depth: number): Json {
-	if (depth > depthMax) throw new DiscoError("JSON_INVALID", `nested deeper than ${depthMax} levels`);
-	if (++reader.values > reader.valuesMax) throw new DiscoError("JSON_INVALID", `more than ${reader.valuesMax} values`);
+/** Works like `parseFirstJson`, in steps. It reads the value at the position, and moves behind it. */
+export function* readJson(reader: Position, limits = noLimits): Steps<Json> {
 	skipSpace(reader);
-	const character = reader.text[reader.at];
-	switch (character) {
-		case undefined:
-			throw cutOff();
+	if (reader.at >= reader.text.length) throw new DiscoError("JSON_INVALID", "EOF");
+	const open: Open[] = [];
+	let pauseAt = reader.at + stepLength;
+	for (let count = 1; ; count++) {
+		if (reader.at >= pauseAt) {
+			pauseAt = reader.at + stepLength;
+			yield;
+		}
+		const inner = open.at(-1);
+		if (inner?.values instanceof Map) {
+			expectName(reader, inner.values.size, limits.membersMax);
+			inner.name = readString(reader) ?? (yield* readLongString(reader));
+			skipColon(reader);
+		}
+		checkLimits(open.length, count, limits.valuesMax);
+		skipSpace(reader);
+		const value =
+			reader.text[reader.at] === '"' ? (readString(reader) ?? (yield* readLongString(reader))) : begin(reader, open);
+		const whole = value === undefined ? undefined : add(reader, open, value);
+		if (whole !== undefined) return whole;
+	}
+}
+
+function expectName(reader: Position, count: number, membersMax: number): void {
+	if (count >= membersMax) throw new DiscoError("JSON_INVALID", `more than ${membersMax} members in one object`);
+	skipSpace(reader);
+	if (reader.text[reader.at] !== '"') throw unexpected(reader, "looking for beginning of object key string");
+}
+
+function skipColon(reader: Position): void {
+	if (!takes(reader, ":")) throw unexpected(reader, "after object key");
+}
+
+function checkLimits(depth: number, count: number, valuesMax: number): void {
+	if (depth > depthMax) throw new DiscoError("JSON_INVALID", `nested deeper than ${depthMax} levels`);
+	if (count > valuesMax) throw new DiscoError("JSON_INVALID", `more than ${valuesMax} values`);
+}
+
+/** Skips whitespace, and then the character if it follows. Returns whether it did. */
+function takes(reader: Position, character: string): boolean {
+	skipSpace(reader);
+	if (reader.text[reader.at] !== character) return false;
+	reader.at++;
+	return true;
+}
+
+/** All empty objects are this one, because a map takes 200 bytes for two characters. */
+const emptyObject: ReadonlyMap<string, Json> = new Map();
+
+/** Reads a value that is not a string. A list or an object with content is only opened, and the result is undefined. */
+function begin(reader: Position, open: Open[]): Json | undefined {
+	switch (reader.text.charAt(reader.at)) {
 		case "{":
-			return readObject(reader, depth);
+			reader.at++;
+			if (takes(reader, "}")) return emptyObject;
+			open.push({ values: new Map(), name: "" });
+			return undefined;
 		case "[":
-			return readArray(reader, depth);
-		case '"':
-			return readString(reader);
+			reader.at++;
+			if (takes(reader, "]")) return [];
+			open.push({ values: [], name: "" });
+			return undefined;
 		case "t":
 			return readWord(reader, "true", true);
 		case "f":
@@ -71,87 +127,23 @@ function readValue(reader: Reader, depth: number): Json {
 	}
 }
 
-/** All empty objects are this one, because a map takes 200 bytes for two characters. */
-const emptyObject: ReadonlyMap<string, Json> = new Map();
-
-function readObject(reader: Reader, depth: number): ReadonlyMap<string, Json> {
-	reader.at++;
-	skipSpace(reader);
-	if (reader.text[reader.at] === "}") {
-		reader.at++;
-		return emptyObject;
+/** Adds a value to the innermost list or object, and closes those that end after it. Returns the outermost value once that is complete. */
+function add(reader: Position, open: Open[], complete: Json): Json | undefined {
+	let value = complete;
+	for (; open.length > 0; open.pop()) {
+		const { values, name } = open.at(-1) as Open;
+		const isList = Array.isArray(values);
+		if (isList) values.push(value);
+		else values.set(name, value);
+		if (takes(reader, ",")) return undefined;
+		if (!takes(reader, isList ? "]" : "}"))
+			throw unexpected(reader, isList ? "after array element" : "after object key:value pair");
+		value = values;
 	}
-	const members = new Map<string, Json>();
-	for (;;) {
-		skipSpace(reader);
-		if (reader.text[reader.at] !== '"') throw unexpected(reader, "looking for beginning of object key string");
-		const name = readString(reader);
-		skipSpace(reader);
-		if (reader.text[reader.at] !== ":") throw unexpected(reader, "after object key");
-		reader.at++;
-		members.set(name, readValue(reader, depth + 1));
-		skipSpace(reader);
-		const next = reader.text[reader.at];
-		if (next === "}") break;
-		if (next !== ",") throw unexpected(reader, "after object key:value pair");
-		reader.at++;
-	}
-	reader.at++;
-	return members;
+	return value;
 }
 
-function readArray(reader: Reader, depth: number): readonly Json[] {
-	const items: Json[] = [];
-	reader.at++;
-	skipSpace(reader);
-	if (reader.text[reader.at] === "]") {
-		reader.at++;
-		return items;
-	}
-	for (;;) {
-		items.push(readValue(reader, depth + 1));
-		skipSpace(reader);
-		const next = reader.text[reader.at];
-		if (next === "]") break;
-		if (next !== ",") throw unexpected(reader, "after array element");
-		reader.at++;
-	}
-	reader.at++;
-	return items;
-}
-
-/** V8 copies slices up to this length. */
-const copiedLengthMax = 12;
-
-function readString(reader: Reader): string {
-	const start = reader.at;
-	let end = start + 1;
-	let hasEscape = false;
-	for (; ; end++) {
-		const code = reader.text.charCodeAt(end);
-		if (Number.isNaN(code)) throw cutOff();
-		if (code === 0x22) break;
-		if (code === 0x5c) {
-			end++;
-			hasEscape = true;
-		} else if (code < 0x20) {
-			reader.at = end;
-			throw unexpected(reader, "in string literal");
-		}
-	}
-	reader.at = end + 1;
-	// Longer slices would keep the whole text in memory.
-	if (!hasEscape && end - start <= copiedLengthMax) return reader.text.slice(start + 1, end);
-	const literal = reader.text.slice(start, end + 1);
-	try {
-		const parsed: unknown = JSON.parse(literal);
-		return String(parsed);
-	} catch {
-		throw new DiscoError("JSON_INVALID", `invalid escape in string literal ${literal}`);
-	}
-}
-
-function readWord<Value>(reader: Reader, word: string, value: Value): Value {
+function readWord<Value>(reader: Position, word: string, value: Value): Value {
 	for (let offset = 0; offset < word.length; offset++) {
 		const character = word[offset];
 		if (reader.text[reader.at + offset] !== character) {
@@ -161,22 +153,4 @@ function readWord<Value>(reader: Reader, word: string, value: Value): Value {
 	}
 	reader.at += word.length;
 	return value;
-}
-
-function skipSpace(reader: Reader): void {
-	for (;;) {
-		const code = reader.text.charCodeAt(reader.at);
-		if (code !== 0x20 && code !== 0x0a && code !== 0x0d && code !== 0x09) return;
-		reader.at++;
-	}
-}
-
-function cutOff(): DiscoError {
-	return new DiscoError("JSON_INVALID", "unexpected EOF");
-}
-
-function unexpected(reader: Reader, where: string): DiscoError {
-	const character = reader.text[reader.at];
-	if (character === undefined) return cutOff();
-	return new DiscoError("JSON_INVALID", `invalid character ${JSON.stringify(character)} ${where}`);
 }

@@ -1,3 +1,4 @@
+import { readInSteps, repeatInSteps, withSteps } from "./read-in-steps.ts";
 import { invalid, Reader } from "./reader.ts";
 import { Writer } from "./writer.ts";
 
@@ -12,7 +13,7 @@ export interface Codec<T> {
 	readonly long?: LongValues<T>;
 }
 
-interface LongValues<T> {
+export interface LongValues<T> {
 	/** Returns whether writing this value takes long. */
 	is(value: T): boolean;
 	/** Does the same as `write`, with pauses in which the caller can take the bytes from the writer. */
@@ -127,7 +128,12 @@ export const bytes: Codec<Uint8Array | null> = {
  * can use much memory here.
  */
 export function list<T>(element: Codec<T>, countMax = Number.POSITIVE_INFINITY): Codec<readonly T[] | null> {
-	return {
+	const countOf = (reader: Reader) => {
+		const count = reader.array();
+		if (count === null || count <= countMax) return count;
+		throw invalid(`${count} elements, at most ${countMax} are allowed`, reader.offset);
+	};
+	const codec: Codec<readonly T[] | null> = {
 		zero: null,
 		write: (writer, value) => {
 			if (value === null) return writer.nil();
@@ -139,14 +145,20 @@ export function list<T>(element: Codec<T>, countMax = Number.POSITIVE_INFINITY):
 			(writer, item) => element.write(writer, item),
 		),
 		read: (reader) => {
-			const count = reader.array();
+			const count = countOf(reader);
 			if (count === null) return null;
-			if (count > countMax) throw invalid(`${count} elements, at most ${countMax} are allowed`, reader.offset);
 			const items: T[] = [];
 			for (let at = 0; at < count; at++) items.push(element.read(reader));
 			return items;
 		},
 	};
+	return withSteps(codec, function* (reader) {
+		const count = countOf(reader);
+		if (count === null) return null;
+		const items: T[] = [];
+		yield* repeatInSteps(reader, count, () => items.push(element.read(reader)));
+		return items;
+	});
 }
 
 function longList<Item>(
@@ -168,7 +180,7 @@ function longList<Item>(
 
 /** A map with string keys as a list of its members, or null for Go's nil map. */
 export function membersOf<T>(element: Codec<T>): Codec<readonly (readonly [string, T])[] | null> {
-	return {
+	const codec: Codec<readonly (readonly [string, T])[] | null> = {
 		zero: null,
 		write: (writer, value) => {
 			if (value === null) return writer.nil();
@@ -196,12 +208,19 @@ export function membersOf<T>(element: Codec<T>): Codec<readonly (readonly [strin
 			return items;
 		},
 	};
+	return withSteps(codec, function* (reader) {
+		const count = reader.map();
+		if (count === null) return null;
+		const items: (readonly [string, T])[] = [];
+		yield* repeatInSteps(reader, count, () => items.push([reader.string(), element.read(reader)]));
+		return items;
+	});
 }
 
 /** A map with string keys, or null for Go's nil map. It is written in the map's order. */
 export function mapOf<T>(element: Codec<T>): Codec<ReadonlyMap<string, T> | null> {
 	const members = membersOf(element);
-	return {
+	const codec: Codec<ReadonlyMap<string, T> | null> = {
 		zero: null,
 		write: (writer, value) => members.write(writer, value === null ? null : [...value]),
 		read: (reader) => {
@@ -209,14 +228,21 @@ export function mapOf<T>(element: Codec<T>): Codec<ReadonlyMap<string, T> | null
 			return value === null ? null : new Map(value);
 		},
 	};
+	return withSteps(codec, function* (reader) {
+		const count = reader.map();
+		if (count === null) return null;
+		const items = new Map<string, T>();
+		yield* repeatInSteps(reader, count, () => items.set(reader.string(), element.read(reader)));
+		return items;
+	});
 }
 
 /** Like `mapOf`, but as an object. */
 export function recordOf<T>(element: Codec<T>): Codec<Readonly<Record<string, T>> | null> {
-	const entries = mapOf(element);
+	const entries = membersOf(element);
 	return {
 		zero: null,
-		write: (writer, value) => entries.write(writer, value === null ? null : new Map(Object.entries(value))),
+		write: (writer, value) => entries.write(writer, value === null ? null : Object.entries(value)),
 		read: (reader) => {
 			const value = entries.read(reader);
 			return value === null ? null : Object.fromEntries(value);
@@ -226,11 +252,14 @@ export function recordOf<T>(element: Codec<T>): Codec<Readonly<Record<string, T>
 
 /** A Go pointer: nil or the value. */
 export function nullable<T>(element: Codec<T>): Codec<T | null> {
-	return {
+	const codec: Codec<T | null> = {
 		zero: null,
 		write: (writer, value) => (value === null ? writer.nil() : element.write(writer, value)),
 		read: (reader) => (reader.takeNil() ? null : element.read(reader)),
 	};
+	return withSteps(codec, function* (reader) {
+		return reader.takeNil() ? null : yield* readInSteps(element, reader);
+	});
 }
 
 /**
@@ -242,121 +271,4 @@ export function omitEmpty<T>(codec: Codec<T>): Codec<T> {
 		...codec,
 		omits: (value) => value === codec.zero || (value instanceof Uint8Array && value.length === 0),
 	};
-}
-
-/** A field of a struct whose values have other property names than the message. */
-export interface StructField {
-	/** The name in the message. */
-	readonly name: string;
-	readonly codec: Codec<unknown>;
-	/** The property of the value, or undefined for a field that is always written as zero and ignored when it is read. */
-	readonly property: string | undefined;
-}
-
-type StructOf<Fields> = { readonly [Name in keyof Fields]: Fields[Name] extends Codec<infer T> ? T : never };
-
-/**
- * Returns the codec of a struct, which is written as a map with sorted keys. List the fields in the order of Consul's
- * declaration, because a struct can also arrive as an array in that order. Unknown fields are ignored, and missing ones get their
- * zero value.
- */
-export function struct<Fields extends { readonly [name: string]: Codec<unknown> }>(
-	fields: Fields,
-): Codec<StructOf<Fields>> {
-	return structOf(Object.entries(fields).map(([name, codec]) => ({ name, codec, property: name })));
-}
-
-/** Like `struct`, for values with other property names. A property whose codec returns undefined is left out when it is read. */
-export function structOf<T>(declared: readonly StructField[]): Codec<T> {
-	const sorted = [...declared].sort((a, b) => (a.name < b.name ? -1 : 1));
-	const byName = new Map(declared.map((field) => [field.name, field]));
-	// Peers write the fields in this order, so their names can be compared as bytes without decoding them.
-	const expected: readonly Expected[] = sorted.map((field) => ({ field, name: encode(string, field.name) }));
-	const mayOmit = sorted.some(({ codec }) => codec.omits !== undefined);
-	const zero = Object.freeze(zeroOf(declared));
-	/** Writes the number of fields, and returns whether some are left out. */
-	const begin = (writer: Writer, given: Readonly<Record<string, unknown>>): boolean => {
-		let count = sorted.length;
-		if (mayOmit) for (const field of sorted) if (field.codec.omits?.(memberOf(given, field)) === true) count--;
-		writer.map(count);
-		return count < sorted.length;
-	};
-	const lists = sorted.filter(({ codec }) => codec.long !== undefined);
-	const long: LongValues<T> = {
-		is: (value) =>
-			lists.some((field) => field.codec.long?.is(memberOf(value as Readonly<Record<string, unknown>>, field))),
-		*write(writer, value) {
-			const given = value as Readonly<Record<string, unknown>>;
-			const omitsSome = begin(writer, given);
-			for (const field of sorted) {
-				const member = memberOf(given, field);
-				if (omitsSome && field.codec.omits?.(member) === true) continue;
-				writer.string(field.name);
-				if (field.codec.long?.is(member) === true) yield* field.codec.long.write(writer, member);
-				else field.codec.write(writer, member);
-			}
-		},
-	};
-	return {
-		zero: zero as T,
-		write: (writer, value) => {
-			const given = value as Readonly<Record<string, unknown>>;
-			const omitsSome = begin(writer, given);
-			for (const field of sorted) {
-				const member = memberOf(given, field);
-				if (omitsSome && field.codec.omits?.(member) === true) continue;
-				writer.string(field.name);
-				field.codec.write(writer, member);
-			}
-		},
-		...(lists.length === 0 ? {} : { long }),
-		read: (reader) => {
-			const value: Record<string, unknown> = { ...zero };
-			if (reader.takeNil()) return value as T;
-			if (isArray(reader.peek())) {
-				const count = reader.array() ?? 0;
-				for (let at = 0; at < count; at++) readField(reader, value, declared[at]);
-			} else {
-				const count = reader.map() ?? 0;
-				let next = 0;
-				for (let at = 0; at < count; at++) {
-					while (next < expected.length && !reader.takeBytes((expected[next] as Expected).name)) next++;
-					readField(reader, value, expected[next++]?.field ?? byName.get(reader.string()));
-				}
-			}
-			return value as T;
-		},
-	};
-}
-
-interface Expected {
-	readonly field: StructField;
-	/** The encoded name. */
-	readonly name: Uint8Array;
-}
-
-function zeroOf(fields: readonly StructField[]): Record<string, unknown> {
-	const zero: Record<string, unknown> = {};
-	for (const { property, codec } of fields) {
-		if (property !== undefined && codec.zero !== undefined) zero[property] = codec.zero;
-	}
-	return zero;
-}
-
-function memberOf(value: Readonly<Record<string, unknown>>, { property, codec }: StructField): unknown {
-	return property === undefined ? codec.zero : value[property];
-}
-
-function readField(reader: Reader, value: Record<string, unknown>, field: StructField | undefined): void {
-	if (field === undefined) {
-		reader.skip();
-		return;
-	}
-	const { property, codec } = field;
-	const member = reader.takeNil() ? codec.zero : codec.read(reader);
-	if (property !== undefined && member !== undefined) value[property] = member;
-}
-
-function isArray(first: number): boolean {
-	return (first & 0xf0) === 0x90 || first === 0xdc || first === 0xdd;
 }

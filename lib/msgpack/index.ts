@@ -22,10 +22,7 @@ export {
 	nullable,
 	omitEmpty,
 	recordOf,
-	type StructField,
 	string,
-	struct,
-	structOf,
 	u8,
 	u16,
 	u32,
@@ -33,7 +30,9 @@ export {
 	u64Clamped,
 	u64Exact,
 } from "./codec.ts";
+export { readInSteps } from "./read-in-steps.ts";
 export { Reader } from "./reader.ts";
+export { type StructField, struct, structOf } from "./struct.ts";
 export { decodeTime, encodeTime } from "./time.ts";
 export { readValue, type Value, writeValue } from "./value.ts";
 export { ValueEnd } from "./value-end.ts";

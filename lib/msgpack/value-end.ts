@@ -17,6 +17,11 @@ export class ValueEnd {
 	/** Number of values that are still expected at each level of nesting. */
 	readonly #open = [1];
 	#at = 0;
+	/** Number of values that were found so far, including the keys of maps. */
+	count = 0;
+	/** Number of maps among them, and the number of members of the largest one. */
+	mapCount = 0;
+	membersMax = 0;
 
 	/**
 	 * Returns the position after the value. `bytes` must start with the value and contain everything that has arrived so far.
@@ -41,10 +46,18 @@ export class ValueEnd {
 			const children = childrenOf(bytes, this.#at, first);
 			if (children > 0 && open.length >= nestingMax) throw invalid(`nested deeper than ${nestingMax}`, this.#at);
 			this.#at += headSize + size;
+			this.#note(first, children);
 			open[top] = left - 1;
 			if (children > 0) open.push(children);
 		}
 		return this.#at;
+	}
+
+	#note(first: number, children: number): void {
+		this.count++;
+		if ((first & 0xf0) !== 0x80 && first !== 0xde && first !== 0xdf) return;
+		this.mapCount++;
+		this.membersMax = Math.max(this.membersMax, children / 2);
 	}
 }
 

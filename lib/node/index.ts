@@ -5,6 +5,7 @@ export { leftBehind, type StagedFile, stageFile, writeFileAtomic } from "./atomi
 export { nodeClock } from "./clock.ts";
 export { coreCount } from "./core-count.ts";
 export { nodeDisk } from "./disk.ts";
+export { inSlices } from "./in-slices.ts";
 export { makeFolders } from "./make-folders.ts";
 export { connectionOf, firstByteOf, nodeNetwork, socketOf } from "./network.ts";
 export { nodeRandom } from "./random.ts";

@@ -7,7 +7,6 @@ export interface DecodeOptions {
 }
 
 const utf8 = new TextDecoder("utf-8", { fatal: true, ignoreBOM: true });
-const utf16 = new TextDecoder("utf-16le", { fatal: true, ignoreBOM: true });
 
 /**
  * Returns the text of a file that a user wrote, in UTF-8 or UTF-16, without its byte-order mark. For any other content it throws
@@ -51,33 +50,26 @@ export function utf16Order(bytes: Uint8Array): ByteOrder | undefined {
  * character has two zero bytes.
  */
 function unmarkedOrder(bytes: Uint8Array): ByteOrder | undefined {
-	const zeros = [0, 0] as [number, number];
-	for (let at = 0; at < bytes.length; at++) if (bytes[at] === 0) zeros[at % 2 === 0 ? 0 : 1]++;
-	const enough = bytes.length / 4;
-	if (zeros[0] === 0 && zeros[1] > enough) return "little";
-	if (zeros[1] === 0 && zeros[0] > enough) return "big";
-	return undefined;
+	const place = bytes.indexOf(0) % 2;
+	let zeros = 0;
+	for (let at = 0; at < bytes.length; at += 2) {
+		if (bytes[at + 1 - place] === 0) return undefined;
+		if (bytes[at + place] === 0) zeros++;
+	}
+	if (zeros <= bytes.length / 4) return undefined;
+	return place === 1 ? "little" : "big";
 }
 
 function fromUtf16(bytes: Uint8Array, order: ByteOrder, name: string): string {
+	const encoding = order === "little" ? "utf-16le" : "utf-16be";
 	const isUtf32 = order === "little" && bytes.length >= 4 && bytes[2] === 0 && bytes[3] === 0;
 	try {
-		if (!isUtf32) return utf16.decode(order === "little" ? bytes : swapped(bytes));
+		if (!isUtf32) return new TextDecoder(encoding, { fatal: true, ignoreBOM: true }).decode(bytes);
 	} catch {
 		// The error is thrown below.
 	}
 	const found = isUtf32 ? "the file is in UTF-32" : "the file begins like UTF-16 but is damaged";
 	throw new DiscoError("TEXT_ENCODING", `${name}: not UTF-8 text (${found}); save it as UTF-8`);
-}
-
-function swapped(bytes: Uint8Array): Uint8Array {
-	const result = new Uint8Array(bytes.length);
-	for (let at = 0; at + 1 < bytes.length; at += 2) {
-		result[at] = bytes[at + 1] ?? 0;
-		result[at + 1] = bytes[at] ?? 0;
-	}
-	// An odd last byte has no pair, so the decoder refuses the text.
-	return result;
 }
 
 function notUtf8(bytes: Uint8Array, name: string): DiscoError {

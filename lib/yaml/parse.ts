@@ -12,6 +12,8 @@ import { type Properties, type ValueOptions, Values, type YamlMap, type YamlValu
 /** As in Go's yaml, the colon must follow within this many characters after the start of a key. */
 const keyLengthMax = 1024;
 
+const noHandles: ReadonlyMap<string, string> = new Map();
+
 /** Yields the values of all documents in a text. */
 export function* parseDocuments(text: string, options: ValueOptions, fail: Fail): Generator<YamlValue> {
 	const cursor = new Cursor(text, fail);
@@ -31,7 +33,7 @@ export function* parseDocuments(text: string, options: ValueOptions, fail: Fail)
 			cursor.at += 3;
 			cursor.isFresh = false;
 		}
-		yield new BlockReader(cursor, new Values(options, fail), handles ?? new Map()).document();
+		yield new BlockReader(cursor, new Values(options, fail), handles ?? noHandles).document();
 	}
 }
 

@@ -36,7 +36,13 @@ export function plainScalar(text: string, rules: YamlRules): YamlScalar {
 	return numberOf(text) ?? text;
 }
 
+/** Matches the integers that most numbers are. */
+const shortInteger = /^(?:0|[1-9]\d{0,14})$/;
+/** An integer with more digits after its leading zeros does not fit in 64 bits. Converting a long one takes a time that grows faster than its length. */
+const digitsMax = 64;
+
 function numberOf(text: string): number | bigint | undefined {
+	if (shortInteger.test(text)) return BigInt(Number(text));
 	const special = /^([+-]?)\.(inf|Inf|INF)$/.exec(text);
 	if (special !== null) return special[1] === "-" ? Number.NEGATIVE_INFINITY : Number.POSITIVE_INFINITY;
 	if (/^\.(?:nan|NaN|NAN)$/.test(text)) return Number.NaN;
@@ -52,7 +58,7 @@ function numberOf(text: string): number | bigint | undefined {
  */
 function integerOf(text: string): bigint | undefined {
 	const [, sign = "", digits = ""] = integer.exec(text) ?? [];
-	if (digits === "") return undefined;
+	if (digits === "" || digits.replace(/^0[xXbBoO]?0*/, "").length > digitsMax) return undefined;
 	const value = BigInt(/^0[0-7]/.test(digits) ? `0o${digits}` : digits);
 	if (sign === "-") return value <= signedMax ? -value : undefined;
 	return value <= (sign === "+" ? signedMax - 1n : integerMax) ? value : undefined;

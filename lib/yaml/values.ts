@@ -46,8 +46,8 @@ export class Values {
 	readonly #asSource: boolean;
 	readonly #fail: Fail;
 	#depth = 0;
-	/** Undefined while the value is being read. */
-	readonly #anchored = new Map<string, Counted | undefined>();
+	/** An entry is undefined while its value is being read. The map is made when it is needed, because a text can have many documents. */
+	#anchored: Map<string, Counted | undefined> | undefined;
 	#size = 0;
 	#aliased = 0;
 
@@ -62,29 +62,31 @@ export class Values {
 		this.#size++;
 		if (properties === undefined) return isPlain ? this.#plain(text) : text;
 		const value = this.#tagged(text, isPlain, properties.tag, at);
-		if (properties.anchor !== undefined) this.#anchored.set(properties.anchor, { value, size: 1 });
+		if (properties.anchor !== undefined) this.#anchor(properties.anchor, { value, size: 1 });
 		return value;
 	}
 
 	/** Begins a list or map. Pass the result to `close`. */
 	open(properties: Properties | undefined, at: number): number {
 		if (++this.#depth > yamlDepthMax) this.#fail(at, `nested deeper than ${yamlDepthMax} levels`);
-		if (properties?.anchor !== undefined) this.#anchored.set(properties.anchor, undefined);
+		if (properties?.anchor !== undefined) this.#anchor(properties.anchor, undefined);
 		return this.#size++;
 	}
 
 	close<Value extends YamlValue>(value: Value, properties: Properties | undefined, opened: number): Value {
 		this.#depth--;
-		if (properties?.anchor !== undefined) this.#anchored.set(properties.anchor, { value, size: this.#size - opened });
+		if (properties?.anchor !== undefined) this.#anchor(properties.anchor, { value, size: this.#size - opened });
 		return value;
 	}
 
 	alias(name: string, at: number): YamlValue {
-		const found = this.#anchored.get(name);
+		const found = this.#anchored?.get(name);
 		if (found === undefined) {
 			return this.#fail(
 				at,
-				this.#anchored.has(name) ? `anchor '${name}' value contains itself` : `unknown anchor '${name}' referenced`,
+				this.#anchored?.has(name) === true
+					? `anchor '${name}' value contains itself`
+					: `unknown anchor '${name}' referenced`,
 			);
 		}
 		this.#size += found.size;
@@ -92,6 +94,11 @@ export class Values {
 		const most = Math.max(aliasedFree, Math.min(aliasedMax, aliasRatioMax * (this.#size - this.#aliased)));
 		if (this.#aliased > most) this.#fail(at, "document contains excessive aliasing");
 		return found.value;
+	}
+
+	#anchor(name: string, counted: Counted | undefined): void {
+		this.#anchored ??= new Map();
+		this.#anchored.set(name, counted);
 	}
 
 	#plain(text: string): YamlScalar {

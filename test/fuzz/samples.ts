@@ -33,3 +33,15 @@ export function recorded(folder: string, name: string): string[] {
 	);
 	return [...new Set(texts.flat())];
 }
+
+/** Returns a text of up to `bytes` bytes: `before`, as many parts as fit, and `after`. Changes of small inputs rarely lead to a valid one of this size. */
+export function filled(bytes: number, before: string, part: (number: number) => string, after = ""): string {
+	const parts = [before];
+	let left = bytes - Buffer.byteLength(before + after);
+	for (let number = 0; ; number++) {
+		const next = part(number);
+		left -= Buffer.byteLength(next);
+		if (left < 0) return parts.join("") + after;
+		parts.push(next);
+	}
+}

@@ -1,3 +1,5 @@
+import type { Steps } from "../../lib/steps.ts";
+
 /** A parser that is tested with random input: by `npm run fuzz`, and with fewer inputs by `targets.test.ts`. */
 export interface Target {
 	/** Real inputs, from which the others are made. */
@@ -30,4 +32,13 @@ export function refused<Value>(parse: () => Value, isExpected: (error: Error) =>
 /** Accepts errors with one of these codes. */
 export function withCode(...codes: readonly string[]): (error: Error) => boolean {
 	return (error) => codes.includes((error as { readonly code?: string }).code ?? "");
+}
+
+/** Runs steps with the pauses that disco makes between them. */
+export function inPasses<Result>(steps: Steps<Result>, nextPass: () => void): Result {
+	for (;;) {
+		const step = steps.next();
+		if (step.done === true) return step.value;
+		nextPass();
+	}
 }

@@ -2,58 +2,81 @@ import type { RE2JS } from "re2js";
 import { DiscoError, errorMessage } from "../../../lib/errors.ts";
 import type { Encodable } from "../../../lib/json/index.ts";
 import { compileRe2, newRe2Budget, type Re2Budget } from "../../../lib/re2.ts";
+import { somePasses, thenVerdict, type Verdict } from "../../../lib/verdicts.ts";
 import type { Selectors, SelectorType } from "../../structs/index.ts";
 import type { Expression, Match } from "./syntax.ts";
+import { FilterWork } from "./work.ts";
 
-export type Predicate = (value: Encodable) => boolean;
+/** Tests a record. A predicate counts the work of all its calls, so each answer needs its own. Fails with `FILTER_INVALID` if that is too much. */
+export type Predicate = (value: Encodable) => Verdict;
+
+/** The limits that all parts of an expression share. */
+interface Limits {
+	readonly budget: Re2Budget;
+	readonly work: FilterWork;
+}
 
 /**
  * Compiles an expression for records with these fields. Fails with `FILTER_INVALID` for an unknown selector, for an operator that the
  * field does not support, and for a value that does not have the field's type.
  */
-export function compileFilter(expression: Expression, fields: Selectors, budget = newRe2Budget()): Predicate {
+export function compileFilter(expression: Expression, fields: Selectors): Predicate {
+	return compile(expression, fields, { budget: newRe2Budget(), work: new FilterWork() });
+}
+
+function compile(expression: Expression, fields: Selectors, limits: Limits): Predicate {
 	switch (expression.kind) {
 		case "and":
 		case "or": {
-			const left = compileFilter(expression.left, fields, budget);
-			const right = compileFilter(expression.right, fields, budget);
-			return expression.kind === "and"
-				? (value) => left(value) && right(value)
-				: (value) => left(value) || right(value);
+			const left = compile(expression.left, fields, limits);
+			const right = compile(expression.right, fields, limits);
+			const deciding = expression.kind === "or";
+			return (value) => thenVerdict(left(value), (passed) => (passed === deciding ? passed : right(value)));
 		}
 		case "not": {
-			const operand = compileFilter(expression.operand, fields, budget);
-			return (value) => !operand(value);
+			const operand = compile(expression.operand, fields, limits);
+			return (value) => thenVerdict(operand(value), (passed) => !passed);
 		}
 		case "match": {
 			const type = typeAt({ fields }, expression.selector);
 			if (type === undefined) throw invalid(`Selector "${expression.selector.join(".")}" is not valid`);
-			const test = compileMatch(expression, type, budget);
-			return (value) =>
-				holds(expression, { value, type: { fields } }, 0, (field) => test(field) !== expression.negated);
+			const visitor: Visitor = {
+				test: compileMatch(expression, type, limits),
+				decided: (passed) => limits.work.spend(testWork, Boolean, passed),
+			};
+			return (value) => holds(expression, { value, type: { fields } }, 0, visitor);
 		}
 	}
+}
+
+/** The work of finding a field, in the units of `FilterWork`. */
+const testWork = 16;
+
+/** Gets the field that a selector leads to, or the result if it leads to none. */
+interface Visitor {
+	readonly test: (field: Encodable | undefined) => Verdict;
+	readonly decided: (passed: boolean) => Verdict;
 }
 
 /**
  * Follows the selector from position `at`. A list passes if one of its elements does, also for `!=`. A key that a map does not have counts
  * as different from every value and as empty, and it passes every regular expression (measured).
  */
-function holds(match: Match, { value, type }: Typed, at: number, test: FieldTest): boolean {
+function holds(match: Match, { value, type }: Typed, at: number, visitor: Visitor): Verdict {
 	const name = match.selector[at];
-	if (name === undefined || typeof type !== "object") return test(value);
+	if (name === undefined || typeof type !== "object") return visitor.test(value);
 	if ("list" in type) {
 		const element = type.list;
-		if (element === "string" || !Array.isArray(value)) return false;
-		return value.some((each: Encodable) => holds(match, { value: each, type: element }, at, test));
+		if (element === "string" || !Array.isArray(value) || value.length === 0) return visitor.decided(false);
+		return somePasses(value, (each: Encodable) => holds(match, { value: each, type: element }, at, visitor));
 	}
 	if ("fields" in type) {
-		return holds(match, { value: memberOf(value, name), type: type.fields[name] ?? "string" }, at + 1, test);
+		return holds(match, { value: memberOf(value, name), type: type.fields[name] ?? "string" }, at + 1, visitor);
 	}
 	if (value instanceof Map && value.has(name)) {
-		return holds(match, { value: value.get(name), type: type.map }, at + 1, test);
+		return holds(match, { value: value.get(name), type: type.map }, at + 1, visitor);
 	}
-	return match.operator === "matches" || (match.operator === "empty") !== match.negated;
+	return visitor.decided(match.operator === "matches" || (match.operator === "empty") !== match.negated);
 }
 
 interface Typed {
@@ -69,8 +92,28 @@ function memberOf(value: Encodable | undefined, name: string): Encodable | undef
 /** Tests a field's value, which is undefined if the answer omits an empty field. */
 type FieldTest = (field: Encodable | undefined) => boolean;
 
-function compileMatch(match: Match, type: SelectorType, budget: Re2Budget): FieldTest {
-	const value = match.value ?? "";
+function compileMatch(match: Match, type: SelectorType, { budget, work }: Limits): Visitor["test"] {
+	const { operator, negated, value = "" } = match;
+	if (operator !== "matches") {
+		const test = comparison({ ...match, operator }, type, value);
+		const passes: FieldTest = (field) => test(field) !== negated;
+		return (field) => work.spend(testWork + (operator === "in" ? searchWork(field) : 0), passes, field);
+	}
+	if (type !== "string") throw wrongOperator(match);
+	const pattern = regularExpression(value, budget);
+	return (field) => thenVerdict(work.find(pattern, textOf(field)), (isFound) => isFound !== negated);
+}
+
+/** Returns the work of looking for a value in a text or a list. */
+function searchWork(field: Encodable | undefined): number {
+	return typeof field === "string" || Array.isArray(field) ? field.length / 4 : 0;
+}
+
+function comparison(
+	match: Match & { readonly operator: Exclude<Match["operator"], "matches"> },
+	type: SelectorType,
+	value: string,
+): FieldTest {
 	switch (match.operator) {
 		case "equal":
 			return equalTest(match, type, value);
@@ -84,11 +127,6 @@ function compileMatch(match: Match, type: SelectorType, budget: Re2Budget): Fiel
 		case "empty":
 			if (typeof type !== "object" || "fields" in type) throw wrongOperator(match);
 			return (field) => sizeOf(field) === 0;
-		case "matches": {
-			if (type !== "string") throw wrongOperator(match);
-			const pattern = regularExpression(value, budget);
-			return (field) => pattern.matcher(textOf(field)).find();
-		}
 	}
 }
 

@@ -1,4 +1,6 @@
 import type { Encodable } from "../../../lib/json/index.ts";
+import { inSlices } from "../../../lib/node/index.ts";
+import { passing } from "../../../lib/verdicts.ts";
 import { compileFilter, type Predicate, parseFilter, type SchemaName, schemas } from "../filter/index.ts";
 import type { ApiRequest } from "./route.ts";
 
@@ -29,6 +31,6 @@ export function applyFilter<Item>(
 	filter: Predicate | undefined,
 	items: readonly Item[],
 	shape: (item: Item) => Encodable,
-): readonly Item[] {
-	return filter === undefined ? items : items.filter((item) => filter(shape(item)));
+): readonly Item[] | Promise<readonly Item[]> {
+	return filter === undefined ? items : inSlices(passing(items, (item) => filter(shape(item))));
 }

@@ -1,8 +1,7 @@
 import type { IncomingHttpHeaders } from "node:http";
 import type { ClientRates } from "../../../lib/client-rates.ts";
-import type { Decoder } from "../../../lib/json/index.ts";
+import type { Decoder, ParsedBody } from "../../../lib/json/index.ts";
 import type { Logger } from "../../../lib/log/index.ts";
-import { decodeText, utf16Order } from "../../../lib/text/index.ts";
 import type { Authorizer, Permission, TokenRights } from "../../acl/index.ts";
 import type { LocalAgent, MemberPool } from "../../local/index.ts";
 import type { GuardedEndpoints, MethodName } from "../../rpc/guard/index.ts";
@@ -51,7 +50,7 @@ interface OperationParts {
 	/** The methods of the datacenter's endpoints that the handler may call. A test fails if it calls another one. */
 	readonly asks?: readonly MethodName[];
 	readonly handle: (request: ApiRequest, context: Context) => Reply | Promise<Reply>;
-	/** Parses a JSON body. The OpenAPI document shows what it accepts. */
+	/** Decodes a JSON body. The OpenAPI document shows what it accepts, and large bodies are parsed before the handler runs. */
 	readonly body?: Decoder<unknown>;
 }
 
@@ -65,6 +64,8 @@ export interface ApiRequest {
 	readonly headers: IncomingHttpHeaders;
 	/** Empty if the request has no body, or if the route streams it. */
 	readonly body: Uint8Array;
+	/** Present if the operation has a JSON body that is too large to be parsed without pauses. `jsonBody` uses it. */
+	readonly parsedBody?: ParsedBody | undefined;
 	/** The body as it arrives, for routes that stream it. */
 	readonly bodyStream: AsyncIterable<Uint8Array>;
 	/** Returns the client's IP address: the one in `X-Forwarded-For` if a proxy added it, otherwise that of the connection. */
@@ -121,11 +122,4 @@ export interface Context {
 	readonly consumers: ConsumerLog | undefined;
 	readonly logger: Logger;
 	readonly clock: HttpServerOptions["clock"];
-}
-
-/**
- * Returns the body as text. It may also come from a file that was saved in UTF-16. Bytes that are not UTF-8 become U+FFFD, as in Consul.
- */
-export function bodyText({ body }: ApiRequest): string {
-	return utf16Order(body) === undefined ? new TextDecoder().decode(body) : decodeText(body, "the body");
 }

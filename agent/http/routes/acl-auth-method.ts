@@ -1,10 +1,10 @@
 import type { AclEndpoints } from "../../rpc/index.ts";
 import { indexHeaders } from "../handler/answer-headers.ts";
-import { decodeBodyOr } from "../handler/decode-body.ts";
+import { decodeBodyOr, jsonBody } from "../handler/body.ts";
 import { badRequest } from "../handler/failures.ts";
 import { readOptions, writeOptions } from "../handler/read-options.ts";
 import { empty, json, jsonList, type Reply } from "../handler/reply.ts";
-import { type ApiRequest, bodyText, type Context, type Route } from "../handler/route.ts";
+import type { ApiRequest, Context, Route } from "../handler/route.ts";
 import { elementOf } from "../handler/shapes.ts";
 import { authMethodBody, authMethodOf } from "./acl-bodies.ts";
 import { aclOperation, requiredItem } from "./acl-family.ts";
@@ -56,7 +56,7 @@ async function read(request: ApiRequest, _: Context, acl: AclEndpoints): Promise
 
 /** Creates an auth method, or replaces the one with this name. */
 async function set(request: ApiRequest, _: Context, acl: AclEndpoints): Promise<Reply> {
-	const fields = decodeBodyOr("AuthMethod decoding failed", bodyText(request), authMethodBody);
+	const fields = decodeBodyOr("AuthMethod decoding failed", jsonBody(request), authMethodBody);
 	const { item } = request;
 	const name = fields.Name ?? "";
 	if (item !== "" && name !== "" && name !== item) {

@@ -1,9 +1,9 @@
 import { listOf, objectOf, text } from "../../../lib/json/index.ts";
 import { type Access, namedResources, type Permission, wholeResources } from "../../acl/index.ts";
-import { decodeBodyOr } from "../handler/decode-body.ts";
+import { decodeBodyOr, jsonBody } from "../handler/body.ts";
 import { badRequest } from "../handler/failures.ts";
 import { json, type Reply } from "../handler/reply.ts";
-import { type ApiRequest, bodyText, type Context, type Route } from "../handler/route.ts";
+import type { ApiRequest, Context, Route } from "../handler/route.ts";
 import { aclOf } from "./acl-family.ts";
 
 const questionsMax = 64;
@@ -25,7 +25,7 @@ export const aclAuthorizeRoutes: readonly Route[] = [
 function authorize(request: ApiRequest, context: Context): Reply {
 	// Fails if access control is off.
 	aclOf(context);
-	const questions = decodeBodyOr("Failed to decode request body", bodyText(request), questionsBody);
+	const questions = decodeBodyOr("Failed to decode request body", jsonBody(request), questionsBody);
 	if (questions.length > questionsMax) {
 		throw badRequest(`Refusing to process more than ${questionsMax} authorizations at once`);
 	}

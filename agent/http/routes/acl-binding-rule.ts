@@ -1,10 +1,10 @@
 import type { AclEndpoints } from "../../rpc/index.ts";
 import { indexHeaders } from "../handler/answer-headers.ts";
-import { decodeBodyOr } from "../handler/decode-body.ts";
+import { decodeBodyOr, jsonBody } from "../handler/body.ts";
 import { badRequest } from "../handler/failures.ts";
 import { readOptions, writeOptions } from "../handler/read-options.ts";
 import { empty, json, jsonList, type Reply } from "../handler/reply.ts";
-import { type ApiRequest, bodyText, type Context, type Route } from "../handler/route.ts";
+import type { ApiRequest, Context, Route } from "../handler/route.ts";
 import { elementOf } from "../handler/shapes.ts";
 import { bindingRuleBody, bindingRuleOf } from "./acl-bodies.ts";
 import { aclOperation, requiredItem } from "./acl-family.ts";
@@ -54,7 +54,7 @@ async function read(request: ApiRequest, _: Context, acl: AclEndpoints): Promise
 }
 
 async function set(request: ApiRequest, _: Context, acl: AclEndpoints): Promise<Reply> {
-	const fields = decodeBodyOr("BindingRule decoding failed", bodyText(request), bindingRuleBody);
+	const fields = decodeBodyOr("BindingRule decoding failed", jsonBody(request), bindingRuleBody);
 	const { item: id } = request;
 	if ((fields.ID ?? "") !== "" && fields.ID !== id) throw badRequest("BindingRule ID in URL and payload do not match");
 	return json(bindingRuleJson(await acl.setBindingRule(bindingRuleOf(fields, id), writeOptions(request))));

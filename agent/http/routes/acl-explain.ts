@@ -1,6 +1,8 @@
-import { listOf, objectOf, text } from "../../../lib/json/index.ts";
+import { listOf, objectOf, text, textOfBody } from "../../../lib/json/index.ts";
+import { inSlices } from "../../../lib/node/index.ts";
+import type { Steps } from "../../../lib/steps.ts";
 import {
-	compileRights,
+	compileInSteps,
 	type DefaultPolicy,
 	explainedNeeds,
 	hasName,
@@ -8,16 +10,16 @@ import {
 	type Need,
 	nameOfPermission,
 	type Policy,
-	parsePolicy,
 	permissionNames,
+	readPolicy,
 } from "../../acl/index.ts";
 import { explainAtServer } from "../../rpc/guard/index.ts";
 import type { AclEndpoints, AclExpandedToken, AclPolicyRecord } from "../../rpc/index.ts";
-import { decodeBodyOr } from "../handler/decode-body.ts";
+import { decodeBodyOr, jsonBody } from "../handler/body.ts";
 import { badRequest } from "../handler/failures.ts";
 import { readOptions } from "../handler/read-options.ts";
 import { json, type Reply } from "../handler/reply.ts";
-import { type ApiRequest, bodyText, type Context, type Route } from "../handler/route.ts";
+import type { ApiRequest, Context, Route } from "../handler/route.ts";
 import { type DryRunResult, needsServer, runDry } from "./acl-dry-run.ts";
 import { aclNotFound, aclOperation } from "./acl-family.ts";
 import type { Asked } from "./acl-recorder.ts";
@@ -56,21 +58,21 @@ async function explain(
 	if (datacenter !== "" && datacenter !== context.config.datacenter) {
 		throw badRequest(`this agent explains only requests to its own datacenter; ask one in ${datacenter}`);
 	}
-	const question = decodeBodyOr("Failed to decode request body", bodyText(request), explainBody);
+	const question = decodeBodyOr("Failed to decode request body", jsonBody(request), explainBody);
 	const isRequest = (question.Path ?? "") !== "";
 	const askServer = isRequest ? explainAtServer(context.endpoints) : undefined;
 	if (askServer !== undefined && needsServer(requestOf(question), routes)) {
-		const asked = { node: context.config.nodeName, token: request.token, body: bodyText(request) };
+		const asked = { node: context.config.nodeName, token: request.token, body: textOfBody(jsonBody(request)) };
 		return json(JSON.parse(await askServer(asked, request.signal())));
 	}
 	const accessorId = question.AccessorID || undefined;
 	const { value: expanded } = await acl.expandedToken(accessorId, readOptions(request));
 	if (expanded === undefined) throw aclNotFound();
-	const policies = policiesOf(expanded, context.config.datacenter);
+	const policies = await inSlices(policiesOf(expanded, context.config.datacenter));
 	// A client agent decides about requests to itself with its own default policy.
 	const given = askServer === undefined ? expanded.defaultPolicy : context.config.defaultAclPolicy;
 	const defaultPolicy: DefaultPolicy = given === "allow" ? "allow" : "deny";
-	const rights = compileRights(policies, defaultPolicy);
+	const rights = await inSlices(compileInSteps(policies, defaultPolicy));
 	const caller = { accessorId: expanded.token.accessorId, rights };
 	const result = isRequest
 		? await runDry(requestOf(question), routes, { request, context, caller })
@@ -99,10 +101,11 @@ function needsOf({ Permissions: given = [] }: Question): readonly Need[] {
 }
 
 /** Returns the policies that are valid in this datacenter, with names that a person recognises. */
-function policiesOf({ policies }: AclExpandedToken, datacenter: string): readonly Policy[] {
-	return policies
-		.filter(({ datacenters }) => datacenters.length === 0 || datacenters.includes(datacenter))
-		.map((policy) => parsePolicy(policy.rules, shownName(policy)));
+function* policiesOf({ policies }: AclExpandedToken, datacenter: string): Steps<readonly Policy[]> {
+	const valid = policies.filter(({ datacenters }) => datacenters.length === 0 || datacenters.includes(datacenter));
+	const parsed: Policy[] = [];
+	for (const policy of valid) parsed.push(yield* readPolicy(policy.rules, shownName(policy)));
+	return parsed;
 }
 
 function shownName({ name, description }: AclPolicyRecord): string {

@@ -1,10 +1,10 @@
 import { DiscoError } from "../../../lib/errors.ts";
 import { mapOf, objectOf, text } from "../../../lib/json/index.ts";
 import type { AclEndpoints } from "../../rpc/index.ts";
-import { decodeBodyOr } from "../handler/decode-body.ts";
+import { decodeBodyOr, isBlank, jsonBody } from "../handler/body.ts";
 import { readOptions, writeOptions } from "../handler/read-options.ts";
 import { json, type Reply } from "../handler/reply.ts";
-import { type ApiRequest, bodyText, type Context, type Route } from "../handler/route.ts";
+import type { ApiRequest, Context, Route } from "../handler/route.ts";
 import { aclOperation } from "./acl-family.ts";
 import { replicationJson, tokenJson } from "./acl-json.ts";
 
@@ -37,8 +37,8 @@ export const aclLoginRoutes: readonly Route[] = [
 
 /** Creates the first token. `ID` has its secret under the name that it had before Consul 1.4. */
 async function bootstrap(request: ApiRequest, _: Context, acl: AclEndpoints): Promise<Reply> {
-	const body = bodyText(request);
-	const fields = body.trim() === "" ? {} : decodeBodyOr("Request decode failed", body, bootstrapBody);
+	const body = jsonBody(request);
+	const fields = isBlank(body) ? {} : decodeBodyOr("Request decode failed", body, bootstrapBody);
 	const token = await acl.bootstrap(fields.BootstrapSecret ?? "", writeOptions(request));
 	return json({ ID: token.secretId, ...tokenJson(token) });
 }
@@ -52,7 +52,7 @@ async function login(request: ApiRequest, { logins }: Context, acl: AclEndpoints
 		const text = `${address} has logged in more than ${loginsPerSecondMax} times within a second; try again later`;
 		throw new DiscoError("LOGINS_TOO_MANY", text, { retryable: true });
 	}
-	const fields = decodeBodyOr("Failed to decode request body", bodyText(request), loginBody);
+	const fields = decodeBodyOr("Failed to decode request body", jsonBody(request), loginBody);
 	const credential = {
 		authMethod: fields.AuthMethod ?? "",
 		bearerToken: fields.BearerToken ?? "",

@@ -1,10 +1,10 @@
 import type { AclEndpoints, AclReference } from "../../rpc/index.ts";
 import { indexHeaders } from "../handler/answer-headers.ts";
-import { decodeBodyOr } from "../handler/decode-body.ts";
+import { decodeBodyOr, jsonBody } from "../handler/body.ts";
 import { badRequest } from "../handler/failures.ts";
 import { readOptions, writeOptions } from "../handler/read-options.ts";
 import { json, jsonList, type Reply } from "../handler/reply.ts";
-import { type ApiRequest, bodyText, type Context, type Route } from "../handler/route.ts";
+import type { ApiRequest, Context, Route } from "../handler/route.ts";
 import { elementOf } from "../handler/shapes.ts";
 import { policyBody, policyOf } from "./acl-bodies.ts";
 import { aclNotFound, aclOperation, requiredItem } from "./acl-family.ts";
@@ -60,7 +60,7 @@ async function read(request: ApiRequest, acl: AclEndpoints, reference: AclRefere
 }
 
 async function set(request: ApiRequest, _: Context, acl: AclEndpoints): Promise<Reply> {
-	const fields = decodeBodyOr("Policy decoding failed", bodyText(request), policyBody);
+	const fields = decodeBodyOr("Policy decoding failed", jsonBody(request), policyBody);
 	const { item: id } = request;
 	if (id === "" && (fields.ID ?? "") !== "") throw badRequest("Cannot specify the ID when creating a new policy");
 	if ((fields.ID ?? "") !== "" && fields.ID !== id) throw badRequest("Policy ID in URL and payload do not match");

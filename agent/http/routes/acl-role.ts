@@ -1,10 +1,10 @@
 import type { AclEndpoints, AclReference } from "../../rpc/index.ts";
 import { indexHeaders } from "../handler/answer-headers.ts";
-import { decodeBodyOr } from "../handler/decode-body.ts";
+import { decodeBodyOr, jsonBody } from "../handler/body.ts";
 import { badRequest } from "../handler/failures.ts";
 import { readOptions, writeOptions } from "../handler/read-options.ts";
 import { empty, json, jsonList, type Reply } from "../handler/reply.ts";
-import { type ApiRequest, bodyText, type Context, type Route } from "../handler/route.ts";
+import type { ApiRequest, Context, Route } from "../handler/route.ts";
 import { elementOf } from "../handler/shapes.ts";
 import { roleBody, roleOf } from "./acl-bodies.ts";
 import { aclOperation, requiredItem } from "./acl-family.ts";
@@ -59,7 +59,7 @@ async function read(request: ApiRequest, acl: AclEndpoints, reference: AclRefere
 }
 
 async function set(request: ApiRequest, _: Context, acl: AclEndpoints): Promise<Reply> {
-	const fields = decodeBodyOr("Role decoding failed", bodyText(request), roleBody);
+	const fields = decodeBodyOr("Role decoding failed", jsonBody(request), roleBody);
 	const { item: id } = request;
 	if ((fields.ID ?? "") !== "" && fields.ID !== id) throw badRequest("Role ID in URL and payload do not match");
 	return json(roleJson(await acl.setRole(roleOf(fields, id), writeOptions(request))));

@@ -1,9 +1,9 @@
 import { type Encodable, objectOf, text } from "../../../lib/json/index.ts";
 import { type PolicyTemplate, policyHash, policyTemplates } from "../../acl/index.ts";
-import { decodeBodyOr } from "../handler/decode-body.ts";
+import { decodeBodyOr, isBlank, jsonBody } from "../handler/body.ts";
 import { badRequest } from "../handler/failures.ts";
 import { empty, json, type Reply } from "../handler/reply.ts";
-import { type ApiRequest, bodyText, type Context, type Operation, type Route } from "../handler/route.ts";
+import type { ApiRequest, Context, Operation, Route } from "../handler/route.ts";
 import { aclOf } from "./acl-family.ts";
 
 /** JSON schema of the variables of templates that need a name. */
@@ -60,8 +60,8 @@ function read({ item }: ApiRequest): Reply {
 function preview(request: ApiRequest): Reply {
 	const template = templateOf(request.item);
 	if (template === undefined) throw badRequest(`templated policy ${JSON.stringify(request.item)} does not exist`);
-	const body = bodyText(request);
-	const variables = body.trim() === "" ? {} : decodeBodyOr("Failed to decode request body", body, variablesBody);
+	const body = jsonBody(request);
+	const variables = isBlank(body) ? {} : decodeBodyOr("Failed to decode request body", body, variablesBody);
 	const name = variables.Name ?? "";
 	if (template.needsName && name === "") throw badRequest(`templated policy ${template.name} needs the variable Name`);
 	const policy = {

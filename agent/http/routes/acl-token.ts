@@ -1,11 +1,11 @@
 import type { AclEndpoints, AclTokenFilter } from "../../rpc/index.ts";
 import { indexHeaders } from "../handler/answer-headers.ts";
-import { decodeBodyOr } from "../handler/decode-body.ts";
+import { decodeBodyOr, jsonBody } from "../handler/body.ts";
 import { badRequest } from "../handler/failures.ts";
 import type { Query } from "../handler/query-string.ts";
 import { readOptions, writeOptions } from "../handler/read-options.ts";
 import { json, jsonList, type Reply } from "../handler/reply.ts";
-import { type ApiRequest, bodyText, type Context, type Route } from "../handler/route.ts";
+import type { ApiRequest, Context, Route } from "../handler/route.ts";
 import { elementOf } from "../handler/shapes.ts";
 import { tokenBody, tokenOf } from "./acl-bodies.ts";
 import { aclNotFound, aclOperation, requiredItem } from "./acl-family.ts";
@@ -99,7 +99,7 @@ async function readOwn(request: ApiRequest, _: Context, acl: AclEndpoints): Prom
 }
 
 async function set(request: ApiRequest, _: Context, acl: AclEndpoints): Promise<Reply> {
-	const fields = decodeBodyOr("Token decoding failed", bodyText(request), tokenBody);
+	const fields = decodeBodyOr("Token decoding failed", jsonBody(request), tokenBody);
 	const { item: id } = request;
 	const accessorId = fields.AccessorID ?? "";
 	if (id !== "" && accessorId !== "" && accessorId !== id) {
@@ -110,7 +110,7 @@ async function set(request: ApiRequest, _: Context, acl: AclEndpoints): Promise<
 }
 
 async function clone(request: ApiRequest, _: Context, acl: AclEndpoints): Promise<Reply> {
-	const fields = decodeBodyOr("Token decoding failed", bodyText(request), tokenBody);
+	const fields = decodeBodyOr("Token decoding failed", jsonBody(request), tokenBody);
 	const id = request.item.slice(0, -cloneEnd.length);
 	return json(tokenJson(await acl.cloneToken(id, fields.Description ?? "", writeOptions(request))));
 }

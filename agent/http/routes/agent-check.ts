@@ -9,9 +9,10 @@ import {
 	standaloneCheck,
 } from "../../registration/index.ts";
 import { authorize } from "../handler/authorize.ts";
+import { jsonBody } from "../handler/body.ts";
 import { badRequest } from "../handler/failures.ts";
 import { empty, plainText, type Reply } from "../handler/reply.ts";
-import { type ApiRequest, bodyText, type Context, type Operation, type Route } from "../handler/route.ts";
+import type { ApiRequest, Context, Operation, Route } from "../handler/route.ts";
 
 const updateBody = objectOf({ Status: text, Output: text, Namespace: anything, Partition: anything });
 
@@ -50,7 +51,7 @@ export const agentCheckRoutes: readonly Route[] = [
 ];
 
 async function register(request: ApiRequest, context: Context): Promise<Reply> {
-	const fields = decodeBody(bodyText(request), checkFields);
+	const fields = decodeBody(jsonBody(request), checkFields);
 	const name = fields.Name ?? "";
 	if (name === "") throw badRequest('Missing check name; give "Name"');
 	if (fields.Status !== undefined && fields.Status !== "" && parseStatus(fields.Status) === undefined) {
@@ -94,7 +95,7 @@ function report(status: CheckStatus): Operation {
 }
 
 async function update(request: ApiRequest, context: Context): Promise<Reply> {
-	const fields = decodeBody(bodyText(request), updateBody);
+	const fields = decodeBody(jsonBody(request), updateBody);
 	const status = parseStatus(fields.Status ?? "");
 	if (status === undefined) {
 		throw badRequest(`Invalid check status: '${fields.Status ?? ""}'; it is passing, warning or critical`);

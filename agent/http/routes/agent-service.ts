@@ -1,5 +1,6 @@
 import { createHash } from "node:crypto";
 import { encodeJson } from "../../../lib/json/index.ts";
+import { inSlices } from "../../../lib/node/index.ts";
 import type { LocalService } from "../../local/index.ts";
 import {
 	parseServiceRegistration,
@@ -12,11 +13,12 @@ import {
 import type { EndSignal } from "../../rpc/index.ts";
 import { agentServiceJson } from "../../structs/index.ts";
 import { authorize } from "../handler/authorize.ts";
+import { jsonBody } from "../handler/body.ts";
 import { badRequest } from "../handler/failures.ts";
 import { enableOf } from "../handler/parameters.ts";
 import { readOptions } from "../handler/read-options.ts";
 import { empty, json, plainText, type Reply } from "../handler/reply.ts";
-import { type ApiRequest, bodyText, type Context, type Route } from "../handler/route.ts";
+import type { ApiRequest, Context, Route } from "../handler/route.ts";
 import { drainReason } from "./drain-reason.ts";
 
 /** `/v1/agent/service/...` */
@@ -67,7 +69,7 @@ function serviceName(request: ApiRequest, { local }: Context): string | undefine
 }
 
 async function register(request: ApiRequest, context: Context): Promise<Reply> {
-	const registration = parseServiceRegistration(bodyText(request), rulesOf(context));
+	const registration = parseServiceRegistration(jsonBody(request), rulesOf(context));
 	authorizeRegistration(request, context, registration);
 	await registerOne(request, context, registration);
 	return empty();
@@ -78,7 +80,7 @@ async function register(request: ApiRequest, context: Context): Promise<Reply> {
  * together.
  */
 async function registerAll(request: ApiRequest, context: Context): Promise<Reply> {
-	const registrations = parseServiceRegistrations(bodyText(request), rulesOf(context));
+	const registrations = await inSlices(parseServiceRegistrations(jsonBody(request), rulesOf(context)));
 	for (const each of registrations) authorizeRegistration(request, context, each);
 	await Promise.all(registrations.map((each) => registerOne(request, context, each)));
 	return empty();

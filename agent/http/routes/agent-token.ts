@@ -1,8 +1,9 @@
 import { decodeBody, objectOf, text } from "../../../lib/json/index.ts";
 import type { AgentTokenName, AgentTokens } from "../../local/index.ts";
+import { jsonBody } from "../handler/body.ts";
 import type { HttpServerOptions } from "../handler/options.ts";
 import { empty, plainText, type Reply } from "../handler/reply.ts";
-import { type ApiRequest, bodyText, type Context, type Route } from "../handler/route.ts";
+import type { ApiRequest, Context, Route } from "../handler/route.ts";
 
 const tokenBody = objectOf({ Token: text });
 
@@ -51,7 +52,7 @@ async function replaceToken(
 	tokens: Pick<AgentTokens, "replace">,
 ): Promise<Reply> {
 	const { item } = request;
-	const { Token: secret = "" } = decodeBody(bodyText(request), tokenBody);
+	const { Token: secret = "" } = decodeBody(jsonBody(request), tokenBody);
 	const name = Object.hasOwn(tokenNames, item) ? tokenNames[item] : undefined;
 	if (name === undefined || (config.compat && newerNames.has(item))) {
 		return plainText(404, `Token ${JSON.stringify(item)} is unknown`);

@@ -95,7 +95,7 @@ export function agentLeaveRoute(leave: HttpServerOptions["leave"]): Route {
 	};
 }
 
-function members(request: ApiRequest, { local, config, pool: gossip }: Context): Reply {
+async function members(request: ApiRequest, { local, config, pool: gossip }: Context): Promise<Reply> {
 	const wan = request.query.has("wan") && request.query.first("wan") !== "";
 	const segment = request.query.first("segment") ?? "";
 	if (wan && segment !== "") throw badRequest("Cannot provide a segment with wan=true");
@@ -105,7 +105,7 @@ function members(request: ApiRequest, { local, config, pool: gossip }: Context):
 	// Only servers are in the WAN pool.
 	if (wan && local.members()[0]?.tags["role"] !== "consul") return json(null);
 	const pool = wan ? (gossip?.wan?.members() ?? loneWanMembers(local, config.datacenter)) : local.members();
-	const matching = applyFilter(filterOf(request, "member"), pool, memberJson);
+	const matching = await applyFilter(filterOf(request, "member"), pool, memberJson);
 	const { entries, headers } = readableBy(request, matching, ({ name }) => ({ resource: "node", name }));
 	return json(entries.map(memberJson), headers);
 }
@@ -144,24 +144,24 @@ function memberJson(member: AgentMemberRecord): Encodable {
 	};
 }
 
-function services(request: ApiRequest, { local, config }: Context): Reply {
+async function services(request: ApiRequest, { local, config }: Context): Promise<Reply> {
 	const filter = filterOf(request, "agent-service");
 	const all = [...local.services()].sort(([a], [b]) => compareUtf8(a, b));
 	const shape = ([, service]: readonly [string, LocalService]) =>
 		agentServiceJson.shape({ content: service.content, datacenter: config.datacenter });
-	const { entries, headers } = readableBy(request, applyFilter(filter, all, shape), ([, { content }]) => ({
+	const { entries, headers } = readableBy(request, await applyFilter(filter, all, shape), ([, { content }]) => ({
 		resource: "service",
 		name: content.service,
 	}));
 	return memberReply(entries, shape, headers);
 }
 
-function checks(request: ApiRequest, { local, config }: Context): Reply {
+async function checks(request: ApiRequest, { local, config }: Context): Promise<Reply> {
 	const filter = lazyFilterOf(request, "check");
 	const all = [...local.checks()].sort(([a], [b]) => compareUtf8(a, b));
 	const shape = ([, { current }]: readonly [string, LocalCheck]) =>
 		checkJson.shape(newRecord({ ...current, node: config.nodeName }));
-	const { entries, headers } = readableBy(request, applyFilter(filter, all, shape), ([, { current }]) =>
+	const { entries, headers } = readableBy(request, await applyFilter(filter, all, shape), ([, { current }]) =>
 		current.serviceName === ""
 			? { resource: "node", name: config.nodeName }
 			: { resource: "service", name: current.serviceName },

@@ -1,5 +1,7 @@
 import { DiscoError, errorCode, errorMessage } from "../../../lib/errors.ts";
 import { encodeJson } from "../../../lib/json/index.ts";
+import { inSlices } from "../../../lib/node/index.ts";
+import { passing } from "../../../lib/verdicts.ts";
 import {
 	deregistrationObject,
 	parseDeregistration,
@@ -11,13 +13,14 @@ import type { Answer, NodeRecord, ServiceRecord, TaggedService } from "../../rpc
 import { catalogServiceJson, listedServiceShape, nodeJson, serviceJson } from "../../structs/index.ts";
 import type { Predicate } from "../filter/index.ts";
 import { cacheHeaders, catalogHeaders } from "../handler/answer-headers.ts";
+import { jsonBody } from "../handler/body.ts";
 import { badRequest } from "../handler/failures.ts";
 import { applyFilter, filterOf } from "../handler/filtering.ts";
 import { nearestFirst } from "../handler/near.ts";
 import { nodeMetaOf } from "../handler/parameters.ts";
 import { consistencyOf, type ReadRequest, readOptions } from "../handler/read-options.ts";
 import { json, jsonList, jsonMembers, type Reply } from "../handler/reply.ts";
-import { type ApiRequest, bodyText, type Context, type Operation, type Route } from "../handler/route.ts";
+import type { ApiRequest, Context, Operation, Route } from "../handler/route.ts";
 import { elementOfRecord, instanceKey } from "../handler/shapes.ts";
 
 /** `/v1/catalog/...` */
@@ -85,7 +88,7 @@ function reads(asks: readonly MethodName[], handle: Operation["handle"]): Operat
 }
 
 async function register(request: ApiRequest, context: Context): Promise<Reply> {
-	const { registration, datacenter } = parseRegistration(bodyText(request), context.config.datacenter);
+	const { registration, datacenter } = parseRegistration(jsonBody(request), context.config.datacenter);
 	try {
 		await context.endpoints.catalog.register(registration, { datacenter, token: request.token });
 	} catch (error) {
@@ -97,7 +100,7 @@ async function register(request: ApiRequest, context: Context): Promise<Reply> {
 }
 
 async function deregister(request: ApiRequest, context: Context): Promise<Reply> {
-	const { deregistration, datacenter } = parseDeregistration(bodyText(request));
+	const { deregistration, datacenter } = parseDeregistration(jsonBody(request));
 	await context.endpoints.catalog.deregister(deregistration, { datacenter, token: request.token });
 	return json(true);
 }
@@ -111,7 +114,7 @@ async function nodes(request: ApiRequest, context: Context): Promise<Reply> {
 	const answer = await context.endpoints.catalog.nodes({ ...read, ...nodeMetaOf(request) });
 	const headers = catalogHeaders(answer, read, request, context, { hasCache: false });
 	const near = await nearestFirst(request, context, answer.value, ({ node }) => node);
-	const shown = applyFilter(filter, near, nodeJson.view);
+	const shown = await applyFilter(filter, near, nodeJson.view);
 	return jsonList(shown, encodeNode, { headers, keyOf: ({ node }) => node, ...sharedIf(shown, answer, "nodes") });
 }
 
@@ -140,7 +143,8 @@ async function filteredServices(
 	for (const [name] of services) {
 		const question = { ...read, minIndex: 0, ...nodeMetaOf(request) };
 		const { value } = await context.endpoints.catalog.service(name, question);
-		const kept = value.filter((instance) => instance.service.service === name && filter(shape(instance)));
+		const named = value.filter((instance) => instance.service.service === name);
+		const kept = await inSlices(passing(named, (instance) => filter(shape(instance))));
 		if (kept.length > 0) shown.push([name, [...new Set(kept.flatMap(({ service }) => service.tags ?? []))]]);
 	}
 	return shown;
@@ -162,7 +166,7 @@ async function service(request: ApiRequest, context: Context): Promise<Reply> {
 	});
 	const headers = catalogHeaders(answer, read, request, context, { hasCache: true });
 	const near = await nearestFirst(request, context, answer.value, ({ node }) => node.node);
-	const shown = applyFilter(filter, near, catalogServiceJson.view);
+	const shown = await applyFilter(filter, near, catalogServiceJson.view);
 	return jsonList(shown, encodeCatalogService, {
 		headers,
 		keyOf: instanceKey,
@@ -203,7 +207,11 @@ async function readNode(
 	const answer: NodeAnswer = await context.endpoints.catalog.node(request.item, read);
 	const found = answer.value;
 	if (found === undefined) return { answer, read, shown: undefined };
-	return { answer, read, shown: { node: found.node, services: applyFilter(filter, found.services, serviceJson.view) } };
+	return {
+		answer,
+		read,
+		shown: { node: found.node, services: await applyFilter(filter, found.services, serviceJson.view) },
+	};
 }
 
 /** Returns what identifies an unfiltered answer, so that it is encoded once for all its readers. */

@@ -1,10 +1,11 @@
 import { boolean, decodeBody, objectOf, text } from "../../../lib/json/index.ts";
 import type { StageReport } from "../../rpc/index.ts";
+import { jsonBody } from "../handler/body.ts";
 import { badRequest } from "../handler/failures.ts";
 import type { ClusterActions } from "../handler/options.ts";
 import { writeOptions } from "../handler/read-options.ts";
 import { empty, json, type Reply } from "../handler/reply.ts";
-import { type ApiRequest, bodyText, type Context, type Route } from "../handler/route.ts";
+import type { ApiRequest, Context, Route } from "../handler/route.ts";
 import { family } from "./families.ts";
 
 const stageBody = objectOf({ Direction: text, Force: boolean });
@@ -56,7 +57,7 @@ async function readStage(request: ApiRequest, { endpoints }: Context): Promise<R
 }
 
 async function changeStage(request: ApiRequest, { endpoints }: Context): Promise<Reply> {
-	const { Direction: direction, Force: isForced = false } = decodeBody(bodyText(request), stageBody);
+	const { Direction: direction, Force: isForced = false } = decodeBody(jsonBody(request), stageBody);
 	if (direction !== "next" && direction !== "back") throw badRequest("Direction must be next or back");
 	return stageJson(await family(endpoints, "membership").changeStage({ direction, isForced }, writeOptions(request)));
 }
@@ -66,7 +67,7 @@ async function secure(request: ApiRequest, context: Context): Promise<Reply> {
 		ManagementToken: managementToken = "",
 		Authority: certificate = "",
 		AuthorityKey: privateKey = "",
-	} = decodeBody(bodyText(request), secureBody);
+	} = decodeBody(jsonBody(request), secureBody);
 	if (!/^[\da-f]{8}(?:-[\da-f]{4}){3}-[\da-f]{12}$/i.test(managementToken))
 		throw badRequest("ManagementToken must be a UUID");
 	if ((certificate === "") !== (privateKey === "")) throw badRequest("Authority and AuthorityKey belong together");
@@ -76,7 +77,7 @@ async function secure(request: ApiRequest, context: Context): Promise<Reply> {
 }
 
 async function join(request: ApiRequest, context: Context): Promise<Reply> {
-	const { Token: token = "" } = decodeBody(bodyText(request), joinBody);
+	const { Token: token = "" } = decodeBody(jsonBody(request), joinBody);
 	await actions(context).join(token);
 	return empty();
 }

@@ -2,11 +2,11 @@ import type { Use } from "../../../lib/api/index.ts";
 import type { Encodable } from "../../../lib/json/index.ts";
 import { announcementBody, announcementOf } from "../../rpc/index.ts";
 import { filteredHeader } from "../handler/answer-headers.ts";
-import { decodeBodyOr } from "../handler/decode-body.ts";
+import { decodeBodyOr, jsonBody } from "../handler/body.ts";
 import { badRequest } from "../handler/failures.ts";
 import { writeOptions } from "../handler/read-options.ts";
 import { empty, json, plainText, type Reply } from "../handler/reply.ts";
-import { type ApiRequest, bodyText, type Context, type Route } from "../handler/route.ts";
+import type { ApiRequest, Context, Route } from "../handler/route.ts";
 import { family } from "./families.ts";
 
 /** Maximum size of an announcement in bytes. */
@@ -92,7 +92,7 @@ function subjectOf({ query }: ApiRequest): Use {
 
 function announce(request: ApiRequest, { consumers: log }: Context): Reply {
 	const announcement = announcementOf(
-		decodeBodyOr("Failed to decode request body", bodyText(request), announcementBody),
+		decodeBodyOr("Failed to decode request body", jsonBody(request), announcementBody),
 	);
 	if (announcement.Name === "" || announcement.ID === "") throw badRequest("Missing Name or ID");
 	if (log?.announced(announcement, request.clientAddress()) === false) {

@@ -4,9 +4,10 @@ import type { MethodName } from "../../rpc/guard/index.ts";
 import type { Answer, CoordinateRecord } from "../../rpc/index.ts";
 import { coordinateInput, coordinateJson } from "../../structs/index.ts";
 import { indexHeaders } from "../handler/answer-headers.ts";
+import { jsonBody } from "../handler/body.ts";
 import { readOptions, writeOptions } from "../handler/read-options.ts";
 import { empty, json, jsonList, type Reply } from "../handler/reply.ts";
-import { type ApiRequest, bodyText, type Context, type Operation, type Route } from "../handler/route.ts";
+import type { ApiRequest, Context, Operation, Route } from "../handler/route.ts";
 import { elementOfRecord } from "../handler/shapes.ts";
 import { family } from "./families.ts";
 
@@ -87,7 +88,7 @@ function listReply(request: ApiRequest, answer: Answer<readonly CoordinateRecord
 }
 
 async function update(request: ApiRequest, { endpoints }: Context): Promise<Reply> {
-	const fields = decodeBody(bodyText(request), updateObject);
+	const fields = decodeBody(jsonBody(request), updateObject);
 	const { Node: name = "", Coord: coordinate } = fields;
 	if (coordinate === undefined) throw new DiscoError("COORDINATE_INVALID", "incompatible coordinate");
 	await family(endpoints, "coordinate").update(

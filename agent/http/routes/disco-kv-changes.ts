@@ -1,13 +1,15 @@
 import type { KvChanges } from "../../../lib/api/index.ts";
 import { DiscoError } from "../../../lib/errors.ts";
-import { decodeBody, listOf, text } from "../../../lib/json/index.ts";
-import { parseExport } from "../../../lib/kv-export.ts";
+import { bodyLimits, decodeBody, listOf, text } from "../../../lib/json/index.ts";
+import { readExport } from "../../../lib/kv-export.ts";
 import type { KvChange } from "../../rpc/index.ts";
 import { filteredHeader } from "../handler/answer-headers.ts";
+import { jsonBody } from "../handler/body.ts";
 import { badRequest } from "../handler/failures.ts";
 import { checkedKey, keyName, keyWriteOptions } from "../handler/key-name.ts";
 import { json, type Reply } from "../handler/reply.ts";
-import { type ApiRequest, bodyText, type Context, type Route } from "../handler/route.ts";
+import type { ApiRequest, Context, Route } from "../handler/route.ts";
+import { parseInTurn } from "../wire/large-body.ts";
 import { keysOnServers } from "./families.ts";
 
 const names = listOf(text);
@@ -52,13 +54,13 @@ export function discoKvChangeRoutes(valueBytesMax: number): readonly Route[] {
 	];
 }
 
-function change(changeOf: (request: ApiRequest, context: Context) => KvChange) {
+function change(changeOf: (request: ApiRequest, context: Context) => KvChange | Promise<KvChange>) {
 	return {
 		permission: "guarded",
 		asks: ["kv.change"],
 		async handle(request: ApiRequest, context: Context): Promise<Reply> {
 			const options = { ...keyWriteOptions(request, context), isDry: request.query.has("dry") };
-			const changed = await keysOnServers(context.endpoints, "change")(changeOf(request, context), options);
+			const changed = await keysOnServers(context.endpoints, "change")(await changeOf(request, context), options);
 			const shape = {
 				Index: changed.index,
 				New: changed.created,
@@ -82,9 +84,10 @@ function copyOf(request: ApiRequest, context: Context): KvChange {
 	return { kind: "copy", from, to, isPrefix, isMove: query.has("move"), overwrites: query.has("overwrite") };
 }
 
-function importOf(request: ApiRequest, context: Context, valueBytesMax: number): KvChange {
+async function importOf(request: ApiRequest, context: Context, valueBytesMax: number): Promise<KvChange> {
 	const prefix = keyName(request, context);
-	const entries = parseExport(bodyText(request), "the body").map((entry) => ({
+	const exported = await parseInTurn(request.body, (text) => readExport(text, "the body", bodyLimits));
+	const entries = exported.map((entry) => ({
 		...entry,
 		key: checkedKey(prefix + entry.key, context),
 	}));
@@ -97,7 +100,7 @@ function importOf(request: ApiRequest, context: Context, valueBytesMax: number):
 }
 
 function deleteOf(request: ApiRequest): KvChange {
-	return { kind: "delete", names: decodeBody(bodyText(request), names) };
+	return { kind: "delete", names: decodeBody(jsonBody(request), names) };
 }
 
 function undoOf({ query }: ApiRequest): KvChange {

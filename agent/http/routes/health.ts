@@ -81,7 +81,7 @@ function checks(
 			const answer = await ask(request.item, { ...read, ...nodeMetaOf(request) }, context);
 			const headers = catalogHeaders(answer, read, request, context, { hasCache: false });
 			const near = await nearestFirst(request, context, answer.value, ({ node }) => node);
-			const shown = applyFilter(filter, near, checkJson.view);
+			const shown = await applyFilter(filter, near, checkJson.view);
 			return jsonList(shown, encodeCheck, { headers, keyOf: checkKey, ...sharedIf(shown, answer, "checks") });
 		},
 	};
@@ -104,7 +104,7 @@ async function service(request: ApiRequest, context: Context): Promise<Reply> {
 		...(hasProtected(answer.value) ? { "X-Disco-Protected": "true" } : {}),
 	};
 	const near = await nearestFirst(request, context, answer.value, ({ node }) => node.node);
-	const shown = applyFilter(filter, near, healthEntryJson.view);
+	const shown = await applyFilter(filter, near, healthEntryJson.view);
 	const isBrief = request.query.has("brief");
 	return jsonList(shown, isBrief ? encodeBriefEntry : encodeEntry, {
 		headers,

@@ -1,5 +1,7 @@
 import type { BriefNodeSummary, BriefServiceSummary, ServiceSummary } from "../../../lib/api/index.ts";
 import { type Encodable, encodeJson } from "../../../lib/json/index.ts";
+import { inSlices } from "../../../lib/node/index.ts";
+import { passingInGroups } from "../../../lib/verdicts.ts";
 import {
 	type Answer,
 	type HealthCount,
@@ -113,9 +115,8 @@ async function summariesOfPassing(
 	dump: Answer<readonly (readonly InstanceRecord[])[]>,
 	filter: Predicate,
 ): Promise<Answer<readonly ServiceDigest[]>> {
-	const passing = dump.value
-		.map((service) => applyFilter(filter, service, healthEntryJson.view))
-		.filter(({ length }) => length > 0);
+	const groups = await inSlices(passingInGroups(dump.value, (each) => filter(healthEntryJson.view(each))));
+	const passing = groups.filter(({ length }) => length > 0);
 	return { ...dump, value: await serviceDigests.all(passing) };
 }
 
@@ -125,7 +126,7 @@ async function nodes(request: ApiRequest, context: Context): Promise<Reply> {
 	if (request.query.has("brief") && filter === undefined) return briefNodes(read, context);
 	const internal = family(context.endpoints, "internal");
 	const answer = await internal.nodeDump(read);
-	const shown = applyFilter(filter, answer.value, nodeInfoShape);
+	const shown = await applyFilter(filter, answer.value, nodeInfoShape);
 	const headers = indexHeaders(answer);
 	if (request.query.has("brief")) {
 		const names = new Set(shown.map(({ node: { node: name } }) => name));

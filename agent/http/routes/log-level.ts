@@ -1,8 +1,9 @@
 import { decodeBody, mapOf, objectOf, text } from "../../../lib/json/index.ts";
 import { type LogLevel, logLevels, moduleName, parseLogLevel } from "../../../lib/log/index.ts";
+import { jsonBody } from "../handler/body.ts";
 import { badRequest } from "../handler/failures.ts";
 import { json, plainText, type Reply } from "../handler/reply.ts";
-import { type ApiRequest, bodyText, type Context, type Route } from "../handler/route.ts";
+import type { ApiRequest, Context, Route } from "../handler/route.ts";
 
 const levelsBody = objectOf({ Level: text, Modules: mapOf(text) });
 const modulesMax = 64;
@@ -33,7 +34,7 @@ function present({ levels }: Context["logger"]): Reply {
 }
 
 function change(request: ApiRequest, { logger }: Context): Reply {
-	const { Level: general = "", Modules: given = {} } = decodeBody(bodyText(request), levelsBody);
+	const { Level: general = "", Modules: given = {} } = decodeBody(jsonBody(request), levelsBody);
 	const before = logger.levels?.();
 	if (before === undefined) return present(logger);
 	const ofModules = new Map(before.ofModules);

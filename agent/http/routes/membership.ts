@@ -2,10 +2,11 @@ import { X509Certificate } from "node:crypto";
 import { boolean, decodeBody, durationMs, integer, objectOf, text } from "../../../lib/json/index.ts";
 import type { MethodName } from "../../rpc/guard/index.ts";
 import type { AuthorityStatus, MembershipEndpoints } from "../../rpc/index.ts";
+import { jsonBody } from "../handler/body.ts";
 import { badRequest } from "../handler/failures.ts";
 import { writeOptions } from "../handler/read-options.ts";
 import { empty, json, type Reply } from "../handler/reply.ts";
-import { type ApiRequest, bodyText, type Context, type Operation, type Route } from "../handler/route.ts";
+import type { ApiRequest, Context, Operation, Route } from "../handler/route.ts";
 import { family } from "./families.ts";
 
 const tokenBody = objectOf({ Kind: text, TTL: durationMs, Uses: integer, Node: text, NewDatacenter: text });
@@ -91,7 +92,7 @@ async function createToken(membership: MembershipEndpoints, request: ApiRequest)
 		Uses: uses = 1,
 		Node: givenNode = "",
 		NewDatacenter: newDatacenter = "",
-	} = decodeBody(bodyText(request), tokenBody);
+	} = decodeBody(jsonBody(request), tokenBody);
 	if (kind !== "server" && kind !== "client" && kind !== "datacenter")
 		throw badRequest("Kind must be server, client or datacenter");
 	if ((kind === "datacenter") !== (newDatacenter !== ""))
@@ -103,7 +104,7 @@ async function createToken(membership: MembershipEndpoints, request: ApiRequest)
 }
 
 async function admitConsul(membership: MembershipEndpoints, request: ApiRequest): Promise<Reply> {
-	const { Node: node = "", PublicKey: publicKey = "" } = decodeBody(bodyText(request), consulBody);
+	const { Node: node = "", PublicKey: publicKey = "" } = decodeBody(jsonBody(request), consulBody);
 	if (node === "") throw badRequest("Node must be the name of the agent");
 	const admitted = await membership.admitConsul({ node, publicKey }, writeOptions(request));
 	const { certificate, tokens } = admitted;
@@ -153,7 +154,7 @@ async function authority(membership: MembershipEndpoints, request: ApiRequest): 
 }
 
 async function rotateAuthority(membership: MembershipEndpoints, request: ApiRequest): Promise<Reply> {
-	const { Now: isUrgent = false } = decodeBody(bodyText(request) || "{}", rotationBody);
+	const { Now: isUrgent = false } = decodeBody(jsonBody(request) || "{}", rotationBody);
 	return authorityReply(await membership.rotateAuthority(isUrgent, writeOptions(request)));
 }
 

@@ -2,12 +2,12 @@ import { formatDuration } from "../../../lib/duration.ts";
 import { errorMessage } from "../../../lib/errors.ts";
 import type { ServerHealth } from "../../rpc/index.ts";
 import { autopilotInput, autopilotJson } from "../../structs/index.ts";
-import { decodeBodyOr } from "../handler/decode-body.ts";
+import { decodeBodyOr, jsonBody } from "../handler/body.ts";
 import { badRequest } from "../handler/failures.ts";
 import { parseUint64 } from "../handler/numbers.ts";
 import { readOptions, writeOptions } from "../handler/read-options.ts";
 import { json, type Reply } from "../handler/reply.ts";
-import { type ApiRequest, bodyText, type Context, type Route } from "../handler/route.ts";
+import type { ApiRequest, Context, Route } from "../handler/route.ts";
 import { family } from "./families.ts";
 
 /** `/v1/operator/autopilot/...`: the health of the servers, and the settings for removing failed ones. */
@@ -47,7 +47,7 @@ async function configuration(request: ApiRequest, { endpoints }: Context): Promi
 
 /** Replaces the configuration. Fields that are left out become zero instead of keeping their value. */
 async function setConfiguration(request: ApiRequest, { endpoints }: Context): Promise<Reply> {
-	const content = decodeBodyOr("Error parsing autopilot config", bodyText(request), autopilotInput);
+	const content = decodeBodyOr("Error parsing autopilot config", jsonBody(request), autopilotInput);
 	const index = casOf(request);
 	return json(await family(endpoints, "operator").setAutopilotConfiguration(content, index, writeOptions(request)));
 }

@@ -1,10 +1,11 @@
 import { DiscoError } from "../../../lib/errors.ts";
 import { decodeBody, type Encodable, objectOf, text } from "../../../lib/json/index.ts";
 import type { KeyringPoolReport } from "../../rpc/index.ts";
+import { jsonBody } from "../handler/body.ts";
 import { badRequest } from "../handler/failures.ts";
 import { parseBoolean } from "../handler/parameters.ts";
 import { empty, json } from "../handler/reply.ts";
-import { type ApiRequest, bodyText, type Context, type Operation, type Route } from "../handler/route.ts";
+import type { ApiRequest, Context, Operation, Route } from "../handler/route.ts";
 
 /** Maximum number of members that relay a message about keys, as in Serf. */
 const relayFactorMax = 5;
@@ -43,7 +44,7 @@ function operation(method: keyof typeof operations): Operation {
 		asks: ["operator.keyring"],
 		...(access === "write" ? { body: keyObject } : {}),
 		handle: async (request, context) => {
-			const body = access === "write" ? decodeBody(bodyText(request), keyObject) : {};
+			const body = access === "write" ? decodeBody(jsonBody(request), keyObject) : {};
 			const relayFactor = checkParameters(request);
 			const { pool, endpoints } = context;
 			if (pool?.isEncrypted !== true)

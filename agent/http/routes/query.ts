@@ -3,10 +3,11 @@ import { decodeBody } from "../../../lib/json/index.ts";
 import type { Answer, PreparedQueryRecord } from "../../rpc/index.ts";
 import { nodeJson, queryInput, queryJson } from "../../structs/index.ts";
 import { catalogHeaders, indexHeaders, readBodyFields } from "../handler/answer-headers.ts";
+import { jsonBody } from "../handler/body.ts";
 import { isElsewhere } from "../handler/near.ts";
 import { readOptions, writeOptions } from "../handler/read-options.ts";
 import { empty, json, jsonList, plainText, type Reply } from "../handler/reply.ts";
-import { type ApiRequest, bodyText, type Context, type Route } from "../handler/route.ts";
+import type { ApiRequest, Context, Route } from "../handler/route.ts";
 import { bareCheckJson, bareServiceJson, elementOfRecord } from "../handler/shapes.ts";
 import { family } from "./families.ts";
 
@@ -65,7 +66,7 @@ async function list(request: ApiRequest, context: Context): Promise<Reply> {
 }
 
 async function create(request: ApiRequest, context: Context): Promise<Reply> {
-	const { id, ...query } = decodeBody(bodyText(request), queryInput);
+	const { id, ...query } = decodeBody(jsonBody(request), queryInput);
 	if (id !== "") throw new DiscoError("QUERY_INVALID", "ID must be empty when creating a new prepared query");
 	return json({ ID: await family(context.endpoints, "query").create(query, writeOptions(request)) });
 }
@@ -74,7 +75,7 @@ async function update(request: ApiRequest, context: Context): Promise<Reply> {
 	const [, what] = part.exec(request.item) ?? [];
 	if (what !== undefined) return notAllowed("PUT", "GET");
 	// Without a body, the query becomes empty, as in Consul.
-	const query = { ...decodeBody(bodyText(request) || "{}", queryInput), id: request.item };
+	const query = { ...decodeBody(jsonBody(request) || "{}", queryInput), id: request.item };
 	await family(context.endpoints, "query").update(query, writeOptions(request));
 	return empty();
 }

@@ -4,6 +4,7 @@ import {
 	type Decoder,
 	decodeBody,
 	durationMs,
+	type JsonBody,
 	listOf,
 	objectOf,
 	schemaOf,
@@ -14,10 +15,11 @@ import type { MethodName } from "../../rpc/guard/index.ts";
 import type { Answer, SessionEndpoints, SessionRecord, SessionRequest } from "../../rpc/index.ts";
 import { sessionJson } from "../../structs/index.ts";
 import { indexHeaders } from "../handler/answer-headers.ts";
+import { isBlank, jsonBody } from "../handler/body.ts";
 import { badRequest } from "../handler/failures.ts";
 import { readOptions, writeOptions } from "../handler/read-options.ts";
 import { json, jsonList, plainText, type Reply } from "../handler/reply.ts";
-import { type ApiRequest, bodyText, type Context, type Operation, type Route } from "../handler/route.ts";
+import type { ApiRequest, Context, Operation, Route } from "../handler/route.ts";
 import { elementOfRecord } from "../handler/shapes.ts";
 import { family } from "./families.ts";
 
@@ -84,13 +86,13 @@ function sessionsOf({ endpoints }: Context): SessionEndpoints {
 }
 
 async function create(request: ApiRequest, context: Context): Promise<Reply> {
-	const asked = sessionRequest(bodyText(request), context.config.nodeName);
+	const asked = sessionRequest(jsonBody(request), context.config.nodeName);
 	return json({ ID: await sessionsOf(context).create(asked, writeOptions(request)) });
 }
 
 /** Parses the request for a session. An empty body requests one with all defaults. */
-function sessionRequest(body: string, ownNode: string): SessionRequest {
-	const fields = body.trim() === "" ? {} : decodeBody(body, sessionBody);
+function sessionRequest(body: JsonBody, ownNode: string): SessionRequest {
+	const fields = isBlank(body) ? {} : decodeBody(body, sessionBody);
 	return {
 		...boundChecks(fields),
 		name: fields.Name ?? "",

@@ -3,11 +3,13 @@ import {
 	anything,
 	type Decoded,
 	type Decoder,
+	type JsonBody,
 	listOf,
 	mapOf,
 	objectOf,
 	schemaOf,
 	text,
+	textOfBody,
 	unsigned64,
 	withSchema,
 } from "../../../lib/json/index.ts";
@@ -21,7 +23,7 @@ import {
 } from "../../registration/index.ts";
 import type { TxnOperation } from "../../rpc/index.ts";
 import { checkInput, emptyCheck } from "../../structs/index.ts";
-import { decodeBodyOr } from "../handler/decode-body.ts";
+import { decodeBodyOr } from "../handler/body.ts";
 import { badRequest } from "../handler/failures.ts";
 
 /** Decodes base64 (RFC 4648 section 4) like Go: padding is required, and line breaks are ignored. */
@@ -84,9 +86,9 @@ export const operationList = listOf(operationObject);
  * Parses the body of `PUT /v1/txn`. It checks only the form. If an operation lacks something, this is an error of that operation and not
  * of the request. Fails with 400 (`HTTP_BAD_REQUEST`).
  */
-export function parseTxn(body: string, datacenter: string): readonly TxnOperation[] {
+export function parseTxn(body: JsonBody, datacenter: string): readonly TxnOperation[] {
 	// `null` is a transaction without operations, as in Go.
-	if (/^\s*null/.test(body)) return [];
+	if (/^\s*null/.test(textOfBody(body))) return [];
 	return decodeBodyOr("Failed to parse body", body, operationList).flatMap((fields) => operationOf(fields, datacenter));
 }
 

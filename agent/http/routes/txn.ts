@@ -10,9 +10,10 @@ import {
 } from "../../rpc/index.ts";
 import { keyJson, nodeJson } from "../../structs/index.ts";
 import { readBodyFields } from "../handler/answer-headers.ts";
+import { jsonBody } from "../handler/body.ts";
 import { readOptions, writeOptions } from "../handler/read-options.ts";
 import { json, plainText, type Reply } from "../handler/reply.ts";
-import { type ApiRequest, bodyText, type Context, type Route } from "../handler/route.ts";
+import type { ApiRequest, Context, Route } from "../handler/route.ts";
 import { bareCheckJson, bareServiceJson } from "../handler/shapes.ts";
 import { family } from "./families.ts";
 import { operationList, parseTxn } from "./txn-operations.ts";
@@ -33,7 +34,7 @@ export function txnRoutes(bodyBytesMax: number): readonly Route[] {
 }
 
 async function run(request: ApiRequest, context: Context): Promise<Reply> {
-	const operations = parseTxn(bodyText(request), context.config.datacenter);
+	const operations = parseTxn(jsonBody(request), context.config.datacenter);
 	if (operations.length > operationsMax) {
 		return plainText(
 			413,

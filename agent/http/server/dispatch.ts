@@ -1,5 +1,6 @@
 import type { IncomingHttpHeaders } from "node:http";
 import { assert, DiscoError, errorMessage } from "../../../lib/errors.ts";
+import { type ParsedBody, parseBody } from "../../../lib/json/index.ts";
 import { withSource } from "../../../lib/node/index.ts";
 import { type Authorizer, allowAll, type TokenRights } from "../../acl/index.ts";
 import type { EndSignal, WatchSet } from "../../rpc/index.ts";
@@ -16,6 +17,7 @@ import type { EncodedElements } from "../wire/delta.ts";
 import type { EncodedAnswers } from "../wire/encode-body.ts";
 import { eventStream } from "../wire/event-stream.ts";
 import type { Exchange } from "../wire/exchange.ts";
+import { parseInTurn, smallBodyBytesMax } from "../wire/large-body.ts";
 import type { RecentAnswers } from "../wire/recent-answers.ts";
 import { accepts, send } from "../wire/send.ts";
 import type { Turns } from "../wire/turns.ts";
@@ -122,11 +124,13 @@ async function answerTo(
 		refuseNamespaces({ query, headers: exchange.headers }, route);
 		const body =
 			method === "GET" || route.streamsBody === true ? noBody : await bodyOf(exchange, route, context.config);
+		const isLargeJson = body.length > smallBodyBytesMax && operation.body !== undefined;
+		const parsedBody = isLargeJson ? await parseInTurn(body, parseBody) : undefined;
 		const ownToken = tokenOf(exchange.headers, query);
 		const token = ownToken || (options.tokens?.forRequests() ?? "");
 		const found = callerOf(token, operation, options);
 		const caller = found instanceof Promise ? await found : found;
-		const asked = new Asked(incoming, { route, body, token, ownToken, caller, operation, dispatcher });
+		const asked = new Asked(incoming, { route, body, parsedBody, token, ownToken, caller, operation, dispatcher });
 		authorizeOperation(asked, operation, context);
 		const isStreamed = method === "GET" && query.has("stream");
 		if (isStreamed && options.front?.hasLastingRights(token) !== true) exchange.repeatNot?.();
@@ -173,6 +177,7 @@ class Asked implements ApiRequest {
 	readonly item: string;
 	readonly query: Query;
 	readonly body: Uint8Array;
+	readonly parsedBody: ParsedBody | undefined;
 	readonly token: string;
 	readonly ownToken: string;
 	#caller: TokenRights | undefined;
@@ -186,6 +191,7 @@ class Asked implements ApiRequest {
 		made: {
 			readonly route: Route;
 			readonly body: Uint8Array;
+			readonly parsedBody: ParsedBody | undefined;
 			readonly token: string;
 			readonly ownToken: string;
 			readonly caller: TokenRights | undefined;
@@ -196,6 +202,7 @@ class Asked implements ApiRequest {
 		this.item = incoming.item;
 		this.query = incoming.query;
 		this.body = made.body;
+		this.parsedBody = made.parsedBody;
 		this.token = made.token;
 		this.ownToken = made.ownToken;
 		this.#caller = made.caller;

@@ -57,6 +57,17 @@ export function readBody(request: IncomingMessage, sizeMax: number): Promise<Rea
 	});
 }
 
+/** Counts a complete body like one that is being read, until `use` has ended. Fails with `BODIES_TOO_LARGE`. */
+export async function holdingBytes<Result>(sizeBytes: number, use: () => Promise<Result>): Promise<Result> {
+	if (readingBytes + sizeBytes > readingBytesMax) throw bodiesTooLarge();
+	readingBytes += sizeBytes;
+	try {
+		return await use();
+	} finally {
+		readingBytes -= sizeBytes;
+	}
+}
+
 function bodiesTooLarge(): DiscoError {
 	return new DiscoError(
 		"BODIES_TOO_LARGE",

@@ -1,6 +1,8 @@
 import { uuid } from "../../../lib/env/index.ts";
 import { errorMessage } from "../../../lib/errors.ts";
-import { globalManagement, globalReadOnly, isPolicyName, parsePolicy } from "../../acl/index.ts";
+import { inSlices } from "../../../lib/node/index.ts";
+import type { Steps } from "../../../lib/steps.ts";
+import { globalManagement, globalReadOnly, isPolicyName, readPolicy } from "../../acl/index.ts";
 import type { AclPolicyRecord } from "../../state/index.ts";
 import type { AclEndpoints, AclPolicyInput } from "../acl-endpoints.ts";
 import { aclInvalid } from "./errors.ts";
@@ -47,9 +49,11 @@ export function policyEndpoints({
 		},
 		policies: (options) => server.read(options, (watchSet) => tables().policies.list(watchSet)),
 		async setPolicy(policy, options) {
+			// This comes first, so that no other write takes the name between its check and the change.
+			const mistake = await inSlices(mistakeIn(policy.rules));
 			const former = replaced(policy);
 			requireSameBuiltin(policy, former);
-			requireValidRules(policy.rules);
+			if (mistake !== undefined) throw aclInvalid(`Failed to parse ACL rules: ${mistake}`);
 			const id = former?.id ?? uuid(random);
 			await change(options, { kind: "policy-set", policy: { ...policy, id } });
 			return written(tables().policies.get(id).value, "policy");
@@ -82,10 +86,12 @@ function requireSameBuiltin(policy: AclPolicyInput, former: AclPolicyRecord | un
 	}
 }
 
-function requireValidRules(rules: string): void {
+/** Returns why the rules are invalid, or undefined. */
+function* mistakeIn(rules: string): Steps<string | undefined> {
 	try {
-		parsePolicy(rules, "rules");
+		yield* readPolicy(rules, "rules");
+		return undefined;
 	} catch (error) {
-		throw aclInvalid(`Failed to parse ACL rules: ${errorMessage(error)}`);
+		return errorMessage(error);
 	}
 }

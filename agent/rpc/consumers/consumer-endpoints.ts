@@ -1,6 +1,7 @@
 import type { Consumer, Tool, Trace, Use } from "../../../lib/api/index.ts";
 import type { Clock } from "../../../lib/env/index.ts";
 import { DiscoError } from "../../../lib/errors.ts";
+import { inSlices } from "../../../lib/node/index.ts";
 import {
 	type ChangeRecord,
 	foldCase,
@@ -50,6 +51,18 @@ export function consumerEndpoints(server: Server, parts: ConsumerParts): Consume
 		return [...reports.values()].map(({ report }) => report);
 	}
 
+	function requireRoom(node: string, encoded: string): void {
+		current();
+		let size = encoded.length;
+		for (const [other, reported] of reports) if (other !== node) size += reported.size;
+		if (size > reportsMax) {
+			throw new DiscoError(
+				"CONSUMERS_TOO_MANY",
+				"the leader has no room for more clients of agents; see docs/limits.md",
+			);
+		}
+	}
+
 	async function answer<Value>(options: ReadOptions, read: () => Value): Promise<Answer<Value>> {
 		await server.admit(options);
 		return { value: read(), index: 1, knownLeader: true, lastContactMs: 0 };
@@ -58,16 +71,10 @@ export function consumerEndpoints(server: Server, parts: ConsumerParts): Consume
 	return {
 		async report(node, encoded, options) {
 			await server.admit(options);
-			current();
-			let size = encoded.length;
-			for (const [other, reported] of reports) if (other !== node) size += reported.size;
-			if (size > reportsMax) {
-				throw new DiscoError(
-					"CONSUMERS_TOO_MANY",
-					"the leader has no room for more clients of agents; see docs/limits.md",
-				);
-			}
-			const report = decodeReport(encoded);
+			requireRoom(node, encoded);
+			const report = await inSlices(decodeReport(encoded));
+			// Other reports may have been stored meanwhile.
+			requireRoom(node, encoded);
 			const differenceMs = clockDifference(reports.get(node)?.byMs, report.SentMs, clock.nowMs());
 			// This server's own agent has the same clock, unless most servers agree that it is wrong.
 			const byMs = node === ownNode() && Math.abs(differenceMs) <= ownDifferenceMsMax ? 0 : differenceMs;

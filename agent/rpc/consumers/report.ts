@@ -1,6 +1,18 @@
 import type { Announcement, Consumer, Tool, ToolChange, TraceStepName, Use } from "../../../lib/api/index.ts";
 import { DiscoError } from "../../../lib/errors.ts";
-import { boolean, type Decoded, decodeBody, integer, listOf, objectOf, text } from "../../../lib/json/index.ts";
+import {
+	anything,
+	bodyLimits,
+	boolean,
+	type Decoded,
+	decodeBody,
+	integer,
+	listOf,
+	objectOf,
+	parseBody,
+	text,
+} from "../../../lib/json/index.ts";
+import type { Steps } from "../../../lib/steps.ts";
 
 /** A client of one agent, as the agent has seen it. Times are in milliseconds since the Unix epoch. */
 export interface SeenClient extends Pick<Consumer, "Kind" | "Client" | "ClientID" | "Host" | "Address" | "Request"> {
@@ -79,54 +91,78 @@ const announcementFields = {
 /** The body of `PUT /v1/disco/announce`. Newer tools may send more fields. */
 export const announcementBody = objectOf(announcementFields, { ignoreUnknown: true });
 
-const reportBody = objectOf(
+const clientBody = objectOf(
 	{
-		Node: text,
-		SentMs: integer,
-		Clients: listOf(
-			objectOf(
-				{
-					Kind: text,
-					Client: text,
-					ClientID: text,
-					Host: text,
-					Address: text,
-					Request: text,
-					Use: use,
-					SinceMs: integer,
-					LastSeenMs: integer,
-				},
-				{ ignoreUnknown: true },
-			),
-		),
-		Tools: listOf(objectOf({ ...announcementFields, Node: text, Address: text }, { ignoreUnknown: true })),
+		Kind: text,
+		Client: text,
+		ClientID: text,
+		Host: text,
+		Address: text,
+		Request: text,
+		Use: use,
+		SinceMs: integer,
+		LastSeenMs: integer,
 	},
 	{ ignoreUnknown: true },
 );
 
-/** Reads a report that another agent has encoded as JSON. Fails with `JSON_FIELD_INVALID`. */
-export function decodeReport(encoded: string): ConsumerReport {
-	const {
-		Node: node,
-		Clients: clients = [],
-		Tools: tools = [],
-		SentMs: sentMs,
-	} = decodeBody(encoded, reportBody, Number.POSITIVE_INFINITY);
+const toolBody = objectOf({ ...announcementFields, Node: text, Address: text }, { ignoreUnknown: true });
+
+/** `decodeReport` decodes the elements itself, so that it can pause between them. */
+const elements = listOf(anything);
+
+const reportBody = objectOf(
+	{
+		Node: text,
+		SentMs: integer,
+		Clients: elements,
+		Tools: elements,
+	},
+	{ ignoreUnknown: true },
+);
+
+/** Maximum number of JSON values in a report. The clients that an agent remembers have a quarter of them. */
+const reportLimits = { ...bodyLimits, valuesMax: 1_048_576 };
+/** Number of clients that are decoded between two pauses. */
+const clientsPerStep = 512;
+
+/** Reads a report that another agent has encoded as JSON. Fails with `JSON_INVALID` and `JSON_FIELD_INVALID`. */
+export function* decodeReport(encoded: string): Steps<ConsumerReport> {
+	const given = decodeBody(yield* parseBody(encoded, reportLimits), reportBody);
+	const clients: ConsumerReport["Clients"][number][] = [];
+	for (const each of given.Clients ?? []) {
+		clients.push(clientOf(clientBody(each, `Clients[${clients.length}]`)));
+		if (clients.length % clientsPerStep === 0) yield;
+	}
+	const tools: ConsumerReport["Tools"][number][] = [];
+	for (const each of given.Tools ?? []) {
+		const tool = toolBody(each, `Tools[${tools.length}]`);
+		tools.push({ ...announcementOf(tool), Node: short(tool.Node), Address: short(tool.Address) });
+		if (encoded.length > smallLengthMax) yield;
+	}
+	const { SentMs: sentMs } = given;
 	return {
-		Node: short(node),
-		Clients: clients.map((client) => ({
-			Kind: client.Kind === "dns" ? "dns" : "watch",
-			Client: short(client.Client),
-			ClientID: short(client.ClientID),
-			Host: short(client.Host),
-			Address: short(client.Address),
-			Request: short(client.Request),
-			Use: useOf(client.Use),
-			SinceMs: client.SinceMs ?? 0,
-			LastSeenMs: client.LastSeenMs ?? 0,
-		})),
-		Tools: tools.map((tool) => ({ ...announcementOf(tool), Node: short(tool.Node), Address: short(tool.Address) })),
+		Node: short(given.Node),
+		Clients: clients,
+		Tools: tools,
 		...(sentMs === undefined ? {} : { SentMs: sentMs }),
+	};
+}
+
+/** The tools of a report up to this length are decoded without a pause. */
+const smallLengthMax = 64 * 1024;
+
+function clientOf(client: ReturnType<typeof clientBody>): ConsumerReport["Clients"][number] {
+	return {
+		Kind: client.Kind === "dns" ? "dns" : "watch",
+		Client: short(client.Client),
+		ClientID: short(client.ClientID),
+		Host: short(client.Host),
+		Address: short(client.Address),
+		Request: short(client.Request),
+		Use: useOf(client.Use),
+		SinceMs: client.SinceMs ?? 0,
+		LastSeenMs: client.LastSeenMs ?? 0,
 	};
 }
 

@@ -1,4 +1,5 @@
 import { DiscoError } from "../../../lib/errors.ts";
+import { inSlices } from "../../../lib/node/index.ts";
 import { type Access, namedResources, type Resource, RightsCache, wholeResources } from "../../acl/index.ts";
 import type { AclExpandedToken } from "../acl-endpoints.ts";
 
@@ -13,18 +14,19 @@ const accesses: readonly string[] = ["read", "list", "write"] satisfies readonly
 const resources: readonly string[] = [...namedResources, ...wholeResources];
 
 /** Answers for each question whether a token has the permission. Fails for unknown resources and accesses, as in Consul. */
-export function authorizations(
+export async function authorizations(
 	{ policies, defaultPolicy }: AclExpandedToken,
 	datacenter: string,
 	questions: readonly Question[],
-): readonly (Question & { readonly Allow: boolean })[] {
+): Promise<readonly (Question & { readonly Allow: boolean })[]> {
 	const cache = new RightsCache({
 		datacenter,
 		defaultPolicy: defaultPolicy === "allow" ? "allow" : "deny",
 		countMax: policies.length + 1,
 	});
 	// Policies of identities and templates are already among the token's.
-	const rights = cache.rightsOf({ policies, serviceIdentities: [], nodeIdentities: [], templatedPolicies: [] });
+	const granted = { policies, serviceIdentities: [], nodeIdentities: [], templatedPolicies: [] };
+	const rights = await inSlices(cache.rightsInSteps(granted));
 	return questions.map(({ Resource: resource, Segment, Access: access }) => {
 		if (!resources.includes(resource)) {
 			throw new DiscoError("ACL_INVALID", `Invalid ACL resource requested: ${JSON.stringify(resource)}`);

@@ -1,8 +1,10 @@
 import { setImmediate as nextTurn } from "node:timers/promises";
-import { encodeInParts, type Reader } from "../../../lib/msgpack/index.ts";
+import { encodeInParts } from "../../../lib/msgpack/index.ts";
+import type { Steps } from "../../../lib/steps.ts";
 import type { Answer, EndSignal, ReadOptions, WriteOptions } from "../endpoints.ts";
 import type { QueryMeta, QueryOptions } from "../wire/common.ts";
 import { queryMeta } from "../wire/common.ts";
+import { readReply } from "../wire/message-parser.ts";
 import type { CalledMethod, Method, ServedCall, ServedMethod } from "../wire/rpc.ts";
 import type { RememberedAnswers } from "./remembered-answers.ts";
 
@@ -84,10 +86,10 @@ async function askOnce<Argument extends ReadArgument, Reply extends QueryMeta, V
 	if (remember === undefined || memory === undefined) return answerOf(await askRaw(caller, method, fields, options));
 	// Tokens with different rights get different answers. If they shared a place, each would replace the other's.
 	const question = JSON.stringify([method.name, remember, fields, options.token, options.filter]);
-	const reply = {
-		read: (reader: Reader, encoded: Uint8Array) =>
-			memory.answerTo(question, encoded, () => answerOf(method.reply.read(reader))),
-	};
+	function* decoded(encoded: Uint8Array): Steps<Answer<Value>> {
+		return answerOf(yield* readReply(method.reply, encoded));
+	}
+	const reply = { readEncoded: (encoded: Uint8Array) => memory.answerTo(question, encoded, decoded(encoded)) };
 	return askRaw(caller, { ...method, reply }, fields, options);
 }
 

@@ -1,4 +1,6 @@
 import { compareUtf8 } from "../../../lib/json/index.ts";
+import { inSlices } from "../../../lib/node/index.ts";
+import { passing, type Verdict } from "../../../lib/verdicts.ts";
 import type { InstanceRecord, TaggedService } from "../../state/index.ts";
 import { type AnswerFilters, filtered } from "../answer-filters.ts";
 import type { CatalogEndpoints, Endpoints, ReadOptions } from "../endpoints.ts";
@@ -67,7 +69,8 @@ export function catalogServed(
 		const keep = argument.Filter === "" ? undefined : filters?.service(argument.Filter);
 		const answer = await catalog.node(argument.Node, options);
 		if (answer.value === undefined || keep === undefined) return answer;
-		return { ...answer, value: { ...answer.value, services: answer.value.services.filter(keep) } };
+		const services = await inSlices(passing(answer.value.services, keep));
+		return { ...answer, value: { ...answer.value, services } };
 	};
 	return [
 		served(methods.register, async (argument) => {
@@ -134,13 +137,13 @@ export function catalogServed(
 async function servicesWith(
 	catalog: CatalogEndpoints,
 	services: readonly TaggedService[],
-	keep: (instance: InstanceRecord) => boolean,
+	keep: (instance: InstanceRecord) => Verdict,
 	options: ReadOptions,
 ): Promise<readonly TaggedService[]> {
 	const shown: TaggedService[] = [];
 	for (const [name] of services) {
 		const { value } = await catalog.service(name, { ...options, minIndex: 0 });
-		const kept = value.filter((instance) => instance.service.service === name && keep(instance));
+		const kept = await inSlices(passing(value, (instance) => instance.service.service === name && keep(instance)));
 		if (kept.length > 0) shown.push([name, [...new Set(kept.flatMap(({ service }) => service.tags ?? []))]]);
 	}
 	return shown;

@@ -2,6 +2,7 @@ import { describe, expect, it } from "vitest";
 import { FakeClock, FakeNetwork } from "../../../lib/env/testing/index.ts";
 import { DiscoError } from "../../../lib/errors.ts";
 import { nodeClock, nodeNetwork } from "../../../lib/node/index.ts";
+import { withoutPause } from "../../../lib/steps.ts";
 import type { Endpoints } from "../endpoints.ts";
 import { bytes, read, registration, startServer, write } from "../testing/test-server.ts";
 import { createRememberedAnswers } from "./remembered-answers.ts";
@@ -351,20 +352,25 @@ describe("the same answer", () => {
 	it("is not kept beyond so many questions and bytes", () => {
 		const memory = createRememberedAnswers();
 		const bytesOf = (size: number, filled: number) => new Uint8Array(size).fill(filled);
-		const make = () => ({});
-		const small = memory.answerTo("small", bytesOf(10, 1), make);
-		expect(memory.answerTo("small", bytesOf(10, 1), make)).toBe(small);
-		const changed = memory.answerTo("small", bytesOf(10, 2), make);
+		function* make() {
+			yield;
+			return {};
+		}
+		const answerTo = (question: string, encoded: Uint8Array) =>
+			withoutPause(memory.answerTo(question, encoded, make()));
+		const small = answerTo("small", bytesOf(10, 1));
+		expect(answerTo("small", bytesOf(10, 1))).toBe(small);
+		const changed = answerTo("small", bytesOf(10, 2));
 		expect(changed).not.toBe(small);
-		for (let at = 0; at < 511; at++) memory.answerTo(`other ${at}`, bytesOf(1, 1), make);
-		expect(memory.answerTo("small", bytesOf(10, 2), make)).toBe(changed);
-		for (let at = 0; at < 512; at++) memory.answerTo(`another ${at}`, bytesOf(1, 1), make);
-		const again = memory.answerTo("small", bytesOf(10, 2), make);
+		for (let at = 0; at < 511; at++) answerTo(`other ${at}`, bytesOf(1, 1));
+		expect(answerTo("small", bytesOf(10, 2))).toBe(changed);
+		for (let at = 0; at < 512; at++) answerTo(`another ${at}`, bytesOf(1, 1));
+		const again = answerTo("small", bytesOf(10, 2));
 		expect(again).not.toBe(changed);
 		const mib = 1024 * 1024;
-		for (const question of ["large", "larger", "largest"]) memory.answerTo(question, bytesOf(15 * mib, 1), make);
-		expect(memory.answerTo("small", bytesOf(10, 2), make)).not.toBe(again);
-		const huge = memory.answerTo("huge", bytesOf(17 * mib, 1), make);
-		expect(memory.answerTo("huge", bytesOf(17 * mib, 1), make)).not.toBe(huge);
+		for (const question of ["large", "larger", "largest"]) answerTo(question, bytesOf(15 * mib, 1));
+		expect(answerTo("small", bytesOf(10, 2))).not.toBe(again);
+		const huge = answerTo("huge", bytesOf(17 * mib, 1));
+		expect(answerTo("huge", bytesOf(17 * mib, 1))).not.toBe(huge);
 	});
 });

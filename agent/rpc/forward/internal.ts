@@ -1,5 +1,7 @@
 import { DiscoError } from "../../../lib/errors.ts";
 import { compareUtf8 } from "../../../lib/json/index.ts";
+import { inSlices } from "../../../lib/node/index.ts";
+import { passingInGroups } from "../../../lib/verdicts.ts";
 import type { InstanceRecord, NodeInfoRecord } from "../../state/index.ts";
 import { type AnswerFilters, filtered } from "../answer-filters.ts";
 import type { HealthCount } from "../catalog-overview.ts";
@@ -92,7 +94,7 @@ function dumpsServed(internal: InternalEndpoints, { filters }: { readonly filter
 				const keep = expression === "" ? undefined : filters?.instance(expression);
 				const answer = await internal.serviceDump(options);
 				if (keep === undefined) return answer;
-				return { ...answer, value: answer.value.map((instances) => instances.filter(keep)) };
+				return { ...answer, value: await inSlices(passingInGroups(answer.value, keep)) };
 			},
 			(services) => ({ Nodes: services.flat().map(wireInstance), ImportedNodes: null, Gateways: [] }),
 		),

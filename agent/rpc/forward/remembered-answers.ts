@@ -1,3 +1,5 @@
+import type { Steps } from "../../../lib/steps.ts";
+
 /**
  * Limits the number of requests whose last answer is remembered, and the bytes of all answers. The requests that were made longest
  * ago are forgotten first.
@@ -10,7 +12,7 @@ const bytesMax = 32 * 1024 * 1024;
  * same object: nothing is decoded, and everything made from the object (serialized answers) is shared, as on a server.
  */
 export interface RememberedAnswers {
-	answerTo<Answer>(question: string, encoded: Uint8Array, decode: () => Answer): Answer;
+	answerTo<Answer>(question: string, encoded: Uint8Array, decode: Steps<Answer>): Steps<Answer>;
 }
 
 export function createRememberedAnswers(): RememberedAnswers {
@@ -23,13 +25,13 @@ export function createRememberedAnswers(): RememberedAnswers {
 	}
 
 	return {
-		answerTo<Answer>(question: string, encoded: Uint8Array, decode: () => Answer): Answer {
+		*answerTo<Answer>(question: string, encoded: Uint8Array, decode: Steps<Answer>): Steps<Answer> {
 			const known = remembered.get(question);
-			// Moves the question to the end of the order, whether its answer has changed or not.
-			forget(question);
 			const isSame = known !== undefined && Buffer.compare(known.encoded, encoded) === 0;
 			// The stored answer to the same question was decoded in the same way, so it has the same type.
-			const answer = isSame ? (known.answer as Answer) : decode();
+			const answer = isSame ? (known.answer as Answer) : yield* decode;
+			// Moves the question to the end of the order, whether its answer has changed or not.
+			forget(question);
 			if (encoded.length > bytesMax / 2) return answer;
 			remembered.set(question, { encoded: isSame ? known.encoded : encoded.slice(), answer });
 			sizeBytes += encoded.length;

@@ -1,8 +1,9 @@
 import { isDeepStrictEqual } from "node:util";
 import { DiscoError } from "../../../lib/errors.ts";
+import { somePasses } from "../../../lib/verdicts.ts";
 import type { CheckContent, NodeRecord, Registration, ServiceRecord, TaggedService } from "../../state/index.ts";
 import type { ReadOptions } from "../endpoints.ts";
-import { andThen, visitInSlices } from "./in-slices.ts";
+import { andThen, anyPasses } from "./in-slices.ts";
 import { nodeRead, nodeWrite, type Requester, serviceRead, serviceWrite } from "./requester.ts";
 import type { FamilyRules } from "./rule.ts";
 import { mayReadInstance, mayReadNode, shownList, withView } from "./shown.ts";
@@ -42,7 +43,7 @@ export const catalogRules: FamilyRules<"catalog"> = {
 				withView<NodeWithServices | undefined>(by, answer, shown.value === hiddenNode ? noNode : shown, () => {
 					if (filter === "" || shown.value === hiddenNode) return true;
 					const passes = by.parts.filters.service(filter);
-					return value.services.some((each) => !by.may(serviceRead, each.service) && passes(each));
+					return anyPasses(value.services, (each) => !by.may(serviceRead, each.service) && passes(each));
 				}),
 			);
 		},
@@ -73,12 +74,10 @@ function mayReadService(by: Requester): (service: TaggedService) => boolean {
 function hidesInstances(by: Requester, services: readonly TaggedService[], { filter = "" }: ReadOptions) {
 	if (filter === "") return true;
 	const passes = by.parts.filters.listedService(filter);
-	let found = false;
-	const visited = visitInSlices(services, ([name]) => {
-		found = !by.may(serviceRead, name) && by.parts.state.serviceInstances(name).value.some(passes);
-		return !found;
-	});
-	return andThen(visited, () => found);
+	return anyPasses(
+		services,
+		([name]) => !by.may(serviceRead, name) && somePasses(by.parts.state.serviceInstances(name).value, passes),
+	);
 }
 
 /**

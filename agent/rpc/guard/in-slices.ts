@@ -1,4 +1,7 @@
 import { setImmediate as nextTurn } from "node:timers/promises";
+import { inSlices } from "../../../lib/node/index.ts";
+import type { Steps } from "../../../lib/steps.ts";
+import { somePasses, stepsOf, type Verdict } from "../../../lib/verdicts.ts";
 import type { MaybeLater } from "../../state/index.ts";
 
 /** Number of elements that are visited in one slice, which takes about a millisecond if a visit is short. */
@@ -27,6 +30,19 @@ async function visitLong<Item>(
 		if (at > 0 && at % perSlice === 0) await nextTurn();
 		if (visit(list[at] as Item) === false) return;
 	}
+}
+
+/** Returns whether an element passes a test, such as a request's filter. The result is a promise if that takes long. */
+export function anyPasses<Item>(list: readonly Item[], test: (item: Item) => Verdict): MaybeLater<boolean> {
+	return inSlices(searchSteps(list, test));
+}
+
+function* searchSteps<Item>(list: readonly Item[], test: (item: Item) => Verdict): Steps<boolean> {
+	for (let at = 0; at < list.length; at += usualSlice) {
+		if (at > 0) yield;
+		if (yield* stepsOf(somePasses(list.slice(at, at + usualSlice), test))) return true;
+	}
+	return false;
 }
 
 /** Continues with a value that may be there already. */

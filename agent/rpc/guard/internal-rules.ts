@@ -1,7 +1,8 @@
 import type { BriefNodeSummary } from "../../../lib/api/index.ts";
+import { somePasses } from "../../../lib/verdicts.ts";
 import type { InstanceRecord, MaybeLater, NodeInfoRecord } from "../../state/index.ts";
 import { nodeDigests, type ServiceDigest, serviceDigests } from "../summaries/index.ts";
-import { andThen, visitInSlices } from "./in-slices.ts";
+import { andThen, anyPasses, visitInSlices } from "./in-slices.ts";
 import { nodeRead, operatorRead, type Requester, serviceRead } from "./requester.ts";
 import type { FamilyRules } from "./rule.ts";
 import { mayReadCheck, mayReadInstance, withView } from "./shown.ts";
@@ -17,7 +18,7 @@ export const internalRules: FamilyRules<"internal"> = {
 						if (filter === "") return true;
 						const passes = by.parts.filters.instance(filter);
 						const mayRead = mayReadInstance(by);
-						return answer.value.some((service) => service.some((each) => !mayRead(each) && passes(each)));
+						return anyPasses(answer.value, (service) => somePasses(service, (each) => !mayRead(each) && passes(each)));
 					}),
 			),
 	},
@@ -43,7 +44,7 @@ export const internalRules: FamilyRules<"internal"> = {
 					withView(by, answer, view, () => {
 						if (filter === "") return true;
 						const passes = by.parts.filters.nodeInfo(filter);
-						return answer.value.some((info) => readableInfo(by, info).isPartial && passes(info));
+						return anyPasses(answer.value, (info) => readableInfo(by, info).isPartial && passes(info));
 					}),
 			),
 	},

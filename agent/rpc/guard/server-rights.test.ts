@@ -45,6 +45,23 @@ function start({ defaultPolicy = "deny", ...given }: Given = {}) {
 const policy = (id: string, rules: string) => ({ id, name: id, description: "", rules, datacenters: [] });
 
 describe("the rights of a token on a server", () => {
+	it("are those at the end of the compilation of a large policy", async () => {
+		const { rights, tables } = start();
+		const rules = (name: string) =>
+			Array.from({ length: 20_000 }, (_, at) => `key "${name}${at}" { policy = "read" }`).join("\n");
+		tables.policies.set(1, policy("p", rules("a")));
+		tables.tokens.set(2, token("t", { policies: ["p"] }), 0);
+		const first = rights.rightsOf("secret-t");
+		expect(first).toBeInstanceOf(Promise);
+		tables.policies.set(3, policy("p", rules("b")));
+		const found = await first;
+		expect(["a7", "b7"].map((key) => found.rights.allows(keyRead, key))).toEqual([false, true]);
+		tables.policies.set(4, policy("p", rules("c")));
+		const second = rights.rightsOf("secret-t");
+		tables.tokens.delete(5, "t");
+		await expect(second).rejects.toThrow("ACL not found");
+	});
+
 	it("follow every change of its policies, roles and the token itself", () => {
 		const { source, tables } = start();
 		tables.policies.set(1, policy("p", 'key "a" { policy = "read" }'));

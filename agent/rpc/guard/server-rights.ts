@@ -1,5 +1,6 @@
 import type { Clock } from "../../../lib/env/index.ts";
 import { DiscoError, errorCode } from "../../../lib/errors.ts";
+import { inSlices } from "../../../lib/node/index.ts";
 import { anonymousToken, type DefaultPolicy, RightsCache, type TokenRights } from "../../acl/index.ts";
 import type { AclTables, AclTokenRecord, HashSecret, MaybeLater } from "../../state/index.ts";
 import type { FoundRights, ServerRights } from "./found-rights.ts";
@@ -48,15 +49,18 @@ export function createServerRights(parts: {
 		index = present.index;
 	}
 
-	function compile(token: AclTokenRecord): FoundRights {
+	function compile(token: AclTokenRecord, secret: string): MaybeLater<FoundRights> {
 		const { accessorId, expiresMs = Number.POSITIVE_INFINITY } = token;
-		return { accessorId, rights: compiled.rightsOf(tables.resolve(token)), expiresMs, generation };
+		const rights = inSlices(compiled.rightsInSteps(tables.resolve(token)));
+		// The token can change while large policies are compiled. If it has not, the second attempt finds them in the cache.
+		if (rights instanceof Promise) return rights.then(() => rightsOf(secret));
+		return { accessorId, rights, expiresMs, generation };
 	}
 
 	function find(secret: string, key: string): MaybeLater<FoundRights> {
 		if (rootSecrets.has(secret)) throw new DiscoError("ACL_ROOT_DENIED", "Cannot resolve root ACL");
 		const token = tables.tokens.withSecret(secret).value;
-		if (token !== undefined) return compile(token);
+		if (token !== undefined) return compile(token, secret);
 		if (elsewhere !== undefined) return findElsewhere(elsewhere(secret), key);
 		if (secret !== anonymousToken.secretId) throw tokenNotFound();
 		return anonymousRights();

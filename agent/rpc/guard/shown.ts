@@ -1,6 +1,7 @@
+import type { Verdict } from "../../../lib/verdicts.ts";
 import type { CheckRecord, InstanceRecord, MaybeLater } from "../../state/index.ts";
 import type { Answer } from "../endpoints.ts";
-import { andThen, visitInSlices } from "./in-slices.ts";
+import { andThen, anyPasses } from "./in-slices.ts";
 import { nodeRead, type Requester, serviceRead } from "./requester.ts";
 import { listView, type View } from "./views.ts";
 
@@ -34,7 +35,7 @@ export function withView<Value>(
 /** The expression of a request's `?filter=`, and how it is compiled for the elements of the answer. */
 interface Filtering<Item> {
 	readonly expression: string | undefined;
-	readonly compile: (expression: string) => (item: Item) => boolean;
+	readonly compile: (expression: string) => (item: Item) => Verdict;
 }
 
 /**
@@ -59,10 +60,5 @@ function hidesPassing<Item>(
 ): MaybeLater<boolean> {
 	if (expression === "" || compile === undefined) return true;
 	const passes = compile(expression);
-	let found = false;
-	const visited = visitInSlices(list, (item) => {
-		found = !mayRead(item) && passes(item);
-		return !found;
-	});
-	return andThen(visited, () => found);
+	return anyPasses(list, (item) => !mayRead(item) && passes(item));
 }

@@ -5,7 +5,7 @@ import type { Infer } from "../../../lib/msgpack/index.ts";
 import type { Parse } from "../../../lib/stream/index.ts";
 import type { EndSignal } from "../endpoints.ts";
 import { message } from "./message.ts";
-import { messageParser } from "./message-parser.ts";
+import { messageParser, replyParser } from "./message-parser.ts";
 import { MessageReader, type MessageSource } from "./message-reader.ts";
 import { type CalledMethod, errorBody, requestHeader, responseHeader } from "./rpc.ts";
 
@@ -123,7 +123,7 @@ export class RpcStream implements Waiting {
 			if (header === undefined) return;
 			const { Seq, Error: error } = header.value;
 			if (Seq !== call.seq) throw new DiscoError("RPC_INVALID", `answer ${Seq} to question ${call.seq}`);
-			call.body = { parse: messageParser(error === "" ? call.method.reply : errorBody), error };
+			call.body = { parse: error === "" ? replyParser(call.method.reply) : messageParser(errorBody), error };
 		}
 		const { parse, error } = call.body;
 		const read = this.#reader.read(parse);

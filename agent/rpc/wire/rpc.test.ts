@@ -3,11 +3,13 @@ import { describe, expect, it } from "vitest";
 import { FakeClock, FakeNetwork } from "../../../lib/env/testing/index.ts";
 import { DiscoError } from "../../../lib/errors.ts";
 import { FairQueue } from "../../../lib/fair-queue/index.ts";
-import { type Codec, encode, Reader } from "../../../lib/msgpack/index.ts";
+import { bool, type Codec, encode, list, Reader, readInSteps } from "../../../lib/msgpack/index.ts";
 import { nodeClock, nodeNetwork } from "../../../lib/node/index.ts";
+import { withoutPause } from "../../../lib/steps.ts";
 import { referenceText } from "../error-texts.ts";
 import { empty } from "./common.ts";
 import { listenOnServerPort } from "./first-byte.ts";
+import { readReply } from "./message-parser.ts";
 import { methods } from "./methods.ts";
 import { requestHeader, responseHeader, served } from "./rpc.ts";
 import { RpcClient } from "./rpc-client.ts";
@@ -75,6 +77,12 @@ it.each(recorded)("$name: the recorded bytes both ways", ({ name, hex }) => {
 	const value = codec.read(reader);
 	expect(reader.leftBytes).toBe(0);
 	expect(Buffer.from(encode(codec, value)).toString("hex")).toBe(hex);
+	expect(withoutPause(readInSteps(codec, new Reader(Uint8Array.from(Buffer.from(hex, "hex")))))).toEqual(value);
+});
+
+it("a long reply is read with pauses", () => {
+	const encoded = encode(indexedKeyList, { ...indexedKeyList.zero, Keys: Array(60_000).fill("key") });
+	expect([...readReply(indexedKeyList, encoded)].length).toBeGreaterThan(50);
 });
 
 it("there are no others", () => {
@@ -135,6 +143,16 @@ describe("the server port", () => {
 		});
 		const keys = await during(client.call(methods.kvListKeys, methods.kvListKeys.argument.zero, { timeoutMs: 10_000 }));
 		expect(keys.Keys).toHaveLength(60_000);
+	});
+
+	it("refuses a request with too many values, and answers the next one", async () => {
+		const { client, during } = await world();
+		const huge = { name: methods.ping.name, argument: list(bool), reply: empty };
+		await expect(during(client.call(huge, Array(300_000).fill(true), { timeoutMs: 1_000 }))).rejects.toMatchObject({
+			code: "MESSAGE_TOO_LARGE",
+			message: "the message has more than 262144 values; send less at a time",
+		});
+		expect(await during(client.call(methods.ping, {}, { timeoutMs: 1_000 }))).toEqual({});
 	});
 
 	it("refuses calls that the queue refuses, so that client agents of disco and Consul answer 429", async () => {

@@ -1,6 +1,6 @@
 import { type Codec, omitEmpty, type Reader, string, struct, u64, type Writer } from "../../../lib/msgpack/index.ts";
 import type { CallEnd } from "./call-end.ts";
-import type { ValueReader } from "./message-parser.ts";
+import type { ReplyReader } from "./message-parser.ts";
 
 /**
  * The headers of Go's net/rpc with MessagePack, as Consul uses it. Request and answer are a header and a value each, and a stream
@@ -25,7 +25,7 @@ export interface Method<Argument, Reply> {
 export interface CalledMethod<Argument, Reply> {
 	readonly name: string;
 	readonly argument: Codec<Argument>;
-	readonly reply: ValueReader<Reply>;
+	readonly reply: ReplyReader<Reply>;
 }
 
 /** The part of a call that the server's implementation needs. */

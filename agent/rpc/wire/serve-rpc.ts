@@ -151,7 +151,10 @@ class StreamServer implements Guest {
 		const header = read.value;
 		const method = this.#methods.get(header.ServiceMethod);
 		if (method === undefined) return { header, parse: messageParser(nothing) };
-		return { header, parse: messageParser({ read: (reader) => method.answer(reader) }) };
+		const parse: Begun["parse"] = messageParser<{ readonly run: Run }>({ read: method.answer }, (error) => ({
+			run: () => Promise.reject(error),
+		}));
+		return { header, parse };
 	}
 
 	async #answer(header: Header, run: Run): Promise<void> {

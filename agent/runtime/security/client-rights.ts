@@ -1,7 +1,7 @@
 import type { Clock } from "../../../lib/env/index.ts";
 import { DiscoError, errorCode, errorMessage } from "../../../lib/errors.ts";
 import type { Logger } from "../../../lib/log/index.ts";
-import { sha256 } from "../../../lib/node/index.ts";
+import { inSlices, sha256 } from "../../../lib/node/index.ts";
 import { allowAll, type Granted, RightsCache, type RightsSource, type TokenRights } from "../../acl/index.ts";
 import type { AclConfig } from "../../config/index.ts";
 import type { RightsElsewhere } from "../../rpc/guard/index.ts";
@@ -90,6 +90,7 @@ class ClientRights implements AskedRights {
 		if (known.expiresMs <= clock.nowMs()) throw tokenNotFound();
 		if (nowMs - known.askedMs < known.ttlMs) {
 			const present = this.#withCopies(known);
+			if (present instanceof Promise) return present.then(() => this.rightsOf(secret));
 			if (present !== undefined) return this.#keep(key, present);
 		}
 		const answer = this.#ask(secret, key);
@@ -114,7 +115,7 @@ class ClientRights implements AskedRights {
 		} catch (error) {
 			return this.#withoutAnswer(error, key);
 		}
-		return this.#keep(key, this.#compile(found));
+		return this.#keep(key, await this.#compile(found));
 	}
 
 	/** Decides about a token that a server has refused or could not be asked about. */
@@ -150,15 +151,20 @@ class ClientRights implements AskedRights {
 		return { accessorId, rights, untilMs: Math.min(expiresMs, this.#options.clock.nowMs() + unconfirmedMs) };
 	}
 
-	/** Returns the rights with the present copies of policies and roles; undefined if a server has to be asked again. */
-	#withCopies(known: Known): Known | undefined {
+	/**
+	 * Returns the rights with the present copies of policies and roles; undefined if a server has to be asked again. While large policies are compiled,
+	 * it returns a promise, and the caller has to ask again afterwards.
+	 */
+	#withCopies(known: Known): Known | undefined | Promise<unknown> {
 		const { copiedGrants } = this.#options;
 		if (copiedGrants === undefined) return known;
 		const granted = copiedGrants(known.answer);
-		return granted && { ...known, rights: this.#compiled.rightsOf(granted) };
+		if (granted === undefined) return undefined;
+		const rights = inSlices(this.#compiled.rightsInSteps(granted));
+		return rights instanceof Promise ? rights : { ...known, rights };
 	}
 
-	#compile(answer: AclExpandedToken): Known {
+	async #compile(answer: AclExpandedToken): Promise<Known> {
 		const { token, policies, roles } = answer;
 		const { clock, config, copiedGrants } = this.#options;
 		const { tokenTtlMs, policyTtlMs, roleTtlMs } = config;
@@ -181,9 +187,9 @@ class ClientRights implements AskedRights {
 		const lifeMs = isClockWrong ? Math.min(ttlMs, unconfirmedMs) : ttlMs;
 		return {
 			accessorId: token.accessorId,
-			rights: this.#compiled.rightsOf(copiedGrants?.(answer) ?? granted),
-			answer,
 			askedMs: clock.monotonicMs(),
+			rights: await inSlices(this.#compiled.rightsInSteps(copiedGrants?.(answer) ?? granted)),
+			answer,
 			ttlMs: lifeMs,
 			expiresMs,
 			untilMs: Math.min(expiresMs, nowMs + lifeMs),

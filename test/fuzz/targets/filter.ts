@@ -1,7 +1,8 @@
 import { compileFilter, parseFilter, schemas } from "../../../agent/http/filter/index.ts";
 import type { Encodable } from "../../../lib/json/index.ts";
+import { stepsOf } from "../../../lib/verdicts.ts";
 import { recorded } from "../samples.ts";
-import { refused, type Target, withCode } from "../target.ts";
+import { inPasses, refused, type Target, withCode } from "../target.ts";
 
 const service: Encodable = {
 	ServiceID: "web-1",
@@ -11,7 +12,14 @@ const service: Encodable = {
 	ServiceTaggedAddresses: new Map([["lan", { Address: "10.0.0.1", Port: 80 }]]),
 };
 
-/** Filter expressions (`?filter=`), which are also applied to a service. */
+/** Its texts are as long as the output of a check. */
+const longTexts: Encodable = {
+	ServiceID: "ab".repeat(2048),
+	ServiceTags: Array(1000).fill("red"),
+	Node: "é".repeat(4096),
+};
+
+/** Filter expressions (`?filter=`), which are also applied to services. */
 export const target: Target = {
 	bytesMax: 20 * 1024,
 	*samples() {
@@ -21,10 +29,17 @@ export const target: Target = {
 		}
 		yield 'not (ServiceTags contains "red" or "v1" not in ServiceTags) and ServiceMeta["env"] != `prod`';
 		yield 'ServiceID matches "^web-[0-9]{1,3}(a|b)*$" and ServicePort == 0x50 and ServiceTaggedAddresses.lan.Port is not empty';
+		yield 'ServiceID matches "(.?){60}[^ab]"';
+		yield 'Node matches "(?i)\\\\b?\\\\pL{240}\\\\d" or ServiceID matches "[ab]*a[ab]{240}\\\\d"';
 	},
-	run(input) {
+	run(input, nextPass) {
 		const isExpected = withCode("FILTER_INVALID");
 		const filter = refused(() => compileFilter(parseFilter(input.toString()), schemas["catalog-service"]), isExpected);
-		if (filter !== undefined && typeof filter(service) !== "boolean") throw new Error("the result is not a boolean");
+		if (filter === undefined) return;
+		for (const each of [service, longTexts]) {
+			nextPass();
+			const passed = refused(() => inPasses(stepsOf(filter(each)), nextPass), isExpected) ?? false;
+			if (typeof passed !== "boolean") throw new Error("the result is not a boolean");
+		}
 	},
 };

@@ -1,11 +1,13 @@
-import { parsePolicy } from "../../../agent/acl/parse-policy.ts";
-import { parseConfig } from "../../../lib/hcl/index.ts";
-import { filesIn } from "../samples.ts";
-import { refused, type Target } from "../target.ts";
+import { compileInSteps, readPolicy } from "../../../agent/acl/index.ts";
+import { readConfig } from "../../../lib/hcl/index.ts";
+import { filesIn, filled } from "../samples.ts";
+import { inPasses, refused, type Target } from "../target.ts";
+
+const bytesMax = 1024 * 1024;
 
 /** Configuration files and policies, in HCL and JSON. Every line of an error must begin with a position. */
 export const target: Target = {
-	bytesMax: 64 * 1024,
+	bytesMax,
 	samples: () => [
 		...filesIn("examples", /\.hcl$/),
 		...filesIn("scripts/package/files", /\.hcl$/),
@@ -13,12 +15,16 @@ export const target: Target = {
 		'{"key": {"a": {"policy": "read"}}, "node_prefix": {"": {"policy": "deny"}},}',
 		// biome-ignore lint/suspicious/noTemplateCurlyInString: HCL's own syntax
 		'a = <<-EOH\n  x\n  EOH\nb = [1, 0x1f, -1.5e3, "${f("x")}", true,] /* c */ # d',
+		filled(bytesMax, "", (number) => `key_prefix "${number}" { policy = "read" }\n`),
+		filled(bytesMax, '{"key": {', (number) => `"${number}": {"policy": "read"},`, "}}"),
+		filled(bytesMax, "", () => "a=1 "),
 	],
 	run(input, nextPass) {
 		const text = input.toString();
-		refused(() => parseConfig(text, "f"), isPlaced);
+		refused(() => inPasses(readConfig(text, "f"), nextPass), isPlaced);
 		nextPass();
-		refused(() => parsePolicy(text, "f"), isPlaced);
+		const policy = refused(() => inPasses(readPolicy(text, "f"), nextPass), isPlaced);
+		if (policy !== undefined) inPasses(compileInSteps([policy], "deny"), nextPass);
 	},
 };
 

@@ -1,21 +1,34 @@
-import { bodyValue, encodeJson, jsonMistake, parseFirstJson } from "../../../lib/json/index.ts";
-import { filesIn } from "../samples.ts";
-import { refused, type Target, withCode } from "../target.ts";
+import { textInSteps } from "../../../agent/http/handler/body.ts";
+import { bodyLimits, encodeJson, jsonMistake, parseBody, parseFirstJson } from "../../../lib/json/index.ts";
+import { readExport } from "../../../lib/kv-export.ts";
+import { filesIn, filled } from "../samples.ts";
+import { inPasses, refused, type Target, withCode } from "../target.ts";
 
 /** Larger inputs are only parsed, because the reference and the encoder need more time than the parser. */
 const comparedMax = 64 * 1024;
 
-/** Bodies of requests. `JSON.parse` is the reference. */
+const bytesMax = 4 * 1024 * 1024;
+
+/** Bodies of requests, and exports of keys. `JSON.parse` is the reference. */
 export const target: Target = {
-	bytesMax: 512 * 1024,
+	bytesMax,
 	samples: () => [
 		'{"Name": "web", "Port": 80, "Tags": ["a", "\\u00e9\\n"], "Meta": {"a": "b"}, "Check": null, "X": [true, false, -1.5e3]}',
 		"[1, 18446744073709551615, 0.1, []]",
 		...filesIn("test/conformance/cli/cases", /^[a-d].*\.json$/).slice(0, 10),
+		...["a", "é", "\\n", "\\u00e9"].map((part) => filled(bytesMax, '"', () => part, '"')),
+		...["1", " "].map((part) => filled(bytesMax, "[1", () => part, "]")),
+		filled(bytesMax, "[", (number) => `{"key":"${number}","flags":0,"value":"${"AAAA".repeat(16)}"},`, "{}]"),
+		filled(bytesMax, "", (number) => `{"key":"${number}"}\n`),
+		Buffer.alloc(bytesMax, 0xff),
 	],
 	run(input, nextPass) {
-		const text = input.toString();
-		refused(() => bodyValue(text), withCode("JSON_INVALID"));
+		const text = refused(() => inPasses(textInSteps(input), nextPass), withCode("TEXT_ENCODING"));
+		if (text === undefined) return;
+		nextPass();
+		refused(() => inPasses(parseBody(text), nextPass).value(), withCode("JSON_INVALID"));
+		nextPass();
+		refused(() => inPasses(readExport(text, "f", bodyLimits), nextPass), withCode("KV_EXPORT_INVALID"));
 		if (input.length > comparedMax) return;
 		nextPass();
 		const mine = refused(() => parseFirstJson(text), withCode("JSON_INVALID"));

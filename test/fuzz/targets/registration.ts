@@ -1,9 +1,12 @@
+import { textInSteps } from "../../../agent/http/handler/body.ts";
 import { parseTxn } from "../../../agent/http/routes/txn-operations.ts";
 import { parseDeregistration, parseRegistration } from "../../../agent/registration/catalog-registration.ts";
 import { parseServiceRegistration, parseServiceRegistrations } from "../../../agent/registration/service-bodies.ts";
-import { filesIn } from "../samples.ts";
-import { refused, type Target, withCode } from "../target.ts";
+import { parseBody } from "../../../lib/json/index.ts";
+import { filesIn, filled } from "../samples.ts";
+import { inPasses, refused, type Target, withCode } from "../target.ts";
 
+const bytesMax = 4 * 1024 * 1024;
 const rules = { source: "api", lenient: false, scriptChecks: true } as const;
 const isRefusal = withCode(
 	...["JSON_INVALID", "JSON_FIELD_INVALID", "SERVICE_INVALID", "CHECK_INVALID", "CATALOG_INVALID", "HTTP_BAD_REQUEST"],
@@ -11,7 +14,7 @@ const isRefusal = withCode(
 
 /** Bodies that register services, checks and nodes, and transactions. */
 export const target: Target = {
-	bytesMax: 512 * 1024,
+	bytesMax,
 	*samples() {
 		yield '{"Name": "web", "ID": "w1", "Port": 80, "Tags": ["a"], "Meta": {"b": "c"}, "Check": {"HTTP": "http://x/", "Interval": "10s"}}';
 		for (const file of filesIn(
@@ -20,18 +23,30 @@ export const target: Target = {
 			Number.POSITIVE_INFINITY,
 		))
 			yield* bodiesIn(file);
+		const node = '{"Node": "a", "Address": "b", ';
+		yield filled(1_500_000, `${node}"TaggedAddresses": {`, (number) => `"${number}":"a",`, '"a":"b"}}');
+		yield filled(1_000_000, `${node}"Checks": [`, (number) => `{"Name":"${number}"},`, '{"Name":"a"}]}');
+		yield filled(500_000, '{"Name": "web", "Tags": [', () => '"a",', '"a"]}');
+		yield filled(500_000, '{"Name": "web", "Checks": [', () => '{"TTL":"1s"},', "{}]}");
+		yield JSON.stringify({ Name: "web", Checks: Array(1024).fill({ HTTP: "http://a/", Interval: "1s" }) });
+		const service = (number: number) => ({ Name: `web-${number}`, Tags: ["a", "b"], Check: { TTL: "10s" } });
+		yield JSON.stringify(Array.from({ length: 1000 }, (_, number) => service(number)));
 	},
 	run(input, nextPass) {
-		const text = input.toString();
-		refused(() => parseServiceRegistration(text, rules), isRefusal);
+		const text = refused(() => inPasses(textInSteps(input), nextPass), withCode("TEXT_ENCODING"));
+		if (text === undefined) return;
 		nextPass();
-		refused(() => parseServiceRegistrations(text, rules), isRefusal);
+		const body = inPasses(parseBody(text), nextPass);
 		nextPass();
-		refused(() => parseRegistration(text, "dc1"), isRefusal);
+		refused(() => parseServiceRegistration(body, rules), isRefusal);
 		nextPass();
-		refused(() => parseDeregistration(text), isRefusal);
+		refused(() => inPasses(parseServiceRegistrations(body, rules), nextPass), isRefusal);
 		nextPass();
-		refused(() => parseTxn(text, "dc1"), isRefusal);
+		refused(() => parseRegistration(body, "dc1"), isRefusal);
+		nextPass();
+		refused(() => parseDeregistration(body), isRefusal);
+		nextPass();
+		refused(() => parseTxn(body, "dc1"), isRefusal);
 	},
 };
 

@@ -1,16 +1,37 @@
 import { FrameReader } from "../../../agent/rpc/wire/frame-reader.ts";
 import { messageParser } from "../../../agent/rpc/wire/message-parser.ts";
 import { methods } from "../../../agent/rpc/wire/methods.ts";
-import { type Codec, decode, encode, Reader, readValue } from "../../../lib/msgpack/index.ts";
+import {
+	type Codec,
+	decode,
+	encode,
+	Reader,
+	readInSteps,
+	readValue,
+	type Value,
+	Writer,
+	writeValue,
+} from "../../../lib/msgpack/index.ts";
 import { vectors } from "../samples.ts";
-import { refused, type Target, withCode } from "../target.ts";
+import { inPasses, refused, type Target, withCode } from "../target.ts";
 
+/** Requests have even positions, and replies odd ones. */
 const codecs = Object.values(methods).flatMap(({ argument, reply }) => [argument, reply]) as Codec<unknown>[];
-const isRefusal = withCode("MSGPACK_INVALID", "MSGPACK_TRUNCATED");
+const isRefusal = withCode("MSGPACK_INVALID", "MSGPACK_TRUNCATED", "MESSAGE_TOO_LARGE");
+/** Larger messages are only read. */
+const comparedMax = 64 * 1024;
+
+function sample(codec: unknown, value: Value): Buffer {
+	const writer = new Writer(1024);
+	writeValue(writer, value);
+	return Buffer.concat([Buffer.of(codecs.indexOf(codec as Codec<unknown>)), writer.finish()]);
+}
+
+const many = (count: number, value: Value) => Array<Value>(count).fill(value);
 
 /** Messages of the datacenter's endpoints (the first byte selects the type), and the frames around them. */
 export const target: Target = {
-	bytesMax: 256 * 1024,
+	bytesMax: 2 * 1024 * 1024,
 	*samples() {
 		yield* vectors("consul-rpc", "yamux");
 		for (const hex of vectors("consul-rpc", "requests", "responses", "rpc")) {
@@ -22,20 +43,36 @@ export const target: Target = {
 				}
 			}
 		}
+		const names = Object.fromEntries(Array.from({ length: 4096 }, (_, number) => [`a${number}`, ""]));
+		yield sample(methods.register.argument, { NodeMeta: names });
+		yield sample(methods.register.argument, { Checks: many(16_000, {}) });
+		yield sample(methods.register.argument, { Service: { Tags: many(260_000, "a") } });
+		yield sample(methods.serviceNodes.reply, { ServiceNodes: many(100_000, { Node: "a" }) });
 	},
-	run(input) {
+	run(input, nextPass) {
 		const frames = new FrameReader({
 			onHeader: ({ length }) => length,
 			onBody: () => undefined,
 			onEnd: () => undefined,
 		});
 		refused(() => frames.push(input), withCode("YAMUX_INVALID"));
-		const codec = codecs[(input[0] ?? 0) % codecs.length] as Codec<unknown>;
+		nextPass();
+		const type = (input[0] ?? 0) % codecs.length;
+		const codec = codecs[type] as Codec<unknown>;
 		const body = input.subarray(1);
+		const request = () => messageParser(codec)(body, 0).value;
+		const inSteps = () => inPasses(readInSteps(codec, new Reader(body)), nextPass);
+		if (body.length > comparedMax) return void refused(type % 2 === 0 ? request : inSteps, isRefusal);
 		refused(() => readValue(new Reader(body)), isRefusal);
-		const read = refused(() => messageParser(codec)(body, 0), isRefusal);
+		nextPass();
+		const read = refused(request, isRefusal);
 		if (read === undefined) return;
-		const encoded = encode(codec, read.value);
+		nextPass();
+		const encoded = encode(codec, read);
+		nextPass();
+		if (Buffer.compare(encoded, encode(codec, inSteps())) !== 0)
+			throw new Error("a message differs when it is read in steps");
+		nextPass();
 		const again = encode(codec, decode(codec, encoded));
 		if (Buffer.compare(encoded, again) !== 0) throw new Error("a message changes when it is sent again");
 	},

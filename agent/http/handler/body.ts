@@ -1,0 +1,45 @@
+import { DiscoError, errorMessage } from "../../../lib/errors.ts";
+import { type Decoder, decodeBody, type JsonBody, textOfBody } from "../../../lib/json/index.ts";
+import { type Steps, withoutPause } from "../../../lib/steps.ts";
+import { decodeText, utf16Order } from "../../../lib/text/index.ts";
+import type { ApiRequest } from "./route.ts";
+
+/** Number of bytes that are converted to text between two pauses. */
+const stepBytes = 256 * 1024;
+
+/**
+ * Converts a body to text. It may also come from a file that was saved in UTF-16. Bytes that are not UTF-8 become U+FFFD, as in Consul.
+ */
+export function* textInSteps(body: Uint8Array): Steps<string> {
+	if (utf16Order(body) !== undefined) {
+		if (body.length > stepBytes) yield;
+		return decodeText(body, "the body");
+	}
+	const decoder = new TextDecoder();
+	if (body.length <= stepBytes) return decoder.decode(body);
+	const pieces: string[] = [];
+	for (let at = 0; at < body.length; at += stepBytes) {
+		yield;
+		pieces.push(decoder.decode(body.subarray(at, at + stepBytes), { stream: at + stepBytes < body.length }));
+	}
+	return pieces.join("");
+}
+
+/** Returns the body for `decodeBody`. */
+export function jsonBody({ body, parsedBody }: ApiRequest): JsonBody {
+	return parsedBody ?? withoutPause(textInSteps(body));
+}
+
+/** Returns whether a body has nothing but whitespace. */
+export function isBlank(body: JsonBody): boolean {
+	return !/\S/.test(textOfBody(body));
+}
+
+/** Works like `decodeBody`, for the few endpoints whose errors begin with a different text (400). */
+export function decodeBodyOr<Value>(prefix: string, body: JsonBody, decode: Decoder<Value>): Value {
+	try {
+		return decodeBody(body, decode);
+	} catch (error) {
+		throw new DiscoError("HTTP_BAD_REQUEST", `${prefix}: ${errorMessage(error)}`, { cause: error });
+	}
+}

@@ -1,0 +1,29 @@
+import { DiscoError } from "../errors.ts";
+import type { Position } from "./number.ts";
+
+/** Number of characters that are read between two pauses. */
+export const stepLength = 16 * 1024;
+
+/** Matches whitespace. It is several times as fast as a loop, but only for long runs. */
+const spaces = /[ \n\r\t]*/y;
+
+export function skipSpace(reader: Position): void {
+	for (let count = 0; count < 64; count++) {
+		const code = reader.text.charCodeAt(reader.at);
+		if (code !== 0x20 && code !== 0x0a && code !== 0x0d && code !== 0x09) return;
+		reader.at++;
+	}
+	spaces.lastIndex = reader.at;
+	spaces.test(reader.text);
+	reader.at = spaces.lastIndex;
+}
+
+export function cutOff(): DiscoError {
+	return new DiscoError("JSON_INVALID", "unexpected EOF");
+}
+
+export function unexpected(reader: Position, where: string): DiscoError {
+	const character = reader.text[reader.at];
+	if (character === undefined) return cutOff();
+	return new DiscoError("JSON_INVALID", `invalid character ${JSON.stringify(character)} ${where}`);
+}

@@ -1,0 +1,135 @@
+import { type Codec, encode, type LongValues, string } from "./codec.ts";
+import { readInSteps, withSteps } from "./read-in-steps.ts";
+import type { Reader } from "./reader.ts";
+import type { Writer } from "./writer.ts";
+
+/** A field of a struct whose values have other property names than the message. */
+export interface StructField {
+	/** The name in the message. */
+	readonly name: string;
+	readonly codec: Codec<unknown>;
+	/** The property of the value, or undefined for a field that is always written as zero and ignored when it is read. */
+	readonly property: string | undefined;
+}
+
+type StructOf<Fields> = { readonly [Name in keyof Fields]: Fields[Name] extends Codec<infer T> ? T : never };
+
+/**
+ * Returns the codec of a struct, which is written as a map with sorted keys. List the fields in the order of Consul's
+ * declaration, because a struct can also arrive as an array in that order. Unknown fields are ignored, and missing ones get their
+ * zero value.
+ */
+export function struct<Fields extends { readonly [name: string]: Codec<unknown> }>(
+	fields: Fields,
+): Codec<StructOf<Fields>> {
+	return structOf(Object.entries(fields).map(([name, codec]) => ({ name, codec, property: name })));
+}
+
+/** Like `struct`, for values with other property names. A property whose codec returns undefined is left out when it is read. */
+export function structOf<T>(declared: readonly StructField[]): Codec<T> {
+	const sorted = [...declared].sort((a, b) => (a.name < b.name ? -1 : 1));
+	const byName = new Map(declared.map((field) => [field.name, field]));
+	// Peers write the fields in this order, so their names can be compared as bytes without decoding them.
+	const expected: readonly Expected[] = sorted.map((field) => ({ field, name: encode(string, field.name) }));
+	const mayOmit = sorted.some((field) => field.codec.omits !== undefined);
+	const zero = Object.freeze(zeroOf(declared));
+	/** Writes the number of fields, and returns whether some are left out. */
+	const begin = (writer: Writer, given: Readonly<Record<string, unknown>>): boolean => {
+		let count = sorted.length;
+		if (mayOmit) for (const field of sorted) if (field.codec.omits?.(memberOf(given, field)) === true) count--;
+		writer.map(count);
+		return count < sorted.length;
+	};
+	const lists = sorted.filter((field) => field.codec.long !== undefined);
+	const long: LongValues<T> = {
+		is: (value) =>
+			lists.some((field) => field.codec.long?.is(memberOf(value as Readonly<Record<string, unknown>>, field))),
+		*write(writer, value) {
+			const given = value as Readonly<Record<string, unknown>>;
+			const omitsSome = begin(writer, given);
+			for (const field of sorted) {
+				const member = memberOf(given, field);
+				if (omitsSome && field.codec.omits?.(member) === true) continue;
+				writer.string(field.name);
+				if (field.codec.long?.is(member) === true) yield* field.codec.long.write(writer, member);
+				else field.codec.write(writer, member);
+			}
+		},
+	};
+	const codec: Codec<T> = {
+		zero: zero as T,
+		write: (writer, value) => {
+			const given = value as Readonly<Record<string, unknown>>;
+			const omitsSome = begin(writer, given);
+			for (const field of sorted) {
+				const member = memberOf(given, field);
+				if (omitsSome && field.codec.omits?.(member) === true) continue;
+				writer.string(field.name);
+				field.codec.write(writer, member);
+			}
+		},
+		...(lists.length === 0 ? {} : { long }),
+		read: (reader) => {
+			const value: Record<string, unknown> = { ...zero };
+			if (reader.takeNil()) return value as T;
+			if (isArray(reader.peek())) {
+				const count = reader.array() ?? 0;
+				for (let at = 0; at < count; at++) readField(reader, value, declared[at]);
+			} else {
+				const count = reader.map() ?? 0;
+				let next = 0;
+				for (let at = 0; at < count; at++) {
+					while (next < expected.length && !reader.takeBytes((expected[next] as Expected).name)) next++;
+					readField(reader, value, expected[next++]?.field ?? byName.get(reader.string()));
+				}
+			}
+			return value as T;
+		},
+	};
+	return withSteps(codec, function* (reader) {
+		const value: Record<string, unknown> = { ...zero };
+		const isList = isArray(reader.peek());
+		const count = (isList ? reader.array() : reader.map()) ?? 0;
+		for (let at = 0; at < count; at++) {
+			const field = isList ? declared[at] : byName.get(reader.string());
+			if (field === undefined) reader.skip();
+			else store(value, field, reader.takeNil() ? field.codec.zero : yield* readInSteps(field.codec, reader));
+			if (at > declared.length) yield;
+		}
+		return value as T;
+	});
+}
+
+interface Expected {
+	readonly field: StructField;
+	/** The encoded name. */
+	readonly name: Uint8Array;
+}
+
+function zeroOf(fields: readonly StructField[]): Record<string, unknown> {
+	const zero: Record<string, unknown> = {};
+	for (const { property, codec } of fields) {
+		if (property !== undefined && codec.zero !== undefined) zero[property] = codec.zero;
+	}
+	return zero;
+}
+
+function memberOf(value: Readonly<Record<string, unknown>>, { property, codec }: StructField): unknown {
+	return property === undefined ? codec.zero : value[property];
+}
+
+function readField(reader: Reader, value: Record<string, unknown>, field: StructField | undefined): void {
+	if (field === undefined) {
+		reader.skip();
+		return;
+	}
+	store(value, field, reader.takeNil() ? field.codec.zero : field.codec.read(reader));
+}
+
+function store(value: Record<string, unknown>, { property }: StructField, member: unknown): void {
+	if (property !== undefined && member !== undefined) value[property] = member;
+}
+
+function isArray(first: number): boolean {
+	return (first & 0xf0) === 0x90 || first === 0xdc || first === 0xdd;
+}
