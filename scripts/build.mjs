@@ -23,6 +23,7 @@ const threads = {
 		"disco.dns-thread": "agent/dns/thread.ts",
 		"disco.syntax-thread": "agent/http/syntax/thread.ts",
 	},
+	"disco-registrator": { "disco-registrator.compose-thread": "registrator/sources/compose-thread.ts" },
 };
 const banner = [
 	'import { createRequire as __createRequire } from "node:module";',
@@ -148,7 +149,7 @@ async function buildProgram(name, entry) {
 	return [...parts.map(({ file, code }) => write(file, code)), write(`${name}.js`, start, 0o755)];
 }
 
-/** Threads run only in agents, so they need no fast start and stay ES modules. */
+/** Threads run only in programs that run for a long time, so they need no fast start and stay ES modules. */
 async function buildThreads(name) {
 	if (threads[name] === undefined) return [];
 	const { outputFiles } = await build({

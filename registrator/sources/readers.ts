@@ -3,13 +3,14 @@ import { existsSync } from "node:fs";
 import { readdir } from "node:fs/promises";
 import { basename, join } from "node:path";
 import { promisify } from "node:util";
-import { DiscoError, errorCode, errorMessage } from "../../lib/errors.ts";
+import { DiscoError } from "../../lib/errors.ts";
 import { type Json, parseFirstJson } from "../../lib/json/index.ts";
-import { readTextFile } from "../../lib/node/index.ts";
 import { decodeText } from "../../lib/text/index.ts";
 import { unknownName } from "../reconcile/types.ts";
+import { composeReader } from "./compose-reader.ts";
 import { brokenDeclaration, type Declaration, declarationOf } from "./declaration.ts";
 import { fields } from "./declared.ts";
+import { firstLine, readText, unreadable } from "./read-file.ts";
 import type { SourceOption } from "./source-option.ts";
 import { declarationsOfUnits, shownProperties } from "./systemd.ts";
 
@@ -24,14 +25,12 @@ type Environment = Readonly<Record<string, string | undefined>>;
 /** Limits for a command's duration and output; beyond them it has failed. */
 const commandMsMax = 10_000;
 const outputBytesMax = 4 * 1024 * 1024;
-/** Maximum size of each file. */
-const fileBytesMax = 4 * 1024 * 1024;
 
 /** Reads a source other than Docker. */
 export function readerOf(source: Exclude<SourceOption, { readonly kind: "docker" }>, environment: Environment): Reader {
 	switch (source.kind) {
 		case "compose":
-			return () => readCompose(composePaths(source.path), environment);
+			return composeReader(() => composePaths(source.path), environment);
 		case "dir":
 			return folderReader(source.path);
 		case "exec":
@@ -44,27 +43,6 @@ export function readerOf(source: Exclude<SourceOption, { readonly kind: "docker"
 /** Splits several paths, which are written as in `COMPOSE_FILE`. If a file with this whole name exists, it is a single path. */
 function composePaths(path: string): readonly string[] {
 	return path.includes(":") && !existsSync(path) ? path.split(":").filter((part) => part !== "") : [path];
-}
-
-async function readCompose(paths: readonly string[], environment: Environment): Promise<Declaration[]> {
-	const [{ readProject }, { withTagsInKeys }, { plainYaml, readYamlDocuments }] = await Promise.all([
-		import("./compose/project.ts"),
-		import("./compose/merge-tags.ts"),
-		import("../../lib/yaml/index.ts"),
-	]);
-	const { name: project, services } = await readProject(paths, environment, {
-		readText,
-		readOptionalText,
-		parse: (text, path) => readYamlDocuments(withTagsInKeys(text), { name: path }).map(plainYaml),
-	});
-	return services.map(({ path, name, fields: declared, problem }) => {
-		const container = `${project}-${name}-1`;
-		// This is the name that Compose gives to an image that it builds.
-		const image = declared["image"] ?? `${project}-${name}`;
-		if (problem === undefined) return declarationOf(container, { ...declared, image }, `${path}: services: ${name}`);
-		const containerName = declared["container_name"];
-		return brokenDeclaration(container, typeof containerName === "string" ? containerName : undefined, path, problem);
-	});
 }
 
 /** Reads every `*.json` file in a folder as one service with the file's name. A damaged file affects only its own service. */
@@ -151,19 +129,6 @@ async function printed(
 	}
 }
 
-async function readText(path: string): Promise<string> {
-	return readTextFile(path, { maxBytes: fileBytesMax }).catch((error: unknown) => {
-		throw unreadable(path, error);
-	});
-}
-
-async function readOptionalText(path: string): Promise<string | undefined> {
-	return readText(path).catch((error: unknown) => {
-		if (errorCode((error as DiscoError).cause) === "ENOENT") return undefined;
-		throw error;
-	});
-}
-
 async function parsedJson(where: string, text: string): Promise<unknown> {
 	try {
 		const value = JSON.parse(text) as unknown;
@@ -191,16 +156,4 @@ function withAllDigits(value: Json): unknown {
 	if (value instanceof Map)
 		return Object.fromEntries([...value].map(([key, each]) => [key, withAllDigits(each as Json)]));
 	return Array.isArray(value) ? value.map(withAllDigits) : value;
-}
-
-function unreadable(where: string, error: unknown): DiscoError {
-	// Our own errors already begin with the file's name.
-	const text = errorMessage(error).startsWith(where) ? firstLine(error) : `${where}: ${firstLine(error)}`;
-	return new DiscoError("SOURCE_UNREADABLE", text, { cause: error, retryable: true });
-}
-
-function firstLine(error: unknown): string {
-	const [line = ""] = errorMessage(error).split("\n", 1);
-	// Remove the code, the system call and the path that Node adds.
-	return line.replace(/\bE[A-Z]{3,}: /, "").replace(/, \w+ '.*'$/, "");
 }

@@ -55,9 +55,14 @@ describe("disco-all", () => {
 		expect(asRoot.map((line) => /(start|disco-registrator)\.js|start\.mjs/.test(line))).toEqual([true, true]);
 	});
 
-	it("has the programs of the agent's threads", async () => {
+	it("has the programs of the threads", async () => {
 		const files = await succeed("docker", ["exec", "all-in-one", "ls", "/opt/disco"]);
-		const threads = ["disco.dns-thread.mjs", "disco.front-thread.mjs", "disco.syntax-thread.mjs"];
+		const threads = [
+			"disco.dns-thread.mjs",
+			"disco.front-thread.mjs",
+			"disco.syntax-thread.mjs",
+			"disco-registrator.compose-thread.mjs",
+		];
 		expect(files.split(/\s+/)).toEqual(expect.arrayContaining(threads));
 	});
 

@@ -1,0 +1,76 @@
+import { DiscoError } from "../../lib/errors.ts";
+import { plainYaml, readYamlDocuments } from "../../lib/yaml/index.ts";
+import { withTagsInKeys } from "./compose/merge-tags.ts";
+import { readProject } from "./compose/project.ts";
+import { brokenDeclaration, type Declaration, declarationOf } from "./declaration.ts";
+import { optional, readText, versionOf } from "./read-file.ts";
+
+/** The files of a Compose project, and the variables for them. */
+export interface ComposeQuestion {
+	readonly paths: readonly string[];
+	readonly environment: Readonly<Record<string, string | undefined>>;
+}
+
+/** A `DiscoError` in a form that a thread can send. */
+export interface SentError {
+	readonly code: string;
+	readonly message: string;
+}
+
+/** What a project declares or why it cannot be read, as plain data. */
+export interface ComposeOutcome {
+	/** The `versionOf` each file that was read, by its path. */
+	readonly versions: ReadonlyMap<string, string>;
+	readonly result:
+		| SentError
+		| readonly (
+				| Exclude<Declaration, { readonly problem: DiscoError }>
+				| { readonly id: string; readonly name: string; readonly problem: SentError }
+		  )[];
+}
+
+/** Reads a project. This can block the thread for seconds. */
+export async function composeOutcome(question: ComposeQuestion): Promise<ComposeOutcome> {
+	const versions = new Map<string, string>();
+	// Each file is read only once, so that its version is the one that was used.
+	const texts = new Map<string, Promise<string>>();
+	const read = async (path: string) => {
+		const text = texts.get(path) ?? readText(path);
+		texts.set(path, text);
+		versions.set(path, await versionOf(text));
+		return text;
+	};
+	try {
+		const declared = await declarations(question, read);
+		return {
+			versions,
+			result: declared.map((each) => ("problem" in each ? { ...each, problem: sent(each.problem) } : each)),
+		};
+	} catch (error) {
+		if (!(error instanceof DiscoError)) throw error;
+		return { versions, result: sent(error) };
+	}
+}
+
+function sent({ code, message }: DiscoError): SentError {
+	return { code, message };
+}
+
+async function declarations(
+	{ paths, environment }: ComposeQuestion,
+	read: (path: string) => Promise<string>,
+): Promise<Declaration[]> {
+	const { name: project, services } = await readProject(paths, environment, {
+		readText: read,
+		readOptionalText: (path) => optional(read(path)),
+		parse: (text, path) => readYamlDocuments(withTagsInKeys(text), { name: path }).map(plainYaml),
+	});
+	return services.map(({ path, name, fields: declared, problem }) => {
+		const container = `${project}-${name}-1`;
+		// This is the name that Compose gives to an image that it builds.
+		const image = declared["image"] ?? `${project}-${name}`;
+		if (problem === undefined) return declarationOf(container, { ...declared, image }, `${path}: services: ${name}`);
+		const containerName = declared["container_name"];
+		return brokenDeclaration(container, typeof containerName === "string" ? containerName : undefined, path, problem);
+	});
+}

@@ -1,0 +1,54 @@
+import { Worker } from "node:worker_threads";
+import { DiscoError, errorCode } from "../../lib/errors.ts";
+import type { ComposeOutcome, ComposeQuestion, SentError } from "./compose-outcome.ts";
+import type { Declaration } from "./declaration.ts";
+import { readText, versionOf } from "./read-file.ts";
+
+/** Maximum memory for parsing a project. */
+const heapMiB = 512;
+
+/**
+ * Returns a function that reads a Compose project. It parses the files only when one of them has changed, and then in a thread of its own, so that large
+ * files do not delay the heartbeats of checks.
+ */
+export function composeReader(
+	pathsOf: () => readonly string[],
+	environment: ComposeQuestion["environment"],
+): () => Promise<readonly Declaration[]> {
+	let last: { readonly paths: readonly string[]; readonly outcome: ComposeOutcome } | undefined;
+	return async () => {
+		const paths = pathsOf();
+		let known = last;
+		if (known === undefined || known.paths.length !== paths.length || (await hasChanged(known.outcome))) {
+			known = { paths, outcome: await parsed({ paths, environment: { ...environment } }) };
+			last = known;
+		}
+		const { result } = known.outcome;
+		if ("message" in result) throw errorOf(result);
+		return result.map((each) => ("problem" in each ? { ...each, problem: errorOf(each.problem) } : each));
+	};
+}
+
+async function hasChanged({ versions }: ComposeOutcome): Promise<boolean> {
+	for (const [path, version] of versions) if ((await versionOf(readText(path))) !== version) return true;
+	return false;
+}
+
+function errorOf({ code, message }: SentError): DiscoError {
+	return new DiscoError(code, message, { retryable: true });
+}
+
+async function parsed(question: ComposeQuestion): Promise<ComposeOutcome> {
+	// Only the built program has the thread's file next to it.
+	if (import.meta.url.endsWith(".ts")) return (await import("./compose-outcome.ts")).composeOutcome(question);
+	const program = new URL("disco-registrator.compose-thread.mjs", import.meta.url);
+	return new Promise((resolve, reject) => {
+		const worker = new Worker(program, { workerData: question, resourceLimits: { maxOldGenerationSizeMb: heapMiB } });
+		worker.on("message", resolve);
+		worker.on("error", (error) => {
+			const message = `${question.paths.join(", ")}: reading the project needs more than ${heapMiB} MiB of memory`;
+			reject(errorCode(error) === "ERR_WORKER_OUT_OF_MEMORY" ? errorOf({ code: "SOURCE_INVALID", message }) : error);
+		});
+		worker.on("exit", () => reject(new Error("the thread that reads the project has ended without a result")));
+	});
+}

@@ -1,0 +1,39 @@
+import { DiscoError, errorCode, errorMessage } from "../../lib/errors.ts";
+import { readTextFile } from "../../lib/node/index.ts";
+
+/** Maximum size of each file. */
+const fileBytesMax = 4 * 1024 * 1024;
+
+/** Fails with `SOURCE_UNREADABLE`. */
+export async function readText(path: string): Promise<string> {
+	return readTextFile(path, { maxBytes: fileBytesMax }).catch((error: unknown) => {
+		throw unreadable(path, error);
+	});
+}
+
+/** Returns the result of `readText`, or undefined if the file does not exist. */
+export async function optional(text: Promise<string>): Promise<string | undefined> {
+	return text.catch((error: unknown) => {
+		if (errorCode((error as DiscoError).cause) === "ENOENT") return undefined;
+		throw error;
+	});
+}
+
+/** Returns the error for a file, folder or command that cannot be read. */
+export function unreadable(where: string, error: unknown): DiscoError {
+	// Our own errors already begin with the file's name.
+	const text = errorMessage(error).startsWith(where) ? firstLine(error) : `${where}: ${firstLine(error)}`;
+	return new DiscoError("SOURCE_UNREADABLE", text, { cause: error, retryable: true });
+}
+
+/** Returns the first line of an error's message. */
+export function firstLine(error: unknown): string {
+	const [line = ""] = errorMessage(error).split("\n", 1);
+	// Remove the code, the system call and the path that Node adds.
+	return line.replace(/\bE[A-Z]{3,}: /, "").replace(/, \w+ '.*'$/, "");
+}
+
+/** Returns a text that changes whenever reading the file has another result. An error begins with a zero byte, which no text file has. */
+export function versionOf(text: Promise<string>): Promise<string> {
+	return text.catch((error: unknown) => `\0${errorMessage(error)}`);
+}
