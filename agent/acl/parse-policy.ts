@@ -8,7 +8,7 @@ import {
 } from "../../lib/hcl/index.ts";
 import { nearest } from "../../lib/nearest.ts";
 import { type Steps, withoutPause } from "../../lib/steps.ts";
-import { quoteText } from "../../lib/text/index.ts";
+import { quoteShort } from "../../lib/text/index.ts";
 import type { Resource } from "./authorizer.ts";
 import { type Level, namedResources, type Policy, type Rule, wholeResources } from "./rule.ts";
 
@@ -122,7 +122,7 @@ class RuleReader {
 	*#readBlocks(entry: ConfigEntry, key: string, resource: Resource, match: "exact" | "prefix"): Steps<void> {
 		if (this.#isPauseDue()) yield;
 		const { key: name, value, at } = entry;
-		const path = `${key} ${quoteText(name)}`;
+		const path = `${key} ${quoteShort(name)}`;
 		if (value.kind === "string" && name.toLowerCase() === "policy") {
 			// `key_prefix { policy = "read" }` lacks its name, and Consul reads it as a rule for the name "policy".
 			this.#warn(at, `${key} has no name, so the rule is for the name "${name}"; write ${key} "NAME" { ... }`);
@@ -161,7 +161,7 @@ class RuleReader {
 		const level = node.kind === "string" ? node.value.toLowerCase() : undefined;
 		if (level === "deny" || level === "read" || level === "write" || (hasList && level === "list")) return level;
 		const found =
-			node.kind === "string" ? quoteText(node.value) : node.kind === "number" ? node.text : kinds[node.kind];
+			node.kind === "string" ? quoteShort(node.value) : node.kind === "number" ? node.text : kinds[node.kind];
 		this.#fault(node.at, `${path}: ${found} is not ${hasList ? "deny, read, list or write" : "deny, read or write"}`);
 		return undefined;
 	}
@@ -171,7 +171,7 @@ class RuleReader {
 		if (entry.key === "//" || this.warnings.length >= warningsMax) return;
 		const meant = nearest(entry.key.toLowerCase(), known);
 		const advice = meant === undefined ? "" : `; did you mean ${meant}?`;
-		this.#warn(entry.at, `unknown ${kind} ${quoteText(entry.key)} has no effect${advice}`);
+		this.#warn(entry.at, `unknown ${kind} ${quoteShort(entry.key)} has no effect${advice}`);
 	}
 
 	readonly #replaced = (entry: ConfigEntry, last: ConfigEntry) => {

@@ -1,5 +1,5 @@
 import { type Steps, withoutPause } from "../steps.ts";
-import { quoteText } from "../text/index.ts";
+import { quoteShort } from "../text/index.ts";
 import { blanks, type Cursor, createCursor, found } from "./cursor.ts";
 import { takeHeredoc } from "./heredoc.ts";
 import type { ConfigEntry, ConfigNode, ConfigObject, Position } from "./node.ts";
@@ -58,7 +58,7 @@ function* takeEntry(cursor: Cursor, depth: number): Steps<ConfigEntry> {
 	}
 	if (cursor.peek() === "=") {
 		if (labels.length > 0) {
-			const name = quoteText(first.key);
+			const name = quoteShort(first.key);
 			throw cursor.fail(`${name} has a label, so "{" must follow, not "="; or write ${asKey(first.key)} = ...`);
 		}
 		cursor.skip(1);
@@ -68,7 +68,7 @@ function* takeEntry(cursor: Cursor, depth: number): Steps<ConfigEntry> {
 	if (cursor.peek() !== "{") {
 		const key = keys.at(-1)?.key ?? "";
 		const advice = cursor.peek() === ":" ? `; write ${asKey(key)} = ... (YAML is not supported)` : "";
-		throw cursor.fail(`expected "=" or "{" after the key ${quoteText(key)}, found ${found(cursor)}${advice}`);
+		throw cursor.fail(`expected "=" or "{" after the key ${quoteShort(key)}, found ${found(cursor)}${advice}`);
 	}
 	let value: ConfigNode = yield* takeObject(cursor, depth + keys.length);
 	for (const label of labels.reverse()) {
@@ -79,7 +79,7 @@ function* takeEntry(cursor: Cursor, depth: number): Steps<ConfigEntry> {
 
 /** Returns a key as it can be written, with quotes only if it needs them. */
 function asKey(key: string): string {
-	return /^[\p{L}_][\p{L}\p{Nd}_.-]*$/u.test(key) ? key : quoteText(key);
+	return /^[\p{L}_][\p{L}\p{Nd}_.-]*$/u.test(key) ? key : quoteShort(key);
 }
 
 function tooDeep(cursor: Cursor): Error {

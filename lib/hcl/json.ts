@@ -1,6 +1,6 @@
 import type { DiscoError } from "../errors.ts";
 import { type Steps, withoutPause } from "../steps.ts";
-import { quoteText } from "../text/index.ts";
+import { quoteShort } from "../text/index.ts";
 import { blanks, type Cursor, createCursor, found } from "./cursor.ts";
 import type { ConfigEntry, ConfigNode, ConfigObject, Position } from "./node.ts";
 import { unknownEscape } from "./string.ts";
@@ -61,7 +61,7 @@ function* takeEntry(cursor: Cursor, depth: number): Steps<ConfigEntry> {
 	}
 	const key = takeString(cursor);
 	skipBlanks(cursor);
-	if (cursor.peek() !== ":") throw cursor.fail(`expected ":" after the key ${quoteText(key)}, found ${found(cursor)}`);
+	if (cursor.peek() !== ":") throw cursor.fail(`expected ":" after the key ${quoteShort(key)}, found ${found(cursor)}`);
 	cursor.skip(1);
 	skipBlanks(cursor);
 	return { key, at, value: yield* takeValue(cursor, depth + 1) };
@@ -104,7 +104,7 @@ function stringFault(cursor: Cursor, start: Position): DiscoError {
 	cursor.take(/"(?:[^"\\\u0000-\u001f]|\\(?:["\\/bfnrt]|u[0-9a-fA-F]{4}))*/y);
 	if (cursor.peek() === "\\") return cursor.fail(unknownEscape(cursor));
 	if (cursor.ended || cursor.peek() === "\n") return cursor.fail("the string has no closing quote", start);
-	return cursor.fail(`the string has the character ${quoteText(cursor.peek())}, which JSON allows only as an escape`);
+	return cursor.fail(`the string has the character ${quoteShort(cursor.peek())}, which JSON allows only as an escape`);
 }
 
 function commentAdvice(cursor: Cursor): string {

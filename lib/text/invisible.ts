@@ -21,6 +21,14 @@ export function quoteText(text: string): string {
 	return `"${inside.replace(invisible, escaped)}"`;
 }
 
+/** Longer names and values are cut in messages. */
+const shownLengthMax = 512;
+
+/** Works like `quoteText` for a part of a file, which can be as long as the file. */
+export function quoteShort(text: string): string {
+	return text.length <= shownLengthMax ? quoteText(text) : `${quoteText(text.slice(0, shownLengthMax))}...`;
+}
+
 function escaped(character: string): string {
 	const code = character.codePointAt(0) ?? 0;
 	if (code > 0xffff) return `\\u{${code.toString(16)}}`;

@@ -1,4 +1,5 @@
 import { DiscoError } from "../errors.ts";
+import { char } from "./characters.ts";
 
 /** Throws an error about a position in a YAML text. */
 export type Fail = (offset: number, message: string) => never;
@@ -23,8 +24,18 @@ export class YamlError extends DiscoError {
  */
 export function failureOf(text: string, name: string | undefined): Fail {
 	return (offset, message) => {
-		const line = text.slice(0, offset).split(/\r\n?|\n/).length;
+		const line = lineAt(text, offset);
 		const where = name === undefined ? `yaml: line ${line}: ` : `${name}, line ${line}: `;
 		throw new YamlError(where, message, offset);
 	};
+}
+
+function lineAt(text: string, offset: number): number {
+	let line = 1;
+	for (let at = 0; at < offset; at++) {
+		const code = text.charCodeAt(at);
+		if (code === char.carriageReturn || (code === char.lineFeed && text.charCodeAt(at - 1) !== char.carriageReturn))
+			line++;
+	}
+	return line;
 }

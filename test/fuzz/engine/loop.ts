@@ -15,6 +15,8 @@ export interface Edges {
 }
 
 const progressEveryMs = 1000;
+/** After this time, the passes over one input no longer count as progress, so that a parser that pauses for ever is reported as hanging. */
+const inputMsMax = 15_000;
 const untimed = (): void => undefined;
 
 /** Runs in a thread of its own until the main thread ends it. Looks for inputs that reach new branches, and for bugs. */
@@ -39,8 +41,15 @@ async function loop(target: Target, edges: Edges, words: readonly string[]): Pro
 	const random = fakeRandom(seed);
 
 	const failureOf = (tried: Target, input: Buffer, nextPass = untimed) => {
-		header[2] = (header[2] ?? 0) + 1;
-		return outcomeOf(tried, input, nextPass);
+		const endMs = performance.now() + inputMsMax;
+		const showProgress = () => {
+			if (performance.now() < endMs) header[2] = (header[2] ?? 0) + 1;
+		};
+		showProgress();
+		return outcomeOf(tried, input, () => {
+			showProgress();
+			nextPass();
+		});
 	};
 	const tryInput = async (input: Buffer) => {
 		header[1] = input.length;

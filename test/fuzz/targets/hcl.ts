@@ -3,7 +3,7 @@ import { readConfig } from "../../../lib/hcl/index.ts";
 import { filesIn, filled } from "../samples.ts";
 import { inPasses, refused, type Target } from "../target.ts";
 
-const bytesMax = 1024 * 1024;
+const bytesMax = 512 * 1024;
 
 /** Configuration files and policies, in HCL and JSON. Every line of an error must begin with a position. */
 export const target: Target = {

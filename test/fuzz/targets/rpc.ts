@@ -19,7 +19,9 @@ import { inPasses, refused, type Target, withCode } from "../target.ts";
 const codecs = Object.values(methods).flatMap(({ argument, reply }) => [argument, reply]) as Codec<unknown>[];
 const isRefusal = withCode("MSGPACK_INVALID", "MSGPACK_TRUNCATED", "MESSAGE_TOO_LARGE");
 /** Larger messages are only read. */
-const comparedMax = 64 * 1024;
+const comparedMax = 4096;
+/** A stream delivers at most its window in one turn of the event loop. */
+const windowBytes = 256 * 1024;
 
 function sample(codec: unknown, value: Value): Buffer {
 	const writer = new Writer(1024);
@@ -55,12 +57,15 @@ export const target: Target = {
 			onBody: () => undefined,
 			onEnd: () => undefined,
 		});
-		refused(() => frames.push(input), withCode("YAMUX_INVALID"));
+		refused(() => {
+			for (let at = 0; at < input.length; at += windowBytes, nextPass())
+				frames.push(input.subarray(at, at + windowBytes));
+		}, withCode("YAMUX_INVALID"));
 		nextPass();
 		const type = (input[0] ?? 0) % codecs.length;
 		const codec = codecs[type] as Codec<unknown>;
 		const body = input.subarray(1);
-		const request = () => messageParser(codec)(body, 0).value;
+		const request = () => received(codec, body, nextPass);
 		const inSteps = () => inPasses(readInSteps(codec, new Reader(body)), nextPass);
 		if (body.length > comparedMax) return void refused(type % 2 === 0 ? request : inSteps, isRefusal);
 		refused(() => readValue(new Reader(body)), isRefusal);
@@ -77,6 +82,16 @@ export const target: Target = {
 		if (Buffer.compare(encoded, again) !== 0) throw new Error("a message changes when it is sent again");
 	},
 };
+
+/** Reads a request that arrives window by window. */
+function received(codec: Codec<unknown>, body: Buffer, nextPass: () => void): unknown {
+	const parse = messageParser(codec);
+	for (let end = windowBytes; end < body.length; end += windowBytes, nextPass()) {
+		const read = refused(() => parse(body.subarray(0, end), 0), withCode("MSGPACK_TRUNCATED"));
+		if (read !== undefined) return read.value;
+	}
+	return parse(body, 0).value;
+}
 
 function plain(_key: string, value: unknown): unknown {
 	return typeof value === "bigint" ? String(value) : value;

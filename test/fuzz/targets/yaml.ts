@@ -1,4 +1,4 @@
-import { isAlias, isMap, isScalar, isSeq, type Node, parseAllDocuments } from "yaml";
+import { type Document, isAlias, isMap, isScalar, isSeq, type Node, parseAllDocuments, visit } from "yaml";
 import { readYaml, readYamlDocuments, type YamlValue } from "../../../lib/yaml/index.ts";
 import { filesIn } from "../samples.ts";
 import { refused, type Target, withCode } from "../target.ts";
@@ -7,9 +7,9 @@ import { refused, type Target, withCode } from "../target.ts";
 const comparedMax = 2048;
 /**
  * Anchors, tags, directives, and the places where the package differs from YAML's rules and from Go's yaml. One is a text after `|` or `>`
- * without a line end, to which the package adds one.
+ * without a line end, to which the package adds one. Another is a line with only blanks and tabs there, which Go refuses and disco treats as empty.
  */
-const differs = /[&!%\uFEFF]|^\s*\.\.\.|\\\r?\n\s*\n|\r(?!\n)|[|>][\s\S]*[^\n]$/;
+const differs = /[&!%\uFEFF]|^\s*\.\.\.|\\\r?\n\s*\n|\r(?!\n)|[|>][\s\S]*[^\n]$|[|>][\s\S]*\n *\t[ \t]*\r?\n/;
 
 /** YAML files of users. Every error must name a line. The package yaml is the reference for texts that both accept. */
 export const target: Target = {
@@ -32,11 +32,23 @@ export const target: Target = {
 		if (values === undefined || differs.test(text)) return;
 		const documents = parseAllDocuments(text, { schema: "failsafe", version: "1.1", uniqueKeys: false });
 		if (!Array.isArray(documents) || documents.some(({ errors }) => errors.length > 0)) return;
+		if (documents.some(hasTwoNullKeys)) return;
 		const expected = JSON.stringify(documents.map(({ contents }) => shapeOfNode(contents)));
 		const found = JSON.stringify(values.map(shapeOf));
 		if (found !== expected) throw new Error(`${found} instead of ${expected}`);
 	},
 };
+
+/** Keys such as `~` and `null` are the same key in Go, but the package keeps both. */
+function hasTwoNullKeys(document: Document): boolean {
+	let found = false;
+	visit(document, {
+		Map(_, { items }) {
+			found ||= items.filter(({ key }) => shapeOfNode(key as Node | null) === null).length > 1;
+		},
+	});
+	return found;
+}
 
 /** A list is an array that begins with `list`, and a map one that begins with `map` and has its keys and values in turn. */
 type Shape = string | null | readonly Shape[];
