@@ -37,8 +37,14 @@ interface HashedToken extends HashedGrants {
  * same as Consul's.
  */
 export function policyHash(policy: HashedPolicy): Uint8Array {
-	return hashOf([policy.name, policy.description, policy.rules, ...policy.datacenters]);
+	const hash =
+		policyHashes.get(policy) ?? hashOf([policy.name, policy.description, policy.rules, ...policy.datacenters]);
+	policyHashes.set(policy, hash);
+	return hash;
 }
+
+/** Rules can be long, and client agents ask for the policies of each token again and again. */
+const policyHashes = new WeakMap<HashedPolicy, Uint8Array>();
 
 /** Works like `policyHash`, for a role. */
 export function roleHash(role: HashedRole): Uint8Array {

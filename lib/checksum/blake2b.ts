@@ -2,7 +2,7 @@ const blockBytes = 128;
 const resultBytes = 32;
 
 /** The initial state: the first 64 bits of the fractional parts of the square roots of 2 to 19, low word first (RFC 7693). */
-const initial = Uint32Array.of(
+const initial = Int32Array.of(
 	...[0xf3bcc908, 0x6a09e667, 0x84caa73b, 0xbb67ae85, 0xfe94f82b, 0x3c6ef372, 0x5f1d36f1, 0xa54ff53a],
 	...[0xade682d1, 0x510e527f, 0x2b3e6c1f, 0x9b05688c, 0xfb41bd6b, 0x1f83d9ab, 0x137e2179, 0x5be0cd19],
 );
@@ -21,17 +21,9 @@ const orders = [
 	[10, 2, 8, 4, 7, 6, 1, 5, 15, 11, 9, 14, 3, 12, 13, 0],
 ] as const;
 
-/** The positions that each of the eight steps of a round mixes: first the columns, then the diagonals. */
-const steps = [
-	[0, 4, 8, 12],
-	[1, 5, 9, 13],
-	[2, 6, 10, 14],
-	[3, 7, 11, 15],
-	[0, 5, 10, 15],
-	[1, 6, 11, 12],
-	[2, 7, 8, 13],
-	[3, 4, 9, 14],
-] as const;
+/** The working vector and the words of the current block. A word has 64 bits: its low half is at `2 * position`, the high one behind it. */
+const state = new Int32Array(32);
+const words = new Int32Array(32);
 
 /** Returns the BLAKE2b hash with 256 bits, without a key (RFC 7693). Node's own has always 512 bits, which is a different hash. */
 export function blake2b256(data: Uint8Array): Uint8Array {
@@ -39,26 +31,22 @@ export function blake2b256(data: Uint8Array): Uint8Array {
 	// The parameters: length of the result, no key, no tree.
 	hash[0] = (hash[0] as number) ^ 0x01010000 ^ resultBytes;
 	const block = new Uint8Array(blockBytes);
+	const view = new DataView(block.buffer);
 	let position = 0;
 	do {
 		const part = data.subarray(position, position + blockBytes);
-		block.fill(0);
+		if (part.length < blockBytes) block.fill(0);
 		block.set(part);
+		for (let at = 0; at < words.length; at++) words[at] = view.getInt32(at * 4, true);
 		position += part.length;
-		compress(hash, wordsOf(block), position, position >= data.length);
+		compress(hash, position, position >= data.length);
 	} while (position < data.length);
 	const result = new DataView(new ArrayBuffer(resultBytes));
-	for (let at = 0; at < resultBytes / 4; at++) result.setUint32(at * 4, hash[at] as number, true);
+	for (let at = 0; at < resultBytes / 4; at++) result.setInt32(at * 4, hash[at] as number, true);
 	return new Uint8Array(result.buffer);
 }
 
-function wordsOf(block: Uint8Array): Uint32Array {
-	const view = new DataView(block.buffer);
-	return Uint32Array.from({ length: blockBytes / 4 }, (_, at) => view.getUint32(at * 4, true));
-}
-
-function compress(hash: Uint32Array, words: Uint32Array, byteCount: number, isLast: boolean): void {
-	const state = new Uint32Array(32);
+function compress(hash: Int32Array, byteCount: number, isLast: boolean): void {
 	state.set(hash);
 	state.set(initial, 16);
 	state[24] = (state[24] as number) ^ byteCount;
@@ -69,46 +57,63 @@ function compress(hash: Uint32Array, words: Uint32Array, byteCount: number, isLa
 	}
 	for (let round = 0; round < 12; round++) {
 		const order = orders[round % 10] as (typeof orders)[number];
-		for (let at = 0; at < steps.length; at++) {
-			const step = steps[at] as (typeof steps)[number];
-			mix(state, step, words, order[at * 2] as number, 32, 24);
-			mix(state, step, words, order[at * 2 + 1] as number, 16, 63);
-		}
+		// The first four steps mix the columns, and the others the diagonals.
+		for (let step = 0; step < 8; step++)
+			mix(step & 3, step >> 2, order[2 * step] as number, order[2 * step + 1] as number);
 	}
 	for (let at = 0; at < 16; at++) {
 		hash[at] = (hash[at] as number) ^ (state[at] as number) ^ (state[at + 16] as number);
 	}
 }
 
-/** Does one half of the function G. Words have 64 bits: the low half is at `2 * position`, the high one behind it. */
-function mix(
-	state: Uint32Array,
-	[a, b, c, d]: readonly [number, number, number, number],
-	words: Uint32Array,
-	word: number,
-	firstTurn: number,
-	secondTurn: number,
-): void {
-	add(state, a, state, b);
-	add(state, a, words, word);
-	xorAndTurn(state, d, a, firstTurn);
-	add(state, c, state, d);
-	xorAndTurn(state, b, c, secondTurn);
+/** Runs the function G on the four words that begin in a column; `slope` is 1 for a diagonal. It works on variables, because a policy can have a megabyte. */
+function mix(column: number, slope: number, first: number, second: number): void {
+	const a = 2 * column;
+	const b = 8 + 2 * ((column + slope) & 3);
+	const c = 16 + 2 * ((column + 2 * slope) & 3);
+	const d = 24 + 2 * ((column + 3 * slope) & 3);
+	let aLow = state[a] as number;
+	let aHigh = state[a + 1] as number;
+	let bLow = state[b] as number;
+	let bHigh = state[b + 1] as number;
+	let cLow = state[c] as number;
+	let cHigh = state[c + 1] as number;
+	let dLow = state[d] as number;
+	let dHigh = state[d + 1] as number;
+	for (let half = 0; half < 2; half++) {
+		const word = 2 * (half === 0 ? first : second);
+		aHigh = (aHigh + bHigh + carry(aLow, bLow)) | 0;
+		aLow = (aLow + bLow) | 0;
+		aHigh = (aHigh + (words[word + 1] as number) + carry(aLow, words[word] as number)) | 0;
+		aLow = (aLow + (words[word] as number)) | 0;
+		// The words are rotated to the right by 32 and 24 bits in the first half, and by 16 and 63 bits in the second one.
+		let low = dLow ^ aLow;
+		let high = dHigh ^ aHigh;
+		dLow = half === 0 ? high : joined(low, high, 16);
+		dHigh = half === 0 ? low : joined(high, low, 16);
+		cHigh = (cHigh + dHigh + carry(cLow, dLow)) | 0;
+		cLow = (cLow + dLow) | 0;
+		low = bLow ^ cLow;
+		high = bHigh ^ cHigh;
+		bLow = half === 0 ? joined(low, high, 24) : joined(high, low, 31);
+		bHigh = half === 0 ? joined(high, low, 24) : joined(low, high, 31);
+	}
+	state[a] = aLow;
+	state[a + 1] = aHigh;
+	state[b] = bLow;
+	state[b + 1] = bHigh;
+	state[c] = cLow;
+	state[c + 1] = cHigh;
+	state[d] = dLow;
+	state[d + 1] = dHigh;
 }
 
-function add(state: Uint32Array, to: number, from: Uint32Array, position: number): void {
-	const low = (state[to * 2] as number) + (from[position * 2] as number);
-	const carry = low >= 2 ** 32 ? 1 : 0;
-	state[to * 2] = low;
-	state[to * 2 + 1] = (state[to * 2 + 1] as number) + (from[position * 2 + 1] as number) + carry;
+/** Returns 1 if the sum of two unsigned numbers needs more than 32 bits. */
+function carry(one: number, other: number): number {
+	return ((one & other) | ((one | other) & ~((one + other) | 0))) >>> 31;
 }
 
-/** Combines a word with another one, and rotates the result to the right. */
-function xorAndTurn(state: Uint32Array, to: number, from: number, bits: number): void {
-	const low = (state[to * 2] as number) ^ (state[from * 2] as number);
-	const high = (state[to * 2 + 1] as number) ^ (state[from * 2 + 1] as number);
-	const [first, second] = bits < 32 ? [low, high] : [high, low];
-	const rest = bits % 32;
-	state[to * 2] = rest === 0 ? first : (first >>> rest) | (second << (32 - rest));
-	state[to * 2 + 1] = rest === 0 ? second : (second >>> rest) | (first << (32 - rest));
+/** Returns the lower half of a word that is shifted to the right by 1 to 31 bits. */
+function joined(low: number, high: number, bits: number): number {
+	return (low >>> bits) | (high << (32 - bits));
 }
