@@ -7,11 +7,22 @@ export async function slowestBeside(
 	host: string,
 	path: string,
 ): Promise<{ readonly slowestMs: number; readonly elapsedMs: number; readonly sizeBytes: number }> {
+	const { result: sizeBytes, ...times } = await slowestDuring(host, () => sizeOf(host, path));
+	return { ...times, sizeBytes };
+}
+
+/** Starts a task, and returns its result and the longest time that a small request needed meanwhile. */
+export async function slowestDuring<Result>(
+	host: string,
+	start: () => Promise<Result>,
+): Promise<{ readonly slowestMs: number; readonly elapsedMs: number; readonly result: Result }> {
 	const startMs = performance.now();
-	// Starting the process blocks this one, so it comes before the first probe.
-	const reading = sizeOf(host, path);
-	let slowestMs = 0;
 	let isOver = false;
+	// Starting a process blocks this one, so it comes before the first probe.
+	const task = start().finally(() => {
+		isOver = true;
+	});
+	let slowestMs = 0;
 	const probing = (async () => {
 		while (!isOver) {
 			const askedMs = performance.now();
@@ -20,11 +31,10 @@ export async function slowestBeside(
 			await new Promise((resolve) => setTimeout(resolve, 2));
 		}
 	})();
-	const sizeBytes = await reading;
+	const result = await task;
 	const elapsedMs = performance.now() - startMs;
-	isOver = true;
 	await probing;
-	return { slowestMs, elapsedMs, sizeBytes };
+	return { slowestMs, elapsedMs, result };
 }
 
 /** Reads an answer and discards it, in a process of its own: reading many megabytes would delay the probes in this one. */
