@@ -12,11 +12,15 @@ const unitNs: Readonly<Record<string, number>> = {
 	h: 3600e9,
 };
 
+/** Longer texts are not durations, because adding up a million parts would block the event loop. */
+const lengthMax = 1024;
+
 /**
  * Returns Go's duration text (`10s`, `1m30s`, `1.5h`, `-2ms`, `0`) in milliseconds, including fractions; undefined if it is not a
  * duration.
  */
 export function tryParseDurationMs(text: string): number | undefined {
+	if (text.length > lengthMax) return undefined;
 	const signless = text.replace(/^[+-]/, "");
 	if (signless === "0") return 0;
 	if (!/^(?:(?:\d+(?:\.\d*)?|\.\d+)(?:ns|us|\u00b5s|\u03bcs|ms|s|m|h))+$/.test(signless)) return undefined;

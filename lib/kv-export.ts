@@ -1,6 +1,7 @@
 import { DiscoError, errorMessage } from "./errors.ts";
 import {
 	type Decoded,
+	foldedName,
 	isObject,
 	type Json,
 	type JsonLimits,
@@ -92,7 +93,7 @@ function isAt(pattern: RegExp, { text: data, at }: { readonly text: string; read
 }
 
 function hasKey(object: ReadonlyMap<string, Json>): boolean {
-	return [...object.keys()].some((name) => name.toLowerCase() === "key");
+	return [...object.keys()].some((name) => foldedName(name) === "key");
 }
 
 const base64 = /^(?:[A-Za-z0-9+/]{4})*(?:[A-Za-z0-9+/]{2}==|[A-Za-z0-9+/]{3}=)?$/;

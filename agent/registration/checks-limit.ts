@@ -1,5 +1,5 @@
 import { DiscoError } from "../../lib/errors.ts";
-import { isObject, type Json } from "../../lib/json/index.ts";
+import { foldedName, isObject, type Json } from "../../lib/json/index.ts";
 
 /** Maximum number of checks in one registration over HTTP. Completing more of them would block the event loop. */
 const checksMax = 1024;
@@ -8,7 +8,7 @@ const checksMax = 1024;
 export function requireFewChecks(registration: Json): void {
 	let count = 0;
 	for (const [name, value] of isObject(registration) ? registration : [])
-		if (Array.isArray(value) && name.toLowerCase() === "checks") count += value.length;
+		if (Array.isArray(value) && foldedName(name) === "checks") count += value.length;
 	if (count <= checksMax) return;
 	throw new DiscoError("CHECK_INVALID", `${count} checks are too many for one registration; send at most ${checksMax}`);
 }

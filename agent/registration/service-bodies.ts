@@ -1,6 +1,6 @@
 import { DiscoError, errorMessage } from "../../lib/errors.ts";
 import type { JsonBody } from "../../lib/json/index.ts";
-import { bodyValue, type Decoder, isObject, type Json, listOf } from "../../lib/json/index.ts";
+import { bodyValue, type Decoder, foldedName, isObject, type Json, listOf } from "../../lib/json/index.ts";
 import type { Steps } from "../../lib/steps.ts";
 import { requireFewChecks } from "./checks-limit.ts";
 import type { RegistrationRules } from "./rules.ts";
@@ -60,7 +60,7 @@ function decodedRegistration(given: Json, rules: RegistrationRules): ServiceRegi
 function withoutEnvelope(value: Json): Json {
 	if (!isObject(value) || value.size !== 1) return value;
 	const [[name, inner] = ["", null]] = value;
-	return name.toLowerCase() === "service" && isObject(inner) ? inner : value;
+	return foldedName(name) === "service" && isObject(inner) ? inner : value;
 }
 
 function invalid(message: string): DiscoError {

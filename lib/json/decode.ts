@@ -37,16 +37,24 @@ export function objectOf<Fields extends Shape>(
 		if (!isObject(value)) throw wrongType(value, field, "an object");
 		const decoded: Record<string, unknown> = {};
 		for (const [given, member] of value) {
-			const name = names.get(given.toLowerCase());
+			const name = names.get(foldedName(given));
 			const decode = name === undefined ? undefined : fields[name];
 			if (name === undefined || decode === undefined) {
 				if (options.ignoreUnknown === true) continue;
-				throw new DiscoError("JSON_FIELD_INVALID", `json: unknown field ${JSON.stringify(given)}`);
+				throw new DiscoError("JSON_FIELD_INVALID", `json: unknown field ${quoted(given, nameLengthMax)}`);
 			}
 			if (member !== null) decoded[name] = decode(member, field === "" ? name : `${field}.${name}`);
 		}
 		return decoded as Decoded<Fields>;
 	});
+}
+
+/** No field has a longer name. */
+const nameLengthMax = 256;
+
+/** Returns the name of a member in lower case, to compare it with those of fields. Longer ones stay as they are, because they can have megabytes. */
+export function foldedName(name: string): string {
+	return name.length > nameLengthMax ? name : name.toLowerCase();
 }
 
 /** Decodes a string. */
@@ -95,7 +103,7 @@ export const durationMs: Decoder<number> = withSchema(
 		if (parsedMs === undefined) {
 			throw new DiscoError(
 				"JSON_FIELD_INVALID",
-				`time: invalid duration ${JSON.stringify(value)} in ${field}; write it like 10s`,
+				`time: invalid duration ${shown(value)} in ${field}; write it like 10s`,
 			);
 		}
 		return parsedMs;
@@ -153,6 +161,10 @@ function wrongType(value: Json, field: string, right: string): DiscoError {
 function shown(value: Json): string {
 	if (isList(value)) return "a list";
 	if (typeof value === "object" && value !== null) return "an object";
-	if (typeof value === "string") return JSON.stringify(value.length > 64 ? `${value.slice(0, 64)}...` : value);
+	if (typeof value === "string") return quoted(value, 64);
 	return String(value);
+}
+
+function quoted(value: string, lengthMax: number): string {
+	return JSON.stringify(value.length > lengthMax ? `${value.slice(0, lengthMax)}...` : value);
 }

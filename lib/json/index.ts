@@ -4,6 +4,7 @@ export {
 	anything,
 	boolean,
 	durationMs,
+	foldedName,
 	integer,
 	isObject,
 	listOf,

@@ -29,6 +29,16 @@ export const target: Target = {
 		yield filled(500_000, '{"Name": "web", "Tags": [', () => '"a",', '"a"]}');
 		yield filled(500_000, '{"Name": "web", "Checks": [', () => '{"TTL":"1s"},', "{}]}");
 		yield JSON.stringify({ Name: "web", Checks: Array(1024).fill({ HTTP: "http://a/", Interval: "1s" }) });
+		for (const [before, after] of [
+			['{"', '": 1}'],
+			['{"Name": "', '"}'],
+			['{"Name": "a", "Address": "', '"}'],
+			['{"Name": "a", "Meta": {"b": "', '"}}'],
+			['{"Name": "a", "Check": {"TTL": "', '"}}'],
+			['{"Name": "a", "Check": {"Interval": "1s", "HTTP": "http://a/', '"}}'],
+			['{"Address": "a", "Node": "', '"}'],
+		])
+			for (const part of ["é", "1s"]) yield `${before}${part.repeat(bytesMax / 2 - 64)}${after}`;
 		const service = (number: number) => ({ Name: `web-${number}`, Tags: ["a", "b"], Check: { TTL: "10s" } });
 		yield JSON.stringify(Array.from({ length: 1000 }, (_, number) => service(number)));
 	},
