@@ -23,6 +23,7 @@ const threads = {
 		"disco.dns-thread": "agent/dns/thread.ts",
 		"disco.syntax-thread": "agent/http/syntax/thread.ts",
 	},
+	"disco-template": { "disco-template.handlebars-thread": "template/handlebars/thread.ts" },
 	"disco-registrator": { "disco-registrator.compose-thread": "registrator/sources/compose-thread.ts" },
 };
 const banner = [
@@ -149,7 +150,7 @@ async function buildProgram(name, entry) {
 	return [...parts.map(({ file, code }) => write(file, code)), write(`${name}.js`, start, 0o755)];
 }
 
-/** Threads run only in programs that run for a long time, so they need no fast start and stay ES modules. */
+/** Threads start only for heavy work, so they need no fast start and stay ES modules. */
 async function buildThreads(name) {
 	if (threads[name] === undefined) return [];
 	const { outputFiles } = await build({

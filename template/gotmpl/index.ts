@@ -13,6 +13,7 @@ export {
 	type MissingKey,
 	type ParseOptions,
 	parse,
+	parseInSteps,
 	type Template,
 	type TemplateFunctions,
 } from "./template.ts";

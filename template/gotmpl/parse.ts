@@ -1,3 +1,4 @@
+import type { Steps } from "../../lib/steps.ts";
 import { parseError } from "./error.ts";
 import { quote } from "./format/quote.ts";
 import { lex } from "./lex.ts";
@@ -29,19 +30,22 @@ export type ParserOptions = {
  * function that walks the tree can overflow the stack.
  */
 const depthMax = 250;
+/** Number of characters that are parsed between two pauses. */
+const stepLength = 2048;
 
 /**
  * Parses a text and returns the templates that it defines by name, including the text itself under its own name.
  *
  * @throws TemplateError `TEMPLATE_PARSE`
  */
-export function parseTemplates(options: ParserOptions): Map<string, List> {
+export function* parseTemplates(options: ParserOptions): Steps<Map<string, List>> {
 	const notKeywords = new Set(["break", "continue"].filter(options.isFunction));
 	const parser: Parser = {
 		...options,
-		tokens: lex(options.text, { left: options.left, right: options.right, notKeywords }),
+		tokens: yield* lex(options.text, { left: options.left, right: options.right, notKeywords }),
 		next: 0,
 		furthest: 0,
+		pauseAt: stepLength,
 		actionLine: 0,
 		depth: 0,
 		definitions: new Map(),
@@ -49,9 +53,9 @@ export function parseTemplates(options: ParserOptions): Map<string, List> {
 	};
 	const statements: Statement[] = [];
 	while (peek(parser).type !== "eof") {
-		if (startsDefinition(parser)) parseDefinition(parser);
+		if (startsDefinition(parser)) yield* parseDefinition(parser);
 		else {
-			const item = parseItem(parser);
+			const item = yield* parseItem(parser);
 			if (isEnd(item)) fail(parser, `unexpected ${describeEnd(item)}`);
 			statements.push(item);
 		}
@@ -66,6 +70,8 @@ type Parser = ParserOptions & {
 	next: number;
 	/** Index of the last token that was examined; errors are reported on its line. */
 	furthest: number;
+	/** Offset in the text after which the parser pauses, between two actions. */
+	pauseAt: number;
 	/** Line on which the current action starts; 0 outside actions. */
 	actionLine: number;
 	depth: number;
@@ -134,12 +140,9 @@ function unexpected(parser: Parser, token: Token, context: string): never {
 	return fail(parser, `${token.value} ${token.value.endsWith(" action") ? place : `in action ${place}`}`);
 }
 
-/** Parses a part that can be nested, and fails if the nesting is too deep. */
-function nested<T>(parser: Parser, part: () => T): T {
+/** Enters a part that can be nested, and fails if the nesting is too deep. The caller lowers the depth afterwards. */
+function descend(parser: Parser): void {
 	if (++parser.depth > depthMax) fail(parser, "max expression depth exceeded");
-	const result = part();
-	parser.depth--;
-	return result;
 }
 
 // -------------------------------------------------------------------------------------------- definitions
@@ -154,18 +157,18 @@ function startsDefinition(parser: Parser): boolean {
 	return false;
 }
 
-function parseDefinition(parser: Parser): void {
+function* parseDefinition(parser: Parser): Steps<void> {
 	const context = "define clause";
 	const name = parseTemplateName(parser, context);
 	expect(parser, "rightDelimiter", context);
-	define(parser, name, parseDefinedList(parser, context));
+	define(parser, name, yield* parseDefinedList(parser, context));
 }
 
 /** Parses the statements of a `define` or `block`, which is a separate template with its own variables. */
-function parseDefinedList(parser: Parser, context: string): List {
+function* parseDefinedList(parser: Parser, context: string): Steps<List> {
 	const outer = parser.scope;
 	parser.scope = newScope();
-	const { list, end } = parseList(parser);
+	const { list, end } = yield* parseList(parser);
 	if (end.kind !== "end") fail(parser, `unexpected ${describeEnd(end)} in ${context}`);
 	parser.scope = outer;
 	return list;
@@ -186,37 +189,43 @@ function parseTemplateName(parser: Parser, context: string): string {
 // --------------------------------------------------------------------------------------------- statements
 
 /** Parses statements up to and including the `{{end}}` or `{{else}}` that ends them. */
-function parseList(parser: Parser): { readonly list: List; readonly end: End } {
-	return nested(parser, () => {
-		const list: Statement[] = [];
-		while (peekNonSpace(parser).type !== "eof") {
-			const item = parseItem(parser);
-			if (isEnd(item)) return { list, end: item };
-			list.push(item);
+function* parseList(parser: Parser): Steps<{ readonly list: List; readonly end: End }> {
+	descend(parser);
+	const list: Statement[] = [];
+	while (peekNonSpace(parser).type !== "eof") {
+		const item = yield* parseItem(parser);
+		if (isEnd(item)) {
+			parser.depth--;
+			return { list, end: item };
 		}
-		return fail(parser, "unexpected EOF");
-	});
+		list.push(item);
+	}
+	return fail(parser, "unexpected EOF");
 }
 
-function parseItem(parser: Parser): Statement | End {
+function* parseItem(parser: Parser): Steps<Statement | End> {
 	const token = readNonSpace(parser);
+	if (token.at >= parser.pauseAt) {
+		parser.pauseAt = token.at + stepLength;
+		yield;
+	}
 	if (token.type === "text") return { kind: "text", at: token.at, text: token.value };
 	if (token.type !== "leftDelimiter") return unexpected(parser, token, "input");
 	parser.actionLine = token.line;
-	const item = parseAction(parser);
+	const item = yield* parseAction(parser);
 	parser.actionLine = 0;
 	return item;
 }
 
 /** Parses what follows a left delimiter. */
-function parseAction(parser: Parser): Statement | End {
+function* parseAction(parser: Parser): Steps<Statement | End> {
 	const token = readNonSpace(parser);
 	const { type } = token;
-	if (type === "if" || type === "with" || type === "range") return parseBranch(parser, type);
+	if (type === "if" || type === "with" || type === "range") return yield* parseBranch(parser, type);
 	if (type === "else") return parseElse(parser);
 	if (type === "end") return parseEnd(parser);
 	if (type === "template") return parseInvocation(parser);
-	if (type === "block") return parseBlock(parser);
+	if (type === "block") return yield* parseBlock(parser);
 	if (type === "break" || type === "continue") return parseJump(parser, token, type);
 	parser.next--;
 	return { kind: "action", at: token.at, pipe: parsePipe(parser, "command", "rightDelimiter") };
@@ -253,12 +262,12 @@ function parseInvocation(parser: Parser): Statement {
 }
 
 /** Parses `{{block "name" pipe}} ... {{end}}`, which defines a template and invokes it. */
-function parseBlock(parser: Parser): Statement {
+function* parseBlock(parser: Parser): Steps<Statement> {
 	const context = "block clause";
 	const token = peekNonSpace(parser);
 	const name = parseTemplateName(parser, context);
 	const pipe = parsePipe(parser, context, "rightDelimiter");
-	define(parser, name, parseDefinedList(parser, context));
+	define(parser, name, yield* parseDefinedList(parser, context));
 	return { kind: "template", at: token.at, name, pipe };
 }
 
@@ -266,23 +275,26 @@ function parseBlock(parser: Parser): Statement {
  * Parses the rest of `{{if`, `{{with` or `{{range` up to its `{{end}}`. Variables that are declared inside are not visible after
  * it.
  */
-function parseBranch(parser: Parser, kind: "if" | "with" | "range"): Statement {
+function* parseBranch(parser: Parser, kind: "if" | "with" | "range"): Steps<Statement> {
 	const variables = parser.scope.variables.length;
 	const pipe = parsePipe(parser, kind, "rightDelimiter");
 	if (kind === "range") parser.scope.ranges++;
-	const { list: body, end } = parseList(parser);
+	const { list: body, end } = yield* parseList(parser);
 	if (kind === "range") parser.scope.ranges--;
-	const otherwise = end.kind === "else" ? parseOtherwise(parser, kind, end) : undefined;
+	const otherwise = end.kind === "else" ? yield* parseOtherwise(parser, kind, end) : undefined;
 	parser.scope.variables.length = variables;
 	return { kind, at: pipe.at, pipe, body, otherwise };
 }
 
-function parseOtherwise(parser: Parser, kind: "if" | "with" | "range", start: End): List {
+function* parseOtherwise(parser: Parser, kind: "if" | "with" | "range", start: End): Steps<List> {
 	if (kind !== "range" && start.follows?.type === kind) {
 		readNonSpace(parser);
-		return [nested(parser, () => parseBranch(parser, kind))];
+		descend(parser);
+		const branch = yield* parseBranch(parser, kind);
+		parser.depth--;
+		return [branch];
 	}
-	const { list, end } = parseList(parser);
+	const { list, end } = yield* parseList(parser);
 	if (end.kind !== "end") fail(parser, `expected end; found ${describeEnd(end)}`);
 	return list;
 }
@@ -402,7 +414,12 @@ const termReaders: Readonly<Partial<Record<TokenType, (parser: Parser, token: To
 		const text = unquote(value) ?? fail(parser, "invalid syntax");
 		return { kind: "string", at, quoted: value, value: text };
 	},
-	leftParen: (parser) => nested(parser, () => parsePipe(parser, "parenthesized pipeline", "rightParen")),
+	leftParen: (parser) => {
+		descend(parser);
+		const pipe = parsePipe(parser, "parenthesized pipeline", "rightParen");
+		parser.depth--;
+		return pipe;
+	},
 };
 
 function knownVariable(parser: Parser, token: Token): Variable {

@@ -1,3 +1,4 @@
+import { type Steps, withoutPause } from "../../lib/steps.ts";
 import { builtins } from "./builtins.ts";
 import { compareTexts, joinTexts } from "./bytes.ts";
 import { TemplateError } from "./error.ts";
@@ -106,12 +107,17 @@ export type Template = {
  * @throws TemplateError `TEMPLATE_PARSE`
  */
 export function parse(options: ParseOptions): Template {
+	return withoutPause(parseInSteps(options));
+}
+
+/** Works like `parse`, in steps. */
+export function* parseInSteps(options: ParseOptions): Steps<Template> {
 	const { name, text } = options;
 	const definitions = new Map<string, List>();
 	const shared = new Map<string, Source>();
 	const main = { name, text };
 	for (const source of [...(options.shared ?? []), main]) {
-		const parsed = parseTemplates({
+		const parsed = yield* parseTemplates({
 			...source,
 			left: options.leftDelimiter || "{{",
 			right: options.rightDelimiter || "}}",

@@ -1,4 +1,5 @@
 import { dirname, join } from "node:path";
+import { runInThisContext } from "node:vm";
 import Handlebars from "handlebars";
 import { DiscoError, errorMessage } from "../../lib/errors.ts";
 import type { TemplateConfig } from "../config/index.ts";
@@ -8,10 +9,13 @@ import { readPartials } from "../render/partials.ts";
 import { createRecorder, type RenderingWorld } from "../render/recorder.ts";
 import type { Renderer } from "../render/renderer.ts";
 import { readSourceText } from "../render/source-text.ts";
+import { type CompileAnswer, type CompileQuestion, lineOf } from "./compile.ts";
+import { compileAside } from "./compile-aside.ts";
 import { eachHelper, functionHelpers, HelperError, logHelper, scratchHelpers, type Work } from "./helpers.ts";
-import { refuseDeepNesting } from "./nesting.ts";
 import { plainOf, roundsMax } from "./plain.ts";
 import { createProgress } from "./progress.ts";
+
+type Compile = (question: CompileQuestion) => Promise<CompileAnswer>;
 
 /** Handlebars' own helpers, which templates can use in addition to ours. */
 const ownHelpers = ["if", "unless", "each", "with", "lookup", "log"];
@@ -29,6 +33,7 @@ export async function loadHandlebarsTemplate(
 	text: string,
 	config: TemplateConfig,
 	world: RenderingWorld,
+	compile: Compile = compileAside,
 ): Promise<Renderer> {
 	if (config.leftDelimiter !== "{{" || config.rightDelimiter !== "}}") {
 		throw new DiscoError(
@@ -37,7 +42,7 @@ export async function loadHandlebarsTemplate(
 		);
 	}
 	const engine = Handlebars.create();
-	const partials = namedPartials(engine, name, text, config);
+	const partials = await namedPartials(compile, name, text, config);
 	await preloadFunctions([text, ...Object.values(partials)].join("\n"));
 	const recorder = createRecorder(world, {
 		text,
@@ -58,15 +63,23 @@ export async function loadHandlebarsTemplate(
 		...eachHelper(work),
 	};
 	engine.registerHelper(helpers);
-	engine.registerPartial(partials);
 	const options = {
 		noEscape: true,
 		strict: config.errorOnMissingKey,
 		knownHelpersOnly: true,
 		knownHelpers: Object.fromEntries([...ownHelpers, ...Object.keys(helpers)].map((known) => [known, true])),
 	};
-	checkSyntax(engine, name, text, options);
-	const compiled = engine.compile(text, options);
+	const { code, error } = await compile({ name, text, options });
+	if (code === undefined) throw new DiscoError("TEMPLATE_PARSE", error ?? name);
+	const compiled = templateOf(engine, code);
+	for (const [partial, source] of Object.entries(partials)) {
+		const answer = await compile({ name, text: source, options });
+		// Handlebars reports the mistake of a partial when it is used, which may never happen.
+		engine.registerPartial(
+			partial,
+			answer.code === undefined ? engine.compile(source, options) : templateOf(engine, answer.code),
+		);
+	}
 	return {
 		name,
 		text,
@@ -85,28 +98,9 @@ export async function loadHandlebarsTemplate(
 	};
 }
 
-/** Checks a template with `precompile`, because `compile` reports syntax errors and unknown helpers only at the first execution. */
-function checkSyntax(engine: typeof Handlebars, name: string, text: string, options: CompileOptions): void {
-	try {
-		engine.precompile(text, options);
-	} catch (error) {
-		throw parseError(name, error);
-	}
-}
-
-function parseError(name: string, error: unknown): DiscoError {
-	const message = errorMessage(error);
-	const line = lineOf(error) ?? /line (\d+)/.exec(message)?.[1] ?? "0";
-	const unknown = /unknown helper (\S+)/.exec(message)?.[1];
-	if (unknown !== undefined) {
-		return new DiscoError("TEMPLATE_PARSE", `${name}: parse: template: :${line}: function "${unknown}" not defined`);
-	}
-	const lines = message.replace(/^Parse error on line \d+:\n/, "").split("\n");
-	const reason = lines
-		.map((part) => part.trim())
-		.filter((part) => part !== "")
-		.join(" ");
-	return new DiscoError("TEMPLATE_PARSE", `${name}: parse: template: :${line}: ${reason}`, { cause: error });
+/** Turns the JavaScript that Handlebars has generated into a template, as `Handlebars.compile` does. */
+function templateOf(engine: typeof Handlebars, code: string): Handlebars.TemplateDelegate {
+	return engine.template(runInThisContext(`(${code})`) as TemplateSpecification);
 }
 
 function executed<T>(name: string, run: () => T): T {
@@ -124,26 +118,23 @@ function executed<T>(name: string, run: () => T): T {
 	}
 }
 
-function lineOf(error: unknown): number | undefined {
-	if (typeof error !== "object" || error === null || !("lineNumber" in error)) return undefined;
-	return typeof error.lineNumber === "number" ? error.lineNumber : undefined;
-}
-
 /**
  * Returns the texts of all partials that the template and its partials use. They come from `partials`, or from `NAME.hbs` next to
  * the template.
  */
-function namedPartials(
-	engine: typeof Handlebars,
+async function namedPartials(
+	compile: Compile,
 	name: string,
 	text: string,
 	config: TemplateConfig,
-): Record<string, string> {
+): Promise<Record<string, string>> {
 	const shared = new Map(readPartials(config).map((file) => [file.name.replace(/\.[^.]+$/, ""), file.text]));
 	const found: Record<string, string> = {};
 	const open = [text];
 	for (let source = open.pop(); source !== undefined; source = open.pop()) {
-		for (const partial of partialNames(engine, name, source)) {
+		const { partials = [], error: mistake } = await compile({ name, text: source });
+		if (mistake !== undefined) throw new DiscoError("TEMPLATE_PARSE", mistake);
+		for (const partial of partials) {
 			if (Object.hasOwn(found, partial)) continue;
 			const path = join(dirname(name), `${partial}.hbs`);
 			try {
@@ -155,36 +146,4 @@ function namedPartials(
 		}
 	}
 	return found;
-}
-
-/** Returns the names in `{{> name}}`, except for partials that the text itself defines inline. */
-function partialNames(engine: typeof Handlebars, name: string, text: string): readonly string[] {
-	refuseDeepNesting(name, text);
-	// Parsing takes most of the time of loading a template.
-	if (!/\{\{~?>/.test(text)) return [];
-	let program: hbs.AST.Program;
-	try {
-		program = engine.parse(text);
-	} catch (error) {
-		throw parseError(name, error);
-	}
-	const used = new Set<string>();
-	const inline = new Set<string>();
-	const visitor = new Handlebars.Visitor();
-	const enter = (node: hbs.AST.Node, children: (node: never) => void) => children.call(visitor, node as never);
-	const { PartialStatement, PartialBlockStatement, DecoratorBlock } = visitor;
-	visitor.PartialStatement = (node) => {
-		if ("original" in node.name) used.add(String(node.name.original));
-		enter(node, PartialStatement as (node: never) => void);
-	};
-	visitor.PartialBlockStatement = (node) => {
-		enter(node, PartialBlockStatement as (node: never) => void);
-	};
-	visitor.DecoratorBlock = (node) => {
-		const first = node.params[0];
-		if (first !== undefined && "value" in first) inline.add(String(first.value));
-		enter(node, DecoratorBlock as (node: never) => void);
-	};
-	visitor.accept(program);
-	return [...used].filter((each) => !inline.has(each) && each !== "@partial-block");
 }

@@ -1,7 +1,15 @@
 import { DiscoError, errorMessage } from "../../lib/errors.ts";
+import { inSlices } from "../../lib/node/index.ts";
 import type { TemplateConfig } from "../config/index.ts";
 import { createFunctions, isPure, isRead, preloadFunctions } from "../functions/index.ts";
-import { type Budget, newBudget, parse, type Source } from "../gotmpl/index.ts";
+import {
+	type Budget,
+	newBudget,
+	type ParseOptions,
+	parseInSteps,
+	type Source,
+	type Template,
+} from "../gotmpl/index.ts";
 import { createNesting } from "./nested-executions.ts";
 import { type Partial, readPartials } from "./partials.ts";
 import { createRecorder, type RenderingWorld } from "./recorder.ts";
@@ -38,16 +46,15 @@ export async function loadGoTemplate(
 		: created;
 	const missingKey = config.errorOnMissingKey ? ("error" as const) : ("zero" as const);
 
-	const parsed = located(`${name}: parse`, "TEMPLATE_PARSE", () =>
-		parse({
-			name: "",
-			text,
-			functions,
-			shared: partials,
-			leftDelimiter: config.leftDelimiter,
-			rightDelimiter: config.rightDelimiter,
-		}),
-	);
+	const { leftDelimiter, rightDelimiter } = config;
+	const parsed = await parseSource(name, {
+		name: "",
+		text,
+		functions,
+		shared: partials,
+		leftDelimiter,
+		rightDelimiter,
+	});
 	const onCall = (offset: number, shared: Source | undefined) =>
 		recorder.called(shared === undefined ? offset : { offset, source: shared as Partial });
 	const options = {
@@ -69,6 +76,14 @@ export async function loadGoTemplate(
 			return execution.output();
 		},
 	};
+}
+
+async function parseSource(name: string, options: ParseOptions): Promise<Template> {
+	try {
+		return await inSlices(parseInSteps(options));
+	} catch (error) {
+		throw new DiscoError("TEMPLATE_PARSE", `${name}: parse: ${errorMessage(error)}`, { cause: error });
+	}
 }
 
 function located<T>(where: string, code: string, run: () => T): T {

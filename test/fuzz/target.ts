@@ -1,5 +1,7 @@
 import type { Steps } from "../../lib/steps.ts";
 
+export type NextPass = (ended?: "inThread") => void;
+
 /** A parser that is tested with random input: by `npm run fuzz`, and with fewer inputs by `targets.test.ts`. */
 export interface Target {
 	/** Real inputs, from which the others are made. */
@@ -9,9 +11,10 @@ export interface Target {
 	 * (`refused`).
 	 *
 	 * `nextPass` starts the time again. Call it only between steps that disco never does in one turn of the event loop: two parsers
-	 * for different requests or files, or a parser and the comparison with its reference.
+	 * for different requests or files, or a parser and the comparison with its reference. With `inThread`, the pass that ends does not count,
+	 * because disco runs it in a thread of its own.
 	 */
-	run(input: Buffer, nextPass: () => void): unknown;
+	run(input: Buffer, nextPass: NextPass): unknown;
 	/** Size of the largest inputs that are tried. Each pass over them must end within 50 ms. */
 	readonly bytesMax: number;
 }

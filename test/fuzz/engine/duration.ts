@@ -1,3 +1,5 @@
+import type { NextPass } from "../target.ts";
+
 /** Longest time for one pass over an input, in milliseconds. */
 export const waitMax = 50;
 
@@ -5,13 +7,14 @@ export const waitMax = 50;
  * Returns the time of the longest pass of `run`, in milliseconds. A pass ends when `run` calls its argument or ends. Times in which other programs had the
  * processor do not count.
  */
-export async function longestPassMs(run: (nextPass: () => void) => unknown): Promise<number> {
+export async function longestPassMs(run: (nextPass: NextPass) => unknown): Promise<number> {
 	let longestMs = 0;
 	let cpu = process.cpuUsage();
 	let startMs = performance.now();
-	const nextPass = () => {
+	const nextPass: NextPass = (ended) => {
 		const { user, system } = process.cpuUsage(cpu);
-		longestMs = Math.max(longestMs, Math.min(performance.now() - startMs, (user + system) / 1000));
+		if (ended !== "inThread")
+			longestMs = Math.max(longestMs, Math.min(performance.now() - startMs, (user + system) / 1000));
 		cpu = process.cpuUsage();
 		startMs = performance.now();
 	};

@@ -1,6 +1,6 @@
 import { parentPort, workerData } from "node:worker_threads";
 import { fakeRandom } from "../../../lib/env/testing/index.ts";
-import type { Target } from "../target.ts";
+import type { NextPass, Target } from "../target.ts";
 import { longestPassMs, waitMax } from "./duration.ts";
 import { type Finding, headerBytes, type LoopData, type LoopMessage } from "./loop-messages.ts";
 import { createMutator } from "./mutate.ts";
@@ -17,7 +17,7 @@ export interface Edges {
 const progressEveryMs = 1000;
 /** After this time, the passes over one input no longer count as progress, so that a parser that pauses for ever is reported as hanging. */
 const inputMsMax = 15_000;
-const untimed = (): void => undefined;
+const untimed: NextPass = () => undefined;
 
 /** Runs in a thread of its own until the main thread ends it. Looks for inputs that reach new branches, and for bugs. */
 export function startLoop(target: Target, edges: Edges, words: readonly string[]): void {
@@ -46,9 +46,9 @@ async function loop(target: Target, edges: Edges, words: readonly string[]): Pro
 			if (performance.now() < endMs) header[2] = (header[2] ?? 0) + 1;
 		};
 		showProgress();
-		return outcomeOf(tried, input, () => {
+		return outcomeOf(tried, input, (ended) => {
 			showProgress();
-			nextPass();
+			nextPass(ended);
 		});
 	};
 	const tryInput = async (input: Buffer) => {
@@ -112,7 +112,7 @@ async function loop(target: Target, edges: Edges, words: readonly string[]): Pro
 async function outcomeOf(
 	target: Target,
 	input: Buffer,
-	nextPass: () => void,
+	nextPass: NextPass,
 ): Promise<Omit<Finding, "input"> | undefined> {
 	try {
 		const result = target.run(input, nextPass);
@@ -128,9 +128,7 @@ async function outcomeOf(
 }
 
 /** Measures an input again without instrumentation, and several times, because other programs can delay it. */
-async function slownessOf(
-	run: (nextPass: () => void) => Promise<unknown>,
-): Promise<Omit<Finding, "input"> | undefined> {
+async function slownessOf(run: (nextPass: NextPass) => Promise<unknown>): Promise<Omit<Finding, "input"> | undefined> {
 	let least = Number.POSITIVE_INFINITY;
 	for (let attempt = 0; attempt < 4; attempt++) {
 		least = Math.min(least, await longestPassMs(run));

@@ -1,5 +1,7 @@
 import { silentLogger } from "../../../lib/log/index.ts";
 import type { TemplateConfig } from "../../../template/config/index.ts";
+import { type CompileQuestion, compile } from "../../../template/handlebars/compile.ts";
+import { shortLengthMax } from "../../../template/handlebars/compile-aside.ts";
 import { loadHandlebarsTemplate } from "../../../template/handlebars/index.ts";
 import type { Target } from "../target.ts";
 
@@ -29,7 +31,13 @@ export const target: Target = {
 	],
 	async run(input, nextPass) {
 		const text = input.toString();
-		const template = await loadHandlebarsTemplate("t.hbs", text, config, world).catch((error: Error) => {
+		const compileAside = async (question: CompileQuestion) => {
+			nextPass();
+			const answer = compile(question);
+			nextPass(question.text.length > shortLengthMax ? "inThread" : undefined);
+			return answer;
+		};
+		const template = await loadHandlebarsTemplate("t.hbs", text, config, world, compileAside).catch((error: Error) => {
 			if ((error as { readonly code?: string }).code === "TEMPLATE_PARSE") return undefined;
 			throw error;
 		});

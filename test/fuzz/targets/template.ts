@@ -1,7 +1,7 @@
 import { engineFunctions } from "../../../template/gotmpl/engine-functions.ts";
-import { newBudget, parse } from "../../../template/gotmpl/index.ts";
+import { newBudget, parse, parseInSteps } from "../../../template/gotmpl/index.ts";
 import { filesIn, recorded } from "../samples.ts";
-import { refused, type Target, withCode } from "../target.ts";
+import { inPasses, refused, type Target, withCode } from "../target.ts";
 
 const isExpected = withCode("TEMPLATE_PARSE", "TEMPLATE_EXECUTE");
 
@@ -11,8 +11,12 @@ export const target: Target = {
 	samples: () => [...recorded("template/gotext", "template").slice(0, 600), ...filesIn("examples", /\.ctmpl$/)],
 	run(input, nextPass) {
 		const text = input.toString();
-		const template = refused(() => parse({ name: "t", text, functions: engineFunctions }), isExpected);
+		const template = refused(
+			() => inPasses(parseInSteps({ name: "t", text, functions: engineFunctions }), nextPass),
+			isExpected,
+		);
 		if (template === undefined) return;
+		nextPass();
 		refused(() => template.execute({ functions: engineFunctions, budget: newBudget({ steps: 1000 }) }), isExpected);
 		nextPass();
 		const printed = String(template);

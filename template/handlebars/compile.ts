@@ -1,0 +1,81 @@
+import Handlebars from "handlebars";
+import { DiscoError, errorMessage } from "../../lib/errors.ts";
+import { refuseDeepNesting } from "./nesting.ts";
+
+/** A text to parse. With options, the answer is its JavaScript; without, it is the names of its partials. `name` is the template's name in errors. */
+export interface CompileQuestion {
+	readonly name: string;
+	readonly text: string;
+	readonly options?: PrecompileOptions;
+}
+
+/** The answer as plain data, which a thread can send. `error` is the message of a `TEMPLATE_PARSE`. */
+export interface CompileAnswer {
+	readonly partials?: readonly string[];
+	readonly code?: string;
+	readonly error?: string;
+}
+
+/** Answers a question. This cannot be interrupted, and needs up to 15 ms for each KiB. */
+export function compile({ name, text, options }: CompileQuestion): CompileAnswer {
+	try {
+		if (options === undefined) return { partials: partialNames(name, text) };
+		// Without `srcName`, the result is a text.
+		return { code: Handlebars.precompile(text, options) as unknown as string };
+	} catch (error) {
+		return { error: (error instanceof DiscoError ? error : parseError(name, error)).message };
+	}
+}
+
+function parseError(name: string, error: unknown): DiscoError {
+	const message = errorMessage(error);
+	const line = lineOf(error) ?? /line (\d+)/.exec(message)?.[1] ?? "0";
+	const unknown = /unknown helper (\S+)/.exec(message)?.[1];
+	if (unknown !== undefined) {
+		return new DiscoError("TEMPLATE_PARSE", `${name}: parse: template: :${line}: function "${unknown}" not defined`);
+	}
+	const lines = message.replace(/^Parse error on line \d+:\n/, "").split("\n");
+	const reason = lines
+		.map((part) => part.trim())
+		.filter((part) => part !== "")
+		.join(" ");
+	return new DiscoError("TEMPLATE_PARSE", `${name}: parse: template: :${line}: ${reason}`, { cause: error });
+}
+
+/** Returns the line that an error of Handlebars names. */
+export function lineOf(error: unknown): number | undefined {
+	if (typeof error !== "object" || error === null || !("lineNumber" in error)) return undefined;
+	return typeof error.lineNumber === "number" ? error.lineNumber : undefined;
+}
+
+/** Returns the names in `{{> name}}`, except for partials that the text itself defines inline. */
+function partialNames(name: string, text: string): readonly string[] {
+	refuseDeepNesting(name, text);
+	// Parsing takes most of the time of loading a template.
+	if (!/\{\{~?>/.test(text)) return [];
+	let program: hbs.AST.Program;
+	try {
+		program = Handlebars.parse(text);
+	} catch (error) {
+		throw parseError(name, error);
+	}
+	const used = new Set<string>();
+	const inline = new Set<string>();
+	const visitor = new Handlebars.Visitor();
+	const enter = (node: hbs.AST.Node, children: (node: never) => void) => children.call(visitor, node as never);
+	const { PartialStatement, PartialBlockStatement, DecoratorBlock } = visitor;
+	visitor.PartialStatement = (node) => {
+		if ("original" in node.name) used.add(String(node.name.original));
+		enter(node, PartialStatement as (node: never) => void);
+	};
+	visitor.PartialBlockStatement = (node) => {
+		enter(node, PartialBlockStatement as (node: never) => void);
+	};
+	visitor.DecoratorBlock = (node) => {
+		const first = node.params[0];
+		if (first !== undefined && "value" in first) inline.add(String(first.value));
+		enter(node, DecoratorBlock as (node: never) => void);
+	};
+	visitor.accept(program);
+	return [...used].filter((each) => !inline.has(each) && each !== "@partial-block");
+}
