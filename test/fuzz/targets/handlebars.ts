@@ -2,7 +2,7 @@ import { silentLogger } from "../../../lib/log/index.ts";
 import type { TemplateConfig } from "../../../template/config/index.ts";
 import { type CompileQuestion, compile } from "../../../template/handlebars/compile.ts";
 import { shortLengthMax } from "../../../template/handlebars/compile-aside.ts";
-import { loadHandlebarsTemplate } from "../../../template/handlebars/index.ts";
+import { loadHandlebarsTemplate } from "../../../template/handlebars/load.ts";
 import type { Target } from "../target.ts";
 
 const config = {
