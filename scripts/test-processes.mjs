@@ -85,7 +85,7 @@ export async function startProgram(command, log, environment, ready) {
 }
 
 /**
- * Starts a new agent and waits until it has a leader and its own node is in the catalog. Without a token, nobody can see the node of an
+ * Starts a new agent and waits until it has a leader and its own node is in the catalog. Without a token, no client sees the node of an
  * agent with access control (`isHidden`).
  */
 export function startAgent(agent, log, environment, wrap) {

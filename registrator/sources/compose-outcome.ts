@@ -17,7 +17,7 @@ export interface SentError {
 	readonly message: string;
 }
 
-/** What a project declares or why it cannot be read, as plain data. */
+/** The services of a project, or the reason why it cannot be read, as plain data. */
 export interface ComposeOutcome {
 	/** The `versionOf` each file that was read, by its path. */
 	readonly versions: ReadonlyMap<string, string>;
