@@ -37,6 +37,8 @@ const connectMsMax = 3_000;
 const sessionMs = 10_000;
 
 type Package = typeof import("node-zookeeper-client");
+/** The object that connects and receives replies, which is private in the package. */
+type Connection = ReplyReceiver & { readonly socket?: Socket; onSocketConnected(): void };
 type Refusal = "NO_NODE" | "NODE_EXISTS" | "NOT_EMPTY";
 type Answer<Result> = { readonly result: Result } | { readonly refusal: Refusal };
 type Callback<Result> = (error: Error | Exception | null, result: Result) => void;
@@ -59,7 +61,10 @@ export function zookeeperNodes(hosts: string): ZooKeeperNodes {
 			session = undefined;
 		});
 		const connection = connectionOf(client);
-		if (connection !== undefined) guardReplies(connection);
+		if (connection !== undefined) {
+			guardReplies(connection);
+			limitHandshakes(connection);
+		}
 		client.connect();
 		return { zookeeper, client };
 	};
@@ -171,12 +176,24 @@ function isConnected(client: Client, { State }: Package): Promise<boolean> {
 	});
 }
 
+/**
+ * Closes a new connection if the server does not answer, so that the package connects again. It would wait forever, and a server that is starting
+ * accepts connections that it never answers.
+ */
+function limitHandshakes(connection: Connection): void {
+	const greet = connection.onSocketConnected;
+	connection.onSocketConnected = () => {
+		const { socket } = connection;
+		const timer = setTimeout(() => socket?.destroy(), connectMsMax).unref();
+		for (const event of ["data", "close"]) socket?.once(event, () => clearTimeout(timer));
+		greet.call(connection);
+	};
+}
+
 function socketOf(client: Client): Socket | undefined {
 	return connectionOf(client)?.socket;
 }
 
-/** Returns the object that connects and receives replies, which is private in the package. */
-function connectionOf(client: Client): (ReplyReceiver & { readonly socket?: Socket }) | undefined {
-	return (client as unknown as { readonly connectionManager?: ReplyReceiver & { readonly socket?: Socket } })
-		.connectionManager;
+function connectionOf(client: Client): Connection | undefined {
+	return (client as unknown as { readonly connectionManager?: Connection }).connectionManager;
 }

@@ -1,4 +1,6 @@
+import { once } from "node:events";
 import { mkdtemp, rm } from "node:fs/promises";
+import { type AddressInfo, connect, createServer, type Socket } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
@@ -23,8 +25,8 @@ describe("zookeeper://", () => {
 		await backend.ping();
 		return backend;
 	};
-	const serve = async () => {
-		const env = { SESSION_MS_MAX: "4000" };
+	const serve = async (sessionMsMax = 4_000) => {
+		const env = { SESSION_MS_MAX: String(sessionMsMax) };
 		server = background("bash", ["scripts/zookeeper.sh", folder, host], { env });
 		await eventually("ZooKeeper serves", async () => {
 			await succeed("bash", ["scripts/zookeeper.sh", "ask", host]);
@@ -105,6 +107,9 @@ describe("zookeeper://", () => {
 	});
 
 	skipped("errors while the server is away can be retried, and the session continues afterwards", async () => {
+		// The session has to outlast a first connection that the starting server never answers.
+		await server.stop();
+		await serve(10_000);
 		const backend = await open("/away");
 		await backend.register(plainService);
 		await server.stop("SIGKILL");
@@ -112,13 +117,40 @@ describe("zookeeper://", () => {
 			code: "ZOOKEEPER_UNREACHABLE",
 			retryable: true,
 		});
-		await serve();
+		await serve(10_000);
 		await eventually("it is reached again", async () => {
 			await backend.ping();
 			return true;
 		});
 		expect((await backend.list()).map(({ key }) => key)).toEqual([backend.entryOf(plainService).key]);
 	});
+
+	skipped(
+		"connects again if the server accepts a connection and never answers, as it does while it starts",
+		async () => {
+			const sockets: Socket[] = [];
+			const proxy = createServer((socket) => {
+				if (sockets.push(socket) === 1) return;
+				const toServer = connect(2181, host);
+				sockets.push(toServer);
+				socket.pipe(toServer).pipe(socket);
+			}).listen(0, host);
+			await once(proxy, "listening");
+			const { port } = proxy.address() as AddressInfo;
+			const backend = openBackend(`zookeeper://${host}:${port}/silent`, {}, { ttlSeconds: 0, compat: false });
+			try {
+				await eventually("it is reached", async () => {
+					await backend.ping();
+					return true;
+				});
+				expect(sockets).toHaveLength(3);
+			} finally {
+				backend.close();
+				proxy.close();
+				for (const socket of sockets) socket.destroy();
+			}
+		},
+	);
 
 	skipped("with -compat only the last element of the path is created", async () => {
 		const deep = await open("/no/such", true);
