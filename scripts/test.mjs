@@ -130,9 +130,8 @@ async function withEngine(name, number, use) {
 	}
 }
 
-/** Creates the base images without a registry and our images, and runs the tests that need Docker. */
-async function testWithDocker(inside, environment, log) {
-	const startedMs = Date.now();
+/** Creates the base images without a registry and our images. Returns whether this worked. */
+async function createImages(environment, log) {
 	const images = [
 		["bash", "scripts/docker-images.sh"],
 		["bash", "scripts/image.sh"],
@@ -142,12 +141,26 @@ async function testWithDocker(inside, environment, log) {
 		if (code !== 0) {
 			record({ name: command[1] }, { passed: 0, failed: 1, skipped: 0 }, log, code);
 			say(`FAIL  ${command[1]}\n${textOf(log)}`);
-			return;
+			return false;
 		}
 	}
+	return true;
+}
+
+/** Runs the tests that need Docker. The second attempt of failed files gets a new engine. */
+async function testWithDocker(inside, environment, log) {
+	const startedMs = Date.now();
+	if (!(await createImages(environment, log))) return;
 	record({ name: "docker engine and images" }, { passed: 2, failed: 0, skipped: 0 }, log, 0);
 	say(`ok    docker engine and images without a registry: 2 passed, 0 failed, ${seconds(startedMs)}`);
-	await runStep({ name: "docker", command: vitest("docker"), vitest: true }, inside, environment);
+	const step = { name: "docker", command: vitest("docker"), vitest: true };
+	const result = await runStep(step, inside, environment);
+	const files = result.failed > 0 ? filesToRepeat(textOf(result.log)) : [];
+	if (files.length === 0) return;
+	const again = { ...repeated(step), command: [...step.command, ...files] };
+	const attempt = async (wrap, variables, engineLog) =>
+		(await createImages(variables, engineLog)) ? runStep(again, wrap, variables) : undefined;
+	secondAttempts.set(result, [() => withEngine("engine-docker-again", 40, attempt)]);
 }
 
 /** Replays the recorded behaviour of disco-registrator with a registry of each kind. */

@@ -34,7 +34,8 @@ it.each(roles)(
 	async (role) => {
 		const { host } = await agentOf(role);
 		const args = [`${recorded}/replay.mjs`, "--base", `http://${host}:8500`, "--role", role];
-		const options = ["--no-slow", "--jobs", "3", "--target-host", "127.77.2.9"];
+		// Run one scenario at a time, because `block-kv-missing` fails in parallel with other writes, also with the real Consul.
+		const options = ["--no-slow", "--target-host", "127.77.2.9"];
 		const { stdout, stderr } = await outcome(process.execPath, [...args, ...options, ...scenarios], {
 			timeoutMs: 300_000,
 		});
