@@ -14,22 +14,56 @@ export function withoutPause<Result>(steps: Steps<Result>): Result {
 
 /** Returns a function whose callers share the work of the steps: each continues where another one has paused, and all get the same result or error. */
 export function sharedSteps<Result>(steps: Steps<Result>): () => Steps<Result> {
-	let outcome: (() => Result) | undefined;
-	function proceed(): void {
-		try {
-			const step = steps.next();
-			if (step.done === true) outcome = () => step.value;
-		} catch (error) {
-			outcome = () => {
-				throw error;
-			};
-		}
-	}
+	// The outcome replaces the steps, because a generator keeps its variables in memory even after its end.
+	let state: Steps<Result> | (() => Result) = steps;
 	return function* () {
 		for (;;) {
-			if (outcome === undefined) proceed();
-			if (outcome !== undefined) return outcome();
+			if (typeof state !== "function") state = outcomeOfStep(state) ?? state;
+			if (typeof state === "function") return state();
 			yield;
 		}
 	};
+}
+
+/** Runs one step. If it was the last, returns a function that returns the result or throws the error. */
+function outcomeOfStep<Result>(steps: Steps<Result>): (() => Result) | undefined {
+	try {
+		const step = steps.next();
+		return step.done === true ? () => step.value : undefined;
+	} catch (error) {
+		return () => {
+			throw error;
+		};
+	}
+}
+
+/** Number of items that are converted or merged between two pauses. */
+const itemsPerStep = 1_024;
+
+/** Works like `flatMap`. */
+export function* flatMapInSteps<Item, Made>(
+	items: readonly Item[],
+	make: (item: Item) => readonly Made[],
+): Steps<Made[]> {
+	const all: Made[] = [];
+	for (const [at, item] of items.entries()) {
+		for (const made of make(item)) all.push(made);
+		if ((at + 1) % itemsPerStep === 0) yield;
+	}
+	return all;
+}
+
+/** Returns texts in the order of `sort()`. */
+export function* sortedInSteps(texts: readonly string[]): Steps<string[]> {
+	if (texts.length <= itemsPerStep) return [...texts].sort();
+	const half = texts.length >> 1;
+	const left = yield* sortedInSteps(texts.slice(0, half));
+	const right = yield* sortedInSteps(texts.slice(half));
+	const merged: string[] = [];
+	let [l, r] = [0, 0];
+	while (l < left.length && r < right.length) {
+		merged.push(((left[l] as string) <= (right[r] as string) ? left[l++] : right[r++]) as string);
+		if (merged.length % itemsPerStep === 0) yield;
+	}
+	return merged.concat(left.slice(l), right.slice(r));
 }

@@ -1,4 +1,5 @@
-import { blake2b256 } from "../../lib/checksum/index.ts";
+import { blake2b256, blake2b256InSteps } from "../../lib/checksum/index.ts";
+import { type Steps, sharedSteps, withoutPause } from "../../lib/steps.ts";
 
 /** The parts of policies, roles and tokens that their hash covers. */
 interface HashedPolicy {
@@ -37,14 +38,29 @@ interface HashedToken extends HashedGrants {
  * same as Consul's.
  */
 export function policyHash(policy: HashedPolicy): Uint8Array {
-	const hash =
-		policyHashes.get(policy) ?? hashOf([policy.name, policy.description, policy.rules, ...policy.datacenters]);
-	policyHashes.set(policy, hash);
-	return hash;
+	return withoutPause(policyHashInSteps(policy));
+}
+
+/** Computes hashes in advance, so that `policyHash` returns immediately for these objects. */
+export function* hashPolicies(policies: readonly HashedPolicy[]): Steps<void> {
+	for (const [at, policy] of policies.entries()) {
+		if (at % policiesPerStep === policiesPerStep - 1) yield;
+		yield* policyHashInSteps(policy);
+	}
+}
+
+const policiesPerStep = 16;
+
+function policyHashInSteps(policy: HashedPolicy): Steps<Uint8Array> {
+	const steps =
+		policyHashes.get(policy) ??
+		sharedSteps(blake2b256InSteps(bytesOf([policy.name, policy.description, policy.rules, ...policy.datacenters])));
+	policyHashes.set(policy, steps);
+	return steps();
 }
 
 /** Rules can be long, and client agents ask for the policies of each token again and again. */
-const policyHashes = new WeakMap<HashedPolicy, Uint8Array>();
+const policyHashes = new WeakMap<HashedPolicy, () => Steps<Uint8Array>>();
 
 /** Works like `policyHash`, for a role. */
 export function roleHash(role: HashedRole): Uint8Array {
@@ -66,5 +82,9 @@ function identityTexts(grants: HashedGrants): readonly string[] {
 }
 
 function hashOf(texts: readonly string[]): Uint8Array {
-	return blake2b256(new TextEncoder().encode(texts.join("")));
+	return blake2b256(bytesOf(texts));
+}
+
+function bytesOf(texts: readonly string[]): Uint8Array {
+	return new TextEncoder().encode(texts.join(""));
 }

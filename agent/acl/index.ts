@@ -9,7 +9,7 @@ export {
 	isPolicyName,
 	isRoleName,
 } from "./builtin.ts";
-export { policyHash, roleHash, tokenHash } from "./content-hash.ts";
+export { hashPolicies, policyHash, roleHash, tokenHash } from "./content-hash.ts";
 export { type Explanation, explain, explainTree, type Overruled } from "./explain.ts";
 export { explainedNeeds, hasName, type NamedNeed, nameOfPermission, permissionNames } from "./explained.ts";
 export { type Granted, grantedPolicies } from "./granted-policies.ts";

@@ -1,4 +1,4 @@
-import type { Steps } from "../../lib/steps.ts";
+import { type Steps, sortedInSteps } from "../../lib/steps.ts";
 import type { Level, Rule } from "./rule.ts";
 
 /** All rules with the same kind of match and the same name, merged into one decision. */
@@ -33,7 +33,7 @@ export class RuleTable {
 			addByName(rule.match === "exact" ? exact : prefixes, rule);
 			if (++count % rulesPerStep === 0) yield;
 		}
-		const table = new RuleTable([...prefixes.keys()].sort());
+		const table = new RuleTable(yield* sortedInSteps([...prefixes.keys()]));
 		for (const name of table.#prefixes) {
 			// All shorter prefixes of this one are sorted before it.
 			table.#decisions.push(merged(prefixes.get(name) ?? [], table.longestPrefix(name)));

@@ -1,6 +1,7 @@
 import type { Clock } from "../../lib/env/index.ts";
 import type { Datacenters } from "./datacenters.ts";
 import type { CatalogEndpoints } from "./endpoints.ts";
+import { andThen } from "./guard/in-slices.ts";
 import { originOf } from "./origin.ts";
 import { instanceSelector } from "./select.ts";
 import type { Server } from "./server.ts";
@@ -23,7 +24,7 @@ export function catalogEndpoints(
 		services: (options) => server.read(options, (watchSet) => store.servicesInSlices(watchSet, options.nodeMeta)),
 		service: (name, options) => {
 			const select = instanceSelector(server.selections, options);
-			return server.read(options, (watchSet) => select(store.serviceInstances(name, watchSet)));
+			return server.read(options, (watchSet) => andThen(store.serviceInstancesInSlices(name, watchSet), select));
 		},
 		node: (name, options) => server.read(options, (watchSet) => store.nodeServices(name, watchSet)),
 	};

@@ -1,5 +1,6 @@
 import type { WatchSet } from "../state/index.ts";
 import type { HealthEndpoints } from "./endpoints.ts";
+import { andThen } from "./guard/in-slices.ts";
 import { instanceSelector } from "./select.ts";
 import type { Server } from "./server.ts";
 
@@ -7,6 +8,7 @@ import type { Server } from "./server.ts";
 export function healthEndpoints(server: Server): HealthEndpoints {
 	const { store, protection } = server;
 	const instancesOf = (name: string, watchSet: WatchSet | undefined) => {
+		if (!protection.isOn()) return store.serviceInstancesInSlices(name, watchSet);
 		const { index, value } = store.serviceInstances(name, watchSet);
 		return { index, value: protection.shown(name, value) };
 	};
@@ -16,11 +18,11 @@ export function healthEndpoints(server: Server): HealthEndpoints {
 			server.read(options, (watchSet) => store.serviceChecks(service, watchSet, options.nodeMeta)),
 		service: (name, options) => {
 			const select = instanceSelector(server.selections, options);
-			return server.read(options, (watchSet) => select(instancesOf(name, watchSet)));
+			return server.read(options, (watchSet) => andThen(instancesOf(name, watchSet), select));
 		},
 		serviceNow: (name, options) => {
 			const select = instanceSelector(server.selections, options);
-			return server.readNow(options, () => select(instancesOf(name, undefined)));
+			return server.readNow(options, () => andThen(instancesOf(name, undefined), select));
 		},
 		state: (status, options) =>
 			server.read(options, (watchSet) => store.checksInStateInSlices(status, watchSet, options.nodeMeta)),

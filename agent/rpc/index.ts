@@ -42,6 +42,7 @@ export type {
 	TxnResult,
 } from "../state/index.ts";
 export { sameContent, WatchSet } from "../state/index.ts";
+export { hashingPolicies } from "./acl/hashed-policies.ts";
 export { type AclSettings, type Claims, type ResetFile, type SelectorFilter, tokenElsewhere } from "./acl/index.ts";
 export type {
 	AclEndpoints,

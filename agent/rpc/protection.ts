@@ -34,12 +34,19 @@ export interface ProtectionOptions {
 export interface Protection {
 	/** Returns a service's instances as answers show them. The same instances give the same result. */
 	shown(name: string, instances: Instances): Instances;
+	/** Returns false if `shown` changes nothing. Otherwise it has to get the lists in the order of their changes. */
+	isOn(): boolean;
 	services(): readonly ProtectedService[];
 	close(): void;
 }
 
 /** Protects nothing. */
-export const noProtection: Protection = { shown: (_, instances) => instances, services: () => [], close: () => {} };
+export const noProtection: Protection = {
+	shown: (_, instances) => instances,
+	isOn: () => false,
+	services: () => [],
+	close: () => {},
+};
 
 interface Tracked {
 	/** The value of `share` that was used. */
@@ -61,6 +68,7 @@ interface Tracked {
 export function createProtection({ store, clock, share, onChange }: ProtectionOptions): Protection {
 	const tracked = new Map<string, Tracked>();
 	const changed = new Set<string>();
+	const isOn = () => share() !== 0 || tracked.size > 0;
 
 	function evaluate(name: string, instances: Instances): Instances {
 		const least = share();
@@ -111,7 +119,7 @@ export function createProtection({ store, clock, share, onChange }: ProtectionOp
 
 	// Each change has to be seen, also while no client asks, so that the time of each failure is known.
 	function note(name: string): void {
-		if (share() === 0 && tracked.size === 0) return;
+		if (!isOn()) return;
 		if (changed.size === 0) clock.after(0, evaluateSome);
 		changed.add(name);
 	}
@@ -128,7 +136,8 @@ export function createProtection({ store, clock, share, onChange }: ProtectionOp
 	store.observe({ restored: () => void noteAll() });
 	void noteAll();
 	return {
-		shown: (name, instances) => (share() === 0 && tracked.size === 0 ? instances : evaluate(foldCase(name), instances)),
+		shown: (name, instances) => (isOn() ? evaluate(foldCase(name), instances) : instances),
+		isOn,
 		services: () =>
 			[...tracked].flatMap(([service, { isProtected, lostMs }]) =>
 				isProtected ? [{ service, instances: lostMs.size }] : [],

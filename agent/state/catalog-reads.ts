@@ -1,6 +1,7 @@
 import { compositeKey, foldCase } from "./byte-order.ts";
 import type { CatalogTables } from "./catalog-tables.ts";
 import type { MaybeLater } from "./kv-views.ts";
+import { type InstanceTables, instanceOf, LongInstanceLists } from "./long-instance-lists.ts";
 import { Memo } from "./memo.ts";
 import { NodeList } from "./node-list.ts";
 import type { OrderedMap } from "./ordered-map.ts";
@@ -44,6 +45,8 @@ const noMeta: StringMap = Object.freeze({});
 export class CatalogReads {
 	readonly #tables: CatalogTables;
 	readonly #watches: Watches;
+	readonly #instanceTables: InstanceTables;
+	readonly #longLists: LongInstanceLists;
 	readonly #services = new ServiceLists();
 	readonly #nodes = new NodeList();
 	readonly #remembered = new Memo<unknown>(rememberedRecordsMax);
@@ -56,6 +59,8 @@ export class CatalogReads {
 	constructor(tables: CatalogTables, watches: Watches) {
 		this.#tables = tables;
 		this.#watches = watches;
+		this.#instanceTables = tables.instanceTables;
+		this.#longLists = new LongInstanceLists(this.#instanceTables, () => watches.pause());
 	}
 
 	nodes(watchSet?: WatchSet, meta: StringMap = noMeta): QueryResult<readonly NodeRecord[]> {
@@ -86,16 +91,36 @@ export class CatalogReads {
 
 	serviceInstances(name: string, watchSet?: WatchSet): QueryResult<readonly InstanceRecord[]> {
 		if (watchSet !== undefined) return this.#serviceInstances(name, watchSet);
-		// DNS reads the same services tens of thousands of times a second.
-		if (this.#latest.changes !== this.#watches.changes || this.#latest.results.size >= latestMax)
-			this.#latest = { changes: this.#watches.changes, results: new Map() };
-		const { results } = this.#latest;
+		const results = this.#latestResults();
 		let result = results.get(name);
 		if (result === undefined) {
 			result = this.#serviceInstances(name, undefined);
 			results.set(name, result);
 		}
 		return result;
+	}
+
+	/** Returns the same as `serviceInstances`. Many instances are read in slices. */
+	serviceInstancesInSlices(name: string, watchSet?: WatchSet): MaybeLater<QueryResult<readonly InstanceRecord[]>> {
+		const latest = watchSet === undefined ? this.#latestResults().get(name) : undefined;
+		if (latest !== undefined) return latest;
+		const index = this.#tables.serviceIndex(name);
+		const question = instancesKey(name);
+		if (index === undefined || this.#remembered.get(question, index) !== undefined || !this.#longLists.isLong(name))
+			return this.serviceInstances(name, watchSet);
+		watchSet?.add(this.#watches, "service", foldCase(name));
+		return this.#longLists.read(name, index).then((found) => {
+			if (found === undefined) return this.serviceInstancesInSlices(name, watchSet);
+			const isCurrent = this.#tables.serviceIndex(name) === index;
+			return isCurrent ? this.#list(question, index, () => found) : { index, value: Object.freeze(found) };
+		});
+	}
+
+	/** DNS reads the same services tens of thousands of times a second. */
+	#latestResults(): Map<string, QueryResult<readonly InstanceRecord[]>> {
+		if (this.#latest.changes !== this.#watches.changes || this.#latest.results.size >= latestMax)
+			this.#latest = { changes: this.#watches.changes, results: new Map() };
+		return this.#latest.results;
 	}
 
 	#serviceInstances(name: string, watchSet: WatchSet | undefined): QueryResult<readonly InstanceRecord[]> {
@@ -105,8 +130,8 @@ export class CatalogReads {
 			followAll(watchSet);
 			return { index: this.#absentServiceIndex(), value: nothing };
 		}
-		return this.#list(`instances ${foldCase(name)}`, index, () =>
-			this.#tables.instances(name).map((service) => this.#instance(service)),
+		return this.#list(instancesKey(name), index, () =>
+			this.#tables.instances(name).map((service) => instanceOf(this.#instanceTables, service)),
 		);
 	}
 
@@ -270,7 +295,7 @@ export class CatalogReads {
 	instancesByAddress(address: string, watchSet?: WatchSet): QueryResult<readonly InstanceRecord[]> {
 		this.#watchAll(watchSet);
 		return this.#list(`address ${address}`, this.#newestIndex(), () =>
-			this.#tables.instancesAt(address).map((service) => this.#instance(service)),
+			this.#tables.instancesAt(address).map((service) => instanceOf(this.#instanceTables, service)),
 		);
 	}
 
@@ -342,14 +367,6 @@ export class CatalogReads {
 		for (const table of ["nodes", "services", "checks"] as const) watchSet?.addTable(this.#watches, table);
 	}
 
-	#instance(service: ServiceRecord): InstanceRecord {
-		const node = this.#tables.node(service.node);
-		if (node === undefined) throw new Error(`invariant broken: service ${service.id} without its node ${service.node}`);
-		const ofNode = this.#tables.checksOfInstance(service.node, "");
-		const checks = ofNode.concat(this.#tables.checksOfInstance(service.node, service.id));
-		return Object.freeze({ node, service, checks: Object.freeze(checks) });
-	}
-
 	#checksOfService(name: string, meta: StringMap): CheckRecord[] {
 		return this.#tables
 			.instances(name)
@@ -417,6 +434,10 @@ export class CatalogReads {
 		this.#remembered.set(question, index, value, recordCount);
 		return { index: atLeastOne(index), value };
 	}
+}
+
+function instancesKey(name: string): string {
+	return `instances ${foldCase(name)}`;
 }
 
 function tagsKey(meta: StringMap): string {

@@ -2,6 +2,7 @@ import { compositeKey, foldCase } from "./byte-order.ts";
 import { deepFreeze } from "./freeze.ts";
 import type { Journal } from "./journal.ts";
 import { LastLists } from "./last-lists.ts";
+import type { InstanceTables } from "./long-instance-lists.ts";
 import { OrderedMap } from "./ordered-map.ts";
 import { RecentChanges } from "./recent-changes.ts";
 import type { CheckRecord, NodeRecord, ServiceRecord } from "./records.ts";
@@ -196,6 +197,10 @@ export class CatalogTables {
 	/** Returns the checks that have the service's name but belong to a node, ordered by node, then check ID. */
 	namedChecks(serviceName: string): CheckRecord[] {
 		return this.#namedChecks.prefixed(compositeKey(foldCase(serviceName)));
+	}
+
+	get instanceTables(): InstanceTables {
+		return { nodes: this.#nodes, instances: this.#instances, checks: this.#checksOfInstance };
 	}
 
 	/** All checks, keyed by node, then check ID. Clone the map to read it in slices. */

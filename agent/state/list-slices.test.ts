@@ -6,13 +6,13 @@ import { checkContent, serviceContent } from "./testing/records.ts";
 const [nodeCount, serviceCount, instanceCount, checksOfNode] = [100, 200, 1_500, 165];
 
 /** Returns a store with 1,500 instances and 18,000 checks, and runs its slices, with a change of the state in the first pause. */
-function filled() {
+function filled({ services = serviceCount, instances = instanceCount, checks = checksOfNode } = {}) {
 	const slices: (() => void)[] = [];
 	const store = new StateStore({ wakeSlices: (slice) => slices.push(slice), hashSecret: String });
 	let index = 0;
 	const register = (number: number, tag: string) => {
 		const id = `s${number}`;
-		const service = `service-${number % serviceCount}`;
+		const service = `service-${number % services}`;
 		store.register(++index, {
 			...{ node: `n${number % nodeCount}`, id: "", address: `10.0.0.${number % nodeCount}`, datacenter: "dc1" },
 			...{ taggedAddresses: null, meta: { rack: `r${number % 2}` }, skipNodeUpdate: false },
@@ -20,12 +20,12 @@ function filled() {
 			checks: [checkContent(id, { status: number % 50 === 0 ? "critical" : "passing", serviceId: id })],
 		});
 	};
-	for (let number = 0; number < instanceCount; number++) register(number, "v1");
+	for (let number = 0; number < instances; number++) register(number, "v1");
 	for (let node = 0; node < nodeCount; node++) {
 		store.register(++index, {
 			...{ node: `n${node}`, id: "", address: `10.0.0.${node}`, datacenter: "dc1", taggedAddresses: null },
 			...{ meta: { rack: `r${node % 2}` }, skipNodeUpdate: false },
-			checks: Array.from({ length: checksOfNode }, (_, number) => checkContent(`c${number}`, {})),
+			checks: Array.from({ length: checks }, (_, number) => checkContent(`c${number}`, {})),
 		});
 	}
 	async function finish<Value>(value: Value | Promise<Value>, whenPausing = () => {}): Promise<Value> {
@@ -103,4 +103,47 @@ it("finds the instances at an address after any change", () => {
 		const found = store.instancesByAddress(address).value.map(({ service }) => service.id);
 		expect(found).toEqual(expected(address));
 	}
+});
+
+const oneLongService = { services: 1, instances: 2_500, checks: 1 };
+
+it("reads a service with many instances as it was at the call, and does not remember an outdated list", async () => {
+	const [{ store, register, finish }, other] = [filled(oneLongService), filled(oneLongService)];
+	const before = other.store.serviceInstances("service-0");
+	const found = await finish(store.serviceInstancesInSlices("SERVICE-0"), () => register(2_499, "v2"));
+	expect(isDeepStrictEqual(found, before)).toBe(true);
+	other.register(2_499, "v2");
+	const now = await finish(store.serviceInstancesInSlices("service-0"));
+	expect(isDeepStrictEqual(now, other.store.serviceInstances("service-0"))).toBe(true);
+	expect(store.serviceInstancesInSlices("service-0")).toEqual({ index: now.index, value: now.value });
+});
+
+it("makes one list of such a service at a time, and gives no reader one from before its call", async () => {
+	const { store, slices, register, finish } = filled(oneLongService);
+	const reads = Array.from({ length: 20 }, (_, at) => {
+		register(at, "v2");
+		return store.serviceInstancesInSlices("service-0");
+	});
+	expect(slices).toHaveLength(1);
+	const [first, ...later] = await finish(Promise.all(reads));
+	const changed = ({ value }: (typeof later)[number]) =>
+		value.filter(({ service }) => service.tags?.[0] === "v2").length;
+	expect(first && changed(first)).toBe(1);
+	expect(later.map(changed)).toEqual(Array(19).fill(20));
+	expect(new Set(later.map(({ value }) => value)).size).toBe(1);
+});
+
+it("wakes a query that began to wait while such a service was read", async () => {
+	const { store, slices, register, finish } = filled(oneLongService);
+	const watchSet = new WatchSet();
+	const read = store.serviceInstancesInSlices("service-0", watchSet);
+	let isWoken = false;
+	watchSet.wait(() => {
+		isWoken = true;
+	});
+	await finish(read);
+	expect(isWoken).toBe(false);
+	register(7, "v2");
+	while (slices.length > 0) slices.shift()?.();
+	expect(isWoken).toBe(true);
 });

@@ -135,6 +135,11 @@ export class StateStore {
 		return this.#tables.reads.serviceInstances(name, watchSet);
 	}
 
+	/** Returns the same as `serviceInstances`. Many instances are read in slices, and the result is not older than the call. */
+	serviceInstancesInSlices(name: string, watchSet?: WatchSet): MaybeLater<QueryResult<readonly InstanceRecord[]>> {
+		return this.#tables.reads.serviceInstancesInSlices(name, watchSet);
+	}
+
 	/**
 	 * Returns the instances of every service, one list for each, ordered by the service's name. The index is the catalog's. The list of a
 	 * service that has not changed is the same object as before.

@@ -1,4 +1,8 @@
+import { type Steps, withoutPause } from "../steps.ts";
+
 const blockBytes = 128;
+/** Number of bytes that are hashed between two pauses, which takes about a millisecond. */
+const stepBytes = 32 * 1024;
 const resultBytes = 32;
 
 /** The initial state: the first 64 bits of the fractional parts of the square roots of 2 to 19, low word first (RFC 7693). */
@@ -27,6 +31,11 @@ const words = new Int32Array(32);
 
 /** Returns the BLAKE2b hash with 256 bits, without a key (RFC 7693). Node's own has always 512 bits, which is a different hash. */
 export function blake2b256(data: Uint8Array): Uint8Array {
+	return withoutPause(blake2b256InSteps(data));
+}
+
+/** Works like `blake2b256`. */
+export function* blake2b256InSteps(data: Uint8Array): Steps<Uint8Array> {
 	const hash = initial.slice();
 	// The parameters: length of the result, no key, no tree.
 	hash[0] = (hash[0] as number) ^ 0x01010000 ^ resultBytes;
@@ -40,6 +49,7 @@ export function blake2b256(data: Uint8Array): Uint8Array {
 		for (let at = 0; at < words.length; at++) words[at] = view.getInt32(at * 4, true);
 		position += part.length;
 		compress(hash, position, position >= data.length);
+		if (position % stepBytes === 0 && position < data.length) yield;
 	} while (position < data.length);
 	const result = new DataView(new ArrayBuffer(resultBytes));
 	for (let at = 0; at < resultBytes / 4; at++) result.setInt32(at * 4, hash[at] as number, true);

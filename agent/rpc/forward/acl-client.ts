@@ -1,4 +1,6 @@
-import { anonymousToken } from "../../acl/index.ts";
+import { inSlices } from "../../../lib/node/index.ts";
+import { flatMapInSteps } from "../../../lib/steps.ts";
+import { anonymousToken, hashPolicies } from "../../acl/index.ts";
 import type { AclEndpoints, AclExpandedToken, AclTokenInput } from "../acl-endpoints.ts";
 import { aclRole, aclToken } from "../wire/acl-structs.ts";
 import { methods } from "../wire/methods.ts";
@@ -77,8 +79,9 @@ function policyClient(caller: Caller): Pick<AclEndpoints, "policy" | "policies" 
 				take: ({ Policies }) => (Policies ?? []).map(policyRecord),
 			}),
 		async setPolicy(policy, options) {
-			const Policy = wirePolicy({ ...policy, createIndex: 0, modifyIndex: 0 });
-			return policyRecord(await command(caller, methods.policySet, { Policy }, options));
+			const record = { ...policy, createIndex: 0, modifyIndex: 0 };
+			await inSlices(hashPolicies([record]));
+			return policyRecord(await command(caller, methods.policySet, { Policy: wirePolicy(record) }, options));
 		},
 		async deletePolicy(id, options) {
 			await command(caller, methods.policyDelete, { PolicyID: id }, options);
@@ -164,7 +167,7 @@ function tokenClient(caller: Caller): Pick<AclEndpoints, TokenMethods> {
 					IncludeGlobal: filter.includeGlobal ?? true,
 				},
 				options,
-				take: ({ Tokens }) => (Tokens ?? []).map(tokenOf),
+				takeInSteps: ({ Tokens }) => flatMapInSteps(Tokens ?? [], (token) => [tokenOf(token)]),
 			}),
 		async setToken(token, isNew, options) {
 			const fields = { ACLToken: wireInput(token), Create: isNew };

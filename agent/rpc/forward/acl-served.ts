@@ -1,4 +1,5 @@
 import { DiscoError } from "../../../lib/errors.ts";
+import { hashingPolicies } from "../acl/hashed-policies.ts";
 import type { AclEndpoints, AclExpandedToken, AclToken, AclTokenInput } from "../acl-endpoints.ts";
 import type { Answer, Endpoints, ReadOptions } from "../endpoints.ts";
 import type { WireToken } from "../wire/acl-structs.ts";
@@ -27,8 +28,9 @@ const nanosecondsPerMs = 1e6;
 const hidden = "<hidden>";
 
 /** Returns the methods with which agents find the rights of tokens, and with which clients change tokens, policies and roles. */
-export function aclServed({ acl }: Endpoints, { datacenter }: { readonly datacenter: string }): ServedMethod[] {
-	if (acl === undefined) return [];
+export function aclServed(endpoints: Endpoints, { datacenter }: { readonly datacenter: string }): ServedMethod[] {
+	if (endpoints.acl === undefined) return [];
+	const acl = hashingPolicies(endpoints.acl);
 	return [
 		served(methods.aclBootstrap, async (argument) =>
 			wireToken(await acl.bootstrap(argument.BootstrapSecret, writeOptionsOf(argument)), false),

@@ -1,5 +1,6 @@
 import { setImmediate as nextTurn } from "node:timers/promises";
 import { encodeInParts } from "../../../lib/msgpack/index.ts";
+import { inSlices } from "../../../lib/node/index.ts";
 import type { Steps } from "../../../lib/steps.ts";
 import type { Answer, EndSignal, ReadOptions, WriteOptions } from "../endpoints.ts";
 import type { QueryMeta, QueryOptions } from "../wire/common.ts";
@@ -41,16 +42,18 @@ export interface Caller {
 type ReadArgument = QueryOptions & { readonly Datacenter: string };
 type WriteArgument = { readonly Token: string; readonly Datacenter: string };
 
-interface Question<Argument, Reply, Value> {
+type Question<Argument, Reply, Value> = Asked<Argument> &
+	({ readonly take: (reply: Reply) => Value } | { readonly takeInSteps: (reply: Reply) => Steps<Value> });
+
+interface Asked<Argument> {
 	readonly fields: Partial<Argument>;
 	readonly options: ReadOptions;
-	readonly take: (reply: Reply) => Value;
 	/** Given for lists, so that the same bytes result in the same object. It says what `take` does in addition to what the fields say. */
 	readonly remember?: string;
 }
 
 /**
- * Sends a read to a server; `take` extracts the value from the reply. If the answer is older than the options allow, the leader is
+ * Sends a read to a server; `take` extracts the value from the reply, or `takeInSteps` if that can take long. If the answer is older than the options allow, the leader is
  * asked instead, because Consul's servers leave this check to the caller.
  */
 export async function ask<Argument extends ReadArgument, Reply extends QueryMeta, Value>(
@@ -73,24 +76,32 @@ export function isTooOld(answer: unknown, maxStaleMs: number | undefined): boole
 async function askOnce<Argument extends ReadArgument, Reply extends QueryMeta, Value>(
 	caller: Caller,
 	method: Method<Argument, Reply>,
-	{ fields, options, take, remember }: Question<Argument, Reply, Value>,
+	asked: Question<Argument, Reply, Value>,
 ): Promise<Answer<Value>> {
-	const answerOf = (reply: Reply): Answer<Value> => ({
-		value: take(reply),
+	const { fields, options, remember } = asked;
+	const { memory } = caller;
+	if (remember === undefined || memory === undefined)
+		return inSlices(answerOf(asked, await askRaw(caller, method, fields, options)));
+	// Tokens with different rights get different answers. If they shared a place, each would replace the other's.
+	const question = JSON.stringify([method.name, remember, fields, options.token, options.filter]);
+	function* decoded(encoded: Uint8Array): Steps<Answer<Value>> {
+		return yield* answerOf(asked, yield* readReply(method.reply, encoded));
+	}
+	const reply = { readEncoded: (encoded: Uint8Array) => memory.answerTo(question, encoded, decoded(encoded)) };
+	return askRaw(caller, { ...method, reply }, fields, options);
+}
+
+function* answerOf<Argument, Reply extends QueryMeta, Value>(
+	question: Question<Argument, Reply, Value>,
+	reply: Reply,
+): Steps<Answer<Value>> {
+	return {
+		value: "take" in question ? question.take(reply) : yield* question.takeInSteps(reply),
 		index: Math.max(1, reply.Index),
 		knownLeader: reply.KnownLeader,
 		lastContactMs: reply.LastContact / nanosecondsPerMs,
 		...(reply.ResultsFilteredByACLs ? { filteredByAcls: true } : {}),
-	});
-	const { memory } = caller;
-	if (remember === undefined || memory === undefined) return answerOf(await askRaw(caller, method, fields, options));
-	// Tokens with different rights get different answers. If they shared a place, each would replace the other's.
-	const question = JSON.stringify([method.name, remember, fields, options.token, options.filter]);
-	function* decoded(encoded: Uint8Array): Steps<Answer<Value>> {
-		return answerOf(yield* readReply(method.reply, encoded));
-	}
-	const reply = { readEncoded: (encoded: Uint8Array) => memory.answerTo(question, encoded, decoded(encoded)) };
-	return askRaw(caller, { ...method, reply }, fields, options);
+	};
 }
 
 /** Like `ask`, for replies without the metadata that other answers to reads have. */

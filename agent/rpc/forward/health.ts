@@ -1,3 +1,4 @@
+import { flatMapInSteps } from "../../../lib/steps.ts";
 import type { CheckRecord, InstanceRecord } from "../../state/index.ts";
 import { type AnswerFilters, filtered } from "../answer-filters.ts";
 import type { Endpoints, HealthEndpoints } from "../endpoints.ts";
@@ -25,8 +26,8 @@ export function healthClient(caller: Caller): HealthEndpoints {
 				remember: options.passing === true ? "passing" : "",
 				fields: serviceFields(name, options),
 				options,
-				take: ({ Nodes }) => {
-					const all = (Nodes ?? []).flatMap(instanceRecord);
+				*takeInSteps({ Nodes }) {
+					const all = yield* flatMapInSteps(Nodes ?? [], instanceRecord);
 					// Consul's servers leave this to the agent, too.
 					return options.passing === true ? all.filter(isPassing) : all;
 				},

@@ -1,6 +1,7 @@
 import { DiscoError } from "../../../lib/errors.ts";
 import { compareUtf8 } from "../../../lib/json/index.ts";
 import { inSlices } from "../../../lib/node/index.ts";
+import { flatMapInSteps } from "../../../lib/steps.ts";
 import { passingInGroups } from "../../../lib/verdicts.ts";
 import type { InstanceRecord, NodeInfoRecord } from "../../state/index.ts";
 import { type AnswerFilters, filtered } from "../answer-filters.ts";
@@ -22,14 +23,16 @@ export function internalClient(caller: Caller): InternalEndpoints {
 				remember: "",
 				fields: {},
 				options,
-				take: ({ Nodes }) => byService((Nodes ?? []).flatMap(instanceRecord)),
+				*takeInSteps({ Nodes }) {
+					return byService(yield* flatMapInSteps(Nodes ?? [], instanceRecord));
+				},
 			}),
 		nodeDump: (options) =>
 			ask(caller, methods.nodeDump, {
 				remember: "",
 				fields: {},
 				options,
-				take: ({ Dump }) => (Dump ?? []).map(infoOf(options.datacenter)),
+				takeInSteps: ({ Dump }) => flatMapInSteps(Dump ?? [], (info) => [infoOf(options.datacenter)(info)]),
 			}),
 	};
 	return {

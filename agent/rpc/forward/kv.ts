@@ -1,4 +1,5 @@
 import { DiscoError } from "../../../lib/errors.ts";
+import { flatMapInSteps } from "../../../lib/steps.ts";
 import type { KvWrite } from "../../state/index.ts";
 import { type KvEntry, keyMsgpack, keyRecordOf } from "../../structs/index.ts";
 import type { Endpoints, KvEndpoints } from "../endpoints.ts";
@@ -38,7 +39,7 @@ export function kvClient(caller: Caller): KvEndpoints {
 				remember: "",
 				fields: { Key: prefix },
 				options,
-				take: ({ Entries }) => (Entries ?? []).map(keyRecordOf),
+				takeInSteps: ({ Entries }) => flatMapInSteps(Entries ?? [], (entry) => [keyRecordOf(entry)]),
 			}),
 		keys: (prefix, separator, options) =>
 			ask(caller, methods.kvListKeys, {

@@ -1,5 +1,6 @@
 import { DiscoError } from "../../../lib/errors.ts";
 import type { Infer } from "../../../lib/msgpack/index.ts";
+import { flatMapInSteps } from "../../../lib/steps.ts";
 import { contentOf, newRecord, queryMsgpack } from "../../structs/index.ts";
 import type { Endpoints, QueryEndpoints, QuerySource } from "../endpoints.ts";
 import { querySource } from "../wire/common.ts";
@@ -43,20 +44,22 @@ export function queryClient(caller: Caller): QueryEndpoints {
 				ask(caller, methods.queryExecute, {
 					fields: { QueryIDOrName: idOrName, Limit: source.limit ?? 0, ...wireSource(source, caller.datacenter) },
 					options,
-					take: ({ Service, Nodes, DNS, Datacenter, Failovers }) => ({
-						service: Service,
-						instances: (Nodes ?? []).flatMap(instanceRecord),
-						dnsTtl: DNS.TTL,
-						datacenter: Datacenter,
-						failovers: Failovers,
-					}),
+					*takeInSteps({ Service, Nodes, DNS, Datacenter, Failovers }) {
+						return {
+							service: Service,
+							instances: yield* flatMapInSteps(Nodes ?? [], instanceRecord),
+							dnsTtl: DNS.TTL,
+							datacenter: Datacenter,
+							failovers: Failovers,
+						};
+					},
 				}),
 			),
 		instances: (service, limit, options) =>
 			ask(caller, methods.queryExecuteRemote, {
 				fields: { Query: { ...queryMsgpack.zero, service }, Limit: limit },
 				options,
-				take: ({ Nodes }) => (Nodes ?? []).flatMap(instanceRecord),
+				takeInSteps: ({ Nodes }) => flatMapInSteps(Nodes ?? [], instanceRecord),
 			}),
 		explain: (idOrName, options) =>
 			foundOr(

@@ -12,6 +12,10 @@ const letters: ReadonlyMap<string, string> = new Map([
 	["\\", "\\\\"],
 ]);
 
+/** The characters that `quote` escapes, without and with `ascii`. */
+const notPlain = /["\\]|[^ \p{L}\p{M}\p{N}\p{P}\p{S}]/gu;
+const notPlainAscii = /["\\]|[^ -~]/gu;
+
 /** Returns whether Go considers the character printable: letters, marks, numbers, punctuation, symbols and the ASCII space. */
 export function isPrintable(character: string): boolean {
 	return character === " " || /^[\p{L}\p{M}\p{N}\p{P}\p{S}]$/u.test(character);
@@ -19,9 +23,10 @@ export function isPrintable(character: string): boolean {
 
 /** Returns the text as a Go literal in double quotes. With `ascii`, all characters beyond ASCII are escaped (`%+q`). */
 export function quote(text: string, ascii = false): string {
-	const parts = ['"'];
-	for (const character of text) parts.push(character === '"' ? '\\"' : escapeCharacter(character, ascii));
-	return `${parts.join("")}"`;
+	const escaped = text.replace(ascii ? notPlainAscii : notPlain, (character) =>
+		character === '"' ? '\\"' : escapeCharacter(character, ascii),
+	);
+	return `"${escaped}"`;
 }
 
 /** Returns a code point as a Go character literal; an invalid one becomes U+FFFD. */
