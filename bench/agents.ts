@@ -28,7 +28,7 @@ export const toolsFolder = join(
 export async function startAgent(
 	name: Agent["name"],
 	host: string,
-	{ managementToken = "", cores = "", threads = process.env["BENCH_FRONT_THREADS"] ?? "" } = {},
+	{ managementToken = "", cores = "", configFile = "", threads = process.env["BENCH_FRONT_THREADS"] ?? "" } = {},
 ): Promise<Agent> {
 	const folder = mkdtempSync(join(tmpdir(), `bench-${name}-`));
 	const options = [
@@ -42,6 +42,7 @@ export async function startAgent(
 		host,
 		"-log-level",
 		"error",
+		...(configFile === "" ? [] : ["-config-file", configFile]),
 		...(managementToken === "" ? [] : ["-hcl", aclSettings(managementToken)]),
 	];
 	const consul = existsSync(join(toolsFolder, "consul")) ? join(toolsFolder, "consul") : "consul";

@@ -3,21 +3,28 @@
  * `npm run bench:large-inputs`. disco has no front threads here, so that the small request waits for its main thread.
  */
 import { randomUUID } from "node:crypto";
-import { devNull } from "node:os";
+import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { devNull, tmpdir } from "node:os";
+import { join } from "node:path";
 import { execa } from "execa";
 import { type Agent, exchange, startAgent } from "./agents.ts";
 import { row } from "./cluster-processes.ts";
+import { instancePut, putAll } from "./fill.ts";
 import { slowestDuring } from "./slowest-beside.ts";
 
 const rounds = 7;
 const bodyBytes = 4 * 1024 * 1024 - 64;
 const managementToken = randomUUID();
+const folder = mkdtempSync(join(tmpdir(), "bench-config-"));
+const configFile = join(folder, "services.hcl");
 
 interface Input {
 	readonly path: string;
 	/** Returns the body of a PUT request. Without it, the request is a GET. */
 	readonly body?: (round: number) => string | Buffer;
 	readonly status: number;
+	/** Runs before each request, and is not measured. */
+	readonly prepare?: (agent: Agent, round: number) => Promise<void> | void;
 }
 
 const refusedBody = (body: string | Buffer): Input => ({ path: "catalog/register", body: () => body, status: 400 });
@@ -42,7 +49,23 @@ const inputs: Readonly<Record<string, Input>> = {
 		path: `health/node/long?filter=${encodeURIComponent('Output matches "(.?){500}[^a]"')}`,
 		status: 200,
 	},
+	"20,000 instances": { path: "health/service/web", status: 200, prepare: changeInstances },
+	"reload 1,000 services": { path: "agent/reload", body: () => "", status: 200, prepare: writeServices },
 };
+
+/** Registers the instances of one service in the first round, and changes one of them in the others. */
+function changeInstances({ host }: Agent, round: number): Promise<void> {
+	return putAll(host, round === 0 ? 20_000 : 1, (at) => {
+		const { path, body } = instancePut({ node: at % 1_000, service: "web", id: `web-${at}`, port: 8000 + round });
+		return { path: `${path}?token=${managementToken}`, body };
+	});
+}
+
+function writeServices(_: Agent, round: number): void {
+	const service = (at: number) => `services { name = "s${at}", port = ${8000 + round}, check { ttl = "1h" } }\n`;
+	const token = `acl { tokens { default = "${managementToken}" } }\n`;
+	writeFileSync(configFile, token + Array.from({ length: 1_000 }, (_, at) => service(at)).join(""));
+}
 
 /** Sends a request from a process of its own, so that it does not delay the probes. Fails if the status is not the expected one. */
 async function send({ host, name }: Agent, { path, status }: Input, body: string | Buffer | undefined): Promise<void> {
@@ -55,6 +78,7 @@ async function send({ host, name }: Agent, { path, status }: Input, body: string
 }
 
 async function slowestMs(agent: Agent, input: Input, round: number): Promise<number> {
+	await input.prepare?.(agent, round);
 	const body = input.body?.(round);
 	return (await slowestDuring(agent.host, () => send(agent, input, body))).slowestMs;
 }
@@ -69,8 +93,9 @@ async function registerLongOutputs({ host }: Agent): Promise<void> {
 
 const agents: Agent[] = [];
 try {
-	agents.push(await startAgent("disco", "127.31.7.1", { managementToken, threads: "0" }));
-	agents.push(await startAgent("consul", "127.31.7.2", { managementToken }));
+	writeFileSync(configFile, "", { mode: 0o600 });
+	agents.push(await startAgent("disco", "127.31.7.1", { managementToken, configFile, threads: "0" }));
+	agents.push(await startAgent("consul", "127.31.7.2", { managementToken, configFile }));
 	for (const agent of agents) await registerLongOutputs(agent);
 	for (const [label, input] of Object.entries(inputs)) {
 		const times: [number[], number[]] = [[], []];
@@ -80,4 +105,5 @@ try {
 	}
 } finally {
 	for (const agent of agents) await agent.close();
+	rmSync(folder, { recursive: true });
 }

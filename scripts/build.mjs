@@ -21,6 +21,7 @@ const threads = {
 	disco: {
 		"disco.front-thread": "agent/http/front/thread.ts",
 		"disco.dns-thread": "agent/dns/thread.ts",
+		"disco.config-thread": "agent/config/thread.ts",
 		"disco.syntax-thread": "agent/http/syntax/thread.ts",
 	},
 	"disco-template": { "disco-template.handlebars-thread": "template/handlebars/thread.ts" },

@@ -1,5 +1,5 @@
 import { expect, it } from "vitest";
-import { policyHash, roleHash, tokenHash } from "./content-hash.ts";
+import { hashPolicies, policyHash, roleHash, tokenHash } from "./content-hash.ts";
 
 const none = { policies: [], serviceIdentities: [], nodeIdentities: [], templatedPolicies: [] };
 const base64 = (hash: Uint8Array) => Buffer.from(hash).toString("base64");
@@ -25,4 +25,11 @@ it("hashes policies, roles and tokens like Consul", () => {
 		serviceIdentities: [{ service: "web", datacenters: [] }],
 	};
 	expect(base64(tokenHash(token))).toBe("qPWBvX5D9XzNmP64//W64OvIHnXExu2tGayMcdDwb0g=");
+});
+
+it("hashes a long policy with pauses, and only once", () => {
+	const policy = { name: "long", description: "", rules: "# a comment\n".repeat(20_000), datacenters: [] };
+	expect([...hashPolicies([policy])].length).toBeGreaterThan(0);
+	expect([...hashPolicies([policy])]).toEqual([]);
+	expect(policyHash(policy)).toEqual(policyHash({ ...policy }));
 });

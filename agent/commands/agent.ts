@@ -3,7 +3,7 @@ import { errorCode, errorMessage } from "../../lib/errors.ts";
 import { parseFlags } from "../../lib/flags.ts";
 import { createLogger, type Logger } from "../../lib/log/index.ts";
 import { nodeClock, tellSystemdReady } from "../../lib/node/index.ts";
-import { agentFlags, loadAgentConfig, type RuntimeConfig } from "../config/index.ts";
+import { agentFlags, loadAgentConfig, loadAgentConfigAside, type RuntimeConfig } from "../config/index.ts";
 import { banner, catchSignals, type RunningAgent, startAgent, untilEnded } from "../runtime/index.ts";
 import { type Command, type CommandIo, helpText } from "./command.ts";
 import { watchConfig } from "./config-watch.ts";
@@ -62,7 +62,7 @@ export async function runAgent(
 	const signals = catchSignals();
 	const running = await startAgent(config, {
 		logger,
-		reloadConfig: () => loadAgentConfig(args, host) ?? config,
+		reloadConfig: async () => (await loadAgentConfigAside(args, host, watched.bytes())) ?? config,
 		stopping: signals.first.then(() => undefined),
 		onIdentity: (nodeId) => say(banner(config, nodeId)),
 	}).catch((error: unknown) => {

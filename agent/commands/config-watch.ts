@@ -1,4 +1,4 @@
-import { readdirSync, statSync } from "node:fs";
+import { type BigIntStats, readdirSync, statSync } from "node:fs";
 import { join } from "node:path";
 
 /**
@@ -15,6 +15,8 @@ export interface ConfigWatch {
 	 */
 	start(changed: () => void): void;
 	stop(): void;
+	/** Returns the total size of the files. */
+	bytes(): number;
 }
 
 export function watchConfig(paths: readonly string[]): ConfigWatch {
@@ -35,6 +37,7 @@ export function watchConfig(paths: readonly string[]): ConfigWatch {
 			timer.unref();
 		},
 		stop: () => clearInterval(timer),
+		bytes: () => paths.flatMap(filesOf).reduce((sum, file) => sum + Number(statOf(file)?.size ?? 0), 0),
 	};
 }
 
@@ -54,10 +57,14 @@ function filesOf(path: string): readonly string[] {
 }
 
 function stateOf(file: string): string {
+	const found = statOf(file);
+	return found === undefined ? "gone" : `${found.mtimeNs} ${found.size} ${found.ino}`;
+}
+
+function statOf(file: string): BigIntStats | undefined {
 	try {
-		const { mtimeNs, size, ino } = statSync(file, { bigint: true });
-		return `${mtimeNs} ${size} ${ino}`;
+		return statSync(file, { bigint: true });
 	} catch {
-		return "gone";
+		return undefined;
 	}
 }

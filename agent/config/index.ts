@@ -8,6 +8,7 @@ export type { GossipConfig } from "./gossip.ts";
 export type { HttpSettings } from "./http.ts";
 export type { CheckDefinition, Fragment, ServiceDefinition } from "./keys.ts";
 export { defaultHistoryRules } from "./kv-history.ts";
+export { loadAgentConfigAside } from "./load-aside.ts";
 export type { HostFacts } from "./load-config.ts";
 export { loadAgentConfig, validateFragments } from "./load-config.ts";
 export type { AuditFileConfig, JoinConfig, ListenConfig, RuntimeConfig, TelemetryConfig } from "./runtime-config.ts";

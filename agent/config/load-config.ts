@@ -221,7 +221,7 @@ function autoEncryptConfig(given: Fragment, warn: (text: string) => void): Runti
 	return undefined;
 }
 
-function deepFreeze<Value>(value: Value): Value {
+export function deepFreeze<Value>(value: Value): Value {
 	if (typeof value === "object" && value !== null && !Object.isFrozen(value)) {
 		Object.freeze(value);
 		for (const member of Object.values(value)) deepFreeze(member);

@@ -34,7 +34,7 @@ export interface RunningLocalAgent extends LocalAgent {
 	 * Removes the services and checks from configuration files that are not in `keep`; with `api`, also those that were registered over the
 	 * API. Used by reloads.
 	 */
-	dropOthers(keep: KeptRegistrations, api: boolean): Promise<void>;
+	dropOthers(keep: KeptRegistrations, api: boolean, pause?: Pause): Promise<void>;
 	/** Returns the number of registrations that have a file, or undefined while some of the files are being written or removed. */
 	storedCount(): number | undefined;
 	/** Writes the files of all registrations again, because somebody deleted them. */
@@ -77,7 +77,7 @@ export async function createLocalAgent(options: LocalAgentOptions): Promise<Runn
 		onChange: table.onChange,
 		reportCheck: health.report,
 		compare: sync.compare,
-		dropOthers: (keep, api) => dropOthers(table, registrations, keep, api),
+		dropOthers: (keep, api, pause) => dropOthers(table, registrations, keep, { api, pause }),
 		storedCount() {
 			if (store.isChanging()) return undefined;
 			return [...table.services.values(), ...table.checks.values()].filter(({ source }) => source === "api").length;
@@ -100,19 +100,27 @@ export async function createLocalAgent(options: LocalAgentOptions): Promise<Runn
 	};
 }
 
+/** Is called between changes, and may let other work have its turn. */
+type Pause = () => Promise<void> | undefined;
+
 async function dropOthers(
 	table: RegistrationTable,
 	registrations: Registrations,
 	keep: KeptRegistrations,
-	api: boolean,
+	{ api, pause }: { readonly api: boolean; readonly pause: Pause | undefined },
 ): Promise<void> {
 	const isDropped = ({ source }: { readonly source: string }) => source === "file" || api;
 	for (const [id, service] of [...table.services]) {
-		if (!keep.serviceIds.has(id) && isDropped(service)) await registrations.deregisterService(id);
+		if (keep.serviceIds.has(id) || !isDropped(service)) continue;
+		await pause?.();
+		// A client may have replaced or removed the service meanwhile.
+		const now = table.services.get(id);
+		if (now !== undefined && isDropped(now)) await registrations.deregisterService(id);
 	}
 	for (const [id, check] of [...table.checks]) {
 		// The check may have been removed with its service.
 		if (!table.checks.has(id) || keep.checkIds.has(id) || keep.serviceIds.has(check.current.serviceId)) continue;
-		if (isDropped(check)) await registrations.deregisterCheck(id);
+		if (isDropped(table.checks.get(id) ?? check)) await registrations.deregisterCheck(id);
+		await pause?.();
 	}
 }

@@ -1,4 +1,6 @@
 import type { Logger } from "../../lib/log/index.ts";
+import { inSlices } from "../../lib/node/index.ts";
+import { type Steps, withoutPause } from "../../lib/steps.ts";
 import { openKeyWarnings } from "../../lib/tls/index.ts";
 import type { RuntimeConfig } from "../config/index.ts";
 import type { HttpTls } from "../http/index.ts";
@@ -37,36 +39,40 @@ export interface ActiveConfig {
  */
 export function createActiveConfig(
 	first: RuntimeConfig,
-	readAgain: (() => RuntimeConfig) | undefined,
+	readAgain: (() => Promise<RuntimeConfig>) | undefined,
 	logger: Logger,
 ): ActiveConfig {
 	// A reload does not switch on commands in checks.
-	const load = (config: RuntimeConfig): LoadedConfig => ({
-		config,
-		definitions: parseDefinitions(config, first.scriptChecks.file),
-		httpTls: httpTls(config),
-	});
-	let current = load(first);
+	function* load(config: RuntimeConfig): Steps<LoadedConfig> {
+		return { config, definitions: yield* parseDefinitions(config, first.scriptChecks.file), httpTls: httpTls(config) };
+	}
+	let current = withoutPause(load(first));
 	warn(current, logger);
 	const parts: PrepareReload[] = [];
 	let allowReloads: () => void = () => {};
-	const areReloadsAllowed = new Promise<void>((resolve) => {
+	// Reloads take turns, so that an older configuration never replaces a newer one.
+	let turn = new Promise<void>((resolve) => {
 		allowReloads = resolve;
 	});
+	async function reloadNow(): Promise<void> {
+		if (readAgain === undefined) return;
+		const next = await inSlices(load(await readAgain()));
+		const changes = parts.map((prepare) => prepare(next));
+		for (const change of changes) await change();
+		current = next;
+		logger.setLevel(next.config.log.level, next.config.log.ofModules);
+		warn(next, logger);
+		logger.info("configuration reloaded");
+	}
 	return {
 		current: () => current,
 		onReload: (prepare) => void parts.push(prepare),
 		allowReloads,
-		async reload() {
-			await areReloadsAllowed;
-			if (readAgain === undefined) return;
-			const next = load(readAgain());
-			const changes = parts.map((prepare) => prepare(next));
-			for (const change of changes) await change();
-			current = next;
-			logger.setLevel(next.config.log.level, next.config.log.ofModules);
-			warn(next, logger);
-			logger.info("configuration reloaded");
+		reload() {
+			const reloaded = turn.then(reloadNow);
+			// The caller gets the error.
+			turn = reloaded.catch(() => undefined);
+			return reloaded;
 		},
 	};
 }

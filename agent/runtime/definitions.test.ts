@@ -1,5 +1,6 @@
 import { expect, it } from "vitest";
 import { DiscoError } from "../../lib/errors.ts";
+import { withoutPause } from "../../lib/steps.ts";
 import { loadAgentConfig } from "../config/index.ts";
 import type { RunningLocalAgent } from "../local/index.ts";
 import { parseServiceRegistration } from "../registration/index.ts";
@@ -8,7 +9,7 @@ import { applyDefinitions, type Definitions, parseDefinitions } from "./definiti
 function definitions(hcl: string): Definitions {
 	const config = loadAgentConfig(["-dev", "-hcl", hcl], { hostName: "machine", env: {}, addresses: [] });
 	if (config === undefined) throw new Error("help was asked for");
-	return parseDefinitions(config, config.scriptChecks.file);
+	return withoutPause(parseDefinitions(config, config.scriptChecks.file));
 }
 
 it("reads a service from a file like the same service in a request", () => {

@@ -1,4 +1,6 @@
+import { setImmediate as nextTurn } from "node:timers/promises";
 import { DiscoError } from "../../lib/errors.ts";
+import { type Steps, withoutPause } from "../../lib/steps.ts";
 import { checkFieldsOf, type RuntimeConfig, serviceFieldsOf } from "../config/index.ts";
 import type { RunningLocalAgent } from "../local/index.ts";
 import {
@@ -11,6 +13,9 @@ import {
 } from "../registration/index.ts";
 import { type ConfiguredWatch, parseConfiguredWatch } from "../watch/index.ts";
 
+/** Number of changes that a reload makes between two pauses. */
+const changesPerSlice = 32;
+
 /** The services, checks and watches that are defined in the configuration. */
 export interface Definitions {
 	readonly services: readonly ServiceRegistration[];
@@ -22,19 +27,22 @@ export interface Definitions {
  * Returns the complete services and checks of the configuration. `scriptChecks` says whether they may run commands. Fails with the codes of
  * registrations; the text names the definition.
  */
-export function parseDefinitions(config: RuntimeConfig, scriptChecks: boolean): Definitions {
+export function* parseDefinitions(config: RuntimeConfig, scriptChecks: boolean): Steps<Definitions> {
 	const rules: RegistrationRules = { source: "file", lenient: true, scriptChecks };
-	return {
-		services: config.services.map((definition) =>
-			named(definition, "service", () => registrationOf(serviceFieldsOf(definition), rules)),
-		),
-		checks: config.checks.map((definition) => {
-			const plan = named(definition, "check", () => standaloneCheck(checkFieldsOf(definition), rules));
-			named(definition, "check", () => refuseScripts(plan, rules));
-			return { plan, token: definition.token ?? "" };
-		}),
-		watches: config.watches.map((watch, position) => parseConfiguredWatch(watch, `watches[${position}]`)),
-	};
+	const services: ServiceRegistration[] = [];
+	for (const definition of config.services) {
+		services.push(named(definition, "service", () => registrationOf(serviceFieldsOf(definition), rules)));
+		yield;
+	}
+	const checks: Definitions["checks"][number][] = [];
+	for (const definition of config.checks) {
+		const plan = named(definition, "check", () => standaloneCheck(checkFieldsOf(definition), rules));
+		named(definition, "check", () => refuseScripts(plan, rules));
+		checks.push({ plan, token: definition.token ?? "" });
+		yield;
+	}
+	const watches = config.watches.map((watch, position) => parseConfiguredWatch(watch, `watches[${position}]`));
+	return { services, checks, watches };
 }
 
 /**
@@ -42,7 +50,7 @@ export function parseDefinitions(config: RuntimeConfig, scriptChecks: boolean): 
  * another file may allow them.
  */
 export function checkDefinitions(config: RuntimeConfig): void {
-	parseDefinitions(config, true);
+	withoutPause(parseDefinitions(config, true));
 }
 
 /**
@@ -54,19 +62,24 @@ export async function applyDefinitions(
 	definitions: Definitions,
 	reload?: { readonly dropApi: boolean },
 ): Promise<void> {
+	let count = 0;
+	// A start does not pause, because anti-entropy would remove the services that are still missing from the catalog.
+	const pause = () => (reload !== undefined && ++count % changesPerSlice === 0 ? nextTurn() : undefined);
 	if (reload !== undefined) {
 		const keep = {
 			serviceIds: new Set(definitions.services.map(({ service }) => service.id || service.service)),
 			checkIds: new Set(definitions.checks.map(({ plan }) => plan.content.checkId)),
 		};
-		await local.dropOthers(keep, reload.dropApi);
+		await local.dropOthers(keep, reload.dropApi, pause);
 	}
 	for (const { service, checks, token } of definitions.services) {
 		const options = { token, replaceExistingChecks: true, source: "file" } as const;
 		await local.registerService(service, checks, options).catch(nameDefinition("service", service.service));
+		await pause();
 	}
 	for (const { plan, token } of definitions.checks) {
 		await local.registerCheck(plan, { token, source: "file" }).catch(nameDefinition("check", plan.content.name));
+		await pause();
 	}
 }
 

@@ -47,7 +47,7 @@ const renewedWithinMs = 60_000;
 export interface AgentParts {
 	readonly logger: Logger;
 	/** Reads the configuration again. Undefined if there is nothing to read; a reload then changes nothing. */
-	readonly reloadConfig?: () => RuntimeConfig;
+	readonly reloadConfig?: () => Promise<RuntimeConfig>;
 	/** Shown in the web UI of `disco dev`. */
 	readonly devStatus?: () => unknown;
 	/** Resolves if the agent has to stop. A start that waits for etcd then fails with `LOG_CLOSED`. */

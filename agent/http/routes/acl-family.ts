@@ -1,6 +1,6 @@
 import { DiscoError } from "../../../lib/errors.ts";
 import { isAclOff } from "../../rpc/guard/index.ts";
-import { type AclEndpoints, hashingPolicies } from "../../rpc/index.ts";
+import type { AclEndpoints } from "../../rpc/index.ts";
 import { badRequest } from "../handler/failures.ts";
 import type { ApiRequest, Context, Operation } from "../handler/route.ts";
 
@@ -19,7 +19,7 @@ export function aclOperation(
 	return {
 		permission: "guarded",
 		asks: [methods].flat().map((method) => `acl.${method}` as const),
-		handle: (request, context) => handle(request, context, hashingPolicies(aclOf(context))),
+		handle: (request, context) => handle(request, context, aclOf(context)),
 		...(body === undefined ? {} : { body }),
 	};
 }

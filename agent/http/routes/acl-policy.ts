@@ -1,4 +1,4 @@
-import type { AclEndpoints, AclReference } from "../../rpc/index.ts";
+import { type AclEndpoints, type AclReference, hashingPolicies } from "../../rpc/index.ts";
 import { indexHeaders } from "../handler/answer-headers.ts";
 import { decodeBodyOr, jsonBody } from "../handler/body.ts";
 import { badRequest } from "../handler/failures.ts";
@@ -49,12 +49,12 @@ export const aclPolicyRoutes: readonly Route[] = [
 const encodePolicy = elementOf(listedPolicyJson);
 
 async function list(request: ApiRequest, _: Context, acl: AclEndpoints): Promise<Reply> {
-	const answer = await acl.policies(readOptions(request));
+	const answer = await hashingPolicies(acl).policies(readOptions(request));
 	return jsonList(answer.value, encodePolicy, { headers: indexHeaders(answer) });
 }
 
 async function read(request: ApiRequest, acl: AclEndpoints, reference: AclReference): Promise<Reply> {
-	const answer = await acl.policy(reference, readOptions(request));
+	const answer = await hashingPolicies(acl).policy(reference, readOptions(request));
 	if (answer.value === undefined) throw aclNotFound();
 	return json(policyJson(answer.value), indexHeaders(answer));
 }
@@ -64,7 +64,7 @@ async function set(request: ApiRequest, _: Context, acl: AclEndpoints): Promise<
 	const { item: id } = request;
 	if (id === "" && (fields.ID ?? "") !== "") throw badRequest("Cannot specify the ID when creating a new policy");
 	if ((fields.ID ?? "") !== "" && fields.ID !== id) throw badRequest("Policy ID in URL and payload do not match");
-	return json(policyJson(await acl.setPolicy(policyOf(fields, id), writeOptions(request))));
+	return json(policyJson(await hashingPolicies(acl).setPolicy(policyOf(fields, id), writeOptions(request))));
 }
 
 async function remove(request: ApiRequest, _: Context, acl: AclEndpoints): Promise<Reply> {

@@ -1,4 +1,4 @@
-import type { AclEndpoints, AclTokenFilter } from "../../rpc/index.ts";
+import { type AclEndpoints, type AclTokenFilter, hashingPolicies } from "../../rpc/index.ts";
 import { indexHeaders } from "../handler/answer-headers.ts";
 import { decodeBodyOr, jsonBody } from "../handler/body.ts";
 import { badRequest } from "../handler/failures.ts";
@@ -82,7 +82,7 @@ function filterOf(query: Query): AclTokenFilter {
 async function read(request: ApiRequest, { config }: Context, acl: AclEndpoints): Promise<Reply> {
 	const id = requiredItem(request, "token ID");
 	if (request.query.has("expanded")) {
-		const answer = await acl.expandedToken(id, readOptions(request));
+		const answer = await hashingPolicies(acl).expandedToken(id, readOptions(request));
 		if (answer.value === undefined) throw aclNotFound();
 		return json(expandedTokenJson(answer.value, config.nodeName), indexHeaders(answer));
 	}

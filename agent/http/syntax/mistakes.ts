@@ -1,6 +1,5 @@
-import { existsSync } from "node:fs";
-import { Worker } from "node:worker_threads";
 import { DiscoError } from "../../../lib/errors.ts";
+import { answerOfThread, threadProgram } from "../../../lib/node/one-answer-thread.ts";
 import type { Mistake, Syntax } from "../../../lib/syntax/index.ts";
 import type { CheckedText } from "./thread.ts";
 
@@ -8,10 +7,6 @@ import type { CheckedText } from "./thread.ts";
 const shortMax = 8 * 1024;
 const waitingMax = 16;
 const heapMiB = 256;
-
-/** The built program of the thread, next to the agent's. When the sources run, it is in dist/. */
-const fileName = "disco.syntax-thread.mjs";
-const program = new URL(import.meta.url.endsWith(".ts") ? `../../../dist/${fileName}` : fileName, import.meta.url);
 
 let waiting = 0;
 let latest: Promise<unknown> = Promise.resolve();
@@ -21,7 +16,8 @@ let latest: Promise<unknown> = Promise.resolve();
  * so that they use only one core. Fails with `SERVER_OVERLOADED` if too many are waiting.
  */
 export async function findMistakeAside(text: string, syntax: Syntax): Promise<Mistake | undefined> {
-	if (text.length <= shortMax || !existsSync(program)) {
+	const program = text.length > shortMax ? threadProgram("disco.syntax-thread.mjs") : undefined;
+	if (program === undefined) {
 		const { findMistake } = await import("../../../lib/syntax/index.ts");
 		return findMistake(text, syntax);
 	}
@@ -31,20 +27,13 @@ export async function findMistakeAside(text: string, syntax: Syntax): Promise<Mi
 		});
 	}
 	waiting++;
-	const checking = latest.then(() => inThread({ text, syntax }));
+	const workerData: CheckedText = { text, syntax };
+	const options = { workerData, resourceLimits: { maxOldGenerationSizeMb: heapMiB } };
+	const checking = latest.then(() => answerOfThread<Mistake | undefined>(program, options));
 	latest = checking.catch(() => undefined);
 	try {
 		return await checking;
 	} finally {
 		waiting--;
 	}
-}
-
-function inThread(workerData: CheckedText): Promise<Mistake | undefined> {
-	return new Promise((resolve, reject) => {
-		const worker = new Worker(program, { workerData, resourceLimits: { maxOldGenerationSizeMb: heapMiB } });
-		worker.on("message", resolve);
-		worker.on("error", reject);
-		worker.on("exit", () => reject(new Error("the thread that checks the text has ended without a result")));
-	});
 }

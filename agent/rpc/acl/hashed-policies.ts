@@ -11,10 +11,11 @@ async function withHashes<Value>(value: Promise<Value>, policiesOf: (value: Valu
 	return resolved;
 }
 
-/** Returns the same endpoints for callers that show the hashes of policies. */
-export function hashingPolicies(acl: AclEndpoints): AclEndpoints {
+/** Returns the endpoints whose answers contain policies, for callers that show their hashes. */
+export function hashingPolicies(
+	acl: AclEndpoints,
+): Pick<AclEndpoints, "policy" | "policies" | "setPolicy" | "expandedToken"> {
 	return {
-		...acl,
 		policy: (...call) => withHashes(acl.policy(...call), ({ value }) => (value === undefined ? [] : [value])),
 		policies: (...call) => withHashes(acl.policies(...call), ({ value }) => value),
 		setPolicy: (...call) => withHashes(acl.setPolicy(...call), (policy) => [policy]),

@@ -30,7 +30,7 @@ const hidden = "<hidden>";
 /** Returns the methods with which agents find the rights of tokens, and with which clients change tokens, policies and roles. */
 export function aclServed(endpoints: Endpoints, { datacenter }: { readonly datacenter: string }): ServedMethod[] {
 	if (endpoints.acl === undefined) return [];
-	const acl = hashingPolicies(endpoints.acl);
+	const acl = { ...endpoints.acl, ...hashingPolicies(endpoints.acl) };
 	return [
 		served(methods.aclBootstrap, async (argument) =>
 			wireToken(await acl.bootstrap(argument.BootstrapSecret, writeOptionsOf(argument)), false),

@@ -7,7 +7,7 @@ const isExpected = withCode("TEMPLATE_PARSE", "TEMPLATE_EXECUTE");
 
 /** Go templates: a template that is printed and parsed again must be the same. */
 export const target: Target = {
-	bytesMax: 16 * 1024,
+	bytesMax: 64 * 1024,
 	samples: () => [...recorded("template/gotext", "template").slice(0, 600), ...filesIn("examples", /\.ctmpl$/)],
 	run(input, nextPass) {
 		const text = input.toString();

@@ -1,0 +1,26 @@
+import { parentPort, workerData } from "node:worker_threads";
+import { DiscoError } from "../../lib/errors.ts";
+import { type HostFacts, loadAgentConfig } from "./load-config.ts";
+import type { RuntimeConfig } from "./runtime-config.ts";
+
+/** The arguments of `loadAgentConfig`. */
+export interface LoadQuestion {
+	readonly args: readonly string[];
+	readonly host: HostFacts;
+}
+
+/** An error is sent as its fields, because a copy of it would lose its code. */
+export type LoadAnswer =
+	| { readonly config: RuntimeConfig | undefined }
+	| { readonly code: string; readonly message: string };
+
+function answer({ args, host }: LoadQuestion): LoadAnswer {
+	try {
+		return { config: loadAgentConfig(args, host) };
+	} catch (error) {
+		if (!(error instanceof DiscoError)) throw error;
+		return { code: error.code, message: error.message };
+	}
+}
+
+parentPort?.postMessage(answer(workerData as LoadQuestion));
