@@ -50,7 +50,7 @@ const inputs: Readonly<Record<string, Input>> = {
 		status: 200,
 	},
 	"20,000 instances": { path: "health/service/web", status: 200, prepare: changeInstances },
-	"reload 1,000 services": { path: "agent/reload", body: () => "", status: 200, prepare: writeServices },
+	"a large reload": { path: "agent/reload", body: () => "", status: 200, prepare: writeServices },
 };
 
 /** Registers the instances of one service in the first round, and changes one of them in the others. */

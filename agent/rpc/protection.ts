@@ -148,7 +148,12 @@ export function createProtection({ store, clock, share, onChange }: ProtectionOp
 
 /** Returns whether an answer contains instances only because of `protect`. */
 export function hasProtected(instances: Instances): boolean {
-	return instances.some(({ checks }) => checks.some(({ output }) => output.startsWith(mark)));
+	// Loops with an index are several times faster than `some` for frozen arrays.
+	for (let at = 0; at < instances.length; at++) {
+		const { checks } = instances[at] as InstanceRecord;
+		for (let each = 0; each < checks.length; each++) if (checks[each]?.output.startsWith(mark) === true) return true;
+	}
+	return false;
 }
 
 function keyOf({ node, service }: InstanceRecord): string {

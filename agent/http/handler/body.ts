@@ -4,8 +4,8 @@ import { type Steps, withoutPause } from "../../../lib/steps.ts";
 import { decodeText, utf16Order } from "../../../lib/text/index.ts";
 import type { ApiRequest } from "./route.ts";
 
-/** Number of bytes that are converted to text between two pauses. */
-const stepBytes = 256 * 1024;
+/** Number of bytes that are converted to text between two pauses. If they are not UTF-8, this takes a few milliseconds. */
+const stepBytes = 64 * 1024;
 
 /**
  * Converts a body to text. It may also come from a file that was saved in UTF-16. Bytes that are not UTF-8 become U+FFFD, as in Consul.
