@@ -30,6 +30,14 @@ describe("texts as bytes", () => {
 		);
 	});
 
+	it("keep valid text next to a byte that is not UTF-8", () => {
+		fc.assert(
+			fc.property(text, (value) => {
+				expect(textOfBytes(Buffer.concat([Buffer.from(value), Buffer.of(0xff)]))).toBe(`${value}\udcff`);
+			}),
+		);
+	});
+
 	it("can be split anywhere and joined again", () => {
 		fc.assert(
 			fc.property(text, fc.nat(20), (value, at) => {

@@ -67,30 +67,37 @@ export function textOfBytes(bytes: Uint8Array): string {
 }
 
 function escapedText(bytes: Uint8Array): string {
-	const parts: string[] = [];
+	// Buffer keeps lone surrogates, unlike TextDecoder.
+	const units = Buffer.allocUnsafe(2 * bytes.length);
+	let end = 0;
+	const put = (unit: number) => {
+		units[end++] = unit;
+		units[end++] = unit >> 8;
+	};
 	for (let at = 0; at < bytes.length; ) {
-		const [code, size] = runeAt(bytes, at);
-		parts.push(String.fromCodePoint(code));
-		at += size;
+		const code = runeAt(bytes, at);
+		if (code > 0xffff) put(0xd7c0 + (code >> 10));
+		put(code > 0xffff ? 0xdc00 + (code & 0x3ff) : code);
+		at += code < 0x80 || isEscapedByte(code) ? 1 : code < 0x800 ? 2 : code <= 0xffff ? 3 : 4;
 	}
-	return parts.join("");
+	return units.toString("utf16le", 0, end);
 }
 
-/** Returns the code point (or escaped byte) and the length of the rune that starts at `at` (Unicode 15, table 3-7). */
-function runeAt(bytes: Uint8Array, at: number): readonly [number, number] {
+/** Returns the code point (or escaped byte) of the rune that starts at `at` (Unicode 15, table 3-7). */
+function runeAt(bytes: Uint8Array, at: number): number {
 	const first = bytes[at] ?? 0;
-	if (first < 0x80) return [first, 1];
+	if (first < 0x80) return first;
 	const size =
 		first >= 0xc2 && first < 0xe0 ? 2 : first >= 0xe0 && first < 0xf0 ? 3 : first >= 0xf0 && first < 0xf5 ? 4 : 0;
 	let code = size === 2 ? first & 0x1f : size === 3 ? first & 0x0f : first & 0x07;
 	for (let i = 1; i < size; i++) {
 		const next = bytes[at + i] ?? 0;
-		if ((next & 0xc0) !== 0x80) return [0xdc00 + first, 1];
+		if ((next & 0xc0) !== 0x80) return 0xdc00 + first;
 		code = (code << 6) | (next & 0x3f);
 	}
 	const smallest = size === 3 ? 0x800 : size === 4 ? 0x10000 : 0x80;
 	const valid = size > 0 && code >= smallest && code <= 0x10ffff && !(code >= 0xd800 && code <= 0xdfff);
-	return valid ? [code, size] : [0xdc00 + first, 1];
+	return valid ? code : 0xdc00 + first;
 }
 
 /** Returns the bytes from `from` up to, but not including, `to`. */

@@ -15,9 +15,15 @@ export type NumberForms = {
 const intMin = -(2n ** 63n);
 const intMax = 2n ** 63n - 1n;
 const uintMax = 2n ** 64n - 1n;
+/** Nearly all literals are like this, and need no bigint. */
+const plainInteger = /^(?:0|[1-9]\d{0,14})$/;
 
 /** Reads a number or character literal; returns the reason if it is not valid. */
 export function readNumber(text: string): NumberForms | { readonly reason: string } {
+	if (plainInteger.test(text)) {
+		const value = Number(text);
+		return { int: value, uint: value, float: value };
+	}
 	if (text.startsWith("'")) {
 		const code = unquoteCharacter(text);
 		return typeof code === "number" ? { int: code, uint: code, float: code } : code;

@@ -70,7 +70,7 @@ type Parser = ParserOptions & {
 	next: number;
 	/** Index of the last token that was examined; errors are reported on its line. */
 	furthest: number;
-	/** Offset in the text after which the parser pauses, between two actions. */
+	/** Offset in the text after which the parser pauses, before an action or an operand. */
 	pauseAt: number;
 	/** Line on which the current action starts; 0 outside actions. */
 	actionLine: number;
@@ -140,6 +140,12 @@ function unexpected(parser: Parser, token: Token, context: string): never {
 	return fail(parser, `${token.value} ${token.value.endsWith(" action") ? place : `in action ${place}`}`);
 }
 
+function isPauseDue(parser: Parser, { at }: Token): boolean {
+	if (at < parser.pauseAt) return false;
+	parser.pauseAt = at + stepLength;
+	return true;
+}
+
 /** Enters a part that can be nested, and fails if the nesting is too deep. The caller lowers the depth afterwards. */
 function descend(parser: Parser): void {
 	if (++parser.depth > depthMax) fail(parser, "max expression depth exceeded");
@@ -205,10 +211,7 @@ function* parseList(parser: Parser): Steps<{ readonly list: List; readonly end: 
 
 function* parseItem(parser: Parser): Steps<Statement | End> {
 	const token = readNonSpace(parser);
-	if (token.at >= parser.pauseAt) {
-		parser.pauseAt = token.at + stepLength;
-		yield;
-	}
+	if (isPauseDue(parser, token)) yield;
 	if (token.type === "text") return { kind: "text", at: token.at, text: token.value };
 	if (token.type !== "leftDelimiter") return unexpected(parser, token, "input");
 	parser.actionLine = token.line;
@@ -224,11 +227,11 @@ function* parseAction(parser: Parser): Steps<Statement | End> {
 	if (type === "if" || type === "with" || type === "range") return yield* parseBranch(parser, type);
 	if (type === "else") return parseElse(parser);
 	if (type === "end") return parseEnd(parser);
-	if (type === "template") return parseInvocation(parser);
+	if (type === "template") return yield* parseInvocation(parser);
 	if (type === "block") return yield* parseBlock(parser);
 	if (type === "break" || type === "continue") return parseJump(parser, token, type);
 	parser.next--;
-	return { kind: "action", at: token.at, pipe: parsePipe(parser, "command", "rightDelimiter") };
+	return { kind: "action", at: token.at, pipe: yield* parsePipe(parser, "command", "rightDelimiter") };
 }
 
 function parseEnd(parser: Parser): End {
@@ -252,13 +255,13 @@ function parseJump(parser: Parser, token: Token, kind: "break" | "continue"): St
 }
 
 /** Parses the rest of `{{template "name" pipe}}`. The node's position is that of the name. */
-function parseInvocation(parser: Parser): Statement {
+function* parseInvocation(parser: Parser): Steps<Statement> {
 	const context = "template clause";
 	const { at } = peekNonSpace(parser);
 	const name = parseTemplateName(parser, context);
 	if (readNonSpace(parser).type === "rightDelimiter") return { kind: "template", at, name, pipe: undefined };
 	parser.next--;
-	return { kind: "template", at, name, pipe: parsePipe(parser, context, "rightDelimiter") };
+	return { kind: "template", at, name, pipe: yield* parsePipe(parser, context, "rightDelimiter") };
 }
 
 /** Parses `{{block "name" pipe}} ... {{end}}`, which defines a template and invokes it. */
@@ -266,7 +269,7 @@ function* parseBlock(parser: Parser): Steps<Statement> {
 	const context = "block clause";
 	const token = peekNonSpace(parser);
 	const name = parseTemplateName(parser, context);
-	const pipe = parsePipe(parser, context, "rightDelimiter");
+	const pipe = yield* parsePipe(parser, context, "rightDelimiter");
 	define(parser, name, yield* parseDefinedList(parser, context));
 	return { kind: "template", at: token.at, name, pipe };
 }
@@ -277,7 +280,7 @@ function* parseBlock(parser: Parser): Steps<Statement> {
  */
 function* parseBranch(parser: Parser, kind: "if" | "with" | "range"): Steps<Statement> {
 	const variables = parser.scope.variables.length;
-	const pipe = parsePipe(parser, kind, "rightDelimiter");
+	const pipe = yield* parsePipe(parser, kind, "rightDelimiter");
 	if (kind === "range") parser.scope.ranges++;
 	const { list: body, end } = yield* parseList(parser);
 	if (kind === "range") parser.scope.ranges--;
@@ -304,16 +307,16 @@ function* parseOtherwise(parser: Parser, kind: "if" | "with" | "range", start: E
 /** Operands that are only values: they have no fields and cannot receive the value of the previous command. */
 const notExecutable: ReadonlySet<Operand["kind"]> = new Set(["bool", "dot", "nil", "number", "string"]);
 
-function parsePipe(parser: Parser, context: string, end: "rightDelimiter" | "rightParen"): Pipe {
+function* parsePipe(parser: Parser, context: string, end: "rightDelimiter" | "rightParen"): Steps<Pipe> {
 	const { at } = peekNonSpace(parser);
 	const { variables, assigns } = parseVariables(parser, context);
 	const commands: Command[] = [];
 	for (;;) {
 		const token = readNonSpace(parser);
 		if (token.type === end) break;
-		if (termReaders[token.type] === undefined) return unexpected(parser, token, context);
+		if (token.type !== "leftParen" && termReaders[token.type] === undefined) return unexpected(parser, token, context);
 		parser.next--;
-		commands.push(parseCommand(parser));
+		commands.push(yield* parseCommand(parser));
 	}
 	if (commands.length === 0) fail(parser, `missing value for ${context}`);
 	commands.forEach((command, i) => {
@@ -357,13 +360,14 @@ function parseVariables(
 }
 
 /** Parses operands separated by spaces, up to a `|` (which is read) or the end of the pipeline (which is not). */
-function parseCommand(parser: Parser): Command {
+function* parseCommand(parser: Parser): Steps<Command> {
 	const { at } = peekNonSpace(parser);
 	const words: Operand[] = [];
 	for (;;) {
-		skipSpace(parser);
-		const operand = parseOperand(parser);
-		if (operand !== undefined) words.push(operand);
+		const first = peekNonSpace(parser);
+		if (isPauseDue(parser, first)) yield;
+		const term = first.type === "leftParen" ? yield* parseParenthesized(parser) : parseTerm(parser);
+		if (term !== undefined) words.push(withFields(parser, term));
 		const token = read(parser);
 		if (token.type === "space") continue;
 		if (token.type === "rightDelimiter" || token.type === "rightParen") parser.next--;
@@ -374,10 +378,17 @@ function parseCommand(parser: Parser): Command {
 	return { kind: "command", at, words };
 }
 
-/** Parses a term and the fields after it: `$x.a.b`, `(f 1).c`. */
-function parseOperand(parser: Parser): Operand | undefined {
-	const term = parseTerm(parser);
-	if (term === undefined || peek(parser).type !== "field") return term;
+function* parseParenthesized(parser: Parser): Steps<Pipe> {
+	read(parser);
+	descend(parser);
+	const pipe = yield* parsePipe(parser, "parenthesized pipeline", "rightParen");
+	parser.depth--;
+	return pipe;
+}
+
+/** Parses the fields after a term: `$x.a.b`, `(f 1).c`. */
+function withFields(parser: Parser, term: Operand): Operand {
+	if (peek(parser).type !== "field") return term;
 	const { at } = peek(parser);
 	const path: string[] = [];
 	while (peek(parser).type === "field") path.push(read(parser).value.slice(1));
@@ -387,7 +398,7 @@ function parseOperand(parser: Parser): Operand | undefined {
 	return { kind: "chain", at, start: term, path };
 }
 
-/** Parses an operand without fields; returns undefined, and reads nothing, if no operand follows. */
+/** Parses an operand without parentheses and fields; returns undefined, and reads nothing, if no operand follows. */
 function parseTerm(parser: Parser): Operand | undefined {
 	const token = readNonSpace(parser);
 	const term = termReaders[token.type];
@@ -413,12 +424,6 @@ const termReaders: Readonly<Partial<Record<TokenType, (parser: Parser, token: To
 	string: (parser, { at, value }) => {
 		const text = unquote(value) ?? fail(parser, "invalid syntax");
 		return { kind: "string", at, quoted: value, value: text };
-	},
-	leftParen: (parser) => {
-		descend(parser);
-		const pipe = parsePipe(parser, "parenthesized pipeline", "rightParen");
-		parser.depth--;
-		return pipe;
 	},
 };
 

@@ -13,7 +13,7 @@ export async function longestPassMs(run: (nextPass: NextPass) => unknown): Promi
 	let startMs = performance.now();
 	const nextPass: NextPass = (ended) => {
 		const { user, system } = process.cpuUsage(cpu);
-		if (ended !== "inThread")
+		if (ended === undefined)
 			longestMs = Math.max(longestMs, Math.min(performance.now() - startMs, (user + system) / 1000));
 		cpu = process.cpuUsage();
 		startMs = performance.now();
