@@ -69,7 +69,7 @@ const cases: fc.Arbitrary<Case> = fc.record({
 	question: questions,
 });
 
-describe("the fast path", { timeout: 60_000 }, () => {
+describe("the fast path", () => {
 	it("answers with the bytes of the general path, given the same chance", async () => {
 		let answered = 0;
 		let asked = 0;

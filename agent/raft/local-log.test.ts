@@ -257,7 +257,7 @@ describe("the local log", () => {
 describe("crashes at random moments", () => {
 	it("lose no acknowledged entry and apply nothing that was not proposed, over 1,000 seeds", async () => {
 		for (let seed = 0; seed < 1000; seed++) await crashRounds(seed);
-	}, 60_000);
+	});
 });
 
 async function crashRounds(seed: number): Promise<void> {

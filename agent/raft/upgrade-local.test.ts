@@ -109,7 +109,7 @@ describe("the log of a single server", () => {
 				await crashingAt(seed, [step, between(fakeRandom(step), 0, stepCount)]);
 			}
 		}
-	}, 60_000);
+	});
 
 	it("stays as it was when the disk fails on the way", async () => {
 		for (const operation of ["open", "append", "sync", "rename", "write", "remove"] as const) {

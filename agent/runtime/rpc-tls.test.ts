@@ -398,7 +398,7 @@ describe("hostile peers", () => {
 		expect(await clientOf(configOf(clientPair, verifyAll), server).ping()).toEqual({});
 		await closed;
 		expect(server.lines.join("\n")).toMatch(/took too long/);
-	}, 60_000);
+	});
 
 	it("is ended by the port's own time, too", async () => {
 		const server = await startServer(configOf(serverPair, verifyAll), { handshakeTimeoutMs: 300 });

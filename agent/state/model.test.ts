@@ -514,7 +514,7 @@ it("the store agrees with the model on answers, indexes, refusals and wake-ups, 
 		}),
 		{ numRuns: 100 },
 	);
-}, 60_000);
+});
 
 function compare(
 	follower: Follower,

@@ -34,7 +34,7 @@ describe("children of disco dev", () => {
 		expect(await child?.ended).toBe("signal SIGKILL");
 		await expect.poll(() => state(Number(lines[0]))).toMatch(/^[ZX]?$/);
 		await guard.close();
-	}, 15_000);
+	});
 
 	it("are reported when they cannot be started", () => {
 		const guard = startGuard([folder()]);
@@ -63,7 +63,7 @@ describe("guard", () => {
 		expect(state(pids[2] ?? 0)).not.toMatch(/^[ZX]?$/);
 		expect(existsSync(path)).toBe(false);
 		kept?.kill("SIGKILL");
-	}, 15_000);
+	});
 });
 
 it("finds the services that the rendered file routes", () => {

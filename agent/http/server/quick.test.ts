@@ -108,7 +108,7 @@ describe("parseQuickRequest", () => {
 			await new Promise((resolve) => server.close(resolve));
 		}
 		expect(taken).toBeGreaterThan(20);
-	}, 120_000);
+	});
 });
 
 describe("a quick connection", () => {
@@ -138,7 +138,7 @@ describe("a quick connection", () => {
 		return made;
 	}
 
-	it("answers as Fastify's way does, to the byte", { timeout: 60_000 }, async () => {
+	it("answers as Fastify's way does, to the byte", async () => {
 		const [one, two] = [await filled(), await filled()];
 		const [quick, general] = [new Client(one.port), new Client(two.port)];
 		const lines = [

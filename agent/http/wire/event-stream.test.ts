@@ -244,7 +244,7 @@ describe("event stream", () => {
 			),
 			{ numRuns: process.env["DISCO_LONG"] === undefined ? 40 : 1_000 },
 		);
-	}, 60_000);
+	});
 
 	it("sends the whole answer without delta, and nothing again to who has it", async () => {
 		const { base } = await agent();

@@ -79,7 +79,7 @@ describe("a session", () => {
 			),
 			{ numRuns: 10 },
 		);
-	}, 60_000);
+	});
 
 	it("waits when the reader does not read", async () => {
 		const { client, accepted, run } = await sessions();
