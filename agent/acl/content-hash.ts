@@ -49,6 +49,7 @@ export function* hashPolicies(policies: readonly HashedPolicy[]): Steps<void> {
 	}
 }
 
+/** Number of short policies that are hashed between two pauses. */
 const policiesPerStep = 16;
 
 function policyHashInSteps(policy: HashedPolicy): Steps<Uint8Array> {

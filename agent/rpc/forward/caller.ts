@@ -53,8 +53,8 @@ interface Asked<Argument> {
 }
 
 /**
- * Sends a read to a server; `take` extracts the value from the reply, or `takeInSteps` if that can take long. If the answer is older than the options allow, the leader is
- * asked instead, because Consul's servers leave this check to the caller.
+ * Sends a read to a server; `take` extracts the value from the reply, or `takeInSteps` if that can take long. If the answer is
+ * older than the options allow, the leader is asked instead, because Consul's servers leave this check to the caller.
  */
 export async function ask<Argument extends ReadArgument, Reply extends QueryMeta, Value>(
 	caller: Caller,
