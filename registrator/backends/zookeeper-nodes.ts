@@ -63,7 +63,7 @@ export function zookeeperNodes(hosts: string): ZooKeeperNodes {
 		const connection = connectionOf(client);
 		if (connection !== undefined) {
 			guardReplies(connection);
-			limitHandshakes(connection);
+			limitHandshakes(connection, () => client.getState() === zookeeper.State.SYNC_CONNECTED);
 		}
 		client.connect();
 		return { zookeeper, client };
@@ -177,15 +177,17 @@ function isConnected(client: Client, { State }: Package): Promise<boolean> {
 }
 
 /**
- * Closes a new connection if the server does not answer, so that the package connects again. It would wait forever, and a server that is starting
- * accepts connections that it never answers.
+ * Closes a new connection if the handshake is not complete in time, so that the package connects again. The package would wait forever, and a
+ * server that is starting accepts connections that it never answers.
  */
-function limitHandshakes(connection: Connection): void {
+function limitHandshakes(connection: Connection, isComplete: () => boolean): void {
 	const greet = connection.onSocketConnected;
 	connection.onSocketConnected = () => {
 		const { socket } = connection;
-		const timer = setTimeout(() => socket?.destroy(), connectMsMax).unref();
-		for (const event of ["data", "close"]) socket?.once(event, () => clearTimeout(timer));
+		const timer = setTimeout(() => {
+			if (!isComplete()) socket?.destroy();
+		}, connectMsMax).unref();
+		socket?.once("close", () => clearTimeout(timer));
 		greet.call(connection);
 	};
 }

@@ -130,7 +130,10 @@ describe("zookeeper://", () => {
 		async () => {
 			const sockets: Socket[] = [];
 			const proxy = createServer((socket) => {
-				if (sockets.push(socket) === 1) return;
+				// The first connection gets no answer, and the second one only the beginning of one.
+				const count = sockets.push(socket);
+				if (count === 2) socket.write(Buffer.of(0, 0, 0, 37, 0));
+				if (count <= 2) return;
 				const toServer = connect(2181, host);
 				sockets.push(toServer);
 				socket.pipe(toServer).pipe(socket);
@@ -143,7 +146,7 @@ describe("zookeeper://", () => {
 					await backend.ping();
 					return true;
 				});
-				expect(sockets).toHaveLength(3);
+				expect(sockets).toHaveLength(4);
 			} finally {
 				backend.close();
 				proxy.close();
