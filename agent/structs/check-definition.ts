@@ -10,7 +10,7 @@ import {
 	text as textDecoder,
 	withSchema,
 } from "../../lib/json/index.ts";
-import { type Codec, encode, i64, list, recordOf, string } from "../../lib/msgpack/index.ts";
+import { type Codec, converting, encode, i64, list, recognizing, recordOf, string } from "../../lib/msgpack/index.ts";
 import { type Form, optional } from "./fields.ts";
 import { boolean, integer, text, texts } from "./forms.ts";
 import { inputOf } from "./input.ts";
@@ -107,11 +107,12 @@ const definitionCodec: Codec<Definition> = {
 		}
 		writer.append(noneEncoded);
 	},
-	read: (reader) => {
-		if (reader.takeBytes(noneEncoded)) return none;
-		const value = whole.read(reader);
-		return Object.fromEntries(names.flatMap((name) => (name in value ? [[name, value[name]]] : [])));
-	},
+	read: recognizing(
+		{ encoded: noneEncoded, value: none },
+		converting(whole, (value) =>
+			Object.fromEntries(names.flatMap((name) => (name in value ? [[name, value[name]]] : []))),
+		),
+	),
 };
 
 export const definitionProtobuf = protobufOf<Definition>(definitionFields);

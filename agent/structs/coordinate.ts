@@ -1,5 +1,5 @@
 import { encodeJson, listOf, number } from "../../lib/json/index.ts";
-import { type Codec, float64, list, nullable } from "../../lib/msgpack/index.ts";
+import { type Codec, converting, float64, list, nullable } from "../../lib/msgpack/index.ts";
 import type { Coordinate, CoordinateRecord } from "../state/index.ts";
 import { type Form, field, fieldsOf, plainForm, unused } from "./fields.ts";
 import { recordForm, text } from "./forms.ts";
@@ -17,7 +17,7 @@ const vector: Form<readonly number[]> = {
 	json: (value) => value,
 	text: encodeJson,
 	decode: listOf(number),
-	msgpack: { zero: [], write: floats.write, read: (reader) => floats.read(reader) ?? [] },
+	msgpack: { zero: [], write: floats.write, read: converting(floats, (all) => all ?? []) },
 };
 
 const coordinate = recordForm<Coordinate>(

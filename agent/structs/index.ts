@@ -16,7 +16,7 @@ export {
 } from "./coordinate.ts";
 export type { Selectors, SelectorType } from "./fields.ts";
 export { mapJson } from "./forms.ts";
-export { freeForm } from "./free-form.ts";
+export { freeForm, jsonShape } from "./free-form.ts";
 export {
 	catalogServiceJson,
 	catalogServiceMsgpack,

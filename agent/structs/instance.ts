@@ -1,4 +1,4 @@
-import type { Codec } from "../../lib/msgpack/index.ts";
+import { type Codec, converting } from "../../lib/msgpack/index.ts";
 import type { InstanceRecord, StringMap } from "../state/index.ts";
 import { checkJson } from "./check.ts";
 import { type Fields, field, optional } from "./fields.ts";
@@ -102,7 +102,7 @@ export const catalogServiceMsgpack: Codec<InstanceRecord> = {
 			nodeAddresses: node.taggedAddresses,
 			nodeMeta: node.meta,
 		}),
-	read: (reader) => instanceOf(message.read(reader)),
+	read: converting(message, instanceOf),
 };
 
 function instanceOf(given: ListedMessage): InstanceRecord {

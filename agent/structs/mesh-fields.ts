@@ -2,9 +2,11 @@ import { withoutZeros } from "../../lib/json/index.ts";
 import {
 	bool,
 	type Codec,
+	converting,
 	encode,
 	i64,
 	list,
+	recognizing,
 	string,
 	struct,
 	type Value,
@@ -23,7 +25,7 @@ const proxyStruct = partial({
 	LocalServiceSocketPath: string,
 	Mode: string,
 	Config: freeForm,
-	Upstreams: list(
+	Upstreams: listWithoutZeros(
 		partial({
 			DestinationType: string,
 			DestinationNamespace: string,
@@ -44,7 +46,7 @@ const proxyStruct = partial({
 	MeshGateway: meshGateway,
 	Expose: partial({
 		Checks: bool,
-		Paths: list(
+		Paths: listWithoutZeros(
 			partial({ ListenerPort: i64, Path: string, LocalPathPort: i64, Protocol: string, ParsedFromCheck: bool }),
 		),
 	}),
@@ -62,10 +64,9 @@ const connectFields = meshFields(connectStruct);
 export const connect: Codec<MeshFields> = {
 	...connectFields,
 	write: (writer, { SidecarService: _, ...fields }) => connectFields.write(writer, fields),
-	read: (reader) => {
-		const { Native: isNative = false } = connectFields.read(reader);
-		return isNative === true ? { Native: true } : connectFields.zero;
-	},
+	read: converting(connectFields, ({ Native: isNative }) =>
+		isNative === true ? { Native: true } : connectFields.zero,
+	),
 };
 
 /**
@@ -92,8 +93,16 @@ function meshFields(whole: Codec<MeshFields>): Codec<MeshFields> {
 			}
 			writer.append(noneEncoded);
 		},
-		read: (reader) => (reader.takeBytes(noneEncoded) ? none : withoutZeros(whole.read(reader))),
+		read: recognizing(
+			{ encoded: noneEncoded, value: none },
+			converting(whole, (fields) => withoutZeros(fields, "unchanged")),
+		),
 	};
+}
+
+/** Returns the codec of a list whose elements lose their zero fields while they are read, so that a long list needs no second pass. */
+function listWithoutZeros(element: Codec<MeshFields>): Codec<readonly MeshFields[] | null> {
+	return list({ ...element, read: converting(element, (fields) => withoutZeros(fields, "unchanged")) });
 }
 
 /** Returns a codec for a struct whose fields may be missing when it is written. Missing fields are written as zero. */

@@ -1,5 +1,5 @@
 import { isZero } from "../../lib/json/index.ts";
-import { type Codec, type StructField, structOf } from "../../lib/msgpack/index.ts";
+import { type Codec, converting, type StructField, structOf } from "../../lib/msgpack/index.ts";
 import type { Field, Fields } from "./fields.ts";
 
 /** Returns the codec of records with these fields. Names and order of the fields are those of Consul's structs. */
@@ -29,9 +29,6 @@ function absentWhenZero(codec: Codec<unknown>): Codec<unknown> {
 	return {
 		zero: undefined,
 		write: (writer, value) => codec.write(writer, value === undefined ? codec.zero : value),
-		read: (reader) => {
-			const value = codec.read(reader);
-			return isZero(value) ? undefined : value;
-		},
+		read: converting(codec, (value) => (isZero(value) ? undefined : value)),
 	};
 }

@@ -1,4 +1,5 @@
 import type { NodeRecord as ApiNode } from "../../lib/api/index.ts";
+import { converting } from "../../lib/msgpack/index.ts";
 import type { Locality, NodeRecord } from "../state/index.ts";
 import { field, fieldsOf, optional, shownAs, unused } from "./fields.ts";
 import { indexFields, recordForm, text, textMap } from "./forms.ts";
@@ -19,10 +20,7 @@ export const localityField = optional(
 		msgpack: {
 			zero: undefined,
 			write: (writer, value) => (value === undefined ? writer.nil() : region.msgpack.write(writer, value)),
-			read: (reader) => {
-				const value = region.msgpack.read(reader);
-				return value.region === "" ? undefined : value;
-			},
+			read: converting(region.msgpack, (value) => (value.region === "" ? undefined : value)),
 		},
 	},
 	{ isNewer: true },

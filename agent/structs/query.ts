@@ -1,5 +1,5 @@
 import { type Decoder, objectOf, schemaOf, text as textDecoder, withSchema } from "../../lib/json/index.ts";
-import { type Codec, string, struct } from "../../lib/msgpack/index.ts";
+import { type Codec, converting, string, struct } from "../../lib/msgpack/index.ts";
 import type {
 	PreparedQueryContent,
 	PreparedQueryRecord,
@@ -60,7 +60,7 @@ const dns: Form<string> = {
 	msgpack: {
 		zero: "",
 		write: (writer, TTL) => dnsCodec.write(writer, { TTL }),
-		read: (reader) => dnsCodec.read(reader).TTL,
+		read: converting(dnsCodec, ({ TTL }) => TTL),
 	},
 };
 

@@ -1,6 +1,6 @@
 import type { ServiceRecord as ApiService } from "../../lib/api/index.ts";
 import { encodeJson, isZero } from "../../lib/json/index.ts";
-import { bool, type Codec, type Value } from "../../lib/msgpack/index.ts";
+import { bool, type Codec, converting, type Value } from "../../lib/msgpack/index.ts";
 import type { Indexed, MeshFields, ServiceAddress, ServiceContent, ServicePort, StringMap } from "../state/index.ts";
 import { type Form, field, fieldsOf, optional, plainForm, shownAs, unused } from "./fields.ts";
 import { boolean, indexFields, integer, mapForm, recordForm, recordsForm, text, textMap, texts } from "./forms.ts";
@@ -39,12 +39,11 @@ const weights: Form<Weights> = {
 	msgpack: {
 		zero: weightsDefault,
 		write: weight.msgpack.write,
-		read: (reader) => {
-			const given = weight.msgpack.read(reader);
+		read: converting(weight.msgpack, (given) => {
 			const { passing, warning } = given;
 			const isValid = passing >= 1 && passing <= weightMax && warning >= 0 && warning <= weightMax;
 			return isValid ? given : weightsDefault;
-		},
+		}),
 	},
 };
 
@@ -110,7 +109,7 @@ const message = msgpackOf<ServiceMessage>({ ...serviceFields, sidecar: sidecarFi
 export const serviceMsgpack: Codec<ServiceStruct> = {
 	zero: message.zero,
 	write: (writer, service) => message.write(writer, serviceMessage(service)),
-	read: (reader) => serviceOfMessage(message.read(reader)),
+	read: converting(message, serviceOfMessage),
 };
 
 export function serviceMessage(service: ServiceStruct): ServiceMessage {

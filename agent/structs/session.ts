@@ -1,5 +1,5 @@
 import { encodeJson } from "../../lib/json/index.ts";
-import { type Codec, list, string, struct } from "../../lib/msgpack/index.ts";
+import { type Codec, converting, list, string, struct } from "../../lib/msgpack/index.ts";
 import type { SessionRecord } from "../state/index.ts";
 import { nanoseconds } from "./durations.ts";
 import { type Form, field, fieldsOf, optional } from "./fields.ts";
@@ -28,7 +28,7 @@ const serviceChecks: Form<readonly string[]> = {
 	msgpack: {
 		zero: [],
 		write: (writer, ids) => checkCodec.write(writer, checksJson(ids)),
-		read: (reader) => (checkCodec.read(reader) ?? []).map(({ ID }) => ID),
+		read: converting(checkCodec, (checks) => (checks ?? []).map(({ ID }) => ID)),
 	},
 };
 

@@ -1,20 +1,27 @@
 /** Returns whether a JSON value is one of Go's zero values. The API leaves such fields out. */
 export function isZero(value: unknown): boolean {
 	if (value === undefined || value === null || value === "" || value === false || value === 0) return true;
+	if (Array.isArray(value) || value instanceof Uint8Array) return value.length === 0;
 	return typeof value === "object" && Object.keys(value).length === 0;
 }
 
+/** Says whether the elements of lists lose their zero fields too. */
+type Lists = "changed" | "unchanged";
+
 /** Removes fields that are zero, on every level. The content of a field `Config` is the user's own and stays as it is. */
-export function withoutZeros(fields: Readonly<Record<string, unknown>>): Readonly<Record<string, unknown>> {
+export function withoutZeros(
+	fields: Readonly<Record<string, unknown>>,
+	lists: Lists = "changed",
+): Readonly<Record<string, unknown>> {
 	const kept: Record<string, unknown> = {};
 	for (const [name, given] of Object.entries(fields)) {
-		const value = name === "Config" ? given : nested(given);
+		const value = name === "Config" ? given : nested(given, lists);
 		if (!isZero(value)) kept[name] = value;
 	}
 	return kept;
 }
 
-function nested(value: unknown): unknown {
-	if (Array.isArray(value)) return value.map(nested);
-	return typeof value === "object" && value !== null ? withoutZeros(value as Record<string, unknown>) : value;
+function nested(value: unknown, lists: Lists): unknown {
+	if (Array.isArray(value)) return lists === "unchanged" ? value : value.map((item) => nested(item, lists));
+	return typeof value === "object" && value !== null ? withoutZeros(value as Record<string, unknown>, lists) : value;
 }

@@ -1,5 +1,6 @@
-import { readInSteps, repeatInSteps, withSteps } from "./read-in-steps.ts";
+import { memberOf, readElements, readInSteps, withSteps } from "./read-in-steps.ts";
 import { invalid, Reader } from "./reader.ts";
+import { setMember } from "./set-member.ts";
 import { Writer } from "./writer.ts";
 
 /** Writes and reads values of one type. Reading nil returns `zero`, the value of a missing field in a struct. */
@@ -156,7 +157,7 @@ export function list<T>(element: Codec<T>, countMax = Number.POSITIVE_INFINITY):
 		const count = countOf(reader);
 		if (count === null) return null;
 		const items: T[] = [];
-		yield* repeatInSteps(reader, count, () => items.push(element.read(reader)));
+		yield* readElements(reader, count, element, (item) => items.push(item));
 		return items;
 	});
 }
@@ -212,7 +213,7 @@ export function membersOf<T>(element: Codec<T>): Codec<readonly (readonly [strin
 		const count = reader.map();
 		if (count === null) return null;
 		const items: (readonly [string, T])[] = [];
-		yield* repeatInSteps(reader, count, () => items.push([reader.string(), element.read(reader)]));
+		yield* readElements(reader, count, memberOf(element), (member) => items.push(member));
 		return items;
 	});
 }
@@ -232,7 +233,7 @@ export function mapOf<T>(element: Codec<T>): Codec<ReadonlyMap<string, T> | null
 		const count = reader.map();
 		if (count === null) return null;
 		const items = new Map<string, T>();
-		yield* repeatInSteps(reader, count, () => items.set(reader.string(), element.read(reader)));
+		yield* readElements(reader, count, memberOf(element), ([key, item]) => items.set(key, item));
 		return items;
 	});
 }
@@ -240,7 +241,7 @@ export function mapOf<T>(element: Codec<T>): Codec<ReadonlyMap<string, T> | null
 /** Like `mapOf`, but as an object. */
 export function recordOf<T>(element: Codec<T>): Codec<Readonly<Record<string, T>> | null> {
 	const entries = membersOf(element);
-	return {
+	const codec: Codec<Readonly<Record<string, T>> | null> = {
 		zero: null,
 		write: (writer, value) => entries.write(writer, value === null ? null : Object.entries(value)),
 		read: (reader) => {
@@ -248,6 +249,13 @@ export function recordOf<T>(element: Codec<T>): Codec<Readonly<Record<string, T>
 			return value === null ? null : Object.fromEntries(value);
 		},
 	};
+	return withSteps(codec, function* (reader) {
+		const count = reader.map();
+		if (count === null) return null;
+		const items: Record<string, T> = {};
+		yield* readElements(reader, count, memberOf(element), ([key, item]) => setMember(items, key, item));
+		return items;
+	});
 }
 
 /** A Go pointer: nil or the value. */

@@ -1,10 +1,13 @@
+import { errorCode } from "../errors.ts";
 import type { Steps } from "../steps.ts";
 import type { Reader } from "./reader.ts";
 
-/** Number of bytes that are read between two pauses. */
-const stepBytes = 32 * 1024;
+/** Number of bytes after which a list or map pauses. An element that is longer pauses too. */
+const stepBytes = 8 * 1024;
+/** An element of one byte can become a record with many fields. */
+const elementsPerStep = 1024;
 
-interface Readable<Value> {
+export interface Readable<Value> {
 	read(reader: Reader): Value;
 }
 
@@ -20,23 +23,79 @@ export function withSteps<Value, Codec extends Readable<Value>>(
 	return codec;
 }
 
-/** Reads a value, with pauses between the elements of its outer lists and maps. */
+/** Reads a value, with pauses between the elements of its lists and maps. */
 export function* readInSteps<Value>(codec: Readable<Value>, reader: Reader): Steps<Value> {
 	const read = stepsByRead.get(codec.read);
 	// `withSteps` has checked that both functions return the same type.
 	return read === undefined ? codec.read(reader) : ((yield* read(reader)) as Value);
 }
 
-/** Calls `readOne` `count` times, with pauses. */
-export function* repeatInSteps(reader: Reader, count: number, readOne: () => unknown): Steps<void> {
-	let pauseAt = reader.offset + stepBytes;
-	for (let at = 0; at < count; at++) {
-		readOne();
-		if (reader.offset < pauseAt && at % elementsPerStep !== elementsPerStep - 1) continue;
-		pauseAt = reader.offset + stepBytes;
+/** Returns the `read` function of a codec that converts the values of another one. It keeps that codec's steps. */
+export function converting<Read, Value>(
+	codec: Readable<Read>,
+	convert: (read: Read) => Value,
+): Readable<Value>["read"] {
+	return withSteps({ read: (reader: Reader) => convert(codec.read(reader)) }, function* (reader) {
+		return convert(yield* readInSteps(codec, reader));
+	}).read;
+}
+
+/** Returns a `read` function that recognizes the usual value by its bytes, which is faster, and leaves all others to `read`. */
+export function recognizing<Value>(
+	usual: { readonly encoded: Uint8Array; readonly value: Value },
+	read: Readable<Value>["read"],
+): Readable<Value>["read"] {
+	const { encoded, value } = usual;
+	return withSteps(
+		{ read: (reader: Reader) => (reader.takeBytes(encoded) ? value : read(reader)) },
+		function* (reader) {
+			return reader.takeBytes(encoded) ? value : yield* readInSteps({ read }, reader);
+		},
+	).read;
+}
+
+/** Returns the reader of one member of a map with string keys. */
+export function memberOf<Value>(element: Readable<Value>): Readable<readonly [string, Value]> {
+	return withSteps({ read: (reader: Reader) => [reader.string(), element.read(reader)] as const }, function* (reader) {
+		return [reader.string(), yield* readInSteps(element, reader)] as const;
+	});
+}
+
+/**
+ * Reads `count` elements with pauses, and passes them to `add`. Steps cost time, so each element is first read without them, from a
+ * reader that ends soon. Only an element that does not fit there is read again in steps.
+ */
+export function* readElements<Value>(
+	reader: Reader,
+	count: number,
+	element: Readable<Value>,
+	add: (value: Value) => unknown,
+): Steps<void> {
+	for (let left = count; left > 0; ) {
+		const read = readShortElements(reader, Math.min(left, elementsPerStep), element, add);
+		if (read === 0) add(yield* readInSteps(element, reader));
+		left -= read || 1;
 		yield;
 	}
 }
 
-/** An element of one byte can become a record with many fields. */
-const elementsPerStep = 1024;
+/** Reads the elements of one step, and returns their number. It is 0 if the first element is long or incomplete. */
+function readShortElements<Value>(
+	reader: Reader,
+	countMax: number,
+	element: Readable<Value>,
+	add: (value: Value) => unknown,
+): number {
+	const pauseAt = reader.offset + stepBytes;
+	const near = reader.limitedTo(2 * stepBytes);
+	let count = 0;
+	try {
+		for (; count < countMax && reader.offset < pauseAt; count++) {
+			add(element.read(near));
+			reader.follow(near);
+		}
+	} catch (error) {
+		if (errorCode(error) !== "MSGPACK_TRUNCATED") throw error;
+	}
+	return count;
+}

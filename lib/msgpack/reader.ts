@@ -1,9 +1,11 @@
 import { DiscoError } from "../errors.ts";
+import type { Steps } from "../steps.ts";
 
 const decoder = new TextDecoder();
 
 /** Maximum nesting of arrays and maps; deeper values are malformed. */
 export const nestingMax = 32;
+const skippedPerStep = 8192;
 
 /**
  * Reads msgpack values from a buffer, in order. It accepts every form that Consul's decoders accept: any width of integer that
@@ -29,6 +31,16 @@ export class Reader {
 
 	get leftBytes(): number {
 		return this.#bytes.length - this.#at;
+	}
+
+	/** Returns a second reader at this position, for which the buffer ends after at most `countMax` further bytes. */
+	limitedTo(countMax: number): Reader {
+		return new Reader(this.#bytes.subarray(0, this.#at + countMax), this.#at);
+	}
+
+	/** Moves to the position of a reader that `limitedTo` has returned. */
+	follow(limited: Reader): void {
+		this.#at = limited.#at;
 	}
 
 	/** Skips a nil and returns true; returns false if another value follows. */
@@ -103,9 +115,10 @@ export class Reader {
 	bytes(): Uint8Array | null {
 		if (this.takeNil()) return null;
 		const first = this.#peek();
-		if ((first & 0xf0) === 0x90 || first === 0xdc || first === 0xdd) {
-			const count = this.array() ?? 0;
-			return Uint8Array.from({ length: count }, () => this.integer(0, 255));
+		if (startsArray(first)) {
+			const bytes = new Uint8Array(this.array() ?? 0);
+			for (let at = 0; at < bytes.length; at++) bytes[at] = this.integer(0, 255);
+			return bytes;
 		}
 		const length = this.#rawLength("bytes");
 		const start = this.#advance(length);
@@ -134,9 +147,18 @@ export class Reader {
 
 	/** Skips one value of any type. */
 	skip(): void {
-		// Number of values that remain to be skipped at each level of nesting.
+		this.#skipSome([1], Number.POSITIVE_INFINITY);
+	}
+
+	/** Works like `skip`, in steps. */
+	*skipInSteps(): Steps<void> {
 		const open = [1];
-		while (open.length > 0) {
+		for (this.#skipSome(open, skippedPerStep); open.length > 0; this.#skipSome(open, skippedPerStep)) yield;
+	}
+
+	/** `open` has the number of values that remain to be skipped at each level of nesting. It is empty at the end. */
+	#skipSome(open: number[], countMax: number): void {
+		for (let count = 0; open.length > 0 && count < countMax; count++) {
 			const top = open.length - 1;
 			const left = open[top] as number;
 			if (left === 0) {
@@ -154,8 +176,8 @@ export class Reader {
 	/** Skips a scalar or a header, and returns how many values belong to the header. */
 	#skipOne(): number {
 		const first = this.#peek();
-		if ((first & 0xf0) === 0x80 || first === 0xde || first === 0xdf) return 2 * (this.map() ?? 0);
-		if ((first & 0xf0) === 0x90 || first === 0xdc || first === 0xdd) return this.array() ?? 0;
+		if (startsMap(first)) return 2 * (this.map() ?? 0);
+		if (startsArray(first)) return this.array() ?? 0;
 		if (isRaw(first)) this.#advance(this.#rawLength("text"));
 		else if (first >= 0xc7 && first <= 0xc9) this.#skipExtension(first);
 		else this.#advance(scalarSizes[first] ?? 1);
@@ -254,6 +276,14 @@ const scalarSizes: Readonly<Record<number, number>> = {
 	215: 10,
 	216: 18,
 };
+
+export function startsArray(first: number): boolean {
+	return (first & 0xf0) === 0x90 || first === 0xdc || first === 0xdd;
+}
+
+export function startsMap(first: number): boolean {
+	return (first & 0xf0) === 0x80 || first === 0xde || first === 0xdf;
+}
 
 function isRaw(first: number): boolean {
 	return (first & 0xe0) === 0xa0 || (first >= 0xd9 && first <= 0xdb) || (first >= 0xc4 && first <= 0xc6);

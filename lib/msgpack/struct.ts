@@ -1,6 +1,6 @@
 import { type Codec, encode, type LongValues, string } from "./codec.ts";
 import { readInSteps, withSteps } from "./read-in-steps.ts";
-import type { Reader } from "./reader.ts";
+import { type Reader, startsArray } from "./reader.ts";
 import type { Writer } from "./writer.ts";
 
 /** A field of a struct whose values have other property names than the message. */
@@ -72,7 +72,7 @@ export function structOf<T>(declared: readonly StructField[]): Codec<T> {
 		read: (reader) => {
 			const value: Record<string, unknown> = { ...zero };
 			if (reader.takeNil()) return value as T;
-			if (isArray(reader.peek())) {
+			if (startsArray(reader.peek())) {
 				const count = reader.array() ?? 0;
 				for (let at = 0; at < count; at++) readField(reader, value, declared[at]);
 			} else {
@@ -88,11 +88,11 @@ export function structOf<T>(declared: readonly StructField[]): Codec<T> {
 	};
 	return withSteps(codec, function* (reader) {
 		const value: Record<string, unknown> = { ...zero };
-		const isList = isArray(reader.peek());
+		const isList = startsArray(reader.peek());
 		const count = (isList ? reader.array() : reader.map()) ?? 0;
 		for (let at = 0; at < count; at++) {
 			const field = isList ? declared[at] : byName.get(reader.string());
-			if (field === undefined) reader.skip();
+			if (field === undefined) yield* reader.skipInSteps();
 			else store(value, field, reader.takeNil() ? field.codec.zero : yield* readInSteps(field.codec, reader));
 			if (at > declared.length) yield;
 		}
@@ -128,8 +128,4 @@ function readField(reader: Reader, value: Record<string, unknown>, field: Struct
 
 function store(value: Record<string, unknown>, { property }: StructField, member: unknown): void {
 	if (property !== undefined && member !== undefined) value[property] = member;
-}
-
-function isArray(first: number): boolean {
-	return (first & 0xf0) === 0x90 || first === 0xdc || first === 0xdd;
 }

@@ -1,5 +1,7 @@
-import { assert } from "../errors.ts";
-import { invalid, nestingMax, type Reader } from "./reader.ts";
+import type { Steps } from "../steps.ts";
+import { memberOf, type Readable, readElements, withSteps } from "./read-in-steps.ts";
+import { invalid, nestingMax, type Reader, startsArray, startsMap } from "./reader.ts";
+import { setMember } from "./set-member.ts";
 import type { Writer } from "./writer.ts";
 
 /** A value of unknown type. Raw values are bytes, because only the caller knows whether they are text. */
@@ -36,42 +38,73 @@ export function writeValue(writer: Writer, value: Value): void {
 	}
 }
 
+type Members = { [key: string]: Value };
+
+/** Describes what a reader of any values makes of them. */
+export interface ValueShape {
+	/** Converts a value that is neither a list nor a map. */
+	scalar(value: Value): Value;
+	/** Returns the object to which the members of a map are added. */
+	newMap(): Members;
+	/** Converts a map that has all its members. */
+	finish?(map: Members): Members;
+}
+
+/** Returns a `read` function for values of any type, which also works in steps. */
+export function valueReader(shape: ValueShape): Readable<Value>["read"] {
+	let level: Readable<Value> = {
+		read(reader) {
+			throw invalid(`nested deeper than ${nestingMax}`, reader.offset);
+		},
+	};
+	for (let depth = nestingMax; depth >= 0; depth--) level = levelAbove(level, shape);
+	return level.read;
+}
+
+/** Returns the reader of values whose elements and members are read by `inner`. */
+function levelAbove(inner: Readable<Value>, shape: ValueShape): Readable<Value> {
+	const read = (reader: Reader): Value => {
+		const first = reader.peek();
+		if (startsArray(first)) {
+			const items: Value[] = [];
+			for (let left = reader.array() ?? 0; left > 0; left--) items.push(inner.read(reader));
+			return items;
+		}
+		if (!startsMap(first)) return shape.scalar(readScalar(reader, first));
+		const map = shape.newMap();
+		for (let left = reader.map() ?? 0; left > 0; left--) setMember(map, reader.string(), inner.read(reader));
+		return shape.finish?.(map) ?? map;
+	};
+	return withSteps({ read }, function* (reader): Steps<Value> {
+		const first = reader.peek();
+		if (startsArray(first)) {
+			const items: Value[] = [];
+			yield* readElements(reader, reader.array() ?? 0, inner, (item) => items.push(item));
+			return items;
+		}
+		if (!startsMap(first)) return read(reader);
+		const map = shape.newMap();
+		yield* readElements(reader, reader.map() ?? 0, memberOf(inner), ([key, item]) => setMember(map, key, item));
+		return shape.finish?.(map) ?? map;
+	});
+}
+
 /**
  * Reads any value. Integers beyond 2^53 are bigint, raw values are views into the buffer, and maps are objects without a
  * prototype.
  */
-export function readValue(reader: Reader, depth = 0): Value {
-	if (depth > nestingMax) throw invalid(`nested deeper than ${nestingMax}`, reader.offset);
-	const first = reader.peek();
-	if (first === 0xc0) {
-		reader.takeNil();
-		return null;
-	}
+export const readValue = valueReader({ scalar: (value) => value, newMap: () => Object.create(null) });
+
+function readScalar(reader: Reader, first: number): Value {
+	if (reader.takeNil()) return null;
 	if (first === 0xc2 || first === 0xc3) return reader.bool();
 	if (first === 0xca || first === 0xcb) return reader.float();
-	if ((first & 0xf0) === 0x90 || first === 0xdc || first === 0xdd) {
-		const count = reader.array() ?? 0;
-		const items: Value[] = [];
-		for (let at = 0; at < count; at++) items.push(readValue(reader, depth + 1));
-		return items;
-	}
-	if ((first & 0xf0) === 0x80 || first === 0xde || first === 0xdf) {
-		const count = reader.map() ?? 0;
-		const items: { [key: string]: Value } = Object.create(null);
-		for (let at = 0; at < count; at++) {
-			const key = reader.string();
-			items[key] = readValue(reader, depth + 1);
-		}
-		return items;
-	}
 	if (first < 0x80 || first >= 0xe0 || (first >= 0xcc && first <= 0xd3)) {
 		const exact = reader.bigInteger();
 		const value = Number(exact);
 		return Number.isSafeInteger(value) ? value : exact;
 	}
-	const raw = reader.bytes();
-	assert(raw !== null, "nil was handled above");
-	return raw;
+	return reader.bytes();
 }
 
 function isList(value: readonly Value[] | { readonly [key: string]: Value }): value is readonly Value[] {

@@ -151,7 +151,7 @@ export function servedRead<Argument extends ReadArgument, Reply extends QueryMet
 	method: Method<Argument, Reply>,
 	act: (argument: Argument, options: ReadOptions) => Promise<Answer<Value>>,
 	fieldsOf: (value: Value) => Omit<Reply, keyof QueryMeta>,
-): ServedMethod {
+): ServedMethod<Argument> {
 	const remembered = new WeakMap<object, EncodedList>();
 
 	/** Encodes an answer. A list that is the same object as before is not encoded again. */
@@ -180,17 +180,12 @@ export function servedRead<Argument extends ReadArgument, Reply extends QueryMet
 	return {
 		name: method.name,
 		isRead: true,
-		answer: (reader) => {
-			const argument = method.argument.read(reader);
-			return {
-				argument,
-				run: async (call) => {
-					const parts = await encoded(await act(argument, readOptionsOf(argument, call)));
-					const [only] = parts;
-					// The header and a short reply are sent together.
-					return only !== undefined && parts.length === 1 ? (writer) => writer.append(only) : parts;
-				},
-			};
+		argument: method.argument,
+		async answer(argument, call) {
+			const parts = await encoded(await act(argument, readOptionsOf(argument, call)));
+			const [only] = parts;
+			// The header and a short reply are sent together.
+			return only !== undefined && parts.length === 1 ? (writer) => writer.append(only) : parts;
 		},
 	};
 }

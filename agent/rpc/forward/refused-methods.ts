@@ -1,5 +1,5 @@
 import { DiscoError } from "../../../lib/errors.ts";
-import type { ServedMethod } from "../wire/rpc.ts";
+import { ignoredArgument, type ServedMethod } from "../wire/rpc.ts";
 
 const acl = "ACL support disabled";
 const connect = "Connect must be enabled in order to use this endpoint";
@@ -37,10 +37,7 @@ const refused: readonly (readonly [service: string, methods: string, text: strin
 export const refusedMethods: readonly ServedMethod[] = refused.flatMap(([service, methods, text]) =>
 	methods.split(" ").map((method) => ({
 		name: `${service}.${method}`,
-		answer: () => ({
-			run: async () => {
-				throw new DiscoError("NOT_SUPPORTED", text);
-			},
-		}),
+		argument: ignoredArgument,
+		answer: () => Promise.reject(new DiscoError("NOT_SUPPORTED", text)),
 	})),
 );

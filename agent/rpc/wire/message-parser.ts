@@ -1,41 +1,51 @@
 import { DiscoError } from "../../../lib/errors.ts";
-import { Reader, readInSteps, ValueEnd } from "../../../lib/msgpack/index.ts";
+import { type Readable, Reader, readInSteps, ValueEnd } from "../../../lib/msgpack/index.ts";
 import { inSlices } from "../../../lib/node/index.ts";
 import type { Steps } from "../../../lib/steps.ts";
 import type { Parse } from "../../../lib/stream/index.ts";
 
-/** A codec. */
-export interface ValueReader<Value> {
-	read(reader: Reader): Value;
-}
-
 /** A codec, or a reader that needs the value's encoded bytes. */
-export type ReplyReader<Value> = ValueReader<Value> | { readEncoded(encoded: Uint8Array): Steps<Value> };
+export type ReplyReader<Value> = Readable<Value> | { readEncoded(encoded: Uint8Array): Steps<Value> };
 
-/** Limits for a message that is read without pauses. */
+/** Limits for the argument of a call. */
 const valuesMax = 262_144;
 const mapsMax = 16_384;
 const membersMax = 4096;
+/** Messages with up to this number of values are read without pauses, which is faster. */
+const smallValuesMax = 4096;
 /** Replies up to this size are read without pauses, which is faster. */
 const smallBytesMax = 32 * 1024;
 
 /**
  * Returns a parser that reads a value only once, when all of it has arrived. Until then it only searches for the value's end, and
- * continues where the previous search stopped. A value that consists of too many values is passed over, and `refuse` gets the error
- * `MESSAGE_TOO_LARGE`.
+ * continues where the previous search stopped. It is meant for headers, because it does not pause. Error: `MESSAGE_TOO_LARGE`.
  */
-export function messageParser<Value>(
-	codec: ValueReader<Value>,
-	refuse: (error: Error) => Value = rethrow,
-): Parse<Value> {
+export function messageParser<Value>(codec: Readable<Value>): Parse<Value> {
 	const end = new ValueEnd();
 	return (buffer, offset) => {
 		// The buffer may have moved since the last call, but the value still begins at the offset.
 		const endOffset = offset + end.find(buffer.subarray(offset));
+		if (end.count > smallValuesMax) throw tooLarge(`${smallValuesMax} values`);
+		return { value: codec.read(new Reader(buffer, offset)), endOffset };
+	};
+}
+
+/** The argument of a call, the steps that read a long one, or the error `MESSAGE_TOO_LARGE` if it was passed over. */
+export type ArgumentRead<Value> =
+	| { readonly argument: Value }
+	| { readonly steps: Steps<Value> }
+	| { readonly refusal: DiscoError };
+
+/** Works like `messageParser` for the argument of a call. */
+export function argumentParser<Value>(codec: Readable<Value>): Parse<ArgumentRead<Value>> {
+	const end = new ValueEnd();
+	return (buffer, offset) => {
+		const endOffset = offset + end.find(buffer.subarray(offset));
 		const excess = excessOf(end);
-		if (excess === undefined) return { value: codec.read(new Reader(buffer, offset)), endOffset };
-		const why = `the message has more than ${excess}; send less at a time`;
-		return { value: refuse(new DiscoError("MESSAGE_TOO_LARGE", why)), endOffset };
+		if (excess !== undefined) return { value: { refusal: tooLarge(excess) }, endOffset };
+		const reader = new Reader(buffer, offset);
+		const value = end.count > smallValuesMax ? { steps: readInSteps(codec, reader) } : { argument: codec.read(reader) };
+		return { value, endOffset };
 	};
 }
 
@@ -45,8 +55,8 @@ function excessOf(end: ValueEnd): string | undefined {
 	return end.membersMax > membersMax ? `${membersMax} members in one map` : undefined;
 }
 
-function rethrow(error: Error): never {
-	throw error;
+function tooLarge(excess: string): DiscoError {
+	return new DiscoError("MESSAGE_TOO_LARGE", `the message has more than ${excess}; send less at a time`);
 }
 
 /** Works like `messageParser` for replies, which can be long lists. They are read in slices, and the value is then a promise. */
@@ -60,7 +70,7 @@ export function replyParser<Value>(reply: ReplyReader<Value>): Parse<Value | Pro
 }
 
 /** Returns the steps that read a complete reply. */
-export function* readReply<Value>(codec: ValueReader<Value>, encoded: Uint8Array): Steps<Value> {
+export function* readReply<Value>(codec: Readable<Value>, encoded: Uint8Array): Steps<Value> {
 	const reader = new Reader(encoded);
 	return encoded.length <= smallBytesMax ? codec.read(reader) : yield* readInSteps(codec, reader);
 }

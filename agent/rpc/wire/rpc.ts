@@ -1,4 +1,4 @@
-import { type Codec, omitEmpty, type Reader, string, struct, u64, type Writer } from "../../../lib/msgpack/index.ts";
+import { type Codec, omitEmpty, type Readable, string, struct, u64, type Writer } from "../../../lib/msgpack/index.ts";
 import type { CallEnd } from "./call-end.ts";
 import type { ReplyReader } from "./message-parser.ts";
 
@@ -34,36 +34,31 @@ export interface ServedCall {
 	readonly signal: CallEnd;
 }
 
+/** The argument of a call that is refused, whatever it contains. */
+export const ignoredArgument: Readable<undefined> = { read: () => undefined };
+
 /** Writes a reply. Long replies are already encoded, in parts. */
 export type EncodedReply = ((writer: Writer) => void) | readonly Uint8Array[];
 
 /** A method with its implementation. Errors of the implementation are sent to the caller. */
-export interface ServedMethod {
+export interface ServedMethod<Argument = unknown> {
 	readonly name: string;
 	/** Set if the caller repeats the call when the connection is lost. */
 	readonly isRead?: true;
-	readonly answer: (reader: Reader) => {
-		/** The argument, if a busy server has to know it (`isVitalCall`). */
-		readonly argument?: unknown;
-		readonly run: (call: ServedCall) => Promise<EncodedReply>;
-	};
+	readonly argument: Readable<Argument>;
+	answer(argument: Argument, call: ServedCall): Promise<EncodedReply>;
 }
 
 export function served<Argument, Reply>(
 	method: Method<Argument, Reply>,
 	act: (argument: Argument, call: ServedCall) => Promise<Reply>,
-): ServedMethod {
+): ServedMethod<Argument> {
 	return {
 		name: method.name,
-		answer: (reader) => {
-			const argument = method.argument.read(reader);
-			return {
-				argument,
-				run: async (call) => {
-					const reply = await act(argument, call);
-					return (writer) => method.reply.write(writer, reply);
-				},
-			};
+		argument: method.argument,
+		async answer(argument, call) {
+			const reply = await act(argument, call);
+			return (writer) => method.reply.write(writer, reply);
 		},
 	};
 }

@@ -1,17 +1,19 @@
 import type { Address } from "../../../lib/env/index.ts";
 import { DiscoError } from "../../../lib/errors.ts";
 import type { FairQueue, Guest } from "../../../lib/fair-queue/index.ts";
-import { withSource } from "../../../lib/node/index.ts";
+import { inSlices, withSource } from "../../../lib/node/index.ts";
+import type { Steps } from "../../../lib/steps.ts";
 import type { Parse } from "../../../lib/stream/index.ts";
 import { referenceText } from "../error-texts.ts";
 import { CallEnd } from "./call-end.ts";
 import { message } from "./message.ts";
-import { messageParser } from "./message-parser.ts";
+import { type ArgumentRead, argumentParser, messageParser } from "./message-parser.ts";
 import { MessageReader, type MessageSource } from "./message-reader.ts";
 import { OpenWrites } from "./open-writes.ts";
 import {
 	type EncodedReply,
 	errorBody,
+	ignoredArgument,
 	requestHeader,
 	responseHeader,
 	type ServedCall,
@@ -48,7 +50,8 @@ type Run = ((call: ServedCall) => Promise<EncodedReply>) | undefined;
 
 interface Begun {
 	readonly header: Header;
-	readonly parse: Parse<{ readonly run: Run; readonly argument?: unknown }>;
+	readonly method: ServedMethod | undefined;
+	readonly parse: Parse<ArgumentRead<unknown>>;
 }
 
 /**
@@ -112,21 +115,38 @@ class StreamServer implements Guest {
 		try {
 			this.#begun ??= this.#readHeader();
 			if (this.#begun === undefined) return;
-			const { header, parse } = this.#begun;
-			const read = this.#reader.read(parse);
+			const begun = this.#begun;
+			const read = this.#reader.read(begun.parse)?.value;
 			if (read === undefined) return;
 			this.#begun = undefined;
 			this.#isBusy = true;
-			this.#waiting = { header, run: read.value.run };
-			if (this.#isWrite(header)) this.#writes.begin();
-			if (this.#queue === undefined || this.#queue.isFree()) this.run();
-			else {
-				this.isVital = isVitalCall(header.ServiceMethod, read.value.argument);
-				this.#queue.enter(this);
-			}
+			if ("steps" in read) void this.#admitLong(begun, read.steps);
+			else this.#admit(begun, read);
 		} catch {
 			// The peer is not sent an error; it only sees that the stream ends.
 			this.#end();
+		}
+	}
+
+	async #admitLong(begun: Begun, steps: Steps<unknown>): Promise<void> {
+		try {
+			this.#admit(begun, { argument: await inSlices(steps) });
+		} catch {
+			// A malformed argument ends the stream, as in `proceed`.
+			this.#end();
+		}
+	}
+
+	/** Answers a complete call, or lets it wait for its turn. */
+	#admit({ header, method }: Begun, read: Exclude<ArgumentRead<unknown>, { readonly steps: unknown }>): void {
+		const run: Run =
+			method && ((call) => ("refusal" in read ? Promise.reject(read.refusal) : method.answer(read.argument, call)));
+		this.#waiting = { header, run };
+		if (this.#isWrite(header)) this.#writes.begin();
+		if (this.#queue === undefined || this.#queue.isFree()) this.run();
+		else {
+			this.isVital = isVitalCall(header.ServiceMethod, "argument" in read ? read.argument : undefined);
+			this.#queue.enter(this);
 		}
 	}
 
@@ -150,11 +170,7 @@ class StreamServer implements Guest {
 		this.#parseHeader = messageParser(requestHeader);
 		const header = read.value;
 		const method = this.#methods.get(header.ServiceMethod);
-		if (method === undefined) return { header, parse: messageParser(nothing) };
-		const parse: Begun["parse"] = messageParser<{ readonly run: Run }>({ read: method.answer }, (error) => ({
-			run: () => Promise.reject(error),
-		}));
-		return { header, parse };
+		return { header, method, parse: argumentParser(method?.argument ?? ignoredArgument) };
 	}
 
 	async #answer(header: Header, run: Run): Promise<void> {
@@ -197,8 +213,6 @@ const refused: Run = () =>
 			retryable: true,
 		}),
 	);
-
-const nothing = { read: () => ({ run: undefined }) };
 
 /** Returns the parts of the answer. */
 async function outcome(header: Header, running: Promise<EncodedReply>): Promise<readonly Uint8Array[]> {

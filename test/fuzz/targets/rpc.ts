@@ -1,5 +1,5 @@
 import { FrameReader } from "../../../agent/rpc/wire/frame-reader.ts";
-import { messageParser } from "../../../agent/rpc/wire/message-parser.ts";
+import { argumentParser } from "../../../agent/rpc/wire/message-parser.ts";
 import { methods } from "../../../agent/rpc/wire/methods.ts";
 import {
 	type Codec,
@@ -31,6 +31,15 @@ function sample(codec: unknown, value: Value): Buffer {
 
 const many = (count: number, value: Value) => Array<Value>(count).fill(value);
 
+/** Registrations that have nearly all values that are allowed in one place. */
+const longParts: readonly Value[] = [
+	{ Service: { Tags: many(260_000, "a") } },
+	{ Service: { Proxy: { Config: { a: [many(260_000, "a")] } } } },
+	{ Service: { Proxy: { Upstreams: many(260_000, null) } } },
+	{ Checks: [{ Definition: { Header: { a: many(260_000, "a") } } }] },
+	{ Unknown: many(260_000, []) },
+];
+
 /** Messages of the datacenter's endpoints (the first byte selects the type), and the frames around them. */
 export const target: Target = {
 	bytesMax: 2 * 1024 * 1024,
@@ -48,7 +57,8 @@ export const target: Target = {
 		const names = Object.fromEntries(Array.from({ length: 4096 }, (_, number) => [`a${number}`, ""]));
 		yield sample(methods.register.argument, { NodeMeta: names });
 		yield sample(methods.register.argument, { Checks: many(16_000, {}) });
-		yield sample(methods.register.argument, { Service: { Tags: many(260_000, "a") } });
+		for (const long of longParts) yield sample(methods.register.argument, long);
+		yield sample(methods.serviceNodes.reply, { ServiceNodes: [{ ServiceTags: many(1_000_000, "a") }] });
 		yield sample(methods.serviceNodes.reply, { ServiceNodes: many(100_000, { Node: "a" }) });
 	},
 	run(input, nextPass) {
@@ -85,12 +95,16 @@ export const target: Target = {
 
 /** Reads a request that arrives window by window. */
 function received(codec: Codec<unknown>, body: Buffer, nextPass: () => void): unknown {
-	const parse = messageParser(codec);
+	const parse = argumentParser(codec);
+	const argumentOf = ({ value }: ReturnType<typeof parse>) => {
+		if ("refusal" in value) throw value.refusal;
+		return "steps" in value ? inPasses(value.steps, nextPass) : value.argument;
+	};
 	for (let end = windowBytes; end < body.length; end += windowBytes, nextPass()) {
 		const read = refused(() => parse(body.subarray(0, end), 0), withCode("MSGPACK_TRUNCATED"));
-		if (read !== undefined) return read.value;
+		if (read !== undefined) return argumentOf(read);
 	}
-	return parse(body, 0).value;
+	return argumentOf(parse(body, 0));
 }
 
 function plain(_key: string, value: unknown): unknown {
