@@ -1,5 +1,7 @@
+import type { Steps } from "../steps.ts";
 import { char, isBlank, isLineEnd } from "./characters.ts";
 import type { Cursor } from "./cursor.ts";
+import { TextParts } from "./text-parts.ts";
 
 /** The characters after `|` or `>`. */
 interface Header {
@@ -12,29 +14,30 @@ interface Header {
 }
 
 /** Reads a text after `|` or `>`, whose lines are indented more than `indent`. Moves to the start of the line after it. */
-export function readBlock(cursor: Cursor, indent: number): string {
+export function* readBlock(cursor: Cursor, indent: number): Steps<string> {
 	const { isFolded, keeps, indent: added } = readHeader(cursor);
 	let lines = added === undefined ? undefined : Math.max(indent, 0) + added;
-	let result = "";
+	const parts = new TextParts();
 	let lineEnd = "";
 	let startedBlank = false;
 	for (;;) {
+		if (cursor.isPauseDue()) yield;
 		const empty = skipEmptyLines(cursor, lines);
 		lines ??= Math.max(empty.widest, indent + 1);
 		if (cursor.column !== lines || cursor.isDocumentEnd) {
 			if (cursor.code !== char.end) cursor.at = cursor.lineStart;
 			cursor.isFresh = true;
 			const end = keeps === "none" ? "" : lineEnd;
-			return result + (keeps === "all" ? end + "\n".repeat(empty.count) : end);
+			return parts.endWith(keeps === "all" ? end + "\n".repeat(empty.count) : end);
 		}
 		const startsBlank = isBlank(cursor.code);
-		if (!isFolded || startedBlank || startsBlank || lineEnd === "") result += lineEnd;
-		else if (empty.count === 0) result += " ";
-		if (empty.count > 0) result += "\n".repeat(empty.count);
+		if (!isFolded || startedBlank || startsBlank || lineEnd === "") parts.add(lineEnd);
+		else if (empty.count === 0) parts.add(" ");
+		if (empty.count > 0) parts.add("\n".repeat(empty.count));
 		startedBlank = startsBlank;
 		const from = cursor.at;
 		skipToLineEnd(cursor);
-		result += cursor.text.slice(from, cursor.at);
+		parts.add(cursor.text.slice(from, cursor.at));
 		lineEnd = isLineEnd(cursor.code) ? "\n" : "";
 		if (lineEnd !== "") cursor.skipLineEnd();
 	}

@@ -4,6 +4,9 @@ import type { Fail } from "./error.ts";
 /** Start of a line whose words are in no column of a list or map, because they are to the right of all. */
 const noColumn = -(2 ** 29);
 
+/** Number of characters that are read between two pauses. */
+const stepLength = 4096;
+
 /** A position in a YAML text. It moves over blanks, comments and line ends, and recognizes the marks between documents. */
 export class Cursor {
 	/** The text, followed by `char.end`, which does not occur in it. */
@@ -16,6 +19,7 @@ export class Cursor {
 	isFresh = true;
 	/** Whether the cursor is inside of brackets, where indentation has no meaning. */
 	isInFlow = false;
+	#pauseAt = stepLength;
 
 	constructor(text: string, fail: Fail) {
 		this.text = `${text}\0`;
@@ -30,6 +34,18 @@ export class Cursor {
 
 	get column(): number {
 		return this.at - this.lineStart;
+	}
+
+	/** Returns true once after each step's work. */
+	isPauseDue(): boolean {
+		if (this.at < this.#pauseAt) return false;
+		this.#pauseAt = this.at + stepLength;
+		return true;
+	}
+
+	/** Counts work that does not move the cursor, as if this number of characters had been read. */
+	countWork(length: number): void {
+		this.#pauseAt -= length;
 	}
 
 	/** Returns whether the current character is this one, as a word of its own. */

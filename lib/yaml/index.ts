@@ -6,6 +6,6 @@
  */
 export { YamlError } from "./error.ts";
 export { type PlainYaml, plainYaml } from "./plain.ts";
-export { readYaml, readYamlDocuments, type YamlOptions } from "./read.ts";
+export { readYaml, readYamlDocuments, readYamlDocumentsInSteps, readYamlInSteps, type YamlOptions } from "./read.ts";
 export type { YamlRules, YamlScalar } from "./scalar.ts";
 export type { YamlMap, YamlValue } from "./values.ts";

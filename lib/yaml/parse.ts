@@ -1,3 +1,4 @@
+import type { Steps } from "../steps.ts";
 import { readBlock } from "./block-scalar.ts";
 import { char, isLineEnd } from "./characters.ts";
 import { Cursor } from "./cursor.ts";
@@ -14,27 +15,30 @@ const keyLengthMax = 1024;
 
 const noHandles: ReadonlyMap<string, string> = new Map();
 
-/** Yields the values of all documents in a text. */
-export function* parseDocuments(text: string, options: ValueOptions, fail: Fail): Generator<YamlValue> {
+/** Returns the values of the first `countMax` documents in a text. */
+export function* parseDocuments(text: string, options: ValueOptions, fail: Fail, countMax: number): Steps<YamlValue[]> {
 	const cursor = new Cursor(text, fail);
-	for (;;) {
+	const documents: YamlValue[] = [];
+	while (documents.length < countMax) {
 		cursor.skip();
 		while (cursor.column === 0 && cursor.isLineOf(char.point)) {
+			if (cursor.isPauseDue()) yield;
 			cursor.at += 3;
 			cursor.isFresh = false;
 			cursor.skip();
 			if (!cursor.isFresh && cursor.code !== char.end) fail(cursor.at, "expected the end of the line after ...");
 		}
-		const handles = readDirectives(cursor);
+		const handles = yield* readDirectives(cursor);
 		const isMarked = cursor.column === 0 && cursor.isLineOf(char.minus);
 		if (!isMarked && handles !== undefined) fail(cursor.at, "expected --- after the lines that begin with %");
-		if (!isMarked && cursor.code === char.end) return;
+		if (!isMarked && cursor.code === char.end) break;
 		if (isMarked) {
 			cursor.at += 3;
 			cursor.isFresh = false;
 		}
-		yield new BlockReader(cursor, new Values(options, fail), handles ?? noHandles).document();
+		documents.push(yield* new BlockReader(cursor, new Values(options, cursor), handles ?? noHandles).document());
 	}
+	return documents;
 }
 
 /**
@@ -56,36 +60,39 @@ class BlockReader {
 		this.#flow = new FlowReader(cursor, values, handles);
 	}
 
-	document(): YamlValue {
-		const value = this.#value(-1, false, undefined);
+	*document(): Steps<YamlValue> {
+		const value = yield* this.#value(-1, false, undefined);
 		this.#cursor.skip();
 		return this.#cursor.isDocumentEnd ? value : this.#failHere();
 	}
 
 	/** Reads a value. `mayBeLevel` allows a list in the column of the surrounding map; `before` are properties on earlier lines. */
-	#value(indent: number, mayBeLevel: boolean, before: Properties | undefined): YamlValue {
+	*#value(indent: number, mayBeLevel: boolean, before: Properties | undefined): Steps<YamlValue> {
 		const cursor = this.#cursor;
 		cursor.skip();
+		if (cursor.isPauseDue()) yield;
 		this.#isAlias = false;
 		const { at, column, isFresh } = cursor;
 		const isItem = cursor.isMark(char.minus);
 		const isOutside = column < indent || (column === indent && !(isItem && mayBeLevel));
 		if (isOutside || cursor.isDocumentEnd) return this.#values.scalar("", true, before, at);
 		if (isItem)
-			return isFresh ? this.#list(before) : cursor.fail(at, "block sequence entries are not allowed in this context");
+			return isFresh
+				? yield* this.#list(before)
+				: cursor.fail(at, "block sequence entries are not allowed in this context");
 		if (isFresh && (cursor.isMark(char.question) || cursor.isMark(char.colon)))
-			return this.#map(column, undefined, before);
+			return yield* this.#map(column, undefined, before);
 		const own = startsProperties(cursor) ? readProperties(cursor, this.#handles) : undefined;
 		const { code } = cursor;
 		if (own !== undefined && (isLineEnd(code) || code === char.hash || code === char.end))
-			return this.#value(indent, mayBeLevel, this.#all(before, own));
+			return yield* this.#value(indent, mayBeLevel, this.#all(before, own));
 		if (code === char.pipe || code === char.greater)
-			return this.#values.scalar(readBlock(cursor, indent), false, this.#all(before, own), at);
-		return this.#inline({ indent, column, isFresh, at, before, own });
+			return this.#values.scalar(yield* readBlock(cursor, indent), false, this.#all(before, own), at);
+		return yield* this.#inline({ indent, column, isFresh, at, before, own });
 	}
 
 	/** Reads a value that can be the first key of a map, if a colon follows on the same line. */
-	#inline(start: Start): YamlValue {
+	*#inline(start: Start): Steps<YamlValue> {
 		const cursor = this.#cursor;
 		const { at, before, own, isFresh } = start;
 		const { lineStart, code } = cursor;
@@ -94,27 +101,27 @@ class BlockReader {
 		const isPlain = isText && code !== char.doubleQuote && code !== char.singleQuote;
 		let text: string | undefined;
 		let value: YamlValue = null;
-		if (isPlain) text = this.#plain(start.indent);
-		else if (isText) text = readQuoted(cursor);
-		else value = this.#other(own ?? before);
+		if (isPlain) text = yield* this.#plain(start.indent);
+		else if (isText) text = yield* readQuoted(cursor);
+		else value = yield* this.#other(own ?? before);
 		cursor.skipBlanks();
 		if (!cursor.isMark(char.colon))
 			return text === undefined ? value : this.#values.scalar(text, isPlain, this.#all(before, own), at);
 		if (!isFresh || cursor.lineStart !== lineStart || cursor.at - at > keyLengthMax)
 			cursor.fail(cursor.at, "mapping values are not allowed in this context");
-		return this.#map(start.column, this.#key(text, isPlain, own, value, at), before);
+		return yield* this.#map(start.column, this.#key(text, isPlain, own, value, at), before);
 	}
 
-	#plain(indent: number): string {
+	*#plain(indent: number): Steps<string> {
 		const cursor = this.#cursor;
 		if (cursor.isMark(char.colon)) return "";
-		return startsPlain(cursor) ? readPlain(cursor, indent) : this.#failHere();
+		return startsPlain(cursor) ? yield* readPlain(cursor, indent) : this.#failHere();
 	}
 
 	/** Reads an alias, or a list or map in brackets. */
-	#other(properties: Properties | undefined): YamlValue {
+	*#other(properties: Properties | undefined): Steps<YamlValue> {
 		const cursor = this.#cursor;
-		if (cursor.code !== char.asterisk) return this.#flow.collection(properties);
+		if (cursor.code !== char.asterisk) return yield* this.#flow.collection(properties);
 		const { at } = cursor;
 		this.#isAlias = true;
 		return this.#values.alias(readName(cursor), at);
@@ -126,7 +133,7 @@ class BlockReader {
 		return { value: this.#values.scalar(text, isPlain, own, at), text, isMerge, at };
 	}
 
-	#list(properties: Properties | undefined): YamlValue[] {
+	*#list(properties: Properties | undefined): Steps<YamlValue[]> {
 		const cursor = this.#cursor;
 		const { column, at } = cursor;
 		const opened = this.#values.open(properties, at);
@@ -134,7 +141,7 @@ class BlockReader {
 		do {
 			cursor.at++;
 			cursor.isFresh = true;
-			items.push(this.#value(column, false, undefined));
+			items.push(yield* this.#value(column, false, undefined));
 			cursor.skip();
 		} while (cursor.column === column && cursor.isMark(char.minus));
 		this.#isAlias = false;
@@ -142,13 +149,13 @@ class BlockReader {
 	}
 
 	/** Reads the map in this column. The first key may have been read already; then its colon comes next. */
-	#map(column: number, first: Key | undefined, properties: Properties | undefined): YamlMap {
+	*#map(column: number, first: Key | undefined, properties: Properties | undefined): Steps<YamlMap> {
 		const cursor = this.#cursor;
 		const opened = this.#values.open(properties, cursor.at);
 		const entries = new MapEntries(this.#values.rules, cursor.fail);
 		let key = first;
 		do {
-			this.#entry(entries, column, key);
+			yield* this.#entry(entries, column, key);
 			key = undefined;
 			cursor.skip();
 		} while (cursor.column === column && !cursor.isDocumentEnd);
@@ -156,7 +163,7 @@ class BlockReader {
 		return this.#values.close(entries.finish(), properties, opened);
 	}
 
-	#entry(entries: MapEntries, column: number, first: Key | undefined): void {
+	*#entry(entries: MapEntries, column: number, first: Key | undefined): Steps<void> {
 		const cursor = this.#cursor;
 		let key = first;
 		let hasValue = true;
@@ -164,20 +171,20 @@ class BlockReader {
 			const { at } = cursor;
 			cursor.at++;
 			cursor.isFresh = true;
-			const value = this.#value(column, true, undefined);
+			const value = yield* this.#value(column, true, undefined);
 			const isScalar = (typeof value !== "object" || value === null) && !this.#isAlias;
 			key = { value, text: isScalar ? String(value ?? "") : undefined, isMerge: false, at };
 			cursor.skip();
 			hasValue = cursor.column === column && cursor.isMark(char.colon);
 		}
-		key ??= this.#keyOnLine();
+		key ??= yield* this.#keyOnLine();
 		this.#isAlias = false;
 		if (hasValue) cursor.at++;
-		entries.add(key, hasValue ? this.#value(column, true, undefined) : null, this.#isAlias);
+		entries.add(key, hasValue ? yield* this.#value(column, true, undefined) : null, this.#isAlias);
 	}
 
 	/** Reads a key that is on one line with its colon, and moves to the colon. */
-	#keyOnLine(): Key {
+	*#keyOnLine(): Steps<Key> {
 		const cursor = this.#cursor;
 		const { at, lineStart } = cursor;
 		if (cursor.isMark(char.colon)) return { value: null, text: "", isMerge: false, at };
@@ -186,9 +193,9 @@ class BlockReader {
 		const { code } = cursor;
 		let key: Key;
 		if (code === char.doubleQuote || code === char.singleQuote)
-			key = this.#key(readQuoted(cursor), false, own, null, at);
+			key = this.#key(yield* readQuoted(cursor), false, own, null, at);
 		else if (code === char.openList || code === char.openMap || code === char.asterisk)
-			key = this.#key(undefined, false, own, this.#other(own), at);
+			key = this.#key(undefined, false, own, yield* this.#other(own), at);
 		else if (cursor.isMark(char.colon) || startsPlain(cursor)) key = this.#key(readLine(cursor), true, own, null, at);
 		else return this.#failHere();
 		cursor.skipBlanks();

@@ -1,5 +1,7 @@
+import type { Steps } from "../steps.ts";
 import { char, isBlank, isFlowIndicator, isLineEnd, isSeparator } from "./characters.ts";
 import type { Cursor } from "./cursor.ts";
+import { TextParts } from "./text-parts.ts";
 
 /** Returns whether a text without quotes can start at the cursor. */
 export function startsPlain({ text, at, isInFlow }: Cursor): boolean {
@@ -34,13 +36,15 @@ export function startsPlain({ text, at, isInFlow }: Cursor): boolean {
 }
 
 /** Reads a text without quotes. It continues on lines that are indented more than `indent`; in brackets on all lines. */
-export function readPlain(cursor: Cursor, indent: number): string {
-	let result = readLine(cursor);
+export function* readPlain(cursor: Cursor, indent: number): Steps<string> {
+	let parts: TextParts | undefined;
 	for (;;) {
-		const lineEnds = continuation(cursor, cursor.isInFlow ? -1 : indent);
-		if (lineEnds === 0) return result;
 		const line = readLine(cursor);
-		result += (lineEnds === 1 ? " " : "\n".repeat(lineEnds - 1)) + line;
+		const lineEnds = continuation(cursor, cursor.isInFlow ? -1 : indent);
+		if (lineEnds === 0) return parts?.endWith(line) ?? line;
+		parts ??= new TextParts();
+		parts.add(line + (lineEnds === 1 ? " " : "\n".repeat(lineEnds - 1)));
+		if (cursor.isPauseDue()) yield;
 	}
 }
 

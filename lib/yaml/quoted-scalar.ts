@@ -1,5 +1,7 @@
+import type { Steps } from "../steps.ts";
 import { char, isBlank, isLineEnd } from "./characters.ts";
 import type { Cursor } from "./cursor.ts";
+import { TextParts } from "./text-parts.ts";
 
 /** The characters that can follow a backslash, and what they mean. */
 const escapes: Readonly<Record<string, string>> = {
@@ -28,32 +30,39 @@ const escapes: Readonly<Record<string, string>> = {
 const numberLengths: Readonly<Record<string, number>> = { x: 2, u: 4, U: 8 };
 
 /** Reads a text in single or double quotes. It can continue on further lines, in any column. */
-export function readQuoted(cursor: Cursor): string {
+export function* readQuoted(cursor: Cursor): Steps<string> {
 	const { text, at: start } = cursor;
 	const quote = cursor.code;
 	const isDouble = quote === char.doubleQuote;
-	let result = "";
-	let from = start + 1;
-	for (let at = from; ; ) {
-		const code = text.charCodeAt(at);
+	let parts: TextParts | undefined;
+	for (cursor.at++; ; ) {
+		const from = cursor.at;
+		const code = skipUnchanged(cursor, quote);
+		const { at } = cursor;
+		if (code === char.end) cursor.fail(start, "the text in quotes has no end");
+		if (code === quote && (isDouble || text.charCodeAt(at + 1) !== quote)) {
+			cursor.at++;
+			return parts?.endWith(text.slice(from, at)) ?? text.slice(from, at);
+		}
+		parts ??= new TextParts();
 		if (code === quote) {
-			result += text.slice(from, at);
-			if (isDouble || text.charCodeAt(at + 1) !== quote) {
-				cursor.at = at + 1;
-				return result;
-			}
-			from = at + 1;
-			at += 2;
-		} else if (isLineEnd(code)) {
-			cursor.at = at;
-			result += withoutBlanksAtEnd(text, from, at) + joined(cursor, start);
-			from = at = cursor.at;
-		} else if (isDouble && code === char.backslash) {
-			cursor.at = at;
-			result += text.slice(from, at) + readEscape(cursor, start);
-			from = at = cursor.at;
-		} else if (code === char.end) cursor.fail(start, "the text in quotes has no end");
-		else at++;
+			parts.add(text.slice(from, at + 1));
+			cursor.at += 2;
+		} else if (code === char.backslash) parts.add(text.slice(from, at) + readEscape(cursor, start));
+		else parts.add(withoutBlanksAtEnd(text, from, at) + joined(cursor, start));
+		if (cursor.isPauseDue()) yield;
+	}
+}
+
+/** Moves to the next character that has a meaning inside of these quotes, and returns it. */
+function skipUnchanged(cursor: Cursor, quote: number): number {
+	const { text } = cursor;
+	for (let { at } = cursor; ; at++) {
+		const code = text.charCodeAt(at);
+		const isEscape = code === char.backslash && quote === char.doubleQuote;
+		if (code !== quote && !isEscape && !isLineEnd(code) && code !== char.end) continue;
+		cursor.at = at;
+		return code;
 	}
 }
 

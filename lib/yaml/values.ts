@@ -1,3 +1,4 @@
+import type { Cursor } from "./cursor.ts";
 import type { Fail } from "./error.ts";
 import { plainScalar, type YamlRules, type YamlScalar } from "./scalar.ts";
 
@@ -44,6 +45,7 @@ interface Counted {
 export class Values {
 	readonly rules: YamlRules;
 	readonly #asSource: boolean;
+	readonly #cursor: Cursor;
 	readonly #fail: Fail;
 	#depth = 0;
 	/** An entry is undefined while its value is being read. The map is made when it is needed, because a text can have many documents. */
@@ -51,10 +53,11 @@ export class Values {
 	#size = 0;
 	#aliased = 0;
 
-	constructor({ rules = "v3", scalars = "typed" }: ValueOptions, fail: Fail) {
+	constructor({ rules = "v3", scalars = "typed" }: ValueOptions, cursor: Cursor) {
 		this.rules = rules;
 		this.#asSource = scalars === "source";
-		this.#fail = fail;
+		this.#cursor = cursor;
+		this.#fail = cursor.fail;
 	}
 
 	/** Returns the value of a text. `isPlain` means that it is written without quotes. */
@@ -91,6 +94,8 @@ export class Values {
 		}
 		this.#size += found.size;
 		this.#aliased += found.size;
+		// A merge copies the entries.
+		this.#cursor.countWork(found.size);
 		const most = Math.max(aliasedFree, Math.min(aliasedMax, aliasRatioMax * (this.#size - this.#aliased)));
 		if (this.#aliased > most) this.#fail(at, "document contains excessive aliasing");
 		return found.value;
@@ -119,7 +124,9 @@ export class Values {
 
 	#binary(text: string, at: number): string {
 		try {
-			const bytes = Uint8Array.from(atob(text), (character) => character.charCodeAt(0));
+			const characters = atob(text);
+			const bytes = new Uint8Array(characters.length);
+			for (let index = 0; index < bytes.length; index++) bytes[index] = characters.charCodeAt(index);
 			return new TextDecoder("utf-8", { fatal: true }).decode(bytes);
 		} catch {
 			return this.#fail(at, "!!binary value is not UTF-8 text in base64");

@@ -1,8 +1,9 @@
 import { type Document, isAlias, isMap, isScalar, isSeq, type Node, parseAllDocuments, visit } from "yaml";
-import { readYaml, readYamlDocuments, type YamlValue } from "../../../lib/yaml/index.ts";
-import { filesIn } from "../samples.ts";
-import { refused, type Target, withCode } from "../target.ts";
+import { readYaml, readYamlDocuments, readYamlDocumentsInSteps, type YamlValue } from "../../../lib/yaml/index.ts";
+import { filesIn, filled } from "../samples.ts";
+import { inPasses, refused, type Target, withCode } from "../target.ts";
 
+const bytesMax = 512 * 1024;
 /** Larger inputs are not compared, because the package is slow. */
 const comparedMax = 2048;
 /**
@@ -13,18 +14,23 @@ const differs = /[&!%\uFEFF]|^\s*\.\.\.|\\\r?\n\s*\n|\r(?!\n)|[|>][\s\S]*[^\n]$|
 
 /** YAML files of users. Every error must name a line. The package yaml is the reference for texts that both accept. */
 export const target: Target = {
-	bytesMax: 256 * 1024,
+	bytesMax,
 	samples: () => [
 		...filesIn("examples", /\.ya?ml$/),
 		...filesIn("test/docker/compose-files", /\.yaml$/),
 		"a: &x {b: 1}\nc: {<<: *x, d: !!int '3'}\ne: |\n  text\nf: >-\n  folded\n---\n- 0x1f\n- .inf\n- \"\\u00e9\"\n",
 		"? - a\n: b\n? c\n- 'd'\n- e\n  f\n- - g\n  - h: [i, j: k]\n    l: |2-\n       m\n\n",
+		filled(bytesMax, "\u00e9", () => "\nt"),
+		filled(bytesMax, "[", () => "1,", "]"),
+		filled(bytesMax, "", (number) => `k${number}: 1\n`),
+		filled(bytesMax, '"', () => "\\x41", '"'),
+		filled(bytesMax, "!!binary ", () => "YWJj"),
 	],
-	run(input) {
+	run(input, nextPass) {
 		const text = input.toString();
 		const isExpected = (error: Error) => withCode("YAML_INVALID")(error) && /^f, line \d+: ./.test(error.message);
 		if (text.length > comparedMax) {
-			refused(() => readYamlDocuments(text, { name: "f" }), isExpected);
+			refused(() => inPasses(readYamlDocumentsInSteps(text, { name: "f" }), nextPass), isExpected);
 			return;
 		}
 		refused(() => readYaml(text, { name: "f", rules: "v2" }), isExpected);
