@@ -40,6 +40,12 @@ function outcomeOfStep<Result>(steps: Steps<Result>): (() => Result) | undefined
 /** Number of items that are converted or merged between two pauses. */
 const itemsPerStep = 1_024;
 
+/** Returns a function that counts the items of a walk through nested values, and returns true when a pause is due. */
+export function pauseCounter(): () => boolean {
+	let count = 0;
+	return () => ++count % itemsPerStep === 0;
+}
+
 /** Works like `flatMap`. */
 export function* flatMapInSteps<Item, Made>(
 	items: readonly Item[],

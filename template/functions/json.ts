@@ -1,9 +1,11 @@
 import { compareUtf8 } from "../../lib/json/index.ts";
+import { pauseCounter, type Steps, withoutPause } from "../../lib/steps.ts";
 import {
 	bytesOfText,
 	type GoValue,
 	goFloat,
 	goFunc,
+	InSteps,
 	kindOf,
 	rawOf,
 	Typed,
@@ -17,7 +19,9 @@ import { elementsOf, entriesOf, fieldOf, numberOf, sliceTypeOf, structTypeOf, te
 
 /** Functions that read and write JSON as Go's `encoding/json` does. */
 export const jsonFunctions: FunctionFamily = {
-	parseJSON: goFunc("func(string) (any, error)", (text: string) => (text === "" ? new Map() : parseJson(text))),
+	parseJSON: goFunc("func(string) (any, error)", (text: string) =>
+		text === "" ? new Map() : new InSteps(readJson(text)),
+	),
 	toJSON: goFunc("func(any) (string, error)", (value: GoValue) => named("toJSON", () => toJson(value))),
 	toJSONPretty: goFunc("func(any) (string, error)", (value: GoValue) =>
 		named("toJSONPretty", () => toJson(value, { indent: "  " })),
@@ -40,20 +44,43 @@ function named(name: string, convert: () => string): string {
 
 /** Reads a JSON document as template values; every number becomes a float64. Throws an error that says what is wrong. */
 export function parseJson(text: string): GoValue {
-	return fromPlain(JSON.parse(text));
+	return withoutPause(readJson(text));
 }
 
-function fromPlain(value: unknown): GoValue {
+/** Works like `parseJson`, in steps. */
+function* readJson(text: string): Steps<GoValue> {
+	const plain: unknown = JSON.parse(text);
+	yield;
+	return isContainer(plain) ? yield* fromContainer(plain, pauseCounter()) : fromScalar(plain);
+}
+
+function isContainer(value: unknown): value is object {
+	return typeof value === "object" && value !== null;
+}
+
+function* fromContainer(container: object, isPauseDue: () => boolean): Steps<GoValue> {
+	if (Array.isArray(container)) {
+		const items: GoValue[] = [];
+		for (const item of container as readonly unknown[]) {
+			items.push(isContainer(item) ? yield* fromContainer(item, isPauseDue) : fromScalar(item));
+			if (isPauseDue()) yield;
+		}
+		return items;
+	}
+	const members = new Map<string, GoValue>();
+	for (const key of Object.keys(container)) {
+		const item = (container as Readonly<Record<string, unknown>>)[key];
+		members.set(wellFormed(key), isContainer(item) ? yield* fromContainer(item, isPauseDue) : fromScalar(item));
+		if (isPauseDue()) yield;
+	}
+	return members;
+}
+
+function fromScalar(value: unknown): GoValue {
 	if (typeof value === "string") return wellFormed(value);
-	if (typeof value === "number") {
-		if (Number.isFinite(value)) return goFloat(value);
-		throw new Error("json: cannot unmarshal number into Go value of type float64: it is too large");
-	}
-	if (Array.isArray(value)) return value.map(fromPlain);
-	if (typeof value === "object" && value !== null) {
-		return new Map(Object.entries(value).map(([key, item]) => [wellFormed(key), fromPlain(item)]));
-	}
-	return value as boolean | null;
+	if (typeof value !== "number") return value as boolean | null;
+	if (Number.isFinite(value)) return goFloat(value);
+	throw new Error("json: cannot unmarshal number into Go value of type float64: it is too large");
 }
 
 interface JsonStyle {

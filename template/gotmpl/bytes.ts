@@ -7,6 +7,7 @@ const encoder = new TextEncoder();
 const decoder = new TextDecoder("utf-8", { fatal: true, ignoreBOM: true });
 /** For shorter texts our own loop is faster than a call of the platform's encoder. */
 const encodedLengthMin = 64;
+const decodedLengthMin = 256;
 
 /** Returns the number of UTF-8 bytes of a text. */
 export function byteLength(text: string): number {
@@ -59,6 +60,8 @@ function putRune(bytes: Uint8Array, start: number, code: number): number {
 
 /** Returns the text of bytes; bytes that are not valid UTF-8 are escaped one by one. */
 export function textOfBytes(bytes: Uint8Array): string {
+	// An error of the decoder takes as long as our own loop needs for a thousand bytes.
+	if (bytes.length < decodedLengthMin) return escapedText(bytes);
 	try {
 		return decoder.decode(bytes);
 	} catch {

@@ -18,9 +18,9 @@ export type EngineRequest = {
 
 /**
  * Returns `{ output }`, or `{ error }` with the parts that are compared: kind, line and message, and for execution errors also
- * template, col and at.
+ * template, col and at. `pause` is called wherever the execution can pause.
  */
-export function answer(request: EngineRequest): unknown {
+export function answer(request: EngineRequest, pause?: () => boolean): unknown {
 	const { template, data, options = {} } = request;
 	try {
 		const parsed = parse({
@@ -30,12 +30,13 @@ export function answer(request: EngineRequest): unknown {
 			leftDelimiter: options.left ?? "",
 			rightDelimiter: options.right ?? "",
 		});
-		const output = parsed.execute({
+		const execution = parsed.start({
 			data: engineData(data),
 			functions: engineFunctions,
 			missingKey: options.missingkey ?? "default",
 		});
-		return { output: wellFormed(output) };
+		while (!execution.advance(pause, 1));
+		return { output: wellFormed(execution.output()) };
 	} catch (thrown) {
 		if (!(thrown instanceof TemplateError)) throw thrown;
 		const { kind, line, reason } = thrown;

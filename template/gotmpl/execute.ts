@@ -1,6 +1,6 @@
 /**
  * Executes statements: the part of execution that writes output. It keeps its own stack instead of using JavaScript's, so that an
- * execution can pause between two statements, and templates can be nested as deep as in Go.
+ * execution can pause, and templates can be nested as deep as in Go.
  */
 import { indirect, itemsOf } from "./access.ts";
 import { evaluatePipe } from "./evaluate.ts";
@@ -20,7 +20,8 @@ import {
 	type Pipe,
 	type Statement,
 } from "./nodes.ts";
-import { type Binding, fail, findBinding, type State, Suspended, step, write } from "./state.ts";
+import { type Binding, fail, findBinding, type State, step, write } from "./state.ts";
+import { isPauseDue, leaving, savedPlace, suspended } from "./suspension.ts";
 import { isTrue } from "./truth.ts";
 import { type GoType, intType, stringType } from "./types.ts";
 import { type GoValue, rawOf, Typed, typeOf, typeText } from "./values.ts";
@@ -64,12 +65,8 @@ export function framesOf(dot: GoValue, list: List): Frames {
 	return [{ list, next: 0, dot, seenAs: undefined, variables: 1 }];
 }
 
-/** Number of statements between two calls of `pause`. */
-const sliceSteps = 256;
-
-/** Executes until the end (returns true), or until `pause` returns true (returns false). */
-export function advance(state: State, frames: Frames, pause?: () => boolean): boolean {
-	let untilLook = sliceSteps;
+/** Executes until the end (returns true), or until a pause (returns false). */
+export function advance(state: State, frames: Frames): boolean {
 	for (;;) {
 		const frame = frames[frames.length - 1];
 		if (frame === undefined) return true;
@@ -77,33 +74,28 @@ export function advance(state: State, frames: Frames, pause?: () => boolean): bo
 		if (frame.next < frame.list.length) {
 			if (!executeNext(state, frames, frame)) return false;
 		} else endOfList(state, frames, frame);
-		if (pause !== undefined && --untilLook === 0) {
-			if (pause()) return false;
-			untilLook = sliceSteps;
-		}
+		if (isPauseDue(state)) return false;
 	}
 }
 
-/** Returns false if a function in the statement was suspended; the statement must then be executed again. */
+/** Returns false if the statement has paused; it is then the next one again. */
 function executeNext(state: State, frames: Frames, frame: Frame): boolean {
-	const place = frame.next++;
-	const node = frame.list[place];
-	if (node === undefined) return true;
-	const variables = state.bindings.length;
+	const node = frame.list[frame.next++] as Statement;
+	const saved = savedPlace<{ readonly variables: number }>(state);
+	const variables = saved?.variables ?? state.bindings.length;
+	if (saved === undefined) step(state);
 	try {
-		executeStatement(state, frames, frame, node);
+		executeStatement(state, frames, frame, node, variables);
+		return true;
 	} catch (thrown) {
-		if (!(thrown instanceof Suspended)) throw thrown;
-		frame.next = place;
-		state.bindings.length = variables;
+		if (leaving(state, thrown, { variables }) !== suspended) throw thrown;
+		frame.next--;
 		return false;
 	}
-	if (state.kept.length > 0) state.kept.length = 0;
-	return true;
 }
 
-function executeStatement(state: State, frames: Frames, frame: Frame, node: Statement): void {
-	step(state);
+/** `variables` is the number of variables that existed before the statement. */
+function executeStatement(state: State, frames: Frames, frame: Frame, node: Statement, variables: number): void {
 	state.node = node;
 	switch (node.kind) {
 		case "text":
@@ -114,10 +106,10 @@ function executeStatement(state: State, frames: Frames, frame: Frame, node: Stat
 			return;
 		case "if":
 		case "with":
-			executeCondition(state, frames, frame, node);
+			executeCondition(state, frames, frame, node, variables);
 			return;
 		case "range":
-			executeRange(state, frames, frame, node);
+			executeRange(state, frames, frame, node, variables);
 			return;
 		case "template":
 			executeInvocation(state, frames, frame.dot, node);
@@ -199,8 +191,7 @@ function fieldText(dot: GoValue, { variables, commands }: Pipe): string | undefi
 	return declared === intType && Number.isSafeInteger(raw) ? String(raw) : undefined;
 }
 
-function executeCondition(state: State, frames: Frames, frame: Frame, node: Branch): void {
-	const variables = state.bindings.length;
+function executeCondition(state: State, frames: Frames, frame: Frame, node: Branch, variables: number): void {
 	const value = evaluatePipe(state, frame.dot, node.pipe);
 	const { dot, seenAs } = frame;
 	if (!isTrue(value)) {
@@ -231,8 +222,7 @@ function executeInvocation(state: State, frames: Frames, dot: GoValue, node: Inv
 }
 
 /** Executes the body once for each element, or the `else` part if there are no elements. */
-function executeRange(state: State, frames: Frames, outer: Frame, node: Branch): void {
-	const variables = state.bindings.length;
+function executeRange(state: State, frames: Frames, outer: Frame, node: Branch, variables: number): void {
 	const value = indirect(evaluatePipe(state, outer.dot, node.pipe));
 	const recording = recallOrRecord(state, node, value);
 	if (recording === "written") {

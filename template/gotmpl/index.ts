@@ -5,7 +5,8 @@ export { TemplateError, type TemplateErrorDetails } from "./error.ts";
 export { plainText } from "./format/value.ts";
 export { type Budget, type Limits, newBudget } from "./limits.ts";
 export type { Reads } from "./memo.ts";
-export { type Source, Suspended } from "./state.ts";
+export type { Source } from "./state.ts";
+export { InSteps } from "./suspension.ts";
 export {
 	type ExecuteOptions,
 	type Execution,

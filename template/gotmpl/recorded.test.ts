@@ -14,6 +14,7 @@ const cases: Case[] = readdirSync(folder)
 describe("cases recorded from Go", () => {
 	it.each(cases)("$name", ({ name: _name, output, error, ...request }) => {
 		expect(answer(request)).toEqual(error === undefined ? { output } : { error });
+		expect(answer(request, () => true)).toEqual(error === undefined ? { output } : { error });
 	});
 });
 

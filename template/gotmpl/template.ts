@@ -8,7 +8,7 @@ import { type Budget, newBudget } from "./limits.ts";
 import { type Memo, newMemo, type Reads } from "./memo.ts";
 import { describeList, isEmptyList, type List } from "./nodes.ts";
 import { parseTemplates } from "./parse.ts";
-import { fail, type Source, type State } from "./state.ts";
+import { fail, type Pacing, type Source, type State } from "./state.ts";
 import type { GoFunction, GoValue } from "./values.ts";
 
 /** Names of the functions that a template may call: a `Set`, or the `Map` that is later passed to `execute`. */
@@ -63,19 +63,14 @@ export type ExecuteOptions = {
 /** An execution that can be paused and continued. */
 export type Execution = {
 	/**
-	 * Executes until the end (returns true), or until `pause` returns true or a function throws `Suspended` (returns false).
-	 * `pause` is called every few hundred statements.
+	 * Executes until the end (returns true), or until `pause` returns true (returns false). `pause` is called between the steps of a
+	 * function, and after every `lookEvery` statements, commands and arguments.
 	 *
 	 * @throws TemplateError `TEMPLATE_EXECUTE`
 	 */
-	advance(pause?: () => boolean): boolean;
+	advance(pause?: () => boolean, lookEvery?: number): boolean;
 	/** Returns the output; call it after the end. */
 	output(): string;
-	/**
-	 * Storage for functions that throw `Suspended`: values that they keep for the current statement, which is then executed again
-	 * from its start. Empty when a statement is executed for the first time.
-	 */
-	readonly kept: unknown[];
 };
 
 /** A parsed template. It does not change and can be executed any number of times. */
@@ -85,7 +80,7 @@ export type Template = {
 	readonly templates: readonly string[];
 	/**
 	 * Executes the template and returns its output. A function that executes templates (consul-template's `executeTemplate`)
-	 * calls this again with `template` and the same `budget`.
+	 * starts another execution with `template` and the same `budget`.
 	 *
 	 * @throws TemplateError `TEMPLATE_EXECUTE`
 	 */
@@ -146,6 +141,7 @@ export function* parseInSteps(options: ParseOptions): Steps<Template> {
 }
 
 const noFunctions: TemplateFunctions = new Map();
+const withoutPauses: Pacing = { pause: () => false, lookEvery: 256 };
 
 function startExecution(
 	{ name, text }: Source,
@@ -171,15 +167,20 @@ function startExecution(
 		dotSeenAs: undefined,
 		memo: options.memo,
 		recording: false,
-		kept: [],
+		pacing: withoutPauses,
+		untilLook: 0,
+		places: [],
+		suspendedAt: undefined,
 	};
 	const list = definitions.get(template);
 	if (list === undefined) return fail(state, `no template ${quote(template)} associated with template ${quote(name)}`);
 	const frames = framesOf(data, list);
 	return {
-		advance(pause) {
+		advance(pause = withoutPauses.pause, lookEvery = withoutPauses.lookEvery) {
+			state.pacing = { pause, lookEvery };
+			state.untilLook = lookEvery;
 			try {
-				return advance(state, frames, pause);
+				return advance(state, frames);
 			} catch (thrown) {
 				if (thrown instanceof TemplateError) throw thrown;
 				// V8 reports an overflowing stack only as a RangeError. It happens with functions that execute templates
@@ -190,7 +191,6 @@ function startExecution(
 			}
 		},
 		output: () => joinTexts(state.output),
-		kept: state.kept,
 	};
 }
 

@@ -1,3 +1,4 @@
+import type { Steps } from "../../lib/steps.ts";
 import { elementsOf, numberOf, textMap, textOf } from "../functions/index.ts";
 import {
 	assignable,
@@ -6,13 +7,14 @@ import {
 	type GoType,
 	type GoValue,
 	goValue,
+	InSteps,
 	isInteger,
 	rawOf,
 	typeOf,
 } from "../gotmpl/index.ts";
 
 /** Calls a template function with values. As in a Go template, the number and types of the arguments are checked. */
-export function callFunction(name: string, call: GoFunction, args: readonly GoValue[]): GoValue {
+export function* callFunction(name: string, call: GoFunction, args: readonly GoValue[]): Steps<GoValue> {
 	const { type } = call;
 	const least = type.parameters.length - (type.variadic ? 1 : 0);
 	if (args.length < least || (!type.variadic && args.length > least)) {
@@ -20,7 +22,8 @@ export function callFunction(name: string, call: GoFunction, args: readonly GoVa
 		throw new Error(`wrong number of args for ${name}: want ${wanted} got ${args.length}`);
 	}
 	const raws = args.map((arg, position) => argument(arg, parameterType(type, position)));
-	return goValue(type.result, (call.raw as (...raw: unknown[]) => unknown)(...raws));
+	const result = (call.raw as (...raw: unknown[]) => unknown)(...raws);
+	return goValue(type.result, result instanceof InSteps ? yield* result.steps : result);
 }
 
 function parameterType(type: FuncType, position: number): GoType {

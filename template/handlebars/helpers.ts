@@ -1,10 +1,11 @@
 import type { HelperDelegate, HelperOptions } from "handlebars";
 import { errorMessage } from "../../lib/errors.ts";
 import { type Logger, parseLogLevel } from "../../lib/log/index.ts";
+import type { Steps } from "../../lib/steps.ts";
 import { mapSet, mapValues } from "../functions/index.ts";
 import type { GoFunction, GoValue } from "../gotmpl/index.ts";
 import { callFunction } from "./call.ts";
-import { goOf, keysInOrder, plainOf, roundsMax } from "./plain.ts";
+import { goOf, keysInOrder, plainInSteps, plainOf, roundsMax } from "./plain.ts";
 import { Paused, type Progress } from "./progress.ts";
 
 /** The options that Handlebars passes to a helper after its arguments; `loc` exists since 4.7. */
@@ -32,14 +33,19 @@ export function functionHelpers(
 			const field = given.length === 0 ? ownField(name, this, options) : undefined;
 			if (field !== undefined) return field.value;
 			const { line = 0, column = 0 } = options.loc?.start ?? {};
-			const result = work.progress.once(() => {
+			const { once, inSteps } = work.progress;
+			const result = once(() => {
 				onCall({ line, column: column + 1 });
-				return located(name, options, () => plainOf(callFunction(name, call, given.map(goOf))));
+				return located(name, options, () => inSteps(plainResult(name, call, given)));
 			});
 			return typeof options.fn === "function" ? asBlock(result, this, options, work) : result;
 		};
 	}
 	return helpers;
+}
+
+function* plainResult(name: string, call: GoFunction, given: readonly unknown[]): Steps<unknown> {
+	return yield* plainInSteps(yield* callFunction(name, call, given.map(goOf)));
 }
 
 /**

@@ -1,5 +1,6 @@
+import { pauseCounter, type Steps, withoutPause } from "../../lib/steps.ts";
 import { elementsOf, entriesOf, fieldOf, structTypeOf } from "../functions/index.ts";
-import { type GoValue, goValue, rawOf, Typed, typeOf } from "../gotmpl/index.ts";
+import { type GoType, type GoValue, goValue, rawOf, Typed, typeOf } from "../gotmpl/index.ts";
 
 /** The order in which Go visits a map. It is stored separately, because JavaScript objects have number-like keys first. */
 const visitOrder = new WeakMap<object, readonly string[]>();
@@ -11,39 +12,65 @@ export const roundsMax = 500_000;
 
 /** Converts a template value to the plain data that Handlebars uses: objects without a prototype, arrays, strings, numbers. */
 export function plainOf(value: GoValue): unknown {
-	if (value === undefined || value === null) return null;
-	if (typeof value !== "object") return value;
+	return hasParts(value) ? withoutPause(plainInSteps(value)) : (value ?? null);
+}
+
+function hasParts(value: GoValue): boolean {
+	return typeof value === "object" && value !== null;
+}
+
+/** Works like `plainOf`, in steps. */
+export function* plainInSteps(value: GoValue, isPauseDue = pauseCounter()): Steps<unknown> {
+	if (!hasParts(value)) return value ?? null;
 	const elements = elementsOf(value);
-	if (elements !== undefined) return remembered(elements.map(plainOf), value);
+	if (elements !== undefined) return remembered(yield* plainList(elements, isPauseDue), value);
 	const entries = entriesOf(value);
 	if (entries !== undefined) {
-		const plain = plainObject(entries.map(([key, item]) => [String(rawOf(key)), item]));
-		visitOrder.set(
-			plain,
-			entries.map(([key]) => String(rawOf(key))),
-		);
+		const keys = entries.map(([key]) => String(rawOf(key)));
+		const plain = yield* plainObject(keys, (_, at) => entries[at]?.[1], isPauseDue);
+		visitOrder.set(plain, keys);
 		return remembered(plain, value);
 	}
 	const struct = structTypeOf(value);
 	if (struct !== undefined) {
 		if ((value as Typed).raw === undefined) return null;
-		return remembered(plainObject([...struct.fields.keys()].map((name) => [name, fieldOf(value, name)])), value);
+		return remembered(yield* plainObject(struct.fields.keys(), (name) => fieldOf(value, name), isPauseDue), value);
 	}
-	if (value instanceof Typed && value.type.kind === "chan") {
-		const { elem } = value.type;
-		const items: unknown[] = [];
-		for (const raw of (value.raw ?? []) as Iterable<unknown>) {
-			if (items.length >= roundsMax) throw new Error(`a loop has more than ${roundsMax} rounds`);
-			items.push(plainOf(goValue(elem, raw)));
-		}
-		return items;
-	}
+	if (value instanceof Typed && value.type.kind === "chan")
+		return yield* plainList(received(value.raw, value.type.elem), isPauseDue);
 	return typeOf(value)?.kind === "func" ? null : rawOf(value);
 }
 
-function plainObject(fields: readonly (readonly [string, GoValue])[]): object {
+/** Yields the values of a channel. */
+function* received(channel: unknown, type: GoType): Generator<GoValue> {
+	let count = 0;
+	for (const raw of (channel ?? []) as Iterable<unknown>) {
+		if (++count > roundsMax) throw new Error(`a loop has more than ${roundsMax} rounds`);
+		yield goValue(type, raw);
+	}
+}
+
+function* plainList(elements: Iterable<GoValue>, isPauseDue: () => boolean): Steps<unknown[]> {
+	const items: unknown[] = [];
+	for (const element of elements) {
+		items.push(hasParts(element) ? yield* plainInSteps(element, isPauseDue) : (element ?? null));
+		if (isPauseDue()) yield;
+	}
+	return items;
+}
+
+function* plainObject(
+	names: Iterable<string>,
+	memberOf: (name: string, at: number) => GoValue,
+	isPauseDue: () => boolean,
+): Steps<object> {
 	const plain: Record<string, unknown> = Object.create(null);
-	for (const [name, value] of fields) plain[name] = plainOf(value);
+	let at = 0;
+	for (const name of names) {
+		const member = memberOf(name, at++);
+		plain[name] = hasParts(member) ? yield* plainInSteps(member, isPauseDue) : (member ?? null);
+		if (isPauseDue()) yield;
+	}
 	// Without a prototype the object has no `toString`, so a template that prints it gets JavaScript's usual text.
 	Object.defineProperty(plain, Symbol.toPrimitive, { value: () => "[object Object]" });
 	return plain;

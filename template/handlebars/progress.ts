@@ -1,3 +1,6 @@
+import type { Steps } from "../../lib/steps.ts";
+import { createLongCalls } from "./long-calls.ts";
+
 /** Thrown through Handlebars to pause a rendering; not an error. */
 export class Paused extends Error {}
 
@@ -17,6 +20,8 @@ export interface Progress {
 	attempt<T>(run: () => T, due: () => boolean): T | undefined;
 	/** Returns the result of `call`, or its earlier result at the same point of the rendering. */
 	once<T>(call: () => T): T;
+	/** Returns the result of steps, between which the rendering can pause. Call it only inside `once`, and only once there. */
+	inSteps<T>(steps: Steps<T>): T;
 	/** Returns the text of all iterations; completed ones are not executed again. */
 	loop(rounds: number, round: (index: number) => string): string;
 }
@@ -38,6 +43,7 @@ export function createProgress(): Progress {
 	let added = 0;
 	let again = 0;
 	let due: () => boolean = () => false;
+	const longCalls = createLongCalls(() => new Paused());
 
 	/**
 	 * Pauses the rendering if it is due. Because each execution adds steps in proportion to those that it repeats, all of them
@@ -63,8 +69,11 @@ export function createProgress(): Progress {
 	return {
 		reset() {
 			done = [];
+			longCalls.reset();
 		},
+		inSteps: (steps) => longCalls.run(steps),
 		attempt(run, isDue) {
+			if (!longCalls.proceed(isDue)) return undefined;
 			const outermost = done;
 			at = 0;
 			added = 0;

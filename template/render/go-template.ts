@@ -10,7 +10,6 @@ import {
 	type Source,
 	type Template,
 } from "../gotmpl/index.ts";
-import { createNesting } from "./nested-executions.ts";
 import { type Partial, readPartials } from "./partials.ts";
 import { createRecorder, type RenderingWorld } from "./recorder.ts";
 import type { Renderer } from "./renderer.ts";
@@ -29,21 +28,20 @@ export async function loadGoTemplate(
 	const texts = [text, ...partials.map((partial) => partial.text)];
 	await preloadFunctions(texts.join("\n"));
 	let budget: Budget = newBudget();
+	let due = () => false;
 	const recorder = createRecorder(world, {
 		text,
 		sandboxPath: config.sandboxPath,
-		executeNamed: (template, data) => {
+		*executeNamed(template, data) {
 			if (!parsed.templates.includes(template)) {
 				throw new Error(`template: no template ${JSON.stringify(template)} associated with template ""`);
 			}
-			return nesting.execute(() => parsed.start({ ...options, template, data, budget }));
+			const execution = parsed.start({ ...options, template, data, budget });
+			while (!execution.advance(due)) yield;
+			return execution.output();
 		},
 	});
-	const nesting = createNesting();
-	const created = createFunctions(recorder.context, config.functionDenylist);
-	const functions = texts.some((one) => one.includes("executeTemplate"))
-		? nesting.remembering(created, isPure)
-		: created;
+	const functions = createFunctions(recorder.context, config.functionDenylist);
 	const missingKey = config.errorOnMissingKey ? ("error" as const) : ("zero" as const);
 
 	const { leftDelimiter, rightDelimiter } = config;
@@ -70,9 +68,10 @@ export async function loadGoTemplate(
 		functions,
 		async render(data, pacer) {
 			budget = newBudget();
+			due = pacer.due;
 			const here = <T>(run: () => T): T => located(`${name}: execute`, "TEMPLATE_EXECUTE", run);
 			const execution = here(() => parsed.start({ ...options, data, budget }));
-			while (!here(() => nesting.advance(execution, pacer.due))) await pacer.rest();
+			while (!here(() => execution.advance(due))) await pacer.rest();
 			return execution.output();
 		},
 	};

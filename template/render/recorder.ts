@@ -52,7 +52,7 @@ export function createRecorder(
 		/** The text of the template, to convert offsets to positions. */
 		readonly text: string;
 		readonly sandboxPath: string | undefined;
-		readonly executeNamed: (name: string, data: GoValue) => string;
+		readonly executeNamed: FunctionContext["execute"];
 	},
 ): Recorder {
 	let lookup: Lookup = () => undefined;
