@@ -1,4 +1,5 @@
 import { type Random, shuffle } from "../../lib/env/index.ts";
+import { flatMapInSteps, type Steps } from "../../lib/steps.ts";
 import type { CoordinateRecord, InstanceRecord, QueryService, StringMap } from "../state/index.ts";
 import { sortNear } from "./near.ts";
 
@@ -6,12 +7,12 @@ import { sortNear } from "./near.ts";
 const nearestPlaces = 10;
 
 /** Returns the instances that match the query, in the order given. */
-export function instancesOfQuery(query: QueryService, instances: readonly InstanceRecord[]): InstanceRecord[] {
+export function instancesOfQuery(query: QueryService, instances: readonly InstanceRecord[]): Steps<InstanceRecord[]> {
 	const ignored = new Set(query.ignoreCheckIds ?? []);
 	const tags = (query.tags ?? []).map((tag) => tag.toLowerCase());
 	const wanted = tags.filter((tag) => !tag.startsWith("!"));
 	const unwanted = tags.filter((tag) => tag.startsWith("!")).map((tag) => tag.slice(1));
-	return instances.filter(({ node, service, checks }) => {
+	const matches = ({ node, service, checks }: InstanceRecord) => {
 		const present = new Set((service.tags ?? []).map((tag) => tag.toLowerCase()));
 		return (
 			checks.every(
@@ -23,7 +24,8 @@ export function instancesOfQuery(query: QueryService, instances: readonly Instan
 			hasPairs(node.meta, query.nodeMeta) &&
 			hasPairs(service.meta, query.serviceMeta)
 		);
-	});
+	};
+	return flatMapInSteps(instances, (instance) => (matches(instance) ? [instance] : []));
 }
 
 /** Returns the instances in random order or, with `near`, by distance, with an instance on that node itself first. */

@@ -2,6 +2,7 @@ import { tryParseDurationMs } from "../../lib/duration.ts";
 import { type Random, shuffle, uuid } from "../../lib/env/index.ts";
 import { DiscoError, errorCode, errorMessage } from "../../lib/errors.ts";
 import type { Logger } from "../../lib/log/index.ts";
+import { inSlices } from "../../lib/node/index.ts";
 import type { PreparedQueryContent, PreparedQueryRecord, QueryService, StringMap } from "../state/index.ts";
 import type { Datacenters } from "./datacenters.ts";
 import type {
@@ -12,6 +13,7 @@ import type {
 	ReadOptions,
 	WriteOptions,
 } from "./endpoints.ts";
+import { shownInstances } from "./health.ts";
 import { instancesOfQuery, orderInstances } from "./query-execution.ts";
 import { assertTemplate, renderTemplate } from "./query-template.ts";
 import type { Server } from "./server.ts";
@@ -35,8 +37,9 @@ const everything: ReadableInstances = (instances) => instances;
 
 /** Answers `/v1/query/...` from this server's state. DNS executes prepared queries, too. */
 export function queryEndpoints(server: Server, parts: QueryParts): QueryEndpoints {
-	const { store, protection } = server;
-	const instancesOf = (service: string) => protection.shown(service, store.serviceInstances(service).value);
+	const { store } = server;
+	const instancesOf = async (query: QueryService) =>
+		inSlices(instancesOfQuery(query, (await shownInstances(server, query.service)).value));
 
 	/** Answers from the current state without waiting; the index is always 1. */
 	async function once<Value>(options: ReadOptions, value: () => Value | Promise<Value>) {
@@ -71,7 +74,7 @@ export function queryEndpoints(server: Server, parts: QueryParts): QueryEndpoint
 	): Promise<QueryExecution> {
 		const { service, dnsTtl } = query;
 		const limit = source.limit ?? 0;
-		const known = instancesOfQuery(service, instancesOf(service.service));
+		const known = await instancesOf(service);
 		const here = await readable(known, query.token);
 		if (here.length === 0) {
 			const elsewhere = await failOver(service, limit, query.token || token);
@@ -149,7 +152,7 @@ export function queryEndpoints(server: Server, parts: QueryParts): QueryEndpoint
 		instances: (service, limit, options) =>
 			once(options, async () => {
 				const { readable = everything } = options;
-				const here = await readable(instancesOfQuery(service, instancesOf(service.service)), "");
+				const here = await readable(await instancesOf(service), "");
 				return limited(shuffle(here, parts.random), limit);
 			}),
 		explain: (idOrName, options) => once(options, () => resolve(idOrName)),
