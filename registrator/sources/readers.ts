@@ -5,6 +5,7 @@ import { basename, join } from "node:path";
 import { promisify } from "node:util";
 import { DiscoError } from "../../lib/errors.ts";
 import { type Json, parseFirstJson } from "../../lib/json/index.ts";
+import { inSlices } from "../../lib/node/index.ts";
 import { decodeText } from "../../lib/text/index.ts";
 import { unknownName } from "../reconcile/types.ts";
 import { composeReader } from "./compose-reader.ts";
@@ -142,9 +143,9 @@ async function parsedJson(where: string, text: string): Promise<unknown> {
 /** Returns the line, the cause and advice for an error in a JSON object, which Node's own message does not contain. */
 async function mistakeIn(text: string, where: string): Promise<string | undefined> {
 	if (!text.trimStart().startsWith("{")) return undefined;
-	const { parseConfig } = await import("../../lib/hcl/index.ts");
+	const { readConfig } = await import("../../lib/hcl/index.ts");
 	try {
-		parseConfig(text, where);
+		await inSlices(readConfig(text, where));
 		return undefined;
 	} catch (error) {
 		return firstLine(error);
