@@ -1,5 +1,5 @@
 import { describe, expect, it } from "vitest";
-import { plainYaml, readYaml, readYamlDocuments, type YamlOptions } from "./index.ts";
+import { plainYaml, readYaml, readYamlDocuments, readYamlInSteps, type YamlOptions } from "./index.ts";
 
 const plain = (text: string, options?: YamlOptions) =>
 	JSON.parse(JSON.stringify(plainYaml(readYaml(text, options)))) as unknown;
@@ -128,5 +128,34 @@ describe("readYaml", () => {
 	])("refuses %.40j", (text, message) => {
 		expect(() => readYaml(text)).toThrow(message);
 		expect(() => readYaml(text, { name: "x.yaml" })).toThrow(/^x\.yaml, line \d+: /);
+	});
+});
+
+describe("readYamlInSteps", () => {
+	const count = 20_000;
+	const names = Array.from({ length: count }, (_, at) => `k${at}`);
+	const ones = Object.fromEntries(names.map((name) => [name, 1]));
+
+	it.each([
+		["a list", names.map((name) => `- ${name}\n`).join(""), names],
+		["a map", names.map((name) => `${name}: 1\n`).join(""), ones],
+		["a list in brackets", `[${names.join()}]`, names],
+		["a map in brackets", `{${names.map((name) => `${name}: 1`).join()}}`, ones],
+		["a text without quotes", names.join("\n"), names.join(" ")],
+		["a text in single quotes", `'${names.join("''")}'`, names.join("'")],
+		["a text in double quotes", `"${names.join("\\t\n")}"`, names.join("\t ")],
+		["a text after |", `|-\n ${names.join("\n ")}`, names.join("\n")],
+		["directives", `${"%YAML 1.1\n".repeat(count)}--- a`, "a"],
+	])("pauses in %s", (_, text, value) => {
+		const steps = readYamlInSteps(text);
+		let pauses = 0;
+		let step = steps.next();
+		for (; step.done !== true; step = steps.next()) pauses++;
+		expect(plainYaml(step.value)).toEqual(value);
+		expect(pauses).toBeGreaterThan(text.length / 5000);
+	});
+
+	it("finds a control character after many others", () => {
+		expect(() => readYaml(`${"\u{1f600}\n".repeat(50_000)}\u0001`)).toThrow("line 50001: control characters");
 	});
 });

@@ -31,6 +31,8 @@ const config: TemplateConfig = {
 };
 const data: Readonly<Record<string, unknown>> = {
 	"kv.block(json)": '{"b":{"10":"x","9":"y"},"html":"<a&b>","n":12345678,"list":[1,2]}',
+	"kv.block(long)": JSON.stringify({ list: Array.from({ length: 20_000 }, (_, at) => at) }),
+	"kv.block(broken)": `[${"1,".repeat(20_000)}1e999`,
 	"kv.list(p)": [
 		{ Key: "a/x", Path: "p/a/x", Value: "1" },
 		{ Key: "b/y", Path: "p/b/y", Value: "2" },
@@ -41,7 +43,7 @@ const data: Readonly<Record<string, unknown>> = {
 	],
 };
 
-async function render(text: string, more: Partial<TemplateConfig> = {}) {
+async function render(text: string, more: Partial<TemplateConfig> = {}, onPause = (): unknown => undefined) {
 	const template = await loadHandlebarsTemplate(
 		join(folder, "t.hbs"),
 		text,
@@ -54,14 +56,24 @@ async function render(text: string, more: Partial<TemplateConfig> = {}) {
 			() => template.render(null, pacer),
 		);
 	const { result, missing } = await renderWith(createPacer(nodeClock));
-	if ("failed" in result) throw result.failed;
+	// Reaching the limit of rounds would take a million pauses.
+	if ("failed" in result && /rounds/.test(result.failed.message)) throw result.failed;
 	// The result is the same if the rendering pauses wherever it can.
-	const inPieces = await renderWith({ due: () => true, rest: () => Promise.resolve() });
+	const inPieces = await renderWith({ due: () => true, rest: async () => void onPause() });
 	expect({ result: inPieces.result, missing: inPieces.missing }).toEqual({ result, missing });
+	if ("failed" in result) throw result.failed;
 	return { text: result.text, missing: missing.map(({ id }) => id) };
 }
 
 describe("Handlebars templates", () => {
+	it.each(["parseJSON", "parseYAML"])("pause in %s, and report its mistakes", async (parse) => {
+		let pauses = 0;
+		const text = `{{#with (${parse} (key "long"))}}{{list.[19999]}}{{/with}}`;
+		expect((await render(text, {}, () => pauses++)).text).toBe("19999");
+		expect(pauses).toBeGreaterThan(30);
+		await expect(render(`{{${parse} (key "broken")}}`)).rejects.toThrow(`error calling ${parse}: `);
+	});
+
 	it("end if they run for too long", async () => {
 		await expect(render("{{#each (loop 1000000000)}}x{{/each}}")).rejects.toThrow("more than 500000 rounds");
 		await expect(

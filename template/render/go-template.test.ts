@@ -65,3 +65,37 @@ it("functions with effects are called once", async () => {
 	expect(readFileSync(`${plugin}.log`, "utf8")).toBe("called\n");
 	rmSync(folder, { recursive: true });
 });
+
+const long = JSON.stringify(JSON.stringify({ list: Array.from({ length: 20_000 }, (_, at) => at) }));
+
+it.each(["parseJSON", "parseYAML"])("%s can be paused, and reports mistakes at its place", async (parse) => {
+	const { text, pieces } = await rendered(`{{ index (${parse} ${long}).list 19999 }}`, () => true);
+	expect(text).toBe("19999");
+	expect(pieces).toBeGreaterThan(15);
+	const broken = `\n{{ ${parse} ${long.replace("]", ",1e999,[")} }}`;
+	await expect(rendered(broken, () => true)).rejects.toThrow(new RegExp(`:2:3: .* error calling ${parse}: `));
+});
+
+it.each([
+	["{{ $n := 0 }}{{ print ($n = add $n 1) PAUSE $n }}", "1 1 1"],
+	['{{ scratch.Set "n" 0 }}{{ print (scratch.Set "n" (add (scratch.Get "n") 1)) PAUSE }} {{ scratch.Get "n" }}', "1 1"],
+	['{{ $m := sprig_dict "a" 0 }}{{ print $m.a (len (sprig_set $m "a" 5)) PAUSE $m.a }}', "0 1 1 5"],
+	["{{ $a := 1 }}{{ if and ($a := 2) PAUSE }}{{ $a }}{{ end }}{{ $a }}", "21"],
+	["{{ $a := 1 }}{{ range sprig_list ($a := 2) PAUSE }}{{ . }}{{ end }}{{ $a }}", "211"],
+])("a paused statement evaluates nothing twice: %s", async (text, wanted) => {
+	for (const pausing of [`(len (parseJSON ${long}))`, '(len (slice (executeTemplate "x") 0 1))']) {
+		const whole = `{{ define "x" }}${big}{{ end }}${text.replace("PAUSE", pausing)}`;
+		const paused = await rendered(whole, () => true);
+		expect(paused.text).toBe(wanted);
+		expect(paused.pieces).toBeGreaterThan(5);
+	}
+});
+
+it("a long action can be paused", async () => {
+	const { text, pieces } = await rendered(
+		`{{ and${" 1".repeat(3000)} (print${" 1".repeat(3000)}) | len${" | print".repeat(3000)} }}`,
+		() => true,
+	);
+	expect(text).toBe("5999");
+	expect(pieces).toBeGreaterThan(30);
+});

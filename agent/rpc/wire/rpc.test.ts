@@ -1,9 +1,21 @@
 import { readFileSync } from "node:fs";
+import { setImmediate as nextTurn } from "node:timers/promises";
 import { describe, expect, it } from "vitest";
 import { FakeClock, FakeNetwork } from "../../../lib/env/testing/index.ts";
 import { DiscoError } from "../../../lib/errors.ts";
 import { FairQueue } from "../../../lib/fair-queue/index.ts";
-import { bool, type Codec, encode, list, Reader, readInSteps } from "../../../lib/msgpack/index.ts";
+import {
+	bool,
+	type Codec,
+	encode,
+	list,
+	Reader,
+	readInSteps,
+	readValue,
+	string,
+	type Value,
+	writeValue,
+} from "../../../lib/msgpack/index.ts";
 import { nodeClock, nodeNetwork } from "../../../lib/node/index.ts";
 import { withoutPause } from "../../../lib/steps.ts";
 import { referenceText } from "../error-texts.ts";
@@ -89,10 +101,12 @@ it("there are no others", () => {
 	expect(recorded.map(({ name }) => name).sort()).toEqual(Object.keys(codecs).sort());
 });
 
+const echo = { name: "Test.Echo", argument: list(string), reply: list(string) };
 const table = new Map(
 	[
 		served(methods.ping, async () => ({})),
 		served(methods.leader, async ({ Datacenter }) => `${Datacenter}:8300`),
+		served(echo, async (texts) => texts),
 		served(methods.peers, async () => {
 			throw new Error("No cluster leader");
 		}),
@@ -143,6 +157,27 @@ describe("the server port", () => {
 		});
 		const keys = await during(client.call(methods.kvListKeys, methods.kvListKeys.argument.zero, { timeoutMs: 10_000 }));
 		expect(keys.Keys).toHaveLength(60_000);
+	});
+
+	it("answers a long request, and ends the stream of one that is malformed near its end", async () => {
+		const { client, clock } = await world();
+		/** Slices run in later turns of the real event loop. */
+		async function call(argument: Codec<Value>, value: Value) {
+			let isOver = false;
+			const outcome = client
+				.call({ ...echo, argument }, value, { timeoutMs: 3_600_000 })
+				.catch((error: Error) => error);
+			void outcome.then(() => {
+				isOver = true;
+			});
+			while (!isOver) await Promise.all([clock.advanceAsync(1), nextTurn()]);
+			return outcome;
+		}
+		const anything: Codec<Value> = { zero: null, write: writeValue, read: readValue };
+		const texts = Array.from({ length: 100_000 }, (_, at) => `t${at}`);
+		expect(await call(anything, texts)).toEqual(texts);
+		expect(await call(anything, [...texts, 1])).toBeInstanceOf(DiscoError);
+		expect(await call(anything, ["a"])).toEqual(["a"]);
 	});
 
 	it("refuses a request with too many values, and answers the next one", async () => {

@@ -29,10 +29,12 @@ function outcomeOf(template: Template, lookEvery: number | undefined, nextPass: 
 /** Go templates: a template that is printed and parsed again must be the same, and pauses must not change its result. */
 export const target: Target = {
 	bytesMax,
-	samples: () => [...recorded("template/gotext", "template").slice(0, 600), ...filesIn("examples", /\.ctmpl$/),
-...[" (1.5e3)", "|print", ' "\\xff"', " $ "].map((part) => filled(bytesMax, "{{print 1", () => part, "}}")),
-filled(bytesMax / 2, "", () => "{{$a:=1}}") + filled(bytesMax / 2, "{{print", () => " $", "}}"),
-],
+	samples: () => [
+		...recorded("template/gotext", "template").slice(0, 600),
+		...filesIn("examples", /\.ctmpl$/),
+		...[" (1.5e3)", "|print", ' "\\xff"', " $ "].map((part) => filled(bytesMax, "{{print 1", () => part, "}}")),
+		filled(bytesMax / 2, "", () => "{{$a:=1}}") + filled(bytesMax / 2, "{{print", () => " $", "}}"),
+	],
 	run(input, nextPass) {
 		const text = input.toString();
 		const template = refused(
