@@ -59,16 +59,18 @@ export function* flatMapInSteps<Item, Made>(
 	return all;
 }
 
-/** Returns texts in the order of `sort()`. */
-export function* sortedInSteps(texts: readonly string[]): Steps<string[]> {
-	if (texts.length <= itemsPerStep) return [...texts].sort();
-	const half = texts.length >> 1;
-	const left = yield* sortedInSteps(texts.slice(0, half));
-	const right = yield* sortedInSteps(texts.slice(half));
-	const merged: string[] = [];
+/** Returns the items in the order of `sort(compare)`. Texts need no `compare`. */
+export function* sortedInSteps<Item>(items: readonly Item[], compare?: (a: Item, b: Item) => number): Steps<Item[]> {
+	if (items.length <= itemsPerStep) return [...items].sort(compare);
+	const half = items.length >> 1;
+	const left = yield* sortedInSteps(items.slice(0, half), compare);
+	const right = yield* sortedInSteps(items.slice(half), compare);
+	const merged: Item[] = [];
 	let [l, r] = [0, 0];
 	while (l < left.length && r < right.length) {
-		merged.push(((left[l] as string) <= (right[r] as string) ? left[l++] : right[r++]) as string);
+		const [a, b] = [left[l] as Item, right[r] as Item];
+		const isLeft = compare === undefined ? a <= b : compare(a, b) <= 0;
+		merged.push((isLeft ? left[l++] : right[r++]) as Item);
 		if (merged.length % itemsPerStep === 0) yield;
 	}
 	return merged.concat(left.slice(l), right.slice(r));

@@ -1,9 +1,8 @@
 import { compareUtf8 } from "../../lib/json/index.ts";
-import { pauseCounter, type Steps, withoutPause } from "../../lib/steps.ts";
+import { withoutPause } from "../../lib/steps.ts";
 import {
 	bytesOfText,
 	type GoValue,
-	goFloat,
 	goFunc,
 	InSteps,
 	kindOf,
@@ -11,16 +10,16 @@ import {
 	Typed,
 	typeOf,
 	uint8Type,
-	wellFormed,
 } from "../gotmpl/index.ts";
 import type { FunctionFamily } from "./context.ts";
+import { readJsonValue } from "./read-json.ts";
 import { jsonMembers } from "./record-types.ts";
 import { elementsOf, entriesOf, fieldOf, numberOf, sliceTypeOf, structTypeOf, textOf, typeName } from "./values.ts";
 
 /** Functions that read and write JSON as Go's `encoding/json` does. */
 export const jsonFunctions: FunctionFamily = {
 	parseJSON: goFunc("func(string) (any, error)", (text: string) =>
-		text === "" ? new Map() : new InSteps(readJson(text)),
+		text === "" ? new Map() : new InSteps(readJsonValue(text)),
 	),
 	toJSON: goFunc("func(any) (string, error)", (value: GoValue) => named("toJSON", () => toJson(value))),
 	toJSONPretty: goFunc("func(any) (string, error)", (value: GoValue) =>
@@ -42,45 +41,9 @@ function named(name: string, convert: () => string): string {
 	}
 }
 
-/** Reads a JSON document as template values; every number becomes a float64. Throws an error that says what is wrong. */
+/** Works like `readJsonValue`, without a pause. */
 export function parseJson(text: string): GoValue {
-	return withoutPause(readJson(text));
-}
-
-/** Works like `parseJson`, in steps. */
-function* readJson(text: string): Steps<GoValue> {
-	const plain: unknown = JSON.parse(text);
-	yield;
-	return isContainer(plain) ? yield* fromContainer(plain, pauseCounter()) : fromScalar(plain);
-}
-
-function isContainer(value: unknown): value is object {
-	return typeof value === "object" && value !== null;
-}
-
-function* fromContainer(container: object, isPauseDue: () => boolean): Steps<GoValue> {
-	if (Array.isArray(container)) {
-		const items: GoValue[] = [];
-		for (const item of container as readonly unknown[]) {
-			items.push(isContainer(item) ? yield* fromContainer(item, isPauseDue) : fromScalar(item));
-			if (isPauseDue()) yield;
-		}
-		return items;
-	}
-	const members = new Map<string, GoValue>();
-	for (const key of Object.keys(container)) {
-		const item = (container as Readonly<Record<string, unknown>>)[key];
-		members.set(wellFormed(key), isContainer(item) ? yield* fromContainer(item, isPauseDue) : fromScalar(item));
-		if (isPauseDue()) yield;
-	}
-	return members;
-}
-
-function fromScalar(value: unknown): GoValue {
-	if (typeof value === "string") return wellFormed(value);
-	if (typeof value !== "number") return value as boolean | null;
-	if (Number.isFinite(value)) return goFloat(value);
-	throw new Error("json: cannot unmarshal number into Go value of type float64: it is too large");
+	return withoutPause(readJsonValue(text));
 }
 
 interface JsonStyle {

@@ -1,5 +1,6 @@
 /** Reads template values of any Go type, for functions that accept all of them. */
 import { compareUtf8 } from "../../lib/json/index.ts";
+import { flatMapInSteps, type Steps, sortedInSteps } from "../../lib/steps.ts";
 import {
 	type GoType,
 	type GoValue,
@@ -29,15 +30,33 @@ function rawArray(value: GoValue): readonly unknown[] | undefined {
 }
 
 /** Returns the keys and values of a map in the order in which Go visits them (sorted); undefined for anything else. */
-export function entriesOf(value: GoValue): [key: GoValue, value: GoValue][] | undefined {
+export function entriesOf(value: GoValue): Entry[] | undefined {
 	const type = typeOf(value);
 	if (type?.kind !== "map") return undefined;
-	const raw = value instanceof Typed ? value.raw : value;
-	const pairs: [unknown, unknown][] =
-		raw instanceof Map ? [...raw] : Object.entries((raw ?? {}) as Readonly<Record<string, unknown>>);
-	return pairs
-		.map(([key, item]): [GoValue, GoValue] => [goValue(type.key, key), goValue(type.elem, item)])
-		.sort(([a], [b]) => compareKeys(a, b));
+	return [...rawEntries(value)].map((raw) => entryOf(type, raw)).sort(compareEntries);
+}
+
+/** Works like `entriesOf`, in steps. */
+export function* entriesInSteps(value: GoValue): Steps<Entry[] | undefined> {
+	const type = typeOf(value);
+	if (type?.kind !== "map") return undefined;
+	const entries = yield* flatMapInSteps([...rawEntries(value)], (raw) => [entryOf(type, raw)]);
+	return yield* sortedInSteps(entries, compareEntries);
+}
+
+type Entry = [key: GoValue, value: GoValue];
+
+function rawEntries(map: GoValue): Iterable<[unknown, unknown]> {
+	const raw = map instanceof Typed ? map.raw : map;
+	return raw instanceof Map ? raw : Object.entries((raw ?? {}) as Readonly<Record<string, unknown>>);
+}
+
+function entryOf(type: MapType, [key, item]: [unknown, unknown]): Entry {
+	return [goValue(type.key, key), goValue(type.elem, item)];
+}
+
+function compareEntries(a: Entry, b: Entry): number {
+	return compareKeys(a[0], b[0]);
 }
 
 /** Compares keys in Go's order: numbers by size, strings by bytes. */

@@ -1,16 +1,27 @@
 import { pauseCounter, type Steps, withoutPause } from "../../lib/steps.ts";
-import { elementsOf, entriesOf, fieldOf, structTypeOf } from "../functions/index.ts";
+import { elementsOf, entriesInSteps, fieldOf, structTypeOf } from "../functions/index.ts";
 import { type GoType, type GoValue, goValue, rawOf, Typed, typeOf } from "../gotmpl/index.ts";
 
+// Plain values have the next two members under symbols, which templates do not see. In a WeakMap, a hundred thousand of them would
+// make each garbage collection take a second.
+
 /** The order in which Go visits a map. It is stored separately, because JavaScript objects have number-like keys first. */
-const visitOrder = new WeakMap<object, readonly string[]>();
-/** The template values from which plain values were made, so that they keep their Go types when they are passed to a function. */
-const origins = new WeakMap<object, GoValue>();
+const visitOrder = Symbol("order");
+/** The template value from which a plain value was made, so that it keeps its Go type when it is passed to a function. */
+const origin = Symbol("origin");
+
+interface Marked {
+	[visitOrder]?: readonly string[];
+	[origin]?: GoValue;
+}
+
+/** The prototype of plain objects has no names that templates could use. One that is printed gets JavaScript's usual text. */
+const printable: object = Object.create(null, { [Symbol.toPrimitive]: { value: () => "[object Object]" } });
 
 /** Maximum number of iterations of all loops in a rendering. Go templates are limited by their number of steps instead. */
 export const roundsMax = 500_000;
 
-/** Converts a template value to the plain data that Handlebars uses: objects without a prototype, arrays, strings, numbers. */
+/** Converts a template value to the plain data that Handlebars uses: objects without inherited names, arrays, strings, numbers. */
 export function plainOf(value: GoValue): unknown {
 	return hasParts(value) ? withoutPause(plainInSteps(value)) : (value ?? null);
 }
@@ -24,11 +35,11 @@ export function* plainInSteps(value: GoValue, isPauseDue = pauseCounter()): Step
 	if (!hasParts(value)) return value ?? null;
 	const elements = elementsOf(value);
 	if (elements !== undefined) return remembered(yield* plainList(elements, isPauseDue), value);
-	const entries = entriesOf(value);
+	const entries = yield* entriesInSteps(value);
 	if (entries !== undefined) {
 		const keys = entries.map(([key]) => String(rawOf(key)));
 		const plain = yield* plainObject(keys, (_, at) => entries[at]?.[1], isPauseDue);
-		visitOrder.set(plain, keys);
+		plain[visitOrder] = keys;
 		return remembered(plain, value);
 	}
 	const struct = structTypeOf(value);
@@ -63,21 +74,19 @@ function* plainObject(
 	names: Iterable<string>,
 	memberOf: (name: string, at: number) => GoValue,
 	isPauseDue: () => boolean,
-): Steps<object> {
-	const plain: Record<string, unknown> = Object.create(null);
+): Steps<Marked> {
+	const plain: Record<string, unknown> = Object.create(printable);
 	let at = 0;
 	for (const name of names) {
 		const member = memberOf(name, at++);
 		plain[name] = hasParts(member) ? yield* plainInSteps(member, isPauseDue) : (member ?? null);
 		if (isPauseDue()) yield;
 	}
-	// Without a prototype the object has no `toString`, so a template that prints it gets JavaScript's usual text.
-	Object.defineProperty(plain, Symbol.toPrimitive, { value: () => "[object Object]" });
 	return plain;
 }
 
 function remembered<T extends object>(plain: T, value: GoValue): T {
-	origins.set(plain, value);
+	(plain as Marked)[origin] = value;
 	return plain;
 }
 
@@ -85,13 +94,13 @@ function remembered<T extends object>(plain: T, value: GoValue): T {
 export function goOf(plain: unknown): GoValue {
 	if (plain === undefined || plain === null) return null;
 	if (typeof plain !== "object") return plain as GoValue;
-	const origin = origins.get(plain);
-	if (origin !== undefined) return origin;
+	const known = (plain as Marked)[origin];
+	if (known !== undefined) return known;
 	if (Array.isArray(plain)) return plain.map(goOf);
 	return new Map(Object.entries(plain).map(([key, value]) => [key, goOf(value)]));
 }
 
 /** Returns the keys of an object in the order in which `each` visits them. */
 export function keysInOrder(object: object): readonly string[] {
-	return visitOrder.get(object) ?? Object.keys(object);
+	return (object as Marked)[visitOrder] ?? Object.keys(object);
 }
