@@ -3,11 +3,14 @@
  * inputs that reach new code, and makes further ones from them. A parser must refuse bad input with an error of its own, and
  * needs at most 50 ms and 512 MiB for each input within its limits. The exit code is 1 if a parser does not.
  *
- * `expressions` looks for regular expressions in our sources that need too much time for some texts. `--input PATH` tries the input in a file; `--seed N` selects other random inputs; `--keep` adds the inputs that were found to `test/fuzz/corpus`, which the test suite tries too.
+ * `expressions` looks for regular expressions in our sources that need too much time for some texts. `--input PATH` tries the input in a file;
+ * `--seed N` selects other random inputs; `--wait 25ms` also reports the parsers that a slower machine would bring to the limit;
+ * `--keep` adds the inputs that were found to `test/fuzz/corpus`, which the test suite tries too.
  */
 import { readdirSync } from "node:fs";
 import { parseArgs } from "node:util";
 import { parseDurationMs } from "../../lib/duration.ts";
+import { waitMax } from "./engine/duration.ts";
 import { checkExpressions } from "./engine/expressions.ts";
 import { fuzz } from "./engine/fuzz.ts";
 import { repeat } from "./engine/repeat.ts";
@@ -18,6 +21,7 @@ const { values, positionals } = parseArgs({
 		input: { type: "string" },
 		keep: { type: "boolean", default: false },
 		seed: { type: "string", default: "1" },
+		wait: { type: "string", default: `${waitMax}ms` },
 	},
 });
 const expressions = "expressions";
@@ -47,6 +51,7 @@ for (const name of names.length === 0 ? known : names) {
 	}
 	findings += await fuzz(name, {
 		timeMs: parseDurationMs(time, "time"),
+		waitMs: parseDurationMs(values.wait, "--wait"),
 		seed: Number(values.seed),
 		isKept: values.keep,
 		say: (line) => console.log(line),

@@ -5,7 +5,10 @@ import { lineOf, readCorpus, writeCorpus } from "./corpus.ts";
 import { type Finding, headerBytes, type LoopData, type LoopMessage } from "./loop-messages.ts";
 
 export interface FuzzOptions {
+	/** Time for random inputs. It begins after the samples, some of which are as large as allowed. */
 	readonly timeMs: number;
+	/** Longer passes are reported. */
+	readonly waitMs: number;
 	readonly seed: number;
 	/** Whether inputs that reach new code are added to the corpus. */
 	readonly isKept: boolean;
@@ -25,7 +28,7 @@ const keptBytesMax = 200;
 const keptMax = 150;
 
 /** Tries a parser with random inputs, and returns the number of different bugs that it found. */
-export async function fuzz(name: string, { timeMs, seed, isKept, say }: FuzzOptions): Promise<number> {
+export async function fuzz(name: string, { timeMs, waitMs, seed, isKept, say }: FuzzOptions): Promise<number> {
 	const bundles = await bundleTarget(name);
 	const corpus = readCorpus(name);
 	const found: Buffer[] = [];
@@ -40,23 +43,35 @@ export async function fuzz(name: string, { timeMs, seed, isKept, say }: FuzzOpti
 			`${name}: FOUND ${finding.key}\n${finding.text}\ninput: ${shown}\nagain: npm run fuzz -- ${name} --input ${path}\n`,
 		);
 	};
-	const endsAt = performance.now() + timeMs;
+	let endsAt = Number.POSITIVE_INFINITY;
+	const begin = () => {
+		endsAt = Math.min(endsAt, performance.now() + timeMs);
+	};
 	let inputs = 0;
 	let edges = 0;
 	for (let round = 0; performance.now() < endsAt; round++) {
 		const shared = new SharedArrayBuffer(headerBytes + inputBytesMax);
 		const data: LoopData = {
 			seed: seed * 1000 + round,
+			waitMs,
 			corpus: [...corpus, ...found],
 			known: findings.map(({ key }) => key),
 			plain: bundles.plain,
 			shared,
 		};
-		const finding = await runLoop(bundles.loop, data, endsAt, (message) => {
-			if (message.kind === "finding") report(message.finding);
-			else if (message.kind === "new") found.push(Buffer.from(message.input));
-			else edges = Math.max(edges, message.edges);
-		});
+		const finding = await runLoop(
+			bundles.loop,
+			data,
+			() => endsAt,
+			(message) => {
+				if (message.kind === "finding") report(message.finding);
+				else if (message.kind === "new") found.push(Buffer.from(message.input));
+				else if (message.kind === "ready") begin();
+				else edges = Math.max(edges, message.edges);
+			},
+		);
+		// A sample that ends the thread would do so in every round.
+		begin();
 		inputs += new Uint32Array(shared)[0] ?? 0;
 		const isKnown = finding?.key.startsWith(uncaught) && findings.some(({ key }) => key === finding.key);
 		if (finding !== undefined && !isKnown) report(finding);
@@ -74,7 +89,7 @@ export async function fuzz(name: string, { timeMs, seed, isKept, say }: FuzzOpti
 async function runLoop(
 	path: string,
 	data: LoopData,
-	endsAt: number,
+	endsAt: () => number,
 	onMessage: (message: LoopMessage) => void,
 ): Promise<Finding | undefined> {
 	const worker = new Worker(path, { workerData: data, resourceLimits: { maxOldGenerationSizeMb: heapMiB } });
@@ -98,9 +113,9 @@ async function runLoop(
 				if (header[2] !== calls || calls === 0) changedAt = now;
 				calls = header[2] ?? 0;
 				const waitedMs = now - changedAt;
-				if (waitedMs > (now < endsAt ? hangMs : hangAtEndMs)) {
+				if (waitedMs > (now < endsAt() ? hangMs : hangAtEndMs)) {
 					resolve({ key: "hang", text: `no result after ${Math.round(waitedMs)} ms`, input: lastInput() });
-				} else if (now >= endsAt) resolve(undefined);
+				} else if (now >= endsAt()) resolve(undefined);
 			}, 100);
 		});
 	} finally {

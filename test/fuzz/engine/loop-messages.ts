@@ -3,6 +3,8 @@ export const headerBytes = 12;
 
 export interface LoopData {
 	readonly seed: number;
+	/** Longer passes are reported. */
+	readonly waitMs: number;
 	readonly corpus: readonly Uint8Array[];
 	/** Findings that are already known, so that they are not reported again. */
 	readonly known: readonly string[];
@@ -23,6 +25,8 @@ export interface Finding {
 }
 
 export type LoopMessage =
+	/** The samples and the saved inputs were tried, and random ones follow. */
+	| { readonly kind: "ready" }
 	| { readonly kind: "progress"; readonly inputs: number; readonly edges: number; readonly corpus: number }
 	| { readonly kind: "finding"; readonly finding: Finding }
 	/** An input that reached a new branch. */

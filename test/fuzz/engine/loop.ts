@@ -1,7 +1,7 @@
 import { parentPort, workerData } from "node:worker_threads";
 import { fakeRandom } from "../../../lib/env/testing/index.ts";
 import type { NextPass, Target } from "../target.ts";
-import { longestPassMs, waitMax } from "./duration.ts";
+import { longestPassMs } from "./duration.ts";
 import { type Finding, headerBytes, type LoopData, type LoopMessage } from "./loop-messages.ts";
 import { createMutator } from "./mutate.ts";
 import { shrink } from "./shrink.ts";
@@ -30,7 +30,7 @@ export function startLoop(target: Target, edges: Edges, words: readonly string[]
 }
 
 async function loop(target: Target, edges: Edges, words: readonly string[]): Promise<never> {
-	const { seed, corpus: saved, known, plain, shared } = workerData as LoopData;
+	const { seed, waitMs, corpus: saved, known, plain, shared } = workerData as LoopData;
 	const { target: plainTarget } = (await import(plain)) as { readonly target: Target };
 	const post = (message: LoopMessage) => parentPort?.postMessage(message);
 	const header = new Uint32Array(shared, 0, 3);
@@ -58,7 +58,7 @@ async function loop(target: Target, edges: Edges, words: readonly string[]): Pro
 		edges.restart();
 		const started = performance.now();
 		const failure = await failureOf(target, input);
-		const isSlow = performance.now() - started > waitMax;
+		const isSlow = performance.now() - started > waitMs;
 		const news = coverage.add();
 		if (failure !== undefined && !reported.has(failure.key)) {
 			reported.add(failure.key);
@@ -69,7 +69,7 @@ async function loop(target: Target, edges: Edges, words: readonly string[]): Pro
 			post({ kind: "finding", finding: { ...failure, input: least } });
 			coverage.forget();
 		} else if (isSlow) {
-			const slow = await slownessOf((nextPass) => failureOf(plainTarget, input, nextPass));
+			const slow = await slownessOf(waitMs, (nextPass) => failureOf(plainTarget, input, nextPass));
 			if (slow !== undefined && !reported.has(slow.key)) {
 				reported.add(slow.key);
 				post({ kind: "finding", finding: { ...slow, input } });
@@ -89,6 +89,7 @@ async function loop(target: Target, edges: Edges, words: readonly string[]): Pro
 		await tryInput(Buffer.from(input));
 		corpus.push(Buffer.from(input));
 	}
+	post({ kind: "ready" });
 	const mutator = createMutator({
 		random,
 		corpus,
@@ -128,11 +129,14 @@ async function outcomeOf(
 }
 
 /** Measures an input again without instrumentation, and several times, because other programs can delay it. */
-async function slownessOf(run: (nextPass: NextPass) => Promise<unknown>): Promise<Omit<Finding, "input"> | undefined> {
+async function slownessOf(
+	waitMs: number,
+	run: (nextPass: NextPass) => Promise<unknown>,
+): Promise<Omit<Finding, "input"> | undefined> {
 	let least = Number.POSITIVE_INFINITY;
 	for (let attempt = 0; attempt < 4; attempt++) {
 		least = Math.min(least, await longestPassMs(run));
-		if (least <= waitMax) return undefined;
+		if (least <= waitMs) return undefined;
 	}
 	const place = await slowestFunction(() => run(untimed));
 	return { key: `slow: ${place}`, text: `${least.toFixed(0)} ms, most of them in ${place}` };
