@@ -23,21 +23,43 @@ const kinds = new Map<number, SnapshotRecord["kind"] | "end">(
 
 /** Encodes a snapshot: the version, then the type, length and content of each record, then an end mark. */
 export function* encodeSnapshot(snapshot: StateSnapshot): Generator<Uint8Array> {
-	const writer = new ByteWriter(pieceSizeBytes * 2);
-	const content = new ByteWriter();
-	writer.byte(formatVersion);
+	const encoder = new SnapshotEncoder();
 	for (const record of snapshot.records) {
+		const piece = encoder.add(record);
+		if (piece !== undefined) yield piece;
+	}
+	yield encoder.end();
+}
+
+/** Works like `encodeSnapshot`, for a caller that makes the records one by one. */
+export class SnapshotEncoder {
+	readonly #writer = new ByteWriter(pieceSizeBytes * 2);
+	readonly #content = new ByteWriter();
+
+	constructor() {
+		this.#writer.byte(formatVersion);
+	}
+
+	/** Adds a record, and returns a piece if that has completed one. */
+	add(record: SnapshotRecord): Uint8Array | undefined {
+		const writer = this.#writer;
+		const content = this.#content;
 		content.reset();
 		writeRecord(content, record);
 		writer.byte(recordTypes[record.kind]);
 		writer.number(content.length);
 		content.copyTo(writer);
-		if (writer.length < pieceSizeBytes) continue;
-		yield writer.take();
+		if (writer.length < pieceSizeBytes) return undefined;
+		const piece = writer.take();
 		writer.reset();
+		return piece;
 	}
-	writer.byte(recordTypes.end);
-	yield writer.take();
+
+	/** Returns the last piece. */
+	end(): Uint8Array {
+		this.#writer.byte(recordTypes.end);
+		return this.#writer.take();
+	}
 }
 
 /**

@@ -1,6 +1,7 @@
+import { inSlices } from "../../lib/node/index.ts";
 import { snapshotRecordsOf } from "../fsm/index.ts";
 import type { SnapshotRecord } from "../state/index.ts";
-import { consulStateRecords, isConsulState } from "./consul-snapshot/consul-state.ts";
+import { convertConsulState, isConsulState } from "./consul-snapshot/consul-state.ts";
 import { decodeArchive } from "./snapshot-archive.ts";
 
 /** The records of a snapshot that was saved with `disco snapshot save` or by Consul. */
@@ -14,6 +15,8 @@ export interface SnapshotContent {
 export async function snapshotContent(archive: AsyncIterable<Uint8Array>): Promise<SnapshotContent> {
 	const { meta, state } = await decodeArchive(archive);
 	const newestIndex = meta.Index;
-	const records = isConsulState(state) ? consulStateRecords(state, new Map()) : snapshotRecordsOf(state);
-	return { records: [...records], newestIndex };
+	if (!isConsulState(state)) return { records: [...snapshotRecordsOf(state)], newestIndex };
+	const records: SnapshotRecord[] = [];
+	await inSlices(convertConsulState(state, new Map(), (record) => records.push(record)));
+	return { records, newestIndex };
 }

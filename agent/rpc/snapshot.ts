@@ -1,16 +1,11 @@
 import { consulRecordsOfServers } from "../../lib/consul-records.ts";
 import type { Clock } from "../../lib/env/index.ts";
 import type { Logger } from "../../lib/log/index.ts";
+import { inSlices } from "../../lib/node/index.ts";
 import { globalManagement } from "../acl/index.ts";
-import {
-	type CommandResult,
-	encodeSnapshot,
-	keepingMembership,
-	snapshotRecordsOf,
-	stateMachine,
-} from "../fsm/index.ts";
+import { type CommandResult, keepingMembership, snapshotRecordsOf, stateMachine } from "../fsm/index.ts";
 import type { ReplicatedLog } from "../raft/index.ts";
-import { consulStateRecords, isConsulState } from "./consul-snapshot/consul-state.ts";
+import { encodeConsulState, isConsulState } from "./consul-snapshot/consul-state.ts";
 import type { SnapshotEndpoints } from "./endpoints.ts";
 import type { Server } from "./server.ts";
 import { requireDataFormat, type ServerPool } from "./server-pool.ts";
@@ -41,7 +36,7 @@ export function snapshotEndpoints(
 	/** Converts the state of a snapshot of Consul, before anything is replaced. */
 	async function converted(state: Uint8Array): Promise<readonly Uint8Array[]> {
 		const skipped = new Map<string, number>();
-		const pieces = await gather(encodeSnapshot({ records: consulStateRecords(state, skipped) }), clock);
+		const pieces = await inSlices(encodeConsulState(state, skipped));
 		const lost = [...skipped].filter(([name]) => !consulRecordsOfServers.has(name));
 		const leftOut = lost.map(([name, count]) => `${name} (${count})`).join(", ");
 		logger.info("restoring a snapshot of Consul", { "records left out": leftOut || "none" });

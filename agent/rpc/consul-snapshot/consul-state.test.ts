@@ -3,13 +3,14 @@ import { fileURLToPath } from "node:url";
 import fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { encode, type Value } from "../../../lib/msgpack/index.ts";
+import { withoutPause } from "../../../lib/steps.ts";
 import type { KvRecord, SnapshotRecord } from "../../state/index.ts";
 import { freeForm } from "../../structs/index.ts";
 import { decodeArchive } from "../snapshot-archive.ts";
 import { read, startServer, write } from "../testing/test-server.ts";
 import { aclPolicy, aclRole, aclToken } from "../wire/acl-structs.ts";
 import { registerRequest } from "../wire/catalog-structs.ts";
-import { consulStateRecords } from "./consul-state.ts";
+import { convertConsulState } from "./consul-state.ts";
 
 // The archives in testing/ were saved by Consul 1.14.4. The JSON files next to them have requests to that Consul with their answers.
 
@@ -105,7 +106,8 @@ function stateOf(...records: readonly (readonly [number, Uint8Array])[]): Uint8A
 
 function convert(state: Uint8Array) {
 	const skipped = new Map<string, number>();
-	const records: SnapshotRecord[] = [...consulStateRecords(state, skipped)];
+	const records: SnapshotRecord[] = [];
+	withoutPause(convertConsulState(state, skipped, (record) => records.push(record)));
 	return { records, skipped };
 }
 
@@ -171,4 +173,12 @@ describe("the state of a snapshot of Consul", () => {
 			}),
 		);
 	});
+});
+
+it("pauses between records that it leaves out", () => {
+	const intention = [12, 0x80];
+	const state = Uint8Array.from([0x80, ...Array.from({ length: 50_000 }, () => intention).flat()]);
+	const skipped = new Map<string, number>();
+	expect([...convertConsulState(state, skipped, () => undefined)].length).toBeGreaterThan(40);
+	expect([...skipped.values()]).toEqual([50_000]);
 });

@@ -1,6 +1,8 @@
 import { consulRecordNames, consulSkippable } from "../../../lib/consul-records.ts";
 import { DiscoError, errorMessage } from "../../../lib/errors.ts";
-import { type Codec, Reader, readValue, string, struct, u64 } from "../../../lib/msgpack/index.ts";
+import { type Codec, Reader, string, struct, u64 } from "../../../lib/msgpack/index.ts";
+import { pauseCounter, type Steps } from "../../../lib/steps.ts";
+import { SnapshotEncoder } from "../../fsm/index.ts";
 import type { SnapshotRecord } from "../../state/index.ts";
 import {
 	autopilotMsgpack,
@@ -57,11 +59,20 @@ export function isConsulState(state: Uint8Array): boolean {
 	return ((state[0] ?? 0) & 0xf0) === 0x80;
 }
 
+/** Number of bytes that are converted or skipped between two pauses. */
+const stepBytes = 256 * 1024;
+
 /**
- * Converts the state of a snapshot of Consul into disco's records. Adds the types of records that disco does not have to `skipped`, with
- * their number. Fails with `SNAPSHOT_INVALID`.
+ * Converts the state of a snapshot of Consul into disco's records, and passes them to `add`. Adds the types of records that disco does not
+ * have to `skipped`, with their number. Fails with `SNAPSHOT_INVALID`.
  */
-export function* consulStateRecords(state: Uint8Array, skipped: Map<string, number>): Generator<SnapshotRecord> {
+export function* convertConsulState(
+	state: Uint8Array,
+	skipped: Map<string, number>,
+	add: (record: SnapshotRecord) => void,
+): Steps<void> {
+	const isPauseDue = pauseCounter();
+	let pauseAt = stepBytes;
 	const reader = new Reader(state);
 	const { LastIndex: lastIndex } = header.read(reader);
 	const indexes = new IndexRows(lastIndex);
@@ -69,17 +80,22 @@ export function* consulStateRecords(state: Uint8Array, skipped: Map<string, numb
 	const counts = new Map<number, number>();
 	while (reader.leftBytes > 0) {
 		const at = reader.offset;
+		if (isPauseDue() || at >= pauseAt) {
+			pauseAt = at + stepBytes;
+			yield;
+		}
 		const number = reader.byte() & ~consulSkippable;
 		try {
 			const known = readers[number];
 			if (number === indexType) indexes.add(indexRow.read(reader));
 			else if (known === undefined) {
-				readValue(reader);
+				yield* reader.skipInSteps();
 				counts.set(number, (counts.get(number) ?? 0) + 1);
 			} else {
 				for (const record of known(reader)) {
 					indexes.note(record);
-					yield record;
+					add(record);
+					if (isPauseDue()) yield;
 				}
 			}
 		} catch (error) {
@@ -91,7 +107,21 @@ export function* consulStateRecords(state: Uint8Array, skipped: Map<string, numb
 		}
 	}
 	for (const [number, count] of counts) skipped.set(nameOf(number), (skipped.get(nameOf(number)) ?? 0) + count);
-	yield* indexes.records();
+	for (const record of indexes.records()) {
+		add(record);
+		if (isPauseDue()) yield;
+	}
+}
+
+/** Works like `convertConsulState`, and returns the pieces of disco's snapshot. */
+export function* encodeConsulState(state: Uint8Array, skipped: Map<string, number>): Steps<Uint8Array[]> {
+	const encoder = new SnapshotEncoder();
+	const pieces: Uint8Array[] = [];
+	yield* convertConsulState(state, skipped, (record) => {
+		const piece = encoder.add(record);
+		if (piece !== undefined) pieces.push(piece);
+	});
+	return [...pieces, encoder.end()];
 }
 
 function nameOf(type: number): string {

@@ -1,12 +1,12 @@
 import { readFileSync } from "node:fs";
 import { gunzipSync } from "node:zlib";
 import { ByteWriter } from "../../../agent/fsm/bytes.ts";
-import { encodeSnapshot, snapshotRecordsOf } from "../../../agent/fsm/index.ts";
+import { snapshotRecordsOf } from "../../../agent/fsm/index.ts";
 import { recordTypes, writeRecord } from "../../../agent/fsm/snapshot-records.ts";
-import { consulStateRecords } from "../../../agent/rpc/consul-snapshot/consul-state.ts";
+import { encodeConsulState } from "../../../agent/rpc/consul-snapshot/consul-state.ts";
 import { decodeTar } from "../../../agent/rpc/tar.ts";
 import type { SnapshotRecord } from "../../../agent/state/index.ts";
-import { refused, type Target, withCode } from "../target.ts";
+import { inPasses, refused, type Target, withCode } from "../target.ts";
 
 const isRefusal = withCode("SNAPSHOT_INVALID", "DATA_NEWER");
 
@@ -28,16 +28,12 @@ export const target: Target = {
 		nextPass();
 		refused(() => [...snapshotRecordsOf(input)], isRefusal);
 		nextPass();
-		refused(() => convert(input, nextPass), withCode("SNAPSHOT_INVALID", "MSGPACK_INVALID", "MSGPACK_TRUNCATED"));
+		refused(
+			() => inPasses(encodeConsulState(input, new Map()), nextPass),
+			withCode("SNAPSHOT_INVALID", "MSGPACK_INVALID", "MSGPACK_TRUNCATED"),
+		);
 	},
 };
-
-/** Converts the state of Consul with the pauses of a server (`agent/rpc/snapshot.ts`). */
-function convert(input: Buffer, nextPass: () => void): void {
-	let pieces = 0;
-	for (const _piece of encodeSnapshot({ records: consulStateRecords(input, new Map()) }))
-		if (++pieces % 8 === 0) nextPass();
-}
 
 function state(...records: readonly SnapshotRecord[]): Uint8Array {
 	const writer = new ByteWriter();
