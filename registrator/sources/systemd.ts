@@ -91,19 +91,21 @@ function hasOddQuotes(line: string): boolean {
  * characters are written as in C (`\n`), and other bytes that are not text as three octal digits.
  */
 function variablesOf(text: string): string[] | undefined {
-	const words = [...text.matchAll(/"((?:[^"\\]|\\.)*)"|(\S+)/gs)].map(
-		([, quoted, plain]) => plain ?? unescaped(quoted ?? ""),
+	const words = (text.match(/"(?:[^"\\]|\\.)*"|\S+/gs) ?? []).map((word) =>
+		/^"(?:[^"\\]|\\.)*"$/s.test(word) ? unescaped(word.slice(1, -1)) : word,
 	);
 	return words.some((word) => word.includes("\ufffd")) ? undefined : words;
 }
 
 function unescaped(text: string): string {
-	const pieces = text.split(/(\\(?:[0-7]{3}|.))/s).map((piece, index) => {
-		if (index % 2 === 0) return Buffer.from(piece);
-		const code = piece.slice(1);
-		return code.length === 3 ? Buffer.of(Number.parseInt(code, 8)) : Buffer.from(controlEscapes[code] ?? code);
-	});
-	return Buffer.concat(pieces).toString("utf8");
+	if (!text.includes("\\")) return text;
+	// Each character stands for a byte here, because several escapes can form one character.
+	const bytes = Buffer.from(text)
+		.toString("latin1")
+		.replaceAll(/\\([0-7]{3}|.)/gs, (_, code: string) =>
+			code.length === 3 ? String.fromCharCode(Number.parseInt(code, 8)) : (controlEscapes[code] ?? code),
+		);
+	return Buffer.from(bytes, "latin1").toString("utf8");
 }
 
 function invalid(message: string): DiscoError {
