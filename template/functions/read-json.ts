@@ -6,6 +6,10 @@ import { type GoValue, goFloat, wellFormed } from "../gotmpl/index.ts";
 /** Texts up to this length are parsed by V8, which is faster than our parser but cannot pause. */
 const shortLengthMax = 32 * 1024;
 
+/** Small numbers are shared, because a document can have a quarter of a million of them, which would delay the garbage collector. */
+const smallNumbers: GoValue[] = [];
+const smallNumberMax = 9999;
+
 /** Reads a JSON document as template values; every number becomes a float64. Throws an error that says what is wrong. */
 export function* readJsonValue(text: string): Steps<GoValue> {
 	const plain: unknown = text.length <= shortLengthMax ? JSON.parse(text) : yield* readLong(text);
@@ -48,6 +52,11 @@ function* fromContainer(container: object, isPauseDue: () => boolean): Steps<GoV
 function fromScalar(value: unknown): GoValue {
 	if (typeof value === "string") return wellFormed(value);
 	if (typeof value !== "number" && typeof value !== "bigint") return value as boolean | null;
-	if (Number.isFinite(Number(value))) return goFloat(Number(value));
+	const number = Number(value);
+	if (Number.isInteger(number) && number <= smallNumberMax && (number > 0 || Object.is(number, 0))) {
+		smallNumbers[number] ??= goFloat(number);
+		return smallNumbers[number];
+	}
+	if (Number.isFinite(number)) return goFloat(number);
 	throw new Error("json: cannot unmarshal number into Go value of type float64: it is too large");
 }
