@@ -1,6 +1,6 @@
 import { parseUint64 } from "../../../agent/http/handler/numbers.ts";
 import { cleanPath, judgePath, routedPath, withoutOrigin } from "../../../agent/http/handler/paths.ts";
-import { parseQueryString } from "../../../agent/http/handler/query-string.ts";
+import { parseQueryString, type Query } from "../../../agent/http/handler/query-string.ts";
 import { parseQuickRequest, withEscapedUrl } from "../../../agent/http/quick/quick-request.ts";
 import { tryParseDurationMs } from "../../../lib/duration.ts";
 import { recorded } from "../samples.ts";
@@ -16,7 +16,7 @@ export const target: Target = {
 		yield request("PUT /v1/kv/a?flags=3&cas=7", "Content-Length: 4\r\nX-Consul-Token: t\r\n").concat("body");
 		yield request("GET http://a:80/v1/kv/%2Fa//b/../c?index=7&wait=1m30s&filter=a%20in+b&stale", "Accept: */*\r\n");
 	},
-	run(input) {
+	run(input, nextPass) {
 		const quick = parseQuickRequest(input, undefined);
 		if (quick !== undefined) {
 			const again = parseQuickRequest(input, quick.head);
@@ -28,18 +28,21 @@ export const target: Target = {
 		const [rawPath = "", search = ""] = withoutOrigin(url).split("?", 2);
 		const verdict = judgePath(rawPath);
 		if (verdict.kind === "good") routedPath(url, verdict.path);
+		const query = parseQueryString(search);
+		nextPass();
 		if (verdict.kind === "moved" && cleanPath(verdict.location) !== verdict.location)
 			throw new Error("redirected twice");
-		checkQuery(search);
+		if (query !== undefined) checkQuery(query, search, nextPass);
 	},
 };
 
 /** Compares the parameters with those of the URL standard, which differs from Go only in what we refuse. */
-function checkQuery(search: string): void {
-	const query = parseQueryString(search);
-	if (query === undefined || /[^!-~]/.test(search)) return;
+function checkQuery(query: Query, search: string, nextPass: () => void): void {
+	if (/[^!-~]/.test(search)) return;
+	nextPass();
 	const standard = new URLSearchParams(search);
 	for (const name of new Set([...standard.keys()].slice(0, 20))) {
+		nextPass();
 		const values = query.all(name);
 		if (name !== "dc" && name !== "datacenter" && values.join("\0") !== standard.getAll(name).join("\0"))
 			throw new Error(`parameter ${name}: ${values.join()} instead of ${standard.getAll(name).join()}`);

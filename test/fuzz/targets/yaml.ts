@@ -36,7 +36,9 @@ export const target: Target = {
 		refused(() => readYaml(text, { name: "f", rules: "v2" }), isExpected);
 		const values = refused(() => readYamlDocuments(text, { name: "f", scalars: "source" }), isExpected);
 		if (values === undefined || differs.test(text)) return;
+		nextPass();
 		const documents = parseAllDocuments(text, { schema: "failsafe", version: "1.1", uniqueKeys: false });
+		nextPass();
 		if (!Array.isArray(documents) || documents.some(({ errors }) => errors.length > 0)) return;
 		if (documents.some(hasTwoNullKeys)) return;
 		const expected = JSON.stringify(documents.map(({ contents }) => shapeOfNode(contents)));
