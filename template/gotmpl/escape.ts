@@ -1,5 +1,6 @@
 import { bytesOfText, isEscapedByte } from "./bytes.ts";
 import { isPrintable } from "./format/quote.ts";
+import { replaceCharacters } from "./format/replace-characters.ts";
 
 const htmlEscapes: Readonly<Record<string, string>> = {
 	'"': "&#34;",
@@ -27,14 +28,11 @@ const jsEscapes: Readonly<Record<string, string>> = {
 
 /** Escapes a text for use between quotes in JavaScript. */
 export function escapeJs(text: string): string {
-	const parts: string[] = [];
-	for (const character of text) {
-		const escaped = jsEscapes[character];
-		if (escaped !== undefined) parts.push(escaped);
-		else if (isPrintable(character) || isEscapedByte(character.codePointAt(0) ?? 0)) parts.push(character);
-		else parts.push(`\\u${(character.codePointAt(0) ?? 0).toString(16).toUpperCase().padStart(4, "0")}`);
-	}
-	return parts.join("");
+	return replaceCharacters(text, /[\\'"<>&=]|[^ -~]/gu, (character) => {
+		const code = character.codePointAt(0) ?? 0;
+		const isKept = isPrintable(character) || isEscapedByte(code);
+		return jsEscapes[character] ?? (isKept ? character : `\\u${upperHex(code, 4)}`);
+	});
 }
 
 /**
@@ -42,11 +40,11 @@ export function escapeJs(text: string): string {
  * `%XX`.
  */
 export function escapeQuery(text: string): string {
-	const parts: string[] = [];
-	for (const byte of bytesOfText(text)) {
-		const character = String.fromCharCode(byte);
-		if (/^[\w.~-]$/.test(character)) parts.push(character);
-		else parts.push(byte === 0x20 ? "+" : `%${byte.toString(16).toUpperCase().padStart(2, "0")}`);
-	}
-	return parts.join("");
+	return replaceCharacters(text, /[^\w.~-]/gu, (character) =>
+		character === " " ? "+" : Array.from(bytesOfText(character), (byte) => `%${upperHex(byte, 2)}`).join(""),
+	);
+}
+
+function upperHex(code: number, digits: number): string {
+	return code.toString(16).toUpperCase().padStart(digits, "0");
 }

@@ -21,6 +21,8 @@ type Decimal = { readonly digits: string; readonly point: number };
 
 function formatDecimal(size: number, verb: "e" | "f" | "g", precision: number | undefined): string {
 	if (precision === undefined) {
+		// JavaScript writes the same digits, and has no exponent in this range either.
+		if (verb !== "e" && size >= 1e-4 && size < 1e6) return String(size);
 		const decimal = shortest(size);
 		const count = decimal.digits.length;
 		if (verb === "f") return fixed(decimal, Math.max(count - decimal.point, 0));

@@ -1,4 +1,5 @@
 import { isEscapedByte } from "../bytes.ts";
+import { replaceCharacters } from "./replace-characters.ts";
 
 /** Characters whose escape is a single letter. */
 const letters: ReadonlyMap<string, string> = new Map([
@@ -23,7 +24,7 @@ export function isPrintable(character: string): boolean {
 
 /** Returns the text as a Go literal in double quotes. With `ascii`, all characters beyond ASCII are escaped (`%+q`). */
 export function quote(text: string, ascii = false): string {
-	const escaped = text.replace(ascii ? notPlainAscii : notPlain, (character) =>
+	const escaped = replaceCharacters(text, ascii ? notPlainAscii : notPlain, (character) =>
 		character === '"' ? '\\"' : escapeCharacter(character, ascii),
 	);
 	return `"${escaped}"`;
