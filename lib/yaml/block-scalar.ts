@@ -22,7 +22,7 @@ export function* readBlock(cursor: Cursor, indent: number): Steps<string> {
 	let startedBlank = false;
 	for (;;) {
 		if (cursor.isPauseDue()) yield;
-		const empty = skipEmptyLines(cursor, lines);
+		const empty = yield* skipEmptyLines(cursor, lines);
 		lines ??= Math.max(empty.widest, indent + 1);
 		if (cursor.column !== lines || cursor.isDocumentEnd) {
 			if (cursor.code !== char.end) cursor.at = cursor.lineStart;
@@ -65,10 +65,10 @@ function readHeader(cursor: Cursor): Header {
  * Skips lines that have only spaces, and the indentation of the next one: `indent` spaces, or all if it is undefined. Returns the number of
  * lines, and the most spaces that one of them or the next one has.
  */
-function skipEmptyLines(
+function* skipEmptyLines(
 	cursor: Cursor,
 	indent: number | undefined,
-): { readonly count: number; readonly widest: number } {
+): Steps<{ readonly count: number; readonly widest: number }> {
 	let count = 0;
 	let widest = 0;
 	for (;;) {
@@ -82,6 +82,7 @@ function skipEmptyLines(
 		if (!isLineEnd(cursor.code)) return { count, widest };
 		cursor.skipLineEnd();
 		count++;
+		if (cursor.isPauseDue()) yield;
 	}
 }
 

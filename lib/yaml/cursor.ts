@@ -7,6 +7,10 @@ const noColumn = -(2 ** 29);
 /** Number of characters that are read between two pauses. */
 const stepLength = 4096;
 
+/** Matches empty lines and comments. It is several times as fast as a loop, but only for more than a few lines. */
+const linesWithoutValues = /(?:[ \t]*(?:#[^\n\r]*)?(?:\r\n?|\n)){1,4096}/y;
+const fewLines = 8;
+
 /** A position in a YAML text. It moves over blanks, comments and line ends, and recognizes the marks between documents. */
 export class Cursor {
 	/** The text, followed by `char.end`, which does not occur in it. */
@@ -74,7 +78,7 @@ export class Cursor {
 	/** Skips blanks, comments and line ends. */
 	skip(): void {
 		const { text } = this;
-		for (;;) {
+		for (let lines = 0; ; lines++) {
 			let code = text.charCodeAt(this.at);
 			while (code === char.space) code = text.charCodeAt(++this.at);
 			if (code === char.tab) code = this.#skipTabs();
@@ -83,6 +87,7 @@ export class Cursor {
 			}
 			if (!isLineEnd(code)) return;
 			this.skipLineEnd();
+			if (lines >= fewLines) this.#skipManyLines();
 			// Files that are put together have such marks between them.
 			if (this.code === char.byteOrderMark) this.lineStart = ++this.at;
 			this.isFresh = !this.isInFlow;
@@ -98,6 +103,28 @@ export class Cursor {
 		const { text, at } = this;
 		const isPair = text.charCodeAt(at) === char.carriageReturn && text.charCodeAt(at + 1) === char.lineFeed;
 		this.at = this.lineStart = at + (isPair ? 2 : 1);
+	}
+
+	/** Skips a line end and the lines after it that have only blanks. Returns the number of line ends. */
+	skipLineEnds(): number {
+		const { text } = this;
+		let count = 0;
+		let lineStart = this.at;
+		for (let at = lineStart; ; at++) {
+			const code = text.charCodeAt(at);
+			if (code === char.space || code === char.tab) continue;
+			if (code !== char.lineFeed && code !== char.carriageReturn) break;
+			if (code === char.carriageReturn && text.charCodeAt(at + 1) === char.lineFeed) at++;
+			count++;
+			lineStart = at + 1;
+		}
+		this.at = this.lineStart = lineStart;
+		return count;
+	}
+
+	#skipManyLines(): void {
+		linesWithoutValues.lastIndex = this.at;
+		if (linesWithoutValues.test(this.text)) this.at = this.lineStart = linesWithoutValues.lastIndex;
 	}
 
 	/** Skips tabs, which can separate words but not indent them. Returns the next character. */

@@ -1,7 +1,7 @@
 /**
  * Reads and writes YAML as Go's yaml does, which consul-template, Docker Compose and others use.
  *
- * The parser is our own because the package `yaml` needs about a microsecond for each character and so blocks the program with large files, and because
+ * The parser is our own because the package `yaml` cannot pause, and so blocks the program with large files, and because
  * `js-yaml` 5 refuses lists and texts that end in the column of their key, which Compose files often have.
  */
 export { YamlError } from "./error.ts";

@@ -167,6 +167,7 @@ class BlockReader {
 		const cursor = this.#cursor;
 		let key = first;
 		let hasValue = true;
+		if (cursor.isPauseDue()) yield;
 		if (key === undefined && cursor.isMark(char.question)) {
 			const { at } = cursor;
 			cursor.at++;

@@ -41,10 +41,10 @@ export function* readPlain(cursor: Cursor, indent: number): Steps<string> {
 	for (;;) {
 		const line = readLine(cursor);
 		const lineEnds = continuation(cursor, cursor.isInFlow ? -1 : indent);
+		if (cursor.isPauseDue()) yield;
 		if (lineEnds === 0) return parts?.endWith(line) ?? line;
 		parts ??= new TextParts();
 		parts.add(line + (lineEnds === 1 ? " " : "\n".repeat(lineEnds - 1)));
-		if (cursor.isPauseDue()) yield;
 	}
 }
 
@@ -78,9 +78,8 @@ function continuation(cursor: Cursor, indent: number): number {
 	const { at, lineStart } = cursor;
 	cursor.skipBlanks();
 	let lineEnds = 0;
-	while (isLineEnd(cursor.code)) {
-		cursor.skipLineEnd();
-		lineEnds++;
+	if (isLineEnd(cursor.code)) {
+		lineEnds = cursor.skipLineEnds();
 		while (cursor.code === char.space) cursor.at++;
 		const { column } = cursor;
 		cursor.skipBlanks();
@@ -96,6 +95,7 @@ function continuation(cursor: Cursor, indent: number): number {
 		(cursor.isInFlow && isFlowIndicator(code)) ||
 		endsKey(cursor);
 	if (!isEnd) return lineEnds;
+	cursor.countWork(cursor.at - at);
 	cursor.at = at;
 	cursor.lineStart = lineStart;
 	return 0;

@@ -80,14 +80,10 @@ function joined(cursor: Cursor, start: number): string {
 
 /** Moves from the end of a line to the next text, and returns the number of empty lines that it skips. */
 function skipEmptyLines(cursor: Cursor, start: number): number {
-	let lineEnds = 0;
-	while (isLineEnd(cursor.code)) {
-		cursor.skipLineEnd();
-		lineEnds++;
-		if (cursor.isDocumentEnd && cursor.code !== char.end)
-			cursor.fail(start, "the text in quotes has no end before the next document");
-		cursor.skipBlanks();
-	}
+	const lineEnds = cursor.skipLineEnds();
+	if (cursor.isDocumentEnd && cursor.code !== char.end)
+		cursor.fail(start, "the text in quotes has no end before the next document");
+	cursor.skipBlanks();
 	return lineEnds - 1;
 }
 

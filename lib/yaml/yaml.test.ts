@@ -155,6 +155,15 @@ describe("readYamlInSteps", () => {
 		expect(pauses).toBeGreaterThan(text.length / 5000);
 	});
 
+	it.each(["\n", "\r\n", "\r"])("skips many empty lines and comments that end with %j", (end) => {
+		const gap = ["", " \t", "# c", "\t# d"]
+			.map((line) => line + end)
+			.join("")
+			.repeat(3000);
+		expect(plain(`a:${end}${gap}  b: 1${end}${gap}c: x${end}${end} \t${end} y`)).toEqual({ a: { b: 1 }, c: "x\n\ny" });
+		expect(() => readYaml(`a: 1${end}${gap}b`)).toThrow("line 12002: ");
+	});
+
 	it("finds a control character after many others", () => {
 		expect(() => readYaml(`${"\u{1f600}\n".repeat(50_000)}\u0001`)).toThrow("line 50001: control characters");
 	});

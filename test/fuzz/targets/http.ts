@@ -6,6 +6,8 @@ import { tryParseDurationMs } from "../../../lib/duration.ts";
 import { recorded } from "../samples.ts";
 import { refused, type Target, withCode } from "../target.ts";
 
+/** Longer queries are not compared, because the reference is slow. */
+const comparedMax = 4096;
 const request = (line: string, headers = "") => `${line} HTTP/1.1\r\nHost: x\r\n${headers}\r\n`;
 
 /** The request line, headers, path and parameters of a request to the HTTP API. */
@@ -32,17 +34,21 @@ export const target: Target = {
 		nextPass();
 		if (verdict.kind === "moved" && cleanPath(verdict.location) !== verdict.location)
 			throw new Error("redirected twice");
-		if (query !== undefined) checkQuery(query, search, nextPass);
+		if (query === undefined) return;
+		for (const name of ["index", "wait"]) {
+			nextPass();
+			tryParseDurationMs(query.first(name) ?? "");
+			refused(() => parseUint64(query.first(name) ?? "", name), withCode("NUMBER_INVALID"));
+		}
+		if (search.length <= comparedMax) checkQuery(query, search);
 	},
 };
 
 /** Compares the parameters with those of the URL standard, which differs from Go only in what we refuse. */
-function checkQuery(query: Query, search: string, nextPass: () => void): void {
+function checkQuery(query: Query, search: string): void {
 	if (/[^!-~]/.test(search)) return;
-	nextPass();
 	const standard = new URLSearchParams(search);
 	for (const name of new Set([...standard.keys()].slice(0, 20))) {
-		nextPass();
 		const values = query.all(name);
 		if (name !== "dc" && name !== "datacenter" && values.join("\0") !== standard.getAll(name).join("\0"))
 			throw new Error(`parameter ${name}: ${values.join()} instead of ${standard.getAll(name).join()}`);

@@ -9,8 +9,10 @@ const comparedMax = 2048;
 /**
  * Anchors, tags, directives, and the places where the package differs from YAML's rules and from Go's yaml. One is a text after `|` or `>`
  * without a line end, to which the package adds one. Another is a line with only blanks and tabs there, which Go refuses and disco treats as empty.
+ * The package also makes an empty document of each `...` that ends none.
  */
-const differs = /[&!%\uFEFF]|^\s*\.\.\.|\\\r?\n\s*\n|\r(?!\n)|[|>][\s\S]*[^\n]$|[|>][\s\S]*\n *\t[ \t]*\r?\n/;
+const differs =
+	/[&!%\uFEFF]|(?:^|\n\.\.\.)(?:\s|#[^\n]*\n)*\.\.\.|\\\r?\n\s*\n|\r(?!\n)|[|>][\s\S]*[^\n]$|[|>][\s\S]*\n *\t[ \t]*\r?\n/;
 
 /** YAML files of users. Every error must name a line. The package yaml is the reference for texts that both accept. */
 export const target: Target = {
@@ -21,6 +23,8 @@ export const target: Target = {
 		"a: &x {b: 1}\nc: {<<: *x, d: !!int '3'}\ne: |\n  text\nf: >-\n  folded\n---\n- 0x1f\n- .inf\n- \"\\u00e9\"\n",
 		"? - a\n: b\n? c\n- 'd'\n- e\n  f\n- - g\n  - h: [i, j: k]\n    l: |2-\n       m\n\n",
 		filled(bytesMax, "\u00e9", () => "\nt"),
+		...["a: b", "a: 'b", "a: |\n b", "a: [b"].map((before) => filled(bytesMax, before, () => "\r", "c")),
+		...["#\n", " ", "1_", "...\n", "---\n"].map((part) => filled(bytesMax, "", () => part)),
 		filled(bytesMax, "[", () => "1,", "]"),
 		filled(bytesMax, "", (number) => `k${number}: 1\n`),
 		filled(bytesMax, '"', () => "\\x41", '"'),
