@@ -62,7 +62,7 @@ function unitsOf(shown: string, where: string): Unit[] {
 			const active = state === "active" || state === "reloading";
 			units.push({ id, active, environment: properties.get("Environment") ?? "" });
 		}
-		properties = new Map();
+		if (properties.size > 0) properties = new Map();
 	};
 	let line = "";
 	let isOpen = false;
@@ -81,7 +81,7 @@ function unitsOf(shown: string, where: string): Unit[] {
 }
 
 function hasOddQuotes(line: string): boolean {
-	return ((line.replace(/\\./gs, "").match(/"/g) ?? []).length & 1) === 1;
+	return line.includes('"') && ((line.replace(/\\./gs, "").match(/"/g) ?? []).length & 1) === 1;
 }
 
 /**

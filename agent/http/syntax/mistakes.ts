@@ -4,7 +4,7 @@ import type { Mistake, Syntax } from "../../../lib/syntax/index.ts";
 import type { CheckedText } from "./thread.ts";
 
 /** Longer texts are parsed in a thread of their own, so that they do not delay other requests. */
-const shortMax = 8 * 1024;
+export const shortMax = 8 * 1024;
 const waitingMax = 16;
 const heapMiB = 256;
 

@@ -1,3 +1,4 @@
+import { shortMax } from "../../../agent/http/syntax/mistakes.ts";
 import { findMistake, syntaxes } from "../../../lib/syntax/index.ts";
 import { decodeText } from "../../../lib/text/index.ts";
 import { filesIn } from "../samples.ts";
@@ -14,12 +15,14 @@ export const target: Target = {
 		yield Buffer.concat([Buffer.from([0xff, 0xfe]), Buffer.from("3a = 1\r\nb = 2", "utf16le")]);
 		for (const file of filesIn("examples", /\.(?:ya?ml|hcl)$/)) yield Buffer.concat([Buffer.from("1"), file]);
 	},
-	run(input) {
+	run(input, nextPass) {
 		const whole = refused(() => decodeText(input, "f"), withCode("TEXT_ENCODING"));
 		const syntax = syntaxes[(whole?.charCodeAt(0) ?? 0) % syntaxes.length];
 		if (whole === undefined || syntax === undefined) return;
 		const text = whole.slice(1);
+		nextPass();
 		const mistake = findMistake(text, syntax);
+		nextPass(text.length > shortMax ? "inThread" : undefined);
 		if (mistake === undefined) return;
 		const lines = text.split(/\r\n?|\n/);
 		const isInside = mistake.line >= 1 && mistake.line <= lines.length && mistake.column >= 1;

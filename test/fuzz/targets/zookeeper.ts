@@ -26,8 +26,9 @@ export const target: Target = {
 			"HTTP/1.1 400 Bad Request\r\n\r\n",
 		];
 	},
-	run(input) {
+	run(input, nextPass) {
 		receive([input]);
+		nextPass();
 		const half = input.length >> 1;
 		receive([session, input.subarray(0, half), input.subarray(half)]);
 	},
