@@ -20,31 +20,50 @@ export interface Cursor {
 	fail(message: string, at?: Position): DiscoError;
 }
 
-/** A position whose column is counted only when it is read, because a line can be as long as the file. */
-class Place implements Position {
+/** A line of a file. All positions in it share this object. */
+interface Line {
 	readonly file: string;
-	readonly line: number;
-	readonly #text: string;
-	readonly #lineStart: number;
+	readonly number: number;
+	/** The text of the whole file, and the offset at which the line begins. */
+	readonly text: string;
+	readonly start: number;
+}
+
+/**
+ * A position whose column is counted only when it is read, because a line can be as long as the file. It is small, because positions are
+ * half of the objects that the garbage collector has to visit in a parsed file.
+ */
+class Place implements Position {
+	readonly #line: Line;
 	readonly #offset: number;
 
-	constructor(file: string, line: number, text: string, lineStart: number, offset: number) {
-		this.file = file;
-		this.line = line;
-		this.#text = text;
-		this.#lineStart = lineStart;
+	constructor(line: Line, offset: number) {
+		this.#line = line;
 		this.#offset = offset;
 	}
 
+	get file(): string {
+		return this.#line.file;
+	}
+
+	get line(): number {
+		return this.#line.number;
+	}
+
 	get column(): number {
-		const before = this.#text.slice(this.#lineStart, this.#offset);
+		const before = this.#line.text.slice(this.#line.start, this.#offset);
 		// A character outside of the Basic Multilingual Plane has two UTF-16 units.
 		return before.replaceAll(/[\udc00-\udfff]+/g, "").length + 1;
 	}
 }
 
-/** Number of characters that are read between two pauses. */
-const stepLength = 4096;
+/** Texts up to this length are read without a pause. */
+const firstStepLength = 4096;
+/**
+ * Number of characters that are read between two further pauses. V8 marks the variables of a running generator only at a `yield`. If a
+ * garbage collection ends before the next one, it visits the whole tree at once, which takes 100 ms for a text of 512 KiB.
+ */
+const stepLength = 128;
 
 /** Creates a cursor. Removes a byte-order mark, and treats all line ends as `\n`. */
 export function createCursor(source: string, file: string): Cursor {
@@ -52,7 +71,7 @@ export function createCursor(source: string, file: string): Cursor {
 	let offset = 0;
 	let line = 1;
 	let lineStart = 0;
-	let pauseAt = stepLength;
+	let pauseAt = firstStepLength;
 	const skip = (count: number) => {
 		const taken = text.slice(offset, offset + count);
 		for (let newline = taken.indexOf("\n"); newline >= 0; newline = taken.indexOf("\n", newline + 1)) {
@@ -62,7 +81,11 @@ export function createCursor(source: string, file: string): Cursor {
 		offset += taken.length;
 		return taken;
 	};
-	const position = () => new Place(file, line, text, lineStart, offset);
+	let shared: Line | undefined;
+	const position = () => {
+		if (shared?.number !== line) shared = { file, number: line, text, start: lineStart };
+		return new Place(shared, offset);
+	};
 	return {
 		peek: (distance = 0) => text[offset + distance] ?? "",
 		at: (expected) => text.startsWith(expected, offset),

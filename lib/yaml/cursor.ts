@@ -4,8 +4,8 @@ import type { Fail } from "./error.ts";
 /** Start of a line whose words are in no column of a list or map, because they are to the right of all. */
 const noColumn = -(2 ** 29);
 
-/** Number of characters that are read between two pauses. */
-const stepLength = 4096;
+/** Number of characters that are read between two pauses. `lib/hcl/cursor.ts` says why it is small. */
+const stepLength = 512;
 
 /** Matches empty lines and comments. It is several times as fast as a loop, but only for more than a few lines. */
 const linesWithoutValues = /(?:[ \t]*(?:#[^\n\r]*)?(?:\r\n?|\n)){1,4096}/y;

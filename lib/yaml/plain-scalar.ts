@@ -60,7 +60,7 @@ export function readLine(cursor: Cursor): string {
 			if (isBlank(code)) continue;
 			if (isSeparator(code)) break;
 		} else if (code === char.colon) {
-			if (endsKey(cursor, at)) break;
+			if (isKeyEndBefore(text.charCodeAt(at + 1), isInFlow)) break;
 		} else if (code === char.hash) {
 			if (at > start && isBlank(text.charCodeAt(at - 1))) break;
 		} else if (code === char.comma && isInFlow) break;
@@ -101,9 +101,12 @@ function continuation(cursor: Cursor, indent: number): number {
 	return 0;
 }
 
-/** Returns whether the character at the cursor, or at another position, is the colon after a key. */
-export function endsKey({ text, at: here, isInFlow }: Cursor, at = here): boolean {
-	if (text.charCodeAt(at) !== char.colon) return false;
-	const next = text.charCodeAt(at + 1);
+/** Returns whether the character at the cursor is the colon after a key. */
+export function endsKey({ text, at, isInFlow }: Cursor): boolean {
+	return text.charCodeAt(at) === char.colon && isKeyEndBefore(text.charCodeAt(at + 1), isInFlow);
+}
+
+/** Returns whether a colon ends a key if this character follows it. */
+function isKeyEndBefore(next: number, isInFlow: boolean): boolean {
 	return isSeparator(next) || (isInFlow && isFlowIndicator(next));
 }

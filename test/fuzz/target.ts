@@ -37,11 +37,22 @@ export function withCode(...codes: readonly string[]): (error: Error) => boolean
 	return (error) => codes.includes((error as { readonly code?: string }).code ?? "");
 }
 
+/**
+ * The steps that are running, as in `inSlices`. The garbage collector visits their data bit by bit only if it can reach them from the heap. It
+ * would visit everything that only the stack refers to in one long pause.
+ */
+const running = new Set<Steps<unknown>>();
+
 /** Runs steps with the pauses that disco makes between them. */
 export function inPasses<Result>(steps: Steps<Result>, nextPass: () => void): Result {
-	for (;;) {
-		const step = steps.next();
-		if (step.done === true) return step.value;
-		nextPass();
+	running.add(steps);
+	try {
+		for (;;) {
+			const step = steps.next();
+			if (step.done === true) return step.value;
+			nextPass();
+		}
+	} finally {
+		running.delete(steps);
 	}
 }

@@ -24,7 +24,7 @@ export const target: Target = {
 		"? - a\n: b\n? c\n- 'd'\n- e\n  f\n- - g\n  - h: [i, j: k]\n    l: |2-\n       m\n\n",
 		filled(bytesMax, "\u00e9", () => "\nt"),
 		...["a: b", "a: 'b", "a: |\n b", "a: [b"].map((before) => filled(bytesMax, before, () => "\r", "c")),
-		...["#\n", " ", "1_", "...\n", "---\n"].map((part) => filled(bytesMax, "", () => part)),
+		...["#\n", " ", "::", "1_", "...\n", "---\n"].map((part) => filled(bytesMax, "", () => part)),
 		filled(bytesMax, "[", () => "1,", "]"),
 		filled(bytesMax, "", (number) => `k${number}: 1\n`),
 		filled(bytesMax, '"', () => "\\x41", '"'),
