@@ -47,6 +47,9 @@ const token =
 /** RE2 refuses greater counts with an error of its own. */
 const countMax = 1000;
 
+/** Compiling `*`, `+` or `?` takes as long as this many further characters. */
+const operatorSize = 6;
+
 /** Returns the number of steps that repetitions such as `(ab){3}` add to an expression. */
 function repeatedSize(pattern: string): number {
 	/** The size of the expression before each open group. */
@@ -65,6 +68,7 @@ function repeatedSize(pattern: string): number {
 		} else if (text === "(") starts.push(size);
 		else if (text === ")") last = size - (starts.pop() ?? 0);
 		else {
+			if (text === "*" || text === "+" || text === "?") added += operatorSize;
 			last = text.startsWith("\\Q") ? text.length : 1;
 			size += last;
 		}
