@@ -7,8 +7,8 @@ import type { Renderer } from "../../../template/render/renderer.ts";
 import { filled } from "../samples.ts";
 import type { Target } from "../target.ts";
 
-/** The largest value of a key. */
-const bytesMax = 512 * 1024;
+/** Twice this size can be 175,000 maps, for which the garbage collector alone needs about 50 ms. */
+const bytesMax = 256 * 1024;
 const config = {
 	...{ destination: "", leftDelimiter: "{{", rightDelimiter: "}}", errorOnMissingKey: false },
 	...{ functionDenylist: [], partials: [] },
