@@ -51,12 +51,30 @@ export async function startPair(
 			await eventually(`${side.name} in its own catalog`, async () =>
 				(await side.send({ method: "GET", path: "/v1/health/service/consul?passing" })).body.includes("serfHealth"),
 			);
+			await rewriteOwnNode(side);
 		}
 	} catch (error) {
 		await stop();
 		throw error;
 	}
 	return { sides, stop };
+}
+
+/**
+ * Changes the agent's node and changes it back, so that its `ModifyIndex` is a new one. Consul has created the node with one write or with two,
+ * depending on whether its leader or its agent was faster.
+ */
+async function rewriteOwnNode(side: Sides[number]): Promise<void> {
+	const ownNode = async () => JSON.parse((await side.send({ method: "GET", path: "/v1/catalog/nodes" })).body)[0];
+	await eventually(`the addresses of ${side.name} in its catalog`, async () =>
+		Boolean((await ownNode()).TaggedAddresses),
+	);
+	const { ID, Node, Address, TaggedAddresses, Meta } = await ownNode();
+	for (const NodeMeta of [{ ...Meta, changed: "yes" }, Meta]) {
+		const body = JSON.stringify({ ID, Node, Address, TaggedAddresses, NodeMeta });
+		const reply = await side.send({ method: "PUT", path: "/v1/catalog/register", body });
+		if (reply.status !== 200) throw new Error(`${side.name} refused its own node: ${reply.body}`);
+	}
 }
 
 function aclSettings(token: string): string {
