@@ -15,6 +15,9 @@ it.each([
 
 it.each([
 	"a".repeat(8193),
+	"a+".repeat(2000),
+	"(a)".repeat(2000),
+	"a{1,}".repeat(1500),
 	"a{1000}".repeat(9),
 	"(abcdefghij){0,1000}",
 	"((abcdefghij){30}){30}",

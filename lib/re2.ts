@@ -47,8 +47,9 @@ const token =
 /** RE2 refuses greater counts with an error of its own. */
 const countMax = 1000;
 
-/** Compiling `*`, `+` or `?` takes as long as this many further characters. */
+/** Compiling a repetition or a group takes as long as this many further characters. Alternatives are free, because real lists have hundreds. */
 const operatorSize = 6;
+const operator = /^[*+?({]/;
 
 /** Returns the number of steps that repetitions such as `(ab){3}` add to an expression. */
 function repeatedSize(pattern: string): number {
@@ -58,6 +59,7 @@ function repeatedSize(pattern: string): number {
 	let last = 0;
 	let added = 0;
 	for (const [text, least, most] of pattern.matchAll(token)) {
+		if (operator.test(text)) added += operatorSize;
 		if (least !== undefined) {
 			const count = Math.max(1, Number(least), Number(most ?? 0));
 			const more = count > countMax ? 0 : last * (count - 1);
@@ -68,7 +70,6 @@ function repeatedSize(pattern: string): number {
 		} else if (text === "(") starts.push(size);
 		else if (text === ")") last = size - (starts.pop() ?? 0);
 		else {
-			if (text === "*" || text === "+" || text === "?") added += operatorSize;
 			last = text.startsWith("\\Q") ? text.length : 1;
 			size += last;
 		}
