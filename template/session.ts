@@ -138,7 +138,7 @@ export async function prepareSession(config: RuntimeConfig, log: Logger, options
 		const template = runnerTemplate(unit, unitWorld);
 		return times?.measured(template, destinationOf(unit)) ?? template;
 	});
-	const program = createSupervisor(config.exec, variablesFor, log);
+	const program = createSupervisor(config.exec, { variablesFor, log, explainsEnd: !config.once && !config.compat });
 	const following = follow(surroundings, templates, program, options);
 	const prepared: Parts = { ...surroundings, ...loaded, ...following, world, program };
 	parts = prepared;
@@ -231,7 +231,7 @@ function follow(
 			if (!toldReady) tellSystemdReady(process.env, ({ message }) => log.warn(`failed to notify systemd: ${message}`));
 			toldReady = true;
 			if (config.once) await haproxy?.settled(settledMs);
-			if (!config.dry) await program.rendered(changed);
+			return config.dry ? undefined : program.rendered(changed);
 		},
 		onWaiting: (_template, waits) => {
 			if (config.compat) return;

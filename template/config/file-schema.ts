@@ -205,7 +205,7 @@ const top: Rows<ConfigLayer> = {
 		"delimiters",
 		block<NonNullable<ConfigLayer["delimiters"]>>({ left: to("left", text), right: to("right", text) }),
 	),
-	exec: to("exec", block(execFields)),
+	exec: to("exec", block<ExecLayer>({ ...execFields, mode: to("mode", text) })),
 	kill_signal: to("killSignal", text),
 	reload_signal: to("reloadSignal", text),
 	log_level: to("logLevel", text),

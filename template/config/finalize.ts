@@ -3,6 +3,7 @@ import { parseLogFormat, parseLogLevel } from "../../lib/log/index.ts";
 import type { Command } from "../../lib/process/command.ts";
 import type { EnvironmentFilter } from "../../lib/process/environment.ts";
 import { namesSource } from "./commands.ts";
+import { execModeOf } from "./exec-mode.ts";
 import type { CommandLine } from "./flags.ts";
 import { haproxyConfigs, withReloads } from "./haproxy.ts";
 import type {
@@ -53,7 +54,7 @@ export function finalizeConfig(layer: ConfigLayer, mode: Mode): RuntimeConfig {
 	}
 	const killSignal = parseSignal(layer.killSignal ?? "SIGINT", "kill_signal");
 	const reloadSignal = parseSignal(layer.reloadSignal ?? "SIGHUP", "reload_signal");
-	const exec = mode.noCommands ? undefined : execConfig(layer.exec);
+	const exec = mode.noCommands ? undefined : execConfig(layer.exec, mode);
 	const wait = mode.once ? undefined : waitConfig(layer.wait);
 	const logFile = logFileConfig(layer.logFile);
 	const dedup = mode.once ? undefined : dedupConfig(layer.dedup);
@@ -183,12 +184,21 @@ function commandOf(command: Command | undefined): Command | undefined {
 	return words.some((word) => word.trim() !== "") ? command : undefined;
 }
 
-function execConfig(layer: ExecLayer | undefined): ExecConfig | undefined {
+function execConfig(layer: ExecLayer | undefined, { once, compat }: Mode): ExecConfig | undefined {
 	const command = commandOf(layer?.command);
 	if (layer === undefined || command === undefined || layer.enabled === false) return undefined;
 	const reloadSignal = parseSignal(layer.reloadSignal ?? "", "exec.reload_signal");
+	const mode = execModeOf(layer.mode, command, !once && !compat && reloadSignal === undefined);
+	if (mode === "command" && reloadSignal !== undefined) {
+		throw new DiscoError(
+			"CONFIG_UNSUPPORTED",
+			'exec.reload_signal needs a supervised program, but exec.mode is "command"; remove one of them',
+		);
+	}
 	return {
 		command,
+		mode,
+		timeoutMs: layer.timeoutMs ?? 30_000,
 		environment: environmentConfig(layer.environment),
 		killSignal: parseSignal(layer.killSignal ?? "SIGINT", "exec.kill_signal") ?? "SIGINT",
 		killTimeoutMs: layer.killTimeoutMs ?? 30_000,

@@ -34,7 +34,14 @@ const specs = {
 		"WHAT",
 	),
 	http: string("Serve health, readiness, metrics and status at this address (default host: 127.0.0.1)", "[HOST:]PORT"),
-	exec: string("Program to run and supervise when every template is rendered", "command"),
+	exec: string(
+		'Supervise this program when every template is rendered. If it has the word "reload" and ends, run it after each change',
+		"command",
+	),
+	"exec-mode": string(
+		"Supervise -exec as a program, or run it as a command after each change (default: auto)",
+		"auto|supervise|command",
+	),
 	"exec-kill-signal": string("Signal that stops the program (default: SIGINT)", "signal"),
 	"exec-kill-timeout": duration("Time until a program that does not stop is killed (default: 30s)"),
 	"exec-reload-signal": string("Signal to send after changes (default: restart the program)", "signal"),
@@ -161,6 +168,7 @@ export function parseCommandLine(args: readonly string[]): CommandLine {
 			allowlist: values["exec-env-allowlist"],
 			denylist: values["exec-env-denylist"],
 		}),
+		mode: values["exec-mode"],
 		killSignal: signal("exec-kill-signal"),
 		killTimeoutMs: values["exec-kill-timeout"],
 		reloadSignal: signal("exec-reload-signal"),

@@ -97,6 +97,7 @@ export interface EnvironmentLayer {
 }
 
 export interface ExecLayer {
+	readonly mode?: string;
 	readonly enabled?: boolean;
 	readonly command?: Command;
 	readonly environment?: EnvironmentLayer;

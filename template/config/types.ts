@@ -122,8 +122,18 @@ export interface TlsConfig {
 	readonly serverName?: string;
 }
 
+/**
+ * How the command of `-exec` is run. `supervise`: it is a program, and disco-template ends with it. `command`: it ends, and runs again
+ * after each change. The other two start as a program and become a command if they end: `reload-word` (`nginx -s reload`) with any
+ * status, `reload-option` (`--reload`) only with 0.
+ */
+export type ExecMode = "supervise" | "command" | "reload-word" | "reload-option";
+
 export interface ExecConfig {
 	readonly command: Command;
+	readonly mode: ExecMode;
+	/** Time limit of a command that ends; 0 means no limit. */
+	readonly timeoutMs: number;
 	readonly environment: EnvironmentFilter;
 	readonly killSignal: NodeJS.Signals;
 	readonly killTimeoutMs: number;

@@ -5,10 +5,20 @@ import { invocationOf } from "../../lib/process/command.ts";
 import { groupEnded } from "../../lib/process/group.ts";
 import type { ExecConfig } from "../config/index.ts";
 
+/** How a program has ended by itself. */
+export interface ChildExit {
+	/** The exit status; 255 if a signal ended the program. */
+	readonly status: number;
+	readonly signal: NodeJS.Signals | null;
+	/** Whether a signal that asks the program to end was passed on to it. */
+	readonly requested: boolean;
+	readonly ranMs: number;
+}
+
 /** A supervised program. */
 export interface Child {
-	/** Resolves with the exit status if the program ends by itself (255 if a signal ended it); does not resolve after `stop`. */
-	readonly ended: Promise<number>;
+	/** Resolves if the program ends by itself; does not resolve after `stop`. */
+	readonly ended: Promise<ChildExit>;
 	/** Passes a signal on; does nothing if the program has ended. */
 	signal(name: NodeJS.Signals): void;
 	/** Sends the kill signal, and SIGKILL after the kill timeout. Resolves when the program has ended. Can be called several times. */
@@ -31,6 +41,7 @@ export async function startChild(
 }
 
 function supervised(running: RunningProcess, config: ExecConfig, isGroup: boolean, clock: Clock): Child {
+	const startedAtMs = clock.monotonicMs();
 	let stopping = false;
 	let signalled = false;
 	/**
@@ -41,7 +52,8 @@ function supervised(running: RunningProcess, config: ExecConfig, isGroup: boolea
 	return {
 		ended: new Promise((resolve) => {
 			void running.ended.then(({ code, signal }) => {
-				if (!stopping) resolve(signal === null ? (code ?? 0) : 255);
+				const status = signal === null ? (code ?? 0) : 255;
+				if (!stopping) resolve({ status, signal, requested: ending, ranMs: clock.monotonicMs() - startedAtMs });
 			});
 		}),
 		signal(name) {

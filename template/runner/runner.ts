@@ -107,7 +107,7 @@ class PassRunner implements Runner {
 		};
 		await runCommands(changed, { once, report });
 		if (fatal !== undefined) this.#finish({ kind: "failed", error: fatal, reported: false });
-		if (this.#end === undefined) await this.#afterPass(changed.length > 0);
+		if (this.#end === undefined) await this.#afterPass(changed);
 	}
 
 	/** Executes a template, follows its data, and writes its text. Returns whether its file changed, so that its command must run. */
@@ -193,8 +193,8 @@ class PassRunner implements Runner {
 	}
 
 	/** Ends the runner if nothing is left to do. Otherwise prepares the wait for new data. */
-	async #afterPass(changed: boolean): Promise<void> {
-		const { once, parseOnly, reloads, onRendered } = this.#settings;
+	async #afterPass(changed: readonly TemplateState[]): Promise<void> {
+		const { once, parseOnly, reloads, onRendered, onError } = this.#settings;
 		const dead = this.#states.flatMap((state) => state.dead ?? []);
 		const open = this.#states.filter((state) => state.dead === undefined && state.text === undefined);
 		const [error] = dead;
@@ -212,7 +212,12 @@ class PassRunner implements Runner {
 		}
 		this.#waitingNotice?.cancel();
 		for (const state of this.#states) state.enableQuiescence();
-		await onRendered(changed);
+		const commandError = await onRendered(changed.length > 0);
+		if (commandError !== undefined) {
+			onError(commandError);
+			this.#commandError ??= commandError;
+			for (const state of changed) state.commandFailed(commandError, true);
+		}
 		if (!once) return;
 		const failed = this.#commandError;
 		this.#finish(failed === undefined ? { kind: "done" } : { kind: "failed", error: failed, reported: true });

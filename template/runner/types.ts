@@ -59,8 +59,11 @@ export interface RunnerSettings {
 	readonly compat: boolean;
 	/** Called when a template has failed and the runner continues. */
 	readonly onError: (error: DiscoError) => void;
-	/** Called after a pass in which all templates are rendered; `changed` says whether this pass changed a file. */
-	readonly onRendered: (changed: boolean) => Promise<void>;
+	/**
+	 * Called after a pass in which all templates are rendered; `changed` says whether this pass changed a file. Resolves with an
+	 * error if a command for all templates has failed.
+	 */
+	readonly onRendered: (changed: boolean) => Promise<DiscoError | undefined>;
 	/** Called when a template has been waiting for data for a while. */
 	readonly onWaiting: (template: Template, waits: readonly Waiting[]) => void;
 	/** Called when a template's data has become too old, and with `stale` false when it is confirmed again. */

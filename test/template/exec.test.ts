@@ -1,0 +1,76 @@
+import { rmSync, writeFileSync } from "node:fs";
+import { afterAll, beforeAll, expect, test } from "vitest";
+import { newHost } from "../support/addresses.ts";
+import { type DevAgent, discoWords, startDevAgent } from "../support/dev-agents.ts";
+import { eventually } from "../support/programs.ts";
+import { useFolder } from "./folder.ts";
+
+/** Tests `-exec` with commands that end and with programs that keep running. */
+const { path, file, shows, daemon } = useFolder();
+let agent: DevAgent;
+beforeAll(async () => {
+	agent = await startDevAgent(discoWords, newHost());
+});
+afterAll(() => agent.stop());
+
+const put = (value: string) => agent.client.kv.put("k", value);
+
+/** Starts disco-template with a script that appends the rendered text to the file `runs`, and then runs `rest`. */
+async function start(command: string, rest: string, ...args: string[]) {
+	await put("1");
+	file("t", '{{ key "k" }}');
+	const script = `#!/bin/sh\ncd ${path("")}\ncat out >>runs\n${rest}\n`;
+	writeFileSync(path(command.split(" ")[0] ?? ""), script, { mode: 0o755 });
+	const template = `${path("t")}:${path("out")}`;
+	return daemon("-consul-addr", agent.address, "-template", template, "-exec", path(command), ...args);
+}
+
+test("reload runs after each change, also after it has failed, and SIGTERM ends disco-template", async () => {
+	const started = await start("reload", '[ "$(cat out)" = 2 ]');
+	await eventually("the failure", () => /ERR.*reload" ended with the non-zero status 1/.test(started.output()));
+	await put("2");
+	await eventually("the success", () => started.output().includes("ran command"));
+	await put("3");
+	await eventually("the second failure", () => started.output().match(/non-zero status 1/g)?.length === 2);
+	await put("4");
+	await shows("runs", "1234");
+	await started.stop();
+	expect(await started.exited).toMatchObject({ code: 12 });
+});
+
+test("a change does not interrupt a reload, and causes another one", async () => {
+	file("hold", "");
+	await start("reload.sh", "while [ -e hold ]; do sleep 0.02; done; printf . >>runs");
+	await shows("runs", "1");
+	await put("2");
+	rmSync(path("hold"));
+	await shows("runs", "1.2.");
+});
+
+test("a program with the option --reload is restarted, and disco-template ends with it", async () => {
+	const started = await start("app --reload", '[ "$(cat out)" != 3 ] || exit 7; exec sleep 60');
+	await shows("runs", "1");
+	await put("2");
+	await shows("runs", "12");
+	await put("3");
+	expect(await started.exited).toMatchObject({ code: 7 });
+});
+
+test("disco-template says why it ends with another child", async () => {
+	const started = await start("apply", "");
+	expect(await started.exited).toMatchObject({ code: 0 });
+	expect(started.output()).toMatch(/exiting because .*apply" ended with status 0.*SOURCE:DESTINATION:COMMAND/);
+});
+
+test("-exec-mode command repeats a command with any name", async () => {
+	await start("apply", "", "-exec-mode=command");
+	await shows("runs", "1");
+	await put("2");
+	await shows("runs", "12");
+});
+
+test.each(["-once", "-compat", "-exec-mode=supervise"])("with %s, disco-template ends with reload", async (flag) => {
+	const started = await start("reload", "exit 5", flag);
+	expect(await started.exited).toMatchObject({ code: 5 });
+	expect(started.output().includes("exiting because")).toBe(flag === "-exec-mode=supervise");
+});
