@@ -35,7 +35,10 @@ export function firstIdentity({ signer, addresses, nowMs, replication, ...shared
 		...{ format: 1, kind: "server", ...shared, join: [], servers: [] },
 		certificate: certificateOf({ signer, domain }, agent, access),
 		privateKey,
-		tokens: { agent: randomUUID(), dns: randomUUID(), ...(replication === undefined ? {} : { replication }) },
+		tokens: {
+			...{ agent: randomUUID(), dns: randomUUID(), registrator: randomUUID(), template: randomUUID() },
+			...(replication === undefined ? {} : { replication }),
+		},
 		authorityKey: authorityKeyOf(signer, access),
 	};
 }

@@ -1,4 +1,5 @@
 import { readFileSync } from "node:fs";
+import { rm } from "node:fs/promises";
 import { join } from "node:path";
 import type { ClusterStage } from "../../lib/api/index.ts";
 import { DiscoError, errorCode, errorMessage } from "../../lib/errors.ts";
@@ -34,7 +35,12 @@ export interface Identity {
 	readonly founding?: Founding;
 }
 
-export interface IdentityTokens {
+/** The programs that get a token of their own on each machine: disco-registrator and disco-template. */
+export const tools = ["registrator", "template"] as const;
+export type Tool = (typeof tools)[number];
+
+/** The tokens of the tools are absent if an older version has admitted the agent. */
+export interface IdentityTokens extends Readonly<Partial<Record<Tool, string>>> {
 	readonly agent: string;
 	readonly dns: string;
 	/** Copies policies, roles and tokens from the primary datacenter. Only on servers of other datacenters. */
@@ -75,6 +81,11 @@ function identityPath(dataFolder: string): string {
 	return join(dataFolder, "cluster", "identity.json");
 }
 
+/** Returns the file that has the token of a tool. */
+export function toolTokenPath(dataFolder: string, tool: Tool): string {
+	return join(dataFolder, "cluster", `${tool}.token`);
+}
+
 /** Reads the identity of an agent; undefined if the folder does not belong to such a cluster. Fails with `IDENTITY_INVALID`. */
 export function readIdentity(dataFolder: string): Identity | undefined {
 	const path = identityPath(dataFolder);
@@ -100,11 +111,20 @@ export function parseIdentity(path: string, text: string): Identity {
 	return identity as Identity;
 }
 
-/** Writes the identity as a whole, readable only for the agent's user. */
+/** Writes a new identity and the token files of the tools, all readable only for the agent's user. */
 export async function writeIdentity(dataFolder: string, identity: Identity): Promise<void> {
-	const path = identityPath(dataFolder);
 	makeFolders(join(dataFolder, "cluster"), 0o700);
-	await writeFileAtomic(path, `${JSON.stringify(identity, undefined, "\t")}\n`, fileModes);
+	for (const tool of tools) {
+		const [path, token] = [toolTokenPath(dataFolder, tool), identity.tokens[tool]];
+		if (token === undefined) await rm(path, { force: true });
+		else await writeFileAtomic(path, `${token}\n`, fileModes);
+	}
+	// This comes last, because an interrupted command starts again only if the identity is missing.
+	await writeIdentityFile(dataFolder, identity);
+}
+
+function writeIdentityFile(dataFolder: string, identity: Identity): Promise<void> {
+	return writeFileAtomic(identityPath(dataFolder), `${JSON.stringify(identity, undefined, "\t")}\n`, fileModes);
 }
 
 /** Ends when the last change of an identity file is written. */
@@ -122,7 +142,7 @@ export function changeIdentity(
 		const identity = readIdentity(dataFolder);
 		if (identity === undefined) return undefined;
 		const changed = change(identity);
-		if (changed !== identity) await writeIdentity(dataFolder, changed);
+		if (changed !== identity) await writeIdentityFile(dataFolder, changed);
 		return changed;
 	});
 	lastChange = changing.catch(() => undefined);

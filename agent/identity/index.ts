@@ -18,6 +18,9 @@ export {
 	type PrimaryDatacenter,
 	parseIdentity,
 	readIdentity,
+	type Tool,
+	tools,
+	toolTokenPath,
 	writeIdentity,
 } from "./identity.ts";
 export { decodeJoinToken, encodeJoinToken, type JoinToken } from "./join-token.ts";

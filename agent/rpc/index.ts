@@ -125,4 +125,5 @@ export { createServerEndpoints, type WriteTimer } from "./server-endpoints.ts";
 export { createLonelyServerPool, lastPeer, requireDataFormat, type ServerPool } from "./server-pool.ts";
 export { type SnapshotContent, snapshotContent } from "./snapshot-content.ts";
 export { type ServiceDigest, serviceDigests } from "./summaries/index.ts";
+export { toolTokenInput } from "./tool-tokens.ts";
 export { isReadOnlyTxn } from "./txn.ts";

@@ -12,6 +12,7 @@ import { createDnsElsewhere } from "./acl/dns-elsewhere.ts";
 import type { AclEndpoints, AclTokenInput } from "./acl-endpoints.ts";
 import { createAgentTokens } from "./agent-acl-tokens.ts";
 import type { MembershipEndpoints } from "./membership-endpoints.ts";
+import { createToolTokens } from "./tool-tokens.ts";
 
 /** Addresses at which the servers of a datacenter can be reached from others. */
 export type WanAddresses = Pick<PrimaryDatacenter, "join" | "servers">;
@@ -85,9 +86,13 @@ export async function createTokens(
 ): Promise<CreatedTokens> {
 	if (kind === "datacenter") return createReplicationToken(node, acl);
 	const { agent, dns } = await createAgentTokens(acl, node, datacenter);
+	const ofTools = [...(await createToolTokens(acl, node))];
 	return {
-		accessorIds: [agent.accessorId, dns.accessorId],
-		secrets: { agent: agent.secretId, dns: dns.secretId },
+		accessorIds: [agent.accessorId, dns.accessorId, ...ofTools.map(([, { accessorId }]) => accessorId)],
+		secrets: {
+			...{ agent: agent.secretId, dns: dns.secretId },
+			...Object.fromEntries(ofTools.map(([tool, { secretId }]) => [tool, secretId])),
+		},
 	};
 }
 

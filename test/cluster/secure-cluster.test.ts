@@ -95,6 +95,28 @@ describe("a cluster from disco cluster init and join", () => {
 		if (folder !== undefined) await rm(folder, { recursive: true, force: true });
 	});
 
+	it.each(["s1", "c1"] as const)("leaves tokens for the tools on %s, and serves the web UI there", async (name) => {
+		const rights = async (tool: string) => {
+			const tokenFile = join(folder, name, "cluster", `${tool}.token`);
+			expect((await stat(tokenFile)).mode & 0o777).toBe(0o600);
+			const own = createClient({ address: `${hosts[name]}:8500`, tokenFile });
+			const questions = ["service", "node", "key", "agent", "acl"].flatMap((Resource) =>
+				(["read", "write"] as const).map((Access) => ({ Resource, Access, Segment: name })),
+			);
+			const answers = await eventually("the agent knows the token", () => own.acl.authorize(questions));
+			own.close();
+			return answers.filter(({ Allow }) => Allow).map(({ Resource, Access }) => `${Resource}:${Access}`);
+		};
+		expect(await rights("registrator")).toEqual(["service:read", "service:write"]);
+		expect(await rights("template")).toEqual(["service:read", "node:read"]);
+		const url = await eventually(
+			"the address",
+			() => /Web UI.*(http:\S+)/.exec(running.get(name)?.output() ?? "")?.[1],
+		);
+		expect(url).toBe(`http://${hosts[name]}:8500/ui/`);
+		expect((await fetch(url)).status).toBe(200);
+	});
+
 	it("encrypts everything, and refuses programs without a token", async () => {
 		expect(await disco("kv", "put", "a", "1")).toContain("a");
 		const stranger = await outcome(process.execPath, [program, "kv", "get", "a"], {
@@ -153,7 +175,11 @@ describe("a cluster from disco cluster init and join", () => {
 		const keyrings = () => eventually("the keys of all agents", () => client.operator.keyrings());
 		const before = await keyrings();
 		await add("s3", "server");
+		const tokensOfC1 = async () =>
+			(await client.acl.tokens()).value.filter(({ Description }) => Description.endsWith("node c1"));
+		expect(await tokensOfC1()).toHaveLength(4);
 		await disco("cluster", "remove", "c1");
+		expect(await tokensOfC1()).toEqual([]);
 		expect(await disco("cluster", "status")).toMatch(/^c1 +client +removed/m);
 		const [after] = await keyrings();
 		expect(Object.keys(after?.Keys ?? {})).toHaveLength(1);

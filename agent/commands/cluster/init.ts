@@ -10,6 +10,7 @@ import { outputWidth } from "../wrap.ts";
 import { agentArguments, passedFlags } from "./agent-arguments.ts";
 import { beginCluster, restoreFlags } from "./begin-cluster.ts";
 import { addServersAdvice, joinLines, localAddress, untilFounded } from "./first-start.ts";
+import { machineLines } from "./machine-lines.ts";
 
 const own = {
 	prepare: { kind: "bool", usage: "Only write the files; then disco agent -data-dir=FOLDER runs the server" },
@@ -31,9 +32,10 @@ export const init: Command = {
 			return 0;
 		}
 		requireArguments(rest, 0, 0, "options only");
+		await beginCluster(agentArguments(inOrder, own, io).config, values);
+		// The identity changes the configuration.
 		const { args, config } = agentArguments(inOrder, own, io);
-		await beginCluster(config, values);
-		const { identity } = agentArguments(inOrder, own, io).config;
+		const { identity } = config;
 		// It is empty in the folder of a datacenter that joined another one.
 		const managementToken = identity?.founding?.managementToken || undefined;
 		const keepsProfile = values["no-profile"] !== true;
@@ -75,7 +77,7 @@ async function complete(
 		const { line, isShown } = await keepToken({ address, token: managementToken, authorities }, keepsProfile, io);
 		const name = `Cluster ${identity.datacenter} is ready: TLS, encrypted gossip, access control that denies by default.`;
 		const lines = await joinLines(client, isShown);
-		io.stdout(`\n${[name, line, ...lines, addServersAdvice].join("\n")}\n\n`);
+		io.stdout(`\n${[name, line, ...machineLines(running, config), ...lines, addServersAdvice].join("\n")}\n\n`);
 		// This comes last, so that the tokens are printed again if the command was killed before.
 		await changeIdentity(config.dataFolder, ({ founding: _, ...founded }) => founded);
 	} finally {

@@ -17,6 +17,7 @@ import { outputWidth } from "../wrap.ts";
 import { agentArguments, passedFlags } from "./agent-arguments.ts";
 import { requireNewServer } from "./first-server.ts";
 import { joinRunningAgent } from "./join-running-agent.ts";
+import { machineLines } from "./machine-lines.ts";
 import { completeDatacenter, newDatacenter } from "./new-datacenter.ts";
 import { keepReadingProfile } from "./reading-profile.ts";
 
@@ -46,8 +47,10 @@ export const join: Command = {
 		}
 		requireArguments(second.rest, 0, 0, "one join token");
 		const values = { ...first.values, ...second.values };
-		const { args, config } = agentArguments([...first.inOrder, ...second.inOrder], own, io);
-		if (config.identity === undefined) {
+		const inOrder = [...first.inOrder, ...second.inOrder];
+		const { args, config } = agentArguments(inOrder, own, io);
+		const isNew = config.identity === undefined;
+		if (isNew) {
 			const text = await tokenText(token, values["token-file"], io);
 			if (values.prepare !== true && !isForDatacenter(text) && (await joinRunningAgent(text, config, io))) return 0;
 			await writeIdentity(config.dataFolder, await admitted(text, config));
@@ -60,6 +63,10 @@ export const join: Command = {
 		return runAgent(args, io, path, async (running) => {
 			await completeDatacenter(running, config.dataFolder, io);
 			await keepReadingProfile(running, config.dataFolder, io);
+			if (!isNew) return;
+			// The identity changes the configuration.
+			const lines = machineLines(running, agentArguments(inOrder, own, io).config);
+			if (lines.length > 0) io.stdout(`${lines.join("\n")}\n\n`);
 		});
 	},
 };

@@ -41,6 +41,7 @@ it("completes an open cluster after a server was killed, and forgets another one
 	const config = { identity: { ...identity, stage: "offered" }, nodeName: "s2", datacenter: "dc1" } as RuntimeConfig;
 	foundCluster(config, { store, acl, leadership: undefined, write, clock, logger: silentLogger });
 	await expect.poll(() => changes).toEqual(["admit", "forget 1", "create"]);
-	expect(secrets).toEqual([identity.tokens.agent, identity.tokens.dns, "secret"]);
+	const { agent, dns, registrator, template } = identity.tokens;
+	expect(secrets).toEqual([agent, dns, registrator, template, "secret"]);
 	expect(deleted).toEqual(["a", "b"]);
 });

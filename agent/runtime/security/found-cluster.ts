@@ -5,13 +5,14 @@ import type { Logger } from "../../../lib/log/index.ts";
 import { publicKeyOf } from "../../../lib/x509/index.ts";
 import { globalManagement } from "../../acl/index.ts";
 import type { RuntimeConfig } from "../../config/index.ts";
-import { authorityId, type Identity, ownSigner } from "../../identity/index.ts";
+import { authorityId, type Identity, ownSigner, tools } from "../../identity/index.ts";
 import {
 	type AclEndpoints,
 	type AclTokenInput,
 	deleteTokens,
 	type Leadership,
 	nodeGrants,
+	toolTokenInput,
 	trustDomainOf,
 } from "../../rpc/index.ts";
 import type { MembershipChange, StateStore } from "../../state/index.ts";
@@ -46,9 +47,10 @@ export function foundCluster(
 		if (store.membership.get().value !== undefined) return;
 		const agent = await tokenOf(identity as Identity, "agent");
 		const dns = await tokenOf(identity as Identity, "dns");
+		const ofTools = await toolTokensOf(identity as Identity);
 		await write({
 			kind: "admit",
-			admission: firstAdmission(identity as Identity, [agent, dns], clock.nowMs()),
+			admission: firstAdmission(identity as Identity, [agent, dns, ...ofTools], clock.nowMs()),
 			usedToken: "",
 		});
 		// Until access control is on, only this token can create join tokens in a cluster that was open before.
@@ -92,6 +94,18 @@ export function foundCluster(
 			templatedPolicies: purpose === "dns" ? [{ template: "builtin/dns", name: "", datacenters: [] }] : [],
 		};
 		return (await acl.setToken(input, true, own)).accessorId;
+	}
+
+	/** Creates the tokens of the tools on this machine, and returns their accessor IDs. */
+	async function toolTokensOf({ tokens }: Identity): Promise<readonly string[]> {
+		const accessorIds: string[] = [];
+		for (const tool of tools) {
+			const secretId = tokens[tool];
+			if (secretId === undefined) continue;
+			const known = store.acl.tokens.withSecret(secretId).value;
+			accessorIds.push((known ?? (await acl.setToken(toolTokenInput(tool, nodeName, secretId), true, own))).accessorId);
+		}
+		return accessorIds;
 	}
 
 	const attempt = (): void => {

@@ -1,0 +1,16 @@
+import { existsSync } from "node:fs";
+import type { RuntimeConfig } from "../../config/index.ts";
+import { tools, toolTokenPath } from "../../identity/index.ts";
+import type { RunningAgent } from "../../runtime/index.ts";
+import { localAddress } from "./first-start.ts";
+
+/** Returns the lines that say where this machine's web UI and the tokens of its tools are. */
+export function machineLines(running: RunningAgent, { dataFolder, ui, uiPath }: RuntimeConfig): readonly string[] {
+	const hasHttp = running.http.some((each) => !("path" in each) && each.secure !== true);
+	const tokens = tools
+		.map((tool) => ({ tool, path: toolTokenPath(dataFolder, tool) }))
+		.filter(({ path }) => existsSync(path))
+		.map(({ tool, path }) => `${`Token for disco-${tool}:`.padEnd(35)}${path}`);
+	if (!ui || !hasHttp) return tokens;
+	return [`${"Web UI (disco ui logs you in):".padEnd(35)}http://${localAddress(running)}${uiPath}`, ...tokens];
+}
