@@ -72,6 +72,8 @@ export type ClientErrorCode =
 	| "STREAM_SILENT"
 	/** The `read` function of a watch failed. */
 	| "WATCH_READ_FAILED"
+	/** An answer is empty because the token may not read it (`refuseHiddenReads`). */
+	| "READ_DENIED"
 	| "TOKEN_FILE_UNREADABLE"
 	/** The token cannot be sent, for example because it has two lines. */
 	| "TOKEN_INVALID"

@@ -40,6 +40,7 @@ export { type ClientError, type ClientErrorCode, HttpStatusError, isClientError,
 export type { EventClient, EventFireOptions, EventListOptions } from "./event.ts";
 export type { Answer } from "./exchange.ts";
 export type { HealthClient, HealthServiceOptions } from "./health.ts";
+export { refuseHiddenReads } from "./hidden-reads.ts";
 export { addressOf } from "./instance-address.ts";
 export {
 	type KvClient,
@@ -65,7 +66,7 @@ export type {
 export type { OperatorClient } from "./operator.ts";
 export type { AnnouncedTool, ClientOptions, ClientTls, ReadRetries } from "./options.ts";
 export type { PreparedQueryClient } from "./prepared-query.ts";
-export { type Profile, profilePath, readProfile, trustProfile } from "./profile.ts";
+export { type Profile, profilePath, readProfile, trustProfile, withProfile } from "./profile.ts";
 export type { ReadOptions, ReadResult } from "./read.ts";
 export type { CallOptions, QueryValue, Requester, RequestOptions } from "./request.ts";
 export { type RetryOptions, retry } from "./retry.ts";
@@ -75,6 +76,7 @@ export type { StatusClient } from "./status.ts";
 export type { SummariesClient } from "./summaries.ts";
 export type { TimelineClient, TimelineOptions } from "./timeline.ts";
 export { readTokenFile } from "./token.ts";
+export { withToolAccess } from "./tool-access.ts";
 export type { StreamedAnswer } from "./transport.ts";
 export type {
 	TxnCatalogVerb,

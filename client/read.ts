@@ -29,6 +29,8 @@ export interface ReadResult<T> {
 	readonly effectiveConsistency?: string;
 	/** Set if the agent left out entries that the token may not read. The index does not change when the token gets the right. */
 	readonly filteredByAcls?: true;
+	/** Set if the agent's access control denies by default. An empty answer can then mean that the token may not read the entries. */
+	readonly deniesByDefault?: true;
 }
 
 const waitMsDefault = 300_000;
@@ -110,6 +112,7 @@ export function result<T>(answer: Answer, value: T): ReadResult<T> {
 		lastContactMs: number(header(answer, "x-consul-lastcontact")),
 		...(effective === undefined ? {} : { effectiveConsistency: effective }),
 		...(header(answer, "x-consul-results-filtered-by-acls") === "true" ? { filteredByAcls: true } : {}),
+		...(header(answer, "x-consul-default-acl-policy") === "deny" ? { deniesByDefault: true } : {}),
 	};
 }
 

@@ -1,5 +1,5 @@
 import { rmSync, writeFileSync, writeSync } from "node:fs";
-import { clientOptionsFromEnvironment } from "../client/index.ts";
+import { clientOptionsFromEnvironment, withToolAccess } from "../client/index.ts";
 import { DiscoError, errorMessage } from "../lib/errors.ts";
 import { parseBool } from "../lib/flags.ts";
 import { createLogger, type Logger } from "../lib/log/index.ts";
@@ -104,12 +104,14 @@ async function readConfig(commandLine: CommandLine): Promise<Config> {
 		commandLine.configPaths.length === 0
 			? []
 			: await inSlices((await import("./config-files.ts")).readConfigFiles(commandLine.configPaths));
-	return configFrom(mergeLayers([...files, commandLine.layer]), {
+	const config = configFrom(mergeLayers([...files, commandLine.layer]), {
 		environment: process.env,
 		client: clientOptionsFromEnvironment(withOldTokenName(process.env), { followsTokenFile: true }),
 		once: commandLine.once,
 		compat: commandLine.compat,
 	});
+	// The token stays in the client's options, so the child never gets it.
+	return config.compat ? config : { ...config, client: withToolAccess(config.client, process.env) };
 }
 
 /** Adds the token from `CONSUL_TOKEN`, envconsul's older name, which overrides `CONSUL_HTTP_TOKEN` (recorded). */

@@ -1,4 +1,4 @@
-import { type Client, createClient } from "../client/index.ts";
+import { type Client, createClient, refuseHiddenReads } from "../client/index.ts";
 import { type Clock, createQuiescence, type Random } from "../lib/env/index.ts";
 import { hiddenEntriesLog } from "../lib/hidden-entries.ts";
 import type { Logger } from "../lib/log/index.ts";
@@ -72,8 +72,9 @@ export function openSession(options: {
 		}
 	};
 	const quiescence = createQuiescence(config.once ? undefined : config.wait, options.clock, options.onChange);
+	const hasToken = Boolean(config.client.token ?? config.client.tokenFile);
 	const watcher: SourceWatcher = watchSources({
-		client,
+		client: config.compat ? client : refuseHiddenReads(client, { hasToken, clock: options.clock }),
 		config,
 		clock: options.clock,
 		random: options.random,

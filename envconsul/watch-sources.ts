@@ -37,6 +37,7 @@ export function watchSources(options: {
 	const refusals = createRefusals();
 	const follow = async (source: Source) => {
 		let answered = false;
+		let wasEmpty = false;
 		let instance: Instance | undefined;
 		const answers = watch((query) => readSource(options.client, source, query, config.maxStaleMs), {
 			clock,
@@ -44,15 +45,18 @@ export function watchSources(options: {
 			signal: closing.signal,
 			backoff: config.retry,
 			onError({ error, attempt, retryInMs }) {
-				if (source.kind === "prefix" && source.optional === true && !error.retryable) {
+				if (isOptional(source) && !error.retryable) {
 					// Once the source was read, its last keys stay valid until it can be read again.
 					if (!answered) options.onAnswer(source.id, { kind: "prefix", source, pairs: [] });
 					answered = true;
 					if (config.once) return "stop";
 				}
-				options.onTrouble();
+				const isDenied = error.code === "READ_DENIED";
+				// The cache and the defaults are for an agent that does not answer, not for a missing right.
+				if (!isDenied) options.onTrouble();
 				if (config.once && (attempt >= config.retry.attemptsMax || !error.retryable)) return "stop";
-				logger[refusals.isNews(source.id, error) ? "warn" : "debug"](`${error.message}; retrying`, {
+				const level = isDenied && !isOptional(source) ? "error" : "warn";
+				logger[refusals.isNews(source.id, error) ? level : "debug"](`${error.message}; retrying`, {
 					source: source.id,
 					attempt,
 					in_ms: Math.round(retryInMs),
@@ -72,6 +76,12 @@ export function watchSources(options: {
 				instance = chosen;
 				answer = { kind: "links", source: value.source, instance };
 			} else answer = value;
+			if (answer.kind === "prefix" && !isOptional(source) && !config.compat) {
+				// Keys that end in a slash are folders, which do not become variables.
+				const isEmpty = answer.pairs.every(({ key }) => key.endsWith("/"));
+				if (isEmpty && !wasEmpty) logger.warn(emptyPrefixText(answer.source));
+				wasEmpty = isEmpty;
+			}
 			answered = true;
 			options.onAnswer(source.id, answer);
 			if (config.once) return;
@@ -80,10 +90,19 @@ export function watchSources(options: {
 	for (const source of config.sources) {
 		follow(source).catch((error: DiscoError) => {
 			// This source was already treated as empty in `onError`.
-			if (!(source.kind === "prefix" && source.optional === true && !error.retryable)) options.onFailure(error);
+			if (!(isOptional(source) && !error.retryable)) options.onFailure(error);
 		});
 	}
 	return { close: () => closing.abort() };
+}
+
+function isOptional(source: Source): source is PrefixSource & { readonly optional: true } {
+	return source.kind === "prefix" && source.optional === true;
+}
+
+function emptyPrefixText({ prefix, datacenter }: PrefixSource): string {
+	const place = datacenter === undefined ? "" : ` in datacenter ${datacenter}`;
+	return `the prefix ${JSON.stringify(prefix)} has no keys${place}, so it sets no variables; check its spelling, or use -optional-prefix if it may be empty`;
 }
 
 /**

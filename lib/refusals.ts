@@ -30,8 +30,9 @@ export function createRefusals(): Refusals {
 	};
 }
 
-/** Returns the agent's text of an answer with status 403. */
+/** Returns the agent's text of an answer with status 403, or why an empty answer was not accepted. */
 function refusalOf(error: Error): string | undefined {
+	if (errorCode(error) === "READ_DENIED") return error.message;
 	if (errorCode(error) !== "HTTP_STATUS" || !("status" in error) || error.status !== 403) return undefined;
 	return "body" in error ? String(error.body) : error.message;
 }

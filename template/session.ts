@@ -30,7 +30,7 @@ import {
 	type Waiting,
 	type Watches,
 } from "./runner/index.ts";
-import { agentVariables, createSourceClient } from "./sources/agent-client.ts";
+import { openSource, type Source } from "./sources/agent-client.ts";
 import { joinKeyReads } from "./sources/joined-key-reads.ts";
 import { joinServiceReads } from "./sources/joined-service-reads.ts";
 import { createSharing, type Sharing } from "./sources/sharing.ts";
@@ -79,6 +79,7 @@ interface Surroundings {
 	readonly config: RuntimeConfig;
 	readonly log: Logger;
 	readonly client: Client;
+	readonly checked: Source["checked"];
 	/** Undefined if the configuration has no `haproxy` blocks. */
 	readonly haproxy: Haproxy | undefined;
 	/** Measures how long changes take; undefined if the agent is not informed. */
@@ -100,7 +101,7 @@ interface Parts extends Surroundings, LoadedUnits {
  *
  * A template that cannot be loaded is reported when it is rendered, and does not stop the others. With `strict` it is an error
  * instead (with `-compat`, and when reloading, because the old session then continues). Errors: those of `loadTemplate` and
- * `createSourceClient`.
+ * `openSource`.
  */
 export async function prepareSession(config: RuntimeConfig, log: Logger, options: SessionOptions): Promise<Session> {
 	let parts: Parts | undefined;
@@ -117,14 +118,14 @@ export async function prepareSession(config: RuntimeConfig, log: Logger, options
 						...(times === undefined ? {} : { Changes: times.log.changes }),
 					},
 	};
-	const client = await createSourceClient(config, hiddenEntriesLog(log), isAnnounced(config) ? tool : undefined);
-	const agent = agentVariables(config.consul);
+	const source = await openSource(config, hiddenEntriesLog(log), isAnnounced(config) ? tool : undefined);
+	const { client, checked, variables: agent } = source;
 	const variablesFor: VariablesFor = (filter) => {
 		const variables = Object.entries(process.env as Record<string, string>);
 		return Object.fromEntries(childEnvironment({ variables, added: Object.entries(agent), filter, globs: "shell" }));
 	};
-	const haproxy = haproxyOf({ config, log, client, times }, variablesFor);
-	const surroundings: Surroundings = { config, log, client, haproxy, times };
+	const haproxy = haproxyOf({ config, log, client, checked, times }, variablesFor);
+	const surroundings: Surroundings = { config, log, client, checked, haproxy, times };
 	const world: RenderingWorld = {
 		environment: { ...process.env, ...agent },
 		nowMs: nodeClock.nowMs,
@@ -160,12 +161,12 @@ function isAnnounced({ announce, compat, once, dry, parseOnly }: RuntimeConfig):
 }
 
 function haproxyOf(
-	{ config, client, log, times }: Omit<Surroundings, "haproxy">,
+	{ config, client, checked, log, times }: Omit<Surroundings, "haproxy">,
 	variablesFor: VariablesFor,
 ): Haproxy | undefined {
 	if (config.haproxy.length === 0) return undefined;
 	return createHaproxy(config.haproxy, {
-		client,
+		client: checked(client),
 		clock: nodeClock,
 		random: nodeRandom,
 		log,
@@ -250,7 +251,7 @@ function follow(
 
 /** Creates the watches, which log their failures and pass their data to the runner. */
 function watchesOf(
-	{ config, log, client, times }: Surroundings,
+	{ config, log, client, checked, times }: Surroundings,
 	health: WatchHealth,
 	options: SessionOptions,
 	runner: () => Runner,
@@ -266,7 +267,7 @@ function watchesOf(
 	const refusals = createRefusals();
 	// With -compat, the agent gets exactly the requests of consul-template.
 	const joinsReads = !config.compat && config.etcdAddress === undefined;
-	const joined = joinsReads ? withJoinedReads(client) : client;
+	const joined = checked(joinsReads ? withJoinedReads(client) : client);
 	const watches = createWatches({
 		clock: nodeClock,
 		random: config.compat ? exactly : nodeRandom,
@@ -277,6 +278,7 @@ function watchesOf(
 		...(config.consul.retry === undefined ? {} : { retry: config.consul.retry }),
 		honourNoRetry: config.compat || config.once,
 		firstValueOnly: config.once,
+		waitsForRights: !config.once || config.timeoutMs !== undefined,
 		errOnFailedLookup: config.errOnFailedLookup && config.once,
 		onAbsent: ({ id }) => health.absent(id),
 		onValue({ id }, value, index) {
@@ -301,7 +303,8 @@ function watchesOf(
 			runner().confirmed(id, false);
 			const wait = formatDuration(Math.round(retryInMs));
 			const next = config.compat ? ` (retry attempt ${attempt} after "${wait}")` : `; retrying in ${wait}`;
-			const level = config.compat || refusals.isNews(id, error) ? "warn" : "debug";
+			const news = error.code === "READ_DENIED" ? "error" : "warn";
+			const level = config.compat || refusals.isNews(id, error) ? news : "debug";
 			log[level](`${config.compat ? "(view) " : ""}${id}: ${error.message}${next}`);
 		},
 		onFailed: (dependency, error) => runner().watchFailed(dependency, error),

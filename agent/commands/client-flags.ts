@@ -4,11 +4,11 @@ import {
 	clientOptionsFromEnvironment,
 	createClient,
 	readTokenFile,
+	withProfile,
 } from "../../client/index.ts";
 import type { FlagSpecs } from "../../lib/flags.ts";
 import type { CommandIo } from "./command.ts";
 import { clientFlags } from "./connection-flags.ts";
-import { withProfile } from "./profile.ts";
 
 export { clientFlags };
 

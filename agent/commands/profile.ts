@@ -1,12 +1,5 @@
 import { dirname } from "node:path";
-import {
-	type Client,
-	type ClientOptions,
-	type Profile,
-	profilePath,
-	readProfile,
-	trustProfile,
-} from "../../client/index.ts";
+import { type Client, type Profile, profilePath, readProfile } from "../../client/index.ts";
 import { DiscoError, errorMessage } from "../../lib/errors.ts";
 import { makeFolders, writeFileAtomic } from "../../lib/node/index.ts";
 
@@ -22,19 +15,6 @@ export async function writeProfile(env: Environment, profile: Profile, advice = 
 		throw new DiscoError("PROFILE_UNWRITABLE", `cannot keep the token in ${path}: ${errorMessage(error)}; ${advice}`);
 	}
 	return path;
-}
-
-/**
- * Adds the address and token of the profile if the options have neither a token nor another address, so that the token is sent only to the agent
- * that it belongs to. Certificates of the cluster's agents are always trusted. Fails with `PROFILE_INVALID` if the file is damaged.
- */
-export function withProfile(options: ClientOptions, env: Environment): ClientOptions {
-	if (options.token !== undefined || options.tokenFile !== undefined) return trustProfile(options, env);
-	const profile = readProfile(env);
-	if (profile === undefined || (options.address !== undefined && options.address !== profile.address))
-		return trustProfile(options, env);
-	const { address, token } = profile;
-	return trustProfile({ ...options, address, token }, env);
 }
 
 /**

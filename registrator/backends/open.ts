@@ -3,6 +3,7 @@ import {
 	type ClientOptions,
 	clientOptionsFromEnvironment,
 	createClient,
+	withToolAccess,
 } from "../../client/index.ts";
 import { DiscoError } from "../../lib/errors.ts";
 import { nearest } from "../../lib/nearest.ts";
@@ -55,6 +56,12 @@ export function openBackend(uri: string, environment: Environment, options: Back
 		timeoutMs: answerMsMax,
 	};
 	const at = (options: ClientOptions) => (host === "" ? fromEnvironment : { ...fromEnvironment, ...options });
+	const connect = (given: ClientOptions) => createClient(compat ? given : withToolAccess(given, environment));
+	const consul = (given: ClientOptions) => createConsulBackend(connect(given));
+	const consulKv = (given: ClientOptions, prefix: string) => {
+		requirePrefix(prefix);
+		return createConsulKvBackend(connect(given), prefix);
+	};
 	switch (scheme.toLowerCase()) {
 		case "consul":
 			return consul(at({ address: host }));
@@ -92,13 +99,8 @@ function clientOptions(environment: Environment, tokenFile = ""): ClientOptions 
 	return token === undefined ? others : { ...others, token };
 }
 
-function consul(options: ClientOptions): Backend {
-	return createConsulBackend(createClient(options));
-}
-
-function consulKv(options: ClientOptions, path: string): Backend {
+function requirePrefix(path: string): void {
 	if (path.replace(/\/+$/, "") === "") {
 		throw new DiscoError("BACKEND_URI_INVALID", "consulkv:// needs a prefix; write consulkv://127.0.0.1:8500/services");
 	}
-	return createConsulKvBackend(createClient(options), path);
 }

@@ -126,6 +126,7 @@ function consulConfig(layer: ConsulLayer, mode: Mode): ConsulConfig {
 	const auth = layer.auth?.enabled === false ? undefined : layer.auth;
 	return {
 		address: layer.address ?? "127.0.0.1:8500",
+		...(layer.address === undefined ? {} : { isAddressGiven: true }),
 		...optional("token", layer.token),
 		...optional("tokenFile", layer.tokenFile),
 		...(auth?.username === undefined

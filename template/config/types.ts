@@ -103,6 +103,8 @@ export interface RetryConfig {
 export interface ConsulConfig {
 	/** `host:port`, with or without a scheme, or `unix://PATH`. */
 	readonly address: string;
+	/** Set if `address` is not just the default, which the user's profile may replace. */
+	readonly isAddressGiven?: true;
 	readonly token?: string;
 	readonly tokenFile?: string;
 	/** `user` or `user:password`. */

@@ -41,6 +41,8 @@ export interface WatchSettings {
 	readonly honourNoRetry: boolean;
 	/** Stop after the first value (`-once`). */
 	readonly firstValueOnly: boolean;
+	/** False gives up a read whose answer is empty because of the token (default: it is repeated like other failed reads). */
+	readonly waitsForRights?: boolean;
 	/** Whether it is an error if a value still does not exist after one full wait. */
 	readonly errOnFailedLookup: boolean;
 	/** Called when the agent answers that the value does not exist (yet). */
@@ -175,6 +177,7 @@ async function follow(
 			onError: ({ error, attempt, retryInMs }) => {
 				if (retry === undefined || noRetry || neverAnswered.has(error.code)) return "stop";
 				if (settings.firstValueOnly && error.code === untilReconfigured) return "stop";
+				if (settings.waitsForRights === false && error.code === "READ_DENIED") return "stop";
 				if (retry.attempts > 0 && attempt > retry.attempts) return "stop";
 				retries = attempt;
 				pulse.beat(retryInMs);

@@ -5,39 +5,58 @@ import {
 	createClient,
 	parseBasicAuth,
 	readTokenFile,
+	refuseHiddenReads,
+	withToolAccess,
 } from "../../client/index.ts";
+import { nodeClock } from "../../lib/node/index.ts";
 import type { ConsulConfig, RuntimeConfig } from "../config/index.ts";
 
-/**
- * Creates the client for the configured source: an agent, or etcd instead. `onAllHidden` is called for answers that are empty because of
- * the token. `tool` is announced to the agent. Errors: `ADDRESS_INVALID`, `TOKEN_FILE_UNREADABLE`.
- */
-export async function createSourceClient(
-	{ consul, etcdAddress }: RuntimeConfig,
-	onAllHidden: (path: string) => void,
-	tool?: AnnouncedTool,
-): Promise<Client> {
-	if (etcdAddress === undefined) return createAgentClient(consul, onAllHidden, tool);
-	const { createEtcdClient } = await import("./etcd-source.ts");
-	// The agent's token must not be sent to etcd, so only the TLS settings are used for both.
-	return createEtcdClient({ address: etcdAddress, ...tlsOptions(consul) });
+/** The connection to the configured source. */
+export interface Source {
+	readonly client: Client;
+	/** Returns a client that fails instead of returning lists that are empty because of the token; with `-compat` the same client. */
+	readonly checked: (client: Client) => Client;
+	/** See `agentVariables`. */
+	readonly variables: Readonly<Record<string, string>>;
 }
 
-function createAgentClient(config: ConsulConfig, onAllHidden: (path: string) => void, tool?: AnnouncedTool): Client {
+/**
+ * Opens the configured source: an agent, or etcd instead. `onAllHidden` is called for answers that are empty because of the token. `tool` is
+ * announced to the agent. Errors: `ADDRESS_INVALID`, `TOKEN_FILE_UNREADABLE`, `PROFILE_INVALID`.
+ */
+export async function openSource(
+	{ consul, etcdAddress, compat }: RuntimeConfig,
+	onAllHidden: (path: string) => void,
+	tool?: AnnouncedTool,
+): Promise<Source> {
+	if (etcdAddress !== undefined) {
+		const { createEtcdClient } = await import("./etcd-source.ts");
+		// The agent's token must not be sent to etcd, so only the TLS settings are used for both.
+		const client = createEtcdClient({ address: etcdAddress, ...tlsOptions(consul) });
+		return { client, checked: (same) => same, variables: agentVariables(consul) };
+	}
+	const options = compat ? agentOptions(consul) : withToolAccess(agentOptions(consul), process.env);
+	const hasToken = Boolean(options.token ?? options.tokenFile);
+	return {
+		client: createClient({ ...options, quickReads: true, onAllHidden, ...(tool === undefined ? {} : { tool }) }),
+		checked: (client) => (compat ? client : refuseHiddenReads(client, { hasToken, clock: nodeClock })),
+		// Children get the address of the profile, but not its token.
+		variables: agentVariables({ ...consul, address: options.address ?? consul.address }),
+	};
+}
+
+function agentOptions(config: ConsulConfig): ClientOptions {
 	const { token, tokenFile } = config;
 	// Only for the error, which says where the file was configured.
 	if (tokenFile !== undefined) readTokenFile(tokenFile, "consul token file");
 	const basicAuth = parseBasicAuth(config.auth);
-	return createClient({
-		address: config.address,
-		quickReads: true,
+	return {
+		...(config.isAddressGiven === true ? { address: config.address } : {}),
 		...(tokenFile === undefined ? {} : { tokenFile }),
 		...(token === undefined || tokenFile !== undefined ? {} : { token }),
-		onAllHidden,
-		...(tool === undefined ? {} : { tool }),
 		...(basicAuth === undefined ? {} : { basicAuth }),
 		...tlsOptions(config),
-	});
+	};
 }
 
 function tlsOptions({ tls }: ConsulConfig): Pick<ClientOptions, "tlsEnabled" | "tls"> {
@@ -58,7 +77,7 @@ function tlsOptions({ tls }: ConsulConfig): Pick<ClientOptions, "tlsEnabled" | "
  * Returns the variables with the agent's address and credentials for commands, the supervised program and `env` (RUNNER.md
  * "Commands").
  */
-export function agentVariables(config: ConsulConfig): Readonly<Record<string, string>> {
+function agentVariables(config: ConsulConfig): Readonly<Record<string, string>> {
 	return {
 		CONSUL_HTTP_ADDR: config.address,
 		...(config.token === undefined || config.token === "" ? {} : { CONSUL_HTTP_TOKEN: config.token }),

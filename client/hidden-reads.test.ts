@@ -1,0 +1,61 @@
+import { expect, it } from "vitest";
+import type { AclAuthorizationRequest } from "../lib/api/index.ts";
+import type { Client } from "./client.ts";
+import { HttpStatusError } from "./errors.ts";
+import { refuseHiddenReads } from "./hidden-reads.ts";
+
+// These tests cover races and failures that a running agent does not show on demand.
+
+const full = { value: [{ Key: "app/a" }], deniesByDefault: true };
+const empty = { value: [], deniesByDefault: true };
+const hidden = { ...empty, filteredByAcls: true };
+
+/** Returns a read that gets these answers, one after the other, from an agent whose verdict the test sets. */
+function scripted(hasToken: boolean, ...answers: object[]) {
+	const world = { verdict: true as boolean | Error, nowMs: 0 };
+	const authorize = async (questions: readonly AclAuthorizationRequest[]) => {
+		if (world.verdict instanceof Error) throw world.verdict;
+		return questions.map((question) => ({ ...question, Allow: world.verdict }));
+	};
+	const client = { health: {}, catalog: {}, acl: { authorize }, kv: { list: async () => answers.shift() } };
+	const { kv } = refuseHiddenReads(client as unknown as Client, {
+		hasToken,
+		clock: { monotonicMs: () => world.nowMs },
+	});
+	return { world, read: async () => (await kv.list("app/")).value };
+}
+
+it("does not believe the rights that a client agent has cached while entries have just become hidden", async () => {
+	const { world, read } = scripted(true, full, hidden, hidden, hidden, hidden);
+	await read();
+	await expect(read()).rejects.toThrow("may have lost the permission 'key:read'");
+	world.nowMs = 30_000;
+	await expect(read()).rejects.toThrow("may have lost");
+	world.nowMs = 35_000;
+	expect(await read()).toEqual([]);
+});
+
+it("reads again if the right was granted between the read and the question", async () => {
+	const { world, read } = scripted(false, empty, empty, full);
+	world.verdict = false;
+	await expect(read()).rejects.toMatchObject({ code: "READ_DENIED" });
+	world.verdict = true;
+	expect(await read()).toEqual(full.value);
+});
+
+it.each([
+	[false, empty, 401, "ACL support disabled", true],
+	[false, empty, 405, "", false],
+	[true, hidden, 405, "", false],
+	[true, empty, 405, "", true],
+	[true, empty, 500, "", false],
+	[false, { value: [] }, 500, "", true],
+])(
+	"token %j, answer %j, question fails with %i %j: accepted is %j",
+	async (hasToken, answer, status, text, accepted) => {
+		const { world, read } = scripted(hasToken, answer);
+		world.verdict = new HttpStatusError(status, text, "the agent");
+		const [{ status: result }] = await Promise.allSettled([read()]);
+		expect(result).toBe(accepted ? "fulfilled" : "rejected");
+	},
+);

@@ -1,0 +1,26 @@
+import { existsSync } from "node:fs";
+import { delimiter } from "node:path";
+import { defaultAddress, parseAgentAddress } from "./address.ts";
+import type { ClientOptions } from "./options.ts";
+import { trustProfile, withProfile } from "./profile.ts";
+
+const loopback = /^(?:127\.\d+\.\d+\.\d+|::1|localhost)$/i;
+
+/**
+ * Adds a token to options that have none, as disco-template, disco-env and disco-registrator do: that of the user's profile (`withProfile`).
+ *
+ * If `DISCO_LOCAL_TOKEN_FILE` is set, it is used instead of the profile. It lists files like `PATH` lists folders. The first one that exists has
+ * the token, which is sent only to an agent on this machine. Errors: `PROFILE_INVALID`, `ADDRESS_INVALID`.
+ */
+export function withToolAccess(
+	options: ClientOptions,
+	env: Readonly<Record<string, string | undefined>>,
+): ClientOptions {
+	const files = env["DISCO_LOCAL_TOKEN_FILE"] ?? "";
+	if (files === "") return withProfile(options, env);
+	const tokenFile = files.split(delimiter).find((file) => existsSync(file));
+	const { host, socketPath } = parseAgentAddress(options.address ?? defaultAddress);
+	const isLocal = socketPath !== undefined || loopback.test(host);
+	const hasToken = options.token !== undefined || options.tokenFile !== undefined;
+	return trustProfile(tokenFile === undefined || hasToken || !isLocal ? options : { ...options, tokenFile }, env);
+}
