@@ -16,12 +16,15 @@ check() {
 }
 install() { DEBIAN_FRONTEND=noninteractive apt-get install -y --no-install-recommends "$1"; }
 is() { [ "$1" = "$2" ] || { echo "expected $2, got $1"; return 1; }; }
+has_ui() { (exec 3<>/dev/tcp/127.0.0.1/8500 && printf 'GET /ui/ HTTP/1.0\r\n\r\n' >&3 && head -n 1 <&3 | grep ' 200 '); }
+within() { for _ in $(seq 150); do "$@" && return; sleep 0.2; done; return 1; }
 main_process() { systemctl show -p MainPID --value disco; }
 
 check "no Node on this machine" bash -c '! command -v node'
 check "an older version is installed" install ./old.deb
 check "the agent runs under systemd" systemctl is-active disco
 check "it is ready when systemd says so" disco kv put kept yes
+check "it serves the web UI" has_ui
 check "its user has no other rights" is "$(ps -o user= -p "$(main_process)")" disco
 check "only the agent reads its state" is "$(stat -c %U:%a /var/lib/disco)" disco:700
 check "configuration is not readable by everybody" is "$(stat -c %U:%G:%a /etc/disco/agent.d)" root:disco:750
@@ -37,6 +40,20 @@ echo 'DISCO_AGENT=cluster init -bind=127.0.0.1' >>/etc/default/disco
 check "the unit starts a secure cluster" systemctl restart disco
 check "the commands of its user need no settings" su disco -s /bin/sh -c 'disco kv put kept safely'
 check "other users need a token" bash -c '! disco kv get kept'
+check "the secure cluster serves the web UI" has_ui
+# This Debian has no Docker, so a folder describes the service.
+groupadd --system docker
+mkdir /srv/services
+echo '{"network_mode": "host", "expose": [5000]}' >/srv/services/api.json
+echo 'DISCO_REGISTRATOR_OPTIONS=-ip 10.0.0.5 -source dir=/srv/services' >>/etc/default/disco
+cat >/etc/disco/template.d/api.hcl <<'END'
+template {
+  contents    = "{{ range service \"api\" }}{{ .Address }}{{ end }}"
+  destination = "/srv/api.txt"
+}
+END
+systemctl start disco-registrator disco-template
+check "the units of the tools use their tokens" within grep -q 10.0.0.5 /srv/api.txt
 check "the package is removed" apt-get remove -y disco
 check "the agent is stopped, its state is kept" bash -c '! pidof node && [ -d /var/lib/disco/raft ]'
 check "everything is purged" apt-get purge -y disco
