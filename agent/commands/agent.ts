@@ -64,6 +64,7 @@ export async function runAgent(
 		logger,
 		reloadConfig: async () => (await loadAgentConfigAside(args, host, watched.bytes())) ?? config,
 		stopping: signals.first.then(() => undefined),
+		writeMetrics: (text) => io.stderr(text),
 		onIdentity: (nodeId) => say(banner(config, nodeId)),
 	}).catch((error: unknown) => {
 		if (errorCode(error) === "LOG_CLOSED") return undefined;

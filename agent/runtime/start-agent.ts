@@ -18,7 +18,7 @@ import { derivedNodeId } from "./derived-node-id.ts";
 import { guardFolder } from "./guard-folder.ts";
 import { dnsAddresses } from "./listening.ts";
 import { lostNodeId } from "./lost-node-id.ts";
-import { agentMetrics, registerGauges, secondsLeft } from "./metrics/index.ts";
+import { agentMetrics, dumpOnSignal, registerGauges, secondsLeft } from "./metrics/index.ts";
 import { type HttpParts, openHttp } from "./open-http.ts";
 import { openLocalAgent } from "./open-local-agent.ts";
 import { type OwnDatacenter, openOwnDatacenter } from "./own-datacenter.ts";
@@ -48,6 +48,8 @@ export interface AgentParts {
 	readonly logger: Logger;
 	/** Reads the configuration again. Undefined if there is nothing to read; a reload then changes nothing. */
 	readonly reloadConfig?: () => Promise<RuntimeConfig>;
+	/** Receives the metrics as text after each SIGUSR1. */
+	readonly writeMetrics?: (text: string) => void;
 	/** Shown in the web UI of `disco dev`. */
 	readonly devStatus?: () => unknown;
 	/** Resolves if the agent has to stop. A start that waits for etcd then fails with `LOG_CLOSED`. */
@@ -139,6 +141,7 @@ async function start(config: RuntimeConfig, parts: AgentParts, opened: Closer[])
 	const dns = await openDns(context, datacenter);
 	const end = createAgentEnd(context, datacenter);
 	registerMetrics(context, { datacenter, local, dns, rpcTls });
+	if (parts.writeMetrics !== undefined) opened.push(dumpOnSignal(metrics, config.telemetry, parts.writeMetrics));
 	const http = await openHttp(context, { datacenter, local, dns, rpcTls, end, devStatus: parts.devStatus });
 	active.allowReloads();
 	startIdentity(context, datacenter, rpcTls);

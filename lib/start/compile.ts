@@ -10,6 +10,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import v8 from "node:v8";
 import type { Script } from "node:vm";
+import { keepDebuggerClosed } from "./debugger.ts";
 import { compile, compiledName, type runParts } from "./parts.ts";
 import { answerTo, programs, runsOf } from "./sample-runs.ts";
 import { storedForm } from "./stored.ts";
@@ -24,6 +25,7 @@ interface Starter {
 	readonly run: (onCompiled: Parameters<typeof runParts>[3]) => void;
 }
 
+keepDebuggerClosed();
 const [first = "", ...others] = process.argv.slice(2);
 if (first === "--run") record(others);
 else {

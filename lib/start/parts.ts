@@ -2,6 +2,7 @@ import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { pathToFileURL } from "node:url";
 import { Script } from "node:vm";
+import { keepDebuggerClosed } from "./debugger.ts";
 import { compiledOf } from "./stored.ts";
 
 type Require = (name: string) => unknown;
@@ -28,6 +29,7 @@ export function runParts(
 	nodeRequire: Require,
 	onCompiled?: (part: string, script: Script) => void,
 ): void {
+	keepDebuggerClosed();
 	const loaded = new Map<string, { exports: object }>();
 	const load: Require = (name) => {
 		if (!name.startsWith("./")) return nodeRequire(name);

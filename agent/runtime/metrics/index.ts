@@ -1,4 +1,5 @@
 export { metricFilter, registerGauges } from "./agent-gauges.ts";
+export { dumpOnSignal } from "./dump.ts";
 export { countMemberEvents } from "./member-events.ts";
 export { registerServerGauges, secondsLeft } from "./server-gauges.ts";
 export { type AgentMetricName, agentMetrics } from "./table.ts";
