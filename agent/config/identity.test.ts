@@ -48,3 +48,10 @@ it("turns access control on although the files turn it off, and never weakens wh
 	const verified = { tls: { internal_rpc: { verify_outgoing: true, ca_file: "ca.pem" } } };
 	expect(settings("offered", verified).tls).toEqual([true, false]);
 });
+
+it("keeps the server port closed if the configuration has certificates, but verifies nothing", () => {
+	const defaults = { ca_file: "ca.pem", cert_file: "api.pem", key_file: "api.key" };
+	expect(settings(undefined, { tls: { defaults } }).tls).toEqual([true, true]);
+	expect(settings(undefined, { tls: { defaults: { ca_file: "ca.pem" } } }).tls).toEqual([true, true]);
+	expect(settings(undefined, { tls: { defaults: { ...defaults, verify_outgoing: true } } }).tls).toEqual([true, false]);
+});

@@ -117,12 +117,14 @@ export function tlsWithIdentity(given: TlsConfig, identity: Identity | undefined
 	const { internalRpc } = tls;
 	const { stage } = identity;
 	if (stage !== undefined) return { ...tls, internalRpc: tlsIn(stage, internalRpc, identity) };
-	if (internalRpc.certFile !== "" || internalRpc.caFile !== "") return tls;
+	// Files without any `verify_*` are meant for the API (`tls.defaults`). Using them here would open the server port to everyone.
+	const verifies = internalRpc.verifyIncoming || internalRpc.verifyOutgoing;
+	if (verifies && (internalRpc.certFile !== "" || internalRpc.caFile !== "")) return tls;
 	return {
 		...tls,
 		internalRpc: {
 			...internalRpc,
-			caFolder: "",
+			...{ caFile: "", caFolder: "", certFile: "", keyFile: "" },
 			texts: textsOf(identity),
 			verifyIncoming: true,
 			verifyOutgoing: true,

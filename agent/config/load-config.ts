@@ -26,6 +26,7 @@ import { logConfig } from "./log.ts";
 import { mergeFragments } from "./merge.ts";
 import { datacenterName, nodeId, nodeLocality, nodeName } from "./node.ts";
 import { withoutOlderKeys } from "./older-keys.ts";
+import { opennessWarnings } from "./openness.ts";
 import { roleConfig } from "./role.ts";
 import type { RuntimeConfig } from "./runtime-config.ts";
 import { withShortFormsExpanded } from "./short-forms.ts";
@@ -206,7 +207,7 @@ function buildConfig(merged: Fragment, options: BuildOptions): RuntimeConfig {
 	};
 	checkListening(config);
 	if (engine !== undefined) checkEngineLimits(config.httpSettings);
-	return deepFreeze(config);
+	return deepFreeze({ ...config, warnings: [...config.warnings, ...opennessWarnings(config)] });
 }
 
 /** An agent that cannot recognise servers does not ask them, because it would send its token to anyone. */

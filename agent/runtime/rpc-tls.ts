@@ -77,7 +77,8 @@ interface Current {
 /** Fails with `TLS_FILE_INVALID`. */
 export function createRpcTls(config: RuntimeConfig, logger: Logger): RpcTls {
 	let current = read(config);
-	const acceptor = createTlsAcceptor(current.files, {
+	let clientAuthorities: readonly X509Certificate[] = [];
+	const acceptor = createTlsAcceptor(accepting(current.files), {
 		protocols: [...Object.keys(nativeProtocols), joinProtocol],
 		handshakeTimeoutMs: Math.ceil(config.cluster.serverPort.handshakeTimeoutMs * handshakePart),
 	});
@@ -88,12 +89,10 @@ export function createRpcTls(config: RuntimeConfig, logger: Logger): RpcTls {
 	const plain = new Set<Connection>();
 	/** The open connections of other agents that use TLS, with their certificates. */
 	const secured = new Map<Connection, X509Certificate>();
-	let clientAuthorities: readonly X509Certificate[] = [];
 
-	/** Returns the files for incoming connections. */
+	/** Returns the files for incoming connections. `ca` is present even if it is empty, because Node would otherwise trust the public authorities. */
 	function accepting({ ca = [], ...files }: TlsFiles): TlsFiles {
-		const all = [...ca, ...clientAuthorities.map(String)];
-		return all.length === 0 ? files : { ...files, ca: all };
+		return { ...files, ca: [...ca, ...clientAuthorities.map(String)] };
 	}
 
 	async function connect(datacenter: string, to: Address, options: Parameters<Network["connect"]>[1]) {

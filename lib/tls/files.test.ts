@@ -1,8 +1,9 @@
-import { chmodSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { chmodSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, expect, it } from "vitest";
-import { type InterfaceTls, openKeyWarnings } from "./index.ts";
+import { testAuthority } from "../x509/testing/test-authority.ts";
+import { type InterfaceTls, openKeyWarnings, readTlsFiles } from "./index.ts";
 
 const folder = mkdtempSync(join(tmpdir(), "disco-tls-files-"));
 afterAll(() => rmSync(folder, { recursive: true }));
@@ -34,4 +35,15 @@ it.each([
 
 it("a key that is not there is another's error", () => {
 	expect(openKeyWarnings([of(join(folder, "none.pem"))])).toEqual([]);
+});
+
+it("refuses authorities without a certificate, instead of trusting the public ones", () => {
+	const caFolder = join(folder, "authorities");
+	// Kubernetes leaves such a folder in an empty volume.
+	mkdirSync(join(caFolder, "..data"), { recursive: true });
+	expect(() => readTlsFiles({ ...of(""), caFolder })).toThrow(`ca_path ${caFolder} has no certificate`);
+	expect(() => readTlsFiles({ ...of(""), caFile: keyFile })).toThrow(`${keyFile} has no certificate`);
+	const caFile = join(folder, "ca.pem");
+	writeFileSync(caFile, testAuthority("ours").cert);
+	expect(readTlsFiles({ ...of(""), caFile, caFolder }).ca).toHaveLength(1);
 });

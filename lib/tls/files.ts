@@ -29,6 +29,9 @@ export function readTlsFiles(tls: InterfaceTls): TlsFiles {
 	);
 	if (texts !== undefined)
 		return { minVersion: tls.versionMin, ca: [...texts.ca, ...ca], cert: texts.cert, key: texts.key };
+	// Without this, Node would trust the public authorities instead.
+	if (ca.length === 0 && tls.caFolder !== "")
+		throw invalid(`ca_path ${tls.caFolder} has no certificate; put the authority's PEM file there, or set ca_file`);
 	const cert = tls.certFile === "" ? undefined : readCertificates(tls.certFile);
 	const key = tls.keyFile === "" ? undefined : attempt(tls.keyFile, () => readPemText(tls.keyFile));
 	if ((cert === undefined) !== (key === undefined)) {

@@ -70,8 +70,10 @@ export function isSignedBy({ algorithm, signed, signature }: ParsedJwt, key: Key
 /** Fails with `ACL_INVALID` if the token is for others, or not valid at this moment. `issuer` is empty for any. */
 export function requireValidClaims(
 	claims: JwtClaims,
-	{ issuer, nowMs, ...config }: Omit<JwtConfig, "source"> & { readonly issuer: string; readonly nowMs: number },
+	{ issuer, nowMs, ...config }: JwtConfig & { readonly issuer: string; readonly nowMs: number },
 ): void {
+	// OpenID Connect requires `exp` (Core 1.0, section 2).
+	if (config.source.kind === "discovery" && !claims["exp"]) throw wrongClaims("token has no expiration time (exp)");
 	const times = timesOf(claims, config);
 	if (issuer !== "" && claims["iss"] !== issuer) throw wrongClaims("invalid issuer claim (iss)");
 	const skew = config.clockSkewMs;

@@ -182,6 +182,7 @@ describe("keys of another server", () => {
 		const { login } = await startLogins(method({}, config));
 		await expect(login({ iss: url })).resolves.toBeDefined();
 		await expect(login({ iss: "other" })).rejects.toThrow("invalid issuer claim");
+		await expect(login({ iss: url, exp: undefined })).rejects.toThrow("token has no expiration time");
 	});
 
 	it("must be reachable when the method is created", async () => {

@@ -1,0 +1,21 @@
+import type { RuntimeConfig } from "./runtime-config.ts";
+
+/** Returns a warning for each protection that the configuration seems to ask for, but that is off because another setting is missing. */
+export function opennessWarnings({
+	acl,
+	identity,
+	server,
+	tls,
+}: Pick<RuntimeConfig, "acl" | "identity" | "server" | "tls">): readonly string[] {
+	const warnings: string[] = [];
+	if (!acl.enabled && acl.defaultPolicy === "deny")
+		warnings.push(
+			'acl.default_policy: "deny" has no effect, so this agent allows every request; set acl.enabled = true',
+		);
+	const isSecure = identity !== undefined && identity.stage === undefined;
+	if (isSecure && server && !tls.internalRpc.verifyIncoming)
+		warnings.push(
+			"tls.internal_rpc: these settings replace the cluster's, and the server port accepts everyone; set verify_incoming = true, or move them to tls.https",
+		);
+	return warnings;
+}
