@@ -11,8 +11,8 @@ instead (systemctl restart, or SIGTERM).`,
 	async run({ values, rest }, io) {
 		requireArguments(rest, 0, 0, "options only");
 		await withClient(values, io, async (client) => {
-			const { NodeID } = (await client.agent.self()).Config;
-			await guardQuorum(client, ({ id }) => id === NodeID, { io, force: values.force });
+			const { NodeID, Server } = (await client.agent.self()).Config;
+			if (Server) await guardQuorum(client, ({ id }) => id === NodeID, { io, force: values.force });
 			await client.agent.leave();
 		});
 		io.stdout("The agent leaves its pool and stops\n");

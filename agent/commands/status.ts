@@ -117,6 +117,7 @@ function summary(facts: Facts): readonly (readonly string[])[] {
 		...(failed.length === 0 ? [] : [`failed: ${few(failed)}`]),
 		...(left.length === 0 ? [] : [`left: ${few(left)}`]),
 	];
+	const lost = "error" in facts.lostServers ? [] : facts.lostServers.map(({ Name }) => Name);
 	const earliest = certificates.toSorted((a, b) => a.notAfterMs - b.notAfterMs)[0];
 	return [
 		["Agent", `${facts.node} (${facts.datacenter}), ${versionText(facts)}`],
@@ -124,7 +125,7 @@ function summary(facts: Facts): readonly (readonly string[])[] {
 			"Servers",
 			voters.length === 0
 				? "none known"
-				: `${aliveCount} of ${voters.length} alive, ${leader === "" ? "no leader" : `leader ${leader}`}, ${toleranceText(facts)}`,
+				: `${aliveCount} of ${voters.length} alive, ${leader === "" ? "no leader" : `leader ${leader}`}, ${toleranceText(facts)}${lost.length === 0 ? "" : `, lost: ${few(lost)}`}`,
 		],
 		...(facts.etcd === undefined ? [] : [["Engine", etcdText(facts.etcd)]]),
 		["Agents", agents.join(", ")],
@@ -206,6 +207,7 @@ function summaryJson(facts: Facts): object {
 			Leader: address === facts.leader,
 			EntriesBehind: behindCount,
 		})),
+		LostServers: "error" in facts.lostServers ? null : facts.lostServers,
 		...(facts.etcd === undefined
 			? {}
 			: {

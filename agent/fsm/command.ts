@@ -11,6 +11,7 @@ import type {
 	Registration,
 	SessionContent,
 	TxnOperation,
+	WithLostServers,
 	WriteOrigin,
 } from "../state/index.ts";
 import { ByteReader, ByteWriter } from "./bytes.ts";
@@ -39,7 +40,7 @@ export type Command =
 	/** Notes the leader in the timeline. */
 	| { readonly kind: "leader"; readonly node: string; readonly origin: WriteOrigin }
 	/** With `index`, the command changes something only if the record's modifyIndex is equal to it. */
-	| { readonly kind: "autopilot"; readonly content: AutopilotContent; readonly index?: number }
+	| { readonly kind: "autopilot"; readonly content: AutopilotContent & WithLostServers; readonly index?: number }
 	| { readonly kind: "txn"; readonly operations: readonly TxnOperation[]; readonly origin?: WriteOrigin }
 	| { readonly kind: "kv-history-rules"; readonly rules: readonly KvHistoryRule[] }
 	/** Has no effect if an authority exists. */

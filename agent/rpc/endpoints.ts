@@ -13,6 +13,7 @@ import type {
 	KvRecord,
 	KvRevision,
 	KvWrite,
+	LostServer,
 	MaybeLater,
 	NodeInfoRecord,
 	NodeRecord,
@@ -28,6 +29,7 @@ import type {
 	TimelineRecord,
 	TxnOperation,
 	TxnOutcome,
+	WithLostServers,
 } from "../state/index.ts";
 import type { AclEndpoints } from "./acl-endpoints.ts";
 import type { CatalogOverview } from "./catalog-overview.ts";
@@ -422,6 +424,8 @@ export interface AutopilotHealth {
 	/** Number of servers that may fail without an outage. */
 	readonly failureTolerance: number;
 	readonly servers: readonly ServerHealth[];
+	/** Servers that autopilot removed, until they return or an operator forgets them; absent if no such server exists. */
+	readonly lostServers?: readonly LostServer[];
 }
 
 /** The answers of all members of a gossip pool about their keys. Keys are in base64. */
@@ -470,7 +474,7 @@ export interface OperatorEndpoints {
 	keyring?(question: KeyringQuestion, options: WriteOptions): Promise<readonly KeyringPoolReport[]>;
 	/** Returns the servers and the log index at which the configuration last changed (0 if it never changed). */
 	raftConfiguration(options: ReadOptions): Promise<{ readonly servers: readonly RaftServer[]; readonly index: number }>;
-	/** Removes a server from the Raft configuration. Fails with `PEER_UNKNOWN` or `PEER_LAST`. */
+	/** Removes a server from the Raft configuration, and from the lost servers. Fails with `PEER_UNKNOWN` or `PEER_LAST`. */
 	removePeer(peer: { readonly id: string } | { readonly address: string }, options: WriteOptions): Promise<void>;
 	/**
 	 * Transfers the leadership to this server or, without an ID, to the most suitable one. Resolves when that server leads. Fails
@@ -483,7 +487,7 @@ export interface OperatorEndpoints {
 	 * configuration is replaced only if `index` is the record's modifyIndex; otherwise the result is false.
 	 */
 	setAutopilotConfiguration(
-		content: Partial<AutopilotContent>,
+		content: Partial<AutopilotContent> & WithLostServers,
 		index: number | undefined,
 		options: WriteOptions,
 	): Promise<boolean>;

@@ -20,6 +20,7 @@ export type {
 	KvRevision,
 	KvWrite,
 	Locality,
+	LostServer,
 	MeshFields,
 	NodeContent,
 	NodeInfoRecord,

@@ -1,6 +1,7 @@
 import { DiscoError } from "../../lib/errors.ts";
-import type { AutopilotContent } from "../state/index.ts";
+import type { AutopilotContent, LostServer } from "../state/index.ts";
 import type { AutopilotHealth, OperatorEndpoints } from "./endpoints.ts";
+import type { WriteOptions } from "./options.ts";
 import type { Server } from "./server.ts";
 import type { ServerPool } from "./server-pool.ts";
 
@@ -24,6 +25,15 @@ export function operatorEndpoints(
 ): OperatorEndpoints {
 	const { store } = server;
 
+	/** Returns whether one of the lost servers was meant. */
+	async function forgetLost(isMeant: (lost: LostServer) => boolean, options: WriteOptions): Promise<boolean> {
+		const { value } = store.autopilot();
+		if (value?.lostServers?.some(isMeant) !== true) return false;
+		const { createIndex: _, modifyIndex: index, ...settings } = value;
+		const content = { ...settings, lostServers: value.lostServers.filter((lost) => !isMeant(lost)) };
+		return (await server.write(options, { kind: "autopilot", content, index })) || forgetLost(isMeant, options);
+	}
+
 	return {
 		...(keyring === undefined ? {} : { keyring }),
 		async raftConfiguration(options) {
@@ -34,8 +44,13 @@ export function operatorEndpoints(
 		},
 		async removePeer(peer, options) {
 			await server.admit(options);
-			const found = pool.servers().find((each) => ("id" in peer ? each.id === peer.id : each.address === peer.address));
-			if (found !== undefined) return pool.remove(found.id);
+			const isMeant = (each: { readonly id: string; readonly address: string }) =>
+				"id" in peer ? each.id === peer.id : each.address === peer.address;
+			const found = pool.servers().find(isMeant);
+			if (found !== undefined) await pool.remove(found.id);
+			// Another server may have the address of a lost one now.
+			const wasLost = await forgetLost(found === undefined ? isMeant : ({ id }) => id === found.id, options);
+			if (found !== undefined || wasLost) return;
 			const field = "id" in peer ? "id" : "address";
 			const named = JSON.stringify("id" in peer ? peer.id : peer.address);
 			throw new DiscoError("PEER_UNKNOWN", `${field} ${named} was not found in the Raft configuration`);
@@ -61,7 +76,8 @@ export function operatorEndpoints(
 		},
 		async autopilotHealth(options) {
 			await server.admit(options);
-			return health(pool);
+			const lostServers = store.autopilot().value?.lostServers;
+			return { ...health(pool), ...(lostServers === undefined ? {} : { lostServers }) };
 		},
 		usage: (options) => server.read({ ...options, minIndex: 0 }, () => store.catalogUsage()),
 	};

@@ -49,6 +49,7 @@ export type {
 	KvRevision,
 	KvWrite,
 	Locality,
+	LostServer,
 	MeshFields,
 	NodeContent,
 	NodeInfoRecord,
@@ -74,6 +75,7 @@ export type {
 	TxnOperation,
 	TxnOutcome,
 	TxnResult,
+	WithLostServers,
 	WriteOrigin,
 } from "./records.ts";
 export type { SnapshotRecord, StateIndexes, StateRestore, StateSnapshot } from "./state-snapshot.ts";

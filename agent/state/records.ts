@@ -277,6 +277,28 @@ export interface AutopilotContent {
 
 export interface AutopilotRecord extends AutopilotContent, Indexed {}
 
+/** A server that failed and that autopilot removed. */
+export interface LostServer {
+	readonly id: string;
+	readonly name: string;
+	/** `host:port` of its server port. */
+	readonly address: string;
+	/** When it was removed, in milliseconds since the Unix epoch. */
+	readonly removedMs: number;
+	/** Names of the services that had instances on it. The list may be cut short. */
+	readonly services: readonly string[];
+	/** Number of these instances. */
+	readonly instanceCount: number;
+}
+
+/**
+ * The lost servers, which are stored with the settings of autopilot because older versions accept further fields there. A write without the
+ * list keeps it.
+ */
+export interface WithLostServers {
+	readonly lostServers?: readonly LostServer[];
+}
+
 /** The datacenter's certificate authority. The private key must never leave the servers, except in snapshots. */
 export interface AuthorityContent {
 	/** The cluster's UUID followed by `.consul`. It is the host in the URIs of certificates. */

@@ -36,6 +36,7 @@ import type {
 	TaggedService,
 	TxnOperation,
 	TxnOutcome,
+	WithLostServers,
 	WriteOrigin,
 } from "./records.ts";
 import { followsSession, setSessionChecks } from "./session-checks.ts";
@@ -307,7 +308,7 @@ export class StateStore {
 		return this.#tables.coordinates.node(node, watchSet);
 	}
 
-	autopilot(): QueryResult<AutopilotRecord | undefined> {
+	autopilot(): QueryResult<(AutopilotRecord & WithLostServers) | undefined> {
 		return this.#tables.autopilot.get();
 	}
 
@@ -480,7 +481,7 @@ export class StateStore {
 	 * Replaces the settings of autopilot. With `expected`, it does so only if the record's `modifyIndex` is that number (0: no record
 	 * exists), and otherwise returns false.
 	 */
-	autopilotSet(index: number, content: AutopilotContent, expected?: number): boolean {
+	autopilotSet(index: number, content: AutopilotContent & WithLostServers, expected?: number): boolean {
 		return this.#tables.autopilot.set(index, content, expected);
 	}
 

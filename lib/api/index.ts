@@ -66,6 +66,7 @@ export type {
 	AutopilotState,
 	CatalogUsage,
 	Keyring,
+	LostServer,
 	RaftConfiguration,
 	RaftServer,
 } from "./operator.ts";

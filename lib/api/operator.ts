@@ -75,6 +75,21 @@ export interface AutopilotState {
 	/** ID of the leader. */
 	readonly Leader: string;
 	readonly Voters: readonly string[];
+	/** Present only with `?lost`, and not in Consul. */
+	readonly LostServers?: readonly LostServer[];
+}
+
+/** A server that failed and that autopilot removed. It is listed until it returns or an operator forgets it. */
+export interface LostServer {
+	readonly ID: string;
+	readonly Name: string;
+	readonly Address: string;
+	/** When it was removed (RFC 3339). */
+	readonly Removed: string;
+	/** Names of the services that ran on it: at most 50, and only those that the token may read. */
+	readonly Services: readonly string[];
+	/** Number of all service instances that were removed with it. */
+	readonly Instances: number;
 }
 
 /** Sizes of the catalog of a datacenter. */

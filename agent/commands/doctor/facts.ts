@@ -1,4 +1,4 @@
-import type { AgentCheck, AgentMember, AgentService, HealthCheck } from "../../../lib/api/index.ts";
+import type { AgentCheck, AgentMember, AgentService, HealthCheck, LostServer } from "../../../lib/api/index.ts";
 import type { DnsAnswer } from "./ask-dns.ts";
 import type { CertificateFact } from "./certificates.ts";
 import type { DiskFact } from "./disk.ts";
@@ -96,6 +96,8 @@ export interface Facts {
 	readonly members: readonly AgentMember[];
 	/** Servers of the replicated log; empty if no server could be queried. */
 	readonly servers: readonly ServerFact[];
+	/** Failed servers that autopilot removed, or the reason why the leader did not list them. Empty without a leader. */
+	readonly lostServers: readonly LostServer[] | { readonly error: string };
 	/** Whether the servers keep their log in etcd (`-engine`). Then they do not vote, and each of them can lead. */
 	readonly isOnEtcd: boolean;
 	/** Undefined if the queried agent is not such a server. */

@@ -12,7 +12,7 @@ import type { EtcdFact, Facts, NodeFact, NoFacts } from "./facts.ts";
 import { inTurns } from "./in-turns.ts";
 import { isOpen } from "./is-open.ts";
 import { processOf } from "./process.ts";
-import { gatherKeyrings, gatherServers, isOnEtcd } from "./servers.ts";
+import { gatherKeyrings, isOnEtcd, readLostServers, readServers } from "./servers.ts";
 import { takenPort } from "./taken-port.ts";
 
 export interface GatherOptions {
@@ -71,8 +71,9 @@ async function gather(client: Client, options: GatherOptions): Promise<Facts> {
 	const domain = String(debug["DNSDomain"] ?? "consul.");
 	const read = { ...limit, ...(leader === "" ? { consistency: "stale" as const } : {}) };
 	const isEncrypted = self.Stats?.["serf_lan"]?.["encrypted"] === "true";
-	const [servers, unhealthy, serviceCount, clocks, certificates, keyrings] = await Promise.all([
-		gatherServers(client, members, { hasLeader: leader !== "", ...limit }),
+	const [servers, lostServers, unhealthy, serviceCount, clocks, certificates, keyrings] = await Promise.all([
+		readServers(client, members, { hasLeader: leader !== "", ...limit }).catch(() => []),
+		leader === "" ? [] : readLostServers(client, limit).catch((error: unknown) => ({ error: errorMessage(error) })),
 		unhealthyChecks(client, checks, read),
 		countServices(client, read),
 		options.isThorough ? serverClocks(client, members, self, options.nowMs) : [],
@@ -103,6 +104,7 @@ async function gather(client: Client, options: GatherOptions): Promise<Facts> {
 		...(await gatherDns(client, self, domain, options)),
 		members,
 		servers,
+		lostServers,
 		isOnEtcd: isOnEtcd(members),
 		etcd: etcdOf(stats["etcd"]),
 		nameConflicts: (stats["serf_lan"]?.["name_conflicts"] ?? "").split("; ").filter((each) => each !== ""),

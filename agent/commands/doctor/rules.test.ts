@@ -39,6 +39,7 @@ const serverMember = (name: string, status = 1, tags = {}) =>
 	member(name, { status, tags: { role: "consul", id: name, ...tags } });
 
 const well: Facts = {
+	lostServers: [],
 	address: "127.0.0.1:8500",
 	datacenter: "dc1",
 	revision: "disco-1.0.0",
@@ -240,6 +241,20 @@ it("names a server that started without its data", () => {
 it("does not say which of two separate servers has the data", () => {
 	const [found] = findings({ ...well, members: [serverMember("n1"), serverMember("n2")] }, nowMs);
 	expect(found?.advice).toMatch(/^find out which data you want to keep.*\n1. Save both.*\n.*Do not delete it/);
+});
+
+it("names a server that autopilot removed, with its services", () => {
+	const lost = { ID: "3", Name: "s3", Address: "10.0.0.3:8300", Removed: "2026-01-02T03:04:05.000Z" };
+	const found = (lostServers: Facts["lostServers"]) =>
+		findings({ ...well, lostServers }, 0).filter(({ code }) => code.startsWith("SERVER"));
+	expect(found([{ ...lost, Services: ["billing"], Instances: 2 }])).toMatchObject([
+		{
+			...{ code: "SERVER_LOST", severity: "critical", advice: expect.stringContaining("disco force-leave s3") },
+			text: "server s3 failed, and was removed at 2026-01-02 03:04:05 UTC with 2 service instances (billing)",
+		},
+	]);
+	expect(found([{ ...lost, Services: [], Instances: 0 }])).toMatchObject([{ severity: "warning" }]);
+	expect(found({ error: "no answer" })).toMatchObject([{ code: "SERVERS_UNKNOWN" }]);
 });
 
 it("advises to replace a lost server before it is removed", () => {

@@ -1,5 +1,5 @@
 import type { Client } from "../../../client/index.ts";
-import type { AgentMember } from "../../../lib/api/index.ts";
+import type { AgentMember, AutopilotState, LostServer } from "../../../lib/api/index.ts";
 import { hostPort } from "../../../lib/ip-address.ts";
 import type { KeyringFact, ServerFact } from "./facts.ts";
 
@@ -9,16 +9,15 @@ const unknownNode = "(unknown)";
 
 /**
  * Reads the servers of the replicated log. Without a leader, the queried server answers from its own log, which shows whether a majority
- * was lost. Returns an empty list if no server can be queried.
+ * was lost. Fails if no server can be queried.
  */
-export async function gatherServers(
+export async function readServers(
 	client: Client,
 	members: readonly AgentMember[],
 	{ hasLeader, timeoutMs }: { readonly hasLeader: boolean; readonly timeoutMs: number },
 ): Promise<readonly ServerFact[]> {
 	const options = { timeoutMs, ...(hasLeader ? {} : { stale: true }) };
-	const configuration = await client.operator.raftConfiguration(options).catch(() => undefined);
-	if (configuration === undefined) return [];
+	const configuration = await client.operator.raftConfiguration(options);
 	const health = hasLeader ? await client.operator.autopilotHealth(options).catch(() => undefined) : undefined;
 	const judged = new Map((health?.Servers ?? []).map((server) => [server.ID, server]));
 	const leaderIndex = Math.max(
@@ -42,6 +41,15 @@ export async function gatherServers(
 			behindCount: found === undefined ? 0 : Math.max(0, leaderIndex - found.LastIndex),
 		};
 	});
+}
+
+/** Reads the failed servers that autopilot removed. Consul and older versions of disco list none. */
+export async function readLostServers(
+	client: Client,
+	limit: { readonly timeoutMs: number },
+): Promise<readonly LostServer[]> {
+	const { body } = await client.call({ path: "/v1/operator/autopilot/state", query: { lost: true }, ...limit });
+	return (JSON.parse(body.toString("utf8")) as AutopilotState).LostServers ?? [];
 }
 
 /** Returns whether the servers keep their log in etcd. They announce it in the gossip pool. */

@@ -24,8 +24,7 @@ alive leaves with "disco leave".`,
 		await withClient(values, io, async (client) => {
 			const isMeant = (server: { readonly id: string; readonly address: string }) =>
 				address === undefined ? server.id === id : server.address === address;
-			// The members of another datacenter are not known here.
-			if (values.datacenter === undefined) await guardQuorum(client, isMeant, { io, force: values.force });
+			await guardQuorum(client, isMeant, { io, force: values.force, isElsewhere: values.datacenter !== undefined });
 			await client.call({ method: "DELETE", path: "/v1/operator/raft/peer", query: { address, id } });
 		});
 		io.stdout(`Removed: ${address ?? id}\n`);

@@ -46,6 +46,7 @@ export const parameters = {
 	"local-only": ["boolean", "ask only this agent"],
 	logjson: ["flag", "write each line as a JSON object"],
 	loglevel: ["string", "trace, debug, info, warn or error"],
+	lost: ["flag", "also list the failed servers that autopilot removed"],
 	max_stale: ["string", "allow an answer from any server that is not older than this"],
 	move: ["flag", "delete the keys that were copied"],
 	name: ["string", "return only events with this name"],

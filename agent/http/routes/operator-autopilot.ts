@@ -1,6 +1,6 @@
 import { formatDuration } from "../../../lib/duration.ts";
 import { errorMessage } from "../../../lib/errors.ts";
-import type { ServerHealth } from "../../rpc/index.ts";
+import type { LostServer, ServerHealth } from "../../rpc/index.ts";
 import { autopilotInput, autopilotJson } from "../../structs/index.ts";
 import { decodeBodyOr, jsonBody } from "../handler/body.ts";
 import { badRequest } from "../handler/failures.ts";
@@ -35,7 +35,7 @@ export const operatorAutopilotRoutes: readonly Route[] = [
 	},
 	{
 		path: "/v1/operator/autopilot/state",
-		about: { GET: { summary: "Read the state of autopilot", query: ["modes"] } },
+		about: { GET: { summary: "Read the state of autopilot", query: ["modes", "lost"] } },
 		methods: { GET: { permission: "guarded", asks: ["operator.autopilotHealth"], handle: state } },
 	},
 ];
@@ -104,7 +104,13 @@ async function state(request: ApiRequest, { endpoints, local }: Context): Promis
 		Leader: leader?.id ?? "",
 		Voters: found.servers.filter(({ voter }) => voter).map(({ id }) => id),
 		...(replicas.length === 0 ? {} : { ReadReplicas: replicas }),
+		...(request.query.has("lost") ? { LostServers: (found.lostServers ?? []).map(lostServerJson) } : {}),
 	});
+}
+
+function lostServerJson({ id, name, address, removedMs, services, instanceCount }: LostServer) {
+	const removed = new Date(removedMs).toISOString();
+	return { ID: id, Name: name, Address: address, Removed: removed, Services: services, Instances: instanceCount };
 }
 
 function serverStateJson(server: ServerHealth, isReplica: boolean) {

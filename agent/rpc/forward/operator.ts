@@ -124,8 +124,17 @@ export function operatorServed(
 	];
 }
 
-function wireHealth({ healthy, failureTolerance, servers }: AutopilotHealth): WireHealth {
+function wireHealth({ healthy, failureTolerance, servers, lostServers }: AutopilotHealth): WireHealth {
 	return {
+		LostServers:
+			lostServers?.map((lost) => ({
+				ID: lost.id,
+				Name: lost.name,
+				Address: lost.address,
+				RemovedMs: lost.removedMs,
+				Services: lost.services,
+				Instances: lost.instanceCount,
+			})) ?? null,
 		Healthy: healthy,
 		FailureTolerance: failureTolerance,
 		Servers: servers.map((server) => ({
@@ -205,8 +214,17 @@ function wireTime(timeMs: number): Uint8Array {
 	return encodeTime(BigInt(Math.round(timeMs)) * 1_000_000n);
 }
 
-function healthOf({ Healthy, FailureTolerance, Servers }: WireHealth): AutopilotHealth {
+function healthOf({ Healthy, FailureTolerance, Servers, LostServers }: WireHealth): AutopilotHealth {
+	const lostServers = (LostServers ?? []).map((lost) => ({
+		id: lost.ID,
+		name: lost.Name,
+		address: lost.Address,
+		removedMs: lost.RemovedMs,
+		services: lost.Services ?? [],
+		instanceCount: lost.Instances,
+	}));
 	return {
+		...(lostServers.length === 0 ? {} : { lostServers }),
 		healthy: Healthy,
 		failureTolerance: FailureTolerance,
 		servers: (Servers ?? []).map((server) => ({

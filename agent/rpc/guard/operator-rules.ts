@@ -1,3 +1,4 @@
+import type { AutopilotHealth } from "../endpoints.ts";
 import {
 	aclWrite,
 	keyringRead,
@@ -6,6 +7,7 @@ import {
 	operatorRead,
 	operatorWrite,
 	type Requester,
+	serviceRead,
 	serviceWrite,
 } from "./requester.ts";
 import type { FamilyRules } from "./rule.ts";
@@ -15,6 +17,16 @@ const writes = { needs: (by: Requester) => by.require(operatorWrite) };
 /** A snapshot contains every secret, and restoring one replaces all tokens. */
 const everything = { needs: (by: Requester) => by.require(aclWrite) };
 
+/** Hides the names of those services of lost servers that the requester may not read. */
+function withReadableServices(by: Requester, health: AutopilotHealth): AutopilotHealth {
+	if (health.lostServers === undefined) return health;
+	const lostServers = health.lostServers.map((lost) => ({
+		...lost,
+		services: lost.services.filter((name) => by.may(serviceRead, name)),
+	}));
+	return { ...health, lostServers };
+}
+
 export const operatorRules: FamilyRules<"operator"> = {
 	keyring: { needs: (by, { operation }) => by.require(operation === "list-keys" ? keyringRead : keyringWrite) },
 	raftConfiguration: reads,
@@ -22,7 +34,7 @@ export const operatorRules: FamilyRules<"operator"> = {
 	transferLeadership: writes,
 	autopilotConfiguration: reads,
 	setAutopilotConfiguration: writes,
-	autopilotHealth: reads,
+	autopilotHealth: { ...reads, shows: withReadableServices },
 	usage: reads,
 };
 

@@ -182,6 +182,10 @@ export const autopilotHealth = struct({
 			StableSince: bytes,
 		}),
 	),
+	/** An addition of disco, which Consul and older versions skip. */
+	LostServers: omitEmpty(
+		list(struct({ ID: string, Name: string, Address: string, RemovedMs: i64, Services: list(string), Instances: i64 })),
+	),
 });
 
 const autopilotServer = struct({

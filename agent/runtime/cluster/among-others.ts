@@ -137,6 +137,7 @@ export function amongOthers(parts: ReplicatedParts<RaftEngine>): ServerRole {
 				if (store.autopilot().value === undefined) await parts.writeAutopilot(configured);
 			},
 			forget: parts.forget,
+			lost: parts.lost,
 			clock,
 			logger,
 		}),

@@ -113,7 +113,8 @@ export function leaderDuties(parts: {
 			await reconcile(member);
 		}
 		await raft?.look();
-		if (nowMs - cleanedUpMs >= cleanUpMs) {
+		// Servers that gossip no longer knows are recorded as lost before the comparison removes their nodes and services.
+		if (nowMs - cleanedUpMs >= cleanUpMs || nowMs - comparedMs >= compareMs) {
 			cleanedUpMs = nowMs;
 			await raft?.cleanUp(nowMs - sinceMs >= compareMs);
 		}

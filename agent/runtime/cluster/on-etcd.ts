@@ -68,8 +68,9 @@ export function onEtcd(parts: ReplicatedParts<EtcdEngine>): ServerRole {
 	 */
 	async function forgetFailed(): Promise<void> {
 		if (!limits().cleanupDeadServers || othersAlive().length === 0) return;
-		for (const { name, status } of ours()) {
+		for (const { id, name, address, status } of ours()) {
 			if (status !== "failed") continue;
+			await parts.lost.remember({ id, name, address });
 			logger.info("autopilot: remove", { server: name, why: "it failed" });
 			await parts.forget(name);
 		}
@@ -81,7 +82,10 @@ export function onEtcd(parts: ReplicatedParts<EtcdEngine>): ServerRole {
 			if (store.autopilot().value === undefined) await parts.writeAutopilot(configured);
 		},
 		left: () => undefined,
-		look: gatherReports,
+		async look() {
+			await gatherReports();
+			await parts.lost.forgetReturned(ours().filter(({ status }) => status === "alive"));
+		},
 		cleanUp: forgetFailed,
 	};
 

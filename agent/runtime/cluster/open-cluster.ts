@@ -10,6 +10,7 @@ import { amongOthers } from "./among-others.ts";
 import { catalogMembers } from "./catalog-members.ts";
 import type { EtcdEngine } from "./etcd-engine.ts";
 import { type LeaderDuties, leaderDuties } from "./leader-duties.ts";
+import { lostServers } from "./lost-servers.ts";
 import { onEtcd } from "./on-etcd.ts";
 import type { RaftEngine } from "./raft-engine.ts";
 import { type ServerMember, serversOf } from "./server-member.ts";
@@ -55,15 +56,15 @@ export function openCluster(parts: {
 	function roleOf(): ServerRole {
 		const { log, raft, etcd } = engine;
 		const common = { self, servers, clock, logger };
-		const replicated = {
+		const write = async (content: AutopilotContent, index: number) =>
+			(await endpoints().operator?.setAutopilotConfiguration(content, index, { datacenter: "", token: "" })) === true;
+		const replicated = ({ store }: RaftEngine | EtcdEngine) => ({
 			...{ ...common, config, network, forget: parts.forceLeave },
-			writeAutopilot: async (content: AutopilotContent) => {
-				const write = { datacenter: "", token: "" };
-				await endpoints().operator?.setAutopilotConfiguration(content, 0, write);
-			},
-		};
-		if (raft !== undefined) return amongOthers({ ...replicated, engine: raft });
-		if (etcd !== undefined) return onEtcd({ ...replicated, engine: etcd });
+			lost: lostServers({ store, write, clock, logger }),
+			writeAutopilot: async (content: AutopilotContent) => void (await write(content, 0)),
+		});
+		if (raft !== undefined) return amongOthers({ ...replicated(raft), engine: raft });
+		if (etcd !== undefined) return onEtcd({ ...replicated(etcd), engine: etcd });
 		return alone({ ...common, nodeName: config.nodeName, keepsItself: config.acl.enabled, log });
 	}
 

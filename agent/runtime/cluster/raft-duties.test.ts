@@ -29,6 +29,10 @@ it("removes a server that left from Raft's configuration, although gossip has fo
 		autopilot: () => ({ cleanupDeadServers: true }) as ReturnType<Parts["autopilot"]>,
 		writeAutopilot: async () => undefined,
 		forget: async () => undefined,
+		lost: {
+			remember: async () => expect.unreachable("a server that left is not lost"),
+			forgetReturned: async () => {},
+		},
 		clock: new FakeClock(),
 		logger: silentLogger,
 	});

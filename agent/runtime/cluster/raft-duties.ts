@@ -5,6 +5,7 @@ import type { AutopilotContent } from "../../rpc/index.ts";
 import type { Admission } from "./admission.ts";
 import { type ClusterFacts, deadServers, nextJoinStep, type ServerStep } from "./autopilot.ts";
 import type { RaftDuties } from "./leader-duties.ts";
+import type { LostServers } from "./lost-servers.ts";
 import type { RaftEngine } from "./raft-engine.ts";
 import type { RaftServerPool } from "./raft-server-pool.ts";
 import { type ServerMember, serverMember } from "./server-member.ts";
@@ -24,10 +25,11 @@ export function raftDuties(parts: {
 	readonly writeAutopilot: () => Promise<void>;
 	/** Makes gossip treat a failed member as one that left. */
 	readonly forget: (name: string) => Promise<void>;
+	readonly lost: LostServers;
 	readonly clock: Clock;
 	readonly logger: Logger;
 }): RaftDuties {
-	const { selfId, log, pool, admission, autopilot, forget, clock, logger } = parts;
+	const { selfId, log, pool, admission, autopilot, forget, lost, clock, logger } = parts;
 	/** Servers that left. Gossip forgets them immediately after `force-leave -prune`, but they are still in Raft's configuration. */
 	const gone = new Map<string, ServerMember>();
 	const members = () => new Map([...gone, ...parts.members()]);
@@ -91,9 +93,18 @@ export function raftDuties(parts: {
 				await take(step);
 			}
 			gone.clear();
+			const { servers } = log.cluster().configuration;
+			const isBack = ({ id, status }: ServerMember) => status === "alive" && servers.some((each) => each.id === id);
+			await lost.forgetReturned([...members().values()].filter(isBack));
 		},
 		async cleanUp(knowsPool) {
-			for (const step of deadServers(facts(knowsPool))) await take(step);
+			const now = facts(knowsPool);
+			for (const step of deadServers(now)) {
+				const { id, forget: name } = step;
+				// This comes first, so that the server cannot vanish without a trace if the leader fails in between.
+				await lost.remember({ id, name, address: now.servers.find((each) => each.id === id)?.address ?? "" });
+				await take(step);
+			}
 		},
 	};
 }

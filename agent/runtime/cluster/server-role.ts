@@ -5,6 +5,7 @@ import type { AgentMemberRecord } from "../../local/index.ts";
 import type { Peer } from "../../raft/index.ts";
 import type { AutopilotContent, Leadership, ServerPool } from "../../rpc/index.ts";
 import type { RaftDuties } from "./leader-duties.ts";
+import type { LostServers } from "./lost-servers.ts";
 import type { ServerMember } from "./server-member.ts";
 
 /** The differences between a server that keeps its state in memory and one with a replicated log. */
@@ -42,6 +43,7 @@ export interface ReplicatedParts<Engine> {
 	readonly servers: () => readonly ServerMember[];
 	/** Makes gossip treat a failed member as one that left. */
 	readonly forget: (name: string) => Promise<void>;
+	readonly lost: LostServers;
 	/** Writes the autopilot settings of a new cluster. Called on the leader. */
 	readonly writeAutopilot: (content: AutopilotContent) => Promise<void>;
 	readonly clock: Clock;

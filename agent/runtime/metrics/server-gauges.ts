@@ -37,6 +37,7 @@ export function registerServerGauges(metrics: Metrics<AgentMetricName>, sources:
 		const healthyCount = voters.filter(({ healthy }) => healthy).length;
 		return Math.max(0, healthyCount - Math.floor(voters.length / 2) - 1);
 	});
+	metrics.gauge("autopilot.lost_servers", () => engine.store.autopilot().value?.lostServers?.length ?? 0);
 	registerCatalogGauges(metrics, sources);
 	const { etcd } = engine;
 	if (etcd !== undefined) {

@@ -42,6 +42,10 @@ export const agentMetrics = {
 	},
 	"autopilot.failure_tolerance": { type: "gauge", help: "Servers that may fail without an outage (leader)." },
 	"autopilot.healthy": { type: "gauge", help: "1 if all servers are healthy (leader)." },
+	"autopilot.lost_servers": {
+		type: "gauge",
+		help: "Failed servers that autopilot removed, and that have neither returned nor been forgotten (servers).",
+	},
 	"catalog.deregister": {
 		type: "summary",
 		unit: "milliseconds",

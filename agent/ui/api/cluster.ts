@@ -21,7 +21,7 @@ export async function readCluster(signal: AbortSignal): Promise<Page<Cluster>> {
 	const [members, datacenters, servers] = await Promise.all([
 		ask<readonly AgentMember[]>("v1/agent/members", signal),
 		ask<readonly string[]>("v1/catalog/datacenters", signal),
-		ask<AutopilotState>("v1/operator/autopilot/state", signal).then(({ value }) => value, unknown),
+		ask<AutopilotState>("v1/operator/autopilot/state?lost", signal).then(({ value }) => value, unknown),
 	]);
 	return {
 		value: { members: members.value, datacenters: datacenters.value, servers },

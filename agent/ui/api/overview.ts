@@ -31,5 +31,5 @@ export async function readOverview(signal: AbortSignal): Promise<Page<Overview>>
 
 /** Reads the state of the servers. The list of changes does not have it, so the page has to read it again and again. */
 export function readServers(signal: AbortSignal): Promise<Answer<AutopilotState>> {
-	return ask("v1/operator/autopilot/state", signal);
+	return ask("v1/operator/autopilot/state?lost", signal);
 }

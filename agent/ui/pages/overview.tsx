@@ -146,7 +146,7 @@ function Cluster() {
 }
 
 function Servers({ cluster }: { readonly cluster: AutopilotState }) {
-	const { Servers: byId, FailureTolerance: tolerance, Leader: leader } = cluster;
+	const { Servers: byId, FailureTolerance: tolerance, Leader: leader, LostServers: lost = [] } = cluster;
 	const servers = Object.values(byId);
 	const healthy = servers.filter(({ Healthy: isHealthy }) => isHealthy).length;
 	return (
@@ -161,6 +161,14 @@ function Servers({ cluster }: { readonly cluster: AutopilotState }) {
 					<StateIcon state={healthy === servers.length ? "passing" : "critical"} /> {healthy} of {servers.length}
 				</dd>
 			</div>
+			{lost.length > 0 && (
+				<div>
+					<dt>Lost</dt>
+					<dd>
+						<StateIcon state="critical" /> {lost.map(({ Name: name }) => name).join(", ")}
+					</dd>
+				</div>
+			)}
 			<div>
 				<dt>Failure tolerance</dt>
 				<dd>{tolerance === 0 ? "none" : tolerance === 1 ? "1 server" : `${tolerance} servers`}</dd>

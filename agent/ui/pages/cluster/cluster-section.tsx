@@ -7,6 +7,7 @@ import { Badge } from "../../parts/state.tsx";
 import { linkTo, place } from "../../router.ts";
 import { settings } from "../../settings.ts";
 import { GossipKeys } from "./gossip-keys.tsx";
+import { LostServers } from "./lost-servers.tsx";
 import { Members } from "./members.tsx";
 import { Servers } from "./servers.tsx";
 import { advice, toleranceText } from "./tolerance.ts";
@@ -44,6 +45,7 @@ function Details({ servers, members, datacenters }: Cluster) {
 					<p>
 						{advice(servers)} {servers.Voters.length === 1 && <JoinCommand />}
 					</p>
+					<LostServers servers={servers.LostServers ?? []} />
 					<Servers state={servers} />
 				</>
 			) : (

@@ -1,0 +1,28 @@
+import type { LostServer } from "../../../../lib/api/index.ts";
+import { shellWord } from "../../shell-word.ts";
+import type { Facts } from "../facts.ts";
+import { critical, type Finding, joinHint, warning } from "../finding.ts";
+
+const namesMax = 10;
+
+/** Reports the failed servers that autopilot removed. All other facts look as if these servers and their services had never existed. */
+export function lostServers({ lostServers: all, isOnEtcd }: Facts): readonly Finding[] {
+	if ("error" in all) {
+		const text = `failed to ask the leader whether servers were lost: ${all.error}`;
+		return [warning("SERVERS_UNKNOWN", text, "try again; with access control, use a token with operator:read")];
+	}
+	return all.map((lost) =>
+		(lost.Instances === 0 ? warning : critical)(
+			"SERVER_LOST",
+			`server ${lost.Name} failed, and was removed at ${lost.Removed.slice(0, 19).replace("T", " ")} UTC${instancesText(lost)}`,
+			`start it again${isOnEtcd ? "" : " with its data folder"}. If it is permanently gone: add a new server (${joinHint}), ` +
+				`${lost.Instances === 0 ? "" : "start its services elsewhere, "}then run disco force-leave ${shellWord(lost.Name)}`,
+		),
+	);
+}
+
+function instancesText({ Instances: count, Services: services }: LostServer): string {
+	if (count === 0) return "";
+	const names = `${services.slice(0, namesMax).join(", ")}${services.length > namesMax ? " and others" : ""}`;
+	return ` with ${count} service ${count === 1 ? "instance" : "instances"}${names === "" ? "" : ` (${names})`}`;
+}

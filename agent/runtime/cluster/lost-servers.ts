@@ -1,0 +1,67 @@
+import type { Clock } from "../../../lib/env/index.ts";
+import { DiscoError } from "../../../lib/errors.ts";
+import type { Logger } from "../../../lib/log/index.ts";
+import type { AutopilotContent, LostServer, StateStore, WithLostServers } from "../../state/index.ts";
+
+/** Limits the lost servers. The oldest one is forgotten first. */
+const serversMax = 32;
+/** Limits the names of services that are kept for each server. */
+const servicesMax = 50;
+
+/** Keeps the replicated list of servers that autopilot removed, because neither Raft nor the catalog shows them afterwards. Only the leader uses it. */
+export interface LostServers {
+	/** Records a server with its services, before both are removed. `name` is undefined if gossip no longer knows it. Fails if the write fails. */
+	remember(server: { readonly id: string; readonly name: string | undefined; readonly address: string }): Promise<void>;
+	/** Forgets the servers whose ID or name one of these working servers has, and those that `disco cluster remove` removed. */
+	forgetReturned(working: readonly { readonly id: string; readonly name: string }[]): Promise<void>;
+}
+
+export function lostServers(parts: {
+	readonly store: StateStore;
+	/** Replaces autopilot's record if `index` is still its modifyIndex, and returns whether it did. */
+	readonly write: (content: AutopilotContent & WithLostServers, index: number) => Promise<boolean>;
+	readonly clock: Clock;
+	readonly logger: Logger;
+}): LostServers {
+	const { store, write, clock, logger } = parts;
+	const listed = () => store.autopilot().value?.lostServers ?? [];
+
+	async function replace(lostServers: readonly LostServer[]): Promise<void> {
+		const { value } = store.autopilot();
+		if (value !== undefined) {
+			const { createIndex: _, modifyIndex, ...settings } = value;
+			if (await write({ ...settings, lostServers }, modifyIndex)) return;
+		}
+		const text = "failed to write the list of lost servers: the settings of autopilot were changed at the same time";
+		throw new DiscoError("AUTOPILOT_CHANGED", text, { retryable: true });
+	}
+
+	return {
+		async remember({ id, name: known, address }) {
+			// An earlier attempt may have seen services that are gone now.
+			if (listed().some((each) => each.id === id)) return;
+			const name = known ?? store.nodeById(id)?.node ?? address;
+			const instances = (store.nodeServices(name).value?.services ?? []).filter(({ service }) => service !== "consul");
+			const services = [...new Set(instances.map(({ service }) => service))].sort().slice(0, servicesMax);
+			const lost = {
+				id,
+				name,
+				address,
+				removedMs: Math.round(clock.nowMs()),
+				services,
+				instanceCount: instances.length,
+			};
+			await replace([...listed().filter((each) => each.name !== name), lost].slice(-serversMax));
+			logger.warn("a server is lost; disco status reports it until it returns", {
+				server: name,
+				instances: instances.length,
+			});
+		},
+		async forgetReturned(working) {
+			const isSettled = ({ id, name }: LostServer) =>
+				store.membership.admission(id)?.isRemoved === true ||
+				working.some((each) => each.id === id || each.name.toLowerCase() === name.toLowerCase());
+			if (listed().some(isSettled)) await replace(listed().filter((lost) => !isSettled(lost)));
+		},
+	};
+}
