@@ -4,6 +4,7 @@ import { afterEach, describe, expect, it } from "vitest";
 import { createClient } from "../../client/index.ts";
 import { FakeClock, fakeRandom } from "../../lib/env/testing/index.ts";
 import { followInstances } from "./catalog.ts";
+import { instancesDependency } from "./service-name.ts";
 
 const entry = {
 	Node: { Node: "n", ID: "", Address: "10.0.0.1", TaggedAddresses: null, Meta: null },
@@ -52,7 +53,7 @@ async function followed(
 			clock,
 			random: fakeRandom(1),
 			waitMs: 60_000,
-			service: "api",
+			dependency: instancesDependency("api"),
 			emptyHoldMs: 60_000,
 			signal: abort.signal,
 			hadServers,

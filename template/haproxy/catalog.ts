@@ -1,15 +1,14 @@
 import { type Client, watch } from "../../client/index.ts";
 import type { Clock, Random } from "../../lib/env/index.ts";
-import type { ServiceInstanceRecord } from "../dependencies/index.ts";
-import { instancesDependency } from "./service-name.ts";
+import type { Dependency, ServiceInstanceRecord } from "../dependencies/index.ts";
 
 export interface CatalogSettings {
 	readonly client: Client;
 	readonly clock: Clock;
 	readonly random: Random;
 	readonly waitMs: number;
-	/** See `HaproxyBackendConfig.service`. */
-	readonly service: string;
+	/** Reads the instances of the service. */
+	readonly dependency: Dependency;
 	/** How long to ignore an empty answer after the agent has lost its data. */
 	readonly emptyHoldMs: number;
 	/** Whether HAProxy had servers of this service before the first answer. */
@@ -32,8 +31,7 @@ export interface CatalogSettings {
  * `emptyHoldMs`, it is accepted.
  */
 export async function followInstances(settings: CatalogSettings): Promise<void> {
-	const { client, clock, random, waitMs, signal } = settings;
-	const dependency = instancesDependency(settings.service);
+	const { client, clock, random, waitMs, signal, dependency } = settings;
 	let indexMax = settings.hadServers ? Number.POSITIVE_INFINITY : 0;
 	let had = settings.hadServers;
 	let held: { cancel(): void } | undefined;

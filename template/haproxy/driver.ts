@@ -3,7 +3,8 @@ import type { Client } from "../../client/index.ts";
 import type { Clock, Random } from "../../lib/env/index.ts";
 import { DiscoError, errorMessage } from "../../lib/errors.ts";
 import type { Logger } from "../../lib/log/index.ts";
-import type { HaproxyConfig } from "../config/index.ts";
+import type { HaproxyBackendConfig, HaproxyConfig } from "../config/index.ts";
+import type { Dependency } from "../dependencies/index.ts";
 import { textOfBytes } from "../gotmpl/index.ts";
 import { parseInfo, parseServers } from "./answers.ts";
 import { followInstances } from "./catalog.ts";
@@ -11,9 +12,9 @@ import { featuresOf } from "./features.ts";
 import { type AppliedChange, PublishedBackend, type ServerLines } from "./published-backend.ts";
 import { createReloader, type Reloader } from "./reloader.ts";
 import { ask, socketText } from "./runtime-socket.ts";
-import { otherServers, parseSections } from "./section.ts";
+import { otherServers, parseSections, type Section } from "./section.ts";
 import { type Server, takesRequests } from "./server.ts";
-import { instancesDependency } from "./service-name.ts";
+import { instancesDependency, namedInstancesDependency } from "./service-name.ts";
 import type { HaproxyStatus, SocketStatus } from "./status.ts";
 import { createTarget, type Target, type TargetSettings, type TargetStatus } from "./target.ts";
 import type { BackendGoal } from "./target-backend.ts";
@@ -39,6 +40,11 @@ export interface DriverWorld {
 export interface Driver {
 	readonly config: HaproxyConfig;
 	start(): void;
+	/**
+	 * Adds a backend that a template has declared, until `signal` is aborted. It follows the service with exactly this name, and has the
+	 * settings of the block's first backend.
+	 */
+	declare(backend: string, service: string, signal: AbortSignal): void;
 	/** Waits for lines newer than `version` and returns them; returns undefined after `waitMs` or when `signal` is aborted. */
 	lines(backend: string, version: number, waitMs: number, signal: AbortSignal): Promise<ServerLines | undefined>;
 	/** Returns why a backend has no lines yet; undefined if it has lines, or does not belong to this block. */
@@ -60,6 +66,14 @@ interface Socket {
 	readonly ask: (command: string) => Promise<string>;
 }
 
+/** The servers that HAProxy and its file have, by backend. */
+interface Found {
+	readonly running: Awaited<ReturnType<typeof firstAnswer>>;
+	readonly sections: ReadonlyMap<string, Section>;
+	/** The servers that users wrote next to ours. */
+	readonly others: ReadonlyMap<string, ReadonlySet<string>>;
+}
+
 /** Creates the driver of a `haproxy` block. Error: `DEPENDENCY_FORMAT` (a backend's `service`). */
 export function createDriver(config: HaproxyConfig, world: DriverWorld): Driver {
 	return new BlockDriver(config, world);
@@ -71,14 +85,21 @@ class BlockDriver implements Driver {
 	/** Whether disco-template writes the server lines in HAProxy's file. */
 	readonly #isOwned: boolean;
 	readonly #sockets: readonly Socket[];
-	readonly #backends: ReadonlyMap<string, PublishedBackend>;
+	readonly #backends = new Map<string, PublishedBackend>();
 	readonly #targets: readonly Target[];
 	readonly #reloader: Reloader;
 	readonly #waiters: Waiters;
 	readonly #abort = new AbortController();
 	/** Whether the HAProxy at each socket can add servers. */
 	readonly #adds = new Map<string, boolean>();
-	#started: Promise<void> | undefined;
+	/** The functions that remove the backends that templates have declared. */
+	readonly #declared = new Set<() => void>();
+	/** The loops that follow the services of the backends. */
+	readonly #following = new Set<Promise<void>>();
+	/** The servers that HAProxy and its file had at the start. */
+	#found: Promise<Found> | undefined;
+	/** Whether a file was rendered. Backends that are declared later are new, and take over no servers. */
+	#isRendered = false;
 
 	constructor(config: HaproxyConfig, world: DriverWorld) {
 		const { clock, log } = world;
@@ -89,23 +110,7 @@ class BlockDriver implements Driver {
 			name: socketText(address),
 			ask: (command: string) => ask(address, command, config.timeoutMs),
 		}));
-		const sockets = this.#sockets.map(({ name }) => name);
-		this.#backends = new Map(
-			config.backends.map((backend) => {
-				instancesDependency(backend.service);
-				return [
-					backend.name,
-					new PublishedBackend({
-						config: backend,
-						owned: this.#isOwned,
-						sockets,
-						clock,
-						log,
-						onApplied: world.onApplied,
-					}),
-				] as const;
-			}),
-		);
+		for (const backend of config.backends) this.#add(backend, instancesDependency(backend.service));
 		this.#waiters = createWaiters(clock);
 		this.#reloader = createReloader({
 			config,
@@ -189,41 +194,85 @@ class BlockDriver implements Driver {
 		return this.config.file === undefined ? "" : readFile(this.config.file).then(textOfBytes, () => "");
 	}
 
-	start(): void {
-		this.#started ??= this.#begin().catch((error: unknown) => this.#world.log.error(`haproxy: ${errorMessage(error)}`));
+	#add(config: HaproxyBackendConfig, dependency: Dependency): PublishedBackend {
+		const { clock, log, onApplied } = this.#world;
+		const sockets = this.#sockets.map(({ name }) => name);
+		const backend = new PublishedBackend({ config, dependency, owned: this.#isOwned, sockets, clock, log, onApplied });
+		this.#backends.set(config.name, backend);
+		return backend;
 	}
 
-	/** Takes over the servers that HAProxy has, and follows the catalog until the driver is closed. */
-	async #begin(): Promise<void> {
-		const running = await firstAnswer(this.#sockets, this.#world.log);
-		const file = await this.#fileText();
-		const others = otherServers(file);
-		const sections = new Map(parseSections(file).map((section) => [section.backend, section]));
-		const had = (servers: readonly Server[] = []) => servers.some(takesRequests);
-		for (const [name, { wanted }] of this.#backends) {
-			wanted.reserve(others.get(name) ?? new Set());
-			wanted.adopt(running?.servers.get(name), sections.get(name), running?.addsServers);
-		}
-		if (!this.#world.passive) for (const target of this.#targets) target.start();
-		await Promise.all(
-			[...this.#backends].map(([name, backend]) =>
-				this.#follow(backend, had(running?.servers.get(name) ?? sections.get(name)?.servers)),
-			),
+	start(): void {
+		if (this.#found !== undefined) return;
+		this.#found = this.#find();
+		for (const backend of this.#backends.values()) this.#keep(backend, this.#found, this.#abort.signal);
+		this.#run(
+			this.#found.then(() => {
+				if (!this.#world.passive) for (const target of this.#targets) target.start();
+			}),
 		);
 	}
 
-	#follow(backend: PublishedBackend, hadServers: boolean): Promise<void> {
+	declare(name: string, service: string, signal: AbortSignal): void {
+		const [first] = this.config.backends;
+		if (first === undefined || signal.aborted) return;
+		this.start();
+		const backend = this.#add({ ...first, name, service }, namedInstancesDependency(service));
+		const ended = new AbortController();
+		const remove = () => {
+			ended.abort();
+			signal.removeEventListener("abort", remove);
+			this.#declared.delete(remove);
+			// The name may belong to another service by now.
+			if (this.#backends.get(name) === backend) this.#backends.delete(name);
+		};
+		signal.addEventListener("abort", remove);
+		this.#declared.add(remove);
+		this.#keep(backend, this.#isRendered ? undefined : this.#found, ended.signal);
+	}
+
+	/** Reads the servers that HAProxy and its file have. */
+	async #find(): Promise<Found> {
+		const running = await firstAnswer(this.#sockets, this.#world.log);
+		const file = await this.#fileText();
+		const sections = new Map(parseSections(file).map((section) => [section.backend, section]));
+		return { running, sections, others: otherServers(file) };
+	}
+
+	/** Takes over the servers that were found for a backend, and follows its service until `signal` is aborted. */
+	#keep(backend: PublishedBackend, finding: Promise<Found> | undefined, signal: AbortSignal): void {
+		const { name } = backend.config;
+		this.#run(
+			Promise.resolve(finding).then((found) => {
+				const running = found?.running?.servers.get(name);
+				const section = found?.sections.get(name);
+				backend.wanted.reserve(found?.others.get(name) ?? new Set());
+				backend.wanted.adopt(running, section, this.#canAdd() ?? found?.running?.addsServers);
+				const servers: readonly Server[] = running ?? section?.servers ?? [];
+				return this.#follow(backend, servers.some(takesRequests), signal);
+			}),
+		);
+	}
+
+	/** Logs the failure of work in the background, and lets `close` wait for its end. */
+	#run(work: Promise<void>): void {
+		const ended = work
+			.catch((error: unknown) => this.#world.log.error(`haproxy: ${errorMessage(error)}`))
+			.finally(() => this.#following.delete(ended));
+		this.#following.add(ended);
+	}
+
+	#follow(backend: PublishedBackend, hadServers: boolean, signal: AbortSignal): Promise<void> {
 		const { client, clock, random, waitMs, once, passive } = this.#world;
-		const { service, emptyHoldMs } = backend.config;
 		return followInstances({
 			client,
 			clock,
 			random,
 			waitMs,
-			service,
-			emptyHoldMs,
+			dependency: backend.dependency,
+			emptyHoldMs: backend.config.emptyHoldMs,
 			hadServers: hadServers && !once && !passive,
-			signal: this.#abort.signal,
+			signal,
 			onInstances: (records, index) => {
 				backend.received(records, index);
 				this.#publish(backend);
@@ -251,6 +300,7 @@ class BlockDriver implements Driver {
 	}
 
 	rendered(text: string): void {
+		this.#isRendered = true;
 		const others = otherServers(text);
 		for (const [name, backend] of this.#backends) {
 			if (backend.wanted.reserve(others.get(name) ?? new Set())) this.#publish(backend);
@@ -282,8 +332,9 @@ class BlockDriver implements Driver {
 
 	async close(): Promise<void> {
 		this.#abort.abort();
+		for (const remove of this.#declared) remove();
 		this.#waiters.wake();
-		await Promise.all([this.#started, ...this.#targets.map((target) => target.close())]);
+		await Promise.all([...this.#following, ...this.#targets.map((target) => target.close())]);
 	}
 }
 

@@ -2,15 +2,18 @@ import { DiscoError } from "../../lib/errors.ts";
 import type { HaproxyConfig } from "../config/index.ts";
 import type { Dependency } from "../dependencies/index.ts";
 import { type ConfigFiles, createConfigFiles } from "./config-file.ts";
-import { createDriver, type DriverWorld } from "./driver.ts";
+import { createDriver, type Driver, type DriverWorld } from "./driver.ts";
 import type { HaproxyStatus } from "./status.ts";
 
 /** Manages all `haproxy` blocks of a configuration. */
 export interface Haproxy {
 	/** Takes over the servers that HAProxy has, and starts to follow the catalog. */
 	start(): void;
-	/** Returns the dependency that provides the server lines of a backend for its file. Error: `HAPROXY_BACKEND_UNKNOWN`. */
-	dependency(backend: string): Dependency;
+	/**
+	 * Returns the dependency that provides the server lines of a backend for its file. `text` is the name of a backend in a block, or
+	 * `BACKEND=SERVICE` for one that exists as long as a template uses it. Error: `HAPROXY_BACKEND_UNKNOWN`.
+	 */
+	dependency(text: string): Dependency;
 	/** Returns why the dependency with this id has no data yet; undefined if it has data, or is not one of ours. */
 	waitsFor(id: string): string | undefined;
 	readonly files: ConfigFiles;
@@ -40,37 +43,34 @@ export function createHaproxy(configs: readonly HaproxyConfig[], world: HaproxyW
 			reload: config.reload === undefined || world.passive ? undefined : () => world.reload(config),
 		}),
 	);
-	const dependencies = new Map<string, Dependency>();
 	const files = createConfigFiles();
 
-	function dependency(backend: string): Dependency {
-		const known = dependencies.get(backend);
-		if (known !== undefined) return known;
-		const driver = drivers.find(({ config }) => config.backends.some(({ name }) => name === backend));
-		if (driver === undefined) {
-			throw new DiscoError(
-				"HAPROXY_BACKEND_UNKNOWN",
-				`haproxyServers: no haproxy block has a backend "${backend}"; add backend "${backend}" { } to one`,
-			);
-		}
+	function dependency(text: string): Dependency {
+		const { backend, service } = parseServersText(text);
+		const listing = drivers.find(({ config }) => config.backends.some(({ name }) => name === backend));
+		const driver = listing ?? declaringDriver(drivers, backend, service);
 		if (driver.config.file === undefined) {
 			throw new DiscoError(
 				"HAPROXY_BACKEND_UNKNOWN",
 				`haproxyServers: the haproxy block of backend "${backend}" has no config; set it to this template's destination`,
 			);
 		}
-		const made: Dependency = {
-			id: serversId(backend),
+		/** The signal of the watch for which the backend was declared. It is aborted when no template uses the backend any more. */
+		let declaredFor: AbortSignal | undefined;
+		return {
+			id: serversId(text),
 			// Each disco-template manages its own HAProxy, so these lines are not shared with others.
 			local: true,
 			async fetch(_context, { index, waitMs, signal }) {
+				if (listing === undefined && service !== undefined && declaredFor !== signal) {
+					declaredFor = signal;
+					driver.declare(backend, service, signal);
+				}
 				// Until the first lines are known, answer without a value, because the first query must not block.
 				const lines = await driver.lines(backend, index, index === 0 ? 0 : waitMs, signal);
 				return { value: lines?.text, index: lines?.version ?? Math.max(1, index), lastContactMs: 0 };
 			},
 		};
-		dependencies.set(backend, made);
-		return made;
 	}
 
 	return {
@@ -79,11 +79,10 @@ export function createHaproxy(configs: readonly HaproxyConfig[], world: HaproxyW
 		},
 		dependency,
 		waitsFor(id) {
-			for (const driver of drivers) {
-				const backend = driver.config.backends.find(({ name }) => serversId(name) === id);
-				if (backend !== undefined) return driver.waitsFor(backend.name);
-			}
-			return undefined;
+			const text = /^haproxy\.servers\((.*)\)$/s.exec(id)?.[1];
+			if (text === undefined) return undefined;
+			const { backend } = parseServersText(text);
+			return drivers.map((driver) => driver.waitsFor(backend)).find((reason) => reason !== undefined);
 		},
 		files: {
 			...files,
@@ -105,4 +104,30 @@ export function createHaproxy(configs: readonly HaproxyConfig[], world: HaproxyW
 			await Promise.all(drivers.map((driver) => driver.close()));
 		},
 	};
+}
+
+/** Reads `BACKEND` or `BACKEND=SERVICE`. Names of backends cannot contain `=`, but names of services can. */
+function parseServersText(text: string): { readonly backend: string; readonly service?: string } {
+	const equals = text.indexOf("=");
+	return equals < 0 ? { backend: text } : { backend: text.slice(0, equals), service: text.slice(equals + 1) };
+}
+
+/** Returns the driver for a backend that no block lists. Error: `HAPROXY_BACKEND_UNKNOWN`. */
+function declaringDriver(drivers: readonly Driver[], backend: string, service: string | undefined): Driver {
+	const refusal = (text: string) => new DiscoError("HAPROXY_BACKEND_UNKNOWN", `haproxyServers: ${text}`);
+	if (service === undefined) {
+		throw refusal(`no haproxy block has a backend "${backend}"; add backend "${backend}" { } to one`);
+	}
+	if (!/^[A-Za-z0-9_.:-]+$/.test(backend) || service === "") {
+		throw refusal(
+			`${JSON.stringify(`${backend}=${service}`)} is not BACKEND=SERVICE; the name of a backend has only letters, digits, "-", "_", "." and ":"`,
+		);
+	}
+	const [driver, another] = drivers.filter(({ config }) => config.file !== undefined);
+	if (driver === undefined || another !== undefined) {
+		throw refusal(
+			`BACKEND=SERVICE needs exactly one haproxy block with config; add backend "${backend}" { } to a block`,
+		);
+	}
+	return driver;
 }

@@ -1,12 +1,11 @@
 import type { Clock } from "../../lib/env/index.ts";
 import type { Logger } from "../../lib/log/index.ts";
 import type { HaproxyBackendConfig } from "../config/index.ts";
-import type { ServiceInstanceRecord } from "../dependencies/index.ts";
+import type { Dependency, ServiceInstanceRecord } from "../dependencies/index.ts";
 import { type Backend, createBackend } from "./backend.ts";
 import { instancesOf } from "./instances.ts";
 import { createPropagation } from "./propagation.ts";
 import { parseServerOptions } from "./server-options.ts";
-import { instancesDependency } from "./service-name.ts";
 import type { BackendStatus } from "./status.ts";
 import type { BackendGoal } from "./target-backend.ts";
 
@@ -21,6 +20,8 @@ const loggedMax = 1000;
 
 interface Options {
 	readonly config: HaproxyBackendConfig;
+	/** Reads the instances of the service. */
+	readonly dependency: Dependency;
 	/** Whether disco-template writes the server lines in HAProxy's file. */
 	readonly owned: boolean;
 	/** Names of the sockets that must get the servers. */
@@ -44,6 +45,7 @@ export interface AppliedChange {
 /** A backend with what was published about it: the goal for the sockets, and the lines for the file. */
 export class PublishedBackend {
 	readonly config: HaproxyBackendConfig;
+	readonly dependency: Dependency;
 	readonly wanted: Backend;
 	readonly #options: Options;
 	readonly #propagation = createPropagation();
@@ -66,6 +68,7 @@ export class PublishedBackend {
 	constructor(options: Options) {
 		this.#options = options;
 		this.config = options.config;
+		this.dependency = options.dependency;
 		this.wanted = createBackend(options.config, options.owned);
 	}
 
@@ -147,7 +150,7 @@ export class PublishedBackend {
 		this.#appliedAtMs = clock.nowMs();
 		this.#propagation.observe((clock.monotonicMs() - this.#changedAtMs) / 1000);
 		this.#options.onApplied?.({
-			dependency: instancesDependency(this.config.service).id,
+			dependency: this.dependency.id,
 			backend: this.config.name,
 			since: this.#since,
 			index: this.#index,

@@ -1,3 +1,4 @@
+import { pause } from "../../lib/env/index.ts";
 import {
 	type Dependency,
 	isServiceText,
@@ -40,6 +41,25 @@ export function instancesDependency(service: string): Dependency {
 			});
 			wasEmpty = Array.isArray(answer.value) && answer.value.length === 0;
 			return answer;
+		},
+	};
+}
+
+/** Matches the names that agents accept in the path of a request. */
+const printable = /^[\p{L}\p{M}\p{N}\p{P}\p{S} ]*$/u;
+
+/**
+ * Returns the instances, in every state, of the service with exactly this name. A name that cannot be looked up has none, so that one
+ * such registration does not stop the file from being written.
+ */
+export function namedInstancesDependency(name: string): Dependency {
+	const dependency = namedServiceDependency(`any|${name}`);
+	if (printable.test(name)) return dependency;
+	return {
+		id: dependency.id,
+		async fetch({ clock }, { index, waitMs, signal }) {
+			if (index > 0) await pause(waitMs, clock, signal);
+			return { value: [], index: 1, lastContactMs: 0 };
 		},
 	};
 }

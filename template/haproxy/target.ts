@@ -136,6 +136,7 @@ class PolledTarget implements Target {
 			if (this.#polls % pollsPerComparison === 0) this.#isAllDirty = true;
 		}
 		const goals = goalsNow();
+		for (const name of this.#backends.keys()) if (!goals.has(name)) this.#backends.delete(name);
 		const names = this.#isAllDirty ? [...goals.keys()] : [...this.#dirty].filter((name) => goals.has(name));
 		this.#isAllDirty = false;
 		this.#dirty.clear();

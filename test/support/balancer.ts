@@ -75,8 +75,8 @@ export interface Balancer {
 	kill(): Promise<void>;
 	/** Returns the answer to a command of the Runtime API. */
 	ask(command: string): Promise<string>;
-	/** Returns the servers of `api` that accept requests as `ADDRESS:PORT`, sorted; undefined if HAProxy does not answer. */
-	ready(): Promise<readonly string[] | undefined>;
+	/** Returns the servers of a backend (`api`) that accept requests as `ADDRESS:PORT`, sorted; undefined if HAProxy does not answer. */
+	ready(backend?: string): Promise<readonly string[] | undefined>;
 	/** Returns a line `NAME ADDRESS:PORT STATE WEIGHT` for each server of `api` that is not in maintenance. */
 	servers(): Promise<readonly string[]>;
 	/** Like `servers`, but reads the file. */
@@ -109,8 +109,8 @@ export function createBalancer(
 			});
 			asking.on("error", reject).on("end", () => resolve(text));
 		});
-	const rows = async () => {
-		const [, header = "", ...lines] = (await ask("show servers state api")).split("\n");
+	const rows = async (backend = "api") => {
+		const [, header = "", ...lines] = (await ask(`show servers state ${backend}`)).split("\n");
 		const columns = header.slice(2).split(" ");
 		return lines
 			.filter((line) => line !== "")
@@ -175,9 +175,9 @@ ${servers}
 			running = undefined;
 		},
 		ask,
-		async ready() {
+		async ready(backend) {
 			try {
-				return (await rows())
+				return (await rows(backend))
 					.filter(({ state, weight }) => state === "ready" && weight > 0)
 					.map(({ at }) => at)
 					.sort();

@@ -1,18 +1,29 @@
 import { existsSync } from "node:fs";
 import { createServer, type Server } from "node:net";
 import { afterAll, afterEach, beforeAll, describe, expect, test } from "vitest";
+import { newNetwork } from "../support/addresses.ts";
 import { type Balancer, createBalancer, haproxyPrograms, startUpstreams, type Upstreams } from "../support/balancer.ts";
 import { type DevAgent, discoWords, startDevAgent } from "../support/dev-agents.ts";
-import { eventually } from "../support/programs.ts";
+import { eventually, succeed } from "../support/programs.ts";
 import { useFolder } from "./folder.ts";
 
-/** Tests the `haproxy` block with every installed version of HAProxy. If one version refuses a command, the rest must still work. */
-const host = "127.72.8.2";
-const upstreamHost = "127.72.8.4";
-const bind = "127.72.8.3:8080";
-const http = "127.72.8.3:9480";
+/** Tests the `haproxy` block with the oldest and the newest HAProxy, and with DISCO_LONG with every version. If one version refuses a command, the rest must still work. */
+const network = newNetwork();
+const host = `${network}.2`;
+const upstreamHost = `${network}.4`;
+const bind = `${network}.3:8080`;
+const http = `${network}.3:9480`;
 const { path, file, daemon } = useFolder();
-const programs = haproxyPrograms();
+const versions = await Promise.all(
+	haproxyPrograms().map(async (program) => ({
+		program,
+		version: /\d+\.\d+/.exec(await succeed(program, ["-v"]))?.[0] ?? "",
+	})),
+);
+const programs = versions
+	.sort((a, b) => a.version.localeCompare(b.version, "en", { numeric: true }))
+	.filter((_, at) => process.env["DISCO_LONG"] !== undefined || at === 0 || at === versions.length - 1)
+	.map(({ program }) => program);
 
 let agent: DevAgent;
 let upstreams: Upstreams;
@@ -95,6 +106,41 @@ describe.each(programs)("%s", (program) => {
 			expect(balancer.serversInFile()).toEqual(lines);
 			return true;
 		});
+
+	test("backends that the template declares change their servers without a reload, and end with their service", async () => {
+		const [one = 0, two = 0, three = 0] = upstreams.ports;
+		const declared = `{{ haproxyServers "api" }}
+{{ range services | entriesFor "haproxy" }}{{ if regexMatch "^shop" .Name }}backend {{ .SafeName }}
+	balance roundrobin
+{{ haproxyServers (print .SafeName "=" .Name) }}
+{{ end }}{{ end }}`;
+		const runs = (backend: string, ports: readonly number[]) =>
+			eventually(`${backend} has ${ports.join()}`, async () => {
+				expect(await balancer.ready(backend)).toEqual(ports.map((port) => `${upstreamHost}:${port}`).sort());
+				return (await fetch(`http://${http}/ready`)).ok;
+			});
+		await register("n1", { port: one, service: "shop" });
+		const { balancer, renderer } = await started("", undefined, declared);
+		await runs("shop", [one]);
+		await register("n2", { port: two, service: "shop" });
+		await runs("shop", [one, two]);
+		await agent.client.catalog.deregister({ Node: "n1" });
+		await runs("shop", [two]);
+		expect(balancer.reloads()).toBe(1);
+
+		await register("n3", { port: three, service: "shop.a=b@c" });
+		await runs("shop.a_b_c", [three]);
+		const reloads = balancer.reloads();
+		await renderer.stop("SIGKILL");
+		await register("n1", { port: one, service: "shop" });
+		daemon("-config", path("template.hcl"), "-http", http);
+		await runs("shop", [one, two]);
+		expect(balancer.reloads()).toBe(reloads);
+
+		await agent.client.catalog.deregister({ Node: "n3" });
+		await eventually("the backend is gone", async () => (await balancer.ask("show backend")).trim().endsWith("\nshop"));
+		await runs("shop", [one, two]);
+	});
 
 	test.each(["source", "static-rr", "uri"])(
 		"with balance %s servers return from draining and from another weight, and are removed when they are deregistered",
