@@ -1,6 +1,7 @@
 import { type Clock, pause } from "../lib/env/index.ts";
 import { DiscoError, errorCode, errorMessage } from "../lib/errors.ts";
 import type { Logger } from "../lib/log/index.ts";
+import { type Balancer, balancersOf } from "./balancers.ts";
 import { guarded } from "./boundary.ts";
 import type { ContainerTimes } from "./container-times.ts";
 import { type DeregistrationPolicy, keepsServices } from "./deregistration.ts";
@@ -56,7 +57,15 @@ export function createContainerWatch(options: ContainerWatchOptions): ContainerW
 	/** Ends the current event stream. */
 	let endStream: ((reason: unknown) => void) | undefined;
 
-	const inspections = createInspections({ ...options, news });
+	let balancers: readonly Balancer[] = [];
+	const inspections = createInspections({ ...options, news, balancers: () => balancers });
+
+	/** Remembers the load balancers. If they or their networks have changed, returns the containers to inspect again. */
+	const takeBalancers = (listing: readonly DockerListing[]): readonly string[] => {
+		const before = balancers;
+		balancers = repair ? balancersOf(listing) : [];
+		return JSON.stringify(before) === JSON.stringify(balancers) ? [] : listing.map(({ id }) => id);
+	};
 
 	let settling = false;
 	const listSoon = () => {
@@ -118,7 +127,9 @@ export function createContainerWatch(options: ContainerWatchOptions): ContainerW
 		const necessary = reconciler.dockerListed(generation, listed, { missedEvents });
 		status.counts.dockerListings++;
 		options.onNews();
-		const again = inspections.takeUnfinished().flatMap((id) => reconciler.changed(id) ?? []);
+		const again = [...inspections.takeUnfinished(), ...takeBalancers(listing)].flatMap(
+			(id) => reconciler.changed(id) ?? [],
+		);
 		await Promise.all([...necessary, ...again].map(inspections.add));
 		status.dockerListed = true;
 	};

@@ -1,6 +1,7 @@
 import type Dockerode from "dockerode";
 import { DiscoError, errorCode, errorMessage } from "../lib/errors.ts";
 import type { Logger } from "../lib/log/index.ts";
+import { balancerLabel } from "./balancers.ts";
 import type { Docker, DockerEvent, DockerListing } from "./docker.ts";
 import type { DockerAddress } from "./docker-address.ts";
 import { dockerClient, httpStatus } from "./docker-client.ts";
@@ -153,6 +154,9 @@ function parseListing(container: Dockerode.ContainerInfo): DockerListing {
 		running: state === "running" || state === "paused",
 		exitCode: exitCode === undefined ? undefined : Number(exitCode),
 		digest: JSON.stringify([name, shownPorts.sort(), addresses.sort(), health]),
+		...(container.Labels?.[balancerLabel] === "true"
+			? { balancerNetworks: Object.keys(container.NetworkSettings?.Networks ?? {}).sort() }
+			: {}),
 	};
 }
 

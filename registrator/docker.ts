@@ -21,6 +21,8 @@ export interface DockerListing {
 	readonly exitCode: number | undefined;
 	/** A text made from the container's name, ports, addresses and health, which shows whether one of them has changed. */
 	readonly digest: string;
+	/** Names of the container's networks, sorted; absent unless it is a load balancer. */
+	readonly balancerNetworks?: readonly string[];
 }
 
 /** The functions of Docker's API that the registrator needs: list, inspect, events and ping. */

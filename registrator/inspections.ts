@@ -1,5 +1,6 @@
 import { errorCode, errorMessage } from "../lib/errors.ts";
 import type { Logger } from "../lib/log/index.ts";
+import type { Balancer } from "./balancers.ts";
 import { guarded } from "./boundary.ts";
 import { type Container, parseContainer, signalNumber } from "./container.ts";
 import type { ContainerTimes } from "./container-times.ts";
@@ -23,6 +24,8 @@ export function createInspections(options: {
 	readonly docker: Docker;
 	readonly reconciler: Reconciler;
 	readonly servicesOf: ServiceSource;
+	/** Returns the load balancers of the last listing. */
+	readonly balancers: () => readonly Balancer[];
 	/** Receives messages with the container as their subject. */
 	readonly news: NewsLog;
 	/** Measures how long changes take; absent if nobody reads it. */
@@ -45,7 +48,11 @@ export function createInspections(options: {
 				return;
 			}
 			const peer = await peerOf(docker, container);
-			const { services, warnings, skipped, incomplete } = await options.servicesOf(container, peer);
+			const { services, warnings, skipped, incomplete } = await options.servicesOf(
+				container,
+				peer,
+				options.balancers(),
+			);
 			if (incomplete === true) unfinished.add(containerId);
 			news.say(containerId, [
 				...warnings.map((text) => ({ level: "warn", text }) as const),

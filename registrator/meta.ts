@@ -1,7 +1,7 @@
 import { isSetting, type Metadata } from "./metadata.ts";
 
 /** Consul 1.14's limits for the metadata of a service. */
-const pairsMax = 64;
+export const pairsMax = 64;
 const keyBytesMax = 128;
 const valueBytesMax = 512;
 const reservedPrefix = "consul-";

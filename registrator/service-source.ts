@@ -1,9 +1,14 @@
 import { DiscoError, errorCode, errorMessage } from "../lib/errors.ts";
+import { type Balancer, withUnconnected } from "./balancers.ts";
 import type { Container } from "./container.ts";
 import { type MappingOptions, type MappingResult, servicesFromContainer } from "./services-from-container.ts";
 
-/** Returns the services of a container; `peer` is the container whose network it uses. */
-export type ServiceSource = (container: Container, peer: Container | undefined) => Promise<MappingResult>;
+/** Returns the services of a container; `peer` is the container whose network it uses, and `balancers` must be able to reach it. */
+export type ServiceSource = (
+	container: Container,
+	peer: Container | undefined,
+	balancers?: readonly Balancer[],
+) => Promise<MappingResult>;
 
 /** Renders the value of `-tags` for one container. */
 export interface ForcedTags {
@@ -21,7 +26,7 @@ const rememberedMax = 10_000;
  */
 export function serviceSource(tags: ForcedTags, options: MappingOptions): ServiceSource {
 	const rendered = new Map<string, string>();
-	return async (container, peer) => {
+	return async (container, peer, balancers = []) => {
 		const warnings: string[] = [];
 		let incomplete = false;
 		try {
@@ -34,7 +39,8 @@ export function serviceSource(tags: ForcedTags, options: MappingOptions): Servic
 			warnings.push(`${message}; registered ${rendered.has(container.id) ? "with its last" : "without these"} tags`);
 			incomplete = isDocumentFailure(error);
 		}
-		const mapped = servicesFromContainer(container, peer, rendered.get(container.id) ?? "", options);
+		const found = servicesFromContainer(container, peer, rendered.get(container.id) ?? "", options);
+		const mapped = options.compat ? found : withUnconnected(found, peer ?? container, balancers);
 		return { ...mapped, warnings: [...warnings, ...mapped.warnings], ...(incomplete ? { incomplete } : {}) };
 	};
 }

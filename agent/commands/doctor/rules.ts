@@ -4,11 +4,20 @@ import { accessRules } from "./rules/access-rules.ts";
 import { etcdRules } from "./rules/etcd-rules.ts";
 import { machineRules } from "./rules/machine-rules.ts";
 import { memberRules } from "./rules/member-rules.ts";
+import { networkRules } from "./rules/network-rules.ts";
 import { serverRules } from "./rules/server-rules.ts";
 import { serviceRules } from "./rules/service-rules.ts";
 
 /** Every rule. A rule is a function that returns findings for the facts, and none for a healthy datacenter. */
-const rules = [...serverRules, ...etcdRules, ...memberRules, ...serviceRules, ...accessRules, ...machineRules];
+const rules = [
+	...serverRules,
+	...etcdRules,
+	...memberRules,
+	...serviceRules,
+	...networkRules,
+	...accessRules,
+	...machineRules,
+];
 
 /** Returns all findings, the critical ones first. `doctor` and `status` both use it. */
 export function findings(facts: Facts, nowMs: number): readonly Finding[] {
