@@ -16,27 +16,22 @@ run_color blue 00
 load_balancer -check "haproxy -c -q -f {{.Src}}"
 # Counts which colours answer 100 requests: "blue 100".
 shares() { many 100 "http://$HOST:8080/" | sed 's/-.*//' | sort | uniq -c | awk '{ printf "%s%s %s", (NR > 1 ? ", " : ""), $2, $1 } END { print "" }'; }
-eventually "blue answers" '[ "$(shares)" = "blue 100" ]'
-shares
+shows "blue 100" shares
 
 step "Version 2 starts as green. It is healthy and has a name in DNS, but gets no requests yet. The header X-Color reaches it:"
 run_color green 10
 eventually "green is there" '[ "$(look green.web.service.consul SRV | grep -c .)" = 2 ] && grep -q green-2 "$work/haproxy.cfg"'
-eventually "a look at green" 'curl -sSf -H "X-Color: green" "http://$HOST:8080/" | grep -q green'
-curl -sSf -H "X-Color: green" "http://$HOST:8080/"
-eventually "blue answers alone" '[ "$(shares)" = "blue 100" ]'
-shares
+green() { curl -sSf -H "X-Color: green" "http://$HOST:8080/"; }
+shows green-1 green
+shows "blue 100" shares
 
 step "Canary: green gets a tenth of the requests."
 show disco kv put web/canary 10
-eventually "a tenth" '[ "$(shares)" = "blue 90, green 10" ]'
-shares
+shows "blue 90, green 10" shares
 
 step "Green goes live, then blue again:"
 show disco kv put web/live green
 show disco kv put web/canary 0
-eventually "green" '[ "$(shares)" = "green 100" ]'
-shares
+shows "green 100" shares
 show disco kv put web/live blue
-eventually "blue" '[ "$(shares)" = "blue 100" ]'
-shares
+shows "blue 100" shares

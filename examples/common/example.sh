@@ -111,6 +111,17 @@ eventually() {
 	done
 }
 
+# shows EXPECTED COMMAND...: repeats the command until it prints the expected text, and prints this text. Another run could print something
+# else, because the old and the new process of a load balancer both accept connections for a moment after a reload.
+shows() {
+	expected=$(printf '%b' "$1")
+	shift
+	# shellcheck disable=SC2034 # for the condition
+	repeated=$*
+	eventually "$expected" '[ "$($repeated)" = "$expected" ]'
+	printf '%s\n' "$expected"
+}
+
 # equal FOUND EXPECTED: ends the example if they differ.
 equal() {
 	if [ "$1" != "$2" ]; then

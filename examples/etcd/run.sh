@@ -36,16 +36,13 @@ keys /services/web
 step "3. disco-template reads etcd and configures HAProxy:"
 printf '$ disco-template -source etcd=%s:2379 -template "haproxy.ctmpl:haproxy.cfg:haproxy ..."\n' "$HOST"
 load_balancer -source "etcd=$HOST:2379" -check "haproxy -c -q -f {{.Src}}"
-answers() { many 8 "http://$HOST:8080/$1" | sort | uniq -c | awk '{ print $2 ": " $1 }'; }
-eventually "both answer" '[ "$(answers apachet | grep -c .)" = 2 ]'
-answers apachet
-eventually "web answers" '[ "$(answers "")" = "web-1: 8" ]'
-answers ""
+answers() { many 8 "http://$HOST:8080/${1:-}" | sort | uniq -c | awk '{ print $2 ": " $1 }'; }
+shows "apachet-1: 4\napachet-2: 4" answers apachet
+shows "web-1: 8" answers
 
 step "4. One Apache becomes unhealthy, and its sidekick removes it:"
 curl -sSf -X PUT "http://$HOST:8081/break" >/dev/null
-eventually "one is left" '[ "$(answers apachet)" = "apachet-2: 8" ]'
-answers apachet
+shows "apachet-2: 8" answers apachet
 curl -sSf -X PUT "http://$HOST:8081/mend" >/dev/null
 eventually "both answer" '[ "$(answers apachet | grep -c .)" = 2 ]'
 step "5. A machine dies with its sidekick. The time-to-live removes it; until then HAProxy sends its requests to the other one:"
@@ -53,4 +50,4 @@ eval "kill -9 \$apachet_2 \$sidekick_2"
 answers apachet
 eventually "it is out" '[ "$(keys /services/apachet | grep -c .)" = 1 ]'
 keys /services/apachet
-equal "$(answers apachet)" "apachet-1: 8"
+shows "apachet-1: 8" answers apachet

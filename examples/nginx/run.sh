@@ -17,14 +17,11 @@ printf "\$ disco-template -template nginx.ctmpl:nginx.conf -check 'nginx -t -q -
 start template disco-template -wait 50ms:500ms -template "$here/nginx.ctmpl:$work/nginx.conf" -check "nginx -t -q -c {{.Src}}" \
 	-exec "exec nginx -g 'daemon off;' -c $work/nginx.conf" -exec-reload-signal SIGHUP
 answers() { many 8 "http://shop.localhost:8080/" --resolve "shop.localhost:8080:$HOST" | sort | uniq -c | awk '{ print $2 ": " $1 }'; }
-eventually "both answer" '[ "$(answers | grep -c .)" = 2 ]'
-answers
+shows "shop-1: 4\nshop-2: 4" answers
 step "One becomes unhealthy, then a third one starts:"
 curl -sSf -X PUT "http://$HOST:9001/break" >/dev/null
-eventually "one answers" '[ "$(answers)" = "shop-2: 8" ]'
-answers
+shows "shop-2: 8" answers
 register 3
-eventually "two answer" '[ "$(answers | grep -c .)" = 2 ]'
-answers
+shows "shop-2: 4\nshop-3: 4" answers
 step "A host without a service:"
 curl -sS -H "Host: nobody.localhost" "http://$HOST:8080/"

@@ -9,6 +9,9 @@ import { request } from "node:http";
 import { connect } from "node:net";
 import { hostname, networkInterfaces } from "node:os";
 
+// Without a listener, SIGUSR1 would open Node's debugger.
+process.on("SIGUSR1", () => {});
+
 const file = process.env.HAPROXY_CFG ?? "/run/disco/haproxy.cfg";
 const masterSocket = process.env.HAPROXY_MASTER ?? "/run/disco/master.sock";
 /** How long HAProxy may take to start or reload. */

@@ -8,6 +8,7 @@ haproxy {
 	socket = "/run/disco/haproxy.sock"
 	config = "/run/disco/haproxy.cfg"
 	reload = "node /etc/disco/reload.mjs"
+	# The template declares the backends of all other services, which get the settings of this one.
 	backend "api_backend" { service = "api" }
 }
 

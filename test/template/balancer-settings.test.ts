@@ -1,0 +1,180 @@
+import { once } from "node:events";
+import { readFileSync } from "node:fs";
+import { createServer, type IncomingHttpHeaders, type IncomingMessage, request, type Server } from "node:http";
+import type { Socket } from "node:net";
+import { afterAll, beforeAll, expect, onTestFinished, test } from "vitest";
+import { newHost, newNetwork } from "../support/addresses.ts";
+import { type DevAgent, discoWords, startDevAgent } from "../support/dev-agents.ts";
+import { background, eventually, succeed } from "../support/programs.ts";
+import { useFolder } from "./folder.ts";
+
+// Tests that no HAProxy or nginx file in examples/ harms the applications behind it, with the real programs.
+
+const { path, file, content } = useFolder();
+const network = newNetwork();
+const agentHost = `${network}.1`;
+const upstreams = [`${network}.2`, `${network}.3`];
+
+/** The example from RFC 6455. HAProxy checks both values. */
+const handshake = { key: "dGhlIHNhbXBsZSBub25jZQ==", accept: "s3pPLMBiTxaQ9kYGzzhZRbK+xOo=" };
+/** The requests that the servers have received, as `METHOD PATH BODY`. */
+const received: string[] = [];
+let agent: DevAgent;
+let servers: Server[];
+
+/** Starts a server that closes the connection at /abort, never answers at /hang, and echoes on WebSockets. */
+async function startUpstream(host: string): Promise<Server> {
+	const server = createServer((incoming, response) => {
+		const chunks: Buffer[] = [];
+		incoming.on("data", (chunk: Buffer) => chunks.push(chunk));
+		incoming.on("end", () => {
+			received.push(`${incoming.method} ${incoming.url} ${chunks.join("")}`);
+			if (incoming.url === "/abort") incoming.socket.destroy();
+			else if (incoming.url !== "/hang")
+				response.setHeader("connection", "close").end(JSON.stringify(incoming.headers));
+		});
+	});
+	server.on("upgrade", (_, socket) => {
+		socket.write(
+			`HTTP/1.1 101 Switching Protocols\r\nUpgrade: websocket\r\nConnection: Upgrade\r\nSec-WebSocket-Accept: ${handshake.accept}\r\n\r\n`,
+		);
+		socket.on("error", () => socket.destroy()).pipe(socket);
+	});
+	await once(server.listen(9001, host), "listening");
+	return server;
+}
+
+beforeAll(async () => {
+	agent = await startDevAgent(discoWords, agentHost);
+	servers = await Promise.all(upstreams.map(startUpstream));
+	for (const Address of upstreams) {
+		for (const Name of ["web", "shop"]) {
+			await agent.client.agent.registerService({ ID: `${Name}-${Address}`, Name, Address, Port: 9001, Tags: ["blue"] });
+		}
+		await agent.client.kv.put(`services/web/${Address}`, `${Address}:9001`);
+	}
+	await eventually("the catalog", async () => (await agent.client.health.service("shop")).value.length === 2);
+});
+afterAll(async () => {
+	for (const server of servers) server.close().closeAllConnections();
+	await agent.stop();
+});
+
+/** Returns the text of an example as it would run on `host`. */
+async function rendered(example: string, host: string): Promise<string> {
+	const source = `examples/${example}`;
+	if (example.endsWith(".conf")) {
+		const text = readFileSync(source, "utf8")
+			.replace("127.0.0.1:8600", `${agentHost}:8600`)
+			.replace("127.0.0.1:8080", `${host}:8080`);
+		return `pid ${path("pid")}; error_log stderr; events { }\nhttp {\naccess_log off;\n${text}}`;
+	}
+	const block = `haproxy { socket = "${path("socket")}" config = "${path("out")}" backend "api_backend" { service = "api" } }`;
+	file("c.hcl", example.startsWith("demo/") ? block : "");
+	const words = [
+		"-once",
+		"-consul-addr",
+		agent.address,
+		"-config",
+		path("c.hcl"),
+		"-template",
+		`${source}:${path("out")}`,
+	];
+	const env = { HOST: host, HAPROXY_BIND: `${host}:8080`, NGINX_LISTEN: `${host}:8080`, NGINX_PID: path("pid") };
+	await succeed(process.execPath, ["dist/disco-template.js", ...words], { env });
+	return (content("out") ?? "")
+		.replace("bind :8080", `bind ${host}:8080`)
+		.replace("/run/disco/haproxy.sock", path("socket"));
+}
+
+/**
+ * Starts the load balancer of an example. Its time-outs for answers are shortened, so that the test can outlast them. nginx keeps using
+ * servers that have failed, so that it always has a second one for a repetition.
+ */
+async function startBalancer(example: string, host: string): Promise<void> {
+	const text = await rendered(example, host);
+	const isNginx = example.startsWith("nginx");
+	const folders = ["client_body", "proxy", "fastcgi", "uwsgi", "scgi"].map(
+		(name) => `${name}_temp_path ${path(name)};`,
+	);
+	file(
+		"running",
+		isNginx
+			? text
+					.replace("\nhttp {", `\nhttp { proxy_read_timeout 1s; ${folders.join(" ")}`)
+					.replace(/(server [\d.:]+);/g, "$1 max_fails=0;")
+			: text.replace(/timeout (client|server) \d+s/g, "timeout $1 1s"),
+	);
+	const balancer = isNginx
+		? background("nginx", ["-g", "daemon off;", "-c", path("running")])
+		: background("haproxy", ["-db", "-f", path("running")]);
+	onTestFinished(() => balancer.stop());
+	await eventually("the load balancer", async () => {
+		if (balancer.child.exitCode !== null) throw new Error(balancer.output());
+		return (await ask(host, "GET", "/")).status === 200;
+	});
+}
+
+async function ask(host: string, method: string, target: string, headers: IncomingHttpHeaders = {}) {
+	const body = method === "GET" ? "" : "amount=5";
+	const all = { host: "web.localhost", "content-length": String(body.length), ...headers };
+	const outgoing = request({ host, port: 8080, method, path: target, headers: all, agent: false }).end(body);
+	const [response] = (await once(outgoing, "response")) as [IncomingMessage];
+	return { status: response.statusCode, text: (await response.toArray()).join("") };
+}
+
+async function openWebSocket(host: string): Promise<Socket> {
+	const headers = {
+		host: "web.localhost",
+		connection: "Upgrade",
+		upgrade: "websocket",
+		"sec-websocket-version": "13",
+		"sec-websocket-key": handshake.key,
+	};
+	const outgoing = request({ host, port: 8080, headers, agent: false }).end();
+	outgoing.on("response", ({ statusCode }) => outgoing.emit("error", new Error(`status ${statusCode} instead of 101`)));
+	const [, socket] = (await once(outgoing, "upgrade")) as [IncomingMessage, Socket];
+	onTestFinished(() => void socket.destroy());
+	return socket;
+}
+
+const haproxyNames = ["web.localhost", "WEB.localhost:8080", "web.localhost.", "web.haproxy.service.consul"];
+
+test.each([
+	{ example: "haproxy/haproxy.ctmpl", names: haproxyNames },
+	{ example: "demo/haproxy/haproxy.ctmpl", names: haproxyNames },
+	{ example: "blue-green/haproxy.ctmpl" },
+	{ example: "etcd/haproxy.ctmpl" },
+	{ example: "nginx/nginx.ctmpl", names: ["web.localhost", "WEB.localhost:8080", "web.service.consul"] },
+	{ example: "nginx-zone/variable.conf" },
+])("$example", async ({ example, names }) => {
+	const host = newHost();
+	await startBalancer(example, host);
+
+	const forged = { "x-forwarded-for": "203.0.113.9", "x-forwarded-proto": "https" };
+	expect(JSON.parse((await ask(host, "GET", "/", forged)).text)).toMatchObject({
+		"x-forwarded-for": expect.stringMatching(/^127\.[\d.]+$/),
+		"x-forwarded-proto": "http",
+	});
+
+	for (const name of names ?? []) expect((await ask(host, "GET", "/", { host: name })).status, name).toBe(200);
+	for (const name of names === undefined ? [] : ["web.example.com", "web.localhost.example.com", "consul.localhost"]) {
+		expect((await ask(host, "GET", "/", { host: name })).status, name).toBe(404);
+	}
+
+	const socket = await openWebSocket(host);
+	received.length = 0;
+	// This request ends at the time-out, which the quiet WebSocket must survive.
+	expect((await ask(host, "POST", "/hang")).status).toBe(504);
+	expect(received).toEqual(["POST /hang amount=5"]);
+	socket.write("still here");
+	const [echo] = await Promise.race([once(socket, "data"), once(socket, "end")]);
+	expect(String(echo)).toBe("still here");
+
+	for (const method of ["POST", "PUT", "DELETE", "PATCH", "GET"]) {
+		received.length = 0;
+		expect((await ask(host, method, "/abort")).status).toBe(502);
+		if (method === "GET") expect(received.length).toBeGreaterThan(1);
+		else expect(received).toEqual([`${method} /abort amount=5`]);
+	}
+});
