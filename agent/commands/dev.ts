@@ -9,7 +9,7 @@ export const dev = simpleCommand({
 	flags: devFlags,
 	async run({ values, rest }, io) {
 		requireArguments(rest, 0, 0, "options only");
-		const exitCode = await runDev(parseDevOptions(values), io);
+		const exitCode = await runDev(parseDevOptions(values, io.env["PATH"]), io);
 		// Connections that browsers keep open would delay the end of the process.
 		process.exit(exitCode);
 	},

@@ -2,6 +2,9 @@
 // PUT /break makes it unhealthy, PUT /mend healthy, so that you can watch it leave and return.
 import { createServer } from "node:http";
 
+// Without a listener, SIGUSR1 would open Node's debugger.
+process.on("SIGUSR1", () => {});
+
 const id = process.env.INSTANCE ?? "api";
 const host = process.env.HOST ?? "127.0.0.1";
 let healthy = true;

@@ -5,10 +5,11 @@ import { get } from "node:http";
 import { createServer } from "node:net";
 import { join } from "node:path";
 import { afterEach, describe, expect, it } from "vitest";
+import { newHost } from "../support/addresses.ts";
 import { eventually } from "../support/programs.ts";
 import { start, type TestProgram, temporaryFolder } from "./support.ts";
 
-const host = "127.13.0.31";
+const host = newHost();
 
 interface DevStatus {
 	readonly Instances: readonly { readonly ID: string; readonly PID: number; readonly Port: number }[];
@@ -150,6 +151,16 @@ describe("disco dev", () => {
 		await program.ended;
 		await expectNothingLeft(folder);
 		await eventually("the folders are removed, too", () => readdirSync(folder).length === 0);
+	});
+
+	it("finds HAProxy outside of the PATH, and its URL answers when it is printed", async () => {
+		const program = start(["dev", `-bind=${host}`], { cwd: temporaryFolder(), inside: ["env", "PATH=/nonexistent"] });
+		running.add(program);
+		const url = await eventually("the URL", () => /HAProxy +(http:\S+)/.exec(program.output())?.[1]);
+		expect(await (await fetch(url)).text()).toMatch(/^Hello from api-/);
+		expect(await ask("api.example.com")).toContain("No service for host");
+		program.child.kill("SIGTERM");
+		expect(await program.ended).toBe(0);
 	});
 
 	it("shows the file when HAProxy is not installed", async () => {

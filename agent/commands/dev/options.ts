@@ -1,6 +1,6 @@
 import { existsSync } from "node:fs";
 import { isIP } from "node:net";
-import { dirname, join, resolve } from "node:path";
+import { delimiter, dirname, join, resolve } from "node:path";
 import { fileURLToPath } from "node:url";
 import { DiscoError } from "../../../lib/errors.ts";
 import type { FlagSpecs, parseFlags } from "../../../lib/flags.ts";
@@ -20,7 +20,11 @@ export const devFlags = {
 		usage: "Folder for the rendered file, removed at the end (default: .disco)",
 		placeholder: "path",
 	},
-	haproxy: { kind: "string", usage: "Path of HAProxy (default: haproxy)", placeholder: "program" },
+	haproxy: {
+		kind: "string",
+		usage: "Path of HAProxy (default: haproxy on the PATH, or in /usr/local/sbin or /usr/sbin)",
+		placeholder: "program",
+	},
 } as const satisfies FlagSpecs;
 
 /** The options of `disco dev`. */
@@ -39,8 +43,11 @@ export interface DevOptions {
 	readonly serviceProgram: string;
 }
 
-/** Parses the options. Errors: `FLAG_VALUE_INVALID`, and `FILE_MISSING`, which names the missing file and how to get it. */
-export function parseDevOptions(values: ReturnType<typeof parseFlags<typeof devFlags>>["values"]): DevOptions {
+/** Parses the options; `path` is the variable PATH. Errors: `FLAG_VALUE_INVALID`, and `FILE_MISSING`, which names the missing file and how to get it. */
+export function parseDevOptions(
+	values: ReturnType<typeof parseFlags<typeof devFlags>>["values"],
+	path = "",
+): DevOptions {
 	const address = values.bind ?? "127.0.0.1";
 	if (isIP(address) === 0)
 		throw new DiscoError("FLAG_VALUE_INVALID", `option -bind: "${address}" is not an IP address`);
@@ -58,10 +65,17 @@ export function parseDevOptions(values: ReturnType<typeof parseFlags<typeof devF
 			"give -template",
 		),
 		folder: resolve(values.folder ?? ".disco"),
-		haproxy: values.haproxy ?? "haproxy",
+		haproxy: values.haproxy ?? findHaproxy(path),
 		templateProgram: present("program", join(dist, "disco-template.js"), "run npm run build"),
 		serviceProgram: present("sample service", join(examples, "dev", "api.mjs"), "it comes with disco's package"),
 	};
+}
+
+/** Returns the program to run. Distributions install HAProxy in folders that only root has on the PATH. */
+function findHaproxy(path: string): string {
+	const has = (folder: string) => existsSync(join(folder, "haproxy"));
+	const folder = path.split(delimiter).some(has) ? undefined : ["/usr/local/sbin", "/usr/sbin", "/sbin"].find(has);
+	return folder === undefined ? "haproxy" : join(folder, "haproxy");
 }
 
 function port(flag: string, value: number): number {

@@ -7,6 +7,7 @@ import { nodeClock } from "../../../lib/node/index.ts";
 import { loadAgentConfig } from "../../config/index.ts";
 import { startAgent } from "../../runtime/index.ts";
 import type { CommandIo } from "../command.ts";
+import { answersSoon } from "./answers.ts";
 import { startChild } from "./child.ts";
 import { takeFolder } from "./folder.ts";
 import { startGuard } from "./guard.ts";
@@ -24,9 +25,10 @@ type Closer = () => Promise<void> | void;
  */
 export async function runDev(options: DevOptions, io: CommandIo): Promise<number> {
 	const opened: Closer[] = [];
-	const ended = untilSignal(io.env);
+	const stop = new AbortController();
+	const ended = untilSignal(io.env).then(() => stop.abort());
 	try {
-		const started = start(options, io, opened);
+		const started = start(options, io, opened, stop.signal);
 		await Promise.race([started, ended]);
 		await ended;
 		io.stdout("\nStopping all programs ...\n");
@@ -40,7 +42,7 @@ export async function runDev(options: DevOptions, io: CommandIo): Promise<number
 	}
 }
 
-async function start(options: DevOptions, io: CommandIo, opened: Closer[]): Promise<void> {
+async function start(options: DevOptions, io: CommandIo, opened: Closer[], stopped: AbortSignal): Promise<void> {
 	const startedAtMs = nodeClock.monotonicMs();
 	const journal = createJournal(io);
 	const folder = takeFolder(options.folder);
@@ -71,6 +73,7 @@ async function start(options: DevOptions, io: CommandIo, opened: Closer[]): Prom
 	await proxy.start();
 	opened.push(() => proxy?.stop());
 
+	const proxyAddress = `${hostInUrl(options.address)}:${options.proxyPort}`;
 	const template = startChild({
 		command: process.execPath,
 		args: [
@@ -80,7 +83,7 @@ async function start(options: DevOptions, io: CommandIo, opened: Closer[]): Prom
 			"-template",
 			`${options.template}:${options.folder}/haproxy.cfg`,
 		],
-		env: { HAPROXY_BIND: `${hostInUrl(options.address)}:${options.proxyPort}` },
+		env: { HAPROXY_BIND: proxyAddress, HAPROXY_DEFAULT_SERVICE: "api" },
 		guard,
 		onLine: (line) => {
 			if (/\[(?:WARN|ERR)/.test(line) || line.startsWith("Error")) journal.tell("note", `disco-template: ${line}`);
@@ -95,6 +98,10 @@ async function start(options: DevOptions, io: CommandIo, opened: Closer[]): Prom
 	void template.ended.then((how) => {
 		if (!ending) journal.tell("note", `disco-template ended (${how}); the file is no longer rendered`);
 	});
+	if (proxy.installed && !(await answersSoon(options, stopped))) {
+		if (stopped.aborted) return;
+		journal.tell("note", `HAProxy does not serve http://${proxyAddress}/ yet; the web UI shows its file and its state`);
+	}
 	io.stdout(welcome(options, proxy, instances, journal, nodeClock.monotonicMs() - startedAtMs));
 }
 
@@ -155,7 +162,7 @@ function welcome(options: DevOptions, proxy: DevProxy, instances: Instances, jou
 		["File", `${options.folder}/haproxy.cfg`],
 	];
 	const tries = [
-		...(proxy.installed ? [`curl -H 'Host: api.localhost' http://${host}:${options.proxyPort}/`] : []),
+		...(proxy.installed ? [`curl http://${host}:${options.proxyPort}/`] : []),
 		`curl http://${host}:${options.httpPort}/v1/health/service/api?passing`,
 		`${dig} api.service.consul SRV`,
 		...(proxy.installed ? [`${dig} api.haproxy.service.consul`] : []),

@@ -1,0 +1,27 @@
+import { get } from "node:http";
+import { pause } from "../../../lib/env/index.ts";
+import { nodeClock } from "../../../lib/node/index.ts";
+import type { DevOptions } from "./options.ts";
+
+/** How long the start waits for HAProxy. A template from `-template` may never serve this address. */
+const waitMsMax = 10_000;
+const pauseMs = 50;
+
+/** Waits until HAProxy serves the sample service, so that its URL works when it is printed. Returns whether it does. */
+export async function answersSoon({ address, proxyPort }: DevOptions, stopped: AbortSignal): Promise<boolean> {
+	const endMs = nodeClock.monotonicMs() + waitMsMax;
+	while (!stopped.aborted && nodeClock.monotonicMs() < endMs) {
+		if (await answers(address, proxyPort)) return true;
+		await pause(pauseMs, nodeClock, stopped);
+	}
+	return false;
+}
+
+function answers(host: string, port: number): Promise<boolean> {
+	return new Promise((resolve) => {
+		get({ host, port, agent: false, signal: AbortSignal.timeout(1_000) }, (response) => {
+			response.resume();
+			resolve(response.statusCode === 200);
+		}).on("error", () => resolve(false));
+	});
+}
