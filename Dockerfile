@@ -1,16 +1,25 @@
-# Images of the four programs. `npm run image` builds dist/ and then these; nothing is installed inside, so the tested bundles are
-# the shipped ones. The base images are ordinary public tags and can be replaced with --build-arg.
+# Images of the four programs. `docker build -t disco-all .` builds the last one, and `--target NAME` another one. Only Docker is needed.
+# The base images are ordinary public tags and can be replaced with --build-arg.
 ARG NODE_IMAGE=node:22-bookworm-slim
 ARG HAPROXY_IMAGE=haproxy:2.6-bookworm
 
 FROM ${NODE_IMAGE} AS node
 
+# Bundles the programs and the web UI. The other images get only the result.
+FROM node AS build
+WORKDIR /src
+COPY package.json package-lock.json .npmrc ./
+# The tools for tests and linting are most of the download, and the build does not use them.
+RUN npm pkg delete $(printf 'devDependencies.%s ' @arethetypeswrong/cli @biomejs/biome @vitest/coverage-v8 axe-core dependency-cruiser \
+		knip oxlint oxlint-tsgolint playwright-core publint tsx typescript vitest) \
+	&& npm ci --ignore-scripts
+# .dockerignore lists the sources.
+COPY . .
+RUN node scripts/build.mjs disco disco-registrator disco-template disco-env ui compiled && chmod -R a+rX examples
+
 FROM node AS programs
-COPY dist/disco.* dist/disco-* /opt/disco/
-COPY dist/ui /opt/disco/ui
-# Stores compiled functions for the image's own Node.
-RUN node /opt/disco/disco.compile.js \
-	&& ln -s /opt/disco/disco.js /usr/local/bin/disco \
+COPY --from=build /src/dist /opt/disco
+RUN ln -s /opt/disco/disco.js /usr/local/bin/disco \
 	&& ln -s /opt/disco/disco-registrator.js /usr/local/bin/disco-registrator \
 	&& ln -s /opt/disco/disco-template.js /usr/local/bin/disco-template \
 	&& ln -s /opt/disco/disco-env.js /usr/local/bin/disco-env \
@@ -26,7 +35,7 @@ EXPOSE 8500 8600 8600/udp
 # With access control, `disco info` needs a token; the list of datacenters never does.
 HEALTHCHECK --interval=10s --timeout=5s --start-period=20s CMD disco info || disco catalog datacenters
 ENTRYPOINT ["disco"]
-CMD ["agent", "-server", "-bootstrap", "-data-dir=/data", "-bind=0.0.0.0", "-client=0.0.0.0"]
+CMD ["agent", "-server", "-bootstrap", "-data-dir=/data", "-bind=0.0.0.0", "-client=0.0.0.0", "-ui"]
 
 # Takes the arguments of gliderlabs/registrator, so its published `docker run` lines work with the image name replaced.
 # It runs as root because Docker's socket belongs to root.
@@ -38,9 +47,11 @@ CMD []
 FROM ${HAPROXY_IMAGE} AS haproxy
 USER root
 COPY --from=node /usr/local/bin/node /usr/local/bin/node
-COPY dist/disco-template* dist/disco.* /opt/disco/
-COPY examples/demo/haproxy/haproxy.ctmpl examples/demo/haproxy/template.hcl examples/demo/haproxy/reload.mjs /etc/disco/
-RUN node /opt/disco/disco.compile.js && mkdir -p /run/disco && chown haproxy:haproxy /run/disco
+COPY --from=build /src/dist /opt/disco
+COPY --from=build /src/examples/demo/haproxy /etc/disco
+RUN mkdir -p /run/disco && chown haproxy:haproxy /run/disco
+# The registrator reports services in networks to which no container with this label is connected.
+LABEL disco.balancer=true
 USER haproxy
 STOPSIGNAL SIGTERM
 ENV NODE_ENV=production
@@ -50,13 +61,13 @@ CMD ["-config", "/etc/disco/template.hcl"]
 
 # The sample service of the demo.
 FROM node AS demo-api
-COPY examples/demo/api/server.mjs /opt/demo/server.mjs
+COPY --chown=node examples/demo/api/server.mjs /opt/demo/server.mjs
 USER node
 EXPOSE 5000
 CMD ["node", "/opt/demo/server.mjs"]
 
 FROM node AS demo
-COPY examples/demo/walkthrough.mjs /opt/demo/walkthrough.mjs
+COPY --chown=node examples/demo/walkthrough.mjs /opt/demo/walkthrough.mjs
 USER node
 CMD ["node", "/opt/demo/walkthrough.mjs"]
 
@@ -64,14 +75,14 @@ CMD ["node", "/opt/demo/walkthrough.mjs"]
 FROM ${HAPROXY_IMAGE} AS all
 USER root
 COPY --from=node /usr/local/bin/node /usr/local/bin/node
-COPY dist/disco.* dist/disco-registrator* dist/disco-template* /opt/disco/
-COPY examples/demo/haproxy/haproxy.ctmpl examples/demo/haproxy/template.hcl examples/demo/haproxy/reload.mjs /etc/disco/
-COPY dist/ui /opt/disco/ui
+COPY --from=build /src/dist /opt/disco
+COPY --from=build /src/examples/demo/haproxy /etc/disco
 COPY examples/all-in-one/start.mjs /opt/disco/start.mjs
-RUN node /opt/disco/disco.compile.js \
-	&& ln -s /opt/disco/disco.js /usr/local/bin/disco \
+RUN ln -s /opt/disco/disco.js /usr/local/bin/disco \
 	&& echo 'disco:x:1000:1000::/data:/bin/sh' >>/etc/passwd && echo 'disco:x:1000:' >>/etc/group \
 	&& mkdir -p /run/disco /data && chown haproxy:haproxy /run/disco && chown 1000:1000 /data
+# This container must never become a service, because HAProxy would then serve the agent's API on its public port.
+LABEL SERVICE_IGNORE=true disco.balancer=true
 ENV NODE_ENV=production HAPROXY_PORT=80
 STOPSIGNAL SIGTERM
 VOLUME /data

@@ -1,12 +1,15 @@
-# The whole product behind a real HAProxy:   npm ci && npm run image && docker compose up demo
+# The whole product behind a real HAProxy:   docker compose up demo
 #
 # Everything runs on Docker's default bridge, so that a container started by hand (`docker run -e SERVICE_5000_NAME=api IMAGE`) is
 # reached too; `links` give the names there. Ports are published on loopback only.
+#
+# The images are built here and never pulled, because anybody could publish images with these names. Add `--build` after a change.
 name: disco
 
 x-defaults: &defaults
   network_mode: bridge
   restart: unless-stopped
+  pull_policy: never
 
 services:
   disco:
@@ -30,7 +33,8 @@ services:
     <<: *defaults
     image: ${DISCO_REGISTRATOR_IMAGE:-disco-registrator}
     build: { context: ., target: registrator }
-    command: ["-internal", "-cleanup", "consul://disco:8500"]
+    # HAProxy serves every registered service, so only containers with a SERVICE_NAME are registered (-explicit).
+    command: ["-internal", "-explicit", "-cleanup", "consul://disco:8500"]
     # Service ids begin with it: a new registrator container must know what the last one registered.
     hostname: registrator
     links: [disco]
@@ -62,6 +66,7 @@ services:
 
   demo:
     network_mode: bridge
+    pull_policy: never
     image: ${DISCO_DEMO_IMAGE:-disco-demo}
     build: { context: ., target: demo }
     environment:

@@ -1,12 +1,13 @@
 #!/usr/bin/env bash
 # Creates the public base images of the Dockerfile from files of this machine, for an engine that cannot reach a registry:
 #
-#   node:22-bookworm-slim   this machine's Node (whatever its version is), busybox
+#   node:22-bookworm-slim   this machine's Node (whatever its version is) and npm, the packages of package-lock.json in npm's cache, busybox
 #   haproxy:2.6-bookworm    Debian's HAProxy, busybox, and the libraries that Node needs (as in the real image)
 #   busybox:static
 #
 # Uses DOCKER_HOST, and does not change images that exist. Needs busybox-static and haproxy from apt.
 set -euo pipefail
+cd "$(dirname "$0")/.."
 
 work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT
@@ -61,6 +62,14 @@ if missing node:22-bookworm-slim; then
 	libraries "$root" "$node_program"
 	mkdir -p "$root/home/node"
 	chown 1000:1000 "$root/home/node"
+	npm_folder=$(dirname "$(dirname "$(readlink -f "$(command -v npm)")")")
+	mkdir -p "$root/usr/local/lib/node_modules"
+	cp -aL "$npm_folder" "$root/usr/local/lib/node_modules/npm"
+	ln -s ../lib/node_modules/npm/bin/npm-cli.js "$root/usr/local/bin/npm"
+	node scripts/docker-npm-cache.mjs "$npm_folder" "$root/root/.npm"
+	# npm chooses between the packages for glibc and for musl by this file.
+	if [ -f /usr/bin/ldd ]; then cp -L /usr/bin/ldd "$root/usr/bin/"; fi
+	printf 'offline=true\nupdate-notifier=false\nregistry=%s\n' "$(npm config get registry)" >"$root/root/.npmrc"
 	import "$root" node:22-bookworm-slim -c 'CMD ["node"]'
 	echo "node:22-bookworm-slim holds node $(node -v)"
 fi

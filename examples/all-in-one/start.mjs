@@ -7,6 +7,9 @@ import { readFileSync } from "node:fs";
 import { connect } from "node:net";
 import { setTimeout } from "node:timers/promises";
 
+// Without a listener, SIGUSR1 would open Node's debugger.
+process.on("SIGUSR1", () => {});
+
 const idOf = (user) => {
 	const line = readFileSync("/etc/passwd", "utf8")
 		.split("\n")
@@ -16,6 +19,9 @@ const idOf = (user) => {
 	return { uid, gid };
 };
 const agentAddress = "127.0.0.1:8500";
+const options = process.argv.slice(2);
+// The agent refuses its own web UI together with another one.
+const ui = options.some((option) => /ui[-_]dir/.test(option)) ? [] : ["-ui"];
 const programs = {
 	agent: {
 		args: [
@@ -27,13 +33,21 @@ const programs = {
 				"-data-dir=/data",
 				`-node=${process.env.DISCO_NODE ?? "docker"}`,
 			],
-			...["-bind=0.0.0.0", "-client=0.0.0.0", ...process.argv.slice(2)],
+			...["-bind=0.0.0.0", "-client=0.0.0.0", ...ui, ...options],
 		],
 		user: idOf("disco"),
 	},
 	// The owner's name is fixed: a new container of this image takes over what the last one registered.
+	// HAProxy serves every registered service on the public port, so only containers with a SERVICE_NAME are registered (-explicit).
 	registrator: {
-		args: ["disco-registrator.js", "-internal", "-cleanup", "-owner=all-in-one", `consul://${agentAddress}`],
+		args: [
+			"disco-registrator.js",
+			"-internal",
+			"-explicit",
+			"-cleanup",
+			"-owner=all-in-one",
+			`consul://${agentAddress}`,
+		],
 	},
 	template: { args: ["disco-template.js", "-config", "/etc/disco/template.hcl"], user: idOf("haproxy") },
 };

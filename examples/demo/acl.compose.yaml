@@ -13,6 +13,7 @@ services:
       - -data-dir=/data
       - -bind=0.0.0.0
       - -client=0.0.0.0
+      - -ui
       - -hcl=acl { enabled = true, default_policy = "deny", enable_token_persistence = true }
     healthcheck:
       # `disco members` needs a token.
@@ -20,6 +21,7 @@ services:
 
   tokens:
     image: ${DISCO_IMAGE:-disco}
+    pull_policy: never
     network_mode: bridge
     links: [disco]
     user: "0:0"

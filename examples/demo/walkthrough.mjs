@@ -5,6 +5,9 @@ import { lookup, Resolver } from "node:dns/promises";
 import { readFileSync } from "node:fs";
 import { request } from "node:http";
 
+// Without a listener, SIGUSR1 would open Node's debugger.
+process.on("SIGUSR1", () => {});
+
 const agentAddress = process.env.CONSUL_HTTP_ADDR ?? "127.0.0.1:8500";
 const proxyAddress = process.env.HAPROXY_ADDR ?? "127.0.0.1:8080";
 const [agentHost, agentPort] = agentAddress.split(":");

@@ -3,6 +3,7 @@
 services:
   app:
     image: ${IMAGE:-app}
+    pull_policy: never
     network_mode: host
     expose: ["5050"]
     environment:

@@ -9,6 +9,7 @@ name: pods
 services:
   pod:
     image: ${DISCO_API_IMAGE:-disco-demo-api}
+    pull_policy: never
     network_mode: bridge
     restart: always
     deploy: { replicas: 2 }

@@ -10,6 +10,7 @@ name: shop
 services:
   api:
     image: ${IMAGE:-disco-demo}
+    pull_policy: never
     # AirPlay uses port 5000 on macOS: write "5080:5000" there.
     ports: ["5000:5000", "9090:9090"]
     networks: { front: {}, back: {} }

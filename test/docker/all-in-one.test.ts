@@ -27,7 +27,8 @@ describe("disco-all", () => {
 		).trim();
 	});
 	afterAll(async () => {
-		await outcome("docker", ["rm", "-f", "all-in-one", "all-api", "all-web"]);
+		await outcome("docker", ["rm", "-f", "all-in-one", "all-api", "all-web", "all-shop"]);
+		await outcome("docker", ["network", "rm", "all_default"]);
 		await outcome("docker", ["volume", "rm", "all-in-one"]);
 	});
 
@@ -39,6 +40,31 @@ describe("disco-all", () => {
 		);
 		await succeed("docker", ["run", "-d", "--name", "all-web", "-e", "SERVICE_5000_NAME=web", "disco-demo-api"]);
 		await eventually("web.localhost answers", async () => (await instance("web.localhost")) !== "", 120_000);
+	});
+
+	it("names the network of a container that HAProxy cannot reach, and the command that connects it", async () => {
+		await succeed("docker", ["network", "create", "all_default"]);
+		const shop = ["--name", "all-shop", "--network", "all_default", "-e", "SERVICE_5000_NAME=shop", "disco-demo-api"];
+		await succeed("docker", ["run", "-d", ...shop]);
+		const command = "docker network connect all_default all-in-one";
+		const status = () => outcome("docker", ["exec", "all-in-one", "disco", "status"]);
+		await eventually("disco status has the command", async () => (await status()).stdout.includes(command));
+		expect((await outcome("docker", ["logs", "all-in-one"])).stderr).toContain(command);
+
+		await succeed("sh", ["-c", command]);
+		await eventually("shop.localhost answers", async () => (await instance("shop.localhost")) !== "");
+		await eventually("the finding is gone", async () => {
+			const { stdout } = await status();
+			return stdout.includes("Services") && !stdout.includes("network connect");
+		});
+	});
+
+	it("does not open Node's debugger on SIGUSR1", async () => {
+		await succeed("docker", ["kill", "--signal", "USR1", "all-in-one", "all-api"]);
+		expect(await instance("api.localhost")).not.toBe("");
+		for (const container of ["all-in-one", "all-api"]) {
+			expect(await succeed("docker", ["exec", container, "netstat", "-ltn"])).not.toContain(":9229");
+		}
 	});
 
 	it("is healthy, and only the registrator runs as root", async () => {

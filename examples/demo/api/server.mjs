@@ -6,6 +6,9 @@
 import { createServer } from "node:http";
 import { hostname } from "node:os";
 
+// Without a listener, SIGUSR1 would open Node's debugger.
+process.on("SIGUSR1", () => {});
+
 const port = Number(process.env.PORT ?? 5000);
 const drainQuietMs = Number(process.env.DRAIN_QUIET_MS ?? 1500);
 const drainMaxMs = Number(process.env.DRAIN_MAX_MS ?? 8000);

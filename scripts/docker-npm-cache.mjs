@@ -1,0 +1,58 @@
+// Copies the packages of package-lock.json from this machine's npm cache into another cache: `docker-npm-cache.mjs NPM_FOLDER CACHE`.
+// docker-images.sh puts it into the base image, so that `npm ci` in the Dockerfile needs no registry.
+import { execFileSync } from "node:child_process";
+import { copyFileSync, mkdtempSync, readFileSync, rmSync } from "node:fs";
+import { createRequire } from "node:module";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+
+const [npmFolder, target] = process.argv.slice(2);
+// This is the library with which npm itself reads and writes its cache.
+const cacache = createRequire(join(npmFolder, "package.json"))("cacache");
+const npm = (args, cwd) => execFileSync("npm", args, { cwd, encoding: "utf8" }).trim();
+const source = join(npm(["config", "get", "cache"]), "_cacache");
+const registry = npm(["config", "get", "registry"]).replace(/\/?$/, "/");
+
+const locked = Object.entries(JSON.parse(readFileSync("package-lock.json", "utf8")).packages)
+	.filter(([path]) => path !== "")
+	.map(([path, entry]) => ({ name: path.split("node_modules/").at(-1), ...entry }));
+const listKey = (name) => `make-fetch-happen:request-cache:${registry}${name.replace("/", "%2f")}`;
+
+let entries = await cacache.ls(source);
+if (!hasAll(entries)) {
+	download();
+	entries = await cacache.ls(source);
+}
+const archives = new Set(locked.map(({ integrity }) => integrity));
+const lists = new Map(locked.map(({ name }) => [listKey(name), name]));
+for (const { key, integrity, path, metadata } of Object.values(entries)) {
+	if (!archives.has(integrity) && !lists.has(key)) continue;
+	const content = lists.has(key) ? lockedVersions(lists.get(key), path) : readFileSync(path);
+	await cacache.put(join(target, "_cacache"), key, content, { metadata });
+}
+
+/** Returns whether the cache has every package that is not optional. Optional ones may be for other platforms. */
+function hasAll(found) {
+	const present = new Set(Object.values(found).map(({ integrity }) => integrity));
+	return locked.every(
+		({ name, integrity, optional }) => optional || (listKey(name) in found && present.has(integrity)),
+	);
+}
+
+/** Fills this machine's cache by installing the packages into a temporary folder. */
+function download() {
+	const folder = mkdtempSync(join(tmpdir(), "disco-npm-"));
+	try {
+		for (const file of ["package.json", "package-lock.json", ".npmrc"]) copyFileSync(file, join(folder, file));
+		npm(["ci", "--ignore-scripts"], folder);
+	} finally {
+		rmSync(folder, { recursive: true, force: true });
+	}
+}
+
+/** Returns a package's list of versions with only the locked ones, because the complete lists are larger than the packages. */
+function lockedVersions(name, path) {
+	const { versions } = JSON.parse(readFileSync(path, "utf8"));
+	const kept = locked.filter((each) => each.name === name).map(({ version }) => [version, versions[version]]);
+	return JSON.stringify({ name, "dist-tags": {}, versions: Object.fromEntries(kept) });
+}
