@@ -14,10 +14,6 @@ const variables = { WHERE: "home", EMPTY: "", NUMBER: "07", TRICKY: "a: #b", COM
 const work = mkdtempSync(join(tmpdir(), "disco-compose-"));
 afterAll(() => rmSync(work, { recursive: true }));
 
-const version = await outcome("docker-compose", ["version"]).catch(() => undefined);
-const available = /^Docker Compose version/.test(version?.stdout ?? "") || Boolean(process.env["CI"]);
-const skipped = it.skipIf(!available);
-
 async function read(paths: readonly string[], environment: Readonly<Record<string, string>>) {
 	const source = parseSource(`compose=${paths.join(":")}`);
 	if (source.kind === "docker") throw new Error("not a file");
@@ -60,7 +56,7 @@ describe("Compose files as Docker Compose reads them", () => {
 		["tags-base.yaml", "parts/tags.yaml"],
 		["ports.yaml", "merge-keys.yaml", "variables.yaml"],
 	];
-	skipped.each(sets.map((names) => ({ names, title: names.join(" and ") })))("$title", async ({ names }) => {
+	it.each(sets.map((names) => ({ names, title: names.join(" and ") })))("$title", async ({ names }) => {
 		const paths = names.map((name) => join(folder, name));
 		const result = await canonical(paths);
 		if ("refusal" in result) throw new Error(result.refusal);
@@ -74,7 +70,7 @@ describe("Compose files that Docker Compose refuses", () => {
 	const files = readdirSync(join(folder, "refused")).map((name) => join(folder, "refused", name));
 	const [whole, single] = [true, false].map((all) => files.filter((path) => path.includes("whole-") === all));
 
-	skipped.each(files)("%s: Docker Compose refuses it, too", async (path) => {
+	it.each(files)("%s: Docker Compose refuses it, too", async (path) => {
 		expect(await canonical([path])).toHaveProperty("refusal");
 	});
 

@@ -19,7 +19,6 @@ const deaf = ["--expose", "80", "--stop-signal", "SIGQUIT"];
 describe.each(agents)("disco-registrator with $name", (agent) => {
 	let registry: Background;
 	let registrator: Background;
-	const skipped = it.skipIf(!agent.available);
 	const checks = async () =>
 		JSON.parse(await curl(`http://${agent.address}:8500/v1/agent/checks`)) as Readonly<Record<string, Check>>;
 	const maintenance = async () => (await checks())[`_service_maintenance:${id}`];
@@ -27,7 +26,6 @@ describe.each(agents)("disco-registrator with $name", (agent) => {
 		(JSON.parse(await curl(`http://${agent.address}:8500/v1/health/service/rt-api?passing`)) as unknown[]).length;
 
 	beforeAll(async () => {
-		if (!agent.available) return;
 		await removeContainers();
 		registry = await start(agent);
 		registrator = background(process.execPath, [
@@ -39,7 +37,6 @@ describe.each(agents)("disco-registrator with $name", (agent) => {
 		]);
 	});
 	afterEach(async () => {
-		if (!agent.available) return;
 		await removeContainers();
 		await countOf(agent.address, 0);
 	});
@@ -48,45 +45,39 @@ describe.each(agents)("disco-registrator with $name", (agent) => {
 		await registry?.stop("SIGKILL");
 	});
 
-	skipped(
-		"docker stop: the service is in maintenance until the container has ended, and then removed with its check",
-		async () => {
-			await run("rt-one", ...deaf);
-			await countOf(agent.address, 1);
-			await eventually("it passes", async () => (await passing()) === 1);
-			const before = Date.now();
-			const stopped = outcome("docker", ["stop", "-t", "4", "rt-one"]);
-			const check = await eventually("maintenance", maintenance, 3_000);
-			expect(check).toMatchObject({ Status: "critical" });
-			const until = /^draining until (\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d\.\d{3}Z)$/.exec(check.Notes)?.[1] ?? "";
-			expect(Date.parse(until)).toBeGreaterThanOrEqual(before + 20_000);
-			await eventually("readers see it leave", async () => (await passing()) === 0);
-			expect((await countOf(agent.address, 1))[0]?.ID).toBe(id);
-			await stopped;
-			await countOf(agent.address, 0);
-			expect(await maintenance()).toBeUndefined();
-		},
-	);
+	it("docker stop: the service is in maintenance until the container has ended, and then removed with its check", async () => {
+		await run("rt-one", ...deaf);
+		await countOf(agent.address, 1);
+		await eventually("it passes", async () => (await passing()) === 1);
+		const before = Date.now();
+		const stopped = outcome("docker", ["stop", "-t", "4", "rt-one"]);
+		const check = await eventually("maintenance", maintenance, 3_000);
+		expect(check).toMatchObject({ Status: "critical" });
+		const until = /^draining until (\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d\.\d{3}Z)$/.exec(check.Notes)?.[1] ?? "";
+		expect(Date.parse(until)).toBeGreaterThanOrEqual(before + 20_000);
+		await eventually("readers see it leave", async () => (await passing()) === 0);
+		expect((await countOf(agent.address, 1))[0]?.ID).toBe(id);
+		await stopped;
+		await countOf(agent.address, 0);
+		expect(await maintenance()).toBeUndefined();
+	});
 
-	skipped(
-		"signals that do not stop the container have no effect, and docker kill does not start draining",
-		async () => {
-			const before = registrator.output().length;
-			await run("rt-one", ...deaf);
-			await countOf(agent.address, 1);
-			await succeed("docker", ["kill", "-s", "HUP", "rt-one"]);
-			await succeed("docker", ["kill", "-s", "TERM", "rt-one"]);
-			// When the second container is registered, the registrator has also handled the earlier signals.
-			await run("rt-two", "--expose", "80");
-			await countOf(agent.address, 2);
-			expect(await maintenance()).toBeUndefined();
-			await succeed("docker", ["kill", "rt-one"]);
-			await countOf(agent.address, 1);
-			expect(registrator.output().slice(before)).not.toContain("draining");
-		},
-	);
+	it("signals that do not stop the container have no effect, and docker kill does not start draining", async () => {
+		const before = registrator.output().length;
+		await run("rt-one", ...deaf);
+		await countOf(agent.address, 1);
+		await succeed("docker", ["kill", "-s", "HUP", "rt-one"]);
+		await succeed("docker", ["kill", "-s", "TERM", "rt-one"]);
+		// When the second container is registered, the registrator has also handled the earlier signals.
+		await run("rt-two", "--expose", "80");
+		await countOf(agent.address, 2);
+		expect(await maintenance()).toBeUndefined();
+		await succeed("docker", ["kill", "rt-one"]);
+		await countOf(agent.address, 1);
+		expect(registrator.output().slice(before)).not.toContain("draining");
+	});
 
-	skipped("a restart ends the draining", async () => {
+	it("a restart ends the draining", async () => {
 		await run("rt-one", ...deaf);
 		await countOf(agent.address, 1);
 		await succeed("docker", ["kill", "-s", "QUIT", "rt-one"]);
@@ -96,7 +87,7 @@ describe.each(agents)("disco-registrator with $name", (agent) => {
 		expect(await maintenance()).toBeUndefined();
 	});
 
-	skipped("the service has a check that follows the HEALTHCHECK", async () => {
+	it("the service has a check that follows the HEALTHCHECK", async () => {
 		const healthCheck = ["--health-cmd", "cat /tmp/state", "--health-interval", "500ms", "--health-retries", "1"];
 		await run("rt-one", "--expose", "80", ...healthCheck);
 		await countOf(agent.address, 1);
@@ -114,7 +105,7 @@ describe.each(agents)("disco-registrator with $name", (agent) => {
 		expect(await passing()).toBe(0);
 	});
 
-	skipped("SERVICE_CHECK_DOCKER=off: the service does not have this check", async () => {
+	it("SERVICE_CHECK_DOCKER=off: the service does not have this check", async () => {
 		await run("rt-one", "--expose", "80", "--health-cmd", "false", "-e", "SERVICE_CHECK_DOCKER=off");
 		await countOf(agent.address, 1);
 		expect(await checks()).toEqual({});

@@ -4,14 +4,14 @@ import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import type { Backend } from "../../registrator/backends/backend.ts";
 import { openBackend } from "../../registrator/backends/open.ts";
+import { newHost } from "../support/addresses.ts";
 import { type Background, background, eventually, succeed } from "../support/programs.ts";
-import { agents, plainService } from "./registrator-world.ts";
+import { plainService } from "./registrator-world.ts";
 import { makeTlsFiles } from "./tls-files.ts";
 
 // Tests every way to connect to the real Consul, which requires a token and, over TLS, a certificate.
 
-const skipped = it.skipIf(agents.find(({ name }) => name === "consul")?.available !== true);
-const address = "127.18.0.5";
+const address = newHost();
 const token = "11111111-2222-3333-4444-555555555555";
 const service = { ...plainService, tags: ["b", "a"], meta: { region: "eu" }, check: { TTL: "30s" } };
 
@@ -72,7 +72,7 @@ describe("Consul with ACLs and TLS", () => {
 		await rm(folder, { recursive: true });
 	});
 
-	skipped.each(Object.entries(ways))("%s writes, lists and removes", async (_, way) => {
+	it.each(Object.entries(ways))("%s writes, lists and removes", async (_, way) => {
 		const backend = way();
 		await backend.ping();
 		const entry = backend.entryOf(service);
@@ -92,7 +92,7 @@ describe("Consul with ACLs and TLS", () => {
 		expect(await backend.list()).toEqual([]);
 	});
 
-	skipped("keeps tags that others have changed if the service allows it", async () => {
+	it("keeps tags that others have changed if the service allows it", async () => {
 		const backend = open(`consul://${address}:8500`);
 		const yielding = { ...service, tagOverride: true as const };
 		await backend.register({ ...yielding, tags: ["theirs"] });
@@ -101,7 +101,7 @@ describe("Consul with ACLs and TLS", () => {
 		await backend.deregister(backend.entryOf(service));
 	});
 
-	skipped("a wrong token is a permanent error, whose message does not contain the token", async () => {
+	it("a wrong token is a permanent error, whose message does not contain the token", async () => {
 		const wrong = "99999999-2222-3333-4444-555555555555";
 		for (const uri of [`consul://${address}:8500`, `consulkv://${address}:8500/a`]) {
 			const failure = await open(uri, { CONSUL_HTTP_TOKEN: wrong })
@@ -112,7 +112,7 @@ describe("Consul with ACLs and TLS", () => {
 		}
 	});
 
-	skipped("over TLS, clients without a certificate and servers of another authority are refused", async () => {
+	it("over TLS, clients without a certificate and servers of another authority are refused", async () => {
 		const { CONSUL_CACERT: CA } = certificates();
 		await expect(open(`consul-tls://${address}:8501`, { CONSUL_CACERT: CA }).list()).rejects.toMatchObject({
 			name: "DiscoError",

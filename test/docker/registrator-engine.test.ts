@@ -2,6 +2,7 @@ import { readFileSync } from "node:fs";
 import { hostname } from "node:os";
 import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
+import { newHost } from "../support/addresses.ts";
 import { type Background, background, eventually } from "../support/programs.ts";
 import { agents, countOf, removeContainers, run, start } from "./registrator-world.ts";
 
@@ -9,14 +10,12 @@ import { agents, countOf, removeContainers, run, start } from "./registrator-wor
 
 const disco = agents.find(({ name }) => name === "disco");
 if (disco === undefined) throw new Error("disco is one of the agents");
-const skipped = it.skipIf(!disco.available || process.env["DISCO_ENGINE"] === undefined);
-const status = "127.18.0.9:9099";
+const status = `${newHost()}:9099`;
 
 describe("disco-registrator and its engine", () => {
 	let registry: Background;
 	let registrator: Background;
 	beforeAll(async () => {
-		if (!disco.available) return;
 		await removeContainers();
 		registry = await start(disco);
 		const words = ["-internal", "-http", status, `consul://${disco.address}:8500`];
@@ -28,7 +27,7 @@ describe("disco-registrator and its engine", () => {
 		await registry?.stop("SIGKILL");
 	});
 
-	skipped("TCP, UDP and SCTP on one port are three services; a container without ports is logged", async () => {
+	it("TCP, UDP and SCTP on one port are three services; a container without ports is logged", async () => {
 		await run("rt-dns", "--expose", "53/tcp", "--expose", "53/udp", "--expose", "53/sctp");
 		await run("rt-none");
 		const found = await countOf(disco.address, 3);
@@ -43,7 +42,7 @@ describe("disco-registrator and its engine", () => {
 		);
 	});
 
-	skipped("/ready reports an engine that accepts connections and never answers", async () => {
+	it("/ready reports an engine that accepts connections and never answers", async () => {
 		const ready = async () => (await fetch(`http://${status}/ready`)).status;
 		await eventually("ready", async () => (await ready()) === 200);
 		const engine = Number(readFileSync(join(process.env["DISCO_ENGINE"] ?? "", "dockerd.pid"), "utf8"));

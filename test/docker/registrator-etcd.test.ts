@@ -4,18 +4,16 @@ import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import type { Backend } from "../../registrator/backends/backend.ts";
 import { openBackend } from "../../registrator/backends/open.ts";
-import { type Background, background, eventually, outcome } from "../support/programs.ts";
+import { newHost } from "../support/addresses.ts";
+import { type Background, background, eventually } from "../support/programs.ts";
 import { plainService as service } from "./registrator-world.ts";
 
 // Tests the backends for etcd with a real server, with and without its v2 API. They need no engine, only the installed tools.
 
-const available = (await outcome("sh", ["-c", "command -v etcd"])).exitCode === 0;
-
 describe.each([
-	{ api: "v3 alone", host: "127.44.0.11", enableV2: false, schemes: ["etcd", "etcd3"] },
-	{ api: "v2 and v3", host: "127.44.0.12", enableV2: true, schemes: ["etcd", "etcd2", "etcd3"] },
+	{ api: "v3 alone", host: newHost(), enableV2: false, schemes: ["etcd", "etcd3"] },
+	{ api: "v2 and v3", host: newHost(), enableV2: true, schemes: ["etcd", "etcd2", "etcd3"] },
 ])("etcd with $api", ({ host, enableV2, schemes }) => {
-	const skipped = it.skipIf(!available);
 	let folder: string;
 	let server: Background;
 	const opened: Backend[] = [];
@@ -27,7 +25,6 @@ describe.each([
 	};
 
 	beforeAll(async () => {
-		if (!available) return;
 		folder = await mkdtemp(join(tmpdir(), "disco-etcd-"));
 		const [client, peer] = [`http://${host}:2379`, `http://${host}:2380`];
 		server = background("etcd", [
@@ -44,7 +41,7 @@ describe.each([
 		if (folder !== undefined) await rm(folder, { recursive: true });
 	});
 
-	skipped.each(schemes)("%s:// writes, lists and removes", async (scheme) => {
+	it.each(schemes)("%s:// writes, lists and removes", async (scheme) => {
 		const backend = await open(scheme);
 		const entry = backend.entryOf(service);
 		expect(entry).toMatchObject({ key: "/services/api/host:web:80", fingerprint: "[2001:db8::1]:80" });
@@ -57,7 +54,7 @@ describe.each([
 		expect(await backend.list()).toEqual([]);
 	});
 
-	skipped.each(schemes)("%s:// entries expire if they are not refreshed", async (scheme) => {
+	it.each(schemes)("%s:// entries expire if they are not refreshed", async (scheme) => {
 		const backend = await open(scheme, 2);
 		await backend.register(service);
 		await backend.register({ ...service, id: "host:web:81" });
@@ -71,7 +68,7 @@ describe.each([
 		await eventually("nothing is left", async () => (await backend.list()).length === 0);
 	});
 
-	skipped("skydns2:// writes entries for SkyDNS and CoreDNS", async () => {
+	it("skydns2:// writes entries for SkyDNS and CoreDNS", async () => {
 		const skyDns = openBackend(`skydns2://${host}:2379/cluster.local`, {}, { ttlSeconds: 2, compat: false });
 		opened.push(skyDns);
 		await skyDns.ping();
@@ -90,51 +87,49 @@ describe.each([
 		expect(await skyDns.list()).toEqual([]);
 	});
 
-	skipped("etcd:// writes where readers of this server look", async () => {
+	it("etcd:// writes where readers of this server look", async () => {
 		await (await open("etcd")).register(service);
 		const other = await open(enableV2 ? "etcd2" : "etcd3");
 		expect((await other.list()).map(({ id }) => id)).toEqual(["host:web:80"]);
 		await other.deregister(other.entryOf(service));
 	});
 
-	skipped("etcd2:// reports whether the server supports what it needs", async () => {
+	it("etcd2:// reports whether the server supports what it needs", async () => {
 		const opening = open("etcd2");
 		if (enableV2) await opening;
 		else await expect(opening).rejects.toMatchObject({ code: "ETCD_V2_ABSENT" });
 	});
 });
 
-it.skipIf(!available)(
-	"etcd with a configuration file: the message names the option that enables its v3 API",
-	async () => {
-		const folder = await mkdtemp(join(tmpdir(), "disco-etcd-"));
-		const [client, peer] = ["http://127.44.0.13:2379", "http://127.44.0.13:2380"];
-		const start = async (name: string, more: object) => {
-			const urls = { "listen-client-urls": client, "advertise-client-urls": client, "listen-peer-urls": peer };
-			const initial = { "initial-advertise-peer-urls": peer, "initial-cluster": `default=${peer}` };
-			const file = join(folder, `${name}.yaml`);
-			await writeFile(
-				file,
-				JSON.stringify({ "data-dir": join(folder, name), logger: "zap", ...urls, ...initial, ...more }),
-			);
-			const server = background("etcd", ["--config-file", file]);
-			await eventually("etcd answers", async () => (await fetch(`${client}/version`)).ok);
-			return server;
-		};
-		const open = async () => {
-			const backend = openBackend(
-				`etcd://${client.slice("http://".length)}/services`,
-				{},
-				{ ttlSeconds: 0, compat: false },
-			);
-			await backend.ping().finally(() => backend.close());
-		};
-		const without = await start("without", {});
-		await expect(open()).rejects.toThrow("enable-grpc-gateway: true");
-		await without.stop();
-		const enabled = await start("enabled", { "enable-grpc-gateway": true });
-		await open();
-		await enabled.stop();
-		await rm(folder, { recursive: true });
-	},
-);
+it("etcd with a configuration file: the message names the option that enables its v3 API", async () => {
+	const folder = await mkdtemp(join(tmpdir(), "disco-etcd-"));
+	const host = newHost();
+	const [client, peer] = [`http://${host}:2379`, `http://${host}:2380`];
+	const start = async (name: string, more: object) => {
+		const urls = { "listen-client-urls": client, "advertise-client-urls": client, "listen-peer-urls": peer };
+		const initial = { "initial-advertise-peer-urls": peer, "initial-cluster": `default=${peer}` };
+		const file = join(folder, `${name}.yaml`);
+		await writeFile(
+			file,
+			JSON.stringify({ "data-dir": join(folder, name), logger: "zap", ...urls, ...initial, ...more }),
+		);
+		const server = background("etcd", ["--config-file", file]);
+		await eventually("etcd answers", async () => (await fetch(`${client}/version`)).ok);
+		return server;
+	};
+	const open = async () => {
+		const backend = openBackend(
+			`etcd://${client.slice("http://".length)}/services`,
+			{},
+			{ ttlSeconds: 0, compat: false },
+		);
+		await backend.ping().finally(() => backend.close());
+	};
+	const without = await start("without", {});
+	await expect(open()).rejects.toThrow("enable-grpc-gateway: true");
+	await without.stop();
+	const enabled = await start("enabled", { "enable-grpc-gateway": true });
+	await open();
+	await enabled.stop();
+	await rm(folder, { recursive: true });
+});

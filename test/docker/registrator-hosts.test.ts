@@ -2,6 +2,7 @@ import { mkdir, mkdtemp, readFile, rm } from "node:fs/promises";
 import { hostname, tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
+import { newHost } from "../support/addresses.ts";
 import { type Background, background, eventually, outcome, succeed } from "../support/programs.ts";
 import { agents, countOf, removeContainers, run, start } from "./registrator-world.ts";
 import { makeTlsFiles } from "./tls-files.ts";
@@ -9,8 +10,8 @@ import { makeTlsFiles } from "./tls-files.ts";
 // Tests two Docker engines. The second one uses TLS, and is stopped and started again while its containers continue to run.
 
 const agent = agents.find(({ name }) => name === "disco");
-const skipped = it.skipIf(agent?.available !== true);
-const address = "127.18.0.9";
+if (agent === undefined) throw new Error("disco is one of the agents");
+const address = newHost();
 /** The second engine needs its own bridge, because an engine without one removes that of the other. */
 const bridge = "rt-bridge";
 const url = `tcp://${address}:2376`;
@@ -28,7 +29,7 @@ describe("disco-registrator with two Docker hosts", () => {
 			...["run", "-d", "--name", name, "--network", "host", "--expose", String(port), "-e", "SERVICE_NAME=rt-there"],
 			...[...options, "busybox:static", "sleep", "1000"],
 		);
-	const ids = async (count: number) => (await countOf(agent?.address ?? "", count)).map(({ ID }) => ID).sort();
+	const ids = async (count: number) => (await countOf(agent.address, count)).map(({ ID }) => ID).sort();
 
 	const startSecond = async () => {
 		const tls = ["--tlscacert", "ca.pem", "--tlscert", "server.pem", "--tlskey", "server-key.pem"];
@@ -55,7 +56,6 @@ describe("disco-registrator with two Docker hosts", () => {
 	};
 
 	beforeAll(async () => {
-		if (agent?.available !== true) return;
 		await removeContainers();
 		folder = await mkdtemp(join(tmpdir(), "disco-second-"));
 		await mkdir(join(folder, "exec"));
@@ -101,39 +101,34 @@ describe("disco-registrator with two Docker hosts", () => {
 		await rm(folder, { recursive: true, force: true });
 	});
 
-	skipped("registers the containers of both, also if they have the same names", async () => {
+	it("registers the containers of both, also if they have the same names", async () => {
 		await run("rt-one", "--expose", "80");
 		await runThere("rt-one", 8080);
 		expect(await ids(2)).toEqual([`${hostname()}:rt-one:80`, "second:rt-one:8080"].sort());
-		const found = (await countOf(agent?.address ?? "", 2)).find(({ ID }) => ID.startsWith("second:"));
+		const found = (await countOf(agent.address, 2)).find(({ ID }) => ID.startsWith("second:"));
 		// The published ports are at the host on which Docker runs.
 		expect(found).toMatchObject({ Address: address, Port: 8080 });
 		await there("rm", "-f", "rt-one");
 		expect(await ids(1)).toEqual([`${hostname()}:rt-one:80`]);
 	});
 
-	skipped(
-		"while one Docker is away, running containers stay registered, and those that ended are removed afterwards",
-		async () => {
-			await runThere("rt-stays", 8081);
-			await runThere("rt-goes", 8082);
-			expect(await ids(3)).toEqual([`${hostname()}:rt-one:80`, "second:rt-goes:8082", "second:rt-stays:8081"].sort());
-			const pid = (await there("inspect", "-f", "{{.State.Pid}}", "rt-goes")).trim();
-			await second.stop();
-			await eventually("it is missed", () => registrator.output().includes(`cannot reach Docker at ${url}`));
-			process.kill(Number(pid), "SIGKILL");
-			await run("rt-two", "--expose", "80");
-			expect(await ids(4)).toContain("second:rt-stays:8081");
-			await startSecond();
-			expect(await ids(3)).toEqual(
-				[`${hostname()}:rt-one:80`, `${hostname()}:rt-two:80`, "second:rt-stays:8081"].sort(),
-			);
-			expect(registrator.output()).not.toContain("deregistered: id=second:rt-stays:8081");
-		},
-	);
+	it("while one Docker is away, running containers stay registered, and those that ended are removed afterwards", async () => {
+		await runThere("rt-stays", 8081);
+		await runThere("rt-goes", 8082);
+		expect(await ids(3)).toEqual([`${hostname()}:rt-one:80`, "second:rt-goes:8082", "second:rt-stays:8081"].sort());
+		const pid = (await there("inspect", "-f", "{{.State.Pid}}", "rt-goes")).trim();
+		await second.stop();
+		await eventually("it is missed", () => registrator.output().includes(`cannot reach Docker at ${url}`));
+		process.kill(Number(pid), "SIGKILL");
+		await run("rt-two", "--expose", "80");
+		expect(await ids(4)).toContain("second:rt-stays:8081");
+		await startSecond();
+		expect(await ids(3)).toEqual([`${hostname()}:rt-one:80`, `${hostname()}:rt-two:80`, "second:rt-stays:8081"].sort());
+		expect(registrator.output()).not.toContain("deregistered: id=second:rt-stays:8081");
+	});
 
-	skipped("does not connect without a certificate to a Docker that requires one", async () => {
-		const uri = `consul://${agent?.address}:8500`;
+	it("does not connect without a certificate to a Docker that requires one", async () => {
+		const uri = `consul://${agent.address}:8500`;
 		const certificates = { DOCKER_HOST: url, DOCKER_TLS_VERIFY: "1", DOCKER_CERT_PATH: join(folder, "exec") };
 		const program = [process.execPath, ["dist/disco-registrator.js", "-once", uri]] as const;
 		const missing = await outcome(...program, { env: certificates });

@@ -9,7 +9,6 @@ const network = "rt-front";
 const id = `${hostname()}:rt-one:80`;
 
 describe.each(agents)("disco-registrator with $name", (agent) => {
-	const skipped = it.skipIf(!agent.available);
 	const uri = `consul://${agent.address}:8500`;
 	const registrator = (...args: string[]) =>
 		outcome(process.execPath, ["dist/disco-registrator.js", ...args, "-network", network, uri]);
@@ -17,7 +16,6 @@ describe.each(agents)("disco-registrator with $name", (agent) => {
 	let address: string;
 
 	beforeAll(async () => {
-		if (!agent.available) return;
 		await removeContainers();
 		await outcome("docker", ["network", "rm", network]);
 		await succeed("docker", [
@@ -31,12 +29,11 @@ describe.each(agents)("disco-registrator with $name", (agent) => {
 	});
 	afterAll(async () => {
 		await registry?.stop("SIGKILL");
-		if (!agent.available) return;
 		await removeContainers();
 		await succeed("docker", ["network", "rm", network]);
 	});
 
-	skipped("diff, -dry, -once, and then nothing differs", async () => {
+	it("diff, -dry, -once, and then nothing differs", async () => {
 		const missing = { exitCode: 3, stdout: `+ ${id} rt-api ${address}:80\n`, stderr: "" };
 		expect(await registrator("diff")).toEqual(missing);
 		const dry = await registrator("-dry", "-once");
@@ -52,7 +49,7 @@ describe.each(agents)("disco-registrator with $name", (agent) => {
 		});
 	});
 
-	skipped("status pages", async () => {
+	it("status pages", async () => {
 		const pages = `${agent.address}:9099`;
 		const started = background(process.execPath, [
 			"dist/disco-registrator.js",

@@ -9,7 +9,7 @@ import { agents, countOf, curl, removeContainers, run, start } from "./registrat
 // Tests that the registrator uses only the calls to Docker that docs/registrator.md lists, and that it works without root.
 
 const agent = agents.find(({ name }) => name === "disco");
-const skipped = it.skipIf(agent?.available !== true);
+if (agent === undefined) throw new Error("disco is one of the agents");
 const group = 4444;
 const user = 4445;
 
@@ -29,7 +29,6 @@ describe("disco-registrator behind a filtering proxy", () => {
 	const refused: string[] = [];
 
 	beforeAll(async () => {
-		if (agent?.available !== true) return;
 		await removeContainers();
 		const allowed = allowedCalls(await readFile("docs/registrator.md", "utf8"));
 		const engine = new URL(process.env["DOCKER_HOST"] ?? "unix:///var/run/docker.sock").pathname;
@@ -74,8 +73,8 @@ describe("disco-registrator behind a filtering proxy", () => {
 		if (folder !== undefined) await rm(folder, { recursive: true });
 	});
 
-	skipped("registers, drains and removes services with the documented calls, without root", async () => {
-		const address = agent?.address ?? "";
+	it("registers, drains and removes services with the documented calls, without root", async () => {
+		const address = agent.address;
 		await run("rt-one", "--expose", "80", "--health-cmd", "true", "--health-interval", "500ms");
 		await countOf(address, 1);
 		const status = await readFile(`/proc/${registrator.child.pid}/status`, "utf8");

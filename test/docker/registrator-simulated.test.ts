@@ -12,7 +12,6 @@ const count = 500;
 const memoryMbMax = 80;
 
 describe.each(agents)("disco-registrator with $name and a simulated Docker", (agent) => {
-	const skipped = it.skipIf(!agent.available);
 	let folder: string;
 	let docker: DockerApi;
 	let registry: Background;
@@ -36,7 +35,6 @@ describe.each(agents)("disco-registrator with $name and a simulated Docker", (ag
 	const portsFrom = (first: number) => Array.from({ length: count }, (_, index) => first + index);
 
 	beforeAll(async () => {
-		if (!agent.available) return;
 		folder = await mkdtemp(join(tmpdir(), "disco-simulated-"));
 		docker = await startDockerApi(join(folder, "docker.sock"));
 		registry = await start(agent);
@@ -53,7 +51,7 @@ describe.each(agents)("disco-registrator with $name and a simulated Docker", (ag
 		if (folder !== undefined) await rm(folder, { recursive: true });
 	});
 
-	skipped(`${count} start, end and start elsewhere while the connection breaks, and end`, async () => {
+	it(`${count} start, end and start elsewhere while the connection breaks, and end`, async () => {
 		const names = Array.from({ length: count }, (_, index) => `sim-${index}`);
 		for (const [index, name] of names.entries()) docker.start(name, 10_000 + index);
 		await exactly(portsFrom(10_000));

@@ -1,6 +1,6 @@
-import { existsSync } from "node:fs";
 import type { WantedService } from "../../registrator/registration.ts";
-import { type Background, background, eventually, outcome, succeed } from "../support/programs.ts";
+import { newHost } from "../support/addresses.ts";
+import { type Background, background, eventually, succeed } from "../support/programs.ts";
 
 const label = "disco-registrator-test";
 
@@ -9,25 +9,21 @@ export interface Agent {
 	readonly name: string;
 	readonly address: string;
 	readonly command: readonly string[];
-	readonly available: boolean;
 }
 
 const development = (address: string) => ["agent", "-dev", "-bind", address, "-client", address, "-log-level=warn"];
-const consulIsThere = (await outcome("sh", ["-c", "command -v consul"])).exitCode === 0;
+const [consulHost, discoHost] = [newHost(), newHost()];
 /** The real Consul and disco, each with its own address. */
 export const agents: readonly Agent[] = [
 	{
 		name: "consul",
-		address: "127.18.0.1",
-		command: ["consul", ...development("127.18.0.1")],
-		// With CI set, the tests run and fail if a tool is missing.
-		available: consulIsThere || Boolean(process.env["CI"]),
+		address: consulHost,
+		command: ["consul", ...development(consulHost)],
 	},
 	{
 		name: "disco",
-		address: "127.18.0.2",
-		command: [process.execPath, "dist/disco.js", ...development("127.18.0.2")],
-		available: existsSync("dist/disco.js"),
+		address: discoHost,
+		command: [process.execPath, "dist/disco.js", ...development(discoHost)],
 	},
 ];
 

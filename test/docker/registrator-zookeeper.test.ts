@@ -6,14 +6,13 @@ import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import type { Backend } from "../../registrator/backends/backend.ts";
 import { openBackend } from "../../registrator/backends/open.ts";
-import { type Background, background, eventually, outcome, succeed } from "../support/programs.ts";
+import { newHost } from "../support/addresses.ts";
+import { type Background, background, eventually, succeed } from "../support/programs.ts";
 import { plainService } from "./registrator-world.ts";
 
 // Tests the backend for ZooKeeper with a real server. It needs no engine, only the installed tools.
 
-const available = (await outcome("sh", ["-c", "test -e /usr/share/java/zookeeper.jar"])).exitCode === 0;
-const host = "127.44.0.13";
-const skipped = it.skipIf(!available && process.env["CI"] === undefined);
+const host = newHost();
 
 describe("zookeeper://", () => {
 	let folder: string;
@@ -35,7 +34,6 @@ describe("zookeeper://", () => {
 	};
 
 	beforeAll(async () => {
-		if (!available) return;
 		folder = await mkdtemp(join(tmpdir(), "disco-zookeeper-"));
 		await serve();
 	});
@@ -45,40 +43,36 @@ describe("zookeeper://", () => {
 		if (folder !== undefined) await rm(folder, { recursive: true });
 	});
 
-	skipped(
-		"writes, lists, changes and removes entries; the node of a name is removed with its last service",
-		async () => {
-			const backend = await open("/pre/fix");
-			const service = { ...plainService, tags: ["a"], meta: { region: "eu" } };
-			const entry = backend.entryOf(service);
-			expect(entry.key).toBe("/pre/fix/api/[2001:db8::1]:80");
-			expect(JSON.parse(entry.fingerprint)).toEqual({
-				Name: "api",
-				IP: "2001:db8::1",
-				PublicPort: 80,
-				PrivatePort: 80,
-				ContainerID: "inner",
-				Tags: ["a"],
-				Attrs: { region: "eu" },
-			});
-			const second = { ...service, port: 81 };
-			await Promise.all([backend.register(service), backend.register(second)]);
-			const listed = async () =>
-				(await backend.list()).map(({ key, fingerprint }) => ({ key, fingerprint })).sort(byKey);
-			const shown = ({ key, fingerprint }: typeof entry) => ({ key, fingerprint });
-			expect(await listed()).toEqual([shown(entry), shown(backend.entryOf(second))]);
-			const changed = { ...service, tags: ["b"] };
-			await backend.register(changed);
-			expect(await listed()).toEqual([shown(backend.entryOf(changed)), shown(backend.entryOf(second))]);
-			await backend.deregister(entry);
-			await backend.deregister(entry);
-			expect(await listed()).toEqual([shown(backend.entryOf(second))]);
-			await backend.deregister(backend.entryOf(second));
-			expect(await backend.list()).toEqual([]);
-		},
-	);
+	it("writes, lists, changes and removes entries; the node of a name is removed with its last service", async () => {
+		const backend = await open("/pre/fix");
+		const service = { ...plainService, tags: ["a"], meta: { region: "eu" } };
+		const entry = backend.entryOf(service);
+		expect(entry.key).toBe("/pre/fix/api/[2001:db8::1]:80");
+		expect(JSON.parse(entry.fingerprint)).toEqual({
+			Name: "api",
+			IP: "2001:db8::1",
+			PublicPort: 80,
+			PrivatePort: 80,
+			ContainerID: "inner",
+			Tags: ["a"],
+			Attrs: { region: "eu" },
+		});
+		const second = { ...service, port: 81 };
+		await Promise.all([backend.register(service), backend.register(second)]);
+		const listed = async () => (await backend.list()).map(({ key, fingerprint }) => ({ key, fingerprint })).sort(byKey);
+		const shown = ({ key, fingerprint }: typeof entry) => ({ key, fingerprint });
+		expect(await listed()).toEqual([shown(entry), shown(backend.entryOf(second))]);
+		const changed = { ...service, tags: ["b"] };
+		await backend.register(changed);
+		expect(await listed()).toEqual([shown(backend.entryOf(changed)), shown(backend.entryOf(second))]);
+		await backend.deregister(entry);
+		await backend.deregister(entry);
+		expect(await listed()).toEqual([shown(backend.entryOf(second))]);
+		await backend.deregister(backend.entryOf(second));
+		expect(await backend.list()).toEqual([]);
+	});
 
-	skipped("registering and removing services with the same name at the same time loses none", async () => {
+	it("registering and removing services with the same name at the same time loses none", async () => {
 		const backend = await open("/churn");
 		const services = Array.from({ length: 8 }, (_, index) => ({ ...plainService, port: 8000 + index }));
 		for (let turn = 0; turn < 20; turn++) {
@@ -92,7 +86,7 @@ describe("zookeeper://", () => {
 		}
 	});
 
-	skipped("a restarted registrator takes over its entries, and entries without an owner are removed", async () => {
+	it("a restarted registrator takes over its entries, and entries without an owner are removed", async () => {
 		const before = await open("/session");
 		await before.register(plainService);
 		await before.register({ ...plainService, port: 81 });
@@ -106,7 +100,7 @@ describe("zookeeper://", () => {
 		expect(left[0]?.key).toBe(after.entryOf(plainService).key);
 	});
 
-	skipped("errors while the server is away can be retried, and the session continues afterwards", async () => {
+	it("errors while the server is away can be retried, and the session continues afterwards", async () => {
 		// The session has to outlast a first connection that the starting server never answers.
 		await server.stop();
 		await serve(10_000);
@@ -125,37 +119,34 @@ describe("zookeeper://", () => {
 		expect((await backend.list()).map(({ key }) => key)).toEqual([backend.entryOf(plainService).key]);
 	});
 
-	skipped(
-		"connects again if the server accepts a connection and never answers, as it does while it starts",
-		async () => {
-			const sockets: Socket[] = [];
-			const proxy = createServer((socket) => {
-				// The first connection gets no answer, and the second one only the beginning of one.
-				const count = sockets.push(socket);
-				if (count === 2) socket.write(Buffer.of(0, 0, 0, 37, 0));
-				if (count <= 2) return;
-				const toServer = connect(2181, host);
-				sockets.push(toServer);
-				socket.pipe(toServer).pipe(socket);
-			}).listen(0, host);
-			await once(proxy, "listening");
-			const { port } = proxy.address() as AddressInfo;
-			const backend = openBackend(`zookeeper://${host}:${port}/silent`, {}, { ttlSeconds: 0, compat: false });
-			try {
-				await eventually("it is reached", async () => {
-					await backend.ping();
-					return true;
-				});
-				expect(sockets).toHaveLength(4);
-			} finally {
-				backend.close();
-				proxy.close();
-				for (const socket of sockets) socket.destroy();
-			}
-		},
-	);
+	it("connects again if the server accepts a connection and never answers, as it does while it starts", async () => {
+		const sockets: Socket[] = [];
+		const proxy = createServer((socket) => {
+			// The first connection gets no answer, and the second one only the beginning of one.
+			const count = sockets.push(socket);
+			if (count === 2) socket.write(Buffer.of(0, 0, 0, 37, 0));
+			if (count <= 2) return;
+			const toServer = connect(2181, host);
+			sockets.push(toServer);
+			socket.pipe(toServer).pipe(socket);
+		}).listen(0, host);
+		await once(proxy, "listening");
+		const { port } = proxy.address() as AddressInfo;
+		const backend = openBackend(`zookeeper://${host}:${port}/silent`, {}, { ttlSeconds: 0, compat: false });
+		try {
+			await eventually("it is reached", async () => {
+				await backend.ping();
+				return true;
+			});
+			expect(sockets).toHaveLength(4);
+		} finally {
+			backend.close();
+			proxy.close();
+			for (const socket of sockets) socket.destroy();
+		}
+	});
 
-	skipped("with -compat only the last element of the path is created", async () => {
+	it("with -compat only the last element of the path is created", async () => {
 		const deep = await open("/no/such", true);
 		await expect(deep.register(plainService)).rejects.toMatchObject({ code: "ZOOKEEPER_REFUSED" });
 		const flat = await open("/flat", true);

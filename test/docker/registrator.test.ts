@@ -18,16 +18,13 @@ describe.each(agents)("disco-registrator with $name", (agent) => {
 			`consul://${agent.address}:8500`,
 		]);
 	};
-	const skipped = it.skipIf(!agent.available);
 
 	beforeAll(async () => {
-		if (!agent.available) return;
 		await removeContainers();
 		registry = await start(agent);
 		startRegistrator();
 	});
 	afterEach(async () => {
-		if (!agent.available) return;
 		await removeContainers();
 		await countOf(agent.address, 0);
 	});
@@ -36,7 +33,7 @@ describe.each(agents)("disco-registrator with $name", (agent) => {
 		await registry?.stop("SIGKILL");
 	});
 
-	skipped("registers a container that starts and removes one that ends", async () => {
+	it("registers a container that starts and removes one that ends", async () => {
 		await run(
 			"rt-one",
 			"--expose",
@@ -65,14 +62,14 @@ describe.each(agents)("disco-registrator with $name", (agent) => {
 		await countOf(agent.address, 0);
 	});
 
-	skipped(`loses nothing when ${containersInBurst} containers are killed at once`, async () => {
+	it(`loses nothing when ${containersInBurst} containers are killed at once`, async () => {
 		const names = await runMany(containersInBurst);
 		await countOf(agent.address, containersInBurst);
 		await succeed("docker", ["kill", ...names]);
 		await countOf(agent.address, 0);
 	});
 
-	skipped("registers everything again after the registry has lost its data", async () => {
+	it("registers everything again after the registry has lost its data", async () => {
 		await run("rt-one", "--expose", "80");
 		await countOf(agent.address, 1);
 		await registry.stop("SIGKILL");
@@ -84,7 +81,7 @@ describe.each(agents)("disco-registrator with $name", (agent) => {
 		await countOf(agent.address, 2);
 	});
 
-	skipped("removes the services of containers that ended while it was killed, and keeps those of others", async () => {
+	it("removes the services of containers that ended while it was killed, and keeps those of others", async () => {
 		const others = { ID: "someone:else:80", Name: "rt-other", Port: 1 };
 		await curl("-X", "PUT", "-d", JSON.stringify(others), `http://${agent.address}:8500/v1/agent/service/register`);
 		await run("rt-one", "--expose", "80");
@@ -98,7 +95,7 @@ describe.each(agents)("disco-registrator with $name", (agent) => {
 		await curl("-X", "PUT", `http://${agent.address}:8500/v1/agent/service/deregister/someone:else:80`);
 	});
 
-	skipped("ends with status 0 after a signal, and keeps the services", async () => {
+	it("ends with status 0 after a signal, and keeps the services", async () => {
 		await run("rt-one", "--expose", "80");
 		await countOf(agent.address, 1);
 		registrator.child.kill("SIGTERM");

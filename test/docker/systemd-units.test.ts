@@ -1,10 +1,8 @@
 import { expect, it } from "vitest";
 import { declarationsOfUnits, shownProperties } from "../../registrator/sources/systemd.ts";
-import { outcome, succeed } from "../support/programs.ts";
+import { succeed } from "../support/programs.ts";
 
 // Tests how the registrator reads units of a real systemd, which runs in a separate namespace.
-
-const available = (await outcome("sh", ["-c", "test $(id -u) = 0 && test -x /lib/systemd/systemd"])).exitCode === 0;
 
 const script = `
 set -eu
@@ -18,7 +16,7 @@ systemctl --user daemon-reload
 systemctl --user start odd
 systemctl --user show --property=${shownProperties.join(",")} -- odd`;
 
-it.skipIf(!available)("line breaks and other escapes in Environment are read as the unit has them", async () => {
+it("line breaks and other escapes in Environment are read as the unit has them", async () => {
 	const shown = await succeed("bash", ["test/examples/private-systemd.sh", "bash", "-c", script]);
 	expect(declarationsOfUnits(shown, "test")).toMatchObject([
 		{

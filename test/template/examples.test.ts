@@ -1,20 +1,14 @@
-import { readdirSync, readFileSync } from "node:fs";
+import { readdirSync } from "node:fs";
 import { createServer, get, type Server } from "node:http";
 import { join } from "node:path";
 import { afterAll, afterEach, beforeAll, describe, expect, test } from "vitest";
-import { consulAt, type DevAgent, installed } from "../support/dev-agents.ts";
+import { newHost } from "../support/addresses.ts";
+import { consulProgram, type DevAgent, startDevAgent } from "../support/dev-agents.ts";
 import { eventually } from "../support/programs.ts";
 import { useFolder } from "./folder.ts";
 
 /** Tests the ready templates: with their own tests, which need no server, and two of them with real servers. */
 const { path, file, content, run, daemon } = useFolder();
-
-for (const program of ["nginx", "haproxy", "jq"]) {
-	if (process.env["CI"] && !installed(program))
-		throw new Error(`${program} is missing: scripts/test-tools.sh installs it`);
-}
-/** Returns the program that the tests of an example need for their checks. */
-const needs = (spec: string) => /check: "(\w+) /.exec(readFileSync(spec, "utf8"))?.[1];
 
 describe("the examples' own tests pass without a server", () => {
 	const specs = readdirSync("examples", { recursive: true, encoding: "utf8" })
@@ -23,25 +17,24 @@ describe("the examples' own tests pass without a server", () => {
 		.sort();
 	test("there are ten", () => expect(specs).toHaveLength(10));
 	for (const spec of specs) {
-		const program = needs(spec);
-		test.skipIf(program !== undefined && !installed(program))(spec, async () => {
+		test(spec, async () => {
 			const { exitCode, stdout } = await run("test", spec);
 			expect(exitCode, stdout).toBe(0);
 		});
 	}
 });
 
-const start = consulAt("127.43.0.5");
-const site = "127.43.2.5:8080";
+const host = newHost();
+const site = `${host}:8080`;
 
-describe.skipIf(start === undefined)("in front of real servers", () => {
+describe("in front of real servers", () => {
 	let agent: DevAgent;
 	const servers: Server[] = [];
 	beforeAll(async () => {
-		agent = await (start as () => Promise<DevAgent>)();
+		agent = await startDevAgent([consulProgram() ?? "consul"], newHost());
 		for (const name of ["one", "two"]) {
 			const server = createServer((_request, response) => response.end(name));
-			await new Promise<void>((resolve) => server.listen(name === "one" ? 9_001 : 9_002, "127.43.2.5", resolve));
+			await new Promise<void>((resolve) => server.listen(name === "one" ? 9_001 : 9_002, host, resolve));
 			servers.push(server);
 		}
 	});
@@ -58,21 +51,18 @@ describe.skipIf(start === undefined)("in front of real servers", () => {
 	const register = (address: string, port: number, id = "shop") =>
 		agent.client.catalog.register({
 			Node: "shops",
-			Address: "127.43.2.5",
+			Address: host,
 			Service: { ID: id, Service: "shop", Address: address, Port: port },
 		});
 	const ask = () =>
 		new Promise<string>((resolve, reject) => {
-			const request = get(
-				{ host: "127.43.2.5", port: 8_080, agent: false, headers: { host: "shop.localhost" } },
-				(response) => {
-					let text = "";
-					response.on("data", (chunk: Buffer) => {
-						text += chunk.toString();
-					});
-					response.on("end", () => resolve(text));
-				},
-			);
+			const request = get({ host, port: 8_080, agent: false, headers: { host: "shop.localhost" } }, (response) => {
+				let text = "";
+				response.on("data", (chunk: Buffer) => {
+					text += chunk.toString();
+				});
+				response.on("end", () => resolve(text));
+			});
 			request.on("error", reject);
 		});
 
@@ -91,12 +81,12 @@ describe.skipIf(start === undefined)("in front of real servers", () => {
 	} as const;
 
 	for (const name of Object.keys(commands) as readonly (keyof typeof commands)[]) {
-		test.skipIf(!installed(name))(`${name} is checked, reloaded and never given a bad address`, () => inFront(name));
+		test(`${name} is checked, reloaded and never given a bad address`, () => inFront(name));
 	}
 
 	async function inFront(name: keyof typeof commands): Promise<void> {
 		const { template, check, command } = commands[name];
-		await register("127.43.2.5", 9_001);
+		await register(host, 9_001);
 		file(
 			"c.hcl",
 			`template {
@@ -110,14 +100,14 @@ describe.skipIf(start === undefined)("in front of real servers", () => {
 		process.env["HAPROXY_BIND"] = site;
 		const started = daemon("-consul-addr", agent.address, "-config", path("c.hcl"));
 		await eventually("the first backend", async () => (await ask()) === "one");
-		await register("127.43.2.5", 9_002);
+		await register(host, 9_002);
 		await eventually("the second backend", async () => (await ask()) === "two");
 		const good = content("out");
 		await register("no such; address", 9_003, "odd");
 		await eventually("the warning", () => started.output().includes('instance "odd" of service "shop"'));
 		expect(content("out")).toBe(good);
 		expect(await ask()).toBe("two");
-		await register("127.43.2.5", 9_001);
+		await register(host, 9_001);
 		await eventually("the first backend again", async () => (await ask()) === "one");
 	}
 });

@@ -1,8 +1,9 @@
 import { get } from "node:http";
 import { afterAll, afterEach, beforeAll, describe, expect, test } from "vitest";
 import type { Client } from "../../client/index.ts";
+import { newNetwork } from "../support/addresses.ts";
 import { type Balancer, createBalancer, startUpstreams, type Upstreams } from "../support/balancer.ts";
-import { consulAt, type DevAgent } from "../support/dev-agents.ts";
+import { consulProgram, type DevAgent, startDevAgent } from "../support/dev-agents.ts";
 import { startLoad } from "../support/load.ts";
 import { eventually } from "../support/programs.ts";
 import { useFolder } from "./folder.ts";
@@ -11,10 +12,10 @@ import { useFolder } from "./folder.ts";
  * Tests the `haproxy` block with the real HAProxy and the real Consul: there must be no reload and no failed request, and kills
  * must not lose any state.
  */
-const start = consulAt("127.72.7.2");
-const host = "127.72.7.4";
-const bind = "127.72.7.3:8080";
-const http = "127.72.7.3:9480";
+const network = newNetwork();
+const host = `${network}.4`;
+const bind = `${network}.3:8080`;
+const http = `${network}.3:9480`;
 /** Selects another version of HAProxy than the installed one. */
 const program = process.env["DISCO_HAPROXY"] ?? "haproxy";
 const long = process.env["DISCO_LONG"] !== undefined;
@@ -66,13 +67,13 @@ function catalogOf(client: Client, ports: readonly number[]) {
 	};
 }
 
-describe.skipIf(start === undefined)("haproxy block", { timeout: long ? 900_000 : 120_000 }, () => {
+describe("haproxy block", { timeout: long ? 900_000 : 120_000 }, () => {
 	let agent: DevAgent;
 	let upstreams: Upstreams;
 	let catalog: ReturnType<typeof catalogOf>;
 	const open: Balancer[] = [];
 	beforeAll(async () => {
-		agent = await (start as () => Promise<DevAgent>)();
+		agent = await startDevAgent([consulProgram() ?? "consul"], `${network}.2`);
 		upstreams = await startUpstreams(host, 8);
 		catalog = catalogOf(agent.client, upstreams.ports);
 	});
