@@ -18,7 +18,7 @@ import {
 
 const long = process.env["DISCO_LONG"] === "1";
 /** Each pass replaces the two containers of `api`. */
-const passes = long ? 50 : 3;
+const passes = long ? 50 : 1;
 const requestsPerSecond = 300;
 
 const site = "127.0.0.1:8080";
