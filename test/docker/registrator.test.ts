@@ -6,7 +6,7 @@ import { agents, countOf, curl, removeContainers, run, runMany, start } from "./
 // Tests the registrator with its default settings (the replay covers `-compat`), with the real Consul, with disco, and with a
 // real engine: the registry always lists what Docker runs, even if one of the programs fails.
 
-const containersInBurst = 50;
+const containersInBurst = process.env["DISCO_LONG"] === undefined ? 10 : 50;
 
 describe.each(agents)("disco-registrator with $name", (agent) => {
 	let registry: Background;
