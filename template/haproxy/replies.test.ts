@@ -103,12 +103,13 @@ async function conversation(send: (command: string) => Promise<string>) {
 	return { exchanges, told, error };
 }
 
-describe.skipIf(recorded === undefined)("a real HAProxy", () => {
-	it("has the recorded conversation", async () => {
+// Recording is a tool that runs only on request.
+if (recorded !== undefined) {
+	it("records the conversation with a real HAProxy", async () => {
 		const place = mkdtempSync(join(tmpdir(), "haproxy-record-"));
 		const socket = join(place, "s");
 		writeFileSync(join(place, "haproxy.cfg"), config(socket));
-		const program = spawn(recorded ?? "", ["-db", "-f", join(place, "haproxy.cfg")], { stdio: "inherit" });
+		const program = spawn(recorded, ["-db", "-f", join(place, "haproxy.cfg")], { stdio: "inherit" });
 		try {
 			while (!existsSync(socket)) await new Promise((resolve) => setTimeout(resolve, 20));
 			const { exchanges } = await conversation(async (command) => {
@@ -127,7 +128,7 @@ describe.skipIf(recorded === undefined)("a real HAProxy", () => {
 			rmSync(place, { recursive: true });
 		}
 	});
-});
+}
 
 describe.each(readdirSync(folder).map((name) => name.replace(".json", "")))(
 	"HAProxy %s, from its recorded replies",
