@@ -88,12 +88,7 @@ function checkNodeMeta(meta: Readonly<Record<string, string>>): void {
 	}
 }
 
-function checkUi({ enabled, dir = "", content_path: path = "" }: NonNullable<Fragment["ui_config"]>): void {
-	if (enabled === true && dir !== "") {
-		throw invalid(
-			"ui_config.enabled and ui_config.dir are both set; remove ui_config.dir for disco's own web UI, or ui_config.enabled for yours",
-		);
-	}
+function checkUi({ content_path: path = "" }: NonNullable<Fragment["ui_config"]>): void {
 	if (!/^[A-Za-z0-9/_-]*$/.test(path)) {
 		throw invalid(
 			`ui_config.content_path: "${path}" has other characters than letters, digits, hyphens, underscores and slashes`,

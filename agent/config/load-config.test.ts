@@ -46,7 +46,8 @@ describe("agent configuration", () => {
 	it("serves a web UI of the user's", () => {
 		expect(load(["-dev", "-ui-dir", "/srv/ui"])).toMatchObject({ ui: true, uiFolder: "/srv/ui" });
 		expect(load(["-dev"])).toMatchObject({ ui: true, uiFolder: "" });
-		expect(() => load(["-dev", "-ui", "-ui-dir", "/srv/ui"])).toThrow("are both set");
+		// The packages and images enable our own.
+		expect(load(["-dev", "-ui", "-ui-dir", "/srv/ui"])).toMatchObject({ ui: true, uiFolder: "/srv/ui" });
 	});
 
 	it("is one server in memory with -dev", () => {

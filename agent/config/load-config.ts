@@ -79,8 +79,7 @@ export function loadAgentConfig(args: readonly string[], host: HostFacts): Runti
 	reader.finish();
 	const dev = parsed.values.dev ?? false;
 	const modern = layers.map((layer) => withoutOlderKeys(layer, warn));
-	const hasUi = modern.some(({ ui_config: ui }) => (ui?.dir ?? "") !== "");
-	const merged = modern.reduce(mergeFragments, dev ? { ...devDefaults, ui_config: { enabled: !hasUi } } : {});
+	const merged = modern.reduce(mergeFragments, dev ? { ...devDefaults, ui_config: { enabled: true } } : {});
 	const identity = configuredIdentity(merged, dev);
 	return buildConfig(withIdentity(merged, identity, warn), {
 		dev,

@@ -19,9 +19,6 @@ const idOf = (user) => {
 	return { uid, gid };
 };
 const agentAddress = "127.0.0.1:8500";
-const options = process.argv.slice(2);
-// The agent refuses its own web UI together with another one.
-const ui = options.some((option) => /ui[-_]dir/.test(option)) ? [] : ["-ui"];
 const programs = {
 	agent: {
 		args: [
@@ -33,7 +30,7 @@ const programs = {
 				"-data-dir=/data",
 				`-node=${process.env.DISCO_NODE ?? "docker"}`,
 			],
-			...["-bind=0.0.0.0", "-client=0.0.0.0", ...ui, ...options],
+			...["-bind=0.0.0.0", "-client=0.0.0.0", "-ui", ...process.argv.slice(2)],
 		],
 		user: idOf("disco"),
 	},
