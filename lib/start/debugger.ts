@@ -17,6 +17,8 @@ export function keepDebuggerClosed(): void {
 	if (inspectOption.test([...process.execArgv, process.env["NODE_OPTIONS"] ?? ""].join(" "))) return;
 	// A signal that arrived while Node itself was starting has already opened the debugger, or is about to.
 	closeDebugger();
+	// Node opens it once more in the first turn of the event loop.
+	setImmediate(closeDebugger);
 	setTimeout(closeDebugger, openedWithinMs).unref();
 }
 

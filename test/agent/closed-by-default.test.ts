@@ -97,7 +97,7 @@ it("disco-registrator closes a debugger that a signal opened while Node was star
 	const source = ["-ip", agent.host, "-source", `dir=${services}`, `consul://${agent.httpAddress}`];
 	const started = run(["-r", early, resolve("dist/disco-registrator.js"), ...source]);
 	await eventually("the first service", isRegistered("before"));
-	expect(await started.hasDebugger()).toBe(false);
+	await eventually("the debugger is closed", async () => !(await started.hasDebugger()));
 	started.child.kill("SIGUSR1");
 	declare("after");
 	await eventually("the second service", isRegistered("after"));
