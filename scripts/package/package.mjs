@@ -136,6 +136,8 @@ function makeDeb(architecture, runtime) {
 	for (const unit of ["disco", "disco-registrator", "disco-template"])
 		put(`${unit}.service`, `lib/systemd/system/${unit}.service`);
 	put("agent.hcl", "etc/disco/agent.d/agent.hcl");
+	// A file of its own, because dpkg stops an upgrade with a question if both the user and the package have changed agent.hcl.
+	put("00-ui.hcl", "etc/disco/agent.d/00-ui.hcl");
 	mkdirSync(join(folder, "etc/disco/template.d"));
 	put("default", "etc/default/disco");
 	const documents = join(folder, "usr/share/doc/disco");
@@ -147,7 +149,8 @@ function makeDeb(architecture, runtime) {
 		`disco: ${license}, see /usr/lib/disco/LICENSE\nNode.js: see /usr/lib/disco/LICENSE.node\n`,
 	);
 	for (const script of ["postinst", "prerm", "postrm"]) put(script, `DEBIAN/${script}`, 0o755);
-	writeFileSync(join(folder, "DEBIAN/conffiles"), "/etc/disco/agent.d/agent.hcl\n/etc/default/disco\n");
+	const settings = ["/etc/disco/agent.d/00-ui.hcl", "/etc/disco/agent.d/agent.hcl", "/etc/default/disco"];
+	writeFileSync(join(folder, "DEBIAN/conffiles"), `${settings.join("\n")}\n`);
 	writeFileSync(join(folder, "DEBIAN/control"), control(architecture, folder));
 	const file = join(output, `disco_${version}_${architectures[architecture]}.deb`);
 	execFileSync("dpkg-deb", ["--root-owner-group", isQuick ? "-Znone" : "-Zxz", "--build", folder, file], {

@@ -10,8 +10,3 @@ bootstrap = true
 # Only programs on this machine reach the agent. For a cluster, use this machine's address in the private network.
 bind_addr   = "127.0.0.1"
 client_addr = "127.0.0.1"
-
-# The web UI at http://127.0.0.1:8500/ui/
-ui_config {
-  enabled = true
-}
