@@ -23,6 +23,13 @@ groups:
         annotations:
           summary: 'a server is unhealthy'
           runbook_url: docs/alerts.md#discoserverunhealthy
+      - alert: DiscoServerLost
+        expr: 'max(consul_autopilot_lost_servers) > 0'
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: '{{ $value }} servers failed and were removed with their services'
+          runbook_url: docs/alerts.md#discoserverlost
       - alert: DiscoNoReserve
         expr: 'max(consul_autopilot_failure_tolerance) == 0 and max(consul_raft_peers) > 1'
         for: 10m
