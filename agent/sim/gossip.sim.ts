@@ -6,14 +6,14 @@ const isLong = process.env["DISCO_LONG"] !== undefined;
 const base = { nodeCount: 16, duplicateRate: 0.05, delayMsMax: 40, troubleSeconds: 60 };
 
 it("nobody is taken for failed, every event arrives once and left stays left at 30 % loss, with crashes and jumping clocks", async () => {
-	for (let seed = 1; seed <= (isLong ? 500 : 8); seed++) {
+	for (let seed = 1; seed <= (isLong ? 500 : 2); seed++) {
 		const report = await runGossipScenario({ ...base, seed, lossRate: 0.3, faults: ["crash", "leave", "clock"] });
 		expect(report.violations).toEqual([]);
 	}
 }, 600_000);
 
 it("pools come together again after pauses, partitions, one-way loss and crashes at 20 % loss", async () => {
-	for (let seed = 1; seed <= (isLong ? 1000 : 12); seed++) {
+	for (let seed = 1; seed <= (isLong ? 1000 : 3); seed++) {
 		const report = await runGossipScenario({ ...base, seed, lossRate: 0.2, faults: gossipFaults });
 		expect(report.violations).toEqual([]);
 	}

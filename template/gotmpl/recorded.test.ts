@@ -11,9 +11,9 @@ const cases: Case[] = readdirSync(folder)
 	.sort()
 	.flatMap((file) => JSON.parse(readFileSync(new URL(file, folder), "utf8")) as Case[]);
 
-describe("cases recorded from Go", () => {
+// test/replays/gotext.test.ts runs them without pauses.
+describe("cases recorded from Go, with a pause at every chance", () => {
 	it.each(cases)("$name", ({ name: _name, output, error, ...request }) => {
-		expect(answer(request)).toEqual(error === undefined ? { output } : { error });
 		expect(answer(request, () => true)).toEqual(error === undefined ? { output } : { error });
 	});
 });

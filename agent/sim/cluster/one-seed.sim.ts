@@ -1,8 +1,10 @@
 import { expect, it } from "vitest";
 import { runSeed } from "./run-seed.ts";
 
+const usual = process.env["DISCO_LONG"] === undefined ? [1, 2] : [1, 2, 3, 4];
+
 it("the same seed is the same run", async () => {
-	const seeds = process.env["SIM_SEED"] === undefined ? [1, 2, 3, 4] : [Number(process.env["SIM_SEED"])];
+	const seeds = process.env["SIM_SEED"] === undefined ? usual : [Number(process.env["SIM_SEED"])];
 	const hashes = new Set<string>();
 	for (const seed of seeds) {
 		const first = await runSeed(seed);

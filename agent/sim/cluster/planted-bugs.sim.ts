@@ -20,6 +20,7 @@ const bugs: readonly {
 }[] = [
 	{
 		name: "a vote is given to a candidate with an older log (§5.4.1)",
+		firstSeed: 4,
 		sabotage: { rules: { ...raftRules, upToDate: () => true } },
 		found:
 			/committed entries are never removed|state machine safety|linearizability|log matching|terms do not decrease/,

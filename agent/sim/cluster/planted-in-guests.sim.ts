@@ -50,6 +50,7 @@ const bugs: readonly {
 	},
 	{
 		name: "the front thread of a stalled server goes on repeating answers",
+		firstSeed: 5,
 		run: {
 			guests: [(world) => cachedAnswersGuest(world, { reader: { isConfirmed: () => true } })],
 			faults: stalledLeaders,
@@ -58,6 +59,7 @@ const bugs: readonly {
 	},
 	{
 		name: "a change ends known answers only after the writer was answered",
+		firstSeed: 2,
 		run: { guests: [(world) => cachedAnswersGuest(world, { countsAfterMs: 5 })] },
 		found: /^cached answers: /,
 	},

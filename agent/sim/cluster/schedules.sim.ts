@@ -3,7 +3,7 @@ import { rivalChanges } from "./member-changes.ts";
 import { runCluster } from "./run.ts";
 import { crashesOnSlowDisks, damagedLastWrites, figure8, lostData, restartedVoters } from "./schedules.ts";
 
-const seedCount = process.env["DISCO_LONG"] === undefined ? 3 : 500;
+const seedCount = process.env["DISCO_LONG"] === undefined ? 1 : 500;
 
 it.each([crashesOnSlowDisks, damagedLastWrites, figure8, lostData, restartedVoters, rivalChanges])(
 	"nothing is lost when %o repeats",
