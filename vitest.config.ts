@@ -1,17 +1,32 @@
 import { defineConfig } from "vitest/config";
+import { ListedOrder } from "./scripts/test/sequencer.ts";
 import { bundled } from "./test/support/bundled.ts";
-import { LongestFirst } from "./test/support/longest-first.ts";
+import { toolsPath } from "./test/support/tools.ts";
 
-/** Folders with unit tests; `test/` holds what crosses folders and starts real programs (its own lanes, see scripts/test.sh). */
+// A project says how its files are loaded. test/suites.json says which command runs them.
+
+/** Folders with unit tests. `test/` has the tests that cross folders and start real programs. */
 const sources = "{agent,client,lib,registrator,template,envconsul,examples,bench,scripts}";
 
 /** Same random cases in every run. */
 const propertySeed = "test/support/property-seed.ts";
 
+const isLong = process.env["DISCO_LONG"] !== undefined;
+
+/** The time-outs end tests that hang. They do not measure speed. */
+const timeoutMs = isLong ? 3_600_000 : 120_000;
+
 export default defineConfig({
 	test: {
-		maxWorkers: 2,
-		sequence: { sequencer: LongestFirst },
+		// scripts/test/lane.ts sets the variable, because projects ignore --maxWorkers.
+		maxWorkers: Number(process.env["DISCO_TEST_WORKERS"] ?? 2),
+		testTimeout: timeoutMs,
+		hookTimeout: timeoutMs,
+		// Consul would ask its makers for a newer version.
+		env: { PATH: toolsPath, CHECKPOINT_DISABLE: "1" },
+		// Files share their process, so no test may leave a variable behind.
+		unstubEnvs: true,
+		sequence: { sequencer: ListedOrder },
 		coverage: {
 			provider: "v8",
 			include: ["{agent,client,lib,registrator,template,envconsul}/**/*.ts"],
@@ -26,21 +41,18 @@ export default defineConfig({
 					// Files share the modules of their thread, because loading them again for each file takes longer than the tests.
 					isolate: false,
 					include: [`${sources}/**/*.test.ts`, "test/fuzz/**/*.test.ts"],
-					// Against hanging, not for speed: the lanes share two cores, and those with real programs come first.
-					testTimeout: 300_000,
-					// Real sockets, files and processes: as for e2e, what needed a second attempt is printed. Nothing random may need it.
-					retry: process.env["CI"] ? 1 : 0,
 					setupFiles: [propertySeed],
 				},
 			},
 			{
 				extends: true,
-				plugins: [bundled(/\.sim\.ts$/)],
+				// Bundling takes longer than the short forms of the simulations gain from it.
+				plugins: isLong ? [bundled(/\.sim\.ts$/)] : [],
 				test: {
 					name: "sim",
 					pool: "threads",
+					isolate: false,
 					include: [`${sources}/**/*.sim.ts`],
-					testTimeout: 600_000,
 					setupFiles: [propertySeed],
 				},
 			},
@@ -49,18 +61,10 @@ export default defineConfig({
 				test: {
 					name: "e2e",
 					pool: "forks",
-					// As for `unit`: loading the modules again for each file took 5 % of this lane's processor time.
+					// Files share the modules of their process, and with them the counter of test/support/addresses.ts.
 					isolate: false,
-					// These tests often wait for programs.
-					maxWorkers: 3,
-					// Vitest requires it for projects with different numbers of workers.
-					sequence: { groupOrder: 1 },
 					include: ["test/**/*.test.ts"],
-					exclude: ["test/docker/**", "test/conformance/**", "test/fuzz/**", "node_modules/**"],
-					// Many real programs share two cores here. `npm test` repeats failed files after all lanes instead (scripts/second-attempts.mjs).
-					retry: 1,
-					testTimeout: 120_000,
-					hookTimeout: 120_000,
+					exclude: ["test/docker/**", "test/conformance/**", "test/fuzz/**"],
 				},
 			},
 			{
@@ -68,12 +72,9 @@ export default defineConfig({
 				test: {
 					name: "docker",
 					pool: "forks",
-					maxWorkers: 1,
-					sequence: { groupOrder: 2 },
 					include: ["test/docker/**/*.test.ts"],
-					retry: 1,
-					testTimeout: 300_000,
-					hookTimeout: 300_000,
+					testTimeout: Math.max(timeoutMs, 300_000),
+					hookTimeout: Math.max(timeoutMs, 300_000),
 				},
 			},
 		],

@@ -19,7 +19,6 @@ export function insidePrivateEngine(index: number, images: readonly string[], wo
 			...process.env,
 			DOCKER_HOST: `unix://${folder}/docker.sock`,
 			DISCO_ENGINE: folder,
-			SKIP_BUILD: "1",
 			DOCKER_BUILDKIT: "0",
 		};
 		for (const script of images) execFileSync("bash", [script], { env, stdio: "ignore" });

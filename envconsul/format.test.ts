@@ -1,5 +1,5 @@
 import { execFileSync, spawnSync } from "node:child_process";
-import { existsSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { createServer } from "node:http";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -89,8 +89,7 @@ test("JSON", () => {
 	expect(new Map(Object.entries(read))).toEqual(variables);
 });
 
-const docker = spawnSync("docker", ["--version"]).status === 0;
-test.skipIf(!docker)("docker's --env-file reads back every value that is not refused", async () => {
+test("docker's --env-file reads back every value that is not refused", async () => {
 	const values = [...nasty, ...fc.sample(text, { numRuns: 200, seed: 7 })];
 	const variables = writable(values, "docker");
 	expect(values.filter((value) => !value.includes("\n")).length).toBe(variables.size);
@@ -127,7 +126,7 @@ test.skipIf(!docker)("docker's --env-file reads back every value that is not ref
  * left out here.
  */
 const generator = "/usr/lib/systemd/user-environment-generators/30-systemd-environment-d-generator";
-describe.skipIf(!existsSync(generator))("systemd", () => {
+describe("systemd", () => {
 	test("its parser reads every value back", () => {
 		const values = [...nasty, ...fc.sample(text, { numRuns: 200, seed: 7 })];
 		// The code that replaces variables also treats an empty value as an error.

@@ -1,7 +1,7 @@
-import { execFileSync } from "node:child_process";
 import { existsSync, readFileSync } from "node:fs";
 import { basename } from "node:path";
 import { expect, it } from "vitest";
+import { projectFiles } from "./test/suites.ts";
 
 // Documents become outdated unless a test connects them with the code: every path in them must exist.
 it.each(["README.md", "ARCHITECTURE.md", "CONTRIBUTING.md", "docs/internals/conformance.md", "docs/differences.md"])(
@@ -23,7 +23,7 @@ it.each(["README.md", "ARCHITECTURE.md", "CONTRIBUTING.md", "docs/internals/conf
 );
 
 it("comments refer only to documents in the repository", () => {
-	const files = execFileSync("git", ["ls-files"], { encoding: "utf8" }).split("\n").filter(existsSync);
+	const files = projectFiles();
 	const documents = new Set(files.filter((path) => path.endsWith(".md")).map((path) => basename(path)));
 	const sources = files.filter((path) => /\.(ts|mts|js|mjs|sh|hcl|ya?ml|ctmpl)$|Dockerfile$/.test(path));
 	const dead = sources.flatMap((path) =>

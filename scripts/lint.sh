@@ -23,8 +23,9 @@ others=$(mktemp -d)
 	check "imports between folders (dependency-cruiser)" "$bin/depcruise" --config .dependency-cruiser.cjs "${sources[@]}"
 	check "docs/client.md is what client/ exports" node --import tsx scripts/client-document.ts --check
 	check "docs/metrics.md lists all metrics" node --import tsx scripts/metrics-document.ts --check
+	check "every test file is in a suite and has no fixed address" node --import tsx scripts/test/check.ts
 	check "table of imports in ARCHITECTURE.md" node scripts/import-table.mjs --check
-	check "shell scripts parse" bash -c 'for script in scripts/*.sh .ci/run; do bash -n "$script" || exit 1; done'
+	check "shell scripts parse" bash -c 'for script in scripts/*.sh scripts/package/*.sh .ci/run; do bash -n "$script" || exit 1; done'
 	echo "$passed $failed" >"$others/counts"
 } >"$others/output" 2>&1 &
 

@@ -60,7 +60,7 @@ function installBuildTools() {
 
 function buildPackage() {
 	if (!existsSync("node_modules/esbuild")) installBuildTools();
-	// Tests set this variable, because other tests use dist/ at the same time.
+	// Tests set this variable, because they have built dist/ already.
 	if (process.env.DISCO_BUILT !== "1") execFileSync(process.execPath, ["scripts/build.mjs"], { stdio: "inherit" });
 	const text = readFileSync(manifest, "utf8");
 	const { dependencies, bundleDependencies, devDependencies, allowScripts, scripts, ...published } = JSON.parse(text);

@@ -16,7 +16,11 @@ trap finish EXIT
 # shellcheck source=scripts/check.sh
 source scripts/check.sh
 
-DISCO_BUILT=1 npm pack --silent --pack-destination "$folder" >/dev/null
+# Pack a copy, because packing replaces package.json for a moment, and other tests read it.
+checkout=$folder/checkout
+mkdir "$checkout"
+tar --exclude=./node_modules --exclude=./.git --exclude=./packages -c . | tar -x -C "$checkout"
+(cd "$checkout" && DISCO_BUILT=1 DISCO_BUILD_TOOLS=$bin/.. npm pack --silent --pack-destination "$folder" >/dev/null)
 package=$(echo "$folder"/*.tgz)
 check "publint" "$bin/publint" run "$package" --strict
 check "types resolve (attw)" "$bin/attw" "$package" --profile esm-only
@@ -25,7 +29,7 @@ check "no sources, tests or simulations are shipped" bash -c "! tar -tzf '$packa
 check "the package needs no other package" bash -c "tar -xzOf '$package' package/package.json | node -e '
 	const { dependencies } = JSON.parse(require(\"node:fs\").readFileSync(0, \"utf8\"));
 	process.exit(dependencies === undefined ? 0 : 1);'"
-check "packing leaves package.json as it was" git diff --exit-code package.json
+check "packing leaves package.json as it was" cmp package.json "$checkout/package.json"
 
 # check_global NAME SPECIFICATION: checks that `npm install -g` installs the four programs and nothing else.
 check_global() {
@@ -38,7 +42,8 @@ check_global() {
 	done
 }
 check_global "the packed file" "$package"
-DISCO_BUILD_TOOLS=$PWD/node_modules check_global "a git URL" "git+file://$PWD"
+# npm clones the repository and builds it, which takes longer than all other checks.
+[ -z "${DISCO_LONG:-}" ] || DISCO_BUILD_TOOLS=$PWD/node_modules check_global "a git URL" "git+file://$PWD"
 
 mkdir "$user"
 echo '{ "name": "user", "private": true, "type": "module" }' >"$user/package.json"
@@ -57,8 +62,9 @@ for way in node16 bundler; do
 	check "a user's project compiles with moduleResolution $way, our declarations too" "$bin/tsc" -p "$user/tsconfig.$way.json"
 done
 
-address=127.75.1.9:8500
-"$user/node_modules/.bin/disco" agent -dev -bind 127.75.1.9 -client 127.75.1.9 -log-level=warn >"$folder/agent.log" 2>&1 &
+host=${HOST:-127.0.0.1}
+address=$host:8500
+"$user/node_modules/.bin/disco" agent -dev -bind "$host" -client "$host" -log-level=warn >"$folder/agent.log" 2>&1 &
 agent=$!
 for _ in $(seq 100); do
 	curl -sf "http://$address/v1/status/leader" | grep -q : && break
@@ -71,6 +77,5 @@ for example in "$user"/example-*.ts; do
 	"$bin/esbuild" "$example" --bundle --platform=node --format=esm --target=node20 --log-level=error --outfile="$user/bundled/$name.mjs"
 	check "$name runs as a bundle" node "$user/bundled/$name.mjs"
 done
-check "the Debian package installs, upgrades and is removed" env DISCO_BUILT=1 bash scripts/package/check.sh
 echo "$passed passed, $failed failed"
 [ "$failed" = 0 ]

@@ -5,10 +5,8 @@ set -euo pipefail
 cd "$(dirname "$0")/.."
 
 if [ "$(id -u)" != 0 ]; then
-	echo "the soak needs root for its namespaces"
-	echo "0 passed, 0 failed, 1 skipped"
-	[ -z "${CI:-}" ]
-	exit
+	echo "the soak needs root for its namespaces" >&2
+	exit 1
 fi
 
 # bash stays process 1, because Node would not collect the processes that Docker leaves behind.

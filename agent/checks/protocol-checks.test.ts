@@ -1,14 +1,12 @@
-import { execFileSync } from "node:child_process";
+import { generateKeyPairSync } from "node:crypto";
 import { once } from "node:events";
-import { mkdtempSync, readFileSync, rmSync } from "node:fs";
 import { createServer as createHttpServer } from "node:http";
 import { createServer as createHttp2Server, createSecureServer, type Http2Server } from "node:http2";
 import { createServer as createHttpsServer } from "node:https";
 import { type AddressInfo, createServer as createTcpServer, type Server } from "node:net";
-import { tmpdir } from "node:os";
-import { join } from "node:path";
 import grpc from "@grpc/grpc-js";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
+import { createCertificate } from "../../lib/x509/index.ts";
 import type { ProbePlan } from "./plan.ts";
 import { probes, probesWithOwnTls } from "./probes.ts";
 import { probePlan } from "./testing/probe-plan.ts";
@@ -22,26 +20,29 @@ function run(kind: string, change: Partial<ProbePlan>, signal = new AbortControl
 
 const portOf = (server: { address(): AddressInfo | string | null }) => (server.address() as AddressInfo).port;
 
-let folder = "";
-let key: Buffer;
-let cert: Buffer;
+const { publicKey, privateKey } = generateKeyPairSync("ec", { namedCurve: "prime256v1" });
+const key = Buffer.from(privateKey.export({ type: "pkcs8", format: "pem" }));
+/** A self-signed certificate. */
+const cert = Buffer.from(
+	createCertificate(
+		{
+			subject: [["CN", "checked.test"]],
+			dnsNames: ["checked.test"],
+			publicKey,
+			issuerPublicKey: publicKey,
+			days: 2,
+			nowMs: Date.now(),
+			authority: { permittedDomains: [] },
+		},
+		privateKey,
+	),
+);
 /** A server that accepts connections and sends nothing. */
 let silent: Server;
 /** A server that speaks HTTP/1.1 only. */
 let plain: ReturnType<typeof createHttpServer>;
 
 beforeAll(async () => {
-	folder = mkdtempSync(join(tmpdir(), "disco-checks-"));
-	const pem = (name: string) => join(folder, name);
-	execFileSync(
-		"openssl",
-		["req", "-x509", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256", "-nodes", "-days", "2"].concat(
-			["-subj", "/CN=checked.test", "-addext", "subjectAltName=DNS:checked.test"],
-			["-keyout", pem("key.pem"), "-out", pem("cert.pem")],
-		),
-		{ stdio: "ignore" },
-	);
-	[key, cert] = [readFileSync(pem("key.pem")), readFileSync(pem("cert.pem"))];
 	silent = createTcpServer((socket) => void socket.on("error", () => {})).listen(0, host);
 	plain = createHttpServer((_, response) => response.end("plain")).listen(0, host);
 	await Promise.all([once(silent, "listening"), once(plain, "listening")]);
@@ -51,7 +52,6 @@ afterAll(() => {
 	silent.close();
 	plain.closeAllConnections();
 	plain.close();
-	rmSync(folder, { recursive: true, force: true });
 });
 
 describe("gRPC check", () => {

@@ -1,19 +1,9 @@
 #!/bin/bash
-# Runs inside a clean Debian (in-debian.sh), next to old.deb and new.deb. Prints a line for each check.
+# Runs inside a clean Debian (in-debian.sh), next to old.deb and new.deb. The last line is `N passed, N failed`.
 set -uo pipefail
 cd "$(dirname "$0")" || exit 1
-failed=0
-check() {
-	local name=$1 output
-	shift
-	if output=$("$@" 2>&1); then
-		echo "ok    $name"
-	else
-		failed=$((failed + 1))
-		echo "FAIL  $name"
-		sed 's/^/      /' <<<"$output" | tail -n 15
-	fi
-}
+# shellcheck source=scripts/check.sh
+source ./check.sh
 install() { DEBIAN_FRONTEND=noninteractive apt-get install -y --no-install-recommends "$1"; }
 is() { [ "$1" = "$2" ] || { echo "expected $2, got $1"; return 1; }; }
 has_ui() { (exec 3<>/dev/tcp/127.0.0.1/8500 && printf 'GET /ui/ HTTP/1.0\r\n\r\n' >&3 && head -n 1 <&3 | grep ' 200 '); }
@@ -21,10 +11,9 @@ within() { for _ in $(seq 150); do "$@" && return; sleep 0.2; done; return 1; }
 main_process() { systemctl show -p MainPID --value disco; }
 
 check "no Node on this machine" bash -c '! command -v node'
-check "an older version is installed" install ./old.deb
+check "the released version is installed" install ./old.deb
 check "the agent runs under systemd" systemctl is-active disco
 check "it is ready when systemd says so" disco kv put kept yes
-check "it serves the web UI" has_ui
 check "its user has no other rights" is "$(ps -o user= -p "$(main_process)")" disco
 check "only the agent reads its state" is "$(stat -c %U:%a /var/lib/disco)" disco:700
 check "configuration is not readable by everybody" is "$(stat -c %U:%G:%a /etc/disco/agent.d)" root:disco:750
@@ -33,6 +22,7 @@ before=$(main_process)
 echo '# mine' >>/etc/disco/agent.d/agent.hcl
 check "a newer version is installed over the running one" install ./new.deb
 check "the agent was restarted" bash -c "[ $(main_process) != $before ] && systemctl is-active disco"
+check "it serves the web UI" has_ui
 check "keys are kept" is "$(disco kv get kept 2>&1)" yes
 check "changed configuration is kept" grep -q mine /etc/disco/agent.d/agent.hcl
 # This Debian has no network.
@@ -57,5 +47,8 @@ check "the units of the tools use their tokens" within grep -q 10.0.0.5 /srv/api
 check "the package is removed" apt-get remove -y disco
 check "the agent is stopped, its state is kept" bash -c '! pidof node && [ -d /var/lib/disco/raft ]'
 check "everything is purged" apt-get purge -y disco
-check "state, configuration and user are gone" bash -c '! ls -d /var/lib/disco /etc/disco /usr/lib/disco && ! getent passwd disco'
-exit $((failed > 0))
+check "state, configuration and user are gone" is "$(ls -d /var/lib/disco /etc/disco /usr/lib/disco 2>/dev/null; getent passwd disco)" ""
+check "the new package is installed on a clean machine" install ./new.deb
+check "its agent serves the web UI" has_ui
+echo "$passed passed, $failed failed"
+[ "$failed" = 0 ]

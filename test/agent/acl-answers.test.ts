@@ -1,5 +1,6 @@
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
-import { hasReference, type Pair, startPair } from "./differential/agents.ts";
+import { newNetwork } from "../support/addresses.ts";
+import { type Pair, startPair } from "./differential/agents.ts";
 import { Dice } from "./differential/dice.ts";
 import { compareSequence, forget } from "./differential/sequence.ts";
 import { nodes, services } from "./differential/words.ts";
@@ -8,7 +9,7 @@ import { nodes, services } from "./differential/words.ts";
 // and the texts of refusals must be equal, and so must the state after each write.
 
 const long = process.env["DISCO_LONG"] !== undefined;
-const sequences = long ? 100 : 4;
+const sequences = long ? 100 : 2;
 const requests = 60;
 const firstSeed = Number(process.env["PROPERTY_SEED"] ?? 1);
 
@@ -75,10 +76,10 @@ const families = {
 	"queries, coordinates and events": ["catalogWrite", "query", "coordinate", "event"],
 } as const;
 
-describe.skipIf(!hasReference)("answers to tokens as the real Consul gives them", () => {
+describe("answers to tokens as the real Consul gives them", () => {
 	let pair: Pair;
 	beforeAll(async () => {
-		pair = await startPair("127.52.3", { managementToken: management });
+		pair = await startPair(newNetwork(), { managementToken: management });
 	});
 	afterAll(() => pair.stop());
 

@@ -13,13 +13,13 @@ import {
 	smallestPolicy,
 } from "../../agent/acl/index.ts";
 import * as random from "../../agent/acl/testing/random-policies.ts";
+import { newHost } from "../support/addresses.ts";
 import { consulProgram, type DevAgent, startDevAgent } from "../support/dev-agents.ts";
 
 // The real Consul evaluates random policies and must decide like agent/acl. It must also allow everything with the smallest
 // policy.
 
 const consul = consulProgram();
-if (consul === undefined && process.env["CI"]) throw new Error("consul is missing: scripts/test-tools.sh installs it");
 
 const numRuns = process.env["DISCO_LONG"] === undefined ? 60 : 500;
 const seed = Number(process.env["PROPERTY_SEED"] ?? 1);
@@ -53,7 +53,7 @@ async function startJudge(host: string, defaultPolicy: "allow" | "deny"): Promis
 		"-hcl",
 		`acl = ${JSON.stringify(acl).replaceAll(":", "=")}`,
 	];
-	const agent: DevAgent = await startDevAgent([consul ?? "consul"], host, settings);
+	const agent: DevAgent = await startDevAgent([consul], host, settings);
 	const send = (method: string, path: string, body: unknown, token = management) =>
 		fetch(`http://${agent.address}${path}`, {
 			method,
@@ -87,11 +87,11 @@ function questionOf({ permission, name }: Need): Question {
 	return { Resource: permission.resource, Access: permission.access, Segment: name };
 }
 
-describe.skipIf(consul === undefined)("decisions of the real Consul", () => {
+describe("decisions of the real Consul", () => {
 	const judges: Partial<Record<"allow" | "deny", Judge>> = {};
 	beforeAll(async () => {
-		judges.deny = await startJudge("127.61.1.1", "deny");
-		judges.allow = await startJudge("127.61.1.2", "allow");
+		judges.deny = await startJudge(newHost(), "deny");
+		judges.allow = await startJudge(newHost(), "allow");
 	});
 	afterAll(() => Promise.all(Object.values(judges).map((judge) => judge.stop())));
 

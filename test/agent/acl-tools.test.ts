@@ -1,14 +1,15 @@
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, afterEach, beforeAll, expect, test } from "vitest";
 import { type AclToken, type Client, createClient } from "../../client/index.ts";
+import { newHost } from "../support/addresses.ts";
 import { type DevAgent, discoWords, startDevAgent } from "../support/dev-agents.ts";
 import { type Background, background, eventually, outcome } from "../support/programs.ts";
 
 // Runs the tools with an agent that denies by default, each with the rights that its page documents and no others.
 
-const host = "127.60.0.9";
+const host = newHost();
 const management = "6e0f2c1a-2f35-4b43-9d3c-6a1f0d1c9b7e";
 const folder = mkdtempSync(join(tmpdir(), "disco-acl-tools-"));
 const tokenFile = join(folder, "token");
@@ -117,7 +118,8 @@ test("disco-template explains an empty list", async () => {
 		"-template",
 		`${source}:${source}.out`,
 	);
-	expect(readFileSync(`${source}.out`, "utf8")).toBe("[]");
+	expect(existsSync(`${source}.out`)).toBe(false);
+	expect(stderr).toContain(`lacks permission 'service:read' on "web"`);
 	expect(count(stderr, "disco acl explain GET /v1/health/service/web")).toBe(1);
 });
 

@@ -1,5 +1,6 @@
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { acquireLock, type Client, createClient, kvText } from "../../client/index.ts";
+import { newHost } from "../support/addresses.ts";
 import { consulProgram, startDevAgent } from "../support/dev-agents.ts";
 import { createGate } from "../support/gate.ts";
 import { eventually } from "../support/programs.ts";
@@ -7,7 +8,6 @@ import { startAgent } from "./support.ts";
 
 /** Tests how the typed client follows data and holds locks, over streams of disco's agent and over blocking queries of the real Consul. */
 const consul = consulProgram();
-if (consul === undefined && process.env["CI"]) throw new Error("consul is missing: scripts/test-tools.sh installs it");
 
 describe.each(["disco", "consul"])("%s", (name) => {
 	let client: Client;
@@ -15,17 +15,16 @@ describe.each(["disco", "consul"])("%s", (name) => {
 	let stop: () => Promise<void>;
 	beforeAll(async () => {
 		if (name === "disco") {
-			const agent = await startAgent("127.60.0.5");
+			const agent = await startAgent(newHost());
 			[client, address, stop] = [agent.client, agent.httpAddress, () => agent.kill("SIGKILL")];
-		} else if (consul !== undefined) {
-			const agent = await startDevAgent([consul], "127.60.0.6");
+		} else {
+			const agent = await startDevAgent([consul], newHost());
 			[client, address, stop] = [agent.client, agent.address, () => agent.stop()];
 		}
 	});
 	afterAll(() => stop?.());
-	const here = test.skipIf(name === "consul" && consul === undefined);
 
-	here("yields a service's instances and then each change, until the loop ends", async () => {
+	test("yields a service's instances and then each change, until the loop ends", async () => {
 		const sizes: number[] = [];
 		for await (const { value } of client.changes.service("web", { passing: true })) {
 			if (sizes.at(-1) === value.length) continue;
@@ -37,7 +36,7 @@ describe.each(["disco", "consul"])("%s", (name) => {
 		expect(sizes).toEqual([0, 1, 2]);
 	});
 
-	here("does not repeat the list of healthy instances when an unhealthy one changes", async () => {
+	test("does not repeat the list of healthy instances when an unhealthy one changes", async () => {
 		const sizes: number[] = [];
 		for await (const { value } of client.changes.service("picky", { passing: true })) {
 			sizes.push(value.length);
@@ -49,7 +48,7 @@ describe.each(["disco", "consul"])("%s", (name) => {
 		expect(sizes).toEqual([0, 1]);
 	});
 
-	here("ends the session of a lock whose release fails", async () => {
+	test("ends the session of a lock whose release fails", async () => {
 		const broken: Client["kv"] = {
 			...client.kv,
 			put: (key, value, options) =>
@@ -63,7 +62,7 @@ describe.each(["disco", "consul"])("%s", (name) => {
 		expect((await client.session.list()).value.map(({ Name }) => Name)).not.toContain("stuck");
 	});
 
-	here("follows a key until the signal is aborted, also while the agent is away", async () => {
+	test("follows a key until the signal is aborted, also while the agent is away", async () => {
 		const gate = createGate(address);
 		await gate.up();
 		const through = createClient({ address: gate.address });
@@ -99,12 +98,12 @@ describe.each(["disco", "consul"])("%s", (name) => {
 		await gate.down();
 	});
 
-	here("ends with an error that a retry cannot fix", async () => {
+	test("ends with an error that a retry cannot fix", async () => {
 		const changes = client.changes.key("");
 		await expect(changes.next()).rejects.toMatchObject({ code: "HTTP_STATUS", status: 400 });
 	});
 
-	here("a lock has one holder and is released at the end of its block, and waiting can be cancelled", async () => {
+	test("a lock has one holder and is released at the end of its block, and waiting can be cancelled", async () => {
 		{
 			await using held = await client.lock("jobs/backup");
 			expect(held.lost.aborted).toBe(false);
@@ -115,7 +114,7 @@ describe.each(["disco", "consul"])("%s", (name) => {
 		expect(again.lost.aborted).toBe(false);
 	});
 
-	here("a semaphore has the given number of holders, and one that loses it is notified", async () => {
+	test("a semaphore has the given number of holders, and one that loses it is notified", async () => {
 		const [first, second] = [await client.semaphore("jobs/crawl", 2), await client.semaphore("jobs/crawl", 2)];
 		let third = false;
 		const waiting = client.semaphore("jobs/crawl", 2).then((held) => {

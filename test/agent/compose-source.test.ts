@@ -3,11 +3,12 @@ import { mkdtempSync, renameSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect, it, onTestFinished } from "vitest";
+import { newHost } from "../support/addresses.ts";
 import { discoWords, startDevAgent } from "../support/dev-agents.ts";
 import { background, eventually } from "../support/programs.ts";
 
 // Only the built registrator reads Compose files in a thread.
-const host = "127.85.7.1";
+const host = newHost();
 
 it("the built registrator follows the files of a Compose project, and keeps its services while one is broken", async () => {
 	const folder = mkdtempSync(join(tmpdir(), "disco-compose-"));

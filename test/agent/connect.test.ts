@@ -1,12 +1,13 @@
 import { once } from "node:events";
 import { connect, createServer, type Server, type Socket } from "node:net";
 import { afterAll, afterEach, beforeAll, expect, test } from "vitest";
+import { newHost } from "../support/addresses.ts";
 import { createGate } from "../support/gate.ts";
 import { eventually } from "../support/programs.ts";
 import { freePort, start, startAgent, type TestAgent, type TestProgram } from "./support.ts";
 
 /** Tests `disco connect` with real TCP servers and our agent. */
-const host = "127.60.0.4";
+const host = newHost();
 let agent: TestAgent;
 const programs: TestProgram[] = [];
 const servers: { readonly server: Server; readonly sockets: Set<Socket> }[] = [];

@@ -2,10 +2,13 @@ import { execFileSync } from "node:child_process";
 import { chmodSync, existsSync, mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, it } from "vitest";
+import { newNetwork } from "../support/addresses.ts";
 import { eventually, outcome } from "../support/programs.ts";
 import { program, startAgent, temporaryFolder } from "./support.ts";
 
-const host = "127.13.0.41";
+const network = newNetwork();
+
+const host = `${network}.41`;
 
 it("reloads changed configuration files, keeps the old configuration if the new one is invalid, and writes a PID file", async () => {
 	const folder = temporaryFolder();
@@ -42,8 +45,8 @@ it("reloads a large configuration, names a mistake in it, and ends with the newe
 		writeFileSync(file, Array.from({ length: count }, (_, at) => service(at)).join("") + more);
 	};
 	write(1, "first");
-	const agent = await startAgent("127.13.0.49", { httpPort: 8500, args: [`-config-file=${file}`] });
-	const reload = () => fetch("http://127.13.0.49:8500/v1/agent/reload", { method: "PUT" });
+	const agent = await startAgent(`${network}.49`, { httpPort: 8500, args: [`-config-file=${file}`] });
+	const reload = () => fetch(`http://${network}.49:8500/v1/agent/reload`, { method: "PUT" });
 	const tags = async () => Object.values(await agent.client.agent.services()).flatMap(({ Tags }) => Tags);
 	try {
 		write(600, "second");
@@ -73,7 +76,7 @@ it("writes its log to syslog, with priorities", async () => {
 	chmodSync(join(folder, "logger"), 0o755);
 	const path = process.env["PATH"];
 	process.env["PATH"] = `${folder}:${path}`;
-	const agent = await startAgent("127.13.0.42", {
+	const agent = await startAgent(`${network}.42`, {
 		args: ["-syslog", "-hcl", 'syslog_facility = "DAEMON" log_level = "info"'],
 	}).finally(() => {
 		process.env["PATH"] = path;
@@ -86,7 +89,7 @@ it("writes its log to syslog, with priorities", async () => {
 
 it("disco debug writes an archive for troubleshooting", async () => {
 	const folder = temporaryFolder();
-	const agent = await startAgent("127.13.0.43");
+	const agent = await startAgent(`${network}.43`);
 	try {
 		const output = join(folder, "fault");
 		const args = ["debug", "-duration=1s", "-interval=500ms", "-output", output, "-http-addr", agent.httpAddress];

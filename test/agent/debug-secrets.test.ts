@@ -1,10 +1,11 @@
 import { execFileSync } from "node:child_process";
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, it } from "vitest";
+import { newHost } from "../support/addresses.ts";
 import { eventually, outcome } from "../support/programs.ts";
 import { program, startAgent, type TestAgent, temporaryFolder } from "./support.ts";
 
-const host = "127.13.0.42";
+const host = newHost();
 const secret = "SECRET-7391";
 let agent: TestAgent;
 beforeAll(async () => {

@@ -1,6 +1,7 @@
 import { afterAll, beforeAll, beforeEach, describe, expect, it } from "vitest";
+import { newNetwork } from "../support/addresses.ts";
 import { eventually } from "../support/programs.ts";
-import { hasReference, type Pair, startPair } from "./differential/agents.ts";
+import { type Pair, startPair } from "./differential/agents.ts";
 import type { Comparer } from "./differential/compare.ts";
 import type { Step } from "./differential/dice.ts";
 import { compareAnswers, comparerOf, compareState, forget } from "./differential/sequence.ts";
@@ -12,11 +13,11 @@ import type { WireReply } from "./differential/sides.ts";
 /** Longer than any pause between two requests on a busy machine. */
 const lockDelay = "8s";
 
-describe.skipIf(!hasReference)("sessions and locks behave like those of the real Consul", () => {
+describe("sessions and locks behave like those of the real Consul", () => {
 	let pair: Pair;
 	let comparer: Comparer;
 	beforeAll(async () => {
-		pair = await startPair("127.52.2");
+		pair = await startPair(newNetwork());
 	});
 	afterAll(() => pair.stop());
 	beforeEach(async () => {

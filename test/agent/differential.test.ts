@@ -1,5 +1,6 @@
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
-import { hasReference, type Pair, startPair } from "./differential/agents.ts";
+import { newNetwork } from "../support/addresses.ts";
+import { type Pair, startPair } from "./differential/agents.ts";
 import { compareSequence, forget } from "./differential/sequence.ts";
 
 // The real Consul and disco get the same random requests, and status, headers and body of their answers must be equal. After
@@ -7,7 +8,7 @@ import { compareSequence, forget } from "./differential/sequence.ts";
 // of the other.
 
 const long = process.env["DISCO_LONG"] !== undefined;
-const sequences = long ? 200 : 6;
+const sequences = long ? 200 : 3;
 const requests = 40;
 const firstSeed = Number(process.env["PROPERTY_SEED"] ?? 1);
 
@@ -19,10 +20,10 @@ const families = {
 	"what does not exist, and what is malformed": ["odd", "coordinate", "event"],
 } as const;
 
-describe.skipIf(!hasReference)("HTTP answers are those of the real Consul", () => {
+describe("HTTP answers are those of the real Consul", () => {
 	let pair: Pair;
 	beforeAll(async () => {
-		pair = await startPair("127.52.1");
+		pair = await startPair(newNetwork());
 	});
 	afterAll(() => pair.stop());
 

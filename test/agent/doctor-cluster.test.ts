@@ -4,8 +4,11 @@ import { createServer } from "node:http";
 import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { ClusterAgent, startCluster, type TestCluster } from "../cluster/cluster.ts";
+import { newNetwork } from "../support/addresses.ts";
 import { eventually, outcome } from "../support/programs.ts";
 import { program, temporaryFolder } from "./support.ts";
+
+const network = newNetwork();
 
 interface Found {
 	readonly Code: string;
@@ -38,7 +41,7 @@ function insert(words: readonly string[], host: string): readonly string[] {
 }
 
 describe("disco doctor in a cluster that loses its servers", () => {
-	const prefix = "127.13.31";
+	const prefix = newNetwork();
 	const folder = temporaryFolder();
 	let cluster: TestCluster;
 	beforeAll(async () => {
@@ -120,76 +123,76 @@ describe("disco doctor finds", () => {
 	});
 
 	it("a server that waits for others, and an agent that knows no server", async () => {
-		startOne("alone", "127.13.32.1", ["-server", "-bootstrap-expect=3"]);
-		const [waiting] = await finds("127.13.32.1", ["NO_LEADER"]);
+		startOne("alone", `${network}.1`, ["-server", "-bootstrap-expect=3"]);
+		const [waiting] = await finds(`${network}.1`, ["NO_LEADER"]);
 		expect(waiting).toMatchObject({ Text: expect.stringContaining("waits for 3 servers, and 1 is here") });
-		startOne("lost", "127.13.32.2", []);
-		const [lost] = await finds("127.13.32.2", ["NO_LEADER"]);
+		startOne("lost", `${network}.2`, []);
+		const [lost] = await finds(`${network}.2`, ["NO_LEADER"]);
 		expect(lost).toMatchObject({ Text: expect.stringContaining("knows no server") });
 	});
 
 	it("names that differ only in case", async () => {
-		startOne("s1", "127.13.33.1", ["-server", "-bootstrap"]);
+		startOne("s1", `${network}.11`, ["-server", "-bootstrap"]);
 		for (const [at, name] of ["Web", "web"].entries())
-			startOne(name, `127.13.33.${at + 2}`, ["-retry-join=127.13.33.1"]);
-		const [fault] = await finds("127.13.33.1", ["NAME_DOUBLE"]);
+			startOne(name, `${network}.1${at + 2}`, [`-retry-join=${network}.11`]);
+		const [fault] = await finds(`${network}.11`, ["NAME_DOUBLE"]);
 		expect(fault).toMatchObject({
-			Text: expect.stringMatching(/Web at 127\.13\.33\.2:8301 and web at 127\.13\.33\.3:8301/),
+			Text: expect.stringMatching(new RegExp(`Web at ${network}.12:8301 and web at ${network}.13:8301`)),
 		});
 	});
 
 	it("a second server with its own state", async () => {
-		startOne("s1", "127.13.34.1", ["-server", "-bootstrap"]);
-		await finds("127.13.34.1", []);
-		startOne("s2", "127.13.34.2", ["-server", "-bootstrap"]);
-		await finds("127.13.34.2", []);
-		await outcome(process.execPath, [program, "join", "-http-addr=127.13.34.1:8500", "127.13.34.2"]);
-		await finds("127.13.34.1", ["SERVER_SEPARATE"]);
+		startOne("s1", `${network}.21`, ["-server", "-bootstrap"]);
+		await finds(`${network}.21`, []);
+		startOne("s2", `${network}.22`, ["-server", "-bootstrap"]);
+		await finds(`${network}.22`, []);
+		await outcome(process.execPath, [program, "join", `-http-addr=${network}.21:8500`, `${network}.22`]);
+		await finds(`${network}.21`, ["SERVER_SEPARATE"]);
 	});
 
 	it("a member without the current gossip key", async () => {
 		const key = randomBytes(32).toString("base64");
-		const server = startOne("s1", "127.13.35.1", ["-server", "-bootstrap", `-encrypt=${key}`]);
-		await finds("127.13.35.1", []);
-		const install = ["keyring", "-install", randomBytes(32).toString("base64"), "-http-addr=127.13.35.1:8500"];
+		const server = startOne("s1", `${network}.31`, ["-server", "-bootstrap", `-encrypt=${key}`]);
+		await finds(`${network}.31`, []);
+		const install = ["keyring", "-install", randomBytes(32).toString("base64"), `-http-addr=${network}.31:8500`];
 		expect((await outcome(process.execPath, [program, ...install])).exitCode).toBe(0);
 		// A new member would get a key that was installed moments before.
 		await server.end("SIGKILL");
 		server.start();
-		await finds("127.13.35.1", []);
-		startOne("c1", "127.13.35.2", [`-encrypt=${key}`, "-retry-join=127.13.35.1"]);
-		await finds("127.13.35.1", ["GOSSIP_KEYS_DIFFER"]);
+		await finds(`${network}.31`, []);
+		startOne("c1", `${network}.32`, [`-encrypt=${key}`, `-retry-join=${network}.31`]);
+		await finds(`${network}.31`, ["GOSSIP_KEYS_DIFFER"]);
 	});
 
 	it("that no other server may be stopped while one is lost", async () => {
-		const hosts = [1, 2, 3].map((number) => `127.13.37.${number}`);
+		const hosts = [1, 2, 3].map((number) => `${network}.4${number}`);
 		// The lost server keeps its vote, as in the first seconds after a failure.
 		const keep = 'autopilot { cleanup_dead_servers = false server_stabilization_time = "0s" }';
 		const join = hosts.map((host) => `-retry-join=${host}`);
 		const [, second, third] = hosts.map((host, at) =>
 			startOne(`s${at + 1}`, host, ["-server", "-bootstrap-expect=3", "-hcl", keep, ...join]),
 		);
-		await finds("127.13.37.1", []);
+		await finds(`${network}.41`, []);
 		await third?.end("SIGKILL");
-		await finds("127.13.37.1", ["SERVER_FAILED", "NO_SPARE_SERVER"]);
+		await finds(`${network}.41`, ["SERVER_FAILED", "NO_SPARE_SERVER"]);
 		const refused = await outcome(process.execPath, [program, "leave", `-http-addr=${second?.host}:8500`]);
 		expect(refused.exitCode).toBe(1);
 		expect(refused.stderr).toMatch(/without s2 nothing could be written.*Start s3 again/);
-		await finds("127.13.37.1", ["SERVER_FAILED", "NO_SPARE_SERVER"]);
+		await finds(`${network}.41`, ["SERVER_FAILED", "NO_SPARE_SERVER"]);
 	}, 90_000);
 
 	it("a server whose clock is wrong", async () => {
-		startOne("s1", "127.13.36.1", ["-server", "-bootstrap"]);
-		startOne("s2", "127.13.36.2", ["-server", "-retry-join=127.13.36.1", "-client=127.13.36.3"]);
+		startOne("s1", `${network}.51`, ["-server", "-bootstrap"]);
+		startOne("s2", `${network}.52`, ["-server", `-retry-join=${network}.51`, `-client=${network}.53`]);
 		// Passes on the second server's answers with the time of a machine whose clock is a minute late.
 		const late = createServer((request, response) => {
-			fetch(`http://127.13.36.3:8500${request.url}`).then(async (answer) => {
+			fetch(`http://${network}.53:8500${request.url}`).then(async (answer) => {
 				const date = new Date(Date.now() - 60_000).toUTCString();
 				response.writeHead(answer.status, { Date: date }).end(Buffer.from(await answer.arrayBuffer()));
 			}, response.destroy);
-		}).listen(8500, "127.13.36.2");
+		}).listen(8500, `${network}.52`);
 		await eventually("CLOCK_DIFFERS", async () => {
-			const found = (await run("doctor", "127.13.36.1")).json as readonly (Found & { readonly Text: string })[];
+			const found = (await run("doctor", `${network}.51`)).json as readonly (Found & { readonly Text: string })[];
 			return found.some(({ Code, Text }) => Code === "CLOCK_DIFFERS" && /s2 is (59s|1m0s) behind/.test(Text));
 		});
 		late.close();

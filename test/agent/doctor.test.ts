@@ -7,11 +7,13 @@ import { type AddressInfo, createServer as createTcpServer } from "node:net";
 import { join } from "node:path";
 import { decode, encode } from "dns-packet";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
+import { newNetwork } from "../support/addresses.ts";
 import { eventually, outcome } from "../support/programs.ts";
 import { program, start, startAgent, type TestAgent, temporaryFolder } from "./support.ts";
 
-const host = "127.13.0.31";
-const isRoot = process.getuid?.() === 0;
+const network = newNetwork();
+
+const host = `${network}.31`;
 
 async function doctor(address: string, args: readonly string[] = []) {
 	const { exitCode, stdout, stderr } = await outcome(process.execPath, [
@@ -137,12 +139,12 @@ describe("disco doctor finds", () => {
 
 	it("NO_LEADER", async () => {
 		const alone = start([
-			...["agent", "-data-dir", temporaryFolder(), "-bind=127.13.0.32", "-client=127.13.0.32", "-node=n2"],
+			...["agent", "-data-dir", temporaryFolder(), `-bind=${network}.32`, `-client=${network}.32`, "-node=n2"],
 			...["-http-port=18500", "-dns-port=-1", "-log-level=warn"],
 		]);
 		try {
 			const seen = await eventually("the agent", async () => {
-				const each = await doctor("127.13.0.32:18500");
+				const each = await doctor(`${network}.32:18500`);
 				return each.codes.includes("AGENT_UNREACHABLE") ? undefined : each;
 			});
 			expect(seen.codes).toEqual(["NO_LEADER"]);
@@ -229,7 +231,7 @@ describe("disco doctor finds", () => {
 			return () => agent.client.agent.maintenance(false);
 		}));
 
-	it.runIf(isRoot)("PORT_TAKEN when an agent cannot start because of it", async () => {
+	it("PORT_TAKEN when an agent cannot start because of it", async () => {
 		const script = `require("node:dgram").createSocket("udp4").bind(8600, "127.0.0.1", () => {
 			const run = (...args) => require("node:child_process").spawnSync(process.execPath, ["${program}", ...args], { encoding: "utf8" });
 			console.log(JSON.stringify([run("agent", "-dev").status, JSON.parse(run("doctor", "-format=json").stdout)]));
@@ -241,7 +243,9 @@ describe("disco doctor finds", () => {
 	});
 
 	it("REMOTE_EXEC_OPEN", async () => {
-		const open = await startAgent("127.13.0.34", { args: ["-client=0.0.0.0", "-hcl", "disable_remote_exec = false"] });
+		const open = await startAgent(`${network}.34`, {
+			args: ["-client=0.0.0.0", "-hcl", "disable_remote_exec = false"],
+		});
 		try {
 			expect((await doctor(open.httpAddress.replace(open.host, "127.0.0.1"))).codes).toEqual(["REMOTE_EXEC_OPEN"]);
 		} finally {
@@ -250,7 +254,7 @@ describe("disco doctor finds", () => {
 	});
 
 	it("DESCRIPTORS_FEW", async () => {
-		const few = await startAgent("127.13.0.35", {
+		const few = await startAgent(`${network}.35`, {
 			folder: temporaryFolder(),
 			inside: ["prlimit", "--nofile=1000:1000"],
 		});
@@ -261,11 +265,11 @@ describe("disco doctor finds", () => {
 		}
 	});
 
-	it.runIf(isRoot)("DISK_FULL", async () => {
+	it("DISK_FULL", async () => {
 		const folder = temporaryFolder();
 		execFileSync("mount", ["-t", "tmpfs", "-o", "size=64m,mode=700", "tmpfs", folder]);
 		try {
-			const full = await startAgent("127.13.0.37", { folder });
+			const full = await startAgent(`${network}.37`, { folder });
 			try {
 				expect((await doctor(full.httpAddress)).codes).toEqual(["DISK_FULL"]);
 			} finally {
@@ -276,7 +280,7 @@ describe("disco doctor finds", () => {
 		}
 	});
 
-	it.runIf(isRoot)("API_OPEN on a public address", async () => {
+	it("API_OPEN on a public address", async () => {
 		const network = 'ip link set lo up; ip addr add 192.0.2.7/32 dev lo; exec "$@"';
 		const inside = ["unshare", "--net", "sh", "-c", network, "sh"];
 		const open = start(["agent", "-dev", "-bind=192.0.2.7", "-client=0.0.0.0", "-node=n1"], { inside });
@@ -297,7 +301,7 @@ describe("disco doctor finds", () => {
 	it("the certificate that HTTPS clients see", async () => {
 		const file = certificate("short", 2);
 		const tls = `tls { https { cert_file = "${file}" key_file = "${join(file, "../key.pem")}" } } ports { https = 18501 }`;
-		const secure = await startAgent("127.13.0.38", { args: ["-hcl", tls] });
+		const secure = await startAgent(`${network}.38`, { args: ["-hcl", tls] });
 		try {
 			expect((await doctor(secure.httpAddress)).codes).toEqual(["CERTIFICATE_EXPIRES"]);
 		} finally {
@@ -308,7 +312,7 @@ describe("disco doctor finds", () => {
 	it("SCRIPTS_OPEN and FOLDER_OPEN", async () => {
 		const folder = temporaryFolder();
 		writeFileSync(join(folder, "config.json"), '{"enable_script_checks": true}');
-		const open = await startAgent("127.13.0.33", {
+		const open = await startAgent(`${network}.33`, {
 			folder,
 			args: ["-client=0.0.0.0", `-config-file=${join(folder, "config.json")}`],
 		});

@@ -3,11 +3,12 @@ import { once } from "node:events";
 import { createServer } from "node:net";
 import { describe, expect, it } from "vitest";
 import { createClient } from "../../client/index.ts";
+import { newNetwork } from "../support/addresses.ts";
 import { eventually, outcome } from "../support/programs.ts";
-import { program, start, startAgent, type TestAgent, temporaryFolder } from "./support.ts";
+import { freePort, program, start, startAgent, type TestAgent, temporaryFolder } from "./support.ts";
 
 /** Each agent has its own address, so that all can use the usual ports. */
-const prefix = "127.13.22";
+const prefix = newNetwork();
 
 /** Starts a client agent and resolves when its HTTP API answers. */
 async function startClientAgent(host: string, args: readonly string[]): Promise<TestAgent> {
@@ -39,9 +40,9 @@ describe("an agent whose port is in use ends with 1 and names the option", () =>
 		...[...ports, ...serverPorts].map(([name, option]) => [`server, ${name}`, option, server] as const),
 	])("%s", async (_, option, mode) => {
 		const host = `${prefix}.1`;
-		const stream = createServer().listen(0, host);
+		const port = await freePort(host);
+		const stream = createServer().listen(port, host);
 		await once(stream, "listening");
-		const { port } = stream.address() as { port: number };
 		const datagrams = createSocket("udp4").bind(port, host);
 		await once(datagrams, "listening");
 		const args = ["agent", `-data-dir=${temporaryFolder()}`, `-bind=${host}`, `-client=${host}`, ...mode];

@@ -1,12 +1,13 @@
 import Consul from "consul";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
+import { newHost } from "../support/addresses.ts";
 import { eventually } from "../support/programs.ts";
 import { startAgent, type TestAgent } from "./support.ts";
 
 // Tests all methods of the npm package `consul`, a client that was written for Consul. The answers must be those of the real
 // Consul 1.14. The service mesh is outside of the project.
 
-const host = "127.13.0.61";
+const host = newHost();
 
 interface Entry {
 	readonly Node: { readonly Node: string };

@@ -1,10 +1,11 @@
 import { expect, it } from "vitest";
 import { DiscoError } from "../../lib/errors.ts";
+import { newHost } from "../support/addresses.ts";
 import { eventually } from "../support/programs.ts";
 import { freePort, startAgent, type TestAgent, temporaryFolder } from "./support.ts";
 
-const host = "127.13.0.21";
-const kills = 20;
+const host = newHost();
+const kills = process.env["DISCO_LONG"] === undefined ? 6 : 20;
 
 /** The acknowledged writes: the last value of each key, and the IDs of registered services. */
 interface Acknowledged {

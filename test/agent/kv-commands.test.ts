@@ -2,10 +2,11 @@ import { readFileSync, truncateSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { cleanKey } from "../../client/index.ts";
+import { newHost } from "../support/addresses.ts";
 import { eventually, outcome } from "../support/programs.ts";
 import { program, startAgent, type TestAgent, temporaryFolder } from "./support.ts";
 
-const host = "127.13.0.41";
+const host = newHost();
 
 describe("disco kv", () => {
 	let agent: TestAgent;

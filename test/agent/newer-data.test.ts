@@ -3,10 +3,11 @@ import { join } from "node:path";
 import { afterAll, expect, it } from "vitest";
 import { RaftLog, type StateMachine } from "../../agent/raft/index.ts";
 import { nodeClock, nodeDisk, nodeRandom } from "../../lib/node/index.ts";
+import { newHost } from "../support/addresses.ts";
 import { eventually } from "../support/programs.ts";
 import { start, temporaryFolder } from "./support.ts";
 
-const host = "127.0.159.20";
+const host = newHost();
 const id = "b1a5c3d2-0000-4000-8000-000000000001";
 const folder = temporaryFolder();
 afterAll(() => rmSync(folder, { recursive: true, force: true }));

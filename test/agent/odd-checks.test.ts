@@ -1,9 +1,10 @@
 import { afterAll, beforeAll, expect, it } from "vitest";
+import { newHost } from "../support/addresses.ts";
 import { eventually } from "../support/programs.ts";
 import { startAgent, type TestAgent } from "./support.ts";
 
 /** Registers all kinds of mistakes that people and scripts make. None of them may stop the agent or delay its answers. */
-const host = "127.13.0.21";
+const host = newHost();
 let agent: TestAgent;
 
 beforeAll(async () => {

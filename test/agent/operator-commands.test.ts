@@ -3,11 +3,11 @@ import { createServer } from "node:net";
 import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import packageJson from "../../package.json" with { type: "json" };
-import { installed } from "../support/dev-agents.ts";
+import { newHost } from "../support/addresses.ts";
 import { eventually, outcome } from "../support/programs.ts";
 import { program, startAgent, type TestAgent, temporaryFolder } from "./support.ts";
 
-const host = "127.13.0.43";
+const host = newHost();
 
 describe("commands of newer versions of Consul", () => {
 	let agent: TestAgent;
@@ -58,9 +58,9 @@ describe("commands of newer versions of Consul", () => {
 		expect((await agent.client.kv.raw("new")).value?.toString()).toBe("x");
 	});
 
-	it.runIf(installed("consul"))("snapshot decode of a file that Consul wrote", async () => {
+	it("snapshot decode of a file that Consul wrote", async () => {
 		const port = 8500;
-		const consulHost = "127.13.0.44";
+		const consulHost = newHost();
 		const { spawn } = await import("node:child_process");
 		const words = [
 			"agent",

@@ -1,16 +1,19 @@
 import { Agent as Connections, request } from "node:http";
 import { afterAll, beforeAll, expect, it } from "vitest";
+import { newNetwork } from "../support/addresses.ts";
 import { startAgent, type TestAgent } from "./support.ts";
 
+const network = newNetwork();
+
 /** A busy client and a modest one have addresses of their own, because the agent gives each address the same processor time. */
-const [busy, modest] = ["127.0.156.21", "127.0.156.22"];
+const [busy, modest] = [`${network}.21`, `${network}.22`];
 const serviceCount = 1_000;
 
 let agent: TestAgent;
 const connections = new Connections({ keepAlive: true });
 
 beforeAll(async () => {
-	agent = await startAgent("127.0.156.20");
+	agent = await startAgent(`${network}.20`);
 });
 
 afterAll(async () => {

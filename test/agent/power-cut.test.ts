@@ -1,10 +1,11 @@
 import { readdirSync, readFileSync, statSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, it } from "vitest";
+import { newHost } from "../support/addresses.ts";
 import { eventually, outcome } from "../support/programs.ts";
 import { program, startAgent, temporaryFolder } from "./support.ts";
 
-const host = "127.13.23.1";
+const host = newHost();
 const key = Buffer.alloc(32, 7).toString("base64");
 const args = [`-encrypt=${key}`];
 

@@ -3,10 +3,13 @@ import { once } from "node:events";
 import { createServer } from "node:http";
 import type { AddressInfo } from "node:net";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
+import { newNetwork } from "../support/addresses.ts";
 import { eventually, outcome } from "../support/programs.ts";
 import { program, start, startAgent, type TestAgent, temporaryFolder } from "./support.ts";
 
-const host = "127.13.0.11";
+const network = newNetwork();
+
+const host = `${network}.11`;
 
 describe("an agent in memory", () => {
 	let agent: TestAgent;
@@ -50,7 +53,7 @@ describe("an agent in memory", () => {
 	});
 
 	it("ends with exit code 1 on SIGINT, like Consul's servers, and releases its ports", async () => {
-		const other = await startAgent("127.13.0.12");
+		const other = await startAgent(`${network}.12`);
 		other.client.close();
 		other.child.kill("SIGINT");
 		expect(await other.ended).toBe(1);
@@ -76,20 +79,20 @@ describe("an agent in memory", () => {
 
 	it("refuses a data folder that another agent uses, and one without write permission", async () => {
 		const folder = temporaryFolder();
-		const holder = await startAgent("127.13.0.13", { folder });
+		const holder = await startAgent(`${network}.13`, { folder });
 		const second = start([
 			"agent",
 			"-server",
 			"-bootstrap",
 			"-data-dir",
 			folder,
-			"-bind=127.13.0.14",
-			"-client=127.13.0.14",
+			`-bind=${network}.14`,
+			`-client=${network}.14`,
 		]);
 		expect(await second.ended).toBe(1);
 		expect(second.output()).toContain(`in use by the agent with process id ${holder.child.pid}`);
 		await holder.kill("SIGTERM");
-		const nowhere = start(["agent", "-server", "-bootstrap", "-data-dir", "/proc/nothing", "-bind=127.13.0.14"]);
+		const nowhere = start(["agent", "-server", "-bootstrap", "-data-dir", "/proc/nothing", `-bind=${network}.14`]);
 		expect(await nowhere.ended).toBe(1);
 		expect(nowhere.output()).toContain("/proc/nothing cannot be used");
 	});

@@ -1,9 +1,10 @@
-import { mkdtempSync, readFileSync, rmSync } from "node:fs";
+import { copyFileSync, mkdtempSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import fc from "fast-check";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { createClient } from "../../client/index.ts";
+import { newHost } from "../support/addresses.ts";
 import { consulProgram, type DevAgent, discoWords, startDevAgent } from "../support/dev-agents.ts";
 import { succeed } from "../support/programs.ts";
 
@@ -17,7 +18,6 @@ const withAcls = [
 	"-hcl",
 	`acl { enabled = true, default_policy = "allow", tokens { initial_management = "${management}" } }`,
 ];
-if (consulPath === undefined && process.env["CI"]) throw new Error("consul missing: scripts/test-tools.sh installs it");
 
 interface Recorded {
 	readonly path: string;
@@ -26,7 +26,7 @@ interface Recorded {
 	readonly body: unknown;
 }
 
-describe.skipIf(consulPath === undefined)("a snapshot that disco saves for Consul", () => {
+describe("a snapshot that disco saves for Consul", () => {
 	const folder = mkdtempSync(join(tmpdir(), "disco-for-consul-"));
 	let disco: DevAgent;
 	let consul: DevAgent;
@@ -37,8 +37,8 @@ describe.skipIf(consulPath === undefined)("a snapshot that disco saves for Consu
 	async function start(...args: readonly string[]): Promise<void> {
 		await Promise.all([disco?.stop(), consul?.stop()]);
 		[disco, consul] = await Promise.all([
-			startDevAgent(discoWords, "127.75.4.1", args),
-			startDevAgent([consulPath as string], "127.75.4.2", args),
+			startDevAgent(discoWords, newHost(), args),
+			startDevAgent([consulPath], newHost(), args),
 		]);
 	}
 	beforeAll(() => start());
@@ -59,7 +59,10 @@ describe.skipIf(consulPath === undefined)("a snapshot that disco saves for Consu
 
 	it.each(["catalog", "keys"])("makes the real Consul answer as before (%s)", async (name) => {
 		const file = join(folder, `${name}.snap`);
-		await run("restore", `${recorded}/${name}.snap`);
+		// The command saves the present state next to the file that it restores.
+		const copy = join(folder, `recorded-${name}.snap`);
+		copyFileSync(`${recorded}/${name}.snap`, copy);
+		await run("restore", copy);
 		expect(await run("save", "-format=consul", file)).toMatch(/^Saved: /);
 		await restoreInConsul(file);
 		const { requests } = JSON.parse(readFileSync(`${recorded}/${name}.json`, "utf8")) as {

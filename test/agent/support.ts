@@ -5,24 +5,33 @@ import { createServer } from "node:net";
 import { tmpdir } from "node:os";
 import { join, resolve } from "node:path";
 import { type Client, createClient } from "../../client/index.ts";
-import { eventually } from "../support/programs.ts";
+import { workerPorts } from "../support/addresses.ts";
+import { whileRunning } from "../support/programs.ts";
 
-/** The built program. Each test in this folder uses its own addresses, so that all of them can use the usual ports. */
+/** The built program. */
 export const program = resolve("dist/disco.js");
 
 export function temporaryFolder(): string {
 	return mkdtempSync(join(tmpdir(), "disco-agent-test-"));
 }
 
-/** Returns a port that is currently free for TCP. */
+let portCount = 0;
+
+/** Returns a port that no other running test has, and that is free for TCP. */
 export async function freePort(host: string): Promise<number> {
-	const server = createServer().listen(0, host);
-	await once(server, "listening");
-	const address = server.address();
-	server.close();
-	await once(server, "close");
-	if (address === null || typeof address === "string") throw new Error("no port");
-	return address.port;
+	for (let tried = 0; tried < workerPorts.count; tried++) {
+		const port = workerPorts.first + (portCount++ % workerPorts.count);
+		const server = createServer().listen(port, host);
+		try {
+			await once(server, "listening");
+		} catch (error) {
+			if ((error as NodeJS.ErrnoException).code === "EADDRINUSE") continue;
+			throw error;
+		}
+		await once(server.close(), "close");
+		return port;
+	}
+	throw new Error(`no port of ${host} is free`);
 }
 
 export interface TestProgram {
@@ -90,10 +99,7 @@ export async function startAgent(
 	const started = start(words, options.inside === undefined ? {} : { inside: options.inside });
 	const httpAddress = `${host}:${httpPort}`;
 	const client = createClient({ address: httpAddress });
-	await eventually(
-		`the agent at ${httpAddress}: ${started.output()}`,
-		async () => (await client.status.leader()) !== "",
-	);
+	await whileRunning([started], `a leader at ${httpAddress}`, async () => (await client.status.leader()) !== "");
 	return {
 		...started,
 		client,

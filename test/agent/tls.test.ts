@@ -4,8 +4,11 @@ import { mkdirSync, statSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, it } from "vitest";
 import { createClient } from "../../client/index.ts";
+import { newNetwork } from "../support/addresses.ts";
 import { eventually, outcome, succeed } from "../support/programs.ts";
 import { freePort, program, startAgent, temporaryFolder } from "./support.ts";
+
+const network = newNetwork();
 
 const disco = (folder: string, ...args: string[]) => succeed(process.execPath, [program, ...args], { cwd: folder });
 
@@ -17,7 +20,7 @@ async function certificates(folder: string): Promise<void> {
 }
 
 it("serves HTTPS with the certificates of disco tls, verifies clients, and reads new files after SIGHUP", async () => {
-	const host = "127.13.0.61";
+	const host = `${network}.61`;
 	const folder = temporaryFolder();
 	await certificates(folder);
 	const file = (name: string) => join(folder, name);
@@ -95,7 +98,7 @@ it("serves HTTPS with the certificates of disco tls, verifies clients, and reads
 });
 
 it("serves only HTTPS on port 8500, also to its own watches", async () => {
-	const host = "127.13.0.62";
+	const host = `${network}.62`;
 	const folder = temporaryFolder();
 	await certificates(folder);
 	const seen = join(folder, "seen");
@@ -127,7 +130,7 @@ it("serves only HTTPS on port 8500, also to its own watches", async () => {
 });
 
 it("listens on a Unix socket with the configured owner and mode", async () => {
-	const host = "127.13.0.63";
+	const host = `${network}.63`;
 	const folder = temporaryFolder();
 	const socket = join(folder, "http.sock");
 	const agent = await startAgent(host, {

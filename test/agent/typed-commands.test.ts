@@ -1,15 +1,17 @@
 import { mkdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
+import { newHost } from "../support/addresses.ts";
 import { outcome } from "../support/programs.ts";
 import { program, startAgent, type TestAgent, temporaryFolder } from "./support.ts";
 
 /** Runs command lines with typing errors. If a line cannot be meant like this, it is refused with an error that says what to do. */
 describe("disco with mistyped words", () => {
+	const host = newHost();
 	let agent: TestAgent;
 	const folder = temporaryFolder();
 	beforeAll(async () => {
-		agent = await startAgent("127.13.0.46");
+		agent = await startAgent(host);
 		await agent.client.agent.registerService({ Name: "web", ID: "web-1", Port: 80 });
 		writeFileSync(join(folder, "api.json"), '{"Name": "api", "Port": 81}');
 		writeFileSync(join(folder, "empty.json"), "{}");
@@ -29,7 +31,11 @@ describe("disco with mistyped words", () => {
 		["services register notepad.hcl", 0, /^Registered: saved\n$/],
 		["services deregister -id=web", 1, /service web is registered here as web-1/],
 		["services deregister web-1", 1, /write -id web-1/],
-		["services list", 0, /^ID +Service +Address +Status +Tags\n(?:.*\n)*web-1 +web +127\.13\.0\.46:80 +passing\n$/],
+		[
+			"services list",
+			0,
+			new RegExp(String.raw`^ID +Service +Address +Status +Tags\n(?:.*\n)*web-1 +web +${host}:80 +passing\n$`),
+		],
 		["maint -enable -service=web", 1, /service web is registered here as web-1/],
 		["maint -reason=disk", 1, /-reason needs -enable/],
 		["maint", 0, /is in maintenance/],

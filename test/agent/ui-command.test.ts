@@ -1,10 +1,11 @@
 import { chmodSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
+import { newHost } from "../support/addresses.ts";
 import { outcome } from "../support/programs.ts";
 import { program, startAgent, type TestAgent, temporaryFolder } from "./support.ts";
 
-const host = "127.0.0.90";
+const host = newHost();
 
 describe("disco ui", () => {
 	let agent: TestAgent;
@@ -26,13 +27,13 @@ describe("disco ui", () => {
 
 	it("opens the pages", async () => {
 		expect(await ui({ BROWSER: browser })).toMatchObject({ exitCode: 0, stderr: "" });
-		expect(readFileSync(opened, "utf8")).toMatch(/^http:\/\/127\.0\.0\.90:\d+\/ ui\/$/);
+		expect(readFileSync(opened, "utf8")).toMatch(new RegExp(String.raw`^http://${host}:\d+/ ui/$`));
 	});
 
 	it("passes the token on without showing it in the browser's arguments", async () => {
 		expect(await ui({ BROWSER: browser, CONSUL_HTTP_TOKEN: "secret" })).toMatchObject({ exitCode: 0, stderr: "" });
 		expect(readFileSync(opened, "utf8")).toMatch(
-			/^http:\/\/127\.0\.0\.1:\d+\/[\w-]+ http:\/\/127\.0\.0\.90:\d+\/#token=secret$/,
+			new RegExp(String.raw`^http://127\.0\.0\.1:\d+/[\w-]+ http://${host}:\d+/#token=secret$`),
 		);
 	});
 

@@ -3,6 +3,7 @@ import { join } from "node:path";
 import { expect, it } from "vitest";
 import { createClient } from "../../client/index.ts";
 import { temporaryFolder } from "../agent/support.ts";
+import { newNetwork } from "../support/addresses.ts";
 import { eventually } from "../support/programs.ts";
 import { startCluster, type TestCluster } from "./cluster.ts";
 import { PatientWriters } from "./patient-writers.ts";
@@ -23,7 +24,7 @@ it("an open cluster gets access control that denies by default, without a failed
 	const setDefault = (policy: string) =>
 		writeFileSync(file, `acl { enabled = true default_policy = "${policy}" enable_token_persistence = true }`);
 	writeFileSync(file, "");
-	const cluster = await startCluster("127.77.8", { folder, args: [`-config-file=${file}`] });
+	const cluster = await startCluster(newNetwork(), { folder, args: [`-config-file=${file}`] });
 	const { servers, clientAgent } = cluster;
 	const restartClientAgent = async () => {
 		await clientAgent.end("SIGTERM");

@@ -2,14 +2,13 @@ import { chmodSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync }
 import { join } from "node:path";
 import { afterEach, describe, expect, it } from "vitest";
 import { program, temporaryFolder } from "../agent/support.ts";
+import { newNetwork } from "../support/addresses.ts";
 import { consulProgram } from "../support/dev-agents.ts";
 import { type Background, background, eventually, outcome, succeed } from "../support/programs.ts";
 
 // The agents' own tokens, each with the least rights, and the secrets of all tokens: none may appear anywhere.
 
 const consul = consulProgram();
-if (consul === undefined && process.env["CI"] !== undefined)
-	throw new Error("the real consul is missing: scripts/test-tools.sh");
 
 const secrets = {
 	management: "5ec2e700-0000-4000-8000-000000000001",
@@ -51,7 +50,7 @@ function startAgent(maker: Maker, host: string, settings: object, tokens: object
 	};
 	writeFileSync(file, JSON.stringify(config));
 	chmodSync(file, 0o600);
-	const [command, ...words] = maker === "consul" ? [consul ?? ""] : [process.execPath, program];
+	const [command, ...words] = maker === "consul" ? [consul] : [process.execPath, program];
 	const started = background(command, [...words, "agent", `-config-file=${file}`]);
 	ends.push(() => started.stop("SIGKILL"));
 	return { ...started, folder };
@@ -167,13 +166,13 @@ async function expectActions(
 }
 
 const pairs: readonly (readonly [Maker, Maker, string])[] = [
-	["disco", "disco", "127.79.11"],
-	["consul", "disco", "127.79.12"],
-	["disco", "consul", "127.79.13"],
+	["disco", "disco", newNetwork()],
+	["consul", "disco", newNetwork()],
+	["disco", "consul", newNetwork()],
 ];
 
 describe("a client agent with ACLs", () => {
-	it.skipIf(consul === undefined).each(pairs)(
+	it.each(pairs)(
 		"with a server of %s, one of %s works with the least rights, and without a server",
 		async (server, client, prefix) => {
 			const pair = await startPair(server, client, prefix);
@@ -207,7 +206,11 @@ describe("a client agent with ACLs", () => {
 	);
 
 	it("never shows a secret", async () => {
-		const { clientHost, serverHost, serverAgent, clientAgent, manage } = await startPair("disco", "disco", "127.79.14");
+		const { clientHost, serverHost, serverAgent, clientAgent, manage } = await startPair(
+			"disco",
+			"disco",
+			newNetwork(),
+		);
 		const shown: string[] = [];
 		const look = async (host: string, request: string, token: string, body?: object) => {
 			const { text } = await send(host, request, token, body);

@@ -1,16 +1,17 @@
 import { rm } from "node:fs/promises";
 import { afterEach, describe, expect, it } from "vitest";
 import { temporaryFolder } from "../agent/support.ts";
+import { newNetwork } from "../support/addresses.ts";
 import { consulProgram } from "../support/dev-agents.ts";
 import { background, eventually } from "../support/programs.ts";
 import { ClusterAgent } from "./cluster.ts";
+
+const network = newNetwork();
 
 // Tests access control with several agents: followers, client agents, and agents and datacenters of the real Consul, which
 // exchange policies, roles and tokens with Consul's own calls.
 
 const consul = consulProgram();
-if (consul === undefined && process.env["CI"] !== undefined)
-	throw new Error("the real consul is missing: scripts/test-tools.sh");
 
 const management = "6e0f2c1a-2f35-4b43-9d3c-6a1f0d1c9b7e";
 const settings = (primary: string, copiesTokens: boolean) => `
@@ -45,7 +46,7 @@ function startAgent(maker: Maker, host: string, args: readonly string[], copiesT
 	const name = `n${host.replaceAll(".", "-")}`;
 	if (maker === "consul") {
 		const own = ["agent", `-node=${name}`, `-bind=${host}`, `-client=${host}`];
-		const agent = background(consul ?? "", [...own, ...words]);
+		const agent = background(consul, [...own, ...words]);
 		ends.push(() => agent.stop("SIGKILL"));
 		return;
 	}
@@ -116,7 +117,7 @@ async function expectRights(host: string, { SecretID, AccessorID }: Created): Pr
 
 describe("tokens and their rights", () => {
 	it("are the same at every server and client agent", async () => {
-		const hosts = [1, 2, 3, 4].map((number) => `127.79.1.${number}`);
+		const hosts = [1, 2, 3, 4].map((number) => `${network}.${number}`);
 		const [first = "", , , last = ""] = hosts;
 		for (const host of hosts) {
 			const role = host === last ? [] : ["-server", "-bootstrap-expect=3"];
@@ -141,9 +142,9 @@ describe("tokens and their rights", () => {
 		}
 	});
 
-	it.skipIf(consul === undefined).each([
-		["disco", "consul", "127.79.2"],
-		["consul", "disco", "127.79.3"],
+	it.each([
+		["disco", "consul", newNetwork()],
+		["consul", "disco", newNetwork()],
 	] as const)("with a server of %s, a client agent of %s finds them", async (server, client, prefix) => {
 		const [serverHost, clientHost] = [`${prefix}.1`, `${prefix}.2`];
 		startAgent(server, serverHost, ["-server", "-bootstrap-expect=1"]);
@@ -158,10 +159,10 @@ describe("tokens and their rights", () => {
 		expect(registered).toMatchObject({ status: 200 });
 	});
 
-	it.skipIf(consul === undefined).each([
-		["disco", "disco", "127.79.4"],
-		["disco", "consul", "127.79.5"],
-		["consul", "disco", "127.79.6"],
+	it.each([
+		["disco", "disco", newNetwork()],
+		["disco", "consul", newNetwork()],
+		["consul", "disco", newNetwork()],
 	] as const)("of a primary datacenter of %s are copied to one of %s", async (primary, secondary, prefix) => {
 		const [near, far] = [`${prefix}.1`, `${prefix}.2`];
 		startAgent(primary, near, ["-server", "-bootstrap-expect=1", "-datacenter=dc1"]);
@@ -186,9 +187,9 @@ describe("tokens and their rights", () => {
 		await eventually("the token is deleted", async () => !(await isKnown()));
 	});
 
-	it.skipIf(consul === undefined).each([
-		["disco", "127.79.7"],
-		["consul", "127.79.8"],
+	it.each([
+		["disco", newNetwork()],
+		["consul", newNetwork()],
 	] as const)("of a primary datacenter of %s are looked up there if they are not copied", async (primary, prefix) => {
 		const [near, far, client] = [`${prefix}.1`, `${prefix}.2`, `${prefix}.3`];
 		startAgent(primary, near, ["-server", "-bootstrap-expect=1", "-datacenter=dc1"], false);

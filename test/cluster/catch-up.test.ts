@@ -2,6 +2,7 @@ import { readdirSync } from "node:fs";
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, it } from "vitest";
 import { temporaryFolder } from "../agent/support.ts";
+import { newNetwork } from "../support/addresses.ts";
 import { eventually } from "../support/programs.ts";
 import { type ClusterAgent, startCluster, type TestCluster } from "./cluster.ts";
 import { Load } from "./load.ts";
@@ -17,7 +18,7 @@ const folder = temporaryFolder();
 let cluster: TestCluster;
 beforeAll(async () => {
 	const keeping = `raft_snapshot_threshold = ${threshold} raft_trailing_logs = ${threshold / 10}`;
-	cluster = await startCluster("127.77.7", { folder, args: ["-hcl", keeping] });
+	cluster = await startCluster(newNetwork(), { folder, args: ["-hcl", keeping] });
 });
 afterAll(async () => {
 	await cluster.close();

@@ -59,6 +59,7 @@ export interface TestCluster {
 }
 
 export interface ClusterOptions {
+	/** `raft_multiplier`. Tests of elections choose 1; the default, 5, keeps the leader on a busy machine. */
 	readonly multiplier?: number;
 	readonly args?: readonly string[];
 	/** The `disco.js` of another build. */
@@ -79,7 +80,7 @@ export interface ClusterOptions {
 /** Starts three servers at `PREFIX.1` to `.3` and a client agent at `PREFIX.4`, all with the usual ports. Resolves when all answer. */
 export async function startCluster(prefix: string, options: ClusterOptions = {}): Promise<TestCluster> {
 	const {
-		multiplier = 1,
+		multiplier = 5,
 		args = [],
 		build = program,
 		folder = temporaryFolder(),

@@ -3,15 +3,16 @@ import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { type Client, createClient } from "../../client/index.ts";
 import { program, temporaryFolder } from "../agent/support.ts";
+import { newNetwork } from "../support/addresses.ts";
 import { consulProgram } from "../support/dev-agents.ts";
 import { type Background, background, eventually, succeed } from "../support/programs.ts";
 
+const network = newNetwork();
+
 // Tests client agents of the real Consul in a cluster from disco cluster init.
 
-const hosts = { s1: "127.0.136.1", k1: "127.0.136.2", k2: "127.0.136.3" } as const;
+const hosts = { s1: `${network}.1`, k1: `${network}.2`, k2: `${network}.3` } as const;
 const consul = consulProgram();
-if (consul === undefined && process.env["CI"] !== undefined)
-	throw new Error("the real consul is missing: scripts/test-tools.sh");
 
 const folder = temporaryFolder();
 const env = { HOME: folder, CONSUL_HTTP_ADDR: `${hosts.s1}:8500`, XDG_CONFIG_HOME: "", XDG_DATA_HOME: "" };
@@ -41,13 +42,13 @@ async function startConsul(node: "k1" | "k2", token: string, ...options: readonl
 	);
 	await succeed("sh", ["-c", script]);
 	const own = [`-bind=${hosts[node]}`, `-client=${hosts[node]}`, `-data-dir=${join(folder, `${node}-data`)}`];
-	running.push(background(consul ?? "", ["agent", `-config-dir=${files}`, ...own]));
+	running.push(background(consul, ["agent", `-config-dir=${files}`, ...own]));
 	const client = clientOf(`${hosts[node]}:8500`, token);
 	await eventually(`${node} has a server`, async () => (await client.status.leader()) !== "");
 	return client;
 }
 
-describe.skipIf(consul === undefined)("client agents of Consul", () => {
+describe("client agents of Consul", () => {
 	let certified: Client;
 	let asking: Client;
 

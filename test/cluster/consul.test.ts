@@ -3,9 +3,12 @@ import { rm } from "node:fs/promises";
 import { afterEach, describe, expect, it } from "vitest";
 import { createClient } from "../../client/index.ts";
 import { temporaryFolder } from "../agent/support.ts";
+import { newNetwork } from "../support/addresses.ts";
 import { consulProgram } from "../support/dev-agents.ts";
 import { background, eventually, outcome } from "../support/programs.ts";
 import { ClusterAgent } from "./cluster.ts";
+
+const network = newNetwork();
 
 // Tests an agent of ours in a datacenter of the real Consul, and an agent of Consul in ours. They use Consul's own RPC, and the
 // answers must be those that were recorded between agents of Consul.
@@ -20,8 +23,6 @@ const telemetry = 'telemetry { prometheus_retention_time = "60s" }';
 const leftOut = isLong ? /^blocking\.json$/ : /^(?:acl|agent|agent-health|blocking|errors|session)\.json$/;
 const domains = readdirSync(`${recorded}/scenarios`).filter((file) => !leftOut.test(file));
 const consul = consulProgram();
-if (consul === undefined && process.env["CI"] !== undefined)
-	throw new Error("the real consul is missing: scripts/test-tools.sh");
 
 const ends: (() => Promise<unknown>)[] = [];
 afterEach(async () => {
@@ -37,7 +38,7 @@ function folder(): string {
 function startConsulAgent(host: string, args: readonly string[]): void {
 	const hcl = `enable_script_checks = true ${telemetry}`;
 	const base = ["agent", "-node", `n${host}`.replaceAll(".", "-"), "-bind", host, "-client", host, "-log-level=warn"];
-	const agent = background(consul ?? "", [...base, "-data-dir", folder(), "-hcl", hcl, ...args]);
+	const agent = background(consul, [...base, "-data-dir", folder(), "-hcl", hcl, ...args]);
 	ends.push(() => agent.stop("SIGKILL"));
 }
 
@@ -76,9 +77,9 @@ async function replay(
 	return { passed: Number(passed), output: stdout };
 }
 
-describe.skipIf(consul === undefined)("with the real Consul", () => {
+describe("with the real Consul", () => {
 	it("a client of ours in its datacenter", async () => {
-		const [server, client] = ["127.78.1.1", "127.78.1.2"];
+		const [server, client] = [`${network}.1`, `${network}.2`];
 		startConsulAgent(server, ["-server", "-bootstrap-expect=1", "-hcl", "performance { raft_multiplier = 1 }"]);
 		startOurs("ours", client, [`-retry-join=${server}`, "-retry-interval=500ms"]);
 		await isReady(client, 2);
@@ -86,7 +87,7 @@ describe.skipIf(consul === undefined)("with the real Consul", () => {
 	}, 320_000);
 
 	it("a client of Consul in our datacenter", async () => {
-		const [server, client] = ["127.78.2.1", "127.78.2.2"];
+		const [server, client] = [`${network}.11`, `${network}.12`];
 		startOurs("ours", server, ["-server", "-bootstrap-expect=1"]);
 		// Keep its defaults, so that it uses gRPC to follow the health of services.
 		startConsulAgent(client, [`-retry-join=${server}`, "-retry-interval=500ms"]);

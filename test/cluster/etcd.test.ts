@@ -2,19 +2,20 @@ import { rmSync } from "node:fs";
 import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { program, startAgent, temporaryFolder } from "../agent/support.ts";
-import { type EtcdCluster, hasEtcd, startEtcd } from "../support/etcd.ts";
+import { newNetwork } from "../support/addresses.ts";
+import { type EtcdCluster, startEtcd } from "../support/etcd.ts";
 import { outcome } from "../support/programs.ts";
 import { startCluster, type TestCluster } from "./cluster.ts";
 import { Load } from "./load.ts";
 
-const prefix = "127.0.158";
+const prefix = newNetwork();
 
 async function disco(...args: readonly string[]) {
 	const { exitCode, stdout, stderr } = await outcome(process.execPath, [program, ...args]);
 	return { exitCode, text: `${stdout}${stderr}` };
 }
 
-describe.runIf(hasEtcd())("three servers without disks whose log is in etcd", () => {
+describe("three servers without disks whose log is in etcd", () => {
 	let etcd: EtcdCluster;
 	let cluster: TestCluster;
 	beforeAll(async () => {

@@ -1,24 +1,38 @@
-import { mkdirSync, symlinkSync } from "node:fs";
+import { existsSync, mkdirSync, mkdtempSync, renameSync, rmSync, symlinkSync } from "node:fs";
 import { join, resolve } from "node:path";
-import { outcome, succeed } from "../support/programs.ts";
+import { succeed } from "../support/programs.ts";
 
-/**
- * The build from which clusters are upgraded in tests: the oldest released one. Its source and its packages come from the git
- * history, which shallow clones do not have.
- */
-export const formerCommit = "cce24ccbe3c3b79ac6b92faa04b79f2b3254ef8a";
+/** The build from which clusters are upgraded in tests: the oldest released one. */
+const formerCommit = "cce24ccbe3c3b79ac6b92faa04b79f2b3254ef8a";
 
-export async function hasFormerBuild(commit = formerCommit): Promise<boolean> {
-	return (await outcome("git", ["cat-file", "-e", `${commit}^{commit}`]).catch(() => undefined))?.exitCode === 0;
+/** The builds depend on the installed packages, so `npm ci` removes them. */
+const cache = resolve("node_modules/.cache/former-builds");
+
+/** Builds a commit from the git history, unless an earlier test has. Returns the folder of its source, which has the build in dist/. */
+async function formerCheckout(commit: string): Promise<string> {
+	const folder = join(cache, commit);
+	if (existsSync(folder)) return folder;
+	mkdirSync(cache, { recursive: true });
+	const work = mkdtempSync(`${folder}-`);
+	try {
+		const archive = join(work, "source.tar");
+		await succeed("git", ["archive", `--output=${archive}`, commit]).catch((error: unknown) => {
+			throw new Error(`failed to read commit ${commit}; in a shallow clone, run git fetch --unshallow`, {
+				cause: error,
+			});
+		});
+		await succeed("tar", ["-xf", archive, "-C", work]);
+		symlinkSync(resolve("node_modules"), join(work, "node_modules"));
+		await succeed(process.execPath, ["scripts/build.mjs", "disco"], { cwd: work, timeoutMs: 120_000 });
+		// A test in another worker may have been faster.
+		if (!existsSync(folder)) renameSync(work, folder);
+	} finally {
+		rmSync(work, { recursive: true, force: true });
+	}
+	return folder;
 }
 
-/** Creates the build in `folder`, and returns the path of its `disco.js`. */
-export async function makeFormerBuild(folder: string, commit = formerCommit): Promise<string> {
-	mkdirSync(folder, { recursive: true });
-	const archive = join(folder, "source.tar");
-	await succeed("git", ["archive", `--output=${archive}`, commit]);
-	await succeed("tar", ["-xf", archive, "-C", folder]);
-	symlinkSync(resolve("node_modules"), join(folder, "node_modules"));
-	await succeed(process.execPath, ["scripts/build.mjs", "disco"], { cwd: folder, timeoutMs: 120_000 });
-	return join(folder, "dist/disco.js");
+/** Returns the path of `disco.js` in the build of a commit. */
+export async function formerBuild(commit = formerCommit): Promise<string> {
+	return join(await formerCheckout(commit), "dist/disco.js");
 }

@@ -2,10 +2,13 @@ import { rm } from "node:fs/promises";
 import { join } from "node:path";
 import { afterEach, describe, expect, it } from "vitest";
 import { temporaryFolder } from "../agent/support.ts";
+import { newNetwork } from "../support/addresses.ts";
 import { consulProgram } from "../support/dev-agents.ts";
 import { background, eventually } from "../support/programs.ts";
 import { ClusterAgent } from "./cluster.ts";
 import { Load } from "./load.ts";
+
+const network = newNetwork();
 
 // Tests a single server that other servers join, until it is alone again in the end.
 
@@ -59,7 +62,7 @@ async function votersAre(agent: ClusterAgent, voters: readonly ClusterAgent[]): 
 
 describe("one server", () => {
 	it("grows to three under load, loses the first one and gets it back, and shrinks to one without losing a write", async () => {
-		const first = server("s1", "127.146.20.1", ["-bootstrap", "-retry-join=127.146.20.2"]);
+		const first = server("s1", `${network}.1`, ["-bootstrap", `-retry-join=${network}.2`]);
 		await leads(first);
 		await votersAre(first, [first]);
 		// A session needs the node and its check, which the leader registers after its election.
@@ -73,9 +76,9 @@ describe("one server", () => {
 
 		const load = new Load("written", [first], 2);
 		await load.acknowledgedBy([first], 100);
-		const join = ["-retry-join=127.146.20.1"];
-		const second = server("s2", "127.146.20.2", join);
-		const third = server("s3", "127.146.20.3", ["-bootstrap-expect=3", ...join]);
+		const join = [`-retry-join=${network}.1`];
+		const second = server("s2", `${network}.2`, join);
+		const third = server("s3", `${network}.3`, ["-bootstrap-expect=3", ...join]);
 		const servers = [first, second, third];
 		await votersAre(first, servers);
 		await load.acknowledgedBy([first], 10);
@@ -105,10 +108,10 @@ describe("one server", () => {
 	}, 120_000);
 
 	it("refuses a server with its own state, and two such servers do not merge", async () => {
-		const ours = server("s1", "127.146.20.11", ["-bootstrap"]);
+		const ours = server("s1", `${network}.11`, ["-bootstrap"]);
 		await leads(ours);
 		await ours.client.kv.put("whose", "ours");
-		const other = server("s2", "127.146.20.12", ["-bootstrap"]);
+		const other = server("s2", `${network}.12`, ["-bootstrap"]);
 		await leads(other);
 		await other.client.kv.put("whose", "theirs");
 		await other.client.agent.join(ours.host);
@@ -124,25 +127,23 @@ describe("one server", () => {
 });
 
 const consul = consulProgram();
-if (consul === undefined && process.env["CI"] !== undefined)
-	throw new Error("the real consul is missing: scripts/test-tools.sh");
 
-describe.skipIf(consul === undefined)("servers of the real Consul", () => {
+describe("servers of the real Consul", () => {
 	function startConsul(name: string, host: string, args: readonly string[]): void {
 		const base = ["agent", "-server", "-node", name, "-bind", host, "-client", host, "-data-dir", folder()];
-		const agent = background(consul ?? "", [...base, "-hcl", "performance { raft_multiplier = 1 }", ...args]);
+		const agent = background(consul, [...base, "-hcl", "performance { raft_multiplier = 1 }", ...args]);
 		ends.push(() => agent.stop("SIGKILL"));
 	}
 
 	it("cannot join our servers, and do not affect their leader", async () => {
-		const ours = server("s1", "127.146.20.21", ["-bootstrap"]);
+		const ours = server("s1", `${network}.21`, ["-bootstrap"]);
 		await leads(ours);
-		startConsul("c1", "127.146.20.22", ["-retry-join=127.146.20.21", "-retry-interval=500ms"]);
-		startConsul("c2", "127.146.20.23", ["-bootstrap", "-node-meta=alone:yes"]);
-		const joiner = server("s2", "127.146.20.24", ["-retry-join=127.146.20.23"]);
+		startConsul("c1", `${network}.22`, [`-retry-join=${network}.21`, "-retry-interval=500ms"]);
+		startConsul("c2", `${network}.23`, ["-bootstrap", "-node-meta=alone:yes"]);
+		const joiner = server("s2", `${network}.24`, [`-retry-join=${network}.23`]);
 		for (const each of [ours, joiner])
 			await soon(each, "it says so", async () => /a Consul server is in the pool.*: server=c[12]/.test(each.output()));
-		const theirs = new ClusterAgent("c2", "127.146.20.23", []);
+		const theirs = new ClusterAgent("c2", `${network}.23`, []);
 		ends.push(async () => theirs.client.close());
 		await eventually("Consul's leader takes ours for one of its servers", async () => {
 			const { Servers } = await theirs.client.operator.raftConfiguration();

@@ -1,16 +1,17 @@
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
+import { newNetwork } from "../support/addresses.ts";
 import { startCluster, type TestCluster } from "./cluster.ts";
 import { Load } from "./load.ts";
 
 const isLong = process.env["DISCO_LONG"] !== undefined;
 /** In the long suite a server is killed every few seconds for two minutes. */
-const killsMax = isLong ? 24 : 4;
+const killsMax = isLong ? 24 : 2;
 const writersPerAgent = 2;
 
 describe("three servers and a client agent", () => {
 	let cluster: TestCluster;
 	beforeAll(async () => {
-		cluster = await startCluster("127.77.1");
+		cluster = await startCluster(newNetwork(), { multiplier: 1 });
 	});
 	afterAll(async () => {
 		await cluster.close();
@@ -24,7 +25,7 @@ describe("three servers and a client agent", () => {
 			for (let kill = 0; kill < killsMax; kill++) {
 				const leader = await cluster.leader();
 				// Usually kill the leader, which has the largest effect, and sometimes another server.
-				const victim = kill % 4 === 3 ? cluster.servers.find((each) => each !== leader) : leader;
+				const victim = kill % 4 === 1 ? cluster.servers.find((each) => each !== leader) : leader;
 				if (victim === undefined) throw new Error("there is nobody to kill");
 				const wrote = load.acknowledgedBy([...cluster.servers, cluster.clientAgent]);
 				await victim.end("SIGKILL");

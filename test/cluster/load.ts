@@ -5,7 +5,7 @@ import type { ClusterAgent } from "./cluster.ts";
 const patienceMs = 60_000;
 
 /** Each writer pauses after a write, so that it leaves processor time to the agents and to other tests. The long suite writes without pauses. */
-export const writePauseMs = process.env["DISCO_LONG"] === undefined ? 10 : 0;
+export const writePauseMs = process.env["DISCO_LONG"] === undefined ? 30 : 0;
 
 type Listener = (agent: ClusterAgent, begunMs: number) => void;
 

@@ -3,23 +3,25 @@ import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { type Client, createClient } from "../../client/index.ts";
 import { program, temporaryFolder } from "../agent/support.ts";
+import { newNetwork } from "../support/addresses.ts";
 import { consulProgram } from "../support/dev-agents.ts";
 import { type Background, background, eventually, outcome, succeed } from "../support/programs.ts";
+
+const network = newNetwork();
 
 // Three servers of the real Consul are replaced by servers of ours, and these by others of Consul, while a client agent of Consul and its users keep running.
 
 const consul = consulProgram();
-if (consul === undefined && process.env["CI"]) throw new Error("the real consul is missing: scripts/test-tools.sh");
 /** Two are enough to stop writes before the state is copied back. */
 const newServers = process.env["DISCO_LONG"] === undefined ? 2 : 3;
 /** Keys that exist before the move. */
 const keyCount = process.env["DISCO_LONG"] === undefined ? 64 : 60_000;
 const hosts = {
-	old: ["127.78.5.1", "127.78.5.2", "127.78.5.3"],
-	client: "127.78.5.4",
-	new: ["127.78.5.11", "127.78.5.12", "127.78.5.13"],
+	old: [`${network}.1`, `${network}.2`, `${network}.3`],
+	client: `${network}.4`,
+	new: [`${network}.11`, `${network}.12`, `${network}.13`],
 	/** Not those of the old servers: for half a minute, the other agents send gossip to the addresses of stopped ones. */
-	back: ["127.78.5.21", "127.78.5.22", "127.78.5.23"],
+	back: [`${network}.21`, `${network}.22`, `${network}.23`],
 };
 const key = Buffer.alloc(32, 7).toString("base64");
 /** Management tokens. The new servers have another one until they have the state of the old ones. */
@@ -32,7 +34,7 @@ const raftMultiplier = process.env["DISCO_LONG"] === undefined ? 5 : 1;
 const settings = (token: string) =>
 	`performance { raft_multiplier = ${raftMultiplier} } acl { enabled = true, default_policy = "deny", tokens { initial_management = "${token}", agent = "${token}", default = "${token}" } }`;
 
-describe.skipIf(consul === undefined)("disco migrate", () => {
+describe("disco migrate", () => {
 	const folder = temporaryFolder();
 	const running: Background[] = [];
 	let user: Client;
@@ -56,7 +58,7 @@ describe.skipIf(consul === undefined)("disco migrate", () => {
 			settings(tokens.old),
 			...args,
 		];
-		running.push(background(consul as string, line));
+		running.push(background(consul, line));
 	}
 	function startServers(group: "old" | "back"): void {
 		const args = ["-server", "-bootstrap-expect=3", `-retry-join=${hosts[group][0]}`, "-retry-interval=500ms"];

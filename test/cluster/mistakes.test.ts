@@ -2,12 +2,15 @@ import { cpSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { temporaryFolder } from "../agent/support.ts";
+import { newNetwork } from "../support/addresses.ts";
 import { eventually } from "../support/programs.ts";
 import { ClusterAgent } from "./cluster.ts";
 
+const network = newNetwork();
+
 const folder = temporaryFolder();
 const dataOf = (name: string) => join(folder, name);
-const addressOf = (number: number) => `127.0.158.${number}`;
+const addressOf = (number: number) => `${network}.${number}`;
 const running: ClusterAgent[] = [];
 const settings = 'performance { raft_multiplier = 2 } autopilot { server_stabilization_time = "0s" }';
 

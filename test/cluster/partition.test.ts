@@ -5,13 +5,10 @@ import { Contenders } from "./contenders.ts";
 import { Histories } from "./histories.ts";
 import { Load } from "./load.ts";
 import { Register } from "./register.ts";
-import { canSeparate, SeparateNetworks } from "./separate-networks.ts";
+import { SeparateNetworks } from "./separate-networks.ts";
 
 // Runs three servers and a client agent on separate machines (network namespaces), between which packets are dropped. This
 // process can always reach all four, so that agents without a connection to the others are tested, too.
-
-if (process.env["CI"] !== undefined && !canSeparate)
-	throw new Error("needs root, iproute2, nsenter and iptables: scripts/test-tools.sh");
 
 /** The long suite repeats everything several times and makes each step longer. */
 const isLong = process.env["DISCO_LONG"] !== undefined;
@@ -28,7 +25,7 @@ interface Under {
 	readonly number: (server: ClusterAgent) => number;
 }
 
-describe.skipIf(!canSeparate)("servers whose network falls apart", () => {
+describe("servers whose network falls apart", () => {
 	let networks: SeparateNetworks;
 	let cluster: TestCluster | undefined;
 	let agents: readonly ClusterAgent[] = [];
@@ -37,6 +34,7 @@ describe.skipIf(!canSeparate)("servers whose network falls apart", () => {
 	beforeAll(async () => {
 		networks = await SeparateNetworks.create(clientNumber);
 		cluster = await startCluster(networks.prefix, {
+			multiplier: 1,
 			// If gossip loses a server for some seconds, the others would remove it, and it would return without a vote. But the
 			// next scenario needs all three.
 			args: [

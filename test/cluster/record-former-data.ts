@@ -8,14 +8,14 @@ import { join } from "node:path";
 import { temporaryFolder } from "../agent/support.ts";
 import { succeed } from "../support/programs.ts";
 import { startCluster } from "./cluster.ts";
-import { makeFormerBuild } from "./former-build.ts";
+import { formerBuild } from "./former-build.ts";
 import { answersOf, fillCluster, formerAnswers, formerArchive, formerPrefix } from "./former-data.ts";
 
 const folder = temporaryFolder();
-const [build, data, kept] = [join(folder, "build"), join(folder, "data"), join(folder, "kept")];
+const [data, kept] = [join(folder, "data"), join(folder, "kept")];
 mkdirSync(data);
 const cluster = await startCluster(formerPrefix, {
-	build: await makeFormerBuild(build),
+	build: await formerBuild(),
 	folder: data,
 	args: ["-hcl", "raft_snapshot_threshold = 40 raft_trailing_logs = 10"],
 });

@@ -3,14 +3,17 @@ import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { type Client, createClient } from "../../client/index.ts";
 import { program, temporaryFolder } from "../agent/support.ts";
+import { newNetwork } from "../support/addresses.ts";
 import { type Background, background, eventually, outcome, succeed } from "../support/programs.ts";
 
+const network = newNetwork();
+
 const hosts = {
-	s1: "127.0.138.1",
-	s2: "127.0.138.2",
-	s3: "127.0.138.3",
-	c1: "127.0.138.4",
-	s4: "127.0.138.5",
+	s1: `${network}.1`,
+	s2: `${network}.2`,
+	s3: `${network}.3`,
+	c1: `${network}.4`,
+	s4: `${network}.5`,
 } as const;
 type Name = keyof typeof hosts;
 
@@ -81,7 +84,9 @@ describe("a cluster that has lost its servers", () => {
 		expect(refused.stderr).toContain("is in use by the agent");
 		await stop("s1");
 		const early = await outcome(process.execPath, line("s1", "recover"), { env: env() });
-		expect(early.stderr).toMatch(/the server at 127\.0\.138\.[23]:8300 can be reached, and may have newer data/);
+		expect(early.stderr).toMatch(
+			new RegExp(`the server at ${network}.[23]:8300 can be reached, and may have newer data`),
+		);
 		await stop(...others);
 		start("s1", "recover");
 		const client = await clientOf("s1");

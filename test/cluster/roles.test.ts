@@ -1,5 +1,6 @@
 import { readdirSync } from "node:fs";
 import { afterAll, beforeAll, expect, it } from "vitest";
+import { newHost, newNetwork } from "../support/addresses.ts";
 import { outcome } from "../support/programs.ts";
 import { type ClusterAgent, startCluster, type TestCluster } from "./cluster.ts";
 
@@ -7,14 +8,12 @@ const recorded = "test/conformance/http";
 const scenarios = readdirSync(`${recorded}/scenarios`).map((name) => `${recorded}/scenarios/${name}`);
 /** For a commit only the client agent is tested, whose requests go through a server to the leader. The long suite tests all roles. */
 const roles = process.env["DISCO_LONG"] === undefined ? ["client"] : ["client", "follower", "leader"];
-const passedMin = 1038;
+const caseCount = 1038;
 
 let cluster: TestCluster;
 beforeAll(async () => {
 	const telemetry = 'telemetry { prometheus_retention_time = "60s" }';
-	// Avoid a change of leaders on a busy machine, because the cases were recorded without one.
-	cluster = await startCluster("127.77.2", {
-		multiplier: 5,
+	cluster = await startCluster(newNetwork(), {
 		args: ["-compat", "-enable-script-checks", "-hcl", telemetry],
 	});
 });
@@ -35,13 +34,13 @@ it.each(roles)(
 		const { host } = await agentOf(role);
 		const args = [`${recorded}/replay.mjs`, "--base", `http://${host}:8500`, "--role", role];
 		// Run one scenario at a time, because `block-kv-missing` fails in parallel with other writes, also with the real Consul.
-		const options = ["--no-slow", "--target-host", "127.77.2.9"];
+		const options = ["--no-slow", "--target-host", newHost()];
 		const { stdout, stderr } = await outcome(process.execPath, [...args, ...options, ...scenarios], {
 			timeoutMs: 300_000,
 		});
 		const [, passed, failed] = /(\d+) passed, (\d+) failed\s*$/.exec(stdout) ?? [];
 		expect(failed, stdout + stderr).toBe("0");
-		expect(Number(passed)).toBeGreaterThanOrEqual(passedMin);
+		expect(Number(passed)).toBe(caseCount);
 	},
 	320_000,
 );

@@ -1,10 +1,13 @@
 import { afterAll, beforeAll, expect, it } from "vitest";
+import { newNetwork } from "../support/addresses.ts";
 import { startCluster, type TestCluster } from "./cluster.ts";
 import { PatientWriters } from "./patient-writers.ts";
 
+// It runs in the long suite. access-rollout.test.ts and upgrade.test.ts also restart all servers while programs write.
+
 let cluster: TestCluster;
 beforeAll(async () => {
-	cluster = await startCluster("127.77.3");
+	cluster = await startCluster(newNetwork());
 });
 afterAll(async () => {
 	await cluster.close();

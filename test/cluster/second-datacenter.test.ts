@@ -4,9 +4,12 @@ import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { type Client, createClient } from "../../client/index.ts";
 import { program, temporaryFolder } from "../agent/support.ts";
+import { newNetwork } from "../support/addresses.ts";
 import { type Background, background, eventually, outcome, succeed } from "../support/programs.ts";
 
-const hosts = { s1: "127.0.134.1", s2: "127.0.134.2", c2: "127.0.134.3" } as const;
+const network = newNetwork();
+
+const hosts = { s1: `${network}.1`, s2: `${network}.2`, c2: `${network}.3` } as const;
 type Name = keyof typeof hosts;
 
 let folder: string;

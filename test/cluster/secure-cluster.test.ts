@@ -6,9 +6,11 @@ import { connect as connectTls, type TLSSocket } from "node:tls";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { type Client, createClient } from "../../client/index.ts";
 import { program, temporaryFolder } from "../agent/support.ts";
+import { newNetwork } from "../support/addresses.ts";
 import { type Background, background, eventually, outcome, succeed } from "../support/programs.ts";
 
-const hosts = { s1: "127.0.88.1", s2: "127.0.88.2", s3: "127.0.88.3", c1: "127.0.88.4" } as const;
+const network = newNetwork();
+const hosts = { s1: `${network}.1`, s2: `${network}.2`, s3: `${network}.3`, c1: `${network}.4` } as const;
 type Name = keyof typeof hosts;
 
 let folder: string;

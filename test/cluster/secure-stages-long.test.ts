@@ -3,9 +3,12 @@ import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { createClient } from "../../client/index.ts";
 import { program, temporaryFolder } from "../agent/support.ts";
+import { newNetwork } from "../support/addresses.ts";
 import { eventually, outcome, succeed } from "../support/programs.ts";
 import { ClusterAgent, startCluster, type TestCluster } from "./cluster.ts";
 import { PatientWriters } from "./patient-writers.ts";
+
+const network = newNetwork();
 
 const home = temporaryFolder();
 const folder = temporaryFolder();
@@ -19,7 +22,7 @@ const run = (host: string, ...words: readonly string[]) =>
 const disco = (host: string, ...words: readonly string[]) =>
 	succeed(process.execPath, [program, "cluster", ...words], { env: environment(host) });
 
-describe.runIf(process.env["DISCO_LONG"] !== undefined)("the way of an open cluster to a secure one", () => {
+describe("the way of an open cluster to a secure one", () => {
 	let cluster: TestCluster;
 	/** A node whose name no identity can have. */
 	let other: ClusterAgent;
@@ -27,9 +30,9 @@ describe.runIf(process.env["DISCO_LONG"] !== undefined)("the way of an open clus
 	const secure = async (...words: readonly string[]) => disco((await cluster.leader()).host, "secure", ...words);
 
 	beforeAll(async () => {
-		cluster = await startCluster("127.0.133", { folder });
-		const words = [`-data-dir=${join(folder, "other")}`, "-retry-join=127.0.133.1", "-retry-interval=500ms"];
-		other = new ClusterAgent("Web1.Example", "127.0.133.5", words);
+		cluster = await startCluster(network, { folder });
+		const words = [`-data-dir=${join(folder, "other")}`, `-retry-join=${network}.1`, "-retry-interval=500ms"];
+		other = new ClusterAgent("Web1.Example", `${network}.5`, words);
 		other.start();
 		await eventually("the other agent", () => other.client.kv.keys(""));
 		writers = new PatientWriters("app/", cluster.clientAgent.client, 4, 5);

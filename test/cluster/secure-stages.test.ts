@@ -3,6 +3,7 @@ import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { createClient } from "../../client/index.ts";
 import { program, temporaryFolder } from "../agent/support.ts";
+import { newNetwork } from "../support/addresses.ts";
 import { outcome, succeed } from "../support/programs.ts";
 import { startCluster, type TestCluster } from "./cluster.ts";
 import { PatientWriters } from "./patient-writers.ts";
@@ -19,7 +20,7 @@ const disco = (host: string, ...words: readonly string[]) =>
 describe("disco cluster secure", () => {
 	beforeAll(async () => {
 		// The identity of a server is in its data folder.
-		cluster = await startCluster("127.0.132", { hasDisks: true });
+		cluster = await startCluster(newNetwork(), { hasDisks: true });
 	});
 	afterAll(async () => {
 		await cluster?.close();
@@ -56,7 +57,7 @@ describe("disco cluster secure", () => {
 		expect(anonymous?.Uses.find(({ Permission: name }) => name === "key:write")?.Names[0]).toMatch(/^app\//);
 		expect(anonymous?.Address).toBeDefined();
 		const counted = await outcome(process.execPath, [program, "cluster", "secure", "-next"], { env: env(leader.host) });
-		expect(counted.stderr).toMatch(/^ {2}Anonymous Token from 127\.0\.132\.\d: key:write on "app\//m);
+		expect(counted.stderr).toMatch(/^ {2}Anonymous Token from [\d.]+: key:write on "app\//m);
 		// A refusal that the policies have ended does not count any more.
 		const Rules = await disco(leader.host, "acl", "suggest", "-accessor-id=anonymous");
 		await manager.acl.createPolicy({ Name: "suggested", Rules });

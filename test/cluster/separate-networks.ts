@@ -1,10 +1,10 @@
 import { existsSync } from "node:fs";
 import { networkInterfaces } from "node:os";
-import { installed } from "../support/dev-agents.ts";
 import { outcome, succeed } from "../support/programs.ts";
+import { findProgram } from "../support/tools.ts";
 
 /** Whether this is root and the tools are installed. */
-export const canSeparate = process.getuid?.() === 0 && ["ip", "nsenter", "iptables"].every(installed);
+export const canSeparate = process.getuid?.() === 0 && ["ip", "nsenter", "iptables"].every(findProgram);
 
 const named = "disco-apart";
 let made = 0;

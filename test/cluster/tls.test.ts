@@ -4,17 +4,16 @@ import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { type Client, createClient } from "../../client/index.ts";
 import { program, temporaryFolder } from "../agent/support.ts";
+import { newNetwork } from "../support/addresses.ts";
 import { consulProgram } from "../support/dev-agents.ts";
 import { background, eventually, succeed } from "../support/programs.ts";
 import { ClusterAgent } from "./cluster.ts";
 
 // Tests agents that verify each other's certificates, which were created with disco's own commands.
 
-const prefix = "127.148.1";
+const prefix = newNetwork();
 const folder = temporaryFolder();
 const consul = consulProgram();
-if (consul === undefined && process.env["CI"] !== undefined)
-	throw new Error("the real consul is missing: scripts/test-tools.sh");
 
 const ends: (() => Promise<unknown>)[] = [];
 afterAll(async () => {
@@ -60,7 +59,7 @@ function ours(name: string, number: number, hcl: string, role: readonly string[]
 function startConsul(name: string, number: number, hcl: string, role: readonly string[] = []): Client {
 	const host = `${prefix}.${number}`;
 	const args = ["agent", `-node=${name}`, `-bind=${host}`, `-client=${host}`, ...common(name, hcl), ...role];
-	const agent = background(consul ?? "", args);
+	const agent = background(consul, args);
 	const client = createClient({ address: `${host}:8500` });
 	ends.push(async () => {
 		client.close();
@@ -137,7 +136,9 @@ describe("agents that verify everything", () => {
 		await said(servers, /\[WARN\] +agent\.tls: refused a connection to the server port: .*does not use TLS/);
 		await said(
 			servers,
-			/\[WARN\] +agent\.tls: failed to connect to a server over TLS: server=127\.148\.1\.6:8300 .*(?:another name|other role)/,
+			new RegExp(
+				String.raw`\[WARN\] +agent\.tls: failed to connect to a server over TLS: server=${prefix}.6:8300 .*(?:another name|other role)`,
+			),
 		);
 		await expect(plain.client.kv.raw("of/s1")).rejects.toThrow();
 		const peers = await client.client.operator.raftConfiguration();
@@ -170,7 +171,7 @@ describe("agents that verify everything", () => {
 		);
 	});
 
-	it.skipIf(consul === undefined)("serve a client of the real Consul", async () => {
+	it("serve a client of the real Consul", async () => {
 		const theirs = startConsul("k1", 7, tlsOf("dc1-client-consul-0"), [joinFirst]);
 		await serves(theirs, (servers[1] as ClusterAgent).client, "k1");
 	});
@@ -180,18 +181,15 @@ describe("agents that verify everything", () => {
 		await serves(client.client, (servers[1] as ClusterAgent).client, "c2");
 	});
 
-	it.skipIf(consul === undefined)("give a client of the real Consul its certificate", async () => {
+	it("give a client of the real Consul its certificate", async () => {
 		const theirs = startConsul("k2", 10, askingHcl(), [joinFirst]);
 		await serves(theirs, (servers[1] as ClusterAgent).client, "k2");
 	});
 });
 
-it.skipIf(consul === undefined)(
-	"a client of ours in a datacenter of the real Consul that verifies everything",
-	async () => {
-		const joinTheirs = `-retry-join=${prefix}.8`;
-		const server = startConsul("k8", 8, tlsOf("dc1-server-consul-0"), ["-server", "-bootstrap-expect=1"]);
-		const client = ours("c9", 9, tlsOf("dc1-client-consul-0"), [joinTheirs]);
-		await serves(client.client, server, "c9");
-	},
-);
+it("a client of ours in a datacenter of the real Consul that verifies everything", async () => {
+	const joinTheirs = `-retry-join=${prefix}.8`;
+	const server = startConsul("k8", 8, tlsOf("dc1-server-consul-0"), ["-server", "-bootstrap-expect=1"]);
+	const client = ours("c9", 9, tlsOf("dc1-client-consul-0"), [joinTheirs]);
+	await serves(client.client, server, "c9");
+});

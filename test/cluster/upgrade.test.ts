@@ -1,29 +1,22 @@
-import { rm } from "node:fs/promises";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
-import { program, temporaryFolder } from "../agent/support.ts";
+import { program } from "../agent/support.ts";
+import { newNetwork } from "../support/addresses.ts";
 import { eventually } from "../support/programs.ts";
 import { type ClusterAgent, startCluster, type TestCluster } from "./cluster.ts";
-import { formerCommit, hasFormerBuild, makeFormerBuild } from "./former-build.ts";
+import { formerBuild } from "./former-build.ts";
 import { PatientWriters } from "./patient-writers.ts";
 
-// The former build is created from the git history. Shallow clones have none, so these tests are skipped there.
-// former-data.test.ts tests the data folders of a former build in every clone.
+// The former build is created from the git history. former-data.test.ts tests its data folders without it.
 
-const isThere = await hasFormerBuild();
-// A clone without history cannot build it, not even in CI; former-data.test.ts has recorded data.
-if (!isThere) process.stdout.write(`skipped: this clone does not have ${formerCommit}\n`);
-
-describe.skipIf(!isThere)("a cluster of the former build", () => {
-	const folder = temporaryFolder();
+describe("a cluster of the former build", () => {
 	let cluster: TestCluster | undefined;
 	let build = "";
 	beforeAll(async () => {
-		build = await makeFormerBuild(folder);
-		cluster = await startCluster("127.77.5", { build });
+		build = await formerBuild();
+		cluster = await startCluster(newNetwork(), { build });
 	});
 	afterAll(async () => {
 		await cluster?.close();
-		await rm(folder, { recursive: true, force: true });
 	});
 
 	it("is upgraded one agent after the other, and no write fails", async () => {
@@ -89,7 +82,7 @@ describe.skipIf(!isThere)("a cluster of the former build", () => {
 		const tokens = `tokens { initial_management = "${secret}" agent = "${secret}" }`;
 		// The former build accepts this configuration, but it has no effect there.
 		const args = ["-hcl", `acl { enabled = true default_policy = "allow" ${tokens} }`];
-		const other = await startCluster("127.77.6", { build, args });
+		const other = await startCluster(newNetwork(), { build, args });
 		const statusAt = async ({ host }: ClusterAgent) => {
 			const headers = { "X-Consul-Token": secret };
 			return (await fetch(`http://${host}:8500/v1/acl/token/self`, { headers })).status;

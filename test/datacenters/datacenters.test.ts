@@ -1,5 +1,6 @@
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import packageJson from "../../package.json" with { type: "json" };
+import { newNetwork } from "../support/addresses.ts";
 import { consulProgram } from "../support/dev-agents.ts";
 import { eventually } from "../support/programs.ts";
 import { type DatacenterAgent, gossipKey, startDatacenter, type TestDatacenter } from "./support.ts";
@@ -9,19 +10,13 @@ import { type DatacenterAgent, gossipKey, startDatacenter, type TestDatacenter }
 
 const { version } = packageJson;
 const consul = consulProgram();
-if (consul === undefined && process.env["CI"] !== undefined)
-	throw new Error("the real consul is missing: scripts/test-tools.sh");
 
 const worlds = [
-	{ other: "ours", consul: undefined, prefixes: ["127.145.21", "127.145.22"] },
-	{ other: "the real Consul", consul, prefixes: ["127.145.23", "127.145.24"] },
+	{ other: "ours", consul: undefined, prefixes: [newNetwork(), newNetwork()] },
+	{ other: "the real Consul", consul, prefixes: [newNetwork(), newNetwork()] },
 ] as const;
 
 describe.each(worlds)("with a datacenter of $other", ({ other, consul: program, prefixes: [near, far] }) => {
-	if (other !== "ours" && program === undefined) {
-		it.skip("needs the real consul");
-		return;
-	}
 	let dc1: TestDatacenter;
 	let dc2: TestDatacenter;
 	const askers = () =>

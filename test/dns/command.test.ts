@@ -1,12 +1,13 @@
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { startAgent, type TestAgent } from "../agent/support.ts";
+import { newHost } from "../support/addresses.ts";
 import { outcome } from "../support/programs.ts";
 
 /** Tests how `disco dns` prints an answer, and how it explains which instances are missing there. */
 describe("disco dns", () => {
 	let agent: TestAgent;
 	beforeAll(async () => {
-		agent = await startAgent("127.56.10.4");
+		agent = await startAgent(newHost());
 		for (const [id, status, tags] of [
 			["web-1", "passing", ["v1"]],
 			["web-2", "critical", ["v1"]],
@@ -38,7 +39,9 @@ describe("disco dns", () => {
 	test("prints the answer and the missing instances with the reason", async () => {
 		const { exitCode, stdout } = await disco("web");
 		expect(exitCode, stdout).toBe(0);
-		expect(stdout).toMatch(/^web\.service\.consul A @127\.56\.10\.4:\d+: NOERROR, \d+ bytes, [\d.]+ ms\n/);
+		expect(stdout).toMatch(
+			new RegExp(String.raw`^web\.service\.consul A @${agent.host}:\d+: NOERROR, \d+ bytes, [\d.]+ ms\n`),
+		);
 		expect(stdout).toMatch(
 			/web-2 +node-2 +10\.3\.0\.2:8002 +left out: its check "check-web-2" is critical \(connection refused\)\n/,
 		);

@@ -1,5 +1,6 @@
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { fakeRandom } from "../../lib/env/testing/index.ts";
+import { newNetwork } from "../support/addresses.ts";
 import { consulProgram, frontThreadOptions } from "../support/dev-agents.ts";
 import { difference } from "./differential.ts";
 import { startFuzzAgent } from "./fuzz-agents.ts";
@@ -7,19 +8,20 @@ import { randomWorld } from "./fuzz-catalog.ts";
 import { randomQuestion } from "./fuzz-questions.ts";
 import { startRecursorStub } from "./recursor-stub.ts";
 
+const network = newNetwork();
+
 /** Compares the answers of the real Consul and of disco for random catalogs, configurations and questions. */
 const consul = consulProgram();
-if (consul === undefined && process.env["CI"]) throw new Error("consul is missing: scripts/test-tools.sh builds it");
 
 const long = process.env["DISCO_LONG"] !== undefined;
 const worlds = long ? 100 : 4;
 const questions = long ? 400 : 150;
 const firstSeed = Number(process.env["PROPERTY_SEED"] ?? 1);
 
-const recursor = { host: "127.56.10.53", port: 5353 };
-const hosts = { ours: "127.56.10.1", theirs: "127.56.10.2" };
+const recursor = { host: `${network}.53`, port: 5353 };
+const hosts = { ours: `${network}.1`, theirs: `${network}.2` };
 
-describe.skipIf(consul === undefined)("DNS answers are those of the real Consul", () => {
+describe("DNS answers are those of the real Consul", () => {
 	let stub: { close(): void } | undefined;
 	beforeAll(async () => {
 		stub = await startRecursorStub(recursor);
@@ -33,7 +35,7 @@ describe.skipIf(consul === undefined)("DNS answers are those of the real Consul"
 			const world = randomWorld(random, [`${recursor.host}:${recursor.port}`]);
 			const [ours, theirs] = await Promise.all([
 				startFuzzAgent([process.execPath, "dist/disco.js"], hosts.ours, world, frontThreadOptions()),
-				startFuzzAgent([consul ?? ""], hosts.theirs, world),
+				startFuzzAgent([consul], hosts.theirs, world),
 			]);
 			try {
 				for (let asked = 0; asked < questions; asked++) {

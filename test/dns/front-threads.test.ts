@@ -1,10 +1,11 @@
 import { decode } from "dns-packet";
 import { afterAll, beforeAll, expect, it } from "vitest";
 import { startAgent, type TestAgent } from "../agent/support.ts";
+import { newHost } from "../support/addresses.ts";
 import { overTcp, overUdp } from "./exchange.ts";
 import { questionPacket } from "./fuzz-questions.ts";
 
-const host = "127.154.1.1";
+const host = newHost();
 
 let agent: TestAgent;
 beforeAll(async () => {

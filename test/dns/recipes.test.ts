@@ -1,26 +1,23 @@
-import { chmodSync, existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { chmodSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { createServer, type Server } from "node:http";
 import { tmpdir } from "node:os";
-import { delimiter, join } from "node:path";
+import { join } from "node:path";
 import { decode } from "dns-packet";
 import { afterAll, afterEach, beforeAll, describe, expect, test } from "vitest";
 import { freePort, startAgent, type TestAgent } from "../agent/support.ts";
+import { newNetwork } from "../support/addresses.ts";
 import { type Background, background, eventually } from "../support/programs.ts";
+import { programPath } from "../support/tools.ts";
 import { overTcp, overUdp } from "./exchange.ts";
 import { questionPacket } from "./fuzz-questions.ts";
 
+const network = newNetwork();
+
 /** Runs the recipes in docs/dns.md with the real programs. Only addresses and ports are replaced. */
 const document = readFileSync("docs/dns.md", "utf8");
-const agentHost = "127.56.10.5";
-const host = "127.56.10.6";
-const servers = ["127.56.10.7", "127.56.10.8"];
-
-function programPath(name: string): string | undefined {
-	const folders = [...(process.env["PATH"] ?? "").split(delimiter), "/usr/sbin", "/sbin"];
-	const path = folders.map((folder) => join(folder, name)).find((file) => existsSync(file));
-	if (path === undefined && process.env["CI"]) throw new Error(`${name} is missing: scripts/test-tools.sh installs it`);
-	return path;
-}
+const agentHost = `${network}.5`;
+const host = `${network}.6`;
+const servers = [`${network}.7`, `${network}.8`];
 
 /** Returns the block of the document in this language, with the address of this test's agent. */
 function recipe(language: string, agentPort: number): string {
@@ -89,7 +86,7 @@ describe("recipes of docs/dns.md", () => {
 	}
 
 	const dnsmasq = programPath("dnsmasq");
-	test.skipIf(dnsmasq === undefined)("dnsmasq", async () => {
+	test("dnsmasq", async () => {
 		const port = await freePort(host);
 		const file = join(workFolder(), "dnsmasq.conf");
 		const own = `port=${port}\nlisten-address=${host}\nbind-interfaces\nno-resolv\nno-hosts\nuser=root\npid-file=${folder}/pid\n`;
@@ -101,7 +98,7 @@ describe("recipes of docs/dns.md", () => {
 	});
 
 	const unbound = programPath("unbound");
-	test.skipIf(unbound === undefined)("Unbound", async () => {
+	test("Unbound", async () => {
 		const port = await freePort(host);
 		const file = join(workFolder(), "unbound.conf");
 		const own = `server:\n\tinterface: ${host}@${port}\n\taccess-control: 127.0.0.0/8 allow\n\tusername: ""\n\tchroot: ""\n\tpidfile: ""\n\tuse-syslog: no\n`;
@@ -111,7 +108,7 @@ describe("recipes of docs/dns.md", () => {
 	});
 
 	const named = programPath("named");
-	test.skipIf(named === undefined)("BIND", async () => {
+	test("BIND", async () => {
 		// BIND listens only on addresses of an interface, and the loopback interface has only this one.
 		const loopback = "127.0.0.1";
 		const port = await freePort(loopback);
@@ -134,7 +131,7 @@ describe("recipes of docs/dns.md", () => {
 	}
 
 	const haproxy = programPath("haproxy");
-	test.skipIf(haproxy === undefined)("HAProxy", async () => {
+	test("HAProxy", async () => {
 		const port = await freePort(host);
 		const file = join(workFolder(), "haproxy.cfg");
 		const own = `defaults\n\tmode http\n\ttimeout connect 2s\n\ttimeout client 5s\n\ttimeout server 5s\nfrontend site\n\tbind ${host}:${port}\n\tdefault_backend web\n`;
@@ -156,7 +153,7 @@ describe("recipes of docs/dns.md", () => {
 	});
 
 	const nginx = programPath("nginx");
-	test.skipIf(nginx === undefined)("nginx", async () => {
+	test("nginx", async () => {
 		const port = await freePort(host);
 		const file = join(workFolder(), "nginx.conf");
 		const text = recipe("nginx", agent.dnsPort).replace("127.0.0.1:8080", `${host}:${port}`);

@@ -2,13 +2,15 @@ import { execFile } from "node:child_process";
 import { promisify } from "node:util";
 import { afterAll, beforeAll, expect, it } from "vitest";
 import { startCluster, type TestCluster } from "../cluster/cluster.ts";
+import { newNetwork } from "../support/addresses.ts";
 import { eventually } from "../support/programs.ts";
 
 const run = promisify(execFile);
 
 let cluster: TestCluster;
 beforeAll(async () => {
-	cluster = await startCluster("127.77.4", {
+	cluster = await startCluster(newNetwork(), {
+		multiplier: 1,
 		args: ["-hcl", 'dns_config { stale_if_error = "1h" service_ttl { "*" = "30s" } }'],
 	});
 });

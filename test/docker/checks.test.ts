@@ -2,7 +2,7 @@ import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { probes } from "../../agent/checks/index.ts";
 import { eventually, succeed } from "../support/programs.ts";
 
-// scripts/test.mjs starts a private engine and runs this project in its network namespace, with DOCKER_HOST set.
+// scripts/test/lane.ts starts a private engine and runs this file in its network namespace, with DOCKER_HOST set.
 const signal = new AbortController().signal;
 
 function probe(

@@ -1,7 +1,7 @@
 import { describe, expect, it } from "vitest";
 import { eventually, succeed } from "../support/programs.ts";
 
-// scripts/test.mjs starts a private engine and runs this project in its network namespace.
+// scripts/test/lane.ts starts a private engine and runs this file in its network namespace.
 describe("the private Docker engine", () => {
 	it("runs a container from an image made without a registry, and the container answers", async () => {
 		const container = (await succeed("docker", ["run", "-d", "-p", "127.0.0.1:0:5000", "disco-demo-api"])).trim();

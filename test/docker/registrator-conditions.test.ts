@@ -1,7 +1,7 @@
 import { hostname } from "node:os";
 import { afterAll, afterEach, beforeAll, describe, expect, it } from "vitest";
 import { type Background, background, eventually, outcome, succeed } from "../support/programs.ts";
-import { agents, countOf, curl, removeContainers, run, start } from "./registrator-world.ts";
+import { countOf, curl, removeContainers, run, start, testedAgents } from "./registrator-world.ts";
 
 // Tests whether clients see that a registered service should not be used: while it drains, and when Docker's HEALTHCHECK fails.
 
@@ -16,7 +16,7 @@ const id = `${hostname()}:rt-one:80`;
 /** Options of a container that ignores its stop signal, so that there is time to check the registry. */
 const deaf = ["--expose", "80", "--stop-signal", "SIGQUIT"];
 
-describe.each(agents)("disco-registrator with $name", (agent) => {
+describe.each(testedAgents)("disco-registrator with $name", (agent) => {
 	let registry: Background;
 	let registrator: Background;
 	const checks = async () =>

@@ -1,14 +1,14 @@
 import { hostname } from "node:os";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { type Background, background, eventually, outcome, succeed } from "../support/programs.ts";
-import { agents, countOf, curl, removeContainers, run, start } from "./registrator-world.ts";
+import { countOf, curl, removeContainers, run, start, testedAgents } from "./registrator-world.ts";
 
 // Tests `-once`, the status pages, and containers in several networks, one of them with IPv6.
 
 const network = "rt-front";
 const id = `${hostname()}:rt-one:80`;
 
-describe.each(agents)("disco-registrator with $name", (agent) => {
+describe.each(testedAgents)("disco-registrator with $name", (agent) => {
 	const uri = `consul://${agent.address}:8500`;
 	const registrator = (...args: string[]) =>
 		outcome(process.execPath, ["dist/disco-registrator.js", ...args, "-network", network, uri]);

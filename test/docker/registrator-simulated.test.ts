@@ -4,14 +4,14 @@ import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { type DockerApi, startDockerApi } from "../support/docker-api.ts";
 import { type Background, background, eventually } from "../support/programs.ts";
-import { agents, start } from "./registrator-world.ts";
+import { start, testedAgents } from "./registrator-world.ts";
 
 // Tests 500 containers at once. The test's engine cannot run that many, so Docker's API is simulated. The agents are real.
 
 const count = 500;
 const memoryMbMax = 80;
 
-describe.each(agents)("disco-registrator with $name and a simulated Docker", (agent) => {
+describe.each(testedAgents)("disco-registrator with $name and a simulated Docker", (agent) => {
 	let folder: string;
 	let docker: DockerApi;
 	let registry: Background;

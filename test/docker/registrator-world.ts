@@ -27,6 +27,9 @@ export const agents: readonly Agent[] = [
 	},
 ];
 
+/** The agents of most tests. For a commit, the registrator's replay and registrator-consul.test.ts cover the real Consul. */
+export const testedAgents = agents.filter(({ name }) => name === "disco" || process.env["DISCO_LONG"] !== undefined);
+
 /** A service for tests that use only a backend. */
 export const plainService: WantedService = {
 	id: "host:web:80",

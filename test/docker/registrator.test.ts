@@ -1,14 +1,14 @@
 import { hostname } from "node:os";
 import { afterAll, afterEach, beforeAll, describe, expect, it } from "vitest";
 import { type Background, background, eventually, outcome, succeed } from "../support/programs.ts";
-import { agents, countOf, curl, removeContainers, run, runMany, start } from "./registrator-world.ts";
+import { countOf, curl, removeContainers, run, runMany, start, testedAgents } from "./registrator-world.ts";
 
 // Tests the registrator with its default settings (the replay covers `-compat`), with the real Consul, with disco, and with a
 // real engine: the registry always lists what Docker runs, even if one of the programs fails.
 
 const containersInBurst = process.env["DISCO_LONG"] === undefined ? 10 : 50;
 
-describe.each(agents)("disco-registrator with $name", (agent) => {
+describe.each(testedAgents)("disco-registrator with $name", (agent) => {
 	let registry: Background;
 	let registrator: Background;
 	const startRegistrator = () => {

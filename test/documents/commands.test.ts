@@ -37,10 +37,7 @@ until disco kv put ready yes >/dev/null 2>&1; do sleep 0.1; done
 set -eux
 `;
 
-const isRoot = process.getuid?.() === 0;
-if (!isRoot && process.env["CI"]) throw new Error("the pages' commands need root, for a network of their own");
-
-describe.skipIf(!isRoot)("commands in the documentation", () => {
+describe("commands in the documentation", () => {
 	it("exist", () => expect(withCommands.length).toBeGreaterThan(3));
 
 	it.each(withCommands)("of docs/%s work", async (page) => {

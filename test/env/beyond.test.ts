@@ -4,19 +4,20 @@ import type { AddressInfo } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, afterEach, beforeAll, describe, expect, test } from "vitest";
-import { consulProgram, type DevAgent, startDevAgent } from "../support/dev-agents.ts";
+import { newNetwork } from "../support/addresses.ts";
+import { type DevAgent, discoWords, startDevAgent } from "../support/dev-agents.ts";
 import { createGate } from "../support/gate.ts";
 import { type Background, background, eventually, outcome } from "../support/programs.ts";
 import { bundleDiscoEnv } from "./program.ts";
 
+const network = newNetwork();
+
 /** Tests the functions that disco-env has and envconsul does not, with the real Consul. */
-const program = consulProgram();
-if (program === undefined && process.env["CI"]) throw new Error("consul is missing: scripts/test-tools.sh installs it");
 
 const folder = mkdtempSync(join(tmpdir(), "disco-env-beyond-"));
 const discoEnv = join(folder, "disco-env.mjs");
-const host = "127.60.0.2";
-let consul: DevAgent;
+const host = `${network}.2`;
+let agent: DevAgent;
 const running: Background[] = [];
 
 /**
@@ -35,7 +36,7 @@ writeFileSync(
 		file: file && existsSync(file) ? readFileSync(file, "utf8") : undefined }) + "\\n");
 	process.on("SIGHUP", () => say("SIGHUP"));
 	process.on("SIGINT", () => { say("end"); process.exit(0); });
-	if (PORT) createServer((_, answer) => { answer.statusCode = Number(HEALTH ?? 200); answer.end(); }).listen(PORT, "127.60.0.3", () => say("start"));
+	if (PORT) createServer((_, answer) => { answer.statusCode = Number(HEALTH ?? 200); answer.end(); }).listen(PORT, "${network}.3", () => say("start"));
 	else say("start");
 	setInterval(() => {}, 1000);`,
 );
@@ -63,38 +64,38 @@ const seen = (what: string, count: number) =>
 const env = (address: string) => ({ CONSUL_HTTP_ADDR: address, CONSUL_HTTP_TOKEN: "", DISCO_COMPAT: "" });
 function start(args: readonly string[], options: { address?: string; env?: Record<string, string> } = {}): Background {
 	const started = background(process.execPath, [discoEnv, ...args], {
-		env: { ...env(options.address ?? consul.address), ...options.env },
+		env: { ...env(options.address ?? agent.address), ...options.env },
 	});
 	running.push(started);
 	return started;
 }
-const once = (args: readonly string[], address = consul.address) =>
+const once = (args: readonly string[], address = agent.address) =>
 	outcome(process.execPath, [discoEnv, ...args], { env: env(address) });
 const childWords = (...words: string[]) => [process.execPath, child, report, ...words];
 
-describe.skipIf(program === undefined)("functions that only disco-env has", () => {
+describe("functions that only disco-env has", () => {
 	beforeAll(async () => {
 		await bundleDiscoEnv(discoEnv);
-		consul = await startDevAgent([program as string], host);
+		agent = await startDevAgent(discoWords, host);
 	});
 	afterAll(async () => {
-		await consul?.stop();
+		await agent?.stop();
 		rmSync(folder, { recursive: true, force: true });
 	});
 	afterEach(async () => {
 		for (const one of running.splice(0)) await one.stop("SIGINT");
 		rmSync(report, { force: true });
-		await consul.client.kv.delete("", { recurse: true });
+		await agent.client.kv.delete("", { recurse: true });
 	});
 
 	test("a signal instead of a restart: the file already has the new values", async () => {
 		const file = join(folder, "app.env");
-		await consul.client.kv.put("app/A", "it's\n1");
+		await agent.client.kv.put("app/A", "it's\n1");
 		start(["-prefix", "app", "-file", file, "-format", "shell", "-on-change", "signal=HUP", ...childWords(file)]);
 		const { pid } = await seen("start", 1);
 		expect(await seen("start", 1)).toMatchObject({ A: "it's\n1", file: "export A='it'\\''s\n1'\n" });
 		expect(statSync(file).mode & 0o777).toBe(0o600);
-		await consul.client.kv.put("app/A", "2");
+		await agent.client.kv.put("app/A", "2");
 		expect(await seen("SIGHUP", 1)).toMatchObject({ pid, A: "it's\n1", file: "export A='2'\n" });
 	});
 
@@ -103,14 +104,14 @@ describe.skipIf(program === undefined)("functions that only disco-env has", () =
 		const script = join(folder, "changed.sh");
 		writeFileSync(script, `#!/bin/sh\nprintf '%s,' "$A" >> ${out}\n[ "$A" != bad ]\n`);
 		chmodSync(script, 0o755);
-		await consul.client.kv.put("app/A", "1");
+		await agent.client.kv.put("app/A", "1");
 		const program = start(["-prefix", "app", "-on-change", `exec=${script}`, ...childWords()]);
 		const { pid } = await seen("start", 1);
 		for (const [value, expected] of [
 			["bad", "bad,"],
 			["3", "bad,3,"],
 		] as const) {
-			await consul.client.kv.put("app/A", value);
+			await agent.client.kv.put("app/A", value);
 			await eventually(value, () => existsSync(out) && readFileSync(out, "utf8") === expected);
 		}
 		expect(program.output()).toMatch(/on-change command ended with 1/);
@@ -119,27 +120,27 @@ describe.skipIf(program === undefined)("functions that only disco-env has", () =
 
 	test("without a command the file is updated; it stays unchanged if the format cannot represent a value", async () => {
 		const file = join(folder, "kept.env");
-		await consul.client.kv.put("app/A", "1");
+		await agent.client.kv.put("app/A", "1");
 		const program = start(["-prefix", "app", "-file", file, "-format", "docker", "-on-change", "none"]);
 		const content = (text: string) => eventually(text, () => existsSync(file) && readFileSync(file, "utf8") === text);
 		await content("A=1\n");
-		await consul.client.kv.put("app/A", "a\nb");
+		await agent.client.kv.put("app/A", "a\nb");
 		await eventually("the error", () => /variable "A" cannot be written as docker/.test(program.output()));
 		await content("A=1\n");
-		await consul.client.kv.put("app/A", "2");
+		await agent.client.kv.put("app/A", "2");
 		await content("A=2\n");
 		program.child.kill("SIGTERM");
 		expect(await program.exited).toEqual({ code: 12, signal: null });
 	});
 
 	test("prints the variables once in one format, without a command", async () => {
-		await consul.client.kv.put("app/A", "x y");
+		await agent.client.kv.put("app/A", "x y");
 		expect(await once(["-prefix", "app", "-format", "json"])).toEqual({
 			exitCode: 0,
 			stdout: '{\n\t"A": "x y"\n}\n',
 			stderr: "",
 		});
-		await consul.client.kv.put("app/B", Buffer.from("a\0b"));
+		await agent.client.kv.put("app/B", Buffer.from("a\0b"));
 		expect(await once(["-prefix", "app", "-format", "systemd"])).toMatchObject({
 			exitCode: 14,
 			stdout: "",
@@ -148,21 +149,21 @@ describe.skipIf(program === undefined)("functions that only disco-env has", () =
 	});
 
 	test("single keys get names, and defaults have the lowest priority", async () => {
-		await consul.client.kv.put("app/A", "prefix");
-		await consul.client.kv.put("other/db/url", "mapped");
+		await agent.client.kv.put("app/A", "prefix");
+		await agent.client.kv.put("other/db/url", "mapped");
 		const args = ["-prefix", "app", "-map", "DB_URL=other/db/url", "-map", "A=other/a", "-format", "dotenv"];
 		const defaults = ["-default", "A=default", "-default", "C=default=2"];
 		expect((await once([...args, ...defaults])).stdout).toBe("A=prefix\nC=default=2\nDB_URL=mapped\n");
-		await consul.client.kv.put("other/a", "key");
+		await agent.client.kv.put("other/a", "key");
 		expect((await once([...args, ...defaults])).stdout).toBe("A=key\nC=default=2\nDB_URL=mapped\n");
 	});
 
 	test("keeps existing variables if configured, also in the file; nested keys get a separator", async () => {
-		await consul.client.kv.put("app/A", "read");
-		await consul.client.kv.put("app/db/host", "h");
+		await agent.client.kv.put("app/A", "read");
+		await agent.client.kv.put("app/db/host", "h");
 		const args = ["-prefix", "app", "-separator", "__", "-format", "dotenv"];
 		expect((await once(args)).stdout).toBe("A=read\ndb__host=h\n");
-		const kept = { env: { ...env(consul.address), A: "own" } };
+		const kept = { env: { ...env(agent.address), A: "own" } };
 		const words = [discoEnv, "-once", "-prefix", "app", "sh", "-c", 'echo "$A"'];
 		expect((await outcome(process.execPath, words, kept)).stdout).toBe("read\n");
 		words.splice(1, 0, "-keep-existing");
@@ -171,15 +172,15 @@ describe.skipIf(program === undefined)("functions that only disco-env has", () =
 	});
 
 	test("without the agent: uses defaults or the last values, and the current ones when it returns", async () => {
-		const gate = createGate(consul.address);
+		const gate = createGate(agent.address);
 		const cache = join(folder, "cache");
 		const args = ["-prefix", "app", "-cache", cache, "-default", "A=default", "-consul-retry-max-backoff", "200ms"];
 		const words = ["/bin/sh", "-c", 'echo "$A"'];
 		expect((await once(["-once", ...args, ...words], gate.address)).stdout).toBe("default\n");
-		await consul.client.kv.put("app/A", "kept");
+		await agent.client.kv.put("app/A", "kept");
 		expect((await once(["-once", ...args, ...words])).stdout).toBe("kept\n");
 		expect(statSync(cache).mode & 0o777).toBe(0o600);
-		await consul.client.kv.put("app/A", "new");
+		await agent.client.kv.put("app/A", "new");
 		start([...args, ...childWords()], { address: gate.address });
 		expect(await seen("start", 1)).toMatchObject({ A: "kept" });
 		await gate.up();
@@ -188,9 +189,9 @@ describe.skipIf(program === undefined)("functions that only disco-env has", () =
 	});
 
 	test("the seven variables of a service follow its instances", async () => {
-		const { agent } = consul.client;
+		const { agent: local } = agent.client;
 		const register = (id: string, port: number) =>
-			agent.registerService({
+			local.registerService({
 				ID: id,
 				Name: "redis-master",
 				Address: "10.0.0.11",
@@ -205,14 +206,14 @@ describe.skipIf(program === undefined)("functions that only disco-env has", () =
 		await eventually("seven", () => file().split("\n").length === 8);
 		expect(file()).toContain("REDIS_MASTER_PORT_6379_TCP_ADDR=10.0.0.11\n");
 		await register("r0", 6380);
-		await agent.failCheck("r1");
+		await local.failCheck("r1");
 		await eventually("the other one", () => file().includes("REDIS_MASTER_PORT=tcp://10.0.0.11:6380\n"));
-		for (const id of ["r0", "r1"]) await agent.deregisterService(id);
+		for (const id of ["r0", "r1"]) await local.deregisterService(id);
 	});
 
 	async function freePort(): Promise<number> {
 		const server = createServer();
-		await new Promise<void>((resolve) => void server.listen(0, "127.60.0.3", resolve));
+		await new Promise<void>((resolve) => void server.listen(0, `${network}.3`, resolve));
 		const { port } = server.address() as AddressInfo;
 		await new Promise((resolve) => server.close(resolve));
 		return port;
@@ -223,7 +224,7 @@ describe.skipIf(program === undefined)("functions that only disco-env has", () =
 		const fleet: Background[] = [];
 		for (let who = 0; who < count; who++) {
 			const port = await freePort();
-			const ready = ["-ready", `http://127.60.0.3:${port}/`, "-ready-timeout", "5s"];
+			const ready = ["-ready", `http://${network}.3:${port}/`, "-ready-timeout", "5s"];
 			const args = ["-prefix", "app", "-restart-lock", "svc/app", ...rolling, ...ready, ...childWords()];
 			fleet.push(start(args, { env: { WHO: String(who), PORT: String(port) } }));
 		}
@@ -239,9 +240,9 @@ describe.skipIf(program === undefined)("functions that only disco-env has", () =
 
 	test("rolling: ten programs restart one after the other, and the first failure stops the other nine", async () => {
 		const count = 10;
-		await consul.client.kv.put("app/A", "1");
+		await agent.client.kv.put("app/A", "1");
 		const fleet = await startFleet(count);
-		await consul.client.kv.put("app/A", "2");
+		await agent.client.kv.put("app/A", "2");
 		await seen("start", 2 * count);
 		// Each child had started again before the next one was stopped.
 		const order = events().slice(count);
@@ -250,7 +251,7 @@ describe.skipIf(program === undefined)("functions that only disco-env has", () =
 		expect(order.filter(({ what }) => what === "start").every(({ A }) => A === "2")).toBe(true);
 		expect(new Set(order.map(({ WHO }) => WHO)).size).toBe(count);
 		const before = events().length;
-		await consul.client.kv.put("app/HEALTH", "500");
+		await agent.client.kv.put("app/HEALTH", "500");
 		await eventually("all others refuse", () => {
 			const refusing = fleet.filter((one) => /not restarted, because other programs/.test(one.output()));
 			return refusing.length === count - 1;
@@ -261,9 +262,9 @@ describe.skipIf(program === undefined)("functions that only disco-env has", () =
 				.slice(before)
 				.map(({ what }) => what),
 		).toEqual(["end", "start"]);
-		await consul.client.kv.put("app/HEALTH", "200");
+		await agent.client.kv.put("app/HEALTH", "200");
 		// The first child becomes healthy again, and all follow after the next change.
-		await consul.client.kv.put("app/A", "3");
+		await agent.client.kv.put("app/A", "3");
 		await eventually("all have the new value", () => {
 			const last = new Map(events().map((event) => [event.WHO, event]));
 			return [...last.values()].every(({ what, A }) => what === "start" && A === "3") && last.size === count;
@@ -272,10 +273,10 @@ describe.skipIf(program === undefined)("functions that only disco-env has", () =
 
 	test("rolling: with a limit of two, at most two are restarting at the same time", async () => {
 		const count = 6;
-		await consul.client.kv.put("app/A", "1");
+		await agent.client.kv.put("app/A", "1");
 		await startFleet(count, "-restart-limit", "2");
 		for (const round of [2, 3]) {
-			await consul.client.kv.put("app/A", String(round));
+			await agent.client.kv.put("app/A", String(round));
 			await seen("start", round * count);
 		}
 		expect(downMax(events().slice(count))).toBeLessThanOrEqual(2);

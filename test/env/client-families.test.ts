@@ -4,11 +4,13 @@ import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { type Client, createClient, isHttpStatus, kvText } from "../../client/index.ts";
 import { startAgent } from "../agent/support.ts";
+import { newNetwork } from "../support/addresses.ts";
 import { consulProgram, type DevAgent, startDevAgent } from "../support/dev-agents.ts";
 import { eventually } from "../support/programs.ts";
 
+const network = newNetwork();
+
 const consul = consulProgram();
-if (consul === undefined && process.env["CI"]) throw new Error("consul is missing: scripts/test-tools.sh installs it");
 
 const folder = mkdtempSync(join(tmpdir(), "disco-client-families-"));
 const management = "11111111-2222-3333-4444-555555555555";
@@ -34,20 +36,18 @@ function ended(client: Client, agent: DevAgent): Promise<void> {
 	return agent.stop();
 }
 
-const subjects: readonly [string, boolean, () => Promise<Subject>][] = [
+const subjects: readonly [string, () => Promise<Subject>][] = [
 	[
 		"disco",
-		true,
 		async () => {
-			const agent = await startAgent("127.75.1.1", { args: [`-config-file=${encryption}`] });
+			const agent = await startAgent(`${network}.1`, { args: [`-config-file=${encryption}`] });
 			return { client: agent.client, stop: () => agent.kill("SIGINT") };
 		},
 	],
 	[
 		"consul",
-		consul !== undefined,
 		async () => {
-			const agent = await startDevAgent([consul as string], "127.75.1.2", ["-config-file", permissions]);
+			const agent = await startDevAgent([consul], `${network}.2`, ["-config-file", permissions]);
 			const client = createClient({ address: agent.address, token: management });
 			return { client, stop: () => ended(client, agent) };
 		},
@@ -55,19 +55,18 @@ const subjects: readonly [string, boolean, () => Promise<Subject>][] = [
 ];
 
 /** Runs the same calls with both agents, which must answer as the types say. */
-describe.each(subjects)("the typed client in front of %s", (name, available, start) => {
+describe.each(subjects)("the typed client in front of %s", (name, start) => {
 	let subject: Subject;
 	let client: Client;
 	let node = "";
 	beforeAll(async () => {
-		if (!available) return;
 		subject = await start();
 		client = subject.client;
 		node = (await client.agent.self()).Config.NodeName;
 	});
 	afterAll(() => subject?.stop());
 
-	test.skipIf(!available)("agent: health of services, host, metrics, log", async () => {
+	test("agent: health of services, host, metrics, log", async () => {
 		const { agent } = client;
 		const check = { CheckID: "alive", TTL: "1h", Status: "warning" as const };
 		await agent.registerService({ ID: "web-1", Name: "web", Port: 80, Check: check });
@@ -93,7 +92,7 @@ describe.each(subjects)("the typed client in front of %s", (name, available, sta
 		await log.return();
 	});
 
-	test.skipIf(!available)("catalog, coordinates, queries", async () => {
+	test("catalog, coordinates, queries", async () => {
 		const { catalog, coordinate, preparedQuery } = client;
 		const { value } = await catalog.nodeServices(node, { filter: 'Service == "consul"' });
 		expect(value).toMatchObject({ Node: { Node: node }, Services: [{ Service: "consul" }] });
@@ -116,7 +115,7 @@ describe.each(subjects)("the typed client in front of %s", (name, available, sta
 		await preparedQuery.delete(id);
 	});
 
-	test.skipIf(!available)("transactions on keys, nodes, services and checks", async () => {
+	test("transactions on keys, nodes, services and checks", async () => {
 		const { txn, health } = client;
 		const made = await txn.apply([
 			{ kv: { verb: "set", key: "t", value: "v", flags: 2n ** 63n } },
@@ -145,7 +144,7 @@ describe.each(subjects)("the typed client in front of %s", (name, available, sta
 		expect((await health.service("db")).value).toEqual([]);
 	});
 
-	test.skipIf(!available)("operator: servers, autopilot, gossip keys", async () => {
+	test("operator: servers, autopilot, gossip keys", async () => {
 		const { operator } = client;
 		const { Servers } = await operator.raftConfiguration();
 		expect(Servers).toMatchObject([{ Node: node, Leader: true, Voter: true }]);
@@ -169,7 +168,7 @@ describe.each(subjects)("the typed client in front of %s", (name, available, sta
 		expect(lan).toMatchObject({ Keys: { [nextKey]: 1 }, PrimaryKeys: { [nextKey]: 1 }, NumNodes: 1 });
 	});
 
-	test.skipIf(!available)("changes: checks of a state, events", async () => {
+	test("changes: checks of a state, events", async () => {
 		const ending = new AbortController();
 		const states = client.changes.state("critical", { signal: ending.signal });
 		expect((await states.next()).value).toMatchObject({ value: [] });
@@ -190,7 +189,7 @@ describe.each(subjects)("the typed client in front of %s", (name, available, sta
 		ending.abort();
 	});
 
-	test.skipIf(!available)("a cancelled lock request ends immediately", async () => {
+	test("a cancelled lock request ends immediately", async () => {
 		await using held = await client.lock("jobs/a");
 		const ending = new AbortController();
 		const waiting = client.lock("jobs/a", { signal: ending.signal }).catch((error: unknown) => error);
@@ -206,28 +205,30 @@ describe.each(subjects)("the typed client in front of %s", (name, available, sta
 		expect(held.lost.aborted).toBe(false);
 	});
 
-	test.skipIf(!available || name === "disco")("calls that only disco has fail with Consul", async () => {
-		await expect(client.kv.history("a")).rejects.toSatisfy((error) => isHttpStatus(error, 404));
-		await expect(client.agent.drain("a")).rejects.toMatchObject({ code: "HTTP_STATUS" });
-	});
+	if (name === "consul")
+		test("calls that only disco has fail with Consul", async () => {
+			await expect(client.kv.history("a")).rejects.toSatisfy((error) => isHttpStatus(error, 404));
+			await expect(client.agent.drain("a")).rejects.toMatchObject({ code: "HTTP_STATUS" });
+		});
 
-	test.skipIf(!available || name === "consul")("calls that only disco has: history of a key, drain", async () => {
-		const { agent, health, kv } = client;
-		expect((await kv.history("service/a")).value).toEqual([]);
-		await agent.registerService({ ID: "d", Name: "d" });
-		await agent.drain("d", { forMs: 60_000 });
-		expect((await health.checks("d")).value).toMatchObject([
-			{ Status: "critical", Notes: expect.stringMatching(/^draining until /) },
-		]);
-		await agent.deregisterService("d");
-	});
+	if (name === "disco")
+		test("calls that only disco has: history of a key, drain", async () => {
+			const { agent, health, kv } = client;
+			expect((await kv.history("service/a")).value).toEqual([]);
+			await agent.registerService({ ID: "d", Name: "d" });
+			await agent.drain("d", { forMs: 60_000 });
+			expect((await health.checks("d")).value).toMatchObject([
+				{ Status: "critical", Notes: expect.stringMatching(/^draining until /) },
+			]);
+			await agent.deregisterService("d");
+		});
 });
 
-describe.skipIf(consul === undefined)("permissions, of the real Consul", () => {
+describe("permissions, of the real Consul", () => {
 	let subject: Subject;
 	let client: Client;
 	beforeAll(async () => {
-		const agent = await startDevAgent([consul as string], "127.75.1.3", ["-config-file", permissions]);
+		const agent = await startDevAgent([consul], `${network}.3`, ["-config-file", permissions]);
 		client = createClient({ address: agent.address, token: management });
 		subject = { client, stop: () => ended(client, agent) };
 	});
@@ -315,7 +316,7 @@ describe.skipIf(consul === undefined)("permissions, of the real Consul", () => {
 	});
 
 	test("an agent without access control returns an error", async () => {
-		const agent = await startAgent("127.75.1.4");
+		const agent = await startAgent(`${network}.4`);
 		try {
 			await expect(agent.client.acl.policies()).rejects.toSatisfy((error) => isHttpStatus(error, 401));
 		} finally {

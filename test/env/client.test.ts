@@ -1,4 +1,4 @@
-import { execFileSync, spawnSync } from "node:child_process";
+import { execFileSync } from "node:child_process";
 import { mkdtempSync, readFileSync, rmSync } from "node:fs";
 import { createServer } from "node:https";
 import type { AddressInfo } from "node:net";
@@ -7,16 +7,16 @@ import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { createClient, kvText, watch } from "../../client/index.ts";
 import { nodeClock, nodeRandom } from "../../lib/node/index.ts";
+import { newHost } from "../support/addresses.ts";
 import { consulProgram, type DevAgent, startDevAgent } from "../support/dev-agents.ts";
 
 const program = consulProgram();
-if (program === undefined && process.env["CI"]) throw new Error("consul is missing: scripts/test-tools.sh installs it");
 
 /** Compares the types of the client with the answers of the real Consul. */
-describe.skipIf(program === undefined)("client", () => {
+describe("client", () => {
 	let consul: DevAgent;
 	beforeAll(async () => {
-		consul = await startDevAgent([program as string], "127.17.0.3");
+		consul = await startDevAgent([program], newHost());
 	});
 	afterAll(() => consul?.stop());
 
@@ -125,10 +125,7 @@ describe.skipIf(program === undefined)("client", () => {
 	});
 });
 
-const openssl = spawnSync("openssl", ["version"]).status === 0;
-if (!openssl && process.env["CI"]) throw new Error("openssl is missing");
-
-describe.skipIf(!openssl)("client over TLS", () => {
+describe("client over TLS", () => {
 	const folder = mkdtempSync(join(tmpdir(), "disco-client-tls-"));
 	const key = join(folder, "key.pem");
 	const cert = join(folder, "cert.pem");

@@ -2,14 +2,16 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, afterEach, beforeAll, describe, expect, test } from "vitest";
+import { newNetwork } from "../support/addresses.ts";
 import { consulProgram, type DevAgent, startDevAgent } from "../support/dev-agents.ts";
 import { createGate } from "../support/gate.ts";
 import { type Background, background, eventually, outcome } from "../support/programs.ts";
 import { bundleDiscoEnv } from "./program.ts";
 
+const network = newNetwork();
+
 /** Tests the better defaults of disco-env, with the real Consul. */
 const program = consulProgram();
-if (program === undefined && process.env["CI"]) throw new Error("consul is missing: scripts/test-tools.sh installs it");
 
 const folder = mkdtempSync(join(tmpdir(), "disco-env-e2e-"));
 const discoEnv = join(folder, "disco-env.mjs");
@@ -74,10 +76,11 @@ const once = (args: readonly string[], address?: string) =>
 	outcome(process.execPath, [discoEnv, ...args], { env: env(address), timeoutMs: 30_000 });
 const childWords = (...words: string[]) => [process.execPath, child, report, ...words];
 
-describe.skipIf(program === undefined)("disco-env", () => {
+describe("disco-env", () => {
 	beforeAll(async () => {
 		await bundleDiscoEnv(discoEnv);
-		consul = await startDevAgent([program as string], "127.17.0.2");
+		writeFileSync(report, "");
+		consul = await startDevAgent([program], `${network}.2`);
 	});
 	afterAll(async () => {
 		await consul?.stop();
@@ -91,7 +94,6 @@ describe.skipIf(program === undefined)("disco-env", () => {
 		writeFileSync(report, "");
 		await consul.client.kv.delete("", { recurse: true });
 	});
-	beforeAll(() => writeFileSync(report, ""));
 
 	test("the keys are the child's environment, a change restarts it, its exit code is passed on", async () => {
 		await consul.client.kv.put("service/api/prod/SHADE", "red");
@@ -263,6 +265,8 @@ describe.skipIf(program === undefined)("disco-env", () => {
 			/^disco-env: prefix .*NO_SUCH is not set\n$/,
 		],
 	])("%s: prints one line and ends with the correct exit code", async (_, args, exitCode, stderr) => {
+		// A prefix without keys would add a warning.
+		await consul.client.kv.put("app/A", "1");
 		const result = await once(args);
 		expect(result).toMatchObject({ exitCode, stdout: "" });
 		expect(result.stderr).toMatch(stderr);
@@ -282,11 +286,11 @@ describe.skipIf(program === undefined)("disco-env", () => {
 				"app",
 				"env",
 			],
-			"127.17.0.2:1",
+			`${network}.2:1`,
 		);
 		expect(result.exitCode).toBe(14);
 		expect(result.stderr.trim().split("\n").at(-1)).toMatch(
-			/^disco-env: cannot reach the agent at http:\/\/127\.17\.0\.2:1: connection refused/,
+			new RegExp(`^disco-env: cannot reach the agent at http://${network}.2:1: connection refused`),
 		);
 		expect(result.stderr).not.toContain("secret");
 	});

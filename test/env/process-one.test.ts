@@ -1,17 +1,12 @@
-import { spawnSync } from "node:child_process";
 import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { reaperMark, reaperScript } from "../../envconsul/process-one.ts";
-import { consulProgram, type DevAgent, startDevAgent } from "../support/dev-agents.ts";
+import { newHost } from "../support/addresses.ts";
+import { type DevAgent, discoWords, startDevAgent } from "../support/dev-agents.ts";
 import { background, eventually, outcome } from "../support/programs.ts";
 import { bundleDiscoEnv } from "./program.ts";
-
-const program = consulProgram();
-if (program === undefined && process.env["CI"]) throw new Error("consul is missing: scripts/test-tools.sh installs it");
-const namespaces = spawnSync("unshare", ["--pid", "--fork", "--mount-proc", "true"]).status === 0;
-if (!namespaces && process.env["CI"]) throw new Error("needs root and process namespaces (unshare --pid)");
 
 const folder = mkdtempSync(join(tmpdir(), "disco-env-one-"));
 const discoEnv = join(folder, "disco-env.mjs");
@@ -20,15 +15,15 @@ const { execve } = process as { readonly execve?: unknown };
 const reaper = execve === undefined ? ["env", `${reaperMark}=1`, "sh", "-c", reaperScript, "disco-env"] : [];
 const inNamespace = ["--pid", "--fork", "--mount-proc", "--kill-child", ...reaper, process.execPath, discoEnv];
 
-describe.skipIf(program === undefined || !namespaces)("disco-env as process 1", () => {
-	let consul: DevAgent;
-	const env = () => ({ CONSUL_HTTP_ADDR: consul.address, CONSUL_HTTP_TOKEN: "", "odd.name": "kept" });
+describe("disco-env as process 1", () => {
+	let agent: DevAgent;
+	const env = () => ({ CONSUL_HTTP_ADDR: agent.address, CONSUL_HTTP_TOKEN: "", "odd.name": "kept" });
 	beforeAll(async () => {
 		await bundleDiscoEnv(discoEnv);
-		consul = await startDevAgent([program as string], "127.75.1.5");
+		agent = await startDevAgent(discoWords, newHost());
 	});
 	afterAll(async () => {
-		await consul?.stop();
+		await agent?.stop();
 		rmSync(folder, { recursive: true, force: true });
 	});
 

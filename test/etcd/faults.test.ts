@@ -6,21 +6,24 @@ import { openEtcdClient } from "../../agent/etcd/index.ts";
 import { silentLogger } from "../../lib/log/index.ts";
 import { nodeClock } from "../../lib/node/index.ts";
 import { createAuthority, createKeyPair, signCertificate } from "../../lib/x509/index.ts";
-import { type EtcdCluster, type EtcdOptions, hasEtcd, startEtcd } from "../support/etcd.ts";
+import { newNetwork } from "../support/addresses.ts";
+import { type EtcdCluster, type EtcdOptions, startEtcd } from "../support/etcd.ts";
 import { eventually } from "../support/programs.ts";
 import { type TestServer, type TestServerOptions, testServer } from "./server.ts";
+
+const network = newNetwork();
 
 const base64 = (text: string) => Buffer.from(text).toString("base64");
 
 /** The faults of docs/etcd-engine.md with real etcd members. Those that need minutes run only with DISCO_LONG. */
-describe.skipIf(!hasEtcd())("a log in etcd", () => {
+describe("a log in etcd", () => {
 	const ends: (() => Promise<void>)[] = [];
 	afterEach(async () => {
 		for (const end of ends.splice(0).reverse()) await end();
 	});
 
 	async function etcdWith(options: EtcdOptions = {}): Promise<EtcdCluster> {
-		const etcd = await startEtcd({ host: "127.0.160.4", ...options });
+		const etcd = await startEtcd({ host: `${network}.4`, ...options });
 		ends.push(() => etcd.stop());
 		return etcd;
 	}
@@ -121,7 +124,7 @@ describe.skipIf(!hasEtcd())("a log in etcd", () => {
 		const authority = createAuthority({ commonName: "etcd CA" }, { days: 2, nowMs });
 		const issue = (commonName: string) => {
 			const { publicKey, privateKey } = createKeyPair();
-			const subject = { commonName, ipAddresses: ["127.0.160.4"] };
+			const subject = { commonName, ipAddresses: [`${network}.4`] };
 			return { key: privateKey, cert: signCertificate(authority, { publicKey, subject, days: 1, nowMs }) };
 		};
 		const own = issue("etcd");

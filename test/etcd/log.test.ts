@@ -1,11 +1,11 @@
 import { randomBytes } from "node:crypto";
 import { afterAll, afterEach, beforeAll, describe, expect, test } from "vitest";
 import { List } from "../../agent/raft/testing/shared-tests.ts";
-import { type EtcdCluster, hasEtcd, startEtcd } from "../support/etcd.ts";
+import { type EtcdCluster, startEtcd } from "../support/etcd.ts";
 import { eventually } from "../support/programs.ts";
 import { type TestServer, type TestServerOptions, testServer } from "./server.ts";
 
-describe.skipIf(!hasEtcd())("a log in a real etcd", () => {
+describe("a log in a real etcd", () => {
 	let etcd: EtcdCluster;
 	let prefix = "";
 	let prefixes = 0;

@@ -1,7 +1,8 @@
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { fakeRandom } from "../../lib/env/testing/index.ts";
 import { errorCode } from "../../lib/errors.ts";
-import { type EtcdCluster, hasEtcd, startEtcd } from "../support/etcd.ts";
+import { newHost } from "../support/addresses.ts";
+import { type EtcdCluster, startEtcd } from "../support/etcd.ts";
 import { eventually } from "../support/programs.ts";
 import { type TestServer, testServer } from "./server.ts";
 
@@ -11,12 +12,12 @@ const faultsMs = 30_000;
 /** Errors after which a write was not executed, so that it may be repeated. */
 const refusals: ReadonlySet<string> = new Set(["NO_LEADER", "LOG_BUSY", "LOG_UNAVAILABLE"]);
 
-/** Failures of single members of an etcd cluster. They take minutes, so they run only with DISCO_LONG. */
-describe.skipIf(process.env["DISCO_LONG"] === undefined || !hasEtcd())("three members of etcd", () => {
+/** Failures of single members of an etcd cluster. They take minutes, so they run only in the long suite. */
+describe("three members of etcd", () => {
 	let etcd: EtcdCluster;
 	let servers: readonly TestServer[];
 	beforeAll(async () => {
-		etcd = await startEtcd({ members: 3, host: "127.0.160.5" });
+		etcd = await startEtcd({ members: 3, host: newHost() });
 		servers = ["s1", "s2", "s3"].map((id) =>
 			testServer(etcd, { id, snapshotAfterEntries: 1_000, trailingEntries: 100 }),
 		);

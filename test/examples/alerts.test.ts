@@ -3,9 +3,9 @@ import { tmpdir } from "node:os";
 import { join, resolve } from "node:path";
 import { afterEach, beforeEach, expect, test } from "vitest";
 import { type ClusterAgent, startCluster, type TestCluster } from "../cluster/cluster.ts";
+import { newNetwork } from "../support/addresses.ts";
 import { type Balancer, createBalancer } from "../support/balancer.ts";
 import { type Background, background, eventually, succeed } from "../support/programs.ts";
-import { installed } from "./run-example.ts";
 
 /**
  * A Prometheus with the configuration, rules and dashboards of examples/observability scrapes a cluster of three servers, a client agent and the
@@ -15,7 +15,7 @@ import { installed } from "./run-example.ts";
  * needs minutes of load, DiscoWritesSlow slow disks, and DiscoChangesSlow changes of more than ten seconds, which are measured half a minute later.
  */
 
-const prefix = "127.85.1";
+const prefix = newNetwork();
 const host = `${prefix}.4`;
 const example = "examples/observability";
 
@@ -32,8 +32,6 @@ const toolsFail = [
 const oneServerFails = ["DiscoAgentFailed", "DiscoNoReserve", "DiscoServerUnhealthy", "DiscoTargetDown"];
 const twoServersFail = ["DiscoCommandDown", "DiscoNoLeader"];
 
-const programs = { prometheus: installed("prometheus"), haproxy: installed("haproxy") };
-const isMissing = Object.values(programs).includes(undefined);
 let folder = "";
 const path = (name: string) => join(folder, name);
 const running: Background[] = [];
@@ -107,7 +105,7 @@ function startPrometheus(): void {
 	writeFileSync(path("prometheus.yaml"), config);
 	const data = `--storage.tsdb.path=${path("data")}`;
 	const listen = `--web.listen-address=${host}:9090`;
-	run(programs.prometheus ?? "", `--config.file=${path("prometheus.yaml")}`, data, listen);
+	run("prometheus", `--config.file=${path("prometheus.yaml")}`, data, listen);
 }
 
 type Sample = { readonly metric: Readonly<Record<string, string>>; readonly value: readonly [number, string] };
@@ -153,9 +151,8 @@ async function setPay(client: ClusterAgent["client"], Status: "passing" | "criti
 }
 
 beforeEach(async () => {
-	if (isMissing) return;
 	folder = mkdtempSync(join(tmpdir(), "disco-alerts-"));
-	balancer = createBalancer(folder, `${host}:8080`, { program: programs.haproxy ?? "" });
+	balancer = createBalancer(folder, `${host}:8080`);
 	await succeed(process.execPath, [resolve("dist/disco.js"), "tls", "ca", "create"], { cwd: folder });
 	await certify(365);
 	const settings = [
@@ -169,7 +166,6 @@ beforeEach(async () => {
 });
 
 afterEach(async ({ task }) => {
-	if (isMissing) return;
 	if (task.result?.state === "fail") for (const each of running) console.error(each.output());
 	await Promise.all(running.splice(0).map((each) => each.stop()));
 	await cluster.close();
@@ -177,7 +173,7 @@ afterEach(async ({ task }) => {
 	rmSync(folder, { recursive: true });
 });
 
-test.skipIf(isMissing)("real faults raise the alerts, and a healthy cluster none", { timeout: 240_000 }, async () => {
+test("real faults raise the alerts, and a healthy cluster none", { timeout: 240_000 }, async () => {
 	const { servers, clientAgent, leader } = cluster;
 	const { client } = clientAgent;
 	await client.kv.put("app/color", "blue");

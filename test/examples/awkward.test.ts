@@ -3,8 +3,9 @@ import { join, resolve } from "node:path";
 import { parseEnv } from "node:util";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { parse as parseYaml } from "yaml";
+import { newHost } from "../support/addresses.ts";
 import { haproxyPrograms } from "../support/balancer.ts";
-import { type DevAgent, discoWords, installed, startDevAgent } from "../support/dev-agents.ts";
+import { type DevAgent, discoWords, startDevAgent } from "../support/dev-agents.ts";
 import { succeed } from "../support/programs.ts";
 import { useFolder } from "../template/folder.ts";
 import { registerAwkward, texts } from "./awkward-data.ts";
@@ -19,7 +20,6 @@ interface Check {
 	/** Text that the file must contain. */
 	readonly serves: string;
 	/** Programs that are needed to check the file. */
-	readonly needs: readonly string[];
 	/** Fails if the target program would refuse the file. */
 	readonly accept: (path: string, text: string) => Promise<void> | void;
 	/** A configuration to use instead of the template alone. */
@@ -32,7 +32,6 @@ const accepts =
 		await succeed(program, [...args, path]);
 	};
 const haproxy = {
-	needs: ["haproxy"],
 	async accept(path: string, text: string) {
 		for (const program of haproxyPrograms()) await succeed(program, ["-c", "-q", "-f", path]);
 		// HAProxy 3.3 and later also refuses a frontend and a backend with the same name.
@@ -55,9 +54,8 @@ const checks: Readonly<Record<string, Check>> = {
 		serves: "server good 10.9.9.9:80",
 		config: 'haproxy {\n socket = "SOCKET"\n config = "OUT"\n backend "api_backend" { service = "good" }\n}',
 	},
-	"nginx/nginx.ctmpl": { needs: ["nginx"], accept: accepts("nginx", "-t", "-q", "-c"), serves: "server 10.9.9.9:80;" },
+	"nginx/nginx.ctmpl": { accept: accepts("nginx", "-t", "-q", "-c"), serves: "server 10.9.9.9:80;" },
 	"layer4/nft.ctmpl": {
-		needs: ["nft", "unshare"],
 		accept: accepts("unshare", "-n", "nft", "-c", "-f"),
 		serves: "10.9.9.9 . 80",
 	},
@@ -66,7 +64,6 @@ const checks: Readonly<Record<string, Check>> = {
 		accept: accepts("unshare", "-n", "iptables-restore", "--test", "--noflush"),
 	},
 	"f5/as3.json.ctmpl": {
-		needs: [],
 		accept: accepts(process.execPath, "examples/f5/as3-check.mjs"),
 		serves: "10.9.9.9",
 	},
@@ -125,18 +122,15 @@ const templates = readdirSync("examples", { recursive: true, encoding: "utf8" })
 describe("awkward registrations and keys", () => {
 	let agent: DevAgent;
 	beforeAll(async () => {
-		agent = await startDevAgent(discoWords, "127.43.7.1");
+		agent = await startDevAgent(discoWords, newHost());
 		await registerAwkward(agent);
 	});
 	afterAll(() => agent?.stop());
 
 	test("every template has a check", () => expect(Object.keys(checks).sort()).toEqual([...templates].sort()));
 
-	for (const [name, { needs, accept, serves, config = "" }] of Object.entries(checks)) {
-		const missing = needs.filter((program) => !installed(program));
-		if (process.env["CI"] && missing.length > 0)
-			throw new Error(`${missing.join()}: scripts/test-tools.sh installs it`);
-		test.skipIf(missing.length > 0)(`${name} is accepted and serves the others`, async () => {
+	for (const [name, { accept, serves, config = "" }] of Object.entries(checks)) {
+		test(`${name} is accepted and serves the others`, async () => {
 			const out = path("out");
 			file("c.hcl", config.replace("SOCKET", path("socket")).replace("OUT", out));
 			const template = `${resolve(join("examples", name))}:${out}`;

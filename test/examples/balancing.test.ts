@@ -4,7 +4,6 @@ testExamples([
 	{ script: "ambassador/run.sh", shows: ["web-2: 8\n", /web-1: 8\n$/] },
 	{
 		script: "blue-green/run.sh",
-		needs: ["haproxy"],
 		shows: [/green-[12]\nblue 100\n/, "blue 90, green 10\n", "green 100\n"],
 	},
 	{
@@ -13,7 +12,6 @@ testExamples([
 	},
 	{
 		script: "etcd/run.sh",
-		needs: ["etcd", "haproxy"],
 		shows: [
 			/\/services\/apachet\/[\d.]+:8081 = \{"host": "[^"]+", "ipv4_addr": "[\d.]+", "port": 8081\}\n/,
 			"/services/web/here:web:9001 = HOST:9001\n",
@@ -32,17 +30,15 @@ testExamples([
 	},
 	{
 		script: "nginx-zone/run.sh",
-		needs: ["nginx", "pgrep"],
 		shows: [
 			/: (zone|variable)\.conf\nshop-1 shop-2\n/,
 			"drains:\nshop-2\n",
 			"Both again:\nshop-1 shop-2\n\nnginx was not reloaded.\n",
 		],
 	},
-	{ script: "nginx/run.sh", needs: ["nginx"], shows: ["shop-1: 4\nshop-2: 4\n", "shop-2: 8\nshop-2: 4\nshop-3: 4\n"] },
+	{ script: "nginx/run.sh", shows: ["shop-1: 4\nshop-2: 4\n", "shop-2: 8\nshop-2: 4\nshop-3: 4\n"] },
 	{
 		script: "prometheus/run.sh",
-		needs: ["prometheus"],
 		shows: ["disco http://HOST:8500/v1/agent/metrics?format=prometheus\n", '["shop-1","1"]\n["shop-2","1"]\n'],
 	},
 ]);

@@ -1,24 +1,27 @@
 import { readFileSync } from "node:fs";
 import { createServer, get, type Server } from "node:http";
 import { afterAll, beforeAll, expect, test } from "vitest";
-import { type DevAgent, discoWords, installed, startDevAgent } from "../support/dev-agents.ts";
+import { newNetwork } from "../support/addresses.ts";
+import { type DevAgent, discoWords, startDevAgent } from "../support/dev-agents.ts";
 import { background, eventually } from "../support/programs.ts";
 import { useFolder } from "../template/folder.ts";
+
+const network = newNetwork();
 
 /**
  * Tests that nginx sees more than the three instances in an answer over UDP: it repeats the question over TCP if the answer says
  * that it was truncated.
  */
 const { path, file } = useFolder();
-const instances = ["127.43.8.11", "127.43.8.12", "127.43.8.13", "127.43.8.14", "127.43.8.15"];
-const site = "127.43.8.2";
+const instances = [`${network}.11`, `${network}.12`, `${network}.13`, `${network}.14`, `${network}.15`];
+const site = `${network}.2`;
 const page = readFileSync("examples/nginx-zone/README.md", "utf8");
 const option = /`(dns_config \{.*?\})`/.exec(page)?.[1] ?? "";
 
 let agent: DevAgent;
 const servers: Server[] = [];
 beforeAll(async () => {
-	agent = await startDevAgent(discoWords, "127.43.8.1", ["-hcl", option]);
+	agent = await startDevAgent(discoWords, `${network}.1`, ["-hcl", option]);
 	for (const address of instances) {
 		await agent.client.catalog.register({
 			Node: address,
@@ -46,31 +49,28 @@ const ask = () =>
 		}).on("error", reject);
 	});
 
-test.skipIf(!installed("nginx"))(
-	"nginx sees all of five instances with the option of examples/nginx-zone",
-	async () => {
-		expect(option).toContain("enable_truncate");
-		const recipe = readFileSync("examples/nginx-zone/variable.conf", "utf8")
-			.replace("127.0.0.1:8600", "127.43.8.1:8600")
-			.replace("127.0.0.1:8080", `${site}:8080`)
-			// The first answer must be sufficient.
-			.replace("valid=1s", "valid=1h");
-		const folders = ["client_body", "proxy", "fastcgi", "uwsgi", "scgi"].map(
-			(name) => `${name}_temp_path ${path(name)};`,
-		);
-		file(
-			"nginx.conf",
-			`daemon off; pid ${path("pid")}; error_log stderr warn; worker_processes 1; events { }
+test("nginx sees all of five instances with the option of examples/nginx-zone", async () => {
+	expect(option).toContain("enable_truncate");
+	const recipe = readFileSync("examples/nginx-zone/variable.conf", "utf8")
+		.replace("127.0.0.1:8600", `${network}.1:8600`)
+		.replace("127.0.0.1:8080", `${site}:8080`)
+		// The first answer must be sufficient.
+		.replace("valid=1s", "valid=1h");
+	const folders = ["client_body", "proxy", "fastcgi", "uwsgi", "scgi"].map(
+		(name) => `${name}_temp_path ${path(name)};`,
+	);
+	file(
+		"nginx.conf",
+		`daemon off; pid ${path("pid")}; error_log stderr warn; worker_processes 1; events { }
 		http { access_log off; ${folders.join(" ")} ${recipe} }`,
-		);
-		const nginx = background("nginx", ["-c", path("nginx.conf")]);
-		try {
-			await eventually("an answer", async () => instances.includes(await ask()));
-			const seen = new Set<string>();
-			for (let count = 0; count < 100; count++) seen.add(await ask());
-			expect([...seen].sort()).toEqual(instances);
-		} finally {
-			await nginx.stop();
-		}
-	},
-);
+	);
+	const nginx = background("nginx", ["-c", path("nginx.conf")]);
+	try {
+		await eventually("an answer", async () => instances.includes(await ask()));
+		const seen = new Set<string>();
+		for (let count = 0; count < 100; count++) seen.add(await ask());
+		expect([...seen].sort()).toEqual(instances);
+	} finally {
+		await nginx.stop();
+	}
+});

@@ -8,7 +8,7 @@ import { prometheusName } from "../../lib/metrics/index.ts";
 import { registratorMetrics } from "../../registrator/metrics.ts";
 import { templateMetrics } from "../../template/report/metrics.ts";
 import { outcome } from "../support/programs.ts";
-import { installed, testExamples } from "./run-example.ts";
+import { testExamples } from "./run-example.ts";
 
 const folder = "examples/observability";
 const rules = readFileSync(join(folder, "alerts.yaml"), "utf8");
@@ -17,7 +17,6 @@ const alerts = [...rules.matchAll(/- alert: (\w+)/g)].map(([, name = ""]) => nam
 testExamples([
 	{
 		script: "observability/run.sh",
-		needs: ["prometheus"],
 		shows: [
 			/\+0\.0 ms .* inspected the container\n/,
 			"disco-env HOST:9503\n",
@@ -49,6 +48,7 @@ const faults: Readonly<Record<string, readonly (readonly [series: string, value:
 	DiscoTargetDown: [['up{job="disco"}', "0"]],
 	DiscoNoLeader: [['consul_raft_known_leader{instance="a"}', "0"]],
 	DiscoServerUnhealthy: [["consul_autopilot_healthy", "0"]],
+	DiscoServerLost: [["consul_autopilot_lost_servers", "1"]],
 	DiscoNoReserve: [
 		["consul_autopilot_failure_tolerance", "0"],
 		["consul_raft_peers", "3"],
@@ -81,7 +81,7 @@ const faults: Readonly<Record<string, readonly (readonly [series: string, value:
 	DiscoServiceProtected: [["consul_state_protected_services", "1"]],
 };
 
-test.skipIf(installed("promtool") === undefined)("each fault raises its alert, and only that one", async () => {
+test("each fault raises its alert, and only that one", async () => {
 	const tests = alerts.map((name) => ({
 		interval: "1m",
 		input_series: (faults[name] ?? []).map(([series, value]) => ({

@@ -1,9 +1,10 @@
 import { expect, test } from "vitest";
 import { createClient } from "../../client/index.ts";
+import { newHost } from "../support/addresses.ts";
 import { background, eventually } from "../support/programs.ts";
-import { installed, nextHost } from "./run-example.ts";
+import { programPath } from "../support/tools.ts";
 
-const program = installed("prometheus-discovery");
+const program = programPath("prometheus-discovery");
 
 /** Returns the last groups that Prometheus' own discovery (test/examples/prometheus-discovery) has printed: the targets of each service. */
 function found(output: string): Record<string, readonly string[]> {
@@ -19,8 +20,8 @@ function found(output: string): Record<string, readonly string[]> {
 	);
 }
 
-test.skipIf(program === undefined)("Prometheus' consul_sd_configs follows disco's catalog", async () => {
-	const host = nextHost();
+test("Prometheus' consul_sd_configs follows disco's catalog", async () => {
+	const host = newHost();
 	const agent = background(process.execPath, [
 		"dist/disco.js",
 		"agent",
@@ -38,7 +39,7 @@ test.skipIf(program === undefined)("Prometheus' consul_sd_configs follows disco'
 		await eventually("the agent", async () => (await client.status.leader()) !== "");
 		await register("shop-1", 9001, ["metrics"]);
 		await register("plain-1", 9009, []);
-		const discovery = background(program ?? "", [`${host}:8500`, "metrics"]);
+		const discovery = background(program, [`${host}:8500`, "metrics"]);
 		try {
 			const finds = (wanted: Record<string, readonly string[]>) =>
 				eventually(`${JSON.stringify(wanted)}: ${discovery.output()}`, () => {

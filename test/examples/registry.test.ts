@@ -3,7 +3,6 @@ import { testExamples } from "./run-example.ts";
 testExamples([
 	{
 		script: "registration/run.sh",
-		needs: ["python3"],
 		shows: [
 			'{"ID":"api-1","Service":"api","Address":"127.0.0.1","Port":5000,"Tags":["demo"]}',
 			'{"ID":"http1","Service":"http","Address":"172.17.0.3","Port":80,"Tags":[]}',
@@ -16,7 +15,6 @@ testExamples([
 	{ script: "external/run.sh", shows: ["SRV\n1 1 80 www.google.com.\n", "unhealthy: no answer, without any report"] },
 	{
 		script: "nagios/run.sh",
-		needs: ["check_http"],
 		shows: ["PROCS OK", "FILE_AGE WARNING", "HTTP CRITICAL", "PROCS CRITICAL"],
 	},
 	{
@@ -29,7 +27,6 @@ testExamples([
 	},
 	{
 		script: "flask/run.sh",
-		needs: ["python3"],
 		shows: [
 			'{"database":"10.0.0.5","greeting":"Hello"}',
 			/SRV\n1 1 5050 /,
@@ -38,7 +35,6 @@ testExamples([
 	},
 	{
 		script: "systemd/run.sh",
-		needs: ["systemctl"],
 		wrapper: ["bash", "test/examples/private-systemd.sh"],
 		shows: ["BindsTo stopped its sidekick", /apachet\.service\.consul SRV\n.* 8081 .*\n.* 8082 /],
 	},

@@ -2,11 +2,11 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join, resolve } from "node:path";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
+import { newHost } from "../support/addresses.ts";
 import { type Background, background, eventually, outcome, succeed } from "../support/programs.ts";
-import { installed, nextHost } from "./run-example.ts";
 
 /** Tests command lines from published talks without any change, if no example contains them. */
-const host = nextHost();
+const host = newHost();
 const api = `http://${host}:8500/v1`;
 const folder = mkdtempSync(join(tmpdir(), "disco-sources-"));
 
@@ -74,7 +74,7 @@ describe("lines of the talks", () => {
 		expect((await fetch(`http://${host}:8500/ui/`)).status).toBe(200);
 	});
 
-	it.skipIf(installed("haproxy") === undefined)("the printed template renders, and HAProxy takes it", async () => {
+	it("the printed template renders, and HAProxy takes it", async () => {
 		const published =
 			"{{ range services }}\nbackend {{ .Name }}_backend\n{{ range service .Name }}  server {{ .Node }}-{{ .Port }} {{ .Address }}:{{ .Port }}\n{{ end }}{{ end }}\n" +
 			'frontend http\n  bind 127.0.0.1:1\n{{ range services }}  acl host_{{ .Name }} hdr_beg(host) -i {{ .Name }}."haproxy.service.consul"\n  use_backend {{ .Name }}_backend if host_{{ .Name }}\n{{ end }}';

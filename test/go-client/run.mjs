@@ -1,22 +1,20 @@
 // Runs the tests of Consul's own Go client with disco instead of `consul`. The last line is `N passed, N failed`.
+// The tests in excluded.json do not run. Those in open.json run and must fail, so that the list stays true.
 //
-//   node test/go-client/run.mjs VERSION...     needs root, and go-client-tests-VERSION on the path (scripts/test-tools.sh)
+//   node test/go-client/run.mjs VERSION [PART/COUNT]     needs root, and go-client-tests-VERSION on the path (scripts/test-tools.sh)
 //
-// The tests start agents on ports that they assume to be free, so all run in a separate network namespace. Each test has a
-// second attempt, because an agent must answer within two seconds after its start, and other lanes keep the machine busy.
+// The tests start agents on ports that they assume to be free, so all run in a separate network namespace.
 import { spawnSync } from "node:child_process";
 import { chmodSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join, resolve } from "node:path";
 
-/** The tests mostly wait. More agents that start at the same time would miss their two seconds on a slow machine. */
-const parallel = "2";
-const attemptMsMax = 400_000;
+const runMsMax = 400_000;
 const outputBytesMax = 256 * 1024 * 1024;
 
-const excluded = new Set(
-	Object.values(JSON.parse(readFileSync(new URL("excluded.json", import.meta.url), "utf8"))).flat(),
-);
+const listed = (file) => JSON.parse(readFileSync(new URL(file, import.meta.url), "utf8"));
+const excluded = new Set(Object.values(listed("excluded.json")).flat());
+const open = listed("open.json");
 const folder = mkdtempSync(join(tmpdir(), "disco-go-client-"));
 
 /** Creates a `consul` that reports the version of the API, by which the tests choose what they expect. */
@@ -49,7 +47,7 @@ function goTest(version, args) {
 		// The tests also expect the newer fields.
 		env: { ...process.env, DISCO_COMPAT: "", PATH: `${folder}:${process.env.PATH}`, TMPDIR: folder },
 		encoding: "utf8",
-		timeout: attemptMsMax,
+		timeout: runMsMax,
 		maxBuffer: outputBytesMax,
 	});
 	return { text: stdout + stderr, error };
@@ -60,39 +58,29 @@ function outcomes(text) {
 	return new Map([...text.matchAll(/^--- (PASS|FAIL|SKIP): (\S+)/gm)].map(([, outcome, name]) => [name, outcome]));
 }
 
-function only(names) {
-	return ["-test.v", "-test.run", `^(${names.join("|")})$`];
-}
-
-function runVersion(version) {
-	const listed = goTest(version, ["-test.list", "."]);
-	const names = listed.text.split("\n").filter((line) => /^Test\w+$/.test(line) && !excluded.has(line));
-	if (names.length === 0) throw new Error(`go-client-tests-${version} lists no tests: ${listed.error ?? listed.text}`);
-	const first = goTest(version, [...only(names), "-test.parallel", parallel]);
-	const results = outcomes(first.text);
-	const again = names.filter((name) => !["PASS", "SKIP"].includes(results.get(name)));
-	let { text } = first;
-	if (again.length > 0) {
-		console.log(`${version}: second attempt of ${again.join(" ")}`);
-		text = goTest(version, [...only(again), "-test.parallel", parallel]).text;
-		for (const [name, outcome] of outcomes(text)) results.set(name, outcome);
-	}
-	const failed = names.filter((name) => !["PASS", "SKIP"].includes(results.get(name)));
-	if (failed.length > 0) console.log(text);
-	for (const name of failed) console.log(`FAIL ${version} ${name}`);
-	const count = (outcome) => names.filter((name) => results.get(name) === outcome).length;
-	return { passed: count("PASS"), failed: failed.length, skipped: count("SKIP") };
+/** Returns the names of the tests in one of `count` parts, which are numbered from 1. */
+function namesOf(version, part, count) {
+	const { text, error } = goTest(version, ["-test.list", "."]);
+	const names = text.split("\n").filter((line) => /^Test\w+$/.test(line) && !excluded.has(line));
+	if (names.length === 0) throw new Error(`go-client-tests-${version} lists no tests: ${error ?? text}`);
+	return names.filter((_, at) => at % count === part - 1);
 }
 
 try {
 	writeConsul();
-	const totals = { passed: 0, failed: 0, skipped: 0 };
-	for (const version of process.argv.slice(2)) {
-		const counts = runVersion(version);
-		for (const name of Object.keys(totals)) totals[name] += counts[name];
-	}
-	console.log(`${totals.passed} passed, ${totals.failed} failed, ${totals.skipped} skipped`);
-	process.exitCode = totals.failed === 0 ? 0 : 1;
+	const [version, share = "1/1"] = process.argv.slice(2);
+	const names = namesOf(version, ...share.split("/").map(Number));
+	// One test runs at a time, because each gives its agent only two seconds to start.
+	const { text } = goTest(version, ["-test.v", "-test.parallel", "1", "-test.run", `^(${names.join("|")})$`]);
+	const results = outcomes(text);
+	const failed = names.filter((name) => results.get(name) !== (name in open ? "FAIL" : "PASS"));
+	// Print only the messages of the tests, without the logs of the agents.
+	if (failed.length > 0) console.log(text.match(/^(--- FAIL| +\w+\.go:\d+| {8}\t|panic).*/gm)?.join("\n"));
+	for (const name of names) if (name in open) console.log(`open ${name}: ${open[name]}`);
+	for (const name of failed) console.log(`FAIL ${name}: ${results.get(name) ?? "it did not end"}`);
+	const passed = names.filter((name) => !(name in open) && !failed.includes(name));
+	console.log(`${passed.length} passed, ${failed.length} failed`);
+	process.exitCode = failed.length === 0 ? 0 : 1;
 } finally {
 	rmSync(folder, { recursive: true, force: true });
 }

@@ -4,8 +4,11 @@ import { join } from "node:path";
 import { describe, expect, it } from "vitest";
 import { createClient } from "../../client/index.ts";
 import { start, startAgent, temporaryFolder } from "../agent/support.ts";
+import { newNetwork } from "../support/addresses.ts";
 import { eventually } from "../support/programs.ts";
-import { hasSerf, startSerf } from "./pool.ts";
+import { startSerf } from "./pool.ts";
+
+const network = newNetwork();
 
 const key = () => randomBytes(32).toString("base64");
 const status = { alive: 1, left: 3, failed: 4 } as const;
@@ -28,14 +31,14 @@ function startClient(host: string, folder: string, args: readonly string[]) {
 describe("a pool of disco agents", () => {
 	it("forms with -retry-join and keys, receives events, changes keys, and reports failed and left members", async () => {
 		const [first, second] = [key(), key()];
-		const host = "127.57.13.1";
+		const host = `${network}.1`;
 		const server = await startAgent(host, {
 			folder: temporaryFolder(),
 			args: [`-encrypt=${first}`, "-log-level=debug"],
 		});
 		const folder = temporaryFolder();
 		const args = ["-node=n2", `-retry-join=${host}`, `-encrypt=${first}`];
-		let other = startClient("127.57.13.2", folder, args);
+		let other = startClient(`${network}.2`, folder, args);
 		try {
 			const membersAt = async (client: typeof other.client) =>
 				Object.fromEntries((await client.agent.members()).map(({ Name, Status }) => [Name, Status]));
@@ -74,7 +77,7 @@ describe("a pool of disco agents", () => {
 				60_000,
 			);
 			// It uses the members in its snapshot and the stored key, because the command line contains neither.
-			other = startClient("127.57.13.2", folder, ["-node=n2"]);
+			other = startClient(`${network}.2`, folder, ["-node=n2"]);
 			await eventually(
 				"it comes back by itself",
 				async () => (await membersAt(server.client))["n2"] === status.alive,
@@ -93,14 +96,14 @@ describe("a pool of disco agents", () => {
 	}, 180_000);
 
 	it("refuses agents of another datacenter; with -compat, a failed -join ends the agent", async () => {
-		const server = await startAgent("127.57.14.1");
-		const foreign = startClient("127.57.14.2", temporaryFolder(), [
+		const server = await startAgent(`${network}.11`);
+		const foreign = startClient(`${network}.12`, temporaryFolder(), [
 			"-datacenter=dc2",
 			"-node=far",
-			"-retry-join=127.57.14.1",
+			`-retry-join=${network}.11`,
 			"-retry-max=1",
 		]);
-		const alone = startClient("127.57.14.3", temporaryFolder(), ["-compat", "-node=alone", "-join=127.57.14.99"]);
+		const alone = startClient(`${network}.13`, temporaryFolder(), ["-compat", "-node=alone", `-join=${network}.99`]);
 		try {
 			expect(await foreign.ended).toBe(1);
 			expect(foreign.output()).toContain("part of wrong datacenter 'dc1'");
@@ -113,12 +116,12 @@ describe("a pool of disco agents", () => {
 	});
 });
 
-describe.skipIf(!hasSerf)("a disco agent in a real serf pool", () => {
+describe("a disco agent in a real serf pool", () => {
 	it("joins it, and exchanges events with its members", async () => {
-		const serf = await startSerf("s1", "127.57.15.1");
-		const agent = await startAgent("127.57.15.9", { folder: temporaryFolder() });
+		const serf = await startSerf("s1", `${network}.21`);
+		const agent = await startAgent(`${network}.29`, { folder: temporaryFolder() });
 		try {
-			await agent.client.agent.join("127.57.15.1:7946");
+			await agent.client.agent.join(`${network}.21:7946`);
 			await eventually("serf sees it", async () => (await serf.statusOf("n1")) === "alive");
 			expect((await agent.client.agent.members()).map(({ Name }) => Name)).toEqual(["n1", "s1"]);
 			await agent.client.event.fire("deploy", { payload: "v1" });

@@ -1,23 +1,22 @@
 import { describe, expect, it } from "vitest";
-import { cpuMs } from "../../bench/process-figures.ts";
 import { startAgent, temporaryFolder } from "../agent/support.ts";
+import { newNetwork } from "../support/addresses.ts";
 import { type Background, eventually } from "../support/programs.ts";
 import { askForEver, changeForEver, fillWithLargeAnswers } from "./busy.ts";
-import { hasSerf, startSerf } from "./pool.ts";
+import { startSerf } from "./pool.ts";
 
-/** Number of probes by other members in each observation. */
-const probesPerLook = process.env["DISCO_LONG"] === undefined ? 6 : 12;
+const network = newNetwork();
+
+/** Number of probes during the observation. The agent needs a processor of its own for it (test/suites.json). */
+const probeCount = process.env["DISCO_LONG"] === undefined ? 6 : 12;
 const answerBytesMin = 25_000_000;
-/** Share of a processor that the agent must get during an observation. */
-const shareMin = 0.6;
-const looksMax = 6;
 const answersMsMax = 90_000;
 
-describe.skipIf(!hasSerf)("an agent whose HTTP server encodes answers of 31 MB all the time", () => {
+describe("an agent whose HTTP server encodes answers of 31 MB all the time", () => {
 	it("keeps gossip's schedule, so that its probes succeed and no member suspects it", async () => {
-		const serf = await startSerf("s1", "127.57.17.1");
-		const other = await startSerf("s2", "127.57.17.2", { join: serf.host });
-		const agent = await startAgent("127.57.17.9", { folder: temporaryFolder(), args: ["-log-level=info"] });
+		const serf = await startSerf("s1", `${network}.1`);
+		const other = await startSerf("s2", `${network}.2`, { join: serf.host });
+		const agent = await startAgent(`${network}.9`, { folder: temporaryFolder(), args: ["-log-level=info"] });
 		let clients: readonly Background[] = [];
 		/** Returns the number of failures so far, as the agent and the other members report them. */
 		const state = async () => {
@@ -49,26 +48,17 @@ describe.skipIf(!hasSerf)("an agent whose HTTP server encodes answers of 31 MB a
 				async () => (await state()).answers.slice(0, 4).every((count) => count > 0),
 				answersMsMax,
 			);
-			for (let look = 1; ; look++) {
-				const before = await state();
-				const [startMs, startCpuMs] = [performance.now(), cpuMs(agent.child.pid)];
-				const after = await eventually(
-					"its probes, and an answer to each client",
-					async () => {
-						const now = await state();
-						const isAnswered = now.answers.slice(0, 4).every((count, at) => count > (before.answers[at] ?? 0));
-						return isAnswered && now.probes >= before.probes + probesPerLook ? now : undefined;
-					},
-					answersMsMax,
-				);
-				const share = (cpuMs(agent.child.pid) - startCpuMs) / (performance.now() - startMs);
-				// If other programs use the processor, the agent can be late although it works correctly. Observe it again in
-				// this case.
-				const isStarved = share < shareMin && look < looksMax;
-				if (after.missed > before.missed && isStarved) continue;
-				expect(after.missed).toBe(before.missed);
-				break;
-			}
+			const before = await state();
+			const after = await eventually(
+				"its probes, and an answer to each client",
+				async () => {
+					const now = await state();
+					const isAnswered = now.answers.slice(0, 4).every((count, at) => count > (before.answers[at] ?? 0));
+					return isAnswered && now.probes >= before.probes + probeCount ? now : undefined;
+				},
+				answersMsMax,
+			);
+			expect(after.missed).toBe(before.missed);
 			expect(Math.max(...(clients[0]?.output() ?? "").split("\n").map(Number))).toBeGreaterThan(answerBytesMin);
 			for (const one of [serf, other]) expect(one.monitor()).not.toContain("EventMemberFailed");
 		} finally {

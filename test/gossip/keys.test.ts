@@ -1,19 +1,22 @@
 import { randomBytes } from "node:crypto";
 import { describe, expect, it } from "vitest";
+import { newNetwork } from "../support/addresses.ts";
 import { eventually } from "../support/programs.ts";
-import { hasSerf, keyringFile, startOwn, startSerf } from "./pool.ts";
+import { keyringFile, startOwn, startSerf } from "./pool.ts";
+
+const network = newNetwork();
 
 const newKey = () => randomBytes(32).toString("base64");
 const bytes = (key: string) => new Uint8Array(Buffer.from(key, "base64"));
 
-describe.skipIf(!hasSerf)("an encrypted pool with real serf agents", () => {
+describe("an encrypted pool with real serf agents", () => {
 	it("accepts only members with the key, and each side can change the keys", async () => {
 		const [first, second, third] = [newKey(), newKey(), newKey()];
-		const s1 = await startSerf("s1", "127.57.12.1", { args: [`-keyring-file=${keyringFile(first)}`] });
-		const s2 = await startSerf("s2", "127.57.12.2", { join: s1.host, args: [`-keyring-file=${keyringFile(first)}`] });
-		const own = await startOwn("disco", "127.57.12.9", { join: s1.host, key: first });
-		const stranger = await startOwn("stranger", "127.57.12.10", { key: second });
-		const plain = await startOwn("plain", "127.57.12.11");
+		const s1 = await startSerf("s1", `${network}.1`, { args: [`-keyring-file=${keyringFile(first)}`] });
+		const s2 = await startSerf("s2", `${network}.2`, { join: s1.host, args: [`-keyring-file=${keyringFile(first)}`] });
+		const own = await startOwn("disco", `${network}.9`, { join: s1.host, key: first });
+		const stranger = await startOwn("stranger", `${network}.10`, { key: second });
+		const plain = await startOwn("plain", `${network}.11`);
 		try {
 			for (const agent of [s1, s2])
 				await eventually(`${agent.name} sees us`, async () => (await agent.statusOf("disco")) === "alive");
@@ -21,7 +24,7 @@ describe.skipIf(!hasSerf)("an encrypted pool with real serf agents", () => {
 			for (const { serf } of [stranger, plain])
 				await expect(serf.join(target, { ignoreOld: false })).rejects.toMatchObject({ code: "JOIN_FAILED" });
 			// Nor can they join through our member.
-			const ours = [{ host: "127.57.12.9", port: 7946 }];
+			const ours = [{ host: `${network}.9`, port: 7946 }];
 			for (const { serf } of [stranger, plain])
 				await expect(serf.join(ours, { ignoreOld: false })).rejects.toMatchObject({ code: "JOIN_FAILED" });
 			expect(await s1.command("members")).not.toMatch(/stranger|plain/);

@@ -1,4 +1,3 @@
-import { spawnSync } from "node:child_process";
 import { mkdtempSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -13,11 +12,7 @@ import {
 import type { Address, Network } from "../../lib/env/index.ts";
 import { silentLogger } from "../../lib/log/index.ts";
 import { nodeClock, nodeNetwork, nodeRandom } from "../../lib/node/index.ts";
-import { type Background, background, eventually, succeed } from "../support/programs.ts";
-
-/** Whether serf is installed. With CI set, the tests run and fail without it (scripts/test-tools.sh). */
-export const hasSerf = spawnSync("serf", ["version"]).status === 0;
-if (!hasSerf && process.env["CI"]) throw new Error("serf is missing: scripts/test-tools.sh builds it");
+import { type Background, background, succeed, whileRunning } from "../support/programs.ts";
 
 const port = 7946;
 
@@ -55,7 +50,7 @@ export async function startSerf(
 	];
 	const agent = background("serf", args);
 	const command = (verb: string, ...rest: readonly string[]) => succeed("serf", [verb, `-rpc-addr=${rpc}`, ...rest]);
-	await eventually(`serf ${name}: ${agent.output()}`, () => command("members"));
+	await whileRunning([agent], `serf ${name} answers`, () => command("members"));
 	const monitor: Background = background("serf", ["monitor", `-rpc-addr=${rpc}`, "-log-level=err"]);
 	return {
 		name,

@@ -1,16 +1,19 @@
 import { describe, expect, it } from "vitest";
 import type { AgentReachability } from "../../client/index.ts";
 import { program, startAgent, temporaryFolder } from "../agent/support.ts";
+import { newNetwork } from "../support/addresses.ts";
 import { eventually, outcome } from "../support/programs.ts";
-import { hasSerf, startOwn, startSerf } from "./pool.ts";
+import { startOwn, startSerf } from "./pool.ts";
 
-describe.skipIf(!hasSerf)("disco reachability", () => {
+const network = newNetwork();
+
+describe("disco reachability", () => {
 	it("real serf members acknowledge; a member that does not receive datagrams is named with an explanation", async () => {
 		// Do not use -dev, because its probes end before a stream can answer.
-		const agent = await startAgent("127.57.16.9", { folder: temporaryFolder() });
-		const serf = await startSerf("s1", "127.57.16.1");
+		const agent = await startAgent(`${network}.9`, { folder: temporaryFolder() });
+		const serf = await startSerf("s1", `${network}.1`);
 		let isDeaf = false;
-		const deaf = await startOwn("deaf", "127.57.16.2", { join: serf.host, drops: () => isDeaf });
+		const deaf = await startOwn("deaf", `${network}.2`, { join: serf.host, drops: () => isDeaf });
 		const reachability = (...args: readonly string[]) =>
 			outcome(process.execPath, [program, "reachability", `-http-addr=${agent.httpAddress}`, ...args]);
 		try {
@@ -18,7 +21,7 @@ describe.skipIf(!hasSerf)("disco reachability", () => {
 			// A question can be lost on a busy machine. It is sufficient if all members answer one of them.
 			await eventually("everybody acknowledges", async () => {
 				const { exitCode, stdout } = await reachability("-verbose", "-timeout=2s");
-				expect(stdout).toMatch(/ {2}s1 {2}127\.57\.16\.1:7946 {2}[\d.]+ ms\n/);
+				expect(stdout).toMatch(new RegExp(String.raw` {2}s1 {2}${network}.1:7946 {2}[\d.]+ ms\n`));
 				expect(stdout).toMatch(/ms\n3 of 3 living members acknowledged\.\n$/);
 				expect(exitCode).toBe(0);
 				return true;
@@ -30,7 +33,9 @@ describe.skipIf(!hasSerf)("disco reachability", () => {
 				const { exitCode, stdout } = await reachability("-timeout=2s");
 				expect(stdout).toMatch(/^2 of 3 living members acknowledged\.\n/);
 				expect(stdout).toMatch(
-					/No acknowledgement from:\n {2}deaf {2}127\.57\.16\.2:7946\n[\s\S]* passes TCP but not UDP/,
+					new RegExp(
+						String.raw`No acknowledgement from:\n {2}deaf {2}${network}.2:7946\n[\s\S]* passes TCP but not UDP`,
+					),
 				);
 				expect(exitCode).toBe(2);
 				const told = await reachability("-timeout=2s", "-format=json");
@@ -47,7 +52,7 @@ describe.skipIf(!hasSerf)("disco reachability", () => {
 			const late = await reachability("-timeout=6m");
 			expect([late.exitCode, late.stderr]).toEqual([1, expect.stringContaining("at most 5m")]);
 			const wan = await reachability("-wan", "-timeout=1s", "-verbose");
-			expect(wan.stdout).toMatch(/n1\.dc1 {2}127\.57\.16\.9:8302 {2}[\d.]+ ms\n1 of 1 living/);
+			expect(wan.stdout).toMatch(new RegExp(String.raw`n1\.dc1 {2}${network}.9:8302 {2}[\d.]+ ms\n1 of 1 living`));
 		} finally {
 			await deaf.serf.close();
 			await serf.stop();

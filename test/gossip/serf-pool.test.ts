@@ -1,21 +1,24 @@
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
+import { newNetwork } from "../support/addresses.ts";
 import { eventually } from "../support/programs.ts";
-import { hasSerf, type OwnMember, type SerfAgent, startOwn, startSerf } from "./pool.ts";
+import { type OwnMember, type SerfAgent, startOwn, startSerf } from "./pool.ts";
+
+const network = newNetwork();
 
 const text = (payload: Uint8Array) => new TextDecoder().decode(payload);
 const bytes = (content: string) => new TextEncoder().encode(content);
 const count = (where: string, what: RegExp) => [...where.matchAll(what)].length;
 
 /** Tests a pool of three real serf agents and one member of ours. */
-describe.skipIf(!hasSerf)("a pool of real serf agents", () => {
+describe("a pool of real serf agents", () => {
 	let serfs: SerfAgent[];
 	let own: OwnMember;
 
 	beforeAll(async () => {
-		const first = await startSerf("s1", "127.57.10.1");
-		serfs = [first, await startSerf("s2", "127.57.10.2", { join: first.host })];
-		serfs.push(await startSerf("s3", "127.57.10.3", { join: first.host }));
-		own = await startOwn("disco", "127.57.10.9", { join: first.host });
+		const first = await startSerf("s1", `${network}.1`);
+		serfs = [first, await startSerf("s2", `${network}.2`, { join: first.host })];
+		serfs.push(await startSerf("s3", `${network}.3`, { join: first.host }));
+		own = await startOwn("disco", `${network}.9`, { join: first.host });
 		await everybodySees("disco", "alive");
 		for (const { name } of serfs) await eventually(`we see ${name}`, () => own.statusOf(name) === "alive");
 	});
@@ -83,11 +86,11 @@ describe.skipIf(!hasSerf)("a pool of real serf agents", () => {
 
 	it("a member whose name is in use is told so by the others, and the first one keeps the name", async () => {
 		const [first] = serfs as [SerfAgent];
-		const second = await startOwn("disco", "127.57.10.8", { join: first.host });
+		const second = await startOwn("disco", `${network}.8`, { join: first.host });
 		try {
 			await eventually("it is told to end", () => second.hasToEnd(), 60_000);
 			expect(own.hasToEnd()).toBe(false);
-			expect(await first.command("members", "-name=disco")).toContain("127.57.10.9");
+			expect(await first.command("members", "-name=disco")).toContain(`${network}.9`);
 		} finally {
 			await second.serf.close();
 		}
@@ -104,7 +107,7 @@ describe.skipIf(!hasSerf)("a pool of real serf agents", () => {
 		expect(tookMs).toBeGreaterThan(3_900);
 		expect(tookMs).toBeLessThan(3_000 + 1_000 + 24_000 + 5_000);
 		await everybodySees("s3", "failed");
-		serfs.push(await startSerf("s3", "127.57.10.3", { join: "127.57.10.9" }));
+		serfs.push(await startSerf("s3", `${network}.3`, { join: `${network}.9` }));
 		await eventually("we see it again", () => own.statusOf("s3") === "alive");
 		await everybodySees("s3", "alive");
 	});
@@ -134,17 +137,17 @@ describe.skipIf(!hasSerf)("a pool of real serf agents", () => {
 		await own.serf.leave();
 		await own.serf.close();
 		await everybodySees("disco", "left");
-		own = await startOwn("disco", "127.57.10.9", { join: first.host });
+		own = await startOwn("disco", `${network}.9`, { join: first.host });
 		await everybodySees("disco", "alive");
 	});
 });
 
-describe.skipIf(!hasSerf)("lost packets", () => {
+describe("lost packets", () => {
 	it("if packets of one member are lost, others probe it for us; if all are lost, streams do", async () => {
-		const first = await startSerf("s1", "127.57.11.1");
-		const second = await startSerf("s2", "127.57.11.2", { join: first.host });
+		const first = await startSerf("s1", `${network}.11`);
+		const second = await startSerf("s2", `${network}.12`, { join: first.host });
 		let drops: readonly string[] = [second.host];
-		const own = await startOwn("disco", "127.57.11.9", {
+		const own = await startOwn("disco", `${network}.19`, {
 			join: first.host,
 			drops: ({ host }) => drops.includes(host),
 			swim: { probeIntervalMs: 500, probeTimeoutMs: 200, suspicionMult: 2, suspicionMaxTimeoutMult: 1 },

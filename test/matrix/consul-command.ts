@@ -85,7 +85,7 @@ export const consulCommandRows: readonly Row[] = [
 			}
 		};
 		const env = { CONSUL_HTTP_ADDR: disco.address };
-		const program = consulProgram() as string;
+		const program = consulProgram();
 		const watching = [
 			background(program, ["watch", "-type=key", "-key=w/key", handler], { env }),
 			background(program, ["watch", "-type=event", "-name=deploy", handler], { env }),
@@ -130,7 +130,7 @@ export const consulCommandRows: readonly Row[] = [
 		expect(await consul("reload")).toMatch(/reload triggered/);
 		expect(await consul("join", disco.address.split(":")[0] ?? "")).toMatch(/joined cluster by contacting 1 nodes/);
 		const env = { CONSUL_HTTP_ADDR: disco.address };
-		const monitor = background(consulProgram() as string, ["monitor", "-log-level=debug"], { env });
+		const monitor = background(consulProgram(), ["monitor", "-log-level=debug"], { env });
 		try {
 			await eventually("a line of the log", async () => {
 				await disco.client.agent.self();

@@ -2,7 +2,8 @@ import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "no
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
-import { consulAt, consulProgram, type DevAgent, discoWords, installed, startDevAgent } from "../support/dev-agents.ts";
+import { newHost } from "../support/addresses.ts";
+import { consulAt, consulProgram, type DevAgent, discoWords, startDevAgent } from "../support/dev-agents.ts";
 import { outcome } from "../support/programs.ts";
 import { consulCommandRows } from "./consul-command.ts";
 import { consulTemplateRows } from "./consul-template.ts";
@@ -18,12 +19,6 @@ const document = "docs/compatibility.md";
 const marker = "<!-- The table is written by test/matrix (npm run matrix). -->";
 const outcomes = new Map<Row | Elsewhere, Outcome>();
 
-const missing = [
-	...(consulProgram() === undefined ? ["consul"] : []),
-	...["consul-template", "curl", "jq"].filter((program) => !installed(program)),
-];
-if (missing.length > 0 && process.env["CI"]) throw new Error(`${missing} missing: scripts/test-tools.sh installs it`);
-
 /** Runs a program and waits for its end. Any exit code except 0 is an error that contains the output. */
 async function command(agent: DevAgent, program: string, args: readonly string[]): Promise<string> {
 	const env = { CONSUL_HTTP_ADDR: agent.address, CONSUL_HTTP_TOKEN: "", NO_COLOR: "1" };
@@ -32,7 +27,7 @@ async function command(agent: DevAgent, program: string, args: readonly string[]
 	return stdout;
 }
 
-describe.skipIf(missing.length > 0)("drop-in matrix", () => {
+describe("drop-in matrix", () => {
 	const root = mkdtempSync(join(tmpdir(), "disco-matrix-"));
 	let world: World;
 	const begun = new Map<Row, Promise<unknown>>();
@@ -44,14 +39,13 @@ describe.skipIf(missing.length > 0)("drop-in matrix", () => {
 		);
 	beforeAll(async () => {
 		const [disco, consul] = await Promise.all([
-			startDevAgent(discoWords, "127.75.2.1", ["-hcl", "disable_remote_exec = false"]),
-			consulAt("127.75.2.2")?.(),
+			startDevAgent(discoWords, newHost(), ["-hcl", "disable_remote_exec = false"]),
+			consulAt(newHost())(),
 		]);
-		if (consul === undefined) throw new Error("no consul");
 		world = {
 			disco,
 			consul,
-			consulCommand: (agent, ...args) => command(agent, consulProgram() as string, args),
+			consulCommand: (agent, ...args) => command(agent, consulProgram(), args),
 			discoCommand: (agent, ...args) => command(agent, process.execPath, ["dist/disco.js", ...args]),
 			folder: () => mkdtempSync(join(root, "row-")),
 		};

@@ -29,8 +29,8 @@ if (!Number.isInteger(seed) || !(load > 0)) {
 	process.exit(2);
 }
 if (!canSeparate) {
-	console.log("the soak needs root, iproute2, nsenter and iptables\n0 passed, 0 failed, 1 skipped");
-	process.exit(process.env["CI"] === undefined ? 0 : 1);
+	console.error("the soak needs root, iproute2, nsenter and iptables");
+	process.exit(1);
 }
 const folder = resolve(values.folder ?? mkdtempSync(join(tmpdir(), "disco-soak-")));
 mkdirSync(folder, { recursive: true });

@@ -1,7 +1,7 @@
 import { join } from "node:path";
 import { fakeRandom } from "../../lib/env/testing/index.ts";
 import { errorMessage } from "../../lib/errors.ts";
-import { hasFormerBuild, makeFormerBuild } from "../cluster/former-build.ts";
+import { formerBuild } from "../cluster/former-build.ts";
 import type { SeparateNetworks } from "../cluster/separate-networks.ts";
 import { eventually } from "../support/programs.ts";
 import { cause } from "./faults.ts";
@@ -85,16 +85,15 @@ export async function soak(options: SoakOptions): Promise<SoakResult> {
 	return { violations, checkCount: loads.all.length + measuredCount, skippedCount: programCount - measuredCount };
 }
 
-/** Starts all agents, with the released version if this clone has its history. */
+/** Starts all agents, with the released version. */
 async function startAgents(world: World, seed: number, note: (text: string) => void): Promise<void> {
-	const hasFormer = await hasFormerBuild();
-	const former = hasFormer ? await makeFormerBuild(join(world.folder, "former")) : undefined;
+	const former = await formerBuild();
 	for (const agent of world.agents) {
-		if (former !== undefined) agent.build = former;
+		agent.build = former;
 		agent.program.start();
 	}
 	await world.isWhole();
-	note(`seed ${seed}: all agents answer${hasFormer ? ", with the released version" : ""}`);
+	note(`seed ${seed}: all agents answer, with the released version`);
 }
 
 /** Replaces the released version one agent after the other. */

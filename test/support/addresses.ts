@@ -1,9 +1,9 @@
 /**
- * Hands out loopback addresses, so that programs of different tests can use their usual ports at the same time. The second number of an address
- * is that of the worker, and the third is a counter.
+ * Hands out loopback addresses and ports, so that the programs of different tests can run at the same time. Each worker has its own range, and
+ * counts through it.
  */
 
-/** Vitest numbers its workers from 1. The runner of the suites (scripts/test/) is worker 0, and gives each Vitest run a range of its own. */
+/** Vitest numbers its workers from 1. scripts/test/lane.ts adds the number of workers in the other Vitest processes that it has started. */
 const worker = Number(process.env["DISCO_TEST_WORKERS_FROM"] ?? 0) + Number(process.env["VITEST_POOL_ID"] ?? 0);
 
 let networks = 0;
@@ -19,3 +19,6 @@ export function newNetwork(): string {
 export function newHost(): string {
 	return `${newNetwork()}.1`;
 }
+
+/** The ports of this worker. They are below the range from which the system chooses, so that no other socket gets one before the test opens it. */
+export const workerPorts = { first: 20_000 + worker * 600, count: 600 };

@@ -1,10 +1,9 @@
-import { existsSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
+import { readFileSync, writeFileSync } from "node:fs";
 import { createServer, type Server } from "node:http";
 import { type AddressInfo, connect } from "node:net";
-import { homedir } from "node:os";
 import { join } from "node:path";
-import { installed } from "./dev-agents.ts";
 import { type Background, background, eventually } from "./programs.ts";
+import { programPath } from "./tools.ts";
 
 /** Servers behind a load balancer: each answers `{ instance }`, and `/download/BYTES` in pieces of 1 kB every 10 ms. */
 export interface Upstreams {
@@ -56,9 +55,7 @@ function startUpstream(host: string): Promise<Server> {
 export function haproxyPrograms(): readonly string[] {
 	const wanted = process.env["DISCO_HAPROXY"];
 	if (wanted !== undefined) return [wanted];
-	const tools = join(process.env["DISCO_TOOLS"] ?? join(homedir(), ".cache/disco-tools"), "bin");
-	const others = existsSync(tools) ? readdirSync(tools).filter((name) => /^haproxy-\d+\.\d+$/.test(name)) : [];
-	return [...(installed("haproxy") ? ["haproxy"] : []), ...others.sort().map((name) => join(tools, name))];
+	return ["haproxy", "haproxy-2.8", "haproxy-3.0", "haproxy-3.2"].map(programPath);
 }
 
 /** A HAProxy in its own folder, with everything that a template and a reload need. */

@@ -1,8 +1,6 @@
-import { existsSync } from "node:fs";
-import { homedir } from "node:os";
-import { delimiter, join } from "node:path";
 import { type Client, createClient } from "../../client/index.ts";
-import { background, eventually } from "./programs.ts";
+import { background, whileRunning } from "./programs.ts";
+import { programPath } from "./tools.ts";
 
 /** An agent in development mode: ours or the real Consul. */
 export interface DevAgent {
@@ -12,20 +10,8 @@ export interface DevAgent {
 	stop(): Promise<void>;
 }
 
-// Consul would ask its makers for a newer version.
-process.env["CHECKPOINT_DISABLE"] = "1";
-
-const searchPath = (process.env["PATH"] ?? "").split(delimiter);
-
-/** Returns whether a program is on the PATH or in /usr/sbin. */
-export const installed = (program: string) =>
-	[...searchPath, "/usr/sbin"].some((folder) => existsSync(join(folder, program)));
-
-/** Returns the real Consul on the PATH or in the folder of scripts/test-tools.sh; undefined if it is missing. */
-export function consulProgram(): string | undefined {
-	const tools = join(process.env["DISCO_TOOLS"] ?? join(homedir(), ".cache/disco-tools"), "bin");
-	return [...searchPath, tools].map((folder) => join(folder, "consul")).find((file) => existsSync(file));
-}
+/** Returns the path of the real Consul. */
+export const consulProgram = () => programPath("consul");
 
 /** Starts an agent on the loopback address `host`; `words` are its program and arguments. Resolves when it has a leader. */
 export async function startDevAgent(
@@ -37,11 +23,7 @@ export async function startDevAgent(
 	const line = [...before, "agent", "-dev", "-bind", host, "-client", host, "-log-level=warn", ...args];
 	const agent = background(program, line);
 	const client = createClient({ address: `${host}:8500` });
-	await eventually("a leader", async () => {
-		// Another program on this address would answer instead.
-		if (agent.child.exitCode !== null) throw new Error(`the agent ended: ${agent.output()}`);
-		return (await client.status.leader()) !== "";
-	});
+	await whileRunning([agent], "a leader", async () => (await client.status.leader()) !== "");
 	return {
 		address: `${host}:8500`,
 		client,
@@ -52,13 +34,9 @@ export async function startDevAgent(
 	};
 }
 
-/**
- * Returns a function that starts Consul at an address of its own, because test files run at the same time; undefined if Consul
- * is not installed.
- */
-export function consulAt(host: string): (() => Promise<DevAgent>) | undefined {
-	const program = consulProgram();
-	return program === undefined ? undefined : () => startDevAgent([program], host);
+/** Returns a function that starts the real Consul at an address. */
+export function consulAt(host: string): () => Promise<DevAgent> {
+	return () => startDevAgent([consulProgram()], host);
 }
 
 /** The command of our built program. */

@@ -2,7 +2,7 @@ import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { freePort } from "../agent/support.ts";
-import { installed } from "./dev-agents.ts";
+import { newHost } from "./addresses.ts";
 import { type Background, background, eventually } from "./programs.ts";
 
 /** A member of a real etcd cluster. */
@@ -33,23 +33,16 @@ export interface EtcdCluster {
 export interface EtcdOptions {
 	/** Number of members (default: 1). */
 	readonly members?: number;
-	/** The members use the ports of this address (default: 127.0.160.1). */
+	/** The members use the ports of this address (default: a new one). */
 	readonly host?: string;
 	/** Further flags for each member, such as `--quota-backend-bytes=...`. */
 	readonly flags?: readonly string[];
 }
 
-/** Whether etcd is installed. In CI it must be. */
-export function hasEtcd(): boolean {
-	if (installed("etcd")) return true;
-	if (process.env["CI"]) throw new Error("etcd is missing: scripts/test-tools.sh installs it");
-	return false;
-}
-
 /** Starts a real etcd cluster on the loopback interface. Resolves when it accepts writes. */
 export async function startEtcd({
 	members: count = 1,
-	host = "127.0.160.1",
+	host = newHost(),
 	flags = [],
 }: EtcdOptions = {}): Promise<EtcdCluster> {
 	const folder = mkdtempSync(join(tmpdir(), "disco-etcd-"));
@@ -107,14 +100,14 @@ export async function startEtcd({
 	await Promise.all(members.map((member) => member.start()));
 	try {
 		// The gateway has no TLS files of the tests, so the log of a secure member shows whether it is ready.
-		await eventually(`etcd accepts writes: ${members[0]?.output()}`, async () =>
+		await eventually("etcd accepts writes", async () =>
 			secure
 				? members.every((member) => member.output().includes("serving client traffic securely"))
 				: cluster.post("kv/put", { key: "AA==" }),
 		);
 	} catch (error) {
 		await cluster.stop();
-		throw error;
+		throw new Error(members.map((member) => member.output()).join("\n"), { cause: error });
 	}
 	return cluster;
 }

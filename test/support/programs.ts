@@ -46,11 +46,14 @@ export async function succeed(...args: Parameters<typeof outcome>): Promise<stri
 }
 
 const pauseMsMin = 50;
-const pauseMsMax = 500;
+const pauseMsMax = 1_000;
+
+/** Ends `eventually` immediately, because what it waits for can no longer happen. */
+class HopelessError extends Error {}
 
 /**
  * Repeats `attempt` until it returns a value other than undefined or false. Fails after `timeoutMs` (30 s) with the last error.
- * Tests wait with this function for what they expect, and never for a fixed time. It pauses as long as the last attempt took, because
+ * Tests wait with this function for what they expect, and never for a fixed time. It pauses twice as long as the last attempt took, because
  * attempts that start a program would otherwise take processor time from what they wait for.
  */
 export async function eventually<Found>(
@@ -67,13 +70,35 @@ export async function eventually<Found>(
 			if (found !== undefined && found !== false) return found;
 			last = undefined;
 		} catch (error) {
+			if (error instanceof HopelessError) throw error;
 			last = error;
 		}
 		const endedMs = performance.now();
 		if (endedMs > deadlineMs) throw new Error(`not seen within ${timeoutMs} ms: ${what}`, { cause: last });
-		const pauseMs = Math.min(Math.max(endedMs - beganMs, pauseMsMin), pauseMsMax);
+		const pauseMs = Math.min(Math.max(2 * (endedMs - beganMs), pauseMsMin), pauseMsMax);
 		await new Promise((resolve) => setTimeout(resolve, pauseMs));
 	}
+}
+
+/** Like `eventually`, for something that programs must do. Fails immediately if one of them ends. Each failure has their output. */
+export async function whileRunning<Found>(
+	programs: readonly Pick<Background, "child" | "output">[],
+	what: string,
+	attempt: () => Promise<Found | undefined | false> | Found | undefined | false,
+	timeoutMs?: number,
+): Promise<Found> {
+	const checked = async () => {
+		for (const { child } of programs) {
+			const end = child.exitCode ?? child.signalCode;
+			// The output is complete when its stream has ended.
+			if (end !== null && child.stderr?.readableEnded !== false)
+				throw new HopelessError(`${child.spawnargs.join(" ")} ended with ${end} before ${what}`);
+		}
+		return attempt();
+	};
+	return eventually(what, checked, timeoutMs).catch((error: Error) => {
+		throw new Error([error.message, ...programs.map((each) => each.output())].join("\n"), { cause: error.cause });
+	});
 }
 
 /** A program in the background whose output is kept. `stop` sends a signal and waits for its end. */

@@ -2,14 +2,13 @@ import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, afterEach, beforeAll, describe, expect, test } from "vitest";
-import { installed } from "../support/dev-agents.ts";
-import { type Background, background, eventually } from "../support/programs.ts";
+import { newHost } from "../support/addresses.ts";
+import { type Background, background, eventually, whileRunning } from "../support/programs.ts";
 import { useFolder } from "./folder.ts";
 
 /** Tests templates with keys from a real etcd instead of an agent (`-source etcd=...`). */
 const { path, file, content, shows, run, daemon } = useFolder();
-// The address depends on the process, so that two runs at the same time do not use the same one.
-const host = `127.84.${process.pid % 256}.100`;
+const host = newHost();
 const source = `etcd=${host}:2379`;
 
 const base64 = (text: string) => Buffer.from(text).toString("base64");
@@ -21,9 +20,7 @@ const put = (key: string, value: string) => etcd("kv/put", { key: base64(key), v
 const remove = (key: string) => etcd("kv/deleterange", { key: base64(key) });
 const removeAll = () => etcd("kv/deleterange", { key: base64("\0"), range_end: base64("\0") });
 
-if (process.env["CI"] && !installed("etcd")) throw new Error("etcd is missing: scripts/test-tools.sh installs it");
-
-describe.skipIf(!installed("etcd"))("keys of etcd", () => {
+describe("keys of etcd", () => {
 	let server: Background;
 	const start = async (folder: string) => {
 		const url = `http://${host}:2379`;
@@ -33,7 +30,7 @@ describe.skipIf(!installed("etcd"))("keys of etcd", () => {
 			...["--listen-peer-urls", peer, "--initial-advertise-peer-urls", peer, "--initial-cluster", `default=${peer}`],
 			"--logger=zap",
 		]);
-		await eventually(`etcd: ${server.output()}`, async () => (await fetch(`${url}/health`)).ok);
+		await whileRunning([server], "etcd is healthy", async () => (await fetch(`${url}/health`)).ok);
 	};
 	const data = mkdtempSync(join(tmpdir(), "disco-template-etcd-"));
 	beforeAll(() => start(data));
@@ -142,7 +139,7 @@ describe.skipIf(!installed("etcd"))("keys of etcd", () => {
 	});
 
 	test("etcd 3.4 with a configuration file: the message names the option", async () => {
-		const other = `127.84.${process.pid % 256}.101`;
+		const other = newHost();
 		const urls = (port: number) => `http://${other}:${port}`;
 		const settings = {
 			"data-dir": path("other"),

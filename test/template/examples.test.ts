@@ -1,7 +1,7 @@
 import { readdirSync } from "node:fs";
 import { createServer, get, type Server } from "node:http";
 import { join } from "node:path";
-import { afterAll, afterEach, beforeAll, describe, expect, test } from "vitest";
+import { afterAll, afterEach, beforeAll, describe, expect, test, vi } from "vitest";
 import { newHost } from "../support/addresses.ts";
 import { consulProgram, type DevAgent, startDevAgent } from "../support/dev-agents.ts";
 import { eventually } from "../support/programs.ts";
@@ -95,9 +95,9 @@ describe("in front of real servers", () => {
 				verify = "curl -s -o /dev/null --retry 5 --retry-connrefused --retry-delay 1 http://${site}/"
 			}`,
 		);
-		process.env["NGINX_PID"] = path("pid");
-		process.env["NGINX_LISTEN"] = site;
-		process.env["HAPROXY_BIND"] = site;
+		vi.stubEnv("NGINX_PID", path("pid"));
+		vi.stubEnv("NGINX_LISTEN", site);
+		vi.stubEnv("HAPROXY_BIND", site);
 		const started = daemon("-consul-addr", agent.address, "-config", path("c.hcl"));
 		await eventually("the first backend", async () => (await ask()) === "one");
 		await register(host, 9_002);

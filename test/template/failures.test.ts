@@ -1,5 +1,6 @@
 import { mkdirSync } from "node:fs";
 import { afterAll, beforeAll, expect, test } from "vitest";
+import { newHost } from "../support/addresses.ts";
 import { type DevAgent, discoWords, startDevAgent } from "../support/dev-agents.ts";
 import { eventually } from "../support/programs.ts";
 import { useFolder } from "./folder.ts";
@@ -9,7 +10,7 @@ const { path, file, content, daemon } = useFolder();
 
 let agent: DevAgent;
 beforeAll(async () => {
-	agent = await startDevAgent(discoWords, "127.43.9.1");
+	agent = await startDevAgent(discoWords, newHost());
 });
 afterAll(() => agent?.stop());
 
@@ -25,10 +26,7 @@ const failures: readonly (readonly [template: string, report: string])[] = [
 	['contents = "{{ key \\"a\\" }}" command = "/no/such/command"', 'command "/no/such/command": no such program'],
 	['contents = "{{ key \\"a\\" }}" command = "exit 3"', "non-zero status 3"],
 	['contents = "{{ key \\"a\\" }}" command = "kill -9 $$"', "ended by SIGKILL"],
-	[
-		'contents = "{{ key \\"a\\" }}" command = "sleep 60" command_timeout = "100ms"',
-		"did not end within its time limit",
-	],
+	['contents = "{{ key \\"a\\" }}" command = "sleep 5" command_timeout = "100ms"', "did not end within its time limit"],
 	['contents = "{{ key \\"a\\" }}" check = "false {{.Src}}"', "the old file stays"],
 	['contents = "{{ key \\"a\\" }}" user = "no-such-user"', "unknown user no-such-user"],
 ];

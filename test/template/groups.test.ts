@@ -1,19 +1,22 @@
 import { mkdirSync, readdirSync } from "node:fs";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
-import { consulAt, type DevAgent } from "../support/dev-agents.ts";
+import { newNetwork } from "../support/addresses.ts";
+import { type DevAgent, discoWords, startDevAgent } from "../support/dev-agents.ts";
 import { eventually } from "../support/programs.ts";
 import { useFolder } from "./folder.ts";
 
+const network = newNetwork();
+
 /** Tests several files that are written together: groups, and templates with many files. */
-const start = consulAt("127.43.0.3");
+const host = `${network}.3`;
 const { path, file, content, shows, run, daemon } = useFolder();
 const rounds = process.env["DISCO_LONG"] === undefined ? 150 : 10_000;
 
-describe.skipIf(start === undefined)("several files as one", () => {
+describe("several files as one", () => {
 	let agent: DevAgent;
 	let at: readonly string[];
 	beforeAll(async () => {
-		agent = await (start as () => Promise<DevAgent>)();
+		agent = await startDevAgent(discoWords, host);
 		at = ["-consul-addr", agent.address];
 	});
 	afterAll(() => agent.stop());
@@ -53,8 +56,8 @@ describe.skipIf(start === undefined)("several files as one", () => {
 			"c.hcl",
 			`group "g" { ${member("cert")} ${late.replace("LATE", path("late"))} command = "echo x >> ${path("log")}" }`,
 		);
-		const started = daemon(...at, "-config", path("c.hcl"), "-http", "127.43.1.3:9482");
-		const state = async () => JSON.stringify(await (await fetch("http://127.43.1.3:9482/v1/templates")).json());
+		const started = daemon(...at, "-config", path("c.hcl"), "-http", `${network}.13:9482`);
+		const state = async () => JSON.stringify(await (await fetch(`http://${network}.13:9482/v1/templates`)).json());
 		await eventually("waiting", async () => (await state()).includes("does not exist"));
 		expect(content("cert")).toBeUndefined();
 		await agent.client.kv.put("group/late", "bad");

@@ -1,14 +1,10 @@
 import { spawn } from "node:child_process";
 import { afterAll, afterEach, beforeAll, describe, expect, test } from "vitest";
-import { installed } from "../support/dev-agents.ts";
 import { type Background, background, eventually, outcome, succeed } from "../support/programs.ts";
 import { useFolder } from "./folder.ts";
 
 // Tests examples/layer4 with real connections: a client, a router that balances, and servers, each in a network namespace that
 // cannot be reached from outside. The agent and disco-template run on the router.
-
-const usable = process.getuid?.() === 0 && ["ip", "nsenter", "nft", "iptables"].every(installed);
-if (process.env["CI"] && !usable) throw new Error("needs root, iproute2, nftables and iptables: scripts/test-tools.sh");
 
 const { path, file, content } = useFolder();
 const vip = "192.0.2.10:80";
@@ -81,7 +77,7 @@ function keepOpen() {
 	};
 }
 
-describe.skipIf(!usable)("examples/layer4", () => {
+describe("examples/layer4", () => {
 	const running: Background[] = [];
 	let renderer: Background | undefined;
 

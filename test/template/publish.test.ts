@@ -1,18 +1,19 @@
 import { readdirSync } from "node:fs";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
-import { consulAt, type DevAgent } from "../support/dev-agents.ts";
+import { newHost } from "../support/addresses.ts";
+import { type DevAgent, discoWords, startDevAgent } from "../support/dev-agents.ts";
 import { eventually } from "../support/programs.ts";
 import { useFolder } from "./folder.ts";
 
 /** Tests how files are checked, replaced, verified and rolled back, and what remains after a kill. */
-const start = consulAt("127.43.0.1");
+const host = newHost();
 const { path, file, content, shows, run, daemon } = useFolder();
 
-describe.skipIf(start === undefined)("check, swap, verify, roll back", () => {
+describe("check, swap, verify, roll back", () => {
 	let agent: DevAgent;
 	let at: readonly string[];
 	beforeAll(async () => {
-		agent = await (start as () => Promise<DevAgent>)();
+		agent = await startDevAgent(discoWords, host);
 		at = ["-consul-addr", agent.address];
 	});
 	afterAll(() => agent.stop());

@@ -1,18 +1,19 @@
 import { mkdirSync, renameSync, writeFileSync } from "node:fs";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
-import { consulAt, type DevAgent } from "../support/dev-agents.ts";
+import { newHost } from "../support/addresses.ts";
+import { type DevAgent, discoWords, startDevAgent } from "../support/dev-agents.ts";
 import { eventually } from "../support/programs.ts";
 import { useFolder } from "./folder.ts";
 
 /** Tests the functions for authors of templates: hot reload, recording data, and tests with recorded data. */
-const start = consulAt("127.43.0.4");
+const host = newHost();
 const { path, file, content, shows, run, daemon } = useFolder();
 
-describe.skipIf(start === undefined)("working on templates", () => {
+describe("working on templates", () => {
 	let agent: DevAgent;
 	let at: readonly string[];
 	beforeAll(async () => {
-		agent = await (start as () => Promise<DevAgent>)();
+		agent = await startDevAgent(discoWords, host);
 		at = ["-consul-addr", agent.address];
 		await agent.client.kv.put("reload/a", "A");
 		await agent.client.kv.put("reload/b", "B");

@@ -1,18 +1,21 @@
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
-import { consulAt, type DevAgent } from "../support/dev-agents.ts";
+import { newNetwork } from "../support/addresses.ts";
+import { type DevAgent, discoWords, startDevAgent } from "../support/dev-agents.ts";
 import { eventually } from "../support/programs.ts";
 import { useFolder } from "./folder.ts";
 
-/** Tests how disco-template shows what it is waiting for (status, -http, -once -timeout) and what it would change (plan). */
-const start = consulAt("127.43.0.2");
-const { path, file, content, shows, run, daemon } = useFolder();
-const http = "127.43.1.2:9480";
+const network = newNetwork();
 
-describe.skipIf(start === undefined)("what disco-template is waiting for", () => {
+/** Tests how disco-template shows what it is waiting for (status, -http, -once -timeout) and what it would change (plan). */
+const host = `${network}.2`;
+const { path, file, content, shows, run, daemon } = useFolder();
+const http = `${network}.12:9480`;
+
+describe("what disco-template is waiting for", () => {
 	let agent: DevAgent;
 	let at: readonly string[];
 	beforeAll(async () => {
-		agent = await (start as () => Promise<DevAgent>)();
+		agent = await startDevAgent(discoWords, host);
 		at = ["-consul-addr", agent.address];
 	});
 	afterAll(() => agent.stop());
@@ -23,8 +26,8 @@ describe.skipIf(start === undefined)("what disco-template is waiting for", () =>
 		[
 			"a dead agent",
 			'{{ key "a" }}',
-			["-consul-addr", "127.43.1.2:1"],
-			"cannot reach the agent at http://127.43.1.2:1",
+			["-consul-addr", `${network}.12:1`],
+			`cannot reach the agent at http://${network}.12:1`,
 		],
 	])("reports %s with its place, and -timeout ends with 3", async (_what, text, more, reason) => {
 		file("t.ctmpl", `first line\n${text}`);
@@ -42,9 +45,9 @@ describe.skipIf(start === undefined)("what disco-template is waiting for", () =>
 		const denying = createServer((_request, response) => {
 			response.writeHead(403).end("Permission denied: token lacks key:read");
 		});
-		await new Promise<void>((resolve) => denying.listen(9_481, "127.43.1.2", resolve));
+		await new Promise<void>((resolve) => denying.listen(9_481, `${network}.12`, resolve));
 		try {
-			const args = ["-consul-addr", "127.43.1.2:9481", "-once", "-timeout", "1s"];
+			const args = ["-consul-addr", `${network}.12:9481`, "-once", "-timeout", "1s"];
 			const { exitCode, stderr } = await run(...args, "-template", `${path("t.hbs")}:${path("out")}`);
 			expect(exitCode).toBe(3);
 			expect(stderr).toContain(`${path("t.hbs")}:1:3 waits for kv.block(status/denied): the token has no permission`);
@@ -96,7 +99,7 @@ describe.skipIf(start === undefined)("what disco-template is waiting for", () =>
 	});
 
 	test("while the agent is away, failing watches are reported, and on_stale runs after max_age", async () => {
-		const own = await (consulAt("127.43.0.6") as () => Promise<DevAgent>)();
+		const own = await startDevAgent(discoWords, `${network}.6`);
 		await own.client.kv.put("status/age", "value");
 		const template = (name: string, more: string) =>
 			`template { contents = "{{ key \\"status/age\\" }}" destination = "${path(name)}" max_age = "1s" ${more} }`;
@@ -106,7 +109,7 @@ describe.skipIf(start === undefined)("what disco-template is waiting for", () =>
 			`${template("kept", "")} ${template("emptied", `on_stale = "empty" command = "echo x >> ${path("ran")}"`)}`,
 		);
 		file("d.hcl", template("failed", 'on_stale = "fail"'));
-		const started = daemon(...options, path("c.hcl"), "-http", "127.43.1.2:9483");
+		const started = daemon(...options, path("c.hcl"), "-http", `${network}.12:9483`);
 		const failing = daemon(...options, path("d.hcl"));
 		try {
 			for (const name of ["kept", "emptied", "failed"]) await shows(name, "value");
@@ -117,25 +120,25 @@ describe.skipIf(start === undefined)("what disco-template is waiting for", () =>
 		await shows("ran", "x\nx\n");
 		expect(await failing.exited).toMatchObject({ code: 14 });
 		expect(failing.output()).toContain("its data is older than max_age");
-		const status = (await (await fetch("http://127.43.1.2:9483/v1/templates")).json()) as object;
+		const status = (await (await fetch(`http://${network}.12:9483/v1/templates`)).json()) as object;
 		expect(status).toMatchObject({
 			Ready: false,
 			Failing: [{ Dependency: "kv.block(status/age)", Reason: "unreachable" }],
 			Templates: [{ State: "stale" }, { State: "stale" }],
 		});
 		expect([content("kept"), content("failed")]).toEqual(["value", "value"]);
-		const shown = await run("status", "-http", "127.43.1.2:9483");
+		const shown = await run("status", "-http", `${network}.12:9483`);
 		expect(shown).toMatchObject({ exitCode: 1 });
 		expect(shown.stdout).toContain("failing   kv.block(status/age) since ");
-		const metrics = await (await fetch("http://127.43.1.2:9483/metrics")).text();
+		const metrics = await (await fetch(`http://${network}.12:9483/metrics`)).text();
 		expect(metrics).toContain("disco_template_watches_failing 1\n");
 		expect(metrics).toMatch(/disco_template_stale\{[^}]*kept"\} 1\n/);
-		const back = await (consulAt("127.43.0.6") as () => Promise<DevAgent>)();
+		const back = await startDevAgent(discoWords, `${network}.6`);
 		try {
 			await back.client.kv.put("status/age", "again");
 			await shows("emptied", "again");
 			await shows("kept", "again");
-			await eventually("ready", async () => (await fetch("http://127.43.1.2:9483/ready")).status === 200);
+			await eventually("ready", async () => (await fetch(`http://${network}.12:9483/ready`)).status === 200);
 		} finally {
 			await started.stop("SIGTERM");
 			await back.stop();
@@ -146,8 +149,8 @@ describe.skipIf(start === undefined)("what disco-template is waiting for", () =>
 		file("t", "static");
 		const { stderr, exitCode } = await run("-template", `${path("t")}:${path("out")}`, "-http", agent.address);
 		expect({ exitCode, lines: stderr.trim().split("\n").length }).toEqual({ exitCode: 14, lines: 1 });
-		expect(stderr).toContain("cannot listen at 127.43.0.2:8500");
-		expect(await run("status", "-http", "127.43.1.2:9")).toMatchObject({ exitCode: 14 });
+		expect(stderr).toContain(`cannot listen at ${network}.2:8500`);
+		expect(await run("status", "-http", `${network}.12:9`)).toMatchObject({ exitCode: 14 });
 	});
 
 	test("plan shows the changes without making them, and the real rendering makes exactly these", async () => {

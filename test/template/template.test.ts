@@ -2,17 +2,16 @@ import { existsSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, 
 import { tmpdir } from "node:os";
 import { join, resolve } from "node:path";
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, test } from "vitest";
+import { newNetwork } from "../support/addresses.ts";
 import type { DevAgent } from "../support/dev-agents.ts";
 import { type Background, background, eventually, outcome } from "../support/programs.ts";
 import { agentKinds } from "./agents.ts";
 
+const network = newNetwork();
+
 /** Tests disco-template like users run it, and its better defaults, with Consul and with disco. */
 const program = "dist/disco-template.js";
 if (!existsSync(program)) throw new Error(`${program} is missing: npm run build makes it`);
-for (const [name, start] of agentKinds) {
-	if (start === undefined && process.env["CI"])
-		throw new Error(`${name} is missing: scripts/test-tools.sh installs it`);
-}
 
 let folder: string;
 const running: Background[] = [];
@@ -44,10 +43,6 @@ const published =
 	'{{ range services }} backend {{ .Name }}_backend {{ range service .Name }} server {{ .Node }}-{{ .Port }} {{ .Address }}:{{ .Port }}{{ end }} {{ end }} {{ range services }} acl host_{{ .Name }} hdr_beg(host) -i {{ .Name }}."haproxy.service.consul" use_backend {{ .Name }}_backend if host_{{ .Name }} {{ end }}';
 
 describe.each(agentKinds)("with %s", (_name, start) => {
-	if (start === undefined) {
-		test.skip("the program is not installed", () => {});
-		return;
-	}
 	let agent: DevAgent;
 	let at: readonly string[];
 	beforeAll(async () => {
@@ -243,9 +238,9 @@ describe("errors are one line with the problem and its place", () => {
 		],
 		[
 			"an unreachable agent",
-			() => [...template('{{ key "a" }}'), "-consul-addr", "127.16.1.9:1", "-consul-retry=false"],
+			() => [...template('{{ key "a" }}'), "-consul-addr", `${network}.9:1`, "-consul-retry=false"],
 			14,
-			"kv.block(a): cannot reach the agent at http://127.16.1.9:1: connection refused",
+			`kv.block(a): cannot reach the agent at http://${network}.9:1: connection refused`,
 		],
 		["an unknown option", () => ["-nope"], 13, "unknown option -nope"],
 		["no configuration", () => ["-config", path("none.hcl")], 15, "none.hcl: no such file"],

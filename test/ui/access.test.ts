@@ -1,10 +1,11 @@
 import type { Page } from "playwright-core";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { createClient } from "../../client/index.ts";
+import { newHost } from "../support/addresses.ts";
 import { type DevAgent, discoWords, startDevAgent } from "../support/dev-agents.ts";
-import { expectAccessible, hasBrowser, inEachView, openBrowser, savePicture, type UiBrowser } from "./browser.ts";
+import { expectAccessible, inEachView, openBrowser, savePicture, type UiBrowser } from "./browser.ts";
 
-const host = "127.0.0.128";
+const host = newHost();
 const options = 'acl { enabled = true default_policy = "allow" tokens { initial_management = "root" } }';
 
 let agent: DevAgent;
@@ -20,7 +21,7 @@ const logIn = async (page: Page, secret: string) => {
 	await page.getByRole("dialog").getByRole("button", { name: "Log in" }).click();
 };
 
-describe.skipIf(!hasBrowser)("events, queries and access in Chromium", () => {
+describe("events, queries and access in Chromium", () => {
 	beforeAll(async () => {
 		agent = await startDevAgent(discoWords, host, ["-hcl", options]);
 		await client.acl.createPolicy({ Name: "web-read", Rules: 'key_prefix "app/" { policy = "read" }' });

@@ -6,7 +6,6 @@ import { pipeline } from "node:stream";
 import { source as axe } from "axe-core";
 import { type Browser, chromium, type Page } from "playwright-core";
 import { expect, it } from "vitest";
-import { installed } from "../support/dev-agents.ts";
 
 // Opens the web UI in a real browser, through a reverse proxy with one rule. Tests find elements by role and name only, as a screen reader
 // finds them.
@@ -25,13 +24,8 @@ const allViews = [
 const isLong = process.env["DISCO_LONG"] !== undefined;
 /** The colours and widths of the tests. The long suite also does the other combinations. */
 export const views = isLong ? allViews : allViews.slice(0, 2);
-let taskCount = 0;
 
 export type View = (typeof allViews)[number];
-
-/** False if Chromium is missing. In CI that is an error. */
-export const hasBrowser = installed("chromium-headless-shell");
-if (!hasBrowser && process.env["CI"] !== undefined) throw new Error("Chromium is missing: scripts/test-tools.sh");
 
 export interface UiBrowser {
 	/** URL of the agent behind the proxy, with a slash at the end. */
@@ -98,7 +92,7 @@ export async function openBrowser(host: string): Promise<UiBrowser> {
 }
 
 /**
- * Defines a test for each view in the long suite, and otherwise for one of them in turns. It opens `path` and does the task with `run`. Afterwards the page must be accessible, and there must be no
+ * Defines a test for each view in the long suite, and otherwise for one that its name determines. It opens `path` and does the task with `run`. Afterwards the page must be accessible, and there must be no
  * problems. With DISCO_SCREENSHOTS=FOLDER, it saves a picture of the last state.
  */
 export function inEachView(
@@ -107,8 +101,7 @@ export function inEachView(
 	path: string,
 	run: (page: Page, view: View) => Promise<void>,
 ): void {
-	const chosen = isLong ? views : views.slice(taskCount % views.length).slice(0, 1);
-	taskCount++;
+	const chosen = isLong ? views : views.slice(task.length % views.length).slice(0, 1);
 	it.each(chosen)(`${task} ($name)`, async (view) => {
 		const page = await ui().open(path, view);
 		try {

@@ -1,18 +1,11 @@
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { kvText } from "../../client/index.ts";
+import { newHost } from "../support/addresses.ts";
 import { type DevAgent, discoWords, startDevAgent } from "../support/dev-agents.ts";
 import { eventually } from "../support/programs.ts";
-import {
-	expectAccessible,
-	hasBrowser,
-	inEachView,
-	openBrowser,
-	savePicture,
-	type UiBrowser,
-	views,
-} from "./browser.ts";
+import { expectAccessible, inEachView, openBrowser, savePicture, type UiBrowser, views } from "./browser.ts";
 
-const host = "127.0.0.110";
+const host = newHost();
 
 let agent: DevAgent;
 let ui: UiBrowser;
@@ -26,7 +19,7 @@ const register = (id: string, status: "passing" | "critical", output: string) =>
 		Checks: [{ CheckID: `http-${id}`, Name: "GET /health", ServiceID: id, Status: status, Output: output }],
 	});
 
-describe.skipIf(!hasBrowser)("what changed, in Chromium", () => {
+describe("what changed, in Chromium", () => {
 	beforeAll(async () => {
 		agent = await startDevAgent(discoWords, host, ["-hcl", 'kv_history = { "" = "10" }']);
 		const { client } = agent;

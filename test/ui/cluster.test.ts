@@ -3,10 +3,13 @@ import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { temporaryFolder } from "../agent/support.ts";
 import { ClusterAgent } from "../cluster/cluster.ts";
+import { newNetwork } from "../support/addresses.ts";
 import { eventually } from "../support/programs.ts";
-import { hasBrowser, inEachView, openBrowser, type UiBrowser } from "./browser.ts";
+import { inEachView, openBrowser, type UiBrowser } from "./browser.ts";
 
-const hosts = ["127.0.0.125", "127.0.0.126", "127.0.0.127"];
+const network = newNetwork();
+
+const hosts = [`${network}.125`, `${network}.126`, `${network}.127`];
 const folder = temporaryFolder();
 const servers = hosts.map((host, at) => {
 	const name = `server-${at + 1}`;
@@ -25,7 +28,7 @@ let stopped: ClusterAgent;
 /** Returns the health of the servers as the agent that serves the pages sees it. */
 const health = () => (alive[0] as ClusterAgent).client.operator.autopilotHealth();
 
-describe.skipIf(!hasBrowser)("the page of a cluster in Chromium", () => {
+describe("the page of a cluster in Chromium", () => {
 	beforeAll(async () => {
 		for (const server of servers) server.start();
 		const leader = await eventually("a healthy cluster", async () => {

@@ -4,11 +4,12 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { promisify } from "node:util";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
+import { newHost } from "../support/addresses.ts";
 import { type DevAgent, discoWords, startDevAgent } from "../support/dev-agents.ts";
 import { background, eventually } from "../support/programs.ts";
-import { expectAccessible, hasBrowser, inEachView, openBrowser, type UiBrowser } from "./browser.ts";
+import { expectAccessible, inEachView, openBrowser, type UiBrowser } from "./browser.ts";
 
-const host = "127.0.0.120";
+const host = newHost();
 
 let agent: DevAgent;
 let ui: UiBrowser;
@@ -30,7 +31,7 @@ function startTemplate(name: string): void {
 	templates.push(background(process.execPath, line));
 }
 
-describe.skipIf(!hasBrowser)("programs that depend on something, in Chromium", () => {
+describe("programs that depend on something, in Chromium", () => {
 	beforeAll(async () => {
 		agent = await startDevAgent(discoWords, host);
 		folder = mkdtempSync(join(tmpdir(), "disco-consumers-"));

@@ -1,9 +1,10 @@
 import type { Page } from "playwright-core";
 import { afterAll, beforeAll, beforeEach, describe, expect, it } from "vitest";
+import { newHost } from "../support/addresses.ts";
 import { type DevAgent, discoWords, startDevAgent } from "../support/dev-agents.ts";
-import { expectAccessible, hasBrowser, inEachView, openBrowser, savePicture, type UiBrowser } from "./browser.ts";
+import { expectAccessible, inEachView, openBrowser, savePicture, type UiBrowser } from "./browser.ts";
 
-const host = "127.0.0.106";
+const host = newHost();
 const options = 'acl { enabled = true default_policy = "allow" tokens { initial_management = "root" } }';
 const original = '{\r\n\t"id": 12345678901234567890, "Workers":   4\r\n}';
 const flags = 18446744073709551615n;
@@ -35,7 +36,7 @@ async function close(page: Page, ...expected: readonly string[]): Promise<void> 
 	expect(problems).toEqual([]);
 }
 
-describe.skipIf(!hasBrowser)("actions for keys in Chromium", () => {
+describe("actions for keys in Chromium", () => {
 	beforeAll(async () => {
 		agent = await startDevAgent(discoWords, host, ["-hcl", options]);
 		ui = await openBrowser(host);

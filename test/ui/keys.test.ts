@@ -1,9 +1,10 @@
 import type { Page } from "playwright-core";
 import { afterAll, beforeAll, beforeEach, describe, expect, it } from "vitest";
+import { newHost } from "../support/addresses.ts";
 import { type DevAgent, discoWords, startDevAgent } from "../support/dev-agents.ts";
-import { expectAccessible, hasBrowser, inEachView, openBrowser, savePicture, type UiBrowser } from "./browser.ts";
+import { expectAccessible, inEachView, openBrowser, savePicture, type UiBrowser } from "./browser.ts";
 
-const host = "127.0.0.105";
+const host = newHost();
 
 /** Its spaces, line breaks and missing last line break must stay. */
 const original = '{\r\n  "port" :80,\r\n\t"workers":   4\r\n}';
@@ -41,7 +42,7 @@ const listOf = async (folder: string) =>
 		[key.slice(folder.length), value, itsFlags].join(" "),
 	);
 
-describe.skipIf(!hasBrowser)("keys in Chromium", () => {
+describe("keys in Chromium", () => {
 	beforeAll(async () => {
 		agent = await startDevAgent(discoWords, host);
 		await agent.client.kv.put("logo", new Uint8Array([0xff, 0xd8, 0x41]));

@@ -1,9 +1,10 @@
 import type { Page } from "playwright-core";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
+import { newHost } from "../support/addresses.ts";
 import { type DevAgent, discoWords, startDevAgent } from "../support/dev-agents.ts";
-import { expectAccessible, hasBrowser, inEachView, openBrowser, savePicture, type UiBrowser } from "./browser.ts";
+import { expectAccessible, inEachView, openBrowser, savePicture, type UiBrowser } from "./browser.ts";
 
-const host = "127.0.0.95";
+const host = newHost();
 
 let agent: DevAgent;
 let ui: UiBrowser;
@@ -34,7 +35,7 @@ async function registerMany(count: number): Promise<void> {
 const row = (page: Page, name: string | RegExp) => page.getByRole("row", { name });
 const filter = (page: Page) => page.getByRole("searchbox");
 
-describe.skipIf(!hasBrowser)("services and nodes in Chromium", () => {
+describe("services and nodes in Chromium", () => {
 	beforeAll(async () => {
 		agent = await startDevAgent(discoWords, host);
 		for (let at = 1; at <= 10; at++) await register(`web-${at}`, "passing", "200 OK");

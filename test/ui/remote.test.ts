@@ -4,15 +4,18 @@ import { join } from "node:path";
 import type { Page } from "playwright-core";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { kvText } from "../../client/index.ts";
+import { newNetwork } from "../support/addresses.ts";
 import { type DevAgent, discoWords, startDevAgent } from "../support/dev-agents.ts";
 import { type Background, background, eventually } from "../support/programs.ts";
-import { expectAccessible, hasBrowser, inEachView, openBrowser, savePicture, type UiBrowser } from "./browser.ts";
+import { expectAccessible, inEachView, openBrowser, savePicture, type UiBrowser } from "./browser.ts";
+
+const network = newNetwork();
 
 // The browser talks to the agent at `host`. The services belong to the agents of other nodes.
 
-const host = "127.0.0.115";
-const otherHost = "127.0.0.116";
-const dyingHost = "127.0.0.117";
+const host = `${network}.115`;
+const otherHost = `${network}.116`;
+const dyingHost = `${network}.117`;
 
 let folder: string;
 let agent: DevAgent;
@@ -48,7 +51,7 @@ const passing = async () => {
 
 const button = (page: Page, name: string | RegExp) => page.getByRole("button", { name, exact: true });
 
-describe.skipIf(!hasBrowser)("actions for other nodes in Chromium", () => {
+describe("actions for other nodes in Chromium", () => {
 	beforeAll(async () => {
 		folder = mkdtempSync(join(tmpdir(), "disco-ui-"));
 		agent = await startDevAgent(discoWords, host, ["-node", "server-1"]);

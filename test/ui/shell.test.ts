@@ -1,11 +1,14 @@
 import type { Page } from "playwright-core";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
+import { newNetwork } from "../support/addresses.ts";
 import { type DevAgent, discoWords, startDevAgent } from "../support/dev-agents.ts";
-import { expectAccessible, hasBrowser, inEachView, openBrowser, type UiBrowser } from "./browser.ts";
+import { expectAccessible, inEachView, openBrowser, type UiBrowser } from "./browser.ts";
 
-const host = "127.0.0.91";
+const network = newNetwork();
+
+const host = `${network}.91`;
 /** A client at this address may only read. */
-const reader = "127.0.0.92";
+const reader = `${network}.92`;
 const options = ["-hcl", 'http_config { allow_write_http_from = ["127.0.0.1/32"] }'];
 
 let agent: DevAgent;
@@ -44,7 +47,7 @@ async function press(page: Page, ...keys: readonly string[]): Promise<void> {
 	}
 }
 
-describe.skipIf(!hasBrowser)("the frame of the web UI in Chromium", () => {
+describe("the frame of the web UI in Chromium", () => {
 	beforeAll(async () => {
 		agent = await startDevAgent(discoWords, host, options);
 		await prepare();
@@ -125,7 +128,7 @@ describe.skipIf(!hasBrowser)("the frame of the web UI in Chromium", () => {
 	);
 
 	inEachView("Look around, but change nothing", readersUi, "dc1/services/web", async (page) => {
-		const refused = "The agent accepts no changes from 127.0.0.92 (http_config.allow_write_http_from).";
+		const refused = `The agent accepts no changes from ${network}.92 (http_config.allow_write_http_from).`;
 		const button = (name: string) => page.getByRole("button", { name, exact: true, disabled: true }).first();
 		await button("Maintenance…").waitFor();
 		await page.getByRole("contentinfo").getByText(refused).waitFor();

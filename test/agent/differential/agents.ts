@@ -5,10 +5,6 @@ import type { Sides } from "./sequence.ts";
 import { sideAt } from "./sides.ts";
 
 const consul = consulProgram();
-if (consul === undefined && process.env["CI"]) throw new Error("consul is missing: scripts/test-tools.sh installs it");
-
-/** Whether the real Consul is installed, so that answers can be compared. */
-export const hasReference = consul !== undefined;
 
 export interface Pair {
 	readonly sides: Sides;
@@ -35,7 +31,7 @@ export async function startPair(
 	];
 	const env = { DISCO_COMPAT: "1" };
 	const started: Background[] = [
-		background(consul ?? "consul", [...common, ...at(0), "-grpc-port=-1"]),
+		background(consul, [...common, ...at(0), "-grpc-port=-1"]),
 		background(process.execPath, [ours, ...common, ...at(1), ...frontThreadOptions()], { env }),
 	];
 	const sides = [

@@ -1,10 +1,8 @@
-import { join } from "node:path";
 import { expect, it } from "vitest";
 import type { ClusterAuthority } from "../../../client/index.ts";
 import { program } from "../../agent/support.ts";
 import { eventually } from "../../support/programs.ts";
-import { hasFormerBuild, makeFormerBuild } from "../former-build.ts";
-import { canSeparate } from "../separate-networks.ts";
+import { formerBuild } from "../former-build.ts";
 import type { Machine } from "./machine.ts";
 import { MachineCluster } from "./machine-cluster.ts";
 import { Programs } from "./programs.ts";
@@ -12,11 +10,9 @@ import { replayOpenWithToken, replayWithToken } from "./recorded-suite.ts";
 
 // The life of a secure cluster, from two commands on machines without any file of disco to the replacement of every part, while each machine
 // runs a program that uses the cluster. No request of these programs may fail, although they repeat only what the documentation says.
+// It runs in the long suite. ../secure-cluster.test.ts and ../upgrade.test.ts are its short forms.
 
-if (process.env["CI"] !== undefined && !canSeparate)
-	throw new Error("needs root, iproute2, nsenter and iptables: scripts/test-tools.sh");
-
-/** The first build with `disco cluster init`. Clones without history begin with the present build instead. */
+/** The first build with `disco cluster init`. */
 const firstCommit = "269bb5b";
 const isLong = process.env["DISCO_LONG"] !== undefined;
 /** The recorded agent ran with these options. */
@@ -85,25 +81,22 @@ async function live(cluster: MachineCluster, programs: Programs): Promise<void> 
 	expect(await disco("cluster", "status")).toMatch(/^m5 +client +alive/m);
 }
 
-it.skipIf(!canSeparate)(
-	"five machines become a secure cluster with two commands, and no request fails from then on",
-	{ timeout: 480_000 },
-	async () => {
-		const cluster = await MachineCluster.create(6);
-		try {
-			const hasFirst = await hasFormerBuild(firstCommit);
-			await begin(cluster, hasFirst ? await makeFormerBuild(join(cluster.folder, "first"), firstCommit) : program);
-			const programs = await Programs.create(cluster.folder, cluster.token);
-			await live(cluster, programs);
-			expect(programs.failed()).toEqual([]);
-			const [, , , m4] = cluster.machines as Machines;
-			if (isLong) expect(await replayOpenWithToken(cluster, m4)).toEqual([]);
-			process.stdout.write(`${programs.succeeded()} requests, none failed, ${programs.repeated().length} made again\n`);
-		} catch (error) {
-			process.stdout.write(cluster.output());
-			throw error;
-		} finally {
-			await cluster.close();
-		}
-	},
-);
+it("five machines become a secure cluster with two commands, and no request fails from then on", {
+	timeout: 480_000,
+}, async () => {
+	const cluster = await MachineCluster.create(6);
+	try {
+		await begin(cluster, await formerBuild(firstCommit));
+		const programs = await Programs.create(cluster.folder, cluster.token);
+		await live(cluster, programs);
+		expect(programs.failed()).toEqual([]);
+		const [, , , m4] = cluster.machines as Machines;
+		if (isLong) expect(await replayOpenWithToken(cluster, m4)).toEqual([]);
+		process.stdout.write(`${programs.succeeded()} requests, none failed, ${programs.repeated().length} made again\n`);
+	} catch (error) {
+		process.stdout.write(cluster.output());
+		throw error;
+	} finally {
+		await cluster.close();
+	}
+});

@@ -54,10 +54,7 @@ async function run(cluster: MachineCluster, machine: Machine, profile: string, f
 	await machine.outcome([process.execPath, replay, ...words, "--no-slow", ...files]);
 	const { passed, steps } = JSON.parse(await readFile(file, "utf8")) as { passed: number; steps: readonly Step[] };
 	if (passed === 0) throw new Error(`no recorded request of ${profile} was answered correctly`);
-	const failures = steps.flatMap(({ scenario, name, fails }) =>
+	return steps.flatMap(({ scenario, name, fails }) =>
 		fails.length === 0 ? [] : [`${scenario}, ${name}: ${fails.join("; ")}`],
 	);
-	// The test runner does not print why an attempt failed if a later one succeeds.
-	if (failures.length > 0) process.stdout.write(`Recorded requests with other answers:\n${failures.join("\n")}\n`);
-	return failures;
 }

@@ -1,0 +1,58 @@
+// Runs the files of one lane with Vitest.
+import { existsSync, readFileSync } from "node:fs";
+import { join, resolve } from "node:path";
+import { startEngine } from "../../test/support/docker-engine.ts";
+import { run } from "./processes.ts";
+import type { FileResult, LaneRun } from "./results.ts";
+import type { Lane } from "./suites.ts";
+
+export interface LanePlan {
+	readonly lane: Lane;
+	readonly files: readonly string[];
+	/** The number of workers in the lanes before this one, so that each worker of a stage has its own addresses. */
+	readonly workersBefore: number;
+	/** The folder for the lane's log and results. */
+	readonly logs: string;
+}
+
+export const logOf = ({ lane, logs }: LanePlan) => join(logs, `${lane.name.replaceAll(/\W+/g, "-")}.log`);
+
+export async function runLane(plan: LanePlan): Promise<LaneRun> {
+	const { lane, files, workersBefore } = plan;
+	const log = logOf(plan);
+	const resultsFile = log.replace(/log$/, "jsonl");
+	const vitest = [
+		...[process.execPath, "node_modules/vitest/vitest.mjs", "run"],
+		...["--reporter=default", "--reporter=./scripts/test/reporter.ts", ...files.map((file) => resolve(file))],
+	];
+	const environment = {
+		DISCO_TEST_RESULTS: resultsFile,
+		DISCO_TEST_WORKERS: String(lane.workers),
+		DISCO_TEST_WORKERS_FROM: String(workersBefore),
+	};
+	const exitCode = await (lane.engine === undefined
+		? run(vitest, log, environment)
+		: runInEngine(lane.engine, vitest, log, environment));
+	const lines = existsSync(resultsFile) ? readFileSync(resultsFile, "utf8").trim().split("\n") : [];
+	return { files, exitCode, results: lines.map((line) => JSON.parse(line) as FileResult) };
+}
+
+async function runInEngine(
+	images: "base" | "images",
+	command: readonly string[],
+	log: string,
+	environment: Readonly<Record<string, string>>,
+): Promise<number> {
+	const engine = await startEngine();
+	const variables = { ...environment, DISCO_ENGINE: engine.folder, DOCKER_BUILDKIT: "0" };
+	const scripts = ["scripts/docker-images.sh", ...(images === "images" ? ["scripts/image.sh"] : [])];
+	try {
+		for (const script of scripts) {
+			const exitCode = await run([...engine.inside, "bash", script], log, variables);
+			if (exitCode !== 0) return exitCode;
+		}
+		return await run([...engine.inside, ...command], log, variables);
+	} finally {
+		await engine.stop();
+	}
+}

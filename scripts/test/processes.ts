@@ -1,0 +1,43 @@
+// Runs the commands of a suite. Each leads a process group, so that the processes that it leaves behind end with it.
+import { spawn } from "node:child_process";
+import { closeSync, openSync } from "node:fs";
+
+const groups = new Set<number>();
+
+function endGroup(pid: number): void {
+	groups.delete(pid);
+	try {
+		process.kill(-pid, "SIGKILL");
+	} catch (error) {
+		if ((error as NodeJS.ErrnoException).code !== "ESRCH") throw error;
+	}
+}
+
+/** Ends all commands that are running. */
+export function endAll(): void {
+	for (const pid of groups) endGroup(pid);
+}
+
+/** Runs a command with its output in a log file, and resolves with its exit code. */
+export function run(
+	[program = "", ...args]: readonly string[],
+	log: string,
+	environment: Readonly<Record<string, string>> = {},
+): Promise<number> {
+	const file = openSync(log, "a");
+	const child = spawn(program, args, {
+		stdio: ["ignore", file, file],
+		env: { ...process.env, NO_COLOR: "1", ...environment },
+		detached: true,
+	});
+	closeSync(file);
+	const { pid } = child;
+	if (pid !== undefined) groups.add(pid);
+	return new Promise((resolve, reject) => {
+		child.once("error", reject);
+		child.once("exit", (code) => {
+			if (pid !== undefined) endGroup(pid);
+			resolve(code ?? 1);
+		});
+	});
+}

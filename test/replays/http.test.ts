@@ -1,0 +1,59 @@
+import { describe, it, onTestFinished } from "vitest";
+import { startAgent } from "../agent/support.ts";
+import { newHost } from "../support/addresses.ts";
+import { checksTimeoutMs, expectChecks } from "../support/checks.ts";
+import { eventually } from "../support/programs.ts";
+import { divided, freshAgent, isLong, recordings, replayer, testFolder } from "./support.ts";
+
+const scenarios = recordings("http/scenarios");
+const token = "2b778dd9-f5f1-6f29-b4b4-9a5fa948757a";
+const asRecorded = ["-compat", "-enable-script-checks"];
+
+/** Each replayer runs one scenario at a time, because `block-kv-missing` fails next to other writes, also with the real Consul. */
+const replay = (address: string, ...args: readonly string[]) => ({
+	command: replayer("http/replay.mjs", "--base", `http://${address}`, ...args),
+});
+
+/** Starts a server with a data folder, front threads, and access control that denies by default. */
+async function startGuarded(tokens: string) {
+	const agent = await startAgent(newHost(), {
+		folder: testFolder(),
+		httpPort: 8500,
+		args: [
+			...[...asRecorded, "-datacenter=dc1", "-encrypt=pUqJrVyVRj5jsiYEkM/tFQYfWyJIv4s3XkvDwy7Cu5s="],
+			`-hcl=acl { enabled = true, default_policy = "deny", enable_token_persistence = true, tokens { ${tokens} } }`,
+			"-hcl=performance { front_threads = 2 }",
+		],
+	});
+	onTestFinished(() => agent.kill("SIGKILL"));
+	return agent;
+}
+
+describe("the recorded HTTP API", { timeout: checksTimeoutMs }, () => {
+	it.each(isLong ? [0, 1, 4] : [0])("in dev mode with %i front threads", async (threads) => {
+		const settings = `telemetry { prometheus_retention_time = "60s" } performance { front_threads = ${threads} }`;
+		const parts = [
+			...divided(scenarios, 2).map((files) => ["--no-slow", ...files]),
+			// The only slow scenario waits until a session expires.
+			["--only", "session-ttl", ...scenarios],
+		];
+		const replays = parts.map(async (args) =>
+			replay((await freshAgent([...asRecorded, "-hcl", settings])).address, ...args),
+		);
+		await expectChecks({ passed: 1047 }, ...(await Promise.all(replays)));
+	});
+
+	it("with access control", async () => {
+		const { client, httpAddress } = await startGuarded(`initial_management = "${token}", agent = "${token}"`);
+		await eventually(
+			"the agent's node in the catalog",
+			async () => (await client.health.service("consul", { passing: true, token })).value.length > 0,
+		);
+		await expectChecks({ passed: 285 }, replay(httpAddress, "--token", token, ...scenarios));
+	});
+
+	it("before the first token", async () => {
+		const { httpAddress } = await startGuarded("");
+		await expectChecks({ passed: 8 }, replay(httpAddress, "--profile", "bootstrap", ...scenarios));
+	});
+});

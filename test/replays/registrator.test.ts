@@ -1,0 +1,41 @@
+import { it, onTestFinished } from "vitest";
+import { type Checker, checksTimeoutMs, expectChecks } from "../support/checks.ts";
+import { startEngine } from "../support/docker-engine.ts";
+import { background, succeed, whileRunning } from "../support/programs.ts";
+import { compat, divided, dividedCases, replayer, testFolder } from "./support.ts";
+
+/** A case that `needs` a registry other than Consul names it. */
+type Case = { readonly needs?: string };
+
+/** Prepares the replay of some cases. It observes all containers, so it gets a Docker engine of its own. */
+async function prepare(cases: string, hasAllRegistries: boolean): Promise<Checker> {
+	const engine = await startEngine();
+	onTestFinished(() => engine.stop(), 60_000);
+	const [enter, ...inside] = engine.inside;
+	const start = async (command: readonly string[], probe: readonly string[], answer = "") => {
+		const registry = background(enter, [...inside, ...command]);
+		onTestFinished(() => registry.stop("SIGKILL"));
+		const answers = async () => (await succeed(enter, [...inside, ...probe])).includes(answer);
+		await whileRunning([registry], "an answer of the registry", answers);
+	};
+	const [consul, etcd] = ["http://127.0.0.1:8500", "http://127.0.0.1:2379"];
+	const agent = ["consul", "agent", "-dev", "-log-level=warn", "-enable-script-checks"];
+	await start(agent, ["curl", "-sf", `${consul}/v1/health/service/consul?passing`], "serfHealth");
+	if (hasAllRegistries) {
+		await start(["etcd", "--enable-v2", "--data-dir", testFolder(), "--logger=zap"], ["curl", "-sf", `${etcd}/health`]);
+		const zookeeper = ["bash", "scripts/zookeeper.sh"];
+		await start([...zookeeper, testFolder(), "127.0.0.1"], [...zookeeper, "ask", "127.0.0.1"]);
+	}
+	const registries = ["--consul", consul, ...(hasAllRegistries ? ["--etcd2", etcd, "--zk", "127.0.0.1:2181"] : [])];
+	const own = ["--bin", "node dist/disco-registrator.js -compat", "--cases", cases];
+	return { command: [...engine.inside, ...replayer("registrator/replay.mjs", ...own, ...registries)], env: compat };
+}
+
+it("the recorded runs of registrator, with Consul, etcd and ZooKeeper", { timeout: checksTimeoutMs }, async () => {
+	const files = dividedCases<Case>("registrator/cases.json", (cases) => {
+		const withConsul = cases.filter(({ needs }) => needs === undefined);
+		const [first = [], ...others] = divided(withConsul, 3);
+		return [[...first, ...cases.filter(({ needs }) => needs !== undefined)], ...others];
+	});
+	await expectChecks({ passed: 141 }, ...(await Promise.all(files.map((file, part) => prepare(file, part === 0)))));
+});

@@ -1,0 +1,73 @@
+import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { onTestFinished } from "vitest";
+import { newHost, workerPorts } from "../support/addresses.ts";
+import { type DevAgent, discoWords, startDevAgent } from "../support/dev-agents.ts";
+import { eventually } from "../support/programs.ts";
+
+const recorded = "test/conformance";
+
+export const isLong = process.env["DISCO_LONG"] !== undefined;
+
+/** The environment of replays, which compare with the reference's behaviour. */
+export const compat = { DISCO_COMPAT: "1" };
+
+/** Returns the command that runs a replayer. */
+export const replayer = (path: string, ...args: readonly string[]) => [
+	process.execPath,
+	`${recorded}/${path}`,
+	...args,
+];
+
+/** Returns the paths of the recordings in a folder. */
+export const recordings = (folder: string) =>
+	readdirSync(`${recorded}/${folder}`)
+		.sort()
+		.map((name) => `${recorded}/${folder}/${name}`);
+
+/** Deals items out like cards. Replays mostly wait, so their parts run at the same time, each with its own agent. */
+export function divided<Item>(items: readonly Item[], count: number): readonly (readonly Item[])[] {
+	return Array.from({ length: count }, (_, part) => items.filter((_, at) => at % count === part));
+}
+
+/** Returns a folder that is removed after the test. */
+export function testFolder(): string {
+	const folder = mkdtempSync(join(tmpdir(), "disco-replay-"));
+	onTestFinished(() => rmSync(folder, { recursive: true, force: true }));
+	return folder;
+}
+
+/** Divides the `cases` of a recording between files, and returns their paths. */
+export function dividedCases<Case>(
+	path: string,
+	divide: (cases: readonly Case[]) => readonly (readonly Case[])[],
+): readonly string[] {
+	const recording = JSON.parse(readFileSync(`${recorded}/${path}`, "utf8")) as { readonly cases: readonly Case[] };
+	const folder = testFolder();
+	return divide(recording.cases).map((cases, part) => {
+		const file = join(folder, `${part}.json`);
+		writeFileSync(file, JSON.stringify({ ...recording, cases }));
+		return file;
+	});
+}
+
+/** Returns the variable that gives one of `count` replayers its share of this worker's ports, for the agents that it starts. */
+export function portsOf(part: number, count: number): { readonly REPLAY_PORTS: string } {
+	const share = Math.floor(workerPorts.count / count);
+	return { REPLAY_PORTS: `${workerPorts.first + part * share}+${share}` };
+}
+
+/** Starts an agent for this test, and waits until its own node is in the catalog. */
+export async function freshAgent(
+	args: readonly string[] = [],
+	words: readonly [string, ...string[]] = discoWords,
+): Promise<DevAgent> {
+	const agent = await startDevAgent(words, newHost(), args);
+	onTestFinished(() => agent.stop());
+	await eventually("the agent's node in the catalog", async () => {
+		const { value } = await agent.client.health.service("consul", { passing: true });
+		return Object.keys(value[0]?.Node.Meta ?? {}).length > 0;
+	});
+	return agent;
+}

@@ -1,0 +1,25 @@
+import type { Checker } from "../support/checks.ts";
+import type { DevAgent } from "../support/dev-agents.ts";
+import { compat, divided, dividedCases, replayer } from "./support.ts";
+
+type Start = () => Promise<DevAgent>;
+
+export function templateReplay(part: string, { address }: DevAgent, ...args: readonly string[]): Checker {
+	const own = ["--bin", "node dist/disco-template.js -compat", "--http", `http://${address}`];
+	return { command: replayer("template/replay.mjs", part, ...own, ...args), env: compat };
+}
+
+/** Returns the replays of consul-template's runner, each with an agent from `start`. */
+export function runnerReplays(start: Start): Promise<Checker[]> {
+	const files = dividedCases("template/runner-cases.json", (cases) => divided(cases, 2));
+	return Promise.all(files.map(async (file) => templateReplay("runner", await start(), "--cases", file)));
+}
+
+/** Returns the replays of envconsul, each with an agent from `start`. */
+export function envReplays(start: Start): Promise<Checker[]> {
+	const replays = dividedCases("envconsul/cases.json", (cases) => divided(cases, 2)).map(async (file) => {
+		const own = ["--bin", "node dist/disco-env.js -compat", "--http", `http://${(await start()).address}`];
+		return { command: replayer("envconsul/replay.mjs", ...own, "--cases", file), env: compat };
+	});
+	return Promise.all(replays);
+}

@@ -1,0 +1,25 @@
+import { mkdtempSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { succeed } from "./programs.ts";
+
+/** A private Docker engine in a network namespace of its own. */
+export interface DockerEngine {
+	/** The beginning of a command that runs in the engine's network namespace, with DOCKER_HOST set. */
+	readonly inside: readonly [string, ...string[]];
+	readonly folder: string;
+	stop(): Promise<void>;
+}
+
+const script = "scripts/docker-engine.sh";
+
+/** Starts an engine without images. */
+export async function startEngine(): Promise<DockerEngine> {
+	const folder = mkdtempSync(join(tmpdir(), "disco-engine-"));
+	await succeed("bash", [script, "start", folder]);
+	return {
+		inside: ["bash", script, "run", folder],
+		folder,
+		stop: async () => void (await succeed("bash", [script, "stop", folder])),
+	};
+}

@@ -1,0 +1,32 @@
+import { existsSync } from "node:fs";
+import { homedir } from "node:os";
+import { delimiter, join } from "node:path";
+
+/** The folder in which `npm run tools` keeps what it builds. */
+export const toolsFolder = process.env["DISCO_TOOLS"] ?? join(homedir(), ".cache/disco-tools");
+
+/** The PATH of tests. Debian installs servers and monitoring plugins in folders that are not on every user's PATH. */
+export const toolsPath = [
+	...new Set([
+		join(toolsFolder, "bin"),
+		...(process.env["PATH"] ?? "").split(delimiter),
+		"/usr/sbin",
+		"/sbin",
+		"/usr/lib/nagios/plugins",
+	]),
+].join(delimiter);
+
+/** Returns the path of a program; undefined if it is not installed. */
+export function findProgram(name: string): string | undefined {
+	return toolsPath
+		.split(delimiter)
+		.map((folder) => join(folder, name))
+		.find((path) => existsSync(path));
+}
+
+/** Returns the path of a program. Throws if it is not installed. */
+export function programPath(name: string): string {
+	const path = findProgram(name);
+	if (path === undefined) throw new Error(`${name} is missing; install it with npm run tools`);
+	return path;
+}
