@@ -13,9 +13,9 @@ import type {
 	AclToken,
 	AclTokenUses,
 } from "../lib/api/index.ts";
-import { type ReadOptions, type ReadResult, read, readOptional } from "./read.ts";
-import { type CallOptions, type QueryValue, type Requester, v1 } from "./request.ts";
-import { write, writeJson } from "./write.ts";
+import { type ReadOptions, type ReadResult, read, readOptional } from "./http/read.ts";
+import { type CallOptions, type QueryValue, type Requester, v1 } from "./http/request.ts";
+import { write, writeJson } from "./http/write.ts";
 
 /** The fields to send when you create or change a policy; the agent sets the others. */
 export type AclPolicyRequest = Partial<Omit<AclPolicy, Filled>>;

@@ -10,11 +10,11 @@ import type {
 } from "../lib/api/index.ts";
 import type { AgentMetrics } from "./agent-metrics.ts";
 import { statusError } from "./errors.ts";
-import { linesOf } from "./lines.ts";
-import { callOptions, parseJson, type ReadOptions, read, readAnswer, readOptional } from "./read.ts";
-import { type CallOptions, type QueryValue, type Requester, v1 } from "./request.ts";
-import { streamOf } from "./stream.ts";
-import { write, writeJson } from "./write.ts";
+import { linesOf } from "./http/lines.ts";
+import { callOptions, parseJson, type ReadOptions, read, readAnswer, readOptional } from "./http/read.ts";
+import { type CallOptions, type QueryValue, type Requester, v1 } from "./http/request.ts";
+import { streamOf } from "./http/stream.ts";
+import { write, writeJson } from "./http/write.ts";
 
 /** `/v1/agent/self`. */
 export interface AgentSelf {

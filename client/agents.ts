@@ -1,5 +1,5 @@
-import { type CallOptions, type QueryValue, type Requester, v1 } from "./request.ts";
-import { write } from "./write.ts";
+import { type CallOptions, type QueryValue, type Requester, v1 } from "./http/request.ts";
+import { write } from "./http/write.ts";
 
 /**
  * `/v1/disco/agents`: what `AgentClient` does, but at the agent of another node. Only disco has this. The calls resolve when that agent has done

@@ -1,8 +1,8 @@
 import { hostname } from "node:os";
 import type { Announcement } from "../lib/api/index.ts";
 import { isHttpStatus } from "./errors.ts";
+import type { Requester } from "./http/request.ts";
 import type { AnnouncedTool } from "./options.ts";
-import type { Requester } from "./request.ts";
 
 /** How often the tool looks whether its state has changed. */
 const checkMs = 1_000;

@@ -1,5 +1,5 @@
-import { type ReadOptions, type ReadResult, read } from "./read.ts";
-import { type Requester, v1 } from "./request.ts";
+import { type ReadOptions, type ReadResult, read } from "./http/read.ts";
+import { type Requester, v1 } from "./http/request.ts";
 
 /** A certificate that clients trust. Certificates are PEM, times are RFC 3339. */
 export interface AuthorityRoot {

@@ -5,9 +5,9 @@ import type {
 	NodeRecord,
 	ServiceRecord,
 } from "../lib/api/index.ts";
-import { type ReadOptions, type ReadResult, read } from "./read.ts";
-import { type CallOptions, type Requester, v1 } from "./request.ts";
-import { write } from "./write.ts";
+import { type ReadOptions, type ReadResult, read } from "./http/read.ts";
+import { type CallOptions, type Requester, v1 } from "./http/request.ts";
+import { write } from "./http/write.ts";
 
 /** A node with its services by ID. */
 export interface CatalogNode {

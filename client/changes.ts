@@ -12,11 +12,11 @@ import { DiscoError } from "../lib/errors.ts";
 import { nodeClock } from "../lib/node/clock.ts";
 import type { EventClient } from "./event.ts";
 import { parseWithFlags } from "./flags-json.ts";
+import { callOptions, parseJson, readAnswer, result } from "./http/read.ts";
+import { type QueryValue, type Requester, v1 } from "./http/request.ts";
+import { eventsOf } from "./http/server-sent-events.ts";
+import { streamError } from "./http/stream.ts";
 import { kvPath } from "./kv-path.ts";
-import { callOptions, parseJson, readAnswer, result } from "./read.ts";
-import { type QueryValue, type Requester, v1 } from "./request.ts";
-import { eventsOf } from "./server-sent-events.ts";
-import { streamError } from "./stream.ts";
 import { asDiscoError, backoffMs, type WatchOptions, watch } from "./watch.ts";
 
 /** A new state of the followed data. A slow reader misses states in between, but never the last one. */

@@ -1,5 +1,5 @@
 import type { Announcement, Consumer, Tool, Trace } from "../lib/api/index.ts";
-import { type CallOptions, type Requester, v1 } from "./request.ts";
+import { type CallOptions, type Requester, v1 } from "./http/request.ts";
 
 /** `/v1/disco`: the programs that use the registry. Only disco has this. */
 export interface ConsumersClient {

@@ -1,7 +1,7 @@
 import type { Coordinate, NodeCoordinate } from "../lib/api/index.ts";
-import { type ReadOptions, type ReadResult, read } from "./read.ts";
-import { type CallOptions, type Requester, v1 } from "./request.ts";
-import { write } from "./write.ts";
+import { type ReadOptions, type ReadResult, read } from "./http/read.ts";
+import { type CallOptions, type Requester, v1 } from "./http/request.ts";
+import { write } from "./http/write.ts";
 
 /** The body of `PUT /v1/coordinate/update`. */
 export interface NodeCoordinateUpdate {

@@ -1,6 +1,6 @@
 import type { UserEvent } from "../lib/api/index.ts";
-import { callOptions, parseJson, type ReadOptions, type ReadResult, readAnswer, result } from "./read.ts";
-import { type CallOptions, type Requester, v1 } from "./request.ts";
+import { callOptions, parseJson, type ReadOptions, type ReadResult, readAnswer, result } from "./http/read.ts";
+import { type CallOptions, type Requester, v1 } from "./http/request.ts";
 
 export interface EventFireOptions extends CallOptions {
 	readonly payload?: string | Uint8Array;

@@ -1,5 +1,5 @@
 import { DiscoError } from "../lib/errors.ts";
-import { parseJson } from "./read.ts";
+import { parseJson } from "./http/read.ts";
 
 /**
  * Parses JSON without rounding the `Flags` of entries: they are numbers up to 2^53 and bigints above.

@@ -1,6 +1,6 @@
 import type { CheckStatus, HealthCheck, ServiceEntry, ServiceInstances } from "../lib/api/index.ts";
-import { type ReadOptions, type ReadResult, read, readOptional } from "./read.ts";
-import { type CallOptions, type Requester, v1 } from "./request.ts";
+import { type ReadOptions, type ReadResult, read, readOptional } from "./http/read.ts";
+import { type CallOptions, type Requester, v1 } from "./http/request.ts";
 
 export interface HealthServiceOptions extends ReadOptions {
 	/** Only instances that have all of these tags. */

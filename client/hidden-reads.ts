@@ -3,7 +3,7 @@ import type { Clock } from "../lib/env/index.ts";
 import { DiscoError, errorMessage } from "../lib/errors.ts";
 import type { Client } from "./client.ts";
 import { isHttpStatus } from "./errors.ts";
-import { callOptions, type ReadOptions, type ReadResult } from "./read.ts";
+import { callOptions, type ReadOptions, type ReadResult } from "./http/read.ts";
 
 /** Client agents use the rights of a token for 30 s by default, while servers already hide entries by its new rights. */
 const cachedRightsMs = 35_000;

@@ -38,9 +38,13 @@ export type {
 export { clientOptionsFromEnvironment, parseBasicAuth } from "./environment.ts";
 export { type ClientError, type ClientErrorCode, HttpStatusError, isClientError, isHttpStatus } from "./errors.ts";
 export type { EventClient, EventFireOptions, EventListOptions } from "./event.ts";
-export type { Answer } from "./exchange.ts";
 export type { HealthClient, HealthServiceOptions } from "./health.ts";
 export { refuseHiddenReads } from "./hidden-reads.ts";
+export type { Answer } from "./http/exchange.ts";
+export type { ReadOptions, ReadResult } from "./http/read.ts";
+export type { CallOptions, QueryValue, Requester, RequestOptions } from "./http/request.ts";
+export { type RetryOptions, retry } from "./http/retry.ts";
+export type { StreamedAnswer } from "./http/transport.ts";
 export { addressOf } from "./instance-address.ts";
 export {
 	type KvClient,
@@ -67,9 +71,6 @@ export type { OperatorClient } from "./operator.ts";
 export type { AnnouncedTool, ClientOptions, ClientTls, ReadRetries } from "./options.ts";
 export type { PreparedQueryClient } from "./prepared-query.ts";
 export { type Profile, profilePath, readProfile, trustProfile, withProfile } from "./profile.ts";
-export type { ReadOptions, ReadResult } from "./read.ts";
-export type { CallOptions, QueryValue, Requester, RequestOptions } from "./request.ts";
-export { type RetryOptions, retry } from "./retry.ts";
 export type { Session, SessionClient, SessionRequest } from "./session.ts";
 export type { SnapshotClient } from "./snapshot.ts";
 export type { StatusClient } from "./status.ts";
@@ -77,7 +78,6 @@ export type { SummariesClient } from "./summaries.ts";
 export type { TimelineClient, TimelineOptions } from "./timeline.ts";
 export { readTokenFile } from "./token.ts";
 export { withToolAccess } from "./tool-access.ts";
-export type { StreamedAnswer } from "./transport.ts";
 export type {
 	TxnCatalogVerb,
 	TxnCheckOperation,

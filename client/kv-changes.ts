@@ -1,9 +1,9 @@
 import type { KvChanges, KvCheck, KvPage, KvPair, KvSyntaxError } from "../lib/api/index.ts";
 import { parseWithFlags } from "./flags-json.ts";
+import { callOptions, type ReadOptions, type ReadResult, readAnswer, result } from "./http/read.ts";
+import type { CallOptions, QueryValue, Requester } from "./http/request.ts";
 import { type KvOriginOptions, originQuery } from "./kv.ts";
 import { kvPath } from "./kv-path.ts";
-import { callOptions, type ReadOptions, type ReadResult, readAnswer, result } from "./read.ts";
-import type { CallOptions, QueryValue, Requester } from "./request.ts";
 
 export interface KvChangeOptions extends CallOptions, KvOriginOptions {
 	/** Changes nothing, and returns what would change. */

@@ -1,7 +1,7 @@
 import { DiscoError, errorMessage } from "../lib/errors.ts";
+import type { ReadOptions, ReadResult } from "./http/read.ts";
+import type { CallOptions } from "./http/request.ts";
 import { type KvClient, kvText } from "./kv.ts";
-import type { ReadOptions, ReadResult } from "./read.ts";
-import type { CallOptions } from "./request.ts";
 
 /** Number of attempts after which `update` fails, because other programs were faster each time. */
 const attemptsMax = 100;

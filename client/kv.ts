@@ -1,9 +1,9 @@
 import type { KvPair, KvRevision } from "../lib/api/index.ts";
 import { DiscoError } from "../lib/errors.ts";
 import { parseWithFlags } from "./flags-json.ts";
+import { callOptions, type ReadOptions, type ReadResult, readAnswer, readOptional, result } from "./http/read.ts";
+import type { CallOptions, QueryValue, Requester } from "./http/request.ts";
 import { cleanKey, kvPath } from "./kv-path.ts";
-import { callOptions, type ReadOptions, type ReadResult, readAnswer, readOptional, result } from "./read.ts";
-import type { CallOptions, QueryValue, Requester } from "./request.ts";
 
 /** disco only: says in the key's history who changed it, and why. */
 export interface KvOriginOptions {

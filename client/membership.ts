@@ -1,7 +1,7 @@
 import type { ClusterStage } from "../lib/api/index.ts";
-import { read } from "./read.ts";
-import { type CallOptions, type Requester, v1 } from "./request.ts";
-import { write, writeJson } from "./write.ts";
+import { read } from "./http/read.ts";
+import { type CallOptions, type Requester, v1 } from "./http/request.ts";
+import { write, writeJson } from "./http/write.ts";
 
 /** Admits new agents or a datacenter. */
 export interface JoinTokenInfo {

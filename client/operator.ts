@@ -6,9 +6,9 @@ import type {
 	Keyring,
 	RaftConfiguration,
 } from "../lib/api/index.ts";
-import { parseJson, read, readAnswer } from "./read.ts";
-import { type CallOptions, type QueryValue, type Requester, v1 } from "./request.ts";
-import { write, writeJson } from "./write.ts";
+import { parseJson, read, readAnswer } from "./http/read.ts";
+import { type CallOptions, type QueryValue, type Requester, v1 } from "./http/request.ts";
+import { write, writeJson } from "./http/write.ts";
 
 type Stale = CallOptions & { readonly stale?: boolean };
 type Relayed = CallOptions & {

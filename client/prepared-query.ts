@@ -1,7 +1,7 @@
 import type { PreparedQuery, PreparedQueryAnswer, PreparedQueryExplanation } from "../lib/api/index.ts";
-import { type ReadOptions, type ReadResult, read } from "./read.ts";
-import { type CallOptions, type Requester, v1 } from "./request.ts";
-import { write, writeJson } from "./write.ts";
+import { type ReadOptions, type ReadResult, read } from "./http/read.ts";
+import { type CallOptions, type Requester, v1 } from "./http/request.ts";
+import { write, writeJson } from "./http/write.ts";
 
 /** `/v1/query`. */
 export interface PreparedQueryClient {

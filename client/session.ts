@@ -1,8 +1,8 @@
 import type { SessionLocks } from "../lib/api/index.ts";
 import { isHttpStatus } from "./errors.ts";
-import { type ReadOptions, type ReadResult, read } from "./read.ts";
-import { type CallOptions, type Requester, v1 } from "./request.ts";
-import { write, writeJson } from "./write.ts";
+import { type ReadOptions, type ReadResult, read } from "./http/read.ts";
+import { type CallOptions, type Requester, v1 } from "./http/request.ts";
+import { write, writeJson } from "./http/write.ts";
 
 /** A session, which can hold locks. `LockDelay` is in nanoseconds. */
 export interface Session {

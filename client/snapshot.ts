@@ -1,7 +1,7 @@
-import { type CallOptions, type Requester, v1 } from "./request.ts";
-import { streamOf } from "./stream.ts";
-import type { StreamedAnswer } from "./transport.ts";
-import { write } from "./write.ts";
+import { type CallOptions, type Requester, v1 } from "./http/request.ts";
+import { streamOf } from "./http/stream.ts";
+import type { StreamedAnswer } from "./http/transport.ts";
+import { write } from "./http/write.ts";
 
 type SnapshotFormat = "consul" | "consul-before-join";
 

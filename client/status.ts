@@ -1,5 +1,5 @@
-import { read } from "./read.ts";
-import { type CallOptions, type Requester, v1 } from "./request.ts";
+import { read } from "./http/read.ts";
+import { type CallOptions, type Requester, v1 } from "./http/request.ts";
 
 /** `/v1/status`: the servers of the cluster. */
 export interface StatusClient {

@@ -6,8 +6,8 @@ import type {
 	SearchResults,
 	ServiceSummary,
 } from "../lib/api/index.ts";
-import { type ReadOptions, type ReadResult, read, readOptional } from "./read.ts";
-import { type Requester, v1 } from "./request.ts";
+import { type ReadOptions, type ReadResult, read, readOptional } from "./http/read.ts";
+import { type Requester, v1 } from "./http/request.ts";
 
 /** `/v1/internal/ui`: summaries of the whole catalog, for status pages. */
 export interface SummariesClient {

@@ -1,6 +1,6 @@
 import type { Timeline, TimelineKind } from "../lib/api/index.ts";
-import { type ReadOptions, type ReadResult, read } from "./read.ts";
-import { type Requester, v1 } from "./request.ts";
+import { type ReadOptions, type ReadResult, read } from "./http/read.ts";
+import { type Requester, v1 } from "./http/request.ts";
 
 export interface TimelineOptions extends ReadOptions {
 	/** Return only changes after this time (RFC 3339), or within this duration, such as `1h`. */

@@ -1,10 +1,10 @@
 import type { CheckDefinition, CheckStatus, HealthCheck, KvPair, NodeRecord, ServiceRecord } from "../lib/api/index.ts";
 import { statusError } from "./errors.ts";
-import type { Answer } from "./exchange.ts";
 import { parseWithFlags } from "./flags-json.ts";
+import type { Answer } from "./http/exchange.ts";
+import { callOptions, parseJson, type ReadOptions, type ReadResult, result } from "./http/read.ts";
+import { type CallOptions, type Requester, type RequestOptions, v1 } from "./http/request.ts";
 import { cleanKey } from "./kv-path.ts";
-import { callOptions, parseJson, type ReadOptions, type ReadResult, result } from "./read.ts";
-import { type CallOptions, type Requester, type RequestOptions, v1 } from "./request.ts";
 
 /** An operation on a key. `value` is the plain value, not base64. */
 export interface TxnKvOperation {

@@ -1,6 +1,6 @@
 import { type Clock, pause, type Random } from "../lib/env/index.ts";
 import { DiscoError, errorMessage } from "../lib/errors.ts";
-import type { ReadResult } from "./read.ts";
+import type { ReadResult } from "./http/read.ts";
 
 /** The options that the loop sets for each read; pass them to the read. */
 export interface WatchQuery {

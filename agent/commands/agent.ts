@@ -5,11 +5,11 @@ import { createLogger, type Logger } from "../../lib/log/index.ts";
 import { nodeClock, tellSystemdReady } from "../../lib/node/index.ts";
 import { agentFlags, loadAgentConfig, loadAgentConfigAside, type RuntimeConfig } from "../config/index.ts";
 import { banner, catchSignals, type RunningAgent, startAgent, untilEnded } from "../runtime/index.ts";
+import { watchConfig } from "./agent/config-watch.ts";
+import { openLogFile } from "./agent/log-file.ts";
+import { openSyslog } from "./agent/syslog.ts";
 import { type Command, type CommandIo, helpText } from "./command.ts";
-import { watchConfig } from "./config-watch.ts";
-import { openLogFile } from "./log-file.ts";
-import { openSyslog } from "./syslog.ts";
-import { outputWidth } from "./wrap.ts";
+import { outputWidth } from "./output/wrap.ts";
 
 const about = `Run an agent until it gets SIGINT or SIGTERM. Options take precedence over configuration files, and -hcl over both.`;
 const examples = [

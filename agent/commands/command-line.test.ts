@@ -1,6 +1,6 @@
 import { describe, expect, it } from "vitest";
-import { columns, fittedColumns, pairs } from "./columns.ts";
 import { runCommandLine } from "./index.ts";
+import { columns, fittedColumns, pairs } from "./output/columns.ts";
 
 async function run(args: readonly string[], env: Record<string, string> = {}) {
 	let stdout = "";

@@ -1,10 +1,10 @@
 import { DiscoError } from "../../lib/errors.ts";
 import { type FlagSpecs, flagsHelp, type ParsedFlags, parseFlags } from "../../lib/flags.ts";
-import { clientFlags } from "./connection-flags.ts";
-import { adviceFor } from "./error-advice.ts";
-import { hidePasswords } from "./hide-secrets.ts";
-import { meantCommand } from "./meant-command.ts";
-import { outputWidth, wrapped } from "./wrap.ts";
+import { clientFlags } from "./input/connection-flags.ts";
+import { adviceFor } from "./output/error-advice.ts";
+import { hidePasswords } from "./output/hide-secrets.ts";
+import { meantCommand } from "./output/meant-command.ts";
+import { outputWidth, wrapped } from "./output/wrap.ts";
 
 /** The parts of the process that a command may use. */
 export interface CommandIo {

@@ -3,10 +3,10 @@ import { DiscoError } from "../../lib/errors.ts";
 import { hiddenEntriesLog } from "../../lib/hidden-entries.ts";
 import { nodeClock, nodeRandom } from "../../lib/node/index.ts";
 import { createRefusals } from "../../lib/refusals.ts";
-import { clientFlags, serverFlags, withClient } from "./client-flags.ts";
 import { type CommandIo, simpleCommand } from "./command.ts";
 import { type Balancer, createBalancer, targetsOf } from "./connect/balancer.ts";
 import { type PortProxy, startProxy } from "./connect/proxy.ts";
+import { clientFlags, serverFlags, withClient } from "./input/client-flags.ts";
 import { untilSignals } from "./signals.ts";
 
 const connectionsMaxDefault = 1_024;

@@ -4,14 +4,14 @@ import { promisify } from "node:util";
 import { gzip } from "node:zlib";
 import type { Client } from "../../client/index.ts";
 import { DiscoError, errorMessage } from "../../lib/errors.ts";
-import { clientFlags, withClient } from "./client-flags.ts";
 import { requireArguments, simpleCommand } from "./command.ts";
 import { gatherFacts } from "./doctor/gather.ts";
 import { findingsJson, findingWithoutFacts } from "./doctor/report.ts";
 import { findings } from "./doctor/rules.ts";
-import { fileReason } from "./file-reason.ts";
-import { jsonText } from "./format.ts";
-import { hideSecretFields, hideSecrets } from "./hide-secrets.ts";
+import { clientFlags, withClient } from "./input/client-flags.ts";
+import { fileReason } from "./output/file-reason.ts";
+import { jsonText } from "./output/format.ts";
+import { hideSecretFields, hideSecrets } from "./output/hide-secrets.ts";
 import { tarFile } from "./tar.ts";
 
 /** The path of the API for each file of the archive. */

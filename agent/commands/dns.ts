@@ -4,10 +4,10 @@ import { type Answer, type DecodedPacket, decode, encode, type RecordType } from
 import type { Client } from "../../client/index.ts";
 import type { ServiceEntry } from "../../lib/api/index.ts";
 import { DiscoError } from "../../lib/errors.ts";
-import { clientFlags, withClient } from "./client-flags.ts";
-import { columns } from "./columns.ts";
 import { requireArguments, simpleCommand } from "./command.ts";
-import { hideSecrets } from "./hide-secrets.ts";
+import { clientFlags, withClient } from "./input/client-flags.ts";
+import { columns } from "./output/columns.ts";
+import { hideSecrets } from "./output/hide-secrets.ts";
 
 /** Queries the agent's DNS as a client does, and prints for each instance why it is in the answer or not. */
 export const dns = simpleCommand({

@@ -1,10 +1,10 @@
-import { clientFlags, withClient } from "./client-flags.ts";
 import { requireArguments, simpleCommand } from "./command.ts";
 import { gatherFacts } from "./doctor/gather.ts";
 import { findingsJson, findingsText, findingWithoutFacts } from "./doctor/report.ts";
 import { findings } from "./doctor/rules.ts";
-import { formatFlags, jsonText, wantsJson } from "./format.ts";
-import { outputWidth } from "./wrap.ts";
+import { clientFlags, withClient } from "./input/client-flags.ts";
+import { formatFlags, jsonText, wantsJson } from "./output/format.ts";
+import { outputWidth } from "./output/wrap.ts";
 
 const exitCodeFaults = 1;
 

@@ -1,6 +1,6 @@
 import { DiscoError, errorMessage } from "../../lib/errors.ts";
-import { clientFlags, withClient } from "./client-flags.ts";
 import { requireArguments, simpleCommand } from "./command.ts";
+import { clientFlags, withClient } from "./input/client-flags.ts";
 
 export const event = simpleCommand({
 	usage: "[options] [PAYLOAD]",

@@ -2,9 +2,9 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { type Client, kvText } from "../../client/index.ts";
 import { errorMessage } from "../../lib/errors.ts";
 import { type ExecAnnouncement, type ExecJob, execEvent } from "../watch/index.ts";
-import { clientFlags, serverFlags, withClient } from "./client-flags.ts";
 import { type CommandIo, requireArguments, simpleCommand } from "./command.ts";
 import { requireFilters } from "./event.ts";
+import { clientFlags, serverFlags, withClient } from "./input/client-flags.ts";
 import { untilSignals } from "./signals.ts";
 
 const exitCodeFailedSomewhere = 2;

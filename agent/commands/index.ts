@@ -51,17 +51,23 @@ const commands: Readonly<Record<string, CommandEntry>> = {
 	exec: { summary: "Run a command on the agents", load: async () => (await import("./exec.ts")).exec },
 	"force-leave": {
 		summary: "Remove a failed agent from the pool",
-		load: async () => (await import("./force-leave.ts")).forceLeave,
+		load: async () => (await import("./pool/force-leave.ts")).forceLeave,
 	},
 	info: { summary: "Print runtime statistics of the agent", load: async () => (await import("./info.ts")).info },
-	join: { summary: "Join the pool of other agents", load: async () => (await import("./join.ts")).join },
-	keygen: { summary: "Create a key for gossip encryption", load: async () => (await import("./keygen.ts")).keygen },
+	join: { summary: "Join the pool of other agents", load: async () => (await import("./pool/join.ts")).join },
+	keygen: {
+		summary: "Create a key for gossip encryption",
+		load: async () => (await import("./pool/keygen.ts")).keygen,
+	},
 	keyring: {
 		summary: "Manage the keys of gossip encryption",
-		load: async () => (await import("./keyring.ts")).keyring,
+		load: async () => (await import("./pool/keyring.ts")).keyring,
 	},
 	kv: { summary: "Read and write the key-value store", load: async () => (await import("./kv.ts")).kv },
-	leave: { summary: "Make the agent leave its pool and stop", load: async () => (await import("./leave.ts")).leave },
+	leave: {
+		summary: "Make the agent leave its pool and stop",
+		load: async () => (await import("./pool/leave.ts")).leave,
+	},
 	lock: { summary: "Run a command while holding a lock", load: async () => (await import("./lock.ts")).lock },
 	"log-level": {
 		summary: "Print or change the levels of the agent's log",
@@ -76,7 +82,7 @@ const commands: Readonly<Record<string, CommandEntry>> = {
 		summary: "Take a node or service out of service for maintenance",
 		load: async () => (await import("./maint.ts")).maint,
 	},
-	members: { summary: "Print the agents of the pool", load: async () => (await import("./members.ts")).members },
+	members: { summary: "Print the agents of the pool", load: async () => (await import("./pool/members.ts")).members },
 	migrate: {
 		summary: "Move a datacenter from Consul's servers to disco's, or back",
 		load: async () => (await import("./migrate.ts")).migrate,
@@ -91,13 +97,13 @@ const commands: Readonly<Record<string, CommandEntry>> = {
 	},
 	reachability: {
 		summary: "Check which agents receive gossip from this one",
-		load: async () => (await import("./reachability.ts")).reachability,
+		load: async () => (await import("./pool/reachability.ts")).reachability,
 	},
 	reload: {
 		summary: "Make the agent read its configuration again",
 		load: async () => (await import("./reload.ts")).reload,
 	},
-	rtt: { summary: "Estimate the round trip time between nodes", load: async () => (await import("./rtt.ts")).rtt },
+	rtt: { summary: "Estimate the round trip time between nodes", load: async () => (await import("./pool/rtt.ts")).rtt },
 	services: {
 		summary: "Print, register and deregister services",
 		load: async () => (await import("./services.ts")).services,

@@ -1,6 +1,6 @@
-import { clientFlags, withClient } from "./client-flags.ts";
 import { requireArguments, simpleCommand } from "./command.ts";
-import { formatFlags, jsonText, wantsJson } from "./format.ts";
+import { clientFlags, withClient } from "./input/client-flags.ts";
+import { formatFlags, jsonText, wantsJson } from "./output/format.ts";
 
 export const info = simpleCommand({
 	usage: "[options]",

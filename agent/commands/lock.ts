@@ -4,9 +4,9 @@ import { formatDuration } from "../../lib/duration.ts";
 import { DiscoError } from "../../lib/errors.ts";
 import { createLimit } from "../../lib/limit.ts";
 import { endWithSignal, shellCommand } from "../watch/index.ts";
-import { clientFlags, serverFlags, withClient } from "./client-flags.ts";
 import { type CommandIo, simpleCommand } from "./command.ts";
-import { fileReason } from "./file-reason.ts";
+import { clientFlags, serverFlags, withClient } from "./input/client-flags.ts";
+import { fileReason } from "./output/file-reason.ts";
 import { untilSignals } from "./signals.ts";
 
 const exitCodeChildFailed = 2;

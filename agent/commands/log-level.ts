@@ -1,7 +1,7 @@
 import { DiscoError } from "../../lib/errors.ts";
 import { logLevels, parseLogLevel } from "../../lib/log/index.ts";
-import { clientFlags, withClient } from "./client-flags.ts";
 import { simpleCommand } from "./command.ts";
+import { clientFlags, withClient } from "./input/client-flags.ts";
 
 export const logLevel = simpleCommand({
 	usage: "[options] [LEVEL] [MODULE=LEVEL...]",

@@ -2,10 +2,10 @@ import { DiscoError } from "../../lib/errors.ts";
 import type { FlagSpecs } from "../../lib/flags.ts";
 import { writeFileAtomic } from "../../lib/node/index.ts";
 import { requireOption } from "./acl/find.ts";
-import { serverFlags, withClient } from "./client-flags.ts";
 import { requireArguments, simpleCommand } from "./command.ts";
-import { fileReason } from "./file-reason.ts";
-import { secretArgument } from "./secret-argument.ts";
+import { serverFlags, withClient } from "./input/client-flags.ts";
+import { secretArgument } from "./input/secret-argument.ts";
+import { fileReason } from "./output/file-reason.ts";
 
 /** Consul's options for AWS. They are known so that the error can say why they do not work. */
 const awsFlags = {

@@ -1,5 +1,5 @@
-import { serverFlags, withClient } from "./client-flags.ts";
 import { requireArguments, simpleCommand } from "./command.ts";
+import { serverFlags, withClient } from "./input/client-flags.ts";
 
 export const logout = simpleCommand({
 	usage: "[options]",

@@ -1,10 +1,10 @@
 import { type Client, isHttpStatus } from "../../client/index.ts";
 import { nodeMaintenanceId, serviceMaintenancePrefix } from "../../lib/api/index.ts";
 import { DiscoError } from "../../lib/errors.ts";
-import { clientFlags, withClient } from "./client-flags.ts";
 import { requireArguments, simpleCommand } from "./command.ts";
-import { formatFlags, jsonText, wantsJson } from "./format.ts";
-import { unknownService } from "./unknown-service.ts";
+import { clientFlags, withClient } from "./input/client-flags.ts";
+import { formatFlags, jsonText, wantsJson } from "./output/format.ts";
+import { unknownService } from "./output/unknown-service.ts";
 
 export const maint = simpleCommand({
 	usage: "[options]",

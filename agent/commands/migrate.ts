@@ -4,19 +4,19 @@ import { join, resolve } from "node:path";
 import { type Client, isHttpStatus } from "../../client/index.ts";
 import { DiscoError } from "../../lib/errors.ts";
 import { nodeClock } from "../../lib/node/index.ts";
-import { clientFlags, withClient } from "./client-flags.ts";
 import { type CommandIo, requireArguments, simpleCommand } from "./command.ts";
 import { findingsText } from "./doctor/report.ts";
-import { fileReason } from "./file-reason.ts";
+import { clientFlags, withClient } from "./input/client-flags.ts";
 import { certificateObstacles } from "./migrate/certificates.ts";
 import { reachedServers } from "./migrate/freeze.ts";
 import { type LeftOut, obstacles, unreached } from "./migrate/obstacles.ts";
 import { completeMembers, programOf, readSide, type Side } from "./migrate/side.ts";
 import { move } from "./migrate/steps.ts";
+import { fileReason } from "./output/file-reason.ts";
+import { outputWidth } from "./output/wrap.ts";
 import { portState } from "./port-state.ts";
 import { leftOutOf } from "./snapshot/left-out.ts";
 import { readSnapshot } from "./snapshot/read-snapshot.ts";
-import { outputWidth } from "./wrap.ts";
 
 export const migrate = simpleCommand({
 	usage: "-from=ADDRESS [options]",

@@ -1,8 +1,8 @@
 import { HttpStatusError } from "../../client/index.ts";
 import { DiscoError } from "../../lib/errors.ts";
 import { logLevels, parseLogLevel } from "../../lib/log/index.ts";
-import { clientFlags, withClient } from "./client-flags.ts";
 import { requireArguments, simpleCommand } from "./command.ts";
+import { clientFlags, withClient } from "./input/client-flags.ts";
 import { untilSignals } from "./signals.ts";
 
 export const monitor = simpleCommand({

@@ -1,8 +1,8 @@
 import type { Trace, TraceStepName } from "../../client/index.ts";
-import { clientFlags, serverFlags, withClient } from "./client-flags.ts";
-import { columns } from "./columns.ts";
 import { requireArguments, simpleCommand } from "./command.ts";
-import { formatFlags, jsonText, wantsJson } from "./format.ts";
+import { clientFlags, serverFlags, withClient } from "./input/client-flags.ts";
+import { columns } from "./output/columns.ts";
+import { formatFlags, jsonText, wantsJson } from "./output/format.ts";
 
 const stepTexts: Readonly<Record<TraceStepName, string>> = {
 	event: "inspected the container",

@@ -1,7 +1,7 @@
 import { DiscoError } from "../../lib/errors.ts";
-import { columns } from "./columns.ts";
 import { requireArguments, simpleCommand } from "./command.ts";
-import { formatFlags, jsonText, wantsJson } from "./format.ts";
+import { columns } from "./output/columns.ts";
+import { formatFlags, jsonText, wantsJson } from "./output/format.ts";
 import { portState } from "./port-state.ts";
 
 /** The default TCP ports of an agent. */

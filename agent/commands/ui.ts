@@ -4,8 +4,8 @@ import { once } from "node:events";
 import { createServer } from "node:http";
 import type { AddressInfo } from "node:net";
 import { DiscoError } from "../../lib/errors.ts";
-import { clientFlags, tokenOf, withClient } from "./client-flags.ts";
 import { requireArguments, simpleCommand } from "./command.ts";
+import { clientFlags, tokenOf, withClient } from "./input/client-flags.ts";
 
 /** Time in which the browser must open the page that passes the token on. */
 const browserMaxMs = 30_000;

@@ -1,6 +1,6 @@
 import { apiVersion, version as discoVersion } from "../../lib/version.ts";
 import { simpleCommand } from "./command.ts";
-import { formatFlags, wantsJson } from "./format.ts";
+import { formatFlags, wantsJson } from "./output/format.ts";
 
 export const version = simpleCommand({
 	usage: "[options]",

@@ -2,8 +2,8 @@ import { type Encodable, encodeJson } from "../../lib/json/index.ts";
 import { nodeClock, nodeRandom } from "../../lib/node/index.ts";
 import { hideUrlSecrets } from "../../lib/url-secrets.ts";
 import { followWatch, parseWatch, readWatched, runHandlerCommand } from "../watch/index.ts";
-import { clientFlags, serverFlags, withClient } from "./client-flags.ts";
 import { simpleCommand } from "./command.ts";
+import { clientFlags, serverFlags, withClient } from "./input/client-flags.ts";
 import { untilSignals } from "./signals.ts";
 
 export const watch = simpleCommand({

@@ -3,7 +3,7 @@ import { expect, it } from "vitest";
 import { createAuthority, createKeyPair, createSigningRequest } from "../../lib/x509/index.ts";
 import { createSealKey, seal } from "../identity/index.ts";
 import { aclTestSettings, startAclServer } from "./acl/testing/acl-server.ts";
-import { signFor } from "./forward/signing-requests.ts";
+import { signFor } from "./forward/families/signing-requests.ts";
 import { read, startServer, write } from "./testing/test-server.ts";
 
 const agentUri = (node: string, datacenter = "dc1") => `spiffe://unknown/agent/client/dc/${datacenter}/id/${node}`;

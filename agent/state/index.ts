@@ -12,14 +12,15 @@ export type {
 	AclSnapshotRecord,
 	AclTokenContent,
 	AclTokenRecord,
-} from "./acl-records.ts";
-export { type AclResolved, AclTables } from "./acl-tables.ts";
-export type { HashSecret } from "./acl-token-table.ts";
+} from "./acl/records.ts";
+export { type AclResolved, AclTables } from "./acl/tables.ts";
+export type { HashSecret } from "./acl/token-table.ts";
 export { foldCase } from "./byte-order.ts";
-export type { CatalogIndexes, NodeIndexes, ServiceIndex } from "./catalog-tables.ts";
+export type { CatalogIndexes, NodeIndexes, ServiceIndex } from "./catalog/tables.ts";
 export { sameContent } from "./freeze.ts";
 export type { KeptMembership } from "./kept-membership.ts";
-export type { MaybeLater } from "./kv-views.ts";
+export type { Tombstone } from "./kv/tombstones.ts";
+export type { MaybeLater } from "./kv/views.ts";
 export type {
 	AdmissionRecord,
 	AgentKind,
@@ -82,6 +83,5 @@ export type { SnapshotRecord, StateIndexes, StateRestore, StateSnapshot } from "
 export { type StateObserver, StateStore } from "./state-store.ts";
 export type { SessionEnd } from "./tables.ts";
 export type { ChangeRecord, TimelineQuestion, TimelineRecord } from "./timeline-records.ts";
-export type { Tombstone } from "./tombstones.ts";
 export { WatchSet } from "./watch-set.ts";
 export type { ChangeListener, SliceScheduler } from "./watches.ts";

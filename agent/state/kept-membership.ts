@@ -1,4 +1,4 @@
-import type { AclTokenRecord } from "./acl-records.ts";
+import type { AclTokenRecord } from "./acl/records.ts";
 import type { Tables } from "./tables.ts";
 
 /** Options for restoring a snapshot in a secure cluster, where it does not replace the membership. */

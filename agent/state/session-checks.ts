@@ -1,4 +1,4 @@
-import type { CatalogTables } from "./catalog-tables.ts";
+import type { CatalogTables } from "./catalog/tables.ts";
 import type { CheckRecord, SessionRecord } from "./records.ts";
 
 /** Returns whether a check follows a session. `SessionName` in its definition is the name of that session. */

@@ -1,5 +1,6 @@
-import type { AclSnapshotRecord } from "./acl-records.ts";
-import type { CatalogIndexes, CatalogRecord } from "./catalog-tables.ts";
+import type { AclSnapshotRecord } from "./acl/records.ts";
+import type { CatalogIndexes, CatalogRecord } from "./catalog/tables.ts";
+import type { Tombstone } from "./kv/tombstones.ts";
 import type { MembershipSnapshotRecord } from "./membership-records.ts";
 import type {
 	AuthorityRecord,
@@ -12,7 +13,6 @@ import type {
 	SessionRecord,
 } from "./records.ts";
 import type { TimelineSnapshot } from "./timeline-records.ts";
-import type { Tombstone } from "./tombstones.ts";
 
 /** Index of the last change of each table, and other values that cannot be derived from the records. */
 export interface StateIndexes {

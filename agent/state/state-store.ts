@@ -1,12 +1,14 @@
 import { DiscoError } from "../../lib/errors.ts";
 import { sameBytes } from "../../lib/same-bytes.ts";
-import type { AclChange } from "./acl-records.ts";
-import type { AclTables } from "./acl-tables.ts";
-import type { HashSecret } from "./acl-token-table.ts";
-import { deregister, register } from "./catalog-writes.ts";
+import type { AclChange } from "./acl/records.ts";
+import type { AclTables } from "./acl/tables.ts";
+import type { HashSecret } from "./acl/token-table.ts";
+import { catalogUsage } from "./catalog/usage.ts";
+import { deregister, register } from "./catalog/writes.ts";
 import { type KeptMembership, withKeptMembership } from "./kept-membership.ts";
-import { deletedPerSlice, type KvTable } from "./kv-table.ts";
-import type { MaybeLater } from "./kv-views.ts";
+import { deletedPerSlice, type KvTable } from "./kv/table.ts";
+import type { Tombstone } from "./kv/tombstones.ts";
+import type { MaybeLater } from "./kv/views.ts";
 import type { MembershipChange } from "./membership-records.ts";
 import type { MembershipTable } from "./membership-table.ts";
 import type {
@@ -46,9 +48,7 @@ import { newTables, type SessionEnd, type Tables } from "./tables.ts";
 import { sessionChange } from "./timeline-changes.ts";
 import type { ChangeRecord, TimelineQuestion, TimelineRecord } from "./timeline-records.ts";
 import { withValues } from "./timeline-values.ts";
-import type { Tombstone } from "./tombstones.ts";
 import { executeTxn } from "./transaction.ts";
-import { catalogUsage } from "./usage.ts";
 import type { WatchSet } from "./watch-set.ts";
 import { type ChangeListener, type SliceScheduler, Watches } from "./watches.ts";
 

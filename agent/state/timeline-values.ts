@@ -1,4 +1,4 @@
-import type { KvHistory } from "./kv-history.ts";
+import type { KvHistory } from "./kv/history.ts";
 import type { KvRevision } from "./records.ts";
 import type { ChangeRecord } from "./timeline-records.ts";
 

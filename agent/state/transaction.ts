@@ -1,7 +1,7 @@
 import { DiscoError } from "../../lib/errors.ts";
 import { metaProblem } from "../../lib/service-meta.ts";
 import { foldCase } from "./byte-order.ts";
-import { deregister, ensureCheck, ensureService, register } from "./catalog-writes.ts";
+import { deregister, ensureCheck, ensureService, register } from "./catalog/writes.ts";
 import type {
 	KvRecord,
 	KvWrite,

@@ -2,10 +2,10 @@ import type { AclAuthMethod, AclAuthMethodRequest, Client } from "../../../clien
 import { formatDuration } from "../../../lib/duration.ts";
 import { DiscoError, errorMessage } from "../../../lib/errors.ts";
 import { decodeText } from "../../../lib/text/index.ts";
-import { serverFlags, withClient } from "../client-flags.ts";
 import { type CommandIo, commandGroup, requireArguments, simpleCommand } from "../command.ts";
-import { dataArgument } from "../data-argument.ts";
-import { secretArgument } from "../secret-argument.ts";
+import { serverFlags, withClient } from "../input/client-flags.ts";
+import { dataArgument } from "../input/data-argument.ts";
+import { secretArgument } from "../input/secret-argument.ts";
 import { requireOption, unknown } from "./find.ts";
 import { fieldLines, indented, metaFields, show, shownFlags } from "./shown.ts";
 

@@ -1,7 +1,7 @@
 import type { AclBindingRule, AclBindingRuleRequest, Client } from "../../../client/index.ts";
 import { DiscoError } from "../../../lib/errors.ts";
-import { serverFlags, withClient } from "../client-flags.ts";
 import { commandGroup, requireArguments, simpleCommand } from "../command.ts";
+import { serverFlags, withClient } from "../input/client-flags.ts";
 import { bindingRuleId, requireOption, unknown } from "./find.ts";
 import { templateVariables } from "./grants-options.ts";
 import { fieldLines, indented, metaFields, show, shownFlags } from "./shown.ts";

@@ -3,11 +3,11 @@ import { join } from "node:path";
 import { type AclToken, type Client, isHttpStatus } from "../../../client/index.ts";
 import { DiscoError } from "../../../lib/errors.ts";
 import { writeFileAtomic } from "../../../lib/node/index.ts";
-import { clientFlags, withClient } from "../client-flags.ts";
 import { requireArguments, simpleCommand } from "../command.ts";
-import { fileReason } from "../file-reason.ts";
-import { formatFlags } from "../format.ts";
-import { secretArgument } from "../secret-argument.ts";
+import { clientFlags, withClient } from "../input/client-flags.ts";
+import { secretArgument } from "../input/secret-argument.ts";
+import { fileReason } from "../output/file-reason.ts";
+import { formatFlags } from "../output/format.ts";
 import { show } from "./shown.ts";
 import { tokenForm } from "./token-text.ts";
 

@@ -1,10 +1,10 @@
 import { type AclExplainRequest, type AclExplanation, type Client, isHttpStatus } from "../../../client/index.ts";
 import { DiscoError } from "../../../lib/errors.ts";
 import { type DefaultPolicy, explainedNeeds, type NamedNeed } from "../../acl/index.ts";
-import { clientFlags, withClient } from "../client-flags.ts";
 import { simpleCommand } from "../command.ts";
-import { formatFlags, jsonText, wantsJson } from "../format.ts";
-import { outputWidth } from "../wrap.ts";
+import { clientFlags, withClient } from "../input/client-flags.ts";
+import { formatFlags, jsonText, wantsJson } from "../output/format.ts";
+import { outputWidth } from "../output/wrap.ts";
 import { explanationText } from "./explained.ts";
 import { accessorId } from "./find.ts";
 import { parseNeeds } from "./needs.ts";

@@ -1,7 +1,7 @@
 import type { AclExplainedList, AclExplainedNeed, AclExplainedRule, AclExplanation } from "../../../client/index.ts";
 import { quoteText } from "../../../lib/text/index.ts";
 import { hasName, permissionNames } from "../../acl/index.ts";
-import { wrapped } from "../wrap.ts";
+import { wrapped } from "../output/wrap.ts";
 import { indented } from "./shown.ts";
 
 /** Returns an explanation as text. Lines with rules are never broken, so that they can be pasted. */

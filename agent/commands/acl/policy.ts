@@ -1,9 +1,9 @@
 import type { AclPolicy, AclPolicyRequest, Client } from "../../../client/index.ts";
 import { DiscoError } from "../../../lib/errors.ts";
 import { decodeText } from "../../../lib/text/index.ts";
-import { serverFlags, withClient } from "../client-flags.ts";
 import { type CommandIo, commandGroup, requireArguments, simpleCommand } from "../command.ts";
-import { dataArgument } from "../data-argument.ts";
+import { serverFlags, withClient } from "../input/client-flags.ts";
+import { dataArgument } from "../input/data-argument.ts";
 import { found, policyId, requireOption } from "./find.ts";
 import { fieldLines, indented, metaFields, show, shownFlags } from "./shown.ts";
 

@@ -1,7 +1,7 @@
 import type { AclGrants, AclRole, Client } from "../../../client/index.ts";
 import { DiscoError } from "../../../lib/errors.ts";
-import { serverFlags, withClient } from "../client-flags.ts";
 import { commandGroup, requireArguments, simpleCommand } from "../command.ts";
+import { serverFlags, withClient } from "../input/client-flags.ts";
 import { requireOption, roleId, unknown } from "./find.ts";
 import { grantsFlags, grantsOf, requireGrants } from "./grants-options.ts";
 import { grantsText } from "./grants-text.ts";

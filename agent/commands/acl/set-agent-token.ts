@@ -1,8 +1,8 @@
 import type { AgentTokenName } from "../../../client/index.ts";
 import { DiscoError } from "../../../lib/errors.ts";
-import { clientFlags, withClient } from "../client-flags.ts";
 import { requireArguments, simpleCommand } from "../command.ts";
-import { secretArgument } from "../secret-argument.ts";
+import { clientFlags, withClient } from "../input/client-flags.ts";
+import { secretArgument } from "../input/secret-argument.ts";
 
 const names: Readonly<Record<string, AgentTokenName>> = {
 	agent: "agent",

@@ -1,7 +1,7 @@
 import type { FlagSpecs } from "../../../lib/flags.ts";
-import { serverFlags } from "../client-flags.ts";
 import type { CommandIo } from "../command.ts";
-import { formatFlags, jsonText, wantsJson } from "../format.ts";
+import { serverFlags } from "../input/client-flags.ts";
+import { formatFlags, jsonText, wantsJson } from "../output/format.ts";
 
 /** Options of commands that print an object of access control. */
 export const shownFlags = {

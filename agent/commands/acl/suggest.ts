@@ -1,8 +1,8 @@
 import type { AclToken, AclTokenUses } from "../../../client/index.ts";
 import { ruleText, suggestedPolicy } from "../../acl/index.ts";
-import { serverFlags, withClient } from "../client-flags.ts";
 import { requireArguments, simpleCommand } from "../command.ts";
-import { formatFlags, jsonText, wantsJson } from "../format.ts";
+import { serverFlags, withClient } from "../input/client-flags.ts";
+import { formatFlags, jsonText, wantsJson } from "../output/format.ts";
 import { accessorId } from "./find.ts";
 
 export const aclSuggest = simpleCommand({

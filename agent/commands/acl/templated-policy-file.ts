@@ -2,7 +2,7 @@ import type { AclTemplatedPolicyLink } from "../../../client/index.ts";
 import { DiscoError } from "../../../lib/errors.ts";
 import { type ConfigEntry, type ConfigNode, parseConfig, plainValue } from "../../../lib/hcl/index.ts";
 import { readTextFile } from "../../../lib/node/index.ts";
-import { fileReason } from "../file-reason.ts";
+import { fileReason } from "../output/file-reason.ts";
 
 const fileBytesMax = 1024 * 1024;
 

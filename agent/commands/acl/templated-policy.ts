@@ -1,7 +1,7 @@
 import type { AclTemplatedPolicy } from "../../../client/index.ts";
 import { DiscoError } from "../../../lib/errors.ts";
-import { withClient } from "../client-flags.ts";
 import { commandGroup, requireArguments, simpleCommand } from "../command.ts";
+import { withClient } from "../input/client-flags.ts";
 import { requireOption, unknown } from "./find.ts";
 import { templateVariables } from "./grants-options.ts";
 import { policyForm } from "./policy.ts";

@@ -1,9 +1,9 @@
 import type { AclToken } from "../../../client/index.ts";
 import { formatDuration } from "../../../lib/duration.ts";
 import { DiscoError } from "../../../lib/errors.ts";
-import { serverFlags, withClient } from "../client-flags.ts";
 import { commandGroup, isCompatible, requireArguments, simpleCommand } from "../command.ts";
-import { secretArgument } from "../secret-argument.ts";
+import { serverFlags, withClient } from "../input/client-flags.ts";
+import { secretArgument } from "../input/secret-argument.ts";
 import { accessorId, found, requireOption } from "./find.ts";
 import { requireGrants } from "./grants-options.ts";
 import { changed, type GrantKind } from "./merge-grants.ts";

@@ -1,5 +1,5 @@
 import type { ClusterAuthority } from "../../../client/index.ts";
-import { columns } from "../columns.ts";
+import { columns } from "../output/columns.ts";
 
 /** Returns how far the replacement of the authority is; an empty text if none is in progress. */
 export function progressText({ Step: step, Waiting: waiting }: ClusterAuthority): string {

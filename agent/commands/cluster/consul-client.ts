@@ -1,9 +1,9 @@
 import { isAbsolute } from "node:path";
 import { DiscoError } from "../../../lib/errors.ts";
 import { createKeyPair } from "../../../lib/x509/index.ts";
-import { withClient } from "../client-flags.ts";
 import type { CommandIo } from "../command.ts";
-import { jsonText, wantsJson } from "../format.ts";
+import { withClient } from "../input/client-flags.ts";
+import { jsonText, wantsJson } from "../output/format.ts";
 import { consulFiles, installScript } from "./consul-configuration.ts";
 
 const folderDefault = "/etc/consul.d";

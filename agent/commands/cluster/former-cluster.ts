@@ -11,7 +11,7 @@ import {
 	signerAccess,
 } from "../../identity/index.ts";
 import { type SnapshotContent, snapshotContent } from "../../runtime/index.ts";
-import { fileReason } from "../file-reason.ts";
+import { fileReason } from "../output/file-reason.ts";
 
 /** What `disco cluster init -restore` takes over from the identity file of a lost server. */
 export interface FormerCluster extends Pick<Identity, "authorities" | "gossipKey" | "datacenter" | "domain" | "join"> {

@@ -1,7 +1,7 @@
 import { isClientError } from "../../../client/index.ts";
 import type { RuntimeConfig } from "../../config/index.ts";
-import { withClient } from "../client-flags.ts";
 import type { CommandIo } from "../command.ts";
+import { withClient } from "../input/client-flags.ts";
 import { localAddress } from "./first-start.ts";
 
 /**

@@ -12,8 +12,8 @@ import {
 } from "../../identity/index.ts";
 import { runAgent } from "../agent.ts";
 import { type Command, type CommandIo, helpText, requireArguments } from "../command.ts";
-import { dataArgument } from "../data-argument.ts";
-import { outputWidth } from "../wrap.ts";
+import { dataArgument } from "../input/data-argument.ts";
+import { outputWidth } from "../output/wrap.ts";
 import { agentArguments, passedFlags } from "./agent-arguments.ts";
 import { requireNewServer } from "./first-server.ts";
 import { joinRunningAgent } from "./join-running-agent.ts";

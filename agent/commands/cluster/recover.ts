@@ -4,7 +4,7 @@ import { nodeNetwork } from "../../../lib/node/index.ts";
 import { recoverServer } from "../../runtime/index.ts";
 import { runAgent } from "../agent.ts";
 import { type Command, helpText, requireArguments } from "../command.ts";
-import { outputWidth } from "../wrap.ts";
+import { outputWidth } from "../output/wrap.ts";
 import { agentArguments, passedFlags } from "./agent-arguments.ts";
 
 const own = {

@@ -1,9 +1,9 @@
 import type { Client } from "../../../client/index.ts";
 import { DiscoError, errorMessage } from "../../../lib/errors.ts";
 import { nodeClock } from "../../../lib/node/index.ts";
-import { clientFlags, withClient } from "../client-flags.ts";
 import { type CommandIo, requireArguments, simpleCommand } from "../command.ts";
-import { forceFlags, guardQuorum } from "../quorum-guard.ts";
+import { clientFlags, withClient } from "../input/client-flags.ts";
+import { forceFlags, guardQuorum } from "../pool/quorum-guard.ts";
 import { replaceGossipKey, sentByGossip } from "./replace-gossip-key.ts";
 
 export const remove = simpleCommand({

@@ -2,8 +2,8 @@ import type { Client, ClusterAuthority } from "../../../client/index.ts";
 import { pause } from "../../../lib/env/index.ts";
 import { DiscoError } from "../../../lib/errors.ts";
 import { nodeClock } from "../../../lib/node/index.ts";
-import { clientFlags, withClient } from "../client-flags.ts";
 import { requireArguments, simpleCommand } from "../command.ts";
+import { clientFlags, withClient } from "../input/client-flags.ts";
 import { followAuthorities } from "../profile.ts";
 import { progressText } from "./authority-progress.ts";
 

@@ -1,5 +1,5 @@
-import { clientFlags, withClient } from "../client-flags.ts";
 import { requireArguments, simpleCommand } from "../command.ts";
+import { clientFlags, withClient } from "../input/client-flags.ts";
 import { replaceGossipKey, sentByGossip } from "./replace-gossip-key.ts";
 
 export const rotateGossip = simpleCommand({

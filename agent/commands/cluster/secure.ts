@@ -5,11 +5,11 @@ import { type ClusterStage, clusterStages } from "../../../lib/api/index.ts";
 import { pause } from "../../../lib/env/index.ts";
 import { DiscoError } from "../../../lib/errors.ts";
 import { nodeClock } from "../../../lib/node/index.ts";
-import { clientFlags, withClient } from "../client-flags.ts";
-import { columns } from "../columns.ts";
 import { type CommandIo, requireArguments, simpleCommand } from "../command.ts";
-import { dataArgument } from "../data-argument.ts";
-import { formatFlags, jsonText, wantsJson } from "../format.ts";
+import { clientFlags, withClient } from "../input/client-flags.ts";
+import { dataArgument } from "../input/data-argument.ts";
+import { columns } from "../output/columns.ts";
+import { formatFlags, jsonText, wantsJson } from "../output/format.ts";
 import { writeProfile } from "../profile.ts";
 import { presentRefusals } from "./present-refusals.ts";
 

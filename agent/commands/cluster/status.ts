@@ -1,8 +1,8 @@
 import { type AdmittedAgent, type Client, isHttpStatus } from "../../../client/index.ts";
-import { clientFlags, withClient } from "../client-flags.ts";
-import { columns } from "../columns.ts";
 import { requireArguments, simpleCommand } from "../command.ts";
-import { formatFlags, jsonText, wantsJson } from "../format.ts";
+import { clientFlags, withClient } from "../input/client-flags.ts";
+import { columns } from "../output/columns.ts";
+import { formatFlags, jsonText, wantsJson } from "../output/format.ts";
 import { progressText } from "./authority-progress.ts";
 
 export const status = simpleCommand({

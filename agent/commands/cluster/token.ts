@@ -1,8 +1,8 @@
 import { DiscoError } from "../../../lib/errors.ts";
-import { clientFlags, withClient } from "../client-flags.ts";
-import { columns } from "../columns.ts";
 import { requireArguments, simpleCommand } from "../command.ts";
-import { formatFlags, jsonText, wantsJson } from "../format.ts";
+import { clientFlags, withClient } from "../input/client-flags.ts";
+import { columns } from "../output/columns.ts";
+import { formatFlags, jsonText, wantsJson } from "../output/format.ts";
 import { createConsulClient } from "./consul-client.ts";
 
 const kinds = ["server", "client", "datacenter"] as const;

@@ -3,7 +3,7 @@ import { readFileSync } from "node:fs";
 import { connect as connectTcp } from "node:net";
 import { connect as connectTls } from "node:tls";
 import { DiscoError } from "../../../lib/errors.ts";
-import { fileReason } from "../file-reason.ts";
+import { fileReason } from "../output/file-reason.ts";
 
 export interface CertificateFact {
 	/** The file, or the port that presents the certificate. */

@@ -1,4 +1,4 @@
-import { wrapped } from "../wrap.ts";
+import { wrapped } from "../output/wrap.ts";
 import type { NoFacts } from "./facts.ts";
 import { critical, type Finding } from "./finding.ts";
 

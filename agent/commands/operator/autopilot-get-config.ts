@@ -1,5 +1,5 @@
-import { clientFlags, serverFlags, withClient } from "../client-flags.ts";
 import { requireArguments, simpleCommand } from "../command.ts";
+import { clientFlags, serverFlags, withClient } from "../input/client-flags.ts";
 import { type AutopilotConfig, autopilotConfigPath } from "./autopilot-config.ts";
 
 export const autopilotGetConfig = simpleCommand({

@@ -1,7 +1,7 @@
 import { formatDuration } from "../../../lib/duration.ts";
 import { DiscoError } from "../../../lib/errors.ts";
-import { clientFlags, withClient } from "../client-flags.ts";
 import { requireArguments, simpleCommand } from "../command.ts";
+import { clientFlags, withClient } from "../input/client-flags.ts";
 import { type AutopilotConfig, autopilotConfigPath } from "./autopilot-config.ts";
 
 /** Limits the attempts. One fails if another client changes the settings between reading and writing. */

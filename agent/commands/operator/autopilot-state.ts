@@ -1,6 +1,6 @@
-import { clientFlags, serverFlags, withClient } from "../client-flags.ts";
 import { requireArguments, simpleCommand } from "../command.ts";
-import { formatFlags, wantsJson } from "../format.ts";
+import { clientFlags, serverFlags, withClient } from "../input/client-flags.ts";
+import { formatFlags, wantsJson } from "../output/format.ts";
 
 interface ServerState {
 	readonly ID: string;

@@ -1,8 +1,8 @@
 import type { AutopilotHealth, RaftConfiguration } from "../../../client/index.ts";
-import { clientFlags, serverFlags, withClient } from "../client-flags.ts";
-import { fittedColumns } from "../columns.ts";
 import { isCompatible, requireArguments, simpleCommand } from "../command.ts";
-import { formatFlags, jsonText, wantsJson } from "../format.ts";
+import { clientFlags, serverFlags, withClient } from "../input/client-flags.ts";
+import { fittedColumns } from "../output/columns.ts";
+import { formatFlags, jsonText, wantsJson } from "../output/format.ts";
 
 export const raftListPeers = simpleCommand({
 	usage: "[options]",

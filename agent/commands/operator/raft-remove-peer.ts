@@ -1,7 +1,7 @@
 import { DiscoError } from "../../../lib/errors.ts";
-import { clientFlags, withClient } from "../client-flags.ts";
 import { requireArguments, simpleCommand } from "../command.ts";
-import { forceFlags, guardQuorum } from "../quorum-guard.ts";
+import { clientFlags, withClient } from "../input/client-flags.ts";
+import { forceFlags, guardQuorum } from "../pool/quorum-guard.ts";
 
 export const raftRemovePeer = simpleCommand({
 	usage: "[options]",

@@ -1,5 +1,5 @@
-import { clientFlags, withClient } from "../client-flags.ts";
 import { requireArguments, simpleCommand } from "../command.ts";
+import { clientFlags, withClient } from "../input/client-flags.ts";
 
 export const raftTransferLeader = simpleCommand({
 	usage: "[options]",

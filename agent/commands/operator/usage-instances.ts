@@ -1,7 +1,7 @@
-import { clientFlags, serverFlags, withClient } from "../client-flags.ts";
-import { columns } from "../columns.ts";
 import { requireArguments, simpleCommand } from "../command.ts";
-import { formatFlags, jsonText, wantsJson } from "../format.ts";
+import { clientFlags, serverFlags, withClient } from "../input/client-flags.ts";
+import { columns } from "../output/columns.ts";
+import { formatFlags, jsonText, wantsJson } from "../output/format.ts";
 
 /** The counts of one datacenter in `/v1/operator/usage`. */
 interface ServiceUsage {

@@ -1,5 +1,5 @@
 import { requireArguments, simpleCommand } from "../command.ts";
-import { formatFlags, wantsJson } from "../format.ts";
+import { formatFlags, wantsJson } from "../output/format.ts";
 import { consulRecords } from "./consul-records.ts";
 import { readSnapshot, type SnapshotMeta } from "./read-snapshot.ts";
 import { isDiscoState, keyOf, stateRecords } from "./state-records.ts";

@@ -1,8 +1,8 @@
 import { open, rename, unlink } from "node:fs/promises";
 import type { Client } from "../../../client/index.ts";
 import { DiscoError } from "../../../lib/errors.ts";
-import { fileReason } from "../file-reason.ts";
-import { createProgress } from "../progress.ts";
+import { fileReason } from "../output/file-reason.ts";
+import { createProgress } from "../output/progress.ts";
 import { readSnapshot } from "./read-snapshot.ts";
 import { isDiscoState } from "./state-records.ts";
 

@@ -1,8 +1,8 @@
 import { extname } from "node:path";
 import type { Client } from "../../../client/index.ts";
 import { DiscoError } from "../../../lib/errors.ts";
-import { clientFlags, serverFlags, withClient } from "../client-flags.ts";
 import { requireArguments, simpleCommand } from "../command.ts";
+import { clientFlags, serverFlags, withClient } from "../input/client-flags.ts";
 import { saveState } from "./save-state.ts";
 
 export const snapshotSave = simpleCommand({

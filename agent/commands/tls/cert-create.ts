@@ -5,7 +5,7 @@ import { DiscoError, errorCode } from "../../../lib/errors.ts";
 import { nodeClock } from "../../../lib/node/index.ts";
 import { createCertificate, subjectOf } from "../../../lib/x509/index.ts";
 import { requireArguments, simpleCommand } from "../command.ts";
-import { fileReason } from "../file-reason.ts";
+import { fileReason } from "../output/file-reason.ts";
 import { requireDays, requireName } from "./ca-create.ts";
 import { certificateMode, keyMode, requireAbsent, writeNew } from "./files.ts";
 

@@ -1,6 +1,6 @@
 import { existsSync, writeFileSync } from "node:fs";
 import { DiscoError } from "../../../lib/errors.ts";
-import { fileReason } from "../file-reason.ts";
+import { fileReason } from "../output/file-reason.ts";
 
 /** All users may read certificates, and only the owner may read keys. */
 export const certificateMode = 0o644;

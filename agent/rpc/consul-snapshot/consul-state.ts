@@ -14,7 +14,7 @@ import {
 	sessionMsgpack,
 	sessionRecordOf,
 } from "../../structs/index.ts";
-import { authMethodOf, bindingRuleOf, policyRecord, storedRole, storedToken } from "../forward/acl-convert.ts";
+import { authMethodOf, bindingRuleOf, policyRecord, storedRole, storedToken } from "../forward/families/acl-convert.ts";
 import { aclAuthMethod, aclBindingRule, aclPolicy, aclRole, aclToken } from "../wire/acl-structs.ts";
 import { registerRequest } from "../wire/catalog-structs.ts";
 import { catalogRecords } from "./catalog-records.ts";

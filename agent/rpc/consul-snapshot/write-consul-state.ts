@@ -8,7 +8,7 @@ import type {
 	SnapshotRecord,
 } from "../../state/index.ts";
 import { autopilotMsgpack, coordinatesMsgpack, keyMsgpack, queryMsgpack, sessionMsgpack } from "../../structs/index.ts";
-import { wireAuthMethod, wireBindingRule, wirePolicy, wireRole, wireToken } from "../forward/acl-convert.ts";
+import { wireAuthMethod, wireBindingRule, wirePolicy, wireRole, wireToken } from "../forward/families/acl-convert.ts";
 import { aclAuthMethod, aclBindingRule, aclPolicy, aclRole, aclToken } from "../wire/acl-structs.ts";
 import { registerRequest } from "../wire/catalog-structs.ts";
 import { indexRowsOf } from "./index-rows.ts";

@@ -6,7 +6,7 @@ import type { ReadOptions } from "../endpoints.ts";
 import type { Caller } from "./caller.ts";
 import { createDatacenterCaller } from "./datacenter-caller.ts";
 import { createDatacenterRouter, type WanServer } from "./datacenter-router.ts";
-import { type EncodedEvent, spreadEvent } from "./event.ts";
+import { type EncodedEvent, spreadEvent } from "./families/event.ts";
 import { type RemoteEndpoints, remoteEndpoints } from "./remote-endpoints.ts";
 import { createServers, type Servers } from "./servers.ts";
 

@@ -17,8 +17,8 @@ export {
 } from "./create-forwarding-endpoints.ts";
 export { createDatacenterEndpoints, type DatacenterEndpoints } from "./datacenter-endpoints.ts";
 export type { WanServer } from "./datacenter-router.ts";
-export { askKeyrings } from "./keyring.ts";
+export { askKeyrings } from "./families/keyring.ts";
+export { serveSnapshots } from "./families/snapshot.ts";
 export { routeToDatacenters } from "./route-datacenters.ts";
 export { createServedMethods, type FireEvent } from "./served-methods.ts";
 export { callServer } from "./servers.ts";
-export { serveSnapshots } from "./snapshot.ts";

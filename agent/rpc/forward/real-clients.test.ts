@@ -5,8 +5,8 @@ import type { InstanceRecord } from "../../state/index.ts";
 import { registration, serviceContent, startServer, write } from "../testing/test-server.ts";
 import { methods } from "../wire/methods.ts";
 import type { Method } from "../wire/rpc.ts";
+import type { KeyringPool } from "./families/keyring.ts";
 import { askKeyrings, callServer, createServedMethods, listenOnServerPort } from "./index.ts";
-import type { KeyringPool } from "./keyring.ts";
 import { during } from "./testing/server-pair.ts";
 
 // These tests cover the requests that only Consul's clients send. Disco's clients do the same work themselves.

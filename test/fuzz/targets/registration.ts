@@ -1,5 +1,5 @@
 import { textInSteps } from "../../../agent/http/handler/body.ts";
-import { parseTxn } from "../../../agent/http/routes/txn-operations.ts";
+import { parseTxn } from "../../../agent/http/routes/kv/txn-operations.ts";
 import { parseDeregistration, parseRegistration } from "../../../agent/registration/catalog-registration.ts";
 import { parseServiceRegistration, parseServiceRegistrations } from "../../../agent/registration/service-bodies.ts";
 import { parseBody } from "../../../lib/json/index.ts";

@@ -1,4 +1,4 @@
-import { shellWord } from "../../shell-word.ts";
+import { shellWord } from "../../output/shell-word.ts";
 import type { Facts } from "../facts.ts";
 import { critical, type Finding, warning } from "../finding.ts";
 

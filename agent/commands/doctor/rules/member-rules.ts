@@ -1,5 +1,5 @@
 import { formatDuration } from "../../../../lib/duration.ts";
-import { shellWord } from "../../shell-word.ts";
+import { shellWord } from "../../output/shell-word.ts";
 import type { Facts } from "../facts.ts";
 import { critical, type Finding, joinHint, warning } from "../finding.ts";
 import { isLoopback } from "./addresses.ts";

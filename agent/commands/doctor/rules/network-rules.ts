@@ -1,5 +1,5 @@
 import { unconnectedKeys } from "../../../../lib/unconnected-network.ts";
-import { shellWord } from "../../shell-word.ts";
+import { shellWord } from "../../output/shell-word.ts";
 import type { Facts } from "../facts.ts";
 import { critical, type Finding } from "../finding.ts";
 

@@ -1,4 +1,4 @@
-import { shellWord } from "../../shell-word.ts";
+import { shellWord } from "../../output/shell-word.ts";
 import type { Facts, ServerFact } from "../facts.ts";
 import { critical, type Finding, joinHint, warning } from "../finding.ts";
 import { noLeaderOnEtcd } from "./etcd-rules.ts";

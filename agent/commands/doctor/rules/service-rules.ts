@@ -1,6 +1,6 @@
 import { isMaintenanceCheck } from "../../../../lib/api/index.ts";
-import { hideSecrets } from "../../hide-secrets.ts";
-import { shellWord } from "../../shell-word.ts";
+import { hideSecrets } from "../../output/hide-secrets.ts";
+import { shellWord } from "../../output/shell-word.ts";
 import type { Facts } from "../facts.ts";
 import { critical, type Finding, warning } from "../finding.ts";
 

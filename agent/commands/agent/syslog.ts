@@ -1,0 +1,75 @@
+import { spawn } from "node:child_process";
+import { DiscoError } from "../../../lib/errors.ts";
+
+/** Facility numbers of RFC 5424 by the names that `syslog_facility` accepts. */
+const facilities: Readonly<Record<string, number>> = {
+	KERN: 0,
+	USER: 1,
+	MAIL: 2,
+	DAEMON: 3,
+	AUTH: 4,
+	SYSLOG: 5,
+	LPR: 6,
+	NEWS: 7,
+	UUCP: 8,
+	CRON: 9,
+	AUTHPRIV: 10,
+	FTP: 11,
+	LOCAL0: 16,
+	LOCAL1: 17,
+	LOCAL2: 18,
+	LOCAL3: 19,
+	LOCAL4: 20,
+	LOCAL5: 21,
+	LOCAL6: 22,
+	LOCAL7: 23,
+};
+const severities: Readonly<Record<string, number>> = { ERROR: 3, WARN: 4, INFO: 6, DEBUG: 7, TRACE: 7 };
+
+/** Limits the bytes that wait for syslog. Further lines are dropped, so that a slow syslog does not delay the agent. */
+const waitingBytesMax = 1024 * 1024;
+
+export interface Syslog {
+	write(line: string): void;
+	close(): void;
+}
+
+/**
+ * Writes log lines to the machine's syslog. Node cannot write to its datagram socket, so one process of the
+ * system's `logger` writes all lines. Fails with `CONFIG_INVALID` for an unknown facility. Later problems are reported once to `onProblem`.
+ */
+export function openSyslog(facility: string, onProblem: (text: string) => void): Syslog {
+	const number = facilities[facility.toUpperCase()];
+	if (number === undefined) {
+		throw new DiscoError(
+			"CONFIG_INVALID",
+			`syslog_facility: "${facility}" is not one of ${Object.keys(facilities).join(", ")}`,
+		);
+	}
+	const child = spawn("logger", ["--tag", "disco", "--prio-prefix"], { stdio: ["pipe", "ignore", "ignore"] });
+	let isOver = false;
+	const over = (reason: string) => {
+		if (!isOver)
+			onProblem(`no log lines reach syslog: ${reason}; install the program logger (package bsdutils or util-linux)`);
+		isOver = true;
+	};
+	child.on("error", (error) => over(error.message));
+	child.on("exit", (code) => over(`logger ended with ${code}`));
+	child.stdin.on("error", () => {});
+	return {
+		write(line) {
+			if (isOver || child.stdin.writableLength > waitingBytesMax) return;
+			child.stdin.write(`<${number * 8 + severityOf(line)}>${line}`);
+		},
+		close() {
+			isOver = true;
+			child.stdin.end();
+		},
+	};
+}
+
+/** Returns the severity of a line in either log format. */
+function severityOf(line: string): number {
+	const level = /^\S+ \[([A-Z]+)\]|"@level":"([a-z]+)"/.exec(line);
+	return severities[(level?.[1] ?? level?.[2] ?? "info").toUpperCase()] ?? 6;
+}

@@ -1,0 +1,96 @@
+import { DiscoError } from "../../../lib/errors.ts";
+import { type KvEntry, parseExport } from "../../../lib/kv-export.ts";
+
+interface PrintedOptions {
+	/** Name of the file in errors. */
+	readonly name: string;
+	/** The prefix of all keys. It distinguishes keys from lines of a value that contain a colon, too. */
+	readonly prefix: string;
+	/** Keys that may be in the file. They show where a key that contains colons ends. */
+	readonly known: ReadonlySet<string>;
+	/** `latin1` if the file is not UTF-8, because a value is not text. `prefix` and `known` then have the same encoding. */
+	readonly encoding?: "utf8" | "latin1";
+}
+
+/**
+ * Parses keys and values that disco, Consul or the API printed: the JSON of `kv export` and `/v1/kv/PREFIX?recurse`, and the text of
+ * `kv get -recurse` and `kv get -detailed`. Fails with `KV_EXPORT_INVALID`.
+ */
+export function parsePrinted(text: string, options: PrintedOptions): readonly KvEntry[] {
+	const start = text.trimStart();
+	if (start === "") return [];
+	if (isPrintedJson(start)) return start.startsWith("null") ? [] : parseExport(start, options.name);
+	return /^CreateIndex\s+\d+\s*\n/.test(start) ? parseDetailed(start, options) : parseLines(text, options);
+}
+
+/** Returns whether the text is JSON that a program printed, and not lines with keys. */
+export function isPrintedJson(text: string): boolean {
+	return /^\s*(?:\[\s*[{\]]|\{|null\b)/.test(text);
+}
+
+const detailedKey = /^(CreateIndex|Flags|Key|LockIndex|ModifyIndex|Partition|Namespace|Session) {2,}(.*)$/;
+
+/** Parses blocks of `Name  value` lines. The value comes last and may have several lines, so a block ends where the next one begins. */
+function parseDetailed(text: string, { name, encoding }: PrintedOptions): readonly KvEntry[] {
+	const blocks = text.replace(/\n$/, "").split(/\n\n(?=CreateIndex +\d+ *\n)/);
+	return blocks.map((block) => {
+		const lines = block.split("\n");
+		const valueAt = lines.findIndex((line) => /^Value(?: |$)/.test(line));
+		const fields = new Map(
+			lines.slice(0, valueAt).flatMap((line) => {
+				const match = detailedKey.exec(line);
+				return match === null ? [] : [[match[1] ?? "", match[2]?.trimEnd() ?? ""] as const];
+			}),
+		);
+		const key = fields.get("Key");
+		const flags = fields.get("Flags") ?? "0";
+		if (valueAt < 0 || key === undefined || !/^\d+$/.test(flags))
+			throw new DiscoError(
+				"KV_EXPORT_INVALID",
+				`${name} is not the output of kv get -detailed: ${JSON.stringify(lines[0] ?? "")}`,
+			);
+		const first = (lines[valueAt] ?? "").slice(valueColumn(lines[0] ?? ""));
+		return { key, flags: BigInt(flags), value: Buffer.from([first, ...lines.slice(valueAt + 1)].join("\n"), encoding) };
+	});
+}
+
+/** Returns the column in which the values of a block begin. */
+function valueColumn(line: string): number {
+	return /^CreateIndex +/.exec(line)?.[0].length ?? 0;
+}
+
+/** Parses `KEY:VALUE` lines, which are sorted by key. A line that cannot begin an entry belongs to the value before it. */
+function parseLines(text: string, { name, prefix, known, encoding }: PrintedOptions): readonly KvEntry[] {
+	const found: { readonly key: string; readonly lines: string[] }[] = [];
+	for (const line of text.replace(/\n$/, "").split("\n")) {
+		const colon = colonAfterKey(line, prefix.length, known);
+		const key = line.slice(0, Math.max(0, colon));
+		const last = found.at(-1);
+		const isEntry = colon > 0 && key.startsWith(prefix) && (last === undefined || isAfter(key, last.key));
+		if (isEntry) found.push({ key, lines: [line.slice(colon + 1)] });
+		else if (last === undefined)
+			throw new DiscoError(
+				"KV_EXPORT_INVALID",
+				`${name} is not the output of kv export, kv get -recurse or the API${prefix === "" ? "" : ` for keys below ${prefix}`}: ${JSON.stringify(line.slice(0, 60))}`,
+			);
+		else last.lines.push(line);
+	}
+	return found.map(({ key, lines }) => ({ key, flags: 0n, value: Buffer.from(lines.join("\n"), encoding) }));
+}
+
+/** Limits how many colons of a line are checked. A key has only a few; the others belong to the value. */
+const colonsMax = 32;
+
+/** Returns the position of the colon after the key: after the longest known key, otherwise the first colon. */
+function colonAfterKey(line: string, start: number, known: ReadonlySet<string>): number {
+	const first = line.indexOf(":", start);
+	let found = first;
+	for (let at = first, count = 0; at >= 0 && count < colonsMax; at = line.indexOf(":", at + 1), count++)
+		if (known.has(line.slice(0, at))) found = at;
+	return found;
+}
+
+/** Returns whether a key comes after another one in the order of bytes, in which keys are listed. */
+function isAfter(key: string, before: string): boolean {
+	return Buffer.compare(Buffer.from(key), Buffer.from(before)) > 0;
+}

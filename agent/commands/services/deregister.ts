@@ -1,0 +1,50 @@
+import { isHttpStatus } from "../../../client/index.ts";
+import { DiscoError } from "../../../lib/errors.ts";
+import { simpleCommand } from "../command.ts";
+import { clientFlags, withClient } from "../input/client-flags.ts";
+import { unknownService } from "../output/unknown-service.ts";
+import { requireFiles, servicesFromFiles } from "./files.ts";
+
+export const servicesDeregister = simpleCommand({
+	usage: "[options] [FILE or FOLDER ...]",
+	about: "Deregister a service by its ID, or the services in files, from the local agent or from that of another node.",
+	examples: [
+		"disco services deregister -id api-1",
+		"disco services deregister -id api-1 -node web-3",
+		"disco services deregister api.hcl",
+	],
+	flags: {
+		id: { kind: "string", usage: "ID of the service", placeholder: "id" },
+		node: { kind: "string", usage: "Name of the service's node (default: the agent's own)", placeholder: "name" },
+		...clientFlags,
+	},
+	async run({ values, rest }, io) {
+		if (values.id !== undefined && rest.length > 0) {
+			throw new DiscoError("ARGUMENT_INVALID", "give either -id or files, not both");
+		}
+		if (values.id === undefined && rest.length === 0) {
+			throw new DiscoError("ARGUMENT_INVALID", "nothing to remove: give -id ID, or files");
+		}
+		requireFiles(rest, "-id");
+		const services =
+			values.id === undefined
+				? servicesFromFiles(rest, (text) => io.stderr(`Warning: ${text}\n`)).map(({ registration, token }) => ({
+						id: registration.ID ?? registration.Name,
+						token,
+					}))
+				: [{ id: values.id, token: "" }];
+		return withClient(values, io, async (client) => {
+			for (const { id, token } of services) {
+				const options = token === "" ? {} : { token };
+				if (values.node !== undefined) await client.agents.deregisterService(values.node, id, options);
+				else {
+					await client.agent.deregisterService(id, options).catch(async (error: unknown) => {
+						throw isHttpStatus(error, 404) ? await unknownService(client, id) : error;
+					});
+				}
+				io.stdout(`Removed: ${id}\n`);
+			}
+			return 0;
+		});
+	},
+});

@@ -1,0 +1,71 @@
+import type { AclEndpoints } from "../../../rpc/index.ts";
+import { indexHeaders } from "../../handler/answer-headers.ts";
+import { decodeBodyOr, jsonBody } from "../../handler/body.ts";
+import { badRequest } from "../../handler/failures.ts";
+import { readOptions, writeOptions } from "../../handler/read-options.ts";
+import { empty, json, jsonList, type Reply } from "../../handler/reply.ts";
+import type { ApiRequest, Context, Route } from "../../handler/route.ts";
+import { elementOf } from "../../handler/shapes.ts";
+import { authMethodBody, authMethodOf } from "./bodies.ts";
+import { aclOperation, requiredItem } from "./family.ts";
+import { authMethodJson, listedAuthMethodJson } from "./json.ts";
+
+/** `/v1/acl/auth-methods` and `/v1/acl/auth-method/...` */
+export const aclAuthMethodRoutes: readonly Route[] = [
+	{
+		path: "/v1/acl/auth-methods",
+		about: { GET: { summary: "List auth methods without their settings", query: ["blocking"] } },
+		methods: { GET: aclOperation("authMethods", list) },
+	},
+	{
+		path: "/v1/acl/auth-method",
+		about: { PUT: { summary: "Create or replace an auth method", query: ["dc"] } },
+		methods: { PUT: aclOperation("setAuthMethod", set, authMethodBody) },
+	},
+	{
+		path: "/v1/acl/auth-method/",
+		about: {
+			GET: { summary: "Read an auth method", item: "auth_method", query: ["blocking"] },
+			PUT: { summary: "Create or replace an auth method", item: "auth_method", query: ["dc"] },
+			DELETE: {
+				summary: "Delete an auth method with its binding rules and tokens",
+				item: "auth_method",
+				query: ["dc"],
+			},
+		},
+		methods: {
+			GET: aclOperation("authMethod", read),
+			PUT: aclOperation("setAuthMethod", set, authMethodBody),
+			DELETE: aclOperation("deleteAuthMethod", remove),
+		},
+	},
+];
+
+const encodeMethod = elementOf(listedAuthMethodJson);
+
+async function list(request: ApiRequest, _: Context, acl: AclEndpoints): Promise<Reply> {
+	const answer = await acl.authMethods(readOptions(request));
+	return jsonList(answer.value, encodeMethod, { headers: indexHeaders(answer) });
+}
+
+async function read(request: ApiRequest, _: Context, acl: AclEndpoints): Promise<Reply> {
+	const answer = await acl.authMethod(requiredItem(request, "auth method name"), readOptions(request));
+	// Consul sends no index with this 404.
+	return answer.value === undefined ? empty(404) : json(authMethodJson(answer.value), indexHeaders(answer));
+}
+
+/** Creates an auth method, or replaces the one with this name. */
+async function set(request: ApiRequest, _: Context, acl: AclEndpoints): Promise<Reply> {
+	const fields = decodeBodyOr("AuthMethod decoding failed", jsonBody(request), authMethodBody);
+	const { item } = request;
+	const name = fields.Name ?? "";
+	if (item !== "" && name !== "" && name !== item) {
+		throw badRequest("AuthMethod Name in URL and payload do not match");
+	}
+	return json(authMethodJson(await acl.setAuthMethod(authMethodOf(fields, item || name), writeOptions(request))));
+}
+
+async function remove(request: ApiRequest, _: Context, acl: AclEndpoints): Promise<Reply> {
+	await acl.deleteAuthMethod(requiredItem(request, "auth method name"), writeOptions(request));
+	return json(true);
+}

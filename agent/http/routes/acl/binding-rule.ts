@@ -1,0 +1,66 @@
+import type { AclEndpoints } from "../../../rpc/index.ts";
+import { indexHeaders } from "../../handler/answer-headers.ts";
+import { decodeBodyOr, jsonBody } from "../../handler/body.ts";
+import { badRequest } from "../../handler/failures.ts";
+import { readOptions, writeOptions } from "../../handler/read-options.ts";
+import { empty, json, jsonList, type Reply } from "../../handler/reply.ts";
+import type { ApiRequest, Context, Route } from "../../handler/route.ts";
+import { elementOf } from "../../handler/shapes.ts";
+import { bindingRuleBody, bindingRuleOf } from "./bodies.ts";
+import { aclOperation, requiredItem } from "./family.ts";
+import { bindingRuleJson } from "./json.ts";
+
+const missing = "binding rule ID";
+
+/** `/v1/acl/binding-rules` and `/v1/acl/binding-rule/...` */
+export const aclBindingRuleRoutes: readonly Route[] = [
+	{
+		path: "/v1/acl/binding-rules",
+		about: { GET: { summary: "List binding rules", query: ["blocking", "authmethod"] } },
+		methods: { GET: aclOperation("bindingRules", list) },
+	},
+	{
+		path: "/v1/acl/binding-rule",
+		about: { PUT: { summary: "Create a binding rule", query: ["dc"] } },
+		methods: { PUT: aclOperation("setBindingRule", set, bindingRuleBody) },
+	},
+	{
+		path: "/v1/acl/binding-rule/",
+		about: {
+			GET: { summary: "Read a binding rule", item: "binding_rule_id", query: ["blocking"] },
+			PUT: { summary: "Replace a binding rule", item: "binding_rule_id", query: ["dc"] },
+			DELETE: { summary: "Delete a binding rule", item: "binding_rule_id", query: ["dc"] },
+		},
+		methods: {
+			GET: aclOperation("bindingRule", read),
+			PUT: aclOperation("setBindingRule", set, bindingRuleBody),
+			DELETE: aclOperation("deleteBindingRule", remove),
+		},
+	},
+];
+
+const encodeRule = elementOf(bindingRuleJson);
+
+async function list(request: ApiRequest, _: Context, acl: AclEndpoints): Promise<Reply> {
+	const authMethod = request.query.first("authmethod") ?? "";
+	const answer = await acl.bindingRules(authMethod === "" ? {} : { authMethod }, readOptions(request));
+	return jsonList(answer.value, encodeRule, { headers: indexHeaders(answer) });
+}
+
+async function read(request: ApiRequest, _: Context, acl: AclEndpoints): Promise<Reply> {
+	const answer = await acl.bindingRule(requiredItem(request, missing), readOptions(request));
+	// Consul sends no index with this 404.
+	return answer.value === undefined ? empty(404) : json(bindingRuleJson(answer.value), indexHeaders(answer));
+}
+
+async function set(request: ApiRequest, _: Context, acl: AclEndpoints): Promise<Reply> {
+	const fields = decodeBodyOr("BindingRule decoding failed", jsonBody(request), bindingRuleBody);
+	const { item: id } = request;
+	if ((fields.ID ?? "") !== "" && fields.ID !== id) throw badRequest("BindingRule ID in URL and payload do not match");
+	return json(bindingRuleJson(await acl.setBindingRule(bindingRuleOf(fields, id), writeOptions(request))));
+}
+
+async function remove(request: ApiRequest, _: Context, acl: AclEndpoints): Promise<Reply> {
+	await acl.deleteBindingRule(requiredItem(request, missing), writeOptions(request));
+	return json(true);
+}

@@ -1,0 +1,177 @@
+import { assert, DiscoError, errorCode } from "../../../../lib/errors.ts";
+import type { Need, TokenRights } from "../../../acl/index.ts";
+import type { LocalAgent } from "../../../local/index.ts";
+import { dryRun, openToAll } from "../../../rpc/guard/index.ts";
+import { authorize } from "../../handler/authorize.ts";
+import { badRequest, failureReply } from "../../handler/failures.ts";
+import { decodePercent, parseQueryString } from "../../handler/query-string.ts";
+import type { ApiRequest, Context, Method, Operation, Route } from "../../handler/route.ts";
+import { type Asked, PermissionRecorder } from "./recorder.ts";
+
+/** Limits how often a request is repeated to find all permissions that it lacks. */
+const refusalsMax = 20;
+
+export interface ExplainedRequest {
+	readonly method: string;
+	/** Path and query. */
+	readonly url: string;
+	readonly body: string;
+}
+
+export interface DryRunResult {
+	/** The permissions without which the request fails. */
+	readonly refused: readonly Need[];
+	/** All other questions. What was denied among them is only left out of the answer. */
+	readonly asked: readonly Asked[];
+	/** The error that the request ends with for another reason; undefined if it succeeds. */
+	readonly otherError: string | undefined;
+}
+
+/**
+ * Runs a request with the given rights to see which permissions it needs. The route's own handler runs, so that the result cannot differ from
+ * a real request, but nothing is written.
+ */
+export async function runDry(
+	given: ExplainedRequest,
+	routes: readonly Route[],
+	{
+		request,
+		context,
+		caller,
+	}: { readonly request: ApiRequest; readonly context: Context; readonly caller: TokenRights },
+): Promise<DryRunResult> {
+	const recorder = new PermissionRecorder(caller.rights);
+	const endpoints = dryRun(context.endpoints, recorder);
+	const { operation, path, item, search } = operationOf(given, routes);
+	// A client agent has no endpoints that only read. It explains requests that use none.
+	assert(endpoints !== undefined || !usesEndpoints(operation), "requests that use endpoints are explained by a server");
+	const query = parseQueryString(search);
+	if (query === undefined) throw badRequest(`the query of ${given.url} is invalid`);
+	const asked: ApiRequest = {
+		item,
+		query,
+		url: given.url,
+		headers: {},
+		body: new TextEncoder().encode(given.body),
+		bodyStream: nothing(),
+		clientAddress: () => request.clientAddress(),
+		connectionAddress: () => request.connectionAddress(),
+		token: request.token,
+		ownToken: request.ownToken,
+		checkAgain: async () => undefined,
+		caller: { accessorId: caller.accessorId, rights: recorder },
+		authorizer: recorder,
+		readLimits: request.readLimits,
+		signal: () => request.signal(),
+	};
+	const quiet: Context = {
+		...context,
+		endpoints: endpoints === undefined ? context.endpoints : openToAll(endpoints),
+		local: readingOnly(context.local),
+		pool: undefined,
+		reload: refuse,
+	};
+	return repeat(recorder, () => run(operation, asked, quiet), path === "/v1/txn");
+}
+
+/**
+ * Runs the request until it is no longer refused. `answersDenials` is set for transactions, which do not fail with an error, but answer what they
+ * may not do.
+ */
+async function repeat(
+	recorder: PermissionRecorder,
+	attempt: () => Promise<void>,
+	answersDenials: boolean,
+): Promise<DryRunResult> {
+	const refused: Need[] = [];
+	for (;;) {
+		recorder.restart();
+		const error = await attempt().then(
+			() => undefined,
+			(thrown: unknown) => thrown,
+		);
+		const need =
+			errorCode(error) === "PERMISSION_DENIED" && refused.length < refusalsMax ? recorder.grantLast() : undefined;
+		if (need === undefined) {
+			const asked = recorder.asked();
+			const denied = answersDenials
+				? asked.flatMap(({ permission, hidden }) => [...hidden].map((name) => ({ permission, name })))
+				: [];
+			const others = denied.length === 0 ? asked : asked.map((each) => ({ ...each, hidden: new Set<string>() }));
+			return { refused: [...refused, ...denied], asked: others, otherError: otherError(error) };
+		}
+		refused.push(need);
+	}
+}
+
+async function run(operation: Operation, request: ApiRequest, context: Context): Promise<void> {
+	const { permission } = operation;
+	if (typeof permission !== "string") {
+		const name = permission.of(request, context);
+		if (name !== undefined) authorize(request, permission, name);
+	}
+	// The other operations need nothing else, and some of them would change this agent.
+	if (permission === "guarded" || permission === "filtered") {
+		const { body } = await operation.handle(request, context);
+		if (body.kind === "stream") await body.pieces[Symbol.asyncIterator]().return?.();
+	}
+}
+
+function otherError(error: unknown): string | undefined {
+	if (error === undefined || errorCode(error) === "DRY_RUN") return undefined;
+	if (errorCode(error) === "ACL_EXPLAIN_TOO_LARGE") throw error;
+	const { reply } = failureReply(error);
+	return `${reply.status} ${reply.body.kind === "text" ? reply.body.text : ""}`.trimEnd();
+}
+
+/** Returns whether an agent needs the datacenter's state for a request. Fails with 400 for an unknown request. */
+export function needsServer(given: ExplainedRequest, routes: readonly Route[]): boolean {
+	return usesEndpoints(operationOf(given, routes).operation);
+}
+
+function usesEndpoints({ asks = [] }: Operation): boolean {
+	return asks.length > 0;
+}
+
+/** Finds the route of a request. Fails with 400 for an unknown one. */
+function operationOf(
+	{ method, url }: ExplainedRequest,
+	routes: readonly Route[],
+): { readonly operation: Operation; readonly path: string; readonly item: string; readonly search: string } {
+	const [rawPath = "", ...rest] = url.split("?");
+	const path = decodePercent(rawPath) ?? "";
+	const fits = (route: Route) => route.path === path || (route.path.endsWith("/") && path.startsWith(route.path));
+	const [route] = routes.filter(fits).sort((a, b) => b.path.length - a.path.length);
+	if (route === undefined) throw badRequest(`no endpoint has the path ${JSON.stringify(rawPath)}`);
+	const operation = Object.hasOwn(route.methods, method) ? route.methods[method as Method] : undefined;
+	if (operation === undefined) {
+		throw badRequest(
+			`${route.path} has no method ${JSON.stringify(method)}; use ${Object.keys(route.methods).join(" or ")}`,
+		);
+	}
+	return { operation, path, item: path.slice(route.path.length), search: rest.join("?") };
+}
+
+async function refuse(): Promise<never> {
+	throw new DiscoError("DRY_RUN", "this is a dry run: nothing was changed");
+}
+
+/** Returns a view of the agent's services and checks whose methods change nothing. */
+function readingOnly(local: LocalAgent): LocalAgent {
+	return {
+		nodeName: local.nodeName,
+		services: () => local.services(),
+		checks: () => local.checks(),
+		members: () => local.members(),
+		onChange: (listener) => local.onChange(listener),
+		registerService: refuse,
+		deregisterService: refuse,
+		registerCheck: refuse,
+		deregisterCheck: refuse,
+		updateTtlCheck: refuse,
+		serviceMaintenance: refuse,
+		nodeMaintenance: refuse,
+	};
+}
+
+async function* nothing(): AsyncGenerator<Uint8Array> {}

@@ -1,0 +1,96 @@
+import { afterEach, expect, it } from "vitest";
+import { initialManagement, policy, startAclServer, token } from "../../../rpc/acl/testing/acl-server.ts";
+import { createServerRights, guardEndpoints } from "../../../rpc/guard/index.ts";
+import { write } from "../../../rpc/testing/test-server.ts";
+import { answerFilters } from "../../answer-filters.ts";
+import { agent, closeAgents } from "../../testing/test-agent.ts";
+
+afterEach(closeAgents);
+
+const management = { ...write, token: initialManagement };
+
+/** Starts an agent with a token that may read `app/`, and with three keys. Returns a function that explains requests of this token. */
+async function start() {
+	const { endpoints: own, acl, store, clock } = await startAclServer();
+	const rules = 'key_prefix "app/" { policy = "read" }\nkey "app/secret" { policy = "deny" }';
+	await acl.setPolicy(policy("web", { rules }), management);
+	const web = await acl.setToken(token({ policies: [{ name: "web" }] }), true, management);
+	for (const key of ["app/a", "app/b", "app/secret"]) {
+		await own.kv.write({ operation: "set", key, value: new Uint8Array(), flags: 0n }, management);
+	}
+	const parts = { datacenter: "dc1", clock, defaultPolicy: "deny", hash: String } as const;
+	const rights = createServerRights({ ...parts, tables: () => store.acl });
+	const guard = { datacenter: "dc1", rights, state: store, filters: answerFilters, keyListPolicy: false };
+	const { base, server } = await agent({}, { rights, endpoints: guardEndpoints(own, guard) });
+	async function explain(question: object, secret = initialManagement) {
+		const response = await fetch(`${base}/v1/acl/explain`, {
+			method: "POST",
+			headers: { "X-Consul-Token": secret },
+			body: JSON.stringify(question),
+		});
+		const text = await response.text();
+		return response.status === 200 ? JSON.parse(text) : `${response.status} ${text}`;
+	}
+	return { explain, web, store, server };
+}
+
+it("explains what a request lacks, and writes nothing", async () => {
+	const { explain, web, store } = await start();
+	const AccessorID = web.accessorId;
+	expect(await explain({ AccessorID, Method: "PUT", Path: "/v1/kv/app/a?flags=1" })).toMatchObject({
+		Allowed: false,
+		Smallest: 'key "app/a" { policy = "write" }',
+		Needs: [{ Permission: "key:write", Name: "app/a", Allowed: false, Rule: { Policy: "policy web", Line: 1 } }],
+		Token: { AccessorID },
+	});
+	const allowed = await explain({ Method: "DELETE", Path: "/v1/kv/app/?recurse" });
+	expect(allowed).toMatchObject({ Allowed: true, Needs: [{ Permission: "key:write-prefix", Name: "app/" }] });
+	expect(store.kvList("app/").value).toHaveLength(3);
+	const registration = { Node: "n9", Address: "a", Service: { Service: "web" } };
+	const register = { Method: "PUT", Path: "/v1/catalog/register", Body: JSON.stringify(registration) };
+	expect((await explain({ AccessorID, ...register })).Smallest).toBe(
+		'service "web" { policy = "write" }\nnode "n9" { policy = "write" }',
+	);
+	const operations = [{ KV: { Verb: "set", Key: "b" } }, { KV: { Verb: "get", Key: "app/a" } }];
+	const txn = await explain({ AccessorID, Method: "PUT", Path: "/v1/txn", Body: JSON.stringify(operations) });
+	expect(txn).toMatchObject({ Allowed: false, Smallest: 'key "b" { policy = "write" }' });
+	expect(await explain({ AccessorID, Method: "PUT", Path: "/v1/agent/leave" })).toMatchObject({
+		Needs: [{ Permission: "agent:write", Name: "n1", Allowed: false }],
+	});
+});
+
+it("explains requests for a client agent, with its node", async () => {
+	const { web, server } = await start();
+	const { signal } = new AbortController();
+	const explain = (token: string, question: object) =>
+		server.explain({ node: "n7", token, body: JSON.stringify(question) }, signal);
+	const create = { AccessorID: web.accessorId, Method: "PUT", Path: "/v1/session/create" };
+	expect(JSON.parse(await explain(initialManagement, create))).toMatchObject({
+		Needs: [{ Permission: "session:write", Name: "n7", Allowed: false }],
+	});
+	await expect(explain(web.secretId, create)).rejects.toMatchObject({ code: "PERMISSION_DENIED" });
+	const large = { ...create, Body: "a".repeat(4 * 1024 * 1024) };
+	await expect(explain(initialManagement, large)).rejects.toMatchObject({ code: "HTTP_TOO_LARGE" });
+});
+
+it("counts the entries that a list hides, and names them only for callers that may read tokens", async () => {
+	const { explain, web } = await start();
+	const list = { Path: "/v1/kv/app/?recurse" };
+	const found = { Permission: "key:read", Shown: 2, Hidden: 1 };
+	expect(await explain({ AccessorID: web.accessorId, ...list })).toMatchObject({
+		Allowed: true,
+		Lists: [{ ...found, HiddenNames: ["app/secret"] }],
+	});
+	expect((await explain(list, web.secretId)).Lists).toEqual([found]);
+	expect(await explain({ AccessorID: web.accessorId, ...list }, web.secretId)).toContain("403 Permission denied");
+});
+
+it.each([
+	[{}, "400 nothing to explain: give Method and Path, or Permissions"],
+	[{ Permissions: [{ Permission: "zap" }] }, '400 "zap" is not a permission such as key:write'],
+	[{ Path: "/v1/zap" }, '400 no endpoint has the path "/v1/zap"'],
+	[{ Path: "/v1/kv/a", Method: "POST" }, '400 /v1/kv/ has no method "POST"; use GET or PUT or DELETE'],
+])("refuses %j", async (question, expected) => {
+	const { explain } = await start();
+	expect(await explain(question)).toBe(expected);
+});

@@ -1,0 +1,139 @@
+import { listOf, objectOf, text, textOfBody } from "../../../../lib/json/index.ts";
+import { inSlices } from "../../../../lib/node/index.ts";
+import type { Steps } from "../../../../lib/steps.ts";
+import {
+	compileInSteps,
+	type DefaultPolicy,
+	explainedNeeds,
+	hasName,
+	type NamedNeed,
+	type Need,
+	nameOfPermission,
+	type Policy,
+	permissionNames,
+	readPolicy,
+} from "../../../acl/index.ts";
+import { explainAtServer } from "../../../rpc/guard/index.ts";
+import type { AclEndpoints, AclExpandedToken, AclPolicyRecord } from "../../../rpc/index.ts";
+import { decodeBodyOr, jsonBody } from "../../handler/body.ts";
+import { badRequest } from "../../handler/failures.ts";
+import { readOptions } from "../../handler/read-options.ts";
+import { json, type Reply } from "../../handler/reply.ts";
+import type { ApiRequest, Context, Route } from "../../handler/route.ts";
+import { type DryRunResult, needsServer, runDry } from "./dry-run.ts";
+import { aclNotFound, aclOperation } from "./family.ts";
+import type { Asked } from "./recorder.ts";
+
+const explainBody = objectOf({
+	AccessorID: text,
+	Method: text,
+	Path: text,
+	Body: text,
+	Permissions: listOf(objectOf({ Permission: text, Name: text })),
+});
+
+type Question = ReturnType<typeof explainBody>;
+
+/** Limits how many hidden names an answer contains. */
+const hiddenNamesMax = 20;
+
+/** `/v1/acl/explain`, which exists only in disco: says which rules allow or deny a request. `routes` are those that it can explain. */
+export function aclExplainRoutes(routes: readonly Route[]): readonly Route[] {
+	return [
+		{
+			path: "/v1/acl/explain",
+			about: { POST: { summary: "Say which rules allow or deny a request, without carrying it out" } },
+			methods: { POST: aclOperation("expandedToken", (...asked) => explain(routes, ...asked), explainBody) },
+		},
+	];
+}
+
+async function explain(
+	routes: readonly Route[],
+	request: ApiRequest,
+	context: Context,
+	acl: AclEndpoints,
+): Promise<Reply> {
+	const datacenter = request.query.first("dc") ?? "";
+	if (datacenter !== "" && datacenter !== context.config.datacenter) {
+		throw badRequest(`this agent explains only requests to its own datacenter; ask one in ${datacenter}`);
+	}
+	const question = decodeBodyOr("Failed to decode request body", jsonBody(request), explainBody);
+	const isRequest = (question.Path ?? "") !== "";
+	const askServer = isRequest ? explainAtServer(context.endpoints) : undefined;
+	if (askServer !== undefined && needsServer(requestOf(question), routes)) {
+		const asked = { node: context.config.nodeName, token: request.token, body: textOfBody(jsonBody(request)) };
+		return json(JSON.parse(await askServer(asked, request.signal())));
+	}
+	const accessorId = question.AccessorID || undefined;
+	const { value: expanded } = await acl.expandedToken(accessorId, readOptions(request));
+	if (expanded === undefined) throw aclNotFound();
+	const policies = await inSlices(policiesOf(expanded, context.config.datacenter));
+	// A client agent decides about requests to itself with its own default policy.
+	const given = askServer === undefined ? expanded.defaultPolicy : context.config.defaultAclPolicy;
+	const defaultPolicy: DefaultPolicy = given === "allow" ? "allow" : "deny";
+	const rights = await inSlices(compileInSteps(policies, defaultPolicy));
+	const caller = { accessorId: expanded.token.accessorId, rights };
+	const result = isRequest
+		? await runDry(requestOf(question), routes, { request, context, caller })
+		: { refused: needsOf(question), asked: [], otherError: undefined };
+	// Callers that may read tokens can see everything that a token cannot.
+	const showsNames = accessorId !== undefined || rights.allows({ resource: "acl", access: "read" }, "");
+	return json({
+		...explainedNeeds(policies, defaultPolicy, [...result.refused, ...decidingNeeds(result)].map(withName)),
+		...(isRequest ? { Lists: result.asked.filter(isList).map((each) => listJson(each, showsNames)) } : {}),
+		...(result.otherError === undefined ? {} : { OtherError: result.otherError }),
+		Token: { AccessorID: expanded.token.accessorId, Description: expanded.token.description },
+	});
+}
+
+function requestOf({ Method: method = "GET", Path: url = "", Body: body = "" }: Question) {
+	return { method: method.toUpperCase(), url: url.replace(/^https?:\/\/[^/]*/i, ""), body };
+}
+
+function needsOf({ Permissions: given = [] }: Question): readonly Need[] {
+	if (given.length === 0) throw badRequest("nothing to explain: give Method and Path, or Permissions");
+	return given.map(({ Permission: word = "", Name: name = "" }) => {
+		const permission = permissionNames.get(word);
+		if (permission === undefined) throw badRequest(`${JSON.stringify(word)} is not a permission such as key:write`);
+		return { permission, name: hasName(permission) ? name : "" };
+	});
+}
+
+/** Returns the policies that are valid in this datacenter, with names that a person recognises. */
+function* policiesOf({ policies }: AclExpandedToken, datacenter: string): Steps<readonly Policy[]> {
+	const valid = policies.filter(({ datacenters }) => datacenters.length === 0 || datacenters.includes(datacenter));
+	const parsed: Policy[] = [];
+	for (const policy of valid) parsed.push(yield* readPolicy(policy.rules, shownName(policy)));
+	return parsed;
+}
+
+function shownName({ name, description }: AclPolicyRecord): string {
+	return name.startsWith("synthetic-policy-")
+		? description.replace(/^synthetic policy for /, "").replaceAll('"', "")
+		: `policy ${name}`;
+}
+
+/** Returns the permissions that the request had and that concern one name. Those for several names belong to a list. */
+function decidingNeeds({ asked }: DryRunResult): readonly Need[] {
+	return asked
+		.filter((each) => !isList(each))
+		.flatMap(({ permission, shown }) => [...shown].map((name) => ({ permission, name })));
+}
+
+function isList({ shown, hidden }: Asked): boolean {
+	return hidden.size > 0 || shown.size > 1;
+}
+
+function listJson({ permission, shown, hidden }: Asked, showsNames: boolean) {
+	return {
+		Permission: nameOfPermission(permission),
+		Shown: shown.size,
+		Hidden: hidden.size,
+		...(showsNames ? { HiddenNames: [...hidden].filter((name) => name !== "").slice(0, hiddenNamesMax) } : {}),
+	};
+}
+
+function withName(need: Need): NamedNeed {
+	return { ...need, permissionName: nameOfPermission(need.permission) };
+}

@@ -1,0 +1,71 @@
+import { DiscoError } from "../../../../lib/errors.ts";
+import { mapOf, objectOf, text } from "../../../../lib/json/index.ts";
+import type { AclEndpoints } from "../../../rpc/index.ts";
+import { decodeBodyOr, isBlank, jsonBody } from "../../handler/body.ts";
+import { readOptions, writeOptions } from "../../handler/read-options.ts";
+import { json, type Reply } from "../../handler/reply.ts";
+import type { ApiRequest, Context, Route } from "../../handler/route.ts";
+import { aclOperation } from "./family.ts";
+import { replicationJson, tokenJson } from "./json.ts";
+
+const bootstrapBody = objectOf({ BootstrapSecret: text });
+const loginBody = objectOf({ AuthMethod: text, BearerToken: text, Meta: mapOf(text) });
+
+/** The endpoints for which callers need no permission: the first token, logins, and the state of replication. */
+export const aclLoginRoutes: readonly Route[] = [
+	{
+		path: "/v1/acl/bootstrap",
+		about: { PUT: { summary: "Create the first token, which may do everything; works once" } },
+		methods: { PUT: aclOperation("bootstrap", bootstrap, bootstrapBody) },
+	},
+	{
+		path: "/v1/acl/login",
+		about: { POST: { summary: "Exchange a credential of another system for a token", query: ["dc"] } },
+		methods: { POST: aclOperation("login", login, loginBody) },
+	},
+	{
+		path: "/v1/acl/logout",
+		about: { POST: { summary: "Delete the caller's token, which a login must have created", query: ["dc"] } },
+		methods: { POST: aclOperation("logout", logout) },
+	},
+	{
+		path: "/v1/acl/replication",
+		about: { GET: { summary: "Read the state of replication from the primary datacenter", query: ["dc"] } },
+		methods: { GET: aclOperation("replication", replication) },
+	},
+];
+
+/** Creates the first token. `ID` has its secret under the name that it had before Consul 1.4. */
+async function bootstrap(request: ApiRequest, _: Context, acl: AclEndpoints): Promise<Reply> {
+	const body = jsonBody(request);
+	const fields = isBlank(body) ? {} : decodeBodyOr("Request decode failed", body, bootstrapBody);
+	const token = await acl.bootstrap(fields.BootstrapSecret ?? "", writeOptions(request));
+	return json({ ID: token.secretId, ...tokenJson(token) });
+}
+
+/** Logins of a client within a second. Each one writes to all servers, and wrong ones cost as much time to verify. */
+const loginsPerSecondMax = 10;
+
+async function login(request: ApiRequest, { logins }: Context, acl: AclEndpoints): Promise<Reply> {
+	const address = request.connectionAddress();
+	if (!logins.allows(address, loginsPerSecondMax)) {
+		const text = `${address} has logged in more than ${loginsPerSecondMax} times within a second; try again later`;
+		throw new DiscoError("LOGINS_TOO_MANY", text, { retryable: true });
+	}
+	const fields = decodeBodyOr("Failed to decode request body", jsonBody(request), loginBody);
+	const credential = {
+		authMethod: fields.AuthMethod ?? "",
+		bearerToken: fields.BearerToken ?? "",
+		meta: fields.Meta ?? {},
+	};
+	return json(tokenJson(await acl.login(credential, writeOptions(request))));
+}
+
+async function logout(request: ApiRequest, _: Context, acl: AclEndpoints): Promise<Reply> {
+	await acl.logout(writeOptions(request));
+	return json(true);
+}
+
+async function replication(request: ApiRequest, _: Context, acl: AclEndpoints): Promise<Reply> {
+	return json(replicationJson(await acl.replication(readOptions(request))));
+}

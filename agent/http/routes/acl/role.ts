@@ -1,0 +1,71 @@
+import type { AclEndpoints, AclReference } from "../../../rpc/index.ts";
+import { indexHeaders } from "../../handler/answer-headers.ts";
+import { decodeBodyOr, jsonBody } from "../../handler/body.ts";
+import { badRequest } from "../../handler/failures.ts";
+import { readOptions, writeOptions } from "../../handler/read-options.ts";
+import { empty, json, jsonList, type Reply } from "../../handler/reply.ts";
+import type { ApiRequest, Context, Route } from "../../handler/route.ts";
+import { elementOf } from "../../handler/shapes.ts";
+import { roleBody, roleOf } from "./bodies.ts";
+import { aclOperation, requiredItem } from "./family.ts";
+import { roleJson } from "./json.ts";
+
+/** `/v1/acl/roles` and `/v1/acl/role/...` */
+export const aclRoleRoutes: readonly Route[] = [
+	{
+		path: "/v1/acl/roles",
+		about: { GET: { summary: "List roles", query: ["blocking", "policy"] } },
+		methods: { GET: aclOperation("roles", list) },
+	},
+	{
+		path: "/v1/acl/role",
+		about: { PUT: { summary: "Create a role", query: ["dc"] } },
+		methods: { PUT: aclOperation("setRole", set, roleBody) },
+	},
+	{
+		path: "/v1/acl/role/",
+		about: {
+			GET: { summary: "Read a role", item: "role_id", query: ["blocking"] },
+			PUT: { summary: "Replace a role", item: "role_id", query: ["dc"] },
+			DELETE: { summary: "Delete a role", item: "role_id", query: ["dc"] },
+		},
+		methods: {
+			GET: aclOperation("role", (request, _, acl) => read(request, acl, { id: requiredItem(request, "role ID") })),
+			PUT: aclOperation("setRole", set, roleBody),
+			DELETE: aclOperation("deleteRole", remove),
+		},
+	},
+	{
+		path: "/v1/acl/role/name/",
+		about: { GET: { summary: "Read a role by its name", item: "role", query: ["blocking"] } },
+		methods: {
+			GET: aclOperation("role", (request, _, acl) => read(request, acl, { name: requiredItem(request, "role Name") })),
+		},
+	},
+];
+
+const encodeRole = elementOf(roleJson);
+
+async function list(request: ApiRequest, _: Context, acl: AclEndpoints): Promise<Reply> {
+	const policy = request.query.first("policy") ?? "";
+	const answer = await acl.roles(policy === "" ? {} : { policy }, readOptions(request));
+	return jsonList(answer.value, encodeRole, { headers: indexHeaders(answer) });
+}
+
+async function read(request: ApiRequest, acl: AclEndpoints, reference: AclReference): Promise<Reply> {
+	const answer = await acl.role(reference, readOptions(request));
+	// Consul sends no index with this 404.
+	return answer.value === undefined ? empty(404) : json(roleJson(answer.value), indexHeaders(answer));
+}
+
+async function set(request: ApiRequest, _: Context, acl: AclEndpoints): Promise<Reply> {
+	const fields = decodeBodyOr("Role decoding failed", jsonBody(request), roleBody);
+	const { item: id } = request;
+	if ((fields.ID ?? "") !== "" && fields.ID !== id) throw badRequest("Role ID in URL and payload do not match");
+	return json(roleJson(await acl.setRole(roleOf(fields, id), writeOptions(request))));
+}
+
+async function remove(request: ApiRequest, _: Context, acl: AclEndpoints): Promise<Reply> {
+	await acl.deleteRole(requiredItem(request, "role ID"), writeOptions(request));
+	return json(true);
+}

@@ -1,0 +1,121 @@
+import { type AclEndpoints, type AclTokenFilter, hashingPolicies } from "../../../rpc/index.ts";
+import { indexHeaders } from "../../handler/answer-headers.ts";
+import { decodeBodyOr, jsonBody } from "../../handler/body.ts";
+import { badRequest } from "../../handler/failures.ts";
+import type { Query } from "../../handler/query-string.ts";
+import { readOptions, writeOptions } from "../../handler/read-options.ts";
+import { json, jsonList, type Reply } from "../../handler/reply.ts";
+import type { ApiRequest, Context, Route } from "../../handler/route.ts";
+import { elementOf } from "../../handler/shapes.ts";
+import { tokenBody, tokenOf } from "./bodies.ts";
+import { aclNotFound, aclOperation, requiredItem } from "./family.ts";
+import { expandedTokenJson, tokenJson } from "./json.ts";
+
+const cloneEnd = "/clone";
+
+/** `/v1/acl/tokens` and `/v1/acl/token/...` */
+export const aclTokenRoutes: readonly Route[] = [
+	{
+		path: "/v1/acl/tokens",
+		about: {
+			GET: {
+				summary: "List tokens; their secrets are hidden without acl:write",
+				query: ["blocking", "policy", "role", "authmethod", "servicename"],
+			},
+		},
+		methods: { GET: aclOperation("tokens", list) },
+	},
+	{
+		path: "/v1/acl/token",
+		about: { PUT: { summary: "Create a token", query: ["dc"] } },
+		methods: { PUT: aclOperation("setToken", set, tokenBody) },
+	},
+	{
+		path: "/v1/acl/token/",
+		about: {
+			GET: { summary: "Read a token", item: "accessor_id", query: ["blocking", "expanded"] },
+			PUT: {
+				summary: "Replace a token; /clone creates another one with the same rights",
+				item: "accessor_id",
+				query: ["dc"],
+			},
+			DELETE: { summary: "Delete a token", item: "accessor_id", query: ["dc"] },
+		},
+		methods: {
+			GET: aclOperation(["token", "expandedToken"], read),
+			PUT: aclOperation(
+				["setToken", "cloneToken"],
+				(...asked) => (asked[0].item.endsWith(cloneEnd) ? clone(...asked) : set(...asked)),
+				tokenBody,
+			),
+			DELETE: aclOperation("deleteToken", remove),
+		},
+	},
+	{
+		path: "/v1/acl/token/self",
+		about: { GET: { summary: "Read the caller's own token", query: ["blocking"] } },
+		methods: { GET: aclOperation("ownToken", readOwn) },
+	},
+];
+
+const encodeToken = elementOf(tokenJson);
+
+async function list(request: ApiRequest, _: Context, acl: AclEndpoints): Promise<Reply> {
+	const answer = await acl.tokens(filterOf(request.query), readOptions(request));
+	return jsonList(answer.value, encodeToken, { headers: indexHeaders(answer) });
+}
+
+function filterOf(query: Query): AclTokenFilter {
+	const given = (name: string) => query.first(name) || undefined;
+	const policy = given("policy");
+	const role = given("role");
+	const authMethod = given("authmethod");
+	const serviceName = given("servicename");
+	return {
+		...(policy === undefined ? {} : { policy }),
+		...(role === undefined ? {} : { role }),
+		...(authMethod === undefined ? {} : { authMethod }),
+		...(serviceName === undefined ? {} : { serviceName }),
+	};
+}
+
+async function read(request: ApiRequest, { config }: Context, acl: AclEndpoints): Promise<Reply> {
+	const id = requiredItem(request, "token ID");
+	if (request.query.has("expanded")) {
+		const answer = await hashingPolicies(acl).expandedToken(id, readOptions(request));
+		if (answer.value === undefined) throw aclNotFound();
+		return json(expandedTokenJson(answer.value, config.nodeName), indexHeaders(answer));
+	}
+	const answer = await acl.token(id, readOptions(request));
+	if (answer.value === undefined) throw aclNotFound();
+	return json(tokenJson(answer.value), indexHeaders(answer));
+}
+
+/** Returns the caller's own token. Consul ignores `?expanded` here. */
+async function readOwn(request: ApiRequest, _: Context, acl: AclEndpoints): Promise<Reply> {
+	const answer = await acl.ownToken(readOptions(request));
+	if (answer.value === undefined) throw aclNotFound();
+	return json(tokenJson(answer.value), indexHeaders(answer));
+}
+
+async function set(request: ApiRequest, _: Context, acl: AclEndpoints): Promise<Reply> {
+	const fields = decodeBodyOr("Token decoding failed", jsonBody(request), tokenBody);
+	const { item: id } = request;
+	const accessorId = fields.AccessorID ?? "";
+	if (id !== "" && accessorId !== "" && accessorId !== id) {
+		throw badRequest("Token Accessor ID in URL and payload do not match");
+	}
+	const isNew = id === "";
+	return json(tokenJson(await acl.setToken(tokenOf(fields, isNew ? accessorId : id), isNew, writeOptions(request))));
+}
+
+async function clone(request: ApiRequest, _: Context, acl: AclEndpoints): Promise<Reply> {
+	const fields = decodeBodyOr("Token decoding failed", jsonBody(request), tokenBody);
+	const id = request.item.slice(0, -cloneEnd.length);
+	return json(tokenJson(await acl.cloneToken(id, fields.Description ?? "", writeOptions(request))));
+}
+
+async function remove(request: ApiRequest, _: Context, acl: AclEndpoints): Promise<Reply> {
+	await acl.deleteToken(requiredItem(request, "token ID"), writeOptions(request));
+	return json(true);
+}

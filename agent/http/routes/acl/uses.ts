@@ -1,0 +1,32 @@
+import type { AclEndpoints } from "../../../rpc/index.ts";
+import { readOptions } from "../../handler/read-options.ts";
+import { json, type Reply } from "../../handler/reply.ts";
+import type { ApiRequest, Context, Route } from "../../handler/route.ts";
+import { aclOperation } from "./family.ts";
+
+/** `/v1/acl/uses`, which exists only in disco: what tokens do although no rule allows it, while the default policy is `allow`. */
+export const aclUsesRoutes: readonly Route[] = [
+	{
+		path: "/v1/acl/uses",
+		about: {
+			GET: {
+				summary: "List what tokens do although no rule allows it, while the default policy is allow",
+				query: ["modes"],
+			},
+		},
+		methods: { GET: aclOperation("uses", list) },
+	},
+];
+
+async function list(request: ApiRequest, _: Context, acl: AclEndpoints): Promise<Reply> {
+	const { value } = await acl.uses(readOptions(request));
+	return json(
+		value.map(({ accessorId, address, uses }) => ({
+			AccessorID: accessorId,
+			...(address === "" ? {} : { Address: address }),
+			Uses: uses.map(({ permission, names, hasMore, ages }) => ({
+				...{ Permission: permission, Names: names, HasMore: hasMore, SecondsAgo: ages },
+			})),
+		})),
+	);
+}

@@ -1,0 +1,187 @@
+import { DiscoError } from "../../../../lib/errors.ts";
+import type { Encodable } from "../../../../lib/json/index.ts";
+import { compareUtf8, encodeJson } from "../../../../lib/json/index.ts";
+import { apiVersion, version as programVersion } from "../../../../lib/version.ts";
+import type { AgentMemberRecord, LocalAgent, LocalCheck, LocalService } from "../../../local/index.ts";
+import { agentServiceJson, checkJson, mapJson, newRecord } from "../../../structs/index.ts";
+import { authorize } from "../../handler/authorize.ts";
+import { badRequest } from "../../handler/failures.ts";
+import { applyFilter, filterOf, lazyFilterOf } from "../../handler/filtering.ts";
+import type { HttpServerOptions } from "../../handler/options.ts";
+import { enableOf } from "../../handler/parameters.ts";
+import { empty, json, jsonMembers, type Reply } from "../../handler/reply.ts";
+import type { ApiRequest, Context, Route } from "../../handler/route.ts";
+import { readableBy } from "./readable-entries.ts";
+
+const ownNode = (_request: ApiRequest, { config }: Context) => config.nodeName;
+
+/** The endpoints `/v1/agent/...` about the agent itself. They are never forwarded, and their answers have no index. */
+export const agentRoutes: readonly Route[] = [
+	{
+		path: "/v1/agent/self",
+		about: { GET: { summary: "Read the agent's configuration, statistics and member entry" } },
+		methods: {
+			GET: {
+				permission: { resource: "agent", access: "read", of: ownNode },
+				handle: (_request, context) => json(context.self() as Encodable),
+			},
+		},
+	},
+	{
+		path: "/v1/agent/members",
+		about: { GET: { summary: "List the members of the agent's pool", query: ["wan", "segment", "filter"] } },
+		methods: { GET: { permission: "filtered", handle: members } },
+	},
+	{
+		path: "/v1/agent/services",
+		about: { GET: { summary: "List the services of the agent by ID", query: ["filter"] } },
+		methods: { GET: { permission: "filtered", handle: services } },
+	},
+	{
+		path: "/v1/agent/checks",
+		about: { GET: { summary: "List the checks of the agent by ID", query: ["filter"] } },
+		methods: { GET: { permission: "filtered", handle: checks } },
+	},
+	{
+		path: "/v1/agent/maintenance",
+		about: { PUT: { summary: "Switch maintenance of the node on or off", query: ["enable", "reason"] } },
+		methods: { PUT: { permission: "filtered", handle: maintenance } },
+	},
+	{
+		path: "/v1/agent/reload",
+		about: { PUT: { summary: "Read the configuration again" } },
+		methods: {
+			PUT: {
+				permission: { resource: "agent", access: "write", of: ownNode },
+				handle: async (_request, context) => {
+					await context.reload();
+					return empty();
+				},
+			},
+		},
+	},
+];
+
+/** `/v1/agent/version` of newer Consul versions. It shows the same version as `/v1/agent/self`. */
+export const agentVersionRoute: Route = {
+	path: "/v1/agent/version",
+	about: { GET: { summary: "Read the agent's version" } },
+	methods: { GET: { permission: "open", handle: version } },
+};
+
+function version(): Reply {
+	return json({
+		SHA: `disco-${programVersion}`,
+		BuildDate: "1970-01-01T00:00:01Z",
+		HumanVersion: apiVersion,
+		FIPS: "",
+	});
+}
+
+/** `/v1/agent/leave`: answers when the other members know that this agent has left. The agent stops by itself soon after. */
+export function agentLeaveRoute(leave: HttpServerOptions["leave"]): Route {
+	return {
+		path: "/v1/agent/leave",
+		about: { PUT: { summary: "Leave the cluster and stop the agent" } },
+		methods: {
+			PUT: {
+				permission: { resource: "agent", access: "write", of: ownNode },
+				handle: async () => {
+					await leave();
+					return empty();
+				},
+			},
+		},
+	};
+}
+
+async function members(request: ApiRequest, { local, config, pool: gossip }: Context): Promise<Reply> {
+	const wan = request.query.has("wan") && request.query.first("wan") !== "";
+	const segment = request.query.first("segment") ?? "";
+	if (wan && segment !== "") throw badRequest("Cannot provide a segment with wan=true");
+	if (segment !== "" && segment !== "_all") {
+		throw new DiscoError("SEGMENTS_UNSUPPORTED", "Network segments are not supported");
+	}
+	// Only servers are in the WAN pool.
+	if (wan && local.members()[0]?.tags["role"] !== "consul") return json(null);
+	const pool = wan ? (gossip?.wan?.members() ?? loneWanMembers(local, config.datacenter)) : local.members();
+	const matching = await applyFilter(filterOf(request, "member"), pool, memberJson);
+	const { entries, headers } = readableBy(request, matching, ({ name }) => ({ resource: "node", name }));
+	return json(entries.map(memberJson), headers);
+}
+
+/** Returns the servers as the WAN pool would show them, for an agent that is not in it. Their port is different there. */
+function loneWanMembers(local: LocalAgent, datacenter: string): AgentMemberRecord[] {
+	return local.members().flatMap((member) => {
+		const port = member.tags["wan_join_port"];
+		return port === undefined ? [] : [{ ...member, name: `${member.name}.${datacenter}`, port: Number(port) }];
+	});
+}
+
+/** The numbers that the API uses for the status of a member. */
+export const memberStatusNumbers: Readonly<Record<AgentMemberRecord["status"], number>> = {
+	alive: 1,
+	leaving: 2,
+	left: 3,
+	failed: 4,
+};
+
+function memberJson(member: AgentMemberRecord): Encodable {
+	const [ProtocolMin = 1, ProtocolMax = 5, ProtocolCur = 2, DelegateMin = 2, DelegateMax = 5, DelegateCur = 4] =
+		member.versions ?? [];
+	return {
+		Name: member.name,
+		Addr: member.address,
+		Port: member.port,
+		Tags: mapJson(member.tags),
+		Status: memberStatusNumbers[member.status],
+		ProtocolMin,
+		ProtocolMax,
+		ProtocolCur,
+		DelegateMin,
+		DelegateMax,
+		DelegateCur,
+	};
+}
+
+async function services(request: ApiRequest, { local, config }: Context): Promise<Reply> {
+	const filter = filterOf(request, "agent-service");
+	const all = [...local.services()].sort(([a], [b]) => compareUtf8(a, b));
+	const shape = ([, service]: readonly [string, LocalService]) =>
+		agentServiceJson.shape({ content: service.content, datacenter: config.datacenter });
+	const { entries, headers } = readableBy(request, await applyFilter(filter, all, shape), ([, { content }]) => ({
+		resource: "service",
+		name: content.service,
+	}));
+	return memberReply(entries, shape, headers);
+}
+
+async function checks(request: ApiRequest, { local, config }: Context): Promise<Reply> {
+	const filter = lazyFilterOf(request, "check");
+	const all = [...local.checks()].sort(([a], [b]) => compareUtf8(a, b));
+	const shape = ([, { current }]: readonly [string, LocalCheck]) =>
+		checkJson.shape(newRecord({ ...current, node: config.nodeName }));
+	const { entries, headers } = readableBy(request, await applyFilter(filter, all, shape), ([, { current }]) =>
+		current.serviceName === ""
+			? { resource: "node", name: config.nodeName }
+			: { resource: "service", name: current.serviceName },
+	);
+	return memberReply(entries, shape, headers);
+}
+
+function memberReply<Value>(
+	entries: readonly (readonly [string, Value])[],
+	shape: (entry: readonly [string, Value]) => Encodable,
+	headers: Readonly<Record<string, string>>,
+): Reply {
+	const encode = (entry: readonly [string, Value], pretty: boolean) =>
+		`${encodeJson(entry[0])}${pretty ? ": " : ":"}${encodeJson(shape(entry), pretty, 1)}`;
+	return jsonMembers(entries, encode, { headers });
+}
+
+async function maintenance(request: ApiRequest, { local }: Context): Promise<Reply> {
+	const enable = enableOf(request);
+	authorize(request, { resource: "node", access: "write" }, local.nodeName);
+	await local.nodeMaintenance(enable, request.query.first("reason") ?? "", request.ownToken);
+	return empty();
+}

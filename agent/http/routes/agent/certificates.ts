@@ -1,0 +1,76 @@
+import { X509Certificate } from "node:crypto";
+import { json, type Reply } from "../../handler/reply.ts";
+import type { ApiRequest, Context, Route } from "../../handler/route.ts";
+
+const criticalDaysDefault = 7;
+const warningDaysDefault = 30;
+
+/** `/v1/agent/metrics/certificates` of newer Consul versions: shows how long the agent's certificates are still valid. */
+export const agentCertificatesRoutes: readonly Route[] = [
+	{
+		path: "/v1/agent/metrics/certificates",
+		about: { GET: { summary: "Read how long the agent's certificates are valid" } },
+		methods: {
+			GET: {
+				permission: { resource: "agent", access: "read", of: (_request, { config }) => config.nodeName },
+				handle: certificates,
+			},
+		},
+	},
+];
+
+function certificates(_request: ApiRequest, { config, clock, ownCertificates }: Context): Reply {
+	const { criticalDays = criticalDaysDefault, warningDays = warningDaysDefault } = config.certificateDays ?? {};
+	const { rpc, https } = ownCertificates();
+	// Both interfaces usually have the same certificate, which then has the name that Consul uses.
+	const named = [
+		{ id: "agent-tls", name: "Agent TLS Certificate", type: "agent", subtype: "server", pem: rpc ?? https },
+		{ id: "agent-https", name: "HTTPS Certificate", type: "agent", subtype: "https", pem: rpc && https },
+	];
+	const distinct = rpc === https ? named.slice(0, 1) : named;
+	const shown = distinct.flatMap(({ pem, ...names }) => {
+		if (pem === undefined) return [];
+		const { subject, issuer, validTo } = new X509Certificate(pem);
+		const seconds = Math.trunc((Date.parse(validTo) - clock.nowMs()) / 1000);
+		const days = Math.trunc(seconds / 86_400);
+		const severity = days < criticalDays ? critical : days < warningDays ? warning : info;
+		return [
+			{
+				...names,
+				subject: oneLine(subject),
+				issuer: oneLine(issuer),
+				not_after: new Date(validTo).toISOString(),
+				days_remaining: days,
+				seconds_remaining: seconds,
+				...severity,
+			},
+		];
+	});
+	return json({
+		certificates: shown,
+		summary: {
+			total: shown.length,
+			by_severity: Object.fromEntries(
+				[critical, warning, info].map(({ severity }) => [
+					severity.toLowerCase(),
+					shown.filter((each) => each.severity === severity).length,
+				]),
+			),
+			by_type: shown.length === 0 ? {} : { agent: shown.length },
+			total_with_failures: 0,
+			expiring_soon_with_failures: 0,
+		},
+		thresholds: { critical_days: criticalDays, warning_days: warningDays },
+		cached: false,
+		cache_expires_at: new Date(clock.nowMs()).toISOString(),
+	});
+}
+
+const critical = { severity: "CRITICAL", severity_score: 90, color: "red" };
+const warning = { severity: "WARNING", severity_score: 50, color: "yellow" };
+const info = { severity: "INFO", severity_score: 10, color: "green" };
+
+/** Joins the parts of a name, which Node separates with line breaks. */
+function oneLine(name: string | undefined): string {
+	return (name ?? "").replaceAll("\n", ",");
+}

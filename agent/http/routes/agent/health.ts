@@ -1,0 +1,129 @@
+import { isMaintenanceCheck } from "../../../../lib/api/index.ts";
+import { DiscoError } from "../../../../lib/errors.ts";
+import type { Encodable } from "../../../../lib/json/index.ts";
+import type { LocalCheck, LocalService } from "../../../local/index.ts";
+import { agentServiceJson, newRecord } from "../../../structs/index.ts";
+import { authorize } from "../../handler/authorize.ts";
+import { json, type Reply } from "../../handler/reply.ts";
+import type { ApiRequest, Context, Route } from "../../handler/route.ts";
+import { bareCheckJson } from "../../handler/shapes.ts";
+
+/** `/v1/agent/health/service/...`: the status code tells load balancers whether a local service is healthy. */
+export const agentHealthRoutes: readonly Route[] = [
+	{
+		path: "/v1/agent/health/service/id/",
+		about: {
+			GET: {
+				summary: "Read the health of an instance: 200 passing, 429 warning, 503 critical, 404 unknown",
+				item: "service_id",
+				query: ["format"],
+			},
+		},
+		methods: { GET: { permission: "filtered", handle: byId } },
+	},
+	{
+		path: "/v1/agent/health/service/name/",
+		about: {
+			GET: {
+				summary: "Read the health of the agent's instances of a service; the status is that of the worst one",
+				item: "service",
+				query: ["format"],
+			},
+		},
+		methods: { GET: { permission: "filtered", handle: byName } },
+	},
+];
+
+type Aggregated = "passing" | "warning" | "critical" | "maintenance";
+
+const statusOf: Readonly<Record<Aggregated, number>> = { passing: 200, warning: 429, critical: 503, maintenance: 503 };
+/** Ordered from best to worst. */
+const severity: readonly Aggregated[] = ["passing", "warning", "critical", "maintenance"];
+
+function byId(request: ApiRequest, context: Context): Reply {
+	if (request.item === "") throw new DiscoError("SERVICE_ID_MISSING", "Missing serviceID");
+	const service = context.local.services().get(request.item);
+	if (service === undefined) {
+		const reason = `ServiceId ${request.item} not found`;
+		return answer(request, 404, reason, reason, { AggregatedStatus: "critical", Service: null, Checks: null });
+	}
+	authorize(request, { resource: "service", access: "read" }, service.content.service);
+	const checks = checksOf(service, context);
+	const aggregated = aggregate(checks);
+	return answer(request, statusOf[aggregated], aggregated, aggregated, entryJson(service, checks, context));
+}
+
+function byName(request: ApiRequest, context: Context): Reply {
+	if (request.item === "") throw new DiscoError("SERVICE_NAME_MISSING", "Missing service Name");
+	authorize(request, { resource: "service", access: "read" }, request.item);
+	const services = [...context.local.services().values()].filter(({ content }) => content.service === request.item);
+	if (services.length === 0) {
+		const reason = `ServiceName ${request.item} Not Found`;
+		return answer(request, 404, reason, reason, []);
+	}
+	const entries = services.map((service) => ({ service, checks: checksOf(service, context) }));
+	const worst = worstOf(entries.map(({ checks }) => aggregate(checks)));
+	const shown = entries.map(({ service, checks }) => entryJson(service, checks, context));
+	return answer(request, statusOf[worst], worst, worst, shown);
+}
+
+/** Returns the checks of a service and those of the node, because a critical node affects all of its services. */
+function checksOf(service: LocalService, { local }: Context): readonly LocalCheck[] {
+	return [...local.checks().values()].filter(
+		({ current }) => current.serviceId === "" || current.serviceId === service.content.id,
+	);
+}
+
+function aggregate(checks: readonly LocalCheck[]): Aggregated {
+	return worstOf(checks.map(({ current }) => (isMaintenanceCheck(current.checkId) ? "maintenance" : current.status)));
+}
+
+function worstOf(all: readonly Aggregated[]): Aggregated {
+	return all.reduce<Aggregated>(
+		(worst, each) => (severity.indexOf(each) > severity.indexOf(worst) ? each : worst),
+		"passing",
+	);
+}
+
+/** Answers with text or JSON, as requested. Both name the reason in a header. */
+function answer(request: ApiRequest, status: number, reason: string, text: string, body: Encodable): Reply {
+	const headers = { "X-Consul-Reason": reason };
+	const asked = request.query.first("format") === "text" || (request.headers.accept ?? "").includes("text/plain");
+	if (!asked) return json(body, headers, status);
+	return { status, headers, body: { kind: "bytes", bytes: new TextEncoder().encode(text), contentType: "text/plain" } };
+}
+
+function entryJson(service: LocalService, checks: readonly LocalCheck[], { config }: Context): Encodable {
+	return {
+		AggregatedStatus: aggregate(checks),
+		Service: agentServiceJson.shape({ content: service.content, datacenter: config.datacenter }),
+		Checks: checks.map((check) => checkJson(check, config.nodeName)),
+	};
+}
+
+/**
+ * Returns a check in a shape that only this endpoint has: without a type, with null for absent tags, and with all fields of the definition
+ * empty.
+ */
+function checkJson({ current }: LocalCheck, node: string): Encodable {
+	const shown = { ...current, node, type: "", exposedPort: 0, definition: emptyDefinition };
+	const { Interval: _interval, Timeout: _timeout, ...fields } = bareCheckJson(newRecord(shown));
+	return fields;
+}
+
+const emptyDefinition = {
+	Interval: "0s",
+	Timeout: "0s",
+	DeregisterCriticalServiceAfter: "0s",
+	HTTP: "",
+	Header: null,
+	Method: "",
+	Body: "",
+	TLSServerName: "",
+	TLSSkipVerify: false,
+	TCP: "",
+	UDP: "",
+	GRPC: "",
+	OSService: "",
+	GRPCUseTLS: false,
+};

@@ -1,0 +1,115 @@
+import type { Encodable } from "../../../../lib/json/index.ts";
+import {
+	type Aggregate,
+	contentTypes,
+	familiesOf,
+	familiesOfReport,
+	type Labels,
+	type MetricsReport,
+	metricsText,
+	processMetrics,
+	processReadings,
+	type TextFormat,
+} from "../../../../lib/metrics/index.ts";
+import type { MetricsOptions } from "../../handler/options.ts";
+import { json, plainText, type Reply } from "../../handler/reply.ts";
+import type { Route } from "../../handler/route.ts";
+
+/** `/v1/agent/metrics`: the metrics of the last ten seconds, or the totals in the format of Prometheus or OpenMetrics. */
+export function agentMetricsRoutes(options: MetricsOptions): readonly Route[] {
+	return [
+		{
+			path: "/v1/agent/metrics",
+			about: {
+				GET: {
+					summary: "Read the metrics of the last ten seconds, or all in the format of Prometheus or OpenMetrics",
+					query: ["format"],
+				},
+			},
+			methods: {
+				GET: {
+					permission: { resource: "agent", access: "read", of: (_request, { config }) => config.nodeName },
+					handle: (request, { config }) => {
+						const format = request.query.first("format");
+						// Consul ignores all other formats.
+						const isText = format === "prometheus" || (format === "openmetrics" && !config.compat);
+						return isText ? asText(options, format) : shown(options);
+					},
+				},
+			},
+		},
+	];
+}
+
+/** Returns the metrics without those that the configuration hides. */
+function reportOf({ metrics, prefix, isShown }: MetricsOptions): MetricsReport {
+	const report = metrics.report();
+	if (isShown === undefined) return report;
+	const shown = <Metric extends { readonly name: string }>(all: readonly Metric[]) =>
+		all.filter(({ name }) => isShown(`${prefix}.${name}`));
+	return {
+		...report,
+		gauges: shown(report.gauges),
+		counters: shown(report.counters),
+		samples: shown(report.samples),
+		totals: { counters: shown(report.totals.counters), samples: shown(report.totals.samples) },
+	};
+}
+
+function asText(options: MetricsOptions, format: TextFormat): Reply {
+	const { prefix, prometheus: isOn } = options;
+	if (!isOn) return plainText(415, "Prometheus is not enabled since its retention time is not positive");
+	const families = [...familiesOfReport(reportOf(options), prefix), ...familiesOf(processMetrics, processReadings())];
+	const text = metricsText(families, format);
+	return {
+		status: 200,
+		headers: {},
+		body: {
+			kind: "bytes",
+			bytes: Buffer.from(text),
+			contentType: contentTypes[format],
+		},
+	};
+}
+
+function shown(options: MetricsOptions): Reply {
+	const { prefix, gaugeHost } = options;
+	const report = reportOf(options);
+	const gaugePrefix = gaugeHost === "" ? prefix : `${prefix}.${gaugeHost}`;
+	return json({
+		Timestamp: timestamp(report.intervalStartMs),
+		Gauges: report.gauges.map(({ name, labels, value }) => ({
+			Name: `${gaugePrefix}.${name}`,
+			Value: value,
+			Labels: labelsJson(labels),
+		})),
+		Points: [],
+		Counters: report.counters.map((each) => aggregateJson(each, prefix, report)),
+		Samples: report.samples.map((each) => aggregateJson(each, prefix, report)),
+	});
+}
+
+/** Formats a time as Go prints it: `2026-11-21 15:52:30 +0000 UTC`. */
+function timestamp(ms: number): string {
+	return `${new Date(ms).toISOString().slice(0, 19).replace("T", " ")} +0000 UTC`;
+}
+
+function aggregateJson(each: Aggregate, prefix: string, { intervalSeconds }: MetricsReport): Encodable {
+	const { count, sum, sumSquares } = each;
+	const variance = count < 2 ? 0 : (count * sumSquares - sum * sum) / (count * (count - 1));
+	return {
+		Name: `${prefix}.${each.name}`,
+		Count: count,
+		Rate: sum / intervalSeconds,
+		Sum: sum,
+		Min: each.min,
+		Max: each.max,
+		Mean: count === 0 ? 0 : sum / count,
+		Stddev: Math.sqrt(Math.max(0, variance)),
+		Labels: labelsJson(each.labels),
+	};
+}
+
+function labelsJson(labels: Labels): Encodable {
+	return new Map(Object.entries(labels));
+}

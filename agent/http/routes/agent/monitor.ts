@@ -1,0 +1,68 @@
+import { DiscoError } from "../../../../lib/errors.ts";
+import { type LogLevel, parseLogLevel } from "../../../../lib/log/index.ts";
+import { badRequest } from "../../handler/failures.ts";
+import { type Reply, stream } from "../../handler/reply.ts";
+import type { ApiRequest, Context, Route } from "../../handler/route.ts";
+import { createQueue } from "./queue.ts";
+
+/** Maximum number of lines to keep for a client that reads slowly. Beyond it, the oldest ones are dropped. */
+const linesMax = 512;
+
+/** `/v1/agent/monitor`: sends the agent's log as it is written. */
+export const agentMonitorRoutes: readonly Route[] = [
+	{
+		path: "/v1/agent/monitor",
+		about: { GET: { summary: "Follow the agent's log", query: ["loglevel", "logjson"], answerType: "text/plain" } },
+		methods: {
+			GET: {
+				permission: { resource: "agent", access: "read", of: (_request, { config }) => config.nodeName },
+				handle: monitor,
+			},
+		},
+	},
+];
+
+/** How often the client's permission is checked again. */
+const checkEveryMs = 1_000;
+
+function monitor(request: ApiRequest, { logger, clock }: Context): Reply {
+	const level = levelOf(request);
+	const json = request.query.has("logjson");
+	const lines = createQueue<string>(linesMax, request.signal());
+	const end = logger.tap?.({ level, json }, (line) => lines.push(line));
+	return stream(
+		(async function* () {
+			try {
+				let checkedMs = clock.monotonicMs();
+				for await (const line of lines.items()) {
+					const nowMs = clock.monotonicMs();
+					if (nowMs - checkedMs >= checkEveryMs) {
+						if (!(await isStillAllowed(request))) return;
+						checkedMs = nowMs;
+					}
+					yield line;
+				}
+			} finally {
+				end?.();
+			}
+		})(),
+		"text/plain; charset=utf-8",
+	);
+}
+
+async function isStillAllowed(request: ApiRequest): Promise<boolean> {
+	try {
+		await request.checkAgain();
+		return true;
+	} catch (error) {
+		if (error instanceof DiscoError) return false;
+		throw error;
+	}
+}
+
+function levelOf({ query }: ApiRequest): LogLevel {
+	const text = query.first("loglevel") ?? "";
+	const level = parseLogLevel(text === "" ? "info" : text);
+	if (level === undefined) throw badRequest(`Unknown log level: ${text}; it is trace, debug, info, warn or error`);
+	return level;
+}

@@ -1,0 +1,197 @@
+import { createHash } from "node:crypto";
+import { encodeJson } from "../../../../lib/json/index.ts";
+import { inSlices } from "../../../../lib/node/index.ts";
+import type { LocalService } from "../../../local/index.ts";
+import {
+	parseServiceRegistration,
+	parseServiceRegistrations,
+	type RegistrationRules,
+	type ServiceRegistration,
+	serviceBody,
+	servicesBody,
+} from "../../../registration/index.ts";
+import type { EndSignal } from "../../../rpc/index.ts";
+import { agentServiceJson } from "../../../structs/index.ts";
+import { authorize } from "../../handler/authorize.ts";
+import { jsonBody } from "../../handler/body.ts";
+import { badRequest } from "../../handler/failures.ts";
+import { enableOf } from "../../handler/parameters.ts";
+import { readOptions } from "../../handler/read-options.ts";
+import { empty, json, plainText, type Reply } from "../../handler/reply.ts";
+import type { ApiRequest, Context, Route } from "../../handler/route.ts";
+import { drainReason } from "../drain-reason.ts";
+
+/** `/v1/agent/service/...` */
+export const agentServiceRoutes: readonly Route[] = [
+	{
+		path: "/v1/agent/service/register",
+		about: { PUT: { summary: "Register a service", query: ["replace-existing-checks"] } },
+		methods: { PUT: { permission: "filtered", handle: register, body: serviceBody } },
+	},
+	{
+		path: "/v1/agent/service/deregister/",
+		about: { PUT: { summary: "Deregister a service", item: "service_id" } },
+		methods: { PUT: { permission: { resource: "service", access: "write", of: serviceName }, handle: deregister } },
+	},
+	{
+		path: "/v1/agent/service/maintenance/",
+		about: {
+			PUT: { summary: "Switch maintenance of a service on or off", item: "service_id", query: ["enable", "reason"] },
+		},
+		methods: { PUT: { permission: "filtered", handle: maintenance } },
+	},
+	{
+		path: "/v1/agent/services/register",
+		about: { PUT: { summary: "Register several services, all or none", query: ["replace-existing-checks"] } },
+		methods: { PUT: { permission: "filtered", handle: registerAll, body: servicesBody } },
+	},
+	{
+		path: "/v1/agent/service/drain/",
+		about: {
+			PUT: {
+				summary: "Drain an instance: queries for passing instances no longer return it, and its connections can end",
+				item: "service_id",
+				query: ["for"],
+			},
+		},
+		methods: { PUT: { permission: "filtered", handle: drain } },
+	},
+	{
+		path: "/v1/agent/service/",
+		about: { GET: { summary: "Read a service of the agent", item: "service_id", query: ["hash", "wait"] } },
+		methods: { GET: { permission: { resource: "service", access: "read", of: serviceName }, handle: show } },
+	},
+];
+
+/** Returns the name of the service with this ID, because rules are about names. */
+function serviceName(request: ApiRequest, { local }: Context): string | undefined {
+	return local.services().get(request.item)?.content.service;
+}
+
+async function register(request: ApiRequest, context: Context): Promise<Reply> {
+	const registration = parseServiceRegistration(jsonBody(request), rulesOf(context));
+	authorizeRegistration(request, context, registration);
+	await registerOne(request, context, registration);
+	return empty();
+}
+
+/**
+ * Registers all services or none. It parses and authorizes all of them before it registers the first one, and then registers them
+ * together.
+ */
+async function registerAll(request: ApiRequest, context: Context): Promise<Reply> {
+	const registrations = await inSlices(parseServiceRegistrations(jsonBody(request), rulesOf(context)));
+	for (const each of registrations) authorizeRegistration(request, context, each);
+	await Promise.all(registrations.map((each) => registerOne(request, context, each)));
+	return empty();
+}
+
+function rulesOf({ config }: Context): RegistrationRules {
+	return { source: "api", lenient: !config.compat, scriptChecks: config.scriptChecks };
+}
+
+/** Requires permission to write the new service, and the service that has its ID now. */
+function authorizeRegistration(request: ApiRequest, { local }: Context, { service }: ServiceRegistration): void {
+	authorize(request, { resource: "service", access: "write" }, service.service);
+	const present = local.services().get(service.id || service.service);
+	if (present !== undefined) authorize(request, { resource: "service", access: "write" }, present.content.service);
+}
+
+function registerOne(
+	request: ApiRequest,
+	{ local }: Context,
+	{ service, checks, token }: ServiceRegistration,
+): Promise<void> {
+	return local.registerService(service, checks, {
+		token: token || request.ownToken,
+		// Measured: this has an effect only without a value or as `true`.
+		replaceExistingChecks: ["", "true"].includes(request.query.first("replace-existing-checks") ?? "false"),
+	});
+}
+
+/**
+ * Drains an instance: it sets maintenance with the end of the draining in the notes. Queries for passing instances no longer return the
+ * instance, and a proxy that reads the notes lets its connections end. The draining ends when the instance is deregistered, or when the
+ * maintenance is switched off.
+ */
+async function drain(request: ApiRequest, context: Context): Promise<Reply> {
+	if (request.item === "") throw badRequest("Missing service ID");
+	const { local } = context;
+	const reason = drainReason(request, context);
+	const service = local.services().get(request.item);
+	if (service === undefined) return unknownService(request.item);
+	authorize(request, { resource: "service", access: "write" }, service.content.service);
+	await local.serviceMaintenance(request.item, true, reason, request.ownToken);
+	return empty();
+}
+
+async function deregister(request: ApiRequest, { local }: Context): Promise<Reply> {
+	if (!local.services().has(request.item)) return unknownService(request.item);
+	await local.deregisterService(request.item);
+	return empty();
+}
+
+async function maintenance(request: ApiRequest, { local }: Context): Promise<Reply> {
+	if (request.item === "") throw badRequest("Missing service ID");
+	const enable = enableOf(request);
+	const service = local.services().get(request.item);
+	if (service === undefined) return unknownService(request.item);
+	authorize(request, { resource: "service", access: "write" }, service.content.service);
+	await local.serviceMaintenance(request.item, enable, request.query.first("reason") ?? "", request.ownToken);
+	return empty();
+}
+
+/** Answers with Consul's text, because people often give the name instead of the ID. */
+function unknownService(id: string): Reply {
+	return plainText(
+		404,
+		`Unknown service ID ${JSON.stringify(id)}. Ensure that the service ID is passed, not the service name.`,
+	);
+}
+
+const unknownShown = ({ item }: ApiRequest): Reply => plainText(404, `unknown service ID: ${item}`);
+
+/** Returns a service. With `hash`, it waits until the content has another hash, but not longer than `wait`. */
+async function show(request: ApiRequest, context: Context): Promise<Reply> {
+	// An unknown service is reported first, as in Consul, which then ignores invalid read parameters.
+	if (context.local.services().get(request.item) === undefined) return unknownShown(request);
+	const { maxWaitMs } = readOptions(request);
+	const seen = request.query.first("hash") ?? "";
+	const deadlineMs = context.clock.monotonicMs() + maxWaitMs;
+	for (;;) {
+		const service = context.local.services().get(request.item);
+		if (service === undefined) return unknownShown(request);
+		const hash = contentHash(service, context.config.datacenter);
+		const leftMs = deadlineMs - context.clock.monotonicMs();
+		if (seen === "" || hash !== seen || leftMs <= 0 || request.signal().aborted) {
+			return json(
+				agentServiceJson.shape({ content: service.content, datacenter: context.config.datacenter, contentHash: hash }),
+				{ "X-Consul-Contenthash": hash },
+			);
+		}
+		await localChange(context, leftMs, request.signal());
+		await request.checkAgain();
+	}
+}
+
+/** Resolves when a registration at this agent has changed, when the time is over, or when the request was aborted. */
+function localChange({ local, clock }: Context, leftMs: number, signal: EndSignal): Promise<void> {
+	return new Promise((resolve) => {
+		const done = () => {
+			endListening();
+			timer.cancel();
+			signal.removeEventListener("abort", done);
+			resolve();
+		};
+		const endListening = local.onChange(done);
+		const timer = clock.after(leftMs, done);
+		signal.addEventListener("abort", done, { once: true });
+	});
+}
+
+function contentHash(service: LocalService, datacenter: string): string {
+	return createHash("sha256")
+		.update(encodeJson(agentServiceJson.shape({ content: service.content, datacenter })))
+		.digest("hex")
+		.slice(0, 16);
+}

@@ -1,0 +1,110 @@
+import type { KvChanges } from "../../../../lib/api/index.ts";
+import { DiscoError } from "../../../../lib/errors.ts";
+import { bodyLimits, decodeBody, listOf, text } from "../../../../lib/json/index.ts";
+import { readExport } from "../../../../lib/kv-export.ts";
+import type { KvChange } from "../../../rpc/index.ts";
+import { filteredHeader } from "../../handler/answer-headers.ts";
+import { jsonBody } from "../../handler/body.ts";
+import { badRequest } from "../../handler/failures.ts";
+import { checkedKey, keyName, keyWriteOptions } from "../../handler/key-name.ts";
+import { json, type Reply } from "../../handler/reply.ts";
+import type { ApiRequest, Context, Route } from "../../handler/route.ts";
+import { parseInTurn } from "../../wire/large-body.ts";
+import { keysOnServers } from "../families.ts";
+
+const names = listOf(text);
+
+/** `/v1/disco/kv-...`: changes of several keys. All of them happen, at one index, or none. */
+export function discoKvChangeRoutes(valueBytesMax: number): readonly Route[] {
+	const common = ["dc", "dry", "author", "note"] as const;
+	return [
+		{
+			path: "/v1/disco/kv-copy/",
+			about: {
+				PUT: {
+					summary: "Copy or move a key, or everything below a folder",
+					item: "key",
+					query: ["to", "recurse", "move", "overwrite", "key", ...common],
+				},
+			},
+			methods: { PUT: change(copyOf) },
+		},
+		{
+			path: "/v1/disco/kv-import/",
+			about: {
+				PUT: {
+					summary: "Write keys as kv export and the API print them, with a prefix in front of their names",
+					item: "prefix",
+					query: ["overwrite", "key", ...common],
+					bodyType: "application/json",
+				},
+			},
+			methods: { PUT: change((request, context) => importOf(request, context, valueBytesMax)) },
+		},
+		{
+			path: "/v1/disco/kv-delete",
+			about: { PUT: { summary: "Delete keys, and folders with everything below them", query: common } },
+			methods: { PUT: { ...change(deleteOf), body: names } },
+		},
+		{
+			path: "/v1/disco/kv-undo",
+			about: { PUT: { summary: "Restore all keys that were written at an index", query: ["index", ...common] } },
+			methods: { PUT: change(undoOf) },
+		},
+	];
+}
+
+function change(changeOf: (request: ApiRequest, context: Context) => KvChange | Promise<KvChange>) {
+	return {
+		permission: "guarded",
+		asks: ["kv.change"],
+		async handle(request: ApiRequest, context: Context): Promise<Reply> {
+			const options = { ...keyWriteOptions(request, context), isDry: request.query.has("dry") };
+			const changed = await keysOnServers(context.endpoints, "change")(await changeOf(request, context), options);
+			const shape = {
+				Index: changed.index,
+				New: changed.created,
+				Changed: changed.changed,
+				Equal: changed.equal,
+				Deleted: changed.deleted,
+			} satisfies KvChanges;
+			return json(shape, filteredHeader(changed));
+		},
+	} as const;
+}
+
+function copyOf(request: ApiRequest, context: Context): KvChange {
+	const { query } = request;
+	const from = keyName(request, context);
+	const to = query.first("to");
+	if (to === undefined) throw badRequest("Missing to=, the new key or prefix");
+	checkedKey(to, context);
+	const isPrefix = query.has("recurse") || from.endsWith("/");
+	if (from === "" && !isPrefix) throw badRequest("Missing key name");
+	return { kind: "copy", from, to, isPrefix, isMove: query.has("move"), overwrites: query.has("overwrite") };
+}
+
+async function importOf(request: ApiRequest, context: Context, valueBytesMax: number): Promise<KvChange> {
+	const prefix = keyName(request, context);
+	const exported = await parseInTurn(request.body, (text) => readExport(text, "the body", bodyLimits));
+	const entries = exported.map((entry) => ({
+		...entry,
+		key: checkedKey(prefix + entry.key, context),
+	}));
+	const large = entries.find(({ value }) => value.length > valueBytesMax);
+	if (large !== undefined) {
+		const why = `the value of key ${large.key} has ${large.value.length} bytes, and ${valueBytesMax} are possible`;
+		throw new DiscoError("HTTP_TOO_LARGE", `${why}; nothing was written`);
+	}
+	return { kind: "import", entries, overwrites: request.query.has("overwrite") };
+}
+
+function deleteOf(request: ApiRequest): KvChange {
+	return { kind: "delete", names: decodeBody(jsonBody(request), names) };
+}
+
+function undoOf({ query }: ApiRequest): KvChange {
+	const text = query.first("index") ?? "";
+	if (!/^\d{1,15}$/.test(text)) throw badRequest(`index is ${JSON.stringify(text)}; give the index of a change`);
+	return { kind: "undo", index: Number(text) };
+}

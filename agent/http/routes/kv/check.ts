@@ -1,0 +1,37 @@
+import type { KvCheck } from "../../../../lib/api/index.ts";
+import { decodeText } from "../../../../lib/text/index.ts";
+import { badRequest } from "../../handler/failures.ts";
+import { json, type Reply } from "../../handler/reply.ts";
+import type { ApiRequest, Route } from "../../handler/route.ts";
+import { findMistakeAside } from "../../syntax/mistakes.ts";
+
+/** Maximum size of a text in bytes. */
+const textBytesMax = 128 * 1024;
+
+/** `/v1/disco/kv-check`: finds mistakes in a value before it is written. */
+export function discoKvCheckRoutes(valueBytesMax: number): readonly Route[] {
+	return [
+		{
+			path: "/v1/disco/kv-check",
+			about: {
+				PUT: {
+					summary: "Find mistakes in a JSON, YAML, HCL or TOML text; nothing is stored",
+					query: ["as"],
+					bodyType: "application/octet-stream",
+				},
+			},
+			bodyBytesMax: Math.min(valueBytesMax, textBytesMax),
+			methods: { PUT: { permission: "open", handle: check } },
+		},
+	];
+}
+
+async function check({ query, body }: ApiRequest): Promise<Reply> {
+	const { syntaxes } = await import("../../../../lib/syntax/index.ts");
+	const syntax = syntaxes.find((name) => name === query.first("as"));
+	if (syntax === undefined)
+		throw badRequest(`as is ${JSON.stringify(query.first("as") ?? "")}; give ${syntaxes.join(", ")}`);
+	const mistake = await findMistakeAside(decodeText(body, "the body"), syntax);
+	const errors = mistake === undefined ? [] : [{ Line: mistake.line, Column: mistake.column, Message: mistake.reason }];
+	return json({ Errors: errors } satisfies KvCheck);
+}

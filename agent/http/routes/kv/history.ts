@@ -1,0 +1,41 @@
+import type { Encodable } from "../../../../lib/json/index.ts";
+import type { KvRevision } from "../../../rpc/index.ts";
+import { indexHeaders } from "../../handler/answer-headers.ts";
+import { badRequest } from "../../handler/failures.ts";
+import { keyName } from "../../handler/key-name.ts";
+import { readOptions } from "../../handler/read-options.ts";
+import { json, type Reply } from "../../handler/reply.ts";
+import type { ApiRequest, Context, Route } from "../../handler/route.ts";
+import { keysOnServers } from "../families.ts";
+
+/** `/v1/kv-history/KEY`, which exists only in disco: returns the former values of a key, oldest first. */
+export const kvHistoryRoutes: readonly Route[] = [
+	{
+		path: "/v1/kv-history/",
+		about: { GET: { summary: "List former values of a key, oldest first", item: "key", query: ["blocking", "key"] } },
+		methods: {
+			GET: { permission: "guarded", asks: ["kv.history"], handle: history },
+		},
+	},
+];
+
+async function history(request: ApiRequest, context: Context): Promise<Reply> {
+	const key = keyName(request, context);
+	if (key === "") throw badRequest("Missing key name");
+	const answer = await keysOnServers(context.endpoints, "history")(key, readOptions(request));
+	return json(answer.value.map(revisionJson), indexHeaders(answer));
+}
+
+function revisionJson(revision: KvRevision): Encodable {
+	const { value } = revision;
+	return {
+		Key: revision.key,
+		Index: revision.index,
+		Deleted: value === undefined,
+		Flags: revision.flags,
+		Value: value === undefined || value.byteLength === 0 ? null : Buffer.from(value).toString("base64"),
+		Time: new Date(revision.timeMs).toISOString(),
+		Author: revision.author,
+		Note: revision.note ?? "",
+	};
+}

@@ -1,0 +1,65 @@
+import type { KvPage as KvPageJson } from "../../../../lib/api/index.ts";
+import type { KvPageEntry } from "../../../rpc/index.ts";
+import { indexHeaders } from "../../handler/answer-headers.ts";
+import { badRequest } from "../../handler/failures.ts";
+import { keyName } from "../../handler/key-name.ts";
+import { readOptions } from "../../handler/read-options.ts";
+import { json, type Reply } from "../../handler/reply.ts";
+import type { ApiRequest, Context, Route } from "../../handler/route.ts";
+import { keysOnServers } from "../families.ts";
+
+/** Default and maximum of `?limit=`. */
+const limitMax = 1_000;
+const searchCharactersMax = 200;
+
+/** `/v1/disco/keys/PREFIX`: one page of the names below a prefix. */
+export const discoKeysRoutes: readonly Route[] = [
+	{
+		path: "/v1/disco/keys/",
+		about: {
+			GET: {
+				summary: "List the keys and folders directly below a prefix, or search all keys below it",
+				item: "prefix",
+				query: ["blocking", "key", "search", "values", "after", "limit"],
+			},
+		},
+		methods: { GET: { permission: "guarded", asks: ["kv.page"], handle: page } },
+	},
+];
+
+async function page(request: ApiRequest, context: Context): Promise<Reply> {
+	const { query } = request;
+	const search = query.first("search") ?? "";
+	if (search.length > searchCharactersMax) {
+		throw badRequest(`search has ${search.length} characters; at most ${searchCharactersMax} are possible`);
+	}
+	const question = {
+		prefix: keyName(request, context),
+		search,
+		inValues: query.has("values"),
+		after: query.first("after") ?? "",
+		limit: limitOf(query.first("limit")),
+	};
+	const answer = await keysOnServers(context.endpoints, "page")(question, readOptions(request));
+	const { entries, next, total } = answer.value;
+	const shape = { Entries: entries.map(entryJson), Next: next ?? null, Total: total } satisfies KvPageJson;
+	return json(shape, indexHeaders(answer));
+}
+
+function limitOf(text: string | undefined): number {
+	if (text === undefined || text === "") return limitMax;
+	const limit = /^\d{1,9}$/.test(text) ? Number(text) : 0;
+	if (limit < 1) throw badRequest(`limit is ${JSON.stringify(text)}; give a number from 1 to ${limitMax}`);
+	return Math.min(limit, limitMax);
+}
+
+function entryJson(entry: KvPageEntry) {
+	if ("count" in entry) return { Name: entry.name, Count: entry.count };
+	const { name, sizeBytes, flags, session, modifyIndex, line } = entry;
+	return {
+		...{ Name: name, Size: sizeBytes, Flags: flags },
+		...(session === undefined ? {} : { Session: session }),
+		ModifyIndex: modifyIndex,
+		...(line === undefined ? {} : { Line: line }),
+	};
+}

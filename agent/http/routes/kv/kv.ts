@@ -1,0 +1,158 @@
+import { DiscoError } from "../../../../lib/errors.ts";
+import { encodeJson } from "../../../../lib/json/index.ts";
+import type { KvRecord, KvWrite } from "../../../rpc/index.ts";
+import { keyJson } from "../../../structs/index.ts";
+import { indexHeaders } from "../../handler/answer-headers.ts";
+import { badRequest } from "../../handler/failures.ts";
+import { keyName, keyWriteOptions } from "../../handler/key-name.ts";
+import { parseUint64 } from "../../handler/numbers.ts";
+import { readOptions } from "../../handler/read-options.ts";
+import { empty, json, jsonList, type Reply } from "../../handler/reply.ts";
+import type { ApiRequest, Context, Route } from "../../handler/route.ts";
+import { elementOfRecord } from "../../handler/shapes.ts";
+
+/** Maximum size of a value in bytes, unless configured. */
+export const kvValueBytesMaxDefault = 512 * 1024;
+
+/** `/v1/kv/KEY`. */
+export function kvRoutes(valueBytesMax: number): readonly Route[] {
+	return [
+		{
+			path: "/v1/kv/",
+			about: {
+				GET: {
+					summary: "Read a key, or all keys with a prefix",
+					item: "key",
+					query: ["blocking", "key", "raw", "recurse", "keys", "separator"],
+				},
+				PUT: {
+					summary: "Write a key; the answer is false if its condition failed",
+					item: "key",
+					query: ["dc", "key", "flags", "cas", "acquire", "release", "author", "note"],
+					bodyType: "application/octet-stream",
+				},
+				DELETE: {
+					summary: "Delete a key, or all keys with a prefix",
+					item: "key",
+					query: ["dc", "key", "recurse", "cas", "author", "note"],
+				},
+			},
+			bodyBytesMax: valueBytesMax,
+			isQuick: true,
+			methods: {
+				GET: { permission: "guarded", asks: ["kv.get", "kv.list", "kv.keys"], handle: get },
+				PUT: { permission: "guarded", asks: ["kv.write"], handle: put },
+				DELETE: { permission: "guarded", asks: ["kv.write"], handle: remove },
+			},
+		},
+	];
+}
+
+const encodeRecord = elementOfRecord(keyJson);
+const keyOfRecord = (record: KvRecord) => record.key;
+const encodeKey = (name: string) => encodeJson(name);
+
+/** A value may be anything, so a browser must not treat it as a page. Consul sends the same two headers. */
+const rawHeaders = { "X-Content-Type-Options": "nosniff", "Content-Security-Policy": "sandbox" };
+
+function get(request: ApiRequest, context: Context): Promise<Reply> {
+	// `keys` takes precedence over `recurse`, and `recurse` over `raw`.
+	if (request.query.has("keys")) return getKeys(request, context);
+	if (request.query.has("recurse")) return getList(request, context);
+	return getOne(request, context);
+}
+
+async function getOne(request: ApiRequest, context: Context): Promise<Reply> {
+	const read = readOptions(request);
+	const key = keyName(request, context);
+	if (key === "") throw badRequest("Missing key name");
+	const answer = await context.endpoints.kv.get(key, read);
+	const headers = indexHeaders(answer);
+	const record = answer.value;
+	if (record === undefined) return empty(404, headers);
+	if (request.query.has("raw")) {
+		return {
+			status: 200,
+			headers: { ...headers, ...rawHeaders },
+			body: { kind: "bytes", bytes: record.value, contentType: "text/plain" },
+		};
+	}
+	// This answer is not shared, because for a single key, finding the encoded bytes costs as much as encoding them, and keeping them needs
+	// memory.
+	return jsonList([record], encodeRecord, { headers, keyOf: keyOfRecord });
+}
+
+async function getList(request: ApiRequest, context: Context): Promise<Reply> {
+	const answer = await context.endpoints.kv.list(keyName(request, context), readOptions(request));
+	const headers = indexHeaders(answer);
+	const { value } = answer;
+	if (value.length === 0) return empty(404, headers);
+	return jsonList(value, encodeRecord, { headers, keyOf: keyOfRecord, shared: { source: value, view: "kv" } });
+}
+
+async function getKeys(request: ApiRequest, context: Context): Promise<Reply> {
+	const { query } = request;
+	const prefix = keyName(request, context);
+	const separator = query.first("separator") || query.first("seperator") || "";
+	const answer = await context.endpoints.kv.keys(prefix, separator, readOptions(request));
+	const headers = indexHeaders(answer);
+	const { value } = answer;
+	if (value.length === 0 && prefix !== "") return empty(404, headers);
+	return jsonList(value, encodeKey, { headers, keyOf: (name) => name, shared: { source: value, view: "keys" } });
+}
+
+async function put(request: ApiRequest, context: Context): Promise<Reply> {
+	const { query } = request;
+	// Parameters of reads have no effect on a write, but invalid ones are refused (measured). The same applies to DELETE.
+	readOptions(request);
+	refuseConflicts(request, ["acquire", "cas", "release"]);
+	const key = keyName(request, context);
+	if (key === "") throw badRequest("Missing key name");
+	const flags = query.has("flags") ? parseUint64(query.first("flags") ?? "", "flags") : 0n;
+	const written = await context.endpoints.kv.write(
+		putOperation(request, key, flags),
+		keyWriteOptions(request, context),
+	);
+	return json(written);
+}
+
+function putOperation(request: ApiRequest, key: string, flags: bigint): KvWrite {
+	const { query, body } = request;
+	const content = { key, value: body, flags };
+	if (query.has("cas"))
+		return { operation: "cas", ...content, index: Number(parseUint64(query.first("cas") ?? "", "cas")) };
+	if (query.has("acquire")) return { operation: "lock", ...content, session: holder(request, "acquire") };
+	if (query.has("release")) return { operation: "unlock", ...content, session: holder(request, "release") };
+	return { operation: "set", ...content };
+}
+
+function holder({ query }: ApiRequest, parameter: "acquire" | "release"): string {
+	const session = query.first(parameter) ?? "";
+	if (session === "") throw new DiscoError("SESSION_MISSING", "raft apply failed: missing session");
+	return session;
+}
+
+async function remove(request: ApiRequest, context: Context): Promise<Reply> {
+	const { query } = request;
+	readOptions(request);
+	refuseConflicts(request, ["cas", "recurse"]);
+	const key = keyName(request, context);
+	if (key === "" && !query.has("recurse")) throw badRequest("Missing key name");
+	return json(await context.endpoints.kv.write(removeOperation(request, key), keyWriteOptions(request, context)));
+}
+
+function removeOperation({ query }: ApiRequest, key: string): KvWrite {
+	if (query.has("recurse")) return { operation: "delete-tree", prefix: key };
+	if (query.has("cas")) {
+		return { operation: "delete-cas", key, index: Number(parseUint64(query.first("cas") ?? "", "cas")) };
+	}
+	return { operation: "delete", key };
+}
+
+/** Refuses requests with more than one of these parameters. */
+function refuseConflicts({ query }: ApiRequest, names: readonly string[]): void {
+	const given = names.filter((name) => query.has(name));
+	if (given.length < 2) return;
+	const shown = given.map((name) => `${name}=${query.first(name) ?? ""}`).join("&");
+	throw badRequest(`Conflicting flags: ${shown}; give only one of ${names.join(", ")}`);
+}

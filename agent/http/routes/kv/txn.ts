@@ -1,0 +1,95 @@
+import type { Encodable } from "../../../../lib/json/index.ts";
+import {
+	isReadOnlyTxn,
+	type ReadOptions,
+	type ServiceRecord,
+	type TxnAnswer,
+	type TxnError,
+	type TxnOperation,
+	type TxnResult,
+} from "../../../rpc/index.ts";
+import { keyJson, nodeJson } from "../../../structs/index.ts";
+import { readBodyFields } from "../../handler/answer-headers.ts";
+import { jsonBody } from "../../handler/body.ts";
+import { readOptions, writeOptions } from "../../handler/read-options.ts";
+import { json, plainText, type Reply } from "../../handler/reply.ts";
+import type { ApiRequest, Context, Route } from "../../handler/route.ts";
+import { bareCheckJson, bareServiceJson } from "../../handler/shapes.ts";
+import { family } from "../families.ts";
+import { operationList, parseTxn } from "./txn-operations.ts";
+
+/** Maximum number of operations in one transaction (64 before Consul 1.13). */
+const operationsMax = 128;
+
+/** `/v1/txn`. The body may be at least as large as a KV value. */
+export function txnRoutes(bodyBytesMax: number): readonly Route[] {
+	return [
+		{
+			path: "/v1/txn",
+			about: { PUT: { summary: "Run up to 128 operations, all or none", query: ["modes"] } },
+			bodyBytesMax,
+			methods: { PUT: { permission: "guarded", asks: ["txn.run"], handle: run, body: operationList } },
+		},
+	];
+}
+
+async function run(request: ApiRequest, context: Context): Promise<Reply> {
+	const operations = parseTxn(jsonBody(request), context.config.datacenter);
+	if (operations.length > operationsMax) {
+		return plainText(
+			413,
+			`Transaction contains too many operations (${operations.length} > ${operationsMax}); make several of it`,
+		);
+	}
+	const outcome = await family(context.endpoints, "txn").run(operations, optionsOf(request, operations));
+	const headers = outcome.readOnly ? readHeaders(outcome) : {};
+	const meta = outcome.readOnly ? readBodyFields(outcome, "") : {};
+	// If the request was refused before anything was read, there is no index.
+	const index = outcome.readOnly && !outcome.knownLeader ? { Index: 0 } : {};
+	if (outcome.errors.length > 0) return json({ ...refusal(outcome.errors), ...meta, ...index }, headers, 409);
+	return json({ Results: outcome.results.map(resultJson), Errors: null, ...meta }, headers);
+}
+
+function refusal(errors: readonly TxnError[]): { readonly [field: string]: Encodable } {
+	return { Results: null, Errors: errors.map(({ operation, what }) => ({ OpIndex: operation, What: what })) };
+}
+
+/** Returns the headers of a read, but without an index, because a transaction has no single thing to wait for. */
+function readHeaders({ knownLeader, lastContactMs }: TxnAnswer): Readonly<Record<string, string>> {
+	return {
+		"X-Consul-Knownleader": String(knownLeader),
+		"X-Consul-Lastcontact": String(Math.round(lastContactMs)),
+	};
+}
+
+function resultJson(result: TxnResult): Encodable {
+	switch (result.kind) {
+		case "kv":
+			return { KV: { ...keyJson.shape(result.record), ...(result.withValue ? {} : { Value: null }) } };
+		case "node":
+			return { Node: nodeJson.shape(result.record) };
+		case "service":
+			return { Service: serviceResultJson(result.record) };
+		case "check":
+			return { Check: bareCheckJson(result.record) };
+	}
+}
+
+/** Returns the options of the transaction. Consistency and its parameters have an effect only if nothing is written. */
+function optionsOf(request: ApiRequest, operations: readonly TxnOperation[]): ReadOptions {
+	return isReadOnlyTxn(operations) ? readOptions(request) : { ...unlimitedRead, ...writeOptions(request) };
+}
+
+const unlimitedRead = { consistency: "default", minIndex: 0, maxWaitMs: 0 } as const;
+
+/** Returns a service with the fields of the service mesh, even if they are empty, because Go's clients compare them. */
+function serviceResultJson(service: ServiceRecord): Encodable {
+	const { CreateIndex, ModifyIndex, ...fields } = bareServiceJson(service);
+	return {
+		...fields,
+		Proxy: { Mode: "", MeshGateway: {}, Expose: {}, ...(fields["Proxy"] as object | undefined) },
+		Connect: fields["Connect"] ?? {},
+		CreateIndex,
+		ModifyIndex,
+	};
+}

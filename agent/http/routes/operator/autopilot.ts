@@ -1,0 +1,133 @@
+import { formatDuration } from "../../../../lib/duration.ts";
+import { errorMessage } from "../../../../lib/errors.ts";
+import type { LostServer, ServerHealth } from "../../../rpc/index.ts";
+import { autopilotInput, autopilotJson } from "../../../structs/index.ts";
+import { decodeBodyOr, jsonBody } from "../../handler/body.ts";
+import { badRequest } from "../../handler/failures.ts";
+import { parseUint64 } from "../../handler/numbers.ts";
+import { readOptions, writeOptions } from "../../handler/read-options.ts";
+import { json, type Reply } from "../../handler/reply.ts";
+import type { ApiRequest, Context, Route } from "../../handler/route.ts";
+import { family } from "../families.ts";
+
+/** `/v1/operator/autopilot/...`: the health of the servers, and the settings for removing failed ones. */
+export const operatorAutopilotRoutes: readonly Route[] = [
+	{
+		path: "/v1/operator/autopilot/configuration",
+		about: {
+			GET: { summary: "Read the configuration of autopilot", query: ["modes"] },
+			PUT: { summary: "Change the configuration of autopilot", query: ["dc", "cas"] },
+		},
+		methods: {
+			GET: { permission: "guarded", asks: ["operator.autopilotConfiguration"], handle: configuration },
+			PUT: {
+				permission: "guarded",
+				asks: ["operator.setAutopilotConfiguration"],
+				handle: setConfiguration,
+				body: autopilotInput,
+			},
+		},
+	},
+	{
+		path: "/v1/operator/autopilot/health",
+		about: { GET: { summary: "Read the health of the servers; 429 if one is unhealthy", query: ["modes"] } },
+		methods: { GET: { permission: "guarded", asks: ["operator.autopilotHealth"], handle: health } },
+	},
+	{
+		path: "/v1/operator/autopilot/state",
+		about: { GET: { summary: "Read the state of autopilot", query: ["modes", "lost"] } },
+		methods: { GET: { permission: "guarded", asks: ["operator.autopilotHealth"], handle: state } },
+	},
+];
+
+async function configuration(request: ApiRequest, { endpoints }: Context): Promise<Reply> {
+	const { value } = await family(endpoints, "operator").autopilotConfiguration(readOptions(request));
+	return json(autopilotJson.shape(value));
+}
+
+/** Replaces the configuration. Fields that are left out become zero instead of keeping their value. */
+async function setConfiguration(request: ApiRequest, { endpoints }: Context): Promise<Reply> {
+	const content = decodeBodyOr("Error parsing autopilot config", jsonBody(request), autopilotInput);
+	const index = casOf(request);
+	return json(await family(endpoints, "operator").setAutopilotConfiguration(content, index, writeOptions(request)));
+}
+
+function casOf({ query }: ApiRequest): number | undefined {
+	if (!query.has("cas")) return undefined;
+	try {
+		return Number(parseUint64(query.first("cas") ?? "", "cas"));
+	} catch (error) {
+		throw badRequest(`Error parsing cas value: ${errorMessage(error)}`);
+	}
+}
+
+/** Answers 429 if a server is unhealthy, so that a load balancer's check does not have to read JSON. */
+async function health(request: ApiRequest, { endpoints }: Context): Promise<Reply> {
+	const found = await family(endpoints, "operator").autopilotHealth(readOptions(request));
+	const body = {
+		Healthy: found.healthy,
+		FailureTolerance: found.failureTolerance,
+		Servers: found.servers.map((server) => ({
+			ID: server.id,
+			Name: server.node,
+			Address: server.address,
+			SerfStatus: server.serfStatus,
+			Version: server.version,
+			Leader: server.leader,
+			LastContact: formatDuration(server.lastContactMs),
+			LastTerm: server.lastTerm,
+			LastIndex: server.lastIndex,
+			Healthy: server.healthy,
+			Voter: server.voter,
+			StableSince: new Date(server.stableSinceMs).toISOString().replace(/\.\d+Z$/, "Z"),
+		})),
+	};
+	return json(body, {}, found.healthy ? 200 : 429);
+}
+
+/** Returns the state of autopilot. The tags in gossip show which servers are read replicas and never vote. */
+async function state(request: ApiRequest, { endpoints, local }: Context): Promise<Reply> {
+	const found = await family(endpoints, "operator").autopilotHealth(readOptions(request));
+	const leader = found.servers.find((server) => server.leader);
+	const replicaIds = new Set(
+		local
+			.members()
+			.filter(({ tags }) => tags["read_replica"] !== undefined)
+			.map(({ tags }) => tags["id"]),
+	);
+	const replicas = found.servers.filter(({ id }) => replicaIds.has(id)).map(({ id }) => id);
+	return json({
+		Healthy: found.healthy,
+		FailureTolerance: found.failureTolerance,
+		OptimisticFailureTolerance: found.failureTolerance,
+		Servers: new Map(found.servers.map((server) => [server.id, serverStateJson(server, replicaIds.has(server.id))])),
+		Leader: leader?.id ?? "",
+		Voters: found.servers.filter(({ voter }) => voter).map(({ id }) => id),
+		...(replicas.length === 0 ? {} : { ReadReplicas: replicas }),
+		...(request.query.has("lost") ? { LostServers: (found.lostServers ?? []).map(lostServerJson) } : {}),
+	});
+}
+
+function lostServerJson({ id, name, address, removedMs, services, instanceCount }: LostServer) {
+	const removed = new Date(removedMs).toISOString();
+	return { ID: id, Name: name, Address: address, Removed: removed, Services: services, Instances: instanceCount };
+}
+
+function serverStateJson(server: ServerHealth, isReplica: boolean) {
+	return {
+		ID: server.id,
+		Name: server.node,
+		Address: server.address,
+		NodeStatus: server.serfStatus,
+		Version: server.version,
+		LastContact: formatDuration(server.lastContactMs),
+		LastTerm: server.lastTerm,
+		LastIndex: server.lastIndex,
+		Healthy: server.healthy,
+		StableSince: new Date(server.stableSinceMs).toISOString(),
+		ReadReplica: isReplica,
+		Status: server.leader ? "leader" : server.voter ? "voter" : "non-voter",
+		Meta: new Map<string, string>(),
+		NodeType: isReplica ? "read-replica" : "voter",
+	} as const;
+}

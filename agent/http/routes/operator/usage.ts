@@ -1,0 +1,49 @@
+import { errorMessage } from "../../../../lib/errors.ts";
+import type { CatalogUsage } from "../../../rpc/index.ts";
+import { indexHeaders } from "../../handler/answer-headers.ts";
+import { readOptions } from "../../handler/read-options.ts";
+import { json, type Reply } from "../../handler/reply.ts";
+import type { ApiRequest, Context, Route } from "../../handler/route.ts";
+import { family } from "../families.ts";
+
+/** `/v1/operator/usage`: the number of services, instances and nodes. */
+export const operatorUsageRoutes: readonly Route[] = [
+	{
+		path: "/v1/operator/usage",
+		about: { GET: { summary: "Count nodes, services and instances", query: ["modes", "global"] } },
+		methods: { GET: { permission: "guarded", asks: ["operator.usage"], handle: usage } },
+	},
+];
+
+/** Returns the usage of one datacenter, or of all with `global`. Datacenters that do not answer are left out and logged. */
+async function usage(request: ApiRequest, { endpoints, config, logger }: Context): Promise<Reply> {
+	const operator = family(endpoints, "operator");
+	const read = readOptions(request);
+	const here = read.datacenter || config.datacenter;
+	const own = await operator.usage(read);
+	const others = request.query.has("global") ? await endpoints.catalog.datacenters() : [];
+	const found = await Promise.all(
+		others
+			.filter((datacenter) => datacenter !== here)
+			.map(async (datacenter) => {
+				try {
+					const { value } = await operator.usage({ ...read, datacenter, minIndex: 0 });
+					return [[datacenter, usageJson(value)] as const];
+				} catch (error) {
+					logger.warn("failed to read the usage of another datacenter", { datacenter, error: errorMessage(error) });
+					return [];
+				}
+			}),
+	);
+	return json({ Usage: new Map([[here, usageJson(own.value)], ...found.flat()]) }, indexHeaders(own));
+}
+
+function usageJson(value: CatalogUsage) {
+	return {
+		Services: value.services,
+		ServiceInstances: value.instances,
+		ConnectServiceInstances: new Map(Object.entries(value.meshInstances)),
+		BillableServiceInstances: value.ordinaryInstances,
+		Nodes: value.nodes,
+	};
+}

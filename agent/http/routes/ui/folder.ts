@@ -1,0 +1,84 @@
+import { createReadStream } from "node:fs";
+import { readFile, realpath, stat } from "node:fs/promises";
+import { extname, join, sep } from "node:path";
+import { errorCode, errorMessage } from "../../../../lib/errors.ts";
+import type { Encodable } from "../../../../lib/json/index.ts";
+import type { HttpServerOptions, UiOptions } from "../../handler/options.ts";
+import { plainText, type Reply, stream } from "../../handler/reply.ts";
+import type { ApiRequest, Route } from "../../handler/route.ts";
+import { type PageData, renderPage } from "./page.ts";
+
+const contentTypes: Readonly<Record<string, string>> = {
+	".css": "text/css; charset=utf-8",
+	".gif": "image/gif",
+	".html": "text/html; charset=utf-8",
+	".ico": "image/x-icon",
+	".jpg": "image/jpeg",
+	".js": "text/javascript; charset=utf-8",
+	".json": "application/json",
+	".map": "application/json",
+	".mjs": "text/javascript; charset=utf-8",
+	".png": "image/png",
+	".svg": "image/svg+xml",
+	".txt": "text/plain; charset=utf-8",
+	".wasm": "application/wasm",
+	".webp": "image/webp",
+	".woff": "font/woff",
+	".woff2": "font/woff2",
+};
+
+const headers = { "X-Content-Type-Options": "nosniff", "Cache-Control": "no-cache" };
+
+/**
+ * Serves a folder of the user's in place of disco's web UI (`ui_config.dir`): its files, and `index.html` for all other paths. The files are
+ * read for each request, so that changes are visible immediately.
+ */
+export function uiFolderRoutes(ui: UiOptions, options: HttpServerOptions): readonly Route[] {
+	const { folder, contentPath } = ui;
+	const handle = async ({ item }: ApiRequest): Promise<Reply> => {
+		if (contentPath === "/" && item.startsWith("v1/")) return plainText(404, "Not a recognized HTTP API endpoint\n");
+		try {
+			const file = await fileIn(folder, item);
+			if (file !== undefined && item !== "index.html") {
+				return stream(createReadStream(file), contentTypes[extname(file)] ?? "application/octet-stream", headers);
+			}
+			const html = renderPage(await readFile(join(folder, "index.html"), "utf8"), pageData(ui, options));
+			const bytes = new TextEncoder().encode(html);
+			return { status: 200, headers, body: { kind: "bytes", bytes, contentType: "text/html; charset=utf-8" } };
+		} catch (error) {
+			options.logger.warn("failed to read the folder of the web UI", { folder, error: errorMessage(error) });
+			return plainText(500, "The files in ui_config.dir cannot be read; the agent's log has the reason.\n");
+		}
+	};
+	return [{ path: contentPath, methods: { GET: { permission: "open", handle } } }];
+}
+
+/** Returns the path of a file in the folder, or undefined if it has no such file. Links that lead out of the folder do not count. */
+async function fileIn(folder: string, item: string): Promise<string | undefined> {
+	if (item === "" || item.includes("\0")) return undefined;
+	try {
+		const [root, file] = await Promise.all([realpath(folder), realpath(join(folder, item))]);
+		return file.startsWith(root + sep) && (await stat(file)).isFile() ? file : undefined;
+	} catch (error) {
+		if (["ENOENT", "ENOTDIR", "ENAMETOOLONG"].includes(errorCode(error) ?? "")) return undefined;
+		throw error;
+	}
+}
+
+/** Returns the values that Consul gives to its page. */
+function pageData({ contentPath, users, metrics }: UiOptions, { config, rights }: HttpServerOptions): PageData {
+	return {
+		ACLsEnabled: rights !== undefined,
+		ContentPath: contentPath,
+		HCPEnabled: false,
+		LocalDatacenter: config.datacenter,
+		PeeringEnabled: false,
+		PrimaryDatacenter: users?.primaryDatacenter ?? config.datacenter,
+		UIConfig: {
+			dashboard_url_templates: null,
+			metrics_provider: metrics?.provider ?? "",
+			...(metrics?.optionsJson ? { metrics_provider_options: JSON.parse(metrics.optionsJson) as Encodable } : {}),
+			metrics_proxy_enabled: metrics?.proxy !== undefined,
+		},
+	};
+}

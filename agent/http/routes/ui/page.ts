@@ -1,0 +1,68 @@
+import { type Encodable, encodeJson } from "../../../../lib/json/index.ts";
+
+/** Values for the expressions in `index.html`. Names that are missing count as false. */
+export type PageData = Readonly<Record<string, Encodable>>;
+
+type Piece =
+	| { readonly kind: "text"; readonly text: string }
+	| { readonly kind: "value"; readonly name: string }
+	| { readonly kind: "json" }
+	| { readonly kind: "if" | "range"; readonly name: string; readonly body: readonly Piece[] };
+
+const expression = /\{\{-?\s*(.*?)\s*-?\}\}/;
+
+/**
+ * Replaces the expressions that the `index.html` of Consul's UI has: `{{.Name}}`, `{{jsonEncode .}}`, `{{if .Name}}...{{end}}` and
+ * `{{range .Name}}...{{.}}...{{end}}`. All others stay as they are, because they may be text of the page.
+ */
+export function renderPage(html: string, data: PageData): string {
+	const parts = html.split(new RegExp(expression, "g"));
+	const originals = html.match(new RegExp(expression, "g")) ?? [];
+	let at = 0;
+
+	/** Reads pieces up to the next `{{end}}`, or to the end of the page. */
+	function piecesUntilEnd(): readonly Piece[] {
+		const pieces: Piece[] = [];
+		while (at < parts.length) {
+			const part = parts[at] ?? "";
+			const isText = at % 2 === 0;
+			const original = originals[(at - 1) / 2] ?? "";
+			at++;
+			if (isText) pieces.push({ kind: "text", text: part });
+			else if (part === "end") return pieces;
+			else pieces.push(pieceOf(part, original));
+		}
+		return pieces;
+	}
+
+	function pieceOf(code: string, original: string): Piece {
+		if (code === "jsonEncode .") return { kind: "json" };
+		const [, block, name = ""] = /^(?:(if|range)\s+)?\.(\w*)$/.exec(code) ?? [];
+		if (block === "if" || block === "range") return { kind: block, name, body: piecesUntilEnd() };
+		return /^\.\w*$/.test(code) ? { kind: "value", name } : { kind: "text", text: original };
+	}
+
+	return textOf(piecesUntilEnd(), data, data);
+}
+
+/** `current` is the value of `{{.}}`. */
+function textOf(pieces: readonly Piece[], data: PageData, current: Encodable): string {
+	return pieces.map((piece) => pieceText(piece, data, current)).join("");
+}
+
+function pieceText(piece: Piece, data: PageData, current: Encodable): string {
+	if (piece.kind === "text") return piece.text;
+	if (piece.kind === "json") return encodeJson(current, true);
+	const value = piece.name === "" ? current : data[piece.name];
+	if (piece.kind === "value") return shown(value);
+	if (piece.kind === "if") return isTrue(value) ? textOf(piece.body, data, current) : "";
+	return Array.isArray(value) ? value.map((item: Encodable) => textOf(piece.body, data, item)).join("") : "";
+}
+
+function shown(value: Encodable | undefined): string {
+	return typeof value === "string" || typeof value === "number" || typeof value === "boolean" ? String(value) : "";
+}
+
+function isTrue(value: Encodable | undefined): boolean {
+	return Array.isArray(value) ? value.length > 0 : Boolean(value);
+}

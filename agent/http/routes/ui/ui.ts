@@ -1,0 +1,137 @@
+import { readdir, readFile } from "node:fs/promises";
+import { extname, join } from "node:path";
+import { errorMessage } from "../../../../lib/errors.ts";
+import type { Encodable } from "../../../../lib/json/index.ts";
+import type { HttpServerOptions, UiOptions } from "../../handler/options.ts";
+import { json, plainText, type Reply } from "../../handler/reply.ts";
+import { createRestrictions } from "../../handler/restrictions.ts";
+import type { ApiRequest, Route } from "../../handler/route.ts";
+import { accepts } from "../../wire/send.ts";
+
+const contentTypes: Readonly<Record<string, string>> = {
+	".css": "text/css; charset=utf-8",
+	".js": "text/javascript; charset=utf-8",
+};
+
+const pageHeaders = {
+	"Content-Security-Policy": [
+		"default-src 'none'",
+		"script-src 'self'",
+		"style-src 'self'",
+		"connect-src 'self'",
+		"img-src 'self' data:",
+		"base-uri 'self'",
+		"form-action 'none'",
+		"frame-ancestors 'none'",
+	].join("; "),
+	"X-Content-Type-Options": "nosniff",
+	"Referrer-Policy": "no-referrer",
+	"Cache-Control": "no-cache",
+};
+
+/** The names of these files contain a hash of their content. */
+const assetHeaders = {
+	"X-Content-Type-Options": "nosniff",
+	"Cache-Control": "public, max-age=31536000, immutable",
+	Vary: "Accept-Encoding",
+};
+
+/** The compressed forms of each file with the endings of their names, smallest first. */
+const codings = [
+	["br", "br"],
+	["gzip", "gz"],
+] as const;
+
+interface UiFiles {
+	readonly page: string;
+	readonly assets: ReadonlyMap<string, Uint8Array>;
+}
+
+/** The web UI: its files below `assets/`. Every other path is a page, because the names of services may contain dots. */
+export function uiRoutes(
+	{ folder, contentPath, isReadOnly, dashboards = {} }: UiOptions,
+	options: HttpServerOptions,
+): readonly Route[] {
+	const restrictions = createRestrictions(options.config);
+	const readOnly = (address: string): string => {
+		if (isReadOnly) return "The agent's configuration makes this UI read-only (ui_config.read_only).";
+		if (restrictions.ofWrite(address) === undefined) return "";
+		return `The agent accepts no changes from ${address} (http_config.allow_write_http_from).`;
+	};
+	let reading: Promise<UiFiles> | undefined;
+	const handle = async (request: ApiRequest): Promise<Reply> => {
+		const { item, url, headers } = request;
+		if (contentPath === "/" && item.startsWith("v1/")) return plainText(404, "Not a recognized HTTP API endpoint\n");
+		reading ??= readFiles(folder);
+		let files: UiFiles;
+		try {
+			files = await reading;
+		} catch (error) {
+			reading = undefined;
+			return plainText(500, `The files of the web UI cannot be read: ${errorMessage(error)}. Run npm run build.\n`);
+		}
+		if (item.startsWith("assets/")) return asset(item.slice("assets/".length), files, headers["accept-encoding"]);
+		const written = JSON.stringify({
+			...settingsOf(contentPath, options),
+			dashboards,
+			readOnly: readOnly(request.connectionAddress()),
+		});
+		const html = files.page
+			.replace("{{base}}", baseOf(url))
+			.replaceAll("{{assets}}", `${contentPath.slice(1)}assets/`)
+			.replace("{{settings}}", () => escapeAttribute(written));
+		const bytes = new TextEncoder().encode(html);
+		return {
+			status: 200,
+			headers: pageHeaders,
+			body: { kind: "bytes", bytes, contentType: "text/html; charset=utf-8" },
+		};
+	};
+	return [{ path: contentPath, methods: { GET: { permission: "open", handle } } }];
+}
+
+/** `/v1/disco/dev`: the data that `disco dev` adds to the web UI. */
+export function devRoutes(devStatus: () => unknown): readonly Route[] {
+	const handle = () => json(devStatus() as Encodable);
+	return [{ path: "/v1/disco/dev", methods: { GET: { permission: "open", handle } } }];
+}
+
+/** Returns the settings for agent/ui/settings.ts. With access control, the page does not reveal the name of the node. */
+function settingsOf(contentPath: string, { config, rights, devStatus }: HttpServerOptions): object {
+	const acls = rights !== undefined;
+	const node = acls ? "" : config.nodeName;
+	return { contentPath, datacenter: config.datacenter, node, acls, dev: devStatus !== undefined };
+}
+
+/**
+ * Returns the relative URL of the agent's root, seen from a page. The browser resolves it with its own URL, so the UI also works behind a
+ * reverse proxy that adds a prefix.
+ */
+function baseOf(url: string): string {
+	const [path = ""] = url.split("?", 1);
+	return "../".repeat(path.split("/").length - 2) || "./";
+}
+
+async function readFiles(folder: string): Promise<UiFiles> {
+	const page = await readFile(join(folder, "index.html"), "utf8");
+	const names = await readdir(join(folder, "assets"));
+	const assets = names.map(async (name) => [name, await readFile(join(folder, "assets", name))] as const);
+	return { page, assets: new Map(await Promise.all(assets)) };
+}
+
+function asset(name: string, { assets }: UiFiles, acceptEncoding: string | undefined): Reply {
+	const contentType = contentTypes[extname(name)];
+	const bytes = assets.get(name);
+	if (contentType === undefined || bytes === undefined) return plainText(404, "The web UI has no such file.\n");
+	for (const [coding, ending] of codings) {
+		const compressed = accepts(coding, acceptEncoding) ? assets.get(`${name}.${ending}`) : undefined;
+		if (compressed === undefined) continue;
+		const headers = { ...assetHeaders, "Content-Encoding": coding };
+		return { status: 200, headers, body: { kind: "bytes", contentType, bytes: compressed, isCompressed: true } };
+	}
+	return { status: 200, headers: assetHeaders, body: { kind: "bytes", contentType, bytes } };
+}
+
+function escapeAttribute(text: string): string {
+	return text.replaceAll("&", "&amp;").replaceAll('"', "&quot;").replaceAll("<", "&lt;");
+}

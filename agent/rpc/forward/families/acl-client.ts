@@ -1,0 +1,265 @@
+import { inSlices } from "../../../../lib/node/index.ts";
+import { flatMapInSteps } from "../../../../lib/steps.ts";
+import { anonymousToken, hashPolicies } from "../../../acl/index.ts";
+import type { AclEndpoints, AclExpandedToken, AclTokenInput } from "../../acl-endpoints.ts";
+import { aclRole, aclToken } from "../../wire/acl-structs.ts";
+import { methods } from "../../wire/methods.ts";
+import { ask, askRaw, type Caller, command } from "../caller.ts";
+import {
+	authMethodOf,
+	bindingRuleOf,
+	policyRecord,
+	roleOf,
+	timeMs,
+	tokenOf,
+	usesOf,
+	wireAuthMethod,
+	wireBindingRule,
+	wireIdentities,
+	wirePolicy,
+	wireReferences,
+	wireTime,
+	wireUses,
+} from "./acl-convert.ts";
+
+const nanosecondsPerMs = 1e6;
+
+/** Returns endpoints that ask a server. */
+export function aclClient(caller: Caller): AclEndpoints {
+	return {
+		async bootstrap(secretId, { datacenter, token }) {
+			const argument = {
+				...methods.aclBootstrap.argument.zero,
+				BootstrapSecret: secretId,
+				Datacenter: datacenter || caller.datacenter,
+				Token: token,
+			};
+			return tokenOf(
+				await caller.call(methods.aclBootstrap, argument, { isRead: false, waitMs: 0, isForLeader: true }),
+			);
+		},
+		async replication(options) {
+			const status = await askRaw(caller, methods.aclReplication, {}, options);
+			return {
+				enabled: status.Enabled,
+				running: status.Running,
+				sourceDatacenter: status.SourceDatacenter,
+				type: status.ReplicationType,
+				replicatedIndex: status.ReplicatedIndex,
+				replicatedRoleIndex: status.ReplicatedRoleIndex,
+				replicatedTokenIndex: status.ReplicatedTokenIndex,
+				lastSuccessMs: timeMs(status.LastSuccess),
+				lastErrorMs: timeMs(status.LastError),
+				lastError: status.LastErrorMessage,
+			};
+		},
+		async reportUses(uses, options) {
+			await command(caller, methods.reportAclUses, { Uses: wireUses(uses) }, options);
+		},
+		uses: (options) => ask(caller, methods.aclUses, { fields: {}, options, take: ({ Uses }) => usesOf(Uses) }),
+		...policyClient(caller),
+		...roleClient(caller),
+		...tokenClient(caller),
+		...loginClient(caller),
+	};
+}
+
+function policyClient(caller: Caller): Pick<AclEndpoints, "policy" | "policies" | "setPolicy" | "deletePolicy"> {
+	return {
+		policy: (reference, options) =>
+			ask(caller, methods.policyRead, {
+				fields: "id" in reference ? { PolicyID: reference.id } : { PolicyName: reference.name },
+				options,
+				take: ({ Policy }) => (Policy === null ? undefined : policyRecord(Policy)),
+			}),
+		policies: (options) =>
+			ask(caller, methods.policyList, {
+				fields: {},
+				options,
+				take: ({ Policies }) => (Policies ?? []).map(policyRecord),
+			}),
+		async setPolicy(policy, options) {
+			const record = { ...policy, createIndex: 0, modifyIndex: 0 };
+			await inSlices(hashPolicies([record]));
+			return policyRecord(await command(caller, methods.policySet, { Policy: wirePolicy(record) }, options));
+		},
+		async deletePolicy(id, options) {
+			await command(caller, methods.policyDelete, { PolicyID: id }, options);
+		},
+	};
+}
+
+function roleClient(caller: Caller): Pick<AclEndpoints, "role" | "roles" | "setRole" | "deleteRole"> {
+	return {
+		role: (reference, options) =>
+			ask(caller, methods.roleRead, {
+				fields: "id" in reference ? { RoleID: reference.id } : { RoleName: reference.name },
+				options,
+				take: ({ Role }) => (Role === null ? undefined : roleOf(Role)),
+			}),
+		roles: ({ policy = "" }, options) =>
+			ask(caller, methods.roleList, {
+				fields: { Policy: policy },
+				options,
+				take: ({ Roles }) => (Roles ?? []).map(roleOf),
+			}),
+		async setRole(role, options) {
+			const Role = {
+				...aclRole.zero,
+				ID: role.id,
+				Name: role.name,
+				Description: role.description,
+				Policies: wireReferences(role.policies),
+				...wireIdentities(role),
+			};
+			return roleOf(await command(caller, methods.roleSet, { Role }, options));
+		},
+		async deleteRole(id, options) {
+			await command(caller, methods.roleDelete, { RoleID: id }, options);
+		},
+	};
+}
+
+type TokenMethods = "token" | "ownToken" | "expandedToken" | "tokens" | "setToken" | "cloneToken" | "deleteToken";
+
+function tokenClient(caller: Caller): Pick<AclEndpoints, TokenMethods> {
+	const byAccessor = (accessorId: string) => ({ TokenID: accessorId, TokenIDType: "accessor" });
+	const bySecret = (secretId: string) => ({ TokenID: secretId, TokenIDType: "secret" });
+	return {
+		token: (accessorId, options) =>
+			ask(caller, methods.tokenRead, {
+				fields: byAccessor(accessorId),
+				options,
+				take: ({ Token }) => (Token === null ? undefined : tokenOf(Token)),
+			}),
+		ownToken: (options) =>
+			ask(caller, methods.tokenRead, {
+				fields: bySecret(options.token),
+				options,
+				take: ({ Token }) => (Token === null ? undefined : tokenOf(Token)),
+			}),
+		expandedToken: (accessorId, options) =>
+			ask(caller, methods.tokenRead, {
+				fields: {
+					...(accessorId === undefined ? bySecret(options.token || anonymousToken.secretId) : byAccessor(accessorId)),
+					Expanded: true,
+				},
+				options,
+				take: (reply): AclExpandedToken | undefined =>
+					reply.Token === null
+						? undefined
+						: {
+								token: tokenOf(reply.Token),
+								policies: (reply.ExpandedPolicies ?? []).map(policyRecord),
+								roles: (reply.ExpandedRoles ?? []).map(roleOf),
+								defaultPolicy: reply.AgentACLDefaultPolicy,
+								downPolicy: reply.AgentACLDownPolicy,
+							},
+			}),
+		tokens: (filter, options) =>
+			ask(caller, methods.tokenList, {
+				fields: {
+					Policy: filter.policy ?? "",
+					Role: filter.role ?? "",
+					AuthMethod: filter.authMethod ?? "",
+					ServiceName: filter.serviceName ?? "",
+					IncludeLocal: filter.includeLocal ?? true,
+					IncludeGlobal: filter.includeGlobal ?? true,
+				},
+				options,
+				takeInSteps: ({ Tokens }) => flatMapInSteps(Tokens ?? [], (token) => [tokenOf(token)]),
+			}),
+		async setToken(token, isNew, options) {
+			const fields = { ACLToken: wireInput(token), Create: isNew };
+			return tokenOf(await command(caller, methods.tokenSet, fields, options));
+		},
+		async cloneToken(accessorId, description, options) {
+			const ACLToken = { ...aclToken.zero, AccessorID: accessorId, Description: description };
+			return tokenOf(await command(caller, methods.tokenClone, { ACLToken }, options));
+		},
+		async deleteToken(accessorId, options) {
+			await command(caller, methods.tokenDelete, { TokenID: accessorId }, options);
+		},
+	};
+}
+
+function wireInput(token: AclTokenInput) {
+	return {
+		...aclToken.zero,
+		AccessorID: token.accessorId,
+		SecretID: token.secretId,
+		Name: token.name,
+		Description: token.description,
+		Policies: wireReferences(token.policies),
+		Roles: wireReferences(token.roles),
+		...wireIdentities(token),
+		Local: token.local,
+		AuthMethod: token.authMethod ?? "",
+		ExpirationTime: token.expiresMs === undefined ? null : wireTime(token.expiresMs),
+		ExpirationTTL: Math.round((token.expiresAfterMs ?? 0) * nanosecondsPerMs),
+		CreateTime: wireTime(undefined),
+	};
+}
+
+type LoginMethods =
+	| "authMethod"
+	| "authMethods"
+	| "setAuthMethod"
+	| "deleteAuthMethod"
+	| "bindingRule"
+	| "bindingRules"
+	| "setBindingRule"
+	| "deleteBindingRule"
+	| "login"
+	| "logout";
+
+function loginClient(caller: Caller): Pick<AclEndpoints, LoginMethods> {
+	return {
+		authMethod: (name, options) =>
+			ask(caller, methods.authMethodRead, {
+				fields: { AuthMethodName: name },
+				options,
+				take: ({ AuthMethod }) => (AuthMethod === null ? undefined : authMethodOf(AuthMethod)),
+			}),
+		authMethods: (options) =>
+			ask(caller, methods.authMethodList, {
+				fields: {},
+				options,
+				take: ({ AuthMethods }) => (AuthMethods ?? []).map(authMethodOf),
+			}),
+		async setAuthMethod(method, options) {
+			const AuthMethod = wireAuthMethod(method);
+			return authMethodOf(await command(caller, methods.authMethodSet, { AuthMethod }, options));
+		},
+		async deleteAuthMethod(name, options) {
+			await command(caller, methods.authMethodDelete, { AuthMethodName: name }, options);
+		},
+		bindingRule: (id, options) =>
+			ask(caller, methods.bindingRuleRead, {
+				fields: { BindingRuleID: id },
+				options,
+				take: ({ BindingRule }) => (BindingRule === null ? undefined : bindingRuleOf(BindingRule)),
+			}),
+		bindingRules: ({ authMethod = "" }, options) =>
+			ask(caller, methods.bindingRuleList, {
+				fields: { AuthMethod: authMethod },
+				options,
+				take: ({ BindingRules }) => (BindingRules ?? []).map(bindingRuleOf),
+			}),
+		async setBindingRule(rule, options) {
+			const BindingRule = wireBindingRule(rule);
+			return bindingRuleOf(await command(caller, methods.bindingRuleSet, { BindingRule }, options));
+		},
+		async deleteBindingRule(id, options) {
+			await command(caller, methods.bindingRuleDelete, { BindingRuleID: id }, options);
+		},
+		async login({ authMethod, bearerToken, meta }, options) {
+			const Auth = { AuthMethod: authMethod, BearerToken: bearerToken, Meta: meta };
+			// Consul's servers refuse a login with a token.
+			return tokenOf(await command(caller, methods.login, { Auth }, { ...options, token: "" }));
+		},
+		async logout(options) {
+			await command(caller, methods.logout, {}, options);
+		},
+	};
+}

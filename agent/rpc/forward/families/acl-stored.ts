@@ -1,0 +1,23 @@
+import type { AclEndpoints } from "../../acl-endpoints.ts";
+
+/**
+ * Returns the leader's ACL endpoints as a follower uses them: they answer a change when this follower has it, too. The caller can then use a
+ * new token here immediately. `untilStored` resolves when this server has the changes up to an index.
+ */
+export function answerWhenStored(leader: AclEndpoints, untilStored: (index: number) => Promise<void>): AclEndpoints {
+	async function stored<Result extends { readonly modifyIndex: number }>(asked: Promise<Result>): Promise<Result> {
+		const result = await asked;
+		await untilStored(result.modifyIndex);
+		return result;
+	}
+
+	return {
+		...leader,
+		bootstrap: (...asked) => stored(leader.bootstrap(...asked)),
+		setPolicy: (...asked) => stored(leader.setPolicy(...asked)),
+		setRole: (...asked) => stored(leader.setRole(...asked)),
+		setToken: (...asked) => stored(leader.setToken(...asked)),
+		cloneToken: (...asked) => stored(leader.cloneToken(...asked)),
+		login: (...asked) => stored(leader.login(...asked)),
+	};
+}

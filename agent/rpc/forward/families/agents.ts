@@ -1,0 +1,69 @@
+import { DiscoError, errorCode, errorMessage } from "../../../../lib/errors.ts";
+import { commandFor } from "../../agent-command.ts";
+import type { AgentAction, AgentsEndpoints, Endpoints } from "../../endpoints.ts";
+import { methods } from "../../wire/methods.ts";
+import { type ServedMethod, served } from "../../wire/rpc.ts";
+import { type Caller, command, writeOptionsOf } from "../caller.ts";
+
+export function agentsClient(caller: Caller): AgentsEndpoints {
+	return {
+		async act(node, action, options) {
+			try {
+				await command(caller, methods.agentAct, { Node: node, ...actionFields(action) }, options);
+			} catch (error) {
+				if (errorCode(error) !== "RPC_FAILED" || !errorMessage(error).startsWith("rpc: can't find")) throw error;
+				const text = `the servers run Consul or an older disco and cannot reach other agents; run on node "${node}": ${commandFor("disco", action)}`;
+				throw new DiscoError("AGENT_FOREIGN", text, { cause: error });
+			}
+		},
+		async take(node, options) {
+			const { Actions } = await command(caller, methods.agentTake, { Node: node }, options);
+			return (Actions ?? []).map(({ ID, ServiceName, ...fields }) => ({
+				...actionOf(fields),
+				id: ID,
+				serviceName: ServiceName,
+			}));
+		},
+		async report(node, { id, code, message }, options) {
+			await command(caller, methods.agentReport, { Node: node, ID: id, Code: code, Message: message }, options);
+		},
+	};
+}
+
+export function agentsServed({ agents }: Endpoints): ServedMethod[] {
+	if (agents === undefined) return [];
+	return [
+		served(methods.agentAct, async (argument) => {
+			await agents.act(argument.Node, actionOf(argument), writeOptionsOf(argument));
+			return {};
+		}),
+		served(methods.agentTake, async (argument) => {
+			const actions = await agents.take(argument.Node, writeOptionsOf(argument));
+			return {
+				Actions: actions.map((each) => ({ ID: each.id, ServiceName: each.serviceName, ...actionFields(each) })),
+			};
+		}),
+		served(methods.agentReport, async (argument) => {
+			const { Node, ID: id, Code: code, Message: message } = argument;
+			await agents.report(Node, { id, code, message }, writeOptionsOf(argument));
+			return {};
+		}),
+	];
+}
+
+interface ActionFields {
+	readonly Kind: string;
+	readonly ServiceID: string;
+	readonly Enable: boolean;
+	readonly Reason: string;
+}
+
+function actionFields({ kind, serviceId, enable, reason }: AgentAction): ActionFields {
+	return { Kind: kind, ServiceID: serviceId, Enable: enable, Reason: reason };
+}
+
+function actionOf({ Kind, ServiceID, Enable, Reason }: ActionFields): AgentAction {
+	if (Kind !== "maintenance" && Kind !== "deregister")
+		throw new DiscoError("ACTION_UNKNOWN", `unknown action "${Kind}"; update this agent to the version of the others`);
+	return { kind: Kind, serviceId: ServiceID, enable: Enable, reason: Reason };
+}

@@ -1,0 +1,128 @@
+import { DiscoError } from "../../../../lib/errors.ts";
+import { encodeTime } from "../../../../lib/msgpack/index.ts";
+import type { AuthorityEndpoints, AuthorityRoots, Endpoints } from "../../endpoints.ts";
+import { rootDetails } from "../../root-details.ts";
+import { methods } from "../../wire/methods.ts";
+import { type ServedMethod, served } from "../../wire/rpc.ts";
+import { ask, type Caller, command, metaOf, servedRead, writeOptionsOf } from "../caller.ts";
+import { autoEncryptOff } from "./refused-methods.ts";
+import { signFor } from "./signing-requests.ts";
+
+/** The server's TLS settings for Consul's client agents, which get them together with their first certificate (`auto_encrypt`). */
+export interface AutoEncryptSettings {
+	/** The authorities (PEM) that sign the certificates of servers. */
+	readonly authorities: readonly string[];
+	readonly verifyServerHostname: boolean;
+}
+
+export function authorityClient(caller: Caller): AuthorityEndpoints {
+	return {
+		roots: (options) =>
+			ask(caller, methods.roots, {
+				fields: {},
+				options,
+				take: ({ TrustDomain: trustDomain, Roots, ActiveRootID }) => {
+					if (Roots === null || Roots.length === 0) return undefined;
+					const roots = Roots.toSorted((a, b) => Number(b.ID === ActiveRootID) - Number(a.ID === ActiveRootID));
+					return {
+						trustDomain,
+						roots: roots.map(({ RootCert: certificate, SigningKeyID: signingKeyId, CreateIndex, ModifyIndex }) => ({
+							...{ certificate, signingKeyId, createIndex: CreateIndex, modifyIndex: ModifyIndex },
+						})),
+					};
+				},
+			}),
+		async signService({ service, publicKey }, options) {
+			const fields = { Service: service, PublicKey: publicKey };
+			const { Certificate, URI, Index } = await command(caller, methods.signService, fields, options);
+			return { certificate: Certificate, uri: URI, index: Index };
+		},
+		async signAgent({ node, publicKey, dnsNames, ipAddresses }, options) {
+			const fields = { Node: node, PublicKey: publicKey, DNSNames: [...dnsNames], IPAddresses: [...ipAddresses] };
+			const { Certificate, URI, Index } = await command(caller, methods.signAgent, fields, options);
+			return { certificate: Certificate, uri: URI, index: Index };
+		},
+	};
+}
+
+export function authorityServed(
+	{ authority }: Endpoints,
+	{
+		datacenter,
+		autoEncrypt,
+	}: { readonly datacenter: string; readonly autoEncrypt?: () => AutoEncryptSettings | undefined },
+): ServedMethod[] {
+	if (authority === undefined) return [];
+	return [
+		servedRead(methods.roots, (_argument, options) => authority.roots(options), wireRoots),
+		served(methods.signService, async (argument) => {
+			const request = { service: argument.Service, publicKey: argument.PublicKey };
+			const { certificate, uri, index } = await authority.signService(request, writeOptionsOf(argument));
+			return { Certificate: certificate, URI: uri, Index: index };
+		}),
+		served(methods.signAgent, async (argument) => {
+			const { Node: node, PublicKey: publicKey, DNSNames, IPAddresses } = argument;
+			const request = { node, publicKey, dnsNames: DNSNames ?? [], ipAddresses: IPAddresses ?? [] };
+			const { certificate, uri, index } = await authority.signAgent(request, writeOptionsOf(argument));
+			return { Certificate: certificate, URI: uri, Index: index };
+		}),
+		served(methods.sign, (argument) => signFor(authority, { csr: argument.CSR, datacenter }, writeOptionsOf(argument))),
+		...(autoEncrypt === undefined ? [] : [autoEncryptServed(authority, datacenter, autoEncrypt)]),
+	];
+}
+
+/** Answers the first request of Consul's client agents, which have no certificate yet. */
+function autoEncryptServed(
+	authority: AuthorityEndpoints,
+	datacenter: string,
+	settings: () => AutoEncryptSettings | undefined,
+): ServedMethod {
+	return served(methods.autoEncryptSign, async (argument) => {
+		const present = settings();
+		if (present === undefined) throw new DiscoError("NOT_SUPPORTED", autoEncryptOff);
+		const options = writeOptionsOf(argument);
+		const certificate = await signFor(authority, { csr: argument.CSR, datacenter }, options);
+		const roots = await authority.roots({ ...options, consistency: "default", minIndex: 0, maxWaitMs: 0 });
+		return {
+			IssuedCert: certificate,
+			ConnectCARoots: { ...metaOf(roots), ...wireRoots(roots.value) },
+			ManualCARoots: [...present.authorities],
+			GossipKey: "",
+			VerifyServerHostname: present.verifyServerHostname,
+		};
+	});
+}
+
+function wireRoots(given: AuthorityRoots | undefined) {
+	if (given === undefined) return { ActiveRootID: "", TrustDomain: "", Roots: null };
+	const { trustDomain, roots } = given;
+	const shown = roots.map((root, place) => {
+		const { id, serialNumber, notBeforeMs, notAfterMs } = rootDetails(root.certificate);
+		return {
+			ID: id,
+			Name: rootName,
+			SerialNumber: serialNumber,
+			SigningKeyID: root.signingKeyId,
+			ExternalTrustDomain: trustDomain.replace(/\.consul$/, ""),
+			NotBefore: wireTime(notBeforeMs),
+			NotAfter: wireTime(notAfterMs),
+			RootCert: root.certificate,
+			IntermediateCerts: null,
+			SigningCert: "",
+			SigningKey: "",
+			Active: place === 0,
+			RotatedOutAt: encodeTime(undefined),
+			PrivateKeyType: "ec",
+			PrivateKeyBits: 256,
+			CreateIndex: root.createIndex,
+			ModifyIndex: root.modifyIndex,
+		};
+	});
+	return { ActiveRootID: shown[0]?.ID ?? "", TrustDomain: trustDomain, Roots: shown };
+}
+
+const rootName = "disco CA";
+
+function wireTime(timeMs: number): Uint8Array {
+	return encodeTime(BigInt(timeMs) * 1_000_000n);
+}

@@ -1,0 +1,154 @@
+import { compareUtf8 } from "../../../../lib/json/index.ts";
+import { inSlices } from "../../../../lib/node/index.ts";
+import { passing, type Verdict } from "../../../../lib/verdicts.ts";
+import type { InstanceRecord, TaggedService } from "../../../state/index.ts";
+import { type AnswerFilters, filtered } from "../../answer-filters.ts";
+import type { CatalogEndpoints, Endpoints, ReadOptions } from "../../endpoints.ts";
+import { methods } from "../../wire/methods.ts";
+import { type ServedMethod, served } from "../../wire/rpc.ts";
+import { ask, type Caller, command, servedRead, writeOptionsOf } from "../caller.ts";
+import { listedInstance } from "./convert.ts";
+import { nearestFirst } from "./near.ts";
+import { deregistrationOf, registrationOf, wireDeregistration, wireRegistration } from "./registration.ts";
+import { metaFilter, serviceFields, tagsOf } from "./service-question.ts";
+
+export function catalogClient(caller: Caller): CatalogEndpoints {
+	return {
+		register: async (registration, options) => {
+			await command(caller, methods.register, wireRegistration(registration), options);
+		},
+		deregister: async (deregistration, options) => {
+			await command(caller, methods.deregister, wireDeregistration(deregistration), options);
+		},
+		datacenters: async () =>
+			(await caller.call(methods.datacenters, methods.datacenters.argument.zero, { isRead: true, waitMs: 0 })) ?? [],
+		nodes: (options) =>
+			ask(caller, methods.nodes, {
+				remember: "",
+				fields: metaFilter(options),
+				options,
+				take: ({ Nodes }) => Nodes ?? [],
+			}),
+		services: (options) =>
+			ask(caller, methods.services, {
+				remember: "",
+				fields: metaFilter(options),
+				options,
+				// Consul's servers send them in random order.
+				take: ({ Services }) =>
+					(Services ?? [])
+						.map(([name, tags]): TaggedService => [name, tags ?? []])
+						.sort(([a], [b]) => compareUtf8(a, b)),
+			}),
+		service: (name, options) =>
+			ask(caller, methods.serviceNodes, {
+				remember: "",
+				fields: serviceFields(name, options),
+				options,
+				take: ({ ServiceNodes }) => ServiceNodes ?? [],
+			}),
+		node: (name, options) =>
+			ask(caller, methods.nodeServiceList, {
+				remember: "",
+				fields: { Node: name },
+				options,
+				take: ({ NodeServices: { Node: node, Services } }) =>
+					node === null
+						? undefined
+						: { node, services: (Services ?? []).map((service) => ({ ...service, node: node.node })) },
+			}),
+	};
+}
+
+export function catalogServed(
+	endpoints: Endpoints,
+	{ datacenter, filters }: { readonly datacenter: string; readonly filters?: AnswerFilters },
+): ServedMethod[] {
+	const { catalog, health } = endpoints;
+	const node = async (argument: { readonly Node: string; readonly Filter: string }, options: ReadOptions) => {
+		const keep = argument.Filter === "" ? undefined : filters?.service(argument.Filter);
+		const answer = await catalog.node(argument.Node, options);
+		if (answer.value === undefined || keep === undefined) return answer;
+		const services = await inSlices(passing(answer.value.services, keep));
+		return { ...answer, value: { ...answer.value, services } };
+	};
+	return [
+		served(methods.register, async (argument) => {
+			await catalog.register(registrationOf(argument, datacenter), writeOptionsOf(argument));
+			return {};
+		}),
+		served(methods.deregister, async (argument) => {
+			await catalog.deregister(deregistrationOf(argument), writeOptionsOf(argument));
+			return {};
+		}),
+		served(methods.datacenters, () => catalog.datacenters()),
+		servedRead(
+			methods.nodes,
+			async (argument, options) => {
+				const asked = catalog.nodes({ ...options, ...metaOfFilter(argument.NodeMetaFilters) });
+				const answer = await filtered(asked, argument, filters?.node);
+				return nearestFirst(endpoints, argument, answer, (each) => each.node);
+			},
+			(nodes) => ({ Nodes: nodes }),
+		),
+		servedRead(
+			methods.services,
+			async ({ NodeMetaFilters, Filter: expression }, options) => {
+				const keep = expression === "" ? undefined : filters?.listedService(expression);
+				const asked = { ...options, ...metaOfFilter(NodeMetaFilters) };
+				const answer = await catalog.services(asked);
+				return keep === undefined
+					? answer
+					: { ...answer, value: await servicesWith(catalog, answer.value, keep, asked) };
+			},
+			(services) => ({ Services: services }),
+		),
+		servedRead(
+			methods.serviceNodes,
+			async (argument, options) => {
+				const { ServiceName, ServiceAddress, NodeMetaFilters } = argument;
+				const asked =
+					ServiceAddress === "" || health.byAddress === undefined
+						? catalog.service(ServiceName, { ...options, ...metaOfFilter(NodeMetaFilters), ...tagsOf(argument) })
+						: health.byAddress(ServiceAddress, options);
+				const answer = await filtered(asked, argument, filters?.catalogService);
+				return nearestFirst(endpoints, argument, answer, (each) => each.node.node);
+			},
+			(instances) => ({ ServiceNodes: instances.map(listedInstance) }),
+		),
+		servedRead(
+			methods.gatewayServices,
+			({ ServiceName }, options) => catalog.service(ServiceName, options),
+			() => ({ Services: null }),
+		),
+		servedRead(methods.nodeServiceList, node, (found) => ({
+			NodeServices: { Node: found?.node ?? null, Services: found?.services ?? null },
+		})),
+		servedRead(methods.nodeServices, node, (found) => ({
+			NodeServices:
+				found === undefined
+					? null
+					: { Node: found.node, Services: Object.fromEntries(found.services.map((each) => [each.id, each])) },
+		})),
+	];
+}
+
+/** Returns the services with at least one instance that passes the filter, and the tags of these instances. */
+async function servicesWith(
+	catalog: CatalogEndpoints,
+	services: readonly TaggedService[],
+	keep: (instance: InstanceRecord) => Verdict,
+	options: ReadOptions,
+): Promise<readonly TaggedService[]> {
+	const shown: TaggedService[] = [];
+	for (const [name] of services) {
+		const { value } = await catalog.service(name, { ...options, minIndex: 0 });
+		const kept = await inSlices(passing(value, (instance) => instance.service.service === name && keep(instance)));
+		if (kept.length > 0) shown.push([name, [...new Set(kept.flatMap(({ service }) => service.tags ?? []))]]);
+	}
+	return shown;
+}
+
+export function metaOfFilter(filters: Readonly<Record<string, string>> | null) {
+	return filters === null ? {} : { nodeMeta: filters };
+}

@@ -1,0 +1,67 @@
+import { DiscoError } from "../../../../lib/errors.ts";
+import type { CoordinateRecord } from "../../../state/index.ts";
+import { type CoordinateMessage, coordinateRecordsOf } from "../../../structs/index.ts";
+import type { CoordinateEndpoints, Endpoints } from "../../endpoints.ts";
+import { sortNear } from "../../near.ts";
+import { methods } from "../../wire/methods.ts";
+import { type ServedMethod, served } from "../../wire/rpc.ts";
+import { ask, type Caller, command, servedRead, writeOptionsOf } from "../caller.ts";
+
+export function coordinateClient(caller: Caller): CoordinateEndpoints {
+	const nodes: CoordinateEndpoints["nodes"] = (options) =>
+		ask(caller, methods.coordinates, { fields: {}, options, take: taken, remember: "" });
+	return {
+		async update({ node, segment, coordinate }, options) {
+			await command(caller, methods.coordinateUpdate, { Node: node, Segment: segment, Coord: coordinate }, options);
+		},
+		nodes,
+		node: (name, options) => ask(caller, methods.nodeCoordinates, { fields: { Node: name }, options, take: taken }),
+		async datacenters() {
+			const question = { ...methods.coordinateDatacenters.argument.zero, Datacenter: caller.datacenter };
+			const all = await caller.call(methods.coordinateDatacenters, question, { isRead: true, waitMs: 0 });
+			return (all ?? []).map(({ Datacenter: datacenter, AreaID: area, Coordinates }) => ({
+				datacenter,
+				area,
+				servers: coordinateRecordsOf(Coordinates),
+			}));
+		},
+		async sortNear(near, list, nodeOf, token) {
+			const { value } = await nodes({ datacenter: "", token, consistency: "stale", minIndex: 0, maxWaitMs: 0 });
+			const byNode = new Map<string, CoordinateRecord[]>();
+			for (const record of value) {
+				const key = record.node.toLowerCase();
+				byNode.set(key, [...(byNode.get(key) ?? []), record]);
+			}
+			return sortNear(list, nodeOf, near, (node) => byNode.get(node.toLowerCase()) ?? []);
+		},
+	};
+}
+
+export function coordinateServed({ coordinate }: Endpoints): ServedMethod[] {
+	if (coordinate === undefined) return [];
+	return [
+		served(methods.coordinateUpdate, async (argument) => {
+			const { Node: node, Segment: segment, Coord: given } = argument;
+			if (given === null) throw new DiscoError("COORDINATE_INVALID", "invalid coordinate: there is none");
+			await coordinate.update({ node, segment, coordinate: given }, writeOptionsOf(argument));
+			return {};
+		}),
+		served(methods.coordinateDatacenters, async () =>
+			(await coordinate.datacenters()).map(({ datacenter, area, servers }) => ({
+				Datacenter: datacenter,
+				AreaID: area,
+				Coordinates: servers,
+			})),
+		),
+		servedRead(methods.coordinates, (_, options) => coordinate.nodes(options), sent),
+		servedRead(methods.nodeCoordinates, ({ Node }, options) => coordinate.node(Node, options), sent),
+	];
+}
+
+function taken({ Coordinates }: { readonly Coordinates: readonly CoordinateMessage[] | null }) {
+	return coordinateRecordsOf(Coordinates);
+}
+
+function sent(Coordinates: readonly CoordinateRecord[]) {
+	return { Coordinates };
+}

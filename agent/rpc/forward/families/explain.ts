@@ -1,0 +1,35 @@
+import { DiscoError, errorCode, errorMessage } from "../../../../lib/errors.ts";
+import type { EndSignal } from "../../endpoints.ts";
+import type { Explain, ExplainQuestion } from "../../explain.ts";
+import { methods } from "../../wire/methods.ts";
+import { type ServedMethod, served } from "../../wire/rpc.ts";
+import type { Caller } from "../caller.ts";
+
+/** Asks a server to explain a request. The server checks the token. */
+export async function askToExplain(
+	caller: Caller,
+	{ node, token, body }: ExplainQuestion,
+	signal: EndSignal,
+): Promise<string> {
+	const argument = { Node: node, Question: body, Token: token };
+	const kind = { isRead: true, waitMs: 0, signal, isForLeader: true };
+	try {
+		return (await caller.call(methods.explainAcl, argument, kind)).Explanation;
+	} catch (error) {
+		if (errorCode(error) !== "RPC_FAILED" || !errorMessage(error).startsWith("rpc: can't find")) throw error;
+		throw new DiscoError(
+			"ACL_EXPLAIN_ELSEWHERE",
+			"the servers cannot explain requests, because they run Consul or an older disco; explain a permission such as key:write NAME",
+			{ cause: error },
+		);
+	}
+}
+
+export function explainServed(explain: Explain | undefined): ServedMethod[] {
+	if (explain === undefined) return [];
+	return [
+		served(methods.explainAcl, async ({ Node, Token, Question }, { signal }) => ({
+			Explanation: await explain({ node: Node, token: Token, body: Question }, signal),
+		})),
+	];
+}

@@ -1,0 +1,102 @@
+import { flatMapInSteps } from "../../../../lib/steps.ts";
+import type { CheckRecord, InstanceRecord } from "../../../state/index.ts";
+import { type AnswerFilters, filtered } from "../../answer-filters.ts";
+import type { Endpoints, HealthEndpoints } from "../../endpoints.ts";
+import { methods } from "../../wire/methods.ts";
+import type { ServedMethod } from "../../wire/rpc.ts";
+import { ask, type Caller, servedRead } from "../caller.ts";
+import { metaOfFilter } from "./catalog.ts";
+import { instanceRecord, wireInstance } from "./convert.ts";
+import { nearestFirst } from "./near.ts";
+import { metaFilter, serviceFields, tagsOf } from "./service-question.ts";
+
+export function healthClient(caller: Caller): HealthEndpoints {
+	return {
+		node: (name, options) =>
+			ask(caller, methods.nodeChecks, { fields: { Node: name }, options, take: checksOf, remember: "" }),
+		checks: (service, options) =>
+			ask(caller, methods.serviceChecks, {
+				fields: serviceFields(service, options),
+				options,
+				take: checksOf,
+				remember: "",
+			}),
+		service: (name, options) =>
+			ask(caller, methods.healthServiceNodes, {
+				remember: options.passing === true ? "passing" : "",
+				fields: serviceFields(name, options),
+				options,
+				*takeInSteps({ Nodes }) {
+					const all = yield* flatMapInSteps(Nodes ?? [], instanceRecord);
+					// Consul's servers leave this to the agent, too.
+					return options.passing === true ? all.filter(isPassing) : all;
+				},
+			}),
+		state: (status, options) =>
+			ask(caller, methods.checksInState, {
+				remember: "",
+				fields: { State: status, ...metaFilter(options) },
+				options,
+				take: checksOf,
+			}),
+		byAddress: (address, options) =>
+			ask(caller, methods.serviceNodes, {
+				fields: { ServiceAddress: address },
+				options,
+				take: ({ ServiceNodes }) => ServiceNodes ?? [],
+			}),
+	};
+}
+
+function isPassing({ checks }: InstanceRecord): boolean {
+	return checks.every(({ status }) => status === "passing");
+}
+
+function checksOf({ HealthChecks }: { readonly HealthChecks: readonly CheckRecord[] | null }): readonly CheckRecord[] {
+	return HealthChecks ?? [];
+}
+
+export function healthServed(endpoints: Endpoints, { filters }: { readonly filters?: AnswerFilters }): ServedMethod[] {
+	const { health } = endpoints;
+	return [
+		servedRead(
+			methods.nodeChecks,
+			(argument, options) => filtered(health.node(argument.Node, options), argument, filters?.check),
+			wireChecks,
+		),
+		servedRead(
+			methods.serviceChecks,
+			async (argument, options) => {
+				const { ServiceName, NodeMetaFilters } = argument;
+				const asked = health.checks(ServiceName, { ...options, ...metaOfFilter(NodeMetaFilters) });
+				const answer = await filtered(asked, argument, filters?.check);
+				return nearestFirst(endpoints, argument, answer, ({ node }) => node);
+			},
+			wireChecks,
+		),
+		servedRead(
+			methods.checksInState,
+			async (argument, options) => {
+				const { State, NodeMetaFilters } = argument;
+				const asked = health.state(State, { ...options, ...metaOfFilter(NodeMetaFilters) });
+				const answer = await filtered(asked, argument, filters?.check);
+				return nearestFirst(endpoints, argument, answer, ({ node }) => node);
+			},
+			wireChecks,
+		),
+		servedRead(
+			methods.healthServiceNodes,
+			async (argument, options) => {
+				const { ServiceName, NodeMetaFilters } = argument;
+				const asked = { ...options, ...metaOfFilter(NodeMetaFilters), ...tagsOf(argument) };
+				const answer = await filtered(health.service(ServiceName, asked), argument, filters?.instance);
+				return nearestFirst(endpoints, argument, answer, ({ node }) => node.node);
+			},
+			(instances) => ({ Nodes: instances.map(wireInstance) }),
+		),
+	];
+}
+
+function wireChecks(checks: readonly CheckRecord[]) {
+	return { HealthChecks: checks };
+}

@@ -1,0 +1,160 @@
+import { DiscoError } from "../../../../lib/errors.ts";
+import { compareUtf8 } from "../../../../lib/json/index.ts";
+import { inSlices } from "../../../../lib/node/index.ts";
+import { flatMapInSteps } from "../../../../lib/steps.ts";
+import { passingInGroups } from "../../../../lib/verdicts.ts";
+import type { InstanceRecord, NodeInfoRecord } from "../../../state/index.ts";
+import { type AnswerFilters, filtered } from "../../answer-filters.ts";
+import type { HealthCount } from "../../catalog-overview.ts";
+import type { Endpoints, InternalEndpoints } from "../../endpoints.ts";
+import type { WireHealthCount, WireNodeInfo } from "../../wire/catalog-structs.ts";
+import { methods } from "../../wire/methods.ts";
+import { type ServedMethod, served } from "../../wire/rpc.ts";
+import { ask, type Caller, metaOf, servedRead } from "../caller.ts";
+import { instanceRecord, wireInstance } from "./convert.ts";
+import type { EncodedEvent } from "./event.ts";
+import { summariesClient, summariesServed } from "./summaries.ts";
+
+export function internalClient(caller: Caller): InternalEndpoints {
+	const infoOf = (datacenter: string) => (info: WireNodeInfo) => nodeInfoOf(info, datacenter || caller.datacenter);
+	const dumps: Pick<InternalEndpoints, "serviceDump" | "nodeDump"> = {
+		serviceDump: (options) =>
+			ask(caller, methods.serviceDump, {
+				remember: "",
+				fields: {},
+				options,
+				*takeInSteps({ Nodes }) {
+					return byService(yield* flatMapInSteps(Nodes ?? [], instanceRecord));
+				},
+			}),
+		nodeDump: (options) =>
+			ask(caller, methods.nodeDump, {
+				remember: "",
+				fields: {},
+				options,
+				takeInSteps: ({ Dump }) => flatMapInSteps(Dump ?? [], (info) => [infoOf(options.datacenter)(info)]),
+			}),
+	};
+	return {
+		...dumps,
+		...summariesClient(caller, dumps),
+		nodeInfo: (name, options) =>
+			ask(caller, methods.nodeInfo, {
+				fields: { Node: name },
+				options,
+				take: ({ Dump }) => (Dump ?? []).map(infoOf(options.datacenter))[0],
+			}),
+		catalogOverview: (options) =>
+			ask(caller, methods.catalogOverview, {
+				fields: {},
+				options,
+				take: ({ Nodes, Services, Checks }) => ({
+					nodes: (Nodes ?? []).map(countOfWire),
+					services: (Services ?? []).map(countOfWire),
+					checks: (Checks ?? []).map(countOfWire),
+				}),
+			}),
+	};
+}
+
+/** Returns the methods for status pages, and the one that Consul's clients call to fire events. */
+export function internalServed(
+	{ internal }: Endpoints,
+	options: {
+		readonly fireEvent?: (datacenter: string, event: EncodedEvent) => Promise<void>;
+		readonly filters?: AnswerFilters;
+	},
+): ServedMethod[] {
+	const { fireEvent } = options;
+	return [
+		...(internal === undefined ? [] : dumpsServed(internal, options)),
+		served(methods.eventFire, async ({ Datacenter, Name, Payload, Token }) => {
+			if (fireEvent === undefined)
+				throw new DiscoError("EVENT_INVALID", "this server cannot send events because gossip is off");
+			await fireEvent(Datacenter, { name: Name, payload: (Payload ?? new Uint8Array()).slice(), token: Token });
+			return metaOf({ index: 1, knownLeader: true, lastContactMs: 0 });
+		}),
+	];
+}
+
+function dumpsServed(internal: InternalEndpoints, { filters }: { readonly filters?: AnswerFilters }): ServedMethod[] {
+	const dump = { ImportedDump: null };
+	return [
+		...summariesServed(internal),
+		servedRead(
+			methods.nodeInfo,
+			({ Node }, options) => internal.nodeInfo(Node, options),
+			(found) => ({ ...dump, Dump: found === undefined ? null : [wireInfo(found)] }),
+		),
+		servedRead(
+			methods.nodeDump,
+			(argument, options) => filtered(internal.nodeDump(options), argument, filters?.nodeInfo),
+			(nodes) => ({ ...dump, Dump: nodes.map(wireInfo) }),
+		),
+		servedRead(
+			methods.serviceDump,
+			async ({ Filter: expression }, options) => {
+				const keep = expression === "" ? undefined : filters?.instance(expression);
+				const answer = await internal.serviceDump(options);
+				if (keep === undefined) return answer;
+				return { ...answer, value: await inSlices(passingInGroups(answer.value, keep)) };
+			},
+			(services) => ({ Nodes: services.flat().map(wireInstance), ImportedNodes: null, Gateways: [] }),
+		),
+		servedRead(
+			methods.catalogOverview,
+			(_, options) => internal.catalogOverview(options),
+			({ nodes, services, checks }) => ({
+				Nodes: nodes.map(wireCount),
+				Services: services.map(wireCount),
+				Checks: checks.map(wireCount),
+			}),
+		),
+	];
+}
+
+/** Returns one list for each service, ordered by name. */
+function byService(instances: readonly InstanceRecord[]): readonly (readonly InstanceRecord[])[] {
+	const services = new Map<string, InstanceRecord[]>();
+	for (const instance of instances) {
+		const known = services.get(instance.service.service);
+		if (known === undefined) services.set(instance.service.service, [instance]);
+		else known.push(instance);
+	}
+	return [...services].sort(([a], [b]) => compareUtf8(a, b)).map(([, list]) => list);
+}
+
+function nodeInfoOf(info: WireNodeInfo, datacenter: string): NodeInfoRecord {
+	const { ID: id, Node: node, Address: address, TaggedAddresses: taggedAddresses, Meta: meta, Locality } = info;
+	return {
+		node: {
+			...{ id, node, address, datacenter, taggedAddresses, meta, createIndex: 0, modifyIndex: 0 },
+			...(Locality === undefined ? {} : { locality: Locality }),
+		},
+		services: (info.Services ?? []).map((service) => ({ ...service, node })),
+		checks: info.Checks ?? [],
+	};
+}
+
+function wireCount({ name, total, passing, warning, critical }: HealthCount): WireHealthCount {
+	return { Name: name, Total: total, Passing: passing, Warning: warning, Critical: critical };
+}
+
+function countOfWire({ Name, Total, Passing, Warning, Critical }: WireHealthCount): HealthCount {
+	return { name: Name, total: Total, passing: Passing, warning: Warning, critical: Critical };
+}
+
+function wireInfo({ node, services, checks }: NodeInfoRecord): WireNodeInfo {
+	return {
+		ID: node.id,
+		Node: node.node,
+		Partition: "",
+		PeerName: "",
+		Address: node.address,
+		TaggedAddresses: node.taggedAddresses,
+		Meta: node.meta,
+		Services: services,
+		Checks: checks,
+		Locality: node.locality,
+	};
+}

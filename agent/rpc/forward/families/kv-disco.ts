@@ -1,0 +1,141 @@
+import { DiscoError, errorCode, errorMessage } from "../../../../lib/errors.ts";
+import type { KvEndpoints } from "../../endpoints.ts";
+import type { KvChange, KvPage, KvPageEntry } from "../../kv-types.ts";
+import type { Author, WriteOptions } from "../../options.ts";
+import { methods } from "../../wire/methods.ts";
+import { type ServedMethod, served } from "../../wire/rpc.ts";
+import type { WireKvChange, WireKvPageEntry } from "../../wire/structs.ts";
+import { ask, type Caller, command, servedRead, writeOptionsOf } from "../caller.ts";
+
+/** The methods for keys that only disco has. */
+export function discoKvClient(caller: Caller): Required<Pick<KvEndpoints, "page" | "change">> {
+	return {
+		page: ({ prefix, search, inValues, after, limit }, options) =>
+			ask(caller, methods.kvPage, {
+				fields: { Prefix: prefix, Search: search, InValues: inValues, After: after, Limit: limit },
+				options,
+				take: ({ Entries, Next, Total }): KvPage => ({
+					entries: (Entries ?? []).map(entryOf),
+					...(Next === "" ? {} : { next: Next }),
+					total: Total,
+				}),
+			}).catch(explainUnknown),
+		async change(change, options) {
+			const fields = { ...wireChange(change), IsDry: options.isDry, ...originFields(options) };
+			const reply = await command(caller, methods.kvChange, fields, options).catch(explainUnknown);
+			return {
+				index: reply.Index,
+				created: reply.Created ?? [],
+				changed: reply.Changed ?? [],
+				equal: reply.Equal ?? [],
+				deleted: reply.Deleted ?? [],
+				...(reply.ResultsFilteredByACLs ? { filteredByAcls: true } : {}),
+			};
+		},
+	};
+}
+
+/** Clients get 404 then, as from Consul's agents, so that they can use requests that all servers know. */
+function explainUnknown(error: unknown): never {
+	if (errorCode(error) !== "RPC_FAILED" || !errorMessage(error).startsWith("rpc: can't find")) throw error;
+	const text = "the servers run Consul or an older disco, which cannot search keys or change several at once";
+	throw new DiscoError("KV_METHOD_UNKNOWN", text, { cause: error });
+}
+
+export function discoKvServed({ page, change }: KvEndpoints): ServedMethod[] {
+	if (page === undefined || change === undefined) return [];
+	return [
+		servedRead(
+			methods.kvPage,
+			({ Prefix, Search, InValues, After, Limit }, options) =>
+				page({ prefix: Prefix, search: Search, inValues: InValues, after: After, limit: Limit }, options),
+			({ entries, next = "", total }) => ({ Entries: entries.map(wireEntry), Next: next, Total: total }),
+		),
+		served(methods.kvChange, async (argument) => {
+			const options = { ...writeOptionsOf(argument), ...originOptions(argument), isDry: argument.IsDry };
+			const changed = await change(changeOf(argument), options);
+			return {
+				Index: changed.index,
+				Created: changed.created,
+				Changed: changed.changed,
+				Equal: changed.equal,
+				Deleted: changed.deleted,
+				ResultsFilteredByACLs: changed.filteredByAcls === true,
+			};
+		}),
+	];
+}
+
+/** Returns the fields with which another agent learns the author and the note. Its guard verifies the author. */
+export function originFields({ author, note = "" }: WriteOptions): { readonly Author: string; readonly Note: string } {
+	return { Author: author?.name ?? "", Note: note };
+}
+
+export function originOptions({ Author: name, Note: note }: { readonly Author: string; readonly Note: string }): {
+	readonly author?: Author;
+	readonly note?: string;
+} {
+	return { ...(name === "" ? {} : { author: { name, isVerified: false } }), ...(note === "" ? {} : { note }) };
+}
+
+function entryOf(entry: WireKvPageEntry): KvPageEntry {
+	const { Name: name, IsFolder, Count: count, Size: sizeBytes, Flags: flags, Session: session } = entry;
+	if (IsFolder) return { name, count };
+	return {
+		...{ name, sizeBytes, flags, modifyIndex: entry.ModifyIndex },
+		...(session === "" ? {} : { session }),
+		...(entry.HasLine ? { line: entry.Line } : {}),
+	};
+}
+
+const noEntry = { Count: 0, Size: 0, Flags: 0n, Session: "", ModifyIndex: 0, HasLine: false, Line: "" };
+
+function wireEntry(entry: KvPageEntry): WireKvPageEntry {
+	if ("count" in entry) return { ...noEntry, Name: entry.name, IsFolder: true, Count: entry.count };
+	const { name, sizeBytes, flags, session = "", modifyIndex, line } = entry;
+	return {
+		...{ ...noEntry, Name: name, IsFolder: false, Size: sizeBytes, Flags: flags, Session: session },
+		...{ ModifyIndex: modifyIndex, HasLine: line !== undefined, Line: line ?? "" },
+	};
+}
+
+function wireChange(change: KvChange): Partial<WireKvChange> {
+	switch (change.kind) {
+		case "copy": {
+			const { kind, from, to, isPrefix, isMove, overwrites } = change;
+			return { Kind: kind, From: from, To: to, IsPrefix: isPrefix, IsMove: isMove, Overwrites: overwrites };
+		}
+		case "import": {
+			const Entries = change.entries.map(({ key, value, flags }) => ({ Key: key, Value: value, Flags: flags }));
+			return { Kind: change.kind, Entries, Overwrites: change.overwrites };
+		}
+		case "delete":
+			return { Kind: change.kind, Names: change.names };
+		case "undo":
+			return { Kind: change.kind, Index: change.index };
+	}
+}
+
+function changeOf(wire: WireKvChange): KvChange {
+	const { Kind: kind, From: from, To: to, IsPrefix: isPrefix, IsMove: isMove, Overwrites: overwrites } = wire;
+	switch (kind) {
+		case "copy":
+			return { kind, from, to, isPrefix, isMove, overwrites };
+		case "import":
+			// Copies the values, because the state keeps them and they are views into the connection's buffer.
+			return {
+				kind,
+				entries: (wire.Entries ?? []).map(({ Key: key, Value, Flags: flags }) => ({
+					...{ key, flags },
+					value: (Value ?? new Uint8Array()).slice(),
+				})),
+				overwrites,
+			};
+		case "delete":
+			return { kind, names: wire.Names ?? [] };
+		case "undo":
+			return { kind, index: wire.Index };
+		default:
+			throw new DiscoError("KV_CHANGE_INVALID", `this server does not know the change ${kind}; run a newer disco`);
+	}
+}

@@ -1,0 +1,162 @@
+import { DiscoError } from "../../../../lib/errors.ts";
+import { flatMapInSteps } from "../../../../lib/steps.ts";
+import type { KvWrite } from "../../../state/index.ts";
+import { type KvEntry, keyMsgpack, keyRecordOf } from "../../../structs/index.ts";
+import type { Endpoints, KvEndpoints } from "../../endpoints.ts";
+import { methods } from "../../wire/methods.ts";
+import type { ServedMethod } from "../../wire/rpc.ts";
+import { served } from "../../wire/rpc.ts";
+import { ask, type Caller, command, servedRead, writeOptionsOf } from "../caller.ts";
+import { discoKvClient, discoKvServed, originFields, originOptions } from "./kv-disco.ts";
+
+const noBytes = new Uint8Array();
+/** The operations whose answer says whether a condition held. For all others, Consul answers false. */
+const conditional: ReadonlySet<string> = new Set(["cas", "delete-cas", "lock", "unlock"]);
+
+export function kvClient(caller: Caller): KvEndpoints {
+	return {
+		async write(write, options) {
+			const { operation: Op } = write;
+			const reply = await command(
+				caller,
+				methods.kvApply,
+				{ Op, DirEnt: entryOfWrite(write), ...originFields(options) },
+				options,
+			);
+			return conditional.has(Op) ? reply : true;
+		},
+		get: (key, options) =>
+			ask(caller, methods.kvGet, {
+				fields: { Key: key },
+				options,
+				take: ({ Entries }) => {
+					const [entry] = Entries ?? [];
+					return entry === undefined ? undefined : keyRecordOf(entry);
+				},
+			}),
+		list: (prefix, options) =>
+			ask(caller, methods.kvList, {
+				remember: "",
+				fields: { Key: prefix },
+				options,
+				takeInSteps: ({ Entries }) => flatMapInSteps(Entries ?? [], (entry) => [keyRecordOf(entry)]),
+			}),
+		keys: (prefix, separator, options) =>
+			ask(caller, methods.kvListKeys, {
+				remember: "",
+				fields: { Prefix: prefix, Seperator: separator },
+				options,
+				take: ({ Keys }) => Keys ?? [],
+			}),
+		...discoKvClient(caller),
+		history: (key, options) =>
+			ask(caller, methods.kvHistory, {
+				fields: { Key: key },
+				options,
+				take: ({ Revisions }) =>
+					(Revisions ?? []).map(({ Key, Index, Value, Flags, TimeMs, Author, Note }) => ({
+						key: Key,
+						index: Index,
+						...(Value === null ? {} : { value: Value }),
+						flags: Flags,
+						timeMs: TimeMs,
+						author: Author,
+						...(Note === "" ? {} : { note: Note }),
+					})),
+			}),
+		async keepHistory(rules, options) {
+			const Rules = rules.map(({ prefix, revisionsMax }) => ({ Prefix: prefix, RevisionsMax: revisionsMax }));
+			await command(caller, methods.keepKvHistory, { Rules }, options);
+		},
+	};
+}
+
+export function kvServed({ kv }: Endpoints): ServedMethod[] {
+	return [
+		served(methods.kvApply, async (argument) => {
+			const { Op, DirEnt } = argument;
+			const written = await kv.write(writeOf(Op, DirEnt), { ...writeOptionsOf(argument), ...originOptions(argument) });
+			return conditional.has(Op) && written;
+		}),
+		servedRead(
+			methods.kvGet,
+			({ Key }, options) => kv.get(Key, options),
+			(record) => ({ Entries: record === undefined ? null : [record] }),
+		),
+		servedRead(
+			methods.kvList,
+			({ Key }, options) => kv.list(Key, options),
+			(records) => ({ Entries: records.length === 0 ? null : records }),
+		),
+		servedRead(
+			methods.kvListKeys,
+			({ Prefix, Seperator }, options) => kv.keys(Prefix, Seperator, options),
+			(keys) => ({ Keys: keys.length === 0 ? null : keys }),
+		),
+		...discoKvServed(kv),
+		...historyServed(kv),
+	];
+}
+
+function historyServed({ history, keepHistory }: KvEndpoints): ServedMethod[] {
+	if (history === undefined || keepHistory === undefined) return [];
+	return [
+		servedRead(
+			methods.kvHistory,
+			({ Key }, options) => history(Key, options),
+			(revisions) => ({
+				Revisions: revisions.map(({ key, index, value, flags, timeMs, author, note = "" }) => ({
+					Key: key,
+					Index: index,
+					Value: value ?? null,
+					Flags: flags,
+					TimeMs: timeMs,
+					Author: author,
+					Note: note,
+				})),
+			}),
+		),
+		served(methods.keepKvHistory, async (argument) => {
+			const rules = (argument.Rules ?? []).map(({ Prefix, RevisionsMax }) => ({
+				prefix: Prefix,
+				revisionsMax: RevisionsMax,
+			}));
+			await keepHistory(rules, writeOptionsOf(argument));
+			return {};
+		}),
+	];
+}
+
+function entryOfWrite(write: KvWrite): KvEntry {
+	return {
+		...keyMsgpack.zero,
+		key: write.operation === "delete-tree" ? write.prefix : write.key,
+		...("value" in write ? { value: write.value, flags: write.flags } : {}),
+		...("index" in write ? { modifyIndex: write.index } : {}),
+		...("session" in write ? { session: write.session } : {}),
+	};
+}
+
+function writeOf(operation: string, entry: KvEntry): KvWrite {
+	const { key, flags, session = "", modifyIndex: index } = entry;
+	// Copies the value, because the state keeps it and it is a view into the connection's buffer.
+	const value = () => (entry.value ?? noBytes).slice();
+	if (key === "" && operation !== "delete-tree") throw new DiscoError("KV_KEY_EMPTY", "Must provide key");
+	switch (operation) {
+		case "set":
+			return { operation, key, value: value(), flags };
+		case "cas":
+			return { operation, key, value: value(), flags, index };
+		case "lock":
+		case "unlock":
+			return { operation, key, value: value(), flags, session };
+		case "delete":
+			return { operation, key };
+		case "delete-cas":
+			return { operation, key, index };
+		case "delete-tree":
+			return { operation, prefix: key };
+		default:
+			throw new DiscoError("KV_OPERATION_UNKNOWN", `Invalid KVS operation '${operation}'`);
+	}
+}

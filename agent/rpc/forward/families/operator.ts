@@ -1,0 +1,249 @@
+import type { Infer } from "../../../../lib/msgpack/index.ts";
+import { decodeTime, encodeTime } from "../../../../lib/msgpack/index.ts";
+import type { CatalogUsage } from "../../../state/index.ts";
+import { newRecord } from "../../../structs/index.ts";
+import type { AutopilotHealth, Endpoints, OperatorEndpoints } from "../../endpoints.ts";
+import { autopilotDefaults } from "../../operator.ts";
+import { methods } from "../../wire/methods.ts";
+import { type ServedMethod, served } from "../../wire/rpc.ts";
+import type { autopilotHealth, autopilotState, usage } from "../../wire/structs.ts";
+import { ask, askRaw, type Caller, command, readOptionsOf, servedRead, writeOptionsOf } from "../caller.ts";
+import { keyringClient } from "./keyring.ts";
+
+type WireHealth = Infer<typeof autopilotHealth>;
+type WireState = Infer<typeof autopilotState>;
+
+const nanosecondsPerMs = 1e6;
+/** Serf's names for the status of a member. The index of each is the number that is sent. */
+const serfStatuses: readonly string[] = ["none", "alive", "leaving", "left", "failed"];
+/** The version that Consul's servers report. */
+const raftProtocolVersion = "3";
+
+export function operatorClient(caller: Caller): OperatorEndpoints {
+	return {
+		keyring: keyringClient(caller),
+		async raftConfiguration(options) {
+			const { Servers, Index: index } = await askRaw(caller, methods.raftConfiguration, {}, options);
+			const servers = (Servers ?? []).map(({ ID, Node, Address, Leader, Voter, LastIndex }) => ({
+				id: ID,
+				node: Node,
+				address: Address,
+				leader: Leader,
+				voter: Voter,
+				lastIndex: LastIndex,
+			}));
+			return { servers, index };
+		},
+		async removePeer(peer, options) {
+			if ("id" in peer) await command(caller, methods.removePeerById, { ID: peer.id }, options);
+			else await command(caller, methods.removePeerByAddress, { Address: peer.address }, options);
+		},
+		async transferLeadership(id, options) {
+			await command(caller, methods.transferLeadership, { ID: id ?? "" }, options);
+		},
+		async autopilotConfiguration(options) {
+			const config = await askRaw(caller, methods.autopilotGet, {}, options);
+			// The reply has no other metadata.
+			return {
+				value: config,
+				index: Math.max(1, config.modifyIndex),
+				knownLeader: true,
+				lastContactMs: 0,
+			};
+		},
+		async setAutopilotConfiguration(content, index, options) {
+			const Config = newRecord({ ...autopilotDefaults, ...content }, index);
+			const CAS = index !== undefined;
+			const held = await command(caller, methods.autopilotSet, { Config, CAS }, options);
+			// As for `KVS.Apply`, Consul answers false if the request had no condition.
+			return !CAS || held;
+		},
+		autopilotHealth: async (options) => healthOf(await askRaw(caller, methods.serverHealth, {}, options)),
+		usage: (options) =>
+			ask(caller, methods.usage, {
+				fields: {},
+				options,
+				take: ({ Usage }) => usageOf(Object.values(Usage ?? {})[0]),
+			}),
+	};
+}
+
+/** Returns the methods for operators. `datacenter` is this server's. */
+export function operatorServed(
+	{ operator }: Endpoints,
+	{ datacenter }: { readonly datacenter: string },
+): ServedMethod[] {
+	if (operator === undefined) return [];
+	return [
+		served(methods.raftConfiguration, async (argument, call) => {
+			const { servers, index } = await operator.raftConfiguration(readOptionsOf(argument, call));
+			const Servers = servers.map(({ id, node, address, leader, voter, lastIndex = 0 }) => ({
+				ID: id,
+				Node: node,
+				Address: address,
+				Leader: leader,
+				Voter: voter,
+				ProtocolVersion: raftProtocolVersion,
+				LastIndex: lastIndex,
+			}));
+			return { Servers, Index: index };
+		}),
+		served(methods.removePeerById, async (argument) => {
+			await operator.removePeer({ id: argument.ID }, writeOptionsOf(argument));
+			return {};
+		}),
+		served(methods.removePeerByAddress, async (argument) => {
+			await operator.removePeer({ address: argument.Address }, writeOptionsOf(argument));
+			return {};
+		}),
+		served(methods.transferLeadership, async (argument) => {
+			await operator.transferLeadership(argument.ID === "" ? undefined : argument.ID, writeOptionsOf(argument));
+			return {};
+		}),
+		served(
+			methods.autopilotGet,
+			async (argument, call) => (await operator.autopilotConfiguration(readOptionsOf(argument, call))).value,
+		),
+		served(methods.autopilotSet, async (argument) => {
+			const { createIndex: _, modifyIndex, ...content } = argument.Config;
+			const index = argument.CAS ? modifyIndex : undefined;
+			const held = await operator.setAutopilotConfiguration(content, index, writeOptionsOf(argument));
+			return argument.CAS && held;
+		}),
+		served(methods.autopilotState, async (argument, call) =>
+			wireState(await operator.autopilotHealth(readOptionsOf(argument, call))),
+		),
+		servedRead(
+			methods.usage,
+			(_argument, options) => operator.usage(options),
+			(value) => ({ Usage: { [datacenter]: wireUsage(value) } }),
+		),
+		served(methods.serverHealth, async (argument, call) =>
+			wireHealth(await operator.autopilotHealth(readOptionsOf(argument, call))),
+		),
+	];
+}
+
+function wireHealth({ healthy, failureTolerance, servers, lostServers }: AutopilotHealth): WireHealth {
+	return {
+		LostServers:
+			lostServers?.map((lost) => ({
+				ID: lost.id,
+				Name: lost.name,
+				Address: lost.address,
+				RemovedMs: lost.removedMs,
+				Services: lost.services,
+				Instances: lost.instanceCount,
+			})) ?? null,
+		Healthy: healthy,
+		FailureTolerance: failureTolerance,
+		Servers: servers.map((server) => ({
+			ID: server.id,
+			Name: server.node,
+			Address: server.address,
+			SerfStatus: Math.max(0, serfStatuses.indexOf(server.serfStatus)),
+			Version: server.version,
+			Leader: server.leader,
+			LastContact: Math.round(server.lastContactMs * nanosecondsPerMs),
+			LastTerm: server.lastTerm,
+			LastIndex: server.lastIndex,
+			Healthy: server.healthy,
+			Voter: server.voter,
+			StableSince: wireTime(server.stableSinceMs),
+		})),
+	};
+}
+
+function wireState({ healthy, failureTolerance, servers }: AutopilotHealth): WireState {
+	return {
+		Healthy: healthy,
+		FailureTolerance: failureTolerance,
+		Leader: servers.find(({ leader }) => leader)?.id ?? "",
+		Voters: servers.filter(({ voter }) => voter).map(({ id }) => id),
+		Servers: Object.fromEntries(
+			servers.map((server) => [
+				server.id,
+				{
+					Server: {
+						ID: server.id,
+						Name: server.node,
+						Address: server.address,
+						NodeStatus: server.serfStatus,
+						Version: server.version,
+						Meta: {},
+						RaftVersion: Number(raftProtocolVersion),
+						IsLeader: server.leader,
+						NodeType: server.voter ? "voter" : "read-replica",
+					},
+					State: server.leader ? "leader" : server.voter ? "voter" : "non-voter",
+					Stats: {
+						LastContact: Math.round(server.lastContactMs * nanosecondsPerMs),
+						LastTerm: server.lastTerm,
+						LastIndex: server.lastIndex,
+					},
+					Health: { Healthy: server.healthy, StableSince: wireTime(server.stableSinceMs) },
+				},
+			]),
+		),
+	};
+}
+
+type WireUsage = NonNullable<Infer<typeof usage>["Usage"]>[string];
+
+function wireUsage(value: CatalogUsage): WireUsage {
+	return {
+		Services: value.services,
+		ServiceInstances: value.instances,
+		ConnectServiceInstances: value.meshInstances,
+		BillableServiceInstances: value.ordinaryInstances,
+		Nodes: value.nodes,
+	};
+}
+
+function usageOf(value: WireUsage | undefined): CatalogUsage {
+	return {
+		services: value?.Services ?? 0,
+		instances: value?.ServiceInstances ?? 0,
+		meshInstances: value?.ConnectServiceInstances ?? {},
+		ordinaryInstances: value?.BillableServiceInstances ?? 0,
+		nodes: value?.Nodes ?? 0,
+	};
+}
+
+function wireTime(timeMs: number): Uint8Array {
+	return encodeTime(BigInt(Math.round(timeMs)) * 1_000_000n);
+}
+
+function healthOf({ Healthy, FailureTolerance, Servers, LostServers }: WireHealth): AutopilotHealth {
+	const lostServers = (LostServers ?? []).map((lost) => ({
+		id: lost.ID,
+		name: lost.Name,
+		address: lost.Address,
+		removedMs: lost.RemovedMs,
+		services: lost.Services ?? [],
+		instanceCount: lost.Instances,
+	}));
+	return {
+		...(lostServers.length === 0 ? {} : { lostServers }),
+		healthy: Healthy,
+		failureTolerance: FailureTolerance,
+		servers: (Servers ?? []).map((server) => ({
+			id: server.ID,
+			node: server.Name,
+			address: server.Address,
+			serfStatus: serfStatuses[server.SerfStatus] ?? "none",
+			version: server.Version,
+			leader: server.Leader,
+			lastContactMs: server.LastContact / nanosecondsPerMs,
+			lastTerm: server.LastTerm,
+			lastIndex: server.LastIndex,
+			healthy: server.Healthy,
+			voter: server.Voter,
+			stableSinceMs: server.StableSince === null ? 0 : millisecondsOf(decodeTime(server.StableSince)),
+		})),
+	};
+}
+
+function millisecondsOf(nanoseconds: bigint | undefined): number {
+	return Number((nanoseconds ?? 0n) / 1_000_000n);
+}

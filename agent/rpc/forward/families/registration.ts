@@ -1,0 +1,48 @@
+import type { Infer } from "../../../../lib/msgpack/index.ts";
+import { completeDeregistration, completeRegistration } from "../../../registration/index.ts";
+import type { Deregistration, Registration } from "../../../state/index.ts";
+import { contentOf, newRecord } from "../../../structs/index.ts";
+import type { deregisterRequest, registerRequest } from "../../wire/catalog-structs.ts";
+
+type RegisterRequest = Infer<typeof registerRequest>;
+type DeregisterRequest = Infer<typeof deregisterRequest>;
+
+export function wireRegistration(registration: Registration): Partial<RegisterRequest> {
+	const { node, service, checks } = registration;
+	return {
+		ID: registration.id,
+		Node: node,
+		Address: registration.address,
+		TaggedAddresses: registration.taggedAddresses,
+		NodeMeta: registration.meta,
+		Locality: registration.locality,
+		SkipNodeUpdate: registration.skipNodeUpdate,
+		Service: service === undefined ? null : newRecord(service),
+		Checks: checks.length === 0 ? null : checks.map((check) => newRecord({ ...check, node })),
+	};
+}
+
+/** Returns the registration in a request. `datacenter` is this server's. Fails like `completeRegistration`. */
+export function registrationOf(request: RegisterRequest, datacenter: string): Registration {
+	const { Service: service, Locality: locality, Checks: several, Check: single } = request;
+	return completeRegistration({
+		node: request.Node,
+		id: request.ID,
+		address: request.Address,
+		datacenter,
+		taggedAddresses: request.TaggedAddresses,
+		meta: request.NodeMeta,
+		...(locality === undefined ? {} : { locality }),
+		skipNodeUpdate: request.SkipNodeUpdate,
+		...(service === null ? {} : { service: contentOf(service) }),
+		checks: [...(several ?? []), ...(single === null ? [] : [single])].map(contentOf),
+	});
+}
+
+export function wireDeregistration({ node, serviceId, checkId }: Deregistration): Partial<DeregisterRequest> {
+	return { Node: node, ServiceID: serviceId ?? "", CheckID: checkId ?? "" };
+}
+
+export function deregistrationOf({ Node, ServiceID, CheckID }: DeregisterRequest): Deregistration {
+	return completeDeregistration({ node: Node, serviceId: ServiceID, checkId: CheckID });
+}

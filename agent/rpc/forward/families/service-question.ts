@@ -1,0 +1,28 @@
+import type { Infer } from "../../../../lib/msgpack/index.ts";
+import type { StringMap } from "../../../state/index.ts";
+import type { serviceSpecificRequest } from "../../wire/catalog-structs.ts";
+
+type ServiceRequest = Infer<typeof serviceSpecificRequest>;
+
+/** Returns the fields that select a service and its instances. */
+export function serviceFields(
+	name: string,
+	{ tags = [], nodeMeta }: { readonly tags?: readonly string[]; readonly nodeMeta?: StringMap },
+): Partial<ServiceRequest> {
+	return {
+		ServiceName: name,
+		ServiceTags: tags.length === 0 ? null : tags,
+		TagFilter: tags.length > 0,
+		...metaFilter(nodeMeta === undefined ? {} : { nodeMeta }),
+	};
+}
+
+export function metaFilter({ nodeMeta }: { readonly nodeMeta?: StringMap }) {
+	return nodeMeta === undefined ? {} : { NodeMetaFilters: nodeMeta };
+}
+
+/** Returns the tags that an instance must have. Clients before Consul 1.2 send only one, as `ServiceTag`. */
+export function tagsOf({ TagFilter, ServiceTag, ServiceTags }: ServiceRequest): { readonly tags?: readonly string[] } {
+	if (!TagFilter) return {};
+	return { tags: ServiceTag === "" ? (ServiceTags ?? []) : [ServiceTag] };
+}

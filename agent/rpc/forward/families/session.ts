@@ -1,0 +1,136 @@
+import { DiscoError } from "../../../../lib/errors.ts";
+import type { Infer } from "../../../../lib/msgpack/index.ts";
+import type { SessionRecord } from "../../../state/index.ts";
+import { contentOf, type SessionMessage, sessionMsgpack, sessionRecordOf } from "../../../structs/index.ts";
+import type { Endpoints, SessionEndpoints, SessionLocks, SessionRequest } from "../../endpoints.ts";
+import { methods } from "../../wire/methods.ts";
+import { type ServedMethod, served } from "../../wire/rpc.ts";
+import type { indexedLocks } from "../../wire/structs.ts";
+import { ask, type Caller, command, metaOf, servedRead, writeOptionsOf } from "../caller.ts";
+
+/** The checks of a session whose request does not list any. The agent fills them in, because the server does not. */
+const nodeChecksDefault = ["serfHealth"];
+
+export function sessionClient(caller: Caller): SessionEndpoints {
+	return {
+		create: (request, options) =>
+			command(caller, methods.sessionApply, { Op: "create", Session: requestMessage(request) }, options),
+		async destroy(id, options) {
+			const Session = { ...sessionMsgpack.zero, id };
+			await command(caller, methods.sessionApply, { Op: "destroy", Session }, options);
+		},
+		async renew(id, { datacenter, token }) {
+			const argument = {
+				...methods.sessionRenew.argument.zero,
+				...idFields(id),
+				Datacenter: datacenter || caller.datacenter,
+				Token: token,
+			};
+			const { Sessions } = await caller.call(methods.sessionRenew, argument, {
+				isRead: true,
+				waitMs: 0,
+				isForLeader: true,
+			});
+			return firstOf({ Sessions });
+		},
+		get: (id, options) => ask(caller, methods.sessionGet, { fields: idFields(id), options, take: firstOf }),
+		list: (options) => ask(caller, methods.sessionList, { fields: {}, options, take: allOf }),
+		node: (name, options) => ask(caller, methods.sessionsOfNode, { fields: { Node: name }, options, take: allOf }),
+		locks: (options) => ask(caller, methods.sessionLocks, { fields: {}, options, take: locksOf }),
+		nodeChecksOf: (session) => session.nodeChecks,
+	};
+}
+
+export function sessionServed({ session }: Endpoints): ServedMethod[] {
+	if (session === undefined) return [];
+	return [
+		served(methods.sessionApply, async (argument) => {
+			const { Op, Session } = argument;
+			const options = writeOptionsOf(argument);
+			if (Op === "create") return session.create(requestOf(Session), options);
+			if (Op !== "destroy") throw new DiscoError("SESSION_INVALID", `Invalid session operation '${Op}'`);
+			if (Session.id === "") throw new DiscoError("SESSION_INVALID", "Must provide ID");
+			await session.destroy(Session.id, options);
+			return "";
+		}),
+		served(methods.sessionRenew, async (argument) => {
+			const renewed = await session.renew(idOf(argument), writeOptionsOf(argument));
+			const meta = metaOf({ index: Math.max(1, renewed?.modifyIndex ?? 1), knownLeader: true, lastContactMs: 0 });
+			return { ...meta, Sessions: renewed === undefined ? null : [renewed] };
+		}),
+		servedRead(
+			methods.sessionGet,
+			(argument, options) => session.get(idOf(argument), options),
+			(found) => ({ Sessions: found === undefined ? null : [found] }),
+		),
+		servedRead(methods.sessionList, (_, options) => session.list(options), wireSessions),
+		servedRead(methods.sessionLocks, (_, options) => session.locks(options), wireLocks),
+		servedRead(methods.sessionsOfNode, ({ Node }, options) => session.node(Node, options), wireSessions),
+	];
+}
+
+type Sessions = { readonly Sessions: readonly SessionMessage[] | null };
+
+function firstOf({ Sessions }: Sessions): SessionRecord | undefined {
+	const [first] = Sessions ?? [];
+	return first === undefined ? undefined : sessionRecordOf(first);
+}
+
+function allOf({ Sessions }: Sessions): readonly SessionRecord[] {
+	return (Sessions ?? []).map(sessionRecordOf);
+}
+
+type WireLocks = Pick<Infer<typeof indexedLocks>, "Sessions">;
+
+function wireLocks(sessions: readonly SessionLocks[]): WireLocks {
+	return {
+		Sessions: sessions.map((session) => ({
+			ID: session.id,
+			Name: session.name,
+			Node: session.node,
+			Behavior: session.behavior,
+			TTL: session.ttl,
+			LockDelay: Math.round(session.lockDelayMs),
+			Created: session.createdMs,
+			Expires: Math.round(session.expiresMs),
+			Keys: session.keys,
+		})),
+	};
+}
+
+function locksOf({ Sessions }: WireLocks): readonly SessionLocks[] {
+	return (Sessions ?? []).map((session) => ({
+		id: session.ID,
+		name: session.Name,
+		node: session.Node,
+		behavior: session.Behavior === "delete" ? "delete" : "release",
+		ttl: session.TTL,
+		lockDelayMs: session.LockDelay,
+		createdMs: session.Created,
+		expiresMs: session.Expires,
+		keys: session.Keys ?? [],
+	}));
+}
+
+function wireSessions(sessions: readonly SessionRecord[]): Sessions {
+	return { Sessions: sessions };
+}
+
+/** Servers before Consul 1.7 read the ID from `Session`. */
+function idFields(id: string) {
+	return { SessionID: id, Session: id };
+}
+
+function idOf({ SessionID, Session }: { readonly SessionID: string; readonly Session: string }): string {
+	return SessionID || Session;
+}
+
+function requestMessage(request: SessionRequest): SessionMessage {
+	return { ...sessionMsgpack.zero, ...request, nodeChecks: request.nodeChecks ?? nodeChecksDefault };
+}
+
+function requestOf(message: SessionMessage): SessionRequest {
+	if (message.node === "") throw new DiscoError("SESSION_INVALID", "Must provide Node");
+	const { id: _, nodeChecks, ...request } = contentOf(message);
+	return { ...request, nodeChecks: nodeChecks ?? [] };
+}

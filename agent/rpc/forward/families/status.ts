@@ -1,0 +1,50 @@
+import { formatDuration } from "../../../../lib/duration.ts";
+import { DiscoError } from "../../../../lib/errors.ts";
+import type { LogState } from "../../../raft/index.ts";
+import type { Endpoints, StatusEndpoints } from "../../endpoints.ts";
+import { methods } from "../../wire/methods.ts";
+import { type ServedMethod, served } from "../../wire/rpc.ts";
+import type { Caller } from "../caller.ts";
+
+const question = { isRead: true, waitMs: 0 };
+
+export function statusClient(caller: Caller): StatusEndpoints {
+	const argumentOf = (datacenter = caller.datacenter) => ({
+		...methods.leader.argument.zero,
+		Datacenter: datacenter || caller.datacenter,
+	});
+	return {
+		leader: (datacenter) => caller.call(methods.leader, argumentOf(datacenter), question),
+		peers: async (datacenter) => (await caller.call(methods.peers, argumentOf(datacenter), question)) ?? [],
+	};
+}
+
+/** Returns the methods with which each server reports its own view. */
+export function statusServed(
+	{ status }: Endpoints,
+	{
+		logState,
+		raftServers,
+		nowMs,
+	}: {
+		readonly logState?: () => LogState;
+		readonly raftServers?: () => readonly string[];
+		readonly nowMs?: () => number;
+	},
+): ServedMethod[] {
+	return [
+		served(methods.ping, async () => ({})),
+		served(methods.leader, ({ Datacenter }) => status.leader(Datacenter)),
+		served(methods.raftStats, async () => {
+			if (logState === undefined) throw new DiscoError("LOG_CLOSED", "this server has no log");
+			const { lastContactMs, term, appliedIndex } = logState();
+			return { LastContact: formatDuration(lastContactMs), LastTerm: term, LastIndex: appliedIndex };
+		}),
+		served(methods.peers, async ({ Datacenter }) => status.peers(Datacenter)),
+		served(methods.raftServers, async () => raftServers?.() ?? []),
+		served(methods.clock, async () => {
+			if (nowMs === undefined) throw new DiscoError("CLOCK_MISSING", "this server does not report its time");
+			return { NowMs: nowMs() };
+		}),
+	];
+}

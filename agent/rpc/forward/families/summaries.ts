@@ -1,0 +1,127 @@
+import type { BriefNodeSummary } from "../../../../lib/api/index.ts";
+import { errorCode, errorMessage } from "../../../../lib/errors.ts";
+import { compareUtf8 } from "../../../../lib/json/index.ts";
+import type { Answer, InternalEndpoints, ReadOptions } from "../../endpoints.ts";
+import { nodeDigests, type ServiceDigest, serviceDigests } from "../../summaries/index.ts";
+import { methods } from "../../wire/methods.ts";
+import type { ServedMethod } from "../../wire/rpc.ts";
+import { ask, type Caller, servedRead } from "../caller.ts";
+import { createListVersions, type ListDelta, withChanges } from "./list-versions.ts";
+
+/** Number of questions whose last answer a caller keeps: one for each datacenter and token. */
+const questionsMax = 32;
+
+type SummariesMethod = typeof methods.serviceSummaries;
+type Dumps = Pick<InternalEndpoints, "serviceDump" | "nodeDump">;
+
+const nameOfService = ({ Name }: ServiceDigest) => Name;
+const nameOfNode = ({ Node }: BriefNodeSummary) => Node;
+
+/** Asks servers for summaries. They send only what has changed since the last answer. */
+export function summariesClient(
+	caller: Caller,
+	dumps: Dumps,
+): Pick<InternalEndpoints, "serviceSummaries" | "nodeSummaries"> {
+	return {
+		serviceSummaries: summariesOf<ServiceDigest>(caller, methods.serviceSummaries, {
+			keyOf: nameOfService,
+			otherwise: async (options) => {
+				const answer = await dumps.serviceDump(options);
+				return { ...answer, value: await serviceDigests.all(answer.value) };
+			},
+		}),
+		nodeSummaries: summariesOf<BriefNodeSummary>(caller, methods.nodeSummaries, {
+			keyOf: nameOfNode,
+			// Servers order nodes without regard to case.
+			compare: (a, b) => compareUtf8(a.toLowerCase(), b.toLowerCase()),
+			otherwise: async (options) => {
+				const answer = await dumps.nodeDump(options);
+				return { ...answer, value: await nodeDigests.all(answer.value) };
+			},
+		}),
+	};
+}
+
+interface Known<Item> {
+	readonly version: string;
+	readonly list: readonly Item[];
+}
+
+function summariesOf<Item extends object>(
+	caller: Caller,
+	method: SummariesMethod,
+	parts: {
+		readonly keyOf: (item: Item) => string;
+		/** Orders the keys as the server does. By default, they are in the order of their bytes. */
+		readonly compare?: (a: string, b: string) => number;
+		/** Asks servers without the method: Consul's and older ones. */
+		readonly otherwise: (options: ReadOptions) => Promise<Answer<readonly Item[]>>;
+	},
+): (options: ReadOptions) => Promise<Answer<readonly Item[]>> {
+	const { keyOf, compare = compareUtf8, otherwise } = parts;
+	const answers = new Map<string, Known<Item>>();
+
+	function listOf(question: string, base: Known<Item> | undefined, delta: ListDelta<Item>): readonly Item[] {
+		const latest = answers.get(question);
+		answers.delete(question);
+		// Callers that asked at the same time get the same list, so that everything made from it is shared.
+		const isKnown = latest?.version === delta.version;
+		const before = delta.base === "" ? [] : (base?.list ?? []);
+		const list = isKnown ? latest.list : withChanges(before, delta, { keyOf, compare });
+		answers.set(question, { version: delta.version, list });
+		for (const oldest of answers.keys()) {
+			if (answers.size <= questionsMax) break;
+			answers.delete(oldest);
+		}
+		return list;
+	}
+
+	return async (options) => {
+		const question = JSON.stringify([options.datacenter, options.token]);
+		const known = answers.get(question);
+		try {
+			return await ask(caller, method, {
+				fields: { Known: known?.version ?? "" },
+				options,
+				take: ({ Version, Base, Items, Removed }) =>
+					listOf(question, known, {
+						version: Version,
+						base: Base,
+						items: (Items ?? []).map((text) => Object.freeze(JSON.parse(text) as Item)),
+						removed: Removed ?? [],
+					}),
+			});
+		} catch (error) {
+			if (errorCode(error) !== "RPC_FAILED" || !errorMessage(error).startsWith("rpc: can't find")) throw error;
+			return otherwise(options);
+		}
+	};
+}
+
+export function summariesServed(internal: InternalEndpoints): ServedMethod[] {
+	return [
+		summariesServedBy(methods.serviceSummaries, internal.serviceSummaries, nameOfService),
+		summariesServedBy(methods.nodeSummaries, internal.nodeSummaries, nameOfNode),
+	];
+}
+
+function summariesServedBy<Item extends object>(
+	method: SummariesMethod,
+	read: (options: ReadOptions) => Promise<Answer<readonly Item[]>>,
+	keyOf: (item: Item) => string,
+): ServedMethod {
+	const deltaTo = createListVersions(keyOf);
+	return servedRead(
+		method,
+		async ({ Known: known }, options) => {
+			const answer = await read(options);
+			return { ...answer, value: deltaTo(answer.value, known) };
+		},
+		({ version, base, items, removed }) => ({
+			Version: version,
+			Base: base,
+			Items: items.map((item) => JSON.stringify(item)),
+			Removed: [...removed],
+		}),
+	);
+}

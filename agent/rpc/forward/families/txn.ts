@@ -1,0 +1,158 @@
+import { DiscoError } from "../../../../lib/errors.ts";
+import type { TxnOperation, TxnOutcome, TxnResult } from "../../../state/index.ts";
+import { contentOf, type KvEntry, keyMsgpack, keyRecordOf, newRecord, sessionMsgpack } from "../../../structs/index.ts";
+import type { Endpoints, TxnAnswer, TxnEndpoints } from "../../endpoints.ts";
+import { isReadOnlyTxn } from "../../txn.ts";
+import { methods } from "../../wire/methods.ts";
+import { type ServedMethod, served } from "../../wire/rpc.ts";
+import type { WireTxnOperation, WireTxnResult } from "../../wire/structs.ts";
+import { askRaw, type Caller, command, metaOf, readOptionsOf, writeOptionsOf } from "../caller.ts";
+
+const nanosecondsPerMs = 1e6;
+const noBytes = new Uint8Array();
+
+export function txnClient(caller: Caller): TxnEndpoints {
+	return {
+		async run(operations, options): Promise<TxnAnswer> {
+			const Ops = operations.map(wireOperation);
+			if (!isReadOnlyTxn(operations)) {
+				const reply = await command(caller, methods.txnApply, { Ops }, options);
+				return { readOnly: false, ...outcomeOf(reply), knownLeader: true, lastContactMs: 0 };
+			}
+			const reply = await askRaw(caller, methods.txnRead, { Ops }, { ...options, minIndex: 0 });
+			return {
+				readOnly: true,
+				...outcomeOf(reply),
+				knownLeader: reply.KnownLeader,
+				lastContactMs: reply.LastContact / nanosecondsPerMs,
+				...(reply.ResultsFilteredByACLs ? { filteredByAcls: true } : {}),
+			};
+		},
+	};
+}
+
+export function txnServed({ txn }: Endpoints): ServedMethod[] {
+	if (txn === undefined) return [];
+	return [
+		served(methods.txnApply, async (argument) => {
+			const options = { ...writeOptionsOf(argument), consistency: "default", minIndex: 0, maxWaitMs: 0 } as const;
+			return wireOutcome(await txn.run((argument.Ops ?? []).map(operationOf), options));
+		}),
+		served(methods.txnRead, async (argument, call) => {
+			const operations = (argument.Ops ?? []).map(operationOf);
+			if (!isReadOnlyTxn(operations))
+				throw new DiscoError("TXN_INVALID", "Txn.Read takes only operations that read; use Txn.Apply");
+			const answer = await txn.run(operations, { ...readOptionsOf(argument, call), minIndex: 0 });
+			return { ...metaOf({ ...answer, index: 1 }), ...wireOutcome(answer) };
+		}),
+	];
+}
+
+const noOperation: WireTxnOperation = {
+	KV: null,
+	Intention: null,
+	Node: null,
+	Service: null,
+	Check: null,
+	Session: null,
+};
+
+function wireOperation(operation: TxnOperation): WireTxnOperation {
+	const { verb: Verb } = operation;
+	switch (operation.kind) {
+		case "kv": {
+			const { key, value, flags, index, session } = operation;
+			const DirEnt: KvEntry = {
+				...keyMsgpack.zero,
+				key,
+				value: value.length === 0 ? null : value,
+				flags,
+				modifyIndex: index,
+				session,
+			};
+			return { ...noOperation, KV: { Verb, DirEnt } };
+		}
+		case "node":
+			return { ...noOperation, Node: { Verb, Node: newRecord(operation.node, operation.index) } };
+		case "service": {
+			const Service = newRecord(operation.service, operation.index);
+			return { ...noOperation, Service: { Verb, Node: operation.node, Service } };
+		}
+		case "check": {
+			const Check = newRecord({ ...operation.check, node: operation.node }, operation.index);
+			return { ...noOperation, Check: { Verb, Check } };
+		}
+		case "session":
+			return { ...noOperation, Session: { Verb, Session: { ...sessionMsgpack.zero, id: operation.id } } };
+	}
+}
+
+function operationOf(operation: WireTxnOperation): TxnOperation {
+	const { KV, Node, Service, Check, Session } = operation;
+	if (KV !== null) {
+		const { key, value, flags, modifyIndex: index, session = "" } = KV.DirEnt;
+		// Copies the value, because the state keeps it and it is a view into the connection's buffer.
+		return { kind: "kv", verb: KV.Verb, key, value: (value ?? noBytes).slice(), flags, index, session };
+	}
+	if (Node !== null) return { kind: "node", verb: Node.Verb, node: contentOf(Node.Node), index: Node.Node.modifyIndex };
+	if (Service !== null) {
+		const { Verb: verb, Node: node } = Service;
+		return {
+			kind: "service",
+			verb,
+			node,
+			service: contentOf(Service.Service),
+			index: Service.Service.modifyIndex,
+		};
+	}
+	if (Check !== null) {
+		const { node, ...check } = contentOf(Check.Check);
+		return { kind: "check", verb: Check.Verb, node, check, index: Check.Check.modifyIndex };
+	}
+	if (Session !== null) return { kind: "session", verb: Session.Verb, id: Session.Session.id };
+	throw new DiscoError("TXN_INVALID", "unknown operation type: it is KV, Node, Service, Check or Session");
+}
+
+type WireOutcome = {
+	readonly Results: readonly WireTxnResult[] | null;
+	readonly Errors: readonly { readonly OpIndex: number; readonly What: string }[] | null;
+};
+
+function wireOutcome({ results, errors }: TxnOutcome): WireOutcome {
+	return {
+		Results: errors.length > 0 ? null : results.map(wireResult),
+		Errors: errors.length === 0 ? null : errors.map(({ operation, what }) => ({ OpIndex: operation, What: what })),
+	};
+}
+
+function outcomeOf({ Results, Errors }: WireOutcome): TxnOutcome {
+	return {
+		results: (Results ?? []).flatMap(resultOf),
+		errors: (Errors ?? []).map(({ OpIndex, What }) => ({ operation: OpIndex, what: What })),
+	};
+}
+
+const noResult: WireTxnResult = { KV: null, Node: null, Service: null, Check: null };
+
+/** Sends nil as the value if the operation was not a read. The empty value of a read is not nil. */
+function wireResult(result: TxnResult): WireTxnResult {
+	switch (result.kind) {
+		case "kv":
+			return { ...noResult, KV: result.withValue ? result.record : { ...result.record, value: null } };
+		case "node":
+			return { ...noResult, Node: result.record };
+		case "service":
+			return { ...noResult, Service: result.record };
+		case "check":
+			return { ...noResult, Check: result.record };
+	}
+}
+
+/** A service has no node name here, because the struct does not have it and the API does not show it. */
+function resultOf({ KV, Node, Service, Check }: WireTxnResult): TxnResult[] {
+	if (KV !== null) return [{ kind: "kv", record: keyRecordOf(KV), withValue: KV.value !== null }];
+	if (Node !== null) return [{ kind: "node", record: Node }];
+	if (Service !== null) return [{ kind: "service", record: { ...Service, node: "" } }];
+	if (Check !== null) return [{ kind: "check", record: Check }];
+	return [];
+}

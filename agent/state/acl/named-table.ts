@@ -1,0 +1,97 @@
+import { DiscoError } from "../../../lib/errors.ts";
+import { compositeKey, foldCase } from "../byte-order.ts";
+import type { Journal } from "../journal.ts";
+import { ListedTable } from "../listed-table.ts";
+import { OrderedMap } from "../ordered-map.ts";
+import type { Indexed, QueryResult } from "../records.ts";
+import type { WatchSet } from "../watch-set.ts";
+import type { Watches } from "../watches.ts";
+
+interface Named extends Indexed {
+	readonly id: string;
+	readonly name: string;
+}
+
+/** Policies or roles: records with an ID and a unique name, which may change. Both are compared without regard to case. */
+export class AclNamedTable<Value extends Named> {
+	readonly #kind: "policy" | "role";
+	/** Records, keyed by name. */
+	readonly #table: ListedTable<Value>;
+	/** ID -> key in the table. */
+	readonly #keys: OrderedMap<string>;
+
+	constructor(kind: "policy" | "role", watches: Watches, journal: Journal) {
+		this.#kind = kind;
+		this.#table = new ListedTable(kind === "policy" ? "aclPolicies" : "aclRoles", watches, journal);
+		this.#keys = new OrderedMap(journal);
+	}
+
+	/** Log index of the last change; 0 before the first. */
+	get index(): number {
+		return this.#table.index;
+	}
+
+	get(id: string, watchSet?: WatchSet): QueryResult<Value | undefined> {
+		return this.#table.answer(this.#byId(id), watchSet);
+	}
+
+	named(name: string, watchSet?: WatchSet): QueryResult<Value | undefined> {
+		return this.#table.answer(this.#table.get(nameKey(name)), watchSet);
+	}
+
+	/** Returns the records, ordered by name. */
+	list(watchSet?: WatchSet): QueryResult<readonly Value[]> {
+		return this.#table.list(watchSet);
+	}
+
+	/** Creates or replaces a record. Fails with `ACL_NAME_TAKEN` if another one has the name. */
+	set(index: number, content: Omit<Value, keyof Indexed>): void {
+		const { id, name } = content as unknown as Named;
+		const holder = this.#table.get(nameKey(name));
+		if (holder !== undefined && foldCase(holder.id) !== foldCase(id)) {
+			const text = `A ${this.#kind} with name "${name}" already exists`;
+			throw new DiscoError("ACL_NAME_TAKEN", text);
+		}
+		const former = this.#byId(id);
+		if (former !== undefined) this.#table.delete(nameKey(former.name));
+		this.load({ ...content, createIndex: former?.createIndex ?? index, modifyIndex: index } as Value);
+		this.#table.changed(index);
+	}
+
+	/** Does nothing if no record has this ID. */
+	delete(index: number, id: string): void {
+		const record = this.#byId(id);
+		if (record === undefined) return;
+		this.#table.delete(nameKey(record.name));
+		this.#keys.delete(idKey(id));
+		this.#table.changed(index);
+	}
+
+	snapshot(): { readonly index: number; readonly records: IterableIterator<Value> } {
+		return this.#table.snapshot();
+	}
+
+	/** Adds a record of a snapshot to a new table. */
+	load(record: Value): void {
+		this.#table.put(nameKey(record.name), record);
+		this.#keys.set(idKey(record.id), nameKey(record.name));
+	}
+
+	/** Ends a restore. */
+	loadIndex(index: number): void {
+		this.#table.loadIndex(index);
+	}
+
+	#byId(id: string): Value | undefined {
+		const key = this.#keys.get(idKey(id));
+		return key === undefined ? undefined : this.#table.get(key);
+	}
+}
+
+function idKey(id: string): string {
+	return compositeKey(foldCase(id));
+}
+
+function nameKey(name: string): string {
+	return compositeKey(foldCase(name));
+}

@@ -1,0 +1,133 @@
+import type { Indexed } from "../records.ts";
+
+/** Limits rules to some datacenters; empty for all. */
+type Datacenters = readonly string[];
+
+/** Rights that tokens and roles have in common. */
+export interface AclGrants {
+	/** IDs of policies. One that does not exist (any more) grants nothing. */
+	readonly policies: readonly string[];
+	readonly serviceIdentities: readonly { readonly service: string; readonly datacenters: Datacenters }[];
+	readonly nodeIdentities: readonly { readonly node: string; readonly datacenter: string }[];
+	/** `name` is the template's variable, empty if it has none. */
+	readonly templatedPolicies: readonly {
+		readonly template: string;
+		readonly name: string;
+		readonly datacenters: Datacenters;
+	}[];
+}
+
+export interface AclPolicyContent {
+	/** UUID. */
+	readonly id: string;
+	/** Unique, compared without regard to case. */
+	readonly name: string;
+	readonly description: string;
+	/** As written; parsed before they are stored. */
+	readonly rules: string;
+	readonly datacenters: Datacenters;
+}
+
+export interface AclRoleContent extends AclGrants {
+	/** UUID. */
+	readonly id: string;
+	/** Unique, compared without regard to case. */
+	readonly name: string;
+	readonly description: string;
+}
+
+export interface AclTokenContent extends AclGrants {
+	/** UUID that may be shown and logged. */
+	readonly accessorId: string;
+	/** The secret that requests carry. It must never reach a log. */
+	readonly secretId: string;
+	readonly name: string;
+	readonly description: string;
+	/** IDs of roles. One that does not exist (any more) grants nothing. */
+	readonly roles: readonly string[];
+	/** Whether only this datacenter knows the token. */
+	readonly local: boolean;
+	/** Name of the method that a login used, otherwise empty. */
+	readonly authMethod: string;
+	readonly createdMs: number;
+	readonly expiresMs?: number;
+}
+
+export interface AclPolicyRecord extends AclPolicyContent, Indexed {}
+export interface AclRoleRecord extends AclRoleContent, Indexed {}
+export interface AclTokenRecord extends AclTokenContent, Indexed {}
+
+/** Says how programs without a token can log in. */
+export interface AclAuthMethodContent {
+	/** Unique, compared without regard to case. */
+	readonly name: string;
+	/** Only `jwt` can log in. */
+	readonly type: string;
+	readonly displayName: string;
+	readonly description: string;
+	/** Longest life of the tokens that logins create, in milliseconds; 0 for no limit. */
+	readonly maxTokenTtlMs: number;
+	/** `local` or `global`: where the tokens are valid. */
+	readonly tokenLocality: string;
+	/** The settings of the type, as the client gave them. */
+	readonly config: Readonly<Record<string, unknown>>;
+}
+
+/** Grants something to everybody who logs in with a method and matches a selector. */
+export interface AclBindingRuleContent {
+	/** UUID. */
+	readonly id: string;
+	readonly description: string;
+	readonly authMethod: string;
+	/** A filter over the claims of the login. An empty one matches everybody. */
+	readonly selector: string;
+	/** `service`, `node`, `role`, `policy` or `templated-policy`. */
+	readonly bindType: string;
+	/** May contain `${value.NAME}`. */
+	readonly bindName: string;
+	/** The template's variable, for `templated-policy`. */
+	readonly bindVariable: string;
+}
+
+export interface AclAuthMethodRecord extends AclAuthMethodContent, Indexed {}
+export interface AclBindingRuleRecord extends AclBindingRuleContent, Indexed {}
+
+/**
+ * One step of a change. All steps of a change happen together, or none of them. The log stores them: another kind of step, which older
+ * versions do not know, needs a command number of its own.
+ */
+export type AclChange =
+	| { readonly kind: "policy-set"; readonly policy: AclPolicyContent }
+	| { readonly kind: "policy-delete"; readonly id: string }
+	| { readonly kind: "role-set"; readonly role: AclRoleContent }
+	| { readonly kind: "role-delete"; readonly id: string }
+	/** Happens only if the token's `modifyIndex` is `expectedIndex` (0: the token does not exist). */
+	| { readonly kind: "token-set"; readonly token: AclTokenContent; readonly expectedIndex: number }
+	| { readonly kind: "token-delete"; readonly accessorId: string }
+	/** Creates the first management token. `resetIndex` is the index of the last bootstrap, or 0. */
+	| { readonly kind: "bootstrap"; readonly token: AclTokenContent; readonly resetIndex: number }
+	| { readonly kind: "auth-method-set"; readonly authMethod: AclAuthMethodContent }
+	/** Also deletes the method's binding rules and the tokens of its logins. */
+	| { readonly kind: "auth-method-delete"; readonly name: string }
+	| { readonly kind: "binding-rule-set"; readonly bindingRule: AclBindingRuleContent }
+	| { readonly kind: "binding-rule-delete"; readonly id: string };
+
+/** Index of the last change of each ACL table, and of the last bootstrap. */
+export interface AclIndexes {
+	readonly policies: number;
+	readonly roles: number;
+	readonly tokens: number;
+	readonly authMethods: number;
+	readonly bindingRules: number;
+	/** 0 before the first bootstrap. */
+	readonly bootstrap: number;
+}
+
+/** One record of a snapshot. */
+export type AclSnapshotRecord =
+	| { readonly kind: "acl-policy"; readonly value: AclPolicyRecord }
+	| { readonly kind: "acl-role"; readonly value: AclRoleRecord }
+	| { readonly kind: "acl-token"; readonly value: AclTokenRecord }
+	| { readonly kind: "acl-auth-method"; readonly value: AclAuthMethodRecord }
+	| { readonly kind: "acl-binding-rule"; readonly value: AclBindingRuleRecord }
+	| { readonly kind: "acl-indexes"; readonly value: AclIndexes };

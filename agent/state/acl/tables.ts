@@ -1,0 +1,175 @@
+import { assert, DiscoError } from "../../../lib/errors.ts";
+import { foldCase } from "../byte-order.ts";
+import type { Journal } from "../journal.ts";
+import type { Watches } from "../watches.ts";
+import { AclAuthMethodTable, AclBindingRuleTable } from "./login-tables.ts";
+import { AclNamedTable } from "./named-table.ts";
+import type {
+	AclChange,
+	AclGrants,
+	AclPolicyRecord,
+	AclRoleRecord,
+	AclSnapshotRecord,
+	AclTokenContent,
+	AclTokenRecord,
+} from "./records.ts";
+import { AclTokenTable, type HashSecret } from "./token-table.ts";
+
+/** The rights of a token together with those of its roles. */
+export interface AclResolved extends Omit<AclGrants, "policies"> {
+	readonly policies: readonly AclPolicyRecord[];
+}
+
+/** Policies, roles, tokens and the settings for logins of a datacenter. Links to deleted policies and roles stay in the records and grant nothing. */
+export class AclTables {
+	readonly policies: AclNamedTable<AclPolicyRecord>;
+	readonly roles: AclNamedTable<AclRoleRecord>;
+	readonly tokens: AclTokenTable;
+	readonly authMethods: AclAuthMethodTable;
+	readonly bindingRules: AclBindingRuleTable;
+	readonly #journal: Journal;
+	/** Log index of the last bootstrap; 0 before the first. */
+	#bootstrapIndex = 0;
+
+	constructor(watches: Watches, journal: Journal, hash: HashSecret) {
+		this.policies = new AclNamedTable("policy", watches, journal);
+		this.roles = new AclNamedTable("role", watches, journal);
+		this.tokens = new AclTokenTable(watches, journal, hash);
+		this.authMethods = new AclAuthMethodTable(watches, journal);
+		this.bindingRules = new AclBindingRuleTable(watches, journal);
+		this.#journal = journal;
+	}
+
+	/** Log index of the last change of a policy, role or token. It moves whenever the rights of a token may have changed. */
+	get index(): number {
+		return Math.max(this.policies.index, this.roles.index, this.tokens.index);
+	}
+
+	get bootstrapIndex(): number {
+		return this.#bootstrapIndex;
+	}
+
+	/**
+	 * Creates the first management token. This works once. It works again for an operator who passes the index of the last bootstrap as
+	 * `resetIndex` (0: not given).
+	 * Errors: `ACL_BOOTSTRAP_DONE`, `ACL_BOOTSTRAP_INDEX`.
+	 */
+	bootstrap(index: number, token: AclTokenContent, resetIndex: number): void {
+		const before = this.#bootstrapIndex;
+		if (before !== 0 && resetIndex === 0) {
+			throw new DiscoError("ACL_BOOTSTRAP_DONE", `ACL bootstrap no longer allowed (reset index: ${before})`);
+		}
+		if (before !== 0 && resetIndex !== before) {
+			throw new DiscoError("ACL_BOOTSTRAP_INDEX", `Invalid ACL bootstrap reset index ${resetIndex}; it is ${before}`);
+		}
+		assert(this.tokens.set(index, token, 0), "the bootstrap token has a new accessor ID");
+		this.#journal.note(() => {
+			this.#bootstrapIndex = before;
+		});
+		this.#bootstrapIndex = index;
+	}
+
+	/** Makes one step of a change. Returns false if its condition does not hold. Fails as the tables do. */
+	apply(index: number, change: AclChange): boolean {
+		switch (change.kind) {
+			case "policy-set":
+				this.policies.set(index, change.policy);
+				return true;
+			case "policy-delete":
+				this.policies.delete(index, change.id);
+				return true;
+			case "role-set":
+				this.roles.set(index, change.role);
+				return true;
+			case "role-delete":
+				this.roles.delete(index, change.id);
+				return true;
+			case "token-set":
+				return this.tokens.set(index, change.token, change.expectedIndex);
+			case "token-delete":
+				this.tokens.delete(index, change.accessorId);
+				return true;
+			case "bootstrap":
+				this.bootstrap(index, change.token, change.resetIndex);
+				return true;
+			case "auth-method-set":
+				this.authMethods.set(index, change.authMethod);
+				return true;
+			case "auth-method-delete":
+				this.#deleteAuthMethod(index, change.name);
+				return true;
+			case "binding-rule-set":
+				this.bindingRules.set(index, change.bindingRule);
+				return true;
+			case "binding-rule-delete":
+				this.bindingRules.delete(index, change.id);
+				return true;
+		}
+	}
+
+	/** Returns the rights of a token. Each policy appears once, even if several roles have it. */
+	resolve(token: AclTokenRecord): AclResolved {
+		const roles = [...new Set(token.roles)].flatMap((id) => this.roles.get(id).value ?? []);
+		const granted: readonly AclGrants[] = [token, ...roles];
+		const policyIds = new Set(granted.flatMap((each) => each.policies));
+		return {
+			policies: [...policyIds].flatMap((id) => this.policies.get(id).value ?? []),
+			serviceIdentities: granted.flatMap((each) => each.serviceIdentities),
+			nodeIdentities: granted.flatMap((each) => each.nodeIdentities),
+			templatedPolicies: granted.flatMap((each) => each.templatedPolicies),
+		};
+	}
+
+	/** Returns the records of a snapshot. A datacenter that never had ACLs has none, so that older versions can read its snapshots. */
+	snapshot(): Iterable<AclSnapshotRecord> {
+		const policies = this.policies.snapshot();
+		const roles = this.roles.snapshot();
+		const tokens = this.tokens.snapshot();
+		const authMethods = this.authMethods.snapshot();
+		const bindingRules = this.bindingRules.snapshot();
+		const indexes = {
+			policies: policies.index,
+			roles: roles.index,
+			tokens: tokens.index,
+			authMethods: authMethods.index,
+			bindingRules: bindingRules.index,
+			bootstrap: this.#bootstrapIndex,
+		};
+		return (function* records(): Generator<AclSnapshotRecord> {
+			if (Object.values(indexes).every((index) => index === 0)) return;
+			yield { kind: "acl-indexes", value: indexes };
+			for (const value of policies.records) yield { kind: "acl-policy", value };
+			for (const value of roles.records) yield { kind: "acl-role", value };
+			for (const value of tokens.records) yield { kind: "acl-token", value };
+			for (const value of authMethods.records) yield { kind: "acl-auth-method", value };
+			for (const value of bindingRules.records) yield { kind: "acl-binding-rule", value };
+		})();
+	}
+
+	/** Adds a record of a snapshot to new tables. */
+	load(record: AclSnapshotRecord): void {
+		if (record.kind === "acl-policy") this.policies.load(record.value);
+		else if (record.kind === "acl-role") this.roles.load(record.value);
+		else if (record.kind === "acl-token") this.tokens.load(record.value);
+		else if (record.kind === "acl-auth-method") this.authMethods.load(record.value);
+		else if (record.kind === "acl-binding-rule") this.bindingRules.load(record.value);
+		else {
+			for (const table of ["policies", "roles", "tokens", "authMethods", "bindingRules"] as const)
+				this[table].loadIndex(record.value[table]);
+			this.#bootstrapIndex = record.value.bootstrap;
+		}
+	}
+
+	/** Marks new tables as bootstrapped if those before them were, so that a restored snapshot does not let anyone create a management token. */
+	keepBootstrap(index: number): void {
+		if (this.#bootstrapIndex === 0) this.#bootstrapIndex = index;
+	}
+
+	#deleteAuthMethod(index: number, name: string): void {
+		for (const { id } of this.bindingRules.ofMethod(name).value) this.bindingRules.delete(index, id);
+		const folded = foldCase(name);
+		for (const { accessorId, authMethod } of this.tokens.list().value)
+			if (foldCase(authMethod) === folded) this.tokens.delete(index, accessorId);
+		this.authMethods.delete(index, name);
+	}
+}

@@ -1,0 +1,131 @@
+import { DiscoError } from "../../../lib/errors.ts";
+import { compositeKey, foldCase } from "../byte-order.ts";
+import type { Journal } from "../journal.ts";
+import { ListedTable } from "../listed-table.ts";
+import { OrderedMap } from "../ordered-map.ts";
+import type { QueryResult } from "../records.ts";
+import type { WatchSet } from "../watch-set.ts";
+import type { Watches } from "../watches.ts";
+import type { AclTokenContent, AclTokenRecord } from "./records.ts";
+
+/** Returns the hash by which a token is found, so that no look-up compares secrets. */
+export type HashSecret = (secret: string) => string;
+
+/** Tokens by accessor ID. */
+export class AclTokenTable {
+	readonly #table: ListedTable<AclTokenRecord>;
+	readonly #hash: HashSecret;
+
+	// Derived from the records.
+	/** Hash of the secret -> key in the table. */
+	readonly #keys: OrderedMap<string>;
+	/** Keys in the table, sorted by time of expiry, then accessor ID. */
+	readonly #expiring: OrderedMap<string>;
+
+	constructor(watches: Watches, journal: Journal, hash: HashSecret) {
+		this.#table = new ListedTable("aclTokens", watches, journal);
+		this.#hash = hash;
+		this.#keys = new OrderedMap(journal);
+		this.#expiring = new OrderedMap(journal);
+	}
+
+	/** Log index of the last change; 0 before the first. */
+	get index(): number {
+		return this.#table.index;
+	}
+
+	get(accessorId: string, watchSet?: WatchSet): QueryResult<AclTokenRecord | undefined> {
+		return this.#table.answer(this.#table.get(accessorKey(accessorId)), watchSet);
+	}
+
+	/** Returns the token with a secret, expired or not. */
+	withSecret(secretId: string, watchSet?: WatchSet): QueryResult<AclTokenRecord | undefined> {
+		const key = this.#keys.get(this.#hash(secretId));
+		return this.#table.answer(key === undefined ? undefined : this.#table.get(key), watchSet);
+	}
+
+	/** Returns the tokens, ordered by accessor ID. */
+	list(watchSet?: WatchSet): QueryResult<readonly AclTokenRecord[]> {
+		return this.#table.list(watchSet);
+	}
+
+	/** Returns at most `countMax` expired tokens, the oldest first. */
+	expired(nowMs: number, countMax: number): readonly AclTokenRecord[] {
+		const found: AclTokenRecord[] = [];
+		this.#expiring.forEachPrefixed("", (key) => {
+			const token = this.#table.get(key);
+			if (token?.expiresMs === undefined || token.expiresMs > nowMs || found.length === countMax) return false;
+			found.push(token);
+			return undefined;
+		});
+		return found;
+	}
+
+	/**
+	 * Creates a token, or replaces the one that has `expectedIndex` as its `modifyIndex` (0: none exists). Returns false and changes nothing
+	 * if it was changed or deleted meanwhile, so that a late update cannot bring a deleted token back.
+	 *
+	 * Errors: `ACL_SECRET_TAKEN` if another token has the secret, `ACL_SECRET_FIXED` if the secret of an existing token differs.
+	 */
+	set(index: number, content: AclTokenContent, expectedIndex: number): boolean {
+		const former = this.#table.get(accessorKey(content.accessorId));
+		if ((former?.modifyIndex ?? 0) !== expectedIndex) return false;
+		const holder = this.#keys.get(this.#hash(content.secretId));
+		if (former === undefined && holder !== undefined) {
+			throw new DiscoError("ACL_SECRET_TAKEN", "SecretID is used by another token; choose another one");
+		}
+		if (former !== undefined && former.secretId !== content.secretId) {
+			throw new DiscoError("ACL_SECRET_FIXED", "The SecretID of a token cannot change; create another token");
+		}
+		if (former !== undefined) this.#unindex(former);
+		this.load({ ...content, createIndex: former?.createIndex ?? index, modifyIndex: index });
+		this.#table.changed(index);
+		return true;
+	}
+
+	/** Does nothing if no token has this accessor ID. */
+	delete(index: number, accessorId: string): void {
+		if (this.#table.get(accessorKey(accessorId)) === undefined) return;
+		this.unload(accessorId);
+		this.#table.changed(index);
+	}
+
+	snapshot(): { readonly index: number; readonly records: IterableIterator<AclTokenRecord> } {
+		return this.#table.snapshot();
+	}
+
+	/** Adds a record of a snapshot to a new table. */
+	load(record: AclTokenRecord): void {
+		const key = accessorKey(record.accessorId);
+		this.#table.put(key, record);
+		this.#keys.set(this.#hash(record.secretId), key);
+		if (record.expiresMs !== undefined) this.#expiring.set(expiryKey(record.expiresMs, record.accessorId), key);
+	}
+
+	/** Removes a record from a new table, if it is there. */
+	unload(accessorId: string): void {
+		const token = this.#table.get(accessorKey(accessorId));
+		if (token === undefined) return;
+		this.#table.delete(accessorKey(accessorId));
+		this.#unindex(token);
+	}
+
+	/** Ends a restore. */
+	loadIndex(index: number): void {
+		this.#table.loadIndex(index);
+	}
+
+	#unindex(token: AclTokenRecord): void {
+		this.#keys.delete(this.#hash(token.secretId));
+		if (token.expiresMs !== undefined) this.#expiring.delete(expiryKey(token.expiresMs, token.accessorId));
+	}
+}
+
+function accessorKey(accessorId: string): string {
+	return compositeKey(foldCase(accessorId));
+}
+
+/** Returns a key that sorts by time of expiry: the number is padded, because keys are compared as text. */
+function expiryKey(expiresMs: number, accessorId: string): string {
+	return compositeKey(String(expiresMs).padStart(16, "0"), foldCase(accessorId));
+}

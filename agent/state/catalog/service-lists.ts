@@ -1,0 +1,77 @@
+import { compareUtf8 } from "../../../lib/json/index.ts";
+import { foldCase } from "../byte-order.ts";
+import type { InstanceRecord } from "../records.ts";
+import type { ServiceIndex } from "./tables.ts";
+
+type Instances = readonly InstanceRecord[];
+
+interface Source {
+	/** The newest index of the catalog. */
+	readonly index: number;
+	/** Returns the indexes of all services that have an instance. */
+	readonly services: () => Iterable<ServiceIndex>;
+	readonly instancesOf: (foldedName: string) => Instances;
+}
+
+/**
+ * Keeps the instances of every service, one list for each name, ordered by name. After a change, it asks only for the services with a newer
+ * index, because catalogs with thousands of services change many times a second.
+ */
+export class ServiceLists {
+	#index = 0;
+	#all: readonly Instances[] = Object.freeze([]);
+	/** By the service's name in lower case: one list for each spelling. */
+	#byName = new Map<string, readonly Instances[]>();
+	/** Positions in `#all` of names with one spelling. */
+	#positions = new Map<string, number>();
+
+	/** Returns the names of the services that `read` has to ask for. */
+	changed(services: Iterable<ServiceIndex>): string[] {
+		const changed: string[] = [];
+		for (const { service, index } of services) if (index > this.#index) changed.push(service);
+		return changed;
+	}
+
+	read(source: Source): readonly Instances[] {
+		if (source.index === this.#index) return this.#all;
+		const all = [...this.#all];
+		let count = 0;
+		let isInPlace = true;
+		for (const { service, index } of source.services()) {
+			count++;
+			if (index <= this.#index) continue;
+			const lists = bySpelling(source.instancesOf(service));
+			this.#byName.set(service, lists);
+			const at = this.#positions.get(service);
+			const [list] = lists;
+			if (at !== undefined && list !== undefined && lists.length === 1 && nameOf(list) === nameOf(all[at]))
+				all[at] = list;
+			else isInPlace = false;
+		}
+		this.#index = source.index;
+		if (isInPlace && count === this.#byName.size) this.#all = Object.freeze(all);
+		else this.#arrange(source.services());
+		return this.#all;
+	}
+
+	/** Makes the list anew, because names were added or removed. */
+	#arrange(services: Iterable<ServiceIndex>): void {
+		this.#byName = new Map([...services].map(({ service }) => [service, this.#byName.get(service) ?? []]));
+		const all = [...this.#byName.values()].flat().sort((a, b) => compareUtf8(nameOf(a), nameOf(b)));
+		this.#all = Object.freeze(all);
+		const positions = all.map((list, at) => [foldCase(nameOf(list)), at] as const);
+		this.#positions = new Map(positions.filter(([name]) => this.#byName.get(name)?.length === 1));
+	}
+}
+
+function nameOf(list: Instances | undefined): string {
+	return list?.[0]?.service.service ?? "";
+}
+
+/** Returns one list for each spelling of the name. Nearly all services have one. */
+function bySpelling(instances: Instances): readonly Instances[] {
+	const first = nameOf(instances);
+	if (first !== "" && instances.every(({ service }) => service.service === first)) return [instances];
+	const names = [...new Set(instances.map(({ service }) => service.service))];
+	return names.map((name) => Object.freeze(instances.filter(({ service }) => service.service === name)));
+}

@@ -1,0 +1,506 @@
+import { compositeKey, foldCase } from "../byte-order.ts";
+import { deepFreeze } from "../freeze.ts";
+import type { Journal } from "../journal.ts";
+import { LastLists } from "../last-lists.ts";
+import { OrderedMap } from "../ordered-map.ts";
+import { RecentChanges } from "../recent-changes.ts";
+import type { CheckRecord, NodeRecord, ServiceRecord } from "../records.ts";
+import type { Timeline } from "../timeline.ts";
+import { checkChange, nodeChange, serviceChange } from "../timeline-changes.ts";
+import type { TableName, Watches } from "../watches.ts";
+import type { InstanceTables } from "./long-instance-lists.ts";
+
+/** Log indexes of the last change of each table (0: never). `extinction` is the last time that any service lost its last instance. */
+export interface CatalogIndexes {
+	readonly nodes: number;
+	readonly services: number;
+	readonly checks: number;
+	readonly extinction: number;
+	/**
+	 * Last change of any named check: a check of a node that has a service's name but no service ID. Queries for the service's checks find
+	 * it by that name.
+	 */
+	readonly namedChecks: number;
+}
+
+const noIndexes: CatalogIndexes = Object.freeze({ nodes: 0, services: 0, checks: 0, extinction: 0, namedChecks: 0 });
+
+export interface NodeIndexes {
+	/** Name of the node in lower case. */
+	readonly node: string;
+	/** Last change of the node or of its services. */
+	readonly services: number;
+	/** Last change of the node's checks, including those of its services. */
+	readonly checks: number;
+}
+
+export interface ServiceIndex {
+	/** Name of the service in lower case. */
+	readonly service: string;
+	/** Last change of an instance, of its node, or of a check that counts for it. */
+	readonly index: number;
+}
+
+/**
+ * Stores nodes, services and checks with their indexes. Every put and remove moves the indexes and wakes the waiters that depend on the
+ * record, so callers write only real changes. A service always has its node, and a check has its node and, if it names one, its service.
+ */
+export class CatalogTables {
+	readonly #watches: Watches;
+	readonly #journal: Journal;
+	readonly #timeline: Timeline;
+	readonly #followers: CatalogFollowers;
+	readonly #nodes: OrderedMap<NodeRecord>;
+	/** Keyed by node, service ID. */
+	readonly #services: OrderedMap<ServiceRecord>;
+	/** Keyed by node, check ID. */
+	readonly #checks: OrderedMap<CheckRecord>;
+	readonly #nodeIndexes: OrderedMap<NodeIndexes>;
+	readonly #serviceIndexes: OrderedMap<ServiceIndex>;
+	#indexes = noIndexes;
+	/** The services whose index has moved, in lower case. */
+	readonly serviceChanges = new RecentChanges();
+	/** The last lists of checks, by node, then check ID. */
+	readonly lastChecks = new LastLists(orderOfCheck);
+
+	// Derived from the tables above.
+	readonly #nodeNamesById: OrderedMap<string>;
+	/** Keyed by service name, node, service ID. */
+	readonly #instances: OrderedMap<ServiceRecord>;
+	/** Keyed by node, service ID (empty for checks of the node), check ID. */
+	readonly #checksOfInstance: OrderedMap<CheckRecord>;
+	/** Keyed by service name, node, check ID. */
+	readonly #namedChecks: OrderedMap<CheckRecord>;
+	/** The instances that have an address, keyed by address, service name, node, service ID. */
+	readonly #addressed: OrderedMap<ServiceRecord>;
+	/** The checks that are not passing, keyed by node, check ID. */
+	readonly #failingChecks: OrderedMap<CheckRecord>;
+
+	constructor(
+		watches: Watches,
+		{ journal, timeline }: { readonly journal: Journal; readonly timeline: Timeline },
+		followers: CatalogFollowers,
+	) {
+		this.#watches = watches;
+		this.#journal = journal;
+		this.#timeline = timeline;
+		this.#followers = followers;
+		this.#nodes = new OrderedMap(journal);
+		this.#services = new OrderedMap(journal);
+		this.#checks = new OrderedMap(journal);
+		this.#nodeIndexes = new OrderedMap(journal);
+		this.#serviceIndexes = new OrderedMap(journal);
+		this.#nodeNamesById = new OrderedMap(journal);
+		this.#instances = new OrderedMap(journal);
+		this.#checksOfInstance = new OrderedMap(journal);
+		this.#namedChecks = new OrderedMap(journal);
+		this.#addressed = new OrderedMap(journal);
+		this.#failingChecks = new OrderedMap(journal);
+	}
+
+	get indexes(): CatalogIndexes {
+		return this.#indexes;
+	}
+
+	/** Number of services that have an instance. */
+	get serviceCount(): number {
+		return this.#serviceIndexes.size;
+	}
+
+	get nodeCount(): number {
+		return this.#nodes.size;
+	}
+
+	/** Returns the indexes of all nodes, ordered by name. Those of nodes from snapshots of older versions may be missing. */
+	allNodeIndexes(): IterableIterator<NodeIndexes> {
+		return this.#nodeIndexes.values();
+	}
+
+	node(name: string): NodeRecord | undefined {
+		return this.#nodes.get(compositeKey(foldCase(name)));
+	}
+
+	nodeById(id: string): NodeRecord | undefined {
+		const name = id === "" ? undefined : this.#nodeNamesById.get(foldCase(id));
+		return name === undefined ? undefined : this.node(name);
+	}
+
+	/** Returns all nodes, ordered by name. */
+	nodes(): IterableIterator<NodeRecord> {
+		return this.#nodes.values();
+	}
+
+	nodeIndexes(name: string): NodeIndexes | undefined {
+		return this.#nodeIndexes.get(compositeKey(foldCase(name)));
+	}
+
+	service(node: string, id: string): ServiceRecord | undefined {
+		return this.#services.get(compositeKey(foldCase(node), foldCase(id)));
+	}
+
+	/** Returns the services of a node, ordered by ID. */
+	servicesOfNode(node: string): ServiceRecord[] {
+		return this.#services.prefixed(compositeKey(foldCase(node)));
+	}
+
+	/** Returns the instances of a service, ordered by node, then service ID. */
+	instances(serviceName: string): ServiceRecord[] {
+		return this.#instances.prefixed(compositeKey(foldCase(serviceName)));
+	}
+
+	/** Returns the instances at an address, ordered like `allInstances`. Those without an address have their node's. */
+	instancesAt(address: string): ServiceRecord[] {
+		const own = address === "" ? [] : this.#addressed.prefixed(compositeKey(address));
+		const nodes = [...this.#nodes.values()].filter((node) => node.address === address);
+		const ofNodes = nodes.flatMap(({ node }) => this.servicesOfNode(node).filter((service) => service.address === ""));
+		if (ofNodes.length === 0) return own;
+		return [...own, ...ofNodes]
+			.map((service) => ({ service, order: instanceKey(service) }))
+			.sort((a, b) => (a.order < b.order ? -1 : 1))
+			.map(({ service }) => service);
+	}
+
+	/** Returns whether a node has an instance of a service. */
+	hasInstance(serviceName: string, node: string): boolean {
+		return this.#instances.firstPrefixed(compositeKey(foldCase(serviceName), foldCase(node))) !== undefined;
+	}
+
+	/** Returns every instance, ordered by service name, node, service ID. */
+	allInstances(): IterableIterator<ServiceRecord> {
+		return this.#instances.values();
+	}
+
+	/** Returns the indexes of all services that have an instance. */
+	allServiceIndexes(): IterableIterator<ServiceIndex> {
+		return this.#serviceIndexes.values();
+	}
+
+	/** Returns the index of a service, or undefined if it has no instance. */
+	serviceIndex(serviceName: string): number | undefined {
+		return this.#serviceIndexes.get(compositeKey(foldCase(serviceName)))?.index;
+	}
+
+	check(node: string, checkId: string): CheckRecord | undefined {
+		return this.#checks.get(compositeKey(foldCase(node), foldCase(checkId)));
+	}
+
+	/** Returns the checks of a node, including those of its services, ordered by check ID. */
+	checksOfNode(node: string): CheckRecord[] {
+		return this.#checks.prefixed(compositeKey(foldCase(node)));
+	}
+
+	/** Returns the checks of one service instance, or the node's own if `serviceId` is empty, ordered by check ID. */
+	checksOfInstance(node: string, serviceId: string): CheckRecord[] {
+		return this.#checksOfInstance.prefixed(compositeKey(foldCase(node), foldCase(serviceId)));
+	}
+
+	/** Returns the checks that have the service's name but belong to a node, ordered by node, then check ID. */
+	namedChecks(serviceName: string): CheckRecord[] {
+		return this.#namedChecks.prefixed(compositeKey(foldCase(serviceName)));
+	}
+
+	get instanceTables(): InstanceTables {
+		return { nodes: this.#nodes, instances: this.#instances, checks: this.#checksOfInstance };
+	}
+
+	/** All checks, keyed by node, then check ID. Clone the map to read it in slices. */
+	get checks(): Pick<OrderedMap<CheckRecord>, "size" | "get" | "values" | "clone"> {
+		return this.#checks;
+	}
+
+	/** Returns the checks whose status is not `passing`, ordered by node, then check ID. */
+	failingChecks(): IterableIterator<CheckRecord> {
+		return this.#failingChecks.values();
+	}
+
+	putNode(index: number, record: NodeRecord): void {
+		const existing = this.node(record.node);
+		this.#unindexNode(existing);
+		this.#noteNode(existing, record);
+		this.#indexNode(deepFreeze(record));
+		this.#tableChanged(index, "nodes");
+		this.#watches.changed("node", foldCase(record.node));
+		this.#nodeServicesChanged(index, record.node);
+		this.#servicesOfNodeChanged(index, record.node);
+	}
+
+	/** Removes a node. The caller has removed its services and checks. */
+	removeNode(index: number, record: NodeRecord): void {
+		const name = foldCase(record.node);
+		this.#unindexNode(record);
+		this.#nodes.delete(compositeKey(name));
+		this.#nodeIndexes.delete(compositeKey(name));
+		this.#tableChanged(index, "nodes");
+		this.#watches.changed("node", name);
+		this.#watches.changed("node-services", name);
+		this.#noteNode(record, undefined);
+		this.#followers.nodeGone(index, record.node);
+	}
+
+	putService(index: number, record: ServiceRecord): void {
+		const existing = this.service(record.node, record.id);
+		if (existing !== undefined) this.#unindexService(existing);
+		this.#indexService(deepFreeze(record));
+		this.#noteService(existing, record);
+		if (existing !== undefined && foldCase(existing.service) !== foldCase(record.service))
+			this.#instanceGone(index, existing.service);
+		this.#tableChanged(index, "services");
+		this.#nodeServicesChanged(index, record.node);
+		this.#serviceChanged(index, record.service);
+	}
+
+	/** Removes a service. The caller has removed its checks. */
+	removeService(index: number, record: ServiceRecord): void {
+		this.#services.delete(compositeKey(foldCase(record.node), foldCase(record.id)));
+		this.#unindexService(record);
+		this.#noteService(record, undefined);
+		this.#tableChanged(index, "services");
+		this.#nodeServicesChanged(index, record.node);
+		this.#instanceGone(index, record.service);
+	}
+
+	putCheck(index: number, record: CheckRecord): void {
+		const existing = this.check(record.node, record.checkId);
+		if (existing !== undefined) this.#unindexCheck(existing);
+		this.#indexCheck(deepFreeze(record));
+		this.lastChecks.changed(orderOfCheck(record));
+		this.#noteCheck(existing, record);
+		this.#checkChanged(index, record);
+		// The check belonged to another service, or to the node, before.
+		if (existing !== undefined && !isOfSameService(existing, record)) this.#checkChanged(index, existing);
+		if (record.status === "critical") this.#followers.checkLost(index, record.node, record.checkId);
+	}
+
+	removeCheck(index: number, record: CheckRecord): void {
+		this.#checks.delete(orderOfCheck(record));
+		this.lastChecks.changed(orderOfCheck(record));
+		this.#unindexCheck(record);
+		this.#noteCheck(record, undefined);
+		this.#checkChanged(index, record);
+		this.#followers.checkLost(index, record.node, record.checkId);
+	}
+
+	snapshot(): CatalogSnapshot {
+		return {
+			indexes: this.#indexes,
+			nodes: this.#nodes.clone().values(),
+			services: this.#services.clone().values(),
+			checks: this.#checks.clone().values(),
+			nodeIndexes: this.#nodeIndexes.clone().values(),
+			serviceIndexes: this.#serviceIndexes.clone().values(),
+		};
+	}
+
+	/** Adds a record of a snapshot to new, empty tables. */
+	load(record: CatalogRecord): void {
+		switch (record.kind) {
+			case "node":
+				this.#indexNode(deepFreeze(record.value));
+				break;
+			case "service":
+				this.#indexService(deepFreeze(record.value));
+				break;
+			case "check":
+				this.#indexCheck(deepFreeze(record.value));
+				break;
+			case "node-indexes":
+				this.#nodeIndexes.set(compositeKey(record.value.node), Object.freeze(record.value));
+				break;
+			case "service-index":
+				this.#serviceIndexes.set(compositeKey(record.value.service), Object.freeze(record.value));
+				break;
+		}
+	}
+
+	/** Ends a restore. Snapshots of older versions lack some of the indexes. */
+	loadIndexes(indexes: Partial<CatalogIndexes>): void {
+		this.#indexes = Object.freeze({ ...noIndexes, ...indexes });
+	}
+
+	#noteNode(before: NodeRecord | undefined, after: NodeRecord | undefined): void {
+		const change = this.#timeline.isRecording ? nodeChange(before, after) : undefined;
+		if (change === undefined) return;
+		this.#timeline.add(change);
+		this.#timeline.touch("node", change.node ?? "", after !== undefined);
+	}
+
+	#noteService(before: ServiceRecord | undefined, after: ServiceRecord | undefined): void {
+		const change = this.#timeline.isRecording ? serviceChange(before, after) : undefined;
+		if (change === undefined) return;
+		this.#timeline.add(change);
+		for (const { service } of [before, after].filter((each) => each !== undefined)) this.#touchService(service);
+	}
+
+	#noteCheck(before: CheckRecord | undefined, after: CheckRecord | undefined): void {
+		const change = this.#timeline.isRecording ? checkChange(before, after) : undefined;
+		if (change === undefined) return;
+		this.#timeline.add(change);
+		if (change.serviceName !== undefined) this.#touchService(change.serviceName);
+		else {
+			const { node = "" } = change;
+			this.#timeline.touch("node", node, this.node(node) !== undefined);
+			for (const { service } of this.servicesOfNode(node)) this.#touchService(service);
+		}
+	}
+
+	#touchService(name: string): void {
+		const hasInstances = this.#instances.firstPrefixed(compositeKey(foldCase(name))) !== undefined;
+		this.#timeline.touch("service", name, hasInstances);
+	}
+
+	#indexNode(record: NodeRecord): void {
+		const name = foldCase(record.node);
+		this.#nodes.set(compositeKey(name), record);
+		if (record.id !== "") this.#nodeNamesById.set(foldCase(record.id), name);
+	}
+
+	#unindexNode(record: NodeRecord | undefined): void {
+		if (record !== undefined && this.#nodeNamesById.get(foldCase(record.id)) === foldCase(record.node))
+			this.#nodeNamesById.delete(foldCase(record.id));
+	}
+
+	#indexService(record: ServiceRecord): void {
+		this.#services.set(compositeKey(foldCase(record.node), foldCase(record.id)), record);
+		this.#instances.set(instanceKey(record), record);
+		if (record.address !== "") this.#addressed.set(compositeKey(record.address) + instanceKey(record), record);
+	}
+
+	#unindexService(record: ServiceRecord): void {
+		this.#instances.delete(instanceKey(record));
+		if (record.address !== "") this.#addressed.delete(compositeKey(record.address) + instanceKey(record));
+	}
+
+	#indexCheck(record: CheckRecord): void {
+		this.#checks.set(compositeKey(foldCase(record.node), foldCase(record.checkId)), record);
+		this.#checksOfInstance.set(checkKey(record), record);
+		if (isNamed(record)) this.#namedChecks.set(namedCheckKey(record), record);
+		if (isFailing(record))
+			this.#failingChecks.set(compositeKey(foldCase(record.node), foldCase(record.checkId)), record);
+	}
+
+	#unindexCheck(record: CheckRecord): void {
+		this.#checksOfInstance.delete(checkKey(record));
+		if (isNamed(record)) this.#namedChecks.delete(namedCheckKey(record));
+		if (isFailing(record)) this.#failingChecks.delete(compositeKey(foldCase(record.node), foldCase(record.checkId)));
+	}
+
+	#tableChanged(index: number, table: TableName & keyof CatalogIndexes): void {
+		this.#moveIndexes({ [table]: index });
+		this.#watches.changed("table", table);
+	}
+
+	#moveIndexes(moved: Partial<CatalogIndexes>): void {
+		const before = this.#indexes;
+		this.#journal.note(() => {
+			this.#indexes = before;
+		});
+		this.#indexes = Object.freeze({ ...before, ...moved });
+	}
+
+	#nodeServicesChanged(index: number, node: string): void {
+		this.#moveNodeIndexes(node, { services: index });
+		this.#watches.changed("node-services", foldCase(node));
+	}
+
+	#checkChanged(index: number, check: CheckRecord): void {
+		this.#tableChanged(index, "checks");
+		this.#moveNodeIndexes(check.node, { checks: index });
+		this.#watches.changed("node-checks", foldCase(check.node));
+		if (check.serviceId === "") {
+			this.#servicesOfNodeChanged(index, check.node);
+			if (!isNamed(check)) return;
+			this.#moveIndexes({ namedChecks: index });
+			this.#watches.changed("named-checks", foldCase(check.serviceName));
+			return;
+		}
+		const service = this.service(check.node, check.serviceId);
+		if (service !== undefined) this.#serviceChanged(index, service.service);
+	}
+
+	#moveNodeIndexes(node: string, moved: Partial<NodeIndexes>): void {
+		const name = foldCase(node);
+		const before = this.#nodeIndexes.get(compositeKey(name)) ?? { node: name, services: 0, checks: 0 };
+		this.#nodeIndexes.set(compositeKey(name), Object.freeze({ ...before, ...moved }));
+	}
+
+	/** Marks all services of a node as changed, because answers about a service include the node's fields and checks. */
+	#servicesOfNodeChanged(index: number, node: string): void {
+		for (const { service } of this.servicesOfNode(node)) this.#serviceChanged(index, service);
+	}
+
+	#serviceChanged(index: number, serviceName: string): void {
+		const service = foldCase(serviceName);
+		this.#serviceIndexes.set(compositeKey(service), Object.freeze({ service, index }));
+		this.serviceChanges.add(service);
+		this.#watches.changed("service", service);
+	}
+
+	#instanceGone(index: number, serviceName: string): void {
+		const service = foldCase(serviceName);
+		if (this.#instances.firstPrefixed(compositeKey(service)) !== undefined) {
+			this.#serviceChanged(index, service);
+			return;
+		}
+		this.#serviceIndexes.delete(compositeKey(service));
+		this.serviceChanges.add(service);
+		this.#moveIndexes({ extinction: index });
+		this.#watches.changed("service", service);
+	}
+}
+
+/** Receives changes that end records outside of the catalog: sessions and coordinates. */
+export interface CatalogFollowers {
+	/** Called when a check becomes critical, is written again while critical, or is removed. */
+	checkLost(index: number, node: string, checkId: string): void;
+	/** Called when a node is removed or renamed. */
+	nodeGone(index: number, node: string): void;
+}
+
+/** One record of the catalog in a snapshot. */
+export type CatalogRecord =
+	| { readonly kind: "node"; readonly value: NodeRecord }
+	| { readonly kind: "service"; readonly value: ServiceRecord }
+	| { readonly kind: "check"; readonly value: CheckRecord }
+	| { readonly kind: "node-indexes"; readonly value: NodeIndexes }
+	| { readonly kind: "service-index"; readonly value: ServiceIndex };
+
+/** A consistent view of the tables, which later writes do not change. */
+export interface CatalogSnapshot {
+	readonly indexes: CatalogIndexes;
+	readonly nodes: IterableIterator<NodeRecord>;
+	readonly services: IterableIterator<ServiceRecord>;
+	readonly checks: IterableIterator<CheckRecord>;
+	readonly nodeIndexes: IterableIterator<NodeIndexes>;
+	readonly serviceIndexes: IterableIterator<ServiceIndex>;
+}
+
+function instanceKey(record: ServiceRecord): string {
+	return compositeKey(foldCase(record.service), foldCase(record.node), foldCase(record.id));
+}
+
+function checkKey(record: CheckRecord): string {
+	return compositeKey(foldCase(record.node), foldCase(record.serviceId), foldCase(record.checkId));
+}
+
+function orderOfCheck({ node, checkId }: CheckRecord): string {
+	return compositeKey(foldCase(node), foldCase(checkId));
+}
+
+function namedCheckKey(record: CheckRecord): string {
+	return compositeKey(foldCase(record.serviceName), foldCase(record.node), foldCase(record.checkId));
+}
+
+function isNamed({ serviceId, serviceName }: CheckRecord): boolean {
+	return serviceId === "" && serviceName !== "";
+}
+
+function isFailing({ status }: CheckRecord): boolean {
+	return status !== "passing";
+}
+
+function isOfSameService(a: CheckRecord, b: CheckRecord): boolean {
+	return (
+		foldCase(a.serviceId) === foldCase(b.serviceId) &&
+		(a.serviceId !== "" || foldCase(a.serviceName) === foldCase(b.serviceName))
+	);
+}

@@ -1,0 +1,245 @@
+import { byteOrderKey } from "../byte-order.ts";
+import type { DeletedTree } from "../deleted-tree.ts";
+import type { Journal } from "../journal.ts";
+import { OrderedMap } from "../ordered-map.ts";
+import { PrefixMap } from "../prefix-map.ts";
+import type { KvHistoryRule, KvRecord, KvRevision } from "../records.ts";
+import { RevisionAges } from "./revision-ages.ts";
+import { WaitingRevisions } from "./waiting-revisions.ts";
+
+/**
+ * Limits for the revisions of all keys together: their number, and the bytes of their values. Beyond either, the oldest revisions are
+ * forgotten.
+ */
+export const historyRevisionsMax = 100_000;
+export const historyBytesMax = 64 * 1024 * 1024;
+
+/**
+ * Remembers the states of keys whose prefix has a rule. Other keys cost nothing. If a key without revisions changes, its state before the
+ * change is remembered, too, so that the last change of every key can be taken back.
+ */
+export class KvHistory {
+	readonly #journal: Journal;
+	/** The revisions of each key, oldest first. Writes replace the lists. */
+	readonly #revisions: OrderedMap<readonly KvRevision[]>;
+	readonly #ages: RevisionAges;
+	/** Large recursive deletes that are not in the lists yet, and all changes after them. */
+	readonly #waiting = new WaitingRevisions();
+	/** Number of revisions in all lists, and the size of their values and notes. */
+	#count = 0;
+	#sizeBytes = 0;
+	#rules = new PrefixMap<KvHistoryRule>();
+
+	constructor(journal: Journal) {
+		this.#journal = journal;
+		this.#revisions = new OrderedMap(journal);
+		this.#ages = new RevisionAges(journal);
+	}
+
+	rules(): KvHistoryRule[] {
+		const rules: KvHistoryRule[] = [];
+		for (const prefix of this.#rules.prefixes()) {
+			const rule = this.#rules.get(prefix);
+			if (rule !== undefined) rules.push(rule);
+		}
+		return rules;
+	}
+
+	/** Returns how many revisions of a key are kept. The rule with the longest matching prefix decides. */
+	revisionsMaxOf(key: string): number {
+		let decides: KvHistoryRule | undefined;
+		this.#rules.forEachPrefixOf(key, (rule) => {
+			if (decides === undefined || rule.prefix.length > decides.prefix.length) decides = rule;
+		});
+		return decides?.revisionsMax ?? 0;
+	}
+
+	/** Returns the revisions of a key, oldest first. */
+	of(key: string): readonly KvRevision[] {
+		let revisions = this.#known(key);
+		if (this.#waiting.isEmpty) return revisions;
+		const most = this.revisionsMaxOf(key);
+		if (most === 0) return revisions;
+		for (const { revision, before } of this.#waiting.of(key))
+			revisions = extended(revisions, most, revision, before).kept;
+		return revisions;
+	}
+
+	/** Returns the revisions that were written at an index, ordered by key. */
+	at(index: number): readonly KvRevision[] {
+		this.catchUp();
+		const found = this.#ages.at(index).filter((revision) => revision.index === index);
+		return found.sort((a, b) => (byteOrderKey(a.key) < byteOrderKey(b.key) ? -1 : 1));
+	}
+
+	/**
+	 * Remembers a revision if a rule covers its key. If a key has several at one index, the last one is kept. `before` is the record that the
+	 * write replaces.
+	 */
+	add(revision: KvRevision, before?: KvRecord): void {
+		if (this.revisionsMaxOf(revision.key) === 0) return;
+		const { recording } = this.#journal;
+		// A transaction must not undo what it did not do.
+		if (this.#waiting.isFull && !recording) this.catchUp();
+		if (this.#waiting.isEmpty) {
+			this.#add(revision, before);
+			return;
+		}
+		this.#waiting.add({ revision, before });
+		if (recording) this.#journal.note(() => this.#waiting.removeLast());
+	}
+
+	/** Remembers the deletion of many keys. `catchUp` adds them to the lists. Not for transactions. */
+	addDeleted(tree: DeletedTree): void {
+		if (this.rules().some(({ revisionsMax }) => revisionsMax > 0)) this.#waiting.addTree(tree);
+	}
+
+	/** Whether `catchUp` has nothing to do. */
+	get isComplete(): boolean {
+		return this.#waiting.isEmpty;
+	}
+
+	/** Whether so many revisions wait for `catchUp` that later writes should wait, too. */
+	get isFarBehind(): boolean {
+		return this.#waiting.isLong;
+	}
+
+	/**
+	 * Adds the next waiting revisions to the lists. The lists do not depend on when this is called, because revisions are always added in the
+	 * order of their writes.
+	 */
+	catchUp(countMax = Number.POSITIVE_INFINITY): void {
+		if (!this.#waiting.isEmpty) this.#waiting.take(countMax, ({ revision, before }) => this.#add(revision, before));
+	}
+
+	#add(revision: KvRevision, before: KvRecord | undefined): void {
+		const most = this.revisionsMaxOf(revision.key);
+		if (most === 0) return;
+		const orderKey = byteOrderKey(revision.key);
+		const known = this.#revisions.get(orderKey) ?? nothing;
+		const { kept, former, forgotten } = extended(known, most, revision, before);
+		this.#revisions.set(orderKey, kept);
+		if (former !== undefined) this.#ages.add(former);
+		this.#ages.add(revision);
+		let addedBytes = sizeOf(revision) + (former === undefined ? 0 : sizeOf(former));
+		for (const each of forgotten) {
+			addedBytes -= sizeOf(each);
+			this.#ages.forget(each);
+		}
+		this.#resize(kept.length - known.length, addedBytes);
+		this.#forgetOldest();
+		this.#ages.compact();
+	}
+
+	/** Frees memory after a transaction. Other writes do it themselves. */
+	compact(): void {
+		this.#ages.compact();
+	}
+
+	/** Replaces all rules and forgets the revisions that the new ones do not keep. */
+	setRules(rules: readonly KvHistoryRule[]): void {
+		this.catchUp();
+		this.loadRules(rules);
+		for (const revisions of [...this.#revisions.values()]) {
+			const key = revisions[0]?.key ?? "";
+			this.#forget(key, revisions.length - this.revisionsMaxOf(key));
+		}
+		this.#ages.compact();
+	}
+
+	snapshot(): { readonly rules: readonly KvHistoryRule[]; readonly revisions: Iterable<KvRevision> } {
+		this.catchUp();
+		const lists = this.#revisions.clone();
+		return { rules: this.rules(), revisions: eachOf(lists.values()) };
+	}
+
+	/** Adds a revision of a snapshot to a new, empty history. Those of each key must come in their order. */
+	load(revision: KvRevision): void {
+		this.#revisions.set(byteOrderKey(revision.key), [...this.of(revision.key), Object.freeze(revision)]);
+		this.#ages.load(revision);
+		this.#resize(1, sizeOf(revision));
+	}
+
+	/** Sets the rules in a new, empty history. */
+	loadRules(rules: readonly KvHistoryRule[]): void {
+		this.#rules = new PrefixMap();
+		for (const { prefix, revisionsMax } of rules) this.#rules.set(prefix, Object.freeze({ prefix, revisionsMax }));
+	}
+
+	/** Returns the revisions of a key in its list, without those that wait. */
+	#known(key: string): readonly KvRevision[] {
+		return this.#revisions.get(byteOrderKey(key)) ?? nothing;
+	}
+
+	/** Forgets the oldest revisions of a key. */
+	#forget(key: string, count: number): void {
+		if (count <= 0) return;
+		for (const revision of this.#known(key).slice(0, count)) this.#ages.forget(revision);
+		this.#shorten(key, count);
+	}
+
+	/** Removes the oldest revisions from the list of a key. */
+	#shorten(key: string, count: number): void {
+		const revisions = this.#known(key);
+		const forgotten = revisions.slice(0, count);
+		if (count >= revisions.length) this.#revisions.delete(byteOrderKey(key));
+		else this.#revisions.set(byteOrderKey(key), revisions.slice(count));
+		this.#resize(-forgotten.length, -forgotten.reduce((sum, revision) => sum + sizeOf(revision), 0));
+	}
+
+	#forgetOldest(): void {
+		while (this.#count > historyRevisionsMax || this.#sizeBytes > historyBytesMax) {
+			const oldest = this.#ages.takeOldest();
+			if (oldest === undefined) return;
+			this.#shorten(oldest.key, 1);
+		}
+	}
+
+	#resize(addedCount: number, addedBytes: number): void {
+		const [count, sizeBytes] = [this.#count, this.#sizeBytes];
+		if (this.#journal.recording) {
+			this.#journal.note(() => {
+				this.#count = count;
+				this.#sizeBytes = sizeBytes;
+			});
+		}
+		this.#count = count + addedCount;
+		this.#sizeBytes = sizeBytes + addedBytes;
+	}
+}
+
+const nothing: readonly KvRevision[] = Object.freeze([]);
+
+/** Adds a revision to those of a key, of which `most` are kept. */
+function extended(
+	known: readonly KvRevision[],
+	most: number,
+	revision: KvRevision,
+	before: KvRecord | undefined,
+): {
+	readonly kept: readonly KvRevision[];
+	readonly former: KvRevision | undefined;
+	readonly forgotten: readonly KvRevision[];
+} {
+	const isFirst = known.length === 0 && most > 1 && before !== undefined && before.modifyIndex < revision.index;
+	const former = isFirst ? formerState(before, revision.index) : undefined;
+	const end = known.at(-1)?.index === revision.index ? known.length - 1 : known.length;
+	const start = Math.max(0, end + 1 - most);
+	Object.freeze(revision);
+	// `push` would reserve room for 16 more, in an array for each key.
+	const kept = former === undefined ? known.slice(start, end).concat(revision) : [former, revision];
+	const isWhole = start === 0 && end === known.length;
+	return { kept, former, forgotten: isWhole ? nothing : [...known.slice(0, start), ...known.slice(end)] };
+}
+
+function formerState({ key, modifyIndex, value, flags }: KvRecord, replacedAt: number): KvRevision {
+	return Object.freeze({ key, index: modifyIndex, value, flags, timeMs: 0, author: "", replacedAt });
+}
+
+function* eachOf(lists: Iterable<readonly KvRevision[]>): Generator<KvRevision> {
+	for (const list of lists) yield* list;
+}
+
+function sizeOf({ value, note }: KvRevision): number {
+	return (value?.length ?? 0) + (note?.length ?? 0);
+}

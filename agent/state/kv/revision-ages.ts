@@ -1,0 +1,154 @@
+import type { Journal } from "../journal.ts";
+import type { KvRevision } from "../records.ts";
+
+/** The list is compacted when it has at least this many revisions and half of them are forgotten, or when their values are this large. */
+const compactedMin = 1_024;
+const forgottenBytesMax = 8 * 1024 * 1024;
+
+/**
+ * The revisions of all keys in the order in which they are forgotten. Log indexes never decrease, so new ones come last. Forgotten revisions
+ * stay in the list until their turn, which costs less than looking them up.
+ */
+export class RevisionAges {
+	readonly #journal: Journal;
+	/** Revisions in the list that the history does not have any more. */
+	readonly #forgotten = new Set<KvRevision>();
+	#forgottenBytes = 0;
+	#revisions: KvRevision[] = [];
+	/** Position of the oldest revision. */
+	#start = 0;
+	#isSorted = true;
+	/** Writes that did not add their revisions in the order of `byKey`. */
+	#unordered = new Set<number>();
+	/** The write whose revisions `takeOldest` has put into order. */
+	#orderedAt = -1;
+	/** Length at which the list is looked through next. */
+	#compactedAt = compactedMin;
+
+	constructor(journal: Journal) {
+		this.#journal = journal;
+	}
+
+	/** Number of revisions in memory, including forgotten ones. */
+	get size(): number {
+		return this.#revisions.length;
+	}
+
+	add(revision: KvRevision): void {
+		this.#sort();
+		const last = this.#revisions.at(-1);
+		const index = receivedAt(revision);
+		if (last !== undefined && receivedAt(last) === index && byKey(last, revision) > 0) this.#unordered.add(index);
+		this.#revisions.push(revision);
+		if (this.#journal.recording) this.#journal.note(() => this.forget(revision));
+	}
+
+	/** Notes that the history does not have a revision any more. */
+	forget(revision: KvRevision): void {
+		const sizeBytes = revision.value?.length ?? 0;
+		this.#forgotten.add(revision);
+		this.#forgottenBytes += sizeBytes;
+		if (!this.#journal.recording) return;
+		this.#journal.note(() => {
+			this.#forgotten.delete(revision);
+			this.#forgottenBytes -= sizeBytes;
+		});
+	}
+
+	/** Frees the memory of forgotten revisions if they are many or large. Does nothing in a transaction, which may bring them back. */
+	compact(): void {
+		if (this.#journal.recording) return;
+		if (this.#revisions.length < this.#compactedAt && this.#forgottenBytes < forgottenBytesMax) return;
+		this.#revisions = this.#revisions.slice(this.#start);
+		if (this.#forgotten.size > 0)
+			this.#revisions = this.#revisions.filter((revision) => !this.#forgotten.has(revision));
+		if (this.#unordered.size > 0) {
+			const unordered = this.#revisions.map(receivedAt).filter((index) => this.#unordered.has(index));
+			this.#unordered = new Set(unordered);
+		}
+		this.#forgotten.clear();
+		this.#forgottenBytes = 0;
+		this.#start = 0;
+		this.#compactedAt = Math.max(compactedMin, this.#revisions.length * 2);
+	}
+
+	/** Adds a revision of a snapshot, which may come in any order. */
+	load(revision: KvRevision): void {
+		this.#revisions.push(revision);
+		this.#isSorted = false;
+	}
+
+	/** Removes and returns the oldest revision that the history still has. */
+	takeOldest(): KvRevision | undefined {
+		this.#sort();
+		const [start, forgottenBytes] = [this.#start, this.#forgottenBytes];
+		if (this.#journal.recording) {
+			this.#journal.note(() => {
+				this.#start = start;
+				this.#forgottenBytes = forgottenBytes;
+			});
+		}
+		while (this.#start < this.#revisions.length) {
+			this.#orderOldestWrite();
+			const revision = this.#revisions[this.#start++] as KvRevision;
+			if (this.#forgotten.has(revision)) continue;
+			this.#forgottenBytes += revision.value?.length ?? 0;
+			return revision;
+		}
+		return undefined;
+	}
+
+	/**
+	 * Orders the revisions of the oldest write by key. A snapshot does not have the order in which a write changed its keys, and all servers
+	 * must forget the same revisions. While the write itself is applied, all servers have the same order anyway.
+	 */
+	#orderOldestWrite(): void {
+		const index = receivedAt(this.#revisions[this.#start] as KvRevision);
+		if (index === this.#orderedAt || index === receivedAt(this.#revisions.at(-1) as KvRevision)) return;
+		this.#orderedAt = index;
+		// Sorting the keys of a large recursive delete would take long, and they are in order.
+		if (!this.#unordered.delete(index)) return;
+		let end = this.#start + 1;
+		while (receivedAt(this.#revisions[end] as KvRevision) === index) end++;
+		if (end === this.#start + 1) return;
+		const ordered = this.#revisions.slice(this.#start, end).sort(byKey);
+		for (const [at, revision] of ordered.entries()) this.#revisions[this.#start + at] = revision;
+	}
+
+	/** Returns the revisions that the history received at an index. */
+	at(index: number): KvRevision[] {
+		this.#sort();
+		let low = this.#start;
+		let high = this.#revisions.length;
+		while (low < high) {
+			const middle = (low + high) >>> 1;
+			if (receivedAt(this.#revisions[middle] as KvRevision) < index) low = middle + 1;
+			else high = middle;
+		}
+		const found: KvRevision[] = [];
+		for (let at = low; at < this.#revisions.length; at++) {
+			const revision = this.#revisions[at] as KvRevision;
+			if (receivedAt(revision) !== index) break;
+			if (!this.#forgotten.has(revision)) found.push(revision);
+		}
+		return found;
+	}
+
+	#sort(): void {
+		if (this.#isSorted) return;
+		this.#revisions.sort((a, b) => receivedAt(a) - receivedAt(b) || byKey(a, b));
+		this.#unordered.clear();
+		this.#isSorted = true;
+		this.#compactedAt = Math.max(compactedMin, this.#revisions.length * 2);
+	}
+}
+
+/** Orders revisions by key. The state before a write comes before the state after it. */
+function byKey(a: KvRevision, b: KvRevision): number {
+	if (a.key === b.key) return a.index - b.index;
+	return a.key < b.key ? -1 : 1;
+}
+
+function receivedAt({ index, replacedAt }: KvRevision): number {
+	return replacedAt ?? index;
+}

@@ -1,0 +1,366 @@
+import { assert, DiscoError } from "../../../lib/errors.ts";
+import { sameBytes } from "../../../lib/same-bytes.ts";
+import { byteOrderKey, compositeKey } from "../byte-order.ts";
+import { DeletedTree } from "../deleted-tree.ts";
+import type { Journal } from "../journal.ts";
+import { OrderedMap } from "../ordered-map.ts";
+import type { KvRecord, KvRevision, KvWrite, QueryResult, WriteOrigin } from "../records.ts";
+import type { Timeline } from "../timeline.ts";
+import { lockChange } from "../timeline-changes.ts";
+import { followAll, type WatchSet } from "../watch-set.ts";
+import type { Watches } from "../watches.ts";
+import type { KvHistory } from "./history.ts";
+import { type Tombstone, Tombstones, tombstonesMax } from "./tombstones.ts";
+import { KvViews, type MaybeLater, type PrefixIndexes } from "./views.ts";
+import { deletion } from "./waiting-revisions.ts";
+
+/** What the table needs to know about sessions. */
+export interface SessionLookup {
+	has(id: string): boolean;
+}
+
+/** Used when a session's end changes a key, which has no author, and for log entries from versions without a history. */
+const unknownOrigin: WriteOrigin = Object.freeze({ timeMs: 0, author: "" });
+
+/** Number of deleted keys that are noted in one slice, which takes about a millisecond. */
+export const deletedPerSlice = 512;
+
+/** Keys with their values, locks and tombstones. The rules for indexes are in test/conformance/http/README.md, "Indexes" and "KV". */
+export class KvTable {
+	readonly #watches: Watches;
+	readonly #sessions: SessionLookup;
+	readonly #views: KvViews;
+	readonly #journal: Journal;
+	readonly #history: KvHistory;
+	readonly #timeline: Timeline;
+	readonly #records: OrderedMap<KvRecord>;
+	readonly #tombstones: Tombstones;
+	/** Locked keys, keyed by session, key. Derived from the records. */
+	readonly #held: OrderedMap<string>;
+	/** A large recursive delete whose keys are not all in the tombstones yet. */
+	#deleted: DeletedTree | undefined;
+	/** Index of the last write that changed anything, deletes included. */
+	#index = 0;
+	/** Author and time of the write that is being applied. */
+	#origin: WriteOrigin = unknownOrigin;
+
+	constructor(
+		watches: Watches,
+		parts: {
+			readonly journal: Journal;
+			readonly sessions: SessionLookup;
+			readonly history: KvHistory;
+			readonly timeline: Timeline;
+		},
+	) {
+		this.#watches = watches;
+		this.#journal = parts.journal;
+		this.#sessions = parts.sessions;
+		this.#history = parts.history;
+		this.#timeline = parts.timeline;
+		this.#records = new OrderedMap(parts.journal);
+		this.#tombstones = new Tombstones(parts.journal);
+		this.#held = new OrderedMap(parts.journal);
+		this.#views = new KvViews(
+			(prefix) => this.#indexesOfPrefix(prefix),
+			() => watches.pause(),
+		);
+	}
+
+	get size(): number {
+		return this.#records.size;
+	}
+
+	/** Returns the record of a key. For a missing key the index is the table's, but its waiters wake only when the key is created. */
+	get(key: string, watchSet: WatchSet | undefined): QueryResult<KvRecord | undefined> {
+		watchSet?.add(this.#watches, "key", key);
+		const record = this.#records.get(byteOrderKey(key));
+		if (record === undefined) followAll(watchSet);
+		return { index: record?.modifyIndex ?? this.tableIndex(), value: record };
+	}
+
+	list(prefix: string, watchSet: WatchSet | undefined): QueryResult<readonly KvRecord[]> {
+		watchSet?.addPrefix(this.#watches, prefix);
+		followAll(watchSet);
+		return this.#views.list(prefix, this.#records);
+	}
+
+	keys(prefix: string, separator: string, watchSet: WatchSet | undefined): QueryResult<readonly string[]> {
+		watchSet?.addPrefix(this.#watches, prefix);
+		followAll(watchSet);
+		return this.#views.keys(prefix, separator, this.#records);
+	}
+
+	/** Returns the same as `list`. Many keys are read in slices, as they are at the time of the call. */
+	listInSlices(prefix: string, watchSet: WatchSet | undefined): MaybeLater<QueryResult<readonly KvRecord[]>> {
+		watchSet?.addPrefix(this.#watches, prefix);
+		followAll(watchSet);
+		return this.#views.listInSlices(prefix, this.#records);
+	}
+
+	/** Returns the same as `keys`. Many keys are read in slices, as they are at the time of the call. */
+	keysInSlices(
+		prefix: string,
+		separator: string,
+		watchSet: WatchSet | undefined,
+	): MaybeLater<QueryResult<readonly string[]>> {
+		watchSet?.addPrefix(this.#watches, prefix);
+		followAll(watchSet);
+		return this.#views.keysInSlices(prefix, separator, this.#records);
+	}
+
+	/**
+	 * Returns the same records as `list`, for use in a transaction: the result is not remembered, because the transaction may be rolled
+	 * back.
+	 */
+	scan(prefix: string): readonly KvRecord[] {
+		return this.#records.prefixed(byteOrderKey(prefix));
+	}
+
+	/** Returns the remembered revisions of a key, oldest first. */
+	history(key: string, watchSet: WatchSet | undefined): QueryResult<readonly KvRevision[]> {
+		watchSet?.add(this.#watches, "key", key);
+		followAll(watchSet);
+		const revisions = this.#history.of(key);
+		return { index: revisions.at(-1)?.index ?? this.tableIndex(), value: revisions };
+	}
+
+	tableIndex(): number {
+		return Math.max(this.#index, 1);
+	}
+
+	/**
+	 * Applies a write. Returns false if the condition of cas, lock, unlock or delete-cas does not hold. Fails with `SESSION_UNKNOWN`
+	 * (lock).
+	 */
+	write(index: number, write: KvWrite, origin: WriteOrigin = unknownOrigin): boolean {
+		this.#origin = origin;
+		switch (write.operation) {
+			case "set":
+				this.#set(index, write);
+				return true;
+			case "cas":
+				return this.#compareAndSet(index, write);
+			case "lock":
+				return this.#lock(index, write);
+			case "unlock":
+				return this.#unlock(index, write);
+			case "delete":
+				this.#delete(index, write.key);
+				return true;
+			case "delete-cas":
+				return this.#compareAndDelete(index, write);
+			case "delete-tree":
+				this.#deleteTree(index, write.prefix);
+				return true;
+		}
+	}
+
+	/**
+	 * Releases or deletes the keys of a session that ended, and returns them. A released key keeps its `lockIndex`, but its `modifyIndex`
+	 * moves.
+	 */
+	sessionEnded(index: number, session: string, behavior: "release" | "delete"): readonly string[] {
+		const keys = this.#held.prefixed(compositeKey(session));
+		this.#origin = unknownOrigin;
+		for (const key of keys) {
+			const record = this.#records.get(byteOrderKey(key));
+			assert(record?.session === session, () => `key ${key} is held by session ${session}`);
+			if (behavior === "delete") this.#delete(index, key);
+			else this.#store(index, record, { ...record, session: undefined });
+		}
+		return keys;
+	}
+
+	/** Returns the first `countMax` keys that a session holds. */
+	heldBy(session: string, countMax: number): readonly string[] {
+		const keys: string[] = [];
+		this.#held.visitSome(compositeKey(session), { after: undefined, countMax }, (key) => keys.push(key));
+		return keys;
+	}
+
+	/** Whether `noteDeleted` has something to do. */
+	get hasDeletedKeysLeft(): boolean {
+		return this.#deleted !== undefined;
+	}
+
+	/**
+	 * Adds the keys of a large recursive delete to the tombstones. Answers are the same before and after, but later writes need all of them
+	 * there.
+	 */
+	noteDeleted(countMax = Number.POSITIVE_INFINITY): void {
+		const deleted = this.#deleted;
+		if (deleted === undefined) return;
+		const keys = deleted.take(countMax).map(({ key }) => key);
+		this.#tombstones.addMany(keys, deleted.index);
+		if (deleted.isTaken) this.#deleted = undefined;
+	}
+
+	snapshot(): KvSnapshot {
+		return { index: this.#index, records: this.#records.clone().values(), ...this.#tombstones.snapshot() };
+	}
+
+	/** Adds a record of a snapshot to a new, empty table. */
+	load(record: KvRecord): void {
+		this.#records.set(byteOrderKey(record.key), Object.freeze(record));
+		this.#hold(record.session, record.key);
+	}
+
+	/** Ends a restore. */
+	loadIndexes(index: number, floor: number, tombstones: readonly Tombstone[]): void {
+		this.#index = index;
+		this.#tombstones.restore(floor, tombstones);
+	}
+
+	#compareAndSet(index: number, write: KvWrite & { operation: "cas" }): boolean {
+		const existing = this.#records.get(byteOrderKey(write.key));
+		if ((existing?.modifyIndex ?? 0) !== write.index) return false;
+		this.#set(index, write);
+		return true;
+	}
+
+	/** Writes a value. The key stays locked if it was, but its `lockIndex` becomes 0 (measured with Consul). */
+	#set(index: number, write: { readonly key: string; readonly value: Uint8Array; readonly flags: bigint }): void {
+		const existing = this.#records.get(byteOrderKey(write.key));
+		this.#store(index, existing, {
+			key: write.key,
+			value: write.value,
+			flags: write.flags,
+			session: existing?.session,
+			lockIndex: 0,
+		});
+	}
+
+	#lock(index: number, write: KvWrite & { operation: "lock" | "unlock" }): boolean {
+		if (!this.#sessions.has(write.session)) {
+			throw new DiscoError("SESSION_UNKNOWN", `invalid session ${JSON.stringify(write.session)}`);
+		}
+		const { key, value, flags, session } = write;
+		const existing = this.#records.get(byteOrderKey(key));
+		if (existing?.session !== undefined && existing.session !== session) return false;
+		const lockIndex = (existing?.lockIndex ?? 0) + (existing?.session === session ? 0 : 1);
+		this.#store(index, existing, { key, value, flags, session, lockIndex });
+		return true;
+	}
+
+	#unlock(index: number, write: KvWrite & { operation: "lock" | "unlock" }): boolean {
+		const { key, value, flags, session } = write;
+		const existing = this.#records.get(byteOrderKey(key));
+		if (existing === undefined || existing.session !== session) return false;
+		this.#store(index, existing, { key, value, flags, session: undefined, lockIndex: existing.lockIndex });
+		return true;
+	}
+
+	/** Deletes a key if it has the given index. Succeeds if the key does not exist. */
+	#compareAndDelete(index: number, write: KvWrite & { operation: "delete-cas" }): boolean {
+		const existing = this.#records.get(byteOrderKey(write.key));
+		if (existing !== undefined && existing.modifyIndex !== write.index) return false;
+		this.#delete(index, write.key);
+		return true;
+	}
+
+	#delete(index: number, key: string): void {
+		const orderKey = byteOrderKey(key);
+		const existing = this.#records.get(orderKey);
+		if (existing === undefined) return;
+		this.#records.delete(orderKey);
+		this.#letGo(existing.session, key);
+		this.#tombstones.add(key, index);
+		this.#history.add(deletion(key, { index, origin: this.#origin }), existing);
+		this.#timeline.add({ kind: "key", key, before: null });
+		this.#changed(index, key);
+	}
+
+	#deleteTree(index: number, prefix: string): void {
+		const orderKey = byteOrderKey(prefix);
+		const first: string[] = [];
+		const range = { after: undefined, countMax: deletedPerSlice };
+		const isSmall = this.#records.visitSome(orderKey, range, ({ key }) => first.push(key)) === undefined;
+		if (isSmall || this.#journal.recording) {
+			const keys = isSmall ? first : this.#records.prefixed(orderKey).map(({ key }) => key);
+			for (const key of keys) this.#delete(index, key);
+			return;
+		}
+		const records = this.#records.takePrefixed(orderKey);
+		const locks = [...this.#held.entries()].filter(([, key]) => key.startsWith(prefix));
+		for (const [lock] of locks) this.#held.delete(lock);
+		const deleted = new DeletedTree(index, this.#origin, records);
+		this.#tombstones.makeRoom(records.size, index);
+		// The tombstones forget larger trees immediately.
+		if (records.size <= tombstonesMax) this.#deleted = deleted;
+		this.#history.addDeleted(new DeletedTree(index, this.#origin, records));
+		this.#timeline.addDeleted([first[0] ?? "", records.last()?.key ?? ""], records.size);
+		this.#index = index;
+		this.#views.treeDeleted(deleted);
+		this.#watches.treeDeleted(deleted);
+	}
+
+	/** Stores a record. If the content is the same as before, no index moves and no waiter wakes. */
+	#store(
+		index: number,
+		existing: KvRecord | undefined,
+		content: Omit<KvRecord, "createIndex" | "modifyIndex" | "session"> & { readonly session: string | undefined },
+	): void {
+		const { key, value, flags, session, lockIndex } = content;
+		if (
+			existing !== undefined &&
+			existing.lockIndex === lockIndex &&
+			existing.flags === flags &&
+			existing.session === session &&
+			sameBytes(existing.value, value)
+		)
+			return;
+		const indexes = { createIndex: existing?.createIndex ?? index, modifyIndex: index };
+		const record = { key, value, flags, lockIndex, ...indexes, ...(session === undefined ? {} : { session }) };
+		this.#records.set(byteOrderKey(key), Object.freeze(record));
+		if (existing?.session !== session) {
+			this.#letGo(existing?.session, key);
+			this.#hold(session, key);
+			if (this.#timeline.isRecording) this.#timeline.add(lockChange(key, existing?.session, session));
+		}
+		if (existing === undefined) this.#tombstones.remove(key);
+		if (existing === undefined || existing.flags !== flags || !sameBytes(existing.value, value)) {
+			const { timeMs, author, note } = this.#origin;
+			// Objects that are made with a spread need more memory.
+			const revision = { key, index, value, flags, timeMs, author };
+			this.#history.add(note === undefined ? revision : { ...revision, note }, existing);
+			this.#timeline.add({ kind: "key", key, ...(existing === undefined ? {} : { before: null }), after: null });
+		}
+		this.#changed(index, key);
+	}
+
+	#hold(session: string | undefined, key: string): void {
+		if (session !== undefined) this.#held.set(compositeKey(session, key), key);
+	}
+
+	#letGo(session: string | undefined, key: string): void {
+		if (session !== undefined) this.#held.delete(compositeKey(session, key));
+	}
+
+	#changed(index: number, key: string): void {
+		assert(index >= this.#index, () => `log index ${index} is not below the key-value table's ${this.#index}`);
+		const before = this.#index;
+		this.#journal.note(() => {
+			this.#index = before;
+		});
+		this.#index = index;
+		this.#watches.whenHappened(() => this.#views.keyChanged(key));
+		this.#watches.keyChanged(key);
+	}
+
+	#indexesOfPrefix(prefix: string): PrefixIndexes {
+		return {
+			deleted: this.#deleted?.hasBelow(prefix) === true ? this.#deleted.index : this.#tombstones.newestBelow(prefix),
+			floor: this.#tombstones.floor,
+			table: this.tableIndex(),
+		};
+	}
+}
+
+/** A consistent view of the table, which later writes do not change. */
+export interface KvSnapshot {
+	readonly index: number;
+	readonly records: IterableIterator<KvRecord>;
+	readonly floor: number;
+	readonly tombstones: IterableIterator<Tombstone>;
+}

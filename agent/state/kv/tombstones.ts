@@ -1,0 +1,183 @@
+import { byteOrderKey } from "../byte-order.ts";
+import type { Journal } from "../journal.ts";
+import { OrderedMap } from "../ordered-map.ts";
+
+/** Limits the number of remembered deletes. Beyond it, the oldest are forgotten and the floor rises. */
+export const tombstonesMax = 65_536;
+
+/** Number of remembered keys that are checked for each new one, so that forgotten deletes are removed faster than new ones are added. */
+const checkedPerKey = 16;
+const checkedPerKeyOfMany = 2;
+
+export interface Tombstone {
+	readonly key: string;
+	readonly index: number;
+}
+
+/** The number of remembered deletes with one log index. */
+interface Group {
+	readonly index: number;
+	readonly count: number;
+}
+
+/**
+ * Remembers the indexes of deleted keys, so that the index of a prefix also moves on deletes. When deletes are forgotten, the floor rises
+ * to their index. No prefix has an index below the floor, so a client that missed a forgotten delete still learns that something has
+ * changed.
+ *
+ * The floor rises past all deletes of one log index together, and only the number of deletes above it decides when. So all servers agree, in whatever order
+ * they added them. Deletes up to the floor count no more, and later calls remove them, so that no call takes long.
+ */
+export class Tombstones {
+	readonly #journal: Journal | undefined;
+	/** Also has forgotten deletes that are not removed yet. */
+	#byKey: OrderedMap<Tombstone>;
+	/** The remembered deletes by index, so that the oldest come first. */
+	#groups: OrderedMap<Group>;
+	/** The sum of all groups. */
+	#count = 0;
+	#floor = 0;
+	/** The last key that was checked for forgotten deletes. */
+	#checked: string | undefined;
+
+	constructor(journal?: Journal) {
+		this.#journal = journal;
+		this.#byKey = new OrderedMap(journal);
+		this.#groups = new OrderedMap(journal);
+	}
+
+	get floor(): number {
+		return this.#floor;
+	}
+
+	add(key: string, index: number): void {
+		this.remove(key);
+		// Deletes at this index are already forgotten: the key belongs to a large tree whose first keys no longer fitted.
+		if (index <= this.#floor) return;
+		this.#byKey.set(byteOrderKey(key), { key, index });
+		this.#resize(index, 1);
+		this.#forgetOldest(tombstonesMax);
+		if (index <= this.#floor) this.#clear();
+		else this.#removeForgotten(checkedPerKey);
+	}
+
+	/** Does the same as `add` for each key, in less time. `makeRoom` must have been called for these deletes. */
+	addMany(keys: readonly string[], index: number): void {
+		for (const key of keys) {
+			const orderKey = byteOrderKey(key);
+			if (this.#byKey.has(orderKey)) this.remove(key);
+			this.#byKey.set(orderKey, { key, index });
+		}
+		this.#resize(index, keys.length);
+		this.#removeForgotten(keys.length * checkedPerKeyOfMany);
+	}
+
+	/**
+	 * Raises the floor as far as `add` would raise it for the next deletes, which all have the same index. The floor decides the index of
+	 * answers, which must not move while the deletes are added in slices.
+	 */
+	makeRoom(count: number, index: number): void {
+		if (count <= tombstonesMax) {
+			this.#forgetOldest(tombstonesMax - count);
+			return;
+		}
+		this.#raiseFloor(index);
+		this.#clear();
+	}
+
+	/** Forgets the delete of a key that exists again: its record has a newer index. */
+	remove(key: string): void {
+		const orderKey = byteOrderKey(key);
+		const tombstone = this.#byKey.get(orderKey);
+		if (tombstone === undefined) return;
+		this.#byKey.delete(orderKey);
+		if (tombstone.index > this.#floor) this.#resize(tombstone.index, -1);
+	}
+
+	/** Returns the index of the newest remembered delete below `prefix` (0: none). */
+	newestBelow(prefix: string): number {
+		let newest = 0;
+		this.#byKey.forEachPrefixed(byteOrderKey(prefix), ({ index }) => {
+			if (index > this.#floor) newest = Math.max(newest, index);
+			return true;
+		});
+		return newest;
+	}
+
+	/** Returns a consistent copy, which costs nothing. */
+	snapshot(): { readonly floor: number; readonly tombstones: IterableIterator<Tombstone> } {
+		return { floor: this.#floor, tombstones: above(this.#floor, this.#byKey.clone().values()) };
+	}
+
+	/** Fills a new, empty object. */
+	restore(floor: number, tombstones: readonly Tombstone[]): void {
+		this.#floor = floor;
+		for (const { key, index } of [...tombstones].sort((a, b) => a.index - b.index)) this.add(key, index);
+	}
+
+	/** Raises the floor until at most `countMax` deletes are above it. */
+	#forgetOldest(countMax: number): void {
+		while (this.#count > countMax) {
+			const { index, count } = this.#groups.firstPrefixed("") as Group;
+			this.#resize(index, -count);
+			this.#raiseFloor(index);
+		}
+	}
+
+	/** Removes forgotten deletes among the next keys. */
+	#removeForgotten(checkedMax: number): void {
+		if (this.#byKey.size === this.#count) return;
+		const forgotten: string[] = [];
+		const range = { after: this.#checked, countMax: checkedMax };
+		this.#checked = this.#byKey.visitSome("", range, ({ key, index }) => {
+			if (index <= this.#floor) forgotten.push(key);
+		});
+		for (const key of forgotten) this.#byKey.delete(byteOrderKey(key));
+	}
+
+	/** Changes the number of remembered deletes with this index. */
+	#resize(index: number, added: number): void {
+		const age = ageOf(index);
+		const count = (this.#groups.get(age)?.count ?? 0) + added;
+		if (count === 0) this.#groups.delete(age);
+		else this.#groups.set(age, { index, count });
+		this.#setCount(this.#count + added);
+	}
+
+	#clear(): void {
+		const [byKey, groups] = [this.#byKey, this.#groups];
+		this.#journal?.note(() => {
+			this.#byKey = byKey;
+			this.#groups = groups;
+		});
+		this.#byKey = new OrderedMap(this.#journal);
+		this.#groups = new OrderedMap(this.#journal);
+		this.#setCount(0);
+	}
+
+	#setCount(count: number): void {
+		const before = this.#count;
+		if (this.#journal?.recording === true)
+			this.#journal.note(() => {
+				this.#count = before;
+			});
+		this.#count = count;
+	}
+
+	#raiseFloor(floor: number): void {
+		const before = this.#floor;
+		this.#journal?.note(() => {
+			this.#floor = before;
+		});
+		this.#floor = floor;
+	}
+}
+
+function* above(floor: number, tombstones: Iterable<Tombstone>): Generator<Tombstone> {
+	for (const tombstone of tombstones) if (tombstone.index > floor) yield tombstone;
+}
+
+/** Returns the index as a text that sorts like it. 2^53 has 11 digits in base 36. */
+function ageOf(index: number): string {
+	return index.toString(36).padStart(11, "0");
+}

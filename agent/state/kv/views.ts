@@ -1,0 +1,252 @@
+import { byteOrderKey } from "../byte-order.ts";
+import type { DeletedTree } from "../deleted-tree.ts";
+import { LastLists } from "../last-lists.ts";
+import { Memo } from "../memo.ts";
+import type { OrderedMap } from "../ordered-map.ts";
+import { PrefixMap } from "../prefix-map.ts";
+import type { KvRecord, QueryResult } from "../records.ts";
+
+/** Limits how many records all remembered lists together may refer to, and separately how many names: 16 MB of references each. */
+const rememberedRecordsMax = 2_000_000;
+/** Number of records that are read in one slice, which takes about a millisecond. */
+const recordsPerSlice = 2_048;
+
+/** The indexes that decide the index of an answer about a prefix. */
+export interface PrefixIndexes {
+	/** Index of the newest remembered delete below the prefix (0: none). */
+	readonly deleted: number;
+	readonly floor: number;
+	readonly table: number;
+}
+
+const nothing: readonly never[] = Object.freeze([]);
+
+interface Remembered<Value> {
+	readonly prefix: string;
+	readonly result: QueryResult<Value>;
+}
+
+/** A query for all keys below a prefix. */
+interface Question<Item> {
+	readonly name: string;
+	readonly prefix: string;
+	readonly memo: Memo<Remembered<readonly Item[]>>;
+	readonly collect: () => Collecting<Item>;
+	/** Remembers an answer also after a change. `position` is that of the newest change that it contains. */
+	readonly keep?: (result: QueryResult<readonly Item[]>, position: number) => void;
+}
+
+interface Collecting<Item> {
+	readonly found: Item[];
+	newest: number;
+	readonly visit: (record: KvRecord) => void;
+}
+
+interface UnderWay {
+	readonly collecting: Collecting<unknown>;
+	readonly answer: Promise<QueryResult<readonly unknown[]>>;
+}
+
+/** Answers queries for whole prefixes and remembers the answers until a key below the prefix changes. */
+export class KvViews {
+	readonly #indexes: (prefix: string) => PrefixIndexes;
+	readonly #pause: () => Promise<void>;
+	/** Maps a prefix to the queries about it that are remembered or being answered. */
+	readonly #questions = new PrefixMap<Set<string>>();
+	readonly #lists = new Memo<Remembered<readonly KvRecord[]>>(rememberedRecordsMax, (question, { prefix }) =>
+		this.#forget(prefix, question),
+	);
+	readonly #keys = new Memo<Remembered<readonly string[]>>(rememberedRecordsMax, (question, { prefix }) =>
+		this.#forget(prefix, question),
+	);
+	readonly #last = new LastLists<KvRecord>(({ key }) => byteOrderKey(key));
+	/** Queries that are being answered in slices. They are removed if a key below their prefix changes. */
+	readonly #underWay = new Map<string, UnderWay>();
+
+	/** `pause` resolves soon, after other work had its turn. */
+	constructor(indexes: (prefix: string) => PrefixIndexes, pause: () => Promise<void>) {
+		this.#indexes = indexes;
+		this.#pause = pause;
+	}
+
+	list(prefix: string, records: OrderedMap<KvRecord>): QueryResult<readonly KvRecord[]> {
+		const question = this.#listQuestion(prefix);
+		return this.#fromLast(question, records) ?? this.#atOnce(question, records);
+	}
+
+	keys(prefix: string, separator: string, records: OrderedMap<KvRecord>): QueryResult<readonly string[]> {
+		return this.#atOnce(this.#keysQuestion(prefix, separator), records);
+	}
+
+	/** Returns the same as `list`. Many records are read in slices, as they were at the time of the call. */
+	listInSlices(prefix: string, records: OrderedMap<KvRecord>): MaybeLater<QueryResult<readonly KvRecord[]>> {
+		const question = this.#listQuestion(prefix);
+		return this.#fromLast(question, records) ?? this.#inSlices(question, records);
+	}
+
+	/** Returns the same as `keys`. Many records are read in slices, as they were at the time of the call. */
+	keysInSlices(
+		prefix: string,
+		separator: string,
+		records: OrderedMap<KvRecord>,
+	): MaybeLater<QueryResult<readonly string[]>> {
+		return this.#inSlices(this.#keysQuestion(prefix, separator), records);
+	}
+
+	keyChanged(key: string): void {
+		this.#last.changed(byteOrderKey(key));
+		this.#questions.forEachPrefixOf(key, (questions, prefix) => {
+			this.#questions.delete(prefix);
+			for (const question of questions) {
+				this.#lists.delete(question);
+				this.#keys.delete(question);
+				this.#underWay.delete(question);
+			}
+		});
+	}
+
+	/** Does the same as `keyChanged` for each key of a tree. */
+	treeDeleted(tree: DeletedTree): void {
+		this.#last.manyChanged();
+		for (const prefix of this.#questions.prefixes()) if (tree.hasBelow(prefix)) this.keyChanged(prefix);
+	}
+
+	#listQuestion(prefix: string): Question<KvRecord> {
+		const name = `list:${prefix}`;
+		const keep = (result: QueryResult<readonly KvRecord[]>, position: number) =>
+			this.#last.keep(name, result, position);
+		return { name, prefix, memo: this.#lists, collect: collectRecords, keep };
+	}
+
+	/** Makes the answer from the one before the last changes, if there is one. */
+	#fromLast(question: Question<KvRecord>, records: OrderedMap<KvRecord>): QueryResult<readonly KvRecord[]> | undefined {
+		const { name, prefix, memo } = question;
+		if (memo.get(name, 0) !== undefined || this.#underWay.has(name)) return undefined;
+		const below = byteOrderKey(prefix);
+		const now = this.#last.now(name, (order) => (order.startsWith(below) ? records.get(order) : undefined));
+		if (now === undefined || now.list.length === 0) return undefined;
+		const { list: found, indexBefore, changed } = now;
+		const newest = changed.reduce((index, { modifyIndex }) => Math.max(index, modifyIndex), indexBefore);
+		return this.#answer(question, { found, newest });
+	}
+
+	#keysQuestion(prefix: string, separator: string): Question<string> {
+		const collect = () => collectNames(prefix, separator);
+		return { name: `keys:${separator.length}:${separator}${prefix}`, prefix, memo: this.#keys, collect };
+	}
+
+	#atOnce<Item>(question: Question<Item>, records: OrderedMap<KvRecord>): QueryResult<readonly Item[]> {
+		const known = question.memo.get(question.name, 0);
+		if (known !== undefined) return known.result;
+		const collecting = question.collect();
+		records.forEachPrefixed(byteOrderKey(question.prefix), (record) => {
+			collecting.visit(record);
+			return true;
+		});
+		return this.#answer(question, collecting);
+	}
+
+	#inSlices<Item>(question: Question<Item>, records: OrderedMap<KvRecord>): MaybeLater<QueryResult<readonly Item[]>> {
+		const known = question.memo.get(question.name, 0);
+		if (known !== undefined) return known.result;
+		const underWay = this.#underWay.get(question.name);
+		// The cast is safe: the name of a question decides the type of its answer.
+		if (underWay !== undefined) return underWay.answer as Promise<QueryResult<readonly Item[]>>;
+		const collecting = question.collect();
+		const range = { after: undefined, countMax: recordsPerSlice };
+		const last = records.visitSome(byteOrderKey(question.prefix), range, collecting.visit);
+		if (last === undefined) return this.#answer(question, collecting);
+		const answer = this.#finish(question, collecting, { records: records.clone(), last });
+		this.#underWay.set(question.name, { collecting, answer });
+		this.#ask(question);
+		return answer;
+	}
+
+	async #finish<Item>(
+		question: Question<Item>,
+		collecting: Collecting<Item>,
+		rest: { readonly records: OrderedMap<KvRecord>; readonly last: string },
+	): Promise<QueryResult<readonly Item[]>> {
+		const { name, prefix, memo, keep } = question;
+		const indexes = this.#indexes(prefix);
+		const { position } = this.#last;
+		for (let after: string | undefined = rest.last; after !== undefined; ) {
+			await this.#pause();
+			const range = { after, countMax: recordsPerSlice };
+			after = rest.records.visitSome(byteOrderKey(prefix), range, collecting.visit);
+		}
+		const result = { index: indexOf(indexes, collecting.newest), value: Object.freeze(collecting.found) };
+		keep?.(result, position);
+		// If a key changed meanwhile, the answer is right for this caller but already outdated, so it is not remembered. The query may have been
+		// asked again since.
+		if (this.#underWay.get(name)?.collecting !== collecting) return result;
+		this.#underWay.delete(name);
+		// `list` may have remembered the same answer meanwhile. Replacing it would forget to which prefix it belongs.
+		if (memo.get(name, 0) === undefined) memo.set(name, 0, { prefix, result }, result.value.length);
+		return result;
+	}
+
+	/**
+	 * Makes the answer and remembers it. An empty answer is not remembered, because it may have the table's index, which other prefixes
+	 * move.
+	 */
+	#answer<Item>(
+		question: Question<Item>,
+		{ found, newest }: Pick<Collecting<Item>, "found" | "newest">,
+	): QueryResult<readonly Item[]> {
+		const { name, prefix, memo, keep } = question;
+		const index = indexOf(this.#indexes(prefix), newest);
+		if (found.length === 0) return { index, value: nothing };
+		const result = { index, value: Object.freeze(found) };
+		this.#ask(question);
+		memo.set(name, 0, { prefix, result }, found.length);
+		keep?.(result, this.#last.position);
+		return result;
+	}
+
+	#ask({ name, prefix }: { readonly name: string; readonly prefix: string }): void {
+		this.#questions.set(prefix, (this.#questions.get(prefix) ?? new Set()).add(name));
+	}
+
+	#forget(prefix: string, question: string): void {
+		const questions = this.#questions.get(prefix);
+		questions?.delete(question);
+		if (questions?.size === 0) this.#questions.delete(prefix);
+	}
+}
+
+/** A value, or a promise for it if computing it takes long. */
+export type MaybeLater<Value> = Value | Promise<Value>;
+
+function indexOf({ deleted, floor, table }: PrefixIndexes, newestRecord: number): number {
+	const newest = Math.max(newestRecord, deleted);
+	return newest === 0 ? table : Math.max(newest, floor);
+}
+
+function collectRecords(): Collecting<KvRecord> {
+	const collecting: Collecting<KvRecord> = {
+		found: [],
+		newest: 0,
+		visit(record) {
+			collecting.newest = Math.max(collecting.newest, record.modifyIndex);
+			collecting.found.push(record);
+		},
+	};
+	return collecting;
+}
+
+/** Collects names in byte order. Each is cut after the first separator behind the prefix, and names that are then equal appear once. */
+function collectNames(prefix: string, separator: string): Collecting<string> {
+	const collecting: Collecting<string> = {
+		found: [],
+		newest: 0,
+		visit({ key, modifyIndex }) {
+			collecting.newest = Math.max(collecting.newest, modifyIndex);
+			const at = separator === "" ? -1 : key.indexOf(separator, prefix.length);
+			const name = at < 0 ? key : key.slice(0, at + separator.length);
+			// Names with the same cut form follow each other, because all keys between them begin with the same characters.
+			if (collecting.found.at(-1) !== name) collecting.found.push(name);
+		},
+	};
+	return collecting;
+}

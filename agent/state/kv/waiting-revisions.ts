@@ -1,0 +1,94 @@
+import type { DeletedTree } from "../deleted-tree.ts";
+import type { KvRecord, KvRevision, WriteOrigin } from "../records.ts";
+
+/** Beyond this number of later changes or bytes of their values, the log waits until some of them are in the history. */
+const changesMax = 16_384;
+const sizeBytesMax = 16 * 1024 * 1024;
+
+/** A revision that the history does not have yet, and the record that its write has replaced. */
+export interface WaitingRevision {
+	readonly revision: KvRevision;
+	readonly before: KvRecord | undefined;
+}
+
+/** The keys of large recursive deletes and the changes after them, in the order in which the history must add them. */
+export class WaitingRevisions {
+	#parts: (DeletedTree | WaitingRevision)[] = [];
+	#sizeBytes = 0;
+
+	get isEmpty(): boolean {
+		return this.#parts.length === 0;
+	}
+
+	/** Whether later writes should wait. */
+	get isLong(): boolean {
+		return this.#parts.length > changesMax || this.#sizeBytes > sizeBytesMax;
+	}
+
+	/** Whether the queue is so long that the next change must empty it, because a log did not wait. */
+	get isFull(): boolean {
+		return this.#parts.length > 2 * changesMax || this.#sizeBytes > 2 * sizeBytesMax;
+	}
+
+	add(waiting: WaitingRevision): void {
+		this.#parts.push(waiting);
+		this.#sizeBytes += sizeOf(waiting);
+	}
+
+	addTree(tree: DeletedTree): void {
+		this.#parts.push(tree);
+	}
+
+	/** Takes back the last `add`, when a transaction fails. */
+	removeLast(): void {
+		const last = this.#parts.pop();
+		if (last !== undefined && "revision" in last) this.#sizeBytes -= sizeOf(last);
+	}
+
+	/** Removes the next revisions, at most `countMax`, and passes each to `visit`. */
+	take(countMax: number, visit: (waiting: WaitingRevision) => void): void {
+		let left = countMax;
+		let done = 0;
+		for (const part of this.#parts) {
+			if (left <= 0) break;
+			if ("revision" in part) {
+				this.#sizeBytes -= sizeOf(part);
+				visit(part);
+				left--;
+			} else {
+				const records = part.take(left);
+				for (const before of records) visit({ revision: deletion(before.key, part), before });
+				left -= records.length;
+				if (!part.isTaken) break;
+			}
+			done++;
+		}
+		this.#parts.splice(0, done);
+	}
+
+	/** Returns the waiting revisions of a key, oldest first. */
+	of(key: string): readonly WaitingRevision[] {
+		const found: WaitingRevision[] = [];
+		for (const part of this.#parts) {
+			if ("revision" in part) {
+				if (part.revision.key === key) found.push(part);
+				continue;
+			}
+			const before = part.left(key);
+			if (before !== undefined) found.push({ revision: deletion(key, part), before });
+		}
+		return found;
+	}
+}
+
+/** Returns the revision of a deleted key. */
+export function deletion(
+	key: string,
+	{ index, origin }: { readonly index: number; readonly origin: WriteOrigin },
+): KvRevision {
+	return { key, index, flags: 0n, ...origin };
+}
+
+function sizeOf({ revision, before }: WaitingRevision): number {
+	return (revision.value?.length ?? 0) + (before?.value.length ?? 0);
+}

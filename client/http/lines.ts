@@ -1,0 +1,26 @@
+import { StringDecoder } from "node:string_decoder";
+import { DiscoError } from "../../lib/errors.ts";
+import type { StreamedAnswer } from "./transport.ts";
+
+/** Maximum length of a line. */
+const lineLengthMax = 1024 * 1024;
+
+/** Yields the lines of a streamed answer without their ends. Calls `open` when the first line is read. Error: `ANSWER_TOO_LARGE`. */
+export async function* linesOf(open: () => Promise<StreamedAnswer>): AsyncGenerator<string, void, undefined> {
+	const answer = await open();
+	const decoder = new StringDecoder("utf8");
+	let rest = "";
+	try {
+		for await (const chunk of answer.body) {
+			const parts = (rest + decoder.write(chunk)).split("\n");
+			rest = parts.pop() ?? "";
+			if (rest.length > lineLengthMax) {
+				throw new DiscoError("ANSWER_TOO_LARGE", `a line is longer than ${lineLengthMax} characters`);
+			}
+			for (const line of parts) yield line;
+		}
+		if (rest !== "") yield rest;
+	} finally {
+		answer.cancel();
+	}
+}

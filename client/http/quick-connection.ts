@@ -1,0 +1,126 @@
+import { connect, type Socket } from "node:net";
+import { errorCode } from "../../lib/errors.ts";
+import type { AgentAddress } from "../address.ts";
+import { transportError } from "../errors.ts";
+import type { Exchange } from "./exchange.ts";
+import { QuickAnswer } from "./quick-answer.ts";
+import { aborted, noConnection, timedOut, tooLarge } from "./transport-limits.ts";
+
+/** The owner of the connections. */
+export interface ConnectionPool {
+	readonly address: AgentAddress;
+	readonly connectTimeoutMs: number;
+	/** Time after which an idle connection is closed. */
+	readonly idleMs: number;
+	/** Sends a request again, because its kept connection was closed. */
+	repeat(exchange: Exchange): void;
+	/** Called when a connection can be used for another request. */
+	keep(connection: QuickConnection): void;
+	/** Called when a connection is closed. */
+	forget(connection: QuickConnection): void;
+}
+
+/** Answers are copied out of this buffer as soon as they arrive, so all connections share it. */
+const received = Buffer.allocUnsafeSlow(65_536);
+
+/** A connection to an agent with at most one request at a time. */
+export class QuickConnection {
+	readonly #pool: ConnectionPool;
+	readonly #socket: Socket;
+	/** Runs until the connection is open. */
+	#connecting: NodeJS.Timeout | undefined;
+	/** The request in progress, with its answer and its time limit. */
+	#exchange: Exchange | undefined;
+	#answer: QuickAnswer | undefined;
+	#limit: NodeJS.Timeout | undefined;
+	#isKept = false;
+
+	constructor(pool: ConnectionPool) {
+		const { address, connectTimeoutMs, idleMs } = pool;
+		this.#pool = pool;
+		this.#socket = connect({
+			...(address.socketPath === undefined ? { host: address.host, port: address.port } : { path: address.socketPath }),
+			...{ noDelay: true, keepAlive: true, keepAliveInitialDelay: 30_000 },
+			onread: {
+				buffer: received,
+				callback: (length) => {
+					this.#read(received.subarray(0, length));
+					return true;
+				},
+			},
+		});
+		this.#connecting = setTimeout(() => this.#fail(noConnection(address, connectTimeoutMs)), connectTimeoutMs);
+		// With a listener as its second argument, `setTimeout` would notice only the first time, which may be during a blocking query.
+		this.#socket.setTimeout(idleMs);
+		this.#socket.on("timeout", () => {
+			if (this.#exchange === undefined) this.#socket.destroy();
+		});
+		this.#socket.once("connect", () => clearTimeout(this.#connecting));
+		this.#socket.on("error", (error) => this.#fail(error));
+		this.#socket.once("close", () => this.close());
+	}
+
+	start(exchange: Exchange): void {
+		const { text, request } = exchange;
+		const { signal, timeoutMs } = request;
+		this.#exchange = exchange;
+		signal?.addEventListener("abort", this.#onAbort);
+		if (timeoutMs > 0)
+			this.#limit = setTimeout(() => this.#fail(timedOut(this.#pool.address, request, timeoutMs)), timeoutMs);
+		if (this.#isKept) this.#socket.ref();
+		this.#socket.write(text, "latin1");
+	}
+
+	/** Closes the connection, so that its request fails. */
+	close(): void {
+		this.#fail(Object.assign(new Error("socket hang up"), { code: "ECONNRESET" }));
+	}
+
+	#read(data: Buffer): void {
+		const exchange = this.#exchange;
+		if (exchange === undefined) {
+			this.close();
+			return;
+		}
+		this.#answer ??= new QuickAnswer(exchange.bytesMax);
+		const answer = this.#answer;
+		const progress = answer.push(data);
+		if (progress === "incomplete") return;
+		if (progress === "too large") {
+			this.#fail(tooLarge(exchange.request.target.split("?")[0] as string, exchange.bytesMax));
+			return;
+		}
+		this.#finish();
+		if (progress === "complete" && answer.keepsAlive) {
+			this.#isKept = true;
+			this.#socket.unref();
+			this.#pool.keep(this);
+		} else this.close();
+		const { status, headers } = answer;
+		exchange.resolve(progress === "complete" ? { status, headers, body: answer.body() } : undefined);
+	}
+
+	readonly #onAbort = () => this.#fail(aborted());
+
+	/** Ends the exchange, but not the connection. */
+	#finish(): void {
+		this.#exchange?.request.signal?.removeEventListener("abort", this.#onAbort);
+		clearTimeout(this.#limit);
+		this.#exchange = undefined;
+		this.#answer = undefined;
+	}
+
+	#fail(error: Error): void {
+		const exchange = this.#exchange;
+		const isStale = this.#isKept && this.#answer === undefined && /^E(?:CONNRESET|PIPE)$/.test(errorCode(error) ?? "");
+		this.#finish();
+		clearTimeout(this.#connecting);
+		this.#socket.destroy();
+		this.#pool.forget(this);
+		if (exchange === undefined) return;
+		if (isStale) {
+			exchange.stale++;
+			this.#pool.repeat(exchange);
+		} else exchange.reject(transportError(error, this.#pool.address.text));
+	}
+}

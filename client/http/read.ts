@@ -1,0 +1,150 @@
+import { DiscoError } from "../../lib/errors.ts";
+import { statusError } from "../errors.ts";
+import type { Answer } from "./exchange.ts";
+import type { CallOptions, QueryValue, Requester } from "./request.ts";
+
+/** Options of every read; they are the query parameters of the API. */
+export interface ReadOptions extends CallOptions {
+	/** Waits until the index is greater than this one, or until `waitMs` is over. 0 does not wait. */
+	readonly index?: number;
+	/** Longest time to wait with `index` (default: 5 minutes). */
+	readonly waitMs?: number;
+	readonly consistency?: "default" | "consistent" | "stale";
+	/** Sorts the answer by round-trip time from this node; `_agent` is the node of the agent. */
+	readonly near?: string;
+	readonly nodeMeta?: Readonly<Record<string, string>>;
+	/** An expression in the API's filter language, such as `Service.Port == 80`. */
+	readonly filter?: string;
+}
+
+/** An answer with the values of its headers. */
+export interface ReadResult<T> {
+	readonly value: T;
+	/** Pass this to the next read to wait for changes; 0 if the answer has no index. */
+	readonly index: number;
+	readonly knownLeader: boolean;
+	/** Time since the server that answered last heard from the leader. */
+	readonly lastContactMs: number;
+	/** The consistency that the agent really used (`default`, `stale`, ...), if it reports it. */
+	readonly effectiveConsistency?: string;
+	/** Set if the agent left out entries that the token may not read. The index does not change when the token gets the right. */
+	readonly filteredByAcls?: true;
+	/** Set if the agent's access control denies by default. An empty answer can then mean that the token may not read the entries. */
+	readonly deniesByDefault?: true;
+}
+
+const waitMsDefault = 300_000;
+/** Additional time for a read that waits: for the network and a busy agent. */
+const graceMs = 15_000;
+
+/** Reads JSON. Errors: those of `Requester.call`, and `ANSWER_INVALID` if the answer is not JSON. */
+export async function read<T>(
+	requester: Requester,
+	path: string,
+	options: ReadOptions = {},
+	query: Readonly<Record<string, QueryValue>> = {},
+): Promise<ReadResult<T>> {
+	const answer = await readAnswer(requester, path, options, query);
+	return result(answer, parseJson<T>(answer.body.toString("utf8"), path));
+}
+
+/** Like `read`, but returns undefined if the status is 404. */
+export async function readOptional<T>(
+	requester: Requester,
+	path: string,
+	options: ReadOptions = {},
+	query: Readonly<Record<string, QueryValue>> = {},
+	parse: (text: string) => T = (text) => parseJson<T>(text, path),
+): Promise<ReadResult<T | undefined>> {
+	const answer = await readAnswer(requester, path, options, query, 404);
+	return result(answer, answer.status === 404 ? undefined : parse(answer.body.toString("utf8")));
+}
+
+/** Returns the answer if its status is 2xx or `alsoStatus`. */
+export async function readAnswer(
+	requester: Requester,
+	path: string,
+	options: ReadOptions,
+	query: Readonly<Record<string, QueryValue>> = {},
+	alsoStatus?: number,
+): Promise<Answer> {
+	const request = {
+		path,
+		// For events, the caller passes the exact index, which a number cannot represent.
+		query: { ...query, ...queryOf(options), ...(query["index"] === undefined ? {} : { index: query["index"] }) },
+		...callOptions(options),
+		...timeoutOf(options),
+	};
+	if (alsoStatus === undefined) return requester.call(request);
+	const answer = await requester.request(request);
+	if (answer.status === alsoStatus || (answer.status >= 200 && answer.status < 300)) return answer;
+	throw statusError(requester.address, "GET", path, answer);
+}
+
+/** Parses the JSON of an answer. Error: `ANSWER_INVALID`. */
+export function parseJson<T>(text: string, path: string): T {
+	try {
+		return JSON.parse(text) as T;
+	} catch (error) {
+		throw new DiscoError("ANSWER_INVALID", `the answer to ${path} is not JSON; is this the agent's HTTP address?`, {
+			cause: error,
+		});
+	}
+}
+
+/** Returns only the options that all calls have. */
+export function callOptions(options: CallOptions): CallOptions {
+	return {
+		...(options.token === undefined ? {} : { token: options.token }),
+		...(options.datacenter === undefined ? {} : { datacenter: options.datacenter }),
+		...(options.signal === undefined ? {} : { signal: options.signal }),
+		...(options.timeoutMs === undefined ? {} : { timeoutMs: options.timeoutMs }),
+	};
+}
+
+/** Returns the value together with the information in the answer's headers. */
+export function result<T>(answer: Answer, value: T): ReadResult<T> {
+	const effective = header(answer, "x-consul-effective-consistency");
+	return {
+		value,
+		index: number(header(answer, "x-consul-index")),
+		knownLeader: header(answer, "x-consul-knownleader") === "true",
+		lastContactMs: number(header(answer, "x-consul-lastcontact")),
+		...(effective === undefined ? {} : { effectiveConsistency: effective }),
+		...(header(answer, "x-consul-results-filtered-by-acls") === "true" ? { filteredByAcls: true } : {}),
+		...(header(answer, "x-consul-default-acl-policy") === "deny" ? { deniesByDefault: true } : {}),
+	};
+}
+
+function header(answer: Answer, name: string): string | undefined {
+	const value = answer.headers[name];
+	return Array.isArray(value) ? value[0] : value;
+}
+
+function number(text: string | undefined): number {
+	return text !== undefined && /^\d+$/.test(text) ? Number(text) : 0;
+}
+
+function queryOf(options: ReadOptions): Record<string, QueryValue> {
+	const blocking = options.index !== undefined && options.index > 0;
+	return {
+		index: blocking ? options.index : undefined,
+		wait: options.waitMs === undefined ? undefined : `${Math.round(options.waitMs)}ms`,
+		consistent: options.consistency === "consistent",
+		stale: options.consistency === "stale",
+		near: options.near,
+		"node-meta":
+			options.nodeMeta === undefined
+				? undefined
+				: Object.entries(options.nodeMeta).map(([key, value]) => `${key}:${value}`),
+		filter: options.filter,
+	};
+}
+
+function timeoutOf(options: ReadOptions): { readonly timeoutMs?: number } {
+	if (options.timeoutMs !== undefined) return { timeoutMs: options.timeoutMs };
+	if (options.index === undefined || options.index <= 0) return {};
+	const waitMs = options.waitMs ?? waitMsDefault;
+	// The agent adds up to one sixteenth to the wait, so that not all callers return at the same time.
+	return { timeoutMs: waitMs + waitMs / 16 + graceMs };
+}

@@ -1,0 +1,51 @@
+import type { IncomingHttpHeaders } from "node:http";
+import { DiscoError } from "../../lib/errors.ts";
+import { type AgentAddress, parseAgentAddress } from "../address.ts";
+
+/** Headers that are sent only to the host that the user has configured. */
+const secretHeaders: ReadonlySet<string> = new Set(["x-consul-token", "authorization"]);
+
+/**
+ * Returns the address to which an answer redirects, for example from http to https; undefined if the answer is final. A redirect
+ * to another path is final, too, because following it would read or write something else.
+ */
+export function redirectedAddress(
+	address: AgentAddress,
+	{ method, target }: { readonly method: string; readonly target: string },
+	{ status, headers }: { readonly status: number; readonly headers: IncomingHttpHeaders },
+): AgentAddress | undefined {
+	const isFollowed = [301, 302, 307, 308].includes(status) || (status === 303 && method === "GET");
+	const location = headers.location;
+	if (!isFollowed || location === undefined || !location.endsWith(target)) return undefined;
+	const base = location.slice(0, location.length - target.length);
+	if (!/^https?:\/\/[^/@\s]+/i.test(base)) return undefined;
+	try {
+		const next = parseAgentAddress(base);
+		return next.text === address.text ? undefined : next;
+	} catch {
+		// The address is invalid, so the caller gets the redirect itself.
+		return undefined;
+	}
+}
+
+/** Returns the headers, but without the user's secrets if `to` is another host or a connection without encryption. */
+export function headersFor(
+	to: AgentAddress,
+	from: AgentAddress,
+	headers: Readonly<Record<string, string>>,
+): Readonly<Record<string, string>> {
+	const isTrusted =
+		to.host.toLowerCase() === from.host.toLowerCase() && !(from.protocol === "https" && to.protocol === "http");
+	if (isTrusted) return headers;
+	const entries = Object.entries(headers);
+	const open = entries.filter(([name]) => !secretHeaders.has(name.toLowerCase()));
+	return open.length === entries.length ? headers : Object.fromEntries(open);
+}
+
+/** Returns an error that says what to do if the new host, which did not get the token, needs one. */
+export function withheldError(from: AgentAddress, to: AgentAddress): DiscoError {
+	return new DiscoError(
+		"TOKEN_WITHHELD",
+		`the agent at ${from.text} redirects to ${to.text}, which is another host and therefore does not get the token; use that address`,
+	);
+}

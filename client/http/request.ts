@@ -1,0 +1,178 @@
+import { defaultAddress, parseAgentAddress } from "../address.ts";
+import { statusError } from "../errors.ts";
+import type { ClientOptions } from "../options.ts";
+import { checkedToken, followTokenFile } from "../token.ts";
+import type { Answer } from "./exchange.ts";
+import { createQuickReads } from "./quick-reads.ts";
+import { createTransport, type StreamedAnswer, type TransportRequest } from "./transport.ts";
+import { tooLarge } from "./transport-limits.ts";
+
+/** A query parameter: `true` has no value (`?recurse`), undefined and false are omitted, and a list repeats the parameter. */
+export type QueryValue = string | number | bigint | boolean | readonly string[] | undefined;
+
+/** Options of every call. */
+export interface CallOptions {
+	/** Replaces the client's value. */
+	readonly token?: string;
+	/** The datacenter to query (default: the agent's own). */
+	readonly datacenter?: string;
+	/** Cancels the call, which then fails with `REQUEST_ABORTED`. */
+	readonly signal?: AbortSignal;
+	/** Longest time for the whole call; 0: no limit. */
+	readonly timeoutMs?: number;
+}
+
+export interface RequestOptions extends CallOptions {
+	/** Default: `GET`. */
+	readonly method?: string;
+	/** Encoded; starts with `/v1/`. */
+	readonly path: string;
+	readonly query?: Readonly<Record<string, QueryValue>>;
+	readonly headers?: Readonly<Record<string, string>>;
+	readonly body?: string | Uint8Array;
+	/** A body to send as JSON, instead of `body`. */
+	readonly json?: unknown;
+	/** Set if the request changes nothing, so that it can be repeated. A GET never changes anything. */
+	readonly isRead?: boolean;
+	/** Replaces the client's value. */
+	readonly answerBytesMax?: number;
+}
+
+/** Sends requests to any path. All typed calls use it. */
+export interface Requester {
+	/** The agent's address, for messages. */
+	readonly address: string;
+	/**
+	 * Sends a request and returns the complete answer, whatever its status. Errors: `AGENT_UNREACHABLE`, `TLS_FAILED`,
+	 * `REQUEST_TIMEOUT`, `REQUEST_ABORTED`, `ANSWER_INVALID`, `ANSWER_TOO_LARGE`.
+	 */
+	request(options: RequestOptions): Promise<Answer>;
+	/** Like `request`, but the body arrives in pieces (for logs and snapshots). Default: no timeout. */
+	stream(options: RequestOptions): Promise<StreamedAnswer>;
+	/** Like `request`, but fails with `HTTP_STATUS` unless the status is 2xx. */
+	call(options: RequestOptions): Promise<Answer>;
+	close(): void;
+}
+
+const timeoutMsDefault = 60_000;
+const answerBytesMaxDefault = 256 * 1024 * 1024;
+
+const emptyAnswers: ReadonlySet<string> = new Set(["[]", "{}", "null"]);
+
+/** Returns whether the agent has left out entries that the token may not read. */
+function isFiltered({ headers }: Answer): boolean {
+	return headers["x-consul-results-filtered-by-acls"] === "true";
+}
+
+/** Errors: `ADDRESS_INVALID`, and those of `readTokenFile`. */
+export function createRequester(options: ClientOptions): Requester {
+	const address = parseAgentAddress(options.address ?? defaultAddress, { tls: options.tlsEnabled ?? false });
+	const transport = createTransport(address, options);
+	const ownToken =
+		options.token === undefined && options.tokenFile !== undefined
+			? followTokenFile(options.tokenFile)
+			: () => options.token ?? "";
+	const allQuick = createQuickReads(address, options);
+	let quickReads = allQuick;
+	const sent = (request: RequestOptions, timeoutMs: number): TransportRequest => ({
+		method: request.method ?? "GET",
+		target: request.path + queryText({ dc: request.datacenter ?? options.datacenter, ...request.query }),
+		headers: headersOf(request, options, ownToken),
+		timeoutMs: request.timeoutMs ?? timeoutMs,
+		isRead: request.isRead ?? (request.method === undefined || request.method === "GET"),
+		...bodyOf(request),
+		...(request.signal === undefined ? {} : { signal: request.signal }),
+	});
+	/** Returns undefined if the request must be sent in the other way. */
+	const readQuickly = async (request: TransportRequest, bytesMax: number): Promise<Answer | undefined> => {
+		if (quickReads === undefined || !request.isRead) return undefined;
+		const reading = quickReads.read(request, bytesMax);
+		if (reading === undefined) return undefined;
+		const answer = await reading;
+		if (answer !== undefined && !isRedirect(answer)) return answer;
+		// This agent, or a proxy in front of it, will probably send the next answers in the same form.
+		quickReads = undefined;
+		return undefined;
+	};
+	const request = async (wanted: RequestOptions): Promise<Answer> => {
+		const whole = sent(wanted, options.timeoutMs ?? timeoutMsDefault);
+		const bytesMax = wanted.answerBytesMax ?? options.answerBytesMax ?? answerBytesMaxDefault;
+		const quick = await readQuickly(whole, bytesMax);
+		const answer = quick ?? (await wholeAnswer(await transport.send(whole), bytesMax, wanted.path));
+		const { status, body } = answer;
+		if (isFiltered(answer) && (status === 404 || emptyAnswers.has(body.toString("latin1", 0, 10).trim()))) {
+			options.onAllHidden?.(wanted.path);
+		}
+		return answer;
+	};
+	return {
+		address: address.text,
+		request,
+		stream: (wanted) => transport.send(sent(wanted, 0)),
+		async call(wanted) {
+			const answer = await request(wanted);
+			if (answer.status >= 200 && answer.status < 300) return answer;
+			throw statusError(address.text, wanted.method ?? "GET", wanted.path, answer);
+		},
+		close() {
+			allQuick?.close();
+			transport.close();
+		},
+	};
+}
+
+function isRedirect({ status }: Answer): boolean {
+	return status >= 300 && status < 400;
+}
+
+async function wholeAnswer(answer: StreamedAnswer, bytesMax: number, path: string): Promise<Answer> {
+	const chunks: Buffer[] = [];
+	let sizeBytes = 0;
+	for await (const chunk of answer.body) {
+		sizeBytes += chunk.length;
+		if (sizeBytes > bytesMax) {
+			answer.cancel();
+			throw tooLarge(path, bytesMax);
+		}
+		chunks.push(chunk);
+	}
+	const body = chunks.length === 1 ? (chunks[0] as Buffer) : Buffer.concat(chunks, sizeBytes);
+	return { status: answer.status, headers: answer.headers, body };
+}
+
+function bodyOf(request: RequestOptions): { readonly body?: string | Uint8Array } {
+	if (request.json !== undefined) return { body: JSON.stringify(request.json) };
+	return request.body === undefined ? {} : { body: request.body };
+}
+
+function headersOf(request: RequestOptions, options: ClientOptions, ownToken: () => string): Record<string, string> {
+	const token = checkedToken(request.token ?? ownToken(), "token");
+	const auth = options.basicAuth;
+	return {
+		...(token === "" ? {} : { "x-consul-token": token }),
+		...(auth === undefined
+			? {}
+			: { authorization: `Basic ${Buffer.from(`${auth.username}:${auth.password}`).toString("base64")}` }),
+		...(request.json === undefined ? {} : { "content-type": "application/json" }),
+		...request.headers,
+	};
+}
+
+function queryText(query: Readonly<Record<string, QueryValue>>): string {
+	const parts: string[] = [];
+	for (const [name, value] of Object.entries(query)) {
+		if (value === undefined || value === false) continue;
+		if (value === true) parts.push(encodeURIComponent(name));
+		else {
+			for (const one of Array.isArray(value) ? value : [value]) {
+				parts.push(`${encodeURIComponent(name)}=${encodeURIComponent(String(one))}`);
+			}
+		}
+	}
+	return parts.length === 0 ? "" : `?${parts.join("&")}`;
+}
+
+/** Returns a path below `/v1/` from its parts, which it encodes. */
+export function v1(...segments: readonly string[]): string {
+	return `/v1/${segments.map(encodeURIComponent).join("/")}`;
+}

@@ -1,0 +1,36 @@
+import { type HttpStatusError, statusError } from "../errors.ts";
+import type { ReadRetries } from "../options.ts";
+import type { Answer } from "./exchange.ts";
+import type { Requester, RequestOptions } from "./request.ts";
+import { retry } from "./retry.ts";
+
+/**
+ * Returns a requester that repeats reads after errors that can be temporary: connection errors, time-outs, and the statuses 429
+ * and 5xx. It does not repeat writes, because the first attempt may have succeeded, and it does not repeat streams.
+ */
+export function withRetries(requester: Requester, retries: ReadRetries): Requester {
+	const repeat = (options: RequestOptions, once: () => Promise<Answer>) =>
+		(options.method ?? "GET") === "GET"
+			? retry(once, { ...retries, ...(options.signal && { signal: options.signal }) })
+			: once();
+	return {
+		...requester,
+		call: (options) => repeat(options, () => requester.call(options)),
+		/** Returns the last answer if no attempt succeeds. */
+		async request(options) {
+			let last: { readonly answer: Answer; readonly error: HttpStatusError } | undefined;
+			try {
+				return await repeat(options, async () => {
+					const answer = await requester.request(options);
+					const error = statusError(requester.address, options.method ?? "GET", options.path, answer);
+					if (!error.retryable) return answer;
+					last = { answer, error };
+					throw error;
+				});
+			} catch (thrown) {
+				if (last !== undefined && thrown === last.error) return last.answer;
+				throw thrown;
+			}
+		},
+	};
+}

@@ -1,0 +1,36 @@
+import { DiscoError } from "../../lib/errors.ts";
+import type { AgentAddress } from "../address.ts";
+
+export const connectTimeoutMsDefault = 10_000;
+export const idleConnectionMsDefault = 30_000;
+/** Kept connections that a request may find closed. */
+export const staleMax = 10;
+
+export function aborted(): DiscoError {
+	return new DiscoError("REQUEST_ABORTED", "the request was cancelled");
+}
+
+export function timedOut(
+	address: AgentAddress,
+	request: { readonly method: string; readonly target: string },
+	timeoutMs: number,
+): DiscoError {
+	const path = request.target.split("?")[0];
+	return new DiscoError(
+		"REQUEST_TIMEOUT",
+		`the agent at ${address.text} did not answer ${request.method} ${path} within ${timeoutMs} ms`,
+		{ retryable: true },
+	);
+}
+
+export function noConnection(address: AgentAddress, connectTimeoutMs: number): DiscoError {
+	return new DiscoError(
+		"AGENT_UNREACHABLE",
+		`cannot reach the agent at ${address.text}: no connection in ${connectTimeoutMs} ms`,
+		{ retryable: true },
+	);
+}
+
+export function tooLarge(path: string, bytesMax: number): DiscoError {
+	return new DiscoError("ANSWER_TOO_LARGE", `the answer to ${path} is larger than ${bytesMax} bytes; ask for less`);
+}
