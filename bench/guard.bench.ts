@@ -4,10 +4,18 @@
  *     node --import tsx bench/guard.bench.ts
  */
 
-import { createServerRights, guardEndpoints } from "../agent/rpc/guard/index.ts";
-import { token } from "../agent/rpc/guard/testing/acl-records.ts";
-import type { Endpoints, ReadOptions } from "../agent/rpc/index.ts";
-import { bytes, read, registration, serviceContent, startServer, write } from "../agent/rpc/testing/test-server.ts";
+import { guardEndpoints } from "../agent/access/guard/guard-endpoints.ts";
+import { createServerRights } from "../agent/access/guard/server-rights.ts";
+import { token } from "../agent/access/guard/testing/acl-records.ts";
+import {
+	bytes,
+	read,
+	registration,
+	serviceContent,
+	startServer,
+	write,
+} from "../agent/datacenter/testing/test-server.ts";
+import type { Endpoints, ReadOptions } from "../agent/endpoints/index.ts";
 import { rememberHashes } from "../agent/runtime/security/index.ts";
 import { nodeClock, sha256 } from "../lib/node/index.ts";
 import { formatSpread, spread } from "./statistics.ts";

@@ -4,6 +4,7 @@ import { promisify } from "node:util";
 import { gzip } from "node:zlib";
 import type { Client } from "../../client/index.ts";
 import { DiscoError, errorMessage } from "../../lib/errors.ts";
+import { encodeTar } from "../../lib/tar.ts";
 import { requireArguments, simpleCommand } from "./command.ts";
 import { gatherFacts } from "./doctor/gather.ts";
 import { findingsJson, findingWithoutFacts } from "./doctor/report.ts";
@@ -12,7 +13,6 @@ import { clientFlags, withClient } from "./input/client-flags.ts";
 import { fileReason } from "./output/file-reason.ts";
 import { jsonText } from "./output/format.ts";
 import { hideSecretFields, hideSecrets } from "./output/hide-secrets.ts";
-import { tarFile } from "./tar.ts";
 
 /** The path of the API for each file of the archive. */
 const snapshots = {
@@ -133,7 +133,8 @@ async function followLog(client: Client, durationMs: number): Promise<Uint8Array
 }
 
 async function writeArchive(output: string, files: Files): Promise<void> {
-	const archive = await promisify(gzip)(tarFile(files));
+	const entries = Object.entries(files).map(([name, content]) => ({ name, pieces: [content] }));
+	const archive = await promisify(gzip)(Buffer.concat([...encodeTar(entries, Date.now())]));
 	const unfinished = `${output}.unfinished.${process.pid}`;
 	try {
 		const handle = await open(unfinished, "w", 0o600);

@@ -1,6 +1,6 @@
 import { describe, expect, it } from "vitest";
 import { formatIpAddress } from "../../lib/ip-address.ts";
-import type { InstanceRecord, ServiceAddress, StringMap } from "../rpc/index.ts";
+import type { InstanceRecord, ServiceAddress, StringMap } from "../endpoints/index.ts";
 import { type AnswerContext, namesToFollow, serviceAddressAnswers, serviceSrvAnswers } from "./answers.ts";
 import { type DnsRecord, recordType } from "./records.ts";
 import { defaultDnsConfig } from "./testing/default-config.ts";

@@ -1,6 +1,6 @@
 import { formatIpAddress, type IpAddress, ipAddressHex, parseIpAddress } from "../../lib/ip-address.ts";
 import type { DnsConfig } from "../config/index.ts";
-import type { CheckRecord, InstanceRecord, NodeRecord, ServiceAddress, StringMap } from "../rpc/index.ts";
+import type { CheckRecord, InstanceRecord, NodeRecord, ServiceAddress, StringMap } from "../endpoints/index.ts";
 import type { ReportLeftOut } from "./left-out.ts";
 import { nodeMetaTexts } from "./node-meta.ts";
 import { type DnsRecord, isEncodableName, isHostName, type RecordData, recordType } from "./records.ts";

@@ -3,7 +3,7 @@ import { describe, expect, it } from "vitest";
 import { FakeClock, fakeRandom } from "../../lib/env/testing/index.ts";
 import { silentLogger } from "../../lib/log/index.ts";
 import type { DnsConfig } from "../config/index.ts";
-import { ConsumerLog } from "../rpc/index.ts";
+import { ConsumerLog } from "../datacenter/consumers/index.ts";
 import { createFastPath } from "./fast-path.ts";
 import { recordType } from "./records.ts";
 import type { Transport } from "./recursor.ts";

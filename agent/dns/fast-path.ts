@@ -1,5 +1,6 @@
 import type { DnsConfig } from "../config/index.ts";
-import type { ConsumerLog, InstanceRecord, LookupPeriod, ReadOptions } from "../rpc/index.ts";
+import type { ConsumerLog, LookupPeriod } from "../datacenter/index.ts";
+import type { InstanceRecord, ReadOptions } from "../endpoints/index.ts";
 import { type AnswerContext, isServed, serviceTtlSeconds } from "./answers.ts";
 import {
 	type Additional,

@@ -1,4 +1,4 @@
-import type { Answer, InstanceRecord } from "../rpc/index.ts";
+import type { Answer, InstanceRecord } from "../endpoints/index.ts";
 import type { Selection, Stamp, ToThread } from "./thread-messages.ts";
 
 /** Maximum number of services. One more removes them all. */

@@ -2,7 +2,7 @@ import type { Use } from "../../lib/api/index.ts";
 import type { Random } from "../../lib/env/index.ts";
 import { errorCode, errorMessage } from "../../lib/errors.ts";
 import type { DnsConfig } from "../config/index.ts";
-import type { Endpoints, InstanceRecord, NodeRecord, ReadOptions } from "../rpc/index.ts";
+import type { Endpoints, InstanceRecord, NodeRecord, ReadOptions } from "../endpoints/index.ts";
 import {
 	type AnswerContext,
 	addressKey,

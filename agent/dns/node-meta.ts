@@ -1,4 +1,4 @@
-import type { StringMap } from "../rpc/index.ts";
+import type { StringMap } from "../endpoints/index.ts";
 
 /** Metadata keys with this prefix (in any case) are sent as the bare value, for TXT records in another format than `key=value`. */
 const rawPrefix = "rfc1035-";

@@ -1,5 +1,5 @@
 import { type IpAddress, ipAddressHex } from "../../lib/ip-address.ts";
-import type { InstanceRecord, NodeRecord } from "../rpc/index.ts";
+import type { InstanceRecord, NodeRecord } from "../endpoints/index.ts";
 import {
 	type AnswerContext,
 	answersType,

@@ -1,4 +1,4 @@
-import type { InstanceRecord, ReadOptions } from "../rpc/index.ts";
+import type { InstanceRecord, ReadOptions } from "../endpoints/index.ts";
 
 /** The result of a prepared query. */
 export interface PreparedQueryResult {

@@ -1,8 +1,8 @@
 import type { Clock, Random } from "../../lib/env/index.ts";
 import type { Logger } from "../../lib/log/index.ts";
 import type { DnsConfig } from "../config/index.ts";
-import type { GuardedEndpoints } from "../rpc/guard/index.ts";
-import type { ConsumerLog } from "../rpc/index.ts";
+import type { ConsumerLog } from "../datacenter/index.ts";
+import type { GuardedEndpoints } from "../endpoints/index.ts";
 import type { ReportLeftOut } from "./left-out.ts";
 import type { PreparedQueries } from "./prepared-queries.ts";
 

@@ -1,7 +1,6 @@
 import type { Clock } from "../../lib/env/index.ts";
 import { errorCode } from "../../lib/errors.ts";
-import type { GuardedEndpoints } from "../rpc/guard/index.ts";
-import type { Answer, ReadOptions } from "../rpc/index.ts";
+import type { Answer, GuardedEndpoints, ReadOptions } from "../endpoints/index.ts";
 
 /** Maximum number of remembered answers. The oldest is removed first. */
 const answersMax = 10_000;

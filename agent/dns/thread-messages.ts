@@ -1,5 +1,5 @@
 import type { DnsConfig } from "../config/index.ts";
-import type { InstanceRecord, WatchSet } from "../rpc/index.ts";
+import type { InstanceRecord, WatchSet } from "../endpoints/index.ts";
 
 /** Says how long an answer stays right. `agent/http/front/versions.ts` makes and checks it. */
 export interface Stamp {

@@ -4,7 +4,7 @@ import { expect, it } from "vitest";
 import { FakeClock, fakeRandom } from "../../lib/env/testing/index.ts";
 import { silentLogger } from "../../lib/log/index.ts";
 import type { DnsConfig } from "../config/index.ts";
-import { ConsumerLog } from "../rpc/index.ts";
+import { ConsumerLog } from "../datacenter/consumers/index.ts";
 import { defaultDnsConfig } from "./testing/default-config.ts";
 import { createTestCatalog } from "./testing/test-catalog.ts";
 import { start } from "./thread.ts";

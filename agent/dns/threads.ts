@@ -1,5 +1,5 @@
 import type { Socket } from "node:dgram";
-import { WatchSet } from "../rpc/index.ts";
+import { WatchSet } from "../endpoints/index.ts";
 import type { ResponderParts } from "./responder-parts.ts";
 import type { FromThread, Selection, ThreadSettings, ToThread, Versions } from "./thread-messages.ts";
 

@@ -1,7 +1,8 @@
 import type { Encodable } from "../../lib/json/index.ts";
 import { withoutPause } from "../../lib/steps.ts";
 import { stepsOf } from "../../lib/verdicts.ts";
-import type { AnswerFilters, SelectorFilter } from "../rpc/index.ts";
+import type { SelectorFilter } from "../access/index.ts";
+import type { AnswerFilters } from "../endpoints/index.ts";
 import {
 	catalogServiceJson,
 	checkJson,

@@ -1,5 +1,5 @@
 import type { Clock, Random } from "../../lib/env/index.ts";
-import type { Endpoints } from "../rpc/index.ts";
+import type { Endpoints } from "../endpoints/index.ts";
 import { aliasOutcome } from "./alias.ts";
 import type { LocalCheck, ReportCheck } from "./local-agent.ts";
 import type { RegistrationTable } from "./registration-table.ts";

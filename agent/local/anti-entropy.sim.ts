@@ -3,9 +3,10 @@ import { expect, it } from "vitest";
 import { FakeClock, FakeDisk, fakeRandom, settle } from "../../lib/env/testing/index.ts";
 import { DiscoError } from "../../lib/errors.ts";
 import { silentLogger } from "../../lib/log/index.ts";
+import type { Endpoints, ServiceContent } from "../endpoints/index.ts";
 import { stateMachine } from "../fsm/index.ts";
 import { MemoryLog } from "../raft/index.ts";
-import { createServerEndpoints, type Endpoints, type ServiceContent } from "../rpc/index.ts";
+import { createServerEndpoints } from "../runtime/server-endpoints.ts";
 import { StateStore } from "../state/index.ts";
 import { createDiskStore, createLocalAgent, type RunningLocalAgent } from "./index.ts";
 

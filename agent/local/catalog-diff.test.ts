@@ -1,5 +1,5 @@
 import { expect, it } from "vitest";
-import type { ServiceContent } from "../rpc/index.ts";
+import type { ServiceContent } from "../endpoints/index.ts";
 import { serviceContent } from "../state/testing/records.ts";
 import { isInSync, unitChanges } from "./catalog-diff.ts";
 

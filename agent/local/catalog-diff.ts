@@ -1,4 +1,4 @@
-import { type CheckContent, type ServiceContent, sameContent } from "../rpc/index.ts";
+import { type CheckContent, type ServiceContent, sameContent } from "../endpoints/index.ts";
 
 /** A service with its checks, or the node's own checks. Each unit is written to the catalog as one registration. */
 export interface CatalogUnit {

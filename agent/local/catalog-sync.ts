@@ -1,7 +1,7 @@
 import type { Clock, Random, Timer } from "../../lib/env/index.ts";
 import { errorMessage } from "../../lib/errors.ts";
 import type { Logger } from "../../lib/log/index.ts";
-import type { CheckContent, ServiceRecord } from "../rpc/index.ts";
+import type { CheckContent, ServiceRecord } from "../endpoints/index.ts";
 import { type CatalogWriterOptions, createCatalogWriter, type PresentUnit } from "./catalog-writer.ts";
 import { createOutputDelays } from "./output-delays.ts";
 import type { RegistrationTable } from "./registration-table.ts";

@@ -1,5 +1,5 @@
 import { errorCode } from "../../lib/errors.ts";
-import type { CheckContent, Endpoints, Locality, NodeRecord, ServiceContent, StringMap } from "../rpc/index.ts";
+import type { CheckContent, Endpoints, Locality, NodeRecord, ServiceContent, StringMap } from "../endpoints/index.ts";
 import { type AgentTokens, noAgentTokens } from "./agent-tokens.ts";
 import { type CatalogUnit, isInSync, sameMap, type UnitChanges, unitChanges } from "./catalog-diff.ts";
 import type { RegistrationTable } from "./registration-table.ts";

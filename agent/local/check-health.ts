@@ -3,7 +3,7 @@ import type { Clock } from "../../lib/env/index.ts";
 import { DiscoError } from "../../lib/errors.ts";
 import type { Logger } from "../../lib/log/index.ts";
 import { outputSizeBytesDefault } from "../../lib/probe-plan.ts";
-import type { CheckContent } from "../rpc/index.ts";
+import type { CheckContent } from "../endpoints/index.ts";
 import { type AliasCheckOptions, createAliasChecks } from "./alias-checks.ts";
 import type { CatalogSync } from "./catalog-sync.ts";
 import type { CheckRunner, LocalCheck, ReportCheck } from "./local-agent.ts";

@@ -1,6 +1,6 @@
 import type { CheckStatus } from "../../lib/api/index.ts";
+import type { CheckContent, ServiceContent } from "../endpoints/index.ts";
 import type { CheckPlan, Source } from "../registration/index.ts";
-import type { CheckContent, ServiceContent } from "../rpc/index.ts";
 
 export interface LocalService {
 	readonly content: ServiceContent;

@@ -1,5 +1,5 @@
+import type { ServiceContent } from "../endpoints/index.ts";
 import { type CheckPlan, maintenanceContent } from "../registration/index.ts";
-import type { ServiceContent } from "../rpc/index.ts";
 
 /** Returns the maintenance check of a service, or of the node if no service is given. It has no probe. */
 export function maintenanceCheck(service: ServiceContent | undefined, reason: string): CheckPlan {

@@ -1,4 +1,4 @@
-import type { KeyringOperation, KeyringReport } from "../rpc/index.ts";
+import type { KeyringOperation, KeyringReport } from "../endpoints/index.ts";
 import type { AgentMemberRecord } from "./local-agent.ts";
 
 /** The members that answered a question sent by gossip. */

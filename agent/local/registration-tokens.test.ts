@@ -1,7 +1,7 @@
 import { describe, expect, it } from "vitest";
 import { DiscoError } from "../../lib/errors.ts";
+import type { Endpoints } from "../endpoints/index.ts";
 import type { CheckPlan } from "../registration/index.ts";
-import type { Endpoints } from "../rpc/index.ts";
 import { checkContent, serviceContent } from "../state/testing/records.ts";
 import { type AgentTokens, noAgentTokens } from "./agent-tokens.ts";
 import { createCatalogWriter, type PresentUnit } from "./catalog-writer.ts";

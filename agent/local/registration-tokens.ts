@@ -1,5 +1,5 @@
+import type { CheckContent } from "../endpoints/index.ts";
 import type { Source } from "../registration/index.ts";
-import type { CheckContent } from "../rpc/index.ts";
 import type { AgentTokens } from "./agent-tokens.ts";
 import type { RegistrationTable } from "./registration-table.ts";
 import { nodeUnit } from "./wanted-unit.ts";

@@ -1,6 +1,6 @@
 import { DiscoError } from "../../lib/errors.ts";
+import type { CheckContent, ServiceContent } from "../endpoints/index.ts";
 import { type CheckPlan, copiedFromService, maintenanceId, type Source } from "../registration/index.ts";
-import type { CheckContent, ServiceContent } from "../rpc/index.ts";
 import type { CatalogSync } from "./catalog-sync.ts";
 import { type CheckHealth, unknownCheck } from "./check-health.ts";
 import type { LocalAgent, LocalCheck, LocalService } from "./local-agent.ts";

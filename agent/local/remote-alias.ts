@@ -1,6 +1,6 @@
 import type { Clock, Random, Timer } from "../../lib/env/index.ts";
 import { errorMessage } from "../../lib/errors.ts";
-import type { Endpoints } from "../rpc/index.ts";
+import type { Endpoints } from "../endpoints/index.ts";
 import { type AliasOutcome, type AliasTarget, aliasOutcome } from "./alias.ts";
 
 export interface RemoteAliasOptions {

@@ -1,4 +1,4 @@
-import type { CheckContent, ServiceContent } from "../rpc/index.ts";
+import type { CheckContent, ServiceContent } from "../endpoints/index.ts";
 import type { CatalogUnit } from "./catalog-diff.ts";
 import type { RegistrationTable } from "./registration-table.ts";
 

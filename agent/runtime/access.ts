@@ -1,21 +1,19 @@
 import type { Clock } from "../../lib/env/index.ts";
 import type { Logger } from "../../lib/log/index.ts";
 import { sha256 } from "../../lib/node/index.ts";
-import type { UseLog } from "../acl/index.ts";
-import type { AclConfig, RuntimeConfig } from "../config/index.ts";
-import { answerFilters } from "../http/index.ts";
-import type { AgentTokens } from "../local/index.ts";
 import {
 	createServerRights,
-	type GuardedEndpoints,
 	guardEndpoints,
 	observeServerRights,
-	openToAll,
 	requireEvent,
 	type ServerRights,
 	switchEndpoints,
-} from "../rpc/guard/index.ts";
-import type { Endpoints } from "../rpc/index.ts";
+} from "../access/index.ts";
+import type { UseLog } from "../acl/index.ts";
+import type { AclConfig, RuntimeConfig } from "../config/index.ts";
+import { type Endpoints, type GuardedEndpoints, openToAll } from "../endpoints/index.ts";
+import { answerFilters } from "../http/index.ts";
+import type { AgentTokens } from "../local/index.ts";
 import type { StateStore } from "../state/index.ts";
 import { primaryRights, rememberHashes, withServerRecoveryToken } from "./security/index.ts";
 

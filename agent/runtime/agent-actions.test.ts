@@ -1,8 +1,8 @@
 import { expect, it } from "vitest";
 import { FakeClock } from "../../lib/env/testing/index.ts";
 import { silentLogger } from "../../lib/log/index.ts";
+import type { AgentsEndpoints, PendingAction } from "../endpoints/index.ts";
 import { type LocalAgent, noAgentTokens } from "../local/index.ts";
-import type { AgentsEndpoints, PendingAction } from "../rpc/index.ts";
 import { createActionRunner } from "./agent-actions.ts";
 
 const maintenance: PendingAction = {

@@ -1,8 +1,9 @@
 import type { Clock } from "../../lib/env/index.ts";
 import { DiscoError, errorCode, errorMessage } from "../../lib/errors.ts";
 import type { Logger } from "../../lib/log/index.ts";
+import type { AgentPool } from "../datacenter/index.ts";
+import type { AgentsEndpoints, PendingAction } from "../endpoints/index.ts";
 import type { AgentTokens, LocalAgent } from "../local/index.ts";
-import type { AgentPool, AgentsEndpoints, PendingAction } from "../rpc/index.ts";
 import type { LanPool } from "./pool/index.ts";
 
 /** After it has asked a server for actions, the agent waits this long before it asks again, however often it is notified. */

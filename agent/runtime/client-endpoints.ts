@@ -1,11 +1,12 @@
 import type { Clock, Network, Random } from "../../lib/env/index.ts";
 import type { Logger } from "../../lib/log/index.ts";
+import { guardEvents, orAnonymous } from "../access/index.ts";
 import { allowAll, observer, type RightsSource, type UseLog } from "../acl/index.ts";
 import type { AclConfig, RuntimeConfig } from "../config/index.ts";
+import { type EventAudience, eventEndpoints } from "../datacenter/index.ts";
+import { type UserEvent, type WriteOptions, withAclSwitch } from "../endpoints/index.ts";
 import type { AgentTokens } from "../local/index.ts";
-import { createForwardingEndpoints, type ForwardingEndpoints } from "../rpc/forward/index.ts";
-import { guardEvents, orAnonymous, withAclSwitch } from "../rpc/guard/index.ts";
-import { type EventAudience, eventEndpoints, type UserEvent, type WriteOptions } from "../rpc/index.ts";
+import { createForwardingEndpoints, type ForwardingEndpoints } from "../rpc/index.ts";
 import { observesUses } from "./access.ts";
 import { aliveServers, serversOf } from "./cluster/index.ts";
 import { encodeUserEvent, type LanPool } from "./pool/index.ts";

@@ -2,9 +2,9 @@ import type { Clock, Network, Random } from "../../lib/env/index.ts";
 import { hostPort } from "../../lib/ip-address.ts";
 import type { Logger } from "../../lib/log/index.ts";
 import type { RuntimeConfig } from "../config/index.ts";
+import type { Coordinate } from "../endpoints/index.ts";
 import type { Coordinate as GossipCoordinate } from "../gossip/index.ts";
-import { createDatacenterEndpoints, type DatacenterEndpoints, type WanServer } from "../rpc/forward/index.ts";
-import type { Coordinate } from "../rpc/index.ts";
+import { createDatacenterEndpoints, type DatacenterEndpoints, type WanServer } from "../rpc/index.ts";
 import { allServersOf } from "./cluster/index.ts";
 import type { LanPool } from "./pool/index.ts";
 

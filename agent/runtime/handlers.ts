@@ -3,9 +3,9 @@ import { readFileSync } from "node:fs";
 import type { Clock, Random } from "../../lib/env/index.ts";
 import type { Logger } from "../../lib/log/index.ts";
 import type { RuntimeConfig } from "../config/index.ts";
+import type { UserEvent } from "../endpoints/index.ts";
 import type { HttpListenAddress } from "../http/index.ts";
 import type { AgentTokens } from "../local/index.ts";
-import type { UserEvent } from "../rpc/index.ts";
 import { type ConfiguredWatch, createRemoteExec, createWatches } from "../watch/index.ts";
 
 /** Runs the handlers for which the agent is a client of its own API: the configured watches, and commands sent by `disco exec`. */

@@ -2,7 +2,7 @@ import type { Clock } from "../../lib/env/index.ts";
 import { errorMessage } from "../../lib/errors.ts";
 import type { Logger } from "../../lib/log/index.ts";
 import { defaultHistoryRules, type RuntimeConfig } from "../config/index.ts";
-import type { Endpoints } from "../rpc/index.ts";
+import type { Endpoints } from "../endpoints/index.ts";
 import type { StateEngine } from "./state-engine.ts";
 
 /**

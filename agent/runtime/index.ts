@@ -1,4 +1,4 @@
-export { type SnapshotContent, snapshotContent } from "../rpc/index.ts";
+export { type SnapshotContent, snapshotContent } from "../snapshot/index.ts";
 export { banner } from "./banner.ts";
 export { checkDefinitions } from "./definitions.ts";
 export { type RecoveredServer, recoverServer } from "./recover-server.ts";

@@ -1,6 +1,6 @@
 import { tryParseDurationMs } from "../../lib/duration.ts";
 import type { PreparedQueries } from "../dns/index.ts";
-import type { Endpoints } from "../rpc/index.ts";
+import type { Endpoints } from "../endpoints/index.ts";
 
 /**
  * Returns the prepared queries for DNS: they run on behalf of this agent's node, and each can have its own TTL. Returns undefined if the

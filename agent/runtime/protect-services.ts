@@ -2,7 +2,7 @@ import type { Clock } from "../../lib/env/index.ts";
 import { errorMessage } from "../../lib/errors.ts";
 import type { Logger } from "../../lib/log/index.ts";
 import type { Metrics } from "../../lib/metrics/index.ts";
-import { createProtection, type Endpoints, type Protection } from "../rpc/index.ts";
+import { createProtection, type Endpoints, type Protection } from "../endpoints/index.ts";
 import type { ActiveConfig } from "./active-config.ts";
 import type { AgentMetricName } from "./metrics/index.ts";
 import type { StateEngine } from "./state-engine.ts";

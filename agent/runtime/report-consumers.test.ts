@@ -1,7 +1,8 @@
 import { expect, it } from "vitest";
 import { FakeClock } from "../../lib/env/testing/index.ts";
 import { silentLogger } from "../../lib/log/index.ts";
-import { ConsumerLog, type Endpoints } from "../rpc/index.ts";
+import { ConsumerLog } from "../datacenter/consumers/index.ts";
+import type { Endpoints } from "../endpoints/index.ts";
 import { reportConsumers } from "./report-consumers.ts";
 
 const watching = {

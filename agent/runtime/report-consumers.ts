@@ -1,8 +1,9 @@
 import type { Clock } from "../../lib/env/index.ts";
 import { errorMessage } from "../../lib/errors.ts";
 import type { Logger } from "../../lib/log/index.ts";
+import type { ConsumerLog } from "../datacenter/index.ts";
+import type { Endpoints } from "../endpoints/index.ts";
 import type { AgentMemberRecord } from "../local/index.ts";
-import type { ConsumerLog, Endpoints } from "../rpc/index.ts";
 
 const tickMs = 1_000;
 /** An unchanged list is reported again after this time, because the leader forgets it after 90 s. */

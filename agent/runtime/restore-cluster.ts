@@ -5,7 +5,7 @@ import { nodeDisk, nodeRandom } from "../../lib/node/index.ts";
 import type { RuntimeConfig } from "../config/index.ts";
 import { encodeSnapshot } from "../fsm/index.ts";
 import { beginWithState } from "../raft/index.ts";
-import type { SnapshotContent } from "../rpc/index.ts";
+import type { SnapshotContent } from "../snapshot/index.ts";
 import type { SnapshotRecord } from "../state/index.ts";
 
 /**

@@ -14,7 +14,7 @@ import {
 } from "../../lib/tls/index.ts";
 import type { RuntimeConfig } from "../config/index.ts";
 import { bindingBytes, bindingLabel, joinProtocol } from "../identity/index.ts";
-import { type AdmittedConnection, firstBytes, nativeProtocols } from "../rpc/forward/index.ts";
+import { type AdmittedConnection, firstBytes, nativeProtocols } from "../rpc/index.ts";
 
 /** The first byte of a TLS record with a handshake (RFC 8446, 5.1). A connection that begins with it uses native TLS. */
 const tlsRecord = 0x16;

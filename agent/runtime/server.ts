@@ -5,8 +5,11 @@ import type { FairQueue } from "../../lib/fair-queue/index.ts";
 import { hostPort } from "../../lib/ip-address.ts";
 import type { Logger } from "../../lib/log/index.ts";
 import type { Metrics } from "../../lib/metrics/index.ts";
+import { type AclSettings, type ServerRights, tokenElsewhere } from "../access/index.ts";
 import type { UseLog } from "../acl/index.ts";
 import type { RuntimeConfig } from "../config/index.ts";
+import type { EventAudience } from "../datacenter/index.ts";
+import type { AclEndpoints, Endpoints, Explain, GuardedEndpoints, UserEvent } from "../endpoints/index.ts";
 import { encodeCommand } from "../fsm/index.ts";
 import { answerFilters } from "../http/index.ts";
 import type { AgentTokens } from "../local/index.ts";
@@ -14,24 +17,14 @@ import {
 	askKeyrings,
 	callServer,
 	createForwardingEndpoints,
+	createGrpcService,
 	createServedMethods,
 	type DatacenterEndpoints,
+	type GrpcService,
 	listenOnServerPort,
 	methods,
 	routeToDatacenters,
 	serveSnapshots,
-} from "../rpc/forward/index.ts";
-import { createGrpcService, type GrpcService } from "../rpc/grpc/index.ts";
-import type { GuardedEndpoints, ServerRights } from "../rpc/guard/index.ts";
-import {
-	type AclEndpoints,
-	type AclSettings,
-	createServerEndpoints,
-	type Endpoints,
-	type EventAudience,
-	type Explain,
-	tokenElsewhere,
-	type UserEvent,
 } from "../rpc/index.ts";
 import type { StateStore } from "../state/index.ts";
 import { type Access, type ChangingAccess, openAccess } from "./access.ts";
@@ -58,6 +51,7 @@ import {
 	serveJoin,
 } from "./security/index.ts";
 import { leaveLeadership } from "./security/stages/leave-leadership.ts";
+import { createServerEndpoints } from "./server-endpoints.ts";
 import { openEngine, type StateEngine } from "./state-engine.ts";
 
 /** Limits how long a follower waits for a new token from the leader before it answers the request that created it. */

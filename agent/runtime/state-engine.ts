@@ -5,9 +5,9 @@ import { DiscoError } from "../../lib/errors.ts";
 import type { Logger } from "../../lib/log/index.ts";
 import { nodeClock, nodeDisk, nodeRandom, sha256 } from "../../lib/node/index.ts";
 import type { RuntimeConfig } from "../config/index.ts";
+import type { Leadership } from "../endpoints/index.ts";
 import { type CommandResult, stateMachine } from "../fsm/index.ts";
 import { MemoryLog, type Peer, type ReplicatedLog } from "../raft/index.ts";
-import type { Leadership } from "../rpc/index.ts";
 import { StateStore } from "../state/index.ts";
 import { type EtcdEngine, etcdEngine, type RaftEngine, raftEngine } from "./cluster/index.ts";
 

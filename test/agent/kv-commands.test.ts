@@ -177,7 +177,7 @@ describe("disco kv", () => {
 	});
 
 	it("keeps the history of keys after a snapshot of Consul replaced the state", async () => {
-		await agent.client.snapshot.restore(readFileSync("agent/rpc/consul-snapshot/testing/keys.snap"));
+		await agent.client.snapshot.restore(readFileSync("agent/snapshot/consul/testing/keys.snap"));
 		let value = 0;
 		await eventually("the history has a new value", async () => {
 			await agent.client.kv.put("kept/later", `${++value}`);

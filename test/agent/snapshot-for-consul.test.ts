@@ -9,7 +9,7 @@ import { consulProgram, type DevAgent, discoWords, startDevAgent } from "../supp
 import { succeed } from "../support/programs.ts";
 
 // The archives were saved by Consul 1.14.4, and the JSON files next to them have requests to that Consul with their answers.
-const recorded = "agent/rpc/consul-snapshot/testing";
+const recorded = "agent/snapshot/consul/testing";
 const consulPath = consulProgram();
 const management = "7fd1b2a0-55c5-4b7e-9d3f-0a1b2c3d4e5f";
 /** Only Consul has them. */

@@ -1,14 +1,15 @@
 import { DiscoError } from "../../../lib/errors.ts";
-import { type GuardedEndpoints, openToAll } from "../../rpc/guard/index.ts";
-import type {
-	Answer,
-	CheckRecord,
-	InstanceRecord,
-	NodeRecord,
-	ReadOptions,
-	ServiceContent,
-	ServiceRecord,
-} from "../../rpc/index.ts";
+import {
+	type Answer,
+	type CheckRecord,
+	type GuardedEndpoints,
+	type InstanceRecord,
+	type NodeRecord,
+	openToAll,
+	type ReadOptions,
+	type ServiceContent,
+	type ServiceRecord,
+} from "../../endpoints/index.ts";
 import { checkContent, serviceContent } from "../../state/testing/records.ts";
 import { addressKey } from "../answers.ts";
 

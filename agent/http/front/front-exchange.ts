@@ -1,5 +1,5 @@
 import { assert } from "../../../lib/errors.ts";
-import type { WatchSet } from "../../rpc/index.ts";
+import type { WatchSet } from "../../endpoints/index.ts";
 import { headOf, ParsedExchange } from "../quick/parsed-exchange.ts";
 import type { QuickRequest } from "../quick/quick-request.ts";
 import type { EncodedBody } from "../wire/encode-body.ts";

@@ -1,4 +1,4 @@
-import { WatchSet } from "../../rpc/index.ts";
+import { WatchSet } from "../../endpoints/index.ts";
 import type { QuickRequest } from "../quick/quick-request.ts";
 import { isRepeatable } from "./questions.ts";
 

@@ -1,4 +1,4 @@
-import type { ChangeListener, WatchSet } from "../../rpc/index.ts";
+import type { ChangeListener, WatchSet } from "../../endpoints/index.ts";
 import type { FrontOptions } from "../handler/options.ts";
 
 /**

@@ -1,4 +1,4 @@
-import type { Answer } from "../../rpc/index.ts";
+import type { Answer } from "../../endpoints/index.ts";
 import type { ReadRequest } from "./read-options.ts";
 import type { ApiRequest, Context } from "./route.ts";
 

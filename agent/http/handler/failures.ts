@@ -1,5 +1,5 @@
 import { DiscoError, errorMessage } from "../../../lib/errors.ts";
-import { referenceText } from "../../rpc/index.ts";
+import { referenceText } from "../../endpoints/index.ts";
 import { plainText, type Reply } from "./reply.ts";
 
 /**

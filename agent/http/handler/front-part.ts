@@ -1,5 +1,5 @@
 import type { Socket } from "node:dgram";
-import type { WatchSet } from "../../rpc/index.ts";
+import type { WatchSet } from "../../endpoints/index.ts";
 
 /**
  * Further work for front threads, next to HTTP. The program that composes the agent adds it to `FrontOptions.parts`, because this folder cannot

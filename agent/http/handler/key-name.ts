@@ -1,4 +1,4 @@
-import type { WriteOptions } from "../../rpc/index.ts";
+import type { WriteOptions } from "../../endpoints/index.ts";
 import { badRequest } from "./failures.ts";
 import { isPrintable } from "./printable.ts";
 import { writeOptions } from "./read-options.ts";

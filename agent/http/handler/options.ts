@@ -7,9 +7,9 @@ import type { SocketRights } from "../../../lib/node/index.ts";
 import type { TlsFiles } from "../../../lib/tls/index.ts";
 import type { RightsSource } from "../../acl/index.ts";
 import type { HttpSettings, UiMetricsConfig } from "../../config/index.ts";
+import type { ConsumerLog } from "../../datacenter/index.ts";
+import type { ChangeListener, Explain, GuardedEndpoints } from "../../endpoints/index.ts";
 import type { AgentTokens, LocalAgent, MemberPool } from "../../local/index.ts";
-import type { GuardedEndpoints } from "../../rpc/guard/index.ts";
-import type { ChangeListener, ConsumerLog, Explain } from "../../rpc/index.ts";
 import type { FrontPart } from "./front-part.ts";
 import type { RecordWrite } from "./write-event.ts";
 

@@ -1,4 +1,4 @@
-import type { StringMap } from "../../rpc/index.ts";
+import type { StringMap } from "../../endpoints/index.ts";
 import { badRequest } from "./failures.ts";
 import type { ApiRequest } from "./route.ts";
 

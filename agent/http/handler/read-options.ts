@@ -1,5 +1,5 @@
 import { tryParseDurationMs } from "../../../lib/duration.ts";
-import type { ReadOptions, WriteOptions } from "../../rpc/index.ts";
+import type { ReadOptions, WriteOptions } from "../../endpoints/index.ts";
 import { badRequest } from "./failures.ts";
 import type { HttpConfig } from "./options.ts";
 import type { ApiRequest, ReadLimits } from "./route.ts";

@@ -1,6 +1,6 @@
 import { reasonOfCheck } from "../../../lib/api/index.ts";
 import { type Encodable, encodeJson } from "../../../lib/json/index.ts";
-import type { CheckRecord, InstanceRecord, ServiceRecord } from "../../rpc/index.ts";
+import type { CheckRecord, InstanceRecord, ServiceRecord } from "../../endpoints/index.ts";
 import { checkJson, type RecordJson, type Struct, serviceJson } from "../../structs/index.ts";
 
 /** Returns a service as it appears in transactions and executed queries: `Tags` is null if none were given. */

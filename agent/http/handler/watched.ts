@@ -1,5 +1,5 @@
 import type { Use } from "../../../lib/api/index.ts";
-import type { ConsumerLog } from "../../rpc/index.ts";
+import type { ConsumerLog } from "../../datacenter/index.ts";
 import type { ApiRequest, Context } from "./route.ts";
 
 /** The routes of blocking queries by which we know what their clients depend on. */

@@ -1,5 +1,5 @@
 import { DiscoError } from "../../../lib/errors.ts";
-import type { AgentAction } from "../../rpc/index.ts";
+import type { AgentAction } from "../../endpoints/index.ts";
 import { badRequest } from "../handler/failures.ts";
 import { enableOf } from "../handler/parameters.ts";
 import { writeOptions } from "../handler/read-options.ts";

@@ -1,9 +1,8 @@
 import { afterEach, expect, it } from "vitest";
 import { DiscoError } from "../../../lib/errors.ts";
 import { nodeClock } from "../../../lib/node/index.ts";
-import { openToAll } from "../../rpc/guard/index.ts";
-import type { Endpoints } from "../../rpc/index.ts";
-import { registration, serviceContent, startServer, write } from "../../rpc/testing/test-server.ts";
+import { registration, serviceContent, startServer, write } from "../../datacenter/testing/test-server.ts";
+import { type Endpoints, openToAll } from "../../endpoints/index.ts";
 import type { HttpServerOptions } from "../handler/options.ts";
 import type { Method, Operation } from "../handler/route.ts";
 import { agent, closeAgents } from "../testing/test-agent.ts";

@@ -2,14 +2,14 @@ import { DiscoError, errorCode, errorMessage } from "../../../lib/errors.ts";
 import { encodeJson } from "../../../lib/json/index.ts";
 import { inSlices } from "../../../lib/node/index.ts";
 import { passing } from "../../../lib/verdicts.ts";
+import type { MethodName } from "../../access/index.ts";
+import type { Answer, NodeRecord, ServiceRecord, TaggedService } from "../../endpoints/index.ts";
 import {
 	deregistrationObject,
 	parseDeregistration,
 	parseRegistration,
 	registrationObject,
 } from "../../registration/index.ts";
-import type { MethodName } from "../../rpc/guard/index.ts";
-import type { Answer, NodeRecord, ServiceRecord, TaggedService } from "../../rpc/index.ts";
 import { catalogServiceJson, listedServiceShape, nodeJson, serviceJson } from "../../structs/index.ts";
 import type { Predicate } from "../filter/index.ts";
 import { cacheHeaders, catalogHeaders } from "../handler/answer-headers.ts";

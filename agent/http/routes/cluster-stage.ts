@@ -1,5 +1,5 @@
 import { boolean, decodeBody, objectOf, text } from "../../../lib/json/index.ts";
-import type { StageReport } from "../../rpc/index.ts";
+import type { StageReport } from "../../endpoints/index.ts";
 import { jsonBody } from "../handler/body.ts";
 import { badRequest } from "../handler/failures.ts";
 import type { ClusterActions } from "../handler/options.ts";

@@ -1,7 +1,7 @@
 import { X509Certificate } from "node:crypto";
 import type { Encodable } from "../../../lib/json/index.ts";
 import { createKeyPair } from "../../../lib/x509/index.ts";
-import { type Answer, type AuthorityRoots, rootDetails } from "../../rpc/index.ts";
+import { type Answer, type AuthorityRoots, rootDetails } from "../../endpoints/index.ts";
 import { indexHeaders } from "../handler/answer-headers.ts";
 import { badRequest } from "../handler/failures.ts";
 import { type ReadRequest, readOptions, writeOptions } from "../handler/read-options.ts";

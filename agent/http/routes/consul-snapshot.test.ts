@@ -17,7 +17,7 @@ interface Recorded {
 	}[];
 }
 
-const folder = "agent/rpc/consul-snapshot/testing";
+const folder = "agent/snapshot/consul/testing";
 
 it.each([
 	["catalog", false],

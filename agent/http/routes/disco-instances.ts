@@ -1,6 +1,6 @@
 import { setImmediate as nextTurn } from "node:timers/promises";
 import { encodeJson } from "../../../lib/json/index.ts";
-import type { Answer, InstanceRecord } from "../../rpc/index.ts";
+import type { Answer, InstanceRecord } from "../../endpoints/index.ts";
 import { healthEntryJson } from "../../structs/index.ts";
 import { filteredHeader } from "../handler/answer-headers.ts";
 import { badRequest } from "../handler/failures.ts";

@@ -1,6 +1,6 @@
 import { DiscoError, errorCode, errorMessage } from "../../../lib/errors.ts";
 import type { Encodable } from "../../../lib/json/index.ts";
-import type { UserEvent } from "../../rpc/index.ts";
+import type { UserEvent } from "../../endpoints/index.ts";
 import { filteredHeader } from "../handler/answer-headers.ts";
 import { badRequest } from "../handler/failures.ts";
 import { parseUint64 } from "../handler/numbers.ts";

@@ -1,5 +1,5 @@
 import { DiscoError } from "../../../lib/errors.ts";
-import type { Endpoints, KvEndpoints } from "../../rpc/index.ts";
+import type { Endpoints, KvEndpoints } from "../../endpoints/index.ts";
 
 type OptionalFamily =
 	| "session"

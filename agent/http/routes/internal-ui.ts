@@ -10,7 +10,7 @@ import {
 	type ReadOptions,
 	type ServiceDigest,
 	serviceDigests,
-} from "../../rpc/index.ts";
+} from "../../endpoints/index.ts";
 import { healthEntryJson, nodeInfoShape } from "../../structs/index.ts";
 import type { Predicate } from "../filter/index.ts";
 import { indexHeaders } from "../handler/answer-headers.ts";

@@ -1,4 +1,4 @@
-import type { SessionLocks } from "../../rpc/index.ts";
+import type { SessionLocks } from "../../endpoints/index.ts";
 import { indexHeaders } from "../handler/answer-headers.ts";
 import { readOptions } from "../handler/read-options.ts";
 import { json, type Reply } from "../handler/reply.ts";

@@ -1,6 +1,6 @@
 import { DiscoError } from "../../../lib/errors.ts";
 import { decodeBody } from "../../../lib/json/index.ts";
-import type { Answer, PreparedQueryRecord } from "../../rpc/index.ts";
+import type { Answer, PreparedQueryRecord } from "../../endpoints/index.ts";
 import { nodeJson, queryInput, queryJson } from "../../structs/index.ts";
 import { catalogHeaders, indexHeaders, readBodyFields } from "../handler/answer-headers.ts";
 import { jsonBody } from "../handler/body.ts";

@@ -1,7 +1,7 @@
 import type { SearchResults } from "../../../lib/api/index.ts";
 import { errorCode } from "../../../lib/errors.ts";
 import { parseIpAddress } from "../../../lib/ip-address.ts";
-import type { Answer, Endpoints, InstanceRecord, ReadOptions } from "../../rpc/index.ts";
+import type { Answer, Endpoints, InstanceRecord, ReadOptions } from "../../endpoints/index.ts";
 import { filteredHeader } from "../handler/answer-headers.ts";
 import { bestMatches } from "../handler/best-matches.ts";
 import { badRequest } from "../handler/failures.ts";

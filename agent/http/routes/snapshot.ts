@@ -1,4 +1,4 @@
-import { consulArchiveOf } from "../../rpc/index.ts";
+import { consulArchiveOf } from "../../snapshot/index.ts";
 import { badRequest } from "../handler/failures.ts";
 import { readOptions, writeOptions } from "../handler/read-options.ts";
 import { empty, type Reply, stream } from "../handler/reply.ts";

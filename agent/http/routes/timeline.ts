@@ -1,6 +1,6 @@
 import type { TimelineKind } from "../../../lib/api/index.ts";
 import { tryParseDurationMs } from "../../../lib/duration.ts";
-import type { ChangeRecord, TimelineQuestion } from "../../rpc/index.ts";
+import type { ChangeRecord, TimelineQuestion } from "../../endpoints/index.ts";
 import { indexHeaders } from "../handler/answer-headers.ts";
 import { badRequest } from "../handler/failures.ts";
 import { readOptions } from "../handler/read-options.ts";

@@ -3,7 +3,7 @@ import { assert, DiscoError, errorMessage } from "../../../lib/errors.ts";
 import { type ParsedBody, parseBody } from "../../../lib/json/index.ts";
 import { withSource } from "../../../lib/node/index.ts";
 import { type Authorizer, allowAll, type TokenRights } from "../../acl/index.ts";
-import type { EndSignal, WatchSet } from "../../rpc/index.ts";
+import type { EndSignal, WatchSet } from "../../endpoints/index.ts";
 import { authorize } from "../handler/authorize.ts";
 import { failureReply } from "../handler/failures.ts";
 import type { HttpConfig, HttpServerOptions } from "../handler/options.ts";

@@ -1,4 +1,4 @@
-import type { EndSignal } from "../../rpc/index.ts";
+import type { EndSignal } from "../../endpoints/index.ts";
 import type { Exchange } from "../wire/exchange.ts";
 
 /**

@@ -1,6 +1,6 @@
 import { DiscoError, errorMessage } from "../../../lib/errors.ts";
 import { encodeJson } from "../../../lib/json/index.ts";
-import type { EndSignal } from "../../rpc/index.ts";
+import type { EndSignal } from "../../endpoints/index.ts";
 import { badRequest } from "../handler/failures.ts";
 import type { Query } from "../handler/query-string.ts";
 import { type Reply, stream } from "../handler/reply.ts";

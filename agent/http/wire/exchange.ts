@@ -1,6 +1,6 @@
 import type { IncomingHttpHeaders, IncomingMessage, ServerResponse } from "node:http";
 import type { Socket } from "node:net";
-import type { WatchSet } from "../../rpc/index.ts";
+import type { WatchSet } from "../../endpoints/index.ts";
 import { type EncodedBody, piecesOf } from "./encode-body.ts";
 import { isLarge, writePaced } from "./paced-write.ts";
 import { hasBody, type ReadBody, readBody } from "./read-body.ts";

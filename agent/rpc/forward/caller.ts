@@ -2,7 +2,7 @@ import { setImmediate as nextTurn } from "node:timers/promises";
 import { encodeInParts } from "../../../lib/msgpack/index.ts";
 import { inSlices } from "../../../lib/node/index.ts";
 import type { Steps } from "../../../lib/steps.ts";
-import type { Answer, EndSignal, ReadOptions, WriteOptions } from "../endpoints.ts";
+import type { Answer, EndSignal, ReadOptions, WriteOptions } from "../../endpoints/index.ts";
 import type { QueryMeta, QueryOptions } from "../wire/common.ts";
 import { queryMeta } from "../wire/common.ts";
 import { readReply } from "../wire/message-parser.ts";

@@ -1,7 +1,6 @@
 import type { Clock, Network, Random } from "../../../lib/env/index.ts";
 import type { Logger } from "../../../lib/log/index.ts";
-import type { Endpoints } from "../endpoints.ts";
-import { checkedByServers, type GuardedEndpoints, type GuardedEvents } from "../guard/index.ts";
+import { checkedByServers, type Endpoints, type GuardedEndpoints, type GuardedEvents } from "../../endpoints/index.ts";
 import { createChoosingCaller } from "./choice.ts";
 import { answerWhenStored } from "./families/acl-stored.ts";
 import { type EncodedEvent, spreadEvent } from "./families/event.ts";

@@ -1,8 +1,7 @@
 import type { Clock, Network, Random } from "../../../lib/env/index.ts";
 import type { Logger } from "../../../lib/log/index.ts";
+import type { Datacenters, ReadOptions } from "../../endpoints/index.ts";
 import type { Coordinate, QueryService } from "../../state/index.ts";
-import type { Datacenters } from "../datacenters.ts";
-import type { ReadOptions } from "../endpoints.ts";
 import type { Caller } from "./caller.ts";
 import { createDatacenterCaller } from "./datacenter-caller.ts";
 import { createDatacenterRouter, type WanServer } from "./datacenter-router.ts";

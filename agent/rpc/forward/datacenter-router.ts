@@ -1,9 +1,8 @@
 import { type Clock, type Random, shuffle } from "../../../lib/env/index.ts";
 import { DiscoError } from "../../../lib/errors.ts";
+import { distanceSeconds } from "../../datacenter/index.ts";
+import { type DatacenterCoordinates, datacenterUnknown } from "../../endpoints/index.ts";
 import type { Coordinate } from "../../state/index.ts";
-import type { DatacenterCoordinates } from "../endpoints.ts";
-import { datacenterUnknown } from "../error-texts.ts";
-import { distanceSeconds } from "../near.ts";
 
 /**
  * The servers of a datacenter are shuffled again after this time (up to half of it longer), so that servers that joined later are

@@ -1,10 +1,19 @@
 import { describe, expect, it } from "vitest";
 import { FakeClock, FakeNetwork, fakeRandom } from "../../../lib/env/testing/index.ts";
 import { silentLogger } from "../../../lib/log/index.ts";
-import type { Endpoints, UserEvent, WriteOptions } from "../endpoints.ts";
-import { bytes, queryService, read, registration, serviceContent, startServer, write } from "../testing/test-server.ts";
+import {
+	bytes,
+	queryService,
+	read,
+	registration,
+	serviceContent,
+	startServer,
+	write,
+} from "../../datacenter/testing/test-server.ts";
+import type { Endpoints, UserEvent, WriteOptions } from "../../endpoints/endpoints.ts";
+import { createDatacenterEndpoints } from "./datacenter-endpoints.ts";
 import type { WanServer } from "./datacenter-router.ts";
-import { createDatacenterEndpoints, routeToDatacenters } from "./index.ts";
+import { routeToDatacenters } from "./route-datacenters.ts";
 import { clientOf, during, serve } from "./testing/server-pair.ts";
 
 const there = { ...read, datacenter: "dc2" };

@@ -3,8 +3,8 @@ import { FakeClock, FakeNetwork } from "../../../lib/env/testing/index.ts";
 import { DiscoError } from "../../../lib/errors.ts";
 import { nodeClock, nodeNetwork } from "../../../lib/node/index.ts";
 import { withoutPause } from "../../../lib/steps.ts";
-import type { Endpoints } from "../endpoints.ts";
-import { bytes, read, registration, startServer, write } from "../testing/test-server.ts";
+import { bytes, read, registration, startServer, write } from "../../datacenter/testing/test-server.ts";
+import type { Endpoints } from "../../endpoints/endpoints.ts";
 import { createRememberedAnswers } from "./remembered-answers.ts";
 import { clientOf, during, serve, serverAddress, serverHost, startPair } from "./testing/server-pair.ts";
 

@@ -1,6 +1,6 @@
 import type { Clock, Random } from "../../../lib/env/index.ts";
 import { DiscoError, errorCode } from "../../../lib/errors.ts";
-import type { EndSignal } from "../endpoints.ts";
+import type { EndSignal } from "../../endpoints/index.ts";
 
 /** A pause lasts at most the hold time divided by this, as in Consul. */
 const pauseParts = 16;

@@ -3,7 +3,7 @@ import { describe, expect, it } from "vitest";
 import type { Connection, Network, Random } from "../../../lib/env/index.ts";
 import { between, FakeClock, fakeRandom } from "../../../lib/env/testing/index.ts";
 import { encode } from "../../../lib/msgpack/index.ts";
-import { bytes, read, registration, serviceContent, startServer, write } from "../testing/test-server.ts";
+import { bytes, read, registration, serviceContent, startServer, write } from "../../datacenter/testing/test-server.ts";
 import { requestHeader, responseHeader } from "../wire/rpc.ts";
 import { encodeFrame, flags } from "../wire/yamux-frame.ts";
 import { clientOf, during, serve } from "./testing/server-pair.ts";

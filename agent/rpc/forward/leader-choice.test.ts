@@ -1,7 +1,7 @@
 import { expect, it } from "vitest";
 import { fakeRandom } from "../../../lib/env/testing/index.ts";
-import type { Endpoints } from "../endpoints.ts";
-import { bytes, read, write } from "../testing/test-server.ts";
+import { bytes, read, write } from "../../datacenter/testing/test-server.ts";
+import type { Endpoints } from "../../endpoints/endpoints.ts";
 import { clientOf, serve, startPair } from "./testing/server-pair.ts";
 
 const hosts = ["10.0.0.3", "10.0.0.4", "10.0.0.5"];

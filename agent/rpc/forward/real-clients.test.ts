@@ -1,12 +1,15 @@
 import { describe, expect, it } from "vitest";
 import { FakeNetwork } from "../../../lib/env/testing/index.ts";
 import { DiscoError } from "../../../lib/errors.ts";
+import { registration, serviceContent, startServer, write } from "../../datacenter/testing/test-server.ts";
 import type { InstanceRecord } from "../../state/index.ts";
-import { registration, serviceContent, startServer, write } from "../testing/test-server.ts";
+import { listenOnServerPort } from "../wire/first-byte.ts";
 import { methods } from "../wire/methods.ts";
 import type { Method } from "../wire/rpc.ts";
 import type { KeyringPool } from "./families/keyring.ts";
-import { askKeyrings, callServer, createServedMethods, listenOnServerPort } from "./index.ts";
+import { askKeyrings } from "./families/keyring.ts";
+import { createServedMethods } from "./served-methods.ts";
+import { callServer } from "./servers.ts";
 import { during } from "./testing/server-pair.ts";
 
 // These tests cover the requests that only Consul's clients send. Disco's clients do the same work themselves.

@@ -1,5 +1,5 @@
 import type { Clock, Network } from "../../../lib/env/index.ts";
-import type { Endpoints } from "../endpoints.ts";
+import type { Endpoints } from "../../endpoints/index.ts";
 import type { Caller } from "./caller.ts";
 import { aclClient } from "./families/acl-client.ts";
 import { agentsClient } from "./families/agents.ts";

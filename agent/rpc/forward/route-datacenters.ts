@@ -1,5 +1,4 @@
-import type { Endpoints, WriteOptions } from "../endpoints.ts";
-import { wrapMethods } from "../method-kinds.ts";
+import { type Endpoints, type WriteOptions, wrapMethods } from "../../endpoints/index.ts";
 
 /**
  * Returns the endpoints of a server that knows other datacenters. A call whose options name one of them is made there, with the same

@@ -1,9 +1,9 @@
 import { expect, it } from "vitest";
 import { FakeClock, FakeNetwork, fakeRandom, settle } from "../../../lib/env/testing/index.ts";
 import { DiscoError } from "../../../lib/errors.ts";
+import { startServer } from "../../datacenter/testing/test-server.ts";
+import type { Endpoints } from "../../endpoints/endpoints.ts";
 import type { TxnOperation } from "../../state/index.ts";
-import type { Endpoints } from "../endpoints.ts";
-import { startServer } from "../testing/test-server.ts";
 import { createHold } from "./hold.ts";
 import { routeToLeader } from "./route.ts";
 import { clientOf } from "./testing/server-pair.ts";

@@ -1,8 +1,13 @@
 import { errorCode } from "../../../lib/errors.ts";
+import { isReadOnlyTxn } from "../../datacenter/index.ts";
+import {
+	type AnyMethod,
+	type Endpoints,
+	type MethodKind,
+	type ReadOptions,
+	wrapMethods,
+} from "../../endpoints/index.ts";
 import type { TxnOperation } from "../../state/index.ts";
-import type { Endpoints, ReadOptions } from "../endpoints.ts";
-import { type AnyMethod, type MethodKind, wrapMethods } from "../method-kinds.ts";
-import { isReadOnlyTxn } from "../txn.ts";
 import { isTooOld } from "./caller.ts";
 import { type Hold, mayTryAgain } from "./hold.ts";
 

@@ -1,8 +1,5 @@
 import fc from "fast-check";
 import { describe, expect, it } from "vitest";
-import type { CheckContent, InstanceRecord, Registration, TxnOperation, TxnResult } from "../../state/index.ts";
-import type { Endpoints } from "../endpoints.ts";
-import type { KvChange } from "../kv-types.ts";
 import {
 	bytes,
 	checkContent,
@@ -11,7 +8,10 @@ import {
 	registration,
 	serviceContent,
 	write,
-} from "../testing/test-server.ts";
+} from "../../datacenter/testing/test-server.ts";
+import type { Endpoints } from "../../endpoints/endpoints.ts";
+import type { KvChange } from "../../endpoints/kv-types.ts";
+import type { CheckContent, InstanceRecord, Registration, TxnOperation, TxnResult } from "../../state/index.ts";
 import { startPair } from "./testing/server-pair.ts";
 
 // A client must give the same answers as its server. These tests compare every method of `Endpoints` over random states, including

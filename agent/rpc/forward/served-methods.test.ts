@@ -1,6 +1,6 @@
 import { expect, it } from "vitest";
-import { openToAll } from "../guard/index.ts";
-import { startServer } from "../testing/test-server.ts";
+import { startServer } from "../../datacenter/testing/test-server.ts";
+import { openToAll } from "../../endpoints/index.ts";
 import { methods } from "../wire/methods.ts";
 import { createServedMethods } from "./served-methods.ts";
 

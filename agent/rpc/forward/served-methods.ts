@@ -1,7 +1,5 @@
+import type { AnswerFilters, Explain, GuardedEndpoints } from "../../endpoints/index.ts";
 import type { LogState } from "../../raft/index.ts";
-import type { AnswerFilters } from "../answer-filters.ts";
-import type { Explain } from "../explain.ts";
-import type { GuardedEndpoints } from "../guard/index.ts";
 import type { ServedMethod } from "../wire/rpc.ts";
 import { aclServed } from "./families/acl-served.ts";
 import { agentsServed } from "./families/agents.ts";

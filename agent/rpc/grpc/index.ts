@@ -1,5 +1,5 @@
 import type { Connection } from "../../../lib/env/index.ts";
-import type { GuardedEndpoints } from "../guard/index.ts";
+import type { GuardedEndpoints } from "../../endpoints/index.ts";
 import type { GrpcServer } from "./grpc-server.ts";
 import { createSubscriptions } from "./subscription.ts";
 

@@ -1,8 +1,14 @@
 import fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { settle } from "../../../lib/env/testing/index.ts";
+import {
+	checkContent,
+	registration,
+	serviceContent,
+	startServer,
+	write,
+} from "../../datacenter/testing/test-server.ts";
 import type { CheckContent, Deregistration, InstanceRecord, Registration, ServiceContent } from "../../state/index.ts";
-import { checkContent, registration, serviceContent, startServer, write } from "../testing/test-server.ts";
 import { registered } from "./health-updates.ts";
 import { decodeEvent, encodeEvent, topics } from "./messages.ts";
 import { createSubscriptions } from "./subscription.ts";

@@ -1,7 +1,7 @@
 import { setImmediate as nextTurn } from "node:timers/promises";
 import { DiscoError, errorCode } from "../../../lib/errors.ts";
+import type { Answer, EndSignal, HealthEndpoints, ReadOptions } from "../../endpoints/index.ts";
 import type { InstanceRecord } from "../../state/index.ts";
-import type { Answer, EndSignal, HealthEndpoints, ReadOptions } from "../endpoints.ts";
 import { HealthEvents } from "./changes.ts";
 import { configEntryTopics, encodeEvent, type SubscribeRequest, topics } from "./messages.ts";
 

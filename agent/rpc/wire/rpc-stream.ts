@@ -3,7 +3,7 @@ import type { Timer } from "../../../lib/env/index.ts";
 import { DiscoError } from "../../../lib/errors.ts";
 import type { Infer } from "../../../lib/msgpack/index.ts";
 import type { Parse } from "../../../lib/stream/index.ts";
-import type { EndSignal } from "../endpoints.ts";
+import type { EndSignal } from "../../endpoints/index.ts";
 import { message } from "./message.ts";
 import { messageParser, replyParser } from "./message-parser.ts";
 import { MessageReader, type MessageSource } from "./message-reader.ts";

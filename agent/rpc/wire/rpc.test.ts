@@ -18,7 +18,7 @@ import {
 } from "../../../lib/msgpack/index.ts";
 import { nodeClock, nodeNetwork } from "../../../lib/node/index.ts";
 import { withoutPause } from "../../../lib/steps.ts";
-import { referenceText } from "../error-texts.ts";
+import { referenceText } from "../../endpoints/error-texts.ts";
 import { empty } from "./common.ts";
 import { listenOnServerPort } from "./first-byte.ts";
 import { readReply } from "./message-parser.ts";

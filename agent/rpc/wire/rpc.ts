@@ -1,5 +1,5 @@
 import { type Codec, omitEmpty, type Readable, string, struct, u64, type Writer } from "../../../lib/msgpack/index.ts";
-import type { CallEnd } from "./call-end.ts";
+import type { CallEnd } from "../../endpoints/index.ts";
 import type { ReplyReader } from "./message-parser.ts";
 
 /**

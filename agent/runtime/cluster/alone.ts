@@ -1,8 +1,8 @@
 import type { Clock } from "../../../lib/env/index.ts";
 import type { Logger } from "../../../lib/log/index.ts";
 import { apiVersion } from "../../../lib/version.ts";
+import { createLonelyServerPool } from "../../endpoints/index.ts";
 import type { LogState, Peer } from "../../raft/index.ts";
-import { createLonelyServerPool } from "../../rpc/index.ts";
 import type { ServerMember } from "./server-member.ts";
 import type { ServerRole } from "./server-role.ts";
 

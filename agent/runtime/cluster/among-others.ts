@@ -1,8 +1,9 @@
 import type { Timer } from "../../../lib/env/index.ts";
 import { errorMessage } from "../../../lib/errors.ts";
+import { autopilotDefaults } from "../../datacenter/index.ts";
+import type { AutopilotContent } from "../../endpoints/index.ts";
 import type { Peer, Server } from "../../raft/index.ts";
-import { callServer, methods } from "../../rpc/forward/index.ts";
-import { type AutopilotContent, autopilotDefaults } from "../../rpc/index.ts";
+import { callServer, methods } from "../../rpc/index.ts";
 import { admission } from "./admission.ts";
 import { awaitExpectedServers, type ExpectedServers } from "./bootstrap.ts";
 import { beginUnlessFound, type FirstServer } from "./bootstrap-alone.ts";

@@ -1,5 +1,6 @@
 import { describe, expect, it } from "vitest";
-import { autopilotDefaults, type ServerHealth } from "../../rpc/index.ts";
+import { autopilotDefaults } from "../../datacenter/operator.ts";
+import type { ServerHealth } from "../../endpoints/index.ts";
 import { type ClusterFacts, deadServers, nextJoinStep } from "./autopilot.ts";
 import type { ServerMember } from "./server-member.ts";
 

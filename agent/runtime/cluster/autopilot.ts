@@ -1,5 +1,5 @@
+import type { AutopilotContent, ServerHealth } from "../../endpoints/index.ts";
 import type { MembershipChange, Server } from "../../raft/index.ts";
-import type { AutopilotContent, ServerHealth } from "../../rpc/index.ts";
 import type { ServerMember } from "./server-member.ts";
 
 /** One change that brings Raft's configuration closer to the servers in the gossip pool. */

@@ -1,7 +1,7 @@
 import { expect, it } from "vitest";
 import { FakeClock, fakeRandom } from "../../../lib/env/testing/index.ts";
 import type { AgentMemberRecord } from "../../local/index.ts";
-import { createServerEndpoints } from "../../rpc/index.ts";
+import { createServerEndpoints } from "../server-endpoints.ts";
 import { memoryEngine } from "../state-engine.ts";
 import { catalogMembers } from "./catalog-members.ts";
 

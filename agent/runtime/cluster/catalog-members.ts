@@ -1,4 +1,3 @@
-import type { AgentMemberRecord } from "../../local/index.ts";
 import type {
 	CheckContent,
 	Endpoints,
@@ -6,7 +5,8 @@ import type {
 	ReadOptions,
 	Registration,
 	ServiceContent,
-} from "../../rpc/index.ts";
+} from "../../endpoints/index.ts";
+import type { AgentMemberRecord } from "../../local/index.ts";
 import { serfHealth, serverService } from "../node-entry.ts";
 
 const read: ReadOptions = { datacenter: "", token: "", consistency: "stale", minIndex: 0, maxWaitMs: 0 };

@@ -4,10 +4,10 @@ import type { Logger } from "../../../lib/log/index.ts";
 import { readTextFileSync } from "../../../lib/node/index.ts";
 import { readTlsFiles } from "../../../lib/tls/index.ts";
 import type { ClusterConfig, EtcdEngineConfig } from "../../config/index.ts";
+import type { Leadership } from "../../endpoints/index.ts";
 import type { EtcdClientOptions, EtcdLog } from "../../etcd/index.ts";
 import { type CommandResult, stateMachine } from "../../fsm/index.ts";
 import type { Peer } from "../../raft/index.ts";
-import type { Leadership } from "../../rpc/index.ts";
 import { StateStore } from "../../state/index.ts";
 
 /** A server's state, whose log is in etcd. */

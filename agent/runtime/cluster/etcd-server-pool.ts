@@ -1,9 +1,9 @@
 import type { Clock } from "../../../lib/env/index.ts";
 import { DiscoError } from "../../../lib/errors.ts";
 import { apiVersion } from "../../../lib/version.ts";
+import type { RaftServer, ServerHealth, ServerPool } from "../../endpoints/index.ts";
 import { dataFormat } from "../../fsm/index.ts";
 import type { LogState, Peer } from "../../raft/index.ts";
-import type { RaftServer, ServerHealth, ServerPool } from "../../rpc/index.ts";
 import { createHealthTimes } from "./health-times.ts";
 import type { HealthLimits } from "./raft-server-pool.ts";
 import type { ServerMember } from "./server-member.ts";

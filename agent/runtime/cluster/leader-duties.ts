@@ -1,8 +1,8 @@
 import type { Clock, Timer } from "../../../lib/env/index.ts";
 import { errorCode, errorMessage } from "../../../lib/errors.ts";
 import type { Logger } from "../../../lib/log/index.ts";
+import type { Leadership } from "../../endpoints/index.ts";
 import type { AgentMemberRecord } from "../../local/index.ts";
-import type { Leadership } from "../../rpc/index.ts";
 import type { CatalogMembers } from "./catalog-members.ts";
 
 /** How often to check the servers, to remove dead ones, and to compare all members with the catalog. */

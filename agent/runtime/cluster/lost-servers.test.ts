@@ -1,8 +1,8 @@
 import { expect, it } from "vitest";
 import { FakeClock } from "../../../lib/env/testing/index.ts";
 import { silentLogger } from "../../../lib/log/index.ts";
+import { autopilotDefaults } from "../../datacenter/operator.ts";
 import { type Command, encodeCommand, stateMachine } from "../../fsm/index.ts";
-import { autopilotDefaults } from "../../rpc/index.ts";
 import { StateStore } from "../../state/index.ts";
 import { serverService } from "../node-entry.ts";
 import { lostServers } from "./lost-servers.ts";

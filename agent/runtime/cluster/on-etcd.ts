@@ -1,7 +1,8 @@
 import { parseDurationMs } from "../../../lib/duration.ts";
 import { errorMessage } from "../../../lib/errors.ts";
-import { callServer, methods } from "../../rpc/forward/index.ts";
-import { type AutopilotContent, autopilotDefaults } from "../../rpc/index.ts";
+import { autopilotDefaults } from "../../datacenter/index.ts";
+import type { AutopilotContent } from "../../endpoints/index.ts";
+import { callServer, methods } from "../../rpc/index.ts";
 import type { EtcdEngine } from "./etcd-engine.ts";
 import { etcdServerPool, type ServerReport } from "./etcd-server-pool.ts";
 import { reportForeignServers } from "./foreign-servers.ts";

@@ -1,10 +1,10 @@
 import type { Clock, Network } from "../../../lib/env/index.ts";
 import type { Logger } from "../../../lib/log/index.ts";
 import type { RuntimeConfig } from "../../config/index.ts";
+import type { AutopilotContent, Endpoints } from "../../endpoints/index.ts";
 import type { CommandResult } from "../../fsm/index.ts";
 import type { AgentMemberRecord } from "../../local/index.ts";
 import type { Peer, ReplicatedLog } from "../../raft/index.ts";
-import type { AutopilotContent, Endpoints } from "../../rpc/index.ts";
 import { alone } from "./alone.ts";
 import { amongOthers } from "./among-others.ts";
 import { catalogMembers } from "./catalog-members.ts";

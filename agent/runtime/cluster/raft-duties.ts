@@ -1,7 +1,7 @@
 import type { Clock } from "../../../lib/env/index.ts";
 import { errorMessage } from "../../../lib/errors.ts";
 import type { Logger } from "../../../lib/log/index.ts";
-import type { AutopilotContent } from "../../rpc/index.ts";
+import type { AutopilotContent } from "../../endpoints/index.ts";
 import type { Admission } from "./admission.ts";
 import { type ClusterFacts, deadServers, nextJoinStep, type ServerStep } from "./autopilot.ts";
 import type { RaftDuties } from "./leader-duties.ts";

@@ -2,9 +2,9 @@ import type { Clock, Connection, Disk, Network, Random } from "../../../lib/env/
 import { DiscoError, errorMessage } from "../../../lib/errors.ts";
 import type { Logger } from "../../../lib/log/index.ts";
 import type { ClusterConfig } from "../../config/index.ts";
+import type { Leadership } from "../../endpoints/index.ts";
 import { type CommandResult, stateMachine } from "../../fsm/index.ts";
 import { type Peer, RaftLog, StreamTransport, serveRaftStream, type Timings } from "../../raft/index.ts";
-import type { Leadership } from "../../rpc/index.ts";
 import { StateStore } from "../../state/index.ts";
 
 /** A server's state with the log that it replicates with other servers. */

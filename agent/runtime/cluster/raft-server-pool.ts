@@ -1,6 +1,6 @@
 import type { Clock } from "../../../lib/env/index.ts";
+import { lastPeer, type RaftServer, type ServerHealth, type ServerPool } from "../../endpoints/index.ts";
 import type { RaftLog } from "../../raft/index.ts";
-import { lastPeer, type RaftServer, type ServerHealth, type ServerPool } from "../../rpc/index.ts";
 import { createHealthTimes } from "./health-times.ts";
 import type { ServerMember } from "./server-member.ts";
 

@@ -1,9 +1,9 @@
 import type { Clock, Network } from "../../../lib/env/index.ts";
 import type { Logger } from "../../../lib/log/index.ts";
 import type { RuntimeConfig } from "../../config/index.ts";
+import type { AutopilotContent, Leadership, ServerPool } from "../../endpoints/index.ts";
 import type { AgentMemberRecord } from "../../local/index.ts";
 import type { Peer } from "../../raft/index.ts";
-import type { AutopilotContent, Leadership, ServerPool } from "../../rpc/index.ts";
 import type { RaftDuties } from "./leader-duties.ts";
 import type { LostServers } from "./lost-servers.ts";
 import type { ServerMember } from "./server-member.ts";

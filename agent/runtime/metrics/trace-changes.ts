@@ -3,7 +3,7 @@ import type { Clock } from "../../../lib/env/index.ts";
 import { errorMessage } from "../../../lib/errors.ts";
 import type { Logger } from "../../../lib/log/index.ts";
 import type { Metrics } from "../../../lib/metrics/index.ts";
-import type { ConsumerEndpoints } from "../../rpc/index.ts";
+import type { ConsumerEndpoints } from "../../endpoints/index.ts";
 import type { AgentMetricName } from "./table.ts";
 
 const intervalMs = 10_000;

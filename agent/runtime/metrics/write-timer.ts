@@ -1,5 +1,5 @@
 import type { Metrics } from "../../../lib/metrics/index.ts";
-import type { WriteTimer } from "../../rpc/index.ts";
+import type { WriteTimer } from "../server-endpoints.ts";
 import type { AgentMetricName } from "./table.ts";
 
 /** Maps kinds of commands to Consul's metrics. All other kinds are only in `raft.commitTime`. */

@@ -1,6 +1,6 @@
 import type { Clock, Random } from "../../../lib/env/index.ts";
+import type { Endpoints } from "../../endpoints/index.ts";
 import type { Coordinate } from "../../gossip/index.ts";
-import type { Endpoints } from "../../rpc/index.ts";
 
 /** Shortest interval between two updates. Agents of large pools send fewer, so that the whole pool sends about 64 a second. */
 const intervalMsMin = 15_000;

@@ -1,9 +1,9 @@
 import { errorCode, errorMessage } from "../../../lib/errors.ts";
 import type { Logger } from "../../../lib/log/index.ts";
 import type { GossipConfig, RuntimeConfig } from "../../config/index.ts";
+import type { UserEvent } from "../../endpoints/index.ts";
 import { type Coordinate, decodeTags, type RemoteNode, type SerfEvent } from "../../gossip/index.ts";
 import type { AgentMemberRecord, MemberPool } from "../../local/index.ts";
-import type { UserEvent } from "../../rpc/index.ts";
 import {
 	type GossipFigures,
 	memberRecord,

@@ -1,5 +1,5 @@
 import { bytes, decode, omitEmpty, string, struct, u64, Writer } from "../../../lib/msgpack/index.ts";
-import type { UserEvent } from "../../rpc/index.ts";
+import type { UserEvent } from "../../endpoints/index.ts";
 
 /** Prefix for the names of user events. Events without it are internal to Consul. */
 export const userEventPrefix = "consul:event:";

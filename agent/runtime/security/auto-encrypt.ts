@@ -7,7 +7,7 @@ import { nodeNetwork } from "../../../lib/node/index.ts";
 import { connectTls, contextOptions, readTlsFiles } from "../../../lib/tls/index.ts";
 import { createKeyPair, createSigningRequest } from "../../../lib/x509/index.ts";
 import type { RuntimeConfig } from "../../config/index.ts";
-import { askForCertificate, firstBytes } from "../../rpc/forward/index.ts";
+import { askForCertificate, firstBytes } from "../../rpc/index.ts";
 
 const connectMsMax = 5_000;
 const firstPauseMs = 1_000;

@@ -3,7 +3,7 @@ import { FakeClock, settle } from "../../../lib/env/testing/index.ts";
 import { DiscoError, errorMessage } from "../../../lib/errors.ts";
 import { createLogger } from "../../../lib/log/index.ts";
 import type { AclConfig, DownPolicy } from "../../config/index.ts";
-import type { AclExpandedToken } from "../../rpc/index.ts";
+import type { AclExpandedToken } from "../../endpoints/index.ts";
 import { type ClientRightsOptions, createClientRights } from "./client-rights.ts";
 import { withRecoveryToken } from "./recovery-token.ts";
 

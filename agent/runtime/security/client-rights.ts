@@ -2,10 +2,10 @@ import type { Clock } from "../../../lib/env/index.ts";
 import { DiscoError, errorCode, errorMessage } from "../../../lib/errors.ts";
 import type { Logger } from "../../../lib/log/index.ts";
 import { inSlices, sha256 } from "../../../lib/node/index.ts";
+import type { RightsElsewhere } from "../../access/index.ts";
 import { allowAll, type Granted, RightsCache, type RightsSource, type TokenRights } from "../../acl/index.ts";
 import type { AclConfig } from "../../config/index.ts";
-import type { RightsElsewhere } from "../../rpc/guard/index.ts";
-import type { AclExpandedToken } from "../../rpc/index.ts";
+import type { AclExpandedToken } from "../../endpoints/index.ts";
 import type { MaybeLater } from "../../state/index.ts";
 
 export interface ClientRightsOptions {

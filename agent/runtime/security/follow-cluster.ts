@@ -2,8 +2,8 @@ import { type Clock, pause, type Random } from "../../../lib/env/index.ts";
 import { errorMessage } from "../../../lib/errors.ts";
 import type { Logger } from "../../../lib/log/index.ts";
 import { publicKeyOf } from "../../../lib/x509/index.ts";
+import type { FollowAnswer, FollowReport, MembershipEndpoints } from "../../endpoints/index.ts";
 import { authorityId, changeIdentity, type Identity, readIdentity, signerIdOf } from "../../identity/index.ts";
-import type { FollowAnswer, FollowReport, MembershipEndpoints } from "../../rpc/index.ts";
 
 /** How long a call waits for a change. */
 const waitMsMax = 300_000;

@@ -2,8 +2,8 @@ import { expect, it } from "vitest";
 import { FakeClock } from "../../../lib/env/testing/index.ts";
 import { silentLogger } from "../../../lib/log/index.ts";
 import type { RuntimeConfig } from "../../config/index.ts";
+import type { AclEndpoints, AclTokenInput } from "../../endpoints/index.ts";
 import { createSigner, firstIdentity } from "../../identity/index.ts";
-import type { AclEndpoints, AclTokenInput } from "../../rpc/index.ts";
 import type { MembershipChange, StateStore } from "../../state/index.ts";
 import { foundCluster } from "./found-cluster.ts";
 

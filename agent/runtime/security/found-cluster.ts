@@ -5,16 +5,9 @@ import type { Logger } from "../../../lib/log/index.ts";
 import { publicKeyOf } from "../../../lib/x509/index.ts";
 import { globalManagement } from "../../acl/index.ts";
 import type { RuntimeConfig } from "../../config/index.ts";
+import type { AclEndpoints, AclTokenInput, Leadership } from "../../endpoints/index.ts";
 import { authorityId, type Identity, ownSigner, tools } from "../../identity/index.ts";
-import {
-	type AclEndpoints,
-	type AclTokenInput,
-	deleteTokens,
-	type Leadership,
-	nodeGrants,
-	toolTokenInput,
-	trustDomainOf,
-} from "../../rpc/index.ts";
+import { deleteTokens, nodeGrants, toolTokenInput, trustDomainOf } from "../../secure/index.ts";
 import type { MembershipChange, StateStore } from "../../state/index.ts";
 
 const retryMs = 200;

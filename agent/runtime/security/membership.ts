@@ -2,16 +2,10 @@ import type { X509Certificate } from "node:crypto";
 import { DiscoError } from "../../../lib/errors.ts";
 import { hostPort } from "../../../lib/ip-address.ts";
 import type { RuntimeConfig } from "../../config/index.ts";
+import type { MembershipEndpoints, OperatorEndpoints } from "../../endpoints/index.ts";
 import { askToRenew, readIdentity, sealKeyOf, signerAccess } from "../../identity/index.ts";
 import type { AgentMemberRecord } from "../../local/index.ts";
-import type {
-	MembershipElsewhere,
-	MembershipEndpoints,
-	MembershipSettings,
-	OperatorEndpoints,
-	PoolAgent,
-	WanAddresses,
-} from "../../rpc/index.ts";
+import type { MembershipElsewhere, MembershipSettings, PoolAgent, WanAddresses } from "../../secure/index.ts";
 import type { StateStore } from "../../state/index.ts";
 import { aliveServers, serversOf } from "../cluster/index.ts";
 import type { LanPool } from "../pool/index.ts";

@@ -1,9 +1,9 @@
 import type { Clock } from "../../../lib/env/index.ts";
 import type { Logger } from "../../../lib/log/index.ts";
+import type { RightsElsewhere } from "../../access/index.ts";
 import type { Granted } from "../../acl/index.ts";
 import type { RuntimeConfig } from "../../config/index.ts";
-import type { RightsElsewhere } from "../../rpc/guard/index.ts";
-import type { AclEndpoints, AclExpandedToken } from "../../rpc/index.ts";
+import type { AclEndpoints, AclExpandedToken } from "../../endpoints/index.ts";
 import type { AclTables, MaybeLater } from "../../state/index.ts";
 import { createClientRights } from "./client-rights.ts";
 

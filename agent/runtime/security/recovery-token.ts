@@ -1,6 +1,6 @@
+import type { ServerRights } from "../../access/index.ts";
 import { compileRights, type Policy, type RightsSource, type TokenRights } from "../../acl/index.ts";
 import type { AgentTokens } from "../../local/index.ts";
-import type { ServerRights } from "../../rpc/guard/index.ts";
 
 type RecoveryToken = Pick<AgentTokens, "isRecovery">;
 

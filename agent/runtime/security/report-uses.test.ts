@@ -2,7 +2,7 @@ import { expect, it } from "vitest";
 import { FakeClock } from "../../../lib/env/testing/index.ts";
 import { silentLogger } from "../../../lib/log/index.ts";
 import { UseLog } from "../../acl/index.ts";
-import type { AclEndpoints } from "../../rpc/index.ts";
+import type { AclEndpoints } from "../../endpoints/index.ts";
 import { reportUses } from "./report-uses.ts";
 
 it("reports new uses until it succeeds, and everything again later", async () => {

@@ -2,7 +2,7 @@ import type { Clock } from "../../../lib/env/index.ts";
 import { errorMessage } from "../../../lib/errors.ts";
 import type { Logger } from "../../../lib/log/index.ts";
 import type { UseLog } from "../../acl/index.ts";
-import type { AclEndpoints } from "../../rpc/index.ts";
+import type { AclEndpoints } from "../../endpoints/index.ts";
 
 const pauseMs = 10_000;
 /** After this many pauses, everything is reported again, because another leader may have been elected. */

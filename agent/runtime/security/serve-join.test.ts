@@ -3,7 +3,7 @@ import type { Connection } from "../../../lib/env/index.ts";
 import { FakeClock } from "../../../lib/env/testing/index.ts";
 import { DiscoError } from "../../../lib/errors.ts";
 import { createLogger } from "../../../lib/log/index.ts";
-import type { MembershipEndpoints } from "../../rpc/index.ts";
+import type { MembershipEndpoints } from "../../endpoints/index.ts";
 import { serveJoin } from "./serve-join.ts";
 
 /** Starts a server that refuses every agent, and returns a function that asks it. */

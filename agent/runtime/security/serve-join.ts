@@ -2,6 +2,7 @@ import { ClientRates } from "../../../lib/client-rates.ts";
 import type { Clock, Connection } from "../../../lib/env/index.ts";
 import { DiscoError, errorCode, errorMessage } from "../../../lib/errors.ts";
 import type { Logger } from "../../../lib/log/index.ts";
+import type { MembershipEndpoints } from "../../endpoints/index.ts";
 import {
 	addressProof,
 	decodeJoinRequest,
@@ -9,7 +10,6 @@ import {
 	type JoinRequest,
 	requestBytesMax,
 } from "../../identity/index.ts";
-import type { MembershipEndpoints } from "../../rpc/index.ts";
 import { refusalLog } from "./refusal-log.ts";
 
 /** A new agent sends its request within this time. */

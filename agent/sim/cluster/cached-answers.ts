@@ -1,5 +1,4 @@
-import { openToAll } from "../../rpc/guard/index.ts";
-import type { Endpoints } from "../../rpc/index.ts";
+import { type Endpoints, openToAll } from "../../endpoints/index.ts";
 import { type AskedServer, type AskedWorld, Client, KeyHistories, keyClient } from "./clients.ts";
 import type { Guest, StartedServer } from "./guests.ts";
 import { type FrontSabotage, HttpFront } from "./http-front.ts";

@@ -1,6 +1,6 @@
 import type { Clock } from "../../../lib/env/index.ts";
 import { DiscoError, errorCode } from "../../../lib/errors.ts";
-import type { Endpoints as ServerEndpoints } from "../../rpc/index.ts";
+import type { Endpoints as ServerEndpoints } from "../../endpoints/index.ts";
 import type { RegisterOperation, TimedOperation } from "./linearizability.ts";
 import type { World } from "./world.ts";
 

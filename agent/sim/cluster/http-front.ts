@@ -1,4 +1,6 @@
 import { silentLogger } from "../../../lib/log/index.ts";
+import type { ServerRights } from "../../access/guard/found-rights.ts";
+import type { GuardedEndpoints } from "../../endpoints/index.ts";
 import { AskedQuestions } from "../../http/front/asked-questions.ts";
 import { Confirmations } from "../../http/front/confirmations.ts";
 import { FrontAnswers } from "../../http/front/front-answers.ts";
@@ -9,7 +11,6 @@ import { QuickConnection, type QuickParts } from "../../http/quick/quick-connect
 import { createDispatcher, createQuickTake } from "../../http/server/listener.ts";
 import { createOpenRequests } from "../../http/server/open-requests.ts";
 import { OwnAnswers } from "../../http/server/own-answers.ts";
-import type { GuardedEndpoints, ServerRights } from "../../rpc/guard/index.ts";
 import type { AskedWorld } from "./clients.ts";
 import type { StartedServer } from "./guests.ts";
 import { type HttpAnswer, SimulatedSocket } from "./simulated-socket.ts";

@@ -1,5 +1,5 @@
 // biome-ignore-all lint/suspicious/noTemplateCurlyInString: it is the syntax of the texts
-import { assertTemplate, renderTemplate } from "../../../agent/rpc/query-template.ts";
+import { assertTemplate, renderTemplate } from "../../../agent/datacenter/query-template.ts";
 import type { PreparedQueryRecord } from "../../../agent/state/index.ts";
 import { refused, type Target, withCode } from "../target.ts";
 

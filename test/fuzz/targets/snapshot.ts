@@ -3,9 +3,9 @@ import { gunzipSync } from "node:zlib";
 import { ByteWriter } from "../../../agent/fsm/bytes.ts";
 import { snapshotRecordsOf } from "../../../agent/fsm/index.ts";
 import { recordTypes, writeRecord } from "../../../agent/fsm/snapshot-records.ts";
-import { encodeConsulState } from "../../../agent/rpc/consul-snapshot/consul-state.ts";
-import { decodeTar } from "../../../agent/rpc/tar.ts";
+import { encodeConsulState } from "../../../agent/snapshot/consul/consul-state.ts";
 import type { SnapshotRecord } from "../../../agent/state/index.ts";
+import { decodeTar } from "../../../lib/tar.ts";
 import { inPasses, refused, type Target, withCode } from "../target.ts";
 
 const isRefusal = withCode("SNAPSHOT_INVALID", "DATA_NEWER");
@@ -18,7 +18,7 @@ export const target: Target = {
 		const revision = { key: "a", index: 2, timeMs: 3, author: "c", flags: 0n, note: "d" };
 		yield state({ kind: "kv", value: key }, { kind: "kv-revision", value: revision });
 		for (const name of ["keys", "catalog"]) {
-			const tar = gunzipSync(readFileSync(`agent/rpc/consul-snapshot/testing/${name}.snap`));
+			const tar = gunzipSync(readFileSync(`agent/snapshot/consul/testing/${name}.snap`));
 			yield tar.subarray(0, 4096);
 			yield Buffer.from(decodeTar(tar).get("state.bin") ?? "").subarray(0, 3000);
 		}

@@ -1,8 +1,13 @@
 import { afterEach, describe, expect, it } from "vitest";
 import { FakeClock } from "../../../../lib/env/testing/index.ts";
 import type { Permission } from "../../../acl/index.ts";
-import { openToAll } from "../../../rpc/guard/index.ts";
-import type { AclEndpoints, AclPolicyRecord, AclToken, Endpoints } from "../../../rpc/index.ts";
+import {
+	type AclEndpoints,
+	type AclPolicyRecord,
+	type AclToken,
+	type Endpoints,
+	openToAll,
+} from "../../../endpoints/index.ts";
 import { agent, closeAgents } from "../../testing/test-agent.ts";
 
 afterEach(closeAgents);

@@ -19,7 +19,7 @@ import type {
 	AclReference,
 	AclRoleInput,
 	AclTokenInput,
-} from "../../../rpc/index.ts";
+} from "../../../endpoints/index.ts";
 
 /** Fields that the servers fill in. Clients send them back when they change an object that they have read. */
 const ignored = {

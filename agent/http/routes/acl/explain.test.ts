@@ -1,7 +1,8 @@
 import { afterEach, expect, it } from "vitest";
-import { initialManagement, policy, startAclServer, token } from "../../../rpc/acl/testing/acl-server.ts";
-import { createServerRights, guardEndpoints } from "../../../rpc/guard/index.ts";
-import { write } from "../../../rpc/testing/test-server.ts";
+import { initialManagement, policy, startAclServer, token } from "../../../access/acl/testing/acl-server.ts";
+import { guardEndpoints } from "../../../access/guard/guard-endpoints.ts";
+import { createServerRights } from "../../../access/guard/server-rights.ts";
+import { write } from "../../../datacenter/testing/test-server.ts";
 import { answerFilters } from "../../answer-filters.ts";
 import { agent, closeAgents } from "../../testing/test-agent.ts";
 

@@ -13,8 +13,12 @@ import {
 	permissionNames,
 	readPolicy,
 } from "../../../acl/index.ts";
-import { explainAtServer } from "../../../rpc/guard/index.ts";
-import type { AclEndpoints, AclExpandedToken, AclPolicyRecord } from "../../../rpc/index.ts";
+import {
+	type AclEndpoints,
+	type AclExpandedToken,
+	type AclPolicyRecord,
+	explainAtServer,
+} from "../../../endpoints/index.ts";
 import { decodeBodyOr, jsonBody } from "../../handler/body.ts";
 import { badRequest } from "../../handler/failures.ts";
 import { readOptions } from "../../handler/read-options.ts";

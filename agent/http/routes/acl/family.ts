@@ -1,6 +1,5 @@
 import { DiscoError } from "../../../../lib/errors.ts";
-import { isAclOff } from "../../../rpc/guard/index.ts";
-import type { AclEndpoints } from "../../../rpc/index.ts";
+import { type AclEndpoints, isAclOff } from "../../../endpoints/index.ts";
 import { badRequest } from "../../handler/failures.ts";
 import type { ApiRequest, Context, Operation } from "../../handler/route.ts";
 

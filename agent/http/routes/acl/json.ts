@@ -10,7 +10,7 @@ import type {
 	AclReplicationStatus,
 	AclRole,
 	AclToken,
-} from "../../../rpc/index.ts";
+} from "../../../endpoints/index.ts";
 
 type Struct = Readonly<Record<string, Encodable>>;
 

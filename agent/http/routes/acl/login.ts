@@ -1,6 +1,6 @@
 import { DiscoError } from "../../../../lib/errors.ts";
 import { mapOf, objectOf, text } from "../../../../lib/json/index.ts";
-import type { AclEndpoints } from "../../../rpc/index.ts";
+import type { AclEndpoints } from "../../../endpoints/index.ts";
 import { decodeBodyOr, isBlank, jsonBody } from "../../handler/body.ts";
 import { readOptions, writeOptions } from "../../handler/read-options.ts";
 import { json, type Reply } from "../../handler/reply.ts";

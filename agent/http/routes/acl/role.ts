@@ -1,4 +1,4 @@
-import type { AclEndpoints, AclReference } from "../../../rpc/index.ts";
+import type { AclEndpoints, AclReference } from "../../../endpoints/index.ts";
 import { indexHeaders } from "../../handler/answer-headers.ts";
 import { decodeBodyOr, jsonBody } from "../../handler/body.ts";
 import { badRequest } from "../../handler/failures.ts";

@@ -1,4 +1,5 @@
-import { type AclEndpoints, type AclTokenFilter, hashingPolicies } from "../../../rpc/index.ts";
+import { hashingPolicies } from "../../../access/index.ts";
+import type { AclEndpoints, AclTokenFilter } from "../../../endpoints/index.ts";
 import { indexHeaders } from "../../handler/answer-headers.ts";
 import { decodeBodyOr, jsonBody } from "../../handler/body.ts";
 import { badRequest } from "../../handler/failures.ts";

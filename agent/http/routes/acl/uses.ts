@@ -1,4 +1,4 @@
-import type { AclEndpoints } from "../../../rpc/index.ts";
+import type { AclEndpoints } from "../../../endpoints/index.ts";
 import { readOptions } from "../../handler/read-options.ts";
 import { json, type Reply } from "../../handler/reply.ts";
 import type { ApiRequest, Context, Route } from "../../handler/route.ts";

@@ -1,4 +1,4 @@
-import type { EndSignal } from "../../../rpc/index.ts";
+import type { EndSignal } from "../../../endpoints/index.ts";
 
 /** Items that its reader has not taken yet. */
 export interface Queue<Item> {

@@ -1,6 +1,7 @@
 import { createHash } from "node:crypto";
 import { encodeJson } from "../../../../lib/json/index.ts";
 import { inSlices } from "../../../../lib/node/index.ts";
+import type { EndSignal } from "../../../endpoints/index.ts";
 import type { LocalService } from "../../../local/index.ts";
 import {
 	parseServiceRegistration,
@@ -10,7 +11,6 @@ import {
 	serviceBody,
 	servicesBody,
 } from "../../../registration/index.ts";
-import type { EndSignal } from "../../../rpc/index.ts";
 import { agentServiceJson } from "../../../structs/index.ts";
 import { authorize } from "../../handler/authorize.ts";
 import { jsonBody } from "../../handler/body.ts";

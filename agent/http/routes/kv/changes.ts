@@ -2,7 +2,7 @@ import type { KvChanges } from "../../../../lib/api/index.ts";
 import { DiscoError } from "../../../../lib/errors.ts";
 import { bodyLimits, decodeBody, listOf, text } from "../../../../lib/json/index.ts";
 import { readExport } from "../../../../lib/kv-export.ts";
-import type { KvChange } from "../../../rpc/index.ts";
+import type { KvChange } from "../../../endpoints/index.ts";
 import { filteredHeader } from "../../handler/answer-headers.ts";
 import { jsonBody } from "../../handler/body.ts";
 import { badRequest } from "../../handler/failures.ts";

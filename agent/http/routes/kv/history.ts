@@ -1,5 +1,5 @@
 import type { Encodable } from "../../../../lib/json/index.ts";
-import type { KvRevision } from "../../../rpc/index.ts";
+import type { KvRevision } from "../../../endpoints/index.ts";
 import { indexHeaders } from "../../handler/answer-headers.ts";
 import { badRequest } from "../../handler/failures.ts";
 import { keyName } from "../../handler/key-name.ts";

@@ -1,5 +1,5 @@
 import type { KvPage as KvPageJson } from "../../../../lib/api/index.ts";
-import type { KvPageEntry } from "../../../rpc/index.ts";
+import type { KvPageEntry } from "../../../endpoints/index.ts";
 import { indexHeaders } from "../../handler/answer-headers.ts";
 import { badRequest } from "../../handler/failures.ts";
 import { keyName } from "../../handler/key-name.ts";

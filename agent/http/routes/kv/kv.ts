@@ -1,6 +1,6 @@
 import { DiscoError } from "../../../../lib/errors.ts";
 import { encodeJson } from "../../../../lib/json/index.ts";
-import type { KvRecord, KvWrite } from "../../../rpc/index.ts";
+import type { KvRecord, KvWrite } from "../../../endpoints/index.ts";
 import { keyJson } from "../../../structs/index.ts";
 import { indexHeaders } from "../../handler/answer-headers.ts";
 import { badRequest } from "../../handler/failures.ts";

@@ -13,6 +13,7 @@ import {
 	unsigned64,
 	withSchema,
 } from "../../../../lib/json/index.ts";
+import type { TxnOperation } from "../../../endpoints/index.ts";
 import {
 	catalogService,
 	completeCheck,
@@ -21,7 +22,6 @@ import {
 	localityOf,
 	serviceObject,
 } from "../../../registration/index.ts";
-import type { TxnOperation } from "../../../rpc/index.ts";
 import { checkInput, emptyCheck } from "../../../structs/index.ts";
 import { decodeBodyOr } from "../../handler/body.ts";
 import { badRequest } from "../../handler/failures.ts";

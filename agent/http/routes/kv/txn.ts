@@ -1,13 +1,13 @@
 import type { Encodable } from "../../../../lib/json/index.ts";
-import {
-	isReadOnlyTxn,
-	type ReadOptions,
-	type ServiceRecord,
-	type TxnAnswer,
-	type TxnError,
-	type TxnOperation,
-	type TxnResult,
-} from "../../../rpc/index.ts";
+import { isReadOnlyTxn } from "../../../datacenter/index.ts";
+import type {
+	ReadOptions,
+	ServiceRecord,
+	TxnAnswer,
+	TxnError,
+	TxnOperation,
+	TxnResult,
+} from "../../../endpoints/index.ts";
 import { keyJson, nodeJson } from "../../../structs/index.ts";
 import { readBodyFields } from "../../handler/answer-headers.ts";
 import { jsonBody } from "../../handler/body.ts";

@@ -1,6 +1,6 @@
 import { formatDuration } from "../../../../lib/duration.ts";
 import { errorMessage } from "../../../../lib/errors.ts";
-import type { LostServer, ServerHealth } from "../../../rpc/index.ts";
+import type { LostServer, ServerHealth } from "../../../endpoints/index.ts";
 import { autopilotInput, autopilotJson } from "../../../structs/index.ts";
 import { decodeBodyOr, jsonBody } from "../../handler/body.ts";
 import { badRequest } from "../../handler/failures.ts";

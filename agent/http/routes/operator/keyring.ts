@@ -1,6 +1,6 @@
 import { DiscoError } from "../../../../lib/errors.ts";
 import { decodeBody, type Encodable, objectOf, text } from "../../../../lib/json/index.ts";
-import type { KeyringPoolReport } from "../../../rpc/index.ts";
+import type { KeyringPoolReport } from "../../../endpoints/index.ts";
 import { jsonBody } from "../../handler/body.ts";
 import { badRequest } from "../../handler/failures.ts";
 import { parseBoolean } from "../../handler/parameters.ts";

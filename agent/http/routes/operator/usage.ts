@@ -1,5 +1,5 @@
 import { errorMessage } from "../../../../lib/errors.ts";
-import type { CatalogUsage } from "../../../rpc/index.ts";
+import type { CatalogUsage } from "../../../endpoints/index.ts";
 import { indexHeaders } from "../../handler/answer-headers.ts";
 import { readOptions } from "../../handler/read-options.ts";
 import { json, type Reply } from "../../handler/reply.ts";

@@ -1,7 +1,7 @@
 import { DiscoError } from "../../../../lib/errors.ts";
 import { inSlices } from "../../../../lib/node/index.ts";
 import { type Access, namedResources, type Resource, RightsCache, wholeResources } from "../../../acl/index.ts";
-import type { AclExpandedToken } from "../../acl-endpoints.ts";
+import type { AclExpandedToken } from "../../../endpoints/index.ts";
 
 interface Question {
 	readonly Resource: string;

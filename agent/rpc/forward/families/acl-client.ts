@@ -1,7 +1,7 @@
 import { inSlices } from "../../../../lib/node/index.ts";
 import { flatMapInSteps } from "../../../../lib/steps.ts";
 import { anonymousToken, hashPolicies } from "../../../acl/index.ts";
-import type { AclEndpoints, AclExpandedToken, AclTokenInput } from "../../acl-endpoints.ts";
+import type { AclEndpoints, AclExpandedToken, AclTokenInput } from "../../../endpoints/index.ts";
 import { aclRole, aclToken } from "../../wire/acl-structs.ts";
 import { methods } from "../../wire/methods.ts";
 import { ask, askRaw, type Caller, command } from "../caller.ts";

@@ -1,5 +1,7 @@
 import { decodeTime, encodeTime } from "../../../../lib/msgpack/index.ts";
+import { generatedPolicies } from "../../../access/index.ts";
 import { policyHash, roleHash, type TokenUses, tokenHash } from "../../../acl/index.ts";
+import type { AclLink, AclReference, AclRole, AclToken } from "../../../endpoints/index.ts";
 import type {
 	AclAuthMethodContent,
 	AclAuthMethodRecord,
@@ -10,8 +12,6 @@ import type {
 	AclRoleRecord,
 	AclTokenRecord,
 } from "../../../state/index.ts";
-import { generatedPolicies } from "../../acl/index.ts";
-import type { AclLink, AclReference, AclRole, AclToken } from "../../acl-endpoints.ts";
 import type {
 	WireAuthMethod,
 	WireBindingRule,

@@ -1,7 +1,14 @@
 import { DiscoError } from "../../../../lib/errors.ts";
-import { hashingPolicies } from "../../acl/hashed-policies.ts";
-import type { AclEndpoints, AclExpandedToken, AclToken, AclTokenInput } from "../../acl-endpoints.ts";
-import type { Answer, Endpoints, ReadOptions } from "../../endpoints.ts";
+import { hashingPolicies } from "../../../access/index.ts";
+import type {
+	AclEndpoints,
+	AclExpandedToken,
+	AclToken,
+	AclTokenInput,
+	Answer,
+	Endpoints,
+	ReadOptions,
+} from "../../../endpoints/index.ts";
 import type { WireToken } from "../../wire/acl-structs.ts";
 import { methods } from "../../wire/methods.ts";
 import { type ServedMethod, served } from "../../wire/rpc.ts";

@@ -1,4 +1,4 @@
-import type { AclEndpoints } from "../../acl-endpoints.ts";
+import type { AclEndpoints } from "../../../endpoints/index.ts";
 
 /**
  * Returns the leader's ACL endpoints as a follower uses them: they answer a change when this follower has it, too. The caller can then use a

@@ -1,11 +1,18 @@
 import { describe, expect, it } from "vitest";
+import {
+	aclTestSettings,
+	initialManagement,
+	policy,
+	role,
+	token,
+	unknownId,
+} from "../../../access/acl/testing/acl-server.ts";
 import { anonymousToken, globalManagement } from "../../../acl/index.ts";
-import { aclTestSettings, initialManagement, policy, role, token, unknownId } from "../../acl/testing/acl-server.ts";
-import type { AclEndpoints } from "../../acl-endpoints.ts";
-import { read, write } from "../../testing/test-server.ts";
+import { read, write } from "../../../datacenter/testing/test-server.ts";
+import type { AclEndpoints } from "../../../endpoints/acl-endpoints.ts";
 import { methods } from "../../wire/methods.ts";
 import type { Method } from "../../wire/rpc.ts";
-import { callServer } from "../index.ts";
+import { callServer } from "../servers.ts";
 import { serverAddress, startPair } from "../testing/server-pair.ts";
 
 /** Starts a server with access control, and a client that asks it. */

@@ -1,6 +1,5 @@
 import { DiscoError, errorCode, errorMessage } from "../../../../lib/errors.ts";
-import { commandFor } from "../../agent-command.ts";
-import type { AgentAction, AgentsEndpoints, Endpoints } from "../../endpoints.ts";
+import { type AgentAction, type AgentsEndpoints, commandFor, type Endpoints } from "../../../endpoints/index.ts";
 import { methods } from "../../wire/methods.ts";
 import { type ServedMethod, served } from "../../wire/rpc.ts";
 import { type Caller, command, writeOptionsOf } from "../caller.ts";

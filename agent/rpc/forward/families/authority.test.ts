@@ -1,7 +1,7 @@
 import { X509Certificate } from "node:crypto";
 import { expect, test } from "vitest";
 import { createKeyPair } from "../../../../lib/x509/index.ts";
-import { read, write } from "../../testing/test-server.ts";
+import { read, write } from "../../../datacenter/testing/test-server.ts";
 import { during, startPair } from "../testing/server-pair.ts";
 
 test("a client has its server's certificate authority, which signs keys of services", async () => {

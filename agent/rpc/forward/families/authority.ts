@@ -1,7 +1,6 @@
 import { DiscoError } from "../../../../lib/errors.ts";
 import { encodeTime } from "../../../../lib/msgpack/index.ts";
-import type { AuthorityEndpoints, AuthorityRoots, Endpoints } from "../../endpoints.ts";
-import { rootDetails } from "../../root-details.ts";
+import { type AuthorityEndpoints, type AuthorityRoots, type Endpoints, rootDetails } from "../../../endpoints/index.ts";
 import { methods } from "../../wire/methods.ts";
 import { type ServedMethod, served } from "../../wire/rpc.ts";
 import { ask, type Caller, command, metaOf, servedRead, writeOptionsOf } from "../caller.ts";

@@ -1,9 +1,14 @@
 import { compareUtf8 } from "../../../../lib/json/index.ts";
 import { inSlices } from "../../../../lib/node/index.ts";
 import { passing, type Verdict } from "../../../../lib/verdicts.ts";
+import {
+	type AnswerFilters,
+	type CatalogEndpoints,
+	type Endpoints,
+	filtered,
+	type ReadOptions,
+} from "../../../endpoints/index.ts";
 import type { InstanceRecord, TaggedService } from "../../../state/index.ts";
-import { type AnswerFilters, filtered } from "../../answer-filters.ts";
-import type { CatalogEndpoints, Endpoints, ReadOptions } from "../../endpoints.ts";
 import { methods } from "../../wire/methods.ts";
 import { type ServedMethod, served } from "../../wire/rpc.ts";
 import { ask, type Caller, command, servedRead, writeOptionsOf } from "../caller.ts";

@@ -1,8 +1,7 @@
 import type { Consumer, Tool, Trace } from "../../../../lib/api/index.ts";
 import { DiscoError, errorCode, errorMessage } from "../../../../lib/errors.ts";
-import type { ConsumerEndpoints } from "../../consumer-endpoints.ts";
-import { subjectOf } from "../../consumers/index.ts";
-import type { Endpoints } from "../../endpoints.ts";
+import { subjectOf } from "../../../datacenter/index.ts";
+import type { ConsumerEndpoints, Endpoints } from "../../../endpoints/index.ts";
 import { methods } from "../../wire/methods.ts";
 import { type ServedMethod, served } from "../../wire/rpc.ts";
 import { ask, type Caller, command, servedRead, writeOptionsOf } from "../caller.ts";

@@ -1,8 +1,8 @@
 import { DiscoError } from "../../../../lib/errors.ts";
+import { sortNear } from "../../../datacenter/index.ts";
+import type { CoordinateEndpoints, Endpoints } from "../../../endpoints/index.ts";
 import type { CoordinateRecord } from "../../../state/index.ts";
 import { type CoordinateMessage, coordinateRecordsOf } from "../../../structs/index.ts";
-import type { CoordinateEndpoints, Endpoints } from "../../endpoints.ts";
-import { sortNear } from "../../near.ts";
 import { methods } from "../../wire/methods.ts";
 import { type ServedMethod, served } from "../../wire/rpc.ts";
 import { ask, type Caller, command, servedRead, writeOptionsOf } from "../caller.ts";

@@ -1,6 +1,5 @@
 import { DiscoError, errorCode, errorMessage } from "../../../../lib/errors.ts";
-import type { EndSignal } from "../../endpoints.ts";
-import type { Explain, ExplainQuestion } from "../../explain.ts";
+import type { EndSignal, Explain, ExplainQuestion } from "../../../endpoints/index.ts";
 import { methods } from "../../wire/methods.ts";
 import { type ServedMethod, served } from "../../wire/rpc.ts";
 import type { Caller } from "../caller.ts";

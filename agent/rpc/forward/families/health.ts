@@ -1,7 +1,6 @@
 import { flatMapInSteps } from "../../../../lib/steps.ts";
+import { type AnswerFilters, type Endpoints, filtered, type HealthEndpoints } from "../../../endpoints/index.ts";
 import type { CheckRecord, InstanceRecord } from "../../../state/index.ts";
-import { type AnswerFilters, filtered } from "../../answer-filters.ts";
-import type { Endpoints, HealthEndpoints } from "../../endpoints.ts";
 import { methods } from "../../wire/methods.ts";
 import type { ServedMethod } from "../../wire/rpc.ts";
 import { ask, type Caller, servedRead } from "../caller.ts";

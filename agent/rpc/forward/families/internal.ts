@@ -3,10 +3,14 @@ import { compareUtf8 } from "../../../../lib/json/index.ts";
 import { inSlices } from "../../../../lib/node/index.ts";
 import { flatMapInSteps } from "../../../../lib/steps.ts";
 import { passingInGroups } from "../../../../lib/verdicts.ts";
+import {
+	type AnswerFilters,
+	type Endpoints,
+	filtered,
+	type HealthCount,
+	type InternalEndpoints,
+} from "../../../endpoints/index.ts";
 import type { InstanceRecord, NodeInfoRecord } from "../../../state/index.ts";
-import { type AnswerFilters, filtered } from "../../answer-filters.ts";
-import type { HealthCount } from "../../catalog-overview.ts";
-import type { Endpoints, InternalEndpoints } from "../../endpoints.ts";
 import type { WireHealthCount, WireNodeInfo } from "../../wire/catalog-structs.ts";
 import { methods } from "../../wire/methods.ts";
 import { type ServedMethod, served } from "../../wire/rpc.ts";

@@ -1,5 +1,4 @@
 import { errorMessage } from "../../../../lib/errors.ts";
-import { datacenterEntry } from "../../../identity/index.ts";
 import type {
 	Endpoints,
 	KeyringOperation,
@@ -8,7 +7,8 @@ import type {
 	KeyringReport,
 	OperatorEndpoints,
 	WriteOptions,
-} from "../../endpoints.ts";
+} from "../../../endpoints/index.ts";
+import { datacenterEntry } from "../../../identity/index.ts";
 import { methods } from "../../wire/methods.ts";
 import { type ServedMethod, served } from "../../wire/rpc.ts";
 import { type Caller, metaOf, writeOptionsOf } from "../caller.ts";

@@ -1,6 +1,6 @@
 import { expect, it } from "vitest";
 import { DiscoError } from "../../../../lib/errors.ts";
-import { read, write } from "../../testing/test-server.ts";
+import { read, write } from "../../../datacenter/testing/test-server.ts";
 import type { Caller } from "../caller.ts";
 import { discoKvClient } from "./kv-disco.ts";
 

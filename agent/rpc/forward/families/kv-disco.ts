@@ -1,7 +1,5 @@
 import { DiscoError, errorCode, errorMessage } from "../../../../lib/errors.ts";
-import type { KvEndpoints } from "../../endpoints.ts";
-import type { KvChange, KvPage, KvPageEntry } from "../../kv-types.ts";
-import type { Author, WriteOptions } from "../../options.ts";
+import type { Author, KvChange, KvEndpoints, KvPage, KvPageEntry, WriteOptions } from "../../../endpoints/index.ts";
 import { methods } from "../../wire/methods.ts";
 import { type ServedMethod, served } from "../../wire/rpc.ts";
 import type { WireKvChange, WireKvPageEntry } from "../../wire/structs.ts";

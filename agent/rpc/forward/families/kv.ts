@@ -1,8 +1,8 @@
 import { DiscoError } from "../../../../lib/errors.ts";
 import { flatMapInSteps } from "../../../../lib/steps.ts";
+import type { Endpoints, KvEndpoints } from "../../../endpoints/index.ts";
 import type { KvWrite } from "../../../state/index.ts";
 import { type KvEntry, keyMsgpack, keyRecordOf } from "../../../structs/index.ts";
-import type { Endpoints, KvEndpoints } from "../../endpoints.ts";
 import { methods } from "../../wire/methods.ts";
 import type { ServedMethod } from "../../wire/rpc.ts";
 import { served } from "../../wire/rpc.ts";

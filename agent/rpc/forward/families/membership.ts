@@ -1,9 +1,8 @@
 import { clusterStages } from "../../../../lib/api/index.ts";
 import { DiscoError } from "../../../../lib/errors.ts";
 import { boolean, decodeBody, integer, listOf, objectOf, text } from "../../../../lib/json/index.ts";
+import type { Endpoints, FollowReport, MembershipEndpoints, WriteOptions } from "../../../endpoints/index.ts";
 import { decodeBoundJoinRequest, decodeJoinToken } from "../../../identity/index.ts";
-import type { Endpoints, WriteOptions } from "../../endpoints.ts";
-import type { FollowReport, MembershipEndpoints } from "../../membership-endpoints.ts";
 import { methods } from "../../wire/methods.ts";
 import { type ServedMethod, served } from "../../wire/rpc.ts";
 import { ask, type Caller, command, servedRead, writeOptionsOf } from "../caller.ts";

@@ -1,4 +1,4 @@
-import type { Answer, Endpoints } from "../../endpoints.ts";
+import type { Answer, Endpoints } from "../../../endpoints/index.ts";
 
 /** Sorts an answer by the distance from the node that the request names. If it names none, the order stays the same. */
 export async function nearestFirst<Item>(

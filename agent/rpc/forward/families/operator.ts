@@ -1,9 +1,9 @@
 import type { Infer } from "../../../../lib/msgpack/index.ts";
 import { decodeTime, encodeTime } from "../../../../lib/msgpack/index.ts";
+import { autopilotDefaults } from "../../../datacenter/index.ts";
+import type { AutopilotHealth, Endpoints, OperatorEndpoints } from "../../../endpoints/index.ts";
 import type { CatalogUsage } from "../../../state/index.ts";
 import { newRecord } from "../../../structs/index.ts";
-import type { AutopilotHealth, Endpoints, OperatorEndpoints } from "../../endpoints.ts";
-import { autopilotDefaults } from "../../operator.ts";
 import { methods } from "../../wire/methods.ts";
 import { type ServedMethod, served } from "../../wire/rpc.ts";
 import type { autopilotHealth, autopilotState, usage } from "../../wire/structs.ts";

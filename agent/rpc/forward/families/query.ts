@@ -1,8 +1,8 @@
 import { DiscoError } from "../../../../lib/errors.ts";
 import type { Infer } from "../../../../lib/msgpack/index.ts";
 import { flatMapInSteps } from "../../../../lib/steps.ts";
+import type { Endpoints, QueryEndpoints, QuerySource } from "../../../endpoints/index.ts";
 import { contentOf, newRecord, queryMsgpack } from "../../../structs/index.ts";
-import type { Endpoints, QueryEndpoints, QuerySource } from "../../endpoints.ts";
 import { querySource } from "../../wire/common.ts";
 import { methods } from "../../wire/methods.ts";
 import { type ServedMethod, served } from "../../wire/rpc.ts";

@@ -1,8 +1,8 @@
 import { DiscoError } from "../../../../lib/errors.ts";
 import type { Infer } from "../../../../lib/msgpack/index.ts";
+import type { Endpoints, SessionEndpoints, SessionLocks, SessionRequest } from "../../../endpoints/index.ts";
 import type { SessionRecord } from "../../../state/index.ts";
 import { contentOf, type SessionMessage, sessionMsgpack, sessionRecordOf } from "../../../structs/index.ts";
-import type { Endpoints, SessionEndpoints, SessionLocks, SessionRequest } from "../../endpoints.ts";
 import { methods } from "../../wire/methods.ts";
 import { type ServedMethod, served } from "../../wire/rpc.ts";
 import type { indexedLocks } from "../../wire/structs.ts";

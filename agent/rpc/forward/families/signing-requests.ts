@@ -2,7 +2,7 @@ import { X509Certificate } from "node:crypto";
 import { DiscoError } from "../../../../lib/errors.ts";
 import { encodeTime } from "../../../../lib/msgpack/index.ts";
 import { readSigningRequest } from "../../../../lib/x509/index.ts";
-import type { AuthorityEndpoints, SignedCertificate, WriteOptions } from "../../endpoints.ts";
+import type { AuthorityEndpoints, SignedCertificate, WriteOptions } from "../../../endpoints/index.ts";
 
 /** The program that a certificate is for. */
 interface Subject {

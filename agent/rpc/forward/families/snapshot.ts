@@ -2,9 +2,13 @@ import type { Clock, Connection, Network } from "../../../../lib/env/index.ts";
 import { DiscoError } from "../../../../lib/errors.ts";
 import { encode } from "../../../../lib/msgpack/index.ts";
 import { Incoming } from "../../../../lib/stream/index.ts";
-import type { ReadOptions, SnapshotEndpoints, WriteOptions } from "../../endpoints.ts";
-import { referenceText } from "../../error-texts.ts";
-import type { GuardedEndpoints } from "../../guard/index.ts";
+import {
+	type GuardedEndpoints,
+	type ReadOptions,
+	referenceText,
+	type SnapshotEndpoints,
+	type WriteOptions,
+} from "../../../endpoints/index.ts";
 import { firstBytes } from "../../wire/first-byte.ts";
 import { messageParser } from "../../wire/message-parser.ts";
 import { errorOf } from "../../wire/rpc-stream.ts";

@@ -1,7 +1,7 @@
 import { formatDuration } from "../../../../lib/duration.ts";
 import { DiscoError } from "../../../../lib/errors.ts";
+import type { Endpoints, StatusEndpoints } from "../../../endpoints/index.ts";
 import type { LogState } from "../../../raft/index.ts";
-import type { Endpoints, StatusEndpoints } from "../../endpoints.ts";
 import { methods } from "../../wire/methods.ts";
 import { type ServedMethod, served } from "../../wire/rpc.ts";
 import type { Caller } from "../caller.ts";

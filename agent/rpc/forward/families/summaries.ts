@@ -1,8 +1,14 @@
 import type { BriefNodeSummary } from "../../../../lib/api/index.ts";
 import { errorCode, errorMessage } from "../../../../lib/errors.ts";
 import { compareUtf8 } from "../../../../lib/json/index.ts";
-import type { Answer, InternalEndpoints, ReadOptions } from "../../endpoints.ts";
-import { nodeDigests, type ServiceDigest, serviceDigests } from "../../summaries/index.ts";
+import {
+	type Answer,
+	type InternalEndpoints,
+	nodeDigests,
+	type ReadOptions,
+	type ServiceDigest,
+	serviceDigests,
+} from "../../../endpoints/index.ts";
 import { methods } from "../../wire/methods.ts";
 import type { ServedMethod } from "../../wire/rpc.ts";
 import { ask, type Caller, servedRead } from "../caller.ts";

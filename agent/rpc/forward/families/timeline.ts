@@ -1,4 +1,4 @@
-import type { Endpoints, TimelineEndpoints } from "../../endpoints.ts";
+import type { Endpoints, TimelineEndpoints } from "../../../endpoints/index.ts";
 import { methods } from "../../wire/methods.ts";
 import type { ServedMethod } from "../../wire/rpc.ts";
 import { ask, type Caller, servedRead } from "../caller.ts";

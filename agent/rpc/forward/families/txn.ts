@@ -1,8 +1,8 @@
 import { DiscoError } from "../../../../lib/errors.ts";
+import { isReadOnlyTxn } from "../../../datacenter/index.ts";
+import type { Endpoints, TxnAnswer, TxnEndpoints } from "../../../endpoints/index.ts";
 import type { TxnOperation, TxnOutcome, TxnResult } from "../../../state/index.ts";
 import { contentOf, type KvEntry, keyMsgpack, keyRecordOf, newRecord, sessionMsgpack } from "../../../structs/index.ts";
-import type { Endpoints, TxnAnswer, TxnEndpoints } from "../../endpoints.ts";
-import { isReadOnlyTxn } from "../../txn.ts";
 import { methods } from "../../wire/methods.ts";
 import { type ServedMethod, served } from "../../wire/rpc.ts";
 import type { WireTxnOperation, WireTxnResult } from "../../wire/structs.ts";

@@ -1,17 +1,13 @@
 import type { Clock, Network, Random } from "../../../../lib/env/index.ts";
 import { type FakeClock, FakeNetwork, fakeRandom } from "../../../../lib/env/testing/index.ts";
 import { silentLogger } from "../../../../lib/log/index.ts";
-import type { Endpoints } from "../../endpoints.ts";
-import { openToAll } from "../../guard/index.ts";
-import { startServer } from "../../testing/test-server.ts";
-import {
-	createForwardingEndpoints,
-	createServedMethods,
-	type FireEvent,
-	type ForwardingOptions,
-	listenOnServerPort,
-	serveSnapshots,
-} from "../index.ts";
+import { startServer } from "../../../datacenter/testing/test-server.ts";
+import type { Endpoints } from "../../../endpoints/endpoints.ts";
+import { openToAll } from "../../../endpoints/index.ts";
+import { listenOnServerPort } from "../../wire/first-byte.ts";
+import { createForwardingEndpoints, type ForwardingOptions } from "../create-forwarding-endpoints.ts";
+import { serveSnapshots } from "../families/snapshot.ts";
+import { createServedMethods, type FireEvent } from "../served-methods.ts";
 
 export const serverHost = "10.0.0.1";
 export const serverAddress = `${serverHost}:8300`;

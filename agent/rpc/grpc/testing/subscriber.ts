@@ -1,4 +1,4 @@
-import { CallEnd } from "../../wire/call-end.ts";
+import { CallEnd } from "../../../endpoints/call-end.ts";
 import { catalogOps, decodeEvent, type SubscribeRequest, topics } from "../messages.ts";
 import type { Subscriptions } from "../subscription.ts";
 

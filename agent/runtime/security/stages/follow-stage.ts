@@ -1,7 +1,7 @@
 import type { ClusterStage } from "../../../../lib/api/index.ts";
 import type { Logger } from "../../../../lib/log/index.ts";
+import type { FollowReport } from "../../../endpoints/index.ts";
 import { changeIdentity, type Identity } from "../../../identity/index.ts";
-import type { FollowReport } from "../../../rpc/index.ts";
 import type { RpcTls } from "../../rpc-tls.ts";
 
 /** An agent's way through the stages of a cluster that was open before. */

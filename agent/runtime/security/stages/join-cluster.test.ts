@@ -2,8 +2,8 @@ import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect, it } from "vitest";
+import type { MembershipEndpoints } from "../../../endpoints/index.ts";
 import { encodeJoinToken } from "../../../identity/index.ts";
-import type { MembershipEndpoints } from "../../../rpc/index.ts";
 import type { ActiveConfig } from "../../active-config.ts";
 import { joinCluster } from "./join-cluster.ts";
 

@@ -1,4 +1,5 @@
 import { DiscoError } from "../../../../lib/errors.ts";
+import type { MembershipEndpoints } from "../../../endpoints/index.ts";
 import {
 	askToJoin,
 	decodeJoinToken,
@@ -7,7 +8,6 @@ import {
 	keptNewAgent,
 	writeIdentity,
 } from "../../../identity/index.ts";
-import type { MembershipEndpoints } from "../../../rpc/index.ts";
 import type { ActiveConfig } from "../../active-config.ts";
 import type { LanPool } from "../../pool/index.ts";
 

@@ -1,7 +1,7 @@
 import type { Clock, Timer } from "../../../../lib/env/index.ts";
 import { errorMessage } from "../../../../lib/errors.ts";
 import type { Logger } from "../../../../lib/log/index.ts";
-import type { Leadership } from "../../../rpc/index.ts";
+import type { Leadership } from "../../../endpoints/index.ts";
 import type { StateStore } from "../../../state/index.ts";
 
 const pauseMs = 5_000;

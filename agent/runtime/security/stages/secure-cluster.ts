@@ -1,6 +1,7 @@
 import { randomBytes } from "node:crypto";
 import { type Clock, pause } from "../../../../lib/env/index.ts";
 import { DiscoError } from "../../../../lib/errors.ts";
+import { requireDataFormat } from "../../../endpoints/index.ts";
 import {
 	createSigner,
 	firstIdentity,
@@ -8,7 +9,6 @@ import {
 	givenSigner,
 	writeIdentity,
 } from "../../../identity/index.ts";
-import { requireDataFormat } from "../../../rpc/index.ts";
 import type { ActiveConfig } from "../../active-config.ts";
 import type { RunningServer } from "../../server.ts";
 

@@ -1,0 +1,26 @@
+import { expect, test } from "vitest";
+import { compileRights, parsePolicy } from "../../acl/index.ts";
+import { read, registration, serviceContent, startServer, write } from "../../datacenter/testing/test-server.ts";
+import { consumerRules } from "./consumer-rules.ts";
+import { Requester, type RuleParts } from "./requester.ts";
+
+test("the programs that read keys reveal no other keys, services and nodes", async () => {
+	const { endpoints, store } = await startServer();
+	await endpoints.catalog.register(registration("n2", { address: "10.0.0.9", service: serviceContent("shop") }), write);
+	const reader = (key: string) => ({ Address: "10.0.0.9", Request: `/v1/kv/${key}`, Use: { Kind: "key", Name: key } });
+	const Clients = [reader("app/a"), reader("app/secret")];
+	await endpoints.consumers.report("n1", JSON.stringify({ Clients }), write);
+	const subject = { Kind: "prefix", Name: "app/" } as const;
+	const answer = await endpoints.consumers.list(subject, read);
+	expect(answer.value).toMatchObject([{ Host: "n2", Service: "shop" }, { Request: "/v1/kv/app/secret" }]);
+	const rules =
+		'key_prefix "app/" { policy = "read" } key "app/secret" { policy = "deny" } node "n1" { policy = "read" }';
+	const rights = compileRights([parsePolicy(rules, "test")], "deny");
+	const by = new Requester({ accessorId: "", rights }, true, { state: store } as RuleParts);
+	const { list } = consumerRules;
+	if (!("shows" in list) || list.shows === undefined) throw new Error("the rule shows a part of the answer");
+	expect(await list.shows(by, answer, subject, read)).toMatchObject({
+		filteredByAcls: true,
+		value: [{ Request: "/v1/kv/app/a", Host: "10.0.0.9", Service: "" }],
+	});
+});

@@ -1,0 +1,62 @@
+import type { Authorizer } from "../../acl/index.ts";
+import { andThen, visitInSlices } from "../../datacenter/index.ts";
+import type { MaybeLater } from "../../state/index.ts";
+
+/** The part of a value that some rights allow to read. */
+export interface View<Value> {
+	readonly value: Value;
+	/** Whether something is missing. Otherwise, `value` is the original object, so that everything made from it is shared. */
+	readonly isPartial: boolean;
+}
+
+const views = new WeakMap<object, WeakMap<Authorizer, MaybeLater<View<unknown>>>>();
+
+/**
+ * Returns the part of a value that these rights allow to read. `make` is called once for all tokens with the same rights, and its result is
+ * kept as long as the state keeps the value. So every call for a value must pass an equivalent `make`.
+ */
+export function viewOf<Value extends object>(
+	whole: Value,
+	rights: Authorizer,
+	make: () => MaybeLater<View<Value>>,
+): MaybeLater<View<Value>> {
+	let byRights = views.get(whole);
+	if (byRights === undefined) {
+		byRights = new WeakMap();
+		views.set(whole, byRights);
+	}
+	// Views that are stored for a value were made from it, so they have its type.
+	const known = byRights.get(rights) as MaybeLater<View<Value>> | undefined;
+	if (known !== undefined) return known;
+	const made = make();
+	byRights.set(rights, made);
+	if (made instanceof Promise) {
+		const stored = byRights;
+		made.then(
+			(view) => stored.set(rights, view),
+			() => stored.delete(rights),
+		);
+	}
+	return made;
+}
+
+/** Returns the view of a list with the elements that `mayRead` accepts. */
+export function listView<Item>(
+	list: readonly Item[],
+	rights: Authorizer,
+	mayRead: (item: Item) => boolean,
+): MaybeLater<View<readonly Item[]>> {
+	if (list.length === 0) return { value: list, isPartial: false };
+	return viewOf(list, rights, () => {
+		const readable: Item[] = [];
+		const visited = visitInSlices(list, (item) => {
+			if (mayRead(item)) readable.push(item);
+			return undefined;
+		});
+		return andThen(visited, () =>
+			readable.length === list.length
+				? { value: list, isPartial: false }
+				: { value: Object.freeze(readable), isPartial: true },
+		);
+	});
+}

@@ -1,0 +1,15 @@
+/** Tokens, policies, roles and logins, and the guard that applies them to the endpoints. */
+
+export { createDnsElsewhere, tokenElsewhere } from "./acl/dns-elsewhere.ts";
+export { generatedPolicies } from "./acl/expanded.ts";
+export type { AclSettings, ResetFile } from "./acl/family.ts";
+export { hashingPolicies } from "./acl/hashed-policies.ts";
+export { aclEndpoints } from "./acl/index.ts";
+export type { SelectorFilter } from "./acl/login/claims.ts";
+export type { ServerRights } from "./guard/found-rights.ts";
+export { requireEvent } from "./guard/gossip-rules.ts";
+export { guardEndpoints, guardEvents } from "./guard/guard-endpoints.ts";
+export { observeServerRights, orAnonymous } from "./guard/observed-rights.ts";
+export type { MethodName } from "./guard/rule.ts";
+export { createServerRights, type RightsElsewhere } from "./guard/server-rights.ts";
+export { switchEndpoints } from "./guard/switched-endpoints.ts";

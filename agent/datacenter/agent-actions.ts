@@ -1,0 +1,171 @@
+import type { Clock, Random } from "../../lib/env/index.ts";
+import { uuid } from "../../lib/env/index.ts";
+import { DiscoError } from "../../lib/errors.ts";
+import {
+	type AgentAction,
+	type AgentsEndpoints,
+	commandFor,
+	originOf,
+	type PendingAction,
+	type Server,
+	type WriteOptions,
+} from "../endpoints/index.ts";
+import { maintenanceContent, maintenanceId } from "../registration/index.ts";
+import type { ServiceRecord, WriteOrigin } from "../state/index.ts";
+
+/** The other agents, as this server knows them through gossip. */
+export interface AgentPool {
+	/** Returns the agent of a node, or undefined if the node has none in this datacenter. */
+	find(node: string): KnownAgent | undefined;
+	/** Asks the agent to fetch its actions. This message may get lost. */
+	notify(name: string): void;
+}
+
+export interface KnownAgent {
+	readonly name: string;
+	readonly isAlive: boolean;
+	/** False for Consul's agents, which accept no actions from others. */
+	readonly isDisco: boolean;
+}
+
+/** Maximum number of actions that wait for their agents. */
+const waitingMax = 1_000;
+/** Time after which an action that no agent has reported about fails. */
+const actionMsMax = 15_000;
+/** The agent is notified again after this time, until it fetches the action. */
+const notifyEachMs = 2_000;
+
+interface Waiting {
+	readonly node: string;
+	readonly action: PendingAction;
+	isTaken: boolean;
+	readonly end: (error?: DiscoError) => void;
+}
+
+/**
+ * Passes actions on to other agents. The leader keeps an action in memory until the agent has reported its outcome. The agent is only notified
+ * through gossip, and fetches the action itself with its own token, so a forged notification has no effect. For nodes without a living agent,
+ * the catalog is changed instead.
+ */
+export function agentsEndpoints(
+	server: Server,
+	parts: { readonly clock: Clock; readonly random: Random; readonly pool: AgentPool | undefined },
+): AgentsEndpoints {
+	const { clock, random, pool } = parts;
+	const waiting = new Map<string, Waiting>();
+
+	function pass(agent: KnownAgent, action: PendingAction): Promise<void> {
+		return new Promise((resolve, reject) => {
+			const { id } = action;
+			const expires = clock.after(actionMsMax, () => entry.end(silent(agent.name, action, entry.isTaken)));
+			const entry: Waiting = {
+				node: agent.name.toLowerCase(),
+				action,
+				isTaken: false,
+				end: (error) => {
+					expires.cancel();
+					waiting.delete(id);
+					if (error === undefined) resolve();
+					else reject(error);
+				},
+			};
+			waiting.set(id, entry);
+			notifyUntilTaken(agent.name, id);
+		});
+	}
+
+	function notifyUntilTaken(name: string, id: string): void {
+		if (waiting.get(id)?.isTaken !== false) return;
+		pool?.notify(name);
+		clock.after(notifyEachMs, () => notifyUntilTaken(name, id));
+	}
+
+	return {
+		async act(node, action, options) {
+			await server.admit(options);
+			if (action.kind === "deregister" && action.serviceId === "")
+				throw new DiscoError("SERVICE_UNKNOWN", "the ID of the service is missing");
+			const service = action.serviceId === "" ? undefined : requireService(server, node, action.serviceId);
+			const agent = pool?.find(node);
+			if (agent?.isAlive !== true)
+				return actInCatalog(server, { node, service, agent, origin: originOf(options, clock) }, action, options);
+			requireDisco(agent, action);
+			if (waiting.size >= waitingMax)
+				throw new DiscoError("ACTIONS_TOO_MANY", `${waitingMax} requests wait for other agents; try again later`, {
+					retryable: true,
+				});
+			await pass(agent, { ...action, serviceName: service?.service ?? "", id: uuid(random) });
+		},
+		async take(node, options) {
+			await server.admit(options);
+			const name = node.toLowerCase();
+			const taken = [...waiting.values()].filter((each) => each.node === name && !each.isTaken);
+			for (const each of taken) each.isTaken = true;
+			return taken.map(({ action }) => action);
+		},
+		async report(node, { id, code, message }, options) {
+			await server.admit(options);
+			const entry = waiting.get(id);
+			if (entry?.node !== node.toLowerCase()) return;
+			entry.end(code === "" ? undefined : new DiscoError(code, message));
+		},
+	};
+}
+
+function requireService({ store }: Server, node: string, id: string): ServiceRecord {
+	const found = store.nodeServices(node).value?.services.find((service) => service.id === id);
+	if (found !== undefined) return found;
+	throw new DiscoError("SERVICE_UNKNOWN", `node "${node}" has no service with ID "${id}"; use the ID, not the name`);
+}
+
+function requireDisco({ name, isDisco }: KnownAgent, action: AgentAction): void {
+	if (isDisco) return;
+	throw new DiscoError(
+		"AGENT_FOREIGN",
+		`the agent of node "${name}" is Consul, which accepts this only on its own machine; run there: ${commandFor("consul", action)}`,
+	);
+}
+
+interface Target {
+	readonly node: string;
+	/** Undefined for the node itself. */
+	readonly service: ServiceRecord | undefined;
+	/** Undefined if the node never had an agent, or if it was removed from the pool. */
+	readonly agent: KnownAgent | undefined;
+	readonly origin: WriteOrigin;
+}
+
+/** Changes the catalog, because no agent runs on the node that could do it and would undo the change. */
+async function actInCatalog(
+	server: Server,
+	{ node, service, agent, origin }: Target,
+	{ kind, enable, reason }: AgentAction,
+	options: WriteOptions,
+): Promise<void> {
+	const record = server.store.node(node).value;
+	if (record === undefined) throw new DiscoError("AGENT_UNKNOWN", `no node is named "${node}"`);
+	if (kind === "maintenance" && agent !== undefined)
+		throw new DiscoError(
+			"AGENT_GONE",
+			`the agent of node "${node}" has failed or left, so its services are not in use`,
+		);
+	if (kind === "maintenance" && enable) {
+		const { createIndex: _, modifyIndex: __, ...content } = record;
+		const checks = [maintenanceContent(service, reason)];
+		const registration = { ...content, skipNodeUpdate: true, checks };
+		await server.write(options, { kind: "register", registration, origin });
+		return;
+	}
+	const target = kind === "deregister" ? { serviceId: service?.id ?? "" } : { checkId: maintenanceId(service?.id) };
+	await server.write(options, { kind: "deregister", deregistration: { node, ...target }, origin });
+}
+
+function silent(node: string, action: AgentAction, isTaken: boolean): DiscoError {
+	const seconds = actionMsMax / 1_000;
+	return new DiscoError(
+		"AGENT_SILENT",
+		isTaken
+			? `the agent of node "${node}" has not finished within ${seconds} s; it may still do so`
+			: `the agent of node "${node}" did not answer within ${seconds} s; its log may say why. Run on that node: ${commandFor("disco", action)}`,
+	);
+}

@@ -1,0 +1,190 @@
+import { createDeadlines, type Deadlines, type Waiting } from "../../lib/deadlines.ts";
+import type { Clock, Random, Timer } from "../../lib/env/index.ts";
+import { DiscoError } from "../../lib/errors.ts";
+import type { EndSignal, ReadOptions } from "../endpoints/index.ts";
+import { type MaybeLater, type QueryResult, WatchSet } from "../state/index.ts";
+
+/** Limits the blocking queries that wait at the same time; further ones are refused with `WAITERS_TOO_MANY`. */
+const waitersMaxDefault = 100_000;
+
+/** Up to a sixteenth of the wait is added at random, so that queries that began together do not return together. */
+const jitterPart = 16;
+
+type Read<Value> = (watchSet: WatchSet | undefined) => MaybeLater<QueryResult<Value>>;
+
+interface BlockingQueries {
+	/**
+	 * Reads, and while the result's index is not above `minIndex`, waits for a change and reads again. After `maxWaitMs` (plus up to
+	 * a sixteenth, at random) it returns the latest result. With `minIndex` 0 it reads once.
+	 *
+	 * Fails with `WAIT_ABORTED` when `signal` is aborted, and with `WAITERS_TOO_MANY`.
+	 */
+	run<Value>(
+		read: Read<Value>,
+		options: Pick<ReadOptions, "minIndex" | "maxWaitMs" | "signal" | "notes">,
+	): MaybeLater<QueryResult<Value>>;
+	/** Returns the number of queries that are waiting. */
+	waiting(): number;
+}
+
+export function createBlockingQueries(options: {
+	readonly clock: Clock;
+	readonly random: Random;
+	readonly waitersMax?: number;
+}): BlockingQueries {
+	const { clock, random, waitersMax = waitersMaxDefault } = options;
+	const deadlines = createDeadlines(clock);
+	let waiting = 0;
+	const onEnd = () => {
+		waiting--;
+	};
+
+	return {
+		run(read, { minIndex, maxWaitMs, signal, notes }) {
+			if (minIndex === 0) return read(notes);
+			const watchSet = new WatchSet();
+			const first = read(watchSet);
+			if (!(first instanceof Promise) && first.index > minIndex) {
+				notes?.copy(watchSet);
+				return first;
+			}
+			if (waiting >= waitersMax) {
+				throw new DiscoError(
+					"WAITERS_TOO_MANY",
+					`${waiting} blocking queries are waiting, which is the limit; read without ?index, or use another server`,
+					{ retryable: true },
+				);
+			}
+			waiting++;
+			const jitterMs = (random.next() * maxWaitMs) / jitterPart;
+			const waitMs = maxWaitMs + jitterMs;
+			return new Promise((resolve, reject) => {
+				new Wait({ read, minIndex, signal, notes, onEnd, resolve, reject }).begin(watchSet, first, {
+					deadlines,
+					waitMs,
+				});
+			});
+		},
+		waiting: () => waiting,
+	};
+}
+
+interface WaitParts<Value> {
+	readonly read: Read<Value>;
+	readonly minIndex: number;
+	readonly signal: EndSignal | undefined;
+	/** Gets what the result depends on. */
+	readonly notes: WatchSet | undefined;
+	readonly onEnd: () => void;
+	readonly resolve: (result: QueryResult<Value>) => void;
+	readonly reject: (error: unknown) => void;
+}
+
+/** A blocking query after its first read. There may be thousands, so each is one object with few others around it. */
+class Wait<Value> implements Waiting {
+	readonly #parts: WaitParts<Value>;
+	#timer: Timer | undefined;
+	/** Stops watching for changes. */
+	#endWatch: (() => void) | undefined;
+	/** The latest result; undefined until the first read has finished. */
+	#last: QueryResult<Value> | undefined;
+	/** Collects the data that the latest read depends on. */
+	#watchSet: WatchSet | undefined;
+	#isReading = false;
+	#hasChanged = false;
+	#isDue = false;
+	#isOver = false;
+
+	constructor(parts: WaitParts<Value>) {
+		this.#parts = parts;
+	}
+
+	begin(
+		watchSet: WatchSet,
+		first: MaybeLater<QueryResult<Value>>,
+		limit: { readonly deadlines: Deadlines; readonly waitMs: number },
+	): void {
+		const { signal } = this.#parts;
+		this.#timer = limit.deadlines.add(this, limit.waitMs);
+		signal?.addEventListener("abort", this.#onAbort, { once: true });
+		if (signal?.aborted === true) this.#onAbort();
+		else this.#take(first, watchSet);
+	}
+
+	onDue(): void {
+		this.#isDue = true;
+		if (!this.#isReading && this.#last !== undefined) this.#end(this.#last);
+	}
+
+	readonly #onChange = (): void => {
+		this.#hasChanged = true;
+		if (!this.#isReading) this.#readAgain();
+	};
+
+	readonly #onAbort = (): void => {
+		if (this.#over()) this.#parts.reject(new DiscoError("WAIT_ABORTED", "the wait was ended", { retryable: true }));
+	};
+
+	#readAgain(): void {
+		try {
+			const watchSet = new WatchSet();
+			this.#take(this.#parts.read(watchSet), watchSet);
+		} catch (error) {
+			this.#fail(error);
+		}
+	}
+
+	/** Waits for a read to finish and, from now on, for changes of the data that it depends on. */
+	#take(reading: MaybeLater<QueryResult<Value>>, watchSet: WatchSet): void {
+		this.#hasChanged = false;
+		this.#watchSet = watchSet;
+		if (!(reading instanceof Promise)) {
+			this.#judge(reading, watchSet);
+			return;
+		}
+		this.#isReading = true;
+		this.#endWatch = watchSet.wait(this.#onChange);
+		reading.then(
+			(result) => {
+				this.#isReading = false;
+				if (!this.#isOver) this.#judge(result, undefined);
+			},
+			(error: unknown) => this.#fail(error),
+		);
+	}
+
+	/**
+	 * Ends the wait if the client waits for this result; otherwise waits for the next change. `watchSet` is undefined if it is
+	 * watched already.
+	 */
+	#judge(result: QueryResult<Value>, watchSet: WatchSet | undefined): void {
+		const before = this.#last;
+		this.#last = result;
+		// The index went back because a snapshot was restored: the client has to start again from the current state.
+		const wentBack = before !== undefined && result.index < before.index;
+		if (result.index > this.#parts.minIndex || wentBack || this.#isDue) this.#end(result);
+		else if (watchSet !== undefined) this.#endWatch = watchSet.wait(this.#onChange);
+		else if (this.#hasChanged) this.#readAgain();
+	}
+
+	#end(result: QueryResult<Value>): void {
+		if (!this.#over()) return;
+		if (this.#watchSet !== undefined) this.#parts.notes?.copy(this.#watchSet);
+		this.#parts.resolve(result);
+	}
+
+	#fail(error: unknown): void {
+		if (this.#over()) this.#parts.reject(error);
+	}
+
+	/** Ends the wait and releases everything it used. Returns false if it had ended before. */
+	#over(): boolean {
+		if (this.#isOver) return false;
+		this.#isOver = true;
+		this.#endWatch?.();
+		this.#timer?.cancel();
+		this.#parts.signal?.removeEventListener("abort", this.#onAbort);
+		this.#parts.onEnd();
+		return true;
+	}
+}

@@ -1,0 +1,28 @@
+import type { Clock } from "../../lib/env/index.ts";
+import { type CatalogEndpoints, type Datacenters, originOf, type Server } from "../endpoints/index.ts";
+import { andThen } from "./in-slices.ts";
+import { instanceSelector } from "./select.ts";
+
+/** Answers `/v1/catalog/...` from this server's state. */
+export function catalogEndpoints(
+	server: Server,
+	{ datacenters, clock }: { readonly datacenters: Datacenters; readonly clock: Clock },
+): CatalogEndpoints {
+	const { store } = server;
+	return {
+		register: async (registration, options) => {
+			await server.write(options, { kind: "register", registration, origin: originOf(options, clock) });
+		},
+		deregister: async (deregistration, options) => {
+			await server.write(options, { kind: "deregister", deregistration, origin: originOf(options, clock) });
+		},
+		datacenters: async () => datacenters.names(),
+		nodes: (options) => server.read(options, (watchSet) => store.nodes(watchSet, options.nodeMeta)),
+		services: (options) => server.read(options, (watchSet) => store.servicesInSlices(watchSet, options.nodeMeta)),
+		service: (name, options) => {
+			const select = instanceSelector(server.selections, options);
+			return server.read(options, (watchSet) => andThen(store.serviceInstancesInSlices(name, watchSet), select));
+		},
+		node: (name, options) => server.read(options, (watchSet) => store.nodeServices(name, watchSet)),
+	};
+}

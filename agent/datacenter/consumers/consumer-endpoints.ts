@@ -1,0 +1,224 @@
+import type { Consumer, Tool, Trace, Use } from "../../../lib/api/index.ts";
+import type { Clock } from "../../../lib/env/index.ts";
+import { DiscoError } from "../../../lib/errors.ts";
+import { inSlices } from "../../../lib/node/index.ts";
+import type { Answer, ConsumerEndpoints, ReadOptions, Server } from "../../endpoints/index.ts";
+import {
+	type ChangeRecord,
+	foldCase,
+	type InstanceRecord,
+	type NodeRecord,
+	type StateStore,
+} from "../../state/index.ts";
+import type { CommitTimes } from "./commit-times.ts";
+import { type ConsumerReport, clockDifference, decodeReport, type SeenClient, shifted } from "./report.ts";
+import { type ReportedChange, traceOf } from "./traces.ts";
+
+/** A report is valid for this long. Agents repeat it every 30 s. */
+const reportKeptMs = 90_000;
+/** Maximum size of all reports together, in characters. */
+const reportsMax = 64 * 1024 * 1024;
+/** Maximum number of entries in an answer. */
+const consumersMax = 1_000;
+/** Within this difference, a report of the own agent has the time of this server. */
+const ownDifferenceMsMax = 5_000;
+
+interface Reported {
+	readonly report: ConsumerReport;
+	readonly size: number;
+	/** Difference between this server's clock and that of the agent. */
+	readonly byMs: number;
+	readonly atMs: number;
+}
+
+interface ConsumerParts {
+	readonly clock: Clock;
+	readonly commits: CommitTimes;
+	readonly datacenter: string;
+	/** Returns the name of this server's node. */
+	readonly ownNode: () => string;
+}
+
+export function consumerEndpoints(server: Server, parts: ConsumerParts): ConsumerEndpoints {
+	const { clock, commits, datacenter, ownNode } = parts;
+	const reports = new Map<string, Reported>();
+
+	function current(): readonly ConsumerReport[] {
+		const nowMs = clock.monotonicMs();
+		for (const [node, { atMs }] of reports) if (nowMs - atMs > reportKeptMs) reports.delete(node);
+		return [...reports.values()].map(({ report }) => report);
+	}
+
+	function requireRoom(node: string, encoded: string): void {
+		current();
+		let size = encoded.length;
+		for (const [other, reported] of reports) if (other !== node) size += reported.size;
+		if (size > reportsMax) {
+			throw new DiscoError(
+				"CONSUMERS_TOO_MANY",
+				"the leader has no room for more clients of agents; see docs/limits.md",
+			);
+		}
+	}
+
+	async function answer<Value>(options: ReadOptions, read: () => Value): Promise<Answer<Value>> {
+		await server.admit(options);
+		return { value: read(), index: 1, knownLeader: true, lastContactMs: 0 };
+	}
+
+	return {
+		async report(node, encoded, options) {
+			await server.admit(options);
+			requireRoom(node, encoded);
+			const report = await inSlices(decodeReport(encoded));
+			// Other reports may have been stored meanwhile.
+			requireRoom(node, encoded);
+			const differenceMs = clockDifference(reports.get(node)?.byMs, report.SentMs, clock.nowMs());
+			// This server's own agent has the same clock, unless most servers agree that it is wrong.
+			const byMs = node === ownNode() && Math.abs(differenceMs) <= ownDifferenceMsMax ? 0 : differenceMs;
+			const inOwnTime = (tool: Tool) =>
+				tool.Changes === undefined ? tool : { ...tool, Changes: shifted(tool.Changes, byMs) };
+			reports.set(node, {
+				report: { ...report, Tools: report.Tools.map(inOwnTime), Node: node },
+				size: encoded.length,
+				byMs,
+				atMs: clock.monotonicMs(),
+			});
+		},
+		list: (subject, options) => answer(options, () => consumersOf(subject, current(), server.store)),
+		tools: (options) => answer(options, () => current().flatMap(toolsOf).sort(byName)),
+		traces: ({ service, sinceMs, untilMs = Number.POSITIVE_INFINITY, limit }, options) =>
+			answer(options, () => {
+				const question = {
+					...{ kinds: ["service", "check"], limit },
+					...(service === undefined ? {} : { service }),
+					...(sinceMs === undefined ? {} : { sinceMs }),
+				};
+				// The limit applies only to changes that pass this test.
+				const isWanted = ({ serviceName = "", timeMs }: ChangeRecord) => serviceName !== "" && timeMs < untilMs;
+				const { changes } = server.store.timeline(question, undefined, isWanted).value;
+				const reported = byService(current().flatMap(changesOf));
+				const leader = ownNode();
+				return changes.map((change): Trace => {
+					const ofService = reported.get(foldCase(change.serviceName ?? "")) ?? [];
+					return traceOf(change, ofService, { commits, leader, datacenter });
+				});
+			}),
+	};
+}
+
+function toolsOf({ Node, Tools }: ConsumerReport): readonly Tool[] {
+	return Tools.map(({ Changes: _, ...tool }) => ({ ...tool, Node }));
+}
+
+function changesOf({ Node, Tools }: ConsumerReport): readonly ReportedChange[] {
+	return Tools.flatMap(({ Name, Host, Changes = [] }) =>
+		Changes.map((change) => ({ tool: { Name, Host, Node }, change })),
+	);
+}
+
+/** Groups changes by service, so that each trace looks only at those of its own service. */
+function byService(changes: readonly ReportedChange[]): ReadonlyMap<string, readonly ReportedChange[]> {
+	const groups = new Map<string, ReportedChange[]>();
+	for (const each of changes) {
+		const name = foldCase(each.change.Service);
+		const known = groups.get(name);
+		if (known === undefined) groups.set(name, [each]);
+		else known.push(each);
+	}
+	return groups;
+}
+
+function byName(a: Tool, b: Tool): number {
+	const [first, second] = [a, b].map(({ Name, Host, ID }) => `${Name}\n${Host}\n${ID}`) as [string, string];
+	return first < second ? -1 : 1;
+}
+
+function consumersOf(subject: Use, reports: readonly ConsumerReport[], store: StateStore): readonly Consumer[] {
+	const owners = ownersOf(store);
+	const found: (Consumer & { readonly sinceMs: number })[] = [];
+	for (const report of reports) {
+		const agent = store.nodeInfo(report.Node).value?.node;
+		for (const client of report.Clients) {
+			if (!concerns(client.Use, subject)) continue;
+			found.push({ ...consumerOf(client, report, { subject, agent, owners }), sinceMs: client.SinceMs });
+		}
+	}
+	return found
+		.sort((a, b) => a.sinceMs - b.sinceMs)
+		.slice(0, consumersMax)
+		.map(({ sinceMs: _, ...consumer }) => consumer);
+}
+
+interface Known {
+	readonly subject: Use;
+	/** The node of the agent that the client asks. */
+	readonly agent: NodeRecord | undefined;
+	readonly owners: Owners;
+}
+
+function consumerOf(client: SeenClient, { Node, Tools }: ConsumerReport, { subject, agent, owners }: Known): Consumer {
+	const { Use: _, SinceMs: sinceMs, LastSeenMs: lastSeenMs, ...shown } = client;
+	const isLocal = isLoopback(client.Address) || client.Address === agent?.address;
+	const tool = Tools.find(({ ID, Name }) => ID !== "" && ID === client.ClientID && Name === client.Client);
+	const files = (tool?.Files ?? []).filter(({ Uses: uses }) => uses.some((use) => concerns(use, subject)));
+	return {
+		...shown,
+		Host: client.Host || (isLocal ? Node : (owners.nodes.get(client.Address) ?? client.Address)),
+		Node,
+		Service: isLoopback(client.Address) ? "" : (owners.services.get(client.Address) ?? ""),
+		Since: new Date(sinceMs).toISOString(),
+		LastSeen: new Date(lastSeenMs).toISOString(),
+		Files: files.map(({ Name, Destination, State, ChangedAt }) => ({ Name, Destination, State, ChangedAt })),
+	};
+}
+
+function isLoopback(address: string): boolean {
+	return address === "::1" || address.startsWith("127.");
+}
+
+/** Returns whether a program that reads `use` depends on `subject`. */
+export function concerns(use: Use, subject: Use): boolean {
+	const isKey = (kind: Use["Kind"]) => kind === "key" || kind === "prefix";
+	if (!isKey(subject.Kind)) {
+		// DNS clients may write names in any case.
+		return use.Kind === subject.Kind && (use.Name === "" || use.Name.toLowerCase() === subject.Name.toLowerCase());
+	}
+	if (!isKey(use.Kind)) return false;
+	if (use.Kind === "key") {
+		return subject.Kind === "key" ? use.Name === subject.Name : use.Name.startsWith(subject.Name);
+	}
+	return subject.Name.startsWith(use.Name) || (subject.Kind === "prefix" && use.Name.startsWith(subject.Name));
+}
+
+interface Owners {
+	/** Maps an address to the only service that has instances there. Addresses of several services are missing. */
+	readonly services: ReadonlyMap<string, string>;
+	readonly nodes: ReadonlyMap<string, string>;
+}
+
+/** The owners of addresses for each state of the catalog, because the list of services stays the same object while nothing changes. */
+const known = new WeakMap<object, Owners>();
+
+function ownersOf(store: StateStore): Owners {
+	const { value: services } = store.allServices(undefined);
+	const made = known.get(services) ?? findOwners(services);
+	known.set(services, made);
+	return made;
+}
+
+function findOwners(all: readonly (readonly InstanceRecord[])[]): Owners {
+	const services = new Map<string, string>();
+	const nodes = new Map<string, string>();
+	const shared = new Set<string>();
+	for (const { node, service } of all.flat()) {
+		nodes.set(node.address, node.node);
+		// Every server has this service, in addition to what runs there.
+		if (service.service === "consul") continue;
+		const address = service.address || node.address;
+		if ((services.get(address) ?? service.service) !== service.service) shared.add(address);
+		services.set(address, service.service);
+	}
+	for (const address of shared) services.delete(address);
+	return { services, nodes };
+}

@@ -1,0 +1,194 @@
+import { type Clock, type Random, uuid } from "../../lib/env/index.ts";
+import { DiscoError, errorMessage } from "../../lib/errors.ts";
+import { compileRe2, matcherOf } from "../../lib/re2.ts";
+import {
+	datacenterUnknown,
+	type EndSignal,
+	type EventEndpoints,
+	type UserEvent,
+	type WriteOptions,
+} from "../endpoints/index.ts";
+
+/** Limits the events that are remembered; a new one replaces the oldest. */
+const eventsMax = 256;
+/** Limits the size of an event as gossip sends it, with all headers. */
+const encodedSizeBytesMax = 512;
+/** Limits the lists that wait for events at the same time; further ones are answered immediately. */
+const waitersMax = 10_000;
+const formVersion = 1;
+
+/** The properties of this agent that the filters of events are compared with. */
+export interface EventAudience {
+	readonly node: string;
+	/** Services that are registered at this agent. */
+	readonly services: () => Iterable<{ readonly name: string; readonly tags: readonly string[] }>;
+	/** Called with each event that is meant for this agent. */
+	readonly onEvent?: (event: UserEvent) => void;
+}
+
+/**
+ * Returns the endpoints for user events, which keep the latest events in memory. Events are not part of the replicated state: gossip
+ * carries them from agent to agent (`send`), and each agent keeps those that are meant for it.
+ */
+export function eventEndpoints(parts: {
+	readonly clock: Clock;
+	readonly random: Random;
+	readonly audience: EventAudience;
+	/** Sends an event to the other agents; absent without gossip. */
+	readonly send?: (event: UserEvent) => void;
+	/** This agent's datacenter. */
+	readonly datacenter?: string;
+	/** Sends an event to the agents of another datacenter. Fails with `DATACENTER_UNKNOWN` or as calls do. */
+	readonly sendElsewhere?: (event: UserEvent, options: WriteOptions) => Promise<void>;
+}): EventEndpoints {
+	const { clock, random, audience } = parts;
+	const events: UserEvent[] = [];
+	const waiting = new Set<() => void>();
+	let lamportTime = 0;
+
+	function receive(event: UserEvent): void {
+		lamportTime = Math.max(lamportTime, event.lamportTime);
+		if (!isMeantFor(event, audience)) return;
+		events.push(Object.freeze(event));
+		if (events.length > eventsMax) events.shift();
+		for (const wake of [...waiting]) wake();
+		audience.onEvent?.(event);
+	}
+
+	function list(name: string | undefined): { readonly value: readonly UserEvent[]; readonly index: bigint } {
+		const value = name === undefined || name === "" ? [...events] : events.filter((event) => event.name === name);
+		const newest = value.at(-1);
+		return { value, index: newest === undefined ? 1n : eventIndex(newest.id) };
+	}
+
+	/** Resolves when the next event arrives, when the time is over, or when the client has gone. */
+	function nextEvent(leftMs: number, signal: EndSignal | undefined): Promise<void> {
+		return new Promise((resolve) => {
+			const done = () => {
+				waiting.delete(done);
+				timer.cancel();
+				signal?.removeEventListener("abort", done);
+				resolve();
+			};
+			const timer = clock.after(leftMs, done);
+			waiting.add(done);
+			if (signal?.aborted === true) done();
+			else signal?.addEventListener("abort", done, { once: true });
+		});
+	}
+
+	return {
+		async fire(wanted, options) {
+			const { datacenter } = options;
+			assertEvent(wanted);
+			const event = { ...wanted, id: uuid(random), version: formVersion, lamportTime: 0 };
+			assertSize(event, lamportTime + 1);
+			if (datacenter !== "" && datacenter !== (parts.datacenter ?? datacenter)) {
+				if (parts.sendElsewhere === undefined) throw datacenterUnknown(datacenter);
+				await parts.sendElsewhere(event, options);
+				return event;
+			}
+			const sent = { ...event, lamportTime: lamportTime + 1 };
+			receive(sent);
+			parts.send?.(sent);
+			return event;
+		},
+		async list({ name }, { index, maxWaitMs, signal }) {
+			const untilMs = clock.monotonicMs() + maxWaitMs;
+			for (;;) {
+				const found = list(name);
+				const leftMs = untilMs - clock.monotonicMs();
+				// Any other index is news, because a later event may have a lower one.
+				const news = index === 0n || found.index !== index;
+				if (news || leftMs <= 0 || signal?.aborted === true || waiting.size >= waitersMax) return found;
+				await nextEvent(leftMs, signal);
+			}
+		},
+		receive,
+	};
+}
+
+/** Returns the XOR of the ID's two halves, from 0 to 2^64-1, as Consul does (recorded). It does not grow with time. */
+export function eventIndex(id: string): bigint {
+	const digits = id.replaceAll("-", "");
+	return BigInt(`0x${digits.slice(0, 16)}`) ^ BigInt(`0x${digits.slice(16)}`);
+}
+
+/** Returns whether the agent's node, services and tags match the event's filters. */
+function isMeantFor(event: UserEvent, { node, services }: EventAudience): boolean {
+	const { nodeFilter, serviceFilter, tagFilter } = event;
+	if (nodeFilter !== "" && !matches(nodeFilter, node)) return false;
+	if (serviceFilter === "") return true;
+	for (const { name, tags } of services())
+		if (matches(serviceFilter, name) && (tagFilter === "" || tags.some((tag) => matches(tagFilter, tag)))) return true;
+	return false;
+}
+
+/** Returns false if the expression does not compile, because another agent may have sent it. */
+function matches(filter: string, text: string): boolean {
+	try {
+		return matcherOf(compileRe2(filter), text).find();
+	} catch {
+		return false;
+	}
+}
+
+/** Refuses an invalid event with Consul's messages (recorded or measured). */
+function assertEvent(event: Parameters<EventEndpoints["fire"]>[0]): void {
+	if (event.name === "") throw invalid("Missing name");
+	if (event.tagFilter !== "" && event.serviceFilter === "")
+		throw invalid("Cannot provide tag filter without service filter");
+	for (const kind of ["node", "service", "tag"] as const) {
+		try {
+			compileRe2(event[`${kind}Filter`]);
+		} catch (error) {
+			const why = errorMessage(error).replace(/^error parsing regexp: /, "");
+			throw invalid(`Invalid ${kind} filter: error parsing regexp: ${why}`);
+		}
+	}
+}
+
+/**
+ * Refuses an event that is too large for gossip. Counts as Serf does, which wraps our message in a MessagePack frame of its own, so
+ * that an event that is accepted here is accepted by every agent.
+ */
+function assertSize(event: UserEvent, atLamportTime: number): void {
+	const optional = [
+		{ field: "n", length: bytesOf(event.name) },
+		{ field: "p", length: event.payload.length },
+		{ field: "nf", length: bytesOf(event.nodeFilter) },
+		{ field: "sf", length: bytesOf(event.serviceFilter) },
+		{ field: "tf", length: bytesOf(event.tagFilter) },
+	].filter(({ length }) => length > 0);
+	const ours = 1 + fieldSize("ID", event.id.length) + fieldSize("v", 0) + 1;
+	const payload = optional.reduce((sum, { field, length }) => sum + fieldSize(field, length), ours);
+	const time = atLamportTime < 128 ? 1 : atLamportTime < 256 ? 2 : atLamportTime < 65_536 ? 3 : 5;
+	const name = bytesOf(`consul:event:${event.name}`);
+	// A type byte, the header of the frame, and its four fields.
+	const encoded =
+		2 +
+		(fieldSize("LTime", 0) + time) +
+		fieldSize("Name", name) +
+		fieldSize("Payload", payload) +
+		(fieldSize("CC", 0) + 1);
+	if (encoded <= encodedSizeBytesMax) return;
+	throw new DiscoError(
+		"EVENT_TOO_LARGE",
+		`error broadcasting event: user event exceeds configured limit of ${encodedSizeBytesMax} bytes after encoding; it has ${encoded}`,
+	);
+}
+
+/** Returns the size of a field with text or bytes in MessagePack. With `length` 0 it is the size of the key alone. */
+function fieldSize(field: string, length: number): number {
+	const key = 1 + field.length;
+	if (length === 0) return key;
+	return key + length + (length < 32 ? 1 : length < 256 ? 2 : 3);
+}
+
+function bytesOf(text: string): number {
+	return new TextEncoder().encode(text).length;
+}
+
+function invalid(message: string): DiscoError {
+	return new DiscoError("EVENT_INVALID", message);
+}

@@ -1,0 +1,36 @@
+import type { HealthEndpoints, Server } from "../endpoints/index.ts";
+import type { InstanceRecord, MaybeLater, QueryResult, WatchSet } from "../state/index.ts";
+import { andThen } from "./in-slices.ts";
+import { instanceSelector } from "./select.ts";
+
+/** Returns the instances of a service as clients see them. Protection has to see every state in order, so it cannot read in slices. */
+export function shownInstances(
+	{ store, protection }: Server,
+	name: string,
+	watchSet?: WatchSet,
+): MaybeLater<QueryResult<readonly InstanceRecord[]>> {
+	if (!protection.isOn()) return store.serviceInstancesInSlices(name, watchSet);
+	const { index, value } = store.serviceInstances(name, watchSet);
+	return { index, value: protection.shown(name, value) };
+}
+
+/** Answers `/v1/health/...` from this server's state. */
+export function healthEndpoints(server: Server): HealthEndpoints {
+	const { store } = server;
+	return {
+		node: (name, options) => server.read(options, (watchSet) => store.nodeChecks(name, watchSet)),
+		checks: (service, options) =>
+			server.read(options, (watchSet) => store.serviceChecks(service, watchSet, options.nodeMeta)),
+		service: (name, options) => {
+			const select = instanceSelector(server.selections, options);
+			return server.read(options, (watchSet) => andThen(shownInstances(server, name, watchSet), select));
+		},
+		serviceNow: (name, options) => {
+			const select = instanceSelector(server.selections, options);
+			return server.readNow(options, () => andThen(shownInstances(server, name), select));
+		},
+		state: (status, options) =>
+			server.read(options, (watchSet) => store.checksInStateInSlices(status, watchSet, options.nodeMeta)),
+		byAddress: (address, options) => server.read(options, (watchSet) => store.instancesByAddress(address, watchSet)),
+	};
+}

@@ -1,0 +1,27 @@
+/** What a server does for the datacenter's keys, catalog, health, sessions, queries and events. */
+
+export { type AgentPool, agentsEndpoints } from "./agent-actions.ts";
+export { createBlockingQueries } from "./blocking-query.ts";
+export { catalogEndpoints } from "./catalog.ts";
+export {
+	announcementBody,
+	announcementOf,
+	CommitTimes,
+	ConsumerLog,
+	consumerEndpoints,
+	type LookupPeriod,
+	subjectOf,
+} from "./consumers/index.ts";
+export { coordinateEndpoints } from "./coordinate.ts";
+export { type EventAudience, eventEndpoints } from "./event.ts";
+export { healthEndpoints } from "./health.ts";
+export { andThen, anyPasses, visitInSlices } from "./in-slices.ts";
+export { internalEndpoints } from "./internal.ts";
+export { kvEndpoints } from "./kv.ts";
+export { createLockDelays } from "./lock-delays.ts";
+export { distanceSeconds, sortNear } from "./near.ts";
+export { autopilotDefaults, operatorEndpoints } from "./operator.ts";
+export { hiddenToken, queryEndpoints } from "./query.ts";
+export { sessionEndpoints } from "./session.ts";
+export { timelineEndpoints } from "./timeline.ts";
+export { isReadOnlyTxn, txnEndpoints } from "./txn.ts";

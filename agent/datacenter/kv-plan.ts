@@ -1,0 +1,215 @@
+import { DiscoError } from "../../lib/errors.ts";
+import { compareUtf8 } from "../../lib/json/index.ts";
+import { sameBytes } from "../../lib/same-bytes.ts";
+import type { KvChange, KvChanged, KvChangeRights, KvImported } from "../endpoints/index.ts";
+import type { KvRecord, KvRevision, StateStore, TxnOperation } from "../state/index.ts";
+
+/**
+ * Number of writes in one change. Applying one takes up to ten microseconds, during which the server does nothing else. Deleting a folder
+ * counts as one.
+ */
+const writesMax = 4_096;
+
+/** The operations of a change. Their conditions fail if a key was written after the plan was made. */
+export interface KvPlan {
+	readonly operations: readonly TxnOperation[];
+	readonly changed: Omit<KvChanged, "index">;
+}
+
+type Change<Kind extends KvChange["kind"]> = KvChange & { readonly kind: Kind };
+type Content = Pick<KvRecord, "value" | "flags">;
+const noBytes = new Uint8Array();
+
+/** Collects the operations of a change and what they do. */
+class Plan {
+	readonly #store: StateStore;
+	readonly #rights: KvChangeRights | undefined;
+	readonly #operations: TxnOperation[] = [];
+	readonly created: string[] = [];
+	readonly changed: string[] = [];
+	readonly equal: string[] = [];
+	readonly deleted: string[] = [];
+
+	constructor(store: StateStore, rights: KvChangeRights | undefined) {
+		this.#store = store;
+		this.#rights = rights;
+	}
+
+	write(key: string, { value, flags }: Content): void {
+		this.#rights?.requireWrite(key);
+		const before = this.#store.kvGet(key).value;
+		const index = before?.modifyIndex ?? 0;
+		if (before !== undefined && before.flags === flags && sameBytes(before.value, value)) {
+			this.equal.push(key);
+			this.#operation({ verb: "check-index", key, index });
+			return;
+		}
+		(before === undefined ? this.created : this.changed).push(key);
+		this.#operation({ verb: "cas", key, index, value, flags });
+	}
+
+	remove(key: string): void {
+		this.#rights?.requireWrite(key);
+		const record = this.#store.kvGet(key).value;
+		if (record === undefined) return;
+		this.deleted.push(key);
+		this.#operation({ verb: "delete-cas", key, index: record.modifyIndex });
+	}
+
+	removeTree(prefix: string): void {
+		this.#rights?.requireTree(prefix);
+		const { value } = this.#store.kvList(prefix);
+		for (const { key } of value) this.deleted.push(key);
+		if (value.length > 0) this.#operation({ verb: "delete-tree", key: prefix });
+	}
+
+	done(): KvPlan {
+		const { created, changed, equal, deleted } = this;
+		for (const names of [created, changed, equal, deleted]) names.sort(compareUtf8);
+		const isEmpty = created.length + changed.length + deleted.length === 0;
+		return { operations: isEmpty ? [] : this.#operations, changed: { created, changed, equal, deleted } };
+	}
+
+	#operation(
+		operation: Partial<TxnOperation & { readonly kind: "kv" }> & { readonly verb: string; readonly key: string },
+	) {
+		if (this.#operations.length >= writesMax) throw tooMany();
+		this.#operations.push({ kind: "kv", value: noBytes, flags: 0n, index: 0, session: "", ...operation });
+	}
+}
+
+/**
+ * Plans a change from the present state. Errors: `KV_CHANGE_INVALID`, `KV_NOT_FOUND`, `KV_CHANGE_TOO_LARGE`, `KV_UNDO_IMPOSSIBLE`,
+ * `PERMISSION_DENIED`.
+ */
+export function planChange(store: StateStore, change: KvChange, rights: KvChangeRights | undefined): KvPlan {
+	const plan = new Plan(store, rights);
+	switch (change.kind) {
+		case "copy":
+			return planCopy(store, change, { plan, rights });
+		case "import":
+			for (const entry of lastOfEach(change.entries)) plan.write(entry.key, entry);
+			return plan.done();
+		case "delete":
+			for (const name of withoutContained(change.names)) {
+				if (name.endsWith("/")) plan.removeTree(name);
+				else plan.remove(name);
+			}
+			return plan.done();
+		case "undo":
+			for (const { key, before } of formerStates(store, change.index, rights)) {
+				if (before?.value !== undefined) plan.write(key, { value: before.value, flags: before.flags });
+				else plan.remove(key);
+			}
+			return plan.done();
+	}
+}
+
+function planCopy(
+	store: StateStore,
+	{ from, to, isPrefix, isMove }: Change<"copy">,
+	{ plan, rights }: { readonly plan: Plan; readonly rights: KvChangeRights | undefined },
+): KvPlan {
+	if (to === "" && !isPrefix) throw invalid("the new name is empty");
+	if (from === to) throw invalid(`the keys are already at ${from}`);
+	const one = isPrefix ? undefined : store.kvGet(from).value;
+	const sources = isPrefix ? store.kvList(from).value : one === undefined ? [] : [one];
+	const readable = rights === undefined ? sources : sources.filter(({ key }) => rights.mayRead(key));
+	if (readable.length === 0) {
+		const what = isPrefix ? `no key begins with ${from}` : `no key ${from} exists`;
+		throw new DiscoError("KV_NOT_FOUND", `${what}; nothing was written`);
+	}
+	if (readable.length > writesMax) throw tooMany();
+	const renamed = (key: string) => to + key.slice(from.length);
+	if (isMove) requireFree(readable, renamed);
+	for (const source of readable) {
+		plan.write(renamed(source.key), source);
+		if (isMove) plan.remove(source.key);
+	}
+	const { operations, changed } = plan.done();
+	return { operations, changed: { ...changed, ...(readable.length < sources.length ? { filteredByAcls: true } : {}) } };
+}
+
+/** Fails if a moved key would take the place of another one that is moved, too. */
+function requireFree(sources: readonly KvRecord[], renamed: (key: string) => string): void {
+	const names = new Set(sources.map(({ key }) => key));
+	const taken = sources.find(({ key }) => names.has(renamed(key)));
+	if (taken !== undefined) {
+		throw invalid(
+			`${taken.key} would replace ${renamed(taken.key)}, which is moved, too; move the keys to another folder first`,
+		);
+	}
+}
+
+/** Returns the last entry of each key, as if they were written one after the other. */
+function lastOfEach(entries: readonly KvImported[]): Iterable<KvImported> {
+	return new Map(entries.map((entry) => [entry.key, entry])).values();
+}
+
+/** Leaves out names that are below another one of the list, and duplicates. */
+function withoutContained(names: readonly string[]): readonly string[] {
+	const sorted = [...new Set(names)].sort(compareUtf8);
+	let folder: string | undefined;
+	return sorted.filter((name) => {
+		if (folder !== undefined && name.startsWith(folder)) return false;
+		if (name.endsWith("/")) folder = name;
+		return true;
+	});
+}
+
+interface FormerState {
+	readonly key: string;
+	/** The state before the change. Undefined if the key did not exist. */
+	readonly before: KvRevision | undefined;
+}
+
+/** Returns the states before the write with this index. Fails if one of them is not known or if a key was written again. */
+function formerStates(store: StateStore, index: number, rights: KvChangeRights | undefined): readonly FormerState[] {
+	const written = store.kvRevisionsAt(index);
+	if (written.length === 0) {
+		throw impossible(`no key is known that was written at index ${index}; the history may have forgotten it`);
+	}
+	if (rights !== undefined && !written.every(({ key }) => rights.mayRead(key))) {
+		throw impossible(`the write at index ${index} also changed keys that this token may not read`);
+	}
+	if (!hasAllKeys(store, index, written))
+		throw impossible(`the history does not have all keys that were written at index ${index}`);
+	return written.map((revision) => {
+		const { key } = revision;
+		const revisions = store.kvHistory(key).value;
+		const at = revisions.indexOf(revision);
+		if (at < revisions.length - 1) throw impossible(`key ${key} was written again at index ${revisions.at(-1)?.index}`);
+		const before = revisions[at - 1];
+		const record = store.kvGet(key).value;
+		if (before === undefined && record?.createIndex !== index) {
+			throw impossible(`the history has forgotten the value of ${key} before index ${index}`);
+		}
+		return { key, before };
+	});
+}
+
+/** Returns whether these are all keys that were written at an index, as far as the timeline remembers them. */
+function hasAllKeys(store: StateStore, index: number, written: readonly KvRevision[]): boolean {
+	const names = new Set(written.map(({ key }) => key));
+	// A write has at most 20 entries for keys. Many keys have one entry for their folder, with their number.
+	const { changes } = store.timeline({ kinds: ["key"], before: { index: index + 1, order: 0 }, limit: 100 }).value;
+	return changes.every(({ index: writtenAt, key = "", changes: count = 1, firstMs }) => {
+		if (writtenAt !== index || names.has(key)) return true;
+		return key.endsWith("*") && (firstMs !== undefined || count <= written.length);
+	});
+}
+
+function invalid(why: string): DiscoError {
+	return new DiscoError("KV_CHANGE_INVALID", `${why}; nothing was written`);
+}
+
+function impossible(why: string): DiscoError {
+	return new DiscoError("KV_UNDO_IMPOSSIBLE", `${why}; nothing was written`);
+}
+
+function tooMany(): DiscoError {
+	return new DiscoError(
+		"KV_CHANGE_TOO_LARGE",
+		`the change needs more than ${writesMax} writes; change one folder after the other. Nothing was written`,
+	);
+}

@@ -1,0 +1,164 @@
+import { formatDuration, tryParseDurationMs } from "../../lib/duration.ts";
+import type { Clock, Random, Timer } from "../../lib/env/index.ts";
+import { uuid } from "../../lib/env/index.ts";
+import { DiscoError, errorCode, errorMessage } from "../../lib/errors.ts";
+import type { Logger } from "../../lib/log/index.ts";
+import {
+	type Leadership,
+	originOf,
+	requireLeads,
+	type Server,
+	type SessionEndpoints,
+	type SessionLocks,
+	type SessionRequest,
+} from "../endpoints/index.ts";
+import type { SessionContent, SessionRecord, StateStore } from "../state/index.ts";
+import type { LockDelays } from "./lock-delays.ts";
+
+/** The check that gossip keeps for each member. A session is bound to its node's, unless the request has its own list of node checks. */
+const serfHealth = "serfHealth";
+const ttlMinMsDefault = 10_000;
+const ttlMaxMs = 24 * 3600_000;
+/** A session ends after its TTL times this, so that a late renewal still counts. */
+const ttlGrace = 2;
+/** Maximum number of keys that are listed for each session. */
+const keysMax = 1_000;
+/** Pause before an attempt to end an expired session is repeated after an error. */
+const retryMs = 1_000;
+
+/** Answers `/v1/session/...` from this server's state, and runs the TTLs and lock-delays. */
+export function sessionEndpoints(
+	server: Server,
+	parts: {
+		readonly clock: Clock;
+		readonly random: Random;
+		readonly lockDelays: LockDelays;
+		readonly leadership?: Leadership;
+		/** Shortest TTL that is accepted; 10 s unless given. */
+		readonly sessionTtlMinMs?: number;
+		readonly logger: Logger;
+	},
+): SessionEndpoints {
+	const { store } = server;
+	const { clock, random, lockDelays, leadership, sessionTtlMinMs: ttlMinMs = ttlMinMsDefault, logger } = parts;
+	const leads = () => leadership?.leads() ?? true;
+	const timers = new Map<string, Timer>();
+	/** The times at which sessions end unless they are renewed, in milliseconds since the Unix epoch. */
+	const expiries = new Map<string, number>();
+
+	/** Restarts the session's TTL. */
+	function renew(session: SessionRecord): void {
+		forget(session.id);
+		if (!leads()) return;
+		const ttlMs = tryParseDurationMs(session.ttl) ?? 0;
+		if (ttlMs > 0) expireAfter(ttlMs * ttlGrace, session.id);
+	}
+
+	function expireAfter(delayMs: number, id: string): void {
+		expiries.set(id, clock.nowMs() + delayMs);
+		timers.set(
+			id,
+			clock.after(delayMs, () => {
+				const options = { datacenter: "", token: "", note: "the TTL expired" };
+				server
+					.write(options, { kind: "session-destroy", id, origin: originOf(options, clock) })
+					// The datacenter has no majority, or the log is full: the session ends later.
+					.catch((error: unknown) => {
+						logger.warn("failed to end an expired session; trying again", { session: id, error: errorMessage(error) });
+						if (leads()) expireAfter(retryMs, id);
+					});
+			}),
+		);
+	}
+
+	function forget(id: string): void {
+		timers.get(id)?.cancel();
+		timers.delete(id);
+		expiries.delete(id);
+	}
+
+	/**
+	 * Restarts the TTLs of all sessions. Sessions survive a restart of this server, the restore of a snapshot and a change of the
+	 * leader, but only the former leader knew when they were renewed. A server that does not lead runs no TTLs.
+	 */
+	function renewAll(): void {
+		for (const id of [...timers.keys()]) forget(id);
+		if (!leads()) return;
+		for (const session of store.sessions().value) renew(session);
+	}
+
+	store.observe({
+		sessionCreated: renew,
+		sessionEnded: ({ session, keys }) => {
+			forget(session.id);
+			lockDelays.begin(keys, session.lockDelayMs);
+		},
+		restored: renewAll,
+	});
+	leadership?.observe(renewAll);
+	renewAll();
+
+	return {
+		async create(request, options) {
+			const session = { ...sessionContent(request, uuid(random), ttlMinMs), createdMs: Math.floor(clock.nowMs()) };
+			try {
+				await server.write(options, { kind: "session-create", session, origin: originOf(options, clock) });
+			} catch (error) {
+				const code = errorCode(error);
+				if (code !== "SESSION_INVALID" && code !== "NODE_UNKNOWN") throw error;
+				throw new DiscoError(code, `apply failed: ${errorMessage(error)}`);
+			}
+			return session.id;
+		},
+		async destroy(id, options) {
+			await server.write(options, { kind: "session-destroy", id, origin: originOf(options, clock) });
+		},
+		async renew(id) {
+			requireLeads(leadership);
+			const session = store.session(id).value;
+			if (session !== undefined) renew(session);
+			return session;
+		},
+		get: (id, options) => server.read(options, (watchSet) => store.session(id, watchSet)),
+		list: (options) => server.read(options, (watchSet) => store.sessions(watchSet)),
+		node: (name, options) =>
+			server.read(options, (watchSet) => {
+				const { index, value } = store.sessions(watchSet);
+				const folded = name.toLowerCase();
+				const keep = ({ node }: SessionRecord) => node.toLowerCase() === folded;
+				return { index, value: server.selections.select(value, `node ${folded}`, keep) };
+			}),
+		locks: (options) =>
+			server.read({ ...options, minIndex: 0 }, () => {
+				const { index, value } = store.sessions();
+				return { index, value: value.map((session) => withLocks(session, store, expiries.get(session.id) ?? 0)) };
+			}),
+		nodeChecksOf: (session) => session.nodeChecks,
+	};
+}
+
+function withLocks(session: SessionRecord, store: StateStore, expiresMs: number): SessionLocks {
+	const { id, name, node, behavior, ttl, lockDelayMs, createdMs = 0 } = session;
+	const keys = store.heldKeys(id, keysMax);
+	return { id, name, node, behavior, ttl, lockDelayMs, createdMs, expiresMs, keys };
+}
+
+function sessionContent(request: SessionRequest, id: string, ttlMinMs: number): SessionContent {
+	const { name, node, lockDelayMs, ttl, nodeChecks = [serfHealth], serviceChecks } = request;
+	const ttlMs = ttl === "" ? 0 : tryParseDurationMs(ttl);
+	if (ttlMs === undefined) throw invalid(`Session TTL '${ttl}' invalid: write it like 10s or 5m`);
+	if (ttlMs !== 0 && (ttlMs < ttlMinMs || ttlMs > ttlMaxMs))
+		throw invalid(
+			`Invalid Session TTL '${ttl}', must be between [${formatDuration(ttlMinMs)}=${formatDuration(ttlMaxMs)}]`,
+		);
+	const behavior = request.behavior === "" ? "release" : request.behavior;
+	if (behavior !== "release" && behavior !== "delete")
+		throw invalid(`Invalid Behavior setting '${behavior}'; it is release or delete`);
+	const { oldChecks } = request;
+	const old = oldChecks === undefined ? {} : { oldChecks };
+	return { id, name, node, behavior, lockDelayMs, ttl, nodeChecks, serviceChecks, ...old };
+}
+
+function invalid(message: string): DiscoError {
+	return new DiscoError("SESSION_INVALID", message);
+}

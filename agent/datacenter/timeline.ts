@@ -1,0 +1,37 @@
+import type { Clock } from "../../lib/env/index.ts";
+import { errorMessage } from "../../lib/errors.ts";
+import type { Logger } from "../../lib/log/index.ts";
+import { type Leadership, originOf, type Server, type ServerPool, type TimelineEndpoints } from "../endpoints/index.ts";
+
+interface TimelineParts {
+	readonly clock: Clock;
+	readonly logger: Logger;
+	readonly leadership?: Leadership;
+	readonly serverPool?: ServerPool;
+}
+
+/** Answers `/v1/disco/timeline` from this server's state. */
+export function timelineEndpoints(server: Server, parts: TimelineParts): TimelineEndpoints {
+	const { store } = server;
+	parts.leadership?.observe((leads) => {
+		if (leads) void noteLeader(server, parts);
+	});
+	return {
+		changes: (question, options) =>
+			server.read(options, (watchSet) => store.timeline(question, watchSet, options.mayRead)),
+	};
+}
+
+/** Writes the name of this server, which now leads, into the log. A server without others does not write its name. */
+async function noteLeader({ write, store }: Server, { clock, logger, serverPool }: TimelineParts): Promise<void> {
+	const servers = serverPool?.servers() ?? [];
+	const node = servers.find(({ leader }) => leader)?.node ?? "";
+	if (node === "" || node === store.notedLeader() || servers.length < 2) return;
+	try {
+		const options = { datacenter: "", token: "" };
+		await write(options, { kind: "leader", node, origin: originOf(options, clock) });
+	} catch (error) {
+		// The next leader writes its own name.
+		logger.debug("failed to note the new leader in the timeline", { error: errorMessage(error) });
+	}
+}

@@ -1,0 +1,107 @@
+import type { Clock } from "../../lib/env/index.ts";
+import {
+	type Leadership,
+	originOf,
+	requireLeads,
+	type Server,
+	type TxnEndpoints,
+	type WriteOptions,
+} from "../endpoints/index.ts";
+import type { ServiceContent, TxnError, TxnOperation, TxnOutcome } from "../state/index.ts";
+import type { LockDelays } from "./lock-delays.ts";
+
+/** The verbs that write. Unknown verbs do not count, because they fail only when they are executed (recorded behaviour). */
+const kvVerbsThatWrite = new Set(["set", "cas", "lock", "unlock", "delete", "delete-cas", "delete-tree"]);
+const uuidForm = /^[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}$/i;
+
+/** Answers `/v1/txn` from this server's state. */
+export function txnEndpoints(
+	server: Server,
+	parts: { readonly clock: Clock; readonly lockDelays: LockDelays; readonly leadership?: Leadership },
+): TxnEndpoints {
+	const { store } = server;
+
+	async function write(operations: readonly TxnOperation[], options: WriteOptions): Promise<TxnOutcome> {
+		const { result } = await server.apply(options, { kind: "txn", operations, origin: originOf(options, parts.clock) });
+		return result.txn ?? { results: [], errors: [] };
+	}
+
+	return {
+		async run(given, options) {
+			const operations = given.map(withDefaultId);
+			const readOnly = isReadOnlyTxn(operations);
+			await server.admit({ ...options, consistency: readOnly ? options.consistency : "stale" });
+			if (!readOnly) requireLeads(parts.leadership);
+			const errors = refusals(operations, parts.lockDelays, options.denied);
+			if (errors.length > 0) return { readOnly, results: [], errors, knownLeader: false, lastContactMs: 0 };
+			if (!readOnly) return { readOnly, ...(await write(operations, options)), knownLeader: true, lastContactMs: 0 };
+			const { value, knownLeader, lastContactMs } = await server.read({ ...options, minIndex: 0 }, () => ({
+				index: 1,
+				value: store.txnRead(operations),
+			}));
+			return { readOnly, ...value, knownLeader, lastContactMs };
+		},
+	};
+}
+
+/** Returns whether no operation can write. Such a transaction obeys the consistency modes and does not go through the log. */
+export function isReadOnlyTxn(operations: readonly TxnOperation[]): boolean {
+	return operations.every((operation) =>
+		operation.kind === "kv"
+			? !kvVerbsThatWrite.has(operation.verb)
+			: operation.kind !== "session" && operation.verb === "get",
+	);
+}
+
+/** Sets the ID of a service or check that has none to its name. */
+function withDefaultId(operation: TxnOperation): TxnOperation {
+	if (operation.kind === "service" && operation.service.id === "" && operation.verb !== "get")
+		return { ...operation, service: { ...operation.service, id: operation.service.service } };
+	if (operation.kind === "check" && operation.check.checkId === "" && operation.verb !== "get")
+		return { ...operation, check: { ...operation.check, checkId: operation.check.name } };
+	return operation;
+}
+
+/** Returns the errors of operations that are refused before anything is executed, with Consul's messages (recorded). */
+function refusals(
+	operations: readonly TxnOperation[],
+	lockDelays: LockDelays,
+	denied: ReadonlyMap<number, string> = new Map(),
+): TxnError[] {
+	return operations.flatMap((operation, position) => {
+		const what = contentRefusal(operation) ?? denied.get(position) ?? lockRefusal(operation, lockDelays);
+		return what === undefined ? [] : [{ operation: position, what }];
+	});
+}
+
+function lockRefusal(operation: TxnOperation, lockDelays: LockDelays): string | undefined {
+	if (operation.kind !== "kv" || operation.verb !== "lock" || !lockDelays.delays(operation.key)) return undefined;
+	return `failed to lock key ${JSON.stringify(operation.key)} due to lock delay`;
+}
+
+function contentRefusal(operation: TxnOperation): string | undefined {
+	switch (operation.kind) {
+		case "kv":
+			return operation.key === "" && operation.verb !== "delete-tree" ? "Must provide key" : undefined;
+		case "node":
+			if (operation.verb === "get") return undefined;
+			if (operation.node.node === "") return "Must provide node";
+			return operation.node.id === "" || uuidForm.test(operation.node.id)
+				? undefined
+				: "Bad node ID: uuid string is wrong length";
+		case "service":
+			return serviceRefusal(operation.verb, operation.service);
+		case "check":
+		case "session":
+			return undefined;
+	}
+}
+
+/** Refuses a service without a name, because it could not be found again. A delete with neither ID nor name is accepted. */
+function serviceRefusal(verb: string, { id, service, address }: ServiceContent): string | undefined {
+	if (verb === "get") return undefined;
+	if (service === "" && (id !== "" || !verb.startsWith("delete"))) {
+		return "Must provide service name (Service.Service) when service ID is provided";
+	}
+	return /^(?:0\.0\.0\.0|::|\[::\])$/.test(address) ? "Invalid service address" : undefined;
+}

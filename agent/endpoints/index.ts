@@ -1,0 +1,144 @@
+/** The contracts of the datacenter's endpoints, which servers implement and other agents forward. */
+
+export {
+	type AclAuthMethodContent,
+	type AclAuthMethodRecord,
+	type AclBindingRuleContent,
+	type AclBindingRuleRecord,
+	type AclPolicyRecord,
+	type AutopilotContent,
+	type CatalogUsage,
+	type ChangeListener,
+	type ChangeRecord,
+	type CheckContent,
+	type CheckRecord,
+	type Coordinate,
+	type CoordinateRecord,
+	type InstanceRecord,
+	type KvRecord,
+	type KvRevision,
+	type KvWrite,
+	type Locality,
+	type LostServer,
+	type NodeContent,
+	type NodeInfoRecord,
+	type NodeRecord,
+	type PreparedQueryRecord,
+	type Registration,
+	type ServiceAddress,
+	type ServiceContent,
+	type ServiceRecord,
+	type SessionRecord,
+	type StringMap,
+	sameContent,
+	type TaggedService,
+	type TimelineQuestion,
+	type TxnError,
+	type TxnOperation,
+	type TxnResult,
+	WatchSet,
+} from "../state/index.ts";
+export type {
+	AclEndpoints,
+	AclExpandedToken,
+	AclLink,
+	AclPolicyInput,
+	AclReference,
+	AclReplicationStatus,
+	AclRole,
+	AclRoleInput,
+	AclToken,
+	AclTokenFilter,
+	AclTokenInput,
+} from "./acl-endpoints.ts";
+export { commandFor } from "./agent-command.ts";
+export { type AnswerFilters, filtered } from "./answer-filters.ts";
+export { CallEnd } from "./call-end.ts";
+export { createOverview, type HealthCount } from "./catalog-overview.ts";
+export type { ConsumerEndpoints } from "./consumer-endpoints.ts";
+export { type Datacenters, onlyDatacenter } from "./datacenters.ts";
+export type {
+	AgentAction,
+	AgentsEndpoints,
+	Answer,
+	AuthorityEndpoints,
+	AuthorityRoots,
+	AutopilotHealth,
+	CatalogEndpoints,
+	CoordinateEndpoints,
+	DatacenterCoordinates,
+	Endpoints,
+	EndSignal,
+	EventEndpoints,
+	HealthEndpoints,
+	InternalEndpoints,
+	KeyringOperation,
+	KeyringPoolReport,
+	KeyringQuestion,
+	KeyringReport,
+	KvEndpoints,
+	OperatorEndpoints,
+	PendingAction,
+	QueryEndpoints,
+	QueryExecution,
+	QuerySource,
+	RaftServer,
+	ReadableInstances,
+	ReadOptions,
+	ServerHealth,
+	SessionEndpoints,
+	SessionLocks,
+	SessionRequest,
+	SignedCertificate,
+	SnapshotEndpoints,
+	StatusEndpoints,
+	TimelineEndpoints,
+	TxnAnswer,
+	TxnEndpoints,
+	UserEvent,
+	WriteOptions,
+} from "./endpoints.ts";
+export { datacenterUnknown, referenceText } from "./error-texts.ts";
+export type { Explain, ExplainQuestion } from "./explain.ts";
+export {
+	checkedByServers,
+	dryRun,
+	explainAtServer,
+	type GuardedEndpoints,
+	type GuardedEvents,
+	guard,
+	isAclOff,
+	openToAll,
+	withAclSwitch,
+} from "./guarded-endpoints.ts";
+export type {
+	KvChange,
+	KvChanged,
+	KvChangeOptions,
+	KvChangeRights,
+	KvImported,
+	KvPage,
+	KvPageEntry,
+	KvPageQuestion,
+} from "./kv-types.ts";
+export { type Leadership, requireLeads } from "./leadership.ts";
+export type {
+	AgentNeed,
+	AuthorityStatus,
+	ConsulAgent,
+	FollowAnswer,
+	FollowReport,
+	MembershipEndpoints,
+	ShownJoinToken,
+	StagedAgent,
+	StageReport,
+} from "./membership-endpoints.ts";
+export { type AnyMethod, kindOf, type MethodKind, methodNames, wrapMethods } from "./method-kinds.ts";
+export type { Author } from "./options.ts";
+export { originOf } from "./origin.ts";
+export { createProtection, hasProtected, noProtection, type Protection } from "./protection.ts";
+export { rootDetails, signingKeyId } from "./root-details.ts";
+export { createSelections, type Selections } from "./selections.ts";
+export type { Server } from "./server.ts";
+export { createLonelyServerPool, lastPeer, requireDataFormat, type ServerPool } from "./server-pool.ts";
+export { nodeDigests, type ServiceDigest, serviceDigests } from "./summaries/index.ts";

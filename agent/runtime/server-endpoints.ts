@@ -1,0 +1,254 @@
+import type { Clock, Random } from "../../lib/env/index.ts";
+import { DiscoError } from "../../lib/errors.ts";
+import { type Logger, silentLogger } from "../../lib/log/index.ts";
+import { type AclSettings, aclEndpoints } from "../access/index.ts";
+import {
+	type AgentPool,
+	agentsEndpoints,
+	CommitTimes,
+	catalogEndpoints,
+	consumerEndpoints,
+	coordinateEndpoints,
+	createBlockingQueries,
+	createLockDelays,
+	type EventAudience,
+	eventEndpoints,
+	healthEndpoints,
+	internalEndpoints,
+	kvEndpoints,
+	operatorEndpoints,
+	queryEndpoints,
+	sessionEndpoints,
+	timelineEndpoints,
+	txnEndpoints,
+} from "../datacenter/index.ts";
+import {
+	type AclEndpoints,
+	createSelections,
+	type Datacenters,
+	datacenterUnknown,
+	type Endpoints,
+	type Leadership,
+	noProtection,
+	type OperatorEndpoints,
+	onlyDatacenter,
+	type Protection,
+	type ReadOptions,
+	requireLeads,
+	type Server,
+	type ServerPool,
+	type UserEvent,
+	type WriteOptions,
+} from "../endpoints/index.ts";
+import { type Command, type CommandResult, encodeCommand } from "../fsm/index.ts";
+import type { ReplicatedLog } from "../raft/index.ts";
+import { authorityEndpoints, type MembershipSettings, membershipEndpoints } from "../secure/index.ts";
+import { snapshotEndpoints } from "../snapshot/index.ts";
+import type { StateStore } from "../state/index.ts";
+
+/** Gets the time that each write took until it was durable and applied. */
+export type WriteTimer = (kind: Command["kind"], elapsedMs: number) => void;
+
+interface ServerEndpointsOptions {
+	readonly store: StateStore;
+	readonly log: ReplicatedLog<CommandResult>;
+	readonly clock: Clock;
+	/** Returns whether the clock was compared with those of the other servers (default: yes). */
+	readonly isClockCompared?: () => boolean;
+	readonly random: Random;
+	readonly datacenter: string;
+	/** The domain of DNS names (default: `consul`). */
+	readonly domain?: string;
+	/** Absent if this is the only datacenter. */
+	readonly datacenters?: Datacenters;
+	/** Returns `host:port` of the leader's server port, or an empty string if the datacenter has no leader. */
+	readonly leaderAddress: () => string;
+	/** Returns `host:port` of every server. */
+	readonly peerAddresses: () => readonly string[];
+	/** Absent on a server that stands alone, which always leads. */
+	readonly leadership?: Leadership;
+	/**
+	 * The agent that the filters of user events are compared with. If it is absent, they are compared with an agent without name and
+	 * services.
+	 */
+	readonly eventAudience?: EventAudience;
+	/** Sends a user event that was fired here to the other agents; absent without gossip. */
+	readonly sendEvent?: (event: UserEvent) => void;
+	/** See `sendElsewhere` of `eventEndpoints`. */
+	readonly sendEventElsewhere?: (event: UserEvent, options: WriteOptions) => Promise<void>;
+	/** Without it, the operator endpoints are absent. */
+	readonly serverPool?: ServerPool;
+	/** The other agents of the datacenter. Without them, actions for other nodes are refused. */
+	readonly agents?: AgentPool;
+	/** Lists or changes the gossip keys; absent without gossip. */
+	readonly keyring?: NonNullable<OperatorEndpoints["keyring"]>;
+	/** Logs errors that cannot be reported to a client; without it, they are dropped. */
+	readonly logger?: Logger;
+	/** Absent while ACLs are off. */
+	readonly acl?: AclSettings;
+	/** Gets a function that creates the ACL endpoints later, for a server whose ACLs are off at first. */
+	readonly offerAcl?: (open: (settings: AclSettings) => AclEndpoints) => void;
+	/** Returns undefined in clusters without an authority of their own. */
+	readonly membership?: () => MembershipSettings | undefined;
+	/** Shortest TTL of a session; `session.ts` has the default. */
+	readonly sessionTtlMinMs?: number;
+	/** Blocking queries that may wait at the same time; `blocking-query.ts` has the default. */
+	readonly waitersMax?: number;
+	/** Keeps instances in answers while most of a service fails; absent: does not. */
+	readonly protection?: Protection;
+	readonly timeWrite?: WriteTimer;
+	/** Gets a function that returns the number of blocking queries that are waiting. */
+	readonly offerWaiting?: (waiting: () => number) => void;
+}
+
+const nobody: EventAudience = { node: "", services: () => [] };
+
+/** Returns endpoints that answer from this server's state and write through its log. */
+export function createServerEndpoints(options: ServerEndpointsOptions): Endpoints {
+	const { store, log, datacenter, datacenters = onlyDatacenter(options.datacenter, "") } = options;
+	const blocking = createBlockingQueries(options);
+	options.offerWaiting?.(blocking.waiting);
+	const lockDelays = createLockDelays(options.clock);
+	const commits = new CommitTimes();
+
+	const server: Server = {
+		store,
+		selections: createSelections(),
+		protection: options.protection ?? noProtection,
+		async read(readOptions, query) {
+			requireDatacenter(readOptions, datacenter);
+			await requireConsistency(readOptions, options);
+			const { index, value } = await blocking.run(query, readOptions);
+			const { knownLeader, lastContactMs } = log.state();
+			return { index, value, knownLeader, lastContactMs };
+		},
+		readNow({ datacenter: wanted, consistency }, query) {
+			if (consistency === "consistent" || (wanted !== "" && wanted !== datacenter)) return undefined;
+			const { knownLeader, lastContactMs } = log.state();
+			if (consistency !== "stale" && (!knownLeader || options.leadership?.leads() === false)) return undefined;
+			const result = query(undefined);
+			return result instanceof Promise
+				? undefined
+				: { index: result.index, value: result.value, knownLeader, lastContactMs };
+		},
+		async write(writeOptions, command) {
+			return (await server.apply(writeOptions, command)).result.value;
+		},
+		async apply(writeOptions, command) {
+			requireDatacenter(writeOptions, datacenter);
+			const startedMs = options.clock.monotonicMs();
+			const { index, result } = await log.propose(encodeCommand(command));
+			const elapsedMs = options.clock.monotonicMs() - startedMs;
+			options.timeWrite?.(command.kind, elapsedMs);
+			if (command.kind === "register" || command.kind === "deregister") {
+				const endMs = options.clock.nowMs();
+				commits.add(index, endMs - elapsedMs, endMs);
+			}
+			if (!result.ok) throw result.error;
+			return { index, result };
+		},
+		async admit(admitted) {
+			requireDatacenter(admitted, datacenter);
+			await requireConsistency({ consistency: "default", ...admitted }, options);
+		},
+	};
+	const { clock, random, logger = silentLogger } = options;
+	let acl: AclEndpoints | undefined;
+	const openAcl = (settings: AclSettings) => {
+		acl = aclEndpoints(server, {
+			...{ settings, datacenter, clock, random, logger },
+			isClockCompared: options.isClockCompared ?? (() => true),
+			leadership: options.leadership,
+			pool: options.serverPool,
+		});
+		return acl;
+	};
+	if (options.acl !== undefined) openAcl(options.acl);
+	options.offerAcl?.(openAcl);
+	const membership = {
+		get settings() {
+			return options.membership?.();
+		},
+		get acl() {
+			return acl;
+		},
+	};
+	return {
+		catalog: catalogEndpoints(server, { datacenters, clock }),
+		health: healthEndpoints(server),
+		kv: kvEndpoints(server, { ...options, lockDelays }),
+		session: sessionEndpoints(server, { ...options, lockDelays, logger }),
+		txn: txnEndpoints(server, { ...options, lockDelays }),
+		query: queryEndpoints(server, { random, datacenter, datacenters, logger }),
+		coordinate: coordinateEndpoints(server, { clock, logger, datacenters }),
+		event: eventEndpoints({
+			clock,
+			random,
+			audience: options.eventAudience ?? nobody,
+			...(options.sendEvent === undefined ? {} : { send: options.sendEvent }),
+			datacenter,
+			...(options.sendEventElsewhere === undefined ? {} : { sendElsewhere: options.sendEventElsewhere }),
+		}),
+		snapshot: snapshotEndpoints(server, { log, pool: options.serverPool, clock, logger }),
+		internal: internalEndpoints(server),
+		agents: agentsEndpoints(server, { clock, random, pool: options.agents }),
+		timeline: timelineEndpoints(server, { ...options, logger }),
+		consumers: consumerEndpoints(server, {
+			...{ clock, commits, datacenter },
+			ownNode: () => options.eventAudience?.node ?? "",
+		}),
+		membership: membershipEndpoints(
+			server,
+			Object.assign(membership, {
+				pool: options.serverPool,
+				datacenter,
+				clock,
+				random,
+				logger,
+				leadership: options.leadership,
+			}),
+		),
+		authority: authorityEndpoints(server, {
+			...{ clock, random, datacenter, domain: options.domain ?? "consul" },
+			pool: options.serverPool,
+			membership: () => options.membership?.(),
+		}),
+		...(acl === undefined ? {} : { acl }),
+		...(options.serverPool === undefined
+			? {}
+			: { operator: operatorEndpoints(server, options.serverPool, options.keyring) }),
+		status: {
+			async leader(wanted = "") {
+				requireDatacenter({ datacenter: wanted }, datacenter);
+				return options.leaderAddress();
+			},
+			async peers(wanted = "") {
+				requireDatacenter({ datacenter: wanted }, datacenter);
+				return options.peerAddresses();
+			},
+		},
+	};
+}
+
+/** Refuses other datacenters. Requests for them are forwarded before they get here (`forward/route-datacenters.ts`). */
+function requireDatacenter({ datacenter }: Pick<WriteOptions, "datacenter">, own: string): void {
+	if (datacenter !== "" && datacenter !== own) throw datacenterUnknown(datacenter);
+}
+
+/**
+ * Refuses a request that this server may not answer. `stale` needs no leader, `default` needs this server to lead, and `consistent`
+ * needs a majority to confirm that it does.
+ */
+async function requireConsistency(
+	{ consistency }: Pick<ReadOptions, "consistency">,
+	{ log, leadership }: Pick<ServerEndpointsOptions, "log" | "leadership">,
+): Promise<void> {
+	if (consistency === "stale") return;
+	if (!log.state().knownLeader) {
+		throw new DiscoError("NO_LEADER", "the cluster has no leader at the moment; try again, or read with ?stale", {
+			retryable: true,
+		});
+	}
+	requireLeads(leadership);
+	if (consistency === "consistent") await log.verifyLeader();
+}

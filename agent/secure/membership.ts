@@ -1,0 +1,229 @@
+import { X509Certificate } from "node:crypto";
+import type { Clock, Random } from "../../lib/env/index.ts";
+import { DiscoError } from "../../lib/errors.ts";
+import type { Logger } from "../../lib/log/index.ts";
+import type {
+	AclEndpoints,
+	Leadership,
+	MembershipEndpoints,
+	Server,
+	ServerPool,
+	WriteOptions,
+} from "../endpoints/index.ts";
+import {
+	authorityId,
+	authorityKeyOf,
+	type CertifiedAgent,
+	certificateOf,
+	datacenterCertificateOf,
+	datacenterEntry,
+	datacenterOfEntry,
+	provenAddresses,
+	type SignerAccess,
+	sealKeyOf,
+} from "../identity/index.ts";
+import type { AdmissionRecord, AgentKind, MembershipChange, MembershipRecord } from "../state/index.ts";
+import { deleteTokens } from "./agent-acl-tokens.ts";
+import { type AdmissionSettings, admitConsul, requireRoom } from "./consul-clients.ts";
+import { createTokens, datacenterAdmission, type MembershipElsewhere, primaryAdmission } from "./datacenter.ts";
+import { createFollowers } from "./follow.ts";
+import { hashOfKey, permitJoin } from "./join-permission.ts";
+import { joinTokenEndpoints } from "./join-tokens.ts";
+import { followPrimary } from "./primary.ts";
+import { agentUnknown, goneAgents, removeAgent } from "./remove-agent.ts";
+import { authorityRotation } from "./rotation.ts";
+import { type PoolAgent, stageEndpoints } from "./stages.ts";
+
+/** What a server of such a cluster knows besides the state. */
+export interface MembershipSettings extends AdmissionSettings {
+	/** Returns all agents that gossip knows, except those that have left. */
+	readonly agents: () => readonly PoolAgent[];
+	/** Returns the names of agents that do not have the gossip key. */
+	readonly withoutKey: () => Promise<ReadonlySet<string>>;
+	/** Adds a new key to this server's gossip keys, and returns its reference. */
+	readonly createGossipKey: () => Promise<Uint8Array>;
+	/** Returns the key of this server with a reference. */
+	readonly gossipKeyWithReference: (reference: Uint8Array) => Uint8Array | undefined;
+	readonly elsewhere: MembershipElsewhere;
+}
+
+/** The data format with the command that deletes the records of agents. */
+const forgettingFormat = 4;
+/** Options of writes that the leader makes by itself. */
+const own: WriteOptions = { datacenter: "", token: "" };
+
+/** Returns the endpoints of a cluster's membership. */
+export function membershipEndpoints(
+	server: Server,
+	parts: {
+		readonly settings: MembershipSettings | undefined;
+		readonly acl: AclEndpoints | undefined;
+		readonly pool: ServerPool | undefined;
+		readonly datacenter: string;
+		readonly clock: Clock;
+		readonly random: Random;
+		readonly logger: Logger;
+		readonly leadership: Leadership | undefined;
+	},
+): MembershipEndpoints {
+	const { datacenter, clock, logger, leadership } = parts;
+	const followers = createFollowers(server, { clock, leadership });
+	const table = () => server.store.membership;
+	const rotation = authorityRotation(server, {
+		...parts,
+		followers,
+		signerAccess: () => parts.settings?.signerAccess() ?? { nodeId: "", privateKey: "", sealKey: "" },
+		removeAgent: removeNode,
+	});
+
+	followPrimary(server, { ...parts, followers, primary: () => parts.settings?.elsewhere.primary() });
+
+	/** Fails as `remove` does. */
+	async function removeNode(node: string): Promise<void> {
+		await removeAgent(node, {
+			admissions: table().admissions(),
+			pool: parts.pool,
+			markRemoved: (found) =>
+				server.write(own, membership({ kind: "update", admission: { ...found, isRemoved: true } })),
+		});
+		for (const each of table().admissions())
+			if (each.node === node && each.isRemoved && parts.acl !== undefined)
+				await deleteTokens(parts.acl, each.accessorIds);
+	}
+
+	/** Fails if this cluster has no authority, or if this server does not lead. */
+	async function open(options: WriteOptions) {
+		await server.admit(options);
+		const { settings, acl } = parts;
+		const record = table().get().value;
+		if (settings === undefined || acl === undefined || record === undefined)
+			throw new DiscoError(
+				"MEMBERSHIP_OFF",
+				"this cluster was not created with disco cluster init; add agents with -retry-join, and see docs/secure-a-cluster.md",
+			);
+		return { settings, acl, record };
+	}
+
+	/** Deletes the records of agents that cannot return. */
+	async function forgetGone(acl: AclEndpoints, options: WriteOptions): Promise<void> {
+		const gone = goneAgents(table().admissions(), clock.nowMs());
+		if (gone.length === 0 || (parts.pool?.dataFormat?.() ?? forgettingFormat) < forgettingFormat) return;
+		for (const { accessorIds } of gone) await deleteTokens(acl, accessorIds);
+		await server.write(options, membership({ kind: "forget", nodeIds: gone.map(({ nodeId }) => nodeId) }));
+	}
+
+	return {
+		...joinTokenEndpoints(server, { open, datacenter, clock }),
+		async agents(options) {
+			await open(options);
+			return table().admissions();
+		},
+		async admit(applicant, options) {
+			const { settings, acl, record } = await open(options);
+			if (applicant.agentToken === "") await forgetGone(acl, options);
+			const used = await permitJoin(applicant, { table: table(), acl, nowMs: clock.nowMs() });
+			if (used !== undefined) requireRoom(server);
+			const former = table().admission(applicant.nodeId);
+			const kind = used?.kind ?? former?.kind ?? "client";
+			const isRenewal = applicant.agentToken !== "";
+			const access = settings.signerAccess();
+			const addresses = provenAddresses(applicant, sealKeyOf(record.signer, access));
+			const tokens = isRenewal ? undefined : await createTokens(acl, applicant.node, { kind, datacenter });
+			const old = former?.accessorIds ?? [];
+			const nowMs = clock.nowMs();
+			const certificate = signed(record, { ...applicant, kind, datacenter, nowMs, addresses }, access);
+			const admission: AdmissionRecord = {
+				...{ nodeId: applicant.nodeId, node: applicant.node, kind },
+				keyHash: hashOfKey(applicant.publicKey),
+				tokenId: used?.id ?? former?.tokenId ?? "",
+				admittedMs: former?.admittedMs ?? nowMs,
+				expiresMs: Date.parse(new X509Certificate(certificate).validTo),
+				signerId: authorityId(record.signer.certificate),
+				...(kind === "server" ? { publicKey: applicant.publicKey } : {}),
+				accessorIds: tokens?.accessorIds ?? old,
+				isRemoved: false,
+			};
+			const change = { kind: "admit", admission, usedToken: used?.id ?? "" } as const;
+			if (!(await server.write(options, membership(change)))) {
+				await deleteTokens(acl, admission.accessorIds);
+				throw refused("another agent used the join token or the name at the same moment; try again");
+			}
+			if (!isRenewal) await deleteTokens(acl, old);
+			if (!isRenewal && kind === "server") await rotation.share(admission, record.signer);
+			logger.info(isRenewal ? "renewed the certificate of an agent" : "admitted an agent", {
+				node: applicant.node,
+				kind,
+			});
+			const { domain, authorities } = record;
+			const shared = { domain, authorities, certificate, gossipKey: await settings.gossipKey() };
+			if (kind === "datacenter") {
+				const primary = { datacenter, ...settings.elsewhere.own() };
+				return { ...shared, ...datacenterAdmission(applicant.node, primary, tokens) };
+			}
+			return {
+				...{ ...shared, kind, datacenter, join: settings.joinAddresses(), servers: settings.servers() },
+				...primaryAdmission(kind, settings.elsewhere, tokens),
+				...(record.stage === undefined ? {} : { stage: record.stage }),
+				...(kind === "server" && !isRenewal ? { authorityKey: authorityKeyOf(record.signer, access) } : {}),
+			};
+		},
+		async admitConsul(agent, options) {
+			const { settings, acl, record } = await open(options);
+			return admitConsul(server, { ...parts, settings, acl, record }, agent, options);
+		},
+		follow: followers.follow,
+		...stageEndpoints(server, { open, followers, pool: parts.pool, logger }),
+		async authority(options) {
+			return rotation.status((await open(options)).record);
+		},
+		async rotateAuthority(isUrgent, options) {
+			await rotation.begin((await open(options)).record, isUrgent);
+			return rotation.status((await open(options)).record);
+		},
+		async remove(node, options) {
+			await open(options);
+			await removeNode(node);
+			logger.info("removed an agent", { node });
+		},
+		async createGossipKey(options) {
+			const { settings } = await open(options);
+			const primary = settings.elsewhere.primary();
+			// All datacenters use the same key, and can fetch it from there.
+			if (primary !== undefined)
+				return primary.membership().createGossipKey({ ...options, datacenter: primary.datacenter.datacenter });
+			return Buffer.from(await settings.createGossipKey()).toString("base64");
+		},
+		async gossipKey(node, reference, options) {
+			const { settings } = await open(options);
+			// A token that may write every node does not make a program an agent.
+			if (!table().isNameTaken(node, "")) throw agentUnknown(node);
+			const key = settings.gossipKeyWithReference(Buffer.from(reference, "base64"));
+			if (key !== undefined) return Buffer.from(key).toString("base64");
+			const primary = settings.elsewhere.primary();
+			if (primary === undefined)
+				throw new DiscoError("GOSSIP_KEY_UNKNOWN", "the leader does not have this gossip key; replace the key again");
+			// The key may have been created in the primary datacenter, which knows this one by its entry.
+			const there = { datacenter: primary.datacenter.datacenter, token: primary.token };
+			return primary.membership().gossipKey(datacenterEntry(datacenter), reference, there);
+		},
+	};
+}
+
+/** Returns the certificate of an agent, or that of a datacenter's authority. */
+function signed(
+	record: MembershipRecord,
+	agent: Omit<CertifiedAgent, "kind"> & { readonly kind: AgentKind },
+	access: SignerAccess,
+): string {
+	const { kind, node, nodeId: id, publicKey, nowMs } = agent;
+	if (kind !== "datacenter") return certificateOf(record, { ...agent, kind }, access);
+	return datacenterCertificateOf(record, { datacenter: datacenterOfEntry(node), id, publicKey, nowMs }, access);
+}
+
+function membership(change: MembershipChange) {
+	return { kind: "membership", change } as const;
+}
+
+function refused(why: string): DiscoError {
+	return new DiscoError("JOIN_REFUSED", why);
+}

@@ -1,0 +1,27 @@
+import { setImmediate as nextTurn } from "node:timers/promises";
+import { snapshotRecordsOf } from "../../fsm/index.ts";
+import type { SnapshotRecord } from "../../state/index.ts";
+import { decodeArchive, encodeArchive } from "../archive.ts";
+import { consulStateOf } from "./write-consul-state.ts";
+
+/** A snapshot that Consul can restore. */
+export interface ConsulArchive {
+	readonly archive: AsyncIterable<Uint8Array>;
+	/** Kinds of records that Consul does not have, with their number. */
+	readonly leftOut: ReadonlyMap<string, number>;
+}
+
+/** Converts a snapshot of disco into one of Consul; `beforeJoin` is that of `consulStateOf`. Fails with `SNAPSHOT_INVALID` or `SNAPSHOT_TOO_LARGE`. */
+export async function consulArchiveOf(
+	archive: AsyncIterable<Uint8Array>,
+	{ nowMs, beforeJoin }: { readonly nowMs: number; readonly beforeJoin: boolean },
+): Promise<ConsulArchive> {
+	const { meta, state } = await decodeArchive(archive);
+	const leftOut = new Map<SnapshotRecord["kind"], number>();
+	const pieces: Uint8Array[] = [];
+	for (const piece of consulStateOf(snapshotRecordsOf(state), meta.Index, leftOut, { beforeJoin })) {
+		pieces.push(piece);
+		await nextTurn();
+	}
+	return { archive: encodeArchive({ index: meta.Index, term: meta.Term, nowMs }, pieces), leftOut };
+}

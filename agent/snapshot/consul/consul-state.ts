@@ -1,0 +1,139 @@
+import { consulRecordNames, consulSkippable } from "../../../lib/consul-records.ts";
+import { DiscoError, errorMessage } from "../../../lib/errors.ts";
+import { type Codec, Reader, string, struct, u64 } from "../../../lib/msgpack/index.ts";
+import { pauseCounter, type Steps } from "../../../lib/steps.ts";
+import { SnapshotEncoder } from "../../fsm/index.ts";
+import {
+	aclAuthMethod,
+	aclBindingRule,
+	aclPolicy,
+	aclRole,
+	aclToken,
+	authMethodOf,
+	bindingRuleOf,
+	policyRecord,
+	registerRequest,
+	storedRole,
+	storedToken,
+} from "../../rpc/index.ts";
+import type { SnapshotRecord } from "../../state/index.ts";
+import {
+	autopilotMsgpack,
+	coordinateRecordsOf,
+	coordinatesMsgpack,
+	keyMsgpack,
+	keyRecordOf,
+	queryMsgpack,
+	sessionMsgpack,
+	sessionRecordOf,
+} from "../../structs/index.ts";
+import { catalogRecords } from "./catalog-records.ts";
+import { IndexRows } from "./index-rows.ts";
+
+type ReadRecords = (reader: Reader) => readonly SnapshotRecord[];
+
+/** Returns how a record becomes records of disco's state. */
+function from<Value>(codec: Codec<Value>, recordsOf: (value: Value) => readonly SnapshotRecord[]): ReadRecords {
+	return (reader) => recordsOf(codec.read(reader));
+}
+
+/** Records that disco's state can have, by the byte before each record (1.10 to 1.21). */
+const readers: Readonly<Record<number, ReadRecords>> = {
+	0: from(registerRequest, catalogRecords),
+	2: from(keyMsgpack, (entry) => [{ kind: "kv", value: keyRecordOf(entry) }]),
+	3: from(sessionMsgpack, (message) => [{ kind: "session", value: sessionRecordOf(message) }]),
+	5: from(keyMsgpack, ({ key, modifyIndex }) => {
+		return [{ kind: "tombstone", value: { key, index: modifyIndex } }];
+	}),
+	6: from(coordinatesMsgpack, (messages) =>
+		coordinateRecordsOf(messages).map((value) => ({ kind: "coordinate", value })),
+	),
+	7: from(queryMsgpack, (value) => [{ kind: "query", value }]),
+	9: from(autopilotMsgpack, (value) => [{ kind: "autopilot", value }]),
+	17: from(aclToken, (token) => {
+		// Tokens of versions before 1.4 have no accessor ID.
+		return token.AccessorID === "" ? [] : [{ kind: "acl-token", value: storedToken(token) }];
+	}),
+	19: from(aclPolicy, (policy) => [{ kind: "acl-policy", value: policyRecord(policy) }]),
+	23: from(aclRole, (role) => [{ kind: "acl-role", value: storedRole(role) }]),
+	25: from(aclBindingRule, (rule) => [{ kind: "acl-binding-rule", value: bindingRuleOf(rule) }]),
+	27: from(aclAuthMethod, (method) => [{ kind: "acl-auth-method", value: authMethodOf(method) }]),
+};
+
+const header = struct({ LastIndex: u64 });
+const indexType = 16;
+const indexRow = struct({ Key: string, Value: u64 });
+
+/** Returns whether Consul wrote the state of a snapshot. It begins with a MessagePack map, which disco's never does. */
+export function isConsulState(state: Uint8Array): boolean {
+	return ((state[0] ?? 0) & 0xf0) === 0x80;
+}
+
+/** Number of bytes that are converted or skipped between two pauses. */
+const stepBytes = 256 * 1024;
+
+/**
+ * Converts the state of a snapshot of Consul into disco's records, and passes them to `add`. Adds the types of records that disco does not
+ * have to `skipped`, with their number. Fails with `SNAPSHOT_INVALID`.
+ */
+export function* convertConsulState(
+	state: Uint8Array,
+	skipped: Map<string, number>,
+	add: (record: SnapshotRecord) => void,
+): Steps<void> {
+	const isPauseDue = pauseCounter();
+	let pauseAt = stepBytes;
+	const reader = new Reader(state);
+	const { LastIndex: lastIndex } = header.read(reader);
+	const indexes = new IndexRows(lastIndex);
+	/** The number of records that were skipped, by their type. */
+	const counts = new Map<number, number>();
+	while (reader.leftBytes > 0) {
+		const at = reader.offset;
+		if (isPauseDue() || at >= pauseAt) {
+			pauseAt = at + stepBytes;
+			yield;
+		}
+		const number = reader.byte() & ~consulSkippable;
+		try {
+			const known = readers[number];
+			if (number === indexType) indexes.add(indexRow.read(reader));
+			else if (known === undefined) {
+				yield* reader.skipInSteps();
+				counts.set(number, (counts.get(number) ?? 0) + 1);
+			} else {
+				for (const record of known(reader)) {
+					indexes.note(record);
+					add(record);
+					if (isPauseDue()) yield;
+				}
+			}
+		} catch (error) {
+			const name = nameOf(number);
+			throw new DiscoError(
+				"SNAPSHOT_INVALID",
+				`the snapshot cannot be read: record ${name} at byte ${at}: ${errorMessage(error)}`,
+			);
+		}
+	}
+	for (const [number, count] of counts) skipped.set(nameOf(number), (skipped.get(nameOf(number)) ?? 0) + count);
+	for (const record of indexes.records()) {
+		add(record);
+		if (isPauseDue()) yield;
+	}
+}
+
+/** Works like `convertConsulState`, and returns the pieces of disco's snapshot. */
+export function* encodeConsulState(state: Uint8Array, skipped: Map<string, number>): Steps<Uint8Array[]> {
+	const encoder = new SnapshotEncoder();
+	const pieces: Uint8Array[] = [];
+	yield* convertConsulState(state, skipped, (record) => {
+		const piece = encoder.add(record);
+		if (piece !== undefined) pieces.push(piece);
+	});
+	return [...pieces, encoder.end()];
+}
+
+function nameOf(type: number): string {
+	return consulRecordNames[type] ?? `type ${type}`;
+}

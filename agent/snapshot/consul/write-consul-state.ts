@@ -1,0 +1,169 @@
+import { type Codec, string, struct, u64, Writer } from "../../../lib/msgpack/index.ts";
+import {
+	aclAuthMethod,
+	aclBindingRule,
+	aclPolicy,
+	aclRole,
+	aclToken,
+	registerRequest,
+	wireAuthMethod,
+	wireBindingRule,
+	wirePolicy,
+	wireRole,
+	wireToken,
+} from "../../rpc/index.ts";
+import type {
+	AclRoleRecord,
+	AclTokenRecord,
+	CheckRecord,
+	NodeRecord,
+	ServiceRecord,
+	SnapshotRecord,
+} from "../../state/index.ts";
+import { autopilotMsgpack, coordinatesMsgpack, keyMsgpack, queryMsgpack, sessionMsgpack } from "../../structs/index.ts";
+import { indexRowsOf } from "./index-rows.ts";
+
+const header = struct({ LastIndex: u64 });
+const indexRow = struct({ Key: string, Value: u64 });
+/** Bytes before the records, as in `consulRecordNames`. */
+const types = {
+	register: 0,
+	kv: 2,
+	session: 3,
+	tombstone: 5,
+	coordinate: 6,
+	query: 7,
+	autopilot: 9,
+	index: 16,
+	"acl-token": 17,
+	"acl-policy": 19,
+	"acl-role": 23,
+	"acl-binding-rule": 25,
+	"acl-auth-method": 27,
+} as const;
+const pieceSizeBytes = 64 * 1024;
+const noBytes = new Uint8Array();
+const serverServiceId = "consul";
+const memberCheckId = "serfHealth";
+/** Records of disco that a Consul makes itself, or that only say when another record changed. */
+const derived: ReadonlySet<SnapshotRecord["kind"]> = new Set([
+	"indexes",
+	"node-indexes",
+	"service-index",
+	"acl-indexes",
+]);
+
+/**
+ * Converts records of disco's state into the state of a snapshot of Consul 1.14, and returns it in pieces. Adds the kinds of records that Consul
+ * does not have to `leftOut`, with their number. `records` may have any order.
+ *
+ * `beforeJoin` leaves out the health of client agents that are alive. Each minute, Consul's leader removes the nodes that have this check and are not
+ * in its pool, together with their sessions. Without the check, they stay until they join, and then get it again.
+ */
+export function* consulStateOf(
+	records: Iterable<SnapshotRecord>,
+	lastIndex: number,
+	leftOut: Map<SnapshotRecord["kind"], number>,
+	{ beforeJoin = false }: { readonly beforeJoin?: boolean } = {},
+): Generator<Uint8Array> {
+	const writer = new Writer(pieceSizeBytes * 2);
+	header.write(writer, { LastIndex: lastIndex });
+	const nodes = new Map<string, NodeRecord>();
+	/** A service follows its node, and a check its service. */
+	const services: ServiceRecord[] = [];
+	const checks: CheckRecord[] = [];
+	const indexes: SnapshotRecord[] = [];
+
+	function write<Value>(type: number, codec: Codec<Value>, value: Value): void {
+		writer.appendByte(type);
+		codec.write(writer, value);
+	}
+	function register(node: NodeRecord, content: Partial<Parameters<typeof registerRequest.write>[1]>): void {
+		write(types.register, registerRequest, { ...registrationOf(node), ...content });
+	}
+
+	for (const record of records) {
+		if (record.kind === "node") {
+			nodes.set(record.value.node.toLowerCase(), record.value);
+			register(record.value, {});
+		} else if (record.kind === "service") services.push(record.value);
+		else if (record.kind === "check") checks.push(record.value);
+		else if (derived.has(record.kind)) indexes.push(record);
+		else if (!writeSingle(record as { kind: Kind; value: never }, write))
+			leftOut.set(record.kind, (leftOut.get(record.kind) ?? 0) + 1);
+		if (writer.sizeBytes >= pieceSizeBytes) yield writer.finish();
+	}
+	for (const service of services) {
+		const node = nodes.get(service.node.toLowerCase());
+		if (node !== undefined) register(node, { Service: service });
+		if (writer.sizeBytes >= pieceSizeBytes) yield writer.finish();
+	}
+	const servers = new Set(services.filter(({ id }) => id === serverServiceId).map(({ node }) => node.toLowerCase()));
+	const isLeftOut = ({ checkId, status, node }: CheckRecord) =>
+		beforeJoin && checkId === memberCheckId && status === "passing" && !servers.has(node.toLowerCase());
+	for (const check of checks) {
+		if (isLeftOut(check)) continue;
+		const node = nodes.get(check.node.toLowerCase());
+		if (node !== undefined) register(node, { Check: check });
+		if (writer.sizeBytes >= pieceSizeBytes) yield writer.finish();
+	}
+	for (const [Key, Value] of indexRowsOf(indexes, nodes)) write(types.index, indexRow, { Key, Value });
+	yield writer.finish();
+}
+
+type Write = <Value>(type: number, codec: Codec<Value>, value: Value) => void;
+
+type Kind = SnapshotRecord["kind"];
+type ValueOf<K extends Kind> = Extract<SnapshotRecord, { readonly kind: K }>["value"];
+
+/** Write the records that depend on no other one. Consul does not have the kinds that are missing here. */
+const writers: { readonly [K in Kind]?: (value: ValueOf<K>, write: Write) => void } = {
+	kv: (value, write) => write(types.kv, keyMsgpack, value),
+	tombstone: ({ key, index }, write) => {
+		const entry = { key, flags: 0n, value: noBytes, lockIndex: 0, createIndex: 0, modifyIndex: index };
+		write(types.tombstone, keyMsgpack, entry);
+	},
+	session: (value, write) => write(types.session, sessionMsgpack, value),
+	query: (value, write) => write(types.query, queryMsgpack, value),
+	coordinate: (value, write) => write(types.coordinate, coordinatesMsgpack, [value]),
+	autopilot: (value, write) => write(types.autopilot, autopilotMsgpack, value),
+	"acl-policy": (value, write) => write(types["acl-policy"], aclPolicy, wirePolicy(value)),
+	"acl-role": (value, write) => write(types["acl-role"], aclRole, wireRole(withLinks(value), false)),
+	"acl-token": (value, write) => {
+		const token = { ...withLinks(value), roles: value.roles.map(linkTo) };
+		write(types["acl-token"], aclToken, wireToken(token, false));
+	},
+	"acl-auth-method": (value, write) => write(types["acl-auth-method"], aclAuthMethod, wireAuthMethod(value)),
+	"acl-binding-rule": (value, write) => write(types["acl-binding-rule"], aclBindingRule, wireBindingRule(value)),
+};
+
+/** Returns false if Consul has no such record. */
+function writeSingle<K extends Kind>({ kind, value }: { kind: K; value: ValueOf<K> }, write: Write): boolean {
+	const writeValue = writers[kind];
+	writeValue?.(value, write);
+	return writeValue !== undefined;
+}
+
+/** Consul looks the names up when it reads the record. */
+function linkTo(id: string) {
+	return { id, name: "" };
+}
+
+function withLinks<Record extends AclRoleRecord | AclTokenRecord>(record: Record) {
+	return { ...record, policies: record.policies.map(linkTo) };
+}
+
+function registrationOf(node: NodeRecord) {
+	return {
+		...registerRequest.zero,
+		Datacenter: node.datacenter,
+		ID: node.id,
+		Node: node.node,
+		Address: node.address,
+		TaggedAddresses: node.taggedAddresses,
+		NodeMeta: node.meta,
+		Locality: node.locality,
+		CreateIndex: node.createIndex,
+		ModifyIndex: node.modifyIndex,
+	};
+}

@@ -1,0 +1,22 @@
+import { inSlices } from "../../lib/node/index.ts";
+import { snapshotRecordsOf } from "../fsm/index.ts";
+import type { SnapshotRecord } from "../state/index.ts";
+import { decodeArchive } from "./archive.ts";
+import { convertConsulState, isConsulState } from "./consul/consul-state.ts";
+
+/** The records of a snapshot that was saved with `disco snapshot save` or by Consul. */
+export interface SnapshotContent {
+	readonly records: readonly SnapshotRecord[];
+	/** Highest index in the records. */
+	readonly newestIndex: number;
+}
+
+/** Reads an archive. Fails with `SNAPSHOT_INVALID` or `SNAPSHOT_TOO_LARGE`. */
+export async function snapshotContent(archive: AsyncIterable<Uint8Array>): Promise<SnapshotContent> {
+	const { meta, state } = await decodeArchive(archive);
+	const newestIndex = meta.Index;
+	if (!isConsulState(state)) return { records: [...snapshotRecordsOf(state)], newestIndex };
+	const records: SnapshotRecord[] = [];
+	await inSlices(convertConsulState(state, new Map(), (record) => records.push(record)));
+	return { records, newestIndex };
+}

@@ -1,0 +1,5 @@
+/** Snapshot archives in disco's and in Consul's format. */
+
+export { consulArchiveOf } from "./consul/consul-archive.ts";
+export { type SnapshotContent, snapshotContent } from "./content.ts";
+export { snapshotEndpoints } from "./snapshot.ts";

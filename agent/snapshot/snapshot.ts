@@ -1,0 +1,112 @@
+import { consulRecordsOfServers } from "../../lib/consul-records.ts";
+import type { Clock } from "../../lib/env/index.ts";
+import type { Logger } from "../../lib/log/index.ts";
+import { inSlices } from "../../lib/node/index.ts";
+import { globalManagement } from "../acl/index.ts";
+import { requireDataFormat, type Server, type ServerPool, type SnapshotEndpoints } from "../endpoints/index.ts";
+import { type CommandResult, keepingMembership, snapshotRecordsOf, stateMachine } from "../fsm/index.ts";
+import type { ReplicatedLog } from "../raft/index.ts";
+import { decodeArchive, encodeArchive } from "./archive.ts";
+import { encodeConsulState, isConsulState } from "./consul/consul-state.ts";
+
+const pieceSizeBytes = 64 * 1024;
+/** Servers of older data formats would replace the membership, and then differ from the others. */
+const keptMembershipFormat = 4;
+/** Number of pieces that are encoded before other work gets a turn; this takes some milliseconds. */
+const piecesPerSlice = 8;
+/** Number of records that are checked before other work gets a turn. */
+const recordsPerSlice = 1_000;
+
+/** Answers `/v1/snapshot` from this server's state. */
+export function snapshotEndpoints(
+	server: Server,
+	parts: {
+		readonly log: ReplicatedLog<CommandResult>;
+		readonly pool: ServerPool | undefined;
+		readonly clock: Clock;
+		readonly logger: Logger;
+	},
+): SnapshotEndpoints {
+	const { log, pool, clock, logger } = parts;
+	/** Restores run one at a time, because each needs memory for twice the whole state. */
+	let restoring: Promise<unknown> = Promise.resolve();
+
+	/** Converts the state of a snapshot of Consul, before anything is replaced. */
+	async function converted(state: Uint8Array): Promise<readonly Uint8Array[]> {
+		const skipped = new Map<string, number>();
+		const pieces = await inSlices(encodeConsulState(state, skipped));
+		const lost = [...skipped].filter(([name]) => !consulRecordsOfServers.has(name));
+		const leftOut = lost.map(([name, count]) => `${name} (${count})`).join(", ");
+		logger.info("restoring a snapshot of Consul", { "records left out": leftOut || "none" });
+		return pieces;
+	}
+
+	/** In a cluster of `disco cluster init`, agents, join tokens and authorities stay, and so does the management token of the caller. */
+	function optionsFor(secretId: string): { readonly options?: Uint8Array } {
+		const { membership, acl } = server.store;
+		if (membership.get().value === undefined) return {};
+		requireDataFormat(pool, keptMembershipFormat, "restoring a snapshot in this cluster");
+		const token = acl.tokens.withSecret(secretId).value;
+		const isManagement = token?.policies.includes(globalManagement.id) === true;
+		return { options: keepingMembership({ accessorId: isManagement ? token.accessorId : "" }) };
+	}
+
+	return {
+		async save(options) {
+			await server.store.settled();
+			const taken = await server.read({ ...options, minIndex: 0 }, () => ({
+				index: Math.max(1, log.state().appliedIndex),
+				value: stateMachine(server.store).snapshot(),
+			}));
+			const { index } = taken;
+			const state = await gather(taken.value, clock);
+			return { archive: encodeArchive({ index, term: log.state().term, nowMs: clock.nowMs() }, state), index };
+		},
+		async restore(archive, options) {
+			await server.admit(options);
+			const turn = restoring.then(async () => {
+				const { meta, state } = await decodeArchive(archive);
+				const pieces = isConsulState(state) ? await converted(state) : await checked(state, clock);
+				const giveWay = () => nextTurn(clock);
+				await log.restore({ pieces, newestIndex: meta.Index, giveWay, ...optionsFor(options.token) });
+			});
+			// The caller gets the error; the next restore only waits for the end of this one.
+			restoring = turn.catch(() => undefined);
+			return turn;
+		},
+	};
+}
+
+/** Encodes all pieces, in slices. They are all needed first, because an archive has the size before the content. */
+async function gather(pieces: Iterable<Uint8Array>, clock: Clock): Promise<Uint8Array[]> {
+	const gathered: Uint8Array[] = [];
+	for (const piece of pieces) {
+		gathered.push(piece);
+		if (gathered.length % piecesPerSlice === 0) await nextTurn(clock);
+	}
+	return gathered;
+}
+
+/**
+ * Returns the pieces of a state that this version can read. Fails with `SNAPSHOT_INVALID` or `DATA_NEWER`. During an upgrade, newer servers could
+ * read more than this one, and would then have another state.
+ */
+async function checked(state: Uint8Array, clock: Clock): Promise<Uint8Array[]> {
+	let count = 0;
+	for (const _record of snapshotRecordsOf(state)) {
+		count++;
+		if (count % recordsPerSlice === 0) await nextTurn(clock);
+	}
+	return cut(state);
+}
+
+function cut(bytes: Uint8Array): Uint8Array[] {
+	const pieces: Uint8Array[] = [];
+	for (let from = 0; from < bytes.length; from += pieceSizeBytes)
+		pieces.push(bytes.subarray(from, from + pieceSizeBytes));
+	return pieces;
+}
+
+function nextTurn(clock: Clock): Promise<void> {
+	return new Promise((resolve) => void clock.after(0, resolve));
+}
