@@ -1,0 +1,18 @@
+/** Runs tasks one at a time, in the order in which they were given. */
+export class InOrder {
+	#last: Promise<void> = Promise.resolve();
+
+	/** Returns the task's result. A task that fails rejects only its own promise, and the next one still runs. */
+	run<Result>(task: () => Result | Promise<Result>): Promise<Result> {
+		const result = this.#last.then(task);
+		this.#last = result.then(ignore, ignore);
+		return result;
+	}
+
+	/** Resolves when the tasks that were given so far have ended. Never rejects. */
+	idle(): Promise<void> {
+		return this.#last;
+	}
+}
+
+function ignore(): void {}
