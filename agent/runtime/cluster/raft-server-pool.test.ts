@@ -1,5 +1,7 @@
 import { expect, it } from "vitest";
 import type { Clock } from "../../../lib/env/index.ts";
+import { FakeClock, FakeDisk, fakeRandom } from "../../../lib/env/testing/index.ts";
+import { RaftLog } from "../../raft/index.ts";
 import { raftServerPool } from "./raft-server-pool.ts";
 
 it("counts the stable time of a server from now when the clock was set back", () => {
@@ -23,4 +25,38 @@ it("counts the stable time of a server from now when the clock was set back", ()
 	expect(since()).toEqual([5_000_000]);
 	nowMs = 1_000;
 	expect(since()).toEqual([1_000]);
+});
+
+it("removes a server whose addition is not committed yet", async () => {
+	const clock = new FakeClock();
+	const self = { id: "a", address: "a:8300" };
+	const log = new RaftLog({
+		self,
+		clock,
+		disk: new FakeDisk(),
+		folder: "raft",
+		random: fakeRandom(1),
+		machine: { apply: () => undefined, snapshot: () => [], restore: async () => undefined },
+		transport: { call: () => Promise.reject(new Error("down")) },
+		timings: {
+			heartbeatTimeoutMs: 1000,
+			electionTimeoutMs: 1000,
+			leaderLeaseTimeoutMs: 500,
+			commitTimeoutMs: 50,
+			callTimeoutMs: 10_000,
+		},
+	});
+	await log.start();
+	log.bootstrap({ servers: [{ ...self, voter: true }] });
+	await clock.advanceAsync(5_000);
+	const pool = raftServerPool({ log, members: () => new Map(), clock } as unknown as Parameters<
+		typeof raftServerPool
+	>[0]);
+	const changes = Promise.all([
+		log.changeMembership({ kind: "add-non-voter", id: "b", address: "b:8300" }),
+		pool.remove("b"),
+	]);
+	await Promise.all([changes, clock.advanceAsync(1_000)]);
+	expect(log.cluster().configuration.servers.map(({ id }) => id)).toEqual(["a"]);
+	await log.close();
 });

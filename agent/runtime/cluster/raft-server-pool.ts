@@ -19,7 +19,10 @@ export interface RaftServerPool extends ServerPool {
 }
 
 export function raftServerPool(parts: {
-	readonly log: Pick<RaftLog<unknown>, "cluster" | "state" | "termAt" | "changeMembership" | "transferLeadership">;
+	readonly log: Pick<
+		RaftLog<unknown>,
+		"cluster" | "state" | "termAt" | "barrier" | "changeMembership" | "transferLeadership"
+	>;
 	/** Returns the servers in the gossip pool by ID. */
 	readonly members: () => ReadonlyMap<string, ServerMember>;
 	readonly limits: () => HealthLimits;
@@ -92,6 +95,8 @@ export function raftServerPool(parts: {
 		observe: () => void health(),
 		reset: () => times.clear(),
 		remove: async (id) => {
+			// Raft allows one change at a time, and autopilot may just have made one.
+			while (log.cluster().configurationIndex > log.cluster().commitIndex) await log.barrier();
 			const left = servers().filter((server) => server.voter && server.id !== id);
 			if (left.length === 0) throw lastPeer(id);
 			await log.changeMembership({ kind: "remove", id });
