@@ -1,4 +1,4 @@
-import { constants, createVerify, type KeyObject, verify } from "node:crypto";
+import { constants, type KeyObject, verify } from "node:crypto";
 import { aclInvalid } from "../errors.ts";
 import type { JwtConfig } from "./jwt-config.ts";
 
@@ -11,7 +11,7 @@ export interface ParsedJwt {
 	readonly algorithm: string;
 	readonly claims: JwtClaims;
 	readonly signed: string;
-	readonly signature: Uint8Array;
+	readonly signature: Buffer;
 }
 
 /** Limits the length of a token. Those of Kubernetes and CI systems have about 1 to 4 KB. */
@@ -50,21 +50,34 @@ function objectIn(part: string): JwtClaims | undefined {
 	}
 }
 
-const curves: Readonly<Record<string, string>> = { ES256: "prime256v1", ES384: "secp384r1", ES512: "secp521r1" };
+/** Only asymmetric algorithms are listed, so that a public key is never used as a shared secret. */
+const algorithms = ["RS256", "RS384", "RS512", "PS256", "PS384", "PS512", "ES256", "ES384", "ES512", "EdDSA"];
+/** jose refuses shorter RSA keys, but Consul accepts them. */
+const joseRsaBitsMin = 2048;
 
-/** Returns whether this key signed the token. The algorithm must fit the key, so that a public key is never used as a shared secret. */
-export function isSignedBy({ algorithm, signed, signature }: ParsedJwt, key: KeyObject): boolean {
-	const [, family = "", bits = ""] = /^(RS|PS|ES)(256|384|512)$/.exec(algorithm) ?? [];
-	const type = key.asymmetricKeyType;
-	if (algorithm === "EdDSA") return type === "ed25519" && verify(null, Buffer.from(signed), key, signature);
-	if (family === "ES") {
-		if (type !== "ec" || key.asymmetricKeyDetails?.namedCurve !== curves[algorithm]) return false;
-		return createVerify(`SHA${bits}`).update(signed).verify({ key, dsaEncoding: "ieee-p1363" }, signature);
+/** Returns whether one of the keys signed the token. */
+export async function isSignedByAny(token: ParsedJwt, keys: readonly KeyObject[]): Promise<boolean> {
+	const { compactVerify } = await import("jose/jws/compact/verify");
+	const compact = `${token.signed}.${token.signature.toString("base64url")}`;
+	for (const key of keys) {
+		if (isShortRsaKey(key) && isSignedByShortKey(token, key)) return true;
+		// A key that does not fit the algorithm fails with errors of several classes, which all mean that it did not sign the token.
+		const [result] = await Promise.allSettled([compactVerify(compact, key, { algorithms })]);
+		if (result.status === "fulfilled") return true;
 	}
-	if (family === "" || type !== "rsa") return false;
+	return false;
+}
+
+function isShortRsaKey({ asymmetricKeyType, asymmetricKeyDetails }: KeyObject): boolean {
+	return asymmetricKeyType === "rsa" && (asymmetricKeyDetails?.modulusLength ?? 0) < joseRsaBitsMin;
+}
+
+function isSignedByShortKey({ algorithm, signed, signature }: ParsedJwt, key: KeyObject): boolean {
+	const [, family, bits] = /^(RS|PS)(256|384|512)$/.exec(algorithm) ?? [];
+	if (family === undefined) return false;
 	const padding = family === "PS" ? constants.RSA_PKCS1_PSS_PADDING : constants.RSA_PKCS1_PADDING;
 	const saltLength = constants.RSA_PSS_SALTLEN_DIGEST;
-	return createVerify(`SHA${bits}`).update(signed).verify({ key, padding, saltLength }, signature);
+	return verify(`SHA${bits}`, Buffer.from(signed), { key, padding, saltLength }, signature);
 }
 
 /** Fails with `ACL_INVALID` if the token is for others, or not valid at this moment. `issuer` is empty for any. */

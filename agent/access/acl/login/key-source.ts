@@ -2,7 +2,7 @@ import { createPublicKey, type JsonWebKey, type KeyObject } from "node:crypto";
 import type { Clock } from "../../../../lib/env/index.ts";
 import { DiscoError } from "../../../../lib/errors.ts";
 import { fetchJson } from "./fetch-json.ts";
-import { isSignedBy, type ParsedJwt } from "./jwt.ts";
+import { isSignedByAny, type ParsedJwt } from "./jwt.ts";
 import type { JwtConfig } from "./jwt-config.ts";
 
 /** Finds the keys that may sign the tokens of an auth method. */
@@ -31,25 +31,28 @@ export function keySource(source: JwtConfig["source"], clock: Clock): KeySource 
 	if (source.kind === "configured") {
 		const { keys } = source;
 		return {
-			verifies: async (token) => keys.some((key) => isSignedBy(token, key)),
+			verifies: (token) => isSignedByAny(token, keys),
 			issuer: async () => "",
 			check: async () => undefined,
 		};
 	}
-	let known: Promise<FetchedKeys> | undefined;
+	let cached: Promise<FetchedKeys> | undefined;
 
 	async function keys(ageMsMax: number): Promise<FetchedKeys> {
-		const present = await known?.catch(() => undefined);
+		const present = await cached?.catch(() => undefined);
 		if (present !== undefined && clock.monotonicMs() - present.atMs < ageMsMax) return present;
-		known = fetchKeys(source as Remote, clock);
-		return known;
+		cached = fetchKeys(source as Remote, clock);
+		return cached;
 	}
 
 	return {
 		async verifies(token) {
-			const matches = ({ keys: found }: FetchedKeys) =>
-				found.some(({ id, key }) => (token.keyId === "" || id === token.keyId) && isSignedBy(token, key));
-			return matches(await keys(keptMs)) || matches(await keys(refetchMs));
+			const matches = async (ageMsMax: number) => {
+				const named = (await keys(ageMsMax)).keys.filter(({ id }) => token.keyId === "" || id === token.keyId);
+				const candidates = named.map(({ key }) => key);
+				return isSignedByAny(token, candidates);
+			};
+			return (await matches(keptMs)) || matches(refetchMs);
 		},
 		issuer: async () => (await keys(keptMs)).issuer,
 		check: async () => void (await keys(keptMs)),

@@ -1,4 +1,4 @@
-import { createSign, generateKeyPairSync, type KeyObject } from "node:crypto";
+import { constants, createSign, generateKeyPairSync, type KeyObject, sign } from "node:crypto";
 import { createServer, type Server } from "node:http";
 import type { AddressInfo } from "node:net";
 import { afterEach, describe, expect, it } from "vitest";
@@ -110,6 +110,28 @@ describe("a login", () => {
 	it("accepts clocks that differ a little, and several audiences", async () => {
 		const { login, seconds } = await startLogins();
 		await expect(login({ exp: seconds - 30, aud: ["x", "aud"] })).resolves.toMatchObject({ authMethod: "ci" });
+	});
+
+	it("accepts each type of key next to keys of other types, also short RSA keys", async () => {
+		const short = generateKeyPairSync("rsa", { modulusLength: 1024 });
+		const edwards = generateKeyPairSync("ed25519");
+		const keys = [short.publicKey, edwards.publicKey, otherKeys.publicKey, publicKey].map(pem);
+		const { loginWith, valid } = await startLogins(method({}, { JWTValidationPubKeys: keys }));
+		const pss = { padding: constants.RSA_PKCS1_PSS_PADDING, saltLength: constants.RSA_PSS_SALTLEN_DIGEST };
+		for (const [alg, hash, key] of [
+			["RS256", "SHA256", { key: short.privateKey }],
+			["PS256", "SHA256", { key: short.privateKey, ...pss }],
+			["RS512", "SHA512", { key: privateKey }],
+			["PS384", "SHA384", { key: privateKey, ...pss }],
+			["ES256", "SHA256", { key: otherKeys.privateKey, dsaEncoding: "ieee-p1363" }],
+			["EdDSA", null, { key: edwards.privateKey }],
+		] as const) {
+			const signed = `${encoded({ alg })}.${encoded(valid)}`;
+			const signature = sign(hash, Buffer.from(signed), key).toString("base64url");
+			await expect(loginWith(`${signed}.${signature}\n`), alg).resolves.toMatchObject({ authMethod: "ci" });
+			const changed = `${encoded({ alg })}.${encoded({ ...valid, sub: "Ann" })}.${signature}`;
+			await expect(loginWith(changed), alg).rejects.toThrow("no known key");
+		}
 	});
 
 	it("never shows the credential in an error", async () => {
