@@ -1,8 +1,8 @@
+import { parse as parseToml, TomlError } from "smol-toml";
 import { DiscoError } from "../errors.ts";
 import { parseHcl } from "../hcl/index.ts";
 import { jsonMistake } from "../json/index.ts";
 import { readYamlDocuments, YamlError } from "../yaml/index.ts";
-import { checkToml } from "./toml.ts";
 
 export const syntaxes = ["json", "yaml", "hcl", "toml"] as const;
 export type Syntax = (typeof syntaxes)[number];
@@ -14,7 +14,7 @@ export interface Mistake {
 	readonly reason: string;
 }
 
-/** Returns the first mistake in a text, or undefined if it is valid. The parsers are those of disco-template. */
+/** Returns the first mistake in a text, or undefined if it is valid. */
 export function findMistake(text: string, syntax: Syntax): Mistake | undefined {
 	switch (syntax) {
 		case "json": {
@@ -26,11 +26,11 @@ export function findMistake(text: string, syntax: Syntax): Mistake | undefined {
 		case "hcl":
 			return thrownBy(text, () => parseHcl(text, file));
 		case "toml":
-			return thrownBy(text, () => checkToml(text, file));
+			return thrownBy(text, () => parseToml(text, { maxDepth: 100, integersAsBigInt: "asNeeded" }));
 	}
 }
 
-/** The parsers of HCL and TOML name the file, the line and the column at the beginning of their messages. */
+/** The parser of HCL names the file, the line and the column at the beginning of its messages. */
 const file = "text";
 const position = new RegExp(`^${file}:(\\d+):(\\d+): `);
 
@@ -40,10 +40,18 @@ function thrownBy(text: string, parse: () => unknown): Mistake | undefined {
 		return undefined;
 	} catch (error) {
 		if (error instanceof YamlError) return { ...placeOf(text, error.offset), reason: error.reason };
+		if (error instanceof TomlError) return tomlMistake(text, error);
 		if (!(error instanceof DiscoError)) throw error;
 		const [start = "", line = 1, column = 1] = position.exec(error.message) ?? [];
 		return { line: Number(line), column: Number(column), reason: error.message.slice(start.length) };
 	}
+}
+
+/** The package counts columns in UTF-16 units, and its message continues with an excerpt of the text. */
+function tomlMistake(text: string, { line, column, message }: TomlError): Mistake {
+	const before = (text.split("\n")[line - 1] ?? "").slice(0, column - 1);
+	const [reason = ""] = message.replace(/^Invalid TOML document: /, "").split("\n");
+	return { line, column: [...before].length + 1, reason };
 }
 
 function placeOf(text: string, offset: number): Pick<Mistake, "line" | "column"> {

@@ -1,3 +1,5 @@
+import { diffArrays } from "diff/lib/diff/array.js";
+
 /** Number of unchanged lines that are shown before and after a change. */
 const contextLines = 3;
 /**
@@ -96,71 +98,12 @@ function replaced(removed: readonly string[], added: readonly string[]): readonl
 	return [...removed.map((line): Edit => ({ kind: "-", line })), ...added.map((line): Edit => ({ kind: "+", line }))];
 }
 
-/**
- * Implements the greedy forward search of Myers, "An O(ND) Difference Algorithm" (1986). Returns undefined if it would take too
- * long.
- */
-function shortestEdits(
-	before: readonly string[],
-	after: readonly string[],
-	editsMost: number,
-): readonly Edit[] | undefined {
-	const most = Math.min(before.length + after.length, editsMost);
-	const furthest = new Map<number, number>([[1, 0]]);
-	const trace: Map<number, number>[] = [];
-	const at = (from: ReadonlyMap<number, number>, diagonal: number) => from.get(diagonal) ?? -1;
-	const down = (from: ReadonlyMap<number, number>, diagonal: number, edits: number) =>
-		diagonal === -edits || (diagonal !== edits && at(from, diagonal - 1) < at(from, diagonal + 1));
-	for (let edits = 0; edits <= most; edits++) {
-		trace.push(diagonals(furthest, edits));
-		for (let diagonal = -edits; diagonal <= edits; diagonal += 2) {
-			let x = down(furthest, diagonal, edits) ? at(furthest, diagonal + 1) : at(furthest, diagonal - 1) + 1;
-			while (x < before.length && x - diagonal < after.length && before[x] === after[x - diagonal]) x++;
-			furthest.set(diagonal, x);
-			if (x >= before.length && x - diagonal >= after.length) return walkBack();
-		}
-	}
-	return undefined;
-
-	function walkBack(): readonly Edit[] {
-		const edits: Edit[] = [];
-		let x = before.length;
-		let y = after.length;
-		for (let step = trace.length - 1; step >= 0; step--) {
-			const then = trace[step] as Map<number, number>;
-			const diagonal = x - y;
-			const from = down(then, diagonal, step) ? diagonal + 1 : diagonal - 1;
-			const fromX = step === 0 ? 0 : at(then, from);
-			const fromY = step === 0 ? 0 : fromX - from;
-			while (x > fromX && y > fromY && x > 0 && y > 0) {
-				x--;
-				y--;
-				edits.push({ kind: " ", line: before[x] as string });
-			}
-			if (step === 0) break;
-			if (x === fromX) {
-				y--;
-				edits.push({ kind: "+", line: after[y] as string });
-			} else {
-				x--;
-				edits.push({ kind: "-", line: before[x] as string });
-			}
-		}
-		return edits.reverse();
-	}
-}
-
-/**
- * Returns the part of the frontier that step `edits` reads. Storing all of it for every step would take memory in proportion to
- * the square of the texts' length.
- */
-function diagonals(furthest: ReadonlyMap<number, number>, edits: number): Map<number, number> {
-	const near = new Map<number, number>();
-	for (let diagonal = -edits - 1; diagonal <= edits + 1; diagonal++) {
-		const x = furthest.get(diagonal);
-		if (x !== undefined) near.set(diagonal, x);
-	}
-	return near;
+/** Returns undefined if more than `maxEditLength` lines differ. */
+function shortestEdits(before: string[], after: string[], maxEditLength: number): readonly Edit[] | undefined {
+	return diffArrays(before, after, { maxEditLength })?.flatMap(({ added, removed, value }) => {
+		const kind = added ? "+" : removed ? "-" : " ";
+		return value.map((line): Edit => ({ kind, line }));
+	});
 }
 
 function hunks(edits: readonly Edit[], linesBefore = 0): string {

@@ -1,3 +1,5 @@
+import { diffArrays } from "diff/lib/diff/array.js";
+
 /** A part of the first list that is replaced by a part of the second one. Ends are exclusive. */
 export interface Hunk {
 	readonly from: number;
@@ -9,7 +11,7 @@ export interface Hunk {
 /** Above this number of differences, everything between the first and the last one counts as changed. It limits time and memory. */
 const differencesMax = 1_000;
 
-/** Returns the differences of two lists, by the algorithm of Myers. */
+/** Returns the differences of two lists. */
 export function compare(before: readonly string[], after: readonly string[]): readonly Hunk[] {
 	let start = 0;
 	let end = before.length;
@@ -20,77 +22,22 @@ export function compare(before: readonly string[], after: readonly string[]): re
 		newEnd -= 1;
 	}
 	if (start === end && start === newEnd) return [];
-	const path = shortestPath(before.slice(start, end), after.slice(start, newEnd));
-	if (path === undefined) return [{ from: start, to: end, newFrom: start, newTo: newEnd }];
-	return path.map(({ from, to, newFrom, newTo }) => ({
-		from: from + start,
-		to: to + start,
-		newFrom: newFrom + start,
-		newTo: newTo + start,
-	}));
-}
-
-/** Returns the differences, or undefined if there are too many. */
-function shortestPath(before: readonly string[], after: readonly string[]): readonly Hunk[] | undefined {
-	const { length: oldLength } = before;
-	const { length: newLength } = after;
-	/** How far each diagonal reaches, after 0, 1, 2 ... differences. */
-	const rounds: Int32Array[] = [];
-	let reach = new Int32Array(3);
-	for (let count = 0; count <= differencesMax; count++) {
-		rounds.push(reach);
-		// Diagonals -count to count, with one more at each end for the next round.
-		const next = new Int32Array(2 * count + 5);
-		for (let diagonal = -count; diagonal <= count; diagonal += 2) {
-			let x = firstOf(reach, diagonal, count);
-			let y = x - diagonal;
-			while (x < oldLength && y < newLength && before[x] === after[y]) {
-				x += 1;
-				y += 1;
-			}
-			next[diagonal + count + 2] = x;
-			if (x >= oldLength && y >= newLength) return hunksOf(rounds, oldLength, newLength);
-		}
-		reach = next;
-	}
-	return undefined;
-}
-
-/** Returns where a diagonal starts in a round: after an added or a removed element. `reach` is the result of the round before. */
-function firstOf(reach: Int32Array, diagonal: number, count: number): number {
-	if (count === 0) return 0;
-	const below = reach[diagonal + count] ?? 0;
-	const above = reach[diagonal + count + 2] ?? 0;
-	return isAddition(below, above, diagonal, count) ? above : below + 1;
-}
-
-function isAddition(below: number, above: number, diagonal: number, count: number): boolean {
-	return diagonal === -count || (diagonal !== count && below < above);
-}
-
-/** Walks back from the end, and joins neighbouring differences. */
-function hunksOf(rounds: readonly Int32Array[], oldLength: number, newLength: number): readonly Hunk[] {
+	const changes = diffArrays(before.slice(start, end), after.slice(start, newEnd), { maxEditLength: differencesMax });
+	if (changes === undefined) return [{ from: start, to: end, newFrom: start, newTo: newEnd }];
 	const hunks: Hunk[] = [];
-	let x = oldLength;
-	let y = newLength;
-	for (let count = rounds.length - 1; count > 0; count--) {
-		const reach = rounds[count] ?? new Int32Array();
-		const diagonal = x - y;
-		const below = reach[diagonal + count] ?? 0;
-		const above = reach[diagonal + count + 2] ?? 0;
-		const isAdded = isAddition(below, above, diagonal, count);
-		const from = isAdded ? above : below;
-		const newFrom = isAdded ? above - diagonal - 1 : below - diagonal + 1;
-		const to = isAdded ? from : from + 1;
-		const newTo = isAdded ? newFrom + 1 : newFrom;
-		const last = hunks.at(-1);
-		if (last !== undefined && last.from === to && last.newFrom === newTo) {
-			hunks[hunks.length - 1] = { ...last, from, newFrom };
-		} else {
-			hunks.push({ from, to, newFrom, newTo });
+	let to = start;
+	let newTo = start;
+	let open: Pick<Hunk, "from" | "newFrom"> | undefined;
+	for (const { added, removed, count } of changes) {
+		if (added || removed) {
+			open ??= { from: to, newFrom: newTo };
+		} else if (open !== undefined) {
+			hunks.push({ ...open, to, newTo });
+			open = undefined;
 		}
-		x = from;
-		y = newFrom;
+		if (!added) to += count;
+		if (!removed) newTo += count;
 	}
-	return hunks.toReversed();
+	if (open !== undefined) hunks.push({ ...open, to, newTo });
+	return hunks;
 }
