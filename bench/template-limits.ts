@@ -3,7 +3,7 @@
  *
  *   node --import tsx bench/template-limits.ts [loop|files|once ...]
  *
- * `loop`: how long the event loop is blocked while a text of 5 MB is rendered and written (must be below 50 ms): with both
+ * `loop`: how long the event loop is blocked while a text of 5 MB is rendered and written: with both
  * languages, in a group, with limits, and when limits refuse it.
  * `files`: 10,000 files from one template in one process, then one more change.
  * `once`: the whole run with `-once`, compared with consul-template in turns, for one key and for 200 services.

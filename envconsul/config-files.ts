@@ -3,7 +3,7 @@ import { join } from "node:path";
 import { DiscoError, errorCode, errorMessage } from "../lib/errors.ts";
 import { decodeObject, readConfig } from "../lib/hcl/index.ts";
 import { readTextFileSync } from "../lib/node/read-text.ts";
-import type { Steps } from "../lib/steps.ts";
+import { withoutPause } from "../lib/steps.ts";
 import { configSchema, type Layer } from "./config-schema.ts";
 
 /** Maximum size of a configuration file; a larger file was probably named by mistake. */
@@ -14,11 +14,11 @@ const fileBytesMax = 16 * 1024 * 1024;
  *
  * Errors: `CONFIG_UNREADABLE`, `CONFIG_SYNTAX`, `CONFIG_KEY_UNKNOWN`, `CONFIG_KEY_UNSUPPORTED`, `CONFIG_VALUE_INVALID`.
  */
-export function* readConfigFiles(paths: readonly string[]): Steps<Layer[]> {
+export function readConfigFiles(paths: readonly string[]): Layer[] {
 	const layers: Layer[] = [];
 	for (const path of paths.flatMap(filesBelow)) {
 		const text = readable(path, () => readTextFileSync(path, { maxBytes: fileBytesMax }));
-		layers.push(decodeObject(yield* readConfig(text, path), configSchema));
+		layers.push(decodeObject(withoutPause(readConfig(text, path)), configSchema));
 	}
 	return layers;
 }

@@ -2,7 +2,6 @@ import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, expect, test } from "vitest";
-import { withoutPause } from "../lib/steps.ts";
 import { configFrom, mergeLayers } from "./config.ts";
 import { readConfigFiles } from "./config-files.ts";
 import type { Layer } from "./config-schema.ts";
@@ -49,7 +48,7 @@ wait { min = "1s" }
 log_level = "debug"
 pid_file = "/run/x.pid"`,
 	);
-	const config = configFrom(mergeLayers(withoutPause(readConfigFiles([path]))), {
+	const config = configFrom(mergeLayers(readConfigFiles([path])), {
 		environment: { STAGE: "prod" },
 		client: {},
 		once: true,
@@ -89,7 +88,7 @@ test("later files override keys of earlier ones, lists of sources grow, and fold
 	file("d/20.hcl", 'prefix { path = "b" }\nexec { kill_timeout = "1s" }');
 	file("d/10.json", '{"prefix": [{"path": "a"}], "exec": {"command": "env", "kill_timeout": "9s"}, "upcase": true}');
 	file("d/sub/x", "upcase = false");
-	expect(mergeLayers(withoutPause(readConfigFiles([join(folder, "d")])))).toEqual({
+	expect(mergeLayers(readConfigFiles([join(folder, "d")]))).toEqual({
 		prefix: [{ path: "a" }, { path: "b" }],
 		exec: { command: ["env"], kill_timeout: 1000 },
 		upcase: false,
@@ -139,13 +138,13 @@ test.each<[string, string, string]>([
 	["wait { min = 5 }", "CONFIG_VALUE_INVALID", "wait.min: 5 is not a duration"],
 ])("%s is an error that names its place", (text, code, message) => {
 	const path = file("bad.hcl", text);
-	expect(() => withoutPause(readConfigFiles([path]))).toThrow(expect.objectContaining({ code }));
-	expect(() => withoutPause(readConfigFiles([path]))).toThrow(message);
-	expect(() => withoutPause(readConfigFiles([path]))).toThrow(`${path}:1:`);
+	expect(() => readConfigFiles([path])).toThrow(expect.objectContaining({ code }));
+	expect(() => readConfigFiles([path])).toThrow(message);
+	expect(() => readConfigFiles([path])).toThrow(`${path}:1:`);
 });
 
 test("names a missing file", () => {
-	expect(() => withoutPause(readConfigFiles(["/no/such"]))).toThrow(
+	expect(() => readConfigFiles(["/no/such"])).toThrow(
 		expect.objectContaining({ code: "CONFIG_UNREADABLE", message: "configuration /no/such: no such file" }),
 	);
 });

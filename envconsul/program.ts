@@ -4,7 +4,6 @@ import { DiscoError, errorMessage } from "../lib/errors.ts";
 import { parseBool } from "../lib/flags.ts";
 import { createLogger, type Logger } from "../lib/log/index.ts";
 import { nodeClock } from "../lib/node/clock.ts";
-import { inSlices } from "../lib/node/in-slices.ts";
 import { type CommandLine, parseCommandLine, usage } from "./command-line.ts";
 import { type Config, configFrom, mergeLayers } from "./config.ts";
 import { exitCode, exitCodeOfError } from "./exit-code.ts";
@@ -103,7 +102,7 @@ async function readConfig(commandLine: CommandLine): Promise<Config> {
 	const files =
 		commandLine.configPaths.length === 0
 			? []
-			: await inSlices((await import("./config-files.ts")).readConfigFiles(commandLine.configPaths));
+			: (await import("./config-files.ts")).readConfigFiles(commandLine.configPaths);
 	const config = configFrom(mergeLayers([...files, commandLine.layer]), {
 		environment: process.env,
 		client: clientOptionsFromEnvironment(withOldTokenName(process.env), { followsTokenFile: true }),

@@ -24,7 +24,6 @@ const threads = {
 		"disco.config-thread": "agent/config/thread.ts",
 		"disco.syntax-thread": "agent/http/syntax/thread.ts",
 	},
-	"disco-template": { "disco-template.handlebars-thread": "template/handlebars/thread.ts" },
 	"disco-registrator": { "disco-registrator.compose-thread": "registrator/sources/compose-thread.ts" },
 };
 const banner = [

@@ -2,7 +2,7 @@ import { rmSync, writeFileSync } from "node:fs";
 import { setFlagsFromString } from "node:v8";
 import { DiscoError, errorMessage } from "../lib/errors.ts";
 import type { Logger } from "../lib/log/index.ts";
-import { inSlices, nodeClock } from "../lib/node/index.ts";
+import { nodeClock } from "../lib/node/index.ts";
 import { startTelemetry } from "../lib/start-telemetry.ts";
 import {
 	type CommandLine,
@@ -92,7 +92,7 @@ async function configured(
 	}
 	let config: RuntimeConfig;
 	try {
-		config = await inSlices(loadConfig(commandLine, process.env));
+		config = loadConfig(commandLine, process.env);
 	} catch (error) {
 		process.stderr.write(`disco-template: ${errorMessage(error)}\n`);
 		return exitCodes.configuration;
@@ -169,7 +169,7 @@ async function supervise(commandLine: CommandLine, first: RuntimeConfig, log: Lo
  */
 async function reloaded(commandLine: CommandLine, old: RuntimeConfig, log: Logger) {
 	try {
-		const config = await inSlices(loadConfig(commandLine, process.env));
+		const config = loadConfig(commandLine, process.env);
 		return { config, session: await prepareSession(config, log, { strict: true }) };
 	} catch (error) {
 		if (old.compat) throw new DiscoError("RELOAD_FAILED", errorMessage(error), { cause: error });

@@ -1,4 +1,3 @@
-import type { Steps } from "../steps.ts";
 import { char, isBlank, isLineEnd } from "./characters.ts";
 import type { Cursor } from "./cursor.ts";
 import { TextParts } from "./text-parts.ts";
@@ -14,15 +13,14 @@ interface Header {
 }
 
 /** Reads a text after `|` or `>`, whose lines are indented more than `indent`. Moves to the start of the line after it. */
-export function* readBlock(cursor: Cursor, indent: number): Steps<string> {
+export function readBlock(cursor: Cursor, indent: number): string {
 	const { isFolded, keeps, indent: added } = readHeader(cursor);
 	let lines = added === undefined ? undefined : Math.max(indent, 0) + added;
 	const parts = new TextParts();
 	let lineEnd = "";
 	let startedBlank = false;
 	for (;;) {
-		if (cursor.isPauseDue()) yield;
-		const empty = yield* skipEmptyLines(cursor, lines);
+		const empty = skipEmptyLines(cursor, lines);
 		lines ??= Math.max(empty.widest, indent + 1);
 		if (cursor.column !== lines || cursor.isDocumentEnd) {
 			if (cursor.code !== char.end) cursor.at = cursor.lineStart;
@@ -65,10 +63,10 @@ function readHeader(cursor: Cursor): Header {
  * Skips lines that have only spaces, and the indentation of the next one: `indent` spaces, or all if it is undefined. Returns the number of
  * lines, and the most spaces that one of them or the next one has.
  */
-function* skipEmptyLines(
+function skipEmptyLines(
 	cursor: Cursor,
 	indent: number | undefined,
-): Steps<{ readonly count: number; readonly widest: number }> {
+): { readonly count: number; readonly widest: number } {
 	let count = 0;
 	let widest = 0;
 	for (;;) {
@@ -82,7 +80,6 @@ function* skipEmptyLines(
 		if (!isLineEnd(cursor.code)) return { count, widest };
 		cursor.skipLineEnd();
 		count++;
-		if (cursor.isPauseDue()) yield;
 	}
 }
 

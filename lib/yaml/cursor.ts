@@ -4,9 +4,6 @@ import type { Fail } from "./error.ts";
 /** Start of a line whose words are in no column of a list or map, because they are to the right of all. */
 const noColumn = -(2 ** 29);
 
-/** Number of characters that are read between two pauses. `lib/hcl/cursor.ts` says why it is small. */
-const stepLength = 512;
-
 /** Matches empty lines and comments. It is several times as fast as a loop, but only for more than a few lines. */
 const linesWithoutValues = /(?:[ \t]*(?:#[^\n\r]*)?(?:\r\n?|\n)){1,4096}/y;
 const fewLines = 8;
@@ -23,7 +20,6 @@ export class Cursor {
 	isFresh = true;
 	/** Whether the cursor is inside of brackets, where indentation has no meaning. */
 	isInFlow = false;
-	#pauseAt = stepLength;
 
 	constructor(text: string, fail: Fail) {
 		this.text = `${text}\0`;
@@ -38,18 +34,6 @@ export class Cursor {
 
 	get column(): number {
 		return this.at - this.lineStart;
-	}
-
-	/** Returns true once after each step's work. */
-	isPauseDue(): boolean {
-		if (this.at < this.#pauseAt) return false;
-		this.#pauseAt = this.at + stepLength;
-		return true;
-	}
-
-	/** Counts work that does not move the cursor, as if this number of characters had been read. */
-	countWork(length: number): void {
-		this.#pauseAt -= length;
 	}
 
 	/** Returns whether the current character is this one, as a word of its own. */

@@ -1,4 +1,3 @@
-import type { Steps } from "../steps.ts";
 import { char } from "./characters.ts";
 import type { Cursor } from "./cursor.ts";
 import { type Key, MapEntries, mergeKey } from "./map-entries.ts";
@@ -22,25 +21,24 @@ export class FlowReader {
 	}
 
 	/** Reads the list or map that begins at the cursor. */
-	*collection(properties: Properties | undefined): Steps<YamlValue> {
+	collection(properties: Properties | undefined): YamlValue {
 		const cursor = this.#cursor;
 		const { at: start, isInFlow } = cursor;
 		const opened = this.#values.open(properties, start);
 		cursor.isInFlow = true;
-		const value = cursor.code === char.openList ? yield* this.#list(start) : yield* this.#map(start);
+		const value = cursor.code === char.openList ? this.#list(start) : this.#map(start);
 		cursor.isInFlow = isInFlow;
 		this.#isAlias = false;
 		return this.#values.close(value, properties, opened);
 	}
 
-	*#list(start: number): Steps<YamlValue[]> {
+	#list(start: number): YamlValue[] {
 		const cursor = this.#cursor;
 		const items: YamlValue[] = [];
 		while (this.#hasNext(start, char.closeList, items.length === 0)) {
-			if (cursor.isPauseDue()) yield;
 			const { at, lineStart } = cursor;
 			const isPair = cursor.isMark(char.question);
-			const item = isPair ? undefined : yield* this.#value();
+			const item = isPair ? undefined : this.#value();
 			if (!isPair) cursor.skip();
 			if (!isPair && cursor.code !== char.colon) {
 				items.push(item as YamlValue);
@@ -48,21 +46,17 @@ export class FlowReader {
 			}
 			if (!isPair && cursor.lineStart !== lineStart) cursor.fail(at, "did not find expected ',' or ']'");
 			const entries = new MapEntries(this.#values.rules, cursor.fail);
-			yield* this.#entry(
-				entries,
-				isPair ? yield* this.#key() : { value: item as YamlValue, text: undefined, isMerge: false, at },
-			);
+			this.#entry(entries, isPair ? this.#key() : { value: item as YamlValue, text: undefined, isMerge: false, at });
 			items.push(entries.finish());
 		}
 		return items;
 	}
 
-	*#map(start: number): Steps<YamlMap> {
+	#map(start: number): YamlMap {
 		const entries = new MapEntries(this.#values.rules, this.#cursor.fail);
 		let isFirst = true;
 		while (this.#hasNext(start, char.closeMap, isFirst)) {
-			if (this.#cursor.isPauseDue()) yield;
-			yield* this.#entry(entries, yield* this.#key());
+			this.#entry(entries, this.#key());
 			isFirst = false;
 		}
 		return entries.finish();
@@ -86,19 +80,19 @@ export class FlowReader {
 	}
 
 	/** Reads the value after a key, if there is one, and adds both to a map. */
-	*#entry(entries: MapEntries, key: Key): Steps<void> {
+	#entry(entries: MapEntries, key: Key): void {
 		const cursor = this.#cursor;
 		cursor.skip();
 		this.#isAlias = false;
-		const value = cursor.code === char.colon ? yield* this.#valueAfterColon() : null;
+		const value = cursor.code === char.colon ? this.#valueAfterColon() : null;
 		entries.add(key, value, this.#isAlias);
 	}
 
-	*#valueAfterColon(): Steps<YamlValue> {
+	#valueAfterColon(): YamlValue {
 		const cursor = this.#cursor;
 		cursor.at++;
 		cursor.skip();
-		return this.#isItemEnd() ? null : yield* this.#value();
+		return this.#isItemEnd() ? null : this.#value();
 	}
 
 	#isItemEnd(): boolean {
@@ -106,7 +100,7 @@ export class FlowReader {
 		return code === char.comma || code === char.closeMap || code === char.closeList;
 	}
 
-	*#key(): Steps<Key> {
+	#key(): Key {
 		const cursor = this.#cursor;
 		const isMarked = cursor.isMark(char.question);
 		if (isMarked) {
@@ -117,14 +111,14 @@ export class FlowReader {
 		if (isMarked && this.#isItemEnd()) return { value: null, text: "", isMerge: false, at };
 		const isPlain = startsPlain(cursor);
 		if (!isPlain && code !== char.doubleQuote && code !== char.singleQuote)
-			return { value: yield* this.#value(), text: undefined, isMerge: false, at };
-		const text = isPlain ? yield* readPlain(cursor, -1) : yield* readQuoted(cursor);
+			return { value: this.#value(), text: undefined, isMerge: false, at };
+		const text = isPlain ? readPlain(cursor, -1) : readQuoted(cursor);
 		const value = this.#values.scalar(text, isPlain, undefined, at);
 		return { value, text, isMerge: isPlain && text === mergeKey, at };
 	}
 
 	/** Reads a value. It is null if there are only its properties, or if a colon comes instead. */
-	*#value(): Steps<YamlValue> {
+	#value(): YamlValue {
 		const cursor = this.#cursor;
 		const properties = startsProperties(cursor) ? readProperties(cursor, this.#handles) : undefined;
 		if (properties !== undefined) cursor.skip();
@@ -133,14 +127,14 @@ export class FlowReader {
 		switch (code) {
 			case char.openList:
 			case char.openMap:
-				return yield* this.collection(properties);
+				return this.collection(properties);
 			case char.asterisk:
 				return this.#values.alias(readName(cursor), at);
 			case char.doubleQuote:
 			case char.singleQuote:
-				return this.#values.scalar(yield* readQuoted(cursor), false, properties, at);
+				return this.#values.scalar(readQuoted(cursor), false, properties, at);
 		}
-		if (startsPlain(cursor)) return this.#values.scalar(yield* readPlain(cursor, -1), true, properties, at);
+		if (startsPlain(cursor)) return this.#values.scalar(readPlain(cursor, -1), true, properties, at);
 		if (properties === undefined && code !== char.colon && !cursor.isDocumentEnd)
 			cursor.fail(at, "did not find expected node content");
 		return this.#values.scalar("", true, properties, at);

@@ -1,4 +1,3 @@
-import type { Steps } from "../steps.ts";
 import { readBlock } from "./block-scalar.ts";
 import { char, isLineEnd } from "./characters.ts";
 import { Cursor } from "./cursor.ts";
@@ -16,19 +15,18 @@ const keyLengthMax = 1024;
 const noHandles: ReadonlyMap<string, string> = new Map();
 
 /** Returns the values of the first `countMax` documents in a text. */
-export function* parseDocuments(text: string, options: ValueOptions, fail: Fail, countMax: number): Steps<YamlValue[]> {
+export function parseDocuments(text: string, options: ValueOptions, fail: Fail, countMax: number): YamlValue[] {
 	const cursor = new Cursor(text, fail);
 	const documents: YamlValue[] = [];
 	while (documents.length < countMax) {
 		cursor.skip();
 		while (cursor.column === 0 && cursor.isLineOf(char.point)) {
-			if (cursor.isPauseDue()) yield;
 			cursor.at += 3;
 			cursor.isFresh = false;
 			cursor.skip();
 			if (!cursor.isFresh && cursor.code !== char.end) fail(cursor.at, "expected the end of the line after ...");
 		}
-		const handles = yield* readDirectives(cursor);
+		const handles = readDirectives(cursor);
 		const isMarked = cursor.column === 0 && cursor.isLineOf(char.minus);
 		if (!isMarked && handles !== undefined) fail(cursor.at, "expected --- after the lines that begin with %");
 		if (!isMarked && cursor.code === char.end) break;
@@ -36,7 +34,7 @@ export function* parseDocuments(text: string, options: ValueOptions, fail: Fail,
 			cursor.at += 3;
 			cursor.isFresh = false;
 		}
-		documents.push(yield* new BlockReader(cursor, new Values(options, cursor), handles ?? noHandles).document());
+		documents.push(new BlockReader(cursor, new Values(options, cursor), handles ?? noHandles).document());
 	}
 	return documents;
 }
@@ -60,39 +58,36 @@ class BlockReader {
 		this.#flow = new FlowReader(cursor, values, handles);
 	}
 
-	*document(): Steps<YamlValue> {
-		const value = yield* this.#value(-1, false, undefined);
+	document(): YamlValue {
+		const value = this.#value(-1, false, undefined);
 		this.#cursor.skip();
 		return this.#cursor.isDocumentEnd ? value : this.#failHere();
 	}
 
 	/** Reads a value. `mayBeLevel` allows a list in the column of the surrounding map; `before` are properties on earlier lines. */
-	*#value(indent: number, mayBeLevel: boolean, before: Properties | undefined): Steps<YamlValue> {
+	#value(indent: number, mayBeLevel: boolean, before: Properties | undefined): YamlValue {
 		const cursor = this.#cursor;
 		cursor.skip();
-		if (cursor.isPauseDue()) yield;
 		this.#isAlias = false;
 		const { at, column, isFresh } = cursor;
 		const isItem = cursor.isMark(char.minus);
 		const isOutside = column < indent || (column === indent && !(isItem && mayBeLevel));
 		if (isOutside || cursor.isDocumentEnd) return this.#values.scalar("", true, before, at);
 		if (isItem)
-			return isFresh
-				? yield* this.#list(before)
-				: cursor.fail(at, "block sequence entries are not allowed in this context");
+			return isFresh ? this.#list(before) : cursor.fail(at, "block sequence entries are not allowed in this context");
 		if (isFresh && (cursor.isMark(char.question) || cursor.isMark(char.colon)))
-			return yield* this.#map(column, undefined, before);
+			return this.#map(column, undefined, before);
 		const own = startsProperties(cursor) ? readProperties(cursor, this.#handles) : undefined;
 		const { code } = cursor;
 		if (own !== undefined && (isLineEnd(code) || code === char.hash || code === char.end))
-			return yield* this.#value(indent, mayBeLevel, this.#all(before, own));
+			return this.#value(indent, mayBeLevel, this.#all(before, own));
 		if (code === char.pipe || code === char.greater)
-			return this.#values.scalar(yield* readBlock(cursor, indent), false, this.#all(before, own), at);
-		return yield* this.#inline({ indent, column, isFresh, at, before, own });
+			return this.#values.scalar(readBlock(cursor, indent), false, this.#all(before, own), at);
+		return this.#inline({ indent, column, isFresh, at, before, own });
 	}
 
 	/** Reads a value that can be the first key of a map, if a colon follows on the same line. */
-	*#inline(start: Start): Steps<YamlValue> {
+	#inline(start: Start): YamlValue {
 		const cursor = this.#cursor;
 		const { at, before, own, isFresh } = start;
 		const { lineStart, code } = cursor;
@@ -101,27 +96,27 @@ class BlockReader {
 		const isPlain = isText && code !== char.doubleQuote && code !== char.singleQuote;
 		let text: string | undefined;
 		let value: YamlValue = null;
-		if (isPlain) text = yield* this.#plain(start.indent);
-		else if (isText) text = yield* readQuoted(cursor);
-		else value = yield* this.#other(own ?? before);
+		if (isPlain) text = this.#plain(start.indent);
+		else if (isText) text = readQuoted(cursor);
+		else value = this.#other(own ?? before);
 		cursor.skipBlanks();
 		if (!cursor.isMark(char.colon))
 			return text === undefined ? value : this.#values.scalar(text, isPlain, this.#all(before, own), at);
 		if (!isFresh || cursor.lineStart !== lineStart || cursor.at - at > keyLengthMax)
 			cursor.fail(cursor.at, "mapping values are not allowed in this context");
-		return yield* this.#map(start.column, this.#key(text, isPlain, own, value, at), before);
+		return this.#map(start.column, this.#key(text, isPlain, own, value, at), before);
 	}
 
-	*#plain(indent: number): Steps<string> {
+	#plain(indent: number): string {
 		const cursor = this.#cursor;
 		if (cursor.isMark(char.colon)) return "";
-		return startsPlain(cursor) ? yield* readPlain(cursor, indent) : this.#failHere();
+		return startsPlain(cursor) ? readPlain(cursor, indent) : this.#failHere();
 	}
 
 	/** Reads an alias, or a list or map in brackets. */
-	*#other(properties: Properties | undefined): Steps<YamlValue> {
+	#other(properties: Properties | undefined): YamlValue {
 		const cursor = this.#cursor;
-		if (cursor.code !== char.asterisk) return yield* this.#flow.collection(properties);
+		if (cursor.code !== char.asterisk) return this.#flow.collection(properties);
 		const { at } = cursor;
 		this.#isAlias = true;
 		return this.#values.alias(readName(cursor), at);
@@ -133,7 +128,7 @@ class BlockReader {
 		return { value: this.#values.scalar(text, isPlain, own, at), text, isMerge, at };
 	}
 
-	*#list(properties: Properties | undefined): Steps<YamlValue[]> {
+	#list(properties: Properties | undefined): YamlValue[] {
 		const cursor = this.#cursor;
 		const { column, at } = cursor;
 		const opened = this.#values.open(properties, at);
@@ -141,7 +136,7 @@ class BlockReader {
 		do {
 			cursor.at++;
 			cursor.isFresh = true;
-			items.push(yield* this.#value(column, false, undefined));
+			items.push(this.#value(column, false, undefined));
 			cursor.skip();
 		} while (cursor.column === column && cursor.isMark(char.minus));
 		this.#isAlias = false;
@@ -149,13 +144,13 @@ class BlockReader {
 	}
 
 	/** Reads the map in this column. The first key may have been read already; then its colon comes next. */
-	*#map(column: number, first: Key | undefined, properties: Properties | undefined): Steps<YamlMap> {
+	#map(column: number, first: Key | undefined, properties: Properties | undefined): YamlMap {
 		const cursor = this.#cursor;
 		const opened = this.#values.open(properties, cursor.at);
 		const entries = new MapEntries(this.#values.rules, cursor.fail);
 		let key = first;
 		do {
-			yield* this.#entry(entries, column, key);
+			this.#entry(entries, column, key);
 			key = undefined;
 			cursor.skip();
 		} while (cursor.column === column && !cursor.isDocumentEnd);
@@ -163,29 +158,28 @@ class BlockReader {
 		return this.#values.close(entries.finish(), properties, opened);
 	}
 
-	*#entry(entries: MapEntries, column: number, first: Key | undefined): Steps<void> {
+	#entry(entries: MapEntries, column: number, first: Key | undefined): void {
 		const cursor = this.#cursor;
 		let key = first;
 		let hasValue = true;
-		if (cursor.isPauseDue()) yield;
 		if (key === undefined && cursor.isMark(char.question)) {
 			const { at } = cursor;
 			cursor.at++;
 			cursor.isFresh = true;
-			const value = yield* this.#value(column, true, undefined);
+			const value = this.#value(column, true, undefined);
 			const isScalar = (typeof value !== "object" || value === null) && !this.#isAlias;
 			key = { value, text: isScalar ? String(value ?? "") : undefined, isMerge: false, at };
 			cursor.skip();
 			hasValue = cursor.column === column && cursor.isMark(char.colon);
 		}
-		key ??= yield* this.#keyOnLine();
+		key ??= this.#keyOnLine();
 		this.#isAlias = false;
 		if (hasValue) cursor.at++;
-		entries.add(key, hasValue ? yield* this.#value(column, true, undefined) : null, this.#isAlias);
+		entries.add(key, hasValue ? this.#value(column, true, undefined) : null, this.#isAlias);
 	}
 
 	/** Reads a key that is on one line with its colon, and moves to the colon. */
-	*#keyOnLine(): Steps<Key> {
+	#keyOnLine(): Key {
 		const cursor = this.#cursor;
 		const { at, lineStart } = cursor;
 		if (cursor.isMark(char.colon)) return { value: null, text: "", isMerge: false, at };
@@ -194,9 +188,9 @@ class BlockReader {
 		const { code } = cursor;
 		let key: Key;
 		if (code === char.doubleQuote || code === char.singleQuote)
-			key = this.#key(yield* readQuoted(cursor), false, own, null, at);
+			key = this.#key(readQuoted(cursor), false, own, null, at);
 		else if (code === char.openList || code === char.openMap || code === char.asterisk)
-			key = this.#key(undefined, false, own, yield* this.#other(own), at);
+			key = this.#key(undefined, false, own, this.#other(own), at);
 		else if (cursor.isMark(char.colon) || startsPlain(cursor)) key = this.#key(readLine(cursor), true, own, null, at);
 		else return this.#failHere();
 		cursor.skipBlanks();

@@ -1,4 +1,3 @@
-import type { Steps } from "../steps.ts";
 import { char, isBlank, isFlowIndicator, isLineEnd, isSeparator } from "./characters.ts";
 import type { Cursor } from "./cursor.ts";
 import { TextParts } from "./text-parts.ts";
@@ -36,12 +35,11 @@ export function startsPlain({ text, at, isInFlow }: Cursor): boolean {
 }
 
 /** Reads a text without quotes. It continues on lines that are indented more than `indent`; in brackets on all lines. */
-export function* readPlain(cursor: Cursor, indent: number): Steps<string> {
+export function readPlain(cursor: Cursor, indent: number): string {
 	let parts: TextParts | undefined;
 	for (;;) {
 		const line = readLine(cursor);
 		const lineEnds = continuation(cursor, cursor.isInFlow ? -1 : indent);
-		if (cursor.isPauseDue()) yield;
 		if (lineEnds === 0) return parts?.endWith(line) ?? line;
 		parts ??= new TextParts();
 		parts.add(line + (lineEnds === 1 ? " " : "\n".repeat(lineEnds - 1)));
@@ -95,7 +93,6 @@ function continuation(cursor: Cursor, indent: number): number {
 		(cursor.isInFlow && isFlowIndicator(code)) ||
 		endsKey(cursor);
 	if (!isEnd) return lineEnds;
-	cursor.countWork(cursor.at - at);
 	cursor.at = at;
 	cursor.lineStart = lineStart;
 	return 0;

@@ -1,4 +1,3 @@
-import type { Steps } from "../steps.ts";
 import { char, isBlank, isFlowIndicator, isSeparator } from "./characters.ts";
 import type { Cursor } from "./cursor.ts";
 import { endsKey } from "./plain-scalar.ts";
@@ -63,10 +62,9 @@ function shortTag(tag: string): string {
  * Reads the lines before a document that begin with `%`. Returns the prefixes of its `%TAG` lines by handle, or undefined if it has no
  * such lines. Others do not matter to us.
  */
-export function* readDirectives(cursor: Cursor): Steps<ReadonlyMap<string, string> | undefined> {
+export function readDirectives(cursor: Cursor): ReadonlyMap<string, string> | undefined {
 	let handles: Map<string, string> | undefined;
 	while (cursor.code === char.percent && cursor.column === 0) {
-		if (cursor.isPauseDue()) yield;
 		const start = cursor.at;
 		while (!isSeparator(cursor.code) || isBlank(cursor.code)) cursor.at++;
 		const [name, handle = "", prefix = ""] = cursor.text.slice(start, cursor.at).split(/[ \t]+/, 3);

@@ -1,4 +1,3 @@
-import type { Steps } from "../steps.ts";
 import { char, isBlank, isLineEnd } from "./characters.ts";
 import type { Cursor } from "./cursor.ts";
 import { TextParts } from "./text-parts.ts";
@@ -30,7 +29,7 @@ const escapes: Readonly<Record<string, string>> = {
 const numberLengths: Readonly<Record<string, number>> = { x: 2, u: 4, U: 8 };
 
 /** Reads a text in single or double quotes. It can continue on further lines, in any column. */
-export function* readQuoted(cursor: Cursor): Steps<string> {
+export function readQuoted(cursor: Cursor): string {
 	const { text, at: start } = cursor;
 	const quote = cursor.code;
 	const isDouble = quote === char.doubleQuote;
@@ -50,7 +49,6 @@ export function* readQuoted(cursor: Cursor): Steps<string> {
 			cursor.at += 2;
 		} else if (code === char.backslash) parts.add(text.slice(from, at) + readEscape(cursor, start));
 		else parts.add(withoutBlanksAtEnd(text, from, at) + joined(cursor, start));
-		if (cursor.isPauseDue()) yield;
 	}
 }
 

@@ -40,8 +40,6 @@ export function plainScalar(text: string, rules: YamlRules): YamlScalar {
 const shortInteger = /^(?:0|[1-9]\d{0,14})$/;
 /** An integer with more digits after its leading zeros does not fit in 64 bits. Converting a long one takes a time that grows faster than its length. */
 const digitsMax = 64;
-/** A longer text with underscores is not a number, because removing them all would take too long. */
-const groupedLengthMax = 4096;
 
 function numberOf(text: string): number | bigint | undefined {
 	if (shortInteger.test(text)) return BigInt(Number(text));
@@ -50,7 +48,6 @@ function numberOf(text: string): number | bigint | undefined {
 	if (/^\.(?:nan|NaN|NAN)$/.test(text)) return Number.NaN;
 	if (text.startsWith(".")) return finite(text);
 	if (!/^[-+0-9]/.test(text)) return undefined;
-	if (text.length > groupedLengthMax && text.includes("_")) return undefined;
 	const digits = text.replaceAll("_", "");
 	return integerOf(digits) ?? finite(digits);
 }

@@ -27,7 +27,7 @@ export interface Properties {
 }
 
 /** Maximum nesting of lists and maps. Deeper texts are refused, so that they cannot use up the stack. */
-const yamlDepthMax = 200;
+const yamlDepthMax = 1_000;
 
 /** Maximum number of values that aliases can repeat; and also at most `aliasRatioMax` times the number of values in the text. */
 const aliasedMax = 400_000;
@@ -45,7 +45,6 @@ interface Counted {
 export class Values {
 	readonly rules: YamlRules;
 	readonly #asSource: boolean;
-	readonly #cursor: Cursor;
 	readonly #fail: Fail;
 	#depth = 0;
 	/** An entry is undefined while its value is being read. The map is made when it is needed, because a text can have many documents. */
@@ -56,7 +55,6 @@ export class Values {
 	constructor({ rules = "v3", scalars = "typed" }: ValueOptions, cursor: Cursor) {
 		this.rules = rules;
 		this.#asSource = scalars === "source";
-		this.#cursor = cursor;
 		this.#fail = cursor.fail;
 	}
 
@@ -94,8 +92,6 @@ export class Values {
 		}
 		this.#size += found.size;
 		this.#aliased += found.size;
-		// A merge copies the entries.
-		this.#cursor.countWork(found.size);
 		const most = Math.max(aliasedFree, Math.min(aliasedMax, aliasRatioMax * (this.#size - this.#aliased)));
 		if (this.#aliased > most) this.#fail(at, "document contains excessive aliasing");
 		return found.value;

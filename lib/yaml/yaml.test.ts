@@ -1,5 +1,5 @@
 import { describe, expect, it } from "vitest";
-import { plainYaml, readYaml, readYamlDocuments, readYamlInSteps, type YamlOptions } from "./index.ts";
+import { plainYaml, readYaml, readYamlDocuments, type YamlOptions } from "./index.ts";
 
 const plain = (text: string, options?: YamlOptions) =>
 	JSON.parse(JSON.stringify(plainYaml(readYaml(text, options)))) as unknown;
@@ -119,8 +119,8 @@ describe("readYaml", () => {
 		['"C:\\dir"', "\\d has no meaning"],
 		["a: @b", "cannot start any token: @"],
 		["a: \u0001", "control characters are not allowed"],
-		["[".repeat(1_000_000), "nested deeper than 200 levels"],
-		["- ".repeat(100_000), "nested deeper than 200 levels"],
+		["[".repeat(1_000_000), "nested deeper than 1000 levels"],
+		["- ".repeat(100_000), "nested deeper than 1000 levels"],
 		[
 			`a0: &a0 [x,x,x,x,x,x,x,x,x]\n${Array.from({ length: 12 }, (_, i) => `a${i + 1}: &a${i + 1} [${Array(9).fill(`*a${i}`).join()}]`).join("\n")}`,
 			"document contains excessive aliasing",
@@ -131,7 +131,7 @@ describe("readYaml", () => {
 	});
 });
 
-describe("readYamlInSteps", () => {
+describe("long texts", () => {
 	const count = 20_000;
 	const names = Array.from({ length: count }, (_, at) => `k${at}`);
 	const ones = Object.fromEntries(names.map((name) => [name, 1]));
@@ -146,13 +146,8 @@ describe("readYamlInSteps", () => {
 		["a text in double quotes", `"${names.join("\\t\n")}"`, names.join("\t ")],
 		["a text after |", `|-\n ${names.join("\n ")}`, names.join("\n")],
 		["directives", `${"%YAML 1.1\n".repeat(count)}--- a`, "a"],
-	])("pauses in %s", (_, text, value) => {
-		const steps = readYamlInSteps(text);
-		let pauses = 0;
-		let step = steps.next();
-		for (; step.done !== true; step = steps.next()) pauses++;
-		expect(plainYaml(step.value)).toEqual(value);
-		expect(pauses).toBeGreaterThan(text.length / 5000);
+	])("reads %s", (_, text, value) => {
+		expect(plain(text)).toEqual(value);
 	});
 
 	it.each(["\n", "\r\n", "\r"])("skips many empty lines and comments that end with %j", (end) => {
@@ -162,6 +157,13 @@ describe("readYamlInSteps", () => {
 			.repeat(3000);
 		expect(plain(`a:${end}${gap}  b: 1${end}${gap}c: x${end}${end} \t${end} y`)).toEqual({ a: { b: 1 }, c: "x\n\ny" });
 		expect(() => readYaml(`a: 1${end}${gap}b`)).toThrow("line 12002: ");
+	});
+
+	it("reads the deepest nesting", () => {
+		const lists = `${"[".repeat(999)}${"]".repeat(999)}`;
+		expect(JSON.stringify(plain(lists))).toBe(lists);
+		const maps = Array.from({ length: 999 }, (_, at) => `${" ".repeat(at)}a:\n`).join("");
+		expect(JSON.stringify(plain(maps))).toBe(`${'{"a":'.repeat(999)}null${"}".repeat(999)}`);
 	});
 
 	it("finds a control character after many others", () => {

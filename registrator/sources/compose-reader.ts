@@ -1,5 +1,5 @@
-import { Worker } from "node:worker_threads";
 import { DiscoError, errorCode } from "../../lib/errors.ts";
+import { answerOfThread } from "../../lib/node/one-answer-thread.ts";
 import type { ComposeOutcome, ComposeQuestion, SentError } from "./compose-outcome.ts";
 import type { Declaration } from "./declaration.ts";
 import { readText, versionOf } from "./read-file.ts";
@@ -18,12 +18,12 @@ export function composeReader(
 	let last: { readonly paths: readonly string[]; readonly outcome: ComposeOutcome } | undefined;
 	return async () => {
 		const paths = pathsOf();
-		let known = last;
-		if (known === undefined || known.paths.length !== paths.length || (await hasChanged(known.outcome))) {
-			known = { paths, outcome: await parsed({ paths, environment: { ...environment } }) };
-			last = known;
+		let cached = last;
+		if (cached === undefined || cached.paths.length !== paths.length || (await hasChanged(cached.outcome))) {
+			cached = { paths, outcome: await parsed({ paths, environment: { ...environment } }) };
+			last = cached;
 		}
-		const { result } = known.outcome;
+		const { result } = cached.outcome;
 		if ("message" in result) throw errorOf(result);
 		return result.map((each) => ("problem" in each ? { ...each, problem: errorOf(each.problem) } : each));
 	};
@@ -42,13 +42,12 @@ async function parsed(question: ComposeQuestion): Promise<ComposeOutcome> {
 	// Only the built program has the thread's file next to it.
 	if (import.meta.url.endsWith(".ts")) return (await import("./compose-outcome.ts")).composeOutcome(question);
 	const program = new URL("disco-registrator.compose-thread.mjs", import.meta.url);
-	return new Promise((resolve, reject) => {
-		const worker = new Worker(program, { workerData: question, resourceLimits: { maxOldGenerationSizeMb: heapMiB } });
-		worker.on("message", resolve);
-		worker.on("error", (error) => {
-			const message = `${question.paths.join(", ")}: reading the project needs more than ${heapMiB} MiB of memory`;
-			reject(errorCode(error) === "ERR_WORKER_OUT_OF_MEMORY" ? errorOf({ code: "SOURCE_INVALID", message }) : error);
-		});
-		worker.on("exit", () => reject(new Error("the thread that reads the project has ended without a result")));
-	});
+	const options = { workerData: question, resourceLimits: { maxOldGenerationSizeMb: heapMiB } };
+	try {
+		return await answerOfThread<ComposeOutcome>(program, options);
+	} catch (error) {
+		if (errorCode(error) !== "ERR_WORKER_OUT_OF_MEMORY") throw error;
+		const message = `${question.paths.join(", ")}: reading the project needs more than ${heapMiB} MiB of memory`;
+		throw errorOf({ code: "SOURCE_INVALID", message });
+	}
 }

@@ -5,7 +5,7 @@ import { basename, join } from "node:path";
 import { promisify } from "node:util";
 import { DiscoError } from "../../lib/errors.ts";
 import { type Json, parseFirstJson } from "../../lib/json/index.ts";
-import { inSlices } from "../../lib/node/index.ts";
+import { withoutPause } from "../../lib/steps.ts";
 import { decodeText } from "../../lib/text/index.ts";
 import { unknownName } from "../reconcile/types.ts";
 import { composeReader } from "./compose-reader.ts";
@@ -145,7 +145,7 @@ async function mistakeIn(text: string, where: string): Promise<string | undefine
 	if (!text.trimStart().startsWith("{")) return undefined;
 	const { readConfig } = await import("../../lib/hcl/index.ts");
 	try {
-		await inSlices(readConfig(text, where));
+		withoutPause(readConfig(text, where));
 		return undefined;
 	} catch (error) {
 		return firstLine(error);

@@ -2,7 +2,6 @@ import { mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from "node
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, describe, expect, it } from "vitest";
-import { withoutPause } from "../../lib/steps.ts";
 import { loadConfig, parseCommandLine } from "./index.ts";
 
 const folder = mkdtempSync(join(tmpdir(), "template-config-"));
@@ -16,7 +15,7 @@ function file(content: string, name = `${made++}.hcl`): string {
 }
 
 function load(args: readonly string[], variables: Record<string, string> = {}) {
-	return withoutPause(loadConfig(parseCommandLine(args), variables));
+	return loadConfig(parseCommandLine(args), variables);
 }
 
 describe("configuration", () => {

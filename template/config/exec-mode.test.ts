@@ -1,9 +1,8 @@
 import { describe, expect, it } from "vitest";
-import { withoutPause } from "../../lib/steps.ts";
 import { parseCommandLine } from "./flags.ts";
 import { loadConfig, loadConfigText } from "./load.ts";
 
-const modeOf = (...args: string[]) => withoutPause(loadConfig(parseCommandLine(args), {})).exec?.mode;
+const modeOf = (...args: string[]) => loadConfig(parseCommandLine(args), {}).exec?.mode;
 
 describe("the mode of -exec", () => {
 	it.each([

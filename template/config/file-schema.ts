@@ -1,7 +1,7 @@
 import { DiscoError } from "../../lib/errors.ts";
 import { type ConfigObject, decodeObject, type Field, field, invalidValue, readConfig } from "../../lib/hcl/index.ts";
 import type { Command } from "../../lib/process/command.ts";
-import type { Steps } from "../../lib/steps.ts";
+import { withoutPause } from "../../lib/steps.ts";
 import { haproxyBlocks } from "./haproxy.ts";
 import type {
 	ConfigLayer,
@@ -257,8 +257,8 @@ function refuseElsewhere({ entries }: ConfigObject): void {
  * Reads the text of a configuration file (HCL or JSON). Errors: `CONFIG_SYNTAX`, `CONFIG_KEY_UNKNOWN`, `CONFIG_VALUE_INVALID`,
  * `CONFIG_UNSUPPORTED`; each message starts with `FILE:LINE:COLUMN: `.
  */
-export function* parseConfigLayer(source: string, file: string): Steps<ConfigLayer> {
-	const config = yield* readConfig(source, file);
+export function parseConfigLayer(source: string, file: string): ConfigLayer {
+	const config = withoutPause(readConfig(source, file));
 	refuseElsewhere(config);
 	return layerOf(top, decodeObject(config, fieldsOf(top)));
 }

@@ -2,7 +2,6 @@ import { readdirSync, statSync } from "node:fs";
 import { join } from "node:path";
 import { DiscoError, errorMessage } from "../../lib/errors.ts";
 import { readTextFileSync } from "../../lib/node/read-text.ts";
-import { type Steps, withoutPause } from "../../lib/steps.ts";
 import { environmentLayer } from "./environment.ts";
 import { parseConfigLayer } from "./file-schema.ts";
 import { finalizeConfig } from "./finalize.ts";
@@ -19,16 +18,16 @@ const fileBytesMax = 16 * 1024 * 1024;
  * Errors (all with exit code 15): `CONFIG_UNREADABLE`, `CONFIG_SYNTAX` and those of the schema and the defaults; each message
  * begins with the file.
  */
-export function* loadConfig(
+export function loadConfig(
 	commandLine: CommandLine,
 	variables: Readonly<Record<string, string | undefined>>,
-): Steps<RuntimeConfig> {
+): RuntimeConfig {
 	const layers: ConfigLayer[] = [environmentLayer(variables)];
 	for (const path of commandLine.configPaths) {
-		for (const file of filesOf(path)) layers.push(yield* parseConfigLayer(read(file), file));
+		for (const file of filesOf(path)) layers.push(parseConfigLayer(read(file), file));
 	}
 	const local = variables["CT_LOCAL_CONFIG"];
-	if (local !== undefined && local.trim() !== "") layers.push(yield* parseConfigLayer(local, "$CT_LOCAL_CONFIG"));
+	if (local !== undefined && local.trim() !== "") layers.push(parseConfigLayer(local, "$CT_LOCAL_CONFIG"));
 	layers.push(commandLine.layer);
 	const compat = commandLine.compat || variables["DISCO_COMPAT"] === "1";
 	return finalizeConfig(layers.reduce(mergeLayers), { ...commandLine, compat });
@@ -37,7 +36,7 @@ export function* loadConfig(
 /** Loads only the text of a configuration file, with all defaults, but without environment and flags. Errors: see `loadConfig`. */
 export function loadConfigText(text: string, name: string): RuntimeConfig {
 	const mode = { once: false, dry: false, diff: false, noCommands: false, parseOnly: false, compat: false };
-	return finalizeConfig(withoutPause(parseConfigLayer(text, name)), mode);
+	return finalizeConfig(parseConfigLayer(text, name), mode);
 }
 
 /** Files that editors leave next to the edited one, and folders to which Kubernetes links the files of a ConfigMap. */

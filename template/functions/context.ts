@@ -1,4 +1,3 @@
-import type { Steps } from "../../lib/steps.ts";
 import type { Dependency } from "../dependencies/index.ts";
 import type { GoFunction, GoValue } from "../gotmpl/index.ts";
 
@@ -21,7 +20,7 @@ export interface FunctionContext {
 	/** Returns the store of `scratch`, which is empty at the start of a pass. */
 	readonly scratch: () => Map<string, GoValue>;
 	/** Executes a template that the text defines. */
-	readonly execute: (name: string, data: GoValue) => Steps<string>;
+	readonly execute: (name: string, data: GoValue) => string;
 	/** The folder below which `file` can read; undefined: everywhere. */
 	readonly sandboxPath: string | undefined;
 	/** Logs a warning, but the same text only once. */

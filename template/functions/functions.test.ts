@@ -20,10 +20,7 @@ async function render(text: string, data: Readonly<Record<string, unknown>> = {}
 			environment: { HOME: "/root", EMPTY: "" },
 			nowMs: () => nowMs,
 			scratch: () => scratch,
-			*execute(name, dot) {
-				yield;
-				return template.execute({ functions, template: name, data: dot });
-			},
+			execute: (name, dot) => template.execute({ functions, template: name, data: dot }),
 			sandboxPath: undefined,
 			sandboxesEffects: true,
 			compat: false,

@@ -1,26 +1,23 @@
 import { compareUtf8 } from "../../lib/json/index.ts";
-import { withoutPause } from "../../lib/steps.ts";
 import {
 	bytesOfText,
 	type GoValue,
+	goFloat,
 	goFunc,
-	InSteps,
 	kindOf,
 	rawOf,
 	Typed,
 	typeOf,
 	uint8Type,
+	wellFormed,
 } from "../gotmpl/index.ts";
 import type { FunctionFamily } from "./context.ts";
-import { readJsonValue } from "./read-json.ts";
 import { jsonMembers } from "./record-types.ts";
 import { elementsOf, entriesOf, fieldOf, numberOf, sliceTypeOf, structTypeOf, textOf, typeName } from "./values.ts";
 
 /** Functions that read and write JSON as Go's `encoding/json` does. */
 export const jsonFunctions: FunctionFamily = {
-	parseJSON: goFunc("func(string) (any, error)", (text: string) =>
-		text === "" ? new Map() : new InSteps(readJsonValue(text)),
-	),
+	parseJSON: goFunc("func(string) (any, error)", (text: string) => (text === "" ? new Map() : parseJson(text))),
 	toJSON: goFunc("func(any) (string, error)", (value: GoValue) => named("toJSON", () => toJson(value))),
 	toJSONPretty: goFunc("func(any) (string, error)", (value: GoValue) =>
 		named("toJSONPretty", () => toJson(value, { indent: "  " })),
@@ -41,9 +38,20 @@ function named(name: string, convert: () => string): string {
 	}
 }
 
-/** Works like `readJsonValue`, without a pause. */
+/** Reads a JSON document as template values; every number becomes a float64. Throws an error that says what is wrong. */
 export function parseJson(text: string): GoValue {
-	return withoutPause(readJsonValue(text));
+	return fromPlain(JSON.parse(text));
+}
+
+function fromPlain(value: unknown): GoValue {
+	if (typeof value === "string") return wellFormed(value);
+	if (typeof value === "number") {
+		if (Number.isFinite(value)) return goFloat(value);
+		throw new Error("json: cannot unmarshal number into Go value of type float64: it is too large");
+	}
+	if (typeof value !== "object" || value === null) return value as boolean | null;
+	if (Array.isArray(value)) return value.map(fromPlain);
+	return new Map(Object.entries(value).map(([key, item]) => [wellFormed(key), fromPlain(item)]));
 }
 
 interface JsonStyle {

@@ -1,4 +1,4 @@
-import { type GoValue, goFunc, InSteps } from "../gotmpl/index.ts";
+import { type GoValue, goFunc } from "../gotmpl/index.ts";
 import type { FunctionContext, FunctionFamily } from "./context.ts";
 
 /** Returns `executeTemplate`. */
@@ -8,7 +8,7 @@ export function nestedTemplateFunctions(context: FunctionContext): FunctionFamil
 			if (data.length > 1) {
 				throw new Error(`executeTemplate: wrong number of arguments, expected 1 or 2, but got ${data.length + 1}`);
 			}
-			return new InSteps(context.execute(name, data[0]));
+			return context.execute(name, data[0]);
 		}),
 	};
 }

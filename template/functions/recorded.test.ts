@@ -51,8 +51,5 @@ describe("calls recorded from consul-template", () => {
 	it.each(cases)("%s", (text, wanted) => {
 		const template = parse({ name: "", text: variables + text, functions });
 		expect(template.execute({ functions, missingKey: "zero" })).toBe(wanted);
-		const execution = template.start({ functions, missingKey: "zero" });
-		while (!execution.advance(() => true, 1));
-		expect(execution.output()).toBe(wanted);
 	});
 });

@@ -1,6 +1,5 @@
 /** Reads template values of any Go type, for functions that accept all of them. */
 import { compareUtf8 } from "../../lib/json/index.ts";
-import { flatMapInSteps, type Steps, sortedInSteps } from "../../lib/steps.ts";
 import {
 	type GoType,
 	type GoValue,
@@ -34,14 +33,6 @@ export function entriesOf(value: GoValue): Entry[] | undefined {
 	const type = typeOf(value);
 	if (type?.kind !== "map") return undefined;
 	return [...rawEntries(value)].map((raw) => entryOf(type, raw)).sort(compareEntries);
-}
-
-/** Works like `entriesOf`, in steps. */
-export function* entriesInSteps(value: GoValue): Steps<Entry[] | undefined> {
-	const type = typeOf(value);
-	if (type?.kind !== "map") return undefined;
-	const entries = yield* flatMapInSteps([...rawEntries(value)], (raw) => [entryOf(type, raw)]);
-	return yield* sortedInSteps(entries, compareEntries);
 }
 
 type Entry = [key: GoValue, value: GoValue];

@@ -1,6 +1,5 @@
 import { formatDuration } from "../../lib/duration.ts";
-import { pauseCounter, type Steps } from "../../lib/steps.ts";
-import type { YamlMap, YamlScalar, YamlValue } from "../../lib/yaml/index.ts";
+import type { YamlValue } from "../../lib/yaml/index.ts";
 import { compareYamlKeys } from "../../lib/yaml/key-order.ts";
 import { PlainWord, writeYaml, type YamlOutput } from "../../lib/yaml/write.ts";
 import {
@@ -11,7 +10,6 @@ import {
 	goFunc,
 	goInteger,
 	goMap,
-	InSteps,
 	integer,
 	kindOf,
 	Typed,
@@ -32,45 +30,24 @@ export async function loadYaml(): Promise<void> {
 
 /** Functions that read and write YAML like yaml.v2, the library of consul-template. */
 export const yamlFunctions: FunctionFamily = {
-	parseYAML: goFunc("func(string) (any, error)", (text: string) =>
-		text === "" ? new Map() : new InSteps(readYaml(text)),
-	),
+	parseYAML: goFunc("func(string) (any, error)", (text: string) => (text === "" ? new Map() : parseYaml(text))),
 	toYAML: goFunc("func(any) (string, error)", (value: GoValue) => writeYaml(outputOf(value)).trim()),
 };
 
 /** Reads YAML. `yes` is true, `010` is 8, dates are strings, and maps have the type `map[interface {}]interface {}`. */
-function* readYaml(text: string): Steps<GoValue> {
+function parseYaml(text: string): GoValue {
 	if (yaml === undefined) throw new Error("the YAML parser was not loaded");
 	if (wellFormed(text) !== text) throw new Error("yaml: invalid leading UTF-8 octet");
-	const value = yield* yaml.readYamlInSteps(text, { rules: "v2" });
-	yield;
-	return isContainer(value) ? yield* fromContainer(value, pauseCounter()) : fromScalar(value);
+	return goValueOf(yaml.readYaml(text, { rules: "v2" }));
 }
 
-function isContainer(value: YamlValue): value is readonly YamlValue[] | YamlMap {
-	return typeof value === "object" && value !== null;
-}
-
-function* fromContainer(container: readonly YamlValue[] | YamlMap, isPauseDue: () => boolean): Steps<GoValue> {
-	if (Array.isArray(container)) {
-		const items: GoValue[] = [];
-		for (const item of container as readonly YamlValue[]) {
-			items.push(isContainer(item) ? yield* fromContainer(item, isPauseDue) : fromScalar(item));
-			if (isPauseDue()) yield;
-		}
-		return items;
-	}
-	const members = new Map<GoValue, GoValue>();
-	for (const [key, item] of container as YamlMap) {
-		members.set(fromScalar(key), isContainer(item) ? yield* fromContainer(item, isPauseDue) : fromScalar(item));
-		if (isPauseDue()) yield;
-	}
-	return goMap(anyType, anyType, members);
-}
-
-function fromScalar(value: YamlScalar): GoValue {
+function goValueOf(value: YamlValue): GoValue {
 	if (typeof value === "bigint") return value < 2n ** 63n ? integer(value) : goInteger(uint64Type, value);
-	return typeof value === "number" ? goFloat(value) : value;
+	if (typeof value === "number") return goFloat(value);
+	if (Array.isArray(value)) return value.map(goValueOf);
+	if (!(value instanceof Map)) return value as string | boolean | null;
+	const entries = [...(value as ReadonlyMap<YamlValue, YamlValue>)];
+	return goMap(anyType, anyType, new Map(entries.map(([key, item]) => [goValueOf(key), goValueOf(item)])));
 }
 
 function outputOf(value: GoValue): YamlOutput {

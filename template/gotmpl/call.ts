@@ -1,8 +1,6 @@
 import { errorMessage } from "../../lib/errors.ts";
-import { withoutPause } from "../../lib/steps.ts";
 import type { Node } from "./nodes.ts";
 import { fail, type State } from "./state.ts";
-import { InSteps, leaving, savedPlace, suspension } from "./suspension.ts";
 import type { FuncType, GoType } from "./types.ts";
 import { type GoValue, goValue, rawOf } from "./values.ts";
 
@@ -26,45 +24,30 @@ export function checkCount(state: State, name: string, type: FuncType, count: nu
 	} else if (count !== wanted) fail(state, `wrong number of args for ${name}: want ${wanted} got ${count}`);
 }
 
-/** A function or method, and the node at which its errors are reported. */
-export type Target = { readonly name: string; readonly node: Node; readonly type: FuncType; readonly call: unknown };
-
-/** Calls a function or method with checked arguments. The execution can pause between the function's steps. */
+/** Calls a function or method with checked arguments. An error that it throws is reported at `node`. */
 export function invoke(
 	state: State,
-	target: Target,
+	target: { readonly name: string; readonly node: Node; readonly type: FuncType; readonly call: unknown },
 	receiver: readonly unknown[],
 	values: readonly GoValue[],
 ): GoValue {
 	const { type } = target;
-	let result: unknown = savedPlace<InSteps>(state);
-	if (result === undefined) state.onCall?.(target.node.at, state.shared.get(state.executing));
+	state.onCall?.(target.node.at, state.shared.get(state.executing));
 	try {
-		result ??= rawResult(type, target.call, receiver, values);
-		if (!(result instanceof InSteps)) return goValue(type.result, result);
-		do {
-			const step = result.steps.next();
-			if (step.done === true) return goValue(type.result, step.value);
-		} while (!state.pacing.pause());
+		return callRaw(type, target.call, receiver, values);
 	} catch (thrown) {
 		state.node = target.node;
 		return fail(state, `error calling ${target.name}: ${errorMessage(thrown)}`, thrown);
 	}
-	throw leaving(state, suspension(state), result);
 }
 
-/** Calls a function with values of its parameters' types, without a pause. Errors of the function are passed on. */
+/** Calls a function with values of its parameters' types. Errors of the function are passed on. */
 export function callRaw(
 	type: FuncType,
 	call: unknown,
 	receiver: readonly unknown[],
 	values: readonly GoValue[],
 ): GoValue {
-	const result = rawResult(type, call, receiver, values);
-	return goValue(type.result, result instanceof InSteps ? withoutPause(result.steps) : result);
-}
-
-function rawResult(type: FuncType, call: unknown, receiver: readonly unknown[], values: readonly GoValue[]): unknown {
 	const raw = values.map((value, i) => (parameterType(type, i).kind === "interface" ? value : rawOf(value)));
-	return (call as (...args: readonly unknown[]) => unknown)(...receiver, ...raw);
+	return goValue(type.result, (call as (...args: readonly unknown[]) => unknown)(...receiver, ...raw));
 }

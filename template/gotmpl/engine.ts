@@ -18,9 +18,9 @@ export type EngineRequest = {
 
 /**
  * Returns `{ output }`, or `{ error }` with the parts that are compared: kind, line and message, and for execution errors also
- * template, col and at. `pause` is called wherever the execution can pause.
+ * template, col and at.
  */
-export function answer(request: EngineRequest, pause?: () => boolean): unknown {
+export function answer(request: EngineRequest): unknown {
 	const { template, data, options = {} } = request;
 	try {
 		const parsed = parse({
@@ -30,13 +30,12 @@ export function answer(request: EngineRequest, pause?: () => boolean): unknown {
 			leftDelimiter: options.left ?? "",
 			rightDelimiter: options.right ?? "",
 		});
-		const execution = parsed.start({
+		const output = parsed.execute({
 			data: engineData(data),
 			functions: engineFunctions,
 			missingKey: options.missingkey ?? "default",
 		});
-		while (!execution.advance(pause, 1));
-		return { output: wellFormed(execution.output()) };
+		return { output: wellFormed(output) };
 	} catch (thrown) {
 		if (!(thrown instanceof TemplateError)) throw thrown;
 		const { kind, line, reason } = thrown;

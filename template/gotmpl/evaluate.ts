@@ -2,7 +2,7 @@
 import { elementType, indirect, isNilValue, mapElement } from "./access.ts";
 import { checkArgument, literal, literalArgument, nilArgument } from "./arguments.ts";
 import { builtins, callFunction } from "./builtins.ts";
-import { checkCount, invoke, parameterType, type Target } from "./call.ts";
+import { checkCount, invoke, parameterType } from "./call.ts";
 import { quote } from "./format/quote.ts";
 import {
 	type Chain,
@@ -15,7 +15,6 @@ import {
 	type Variable,
 } from "./nodes.ts";
 import { fail, findBinding, type State } from "./state.ts";
-import { isPauseDue, leaving, savedPlace, suspension } from "./suspension.ts";
 import { isTrue } from "./truth.ts";
 import { anyType, assignable, type FuncType, type GoType, stringType } from "./types.ts";
 import { type GoFunction, type GoValue, goValue, rawOf, Typed, typeOf, typeText } from "./values.ts";
@@ -32,18 +31,10 @@ const noWords: readonly Operand[] = [];
  */
 export function evaluatePipe(state: State, dot: GoValue, pipe: Pipe): GoValue {
 	state.node = pipe;
-	const { commands } = pipe;
-	const saved = savedPlace<{ readonly next: number; readonly value: Piped }>(state);
-	let next = saved?.next ?? 0;
-	let value = saved === undefined ? nothing : saved.value;
-	try {
-		for (;;) {
-			value = evaluateCommand(state, dot, commands[next] as Command, value) ?? undefined;
-			if (++next === commands.length) break;
-			if (isPauseDue(state)) throw suspension(state);
-		}
-	} catch (thrown) {
-		throw leaving(state, thrown, { next, value });
+	let value: Piped = nothing;
+	for (const command of pipe.commands) {
+		value = evaluateCommand(state, dot, command, value);
+		if (value === null) value = undefined;
 	}
 	const result = value as GoValue;
 	for (const name of pipe.variables) {
@@ -114,14 +105,9 @@ function evaluateVariable(
 function evaluateChain(state: State, dot: GoValue, node: Chain, words: readonly Operand[], piped: Piped): GoValue {
 	state.node = node;
 	if (node.start.kind === "nil") fail(state, `indirection through explicit nil in ${describe(node)}`);
+	const value = evaluateOperand(state, dot, node.start);
 	const called = node.start.kind === "identifier" ? state.functions.get(node.start.name) : undefined;
-	let start = savedPlace<{ readonly start: { readonly value: GoValue } | undefined }>(state)?.start;
-	try {
-		start ??= { value: evaluateOperand(state, dot, node.start) };
-		return evaluatePath(state, start.value, interfaceType(called?.type.result), node, node.path, words, piped, dot);
-	} catch (thrown) {
-		throw leaving(state, thrown, { start });
-	}
+	return evaluatePath(state, value, interfaceType(called?.type.result), node, node.path, words, piped, dot);
 }
 
 /** Evaluates `.a.b.c` from `start`. Only the last name can be a method with arguments. */
@@ -135,22 +121,15 @@ function evaluatePath(
 	piped: Piped,
 	dot: GoValue = start,
 ): GoValue {
-	const saved = savedPlace<{ readonly next: number; readonly value: GoValue; readonly seenAs: GoType | undefined }>(
-		state,
-	);
-	let next = saved?.next ?? 0;
-	let value = saved === undefined ? start : saved.value;
-	let seenAs = saved === undefined ? startSeenAs : saved.seenAs;
-	try {
-		for (; next < path.length - 1; next++) {
-			const receiver = indirect(value);
-			value = evaluateField(state, dot, value, receiver, seenAs, node, path[next] as string, noWords, nothing);
-			seenAs = declaredType(receiver, path[next] as string);
-		}
-		return evaluateField(state, dot, value, indirect(value), seenAs, node, path[next] as string, words, piped);
-	} catch (thrown) {
-		throw leaving(state, thrown, { next, value, seenAs });
+	let value = start;
+	let seenAs = startSeenAs;
+	const last = path.length - 1;
+	for (let i = 0; i < last; i++) {
+		const receiver = indirect(value);
+		value = evaluateField(state, dot, value, receiver, seenAs, node, path[i] as string, noWords, nothing);
+		seenAs = declaredType(receiver, path[i] as string);
 	}
+	return evaluateField(state, dot, value, indirect(value), seenAs, node, path[last] as string, words, piped);
 }
 
 /** Returns the interface type that a map, field or method declares for its value; undefined if it declares another kind of type. */
@@ -185,8 +164,8 @@ function evaluateField(
 	if (value === null) return fail(state, `nil pointer evaluating ${typeName}.${name}`);
 	const method = receiver instanceof Typed ? receiver.type.methods.get(name) : undefined;
 	if (method !== undefined && !isNilValue(receiver)) {
-		const target = { name, node, type: method.type, call: method.call };
-		return evaluateCall(state, dot, target, [rawOf(receiver)], words, piped);
+		const values = evaluateArguments(state, dot, name, method.type, words, piped);
+		return invoke(state, { name, node, type: method.type, call: method.call }, [rawOf(receiver)], values);
 	}
 	const hasArguments = words.length > 1 || piped !== nothing;
 	const type = typeOf(receiver);
@@ -237,14 +216,13 @@ function evaluateFunction(
 		checkArgumentCount(state, name, type, words, piped);
 		return evaluateLogic(state, dot, name === "or", words, piped);
 	}
-	const call = isBuiltin && name === "call" ? callerOf(words[1]) : target.raw;
-	return evaluateCall(state, dot, { name, node, type, call }, [], words, piped);
-}
-
-/** Returns Go's function `call`. Its errors name the function as it is written, unless it came through the pipeline. */
-function callerOf(written: Operand | undefined): (callee: GoValue, ...rest: GoValue[]) => GoValue {
-	return (callee, ...rest) =>
-		callFunction(written === undefined ? describeValue(callee) : describe(written), callee, rest);
+	const values = evaluateArguments(state, dot, name, type, words, piped);
+	if (isBuiltin && name === "call") {
+		const callee = words.length > 1 ? describe(words[1] as Operand) : describeValue(values[0]);
+		const call = (f: GoValue, ...rest: GoValue[]): GoValue => callFunction(callee, f, rest);
+		return invoke(state, { name, node, type, call }, [], values);
+	}
+	return invoke(state, { name, node, type, call: target.raw }, [], values);
 }
 
 /** Returns how Go names a function that came through the pipeline (`reflect.Value.String`). */
@@ -260,16 +238,10 @@ function evaluateLogic(
 	words: readonly Operand[],
 	piped: Piped,
 ): GoValue {
-	let next = savedPlace<{ readonly next: number }>(state)?.next ?? 1;
 	let value: GoValue;
-	try {
-		while (next < words.length) {
-			value = evaluateOperand(state, dot, words[next] as Operand);
-			if (isTrue(value) === decidingTruth) return value;
-			if (++next < words.length && isPauseDue(state)) throw suspension(state);
-		}
-	} catch (thrown) {
-		throw leaving(state, thrown, { next });
+	for (let i = 1; i < words.length; i++) {
+		value = evaluateOperand(state, dot, words[i] as Operand);
+		if (isTrue(value) === decidingTruth) return value;
 	}
 	return piped === nothing ? value : piped;
 }
@@ -279,34 +251,22 @@ function checkArgumentCount(state: State, name: string, type: FuncType, words: r
 	checkCount(state, name, type, written + (piped === nothing ? 0 : 1), written);
 }
 
-/**
- * Calls a function or method. Its arguments are the words after the first, and then the pipeline's value. Each is converted for its
- * parameter.
- */
-function evaluateCall(
+/** Evaluates the words after the first, and adds the pipeline's value as the last argument. Each is converted for its parameter. */
+function evaluateArguments(
 	state: State,
 	dot: GoValue,
-	target: Target,
-	receiver: readonly unknown[],
+	name: string,
+	type: FuncType,
 	words: readonly Operand[],
 	piped: Piped,
-): GoValue {
-	const { name, type } = target;
+): readonly GoValue[] {
 	checkArgumentCount(state, name, type, words, piped);
-	const written = Math.max(words.length - 1, 0);
-	const values = savedPlace<GoValue[]>(state) ?? [];
-	try {
-		while (values.length < written) {
-			const at = values.length;
-			values.push(evaluateArgument(state, dot, words[at + 1] as Operand, parameterType(type, at)));
-			if (isPauseDue(state)) throw suspension(state);
-		}
-		if (piped !== nothing && values.length === written)
-			values.push(checkArgument(state, piped, parameterType(type, written)));
-		return invoke(state, target, receiver, values);
-	} catch (thrown) {
-		throw leaving(state, thrown, values);
+	const values: GoValue[] = [];
+	for (let i = 1; i < words.length; i++) {
+		values.push(evaluateArgument(state, dot, words[i] as Operand, parameterType(type, i - 1)));
 	}
+	if (piped !== nothing) values.push(checkArgument(state, piped, parameterType(type, values.length)));
+	return values;
 }
 
 function evaluateArgument(state: State, dot: GoValue, node: Operand, type: GoType): GoValue {

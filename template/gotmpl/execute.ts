@@ -1,6 +1,6 @@
 /**
  * Executes statements: the part of execution that writes output. It keeps its own stack instead of using JavaScript's, so that an
- * execution can pause, and templates can be nested as deep as in Go.
+ * execution can pause between two statements, and templates can be nested as deep as in Go.
  */
 import { indirect, itemsOf } from "./access.ts";
 import { evaluatePipe } from "./evaluate.ts";
@@ -21,7 +21,6 @@ import {
 	type Statement,
 } from "./nodes.ts";
 import { type Binding, fail, findBinding, type State, step, write } from "./state.ts";
-import { isPauseDue, leaving, savedPlace, suspended } from "./suspension.ts";
 import { isTrue } from "./truth.ts";
 import { type GoType, intType, stringType } from "./types.ts";
 import { type GoValue, rawOf, Typed, typeOf, typeText } from "./values.ts";
@@ -65,37 +64,27 @@ export function framesOf(dot: GoValue, list: List): Frames {
 	return [{ list, next: 0, dot, seenAs: undefined, variables: 1 }];
 }
 
-/** Executes until the end (returns true), or until a pause (returns false). */
-export function advance(state: State, frames: Frames): boolean {
+/** Number of statements between two calls of `pause`. */
+const sliceSteps = 256;
+
+/** Executes until the end (returns true), or until `pause` returns true (returns false). */
+export function advance(state: State, frames: Frames, pause?: () => boolean): boolean {
+	let untilLook = sliceSteps;
 	for (;;) {
 		const frame = frames[frames.length - 1];
 		if (frame === undefined) return true;
 		state.dotSeenAs = frame.seenAs;
-		if (frame.next < frame.list.length) {
-			if (!executeNext(state, frames, frame)) return false;
-		} else endOfList(state, frames, frame);
-		if (isPauseDue(state)) return false;
+		if (frame.next < frame.list.length) executeStatement(state, frames, frame, frame.list[frame.next++] as Statement);
+		else endOfList(state, frames, frame);
+		if (pause !== undefined && --untilLook === 0) {
+			if (pause()) return false;
+			untilLook = sliceSteps;
+		}
 	}
 }
 
-/** Returns false if the statement has paused; it is then the next one again. */
-function executeNext(state: State, frames: Frames, frame: Frame): boolean {
-	const node = frame.list[frame.next++] as Statement;
-	const saved = savedPlace<{ readonly variables: number }>(state);
-	const variables = saved?.variables ?? state.bindings.length;
-	if (saved === undefined) step(state);
-	try {
-		executeStatement(state, frames, frame, node, variables);
-		return true;
-	} catch (thrown) {
-		if (leaving(state, thrown, { variables }) !== suspended) throw thrown;
-		frame.next--;
-		return false;
-	}
-}
-
-/** `variables` is the number of variables that existed before the statement. */
-function executeStatement(state: State, frames: Frames, frame: Frame, node: Statement, variables: number): void {
+function executeStatement(state: State, frames: Frames, frame: Frame, node: Statement): void {
+	step(state);
 	state.node = node;
 	switch (node.kind) {
 		case "text":
@@ -106,10 +95,10 @@ function executeStatement(state: State, frames: Frames, frame: Frame, node: Stat
 			return;
 		case "if":
 		case "with":
-			executeCondition(state, frames, frame, node, variables);
+			executeCondition(state, frames, frame, node);
 			return;
 		case "range":
-			executeRange(state, frames, frame, node, variables);
+			executeRange(state, frames, frame, node);
 			return;
 		case "template":
 			executeInvocation(state, frames, frame.dot, node);
@@ -191,7 +180,8 @@ function fieldText(dot: GoValue, { variables, commands }: Pipe): string | undefi
 	return declared === intType && Number.isSafeInteger(raw) ? String(raw) : undefined;
 }
 
-function executeCondition(state: State, frames: Frames, frame: Frame, node: Branch, variables: number): void {
+function executeCondition(state: State, frames: Frames, frame: Frame, node: Branch): void {
+	const variables = state.bindings.length;
 	const value = evaluatePipe(state, frame.dot, node.pipe);
 	const { dot, seenAs } = frame;
 	if (!isTrue(value)) {
@@ -222,7 +212,8 @@ function executeInvocation(state: State, frames: Frames, dot: GoValue, node: Inv
 }
 
 /** Executes the body once for each element, or the `else` part if there are no elements. */
-function executeRange(state: State, frames: Frames, outer: Frame, node: Branch, variables: number): void {
+function executeRange(state: State, frames: Frames, outer: Frame, node: Branch): void {
+	const variables = state.bindings.length;
 	const value = indirect(evaluatePipe(state, outer.dot, node.pipe));
 	const recording = recallOrRecord(state, node, value);
 	if (recording === "written") {

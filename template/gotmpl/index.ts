@@ -6,7 +6,6 @@ export { plainText } from "./format/value.ts";
 export { type Budget, type Limits, newBudget } from "./limits.ts";
 export type { Reads } from "./memo.ts";
 export type { Source } from "./state.ts";
-export { InSteps } from "./suspension.ts";
 export {
 	type ExecuteOptions,
 	type Execution,
@@ -14,7 +13,6 @@ export {
 	type MissingKey,
 	type ParseOptions,
 	parse,
-	parseInSteps,
 	type Template,
 	type TemplateFunctions,
 } from "./template.ts";

@@ -1,4 +1,3 @@
-import type { Steps } from "../../lib/steps.ts";
 import { nameRune, quote } from "./format/quote.ts";
 import { type Keyword, keywords, type Token, type TokenType } from "./token.ts";
 
@@ -12,16 +11,12 @@ export type LexOptions = {
 
 const spaces = " \t\r\n";
 const trimMarkerLength = 2;
-const stepsPerPause = 4096;
 
 /** Splits a template text into tokens; the last one is `eof` or `error`. */
-export function* lex(text: string, options: LexOptions): Steps<Token[]> {
+export function lex(text: string, options: LexOptions): Token[] {
 	const scan: Scan = { text, ...options, tokens: [], at: 0, line: 1, lineAt: 0, parens: 0 };
 	let step: Step = lexText;
-	for (let count = 1; step !== "done"; count++) {
-		step = step(scan);
-		if (count % stepsPerPause === 0) yield;
-	}
+	while (step !== "done") step = step(scan);
 	return scan.tokens;
 }
 

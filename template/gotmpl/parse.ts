@@ -1,4 +1,3 @@
-import type { Steps } from "../../lib/steps.ts";
 import { parseError } from "./error.ts";
 import { quote } from "./format/quote.ts";
 import { lex } from "./lex.ts";
@@ -30,22 +29,19 @@ export type ParserOptions = {
  * function that walks the tree can overflow the stack.
  */
 const depthMax = 250;
-/** Number of characters that are parsed between two pauses. */
-const stepLength = 2048;
 
 /**
  * Parses a text and returns the templates that it defines by name, including the text itself under its own name.
  *
  * @throws TemplateError `TEMPLATE_PARSE`
  */
-export function* parseTemplates(options: ParserOptions): Steps<Map<string, List>> {
+export function parseTemplates(options: ParserOptions): Map<string, List> {
 	const notKeywords = new Set(["break", "continue"].filter(options.isFunction));
 	const parser: Parser = {
 		...options,
-		tokens: yield* lex(options.text, { left: options.left, right: options.right, notKeywords }),
+		tokens: lex(options.text, { left: options.left, right: options.right, notKeywords }),
 		next: 0,
 		furthest: 0,
-		pauseAt: stepLength,
 		actionLine: 0,
 		depth: 0,
 		definitions: new Map(),
@@ -53,9 +49,9 @@ export function* parseTemplates(options: ParserOptions): Steps<Map<string, List>
 	};
 	const statements: Statement[] = [];
 	while (peek(parser).type !== "eof") {
-		if (startsDefinition(parser)) yield* parseDefinition(parser);
+		if (startsDefinition(parser)) parseDefinition(parser);
 		else {
-			const item = yield* parseItem(parser);
+			const item = parseItem(parser);
 			if (isEnd(item)) fail(parser, `unexpected ${describeEnd(item)}`);
 			statements.push(item);
 		}
@@ -70,8 +66,6 @@ type Parser = ParserOptions & {
 	next: number;
 	/** Index of the last token that was examined; errors are reported on its line. */
 	furthest: number;
-	/** Offset in the text after which the parser pauses, before an action or an operand. */
-	pauseAt: number;
 	/** Line on which the current action starts; 0 outside actions. */
 	actionLine: number;
 	depth: number;
@@ -140,12 +134,6 @@ function unexpected(parser: Parser, token: Token, context: string): never {
 	return fail(parser, `${token.value} ${token.value.endsWith(" action") ? place : `in action ${place}`}`);
 }
 
-function isPauseDue(parser: Parser, { at }: Token): boolean {
-	if (at < parser.pauseAt) return false;
-	parser.pauseAt = at + stepLength;
-	return true;
-}
-
 /** Enters a part that can be nested, and fails if the nesting is too deep. The caller lowers the depth afterwards. */
 function descend(parser: Parser): void {
 	if (++parser.depth > depthMax) fail(parser, "max expression depth exceeded");
@@ -163,18 +151,18 @@ function startsDefinition(parser: Parser): boolean {
 	return false;
 }
 
-function* parseDefinition(parser: Parser): Steps<void> {
+function parseDefinition(parser: Parser): void {
 	const context = "define clause";
 	const name = parseTemplateName(parser, context);
 	expect(parser, "rightDelimiter", context);
-	define(parser, name, yield* parseDefinedList(parser, context));
+	define(parser, name, parseDefinedList(parser, context));
 }
 
 /** Parses the statements of a `define` or `block`, which is a separate template with its own variables. */
-function* parseDefinedList(parser: Parser, context: string): Steps<List> {
+function parseDefinedList(parser: Parser, context: string): List {
 	const outer = parser.scope;
 	parser.scope = newScope();
-	const { list, end } = yield* parseList(parser);
+	const { list, end } = parseList(parser);
 	if (end.kind !== "end") fail(parser, `unexpected ${describeEnd(end)} in ${context}`);
 	parser.scope = outer;
 	return list;
@@ -195,11 +183,11 @@ function parseTemplateName(parser: Parser, context: string): string {
 // --------------------------------------------------------------------------------------------- statements
 
 /** Parses statements up to and including the `{{end}}` or `{{else}}` that ends them. */
-function* parseList(parser: Parser): Steps<{ readonly list: List; readonly end: End }> {
+function parseList(parser: Parser): { readonly list: List; readonly end: End } {
 	descend(parser);
 	const list: Statement[] = [];
 	while (peekNonSpace(parser).type !== "eof") {
-		const item = yield* parseItem(parser);
+		const item = parseItem(parser);
 		if (isEnd(item)) {
 			parser.depth--;
 			return { list, end: item };
@@ -209,29 +197,28 @@ function* parseList(parser: Parser): Steps<{ readonly list: List; readonly end: 
 	return fail(parser, "unexpected EOF");
 }
 
-function* parseItem(parser: Parser): Steps<Statement | End> {
+function parseItem(parser: Parser): Statement | End {
 	const token = readNonSpace(parser);
-	if (isPauseDue(parser, token)) yield;
 	if (token.type === "text") return { kind: "text", at: token.at, text: token.value };
 	if (token.type !== "leftDelimiter") return unexpected(parser, token, "input");
 	parser.actionLine = token.line;
-	const item = yield* parseAction(parser);
+	const item = parseAction(parser);
 	parser.actionLine = 0;
 	return item;
 }
 
 /** Parses what follows a left delimiter. */
-function* parseAction(parser: Parser): Steps<Statement | End> {
+function parseAction(parser: Parser): Statement | End {
 	const token = readNonSpace(parser);
 	const { type } = token;
-	if (type === "if" || type === "with" || type === "range") return yield* parseBranch(parser, type);
+	if (type === "if" || type === "with" || type === "range") return parseBranch(parser, type);
 	if (type === "else") return parseElse(parser);
 	if (type === "end") return parseEnd(parser);
-	if (type === "template") return yield* parseInvocation(parser);
-	if (type === "block") return yield* parseBlock(parser);
+	if (type === "template") return parseInvocation(parser);
+	if (type === "block") return parseBlock(parser);
 	if (type === "break" || type === "continue") return parseJump(parser, token, type);
 	parser.next--;
-	return { kind: "action", at: token.at, pipe: yield* parsePipe(parser, "command", "rightDelimiter") };
+	return { kind: "action", at: token.at, pipe: parsePipe(parser, "command", "rightDelimiter") };
 }
 
 function parseEnd(parser: Parser): End {
@@ -255,22 +242,22 @@ function parseJump(parser: Parser, token: Token, kind: "break" | "continue"): St
 }
 
 /** Parses the rest of `{{template "name" pipe}}`. The node's position is that of the name. */
-function* parseInvocation(parser: Parser): Steps<Statement> {
+function parseInvocation(parser: Parser): Statement {
 	const context = "template clause";
 	const { at } = peekNonSpace(parser);
 	const name = parseTemplateName(parser, context);
 	if (readNonSpace(parser).type === "rightDelimiter") return { kind: "template", at, name, pipe: undefined };
 	parser.next--;
-	return { kind: "template", at, name, pipe: yield* parsePipe(parser, context, "rightDelimiter") };
+	return { kind: "template", at, name, pipe: parsePipe(parser, context, "rightDelimiter") };
 }
 
 /** Parses `{{block "name" pipe}} ... {{end}}`, which defines a template and invokes it. */
-function* parseBlock(parser: Parser): Steps<Statement> {
+function parseBlock(parser: Parser): Statement {
 	const context = "block clause";
 	const token = peekNonSpace(parser);
 	const name = parseTemplateName(parser, context);
-	const pipe = yield* parsePipe(parser, context, "rightDelimiter");
-	define(parser, name, yield* parseDefinedList(parser, context));
+	const pipe = parsePipe(parser, context, "rightDelimiter");
+	define(parser, name, parseDefinedList(parser, context));
 	return { kind: "template", at: token.at, name, pipe };
 }
 
@@ -278,26 +265,26 @@ function* parseBlock(parser: Parser): Steps<Statement> {
  * Parses the rest of `{{if`, `{{with` or `{{range` up to its `{{end}}`. Variables that are declared inside are not visible after
  * it.
  */
-function* parseBranch(parser: Parser, kind: "if" | "with" | "range"): Steps<Statement> {
+function parseBranch(parser: Parser, kind: "if" | "with" | "range"): Statement {
 	const variables = parser.scope.variables.length;
-	const pipe = yield* parsePipe(parser, kind, "rightDelimiter");
+	const pipe = parsePipe(parser, kind, "rightDelimiter");
 	if (kind === "range") parser.scope.ranges++;
-	const { list: body, end } = yield* parseList(parser);
+	const { list: body, end } = parseList(parser);
 	if (kind === "range") parser.scope.ranges--;
-	const otherwise = end.kind === "else" ? yield* parseOtherwise(parser, kind, end) : undefined;
+	const otherwise = end.kind === "else" ? parseOtherwise(parser, kind, end) : undefined;
 	parser.scope.variables.length = variables;
 	return { kind, at: pipe.at, pipe, body, otherwise };
 }
 
-function* parseOtherwise(parser: Parser, kind: "if" | "with" | "range", start: End): Steps<List> {
+function parseOtherwise(parser: Parser, kind: "if" | "with" | "range", start: End): List {
 	if (kind !== "range" && start.follows?.type === kind) {
 		readNonSpace(parser);
 		descend(parser);
-		const branch = yield* parseBranch(parser, kind);
+		const branch = parseBranch(parser, kind);
 		parser.depth--;
 		return [branch];
 	}
-	const { list, end } = yield* parseList(parser);
+	const { list, end } = parseList(parser);
 	if (end.kind !== "end") fail(parser, `expected end; found ${describeEnd(end)}`);
 	return list;
 }
@@ -307,7 +294,7 @@ function* parseOtherwise(parser: Parser, kind: "if" | "with" | "range", start: E
 /** Operands that are only values: they have no fields and cannot receive the value of the previous command. */
 const notExecutable: ReadonlySet<Operand["kind"]> = new Set(["bool", "dot", "nil", "number", "string"]);
 
-function* parsePipe(parser: Parser, context: string, end: "rightDelimiter" | "rightParen"): Steps<Pipe> {
+function parsePipe(parser: Parser, context: string, end: "rightDelimiter" | "rightParen"): Pipe {
 	const { at } = peekNonSpace(parser);
 	const { variables, assigns } = parseVariables(parser, context);
 	const commands: Command[] = [];
@@ -316,7 +303,7 @@ function* parsePipe(parser: Parser, context: string, end: "rightDelimiter" | "ri
 		if (token.type === end) break;
 		if (token.type !== "leftParen" && termReaders[token.type] === undefined) return unexpected(parser, token, context);
 		parser.next--;
-		commands.push(yield* parseCommand(parser));
+		commands.push(parseCommand(parser));
 	}
 	if (commands.length === 0) fail(parser, `missing value for ${context}`);
 	commands.forEach((command, i) => {
@@ -360,13 +347,12 @@ function parseVariables(
 }
 
 /** Parses operands separated by spaces, up to a `|` (which is read) or the end of the pipeline (which is not). */
-function* parseCommand(parser: Parser): Steps<Command> {
+function parseCommand(parser: Parser): Command {
 	const { at } = peekNonSpace(parser);
 	const words: Operand[] = [];
 	for (;;) {
 		const first = peekNonSpace(parser);
-		if (isPauseDue(parser, first)) yield;
-		const term = first.type === "leftParen" ? yield* parseParenthesized(parser) : parseTerm(parser);
+		const term = first.type === "leftParen" ? parseParenthesized(parser) : parseTerm(parser);
 		if (term !== undefined) words.push(withFields(parser, term));
 		const token = read(parser);
 		if (token.type === "space") continue;
@@ -378,10 +364,10 @@ function* parseCommand(parser: Parser): Steps<Command> {
 	return { kind: "command", at, words };
 }
 
-function* parseParenthesized(parser: Parser): Steps<Pipe> {
+function parseParenthesized(parser: Parser): Pipe {
 	read(parser);
 	descend(parser);
-	const pipe = yield* parsePipe(parser, "parenthesized pipeline", "rightParen");
+	const pipe = parsePipe(parser, "parenthesized pipeline", "rightParen");
 	parser.depth--;
 	return pipe;
 }

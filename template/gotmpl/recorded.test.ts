@@ -1,22 +1,13 @@
 import { readdirSync, readFileSync } from "node:fs";
 import { describe, expect, it } from "vitest";
-import { answer, type EngineRequest } from "./engine.ts";
+import type { EngineRequest } from "./engine.ts";
 import { engineFunctions } from "./engine-functions.ts";
 import { parse, TemplateError } from "./index.ts";
 
-type Case = EngineRequest & { readonly name: string; readonly output?: string; readonly error?: unknown };
-
 const folder = new URL("../../test/conformance/template/gotext/", import.meta.url);
-const cases: Case[] = readdirSync(folder)
+const cases: EngineRequest[] = readdirSync(folder)
 	.sort()
-	.flatMap((file) => JSON.parse(readFileSync(new URL(file, folder), "utf8")) as Case[]);
-
-// test/replays/gotext.test.ts runs them without pauses.
-describe("cases recorded from Go, with a pause at every chance", () => {
-	it.each(cases)("$name", ({ name: _name, output, error, ...request }) => {
-		expect(answer(request, () => true)).toEqual(error === undefined ? { output } : { error });
-	});
-});
+	.flatMap((file) => JSON.parse(readFileSync(new URL(file, folder), "utf8")) as EngineRequest[]);
 
 describe("the text of a parsed template", () => {
 	const texts = cases.filter((recorded) => recorded.options === undefined).map((recorded) => recorded.template);

@@ -43,21 +43,6 @@ export type State = {
 	readonly memo: Memo | undefined;
 	/** Whether an enclosing loop is being recorded; loops inside it are then not recorded separately. */
 	recording: boolean;
-	pacing: Pacing;
-	/** Number of statements, commands and arguments until `pause` is called again. */
-	untilLook: number;
-	/** How far the evaluations of a paused statement have come, the outermost last (`suspension.ts`). */
-	readonly places: object[];
-	/** The value of `node` when the statement paused. */
-	suspendedAt: Node | undefined;
-};
-
-/** Decides when an execution pauses. */
-export type Pacing = {
-	/** Returns whether the execution should pause now. */
-	readonly pause: () => boolean;
-	/** Number of statements, commands and arguments between two calls of `pause`. */
-	readonly lookEvery: number;
 };
 
 /** A text with its name. */

@@ -1,4 +1,3 @@
-import { type Steps, withoutPause } from "../../lib/steps.ts";
 import { builtins } from "./builtins.ts";
 import { compareTexts, joinTexts } from "./bytes.ts";
 import { TemplateError } from "./error.ts";
@@ -8,7 +7,7 @@ import { type Budget, newBudget } from "./limits.ts";
 import { type Memo, newMemo, type Reads } from "./memo.ts";
 import { describeList, isEmptyList, type List } from "./nodes.ts";
 import { parseTemplates } from "./parse.ts";
-import { fail, type Pacing, type Source, type State } from "./state.ts";
+import { fail, type Source, type State } from "./state.ts";
 import type { GoFunction, GoValue } from "./values.ts";
 
 /** Names of the functions that a template may call: a `Set`, or the `Map` that is later passed to `execute`. */
@@ -63,12 +62,11 @@ export type ExecuteOptions = {
 /** An execution that can be paused and continued. */
 export type Execution = {
 	/**
-	 * Executes until the end (returns true), or until `pause` returns true (returns false). `pause` is called between the steps of a
-	 * function, and after every `lookEvery` statements, commands and arguments.
+	 * Executes until the end (returns true), or until `pause` returns true (returns false). `pause` is called every few hundred statements.
 	 *
 	 * @throws TemplateError `TEMPLATE_EXECUTE`
 	 */
-	advance(pause?: () => boolean, lookEvery?: number): boolean;
+	advance(pause?: () => boolean): boolean;
 	/** Returns the output; call it after the end. */
 	output(): string;
 };
@@ -102,17 +100,12 @@ export type Template = {
  * @throws TemplateError `TEMPLATE_PARSE`
  */
 export function parse(options: ParseOptions): Template {
-	return withoutPause(parseInSteps(options));
-}
-
-/** Works like `parse`, in steps. */
-export function* parseInSteps(options: ParseOptions): Steps<Template> {
 	const { name, text } = options;
 	const definitions = new Map<string, List>();
 	const shared = new Map<string, Source>();
 	const main = { name, text };
 	for (const source of [...(options.shared ?? []), main]) {
-		const parsed = yield* parseTemplates({
+		const parsed = parseTemplates({
 			...source,
 			left: options.leftDelimiter || "{{",
 			right: options.rightDelimiter || "}}",
@@ -141,7 +134,6 @@ export function* parseInSteps(options: ParseOptions): Steps<Template> {
 }
 
 const noFunctions: TemplateFunctions = new Map();
-const withoutPauses: Pacing = { pause: () => false, lookEvery: 256 };
 
 function startExecution(
 	{ name, text }: Source,
@@ -167,20 +159,14 @@ function startExecution(
 		dotSeenAs: undefined,
 		memo: options.memo,
 		recording: false,
-		pacing: withoutPauses,
-		untilLook: 0,
-		places: [],
-		suspendedAt: undefined,
 	};
 	const list = definitions.get(template);
 	if (list === undefined) return fail(state, `no template ${quote(template)} associated with template ${quote(name)}`);
 	const frames = framesOf(data, list);
 	return {
-		advance(pause = withoutPauses.pause, lookEvery = withoutPauses.lookEvery) {
-			state.pacing = { pause, lookEvery };
-			state.untilLook = lookEvery;
+		advance(pause) {
 			try {
-				return advance(state, frames);
+				return advance(state, frames, pause);
 			} catch (thrown) {
 				if (thrown instanceof TemplateError) throw thrown;
 				// V8 reports an overflowing stack only as a RangeError. It happens with functions that execute templates

@@ -186,8 +186,7 @@ export function goPointer(elem: GoType, target: unknown): GoValue {
  *
  * `call` receives raw arguments, already checked against the signature, and returns a raw result, so it is written in plain
  * JavaScript: a parameter `[]string` is an array of strings, `int64` a number (or a bigint beyond 2^53), `any` a `GoValue`. To
- * fail, it throws: the message becomes `error calling NAME: MESSAGE`, and the error itself the `cause`. A function that can take long
- * returns `InSteps`.
+ * fail, it throws: the message becomes `error calling NAME: MESSAGE`, and the error itself the `cause`.
  */
 export function goFunc(
 	signature: string | FuncType,

@@ -1,4 +1,3 @@
-import type { Steps } from "../../lib/steps.ts";
 import { elementsOf, numberOf, textMap, textOf } from "../functions/index.ts";
 import {
 	assignable,
@@ -7,14 +6,13 @@ import {
 	type GoType,
 	type GoValue,
 	goValue,
-	InSteps,
 	isInteger,
 	rawOf,
 	typeOf,
 } from "../gotmpl/index.ts";
 
 /** Calls a template function with values. As in a Go template, the number and types of the arguments are checked. */
-export function* callFunction(name: string, call: GoFunction, args: readonly GoValue[]): Steps<GoValue> {
+export function callFunction(name: string, call: GoFunction, args: readonly GoValue[]): GoValue {
 	const { type } = call;
 	const least = type.parameters.length - (type.variadic ? 1 : 0);
 	if (args.length < least || (!type.variadic && args.length > least)) {
@@ -23,7 +21,7 @@ export function* callFunction(name: string, call: GoFunction, args: readonly GoV
 	}
 	const raws = args.map((arg, position) => argument(arg, parameterType(type, position)));
 	const result = (call.raw as (...raw: unknown[]) => unknown)(...raws);
-	return goValue(type.result, result instanceof InSteps ? yield* result.steps : result);
+	return goValue(type.result, result);
 }
 
 function parameterType(type: FuncType, position: number): GoType {

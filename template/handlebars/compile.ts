@@ -1,29 +1,21 @@
+import { runInThisContext } from "node:vm";
 import Handlebars from "handlebars";
 import { DiscoError, errorMessage } from "../../lib/errors.ts";
 import { refuseDeepNesting } from "./nesting.ts";
 
-/** A text to parse. With options, the answer is its JavaScript; without, it is the names of its partials. `name` is the template's name in errors. */
-export interface CompileQuestion {
-	readonly name: string;
-	readonly text: string;
-	readonly options?: PrecompileOptions;
-}
-
-/** The answer as plain data, which a thread can send. `error` is the message of a `TEMPLATE_PARSE`. */
-export interface CompileAnswer {
-	readonly partials?: readonly string[];
-	readonly code?: string;
-	readonly error?: string;
-}
-
-/** Answers a question. This cannot be interrupted, and needs up to 15 ms for each KiB. */
-export function compile({ name, text, options }: CompileQuestion): CompileAnswer {
+/** Compiles a template, which needs up to 15 ms for each KiB. `name` is its name in errors. Error: `TEMPLATE_PARSE`. */
+export function compile(
+	engine: typeof Handlebars,
+	name: string,
+	text: string,
+	options: PrecompileOptions,
+): Handlebars.TemplateDelegate {
 	try {
-		if (options === undefined) return { partials: partialNames(name, text) };
-		// Without `srcName`, the result is a text.
-		return { code: Handlebars.precompile(text, options) as unknown as string };
+		// `engine.compile` would report mistakes only at the first rendering. Without `srcName`, the result is a text.
+		const code = Handlebars.precompile(text, options) as unknown as string;
+		return engine.template(runInThisContext(`(${code})`) as TemplateSpecification);
 	} catch (error) {
-		return { error: (error instanceof DiscoError ? error : parseError(name, error)).message };
+		throw parseError(name, error);
 	}
 }
 
@@ -48,8 +40,8 @@ export function lineOf(error: unknown): number | undefined {
 	return typeof error.lineNumber === "number" ? error.lineNumber : undefined;
 }
 
-/** Returns the names in `{{> name}}`, except for partials that the text itself defines inline. */
-function partialNames(name: string, text: string): readonly string[] {
+/** Returns the names in `{{> name}}`, except for partials that the text itself defines inline. Error: `TEMPLATE_PARSE`. */
+export function partialNames(name: string, text: string): readonly string[] {
 	refuseDeepNesting(name, text);
 	// Parsing takes most of the time of loading a template.
 	if (!/\{\{~?>/.test(text)) return [];

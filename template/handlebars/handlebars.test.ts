@@ -5,7 +5,7 @@ import { afterAll, describe, expect, it } from "vitest";
 import { silentLogger } from "../../lib/log/index.ts";
 import { nodeClock } from "../../lib/node/index.ts";
 import type { TemplateConfig } from "../config/index.ts";
-import { createPacer, type Pacer } from "../runner/index.ts";
+import { createPacer } from "../runner/index.ts";
 import { loadHandlebarsTemplate } from "./index.ts";
 
 const folder = mkdtempSync(join(tmpdir(), "template-hbs-"));
@@ -43,35 +43,30 @@ const data: Readonly<Record<string, unknown>> = {
 	],
 };
 
-async function render(text: string, more: Partial<TemplateConfig> = {}, onPause = (): unknown => undefined) {
+async function render(text: string, more: Partial<TemplateConfig> = {}) {
 	const template = await loadHandlebarsTemplate(
 		join(folder, "t.hbs"),
 		text,
 		{ ...config, ...more },
 		{ environment: { HOME: "/root" }, nowMs: () => 0, log: silentLogger, compat: false },
 	);
-	const renderWith = (pacer: Pacer) =>
-		template.recorder.render(
-			({ id }) => (Object.hasOwn(data, id) ? { value: data[id] } : undefined),
-			() => template.render(null, pacer),
-		);
-	const { result, missing } = await renderWith(createPacer(nodeClock));
-	// Reaching the limit of rounds would take a million pauses.
-	if ("failed" in result && /rounds/.test(result.failed.message)) throw result.failed;
-	// The result is the same if the rendering pauses wherever it can.
-	const inPieces = await renderWith({ due: () => true, rest: async () => void onPause() });
-	expect({ result: inPieces.result, missing: inPieces.missing }).toEqual({ result, missing });
+	const { result, missing } = await template.recorder.render(
+		({ id }) => (Object.hasOwn(data, id) ? { value: data[id] } : undefined),
+		() => template.render(null, createPacer(nodeClock)),
+	);
 	if ("failed" in result) throw result.failed;
 	return { text: result.text, missing: missing.map(({ id }) => id) };
 }
 
 describe("Handlebars templates", () => {
-	it.each(["parseJSON", "parseYAML"])("pause in %s, and report its mistakes", async (parse) => {
-		let pauses = 0;
+	it.each(["parseJSON", "parseYAML"])("read long texts with %s, and report its mistakes", async (parse) => {
 		const text = `{{#with (${parse} (key "long"))}}{{list.[19999]}}{{/with}}`;
-		expect((await render(text, {}, () => pauses++)).text).toBe("19999");
-		expect(pauses).toBeGreaterThan(30);
+		expect((await render(text)).text).toBe("19999");
 		await expect(render(`{{${parse} (key "broken")}}`)).rejects.toThrow(`error calling ${parse}: `);
+	});
+
+	it("accept a long chain of else if", async () => {
+		expect((await render(`{{#if 0}}${"{{else if 0}}".repeat(120)}{{else}}x{{/if}}`)).text).toBe("x");
 	});
 
 	it("end if they run for too long", async () => {
@@ -143,9 +138,9 @@ describe("Handlebars templates", () => {
 		['{{env "X"}}', { functionDenylist: ["env"] }, /function is disabled/],
 		["{{x}}", { leftDelimiter: "<<" }, /cannot have other delimiters/],
 		["a\n{{x}}", { errorOnMissingKey: true }, /:2: .*"x" not defined/],
-		[`a\n${"{{#if 1}}".repeat(100_000)}`, {}, /:2: nested more than 100 levels/],
-		[`{{#if 1}}${"{{else if 1}}".repeat(100_000)}{{/if}}`, {}, /nested more than 100 levels/],
-		[`{{env ${"(env ".repeat(100_000)}"A"${")".repeat(100_000)}}}`, {}, /nested more than 100 levels/],
+		[`a\n${"{{#if 1}}".repeat(100_000)}`, {}, /:2: nested more than 1000 levels/],
+		[`{{#if 1}}${"{{else if 1}}".repeat(100_000)}{{/if}}`, {}, /nested more than 1000 levels/],
+		[`{{env ${"(env ".repeat(100_000)}"A"${")".repeat(100_000)}}}`, {}, /nested more than 1000 levels/],
 	])("%j is an error that names its line", async (text, more, message) => {
 		await expect(render(text, more)).rejects.toThrow(message);
 	});

@@ -1,12 +1,10 @@
 import type { HelperDelegate, HelperOptions } from "handlebars";
 import { errorMessage } from "../../lib/errors.ts";
 import { type Logger, parseLogLevel } from "../../lib/log/index.ts";
-import type { Steps } from "../../lib/steps.ts";
 import { mapSet, mapValues } from "../functions/index.ts";
 import type { GoFunction, GoValue } from "../gotmpl/index.ts";
 import { callFunction } from "./call.ts";
-import { goOf, keysInOrder, plainInSteps, plainOf, roundsMax } from "./plain.ts";
-import { Paused, type Progress } from "./progress.ts";
+import { goOf, keysInOrder, plainOf, roundsMax } from "./plain.ts";
 
 /** The options that Handlebars passes to a helper after its arguments; `loc` exists since 4.7. */
 type Options = HelperOptions & {
@@ -33,19 +31,12 @@ export function functionHelpers(
 			const field = given.length === 0 ? ownField(name, this, options) : undefined;
 			if (field !== undefined) return field.value;
 			const { line = 0, column = 0 } = options.loc?.start ?? {};
-			const { once, inSteps } = work.progress;
-			const result = once(() => {
-				onCall({ line, column: column + 1 });
-				return located(name, options, () => inSteps(plainResult(name, call, given)));
-			});
+			onCall({ line, column: column + 1 });
+			const result = located(name, options, () => plainOf(callFunction(name, call, given.map(goOf))));
 			return typeof options.fn === "function" ? asBlock(result, this, options, work) : result;
 		};
 	}
 	return helpers;
-}
-
-function* plainResult(name: string, call: GoFunction, given: readonly unknown[]): Steps<unknown> {
-	return yield* plainInSteps(yield* callFunction(name, call, given.map(goOf)));
 }
 
 /**
@@ -61,38 +52,33 @@ function ownField(name: string, context: unknown, options: Options): { readonly 
 }
 
 /** Returns helpers for the methods that `scratch` has in Go templates. */
-export function scratchHelpers(
-	scratch: () => Map<string, GoValue>,
-	{ progress: { once } }: Work,
-): Record<string, HelperDelegate> {
+export function scratchHelpers(scratch: () => Map<string, GoValue>): Record<string, HelperDelegate> {
 	return {
-		scratchKey: (key: unknown) => once(() => scratch().has(String(key))),
-		scratchGet: (key: unknown) => once(() => plainOf(scratch().get(String(key)))),
-		scratchSet: (key: unknown, value: unknown) =>
-			once(() => {
-				scratch().set(String(key), goOf(value));
-				return "";
-			}),
+		scratchKey: (key: unknown) => scratch().has(String(key)),
+		scratchGet: (key: unknown) => plainOf(scratch().get(String(key))),
+		scratchSet: (key: unknown, value: unknown) => {
+			scratch().set(String(key), goOf(value));
+			return "";
+		},
 		scratchMapSet: (key: unknown, mapKey: unknown, value: unknown) =>
-			once(() => mapSet(scratch(), String(key), String(mapKey), goOf(value))),
-		scratchMapValues: (key: unknown) => once(() => mapValues(scratch(), String(key)).map(plainOf)),
+			mapSet(scratch(), String(key), String(mapKey), goOf(value)),
+		scratchMapValues: (key: unknown) => mapValues(scratch(), String(key)).map(plainOf),
 	};
 }
 
 /** Returns the helper `{{log "text" level="warn"}}`, which writes to the program's log, never to standard output. */
-export function logHelper(log: Logger, template: string, { progress }: Work): Record<string, HelperDelegate> {
+export function logHelper(log: Logger, template: string): Record<string, HelperDelegate> {
 	return {
 		log: (...given: unknown[]) => {
 			const { hash } = given.pop() as Options;
 			const level = parseLogLevel(String(hash["level"] ?? "info")) ?? "info";
-			progress.once(() => log[level](`${template}: ${given.map(String).join(" ")}`));
+			log[level](`${template}: ${given.map(String).join(" ")}`);
 		},
 	};
 }
 
 /** The state of a rendering in progress. */
 export interface Work {
-	readonly progress: Progress;
 	/** Number of iterations that all loops of a rendering may still execute; each rendering starts with a new count. */
 	roundsLeft: number;
 }
@@ -121,17 +107,16 @@ export function eachHelper(work: Work): Record<string, HelperDelegate> {
 function eachItem(value: unknown, context: unknown, options: Options, work: Work): string {
 	const items = itemsOf(value);
 	if (items.length === 0) return options.inverse(context);
-	work.progress.once(() => {
-		work.roundsLeft -= items.length;
-		if (work.roundsLeft < 0) throw new Error(`the loops of a rendering have more than ${roundsMax} rounds`);
-	});
+	work.roundsLeft -= items.length;
+	if (work.roundsLeft < 0) throw new Error(`the loops of a rendering have more than ${roundsMax} rounds`);
 	// All iterations share one frame, as in Handlebars' own `each`.
 	const data = Object.assign(Object.create(null) as object, options.data, { _parent: options.data });
-	return work.progress.loop(items.length, (index) => {
-		const [key, item] = items[index] as Item;
+	let text = "";
+	for (const [index, [key, item]] of items.entries()) {
 		Object.assign(data, { key, index, first: index === 0, last: index === items.length - 1 });
-		return options.fn(item, { data, blockParams: [item, key] });
-	});
+		text += options.fn(item, { data, blockParams: [item, key] });
+	}
+	return text;
 }
 
 type Item = readonly [key: string | number, value: unknown];
@@ -152,7 +137,7 @@ function located<T>(name: string, options: Options, run: () => T): T {
 	try {
 		return run();
 	} catch (error) {
-		if (error instanceof HelperError || error instanceof Paused) throw error;
+		if (error instanceof HelperError) throw error;
 		const { line, column } = options.loc?.start ?? { line: 0, column: 0 };
 		throw new HelperError(
 			`:${line}:${column}: executing "" at <${name}>: error calling ${name}: ${errorMessage(error)}`,

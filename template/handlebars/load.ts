@@ -1,5 +1,4 @@
 import { dirname, join } from "node:path";
-import { runInThisContext } from "node:vm";
 import Handlebars from "handlebars";
 import { DiscoError, errorMessage } from "../../lib/errors.ts";
 import type { TemplateConfig } from "../config/index.ts";
@@ -9,13 +8,9 @@ import { readPartials } from "../render/partials.ts";
 import { createRecorder, type RenderingWorld } from "../render/recorder.ts";
 import type { Renderer } from "../render/renderer.ts";
 import { readSourceText } from "../render/source-text.ts";
-import { type CompileAnswer, type CompileQuestion, lineOf } from "./compile.ts";
-import { compileAside } from "./compile-aside.ts";
+import { compile, lineOf, partialNames } from "./compile.ts";
 import { eachHelper, functionHelpers, HelperError, logHelper, scratchHelpers, type Work } from "./helpers.ts";
 import { plainOf, roundsMax } from "./plain.ts";
-import { createProgress } from "./progress.ts";
-
-type Compile = (question: CompileQuestion) => Promise<CompileAnswer>;
 
 /** Handlebars' own helpers, which templates can use in addition to ours. */
 const ownHelpers = ["if", "unless", "each", "with", "lookup", "log"];
@@ -33,7 +28,6 @@ export async function loadHandlebarsTemplate(
 	text: string,
 	config: TemplateConfig,
 	world: RenderingWorld,
-	compile: Compile = compileAside,
 ): Promise<Renderer> {
 	if (config.leftDelimiter !== "{{" || config.rightDelimiter !== "}}") {
 		throw new DiscoError(
@@ -42,7 +36,7 @@ export async function loadHandlebarsTemplate(
 		);
 	}
 	const engine = Handlebars.create();
-	const partials = await namedPartials(compile, name, text, config);
+	const partials = namedPartials(name, text, config);
 	await preloadFunctions([text, ...Object.values(partials)].join("\n"));
 	const recorder = createRecorder(world, {
 		text,
@@ -54,12 +48,11 @@ export async function loadHandlebarsTemplate(
 	const goFunctions = createFunctions(recorder.context, config.functionDenylist);
 	const functions = new Map([...builtins, ...goFunctions]);
 	for (const own of shadowed) functions.delete(own);
-	const progress = createProgress();
-	const work: Work = { progress, roundsLeft: roundsMax };
+	const work: Work = { roundsLeft: roundsMax };
 	const helpers = {
 		...functionHelpers(functions, recorder.called, work),
-		...scratchHelpers(recorder.context.scratch, work),
-		...logHelper(world.log, name, work),
+		...scratchHelpers(recorder.context.scratch),
+		...logHelper(world.log, name),
 		...eachHelper(work),
 	};
 	engine.registerHelper(helpers);
@@ -69,38 +62,21 @@ export async function loadHandlebarsTemplate(
 		knownHelpersOnly: true,
 		knownHelpers: Object.fromEntries([...ownHelpers, ...Object.keys(helpers)].map((known) => [known, true])),
 	};
-	const { code, error } = await compile({ name, text, options });
-	if (code === undefined) throw new DiscoError("TEMPLATE_PARSE", error ?? name);
-	const compiled = templateOf(engine, code);
-	for (const [partial, source] of Object.entries(partials)) {
-		const answer = await compile({ name, text: source, options });
-		// Handlebars reports the mistake of a partial when it is used, which may never happen.
-		engine.registerPartial(
-			partial,
-			answer.code === undefined ? engine.compile(source, options) : templateOf(engine, answer.code),
-		);
-	}
+	const compiled = compile(engine, name, text, options);
+	// Handlebars compiles a partial, and reports its mistakes, when it is first used, which may never happen.
+	for (const [partial, source] of Object.entries(partials))
+		engine.registerPartial(partial, engine.compile(source, options));
 	return {
 		name,
 		text,
 		recorder,
 		functions: goFunctions,
-		async render(data, pacer) {
-			progress.reset();
+		async render(data) {
 			work.roundsLeft = roundsMax;
 			const context = plainOf(data ?? new Map());
-			for (;;) {
-				const text = executed(name, () => progress.attempt(() => compiled(context), pacer.due));
-				if (text !== undefined) return text;
-				await pacer.rest();
-			}
+			return executed(name, () => compiled(context));
 		},
 	};
-}
-
-/** Turns the JavaScript that Handlebars has generated into a template, as `Handlebars.compile` does. */
-function templateOf(engine: typeof Handlebars, code: string): Handlebars.TemplateDelegate {
-	return engine.template(runInThisContext(`(${code})`) as TemplateSpecification);
 }
 
 function executed<T>(name: string, run: () => T): T {
@@ -122,19 +98,12 @@ function executed<T>(name: string, run: () => T): T {
  * Returns the texts of all partials that the template and its partials use. They come from `partials`, or from `NAME.hbs` next to
  * the template.
  */
-async function namedPartials(
-	compile: Compile,
-	name: string,
-	text: string,
-	config: TemplateConfig,
-): Promise<Record<string, string>> {
+function namedPartials(name: string, text: string, config: TemplateConfig): Record<string, string> {
 	const shared = new Map(readPartials(config).map((file) => [file.name.replace(/\.[^.]+$/, ""), file.text]));
 	const found: Record<string, string> = {};
 	const open = [text];
 	for (let source = open.pop(); source !== undefined; source = open.pop()) {
-		const { partials = [], error: mistake } = await compile({ name, text: source });
-		if (mistake !== undefined) throw new DiscoError("TEMPLATE_PARSE", mistake);
-		for (const partial of partials) {
+		for (const partial of partialNames(name, source)) {
 			if (Object.hasOwn(found, partial)) continue;
 			const path = join(dirname(name), `${partial}.hbs`);
 			try {

@@ -1,7 +1,7 @@
 import { DiscoError } from "../../lib/errors.ts";
 
 /** Maximum nesting. Handlebars' time grows with the square of the depth, and some thousand levels overflow the stack. */
-const levelsMax = 100;
+const levelsMax = 1_000;
 
 /** Matches tags that open, continue or close a block, and the brackets of calls inside a tag. */
 const tags = /\{\{~?\s*(?:([#^/])\s*[*>]?|(else)\b(?!\s*~?\}\}))|\(|\)|\}\}|"(?:[^"\\]|\\.)*"/g;

@@ -1,5 +1,4 @@
-import { pauseCounter, type Steps, withoutPause } from "../../lib/steps.ts";
-import { elementsOf, entriesInSteps, fieldOf, structTypeOf } from "../functions/index.ts";
+import { elementsOf, entriesOf, fieldOf, structTypeOf } from "../functions/index.ts";
 import { type GoType, type GoValue, goValue, rawOf, Typed, typeOf } from "../gotmpl/index.ts";
 
 // Plain values have the next two members under symbols, which templates do not see. In a WeakMap, a hundred thousand of them would
@@ -23,32 +22,24 @@ export const roundsMax = 500_000;
 
 /** Converts a template value to the plain data that Handlebars uses: objects without inherited names, arrays, strings, numbers. */
 export function plainOf(value: GoValue): unknown {
-	return hasParts(value) ? withoutPause(plainInSteps(value)) : (value ?? null);
-}
-
-function hasParts(value: GoValue): boolean {
-	return typeof value === "object" && value !== null;
-}
-
-/** Works like `plainOf`, in steps. */
-export function* plainInSteps(value: GoValue, isPauseDue = pauseCounter()): Steps<unknown> {
-	if (!hasParts(value)) return value ?? null;
+	if (typeof value !== "object" || value === null) return value ?? null;
 	const elements = elementsOf(value);
-	if (elements !== undefined) return remembered(yield* plainList(elements, isPauseDue), value);
-	const entries = yield* entriesInSteps(value);
+	if (elements !== undefined) return withOrigin(elements.map(plainOf), value);
+	const entries = entriesOf(value);
 	if (entries !== undefined) {
 		const keys = entries.map(([key]) => String(rawOf(key)));
-		const plain = yield* plainObject(keys, (_, at) => entries[at]?.[1], isPauseDue);
+		const plain = plainObject(keys, (_, at) => entries[at]?.[1]);
 		plain[visitOrder] = keys;
-		return remembered(plain, value);
+		return withOrigin(plain, value);
 	}
 	const struct = structTypeOf(value);
 	if (struct !== undefined) {
 		if ((value as Typed).raw === undefined) return null;
-		return remembered(yield* plainObject(struct.fields.keys(), (name) => fieldOf(value, name), isPauseDue), value);
+		const plain = plainObject(struct.fields.keys(), (name) => fieldOf(value, name));
+		return withOrigin(plain, value);
 	}
 	if (value instanceof Typed && value.type.kind === "chan")
-		return yield* plainList(received(value.raw, value.type.elem), isPauseDue);
+		return Array.from(received(value.raw, value.type.elem), plainOf);
 	return typeOf(value)?.kind === "func" ? null : rawOf(value);
 }
 
@@ -61,31 +52,14 @@ function* received(channel: unknown, type: GoType): Generator<GoValue> {
 	}
 }
 
-function* plainList(elements: Iterable<GoValue>, isPauseDue: () => boolean): Steps<unknown[]> {
-	const items: unknown[] = [];
-	for (const element of elements) {
-		items.push(hasParts(element) ? yield* plainInSteps(element, isPauseDue) : (element ?? null));
-		if (isPauseDue()) yield;
-	}
-	return items;
-}
-
-function* plainObject(
-	names: Iterable<string>,
-	memberOf: (name: string, at: number) => GoValue,
-	isPauseDue: () => boolean,
-): Steps<Marked> {
+function plainObject(names: Iterable<string>, memberOf: (name: string, at: number) => GoValue): Marked {
 	const plain: Record<string, unknown> = Object.create(printable);
 	let at = 0;
-	for (const name of names) {
-		const member = memberOf(name, at++);
-		plain[name] = hasParts(member) ? yield* plainInSteps(member, isPauseDue) : (member ?? null);
-		if (isPauseDue()) yield;
-	}
+	for (const name of names) plain[name] = plainOf(memberOf(name, at++));
 	return plain;
 }
 
-function remembered<T extends object>(plain: T, value: GoValue): T {
+function withOrigin<T extends object>(plain: T, value: GoValue): T {
 	(plain as Marked)[origin] = value;
 	return plain;
 }
@@ -94,8 +68,8 @@ function remembered<T extends object>(plain: T, value: GoValue): T {
 export function goOf(plain: unknown): GoValue {
 	if (plain === undefined || plain === null) return null;
 	if (typeof plain !== "object") return plain as GoValue;
-	const known = (plain as Marked)[origin];
-	if (known !== undefined) return known;
+	const original = (plain as Marked)[origin];
+	if (original !== undefined) return original;
 	if (Array.isArray(plain)) return plain.map(goOf);
 	return new Map(Object.entries(plain).map(([key, value]) => [key, goOf(value)]));
 }

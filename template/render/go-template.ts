@@ -1,15 +1,7 @@
 import { DiscoError, errorMessage } from "../../lib/errors.ts";
-import { inSlices } from "../../lib/node/index.ts";
 import type { TemplateConfig } from "../config/index.ts";
 import { createFunctions, isPure, isRead, preloadFunctions } from "../functions/index.ts";
-import {
-	type Budget,
-	newBudget,
-	type ParseOptions,
-	parseInSteps,
-	type Source,
-	type Template,
-} from "../gotmpl/index.ts";
+import { type Budget, newBudget, parse, type Source } from "../gotmpl/index.ts";
 import { type Partial, readPartials } from "./partials.ts";
 import { createRecorder, type RenderingWorld } from "./recorder.ts";
 import type { Renderer } from "./renderer.ts";
@@ -28,31 +20,23 @@ export async function loadGoTemplate(
 	const texts = [text, ...partials.map((partial) => partial.text)];
 	await preloadFunctions(texts.join("\n"));
 	let budget: Budget = newBudget();
-	let due = () => false;
 	const recorder = createRecorder(world, {
 		text,
 		sandboxPath: config.sandboxPath,
-		*executeNamed(template, data) {
+		executeNamed(template, data) {
 			if (!parsed.templates.includes(template)) {
 				throw new Error(`template: no template ${JSON.stringify(template)} associated with template ""`);
 			}
-			const execution = parsed.start({ ...options, template, data, budget });
-			while (!execution.advance(due)) yield;
-			return execution.output();
+			return parsed.execute({ ...options, template, data, budget });
 		},
 	});
 	const functions = createFunctions(recorder.context, config.functionDenylist);
 	const missingKey = config.errorOnMissingKey ? ("error" as const) : ("zero" as const);
 
 	const { leftDelimiter, rightDelimiter } = config;
-	const parsed = await parseSource(name, {
-		name: "",
-		text,
-		functions,
-		shared: partials,
-		leftDelimiter,
-		rightDelimiter,
-	});
+	const parsed = located(`${name}: parse`, "TEMPLATE_PARSE", () =>
+		parse({ name: "", text, functions, shared: partials, leftDelimiter, rightDelimiter }),
+	);
 	const onCall = (offset: number, shared: Source | undefined) =>
 		recorder.called(shared === undefined ? offset : { offset, source: shared as Partial });
 	const options = {
@@ -68,21 +52,12 @@ export async function loadGoTemplate(
 		functions,
 		async render(data, pacer) {
 			budget = newBudget();
-			due = pacer.due;
 			const here = <T>(run: () => T): T => located(`${name}: execute`, "TEMPLATE_EXECUTE", run);
 			const execution = here(() => parsed.start({ ...options, data, budget }));
-			while (!here(() => execution.advance(due))) await pacer.rest();
+			while (!here(() => execution.advance(pacer.due))) await pacer.rest();
 			return execution.output();
 		},
 	};
-}
-
-async function parseSource(name: string, options: ParseOptions): Promise<Template> {
-	try {
-		return await inSlices(parseInSteps(options));
-	} catch (error) {
-		throw new DiscoError("TEMPLATE_PARSE", `${name}: parse: ${errorMessage(error)}`, { cause: error });
-	}
 }
 
 function located<T>(where: string, code: string, run: () => T): T {

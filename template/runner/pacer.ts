@@ -1,10 +1,7 @@
 import { type Clock, pause } from "../../lib/env/index.ts";
 import type { Pacer } from "./template.ts";
 
-/**
- * Length of a slice. It is far below the 50 ms for which the event loop may be blocked, because a slice can end only where the
- * work can be paused.
- */
+/** Length of a slice, after which signals and other templates get their turn. */
 const sliceMs = 15;
 
 /** Creates a pacer that measures slices with the clock. */

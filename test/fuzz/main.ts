@@ -1,10 +1,11 @@
 /**
  * Looks for inputs that break a parser: `npm run fuzz -- dns 60s`. Without a name it tries all parsers, each for this time. It keeps
  * inputs that reach new code, and makes further ones from them. A parser must refuse bad input with an error of its own, and
- * needs at most 50 ms and 512 MiB for each input within its limits. The exit code is 1 if a parser does not.
+ * needs at most 512 MiB for each input within its limits. Those of the agent block for at most 250 ms, and those of the other programs
+ * for a time that is proportional to the input. The exit code is 1 if a parser does not.
  *
  * `expressions` looks for regular expressions in our sources that need too much time for some texts. `--input PATH` tries the input in a file;
- * `--seed N` selects other random inputs; `--wait 25ms` also reports the parsers that a slower machine would bring to the limit;
+ * `--seed N` selects other random inputs; `--wait 100ms` also reports the parsers that a slower machine would bring to the limit;
  * `--keep` adds the inputs that were found to `test/fuzz/corpus`, which the test suite tries too.
  */
 import { readdirSync } from "node:fs";

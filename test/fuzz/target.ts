@@ -15,8 +15,13 @@ export interface Target {
 	 * because disco runs it in a thread of its own. Neither does one `withLongOutput`, which the input has asked for.
 	 */
 	run(input: Buffer, nextPass: NextPass): unknown;
-	/** Size of the largest inputs that are tried. Each pass over them must end within 50 ms. */
+	/** Size of the largest inputs that are tried. */
 	readonly bytesMax: number;
+	/**
+	 * Set for parsers that the agent does not use. They may block for a time that is proportional to the size of the input, while each
+	 * pass of the others must end within 250 ms.
+	 */
+	readonly linear?: { readonly msPerKiB: number };
 }
 
 /**

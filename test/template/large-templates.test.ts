@@ -1,7 +1,6 @@
 import { expect, it } from "vitest";
 import { useFolder } from "./folder.ts";
 
-// The built program parses large Go templates in slices, and large Handlebars templates in a thread.
 const { path, file, content, run } = useFolder();
 const render = (source: string) => run("-once", "-template", `${path(source)}:${path("out")}`);
 

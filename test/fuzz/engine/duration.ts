@@ -1,7 +1,12 @@
-import type { NextPass } from "../target.ts";
+import type { NextPass, Target } from "../target.ts";
 
-/** Longest time for one pass over an input, in milliseconds. */
-export const waitMax = 50;
+/** Longest time for one pass of the agent over an input, in milliseconds. */
+export const waitMax = 250;
+
+/** Returns the longest time for one pass over an input. A parser whose time grows faster than its input exceeds it with large inputs. */
+export function allowedMs({ linear }: Target, input: Uint8Array, waitMs: number): number {
+	return waitMs + ((linear?.msPerKiB ?? 0) * input.length) / 1024;
+}
 
 /**
  * Returns the time of the longest pass of `run`, in milliseconds. A pass ends when `run` calls its argument or ends. Times in which other programs had the

@@ -4,7 +4,7 @@ import fc from "fast-check";
 import ts from "typescript";
 import type { Random } from "../../../lib/env/index.ts";
 import { fakeRandom } from "../../../lib/env/testing/index.ts";
-import { longestPassMs, waitMax } from "./duration.ts";
+import { longestPassMs } from "./duration.ts";
 
 /** Programs whose expressions are checked. Those of `agent/commands` and `agent/config` read only what the operator writes. */
 const folders = ["agent", "lib", "registrator", "template"];
@@ -39,6 +39,9 @@ const shortInputs: ReadonlySet<string> = new Set([
 const textLength = 16 * 1024;
 const attemptsMax = 40;
 const stopMs = 1000;
+
+/** An expression that needs longer for 16 KiB is not linear. */
+const expressionMsMax = 50;
 
 /**
  * Looks for regular expressions that need more than 50 ms for 16 KiB, because they try the same characters again and again. Returns the
@@ -93,10 +96,10 @@ async function slowText(expression: RegExp, seed: number, random: Random) {
 		const end = ["", "\0", "!", "\n", " x", "a", '"', ";"][below(8)] ?? "";
 		const text = start + repeated.repeat(textLength / repeated.length) + end;
 		let ms = Number.POSITIVE_INFINITY;
-		for (let again = 0; again < 3 && ms > waitMax; again++) {
+		for (let again = 0; again < 3 && ms > expressionMsMax; again++) {
 			ms = Math.min(ms, await longestPassMs(() => tryExpression(expression, text)));
 		}
-		if (ms > waitMax) return { ms, description: JSON.stringify([start, repeated, end]) };
+		if (ms > expressionMsMax) return { ms, description: JSON.stringify([start, repeated, end]) };
 	}
 	return undefined;
 }

@@ -1,7 +1,7 @@
 import { parentPort, workerData } from "node:worker_threads";
 import { fakeRandom } from "../../../lib/env/testing/index.ts";
 import type { NextPass, Target } from "../target.ts";
-import { longestPassMs } from "./duration.ts";
+import { allowedMs, longestPassMs } from "./duration.ts";
 import { type Finding, headerBytes, type LoopData, type LoopMessage } from "./loop-messages.ts";
 import { createMutator } from "./mutate.ts";
 import { shrink } from "./shrink.ts";
@@ -58,7 +58,8 @@ async function loop(target: Target, edges: Edges, words: readonly string[]): Pro
 		edges.restart();
 		const started = performance.now();
 		const failure = await failureOf(target, input);
-		const isSlow = performance.now() - started > waitMs;
+		const limitMs = allowedMs(target, input, waitMs);
+		const isSlow = performance.now() - started > limitMs;
 		const news = coverage.add();
 		if (failure !== undefined && !reported.has(failure.key)) {
 			reported.add(failure.key);
@@ -69,7 +70,7 @@ async function loop(target: Target, edges: Edges, words: readonly string[]): Pro
 			post({ kind: "finding", finding: { ...failure, input: least } });
 			coverage.forget();
 		} else if (isSlow) {
-			const slow = await slownessOf(waitMs, (nextPass) => failureOf(plainTarget, input, nextPass));
+			const slow = await slownessOf(limitMs, (nextPass) => failureOf(plainTarget, input, nextPass));
 			if (slow !== undefined && !reported.has(slow.key)) {
 				reported.add(slow.key);
 				post({ kind: "finding", finding: { ...slow, input } });

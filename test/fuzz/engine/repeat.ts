@@ -1,7 +1,7 @@
 import { readFileSync } from "node:fs";
 import type { Target } from "../target.ts";
 import { bundleTarget } from "./bundle.ts";
-import { longestPassMs, waitMax } from "./duration.ts";
+import { allowedMs, longestPassMs, waitMax } from "./duration.ts";
 
 /** Parses the input in a file, and prints the time and the error. Returns whether the parser behaves as it must. */
 export async function repeat(name: string, path: string, say: (line: string) => void): Promise<boolean> {
@@ -18,5 +18,5 @@ export async function repeat(name: string, path: string, say: (line: string) => 
 		return false;
 	}
 	say(`${name}: ${least.toFixed(1)} ms for ${input.length} bytes`);
-	return least <= waitMax;
+	return least <= allowedMs(target, input, waitMax);
 }

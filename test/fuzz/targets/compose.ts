@@ -15,19 +15,18 @@ const lookup = (name: string) => (name.length > 3 ? undefined : name);
 /** Files of Docker Compose: variables (`.env`), and projects, in which every file that is named has the same text. */
 export const target: Target = {
 	bytesMax: 16 * 1024,
+	linear: { msPerKiB: 2 },
 	samples: () => [
 		...filesIn("test/docker/compose-files", /\.(?:env|yaml)$/),
 		"export A=1\nB: \"x\\n$A ${C:-${D:+e}}\" # f\nG='$A'\nH\nI=${J:?no}",
 	],
-	async run(input, nextPass) {
+	async run(input) {
 		const text = input.toString();
 		refused(() => parseEnvFile(text, lookup, new Map()), isExpected);
-		nextPass();
 		refused(() => fillIn(text, lookup), isExpected);
-		/** Like a real file, this one is read in a later turn of the event loop, and cannot have a longer path than the system allows. */
+		/** Like a real file, this one cannot have a longer path than the system allows. */
 		const read = async (path: string, content: string) => {
 			if (path.length > pathBytesMax) throw new DiscoError("SOURCE_UNREADABLE", "name too long");
-			nextPass();
 			return content;
 		};
 		const files: ProjectFiles = {

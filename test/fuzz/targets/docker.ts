@@ -14,6 +14,7 @@ const options = {
 /** Docker's answers and events, with the labels and variables of services, and the units of systemd. */
 export const target: Target = {
 	bytesMax: 64 * 1024,
+	linear: { msPerKiB: 2 },
 	samples: () => [
 		JSON.stringify(
 			inspectAnswer({
@@ -25,16 +26,14 @@ export const target: Target = {
 		'{"Action": "start", "Actor": {"ID": "abc", "Attributes": {"name": "web"}}, "timeNano": 1700000000000000000}',
 		'Id=web.service\nActiveState=active\nEnvironment=SERVICE_NAME=web "SERVICE_TAGS=a b"\n\nId=b.service\nActiveState=failed',
 	],
-	run(input, nextPass) {
+	run(input) {
 		const text = input.toString();
 		refused(
 			() => declarationsOfUnits(text, "f"),
 			({ message }) => message.startsWith("f"),
 		);
-		nextPass();
 		const isSyntax = (error: Error) => error instanceof SyntaxError;
 		refused(() => parseEvent(text), isSyntax);
-		nextPass();
 		const inspect = refused(() => ({ value: JSON.parse(text) as unknown }), isSyntax);
 		if (inspect !== undefined) servicesFromContainer(parseContainer(inspect.value), undefined, "", options);
 	},

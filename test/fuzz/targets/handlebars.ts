@@ -1,7 +1,5 @@
 import { silentLogger } from "../../../lib/log/index.ts";
 import type { TemplateConfig } from "../../../template/config/index.ts";
-import { type CompileQuestion, compile } from "../../../template/handlebars/compile.ts";
-import { shortLengthMax } from "../../../template/handlebars/compile-aside.ts";
 import { loadHandlebarsTemplate } from "../../../template/handlebars/load.ts";
 import type { Target } from "../target.ts";
 
@@ -17,12 +15,12 @@ const data: Readonly<Record<string, unknown>> = {
 		{ Name: "web", Tags: [] },
 	],
 };
-/** Longer renderings are stopped, because templates may loop many times. They pause after `stepsMax` steps. */
-const stepsMax = 2000;
+const pacer = { due: () => false, rest: async () => undefined };
 
 /** Templates in Handlebars, which are also rendered. */
 export const target: Target = {
 	bytesMax: 8 * 1024,
+	linear: { msPerKiB: 50 },
 	samples: () => [
 		"{{#each (services)}}{{@index}}{{Name}}{{#unless @last}},{{/unless}}{{else}}none{{/each}}",
 		'{{#with (parseJSON (key "a")) as |v|}}{{v.b.[10]}}{{#each v.list}}{{this}} {{../b}}{{/each}}{{/with}}',
@@ -31,26 +29,19 @@ export const target: Target = {
 	],
 	async run(input, nextPass) {
 		const text = input.toString();
-		const compileAside = async (question: CompileQuestion) => {
-			nextPass();
-			const answer = compile(question);
-			nextPass(question.text.length > shortLengthMax ? "inThread" : undefined);
-			return answer;
-		};
-		const template = await loadHandlebarsTemplate("t.hbs", text, config, world, compileAside).catch((error: Error) => {
+		const template = await loadHandlebarsTemplate("t.hbs", text, config, world).catch((error: Error) => {
 			if ((error as { readonly code?: string }).code === "TEMPLATE_PARSE") return undefined;
 			throw error;
 		});
 		if (template === undefined) return;
 		nextPass();
-		let steps = 0;
-		const stopped = new Error("stopped");
-		const pacer = { due: () => ++steps > stepsMax, rest: () => Promise.reject(stopped) };
 		const { result } = await template.recorder.render(
 			({ id }) => (Object.hasOwn(data, id) ? { value: data[id] } : undefined),
 			async () => template.render(null, pacer),
 		);
-		if (!("failed" in result) || result.failed === stopped) return;
+		// A short template can ask for many iterations.
+		nextPass(text.includes("each") ? "withLongOutput" : undefined);
+		if (!("failed" in result)) return;
 		if ((result.failed as { readonly code?: string }).code !== "TEMPLATE_EXECUTE") throw result.failed;
 	},
 };

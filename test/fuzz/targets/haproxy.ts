@@ -11,6 +11,7 @@ const more =
 /** Answers of HAProxy's Runtime API, and the server lines in its configuration. */
 export const target: Target = {
 	bytesMax: 64 * 1024,
+	linear: { msPerKiB: 2 },
 	*samples() {
 		yield `1\n# ${columns} ${more}\n3 api 1 s1 10.0.0.1 2 0 1 1 90 6 3 4 6 0 0 0 - 80\n`;
 		yield "Name: HAProxy\nVersion: 2.6.12\nPid: 5\nUptime_sec: 77\nStopping: 0\n";
@@ -19,17 +20,15 @@ export const target: Target = {
 		yield `backend api\n${sectionText({ backend: "api", slots: 3, options: "check cookie {name}", servers })}\n\tserver b 10.0.0.2:80\n`;
 		yield 'check inter 2s cookie \'a b\' sni str("c\\"d") ssl verify none';
 	},
-	run(input, nextPass) {
+	run(input) {
 		const text = input.toString();
 		for (const parse of [parseInfo, parseBackends, parseServers]) {
 			refused(() => parse(text), withCode("HAPROXY_ANSWER"));
-			nextPass();
 		}
 		parseServerOptions(text);
 		parseSections(text);
 		otherServers(text);
 		const structure = structureOf(text);
-		nextPass();
 		if (structureOf(structure) !== structure) throw new Error("the structure has another structure");
 	},
 };

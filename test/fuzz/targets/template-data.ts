@@ -1,14 +1,13 @@
 import { silentLogger } from "../../../lib/log/index.ts";
 import type { TemplateConfig } from "../../../template/config/index.ts";
-import { compile } from "../../../template/handlebars/compile.ts";
 import { loadHandlebarsTemplate } from "../../../template/handlebars/load.ts";
 import { loadGoTemplate } from "../../../template/render/go-template.ts";
 import type { Renderer } from "../../../template/render/renderer.ts";
 import { filled } from "../samples.ts";
 import type { Target } from "../target.ts";
 
-/** Twice this size can be 175,000 maps, for which the garbage collector alone needs about 50 ms. */
-const bytesMax = 256 * 1024;
+/** The largest value of a key. */
+const bytesMax = 512 * 1024;
 const config = {
 	...{ destination: "", leftDelimiter: "{{", rightDelimiter: "}}", errorOnMissingKey: false },
 	...{ functionDenylist: [], partials: [] },
@@ -21,7 +20,7 @@ function loadTemplates(): Promise<Renderer[]> {
 	return Promise.all(
 		["parseJSON", "parseYAML"].flatMap((parse) => [
 			loadGoTemplate("t", `{{ if key "a" | ${parse} }}{{ end }}`, config, world),
-			loadHandlebarsTemplate("t", `{{#if (${parse} (key "a"))}}{{/if}}`, config, world, async (text) => compile(text)),
+			loadHandlebarsTemplate("t", `{{#if (${parse} (key "a"))}}{{/if}}`, config, world),
 		]),
 	);
 }
@@ -29,6 +28,7 @@ function loadTemplates(): Promise<Renderer[]> {
 /** Values of keys that templates parse. The first byte selects JSON or YAML, and the template's language. */
 export const target: Target = {
 	bytesMax,
+	linear: { msPerKiB: 2 },
 	*samples() {
 		for (const kind of "0123") {
 			yield `${kind}{"a": [1, 2.5, true, null, "\\u00e9"], "b": {"10": {}, "9": []}}`;
@@ -45,7 +45,7 @@ export const target: Target = {
 		nextPass();
 		const { result } = await template.recorder.render(
 			() => ({ value }),
-			() => template.render(null, { due: () => true, rest: async () => nextPass() }),
+			() => template.render(null, { due: () => false, rest: async () => undefined }),
 		);
 		if ("failed" in result && !/error calling parse(?:JSON|YAML): /.test(result.failed.message)) throw result.failed;
 	},

@@ -1,34 +1,19 @@
 import { engineFunctions } from "../../../template/gotmpl/engine-functions.ts";
-import { newBudget, parseInSteps, type Template } from "../../../template/gotmpl/index.ts";
+import { newBudget, parse } from "../../../template/gotmpl/index.ts";
 import { filesIn, filled, recorded } from "../samples.ts";
-import { inPasses, refused, type Target, withCode } from "../target.ts";
+import { refused, type Target, withCode } from "../target.ts";
 
 const isExpected = withCode("TEMPLATE_PARSE", "TEMPLATE_EXECUTE");
 
-/** A width in a format can ask for megabytes. One call of a function does not pause, and its time grows with its output. */
+/** A width in a format can ask for megabytes. The time of a call grows with its output. */
 const asksForLongOutput = (text: string) => text.includes("printf") && /\d{5}/.test(text);
 
 const bytesMax = 64 * 1024;
-/** Larger templates are executed only once. */
-const comparedMax = 4096;
 
-/** Returns the output or the error of an execution that pauses whenever it looks at the time. */
-function outcomeOf(template: Template, lookEvery: number | undefined, nextPass: () => void): string {
-	try {
-		const execution = template.start({ functions: engineFunctions, budget: newBudget({ steps: 1000 }) });
-		while (!execution.advance(() => true, lookEvery)) nextPass();
-		return execution.output();
-	} catch (error) {
-		if (error instanceof Error && isExpected(error)) return error.message;
-		throw error;
-	} finally {
-		nextPass();
-	}
-}
-
-/** Go templates: a template that is printed and parsed again must be the same, and pauses must not change its result. */
+/** Go templates: a template that is printed and parsed again must be the same. */
 export const target: Target = {
 	bytesMax,
+	linear: { msPerKiB: 10 },
 	samples: () => [
 		...recorded("template/gotext", "template").slice(0, 600),
 		...filesIn("examples", /\.ctmpl$/),
@@ -40,22 +25,15 @@ export const target: Target = {
 	],
 	run(input, nextPass) {
 		const text = input.toString();
-		const template = refused(
-			() => inPasses(parseInSteps({ name: "t", text, functions: engineFunctions }), nextPass),
-			isExpected,
-		);
+		const template = refused(() => parse({ name: "t", text, functions: engineFunctions }), isExpected);
 		if (template === undefined) return;
 		nextPass();
-		const ended = asksForLongOutput(text) ? "withLongOutput" : undefined;
-		const outcome = outcomeOf(template, undefined, () => nextPass(ended));
-		if (text.length <= comparedMax && ended === undefined && outcomeOf(template, 1, nextPass) !== outcome)
-			throw new Error("the result depends on where the execution pauses");
+		refused(() => template.execute({ functions: engineFunctions, budget: newBudget({ steps: 1000 }) }), isExpected);
+		nextPass(asksForLongOutput(text) ? "withLongOutput" : undefined);
 		const printed = String(template);
 		// The printed form cannot be parsed if a text ends with a brace: `{ {{- 1}}` becomes `{{{1}}`.
 		if (printed.includes("{{{")) return;
-		nextPass();
-		const again = inPasses(parseInSteps({ name: "t", text: printed, functions: engineFunctions }), nextPass);
-		nextPass();
+		const again = parse({ name: "t", text: printed, functions: engineFunctions });
 		if (String(again) !== printed) throw new Error(`${printed} becomes ${String(again)}`);
 	},
 };

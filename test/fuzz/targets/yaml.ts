@@ -1,7 +1,7 @@
 import { type Document, isAlias, isMap, isScalar, isSeq, type Node, parseAllDocuments, visit } from "yaml";
-import { readYaml, readYamlDocuments, readYamlDocumentsInSteps, type YamlValue } from "../../../lib/yaml/index.ts";
+import { readYaml, readYamlDocuments, type YamlValue } from "../../../lib/yaml/index.ts";
 import { filesIn, filled } from "../samples.ts";
-import { inPasses, refused, type Target, withCode } from "../target.ts";
+import { refused, type Target, withCode } from "../target.ts";
 
 const bytesMax = 512 * 1024;
 /** Larger inputs are not compared, because the package is slow. */
@@ -17,6 +17,7 @@ const differs =
 /** YAML files of users. Every error must name a line. The package yaml is the reference for texts that both accept. */
 export const target: Target = {
 	bytesMax,
+	linear: { msPerKiB: 2 },
 	samples: () => [
 		...filesIn("examples", /\.ya?ml$/),
 		...filesIn("test/docker/compose-files", /\.yaml$/),
@@ -34,7 +35,7 @@ export const target: Target = {
 		const text = input.toString();
 		const isExpected = (error: Error) => withCode("YAML_INVALID")(error) && /^f, line \d+: ./.test(error.message);
 		if (text.length > comparedMax) {
-			refused(() => inPasses(readYamlDocumentsInSteps(text, { name: "f" }), nextPass), isExpected);
+			refused(() => readYamlDocuments(text, { name: "f" }), isExpected);
 			return;
 		}
 		refused(() => readYaml(text, { name: "f", rules: "v2" }), isExpected);

@@ -12,6 +12,7 @@ const stat = Buffer.alloc(68);
 /** ZooKeeper's replies to the requests of disco-registrator, with a new session before them or without it. */
 export const target: Target = {
 	bytesMax: 256 * 1024,
+	linear: { msPerKiB: 2 },
 	samples: () => {
 		const replies = [
 			frame(number(0), position, number(0), number(2), text("a"), text("b:80"), stat),
@@ -26,9 +27,8 @@ export const target: Target = {
 			"HTTP/1.1 400 Bad Request\r\n\r\n",
 		];
 	},
-	run(input, nextPass) {
+	run(input) {
 		receive([input]);
-		nextPass();
 		const half = input.length >> 1;
 		receive([session, input.subarray(0, half), input.subarray(half)]);
 	},
