@@ -28,7 +28,7 @@ export const toolsFolder = join(
 export async function startAgent(
 	name: Agent["name"],
 	host: string,
-	{ managementToken = "", cores = "", configFile = "", threads = process.env["BENCH_FRONT_THREADS"] ?? "" } = {},
+	{ managementToken = "", cores = "", configFile = "" } = {},
 ): Promise<Agent> {
 	const folder = mkdtempSync(join(tmpdir(), `bench-${name}-`));
 	const options = [
@@ -48,7 +48,7 @@ export async function startAgent(
 	const consul = existsSync(join(toolsFolder, "consul")) ? join(toolsFolder, "consul") : "consul";
 	const [program, args] =
 		name === "disco"
-			? [process.execPath, ["dist/disco.js", ...options, "-bootstrap", "-ui", ...frontThreads(threads)]]
+			? [process.execPath, ["dist/disco.js", ...options, "-bootstrap", "-ui"]]
 			: [
 					consul,
 					[
@@ -86,11 +86,6 @@ export async function startAgent(
 /** Returns the command line that runs a program only on these cores. An empty list means all. */
 export function onCores(cores: string, program: string, args: readonly string[]): [string, readonly string[]] {
 	return cores === "" ? [program, args] : ["taskset", ["-c", cores, program, ...args]];
-}
-
-/** Returns the option for a number of front threads or `auto`. */
-function frontThreads(count: string): readonly string[] {
-	return count === "" ? [] : ["-hcl", `performance { front_threads = ${count === "auto" ? '"auto"' : count} }`];
 }
 
 function aclSettings(token: string): string {

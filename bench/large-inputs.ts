@@ -1,6 +1,6 @@
 /**
  * Sends the largest inputs that a server accepts to disco and to Consul, and prints the longest time that a small request needed meanwhile:
- * `npm run bench:large-inputs`. disco has no front threads here, so that the small request waits for its main thread.
+ * `npm run bench:large-inputs`.
  */
 import { randomUUID } from "node:crypto";
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
@@ -94,7 +94,7 @@ async function registerLongOutputs({ host }: Agent): Promise<void> {
 const agents: Agent[] = [];
 try {
 	writeFileSync(configFile, "", { mode: 0o600 });
-	agents.push(await startAgent("disco", "127.31.7.1", { managementToken, configFile, threads: "0" }));
+	agents.push(await startAgent("disco", "127.31.7.1", { managementToken, configFile }));
 	agents.push(await startAgent("consul", "127.31.7.2", { managementToken, configFile }));
 	for (const agent of agents) await registerLongOutputs(agent);
 	for (const [label, input] of Object.entries(inputs)) {

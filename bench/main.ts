@@ -8,10 +8,9 @@
  *   npm run bench -- new              forget all figures and begin again
  *   npm run bench -- write            replace the table in docs/benchmarks.md
  *
- * Four measurements are not part of the table:
+ * Three measurements are not part of the table:
  *
  *   npm run bench -- scaling          only disco, with 1,000,000 keys and 100,000 instances
- *   npm run bench -- threads          only disco, with 0, 1, 2 and 4 front threads
  *   npm run bench -- dns-details      DNS compared with an empty UDP echo, 5,000 instances, TCP, under HTTP load
  *   npm run bench -- docker-path      from docker start to the replaced haproxy.cfg, step by step (needs root and dockerd)
  *
@@ -31,7 +30,6 @@ import { memory } from "./table/memory.ts";
 import { openResults } from "./table/results.ts";
 import type { Row, Run, Stage } from "./table/rows.ts";
 import { template } from "./table/template.ts";
-import { threads } from "./threads.ts";
 
 process.env["PATH"] = `${toolsFolder}:${process.env["PATH"] ?? ""}`;
 const endMs = performance.now() + Number(process.env["BENCH_MINUTES"] ?? 8) * 60_000;
@@ -46,9 +44,6 @@ const settings = coreSettings(allowedCores()).filter(({ count }) => chosenCores?
 /** Measurements that print their own tables. */
 const apart: Readonly<Record<string, () => Promise<void>>> = {
 	scaling: () => scaling(rounds, seconds),
-	async threads() {
-		for (const cores of settings) await threads(rounds, seconds, cores);
-	},
 	"dns-details": () => dns(rounds, seconds),
 	"docker-path": () => dockerPath(rounds),
 };

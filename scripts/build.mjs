@@ -19,10 +19,7 @@ const programs = {
 /** Programs of further threads. Bundled CommonJS packages need the names of the banner. */
 const threads = {
 	disco: {
-		"disco.front-thread": "agent/http/front/thread.ts",
-		"disco.dns-thread": "agent/dns/thread.ts",
 		"disco.config-thread": "agent/config/thread.ts",
-		"disco.syntax-thread": "agent/http/syntax/thread.ts",
 	},
 	"disco-registrator": { "disco-registrator.compose-thread": "registrator/sources/compose-thread.ts" },
 };

@@ -28,10 +28,5 @@ again=$(npm run --silent sim:large -- --nodes 10000 --steps event | grep '^trace
 DISCO_TEST_ENGINE=etcd npx vitest run --project e2e \
 	test/cluster/{access-rollout,acl,consul,kill,roles,rolling,secure-stages,tls}.test.ts test/dns/stale.test.ts
 
-# Compare random requests with Consul, also with front threads.
-for threads in 1 4; do
-	DISCO_TEST_FRONT_THREADS=$threads npx vitest run --project e2e test/{agent,dns}/differential.test.ts
-done
-
 # Run real agents under load and faults, with containers in a real Docker engine.
 bash scripts/soak.sh 30m --docker

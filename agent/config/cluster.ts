@@ -4,8 +4,6 @@ import type { Fragment } from "./keys.ts";
 export interface ClusterConfig {
 	/** Multiplies all of Raft's timeouts, from 1 to 10. Slow machines and networks need a higher value. */
 	readonly raftMultiplier: number;
-	/** Number of further threads that answer HTTP requests. Client agents have none. `auto` starts them under load. */
-	readonly frontThreads: number | "auto";
 	/** Whether this server follows the log but never votes. */
 	readonly readReplica: boolean;
 	/** Number of log entries after which a snapshot is taken. Undefined: the log's own default. */
@@ -43,7 +41,6 @@ export function clusterConfig(given: Fragment): ClusterConfig {
 		// `non_voting_server` is the former name of `read_replica`.
 		readReplica: given.read_replica ?? given.non_voting_server ?? false,
 		raftMultiplier: performance.raft_multiplier ?? raftMultiplierDefault,
-		frontThreads: performance.front_threads ?? "auto",
 		snapshotAfterEntries: given.raft_snapshot_threshold || undefined,
 		trailingEntries: given.raft_trailing_logs || undefined,
 		leaveDrainMs: performance.leave_drain_time ?? 5_000,

@@ -63,7 +63,7 @@ export function intBetween(min: number, max: number, wanted: string): Field<numb
 	}, wanted);
 }
 
-/** A number of threads, or `auto`. */
+/** The values of `performance.front_threads`, which is accepted and has no effect. */
 export const frontThreads: Field<number | "auto"> = strict((node) => {
 	if (node.kind === "string") return node.value === "auto" ? "auto" : undefined;
 	const isCount = node.kind === "number" && Number.isSafeInteger(node.value) && node.value >= 0 && node.value <= 64;

@@ -10,7 +10,6 @@ import { createResponder } from "./responder.ts";
 import type { ResponderParts } from "./responder-parts.ts";
 import { withStaleAnswers } from "./stale-answers.ts";
 import { createTcpService, type TcpService } from "./tcp.ts";
-import { type DnsThreads, dnsThreads, type ThreadConditions } from "./threads.ts";
 import { createUdpSocket } from "./udp.ts";
 
 interface DnsServerParts extends ResponderParts {
@@ -34,8 +33,6 @@ export interface DnsServer {
 	readonly lookUp: ReadableAnswers;
 	/** Number of old answers that were sent because the lookup failed (`stale_if_error`). */
 	readonly staleCount: () => number;
-	/** Returns the main thread's end of DNS in front threads. */
-	readonly threads: (server: ThreadConditions) => DnsThreads;
 	/** Number of questions that were dropped because their client exceeded its limit (`client_rate_limit`). */
 	readonly droppedCount: () => number;
 }
@@ -49,13 +46,7 @@ export function createDnsServer(parts: DnsServerParts): DnsServer {
 		clock: parts.clock,
 		staleIfErrorMs: () => parts.options().staleIfErrorMs,
 	});
-	const guard = createGuard(createResponder({ ...parts, endpoints: stale.endpoints }), parts);
-	const { droppedCount } = guard;
-	let questionCount = 0;
-	const respond: ClientResponder = (packet, transport, client) => {
-		questionCount++;
-		return guard.respond(packet, transport, client);
-	};
+	const { respond, droppedCount } = createGuard(createResponder({ ...parts, endpoints: stale.endpoints }), parts);
 	const listeners: Listener[] = [];
 	let closing: Promise<void> | undefined;
 
@@ -78,13 +69,6 @@ export function createDnsServer(parts: DnsServerParts): DnsServer {
 		lookUp: readableAnswers(parts),
 		staleCount: stale.count,
 		droppedCount,
-		threads: (conditions) =>
-			dnsThreads({
-				...parts,
-				...conditions,
-				questionCount: () => questionCount,
-				sockets: () => listeners.map(({ udp }) => udp),
-			}),
 		get addresses() {
 			return listeners.map(({ address }) => address);
 		},
@@ -93,7 +77,6 @@ export function createDnsServer(parts: DnsServerParts): DnsServer {
 
 interface Listener {
 	readonly address: Address;
-	readonly udp: Socket;
 	close(): Promise<void>;
 }
 
@@ -107,7 +90,7 @@ async function listen(wanted: Address, respond: ClientResponder, parts: DnsServe
 			const report = (error: Error) => parts.logger.warn("socket failed", { error: errorMessage(error) });
 			tcp.server.on("error", report);
 			udp.on("error", report);
-			return { address: { host: wanted.host, port }, udp, close: () => closeBoth(tcp, udp) };
+			return { address: { host: wanted.host, port }, close: () => closeBoth(tcp, udp) };
 		} catch (error) {
 			await closeBoth(tcp, udp);
 			const mayTryAgain = wanted.port === 0 && errorCode(error) === "EADDRINUSE" && attempt < freePortAttempts;

@@ -1,14 +1,14 @@
 import { expect, it } from "vitest";
 import { FakeClock } from "../../lib/env/testing/index.ts";
-import { FairQueue, type Guest } from "../../lib/fair-queue/index.ts";
+import { FairQueue, type QueuedRequest } from "../../lib/fair-queue/index.ts";
 import { TcpTurns } from "./tcp-turns.ts";
 
 it("answers some questions in each turn, and tries again after the queue was full", () => {
 	const clock = new FakeClock();
 	const queue = new FairQueue(clock);
 	queue.isFree = () => false;
-	const entered: Guest[] = [];
-	queue.enter = (guest) => void entered.push(guest);
+	const entered: QueuedRequest[] = [];
+	queue.enter = (queued) => void entered.push(queued);
 	let answered = 0;
 	const proceed = () => {
 		while (turns.next()) answered++;

@@ -1,5 +1,5 @@
 import type { Clock } from "../../lib/env/index.ts";
-import type { FairQueue, Guest } from "../../lib/fair-queue/index.ts";
+import type { FairQueue, QueuedRequest } from "../../lib/fair-queue/index.ts";
 
 /** Number of questions on a connection that are answered before other clients have their turn, while the agent is busy. */
 const questionsPerTurn = 8;
@@ -7,7 +7,7 @@ const questionsPerTurn = 8;
 const restMs = 500;
 
 /** Decides when the next question on a TCP connection may be answered. */
-export class TcpTurns implements Guest {
+export class TcpTurns implements QueuedRequest {
 	readonly client: string;
 	/** The questions that have arrived and wait. Nothing more is read meanwhile. */
 	readonly sizeBytes = 4 * 1024;

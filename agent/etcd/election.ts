@@ -7,10 +7,10 @@ import { encodeRecord, type Keys } from "./layout.ts";
 
 /**
  * The leader trusts its lease for this share of the time that etcd granted, because clocks do not run at exactly the same speed, and ends this much
- * earlier, because other threads repeat its answers for up to 250 ms if the main thread does not run (`agent/http/front/versions.ts`).
+ * earlier, as a margin for answers that were read but not sent yet.
  */
 const trustedShare = 0.99;
-const repeatedMsMax = 250;
+const marginMs = 250;
 /** Pause before a failed renewal or election is repeated. */
 const retryMs = 200;
 /** Limits how long a server that ends waits for its attempt to lead. */
@@ -236,7 +236,7 @@ export class Election {
 }
 
 function trustedMs(seconds: number): number {
-	return seconds * 1000 * trustedShare - repeatedMsMax;
+	return seconds * 1000 * trustedShare - marginMs;
 }
 
 /** Returns an ID that a double represents exactly. */

@@ -109,7 +109,7 @@ describe("a leader whose batch gets no answer", () => {
 });
 
 describe("a leader", () => {
-	it("stops leading 250 ms before another server can lead, because other threads may still repeat its answers", async () => {
+	it("stops leading 250 ms before another server can lead", async () => {
 		const { clock, first, second } = await pair();
 		const leads = ({ log }: typeof first) => log.state().role === "leader";
 		first.journey.requestMs = lost;

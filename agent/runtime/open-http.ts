@@ -6,7 +6,7 @@ import { writeFileAtomic } from "../../lib/node/index.ts";
 import type { ServerRights } from "../access/index.ts";
 import type { RuntimeConfig } from "../config/index.ts";
 import type { DnsServer } from "../dns/index.ts";
-import { createHttpServer, type HttpListenAddress } from "../http/index.ts";
+import { createHttpServer, type HttpListenAddress, type HttpServerOptions } from "../http/index.ts";
 import type { LocalAgent } from "../local/index.ts";
 import type { AgentContext } from "./agent-context.ts";
 import type { AgentEnd } from "./agent-end.ts";
@@ -50,14 +50,14 @@ export async function openHttp(context: AgentContext, parts: HttpParts): Promise
 		get rights() {
 			return parts.datacenter.rights;
 		},
-		...(pool === undefined ? {} : { pool }),
+		pool,
 		self: () => self(context, parts),
 		reload: active.reload,
 		leave: parts.end.leaveOverHttp,
 		cluster: clusterActions(context, parts.datacenter),
-		...(config.ui ? { ui: uiOptions(config) } : {}),
+		ui: config.ui ? uiOptions(config) : undefined,
 		dnsLookup: parts.dns.lookUp,
-		...(parts.devStatus === undefined ? {} : { devStatus: parts.devStatus }),
+		devStatus: parts.devStatus,
 		metrics: {
 			metrics: context.metrics,
 			prefix: config.telemetry.metricsPrefix,
@@ -65,9 +65,9 @@ export async function openHttp(context: AgentContext, parts: HttpParts): Promise
 			isShown: metricFilter(config.telemetry.filter),
 			prometheus: config.telemetry.prometheusRetentionMs > 0,
 		},
-		...frontOptions(context, parts),
-		...(context.consumers === undefined ? {} : { consumers: context.consumers }),
-		...(audit === undefined ? {} : { audit: audit.record }),
+		cache: cacheOptions(parts.datacenter),
+		consumers: context.consumers,
+		audit: audit?.record,
 		queue: context.queue,
 		logger: logger.named("agent.http"),
 		clock,
@@ -104,30 +104,23 @@ export async function openHttp(context: AgentContext, parts: HttpParts): Promise
 	return http;
 }
 
-/** Returns the options for repeated answers. Only servers have them, because client agents have no state to answer from. */
-function frontOptions({ config }: AgentContext, { datacenter: { server }, dns }: HttpParts) {
-	const threadCount = config.cluster.frontThreads;
-	if (server === undefined) return {};
+/** Only servers have a cache, because client agents have no state to answer from. */
+function cacheOptions({ server }: OwnDatacenter): HttpServerOptions["cache"] {
+	if (server === undefined) return undefined;
 	const { store, log, leadership } = server.engine;
-	const hasLastingRights = (token: string) => server.rights === undefined || isLasting(server.rights, token);
-	const mayAnswer = () => log.state().knownLeader && leadership?.leads() !== false;
 	return {
-		front: {
-			threadCount,
-			store,
-			mayAnswer,
-			onLeadership: (changed: () => void) => {
-				leadership?.observe(changed);
-				server.onAccess(changed);
-			},
-			hasLastingRights,
-			parts: [dns.threads({ mayAnswer, hasLastingRights })],
+		store,
+		mayAnswer: () => log.state().knownLeader && leadership?.leads() !== false,
+		onLeadership(changed) {
+			leadership?.observe(changed);
+			server.onAccess(changed);
 		},
+		hasLastingRights: (token) => server.rights === undefined || isLasting(server.rights, token),
 	};
 }
 
 function isLasting(rights: ServerRights, token: string): boolean {
-	// Front threads would repeat an answer, so its refusals would be counted only once.
+	// The refusals of a cached answer would be counted only once.
 	if (rights.countsOnly === true) return false;
 	try {
 		const found = rights.rightsOf(token);

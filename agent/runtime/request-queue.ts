@@ -47,7 +47,7 @@ export function createRequestQueue(parts: {
 
 /**
  * Returns a clock that runs while this process uses the processor, but never faster than the real time. Otherwise requests would seem to wait
- * several times longer while front threads are busy, because `processMs` includes all threads.
+ * several times longer while the thread pool or the garbage collector is busy, because `processMs` includes all threads.
  */
 export function createUsedTime(clock: Clock, processMs: () => number): () => number {
 	let usedMs = 0;

@@ -65,7 +65,7 @@ export class Watches {
 	#changes = 0;
 	/** Changes made by the running transaction. They take effect when it has succeeded. */
 	#held: (() => void)[] | undefined;
-	/** Set while other threads repeat answers. */
+	/** Set while the HTTP API caches answers. */
 	onChange: ChangeListener | undefined;
 	/** Called with the folded name of each service whose instances or checks change, within the write. */
 	onServiceChange: ((name: string) => void) | undefined;

@@ -1,6 +1,6 @@
 import { describe, expect, it } from "vitest";
 import type { Clock } from "../env/index.ts";
-import { FairQueue, type Guest } from "./index.ts";
+import { FairQueue, type QueuedRequest } from "./index.ts";
 
 /** An event loop whose time passes only while requests run. */
 class Loop implements Clock {
@@ -36,7 +36,7 @@ function fillTurn(queue: FairQueue): void {
 }
 
 /** A connection that counts the results of its requests. */
-class Connection implements Guest {
+class Connection implements QueuedRequest {
 	readonly client: string;
 	readonly costMs: number;
 	sizeBytes = 100;

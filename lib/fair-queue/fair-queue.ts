@@ -24,7 +24,7 @@ const firstInRowMax = 3;
 const busyMs = 1_000;
 
 /** A request that can wait. A connection can be used again and again, because it has only one request at a time. */
-export interface Guest {
+export interface QueuedRequest {
 	/** The address of the client. */
 	readonly client: string;
 	/** Must not change while the request waits. */
@@ -41,8 +41,8 @@ export interface Guest {
 /** The requests of one address. */
 class Client {
 	/** Vital requests, and those of connections that are not busy. */
-	readonly first = new Lane<Guest>();
-	readonly others = new Lane<Guest>();
+	readonly first = new Lane<QueuedRequest>();
+	readonly others = new Lane<QueuedRequest>();
 	#firstInRow = 0;
 	/** Processor time that this client may use before the next one has its turn. */
 	creditMs = 0;
@@ -56,7 +56,7 @@ class Client {
 		return this.first.length === 0 && this.others.length === 0;
 	}
 
-	next(usedMs: number): Guest | undefined {
+	next(usedMs: number): QueuedRequest | undefined {
 		const isFirst = this.first.length > 0 && (this.others.length === 0 || this.#firstInRow < firstInRowMax);
 		this.#firstInRow = isFirst ? this.#firstInRow + 1 : 0;
 		return (isFirst ? this.first : this.others).shift(usedMs);
@@ -125,21 +125,21 @@ export class FairQueue {
 	}
 
 	/** Lets a request wait for its turn, or refuses it. */
-	enter(guest: Guest): void {
+	enter(request: QueuedRequest): void {
 		const nowMs = this.#clock.monotonicMs();
-		const client = this.#clientOf(guest.client);
-		const lane = guest.isVital || nowMs - guest.ranMs > busyMs ? client.first : client.others;
+		const client = this.#clientOf(request.client);
+		const lane = request.isVital || nowMs - request.ranMs > busyMs ? client.first : client.others;
 		const usedMs = this.#usedMs();
-		const isFull = this.#bytes + guest.sizeBytes > waitingBytesMax;
-		if (isFull || (this.#refusesSlow && !guest.isVital && lane.isOverloaded(usedMs))) {
-			this.#onRefused(guest.client);
-			guest.refuse();
+		const isFull = this.#bytes + request.sizeBytes > waitingBytesMax;
+		if (isFull || (this.#refusesSlow && !request.isVital && lane.isOverloaded(usedMs))) {
+			this.#onRefused(request.client);
+			request.refuse();
 			return;
 		}
 		if (client.isEmpty) this.#turns.push(client);
-		lane.push(guest, usedMs);
+		lane.push(request, usedMs);
 		this.#count++;
-		this.#bytes += guest.sizeBytes;
+		this.#bytes += request.sizeBytes;
 		if (this.#steps === 0) this.#schedule();
 	}
 
@@ -200,13 +200,13 @@ export class FairQueue {
 			this.#turns.push(client);
 			client = this.#turns.first;
 		}
-		const guest = client?.next(this.#usedMs());
-		if (client === undefined || guest === undefined) return;
+		const request = client?.next(this.#usedMs());
+		if (client === undefined || request === undefined) return;
 		if (client.isEmpty) this.#turns.shift();
 		this.#count--;
-		this.#bytes -= guest.sizeBytes;
+		this.#bytes -= request.sizeBytes;
 		this.#running = { client, startMs: nowMs };
-		guest.ranMs = nowMs;
-		guest.run();
+		request.ranMs = nowMs;
+		request.run();
 	}
 }

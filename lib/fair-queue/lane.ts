@@ -15,14 +15,14 @@ const burstMsMax = 2_000;
 /** A lane that has refused a request does not accept another burst until its requests have waited less for this long. */
 const calmMs = 2_000;
 
-interface Entry<Guest> {
-	readonly guest: Guest;
+interface Entry<Request> {
+	readonly request: Request;
 	readonly sinceMs: number;
 }
 
 /** Requests that run in the order of their arrival. */
-export class Lane<Guest> {
-	readonly #entries = new Fifo<Entry<Guest>>();
+export class Lane<Request> {
+	readonly #entries = new Fifo<Entry<Request>>();
 	/** How long the request that ran last had waited. */
 	#lastWaitMs = 0;
 	/** Since when requests have waited too long. */
@@ -33,16 +33,16 @@ export class Lane<Guest> {
 		return this.#entries.length;
 	}
 
-	push(guest: Guest, nowMs: number): void {
-		this.#entries.push({ guest, sinceMs: nowMs });
+	push(request: Request, nowMs: number): void {
+		this.#entries.push({ request, sinceMs: nowMs });
 	}
 
-	shift(nowMs: number): Guest | undefined {
+	shift(nowMs: number): Request | undefined {
 		const entry = this.#entries.shift();
 		if (entry === undefined) return undefined;
 		// Without waiting requests, the next ones are a new burst.
 		this.#note(this.length === 0 ? 0 : nowMs - entry.sinceMs, nowMs);
-		return entry.guest;
+		return entry.request;
 	}
 
 	/** Returns whether a new request would have to wait too long, and this is not a burst. */

@@ -3,7 +3,6 @@
 export { findGroupId, findUserId, type SocketRights } from "./accounts.ts";
 export { leftBehind, type StagedFile, stageFile, writeFileAtomic } from "./atomic-file.ts";
 export { nodeClock } from "./clock.ts";
-export { coreCount } from "./core-count.ts";
 export { nodeDisk } from "./disk.ts";
 export { inSlices } from "./in-slices.ts";
 export { makeFolders } from "./make-folders.ts";

@@ -1,20 +1,12 @@
 import { once } from "node:events";
 import { connect as connectPlain } from "node:net";
 import { type ConnectionOptions, connect, type TLSSocket } from "node:tls";
-import type { Worker } from "node:worker_threads";
 import { afterEach, describe, expect, it } from "vitest";
 import type { HttpConfig, HttpTls } from "../../agent/http/index.ts";
 import { agent, closeAgents } from "../../agent/http/testing/test-agent.ts";
-import { silentLogger } from "../../lib/log/index.ts";
-import { nodeClock } from "../../lib/node/index.ts";
 import { type TestPair, testAuthority } from "../../lib/x509/testing/test-authority.ts";
 import { eventually } from "../support/programs.ts";
 
-const workers = new Set<Worker>();
-process.on("worker", (worker) => {
-	workers.add(worker);
-	worker.once("exit", () => workers.delete(worker));
-});
 afterEach(closeAgents);
 
 const ours = testAuthority("ours");
@@ -56,9 +48,9 @@ function answer(socket: TLSSocket, request: string, until: string): Promise<stri
 
 const leader = '"127.0.0.1:8300"';
 
-describe.each([0, 1])("HTTPS with %i front threads", (frontThreads) => {
+describe("HTTPS", () => {
 	const secureAgent = (own: HttpTls, more: Partial<HttpConfig> = {}) =>
-		agent({ listen: [secureAddress], ...more }, { tls: own, frontThreads });
+		agent({ listen: [secureAddress], ...more }, { tls: own });
 
 	it("answers quick and general requests on one connection", async () => {
 		const { port } = await secureAgent(tls(server));
@@ -152,58 +144,4 @@ describe.each([0, 1])("HTTPS with %i front threads", (frontThreads) => {
 		expect(await answer(socket, get("/v1/status/leader"), leader)).toContain("200 OK");
 		socket.destroy();
 	});
-});
-
-const fast = {
-	...nodeClock,
-	after: (delayMs: number, done: () => void) => nodeClock.after(delayMs / 50, done),
-};
-
-function beBusy(): void {
-	const untilMs = performance.now() + 50;
-	while (performance.now() < untilMs);
-}
-
-it("starts no front threads for HTTPS without an address for it", async () => {
-	const started: boolean[] = [];
-	for (const listen of [[], [secureAddress]]) {
-		const lines: string[] = [];
-		const logger = { ...silentLogger, info: (text: string) => void lines.push(text) };
-		const plain = { host: "127.0.0.1", port: 0 };
-		await agent({ listen: [plain, ...listen] }, { tls: tls(server), frontThreads: "auto", clock: fast, logger });
-		for (let time = 0; time < 10; time++) {
-			beBusy();
-			await new Promise((resolve) => setImmediate(resolve));
-		}
-		started.push(lines.includes("starting front threads, because the main thread is busy"));
-		await closeAgents();
-	}
-	expect(started).toEqual([false, true]);
-});
-
-it("keeps a front thread until it has encrypted the answers of the main thread", async ({ signal }) => {
-	const { port, store, repeatableReads } = await agent(
-		{ listen: [secureAddress] },
-		{ tls: tls(server), frontThreads: "auto", clock: fast },
-	);
-	let socket: TLSSocket | undefined;
-	for (let number = 0; !signal.aborted; number++) {
-		beBusy();
-		const before = repeatableReads();
-		socket = await connected(port);
-		await answer(socket, get(`/v1/kv/new-${number}`), "\r\n\r\n");
-		// The main thread alone would remember only an answer that is requested for the second time.
-		if (repeatableReads() > before) break;
-		socket.destroy();
-	}
-	const [first] = workers;
-	if (socket === undefined || first === undefined) throw new Error("no front thread has started");
-	const waiting = answer(socket, get("/v1/kv/a?raw&index=1&wait=60s", "Keep-Alive: timeout=5\r\n"), "abc");
-	await eventually("the end of the other thread", () => workers.size < 2);
-	const put = await connected(port);
-	await answer(put, "PUT /v1/kv/a HTTP/1.1\r\nHost: x\r\nContent-Length: 3\r\n\r\nabc", "true");
-	expect(await waiting).toContain("200 OK");
-	expect(store.kvGet("a").value).toBeDefined();
-	for (const each of [socket, put]) each.destroy();
-	await eventually("the end of all threads", () => workers.size === 0);
 });

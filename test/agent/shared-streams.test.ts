@@ -1,12 +1,10 @@
 import { once } from "node:events";
 import { Agent, get, type IncomingMessage } from "node:http";
-import type { Worker } from "node:worker_threads";
 import { afterEach, describe, expect, it, vi } from "vitest";
 import { allowAll } from "../../agent/acl/index.ts";
 import { RawClient, request } from "../../agent/http/testing/raw-client.ts";
 import { agent, closeAgents, put } from "../../agent/http/testing/test-agent.ts";
 import { DiscoError } from "../../lib/errors.ts";
-import { nodeClock } from "../../lib/node/index.ts";
 import { eventually } from "../support/programs.ts";
 
 afterEach(closeAgents);
@@ -50,9 +48,9 @@ function keysOf({ text }: Client) {
 		.map((key) => known[key]);
 }
 
-describe.each([0, 2])("event streams with %i front threads", (frontThreads) => {
+describe("shared event streams", () => {
 	it.each(["stream", "stream&delta"])("have the headers and events of node:http with ?%s", async (search) => {
-		const { base, store } = await agent({}, { frontThreads });
+		const { base, store } = await agent();
 		await put(`${base}/v1/kv/p/0`, "é");
 		const url = `${base}/v1/kv/p/?recurse&${search}`;
 		const clients = [await listen(url, unusual), ...(await many(4, url))];
@@ -67,7 +65,7 @@ describe.each([0, 2])("event streams with %i front threads", (frontThreads) => {
 	});
 
 	it("share one read, also after the first client has left, and free it after the last one", async () => {
-		const { base, store } = await agent({}, { frontThreads });
+		const { base, store } = await agent();
 		await put(`${base}/v1/kv/a`, "1");
 		const first = await listen(`${base}/v1/kv/a?stream`);
 		const clients = await many(40, `${base}/v1/kv/a?stream`);
@@ -86,7 +84,7 @@ describe.each([0, 2])("event streams with %i front threads", (frontThreads) => {
 	});
 
 	it("give the whole state to clients that arrive between writes", async () => {
-		const { base, store } = await agent({}, { frontThreads });
+		const { base, store } = await agent();
 		const arriving = [];
 		for (let step = 0; step < 60; step++) {
 			arriving.push(listen(`${base}/v1/kv/p/?recurse&stream&delta`));
@@ -103,7 +101,7 @@ describe.each([0, 2])("event streams with %i front threads", (frontThreads) => {
 	});
 
 	it("leave out events for a client that does not read, and continue for the others", async () => {
-		const { base, store } = await agent({}, { frontThreads });
+		const { base, store } = await agent();
 		const [slow, ...others] = (await many(3, `${base}/v1/kv/a?stream&delta`)) as [Client, ...Client[]];
 		slow.response.pause();
 		const writes = 50;
@@ -124,7 +122,7 @@ describe.each([0, 2])("event streams with %i front threads", (frontThreads) => {
 			if (isDeleted) throw new DiscoError("ACL_NOT_FOUND", "ACL not found");
 			return { accessorId: "a", rights: allowAll };
 		};
-		const { base, port, store } = await agent({}, { frontThreads, rights: { rightsOf } as never });
+		const { base, port, store } = await agent({}, { rights: { rightsOf } as never });
 		await put(`${base}/v1/kv/a`, "1");
 		const clients = await many(4, `${base}/v1/kv/a?stream`);
 		await reached(clients, store.kvGet("a").index);
@@ -139,36 +137,10 @@ describe.each([0, 2])("event streams with %i front threads", (frontThreads) => {
 	});
 
 	it("end completely when the agent stops", async () => {
-		const { base, server } = await agent({}, { frontThreads });
+		const { base, server } = await agent();
 		const clients = await many(4, `${base}/v1/catalog/nodes?stream`);
 		await server.close();
 		await eventually("the streams have ended", () => clients.every(({ response }) => response.closed));
 		expect(clients.filter(({ error }) => error !== undefined)).toEqual([]);
 	});
-});
-
-it("open streams move to front threads under load, and return when it is quiet", async ({ signal, onTestFinished }) => {
-	const workers = new Set<Worker>();
-	let moved = 0;
-	const watch = (worker: Worker) => {
-		workers.add(worker);
-		worker.once("exit", () => workers.delete(worker));
-		worker.on("message", (messages: { url?: string }[]) => {
-			moved += messages.filter(({ url }) => url?.includes("stream")).length;
-		});
-	};
-	process.on("worker", watch);
-	onTestFinished(() => void process.off("worker", watch));
-	const clock = { ...nodeClock, after: (delayMs: number, done: () => void) => nodeClock.after(delayMs / 10, done) };
-	const { base, store } = await agent({}, { frontThreads: "auto", clock });
-	const clients = await many(6, `${base}/v1/kv/p/?recurse&stream&delta`);
-	for (let step = 0; moved < clients.length && !signal.aborted; step++) await put(`${base}/v1/kv/p/${step % 9}`, step);
-	await eventually("the threads have ended", () => workers.size === 0);
-	await put(`${base}/v1/kv/p/last`);
-	await reached(clients, store.kvGet("p/last").index);
-	const expected = await (await fetch(`${base}/v1/kv/p/?recurse`)).json();
-	for (const client of clients) {
-		expect(keysOf(client)).toEqual(expected);
-		expect(client.text.match(/^retry: /gm)).toHaveLength(1);
-	}
 });

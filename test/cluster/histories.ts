@@ -8,7 +8,7 @@ import type { ClusterAgent } from "./cluster.ts";
 type Reached = Pick<ClusterAgent, "name" | "host" | "client">;
 
 export interface HistoryOptions {
-	/** Reads pause for less time than writes, so that front threads can repeat answers in between. */
+	/** Reads pause for less time than writes, so that the cache can repeat answers in between. */
 	readonly readPauseMs?: number;
 	readonly writePauseMs?: number;
 	/** The token for reads; writes have that of the agent's client. */
@@ -64,7 +64,6 @@ export class Histories {
 	}
 
 	async #read({ host, name }: Reached): Promise<void> {
-		// Connections with writes leave the front thread.
 		const connection = new Agent({ keepAlive: true, maxSockets: 1 });
 		while (!this.#over) {
 			const { key, history } = this.#present();

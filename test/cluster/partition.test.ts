@@ -37,10 +37,7 @@ describe("servers whose network falls apart", () => {
 			multiplier: 1,
 			// If gossip loses a server for some seconds, the others would remove it, and it would return without a vote. But the
 			// next scenario needs all three.
-			args: [
-				"-hcl",
-				'performance { rpc_hold_timeout = "1s", front_threads = 1 } autopilot { cleanup_dead_servers = false }',
-			],
+			args: ["-hcl", 'performance { rpc_hold_timeout = "1s" } autopilot { cleanup_dead_servers = false }'],
 			inside: (number) => networks.inside(number),
 		});
 		agents = [...cluster.servers, cluster.clientAgent];

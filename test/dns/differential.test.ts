@@ -1,7 +1,7 @@
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { fakeRandom } from "../../lib/env/testing/index.ts";
 import { newNetwork } from "../support/addresses.ts";
-import { consulProgram, frontThreadOptions } from "../support/dev-agents.ts";
+import { consulProgram } from "../support/dev-agents.ts";
 import { difference } from "./differential.ts";
 import { startFuzzAgent } from "./fuzz-agents.ts";
 import { randomWorld } from "./fuzz-catalog.ts";
@@ -34,7 +34,7 @@ describe("DNS answers are those of the real Consul", () => {
 			const random = fakeRandom(seed);
 			const world = randomWorld(random, [`${recursor.host}:${recursor.port}`]);
 			const [ours, theirs] = await Promise.all([
-				startFuzzAgent([process.execPath, "dist/disco.js"], hosts.ours, world, frontThreadOptions()),
+				startFuzzAgent([process.execPath, "dist/disco.js"], hosts.ours, world),
 				startFuzzAgent([consul], hosts.theirs, world),
 			]);
 			try {

@@ -11,19 +11,14 @@ export interface FuzzAgent {
 }
 
 /** Starts a development agent with this configuration and catalog. */
-export async function startFuzzAgent(
-	command: readonly string[],
-	host: string,
-	world: FuzzWorld,
-	options: readonly string[] = [],
-): Promise<FuzzAgent> {
+export async function startFuzzAgent(command: readonly string[], host: string, world: FuzzWorld): Promise<FuzzAgent> {
 	const folder = mkdtempSync(join(tmpdir(), "disco-dns-"));
 	const file = join(folder, "config.json");
 	const ports = { dns: 8600, http: 8500, grpc: -1, grpc_tls: -1 };
 	const fixed = { node_name: "agent-node", bind_addr: host, client_addr: host, ports };
 	writeFileSync(file, JSON.stringify({ ...world.config, ...fixed, log_level: "error" }));
 	const [program = "", ...args] = command;
-	const agent = background(program, [...args, "agent", "-dev", "-config-file", file, ...options], {
+	const agent = background(program, [...args, "agent", "-dev", "-config-file", file], {
 		env: { DISCO_COMPAT: "1" },
 	});
 	const call = (method: string, path: string, body?: unknown) =>

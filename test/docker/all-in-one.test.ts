@@ -83,13 +83,7 @@ describe("disco-all", () => {
 
 	it("has the programs of the threads", async () => {
 		const files = await succeed("docker", ["exec", "all-in-one", "ls", "/opt/disco"]);
-		const threads = [
-			"disco.config-thread.mjs",
-			"disco.dns-thread.mjs",
-			"disco.front-thread.mjs",
-			"disco.syntax-thread.mjs",
-			"disco-registrator.compose-thread.mjs",
-		];
+		const threads = ["disco.config-thread.mjs", "disco-registrator.compose-thread.mjs"];
 		expect(files.split(/\s+/)).toEqual(expect.arrayContaining(threads));
 	});
 

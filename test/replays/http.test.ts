@@ -3,7 +3,7 @@ import { startAgent } from "../agent/support.ts";
 import { newHost } from "../support/addresses.ts";
 import { checksTimeoutMs, expectChecks } from "../support/checks.ts";
 import { eventually } from "../support/programs.ts";
-import { divided, freshAgent, isLong, recordings, replayer, testFolder } from "./support.ts";
+import { divided, freshAgent, recordings, replayer, testFolder } from "./support.ts";
 
 const scenarios = recordings("http/scenarios");
 const token = "2b778dd9-f5f1-6f29-b4b4-9a5fa948757a";
@@ -14,7 +14,7 @@ const replay = (address: string, ...args: readonly string[]) => ({
 	command: replayer("http/replay.mjs", "--base", `http://${address}`, ...args),
 });
 
-/** Starts a server with a data folder, front threads, and access control that denies by default. */
+/** Starts a server with a data folder and access control that denies by default. */
 async function startGuarded(tokens: string) {
 	const agent = await startAgent(newHost(), {
 		folder: testFolder(),
@@ -22,6 +22,7 @@ async function startGuarded(tokens: string) {
 		args: [
 			...[...asRecorded, "-datacenter=dc1", "-encrypt=pUqJrVyVRj5jsiYEkM/tFQYfWyJIv4s3XkvDwy7Cu5s="],
 			`-hcl=acl { enabled = true, default_policy = "deny", enable_token_persistence = true, tokens { ${tokens} } }`,
+			// This key has no effect, but must be accepted.
 			"-hcl=performance { front_threads = 2 }",
 		],
 	});
@@ -30,8 +31,8 @@ async function startGuarded(tokens: string) {
 }
 
 describe("the recorded HTTP API", { timeout: checksTimeoutMs }, () => {
-	it.each(isLong ? [0, 1, 4] : [0])("in dev mode with %i front threads", async (threads) => {
-		const settings = `telemetry { prometheus_retention_time = "60s" } performance { front_threads = ${threads} }`;
+	it("in dev mode", async () => {
+		const settings = 'telemetry { prometheus_retention_time = "60s" }';
 		const parts = [
 			...divided(scenarios, 2).map((files) => ["--no-slow", ...files]),
 			// The only slow scenario waits until a session expires.

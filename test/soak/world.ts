@@ -121,9 +121,8 @@ export class World {
 	}
 
 	/** Returns options that the released version does not have. */
-	#presentWords({ name, datacenter }: (typeof machines)[number]): readonly string[] {
+	#presentWords({ datacenter }: (typeof machines)[number]): readonly string[] {
 		const options = [
-			...(name === "s3" ? ["performance { front_threads = 1 }"] : []),
 			// Before its upgrade, the first datacenter has no tokens that the second one could copy.
 			...(datacenter === "dc2" ? [secondary] : []),
 		];

@@ -41,9 +41,3 @@ export function consulAt(host: string): () => Promise<DevAgent> {
 
 /** The command of our built program. */
 export const discoWords = [process.execPath, "dist/disco.js"] as const;
-
-/** Returns the options for `DISCO_TEST_FRONT_THREADS`, with which the long suite repeats the comparisons with Consul. */
-export function frontThreadOptions(): readonly string[] {
-	const count = process.env["DISCO_TEST_FRONT_THREADS"];
-	return count === undefined ? [] : ["-hcl", `performance { front_threads = ${count} }`];
-}

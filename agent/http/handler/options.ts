@@ -10,7 +10,6 @@ import type { HttpSettings, UiMetricsConfig } from "../../config/index.ts";
 import type { ConsumerLog } from "../../datacenter/index.ts";
 import type { ChangeListener, Explain, GuardedEndpoints } from "../../endpoints/index.ts";
 import type { AgentTokens, LocalAgent, MemberPool } from "../../local/index.ts";
-import type { FrontPart } from "./front-part.ts";
 import type { RecordWrite } from "./write-event.ts";
 
 /** An address to listen on, for HTTP or (`secure`) HTTPS. Port 0 selects a free port. `path` is a Unix socket with its owner and mode. */
@@ -73,18 +72,8 @@ export interface UiOptions {
 /** Answers a question as the agent's DNS server does, with the rights of a token. The domain may be missing from the name. */
 export type DnsLookup = (name: string, type: DnsQuestionType, token: string) => Promise<DnsAnswer>;
 
-/** Lets this server repeat answers, and start further threads that do so. */
-export interface FrontOptions {
-	/** `auto` starts threads while the main thread is busy. */
-	readonly threadCount: number | "auto";
-	/** The number of cores that this process can use (default: what the system says). It limits `auto`, and how far load is spread. */
-	readonly cores?: number;
-	/** The number of connections that a thread gets before the next one gets any (default: 256). */
-	readonly connectionsBeforeNext?: number;
-	/** Further work for the threads. */
-	readonly parts?: readonly FrontPart[];
-	/** The program of a thread (default: the built one). */
-	readonly program?: URL;
+/** Lets a server cache answers, and share them between clients. */
+export interface CacheOptions {
 	readonly store: {
 		/** Counts the changes that `listen` reports. */
 		readonly changes: number;
@@ -118,7 +107,7 @@ export interface HttpServerOptions {
 	readonly endpoints: GuardedEndpoints;
 	readonly local: LocalAgent;
 	/** The gossip pool, for joining, leaving and gossip keys. Without it, the agent has no other members. */
-	readonly pool?: MemberPool;
+	readonly pool?: MemberPool | undefined;
 	/** Finds the rights of the requests' tokens. Without it (ACLs off), everything is allowed. It may change, so do not store it. */
 	readonly rights?: RightsSource | undefined;
 	/** The agent's own tokens, of which one is used for requests without a token (default: the agent has none). */
@@ -132,21 +121,21 @@ export interface HttpServerOptions {
 	/** Absent if the agent cannot have an identity. */
 	readonly cluster?: ClusterActions;
 	/** The web UI. Without it, `/` and `/ui/` answer 404. */
-	readonly ui?: UiOptions;
+	readonly ui?: UiOptions | undefined;
 	/** Without it, `/v1/disco/dns` answers no question. */
 	readonly dnsLookup?: DnsLookup;
 	/** Returns the body of `GET /v1/disco/dev`, which the web UI shows. Absent outside of `disco dev`. */
-	readonly devStatus?: () => unknown;
+	readonly devStatus?: (() => unknown) | undefined;
 	/** Without it, `/v1/agent/metrics` is empty. */
 	readonly metrics?: MetricsOptions;
-	/** Without it, one thread answers all requests, and makes each answer again. */
-	readonly front?: FrontOptions;
+	/** Without it, each answer is made again. */
+	readonly cache?: CacheOptions | undefined;
 	/** Decides when requests run (default: a queue for HTTP alone). */
 	readonly queue?: FairQueue;
 	/** Records the programs that wait for changes. Without it, nothing is recorded. */
-	readonly consumers?: ConsumerLog;
+	readonly consumers?: ConsumerLog | undefined;
 	/** Receives a description of each write. Without it, writes are not recorded. */
-	readonly audit?: RecordWrite;
+	readonly audit?: RecordWrite | undefined;
 	readonly logger: Logger;
 	readonly clock: Clock;
 }

@@ -1,10 +1,10 @@
 import type { Socket } from "node:net";
-import type { FairQueue, Guest } from "../../../lib/fair-queue/index.ts";
+import type { FairQueue, QueuedRequest } from "../../../lib/fair-queue/index.ts";
 import type { WatchSet } from "../../endpoints/index.ts";
 import { type EncodedBody, piecesOf } from "../wire/encode-body.ts";
 import { keepAliveMs } from "../wire/exchange.ts";
 import { hasRoomFor, isLarge, writePaced } from "../wire/paced-write.ts";
-import { knownBytes } from "./known-bytes.ts";
+import { cachedBytes } from "./cached-bytes.ts";
 import { headOf, ParsedExchange } from "./parsed-exchange.ts";
 import {
 	asLastRequest,
@@ -28,25 +28,17 @@ const beginningLength = 1_024;
 export interface QuickParts {
 	/** Answers the request, or returns false if quick connections do not answer requests like this one. */
 	readonly take: (request: QuickRequest, exchange: QuickExchange, destroy: () => void) => boolean;
-	/** Answers a request immediately if its answer is known. The text is the request as it was received. Absent if no answers are known. */
+	/** Answers a request immediately if its answer is cached. The text is the request as it was received. Absent without a cache. */
 	readonly repeat?: ((question: string, connection: QuickConnection) => boolean) | undefined;
 	/** Decides when requests run. Without it, they run immediately. */
 	readonly queue?: FairQueue | undefined;
 	/** Calls back when a connection whose request was refused may send its next one. */
 	readonly rest: (callback: () => void) => void;
-	/** Passes the connection on permanently. The socket is paused, and contains the bytes read so far. `stream` is for `continueStream`. */
-	readonly handOver: (connection: QuickConnection, socket: Socket, stream?: string) => void;
+	/** Passes the connection on permanently. The socket is paused, and contains the bytes read so far. */
+	readonly handOver: (connection: QuickConnection, socket: Socket) => void;
 	/** Returns the end of each answer's head: `Date`, `Connection` and `Keep-Alive`, as node:http writes them, and an empty line. */
 	readonly headEnd: () => string;
 	readonly gone: (connection: QuickConnection) => void;
-}
-
-/** An event stream that a connection is sending. */
-export interface OpenStream {
-	/** Called when `QuickConnection.needsDrain` has become false. */
-	onDrain(): void;
-	/** Returns the request with which another thread can continue the stream, or undefined in the middle of an event. */
-	requestForRest(): string | undefined;
 }
 
 /**
@@ -54,14 +46,15 @@ export interface OpenStream {
  * The first unusual request moves the connection to node:http permanently. Requests are answered one at a time, and a client that does not
  * read its answer gets no further one.
  */
-export class QuickConnection implements Guest {
+export class QuickConnection implements QueuedRequest {
 	readonly #socket: Socket;
 	readonly #parts: QuickParts;
 	#head: QuickHead | undefined;
 	#exchange: QuickExchange | undefined;
-	#stream: OpenStream | undefined;
+	/** Present while an event stream is being sent. */
+	#onStreamDrain: (() => void) | undefined;
 	#pending: Buffer | undefined;
-	/** See `Guest`. */
+	/** See `QueuedRequest`. */
 	sizeBytes = 0;
 	isVital = false;
 	ranMs = Number.NEGATIVE_INFINITY;
@@ -75,12 +68,6 @@ export class QuickConnection implements Guest {
 	stillTurns = 0;
 	/** Whether this connection has already had a request. */
 	isUsed = false;
-	/** Whether `QuickConnections.releaseIdle` leaves it where it is. */
-	stays = false;
-	/** Counts the latest requests in a row that a front thread would answer alone: repeated questions, blocking queries and shared events. */
-	readsInRow = 0;
-	/** Whether to hand over the connection after its next answer. */
-	#leaves = false;
 
 	constructor(socket: Socket, parts: QuickParts) {
 		this.#socket = socket;
@@ -110,12 +97,7 @@ export class QuickConnection implements Guest {
 
 	/** Whether it waits for the next event of a stream, which may take any time. */
 	get awaitsEvent(): boolean {
-		return this.#stream !== undefined && !this.needsDrain;
-	}
-
-	/** Whether another request has already arrived. */
-	get hasNext(): boolean {
-		return this.#pending !== undefined;
+		return this.#onStreamDrain !== undefined && !this.needsDrain;
 	}
 
 	get remoteAddress(): string {
@@ -148,9 +130,9 @@ export class QuickConnection implements Guest {
 			this.#writeLarge(head, end, body);
 			return;
 		}
-		const known = body?.sent === undefined ? undefined : knownBytes(body, body.sent, { head, end });
-		const whole = known === undefined ? head + end : "";
-		if (known !== undefined) socket.write(known);
+		const cached = body?.sent === undefined ? undefined : cachedBytes(body, body.sent, { head, end });
+		const whole = cached === undefined ? head + end : "";
+		if (cached !== undefined) socket.write(cached);
 		else if (body === undefined) socket.write(whole, "latin1");
 		else if (typeof body.content !== "string") {
 			socket.cork();
@@ -163,7 +145,7 @@ export class QuickConnection implements Guest {
 
 	#writeLarge(head: string, end: string, body: EncodedBody): void {
 		const socket = this.#socket;
-		// Repeated answers, and those of front threads, come without this check.
+		// Cached and shared answers come without this check.
 		if (!hasRoomFor(body)) {
 			const { status, headers } = refusalOf("PUT");
 			socket.write(headOf(status, headers) + end + refusalText, "latin1");
@@ -178,10 +160,10 @@ export class QuickConnection implements Guest {
 		writePaced(socket, body, onEnd, { head: head + end });
 	}
 
-	/** Begins an answer in chunks. It needs no `head` if another thread has sent that. */
-	beginStream(head: string | undefined, stream: OpenStream): void {
-		this.#stream = stream;
-		if (head === undefined || !this.#socket.writable) return;
+	/** Begins an answer in chunks. `onDrain` is called whenever `needsDrain` has become false. */
+	beginStream(head: string, onDrain: () => void): void {
+		this.#onStreamDrain = onDrain;
+		if (!this.#socket.writable) return;
 		this.#socket.setKeepAlive(true, keepAliveMs);
 		this.#socket.write(`${head}${this.#parts.headEnd().slice(0, -2)}Transfer-Encoding: chunked\r\n\r\n`, "latin1");
 	}
@@ -193,31 +175,14 @@ export class QuickConnection implements Guest {
 
 	endStream(): void {
 		this.writeChunk("0\r\n\r\n");
-		this.#stream = undefined;
+		this.#onStreamDrain = undefined;
 		this.#exchange = undefined;
 		this.#answered();
-	}
-
-	/** Sends the rest of a stream that another thread has begun. The text comes from `OpenStream.requestForRest`. */
-	continueStream(text: string): void {
-		const request = parseQuickRequest(Buffer.from(text, "latin1"), undefined, text);
-		if (request !== undefined) {
-			this.#exchange = new QuickExchange(request, this, undefined);
-			this.#exchange.isContinued = true;
-			if (this.#parts.take(request, this.#exchange, this.#onError)) return;
-		}
-		this.destroy();
 	}
 
 	#answered(): void {
 		if (this.#isEnding) this.#socket.end();
 		if (this.#pending !== undefined) this.#next();
-		else if (this.#leaves) {
-			// The next request can arrive before, and hand the connection over.
-			setImmediate(() => {
-				if (this.#leaves) this.leave();
-			});
-		}
 	}
 
 	readonly #onData = (chunk: Buffer): void => {
@@ -235,7 +200,7 @@ export class QuickConnection implements Guest {
 
 	readonly #onDrain = (): void => {
 		this.stillTurns = 0;
-		this.#stream?.onDrain();
+		this.#onStreamDrain?.();
 		this.#next();
 	};
 
@@ -249,7 +214,7 @@ export class QuickConnection implements Guest {
 	};
 
 	#dropRequest(): void {
-		this.#stream = undefined;
+		this.#onStreamDrain = undefined;
 		this.#exchange?.gone();
 	}
 
@@ -323,7 +288,6 @@ export class QuickConnection implements Guest {
 		const question = given[0] === letterG && given.length <= questionBytesMax ? given.toString("latin1") : undefined;
 		if (question !== undefined && this.#parts.repeat?.(question, this) === true) {
 			this.isUsed = true;
-			this.readsInRow++;
 			return;
 		}
 		let chunk = given;
@@ -347,8 +311,6 @@ export class QuickConnection implements Guest {
 		if (this.#parts.take(request, exchange, this.#onError)) {
 			this.isUsed = true;
 			this.#head = request.head;
-			if (request.search.includes("index=")) this.readsInRow++;
-			else this.readsInRow = 0;
 			return;
 		}
 		this.#exchange = undefined;
@@ -357,40 +319,23 @@ export class QuickConnection implements Guest {
 		this.#handOver(wasEscaped ? asLastRequest(chunk) : chunk);
 	}
 
-	/** Hands the connection over as soon as no request is in progress, unless it gets other requests until then. */
-	leave(): void {
-		this.#leaves = this.readsInRow > 0 && !this.release();
-	}
-
-	/** Hands the connection over before its next request, or between two events. Returns false if it is in use. */
-	release(): boolean {
+	#handOver(chunk: Buffer): void {
 		const socket = this.#socket;
-		if (this.hasNext || !socket.writable || !socket.readable || socket.writableLength > 0) return false;
-		const stream = this.#stream?.requestForRest();
-		if (stream === undefined && !this.isIdle) return false;
-		this.#dropRequest();
-		this.#handOver(undefined, stream);
-		return true;
-	}
-
-	#handOver(chunk: Buffer | undefined, stream?: string): void {
-		const socket = this.#socket;
-		this.#leaves = false;
 		socket.off("data", this.#onData);
 		socket.off("end", this.#onEnd);
 		socket.off("drain", this.#onDrain);
 		socket.off("error", this.#onError);
 		socket.off("close", this.#onClose);
 		socket.pause();
-		if (chunk !== undefined) socket.unshift(chunk);
-		this.#parts.handOver(this, socket, stream);
+		socket.unshift(chunk);
+		this.#parts.handOver(this, socket);
 	}
 }
 
-/** What is needed to repeat an answer. */
+/** The dependencies of an answer that may be cached. */
 interface Repeating {
 	readonly notes: WatchSet;
-	/** Remembers the answer. */
+	/** Caches the answer. */
 	readonly keep: (head: string, body: EncodedBody | undefined) => void;
 }
 
@@ -403,8 +348,6 @@ export class QuickExchange extends ParsedExchange {
 	repeating: Repeating | undefined;
 	/** Called when the request was answered, or its client has disconnected. */
 	onEnd: (() => void) | undefined;
-	/** Whether another thread has sent the beginning of the answer, which is an event stream. */
-	isContinued = false;
 
 	constructor(request: QuickRequest, connection: QuickConnection, question: string | undefined) {
 		super(request);

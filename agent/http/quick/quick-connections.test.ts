@@ -3,9 +3,8 @@ import type { Socket } from "node:net";
 import { Duplex } from "node:stream";
 import { expect, it } from "vitest";
 import { FakeClock } from "../../../lib/env/testing/index.ts";
-import { FairQueue, type Guest } from "../../../lib/fair-queue/index.ts";
+import { FairQueue, type QueuedRequest } from "../../../lib/fair-queue/index.ts";
 import { request } from "../testing/raw-client.ts";
-import type { QuickExchange } from "./quick-connection.ts";
 import { createQuickConnections } from "./quick-connections.ts";
 
 const limits = { headersTimeoutMs: 1e6, keepAliveTimeoutMs: 1e6, idleTimeoutMs: 1e6, checkEveryMs: 1e6 };
@@ -14,8 +13,8 @@ it("refuses a request that the queue refuses, and reads the next one after a pau
 	const clock = new FakeClock();
 	const queue = new FairQueue(clock);
 	queue.isFree = () => false;
-	const entered: Guest[] = [];
-	queue.enter = (guest) => void entered.push(guest);
+	const entered: QueuedRequest[] = [];
+	queue.enter = (queued) => void entered.push(queued);
 	const taken: string[] = [];
 	const connections = createQuickConnections(
 		{
@@ -24,7 +23,7 @@ it("refuses a request that the queue refuses, and reads the next one after a pau
 				exchange.answer(200, [], undefined);
 				return true;
 			},
-			...{ queue, handOver: () => {}, gone: () => {} },
+			...{ queue, handOver: () => {} },
 		},
 		{ clock, limits },
 	);
@@ -61,7 +60,7 @@ it("sends all of a large answer to a client that has closed its side", async () 
 				exchange.answer(200, [], body);
 				return true;
 			},
-			...{ handOver: () => {}, gone: () => {} },
+			...{ handOver: () => {} },
 		},
 		{ clock: new FakeClock(), limits },
 	);
@@ -77,32 +76,4 @@ it("sends all of a large answer to a client that has closed its side", async () 
 	socket.emit("end");
 	await finished;
 	expect(sentBytes).toBeGreaterThan(content.length);
-});
-
-it("hands a connection over only once, even if an unusual request arrives when a reader is about to leave", async () => {
-	const waiting: QuickExchange[] = [];
-	let handedOver = 0;
-	const connections = createQuickConnections(
-		{
-			take: (_request, exchange) => waiting.push(exchange) > 0,
-			handOver: () => void handedOver++,
-			gone: () => {},
-		},
-		{ clock: new FakeClock(), limits },
-	);
-	const socket = new Duplex({ read() {}, write: (_data, _encoding, done) => done() }) as Socket;
-	connections.add(socket);
-	const receive = (text: string) => socket.emit("data", Buffer.from(text));
-	for (let count = 0; count < 10; count++) {
-		receive(request("GET /v1/kv/a?index=1"));
-		if (count < 9) waiting.pop()?.answer(200, [], undefined);
-	}
-	expect(connections.hasReaders).toBe(true);
-	connections.releaseReaders();
-	expect(handedOver).toBe(0);
-	waiting.pop()?.answer(200, [], undefined);
-	receive(request("HEAD /v1/kv/a"));
-	expect(handedOver).toBe(1);
-	await new Promise((resolve) => setImmediate(resolve));
-	expect(handedOver).toBe(1);
 });

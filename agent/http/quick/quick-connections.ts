@@ -13,47 +13,15 @@ export interface QuickLimits {
 	readonly checkEveryMs: number;
 }
 
-/** A connection counts as a reader after this many requests in a row. Moving it costs as much as some answers. */
-const readsInRowMin = 10;
-/** Number of readers to hand over at a time, so that other requests do not wait for all of them. */
-const readersMax = 200;
-
-/**
- * Passes a connection to another thread, and returns whether it did. `isUsed` says whether it has already had a request, and `isSecure`
- * whether it begins with a TLS handshake. `returned` is called if the connection comes back, without TLS, because the thread ends or cannot
- * answer its next requests itself. In both directions, `stream` is for `QuickConnection.continueStream`.
- */
-export type GiveAway = (
-	socket: Socket,
-	connection: {
-		readonly isUsed: boolean;
-		readonly isSecure: boolean;
-		readonly stream?: string | undefined;
-		readonly returned: (socket: Socket, stream?: string) => void;
-	},
-) => boolean;
-
-/** The quick connections of a server or of a front thread. */
+/** The quick connections of a server. */
 export interface QuickConnections {
 	/** Answers the requests of a connection from now on. */
-	add(socket: Socket, isUsed?: boolean): QuickConnection;
+	add(socket: Socket): void;
 	/** Closes the connections without a request in progress. */
 	closeIdleConnections(): void;
 	closeAllConnections(): void;
-	/** Hands over the connections that were used and have no request in progress, and those with event streams. */
-	releaseIdle(): void;
-	/** Whether `releaseReaders` would hand over a connection. */
-	readonly hasReaders: boolean;
-	/** Hands over connections whose latest requests a front thread would answer alone. Call it regularly, because it takes some at a time. */
-	releaseReaders(): void;
-	/** Hands over every second one of the connections with the most such requests, unless it has to stay. */
-	releaseHalf(): void;
 	/** Stops the search for connections without traffic. */
 	stop(): void;
-}
-
-function isReader({ readsInRow }: QuickConnection): boolean {
-	return readsInRow >= readsInRowMin;
 }
 
 /** A connection whose request was refused rests for this time, or up to twice as long. */
@@ -77,7 +45,7 @@ function createRests(clock: Clock): QuickParts["rest"] {
 
 /** Creates an empty set of quick connections, which closes those that exceed a limit. */
 export function createQuickConnections(
-	{ take, repeat, queue, handOver, gone }: Omit<QuickParts, "headEnd" | "rest">,
+	{ take, repeat, queue, handOver }: Omit<QuickParts, "headEnd" | "rest" | "gone">,
 	{ clock, limits }: { readonly clock: Clock; readonly limits: QuickLimits },
 ): QuickConnections {
 	const connections = new Set<QuickConnection>();
@@ -89,9 +57,9 @@ export function createQuickConnections(
 		repeat,
 		queue,
 		rest: createRests(clock),
-		handOver(connection, socket, stream) {
+		handOver(connection, socket) {
 			connections.delete(connection);
-			handOver(connection, socket, stream);
+			handOver(connection, socket);
 		},
 		headEnd() {
 			const nowMs = clock.nowMs();
@@ -104,7 +72,6 @@ export function createQuickConnections(
 		},
 		gone(connection) {
 			connections.delete(connection);
-			gone(connection);
 		},
 	};
 
@@ -127,37 +94,14 @@ export function createQuickConnections(
 	}
 
 	return {
-		add(socket, isUsed = false) {
-			const connection = new QuickConnection(socket, parts);
-			connection.isUsed = isUsed;
-			connections.add(connection);
-			return connection;
+		add(socket) {
+			connections.add(new QuickConnection(socket, parts));
 		},
 		closeIdleConnections() {
 			for (const connection of connections) if (connection.isIdle) connection.destroy();
 		},
 		closeAllConnections() {
 			for (const connection of connections) connection.destroy();
-		},
-		releaseIdle() {
-			for (const connection of connections) if (connection.isUsed && !connection.stays) connection.release();
-		},
-		get hasReaders() {
-			for (const connection of connections) if (isReader(connection)) return true;
-			return false;
-		},
-		releaseReaders() {
-			let count = 0;
-			for (const connection of connections) {
-				if (!isReader(connection)) continue;
-				connection.leave();
-				if (++count === readersMax) break;
-			}
-		},
-		releaseHalf() {
-			const readers = [...connections].filter((each) => isReader(each) && !each.stays);
-			const busiest = readers.sort((a, b) => b.readsInRow - a.readsInRow).slice(0, 2 * readersMax);
-			for (const [at, connection] of busiest.entries()) if (at % 2 === 1) connection.leave();
 		},
 		stop: () => timer.cancel(),
 	};

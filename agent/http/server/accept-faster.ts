@@ -1,21 +1,13 @@
 import { randomBytes } from "node:crypto";
-import type { Server, Socket } from "node:net";
+import type { Server } from "node:net";
 import { isMainThread } from "node:worker_threads";
-import { awaitPipe, isSupported, openPipe, type SocketPipe } from "../front/socket-pipe.ts";
+import { awaitPipe, type Handle, isSupported, openPipe, type SocketPipe } from "./socket-pipe.ts";
 
 /**
  * Node accepts one connection in each turn of the event loop for each descriptor that listens. A busy agent has some hundred turns a second, and
  * thousands of clients connect together after a restart. So the listening socket gets further descriptors.
  */
 const furtherMax = 15;
-
-/** The part of a listening handle that we use. */
-interface Handle {
-	onconnection: unknown;
-	[symbol: symbol]: unknown;
-	listen(backlog: number): number;
-	close(): void;
-}
 
 type WithHandle = { _handle: Handle | null };
 
@@ -29,8 +21,7 @@ export function acceptFaster(server: Server, backlog: number): () => void {
 	const further: Handle[] = [];
 	const pipes: SocketPipe[] = [];
 	let isClosed = false;
-	const onHandle = (_number: number, socket: Socket) => {
-		const handle = handleOf(socket);
+	const onHandle = (handle: Handle) => {
 		const own = (server as unknown as WithHandle)._handle;
 		if (isClosed || own === null) handle.close();
 		else {
@@ -48,16 +39,13 @@ export function acceptFaster(server: Server, backlog: number): () => void {
 	const name = { name: `disco-${randomBytes(12).toString("hex")}`, secret: randomBytes(16).toString("hex") };
 	let stopWaiting = () => {};
 	try {
-		stopWaiting = awaitPipe(
-			name,
-			(pipe) => {
-				keep(pipe);
-				if (!isClosed) for (let count = 0; count < furtherMax; count++) pipe.sendListener(count, server);
-			},
-			() => {},
-		);
+		stopWaiting = awaitPipe(name, (pipe) => {
+			keep(pipe);
+			const own = (server as unknown as WithHandle)._handle;
+			if (!isClosed && own !== null) for (let count = 0; count < furtherMax; count++) pipe.send(own);
+		});
 		// The connection fails if the server closes immediately.
-		openPipe(name, keep, { onSocket: onHandle, onDatagrams: () => {}, onFailed: () => {} });
+		openPipe(name, keep, onHandle);
 	} catch {
 		// The system allows no such sockets, so the server accepts connections as usual.
 	}
@@ -67,14 +55,6 @@ export function acceptFaster(server: Server, backlog: number): () => void {
 		closePipes();
 		for (const handle of further) handle.close();
 	};
-}
-
-/** Takes the handle out of a socket. */
-function handleOf(socket: Socket): Handle {
-	const inside = socket as unknown as WithHandle;
-	const handle = inside._handle as Handle;
-	inside._handle = null;
-	return handle;
 }
 
 /** Makes a second handle of a listening socket accept connections for the server of the first one. */

@@ -133,7 +133,7 @@ async function answerTo(
 		const asked = new Asked(incoming, { route, body, parsedBody, token, ownToken, caller, operation, dispatcher });
 		authorizeOperation(asked, operation, context);
 		const isStreamed = method === "GET" && query.has("stream");
-		if (isStreamed && options.front?.hasLastingRights(token) !== true) exchange.repeatNot?.();
+		if (isStreamed && options.cache?.hasLastingRights(token) !== true) exchange.repeatNot?.();
 		const answer = isStreamed
 			? await eventStream(asked, context, operation, dispatcher)
 			: await operation.handle(asked, context);
@@ -231,7 +231,7 @@ class Asked implements ApiRequest {
 	get notes(): WatchSet | undefined {
 		const { notes } = this.#exchange;
 		if (notes === undefined) return undefined;
-		if (this.#dispatcher.options.front?.hasLastingRights(this.token) !== true) this.#exchange.repeatNot?.();
+		if (this.#dispatcher.options.cache?.hasLastingRights(this.token) !== true) this.#exchange.repeatNot?.();
 		return notes;
 	}
 

@@ -2,6 +2,7 @@ import { type IncomingMessage, type ServerResponse, STATUS_CODES } from "node:ht
 import fastify, { type FastifyInstance } from "fastify";
 import { ClientRates } from "../../../lib/client-rates.ts";
 import { errorMessage } from "../../../lib/errors.ts";
+import type { Take } from "../cache/index.ts";
 import { createCachedQuestions } from "../handler/cached-questions.ts";
 import type { HttpServerOptions } from "../handler/options.ts";
 import { judgePath, routedPath } from "../handler/paths.ts";
@@ -9,7 +10,6 @@ import { readLimitsOf } from "../handler/read-options.ts";
 import { empty, plainText, type Reply } from "../handler/reply.ts";
 import { createRestrictions } from "../handler/restrictions.ts";
 import type { Context, Route } from "../handler/route.ts";
-import type { QuickRequest } from "../quick/quick-request.ts";
 import { createQuickRoutes } from "../quick/quick-routes.ts";
 import { routes } from "../routes/routes.ts";
 import { type Exchange, NodeExchange } from "../wire/exchange.ts";
@@ -146,10 +146,7 @@ export function createDispatcher(
  * Returns a function that answers common requests to the busiest routes without Fastify. It uses the same `dispatch`, after a look-up in a
  * short table. It returns false for all other requests.
  */
-export function createQuickTake(
-	options: HttpServerOptions,
-	dispatcher: Dispatcher,
-): (request: QuickRequest, exchange: Exchange, destroy: () => void) => boolean {
+export function createQuickTake(options: HttpServerOptions, dispatcher: Dispatcher): Take {
 	const routeOf = createQuickRoutes(quickRoutes(options), options.config.headerBytesMax);
 	return (request, exchange, destroy) => {
 		const { path, search, method } = request;

@@ -3,17 +3,11 @@ import type { Socket } from "node:net";
 import { Server as TlsServer } from "node:tls";
 import type { Clock } from "../../../lib/env/index.ts";
 import type { QuickParts } from "../quick/quick-connection.ts";
-import {
-	createQuickConnections,
-	type GiveAway,
-	type QuickConnections,
-	type QuickLimits,
-} from "../quick/quick-connections.ts";
+import { createQuickConnections, type QuickConnections, type QuickLimits } from "../quick/quick-connections.ts";
 
 /**
  * Puts quick connections in front of a node:http server. The server listens, counts and closes as before, but it gets a connection only
- * with the first request that is not quick. `take` answers a request or returns false, and `repeat` answers it if its answer is known.
- * `giveAway` is called for new connections, before their TLS handshake.
+ * with the first request that is not quick. `take` answers a request or returns false, and `repeat` answers it if its answer is cached.
  */
 export function putQuickBefore(
 	server: Server,
@@ -26,7 +20,7 @@ export function putQuickBefore(
 		/** Called before node:http gets a connection whose request has had its turn. */
 		readonly onGeneral?: (socket: Socket) => void;
 	},
-	{ clock, limits, giveAway }: { readonly clock: Clock; readonly limits: QuickLimits; readonly giveAway?: GiveAway },
+	{ clock, limits }: { readonly clock: Clock; readonly limits: QuickLimits },
 ): QuickConnections {
 	// An HTTPS server passes a connection to node:http after the TLS handshake.
 	const isSecure = server instanceof TlsServer;
@@ -38,43 +32,24 @@ export function putQuickBefore(
 			take,
 			repeat,
 			queue,
-			handOver(_connection, socket, stream) {
-				// Without the beginning of a request, the connection was released for another thread.
-				const isReleased = socket.readableLength === 0;
-				if (isReleased && giveAway?.(socket, { isUsed: true, isSecure: false, stream, returned }) === true) return;
-				if (isReleased) returned(socket, stream);
-				else {
-					onGeneral?.(socket);
-					for (const accept of general) accept.call(server, socket);
-				}
+			handOver(_connection, socket) {
+				onGeneral?.(socket);
+				for (const accept of general) accept.call(server, socket);
 				socket.resume();
 			},
-			gone: () => {},
 		},
 		{ clock, limits },
 	);
-	function returned(socket: Socket, stream?: string): void {
-		const connection = connections.add(socket, true);
-		if (stream !== undefined) connection.continueStream(stream);
-	}
-	const handshakes = isSecure ? (server.listeners("connection") as typeof general) : [];
-	if (isSecure) server.removeAllListeners("connection");
-	const add = (socket: Socket) => {
+	server.on(ready, (socket: Socket) => {
 		if (hasLeft(socket)) socket.destroy();
 		else connections.add(socket);
-	};
-	server.on("connection", (socket: Socket) => {
-		if (!hasLeft(socket) && giveAway?.(socket, { isUsed: false, isSecure, returned }) === true) return;
-		if (isSecure) for (const accept of handshakes) accept.call(server, socket);
-		else add(socket);
 	});
-	if (isSecure) server.on(ready, add);
 	return connections;
 }
 
 /**
  * Returns whether the client of a TCP connection has already reset it. Its request could still be read, but without its address it would count as
- * one from a Unix socket, which `allow_write_http_from` allows. For all others, Node remembers the address from now on.
+ * one from a Unix socket, which `allow_write_http_from` allows. For all others, Node caches the address from now on.
  */
 function hasLeft(socket: Socket): boolean {
 	return socket.remoteAddress === undefined && socket.localAddress !== undefined;

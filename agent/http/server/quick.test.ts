@@ -1,5 +1,6 @@
 import { createServer, type IncomingHttpHeaders } from "node:http";
 import { connect } from "node:net";
+import { text as textOf } from "node:stream/consumers";
 import fc from "fast-check";
 import { afterEach, describe, expect, it } from "vitest";
 import { parseQuickRequest } from "../quick/quick-request.ts";
@@ -216,6 +217,16 @@ describe("a quick connection", () => {
 			if (connection !== client) connection.destroy();
 		}
 		client.destroy();
+	});
+
+	it("answers clients that close their side after an unusual request", async () => {
+		const { port, base } = await agent();
+		await fetch(`${base}/v1/kv/a`, { method: "PUT", body: "1" });
+		for (let count = 0; count < 5; count++) {
+			const socket = connect({ port, host: "127.0.0.1", allowHalfOpen: true });
+			socket.end(request("GET /v1/kv/a?raw", "Connection: close\r\n"));
+			expect(await textOf(socket)).toMatch(/\r\n\r\n1$/);
+		}
 	});
 
 	it("wakes long polls, and forgets those whose client has gone", async () => {

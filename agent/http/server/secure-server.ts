@@ -1,8 +1,9 @@
 import type { Server as HttpServer, RequestListener, ServerOptions } from "node:http";
 import { createServer } from "node:https";
+import type { Server } from "node:tls";
+import { errorMessage } from "../../../lib/errors.ts";
 import type { Logger } from "../../../lib/log/index.ts";
 import type { HttpTls } from "../handler/options.ts";
-import { handshakeFailure, secureOptions } from "../handler/tls-settings.ts";
 
 /** Creates a server for HTTP/1.1 over TLS. Connections whose handshake fails are closed and logged at level debug. */
 export function createSecureServer(
@@ -16,13 +17,28 @@ export function createSecureServer(
 		listener,
 	);
 	server.on("tlsClientError", (error, socket) => {
-		logUnsafe(logger, socket.remoteAddress ?? "", handshakeFailure(error));
+		logger.debug("TLS handshake failed", { from: socket.remoteAddress ?? "", error: handshakeFailure(error) });
 		socket.destroy();
 	});
 	return server;
 }
 
-/** Logs a connection whose handshake failed. */
-export function logUnsafe(logger: Logger, from: string, error: string): void {
-	logger.debug("TLS handshake failed", { from, error });
+/** Returns Node's options for servers of HTTP/1.1 over TLS. */
+function secureOptions({ files, verifyIncoming }: HttpTls) {
+	return { ...files, requestCert: verifyIncoming, rejectUnauthorized: verifyIncoming, ALPNProtocols: ["http/1.1"] };
+}
+
+/** Uses other TLS settings for new connections. */
+export function replaceTls(server: object, tls: HttpTls): void {
+	const secure = server as Server & Pick<ReturnType<typeof secureOptions>, "requestCert" | "rejectUnauthorized">;
+	const { requestCert, rejectUnauthorized, ...context } = secureOptions(tls);
+	secure.setSecureContext(context);
+	// Node reads these properties for each connection and has no other way to change them. A test checks that this still works.
+	secure.requestCert = requestCert;
+	secure.rejectUnauthorized = rejectUnauthorized;
+}
+
+/** Returns why a handshake failed: OpenSSL's own reason if there is one, such as `peer did not return a certificate`. */
+function handshakeFailure(error: Error): string {
+	return "reason" in error && typeof error.reason === "string" ? error.reason : errorMessage(error);
 }

@@ -4,16 +4,10 @@ import type { Clock } from "../../../lib/env/index.ts";
 import { assert, DiscoError, errorCode, errorMessage } from "../../../lib/errors.ts";
 import { FairQueue } from "../../../lib/fair-queue/index.ts";
 import type { SocketRights } from "../../../lib/node/index.ts";
-import { type FrontThreads, startFrontThreads } from "../front/front-threads.ts";
-import type { Streams } from "../front/streams.ts";
-import { takeInTurn } from "../front/take-in-turn.ts";
-import { ServerVersions } from "../front/versions.ts";
+import { createReadCache, type ReadCache, Versions } from "../cache/index.ts";
 import type { HttpListenAddress, HttpServer, HttpServerOptions, HttpTls } from "../handler/options.ts";
 import { withoutOrigin } from "../handler/paths.ts";
-import { replaceTls } from "../handler/tls-settings.ts";
-import type { QuickParts } from "../quick/quick-connection.ts";
 import type { QuickConnections } from "../quick/quick-connections.ts";
-import type { QuickRequest } from "../quick/quick-request.ts";
 import { createQuickRoutes, isQuickStream } from "../quick/quick-routes.ts";
 import { acceptFaster } from "./accept-faster.ts";
 import { limitConnections } from "./connection-limit.ts";
@@ -22,12 +16,9 @@ import type { Dispatcher } from "./dispatch.ts";
 import { explainForAgents } from "./explain-for-agents.ts";
 import { createDispatcher, createListener, createQuickTake, quickRoutes } from "./listener.ts";
 import { createOpenRequests } from "./open-requests.ts";
-import { OwnAnswers } from "./own-answers.ts";
-import { OwnPolls } from "./own-polls.ts";
-import { createOwnStreams } from "./own-streams.ts";
 import { putQuickBefore } from "./quick-server.ts";
 import { refuseBroken } from "./refuse-broken.ts";
-import { createSecureServer, logUnsafe } from "./secure-server.ts";
+import { createSecureServer, replaceTls } from "./secure-server.ts";
 import { timeLimitsOf } from "./time-limits.ts";
 import { WaitForTurn } from "./wait-for-turn.ts";
 
@@ -54,8 +45,7 @@ interface Listening {
 /** Creates the server of the HTTP API. It does not listen before `start`. */
 export function createHttpServer(given: HttpServerOptions): HttpServer {
 	const open = createOpenRequests();
-	let fronts: FrontThreads | undefined;
-	const versions = given.front && new ServerVersions(given.front.store);
+	const versions = given.cache && new Versions(given.cache.store);
 	const options = noticingTokens(given, () => versions?.rulesChanged());
 	let { tls } = options;
 	const dispatcher = createDispatcher(options, open, () => ({
@@ -63,8 +53,7 @@ export function createHttpServer(given: HttpServerOptions): HttpServer {
 		https: tls?.files.cert,
 	}));
 	const app = createListener(options, dispatcher);
-	const takeQuick = createQuickTake(options, dispatcher);
-	const answering = answerQuick(options, { dispatcher, versions }, takeQuick);
+	const answering = answerQuick(options, dispatcher, versions);
 	const { queue = new FairQueue(options.clock) } = options;
 	const turns = new WaitForTurn(queue);
 	const servers: Listening[] = [];
@@ -77,14 +66,6 @@ export function createHttpServer(given: HttpServerOptions): HttpServer {
 				await app.ready();
 				const warning = await ownDescriptorWarning(connectionsMax);
 				if (warning !== undefined) options.logger.warn(warning);
-				fronts = openFronts(options, dispatcher, {
-					versions,
-					take: takeInTurn(queue, takeQuick),
-					// The options always contain TLS settings, which threads need only for HTTPS.
-					tls: () => (options.config.listen.some(({ secure }) => secure === true) ? tls : undefined),
-					connections: () => servers.filter(({ isSecure }) => !isSecure).map(({ quick }) => quick),
-				});
-				await fronts?.ready;
 				for (const address of options.config.listen) {
 					const isSecure = address.secure === true;
 					assert(!isSecure || tls !== undefined, "an HTTPS address comes with its TLS");
@@ -95,10 +76,7 @@ export function createHttpServer(given: HttpServerOptions): HttpServer {
 					const quick = putQuickBefore(
 						server,
 						{ ...answering, queue, onGeneral: (socket) => turns.admit(socket) },
-						{
-							...{ clock: options.clock, limits },
-							...(fronts === undefined ? {} : { giveAway: fronts.giveAway }),
-						},
+						{ clock: options.clock, limits },
 					);
 					const { connectionsPerClientMax = 0 } = options.config;
 					if (connectionsPerClientMax > 0) limitConnections(server, connectionsPerClientMax, { isTls: isSecure });
@@ -117,14 +95,12 @@ export function createHttpServer(given: HttpServerOptions): HttpServer {
 		replaceTls(next) {
 			tls = next;
 			versions?.rulesChanged();
-			fronts?.replaceTls(next);
 			for (const { server, isSecure } of servers) if (isSecure) replaceTls(server, next);
 		},
 		close() {
-			closing ??= closeAll(servers, { clock: options.clock, fronts }, () => open.abortAll())
-				.then(() => fronts?.close())
+			closing ??= closeAll(servers, options.clock, () => open.abortAll())
 				.then(() => {
-					answering.close?.();
+					answering.close();
 					versions?.close();
 				})
 				.then(() => app.close());
@@ -152,80 +128,30 @@ function noticingTokens(options: HttpServerOptions, changed: () => void): HttpSe
 	};
 }
 
-/** Returns how quick connections are answered: from known answers, together with others, or each alone. */
-function answerQuick(
-	options: HttpServerOptions,
-	{ dispatcher, versions }: { readonly dispatcher: Dispatcher; readonly versions: ServerVersions | undefined },
-	take: ReturnType<typeof createQuickTake>,
-): Pick<QuickParts, "take" | "repeat"> & { readonly close?: () => void } {
-	const { front, clock, logger, config } = options;
-	if (front === undefined || versions === undefined) {
-		return { take: (request, exchange, destroy) => !isQuickStream(request) && take(request, exchange, destroy) };
+/** Returns how quick connections are answered: through the cache on a server, and each alone on a client agent. */
+function answerQuick(options: HttpServerOptions, dispatcher: Dispatcher, versions: Versions | undefined): ReadCache {
+	const { cache, clock, logger, config } = options;
+	const take = createQuickTake(options, dispatcher);
+	if (cache === undefined || versions === undefined) {
+		return {
+			take: (request, exchange, destroy) => !isQuickStream(request) && take(request, exchange, destroy),
+			close: () => {},
+		};
 	}
-	front.onLeadership(() => versions.rulesChanged());
+	cache.onLeadership(() => versions.rulesChanged());
 	const routeOf = createQuickRoutes(quickRoutes(options), config.headerBytesMax);
-	const parts = {
-		...{ front, versions, clock, logger },
-		timerOf(request: QuickRequest) {
+	return createReadCache({
+		take,
+		versions,
+		// The request log would miss answers that do not pass `dispatch`.
+		mayShare: () => cache.mayAnswer() && logger.isRead?.("debug") !== true,
+		timerOf(request) {
 			const route = routeOf(request);
 			return route && dispatcher.timers(route, request.method);
 		},
-	};
-	const answers = new OwnAnswers(parts);
-	const polls = new OwnPolls({ ...parts, take, waits: dispatcher.readLimits });
-	let streams: Streams | undefined;
-	return {
-		repeat: answers.repeat,
-		take(request, exchange, destroy) {
-			if (isQuickStream(request) && routeOf(request) !== undefined) {
-				streams ??= createOwnStreams({ ...parts, take });
-				streams.add(request, exchange);
-				return true;
-			}
-			if (request.method === "GET") {
-				if (polls.join(request, exchange)) return true;
-				answers.watch(request, exchange);
-			}
-			return take(request, exchange, destroy);
-		},
-		close: () => answers.close(),
-	};
-}
-
-/** Starts the front threads, if some are configured. */
-function openFronts(
-	options: HttpServerOptions,
-	dispatcher: Dispatcher,
-	own: {
-		readonly versions: ServerVersions | undefined;
-		readonly take: ReturnType<typeof takeInTurn>;
-		readonly tls: () => HttpTls | undefined;
-		readonly connections: () => readonly QuickConnections[];
-	},
-): FrontThreads | undefined {
-	const { front, clock, logger, config } = options;
-	const { versions } = own;
-	if (front === undefined || versions === undefined || front.threadCount === 0) return undefined;
-	const routes = quickRoutes(options);
-	const routeOf = createQuickRoutes(routes);
-	return startFrontThreads({
-		options: front,
-		routes,
-		routeOf: (request) => routeOf(request)?.path ?? "",
-		...own,
-		versions,
-		onAnswered(path, count, sumMs) {
-			const route = routes.find((each) => each.path === path);
-			if (route === undefined) return;
-			const record = dispatcher.timers(route, "GET");
-			for (let at = 0; at < count; at++) record(sumMs / count);
-		},
-		limits: timeLimitsOf(config),
-		headerBytesMax: config.headerBytesMax ?? headerBytesMaxDefault,
-		waits: { waitDefaultMs: dispatcher.readLimits.waitDefaultMs, waitMaxMs: dispatcher.readLimits.waitMaxMs },
-		onUnsafe: (from, error) => logUnsafe(logger, from, error),
+		waits: dispatcher.readLimits,
 		clock,
-		logger,
+		random: Math.random,
 	});
 }
 
@@ -292,6 +218,7 @@ async function setRights(path: string, { mode, userId, groupId }: SocketRights):
 
 /** Deletes the socket that a killed agent left behind. Other kinds of files stay, and listening then fails. */
 async function removeStaleSocket(path: string): Promise<void> {
+	// If the path cannot be examined, `listen` reports the reason.
 	const found = await stat(path).catch(() => undefined);
 	if (found?.isSocket() === true) await unlink(path);
 }
@@ -315,11 +242,7 @@ function listenError(error: unknown, address: HttpListenAddress): DiscoError {
 	return new DiscoError("ADDRESS_NOT_AVAILABLE", `HTTP address ${shown} ${why}`, { cause: error });
 }
 
-async function closeAll(
-	servers: readonly Listening[],
-	{ clock, fronts }: { readonly clock: Clock; readonly fronts: FrontThreads | undefined },
-	abortWaits: () => void,
-): Promise<void> {
+async function closeAll(servers: readonly Listening[], clock: Clock, abortWaits: () => void): Promise<void> {
 	const closed = servers.map(({ server }) => new Promise<void>((resolve) => server.close(() => resolve())));
 	for (const { closeFurther } of servers) closeFurther();
 	abortWaits();
@@ -328,12 +251,10 @@ async function closeAll(
 	let timer = clock.after(0, closeIdle);
 	function closeIdle(): void {
 		const late = clock.monotonicMs() >= deadlineMs;
-		const parts = servers.flatMap(({ server, quick }) => [server, quick]);
-		for (const part of fronts === undefined ? parts : [...parts, fronts]) {
+		for (const part of servers.flatMap(({ server, quick }) => [server, quick])) {
 			if (late) part.closeAllConnections();
 			else part.closeIdleConnections();
 		}
-		// It repeats this even when it is late, because a connection can be on its way between two threads.
 		timer = clock.after(closePollMs, closeIdle);
 	}
 	await Promise.all(closed);

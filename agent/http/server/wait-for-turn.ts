@@ -1,6 +1,6 @@
 import type { IncomingMessage, ServerResponse } from "node:http";
 import type { Socket } from "node:net";
-import type { FairQueue, Guest } from "../../../lib/fair-queue/index.ts";
+import type { FairQueue, QueuedRequest } from "../../../lib/fair-queue/index.ts";
 import { isVital, refusalOf, refusalText } from "../quick/refusals.ts";
 
 /** Size of a request without its body, as far as it counts for the queue. */
@@ -32,7 +32,7 @@ export class WaitForTurn {
 			return;
 		}
 		const ranMs = this.#ranMs;
-		const guest: Guest = {
+		const queued: QueuedRequest = {
 			client: socket.remoteAddress ?? "",
 			sizeBytes: headBytes + Math.min(bodyBytesMax, Number(headers["content-length"] ?? 0)),
 			isVital: isVital(`${method} ${url}`),
@@ -51,6 +51,6 @@ export class WaitForTurn {
 				response.end(refusalText);
 			},
 		};
-		this.#queue.enter(guest);
+		this.#queue.enter(queued);
 	}
 }

@@ -1,14 +1,13 @@
 import { createMetrics } from "../../../lib/metrics/index.ts";
 import { nodeClock } from "../../../lib/node/index.ts";
-import type { FrontOptions, HttpServerOptions } from "../handler/options.ts";
+import type { CacheOptions, HttpServerOptions } from "../handler/options.ts";
 import { RawClient, request } from "./raw-client.ts";
 import { agent } from "./test-agent.ts";
 
-function counting(store: () => FrontOptions["store"], mayAnswer: () => boolean = () => true) {
+function counting(store: () => CacheOptions["store"], mayAnswer: () => boolean = () => true) {
 	let made = 0;
 	let leadershipChanged = () => {};
-	const front: FrontOptions = {
-		threadCount: 0,
+	const cache: CacheOptions = {
 		store: {
 			get changes() {
 				return store().changes;
@@ -24,7 +23,7 @@ function counting(store: () => FrontOptions["store"], mayAnswer: () => boolean =
 			return token !== "short";
 		},
 	};
-	return { front, made: () => made, leadershipChanged: () => leadershipChanged() };
+	return { cache, made: () => made, leadershipChanged: () => leadershipChanged() };
 }
 
 /** Starts an agent that counts how often it makes an answer that it could repeat. The token `short` can expire. */
@@ -37,7 +36,7 @@ export async function countedAgent(
 	const started: Awaited<ReturnType<typeof agent>> = await agent(
 		{},
 		{
-			...{ front: counted.front, ...options },
+			...{ cache: counted.cache, ...options },
 			metrics: { metrics, prefix: "consul", gaugeHost: "", prometheus: false },
 		},
 	);

@@ -15,8 +15,6 @@ export interface TestAgent {
 	readonly port: number;
 	readonly server: HttpServer;
 	readonly store: StateStore;
-	/** Returns how often the main thread has answered a read that a front thread may repeat. */
-	readonly repeatableReads: () => number;
 }
 
 const opened: (() => Promise<void> | void)[] = [];
@@ -36,18 +34,9 @@ export async function agent(
 	config: Partial<HttpConfig> = {},
 	/** With `rights`, the endpoints check permissions, too. `presentRights` is for rights that change while the agent runs. */
 	{
-		frontThreads = 0,
-		frontProgram,
-		frontParts = [],
-		connectionsBeforeNext = 1,
 		presentRights,
 		...parts
 	}: Partial<HttpServerOptions> & {
-		readonly frontThreads?: number | "auto";
-		readonly frontProgram?: URL;
-		readonly frontParts?: NonNullable<HttpServerOptions["front"]>["parts"];
-		/** By default, each further client uses another thread. */
-		readonly connectionsBeforeNext?: number;
 		readonly presentRights?: () => HttpServerOptions["rights"];
 	} = {},
 	/** The clock of the endpoints, for their waits, batches and delays. */
@@ -66,7 +55,6 @@ export async function agent(
 		peerAddresses: () => ["127.0.0.1:8300"],
 	});
 	const { rights } = parts;
-	let repeatableReads = 0;
 	const guard = { datacenter: "dc1", state: store, filters: answerFilters, keyListPolicy: false };
 	const endpoints =
 		rights === undefined ? openToAll(own) : guardEndpoints(own, { ...guard, rights: rights as GuardParts["rights"] });
@@ -100,19 +88,11 @@ export async function agent(
 		leave: async () => {},
 		logger: silentLogger,
 		clock: nodeClock,
-		front: {
-			threadCount: frontThreads,
-			cores: 3,
-			connectionsBeforeNext,
-			parts: frontParts,
-			...(frontProgram === undefined ? {} : { program: frontProgram }),
+		cache: {
 			store,
 			mayAnswer: () => true,
 			onLeadership: () => {},
-			hasLastingRights() {
-				repeatableReads++;
-				return rights === undefined;
-			},
+			hasLastingRights: () => rights === undefined,
 		},
 		...parts,
 	};
@@ -121,11 +101,5 @@ export async function agent(
 	opened.push(() => server.close());
 	const [address] = await server.start();
 	if (address === undefined || !("port" in address)) throw new Error("no port");
-	return {
-		base: `http://127.0.0.1:${address.port}`,
-		port: address.port,
-		server,
-		store,
-		repeatableReads: () => repeatableReads,
-	};
+	return { base: `http://127.0.0.1:${address.port}`, port: address.port, server, store };
 }

@@ -37,7 +37,7 @@ interface StreamParts {
  *
  * The event `snapshot` contains the answer as it is without `?stream` (`[]` for a key that does not exist). With `&delta`, it contains an
  * object with the answer's elements by key, and the following events are `delta`:
- * `{"Added":{key:element},"Changed":{...},"Removed":[key]}`. A later `snapshot` replaces all elements (`front/streams.ts` says when).
+ * `{"Added":{key:element},"Changed":{...},"Removed":[key]}`. A later `snapshot` replaces all elements (`cache/streams.ts` says when).
  *
  * Fails with 400 for `?raw`, and if the endpoint does not support blocking queries.
  */

@@ -193,7 +193,7 @@ describe("the server port", () => {
 	it("refuses calls that the queue refuses, so that client agents of disco and Consul answer 429", async () => {
 		const queue = new FairQueue(new FakeClock());
 		queue.isFree = () => false;
-		queue.enter = (guest) => (guest.isVital ? guest.run() : guest.refuse());
+		queue.enter = (queued) => (queued.isVital ? queued.run() : queued.refuse());
 		const { client, during } = await world(queue);
 		const keys = client.call(methods.kvListKeys, methods.kvListKeys.argument.zero, { timeoutMs: 1_000 });
 		await expect(during(keys)).rejects.toMatchObject({ code: "SERVER_OVERLOADED", retryable: true });

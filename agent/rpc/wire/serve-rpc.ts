@@ -1,6 +1,6 @@
 import type { Address } from "../../../lib/env/index.ts";
 import { DiscoError } from "../../../lib/errors.ts";
-import type { FairQueue, Guest } from "../../../lib/fair-queue/index.ts";
+import type { FairQueue, QueuedRequest } from "../../../lib/fair-queue/index.ts";
 import { inSlices, withSource } from "../../../lib/node/index.ts";
 import type { Steps } from "../../../lib/steps.ts";
 import type { Parse } from "../../../lib/stream/index.ts";
@@ -69,7 +69,7 @@ export function serveRpcStream(
 	});
 }
 
-class StreamServer implements Guest {
+class StreamServer implements QueuedRequest {
 	readonly #stream: ServedStream;
 	readonly #methods: ReadonlyMap<string, ServedMethod>;
 	readonly #writes: OpenWrites;

@@ -49,23 +49,14 @@ const bugs: readonly {
 		firstSeed: 2,
 	},
 	{
-		name: "the front thread of a stalled server goes on repeating answers",
-		firstSeed: 5,
-		run: {
-			guests: [(world) => cachedAnswersGuest(world, { reader: { isConfirmed: () => true } })],
-			faults: stalledLeaders,
-		},
-		found: /^cached answers: .* still answers/,
-	},
-	{
-		name: "a change ends known answers only after the writer was answered",
+		name: "a change ends cached answers only after the writer was answered",
 		firstSeed: 2,
 		run: { guests: [(world) => cachedAnswersGuest(world, { countsAfterMs: 5 })] },
 		found: /^cached answers: /,
 	},
 	{
 		name: "a client gets the answer to a shared blocking query although it has seen a newer one",
-		run: { guests: [(world) => cachedAnswersGuest(world, { reader: { changesNow: () => 0 } })] },
+		run: { guests: [(world) => cachedAnswersGuest(world, { versions: { changesNow: () => 0 } })] },
 		found: /^cached answers: .* went back/,
 	},
 	{
@@ -130,15 +121,4 @@ async function replaceLeader(world: Cluster): Promise<void> {
 	for (const server of world.servers) server.diskDelayMsMax = 300;
 	await world.sleep(5_000);
 	calm(world);
-}
-
-/** Stalls each leader until another one has been elected for a while. */
-async function stalledLeaders(world: Cluster, ends: () => boolean): Promise<void> {
-	while (!ends()) {
-		await world.sleep(world.between(500, 2_000));
-		const { leader } = world;
-		leader?.pause();
-		await world.sleep(6_000);
-		leader?.resume();
-	}
 }

@@ -1,4 +1,4 @@
-import { consulProgram, frontThreadOptions } from "../../support/dev-agents.ts";
+import { consulProgram } from "../../support/dev-agents.ts";
 import { type Background, background, eventually } from "../../support/programs.ts";
 import { freePort, program } from "../support.ts";
 import type { Sides } from "./sequence.ts";
@@ -32,7 +32,7 @@ export async function startPair(
 	const env = { DISCO_COMPAT: "1" };
 	const started: Background[] = [
 		background(consul, [...common, ...at(0), "-grpc-port=-1"]),
-		background(process.execPath, [ours, ...common, ...at(1), ...frontThreadOptions()], { env }),
+		background(process.execPath, [ours, ...common, ...at(1)], { env }),
 	];
 	const sides = [
 		sideAt("consul", hosts[0], ports[0], managementToken),

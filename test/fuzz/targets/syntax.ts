@@ -1,4 +1,3 @@
-import { shortMax } from "../../../agent/http/syntax/mistakes.ts";
 import { findMistake, syntaxes } from "../../../lib/syntax/index.ts";
 import { decodeText } from "../../../lib/text/index.ts";
 import { filesIn } from "../samples.ts";
@@ -22,7 +21,7 @@ export const target: Target = {
 		const text = whole.slice(1);
 		nextPass();
 		const mistake = findMistake(text, syntax);
-		nextPass(text.length > shortMax ? "inThread" : undefined);
+		nextPass();
 		if (mistake === undefined) return;
 		const lines = text.split(/\r\n?|\n/);
 		const isInside = mistake.line >= 1 && mistake.line <= lines.length && mistake.column >= 1;

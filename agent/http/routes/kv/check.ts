@@ -3,7 +3,6 @@ import { decodeText } from "../../../../lib/text/index.ts";
 import { badRequest } from "../../handler/failures.ts";
 import { json, type Reply } from "../../handler/reply.ts";
 import type { ApiRequest, Route } from "../../handler/route.ts";
-import { findMistakeAside } from "../../syntax/mistakes.ts";
 
 /** Maximum size of a text in bytes. */
 const textBytesMax = 128 * 1024;
@@ -27,11 +26,11 @@ export function discoKvCheckRoutes(valueBytesMax: number): readonly Route[] {
 }
 
 async function check({ query, body }: ApiRequest): Promise<Reply> {
-	const { syntaxes } = await import("../../../../lib/syntax/index.ts");
+	const { findMistake, syntaxes } = await import("../../../../lib/syntax/index.ts");
 	const syntax = syntaxes.find((name) => name === query.first("as"));
 	if (syntax === undefined)
 		throw badRequest(`as is ${JSON.stringify(query.first("as") ?? "")}; give ${syntaxes.join(", ")}`);
-	const mistake = await findMistakeAside(decodeText(body, "the body"), syntax);
+	const mistake = findMistake(decodeText(body, "the body"), syntax);
 	const errors = mistake === undefined ? [] : [{ Line: mistake.line, Column: mistake.column, Message: mistake.reason }];
 	return json({ Errors: errors } satisfies KvCheck);
 }

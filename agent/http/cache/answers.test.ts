@@ -2,14 +2,14 @@ import { afterEach, describe, expect, it, vi } from "vitest";
 import { type Logger, silentLogger } from "../../../lib/log/index.ts";
 import { countedAgent } from "../testing/counted-agent.ts";
 import { RawClient, request } from "../testing/raw-client.ts";
-import { closeAgents } from "../testing/test-agent.ts";
+import { agent, closeAgents, put as putUrl } from "../testing/test-agent.ts";
 
 afterEach(closeAgents);
 
 /** Makes a request unusual, so that its answer is made again. */
 const unusual = "Keep-Alive: timeout=5\r\n";
 
-describe("the main thread's own answers", () => {
+describe("cached answers", () => {
 	it("are made at the second request, and after each change of what they depend on", async () => {
 		const { port, client, read, put } = await countedAgent();
 		await put("/v1/kv/a", "1");
@@ -37,6 +37,73 @@ describe("the main thread's own answers", () => {
 		await read("/v1/kv/c");
 		await put("/v1/kv/b", "2");
 		expect(await read("/v1/kv/c")).toBe(0);
+	});
+
+	it("equal new ones to the byte, also after changes", async () => {
+		const { port, base } = await agent();
+		const register = (number: number, status: string) =>
+			putUrl(`${base}/v1/catalog/register`, {
+				Node: `node-${number}`,
+				Address: `10.0.0.${number}`,
+				Service: { ID: `web-${number}`, Service: "web", Port: 80, Tags: ["a", "é"] },
+				Check: { CheckID: `web-${number}`, Name: "web", Status: status, ServiceID: `web-${number}` },
+			});
+		const lines = [
+			...["", "?raw", "?pretty", "?index=0", "?stale", "?consistent&stale", "?a;b"].map((search) => `a/one${search}`),
+			...["none", "", "?recurse", "?keys&separator=/", "a/?keys", "a/two?raw", "long", "a/one?index=4&wait=1ms"],
+		].map((path) => `/v1/kv/${path}`);
+		lines.push(
+			...["service/web", "service/web?passing&pretty", "service/web?filter=Service.ID==web-1", "service/none"].map(
+				(path) => `/v1/health/${path}`,
+			),
+			...["service/", "checks/web", "node/node-1", "node/node-1?cached", "node/none", "state/critical"].map(
+				(path) => `/v1/health/${path}`,
+			),
+			...["nodes", "services", "service/web?tag=a", "node/node-1", "node-services/none", "service/web?near=_agent"].map(
+				(path) => `/v1/catalog/${path}`,
+			),
+		);
+		const clients = [new RawClient(port), new RawClient(port)];
+		const changes = [
+			() => register(1, "passing"),
+			() => putUrl(`${base}/v1/kv/a/one`, "1"),
+			() => putUrl(`${base}/v1/kv/a/two`, "zwei ä"),
+			() => putUrl(`${base}/v1/kv/long`, "x".repeat(20_000)),
+			() => register(2, "critical"),
+			() => putUrl(`${base}/v1/catalog/deregister`, { Node: "node-1" }),
+			() => fetch(`${base}/v1/kv/a/one`, { method: "DELETE" }),
+		];
+		for (const [number, change] of changes.entries()) {
+			expect((await change()).status).toBe(200);
+			const general = new RawClient(port);
+			for (const line of lines) {
+				for (const headers of number === 4 ? ["", "Accept-Encoding: gzip\r\n"] : [""]) {
+					const expected = general.send(request(`GET ${line}`, headers + unusual)).answer();
+					// The third request of a question is the first one that the cache answers.
+					for (let again = 0; again < 2; again++) {
+						const got = await Promise.all(
+							clients.map((client) => client.send(request(`GET ${line}`, headers)).answer()),
+						);
+						// Only the first answer with `cached` says `MISS`.
+						if (line.includes("cached")) continue;
+						for (const answer of got) expect(`${line}\n${answer}`).toBe(`${line}\n${await expected}`);
+					}
+					await expected;
+				}
+			}
+			general.destroy();
+		}
+		for (const client of clients) client.destroy();
+	});
+
+	it("are evicted beyond 32 MiB, the oldest first", async () => {
+		const { base, read, put } = await countedAgent();
+		await put("/v1/kv/a", "1");
+		await putUrl(`${base}/v1/kv/large`, "x".repeat(500_000));
+		await read("/v1/kv/a");
+		const readLarge = (number: number) => read("/v1/kv/large?raw", `X-Number: ${number}\r\n`, 1);
+		for (let number = 0; number < 36; number++) await readLarge(number);
+		expect([await readLarge(35), await read("/v1/kv/a")]).toEqual([0, 1]);
 	});
 
 	it("are made again when the leader changes, and each time while this server may not answer", async () => {

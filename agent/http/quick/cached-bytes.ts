@@ -4,7 +4,7 @@ import type { EncodedBody, SentAnswer } from "../wire/encode-body.ts";
  * Returns the bytes of an answer that was already sent with the same head. Within one second, the head is the same for all clients that
  * ask the same question. The bytes are joined only at the second use, because most answers are requested once.
  */
-export function knownBytes(
+export function cachedBytes(
 	{ content, isAscii }: EncodedBody,
 	sent: SentAnswer,
 	{ head, end }: { readonly head: string; readonly end: string },

@@ -1,5 +1,7 @@
 import { tryParseDurationMs } from "../../../lib/duration.ts";
+import { WatchSet } from "../../endpoints/index.ts";
 import type { ReadLimits } from "../handler/route.ts";
+import type { QuickRequest } from "../quick/quick-request.ts";
 
 /** Parameters of reads whose answers depend only on the state. All others may also depend on time, other servers or earlier requests. */
 const repeatable =
@@ -8,6 +10,15 @@ const repeatable =
 /** Returns whether the query of a read allows to repeat its answer. */
 export function isRepeatable(search: string): boolean {
 	return repeatable.test(search);
+}
+
+/** Returns a set that collects the dependencies of a read's answer, or undefined if the answer cannot be repeated. */
+export function notesFor({ search }: QuickRequest): WatchSet | undefined {
+	if (!isRepeatable(search)) return undefined;
+	const notes = new WatchSet();
+	// Access control may compare the filter with entries that the answer does not contain.
+	notes.movesWithAll = search.includes("filter");
+	return notes;
 }
 
 /** Returns the index above which a blocking query waits for the answer's, or 0 for other queries. */

@@ -1,5 +1,15 @@
 import { endsEvent, idOfEvent, isErrorEvent } from "../wire/event-frames.ts";
-import type { StreamPart } from "./messages.ts";
+
+/** An event of a stream, or a part of a long one. */
+export interface StreamPart {
+	/** The head of the answer, in the first part. That part contains no event. */
+	readonly head: string | undefined;
+	readonly chunk: Buffer;
+	readonly id: string | undefined;
+	readonly endsEvent: boolean;
+	/** Whether the stream has failed. It then ends, so it must not be shared with others. */
+	readonly isError: boolean;
+}
 
 /** A longer event is divided between two of its pieces, so that only the part is copied that its clients read next. */
 const partBytesUsual = 64 * 1024;
@@ -28,7 +38,7 @@ export async function* partsOf(head: string, pieces: AsyncIterable<Uint8Array | 
 	}
 }
 
-/** Returns the pieces as one chunk of HTTP (RFC 9112 section 7.1), in memory of its own so that it can be sent to another thread. */
+/** Returns the pieces as one chunk of HTTP (RFC 9112 section 7.1). */
 export function chunkOf(pieces: readonly (Uint8Array | string)[]): Buffer {
 	const length = pieces.reduce((sum, piece) => sum + Buffer.byteLength(piece), 0);
 	const size = `${length.toString(16)}\r\n`;

@@ -2,23 +2,17 @@ import { inspect } from "node:util";
 import fc from "fast-check";
 import { beforeEach, describe, expect, it } from "vitest";
 import { StateStore, WatchSet } from "../../state/index.ts";
-import { KnownAnswers } from "./known-answers.ts";
-import { createVersionMemory, type Stamp, VersionReader, VersionWriter } from "./versions.ts";
+import { type Stamp, Versions } from "./versions.ts";
 
 const meta = { id: "", datacenter: "dc1", taggedAddresses: {}, meta: {}, skipNodeUpdate: false };
 
 describe("versions", () => {
 	let store: StateStore;
-	let writer: VersionWriter;
-	let reader: VersionReader;
+	let versions: Versions;
 	let index = 0;
 	function begin(): void {
-		const memory = createVersionMemory();
-		writer = new VersionWriter(memory, 0);
-		reader = new VersionReader(memory);
 		store = new StateStore({ wakeSlices: () => {}, hashSecret: String });
-		store.listen(writer.changed);
-		writer.confirm(true);
+		versions = new Versions(store);
 	}
 	beforeEach(begin);
 
@@ -35,7 +29,7 @@ describe("versions", () => {
 	const stampOf = (read: (notes: WatchSet) => unknown): Stamp => {
 		const notes = new WatchSet();
 		read(notes);
-		const stamp = writer.stampOf(notes, writer.rulesNow());
+		const stamp = versions.stampOf(notes, versions.rulesNow());
 		if (stamp === undefined) throw new Error("something has changed");
 		return stamp;
 	};
@@ -46,13 +40,13 @@ describe("versions", () => {
 		const key = stampOf((notes) => store.kvGet("a", notes));
 		const web = stampOf((notes) => store.serviceInstances("web", notes));
 		set("b");
-		expect([key, web].map((stamp) => reader.isCurrent(stamp))).toEqual([true, true]);
+		expect([key, web].map((stamp) => versions.isCurrent(stamp))).toEqual([true, true]);
 		set("a", "other");
-		expect([key, web].map((stamp) => reader.isCurrent(stamp))).toEqual([false, true]);
+		expect([key, web].map((stamp) => versions.isCurrent(stamp))).toEqual([false, true]);
 		store.deregister(++index, { node: "n1", serviceId: "db" });
-		expect(reader.isCurrent(web)).toBe(true);
+		expect(versions.isCurrent(web)).toBe(true);
 		store.deregister(++index, { node: "n1", serviceId: "web" });
-		expect(reader.isCurrent(web)).toBe(false);
+		expect(versions.isCurrent(web)).toBe(false);
 	});
 
 	it("end answers whose index belongs to a table with any change", () => {
@@ -67,9 +61,9 @@ describe("versions", () => {
 		];
 		for (const read of reads) {
 			const stamp = stampOf(read);
-			expect(reader.isCurrent(stamp)).toBe(true);
+			expect(versions.isCurrent(stamp)).toBe(true);
 			set("b", String(index));
-			expect(reader.isCurrent(stamp)).toBe(false);
+			expect(versions.isCurrent(stamp)).toBe(false);
 		}
 	});
 
@@ -133,10 +127,9 @@ describe("versions", () => {
 				for (const each of changes) {
 					const before = reads.map((read) => ({ stamp: stampOf(read), answer: shown(read) }));
 					each();
-					writer.confirm(true);
 					for (const [at, read] of reads.entries()) {
 						const { stamp, answer } = before[at] as (typeof before)[number];
-						if (!reader.isCurrent(stamp)) continue;
+						if (!versions.isCurrent(stamp)) continue;
 						kept++;
 						expect(shown(read)).toBe(answer);
 					}
@@ -150,42 +143,20 @@ describe("versions", () => {
 	it("belong to no answer if something changed while it was made, or nothing was read", () => {
 		set("a");
 		const notes = new WatchSet();
-		expect(writer.stampOf(notes, writer.rulesNow())).toBeUndefined();
+		expect(versions.stampOf(notes, versions.rulesNow())).toBeUndefined();
 		store.kvGet("a", notes);
 		set("b");
-		expect(writer.stampOf(notes, writer.rulesNow())).toBeUndefined();
+		expect(versions.stampOf(notes, versions.rulesNow())).toBeUndefined();
 	});
 
-	it("end all answers when rights change, or this server may not answer", () => {
+	it("end all answers when rights change", () => {
 		set("a");
 		const stamp = stampOf((notes) => store.kvGet("a", notes));
-		writer.confirm(false);
-		expect(reader.isCurrent(stamp)).toBe(false);
-		writer.confirm(true);
-		expect(reader.isCurrent(stamp)).toBe(true);
-		writer.rulesChanged();
-		expect(reader.isCurrent(stamp)).toBe(false);
+		expect(versions.isCurrent(stamp)).toBe(true);
+		versions.rulesChanged();
+		expect(versions.isCurrent(stamp)).toBe(false);
 		const next = stampOf((notes) => store.kvGet("a", notes));
-		writer.changed("table", "aclTokens");
-		expect(reader.isCurrent(next)).toBe(false);
+		versions.changed("table", "aclTokens");
+		expect(versions.isCurrent(next)).toBe(false);
 	});
-});
-
-it("forgets the oldest answers beyond its limits", () => {
-	const stamp = { rules: 0, topics: [] };
-	const answers = new KnownAnswers(() => true);
-	const answer = (byteLength: number) => ({
-		...{ stamp, head: "" },
-		body: { content: "", byteLength, contentType: "", isCompressed: false, isAscii: true },
-	});
-	for (let number = 0; number < 40; number++) answers.set(`large ${number}`, answer(1024 * 1024));
-	const known = (name: string, count: number) =>
-		Array.from({ length: count }, (_, number) => answers.find(`${name} ${number}`)).filter(Boolean).length;
-	expect(known("large", 40)).toBe(15);
-	expect(answers.find("large 39")).toBeDefined();
-	for (let number = 0; number < 10_050; number++) answers.set(`small ${number}`, answer(1));
-	expect([known("large", 40), known("small", 10_050)]).toEqual([0, 10_000]);
-	const headers = "x".repeat(15 * 1024);
-	for (let number = 0; number < 3_000; number++) answers.set(`${headers} ${number}`, answer(1));
-	expect(known(headers, 3_000)).toBeLessThan(2_100);
 });

@@ -1,0 +1,300 @@
+import { assert } from "../../../lib/errors.ts";
+import { headOf, ParsedExchange } from "../quick/parsed-exchange.ts";
+import type { QuickConnection, QuickExchange } from "../quick/quick-connection.ts";
+import { parseHead, type QuickRequest } from "../quick/quick-request.ts";
+import type { EncodedBody } from "../wire/encode-body.ts";
+import { errorEvent } from "../wire/event-frames.ts";
+import type { CacheParts } from "./parts.ts";
+import { chunkOf, partsOf, type StreamPart } from "./stream-parts.ts";
+
+/** Number of bytes that are written before other tasks get a turn. */
+const bytesPerTurn = 1024 * 1024;
+/** The system call of a write takes as long as copying this many bytes. */
+const bytesPerWrite = 4 * 1024;
+
+interface SourceListener {
+	part(part: StreamPart, isShareable: boolean): void;
+	/** Called when the stream is over. `finish` ends the answer of one client. */
+	end(finish: (member: Member) => void): void;
+}
+
+/** A request for a stream that is made in the name of a client, and does not end when that client disconnects. */
+class Source extends ParsedExchange {
+	readonly remoteAddress: string;
+	readonly remotePort: number;
+	/** Undefined after the end. */
+	#listener: SourceListener | undefined;
+	/** Whether clients with the same address and question may get the events. */
+	#isShareable = true;
+	#onMore: (() => void) | undefined;
+
+	constructor(request: QuickRequest, client: QuickConnection, listener: SourceListener) {
+		super(request);
+		this.remoteAddress = client.remoteAddress;
+		this.remotePort = client.remotePort;
+		this.#listener = listener;
+	}
+
+	repeatNot(): void {
+		this.#isShareable = false;
+	}
+
+	/** Called if the stream is refused. */
+	answer(status: number, headers: readonly string[], body: EncodedBody | undefined): void {
+		const head = headOf(status, headers);
+		this.#end((member) => refuse(member, head, body));
+	}
+
+	override async stream(
+		status: number,
+		headers: readonly string[],
+		pieces: AsyncIterable<Uint8Array | string>,
+	): Promise<void> {
+		for await (const part of partsOf(headOf(status, headers), pieces)) {
+			if (this.#listener === undefined) return;
+			this.#listener.part(part, this.#isShareable && !part.isError);
+			await new Promise<void>((resolve) => {
+				this.#onMore = resolve;
+			});
+		}
+		this.#end(({ connection }) => connection.endStream());
+	}
+
+	/** Lets the stream make its next part. */
+	more(): void {
+		this.#onMore?.();
+	}
+
+	fail(): void {
+		this.#end(({ connection }) => connection.destroy());
+	}
+
+	cancel(): void {
+		if (this.#listener === undefined) return;
+		this.#listener = undefined;
+		this.gone();
+		this.more();
+	}
+
+	#end(finish: (member: Member) => void): void {
+		const listener = this.#listener;
+		this.#listener = undefined;
+		listener?.end(finish);
+	}
+}
+
+/** One stream, and the clients that get its events. */
+interface Feed {
+	readonly source: Source;
+	/** The question, which is the same for all clients that may share a feed. */
+	readonly name: string;
+	readonly members: Set<Member>;
+	/** The result of `Versions.rulesNow` before the next event is made, and before the last one with an ID was made. */
+	rules: number;
+	rulesOfId: number;
+	/** Its key in `Streams.#joinable`, while it is there. */
+	position: string | undefined;
+	/** Whether it asks for the next part only when one of its clients has read the last one. */
+	isPaused: boolean;
+}
+
+/** One client's stream. */
+interface Member {
+	readonly request: QuickRequest;
+	/** The header lines without `Last-Event-ID`. */
+	readonly lines: string;
+	readonly connection: QuickConnection;
+	/** Undefined while the client is too slow for the others. */
+	feed: Feed | undefined;
+	lastId: string;
+	hasHead: boolean;
+	/** Whether the client has only the beginning of an event. */
+	isInEvent: boolean;
+}
+
+/**
+ * The event streams of quick connections. Each client begins with a feed of its own, which checks its rights and makes its first event. Clients with
+ * the same question that have reached the same index then share one feed, so that a change needs one read for thousands of them.
+ */
+export class Streams {
+	readonly #parts: CacheParts;
+	/** The feeds that are between two events. */
+	readonly #joinable = new Map<string, Feed>();
+	/** The parts that are being written. Each step writes to one client and yields the number of bytes. */
+	readonly #deliveries = new Set<Iterator<number, void>>();
+
+	constructor(parts: CacheParts) {
+		this.#parts = parts;
+	}
+
+	/** Answers a request for a stream. */
+	add(request: QuickRequest, exchange: QuickExchange): void {
+		const { connection } = exchange;
+		const { lines, headers } = request.head;
+		const member: Member = {
+			request,
+			lines: lines
+				.split("\r\n")
+				.filter((line) => !/^last-event-id:/i.test(line))
+				.join("\r\n"),
+			connection,
+			feed: undefined,
+			lastId: String(headers["last-event-id"] ?? ""),
+			hasHead: false,
+			isInEvent: false,
+		};
+		exchange.onGone(() => this.#remove(member));
+		this.#open(member, request);
+	}
+
+	#open(member: Member, request: QuickRequest): void {
+		const { versions, take } = this.#parts;
+		const { connection } = member;
+		const rules = versions.rulesNow();
+		const source = new Source(request, connection, {
+			part: (part, isShareable) => this.#schedule(feed, this.#deliver(feed, part, isShareable)),
+			end: (finish) => this.#schedule(feed, finishAll(feed, finish)),
+		});
+		const feed: Feed = {
+			source,
+			// The agent lists the programs that wait, by their address and some of their headers.
+			name: `${connection.remoteAddress}\n${request.url}\n${member.lines}`,
+			members: new Set([member]),
+			rules,
+			rulesOfId: rules,
+			position: undefined,
+			isPaused: false,
+		};
+		member.feed = feed;
+		if (!take(request, source, () => source.fail())) source.fail();
+	}
+
+	#schedule(feed: Feed, delivery: Iterator<number, void>): void {
+		this.#closeToOthers(feed);
+		this.#deliveries.add(delivery);
+		if (this.#deliveries.size === 1) setImmediate(this.#write);
+	}
+
+	#onDrain(member: Member): void {
+		if (member.feed === undefined) this.#open(member, requestForRest(member));
+		else if (member.feed.isPaused) this.#askForMore(member.feed);
+	}
+
+	readonly #write = (): void => {
+		let bytes = 0;
+		for (const delivery of this.#deliveries) {
+			for (let step = delivery.next(); step.done !== true; step = delivery.next()) {
+				bytes += bytesPerWrite + step.value;
+				if (bytes < bytesPerTurn) continue;
+				// The other feeds come first in the next turn.
+				this.#deliveries.delete(delivery);
+				this.#deliveries.add(delivery);
+				setImmediate(this.#write);
+				return;
+			}
+			this.#deliveries.delete(delivery);
+		}
+	};
+
+	*#deliver(feed: Feed, part: StreamPart, isShareable: boolean): Iterator<number, void> {
+		for (const member of feed.members) {
+			this.#send(member, part);
+			yield part.chunk.length;
+		}
+		const [first] = feed.members;
+		if (first === undefined) return;
+		// The first part does not say whether the client has the present state.
+		if (isShareable && part.endsEvent && part.head === undefined) {
+			if (part.id !== undefined) feed.rulesOfId = feed.rules;
+			feed.rules = this.#parts.versions.rulesNow();
+			if (this.#joinOther(feed, first.lastId)) return;
+		}
+		this.#askForMore(feed);
+	}
+
+	#send(member: Member, { head, chunk, id, endsEvent }: StreamPart): void {
+		const { connection } = member;
+		if (head !== undefined) {
+			if (member.hasHead) return;
+			member.hasHead = true;
+			connection.beginStream(head, () => this.#onDrain(member));
+		} else if (connection.needsDrain && !member.isInEvent) {
+			// It gets a feed of its own when it has read everything, so that it delays no other client, and nothing accumulates.
+			this.#remove(member);
+			return;
+		}
+		connection.writeChunk(chunk);
+		member.isInEvent = !endsEvent;
+		member.lastId = id ?? member.lastId;
+	}
+
+	/** Moves the clients to a feed with the same question and index. Returns false if none exists; then later ones may join this one. */
+	#joinOther(feed: Feed, id: string): boolean {
+		// With other rights, the same index can stand for another answer.
+		if (feed.rulesOfId !== feed.rules || !this.#parts.mayShare()) return false;
+		const position = `${feed.rules}\n${id}\n${feed.name}`;
+		const other = this.#joinable.get(position);
+		if (other === undefined) {
+			feed.position = position;
+			this.#joinable.set(position, feed);
+			return false;
+		}
+		for (const member of feed.members) {
+			this.#remove(member);
+			member.feed = other;
+			other.members.add(member);
+		}
+		if (other.isPaused) this.#askForMore(other);
+		return true;
+	}
+
+	#askForMore(feed: Feed): void {
+		feed.isPaused = true;
+		for (const { connection } of feed.members) {
+			if (connection.needsDrain) continue;
+			feed.isPaused = false;
+			feed.source.more();
+			return;
+		}
+	}
+
+	#closeToOthers(feed: Feed): void {
+		if (feed.position !== undefined) this.#joinable.delete(feed.position);
+		feed.position = undefined;
+	}
+
+	#remove(member: Member): void {
+		const { feed } = member;
+		if (feed === undefined) return;
+		member.feed = undefined;
+		feed.members.delete(member);
+		if (feed.members.size > 0) return;
+		this.#closeToOthers(feed);
+		feed.source.cancel();
+	}
+}
+
+/** Returns the request for the events that the client does not have yet. */
+function requestForRest({ request, lines, lastId }: Member): QuickRequest {
+	const head = parseHead(lastId === "" ? lines : `${lines}\r\nLast-Event-ID: ${lastId}`);
+	assert(head !== undefined, "the ID of an event is a valid header");
+	return { ...request, head };
+}
+
+function* finishAll({ members }: Feed, finish: (member: Member) => void): Iterator<number, void> {
+	for (const member of members) {
+		finish(member);
+		yield 0;
+	}
+}
+
+/** Sends the answer that refuses a stream. A client whose stream has begun gets it as an event. */
+function refuse({ connection, hasHead }: Member, head: string, body: EncodedBody | undefined): void {
+	if (!hasHead) {
+		connection.write(head, body);
+		return;
+	}
+	const text = body?.content;
+	connection.writeChunk(chunkOf([errorEvent(typeof text === "string" ? text : "the stream was refused")]));
+	connection.endStream();
+}

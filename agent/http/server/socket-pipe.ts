@@ -1,0 +1,149 @@
+/**
+ * Duplicates descriptors by sending them through a pipe from this process to itself. Node offers this only between processes (`subprocess.send`).
+ * This file uses the same handles, which have no types and no documentation. `isSupported` says whether they exist.
+ */
+
+/** The part of a pipe's or socket's handle that we use. */
+export interface Handle {
+	[symbol: symbol]: unknown;
+	readonly fd: number;
+	onread: (data: ArrayBuffer | undefined) => void;
+	pendingHandle?: Handle | null;
+	open(fd: number): number;
+	bind(name: string): number;
+	listen(backlog: number): number;
+	connect(request: object, name: string): number;
+	onconnection: (status: number, client: Handle) => void;
+	readStart(): number;
+	writeLatin1String(request: object, text: string, sent?: Handle): number;
+	close(): void;
+	unref(): void;
+}
+
+interface Bindings {
+	readonly Pipe: new (type: number) => Handle;
+	readonly PipeConnectWrap: new () => { oncomplete?: (status: number) => void };
+	readonly WriteWrap: new () => { oncomplete?: (status: number) => void };
+	readonly constants: { readonly SERVER: number; readonly IPC: number };
+}
+
+function bindings(): Bindings | undefined {
+	const { binding } = process as unknown as { readonly binding?: (name: string) => Partial<Bindings> };
+	if (process.platform !== "linux" || binding === undefined) return undefined;
+	try {
+		const { Pipe, PipeConnectWrap, constants } = binding("pipe_wrap");
+		const { WriteWrap } = binding("stream_wrap");
+		if (Pipe === undefined || PipeConnectWrap === undefined || constants === undefined || WriteWrap === undefined) {
+			return undefined;
+		}
+		return { Pipe, PipeConnectWrap, constants, WriteWrap };
+	} catch {
+		return undefined;
+	}
+}
+
+/** Returns whether this version of Node has the handles. */
+export function isSupported(): boolean {
+	return bindings() !== undefined;
+}
+
+/** One end of a pipe. */
+export interface SocketPipe {
+	/** Sends a duplicate of the handle's descriptor. The handle stays open. */
+	send(handle: Handle): void;
+	close(): void;
+}
+
+/** The first connection that knows the secret gets the pipe; more than one can be in the queue. */
+const backlog = 4;
+
+/**
+ * Handles of accepted pipes. A second handle uses the same descriptor, because Node cannot make the first one pass connections. Only the second
+ * one is closed, so the first one must never be collected: it would close a descriptor that belongs to something else by then.
+ */
+const retired: Handle[] = [];
+
+/**
+ * Waits for a connection to `name` that proves that it knows `secret`, because other programs of this machine could connect, too.
+ * The returned function ends this.
+ */
+export function awaitPipe({ name, secret }: PipeName, onPipe: (pipe: SocketPipe) => void): () => void {
+	const node = needed();
+	const server = new node.Pipe(node.constants.SERVER);
+	let isOpen = true;
+	const stop = () => {
+		if (isOpen) server.close();
+		isOpen = false;
+	};
+	if (server.bind(`\0${name}`) !== 0 || server.listen(backlog) !== 0) throw new Error(`cannot listen on ${name}`);
+	server.unref();
+	server.onconnection = (status, accepted) => {
+		if (status !== 0) return;
+		retired.push(accepted);
+		const handle = new node.Pipe(node.constants.IPC);
+		handle.open(accepted.fd);
+		handle.unref();
+		let given = "";
+		handle.onread = (data) => {
+			given += data === undefined ? "" : Buffer.from(data).toString("latin1");
+			if (isOpen && given === secret) {
+				stop();
+				handle.onread = () => {};
+				onPipe(pipeOf(handle, node));
+			} else if (data === undefined || given.length >= secret.length) handle.close();
+		};
+		handle.readStart();
+	};
+	return stop;
+}
+
+/** Connects to `awaitPipe`, and calls `onHandle` with each handle that arrives. If the connection fails, it calls nothing. */
+export function openPipe(
+	{ name, secret }: PipeName,
+	onPipe: (pipe: SocketPipe) => void,
+	onHandle: (handle: Handle) => void,
+): void {
+	const node = needed();
+	const handle = new node.Pipe(node.constants.IPC);
+	const request = new node.PipeConnectWrap();
+	request.oncomplete = (status) => {
+		if (status !== 0) {
+			handle.close();
+			return;
+		}
+		handle.writeLatin1String(new node.WriteWrap(), secret);
+		handle.onread = () => {
+			const { pendingHandle } = handle;
+			handle.pendingHandle = null;
+			if (pendingHandle) onHandle(pendingHandle);
+		};
+		handle.readStart();
+		onPipe(pipeOf(handle, node));
+	};
+	handle.connect(request, `\0${name}`);
+}
+
+interface PipeName {
+	readonly name: string;
+	readonly secret: string;
+}
+
+function needed(): Bindings {
+	const node = bindings();
+	if (node === undefined) throw new Error("this version of Node cannot send descriptors");
+	return node;
+}
+
+function pipeOf(pipe: Handle, node: Bindings): SocketPipe {
+	let isOpen = true;
+	return {
+		send(handle) {
+			// A descriptor can only be sent together with data.
+			pipe.writeLatin1String(new node.WriteWrap(), "x", handle);
+		},
+		close() {
+			if (isOpen) pipe.close();
+			isOpen = false;
+		},
+	};
+}

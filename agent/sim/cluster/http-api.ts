@@ -1,0 +1,154 @@
+import { silentLogger } from "../../../lib/log/index.ts";
+import type { ServerRights } from "../../access/guard/found-rights.ts";
+import type { GuardedEndpoints } from "../../endpoints/index.ts";
+import { createReadCache, type ReadCache, type Take, Versions } from "../../http/cache/index.ts";
+import type { CacheOptions, HttpServerOptions } from "../../http/handler/options.ts";
+import { QuickConnection, type QuickParts } from "../../http/quick/quick-connection.ts";
+import { createDispatcher, createQuickTake } from "../../http/server/listener.ts";
+import { createOpenRequests } from "../../http/server/open-requests.ts";
+import type { AskedWorld } from "./clients.ts";
+import type { StartedServer } from "./guests.ts";
+import { type HttpAnswer, SimulatedSocket } from "./simulated-socket.ts";
+
+/** Mistakes in the caches, to see whether the simulation finds them. */
+export interface CacheSabotage {
+	readonly versions?: Partial<Pick<Versions, "changesNow">>;
+	/** Time after which a change ends the answers that depend on it. */
+	readonly countsAfterMs?: number;
+}
+
+/** An answer, and whether it was repeated without asking the server's state. */
+interface ApiAnswer extends HttpAnswer {
+	readonly isRepeated: boolean;
+}
+
+/** The answer to a blocking query waits for its turn. Half of them do so while the server is busy. */
+const turnMsMax = { idle: 2, busy: 200 };
+const waits = { waitDefaultMs: 300_000, waitMaxMs: 600_000 };
+
+/** The functions of connections that never move to node:http. No request is refused because of too much work. */
+const connectionEnds: Omit<QuickParts, "take"> = {
+	handOver: () => undefined,
+	gone: () => undefined,
+	headEnd: SimulatedSocket.headEnd,
+	rest: () => undefined,
+};
+
+interface HttpApiParts extends StartedServer {
+	readonly endpoints: GuardedEndpoints;
+	readonly rights: ServerRights | undefined;
+	readonly sabotage: CacheSabotage;
+}
+
+/** The HTTP API of a simulated server, with the agent's own cache. Only the sockets are simulated. */
+export class HttpApi {
+	readonly #world: AskedWorld;
+	readonly #take: Take;
+	readonly #cache: ReadCache;
+
+	constructor(world: AskedWorld, parts: HttpApiParts) {
+		this.#world = world;
+		const { clock, sabotage } = parts;
+		const versions = Object.assign(new Versions(sabotagedStore(parts)), sabotage.versions);
+		const options = optionsOf(parts);
+		options.cache.onLeadership(() => versions.rulesChanged());
+		// `Turns` needs the event loop, which the simulation does not use.
+		const next = () =>
+			new Promise<void>((resolve) => {
+				clock.after(world.between(0, world.chance(0.5) ? turnMsMax.busy : turnMsMax.idle), resolve);
+			});
+		this.#take = createQuickTake(options, { ...dispatcherOf(options), turns: { next } });
+		this.#cache = createReadCache({
+			take: this.#take,
+			versions,
+			mayShare: options.cache.mayAnswer,
+			timerOf: () => () => undefined,
+			waits,
+			clock,
+			random: () => world.random.next(),
+		});
+	}
+
+	/** Reads through the cache. Returns undefined if the server does not answer in time. */
+	async read(url: string, timeoutMs: number): Promise<ApiAnswer | undefined> {
+		let isRepeated = false;
+		const socket = new SimulatedSocket();
+		new QuickConnection(socket.socket, {
+			...connectionEnds,
+			take: this.#cache.take,
+			repeat: (question, connection) => {
+				isRepeated = this.#cache.repeat?.(question, connection) === true;
+				return isRepeated;
+			},
+		});
+		const answer = await new Promise<HttpAnswer | undefined>((resolve) => {
+			const timer = this.#world.clock.after(timeoutMs, () => {
+				socket.onAnswer = undefined;
+				socket.emit("close");
+				resolve(undefined);
+			});
+			socket.onAnswer = (given) => {
+				timer.cancel();
+				resolve(given);
+			};
+			socket.request(url, "");
+		});
+		return answer && { ...answer, isRepeated };
+	}
+
+	/** Returns the answer of the state, without any cache. */
+	readState(url: string): Promise<HttpAnswer | undefined> {
+		const socket = new SimulatedSocket();
+		new QuickConnection(socket.socket, { ...connectionEnds, take: this.#take });
+		return new Promise((resolve) => {
+			socket.onAnswer = resolve;
+			socket.request(url, "");
+		});
+	}
+}
+
+function sabotagedStore({ store, clock, sabotage: { countsAfterMs } }: HttpApiParts): CacheOptions["store"] {
+	if (countsAfterMs === undefined) return store;
+	return {
+		get changes() {
+			return store.changes;
+		},
+		listen: (listener) => store.listen((...change) => void clock.after(countsAfterMs, () => listener?.(...change))),
+	};
+}
+
+type OptionsWithCache = HttpServerOptions & { readonly cache: CacheOptions };
+
+function dispatcherOf(options: HttpServerOptions): ReturnType<typeof createDispatcher> {
+	return createDispatcher(options, createOpenRequests(), () => ({ rpc: undefined, https: undefined }));
+}
+
+function optionsOf({ endpoints, rights, store, clock, leadership, log, server }: HttpApiParts): OptionsWithCache {
+	return {
+		config: { listen: [], nodeName: server.id, datacenter: "dc1", pretty: false, scriptChecks: false, compat: false },
+		endpoints,
+		rights,
+		// Requests for the agent itself are not simulated.
+		local: {} as HttpServerOptions["local"],
+		self: () => ({}),
+		reload: async () => undefined,
+		leave: async () => undefined,
+		cache: {
+			store,
+			mayAnswer: () => log.state().knownLeader && leadership.leads(),
+			onLeadership: (changed) => leadership.observe(changed),
+			hasLastingRights: (token) => rights === undefined || isLasting(rights, token),
+		},
+		logger: silentLogger,
+		clock,
+	};
+}
+
+function isLasting(rights: ServerRights, token: string): boolean {
+	try {
+		const found = rights.rightsOf(token);
+		return !(found instanceof Promise) && found.expiresMs === Number.POSITIVE_INFINITY;
+	} catch {
+		return false;
+	}
+}

@@ -1,2 +1,0 @@
-// A front thread that cannot start.
-throw new Error("no use");
