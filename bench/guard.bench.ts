@@ -16,7 +16,7 @@ import {
 	write,
 } from "../agent/datacenter/testing/test-server.ts";
 import type { Endpoints, ReadOptions } from "../agent/endpoints/index.ts";
-import { rememberHashes } from "../agent/runtime/security/index.ts";
+import { cacheHashes } from "../agent/runtime/security/index.ts";
 import { nodeClock, sha256 } from "../lib/node/index.ts";
 import { formatSpread, spread } from "./statistics.ts";
 
@@ -49,7 +49,7 @@ const guarded = guardEndpoints(own, {
 	datacenter: "dc1",
 	rights: createServerRights({
 		tables: () => store.acl,
-		hash: rememberHashes(sha256),
+		hash: cacheHashes(sha256),
 		datacenter: "dc1",
 		defaultPolicy: "deny",
 		clock: nodeClock,

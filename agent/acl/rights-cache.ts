@@ -1,3 +1,4 @@
+import { BoundedMap } from "../../lib/bounded-map.ts";
 import { type Steps, sharedSteps, withoutPause } from "../../lib/steps.ts";
 import { type Granted, grantedPolicies, type PolicyText } from "./granted-policies.ts";
 import { readPolicy } from "./parse-policy.ts";
@@ -11,9 +12,8 @@ import type { Policy } from "./rule.ts";
 export class RightsCache {
 	readonly #datacenter: string;
 	readonly #defaultPolicy: DefaultPolicy;
-	readonly #countMax: number;
-	readonly #policies = new Map<string, () => Steps<Policy>>();
-	readonly #rights = new Map<string, () => Steps<Rights>>();
+	readonly #policies: BoundedMap<string, () => Steps<Policy>>;
+	readonly #rights: BoundedMap<string, () => Steps<Rights>>;
 
 	/** Keeps at most `countMax` policies and `countMax` sets of policies, and removes the least recently used ones first. */
 	constructor(options: {
@@ -23,7 +23,8 @@ export class RightsCache {
 	}) {
 		this.#datacenter = options.datacenter;
 		this.#defaultPolicy = options.defaultPolicy;
-		this.#countMax = options.countMax;
+		this.#policies = new BoundedMap({ entriesMax: options.countMax });
+		this.#rights = new BoundedMap({ entriesMax: options.countMax });
 	}
 
 	/** Fails with an error of `parsePolicy` if a stored policy cannot be read, because leaving it out could leave out a `deny`. */
@@ -36,29 +37,28 @@ export class RightsCache {
 		// The order of policies does not influence a decision.
 		const texts = new Map(grantedPolicies(granted, this.#datacenter).map((text) => [keyOf(text), text]));
 		const keys = [...texts.keys()].sort();
-		return this.#remembered(this.#rights, JSON.stringify(keys), () => this.#compile(keys, texts));
+		return cached(this.#rights, JSON.stringify(keys), () => this.#compile(keys, texts));
 	}
 
 	*#compile(keys: readonly string[], texts: ReadonlyMap<string, PolicyText>): Steps<Rights> {
 		const policies: Policy[] = [];
 		for (const key of keys) {
 			const { name, rules } = texts.get(key) as PolicyText;
-			policies.push(yield* this.#remembered(this.#policies, key, () => readPolicy(rules, name)));
+			policies.push(yield* cached(this.#policies, key, () => readPolicy(rules, name)));
 			if (policies.length % policiesPerStep === 0) yield;
 		}
 		return yield* compileInSteps(policies, this.#defaultPolicy);
 	}
+}
 
-	#remembered<Value>(known: Map<string, () => Steps<Value>>, key: string, make: () => Steps<Value>): Steps<Value> {
-		const steps = known.get(key) ?? sharedSteps(make());
-		known.delete(key);
-		known.set(key, steps);
-		for (const oldest of known.keys()) {
-			if (known.size <= this.#countMax) break;
-			known.delete(oldest);
-		}
-		return steps();
-	}
+function cached<Value>(
+	cache: BoundedMap<string, () => Steps<Value>>,
+	key: string,
+	make: () => Steps<Value>,
+): Steps<Value> {
+	const steps = cache.peek(key) ?? sharedSteps(make());
+	cache.set(key, steps);
+	return steps();
 }
 
 /** Number of small policies that are parsed between two pauses. */

@@ -1,8 +1,10 @@
-/** Limits the selections that are remembered for one list; further ones are computed for each request. */
+import { BoundedMap } from "../../lib/bounded-map.ts";
+
+/** Limits the selections that are cached for one list. */
 const selectionsMax = 256;
 
 /**
- * Selects elements of lists from the state store. A selection is remembered as long as the store keeps the list: while nothing
+ * Selects elements of lists from the state store. A selection is cached as long as the store keeps the list: while nothing
  * changes, the same question returns the same array, and everything made from it (serialized answers) is shared, too.
  */
 export interface Selections {
@@ -11,17 +13,17 @@ export interface Selections {
 }
 
 export function createSelections(): Selections {
-	const remembered = new WeakMap<object, Map<string, readonly unknown[]>>();
+	const cache = new WeakMap<object, BoundedMap<string, readonly unknown[]>>();
 	return {
 		select<Item>(list: readonly Item[], question: string, keep: (item: Item) => boolean): readonly Item[] {
-			const byQuestion = remembered.get(list) ?? new Map<string, readonly unknown[]>();
-			remembered.set(list, byQuestion);
-			const known = byQuestion.get(question);
+			const byQuestion = cache.get(list) ?? new BoundedMap({ entriesMax: selectionsMax });
+			cache.set(list, byQuestion);
+			const cached = byQuestion.peek(question);
 			// The selections stored for a list were all made from that list, so they have its type.
-			if (known !== undefined) return known as readonly Item[];
+			if (cached !== undefined) return cached as readonly Item[];
 			const kept = list.filter(keep);
 			const selection = kept.length === list.length ? list : Object.freeze(kept);
-			if (byQuestion.size < selectionsMax) byQuestion.set(question, selection);
+			byQuestion.set(question, selection);
 			return selection;
 		},
 	};

@@ -1,5 +1,6 @@
 import type { Clock, Timer } from "../../lib/env/index.ts";
 import { DiscoError, errorCode, errorMessage } from "../../lib/errors.ts";
+import { InOrder } from "../../lib/in-order.ts";
 import type { Logger } from "../../lib/log/index.ts";
 import { noLeader } from "../raft/index.ts";
 import { decodeBatch } from "./batch.ts";
@@ -53,7 +54,7 @@ export class Follower {
 	#isClosed = false;
 	/** The read that has not begun yet, which later callers share. */
 	#nextLook: Promise<Found> | undefined;
-	#looking: Promise<unknown> = Promise.resolve();
+	readonly #looks = new InOrder();
 
 	constructor(options: FollowerOptions) {
 		this.#options = options;
@@ -168,14 +169,10 @@ export class Follower {
 
 	/** Reads the leader and the end of the log at some moment after the call. Calls share reads that have not begun. */
 	#look(): Promise<Found> {
-		if (this.#nextLook === undefined) {
-			const next = this.#looking.then(() => {
-				this.#nextLook = undefined;
-				return this.#read();
-			});
-			this.#nextLook = next;
-			this.#looking = next.catch(() => undefined);
-		}
+		this.#nextLook ??= this.#looks.run(() => {
+			this.#nextLook = undefined;
+			return this.#read();
+		});
 		return this.#nextLook;
 	}
 

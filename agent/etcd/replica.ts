@@ -1,5 +1,6 @@
 import { type Clock, pause } from "../../lib/env/index.ts";
 import { DiscoError, errorCode, errorMessage } from "../../lib/errors.ts";
+import { InOrder } from "../../lib/in-order.ts";
 import type { Committed, StateMachine } from "../raft/index.ts";
 import { type Batch, decodeBatch } from "./batch.ts";
 import type { EtcdClient } from "./client/index.ts";
@@ -49,7 +50,7 @@ export class Replica<Result> {
 	#lastKey: string | undefined;
 	#lastRestoreIndex = 0;
 	/** The running and waiting tasks, one after the other. */
-	#tasks: Promise<unknown> = Promise.resolve();
+	readonly #tasks = new InOrder();
 	#waitingCount = 0;
 
 	constructor(options: ReplicaOptions<Result>) {
@@ -71,32 +72,28 @@ export class Replica<Result> {
 	async deliver(batch: Batch): Promise<void> {
 		if (this.#waitingCount >= waitingBatchesMax) return;
 		this.#waitingCount++;
-		await this.#inOrder(async () => {
-			this.#waitingCount--;
-			if (this.#follows(batch)) await this.#apply(batch);
-		}).catch(() => undefined);
+		await this.#tasks
+			.run(async () => {
+				this.#waitingCount--;
+				if (this.#follows(batch)) await this.#apply(batch);
+			})
+			.catch(() => undefined);
 	}
 
 	/** Applies everything that is in the log. Fails with the errors of the client, `LOG_MISSING` and `LOG_FAILED`. */
 	catchUp(): Promise<void> {
-		return this.#inOrder(async () => {
+		return this.#tasks.run(async () => {
 			while (!(await this.#readNext()));
 		});
 	}
 
 	/** Captures the state between two batches. */
 	capture(): Promise<{ readonly position: Position; readonly pieces: Iterable<Uint8Array> }> {
-		return this.#inOrder(async () => {
+		return this.#tasks.run(async () => {
 			const { machine } = this.#options;
 			await machine.settled?.();
 			return { position: this.#position, pieces: machine.snapshot() };
 		});
-	}
-
-	#inOrder<Value>(task: () => Promise<Value>): Promise<Value> {
-		const done = this.#tasks.then(task);
-		this.#tasks = done.catch(() => undefined);
-		return done;
 	}
 
 	#follows({ firstIndex, previous }: Batch): boolean {

@@ -1,5 +1,6 @@
 import { type Clock, pause, type Random } from "../../lib/env/index.ts";
 import { DiscoError, errorCode, errorMessage } from "../../lib/errors.ts";
+import { InOrder } from "../../lib/in-order.ts";
 import type { Logger } from "../../lib/log/index.ts";
 import { type ForeignSnapshot, noLeader } from "../raft/index.ts";
 import type { Batch } from "./batch.ts";
@@ -43,8 +44,8 @@ interface Parts extends Pick<RestoreEntry, "name" | "partCount"> {
 export class Snapshots {
 	readonly #options: SnapshotsOptions;
 	#bytes = 0;
-	/** The last snapshot or restore. Only one runs at a time, because each snapshot deletes all other parts. */
-	#running: Promise<unknown> = Promise.resolve();
+	/** Snapshots and restores. Only one runs at a time, because each snapshot deletes all other parts. */
+	readonly #tasks = new InOrder();
 	#isTaking = false;
 	#retryAtMs = Number.NEGATIVE_INFINITY;
 	/** Index of the last snapshot that this server has written. */
@@ -67,9 +68,11 @@ export class Snapshots {
 			replica.lastRestoreIndex > lastIndex;
 		if (!isDue || clock.monotonicMs() < this.#retryAtMs) return;
 		this.#isTaking = true;
-		void this.#alone(() => this.#take(leadership)).finally(() => {
-			this.#isTaking = false;
-		});
+		void this.#tasks
+			.run(() => this.#take(leadership))
+			.finally(() => {
+				this.#isTaking = false;
+			});
 	}
 
 	/** Called when a snapshot has replaced the state, which may be older after etcd was restored from a backup. */
@@ -79,7 +82,7 @@ export class Snapshots {
 
 	/** Uploads a foreign snapshot, and passes the entry that names it to `append`. No snapshot is taken in the meantime. */
 	restore<Value>(snapshot: ForeignSnapshot, append: (entry: RestoreEntry) => Promise<Value>): Promise<Value> {
-		return this.#alone(async () => {
+		return this.#tasks.run(async () => {
 			const term = this.#options.term();
 			if (term === undefined) throw noLeader();
 			const { name, partCount } = await this.#upload(snapshot.pieces, term, snapshot.giveWay).catch(
@@ -90,12 +93,6 @@ export class Snapshots {
 			const { options } = snapshot;
 			return append({ name, partCount, ...(options === undefined ? {} : { options }) });
 		});
-	}
-
-	#alone<Value>(task: () => Promise<Value>): Promise<Value> {
-		const done = this.#running.then(task);
-		this.#running = done.catch(() => undefined);
-		return done;
 	}
 
 	/** Never throws. */

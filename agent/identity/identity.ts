@@ -3,6 +3,7 @@ import { rm } from "node:fs/promises";
 import { join } from "node:path";
 import type { ClusterStage } from "../../lib/api/index.ts";
 import { DiscoError, errorCode, errorMessage } from "../../lib/errors.ts";
+import { InOrder } from "../../lib/in-order.ts";
 import { makeFolders, writeFileAtomic } from "../../lib/node/index.ts";
 
 /** What an agent of a cluster from `disco cluster init` needs to start: the content of `DATA_DIR/cluster/identity.json`. */
@@ -127,8 +128,7 @@ function writeIdentityFile(dataFolder: string, identity: Identity): Promise<void
 	return writeFileAtomic(identityPath(dataFolder), `${JSON.stringify(identity, undefined, "\t")}\n`, fileModes);
 }
 
-/** Ends when the last change of an identity file is written. */
-let lastChange: Promise<unknown> = Promise.resolve();
+const changes = new InOrder();
 
 /**
  * Changes the stored identity. Several parts of an agent do this at any time, so `change` gets the present content, and changes are made one after
@@ -138,15 +138,13 @@ export function changeIdentity(
 	dataFolder: string,
 	change: (identity: Identity) => Identity,
 ): Promise<Identity | undefined> {
-	const changing = lastChange.then(async () => {
+	return changes.run(async () => {
 		const identity = readIdentity(dataFolder);
 		if (identity === undefined) return undefined;
 		const changed = change(identity);
 		if (changed !== identity) await writeIdentityFile(dataFolder, changed);
 		return changed;
 	});
-	lastChange = changing.catch(() => undefined);
-	return changing;
 }
 
 function invalid(path: string, why: string, cause: unknown = undefined): DiscoError {

@@ -1,4 +1,5 @@
 import { createPrivateKey, createPublicKey, X509Certificate } from "node:crypto";
+import { BoundedMap } from "../../lib/bounded-map.ts";
 import {
 	type Authority,
 	createAuthority,
@@ -38,17 +39,16 @@ export interface SignerAccess {
 	readonly sealKey: string;
 }
 
-/** Number of IDs that are remembered, because the leader compares thousands of agents with the same authorities. */
-const knownIdsMax = 32;
-const knownIds = new Map<string, string>();
+/** Number of IDs that are cached, because the leader compares thousands of agents with the same authorities. */
+const cachedIdsMax = 32;
+const idCache = new BoundedMap<string, string>({ entriesMax: cachedIdsMax });
 
 /** Returns the ID of an authority: the SHA-256 of its public key in hexadecimal digits. All certificates of one key have the same ID. */
 export function authorityId(certificate: string): string {
-	const known = knownIds.get(certificate);
-	if (known !== undefined) return known;
+	const cached = idCache.peek(certificate);
+	if (cached !== undefined) return cached;
 	const id = Buffer.from(authorityHash(certificate)).toString("hex");
-	if (knownIds.size >= knownIdsMax) knownIds.clear();
-	knownIds.set(certificate, id);
+	idCache.set(certificate, id);
 	return id;
 }
 

@@ -1,6 +1,7 @@
 import { createHash } from "node:crypto";
 import type { Disk } from "../../lib/env/index.ts";
 import { DiscoError, errorCode, errorMessage } from "../../lib/errors.ts";
+import { InOrder } from "../../lib/in-order.ts";
 import { type Logger, silentLogger } from "../../lib/log/index.ts";
 import type { LocalCheck, LocalService } from "./local-agent.ts";
 import { storedCheck, storedService, storedTtlState, type TtlState } from "./stored-records.ts";
@@ -67,24 +68,21 @@ export function createDiskStore(
 	const folders = { service: `${root}/services`, check: `${root}/checks`, state: `${root}/checks/state` } as const;
 	const pathOf = (kind: keyof typeof folders, id: string) =>
 		`${folders[kind]}/${createHash("sha256").update(id).digest("hex")}`;
-	/** The last operation on each path. A removal must wait for the write before it. */
-	const underWay = new Map<string, Promise<void>>();
+	/** The operations on each path. A removal must wait for the write before it. */
+	const underWay = new Map<string, InOrder>();
 	/** Number of operations on services and checks. */
 	let changeCount = 0;
 
 	function inOrder(kind: keyof typeof folders, path: string, operation: () => Promise<void>): Promise<void> {
 		const change = kind === "state" ? 0 : 1;
 		changeCount += change;
-		const before = underWay.get(path) ?? Promise.resolve();
-		const mine = before.then(operation, operation);
-		const settled = mine.then(
-			() => {},
-			() => {},
-		);
-		underWay.set(path, settled);
+		const operations = underWay.get(path) ?? new InOrder();
+		underWay.set(path, operations);
+		const mine = operations.run(operation);
+		const settled = operations.idle();
 		void settled.then(() => {
 			changeCount -= change;
-			if (underWay.get(path) === settled) underWay.delete(path);
+			if (operations.idle() === settled) underWay.delete(path);
 		});
 		return mine;
 	}

@@ -1,5 +1,6 @@
 import type { Disk, Random } from "../../lib/env/index.ts";
 import { assert, DiscoError, errorCode } from "../../lib/errors.ts";
+import { InOrder } from "../../lib/in-order.ts";
 import type { Configuration, Entry, HardState, Restored, SnapshotMeta } from "./core/index.ts";
 import { hardStateWithoutFile, readHardState, type StoredHardState, writeHardState } from "./hard-state.ts";
 import {
@@ -62,7 +63,8 @@ export class RaftStore {
 	#hardState: StoredHardState | undefined;
 	#lastIndex: number;
 	#snapshotIndex: number;
-	#segmentWork: Promise<void> = Promise.resolve();
+	/** A segment must not be truncated while it is being removed. */
+	readonly #segmentWork = new InOrder();
 
 	private constructor(options: StoreOptions, files: LogFiles, lastIndex: number, snapshotIndex: number) {
 		this.#options = options;
@@ -135,7 +137,7 @@ export class RaftStore {
 
 	/** Appends entries and first removes all stored entries from the first new index on. The entries are durable when it resolves. */
 	append(entries: readonly Entry[]): Promise<void> {
-		return this.#alone(() => this.#append(entries));
+		return this.#segmentWork.run(() => this.#append(entries));
 	}
 
 	async #append(entries: readonly Entry[]): Promise<void> {
@@ -152,7 +154,7 @@ export class RaftStore {
 		// The next entries go to a new segment, so that the current one can be removed when its entries are compacted.
 		this.#writer.finishSegment();
 		await this.#writeSnapshot(head, pieces);
-		await this.#alone(() => this.#writer.removeThrough(compactIndex()));
+		await this.#segmentWork.run(() => this.#writer.removeThrough(compactIndex()));
 	}
 
 	/** Writes a snapshot of everything that is stored. No other operation may run at the same time. */
@@ -163,7 +165,7 @@ export class RaftStore {
 	/** Writes a snapshot that the leader sent, and removes all entries. */
 	async installSnapshot(head: SnapshotHead, pieces: readonly Uint8Array[]): Promise<void> {
 		await this.#writeSnapshot(head, pieces);
-		await this.#alone(() => this.#dropFrom(0));
+		await this.#segmentWork.run(() => this.#dropFrom(0));
 		this.#lastIndex = head.index;
 	}
 
@@ -171,7 +173,7 @@ export class RaftStore {
 	async missingFiles(): Promise<readonly string[]> {
 		let missing: readonly string[] = [];
 		// While a segment is being removed, its file is already missing, and a slow disk takes long to confirm that.
-		await this.#alone(async () => {
+		await this.#segmentWork.run(async () => {
 			const snapshots = this.#snapshotIndex === 0 ? [] : [this.#snapshotIndex];
 			const expected = { segments: this.#writer.segments, snapshots };
 			missing = await missingFiles(this.#options.disk, this.#options.folder, expected);
@@ -188,7 +190,7 @@ export class RaftStore {
 		await disk.makeFolder(folder);
 		await markRaft(disk, folder);
 		await this.#writeSnapshot(head, pieces);
-		await this.#alone(() => this.#dropFrom(0));
+		await this.#segmentWork.run(() => this.#dropFrom(0));
 		this.#lastIndex = head.index;
 		await this.saveHardState(hardState);
 		if (entries.length > 0) await this.#append(entries);
@@ -205,13 +207,6 @@ export class RaftStore {
 
 	async close(): Promise<void> {
 		await this.#writer.closeSegment();
-	}
-
-	/** Runs one operation at a time, because a segment must not be truncated while it is being removed. */
-	#alone(act: () => Promise<void>): Promise<void> {
-		const done = this.#segmentWork.then(act);
-		this.#segmentWork = done.catch(() => undefined);
-		return done;
 	}
 
 	async #writeSnapshot(head: SnapshotHead, pieces: Iterable<Uint8Array>): Promise<void> {

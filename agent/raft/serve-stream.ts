@@ -1,4 +1,5 @@
 import type { Connection } from "../../lib/env/index.ts";
+import { InOrder } from "../../lib/in-order.ts";
 import { Reader } from "../../lib/msgpack/index.ts";
 import { Incoming } from "../../lib/stream/index.ts";
 import type { Peer, Request, Response } from "./core/index.ts";
@@ -21,7 +22,7 @@ export async function serveRaftStream(
 	},
 ): Promise<void> {
 	const incoming = new Incoming(connection.incoming);
-	let answers: Promise<void> = Promise.resolve();
+	const answers = new InOrder();
 	let unanswered = 0;
 	let broken = false;
 	try {
@@ -34,20 +35,21 @@ export async function serveRaftStream(
 			// `answer` is awaited below, but it may be rejected before that. Without this handler, the rejection would end the process.
 			answer.catch(() => undefined);
 			unanswered++;
-			answers = answers
-				.then(async () => connection.write(encodeResponse(request.kind, server.self, await answer)))
-				.catch(() => {
+			void answers.run(async () => {
+				try {
+					await connection.write(encodeResponse(request.kind, server.self, await answer));
+				} catch {
 					broken = true;
-					return connection.close();
-				})
-				.finally(() => {
+					await connection.close();
+				} finally {
 					unanswered--;
-				});
+				}
+			});
 			// The bytes of a snapshot come between its request and the next one.
-			if (state !== undefined || unanswered >= unansweredMax) await answers;
+			if (state !== undefined || unanswered >= unansweredMax) await answers.idle();
 			if (state !== undefined) for await (const _ of state);
 		}
-		await answers;
+		await answers.idle();
 	} catch {
 		// The peer notices the error, because the connection is closed.
 	}

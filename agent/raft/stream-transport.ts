@@ -1,5 +1,6 @@
 import type { Address, Clock, Connection, Network } from "../../lib/env/index.ts";
 import { DiscoError } from "../../lib/errors.ts";
+import { InOrder } from "../../lib/in-order.ts";
 import { Reader } from "../../lib/msgpack/index.ts";
 import { Incoming } from "../../lib/stream/index.ts";
 import type { Call, Peer, Response } from "./core/index.ts";
@@ -84,7 +85,7 @@ class Lane {
 	readonly #connection: Promise<Connection>;
 	readonly #pending: Pending[] = [];
 	/** Ensures that requests are written one after the other. */
-	#writing: Promise<void> = Promise.resolve();
+	readonly #writes = new InOrder();
 	isClosed = false;
 	#onRetired: (() => void) | undefined;
 
@@ -115,7 +116,7 @@ class Lane {
 					reject(error);
 				},
 			});
-			this.#writing = this.#writing.then(() => this.#write(call, state));
+			void this.#writes.run(() => this.#write(call, state));
 		});
 	}
 

@@ -15,7 +15,7 @@ import { type Endpoints, type GuardedEndpoints, openToAll } from "../endpoints/i
 import { answerFilters } from "../http/index.ts";
 import type { AgentTokens } from "../local/index.ts";
 import type { StateStore } from "../state/index.ts";
-import { primaryRights, rememberHashes, withServerRecoveryToken } from "./security/index.ts";
+import { cacheHashes, primaryRights, withServerRecoveryToken } from "./security/index.ts";
 
 /** Access control of a server. */
 export interface Access {
@@ -89,7 +89,7 @@ function guardedAccess(
 			: primaryRights({ config, acl: own.acl, tables, clock, logger });
 	const found = createServerRights({
 		tables,
-		hash: rememberHashes(sha256),
+		hash: cacheHashes(sha256),
 		datacenter,
 		defaultPolicy: acl.defaultPolicy,
 		clock,

@@ -1,3 +1,4 @@
+import { InOrder } from "../../lib/in-order.ts";
 import type { Logger } from "../../lib/log/index.ts";
 import { inSlices } from "../../lib/node/index.ts";
 import { type Steps, withoutPause } from "../../lib/steps.ts";
@@ -51,9 +52,11 @@ export function createActiveConfig(
 	const parts: PrepareReload[] = [];
 	let allowReloads: () => void = () => {};
 	// Reloads take turns, so that an older configuration never replaces a newer one.
-	let turn = new Promise<void>((resolve) => {
+	const reloads = new InOrder();
+	const allowed = new Promise<void>((resolve) => {
 		allowReloads = resolve;
 	});
+	void reloads.run(() => allowed);
 	async function reloadNow(): Promise<void> {
 		if (readAgain === undefined) return;
 		const next = await inSlices(load(await readAgain()));
@@ -68,12 +71,7 @@ export function createActiveConfig(
 		current: () => current,
 		onReload: (prepare) => void parts.push(prepare),
 		allowReloads,
-		reload() {
-			const reloaded = turn.then(reloadNow);
-			// The caller gets the error.
-			turn = reloaded.catch(() => undefined);
-			return reloaded;
-		},
+		reload: () => reloads.run(reloadNow),
 	};
 }
 

@@ -1,5 +1,6 @@
 import { consulRecordsOfServers } from "../../lib/consul-records.ts";
 import type { Clock } from "../../lib/env/index.ts";
+import { InOrder } from "../../lib/in-order.ts";
 import type { Logger } from "../../lib/log/index.ts";
 import { inSlices } from "../../lib/node/index.ts";
 import { globalManagement } from "../acl/index.ts";
@@ -29,7 +30,7 @@ export function snapshotEndpoints(
 ): SnapshotEndpoints {
 	const { log, pool, clock, logger } = parts;
 	/** Restores run one at a time, because each needs memory for twice the whole state. */
-	let restoring: Promise<unknown> = Promise.resolve();
+	const restores = new InOrder();
 
 	/** Converts the state of a snapshot of Consul, before anything is replaced. */
 	async function converted(state: Uint8Array): Promise<readonly Uint8Array[]> {
@@ -64,15 +65,12 @@ export function snapshotEndpoints(
 		},
 		async restore(archive, options) {
 			await server.admit(options);
-			const turn = restoring.then(async () => {
+			return restores.run(async () => {
 				const { meta, state } = await decodeArchive(archive);
 				const pieces = isConsulState(state) ? await converted(state) : await checked(state, clock);
 				const giveWay = () => nextTurn(clock);
 				await log.restore({ pieces, newestIndex: meta.Index, giveWay, ...optionsFor(options.token) });
 			});
-			// The caller gets the error; the next restore only waits for the end of this one.
-			restoring = turn.catch(() => undefined);
-			return turn;
 		},
 	};
 }

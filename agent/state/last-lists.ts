@@ -1,4 +1,4 @@
-import { Memo } from "./memo.ts";
+import { BoundedMap } from "../../lib/bounded-map.ts";
 import { patchedList } from "./patched-list.ts";
 import { RecentChanges } from "./recent-changes.ts";
 import type { QueryResult } from "./records.ts";
@@ -17,13 +17,13 @@ interface Listed<Item> {
 }
 
 /**
- * Remembers long lists after some of their items have changed, because the next answer to the same question is then a copy with these changes.
+ * Caches long lists after some of their items have changed, because the next answer to the same question is then a copy with these changes.
  * `orderOf` returns the key by which the items are sorted.
  */
 export class LastLists<Item> {
 	readonly #orderOf: (item: Item) => string;
 	readonly #changes = new RecentChanges();
-	readonly #lists = new Memo<Listed<Item>>(itemsMax);
+	readonly #lists = new BoundedMap<string, Listed<Item>>({ weightMax: itemsMax });
 
 	constructor(orderOf: (item: Item) => string) {
 		this.#orderOf = orderOf;
@@ -39,10 +39,10 @@ export class LastLists<Item> {
 		if (this.#changes.add(order)) this.#lists.clear();
 	}
 
-	/** Remembers an answer that was read at this position. */
+	/** Caches an answer that was read at this position. */
 	keep(question: string, result: QueryResult<readonly Item[]>, position = this.position): void {
 		const { length } = result.value;
-		if (length >= lengthMin) this.#lists.set(question, 0, { result, position }, length);
+		if (length >= lengthMin) this.#lists.set(question, { result, position }, length + 1);
 	}
 
 	/**
@@ -53,7 +53,7 @@ export class LastLists<Item> {
 		question: string,
 		itemAt: (order: string) => Item | undefined,
 	): { readonly list: Item[]; readonly indexBefore: number; readonly changed: readonly Item[] } | undefined {
-		const last = this.#lists.get(question, 0);
+		const last = this.#lists.get(question);
 		const orders = last === undefined ? undefined : this.#changes.since(last.position);
 		if (last === undefined || orders === undefined || orders.size > changesMax) return undefined;
 		const changes = new Map([...orders].map((order) => [order, itemAt(order)]));

@@ -1,7 +1,6 @@
 import fc from "fast-check";
 import { expect, it } from "vitest";
 import { byteOrderKey, compositeKey } from "./byte-order.ts";
-import { Memo } from "./memo.ts";
 import { OrderedMap } from "./ordered-map.ts";
 import { PrefixMap } from "./prefix-map.ts";
 
@@ -87,20 +86,4 @@ it("a prefix map finds every prefix of a key", () => {
 			expect(map.size).toBe(left.length);
 		}),
 	);
-});
-
-it("a memo keeps to its weight, forgetting who was not asked for longest", () => {
-	const forgotten: string[] = [];
-	const memo = new Memo<string>(6, (key) => forgotten.push(key));
-	memo.set("a", 1, "A", 1);
-	memo.set("b", 1, "B", 1);
-	memo.set("c", 1, "C", 1);
-	expect(memo.get("a", 1)).toBe("A");
-	expect(memo.get("a", 2)).toBeUndefined();
-	memo.set("d", 1, "D", 2);
-	expect(forgotten).toEqual(["b", "c"]);
-	memo.set("huge", 1, "H", 100);
-	expect(memo.get("huge", 1)).toBeUndefined();
-	memo.clear();
-	expect(memo.get("a", 1)).toBeUndefined();
 });

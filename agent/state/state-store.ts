@@ -59,7 +59,7 @@ const revisionsPerSlice = 256;
  * The replicated state of a datacenter's servers, in memory.
  *
  * **Reads** return `{ index, value }`. `value` is deeply frozen, and it is the same object as before while nothing relevant has changed
- * and the result is still remembered (see `Memo`), so callers can keep data that they derive from it in a WeakMap. A `WatchSet` notes
+ * and the result is still cached, so callers can keep data that they derive from it in a WeakMap. A `WatchSet` notes
  * what the answer depends on. The rules for indexes are in test/conformance/http/README.md, "Indexes". Names of nodes, services and
  * checks are compared without regard to case; results are in byte order.
  *

@@ -1,3 +1,4 @@
+import { BoundedMap } from "../../../lib/bounded-map.ts";
 import { andThen, visitInSlices } from "../../datacenter/index.ts";
 import type { KvRecord, KvWrite, MaybeLater } from "../../state/index.ts";
 import { keyList, keyRead, keyWrite, operatorWrite, type Requester } from "./requester.ts";
@@ -62,18 +63,18 @@ function requireList(by: Requester, prefix: string): void {
 	if (by.parts.keyListPolicy) by.require(keyList, prefix);
 }
 
-const cut = new WeakMap<readonly string[], Map<string, MaybeLater<readonly string[]>>>();
+const cut = new WeakMap<readonly string[], BoundedMap<string, MaybeLater<readonly string[]>>>();
 /** Limits the questions whose names are remembered for one list. */
 const questionsMax = 64;
 
 /** Cuts each name after the first separator that follows the prefix. Names that are then equal appear once. */
 function cutNames(names: readonly string[], prefix: string, separator: string): MaybeLater<readonly string[]> {
 	if (separator === "" || names.length === 0) return names;
-	const known = cut.get(names) ?? new Map<string, MaybeLater<readonly string[]>>();
-	cut.set(names, known);
+	const cache = cut.get(names) ?? new BoundedMap({ entriesMax: questionsMax });
+	cut.set(names, cache);
 	const question = `${prefix.length} ${separator}`;
-	const made = known.get(question) ?? cutAll(names, prefix.length, separator);
-	if (known.size < questionsMax) known.set(question, made);
+	const made = cache.peek(question) ?? cutAll(names, prefix.length, separator);
+	if (!cache.has(question)) cache.set(question, made);
 	return made;
 }
 

@@ -1,3 +1,4 @@
+import { BoundedMap } from "../../../lib/bounded-map.ts";
 import type { Clock } from "../../../lib/env/index.ts";
 import { DiscoError, errorCode } from "../../../lib/errors.ts";
 import { inSlices } from "../../../lib/node/index.ts";
@@ -6,8 +7,8 @@ import type { AclTables, AclTokenRecord, HashSecret, MaybeLater } from "../../st
 import type { FoundRights, ServerRights } from "./found-rights.ts";
 import { watchRights } from "./watch-rights.ts";
 
-/** Limits the tokens whose rights are remembered, and the compiled policies. */
-const rememberedMax = 4096;
+/** Limits the tokens whose rights are cached, and the compiled policies. */
+const cachedMax = 4096;
 
 /** Names of built-in rights before Consul 1.4. No token can have one of these secrets. */
 const rootSecrets: ReadonlySet<string> = new Set(["allow", "deny", "manage"]);
@@ -33,9 +34,9 @@ export function createServerRights(parts: {
 	readonly elsewhere?: (secret: string) => MaybeLater<RightsElsewhere>;
 }): ServerRights {
 	const { hash, clock, elsewhere } = parts;
-	const compiled = new RightsCache({ ...parts, countMax: rememberedMax });
+	const compiled = new RightsCache({ ...parts, countMax: cachedMax });
 	/** Rights by the hash of the secret, as of `tables` and `index`. */
-	const known = new Map<string, FoundRights>();
+	const cache = new BoundedMap<string, FoundRights>({ entriesMax: cachedMax });
 	let tables = parts.tables();
 	let index = tables.index;
 	let generation = 0;
@@ -43,7 +44,7 @@ export function createServerRights(parts: {
 	function forgetOutdated(): void {
 		const present = parts.tables();
 		if (present === tables && present.index === index) return;
-		known.clear();
+		cache.clear();
 		generation++;
 		tables = present;
 		index = present.index;
@@ -74,7 +75,7 @@ export function createServerRights(parts: {
 		return asked.then(
 			(answer) => {
 				forgetOutdated();
-				return remember(key, found(answer));
+				return cached(key, found(answer));
 			},
 			(error: unknown) => {
 				const isAnonymous = key === hash(anonymousToken.secretId);
@@ -98,9 +99,8 @@ export function createServerRights(parts: {
 		return expiresMs !== Number.POSITIVE_INFINITY && expiresMs <= clock.nowMs();
 	}
 
-	function remember(key: string, found: FoundRights): FoundRights {
-		if (known.size >= rememberedMax) known.clear();
-		known.set(key, found);
+	function cached(key: string, found: FoundRights): FoundRights {
+		cache.set(key, found);
 		return found;
 	}
 
@@ -108,12 +108,12 @@ export function createServerRights(parts: {
 		forgetOutdated();
 		const secret = given === "" ? anonymousToken.secretId : given;
 		const key = hash(secret);
-		const before = known.get(key);
+		const before = cache.peek(key);
 		if (before !== undefined && !hasExpired(before)) return before;
 		const found = find(secret, key);
 		if (found instanceof Promise) return found;
 		if (hasExpired(found)) throw tokenNotFound();
-		return remember(key, found);
+		return cached(key, found);
 	}
 
 	return {

@@ -3,6 +3,7 @@ import { existsSync, type FSWatcher, readFileSync, watch } from "node:fs";
 import { basename, join } from "node:path";
 import type { Client } from "../../../client/index.ts";
 import { errorMessage } from "../../../lib/errors.ts";
+import { InOrder } from "../../../lib/in-order.ts";
 import { nodeClock } from "../../../lib/node/index.ts";
 import { type Child, startChild } from "./child.ts";
 import type { Guard } from "./guard.ts";
@@ -61,10 +62,10 @@ export function createProxy(parts: {
 	let restart: NodeJS.Timeout | undefined;
 	let restarts = 0;
 	let registered = "";
-	let work: Promise<void> = Promise.resolve();
+	const work = new InOrder();
 
 	function look(): void {
-		work = work.then(take).catch((error: unknown) => journal.tell("note", errorMessage(error)));
+		work.run(take).catch((error: unknown) => journal.tell("note", errorMessage(error)));
 	}
 
 	async function take(): Promise<void> {
@@ -168,7 +169,7 @@ export function createProxy(parts: {
 			clearTimeout(settle);
 			clearInterval(poll);
 			clearTimeout(restart);
-			await work;
+			await work.idle();
 			await master?.stop();
 		},
 	};

@@ -1,4 +1,5 @@
 import type { Announcement, Tool, Use } from "../../../lib/api/index.ts";
+import { BoundedMap } from "../../../lib/bounded-map.ts";
 import type { Clock } from "../../../lib/env/index.ts";
 import { type ConsumerReport, clockDifference, type SeenClient, shifted, short } from "./report.ts";
 
@@ -47,7 +48,7 @@ export class ConsumerLog {
 	readonly #node: string;
 	readonly #watchers = new Map<string, Watcher>();
 	/** The key is the name and the address. The first entry was not seen for the longest time. */
-	readonly #lookups = new Map<string, SeenClient>();
+	readonly #lookups = new BoundedMap<string, SeenClient>({ entriesMax: lookupsMax });
 	readonly #tools = new Map<string, { readonly tool: Tool; readonly byMs: number; readonly atMs: number }>();
 	/** Changes when a client or tool appears, changes or disappears, but not with the times at which they were seen. */
 	version = 0;
@@ -82,15 +83,11 @@ export class ConsumerLog {
 	/** Records that a DNS client looked up a name, at most once every 10 s for the same client and name. */
 	lookedUp(use: Use, request: string, address: string): void {
 		const key = `${request}\n${address}`;
-		const known = this.#lookups.get(key);
+		const known = this.#lookups.peek(key);
 		const nowMs = this.#clock.nowMs();
 		if (this.period.left <= 0 || (known !== undefined && nowMs - known.LastSeenMs < lookupPauseMs)) return;
 		this.period.left--;
-		if (known === undefined) {
-			this.version++;
-			const [oldest] = this.#lookups.size >= lookupsMax ? this.#lookups.keys() : [];
-			if (oldest !== undefined) this.#lookups.delete(oldest);
-		} else this.#lookups.delete(key);
+		if (known === undefined) this.version++;
 		this.#lookups.set(key, {
 			Kind: "dns",
 			...{ Client: "", ClientID: "", Host: "" },

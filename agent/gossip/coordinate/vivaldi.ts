@@ -1,3 +1,4 @@
+import { BoundedMap } from "../../../lib/bounded-map.ts";
 import type { Random } from "../../../lib/env/index.ts";
 
 /** A node's position in a space whose distances are round trip times. All values are in seconds. */
@@ -44,7 +45,7 @@ export function distanceSeconds(a: Coordinate, b: Coordinate): number {
 /** Keeps this node's coordinate and moves it with every measured round trip. */
 export class CoordinateClient {
 	readonly #random: Random;
-	readonly #latencies = new Map<string, number[]>();
+	readonly #latencies = new BoundedMap<string, number[]>({ entriesMax: filteredMax });
 	#coordinate: Coordinate;
 	#adjustments: number[] = new Array<number>(adjustmentWindow).fill(0);
 	#adjustmentAt = 0;
@@ -79,11 +80,8 @@ export class CoordinateClient {
 
 	/** Returns the median of the last round trips to that node. */
 	#filtered(node: string, seconds: number): number {
-		const samples = [...(this.#latencies.get(node) ?? []), seconds].slice(-latencyWindow);
-		this.#latencies.delete(node);
+		const samples = [...(this.#latencies.peek(node) ?? []), seconds].slice(-latencyWindow);
 		this.#latencies.set(node, samples);
-		const [oldest] = this.#latencies.keys();
-		if (this.#latencies.size > filteredMax && oldest !== undefined) this.#latencies.delete(oldest);
 		return [...samples].sort((a, b) => a - b)[Math.floor(samples.length / 2)] ?? seconds;
 	}
 

@@ -1,3 +1,4 @@
+import { BoundedMap } from "../../../lib/bounded-map.ts";
 import type { Address, Clock } from "../../../lib/env/index.ts";
 
 const rememberedMs = 10 * 60_000;
@@ -9,17 +10,14 @@ const namesMax = 16;
  */
 export class NameConflicts {
 	readonly #clock: Pick<Clock, "monotonicMs">;
-	readonly #seen = new Map<string, { readonly text: string; readonly atMs: number }>();
+	readonly #seen = new BoundedMap<string, { readonly text: string; readonly atMs: number }>({ entriesMax: namesMax });
 
 	constructor(clock: Pick<Clock, "monotonicMs">) {
 		this.#clock = clock;
 	}
 
 	add(name: string, known: Address, other: Address): void {
-		this.#seen.delete(name);
 		this.#seen.set(name, { text: `${name} ${hostPort(known)} ${hostPort(other)}`, atMs: this.#clock.monotonicMs() });
-		const [oldest] = this.#seen.keys();
-		if (this.#seen.size > namesMax && oldest !== undefined) this.#seen.delete(oldest);
 	}
 
 	/** Returns `NAME ADDRESS ADDRESS` for each name, the oldest first. */

@@ -1,3 +1,4 @@
+import { BoundedMap } from "../../../lib/bounded-map.ts";
 import type { Address, Clock, Timer } from "../../../lib/env/index.ts";
 import { errorMessage } from "../../../lib/errors.ts";
 import type { Logger } from "../../../lib/log/index.ts";
@@ -68,7 +69,7 @@ export class Serf {
 	readonly #logger: Logger;
 	readonly #table: MemberTable;
 	readonly #coordinates: CoordinateClient;
-	readonly #known = new Map<string, Coordinate>();
+	readonly #memberCoordinates = new BoundedMap<string, Coordinate>({ entriesMax: coordinatesMax });
 	readonly #intents: BroadcastQueue;
 	readonly #events: BroadcastQueue;
 	readonly #queries: BroadcastQueue;
@@ -188,7 +189,7 @@ export class Serf {
 
 	/** Returns the coordinate of a member that answered one of our probes; undefined for other members. */
 	coordinateOf(name: string): Coordinate | undefined {
-		return name === this.#options.swim.name ? this.coordinate : this.#known.get(name);
+		return name === this.#options.swim.name ? this.coordinate : this.#memberCoordinates.peek(name);
 	}
 
 	/** Joins the pool, like `Swim.join`. With `ignoreOld`, events from before the join are not reported. */
@@ -375,10 +376,7 @@ export class Serf {
 			const other = decode(coordinatePayload, payload, 1);
 			const coordinate = { ...other, Vec: other.Vec ?? [] };
 			if (!this.#coordinates.update(node.name, coordinate, roundTripMs / 1000)) return;
-			this.#known.delete(node.name);
-			this.#known.set(node.name, coordinate);
-			const [oldest] = this.#known.keys();
-			if (this.#known.size > coordinatesMax && oldest !== undefined) this.#known.delete(oldest);
+			this.#memberCoordinates.set(node.name, coordinate);
 		} catch (error) {
 			this.#logger.debug(`coordinate of ${node.name}: ${errorMessage(error)}`);
 		}
@@ -399,7 +397,7 @@ export class Serf {
 	#emit(event: SerfEvent): void {
 		if (event.kind === "reap") {
 			this.#coordinates.forget(event.member.name);
-			this.#known.delete(event.member.name);
+			this.#memberCoordinates.delete(event.member.name);
 		}
 		this.#options.onEvent(event);
 	}

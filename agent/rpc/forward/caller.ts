@@ -7,7 +7,7 @@ import type { QueryMeta, QueryOptions } from "../wire/common.ts";
 import { queryMeta } from "../wire/common.ts";
 import { readReply } from "../wire/message-parser.ts";
 import type { CalledMethod, Method, ServedCall, ServedMethod } from "../wire/rpc.ts";
-import type { RememberedAnswers } from "./remembered-answers.ts";
+import type { AnswerCache } from "./answer-cache.ts";
 
 /** The wait of a blocking query that does not name one, and the longest wait. */
 const waitDefaultMs = 300_000;
@@ -32,7 +32,7 @@ export interface Caller {
 	 */
 	readonly datacenter: string;
 	/** The last answers to earlier requests; without it, none are remembered. */
-	readonly memory?: RememberedAnswers;
+	readonly cache?: AnswerCache;
 	/** Returns `host:port` of the server that would be asked now. Fails with `NO_LEADER` or `SERVERS_UNKNOWN`. */
 	address(): string;
 	/** Fails with the server's error, or with `NO_LEADER`, `SERVERS_UNKNOWN`, `CALL_TIMEOUT`, `WAIT_ABORTED`, `CONNECTION_LOST`. */
@@ -79,15 +79,15 @@ async function askOnce<Argument extends ReadArgument, Reply extends QueryMeta, V
 	asked: Question<Argument, Reply, Value>,
 ): Promise<Answer<Value>> {
 	const { fields, options, remember } = asked;
-	const { memory } = caller;
-	if (remember === undefined || memory === undefined)
+	const { cache } = caller;
+	if (remember === undefined || cache === undefined)
 		return inSlices(answerOf(asked, await askRaw(caller, method, fields, options)));
 	// Tokens with different rights get different answers. If they shared a place, each would replace the other's.
 	const question = JSON.stringify([method.name, remember, fields, options.token, options.filter]);
 	function* decoded(encoded: Uint8Array): Steps<Answer<Value>> {
 		return yield* answerOf(asked, yield* readReply(method.reply, encoded));
 	}
-	const reply = { readEncoded: (encoded: Uint8Array) => memory.answerTo(question, encoded, decoded(encoded)) };
+	const reply = { readEncoded: (encoded: Uint8Array) => cache.answerTo(question, encoded, decoded(encoded)) };
 	return askRaw(caller, { ...method, reply }, fields, options);
 }
 

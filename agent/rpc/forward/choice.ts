@@ -3,10 +3,10 @@ import { DiscoError, errorCode, errorMessage } from "../../../lib/errors.ts";
 import type { Logger } from "../../../lib/log/index.ts";
 import { methods } from "../wire/methods.ts";
 import type { CalledMethod } from "../wire/rpc.ts";
+import { createAnswerCache } from "./answer-cache.ts";
 import type { Caller, CallKind } from "./caller.ts";
 import { createHold, isUnreachable, mayTryAgain } from "./hold.ts";
 import { createLeaderChoice } from "./leader-choice.ts";
-import { createRememberedAnswers } from "./remembered-answers.ts";
 import type { Servers } from "./servers.ts";
 
 /** Limits a call without a wait. A call with a wait may take the wait, a sixteenth of it (the server's jitter) and the grace period. */
@@ -128,7 +128,7 @@ export function createChoosingCaller(parts: ChoosingParts): ChoosingCaller {
 
 	return {
 		datacenter: parts.datacenter,
-		memory: createRememberedAnswers(),
+		cache: createAnswerCache(),
 		address: chosen,
 		call<Argument, Reply>(method: CalledMethod<Argument, Reply>, argument: Argument, kind: CallKind): Promise<Reply> {
 			const callOptions = { timeoutMs: timeoutMsOf(kind.waitMs), signal: kind.signal };

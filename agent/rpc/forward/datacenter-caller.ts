@@ -1,11 +1,11 @@
 import type { Clock } from "../../../lib/env/index.ts";
 import { errorCode, errorMessage } from "../../../lib/errors.ts";
 import type { Logger } from "../../../lib/log/index.ts";
+import { createAnswerCache } from "./answer-cache.ts";
 import type { Caller } from "./caller.ts";
 import { timeoutMsOf } from "./choice.ts";
 import { type DatacenterRouter, datacenterUnreachable } from "./datacenter-router.ts";
 import { isUnreachable, mayTryAgain } from "./hold.ts";
-import { createRememberedAnswers } from "./remembered-answers.ts";
 import type { Servers } from "./servers.ts";
 
 /** No other server is tried after this time, because the caller has waited long enough. */
@@ -41,7 +41,7 @@ export function createDatacenterCaller(parts: {
 
 	return {
 		datacenter,
-		memory: createRememberedAnswers(),
+		cache: createAnswerCache(),
 		address() {
 			const [address] = router.route(datacenter);
 			if (address === undefined) throw datacenterUnreachable(datacenter, "no server is known");

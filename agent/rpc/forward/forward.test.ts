@@ -5,7 +5,7 @@ import { nodeClock, nodeNetwork } from "../../../lib/node/index.ts";
 import { withoutPause } from "../../../lib/steps.ts";
 import { bytes, read, registration, startServer, write } from "../../datacenter/testing/test-server.ts";
 import type { Endpoints } from "../../endpoints/endpoints.ts";
-import { createRememberedAnswers } from "./remembered-answers.ts";
+import { createAnswerCache } from "./answer-cache.ts";
 import { clientOf, during, serve, serverAddress, serverHost, startPair } from "./testing/server-pair.ts";
 
 const set = (key: string, value = "") => ({ operation: "set", key, value: bytes(value), flags: 0n }) as const;
@@ -350,14 +350,14 @@ describe("the same answer", () => {
 	});
 
 	it("is not kept beyond so many questions and bytes", () => {
-		const memory = createRememberedAnswers();
+		const cache = createAnswerCache();
 		const bytesOf = (size: number, filled: number) => new Uint8Array(size).fill(filled);
 		function* make() {
 			yield;
 			return {};
 		}
 		const answerTo = (question: string, encoded: Uint8Array) =>
-			withoutPause(memory.answerTo(question, encoded, make()));
+			withoutPause(cache.answerTo(question, encoded, make()));
 		const small = answerTo("small", bytesOf(10, 1));
 		expect(answerTo("small", bytesOf(10, 1))).toBe(small);
 		const changed = answerTo("small", bytesOf(10, 2));

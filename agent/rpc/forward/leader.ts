@@ -1,7 +1,7 @@
 import { DiscoError } from "../../../lib/errors.ts";
+import { createAnswerCache } from "./answer-cache.ts";
 import type { Caller } from "./caller.ts";
 import { timeoutMsOf } from "./choice.ts";
-import { createRememberedAnswers } from "./remembered-answers.ts";
 import type { Servers } from "./servers.ts";
 
 /**
@@ -24,7 +24,7 @@ export function createLeaderCaller(parts: {
 
 	return {
 		datacenter: parts.datacenter,
-		memory: createRememberedAnswers(),
+		cache: createAnswerCache(),
 		address: leader,
 		async call(method, argument, { waitMs, signal }) {
 			return parts.connections.call(leader(), method, argument, { timeoutMs: timeoutMsOf(waitMs), signal });

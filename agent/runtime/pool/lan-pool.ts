@@ -1,3 +1,4 @@
+import { BoundedMap } from "../../../lib/bounded-map.ts";
 import { errorCode, errorMessage } from "../../../lib/errors.ts";
 import type { Logger } from "../../../lib/log/index.ts";
 import type { GossipConfig, RuntimeConfig } from "../../config/index.ts";
@@ -87,7 +88,7 @@ export interface LanPool extends MemberPool {
 export async function openLanPool(parts: LanPoolParts): Promise<LanPool> {
 	const { config, self, logger } = parts;
 	const isOutside = outsideOf(config.gossip.allowedNetworks, "serf_lan_allowed_cidrs");
-	const ownEvents = new Set<string>();
+	const ownEvents = new BoundedMap<string, true>({ entriesMax: ownEventsMax });
 	let wan: RunningWanPool | undefined;
 	const pool = await openGossipPool(parts, {
 		self,
@@ -176,9 +177,7 @@ export async function openLanPool(parts: LanPoolParts): Promise<LanPool> {
 		takeLatenessMaxMs: () => serf.swim.takeLatenessMaxMs(),
 		reachability: (options) => pool.reachability(options),
 		send: (event) => {
-			ownEvents.add(event.id);
-			const [oldest] = ownEvents;
-			if (ownEvents.size > ownEventsMax && oldest !== undefined) ownEvents.delete(oldest);
+			ownEvents.set(event.id, true);
 			const { name, payload } = encodeUserEvent(event);
 			serf.fire(name, payload);
 		},

@@ -1,4 +1,5 @@
 import { timingSafeEqual } from "node:crypto";
+import { InOrder } from "../../../lib/in-order.ts";
 import type { Logger } from "../../../lib/log/index.ts";
 import type { AclConfig, ConfiguredTokens } from "../../config/index.ts";
 import { type AgentTokenName, type AgentTokens, agentTokenNames } from "../../local/index.ts";
@@ -24,13 +25,11 @@ export async function openAgentTokens(
 ): Promise<ReloadableTokens> {
 	let kept: KeptTokens = (await file?.read()) ?? {};
 	let tokens = combined(config, kept, logger);
-	let saved: Promise<void> = Promise.resolve();
+	const writes = new InOrder();
 
 	/** Writes the present tokens after all earlier writes, so that the last one wins. */
 	function save(): Promise<void> {
-		const write = async () => file?.write(kept);
-		saved = saved.then(write, write);
-		return saved;
+		return writes.run(async () => file?.write(kept));
 	}
 
 	return {

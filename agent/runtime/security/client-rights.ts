@@ -1,3 +1,4 @@
+import { BoundedMap } from "../../../lib/bounded-map.ts";
 import type { Clock } from "../../../lib/env/index.ts";
 import { DiscoError, errorCode, errorMessage } from "../../../lib/errors.ts";
 import type { Logger } from "../../../lib/log/index.ts";
@@ -22,7 +23,7 @@ export interface ClientRightsOptions {
 	readonly logger: Logger;
 }
 
-/** Limits the tokens whose rights are remembered. The least recently used one is removed first. */
+/** Limits the tokens whose rights are cached. The least recently used one is removed first. */
 const tokensMax = 4096;
 
 /** How long everything is allowed after a server has said that its ACLs are off. Consul's clients wait as long. */
@@ -37,7 +38,7 @@ const refusals: ReadonlySet<string> = new Set(["ACL_NOT_FOUND", "ACL_ROOT_DENIED
 /** For this long, the answer stays the same if no server has confirmed it. */
 const unconfirmedMs = 1_000;
 
-interface Known extends RightsElsewhere {
+interface CachedRights extends RightsElsewhere {
 	readonly answer: AclExpandedToken;
 	readonly askedMs: number;
 	readonly ttlMs: number;
@@ -62,7 +63,7 @@ class ClientRights implements AskedRights {
 	readonly #compiled: RightsCache;
 	readonly #down: TokenRights;
 	/** By the hash of the secret. */
-	readonly #known = new Map<string, Known>();
+	readonly #cache = new BoundedMap<string, CachedRights>({ entriesMax: tokensMax });
 	readonly #asking = new Map<string, Promise<RightsElsewhere>>();
 	#offUntilMs = 0;
 
@@ -85,11 +86,11 @@ class ClientRights implements AskedRights {
 		const nowMs = clock.monotonicMs();
 		if (nowMs < this.#offUntilMs) return this.#unconfirmed({ accessorId: "", rights: allowAll });
 		const key = sha256(secret);
-		const known = this.#known.get(key);
-		if (known === undefined) return this.#ask(secret, key);
-		if (known.expiresMs <= clock.nowMs()) throw tokenNotFound();
-		if (nowMs - known.askedMs < known.ttlMs) {
-			const present = this.#withCopies(known);
+		const cached = this.#cache.peek(key);
+		if (cached === undefined) return this.#ask(secret, key);
+		if (cached.expiresMs <= clock.nowMs()) throw tokenNotFound();
+		if (nowMs - cached.askedMs < cached.ttlMs) {
+			const present = this.#withCopies(cached);
 			if (present instanceof Promise) return present.then(() => this.rightsOf(secret));
 			if (present !== undefined) return this.#keep(key, present);
 		}
@@ -97,7 +98,7 @@ class ClientRights implements AskedRights {
 		if (config.downPolicy !== "async-cache") return answer;
 		// The next request gets the new rights, or learns that the token does not exist any more.
 		answer.catch(() => undefined);
-		return this.#unconfirmed(known);
+		return this.#unconfirmed(cached);
 	}
 
 	/** Requests that arrive while a server is being asked share its answer. */
@@ -122,7 +123,7 @@ class ClientRights implements AskedRights {
 	#withoutAnswer(error: unknown, key: string): RightsElsewhere {
 		const { clock, logger, copiedGrants } = this.#options;
 		if (refusals.has(errorCode(error) ?? "")) {
-			this.#known.delete(key);
+			this.#cache.delete(key);
 			throw error;
 		}
 		// A server enforces its own configuration, even if ACLs are off in the primary datacenter.
@@ -132,22 +133,22 @@ class ClientRights implements AskedRights {
 			return this.#unconfirmed({ accessorId: "", rights: allowAll });
 		}
 		logger.error("failed to ask a server about a token; acl.down_policy decides", { error: errorMessage(error) });
-		return this.#withoutServer(key, this.#known.get(key));
+		return this.#withoutServer(key, this.#cache.peek(key));
 	}
 
-	/** Extends the time for which rights are remembered, or decides without them. */
-	#withoutServer(key: string, known: Known | undefined): RightsElsewhere {
+	/** Extends the time for which rights are cached, or decides without them. */
+	#withoutServer(key: string, cached: CachedRights | undefined): RightsElsewhere {
 		const { clock, config } = this.#options;
 		const { downPolicy } = config;
-		if (known !== undefined && (downPolicy === "extend-cache" || downPolicy === "async-cache")) {
-			const untilMs = Math.min(known.expiresMs, clock.nowMs() + known.ttlMs);
-			return this.#keep(key, { ...known, askedMs: clock.monotonicMs(), untilMs });
+		if (cached !== undefined && (downPolicy === "extend-cache" || downPolicy === "async-cache")) {
+			const untilMs = Math.min(cached.expiresMs, clock.nowMs() + cached.ttlMs);
+			return this.#keep(key, { ...cached, askedMs: clock.monotonicMs(), untilMs });
 		}
-		this.#known.delete(key);
+		this.#cache.delete(key);
 		return this.#unconfirmed(this.#down);
 	}
 
-	#unconfirmed({ accessorId, rights, expiresMs = Number.POSITIVE_INFINITY }: TokenRights & Partial<Known>) {
+	#unconfirmed({ accessorId, rights, expiresMs = Number.POSITIVE_INFINITY }: TokenRights & Partial<CachedRights>) {
 		return { accessorId, rights, untilMs: Math.min(expiresMs, this.#options.clock.nowMs() + unconfirmedMs) };
 	}
 
@@ -155,16 +156,16 @@ class ClientRights implements AskedRights {
 	 * Returns the rights with the present copies of policies and roles; undefined if a server has to be asked again. While large policies are compiled,
 	 * it returns a promise, and the caller has to ask again afterwards.
 	 */
-	#withCopies(known: Known): Known | undefined | Promise<unknown> {
+	#withCopies(cached: CachedRights): CachedRights | undefined | Promise<unknown> {
 		const { copiedGrants } = this.#options;
-		if (copiedGrants === undefined) return known;
-		const granted = copiedGrants(known.answer);
+		if (copiedGrants === undefined) return cached;
+		const granted = copiedGrants(cached.answer);
 		if (granted === undefined) return undefined;
 		const rights = inSlices(this.#compiled.rightsInSteps(granted));
-		return rights instanceof Promise ? rights : { ...known, rights };
+		return rights instanceof Promise ? rights : { ...cached, rights };
 	}
 
-	async #compile(answer: AclExpandedToken): Promise<Known> {
+	async #compile(answer: AclExpandedToken): Promise<CachedRights> {
 		const { token, policies, roles } = answer;
 		const { clock, config, copiedGrants } = this.#options;
 		const { tokenTtlMs, policyTtlMs, roleTtlMs } = config;
@@ -196,14 +197,9 @@ class ClientRights implements AskedRights {
 		};
 	}
 
-	#keep(key: string, known: Known): Known {
-		this.#known.delete(key);
-		this.#known.set(key, known);
-		for (const oldest of this.#known.keys()) {
-			if (this.#known.size <= tokensMax) break;
-			this.#known.delete(oldest);
-		}
-		return known;
+	#keep(key: string, cached: CachedRights): CachedRights {
+		this.#cache.set(key, cached);
+		return cached;
 	}
 }
 

@@ -1,3 +1,4 @@
+import { BoundedMap } from "../../../lib/bounded-map.ts";
 import { ClientRates } from "../../../lib/client-rates.ts";
 import type { Clock } from "../../../lib/env/index.ts";
 import type { Logger } from "../../../lib/log/index.ts";
@@ -11,23 +12,20 @@ const whyLengthMax = 200;
 
 /** Returns a function that logs refused requests of new agents. Strangers can send any number of them, so most are only counted. */
 export function refusalLog(clock: Clock, logger: Logger): (from: string, why: string) => void {
-	const known = new Map<string, { readonly loggedMs: number; repeated: number }>();
+	const logged = new BoundedMap<string, { readonly loggedMs: number; repeated: number }>({ entriesMax: rememberedMax });
 	const rate = new ClientRates(clock);
 	return (from, given) => {
 		// The text may repeat a part of the request.
 		const why = given.slice(0, whyLengthMax);
 		const key = `${from} ${why}`;
 		const nowMs = clock.monotonicMs();
-		const former = known.get(key);
+		const former = logged.peek(key);
 		if (former !== undefined && nowMs - former.loggedMs < quietMs) {
 			former.repeated++;
 			return;
 		}
 		if (!rate.allows("all", linesPerSecondMax)) return;
-		const [oldest] = known.keys();
-		if (known.size >= rememberedMax && oldest !== undefined) known.delete(oldest);
-		known.delete(key);
-		known.set(key, { loggedMs: nowMs, repeated: 0 });
+		logged.set(key, { loggedMs: nowMs, repeated: 0 });
 		const repeated = former?.repeated ?? 0;
 		logger.warn("did not admit an agent", { from, why, ...(repeated === 0 ? {} : { "more-before": repeated }) });
 	};

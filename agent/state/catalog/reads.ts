@@ -1,6 +1,6 @@
+import { BoundedMap } from "../../../lib/bounded-map.ts";
 import { compositeKey, foldCase } from "../byte-order.ts";
 import type { MaybeLater } from "../kv/views.ts";
-import { Memo } from "../memo.ts";
 import type { OrderedMap } from "../ordered-map.ts";
 import type {
 	CheckRecord,
@@ -21,8 +21,8 @@ import { ServiceLists } from "./service-lists.ts";
 import { ServiceTags } from "./service-tags.ts";
 import type { CatalogTables } from "./tables.ts";
 
-/** Limits how many records all remembered results may refer to in total. */
-const rememberedRecordsMax = 1_000_000;
+/** Limits how many records all cached results may refer to in total. */
+const cachedRecordsMax = 1_000_000;
 
 /** Maximum number of results in `CatalogReads.#latest`. */
 const latestMax = 1_024;
@@ -39,7 +39,7 @@ const nothing: readonly never[] = Object.freeze([]);
 const noMeta: StringMap = Object.freeze({});
 
 /**
- * Answers queries about the catalog. The index of a result moves whenever the result changes, so a remembered result is valid while its
+ * Answers queries about the catalog. The index of a result moves whenever the result changes, so a cached result is valid while its
  * index is current.
  */
 export class CatalogReads {
@@ -49,7 +49,10 @@ export class CatalogReads {
 	readonly #longLists: LongInstanceLists;
 	readonly #services = new ServiceLists();
 	readonly #nodes = new NodeList();
-	readonly #remembered = new Memo<unknown>(rememberedRecordsMax);
+	/** Each result weighs 1 plus the number of its records. */
+	readonly #cache = new BoundedMap<string, { readonly index: number; readonly value: unknown }>({
+		weightMax: cachedRecordsMax,
+	});
 	/** The instances of services that were read since the last change of the state. */
 	#latest: { readonly changes: number; readonly results: Map<string, QueryResult<readonly InstanceRecord[]>> } = {
 		changes: -1,
@@ -81,10 +84,10 @@ export class CatalogReads {
 		this.#watchServices(watchSet, meta);
 		const { services, nodes } = this.#tables.indexes;
 		const index = Object.keys(meta).length > 0 ? Math.max(services, nodes) : services;
-		return this.#remember(`services ${metaKey(meta)}`, index, () => {
+		return this.#cached(`services ${metaKey(meta)}`, index, () => {
 			const kept = this.#tagsFor(meta);
 			const value = kept.read();
-			this.#remembered.set(tagsKey(meta), 0, kept, value.length);
+			this.#cache.set(tagsKey(meta), { index: 0, value: kept }, value.length + 1);
 			return { value, recordCount: value.length };
 		});
 	}
@@ -106,7 +109,7 @@ export class CatalogReads {
 		if (latest !== undefined) return latest;
 		const index = this.#tables.serviceIndex(name);
 		const question = instancesKey(name);
-		if (index === undefined || this.#remembered.get(question, index) !== undefined || !this.#longLists.isLong(name))
+		if (index === undefined || this.#cachedAt(question, index) !== undefined || !this.#longLists.isLong(name))
 			return this.serviceInstances(name, watchSet);
 		watchSet?.add(this.#watches, "service", foldCase(name));
 		return this.#longLists.read(name, index).then((found) => {
@@ -165,7 +168,7 @@ export class CatalogReads {
 		if (node === undefined) followAll(watchSet);
 		if (node === undefined) return { index: atLeastOne(Math.max(nodes, services)), value: undefined };
 		const index = this.#tables.nodeIndexes(name)?.services ?? node.modifyIndex;
-		return this.#remember(`node-services ${foldCase(name)}`, index, () => {
+		return this.#cached(`node-services ${foldCase(name)}`, index, () => {
 			const found = Object.freeze(this.#tables.servicesOfNode(name));
 			return { value: Object.freeze({ node, services: found }), recordCount: found.length };
 		});
@@ -189,7 +192,7 @@ export class CatalogReads {
 		if (found.value === undefined) return { ...found, value: undefined };
 		const { node, services } = found.value;
 		const index = Math.max(found.index, this.#tables.nodeIndexes(name)?.checks ?? 0);
-		return this.#remember(`node-info ${foldCase(name)}`, index, () => {
+		return this.#cached(`node-info ${foldCase(name)}`, index, () => {
 			const checks = this.nodeChecks(name).value;
 			return { value: Object.freeze({ node, services, checks }), recordCount: services.length + checks.length };
 		});
@@ -225,7 +228,7 @@ export class CatalogReads {
 	): MaybeLater<QueryResult<readonly CheckRecord[]>> {
 		const { question, index, hasStatus, isFiltered } = this.#checksQuestion(status, watchSet, meta);
 		const isFailing = status !== "any" && status.toLowerCase() !== "passing";
-		if (isFailing || this.#tables.checks.size <= checksPerSlice || this.#remembered.get(question, index) !== undefined)
+		if (isFailing || this.#tables.checks.size <= checksPerSlice || this.#cachedAt(question, index) !== undefined)
 			return this.checksInState(status, watchSet, meta);
 		const { lastChecks, checks } = this.#tables;
 		const checkAt = (order: string) => {
@@ -378,17 +381,17 @@ export class CatalogReads {
 			.map(({ check }) => check);
 	}
 
-	/** Returns the object that keeps the tags of all services. It follows the changes by itself, so it is remembered without an index. */
+	/** Returns the object that keeps the tags of all services. It follows the changes by itself, so it is cached without an index. */
 	#tagsFor(meta: StringMap): ServiceTags {
-		const known = this.#remembered.get(tagsKey(meta), 0) as ServiceTags | undefined;
-		if (known !== undefined) return known;
+		const cached = this.#cachedAt(tagsKey(meta), 0) as ServiceTags | undefined;
+		if (cached !== undefined) return cached;
 		const kept = new ServiceTags({
 			changes: this.#tables.serviceChanges,
 			services: () => this.#tables.allServiceIndexes(),
 			indexOf: (name) => this.#tables.serviceIndex(name),
 			instancesOf: (name) => this.#onNodesWith(meta, this.#tables.instances(name)),
 		});
-		this.#remembered.set(tagsKey(meta), 0, kept, 0);
+		this.#cache.set(tagsKey(meta), { index: 0, value: kept });
 		return kept;
 	}
 
@@ -416,22 +419,28 @@ export class CatalogReads {
 	}
 
 	#list<Item>(question: string, index: number, compute: () => Item[]): QueryResult<readonly Item[]> {
-		return this.#remember<readonly Item[]>(question, index, () => {
+		return this.#cached<readonly Item[]>(question, index, () => {
 			const found = compute();
 			return { value: found.length === 0 ? nothing : Object.freeze(found), recordCount: found.length };
 		});
 	}
 
-	#remember<Value>(
+	/** Returns the cached result if it was computed at this index. */
+	#cachedAt(question: string, index: number): unknown {
+		const cached = this.#cache.get(question);
+		return cached?.index === index ? cached.value : undefined;
+	}
+
+	#cached<Value>(
 		question: string,
 		index: number,
 		compute: () => { readonly value: Value; readonly recordCount: number },
 	): QueryResult<Value> {
-		const known = this.#remembered.get(question, index);
+		const cached = this.#cachedAt(question, index);
 		// The cast is safe: the question contains the method's name, and each method has one result type.
-		if (known !== undefined) return { index: atLeastOne(index), value: known as Value };
+		if (cached !== undefined) return { index: atLeastOne(index), value: cached as Value };
 		const { value, recordCount } = compute();
-		this.#remembered.set(question, index, value, recordCount);
+		this.#cache.set(question, { index, value }, recordCount + 1);
 		return { index: atLeastOne(index), value };
 	}
 }

@@ -1,13 +1,13 @@
+import { BoundedMap } from "../../../lib/bounded-map.ts";
 import { byteOrderKey } from "../byte-order.ts";
 import type { DeletedTree } from "../deleted-tree.ts";
 import { LastLists } from "../last-lists.ts";
-import { Memo } from "../memo.ts";
 import type { OrderedMap } from "../ordered-map.ts";
 import { PrefixMap } from "../prefix-map.ts";
 import type { KvRecord, QueryResult } from "../records.ts";
 
-/** Limits how many records all remembered lists together may refer to, and separately how many names: 16 MB of references each. */
-const rememberedRecordsMax = 2_000_000;
+/** Limits how many records all cached lists together may refer to, and separately how many names: 16 MB of references each. */
+const cachedRecordsMax = 2_000_000;
 /** Number of records that are read in one slice, which takes about a millisecond. */
 const recordsPerSlice = 2_048;
 
@@ -21,7 +21,7 @@ export interface PrefixIndexes {
 
 const nothing: readonly never[] = Object.freeze([]);
 
-interface Remembered<Value> {
+interface Cached<Value> {
 	readonly prefix: string;
 	readonly result: QueryResult<Value>;
 }
@@ -30,9 +30,9 @@ interface Remembered<Value> {
 interface Question<Item> {
 	readonly name: string;
 	readonly prefix: string;
-	readonly memo: Memo<Remembered<readonly Item[]>>;
+	readonly cache: BoundedMap<string, Cached<readonly Item[]>>;
 	readonly collect: () => Collecting<Item>;
-	/** Remembers an answer also after a change. `position` is that of the newest change that it contains. */
+	/** Caches an answer also after a change. `position` is that of the newest change that it contains. */
 	readonly keep?: (result: QueryResult<readonly Item[]>, position: number) => void;
 }
 
@@ -47,18 +47,20 @@ interface UnderWay {
 	readonly answer: Promise<QueryResult<readonly unknown[]>>;
 }
 
-/** Answers queries for whole prefixes and remembers the answers until a key below the prefix changes. */
+/** Answers queries for whole prefixes and caches the answers until a key below the prefix changes. */
 export class KvViews {
 	readonly #indexes: (prefix: string) => PrefixIndexes;
 	readonly #pause: () => Promise<void>;
-	/** Maps a prefix to the queries about it that are remembered or being answered. */
+	/** Maps a prefix to the queries about it that are cached or being answered. */
 	readonly #questions = new PrefixMap<Set<string>>();
-	readonly #lists = new Memo<Remembered<readonly KvRecord[]>>(rememberedRecordsMax, (question, { prefix }) =>
-		this.#forget(prefix, question),
-	);
-	readonly #keys = new Memo<Remembered<readonly string[]>>(rememberedRecordsMax, (question, { prefix }) =>
-		this.#forget(prefix, question),
-	);
+	readonly #lists = new BoundedMap<string, Cached<readonly KvRecord[]>>({
+		weightMax: cachedRecordsMax,
+		onRemoved: (question, { prefix }) => this.#forget(prefix, question),
+	});
+	readonly #keys = new BoundedMap<string, Cached<readonly string[]>>({
+		weightMax: cachedRecordsMax,
+		onRemoved: (question, { prefix }) => this.#forget(prefix, question),
+	});
 	readonly #last = new LastLists<KvRecord>(({ key }) => byteOrderKey(key));
 	/** Queries that are being answered in slices. They are removed if a key below their prefix changes. */
 	readonly #underWay = new Map<string, UnderWay>();
@@ -115,13 +117,13 @@ export class KvViews {
 		const name = `list:${prefix}`;
 		const keep = (result: QueryResult<readonly KvRecord[]>, position: number) =>
 			this.#last.keep(name, result, position);
-		return { name, prefix, memo: this.#lists, collect: collectRecords, keep };
+		return { name, prefix, cache: this.#lists, collect: collectRecords, keep };
 	}
 
 	/** Makes the answer from the one before the last changes, if there is one. */
 	#fromLast(question: Question<KvRecord>, records: OrderedMap<KvRecord>): QueryResult<readonly KvRecord[]> | undefined {
-		const { name, prefix, memo } = question;
-		if (memo.get(name, 0) !== undefined || this.#underWay.has(name)) return undefined;
+		const { name, prefix, cache } = question;
+		if (cache.get(name) !== undefined || this.#underWay.has(name)) return undefined;
 		const below = byteOrderKey(prefix);
 		const now = this.#last.now(name, (order) => (order.startsWith(below) ? records.get(order) : undefined));
 		if (now === undefined || now.list.length === 0) return undefined;
@@ -132,12 +134,12 @@ export class KvViews {
 
 	#keysQuestion(prefix: string, separator: string): Question<string> {
 		const collect = () => collectNames(prefix, separator);
-		return { name: `keys:${separator.length}:${separator}${prefix}`, prefix, memo: this.#keys, collect };
+		return { name: `keys:${separator.length}:${separator}${prefix}`, prefix, cache: this.#keys, collect };
 	}
 
 	#atOnce<Item>(question: Question<Item>, records: OrderedMap<KvRecord>): QueryResult<readonly Item[]> {
-		const known = question.memo.get(question.name, 0);
-		if (known !== undefined) return known.result;
+		const cached = question.cache.get(question.name);
+		if (cached !== undefined) return cached.result;
 		const collecting = question.collect();
 		records.forEachPrefixed(byteOrderKey(question.prefix), (record) => {
 			collecting.visit(record);
@@ -147,8 +149,8 @@ export class KvViews {
 	}
 
 	#inSlices<Item>(question: Question<Item>, records: OrderedMap<KvRecord>): MaybeLater<QueryResult<readonly Item[]>> {
-		const known = question.memo.get(question.name, 0);
-		if (known !== undefined) return known.result;
+		const cached = question.cache.get(question.name);
+		if (cached !== undefined) return cached.result;
 		const underWay = this.#underWay.get(question.name);
 		// The cast is safe: the name of a question decides the type of its answer.
 		if (underWay !== undefined) return underWay.answer as Promise<QueryResult<readonly Item[]>>;
@@ -167,7 +169,7 @@ export class KvViews {
 		collecting: Collecting<Item>,
 		rest: { readonly records: OrderedMap<KvRecord>; readonly last: string },
 	): Promise<QueryResult<readonly Item[]>> {
-		const { name, prefix, memo, keep } = question;
+		const { name, prefix, cache, keep } = question;
 		const indexes = this.#indexes(prefix);
 		const { position } = this.#last;
 		for (let after: string | undefined = rest.last; after !== undefined; ) {
@@ -177,29 +179,29 @@ export class KvViews {
 		}
 		const result = { index: indexOf(indexes, collecting.newest), value: Object.freeze(collecting.found) };
 		keep?.(result, position);
-		// If a key changed meanwhile, the answer is right for this caller but already outdated, so it is not remembered. The query may have been
+		// If a key changed meanwhile, the answer is right for this caller but already outdated, so it is not cached. The query may have been
 		// asked again since.
 		if (this.#underWay.get(name)?.collecting !== collecting) return result;
 		this.#underWay.delete(name);
-		// `list` may have remembered the same answer meanwhile. Replacing it would forget to which prefix it belongs.
-		if (memo.get(name, 0) === undefined) memo.set(name, 0, { prefix, result }, result.value.length);
+		// `list` may have cached the same answer meanwhile. Replacing it would forget to which prefix it belongs.
+		if (cache.get(name) === undefined) cache.set(name, { prefix, result }, result.value.length + 1);
 		return result;
 	}
 
 	/**
-	 * Makes the answer and remembers it. An empty answer is not remembered, because it may have the table's index, which other prefixes
+	 * Makes the answer and caches it. An empty answer is not cached, because it may have the table's index, which other prefixes
 	 * move.
 	 */
 	#answer<Item>(
 		question: Question<Item>,
 		{ found, newest }: Pick<Collecting<Item>, "found" | "newest">,
 	): QueryResult<readonly Item[]> {
-		const { name, prefix, memo, keep } = question;
+		const { name, prefix, cache, keep } = question;
 		const index = indexOf(this.#indexes(prefix), newest);
 		if (found.length === 0) return { index, value: nothing };
 		const result = { index, value: Object.freeze(found) };
 		this.#ask(question);
-		memo.set(name, 0, { prefix, result }, found.length);
+		cache.set(name, { prefix, result }, found.length + 1);
 		keep?.(result, this.#last.position);
 		return result;
 	}

@@ -1,10 +1,11 @@
+import { BoundedMap } from "../../../../lib/bounded-map.ts";
 import { sha256 } from "../../../../lib/node/index.ts";
 import type { AclExpandedToken } from "../../../endpoints/index.ts";
 import type { AclFamily, PrimaryDatacenter } from "../family.ts";
 
 /** For this long, the primary datacenter is not asked again about a secret that it does not know. */
 const unknownMs = 2_000;
-/** Limits the unknown secrets that are remembered. The oldest one is removed first. */
+/** Limits the unknown secrets that are cached. The oldest one is removed first. */
 const unknownMax = 4_096;
 
 /**
@@ -16,7 +17,7 @@ export function globalTokens(
 	{ clock }: Pick<AclFamily, "clock">,
 ): (secret: string) => Promise<AclExpandedToken | undefined> {
 	/** When each secret was found to be unknown, by its hash, oldest first. */
-	const unknown = new Map<string, number>();
+	const unknown = new BoundedMap<string, number>({ entriesMax: unknownMax });
 	const asking = new Map<string, Promise<AclExpandedToken | undefined>>();
 
 	async function ask(secret: string, key: string): Promise<AclExpandedToken | undefined> {
@@ -24,16 +25,12 @@ export function globalTokens(
 		const { value } = await primary.endpoints().expandedToken(undefined, { ...read, token: secret });
 		if (value !== undefined) return value;
 		unknown.set(key, clock.monotonicMs());
-		for (const oldest of unknown.keys()) {
-			if (unknown.size <= unknownMax) break;
-			unknown.delete(oldest);
-		}
 		return undefined;
 	}
 
 	return async (secret) => {
 		const key = sha256(secret);
-		const sinceMs = unknown.get(key);
+		const sinceMs = unknown.peek(key);
 		if (sinceMs !== undefined && clock.monotonicMs() - sinceMs < unknownMs) return undefined;
 		unknown.delete(key);
 		const answer = asking.get(key) ?? ask(secret, key).finally(() => asking.delete(key));

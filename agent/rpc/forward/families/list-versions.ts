@@ -1,4 +1,5 @@
 import { randomUUID } from "node:crypto";
+import { BoundedMap } from "../../../../lib/bounded-map.ts";
 
 /** Number of lists that a server can compare with. Callers that know an older one get the whole list. */
 const versionsMax = 64;
@@ -21,7 +22,7 @@ type Changes<Item> = Pick<ListDelta<Item>, "items" | "removed">;
  * unchanged elements must be the same objects in the next list.
  */
 export function createListVersions<Item extends object>(keyOf: (item: Item) => string) {
-	const lists = new Map<string, readonly Item[]>();
+	const lists = new BoundedMap<string, readonly Item[]>({ entriesMax: versionsMax });
 	const versions = new WeakMap<readonly Item[], string>();
 	/** The last changes that led to a list. Callers usually know the same version. */
 	const lastChanges = new WeakMap<readonly Item[], { readonly base: string; readonly changes: Changes<Item> }>();
@@ -30,17 +31,12 @@ export function createListVersions<Item extends object>(keyOf: (item: Item) => s
 		// Random names also keep callers from comparing with the list of another token, which may have names that theirs must not see.
 		const version = versions.get(list) ?? randomUUID();
 		versions.set(list, version);
-		lists.delete(version);
 		lists.set(version, list);
-		for (const oldest of lists.keys()) {
-			if (lists.size <= versionsMax) break;
-			lists.delete(oldest);
-		}
 		return version;
 	}
 
 	return (list: readonly Item[], base: string): ListDelta<Item> => {
-		const known = lists.get(base);
+		const known = lists.peek(base);
 		const version = versionOf(list);
 		if (known === undefined) return { version, base: "", items: list, removed: [] };
 		const last = lastChanges.get(list);

@@ -1,4 +1,5 @@
 import type { BriefNodeSummary } from "../../../../lib/api/index.ts";
+import { BoundedMap } from "../../../../lib/bounded-map.ts";
 import { errorCode, errorMessage } from "../../../../lib/errors.ts";
 import { compareUtf8 } from "../../../../lib/json/index.ts";
 import {
@@ -48,7 +49,7 @@ export function summariesClient(
 	};
 }
 
-interface Known<Item> {
+interface CachedList<Item> {
 	readonly version: string;
 	readonly list: readonly Item[];
 }
@@ -65,32 +66,27 @@ function summariesOf<Item extends object>(
 	},
 ): (options: ReadOptions) => Promise<Answer<readonly Item[]>> {
 	const { keyOf, compare = compareUtf8, otherwise } = parts;
-	const answers = new Map<string, Known<Item>>();
+	const answers = new BoundedMap<string, CachedList<Item>>({ entriesMax: questionsMax });
 
-	function listOf(question: string, base: Known<Item> | undefined, delta: ListDelta<Item>): readonly Item[] {
-		const latest = answers.get(question);
-		answers.delete(question);
+	function listOf(question: string, base: CachedList<Item> | undefined, delta: ListDelta<Item>): readonly Item[] {
+		const latest = answers.peek(question);
 		// Callers that asked at the same time get the same list, so that everything made from it is shared.
-		const isKnown = latest?.version === delta.version;
+		const isCached = latest?.version === delta.version;
 		const before = delta.base === "" ? [] : (base?.list ?? []);
-		const list = isKnown ? latest.list : withChanges(before, delta, { keyOf, compare });
+		const list = isCached ? latest.list : withChanges(before, delta, { keyOf, compare });
 		answers.set(question, { version: delta.version, list });
-		for (const oldest of answers.keys()) {
-			if (answers.size <= questionsMax) break;
-			answers.delete(oldest);
-		}
 		return list;
 	}
 
 	return async (options) => {
 		const question = JSON.stringify([options.datacenter, options.token]);
-		const known = answers.get(question);
+		const cached = answers.peek(question);
 		try {
 			return await ask(caller, method, {
-				fields: { Known: known?.version ?? "" },
+				fields: { Known: cached?.version ?? "" },
 				options,
 				take: ({ Version, Base, Items, Removed }) =>
-					listOf(question, known, {
+					listOf(question, cached, {
 						version: Version,
 						base: Base,
 						items: (Items ?? []).map((text) => Object.freeze(JSON.parse(text) as Item)),

@@ -1,3 +1,4 @@
+import { InOrder } from "../../../../lib/in-order.ts";
 import type { ClusterActions } from "../../../http/index.ts";
 import type { AgentContext } from "../../agent-context.ts";
 import type { OwnDatacenter } from "../../own-datacenter.ts";
@@ -6,14 +7,9 @@ import { secureCluster } from "./secure-cluster.ts";
 
 /** Returns how this agent gets an identity in its cluster, which was open before. One request is handled at a time. */
 export function clusterActions(context: AgentContext, { server, endpoints, pool }: OwnDatacenter): ClusterActions {
-	let last: Promise<unknown> = Promise.resolve();
-	const inOrder = (act: () => Promise<void>): Promise<void> => {
-		const done = last.then(act);
-		last = done.catch(() => undefined);
-		return done;
-	};
+	const requests = new InOrder();
 	return {
-		secure: (request) => inOrder(() => secureCluster(request, { ...context, server })),
-		join: (token) => inOrder(() => joinCluster(token, { ...context, pool, membership: endpoints.membership })),
+		secure: (request) => requests.run(() => secureCluster(request, { ...context, server })),
+		join: (token) => requests.run(() => joinCluster(token, { ...context, pool, membership: endpoints.membership })),
 	};
 }

@@ -1,9 +1,9 @@
 import { expect, it } from "vitest";
-import { rememberHashes } from "./remembered-hashes.ts";
+import { cacheHashes } from "./hash-cache.ts";
 
 it("hashes a repeated text once, and forgets texts when there are too many", () => {
 	const hashed: string[] = [];
-	const hash = rememberHashes((text) => {
+	const hash = cacheHashes((text) => {
 		hashed.push(text);
 		return `#${text}`;
 	});

@@ -1,0 +1,32 @@
+import { BoundedMap } from "../../../lib/bounded-map.ts";
+import type { Steps } from "../../../lib/steps.ts";
+
+/** Limits the number of requests whose last answer is cached, and the bytes of all answers. */
+const questionsMax = 512;
+const bytesMax = 32 * 1024 * 1024;
+
+/**
+ * Caches the last answer to each request, as bytes and as the decoded object. If the same bytes arrive again, the result is the
+ * same object: nothing is decoded, and everything made from the object (serialized answers) is shared, as on a server.
+ */
+export interface AnswerCache {
+	answerTo<Answer>(question: string, encoded: Uint8Array, decode: Steps<Answer>): Steps<Answer>;
+}
+
+export function createAnswerCache(): AnswerCache {
+	const cache = new BoundedMap<string, { readonly encoded: Uint8Array; readonly answer: unknown }>({
+		entriesMax: questionsMax,
+		weightMax: bytesMax,
+	});
+	return {
+		*answerTo<Answer>(question: string, encoded: Uint8Array, decode: Steps<Answer>): Steps<Answer> {
+			const cached = cache.get(question);
+			// The stored answer to the same question was decoded in the same way, so it has the same type.
+			if (cached !== undefined && Buffer.compare(cached.encoded, encoded) === 0) return cached.answer as Answer;
+			const answer = yield* decode;
+			if (encoded.length > bytesMax / 2) cache.delete(question);
+			else cache.set(question, { encoded: encoded.slice(), answer }, encoded.length);
+			return answer;
+		},
+	};
+}
