@@ -51,6 +51,7 @@ export type {
 	AclTokenFilter,
 	AclTokenInput,
 } from "./acl-endpoints.ts";
+export { policyMessage, requestedRole, requestedToken, roleMessage, tokenMessage } from "./acl-messages.ts";
 export { commandFor } from "./agent-command.ts";
 export { type AnswerFilters, filtered } from "./answer-filters.ts";
 export { CallEnd } from "./call-end.ts";

@@ -4,25 +4,13 @@ export { askForCertificate } from "./forward/ask-for-certificate.ts";
 export { createForwardingEndpoints, type ForwardingEndpoints } from "./forward/create-forwarding-endpoints.ts";
 export { createDatacenterEndpoints, type DatacenterEndpoints } from "./forward/datacenter-endpoints.ts";
 export type { WanServer } from "./forward/datacenter-router.ts";
-export {
-	authMethodOf,
-	bindingRuleOf,
-	policyRecord,
-	storedRole,
-	storedToken,
-	wireAuthMethod,
-	wireBindingRule,
-	wirePolicy,
-	wireRole,
-	wireToken,
-} from "./forward/families/acl-convert.ts";
+export { storedRole, storedToken } from "./forward/families/acl-convert.ts";
 export { askKeyrings } from "./forward/families/keyring.ts";
 export { serveSnapshots } from "./forward/families/snapshot.ts";
 export { routeToDatacenters } from "./forward/route-datacenters.ts";
 export { createServedMethods } from "./forward/served-methods.ts";
 export { callServer } from "./forward/servers.ts";
 export { createGrpcService, type GrpcService } from "./grpc/index.ts";
-export { aclAuthMethod, aclBindingRule, aclPolicy, aclRole, aclToken } from "./wire/acl-structs.ts";
 export { registerRequest } from "./wire/catalog-structs.ts";
 export { type AdmittedConnection, firstBytes, listenOnServerPort, nativeProtocols } from "./wire/first-byte.ts";
 export { methods } from "./wire/methods.ts";

@@ -20,7 +20,7 @@ export interface Form<Value> {
 	/** Returns `encodeJson(json(value))`, if possible in a faster way. */
 	text(value: Value): string;
 	/** Reads the value from the JSON of a request. Without a decoder, the field is accepted and ignored. */
-	readonly decode?: Decoder<Value>;
+	readonly decode?: Decoder<Value> | undefined;
 	readonly msgpack: Codec<Value>;
 	/** The type in protobuf messages, and the conversion if the value cannot be passed as it is. */
 	readonly protobuf?: { readonly type: string; convert?(value: Value): unknown };
@@ -129,4 +129,12 @@ export function plainForm<Value extends Encodable>(
 	more: Pick<Form<Value>, "decode" | "protobuf" | "selector"> = {},
 ): Form<Value> {
 	return { json: (value) => value, text: encodeJson, msgpack, ...more };
+}
+
+/** Returns a form whose text is that of its JSON value. */
+export function shapedForm<Value>(
+	json: (value: Value) => Encodable,
+	more: Pick<Form<Value>, "decode" | "msgpack">,
+): Form<Value> {
+	return { json, text: (value) => encodeJson(json(value)), ...more };
 }

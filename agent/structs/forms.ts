@@ -45,7 +45,7 @@ export function mapForm<Value>(element: Form<Value>): Form<Readonly<Record<strin
 			if (entries.length > 1) entries.sort(([a], [b]) => compareUtf8(a, b));
 			return `{${entries.map(([name, each]) => `${encodeJson(name)}:${element.text(each)}`).join(",")}}`;
 		},
-		...(element.decode === undefined ? {} : { decode: decoders.mapOf(element.decode) }),
+		decode: element.decode && decoders.mapOf(element.decode),
 		msgpack: recordOf(element.msgpack),
 		protobuf: {
 			type: `map ${type}`,
@@ -63,6 +63,7 @@ interface RecordFormOptions {
 	readonly message?: string;
 	/** Further names that requests may have. */
 	readonly accepts?: readonly string[];
+	readonly ignoreUnknown?: boolean;
 }
 
 interface RecordForm<Item> extends Form<Item> {
@@ -71,13 +72,13 @@ interface RecordForm<Item> extends Form<Item> {
 }
 
 /** Returns the form of a record inside another one. */
-export function recordForm<Item>(fields: Fields, { message = "", accepts }: RecordFormOptions = {}): RecordForm<Item> {
+export function recordForm<Item>(fields: Fields, { message = "", ...input }: RecordFormOptions = {}): RecordForm<Item> {
 	const { shape, text: textOf } = recordJson<Item>(fields);
 	const msgpack = msgpackOf<Item>(fields);
 	return {
 		json: shape,
 		text: textOf,
-		decode: completed(inputOf<Item>(fields, { accepts }), msgpack.zero),
+		decode: completed(inputOf<Item>(fields, input), msgpack.zero),
 		msgpack,
 		protobuf: { type: message, convert: protobufOf<Item>(fields).convert },
 		selector: { fields: selectorsOf(fields) },

@@ -1,7 +1,8 @@
+import { compareUtf8 } from "../../lib/json/index.ts";
 import { type Codec, type Value, type ValueShape, valueReader, writeValue } from "../../lib/msgpack/index.ts";
 
 /** Bytes become text, because JSON has no bytes, and big integers become numbers. */
-export const jsonShape: ValueShape = {
+const jsonShape: ValueShape = {
 	scalar(value) {
 		if (value instanceof Uint8Array) return Buffer.from(value.buffer, value.byteOffset, value.length).toString("utf8");
 		return typeof value === "bigint" ? Number(value) : value;
@@ -11,3 +12,12 @@ export const jsonShape: ValueShape = {
 
 /** Settings with any content. */
 export const freeForm: Codec<Value> = { zero: null, write: writeValue, read: valueReader(jsonShape) };
+
+/** Like `freeForm`, but names are sorted when they are read, because Go sends maps in random order. */
+export const sortedFreeForm: Codec<Value> = {
+	...freeForm,
+	read: valueReader({
+		...jsonShape,
+		finish: (map) => Object.fromEntries(Object.entries(map).sort(([a], [b]) => compareUtf8(a, b))),
+	}),
+};

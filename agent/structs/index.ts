@@ -2,6 +2,30 @@
  * One table per record lists each field's internal name, its name in the API, its form, and when it is omitted. The JSON of answers, the
  * messages between agents (msgpack) and those for subscribers (protobuf) are derived from it.
  */
+export {
+	authMethodInput,
+	authMethodJson,
+	authMethodMsgpack,
+	bindingRuleInput,
+	bindingRuleJson,
+	bindingRuleMsgpack,
+	type LinksMessage,
+	listedAuthMethodJson,
+	listedPolicyJson,
+	type PolicyMessage,
+	policyInput,
+	policyJson,
+	policyMsgpack,
+	type RoleMessage,
+	roleInput,
+	roleJson,
+	roleMsgpack,
+	type TokenMessage,
+	tokenInput,
+	tokenJson,
+	tokenMsgpack,
+	withoutHash,
+} from "./acl.ts";
 export { agentServiceJson, agentServiceSelectors } from "./agent-service.ts";
 export { autopilotInput, autopilotJson, autopilotMsgpack } from "./autopilot.ts";
 export { checkInput, checkJson, checkMsgpack, checkProtobuf, checkSelectors, emptyCheck } from "./check.ts";
@@ -16,7 +40,7 @@ export {
 } from "./coordinate.ts";
 export type { Selectors, SelectorType } from "./fields.ts";
 export { mapJson } from "./forms.ts";
-export { freeForm, jsonShape } from "./free-form.ts";
+export { freeForm } from "./free-form.ts";
 export {
 	catalogServiceJson,
 	catalogServiceMsgpack,
@@ -40,3 +64,4 @@ export {
 	weightsProtobuf,
 } from "./service.ts";
 export { type SessionMessage, sessionJson, sessionMsgpack, sessionRecordOf } from "./session.ts";
+export { timeBytes, timeMsOf, timeText, zeroTimeMs } from "./times.ts";

@@ -49,7 +49,7 @@ interface Asked<Argument> {
 	readonly fields: Partial<Argument>;
 	readonly options: ReadOptions;
 	/** Given for lists, so that the same bytes result in the same object. It says what `take` does in addition to what the fields say. */
-	readonly remember?: string;
+	readonly cacheKey?: string;
 }
 
 /**
@@ -78,12 +78,12 @@ async function askOnce<Argument extends ReadArgument, Reply extends QueryMeta, V
 	method: Method<Argument, Reply>,
 	asked: Question<Argument, Reply, Value>,
 ): Promise<Answer<Value>> {
-	const { fields, options, remember } = asked;
+	const { fields, options, cacheKey } = asked;
 	const { cache } = caller;
-	if (remember === undefined || cache === undefined)
+	if (cacheKey === undefined || cache === undefined)
 		return inSlices(answerOf(asked, await askRaw(caller, method, fields, options)));
 	// Tokens with different rights get different answers. If they shared a place, each would replace the other's.
-	const question = JSON.stringify([method.name, remember, fields, options.token, options.filter]);
+	const question = JSON.stringify([method.name, cacheKey, fields, options.token, options.filter]);
 	function* decoded(encoded: Uint8Array): Steps<Answer<Value>> {
 		return yield* answerOf(asked, yield* readReply(method.reply, encoded));
 	}

@@ -1,5 +1,12 @@
 import { bool, type Codec, list, string } from "../../../lib/msgpack/index.ts";
-import { autopilotMsgpack } from "../../structs/index.ts";
+import {
+	authMethodMsgpack,
+	autopilotMsgpack,
+	bindingRuleMsgpack,
+	policyMsgpack,
+	roleMsgpack,
+	tokenMsgpack,
+} from "../../structs/index.ts";
 import * as acl from "./acl-structs.ts";
 import { actionOutcome, agentActionRequest, pendingActions, takeActionsRequest } from "./agents-structs.ts";
 import {
@@ -92,35 +99,35 @@ export const methods = {
 	coordinateDatacenters: method("Coordinate.ListDatacenters", datacenterRequest, structs.datacenterCoordinates),
 	nodeCoordinates: method("Coordinate.Node", nodeSpecificRequest, structs.indexedCoordinates),
 
-	aclBootstrap: method("ACL.BootstrapTokens", acl.bootstrapRequest, acl.aclToken),
+	aclBootstrap: method("ACL.BootstrapTokens", acl.bootstrapRequest, tokenMsgpack),
 	aclReplication: method("ACL.ReplicationStatus", datacenterRequest, acl.replicationStatus),
 	tokenRead: method("ACL.TokenRead", acl.tokenGetRequest, acl.tokenResponse),
 	tokenList: method("ACL.TokenList", acl.tokenListRequest, acl.tokenListResponse),
 	tokenBatchRead: method("ACL.TokenBatchRead", acl.tokenBatchRequest, acl.tokenBatchResponse),
-	tokenSet: method("ACL.TokenSet", acl.tokenSetRequest, acl.aclToken),
-	tokenClone: method("ACL.TokenClone", acl.tokenSetRequest, acl.aclToken),
+	tokenSet: method("ACL.TokenSet", acl.tokenSetRequest, tokenMsgpack),
+	tokenClone: method("ACL.TokenClone", acl.tokenSetRequest, tokenMsgpack),
 	tokenDelete: method("ACL.TokenDelete", acl.tokenDeleteRequest, string),
 	policyRead: method("ACL.PolicyRead", acl.policyGetRequest, acl.policyResponse),
 	policyList: method("ACL.PolicyList", datacenterRequest, acl.policyListResponse),
 	policyBatchRead: method("ACL.PolicyBatchRead", acl.policyBatchRequest, acl.policyListResponse),
 	policyResolve: method("ACL.PolicyResolve", acl.policyBatchRequest, acl.policyListResponse),
-	policySet: method("ACL.PolicySet", acl.policySetRequest, acl.aclPolicy),
+	policySet: method("ACL.PolicySet", acl.policySetRequest, policyMsgpack),
 	policyDelete: method("ACL.PolicyDelete", acl.policyDeleteRequest, string),
 	roleRead: method("ACL.RoleRead", acl.roleGetRequest, acl.roleResponse),
 	roleList: method("ACL.RoleList", acl.roleListRequest, acl.roleListResponse),
 	roleBatchRead: method("ACL.RoleBatchRead", acl.roleBatchRequest, acl.roleListResponse),
 	roleResolve: method("ACL.RoleResolve", acl.roleBatchRequest, acl.roleListResponse),
-	roleSet: method("ACL.RoleSet", acl.roleSetRequest, acl.aclRole),
+	roleSet: method("ACL.RoleSet", acl.roleSetRequest, roleMsgpack),
 	roleDelete: method("ACL.RoleDelete", acl.roleDeleteRequest, string),
 	authMethodRead: method("ACL.AuthMethodRead", acl.authMethodGetRequest, acl.authMethodResponse),
 	authMethodList: method("ACL.AuthMethodList", datacenterRequest, acl.authMethodListResponse),
-	authMethodSet: method("ACL.AuthMethodSet", acl.authMethodSetRequest, acl.aclAuthMethod),
+	authMethodSet: method("ACL.AuthMethodSet", acl.authMethodSetRequest, authMethodMsgpack),
 	authMethodDelete: method("ACL.AuthMethodDelete", acl.authMethodDeleteRequest, bool),
 	bindingRuleRead: method("ACL.BindingRuleRead", acl.bindingRuleGetRequest, acl.bindingRuleResponse),
 	bindingRuleList: method("ACL.BindingRuleList", acl.bindingRuleListRequest, acl.bindingRuleListResponse),
-	bindingRuleSet: method("ACL.BindingRuleSet", acl.bindingRuleSetRequest, acl.aclBindingRule),
+	bindingRuleSet: method("ACL.BindingRuleSet", acl.bindingRuleSetRequest, bindingRuleMsgpack),
 	bindingRuleDelete: method("ACL.BindingRuleDelete", acl.bindingRuleDeleteRequest, bool),
-	login: method("ACL.Login", acl.loginRequest, acl.aclToken),
+	login: method("ACL.Login", acl.loginRequest, tokenMsgpack),
 	logout: method("ACL.Logout", acl.logoutRequest, bool),
 	authorize: method("ACL.Authorize", acl.authorizeRequest, acl.authorizeReply),
 

@@ -5,10 +5,9 @@ import { describe, expect, it } from "vitest";
 import { encode, type Value } from "../../../lib/msgpack/index.ts";
 import { withoutPause } from "../../../lib/steps.ts";
 import { read, startServer, write } from "../../datacenter/testing/test-server.ts";
-import { aclPolicy, aclRole, aclToken } from "../../rpc/wire/acl-structs.ts";
 import { registerRequest } from "../../rpc/wire/catalog-structs.ts";
 import type { KvRecord, SnapshotRecord } from "../../state/index.ts";
-import { freeForm } from "../../structs/index.ts";
+import { freeForm, policyMsgpack, roleMsgpack, tokenMsgpack } from "../../structs/index.ts";
 import { decodeArchive } from "../archive.ts";
 import { convertConsulState } from "./consul-state.ts";
 
@@ -113,13 +112,13 @@ function convert(state: Uint8Array) {
 
 describe("the state of a snapshot of Consul", () => {
 	it("may have policies, roles and tokens", () => {
-		const link = [{ ID: "p", Name: "" }];
+		const link = [{ id: "p", name: "" }];
 		const { records } = convert(
 			stateOf(
-				[19, encode(aclPolicy, { ...aclPolicy.zero, ID: "p", Name: "web", Rules: "", ModifyIndex: 7 })],
-				[23, encode(aclRole, { ...aclRole.zero, ID: "r", Name: "r", Policies: link })],
-				[17, encode(aclToken, { ...aclToken.zero, AccessorID: "a", SecretID: "s", Policies: link })],
-				[17, encode(aclToken, { ...aclToken.zero, SecretID: "of a version before 1.4" })],
+				[19, encode(policyMsgpack, { ...policyMsgpack.zero, id: "p", name: "web", modifyIndex: 7 })],
+				[23, encode(roleMsgpack, { ...roleMsgpack.zero, id: "r", name: "r", policies: link })],
+				[17, encode(tokenMsgpack, { ...tokenMsgpack.zero, accessorId: "a", secretId: "s", policies: link })],
+				[17, encode(tokenMsgpack, { ...tokenMsgpack.zero, secretId: "of a version before 1.4" })],
 				[16, encode(freeForm, { Key: "acl-token-bootstrap", Value: 9 })],
 			),
 		);

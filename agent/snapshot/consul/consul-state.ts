@@ -3,29 +3,23 @@ import { DiscoError, errorMessage } from "../../../lib/errors.ts";
 import { type Codec, Reader, string, struct, u64 } from "../../../lib/msgpack/index.ts";
 import { pauseCounter, type Steps } from "../../../lib/steps.ts";
 import { SnapshotEncoder } from "../../fsm/index.ts";
-import {
-	aclAuthMethod,
-	aclBindingRule,
-	aclPolicy,
-	aclRole,
-	aclToken,
-	authMethodOf,
-	bindingRuleOf,
-	policyRecord,
-	registerRequest,
-	storedRole,
-	storedToken,
-} from "../../rpc/index.ts";
+import { registerRequest, storedRole, storedToken } from "../../rpc/index.ts";
 import type { SnapshotRecord } from "../../state/index.ts";
 import {
+	authMethodMsgpack,
 	autopilotMsgpack,
+	bindingRuleMsgpack,
 	coordinateRecordsOf,
 	coordinatesMsgpack,
 	keyMsgpack,
 	keyRecordOf,
+	policyMsgpack,
 	queryMsgpack,
+	roleMsgpack,
 	sessionMsgpack,
 	sessionRecordOf,
+	tokenMsgpack,
+	withoutHash,
 } from "../../structs/index.ts";
 import { catalogRecords } from "./catalog-records.ts";
 import { IndexRows } from "./index-rows.ts";
@@ -50,14 +44,14 @@ const readers: Readonly<Record<number, ReadRecords>> = {
 	),
 	7: from(queryMsgpack, (value) => [{ kind: "query", value }]),
 	9: from(autopilotMsgpack, (value) => [{ kind: "autopilot", value }]),
-	17: from(aclToken, (token) => {
+	17: from(tokenMsgpack, (token) => {
 		// Tokens of versions before 1.4 have no accessor ID.
-		return token.AccessorID === "" ? [] : [{ kind: "acl-token", value: storedToken(token) }];
+		return token.accessorId === "" ? [] : [{ kind: "acl-token", value: storedToken(token) }];
 	}),
-	19: from(aclPolicy, (policy) => [{ kind: "acl-policy", value: policyRecord(policy) }]),
-	23: from(aclRole, (role) => [{ kind: "acl-role", value: storedRole(role) }]),
-	25: from(aclBindingRule, (rule) => [{ kind: "acl-binding-rule", value: bindingRuleOf(rule) }]),
-	27: from(aclAuthMethod, (method) => [{ kind: "acl-auth-method", value: authMethodOf(method) }]),
+	19: from(policyMsgpack, (policy) => [{ kind: "acl-policy", value: withoutHash(policy) }]),
+	23: from(roleMsgpack, (role) => [{ kind: "acl-role", value: storedRole(role) }]),
+	25: from(bindingRuleMsgpack, (rule) => [{ kind: "acl-binding-rule", value: rule }]),
+	27: from(authMethodMsgpack, (method) => [{ kind: "acl-auth-method", value: method }]),
 };
 
 const header = struct({ LastIndex: u64 });

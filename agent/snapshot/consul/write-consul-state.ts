@@ -1,17 +1,6 @@
 import { type Codec, string, struct, u64, Writer } from "../../../lib/msgpack/index.ts";
-import {
-	aclAuthMethod,
-	aclBindingRule,
-	aclPolicy,
-	aclRole,
-	aclToken,
-	registerRequest,
-	wireAuthMethod,
-	wireBindingRule,
-	wirePolicy,
-	wireRole,
-	wireToken,
-} from "../../rpc/index.ts";
+import { policyMessage, roleMessage, tokenMessage } from "../../endpoints/index.ts";
+import { registerRequest } from "../../rpc/index.ts";
 import type {
 	AclRoleRecord,
 	AclTokenRecord,
@@ -20,7 +9,18 @@ import type {
 	ServiceRecord,
 	SnapshotRecord,
 } from "../../state/index.ts";
-import { autopilotMsgpack, coordinatesMsgpack, keyMsgpack, queryMsgpack, sessionMsgpack } from "../../structs/index.ts";
+import {
+	authMethodMsgpack,
+	autopilotMsgpack,
+	bindingRuleMsgpack,
+	coordinatesMsgpack,
+	keyMsgpack,
+	policyMsgpack,
+	queryMsgpack,
+	roleMsgpack,
+	sessionMsgpack,
+	tokenMsgpack,
+} from "../../structs/index.ts";
 import { indexRowsOf } from "./index-rows.ts";
 
 const header = struct({ LastIndex: u64 });
@@ -127,14 +127,14 @@ const writers: { readonly [K in Kind]?: (value: ValueOf<K>, write: Write) => voi
 	query: (value, write) => write(types.query, queryMsgpack, value),
 	coordinate: (value, write) => write(types.coordinate, coordinatesMsgpack, [value]),
 	autopilot: (value, write) => write(types.autopilot, autopilotMsgpack, value),
-	"acl-policy": (value, write) => write(types["acl-policy"], aclPolicy, wirePolicy(value)),
-	"acl-role": (value, write) => write(types["acl-role"], aclRole, wireRole(withLinks(value), false)),
+	"acl-policy": (value, write) => write(types["acl-policy"], policyMsgpack, policyMessage(value)),
+	"acl-role": (value, write) => write(types["acl-role"], roleMsgpack, roleMessage(withLinks(value))),
 	"acl-token": (value, write) => {
 		const token = { ...withLinks(value), roles: value.roles.map(linkTo) };
-		write(types["acl-token"], aclToken, wireToken(token, false));
+		write(types["acl-token"], tokenMsgpack, tokenMessage(token));
 	},
-	"acl-auth-method": (value, write) => write(types["acl-auth-method"], aclAuthMethod, wireAuthMethod(value)),
-	"acl-binding-rule": (value, write) => write(types["acl-binding-rule"], aclBindingRule, wireBindingRule(value)),
+	"acl-auth-method": (value, write) => write(types["acl-auth-method"], authMethodMsgpack, value),
+	"acl-binding-rule": (value, write) => write(types["acl-binding-rule"], bindingRuleMsgpack, value),
 };
 
 /** Returns false if Consul has no such record. */

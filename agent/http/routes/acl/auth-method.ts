@@ -1,4 +1,5 @@
 import type { AclEndpoints } from "../../../endpoints/index.ts";
+import { authMethodInput, authMethodJson, listedAuthMethodJson } from "../../../structs/index.ts";
 import { indexHeaders } from "../../handler/answer-headers.ts";
 import { decodeBodyOr, jsonBody } from "../../handler/body.ts";
 import { badRequest } from "../../handler/failures.ts";
@@ -6,9 +7,7 @@ import { readOptions, writeOptions } from "../../handler/read-options.ts";
 import { empty, json, jsonList, type Reply } from "../../handler/reply.ts";
 import type { ApiRequest, Context, Route } from "../../handler/route.ts";
 import { elementOf } from "../../handler/shapes.ts";
-import { authMethodBody, authMethodOf } from "./bodies.ts";
 import { aclOperation, requiredItem } from "./family.ts";
-import { authMethodJson, listedAuthMethodJson } from "./json.ts";
 
 /** `/v1/acl/auth-methods` and `/v1/acl/auth-method/...` */
 export const aclAuthMethodRoutes: readonly Route[] = [
@@ -20,7 +19,7 @@ export const aclAuthMethodRoutes: readonly Route[] = [
 	{
 		path: "/v1/acl/auth-method",
 		about: { PUT: { summary: "Create or replace an auth method", query: ["dc"] } },
-		methods: { PUT: aclOperation("setAuthMethod", set, authMethodBody) },
+		methods: { PUT: aclOperation("setAuthMethod", set, authMethodInput) },
 	},
 	{
 		path: "/v1/acl/auth-method/",
@@ -35,13 +34,13 @@ export const aclAuthMethodRoutes: readonly Route[] = [
 		},
 		methods: {
 			GET: aclOperation("authMethod", read),
-			PUT: aclOperation("setAuthMethod", set, authMethodBody),
+			PUT: aclOperation("setAuthMethod", set, authMethodInput),
 			DELETE: aclOperation("deleteAuthMethod", remove),
 		},
 	},
 ];
 
-const encodeMethod = elementOf(listedAuthMethodJson);
+const encodeMethod = elementOf(listedAuthMethodJson.shape);
 
 async function list(request: ApiRequest, _: Context, acl: AclEndpoints): Promise<Reply> {
 	const answer = await acl.authMethods(readOptions(request));
@@ -51,18 +50,18 @@ async function list(request: ApiRequest, _: Context, acl: AclEndpoints): Promise
 async function read(request: ApiRequest, _: Context, acl: AclEndpoints): Promise<Reply> {
 	const answer = await acl.authMethod(requiredItem(request, "auth method name"), readOptions(request));
 	// Consul sends no index with this 404.
-	return answer.value === undefined ? empty(404) : json(authMethodJson(answer.value), indexHeaders(answer));
+	return answer.value === undefined ? empty(404) : json(authMethodJson.shape(answer.value), indexHeaders(answer));
 }
 
 /** Creates an auth method, or replaces the one with this name. */
 async function set(request: ApiRequest, _: Context, acl: AclEndpoints): Promise<Reply> {
-	const fields = decodeBodyOr("AuthMethod decoding failed", jsonBody(request), authMethodBody);
+	const fields = decodeBodyOr("AuthMethod decoding failed", jsonBody(request), authMethodInput);
 	const { item } = request;
-	const name = fields.Name ?? "";
+	const { name } = fields;
 	if (item !== "" && name !== "" && name !== item) {
 		throw badRequest("AuthMethod Name in URL and payload do not match");
 	}
-	return json(authMethodJson(await acl.setAuthMethod(authMethodOf(fields, item || name), writeOptions(request))));
+	return json(authMethodJson.shape(await acl.setAuthMethod({ ...fields, name: item || name }, writeOptions(request))));
 }
 
 async function remove(request: ApiRequest, _: Context, acl: AclEndpoints): Promise<Reply> {

@@ -1,4 +1,5 @@
 import type { AclEndpoints } from "../../../endpoints/index.ts";
+import { bindingRuleInput, bindingRuleJson } from "../../../structs/index.ts";
 import { indexHeaders } from "../../handler/answer-headers.ts";
 import { decodeBodyOr, jsonBody } from "../../handler/body.ts";
 import { badRequest } from "../../handler/failures.ts";
@@ -6,9 +7,7 @@ import { readOptions, writeOptions } from "../../handler/read-options.ts";
 import { empty, json, jsonList, type Reply } from "../../handler/reply.ts";
 import type { ApiRequest, Context, Route } from "../../handler/route.ts";
 import { elementOf } from "../../handler/shapes.ts";
-import { bindingRuleBody, bindingRuleOf } from "./bodies.ts";
 import { aclOperation, requiredItem } from "./family.ts";
-import { bindingRuleJson } from "./json.ts";
 
 const missing = "binding rule ID";
 
@@ -22,7 +21,7 @@ export const aclBindingRuleRoutes: readonly Route[] = [
 	{
 		path: "/v1/acl/binding-rule",
 		about: { PUT: { summary: "Create a binding rule", query: ["dc"] } },
-		methods: { PUT: aclOperation("setBindingRule", set, bindingRuleBody) },
+		methods: { PUT: aclOperation("setBindingRule", set, bindingRuleInput) },
 	},
 	{
 		path: "/v1/acl/binding-rule/",
@@ -33,13 +32,13 @@ export const aclBindingRuleRoutes: readonly Route[] = [
 		},
 		methods: {
 			GET: aclOperation("bindingRule", read),
-			PUT: aclOperation("setBindingRule", set, bindingRuleBody),
+			PUT: aclOperation("setBindingRule", set, bindingRuleInput),
 			DELETE: aclOperation("deleteBindingRule", remove),
 		},
 	},
 ];
 
-const encodeRule = elementOf(bindingRuleJson);
+const encodeRule = elementOf(bindingRuleJson.shape);
 
 async function list(request: ApiRequest, _: Context, acl: AclEndpoints): Promise<Reply> {
 	const authMethod = request.query.first("authmethod") ?? "";
@@ -50,14 +49,14 @@ async function list(request: ApiRequest, _: Context, acl: AclEndpoints): Promise
 async function read(request: ApiRequest, _: Context, acl: AclEndpoints): Promise<Reply> {
 	const answer = await acl.bindingRule(requiredItem(request, missing), readOptions(request));
 	// Consul sends no index with this 404.
-	return answer.value === undefined ? empty(404) : json(bindingRuleJson(answer.value), indexHeaders(answer));
+	return answer.value === undefined ? empty(404) : json(bindingRuleJson.shape(answer.value), indexHeaders(answer));
 }
 
 async function set(request: ApiRequest, _: Context, acl: AclEndpoints): Promise<Reply> {
-	const fields = decodeBodyOr("BindingRule decoding failed", jsonBody(request), bindingRuleBody);
+	const fields = decodeBodyOr("BindingRule decoding failed", jsonBody(request), bindingRuleInput);
 	const { item: id } = request;
-	if ((fields.ID ?? "") !== "" && fields.ID !== id) throw badRequest("BindingRule ID in URL and payload do not match");
-	return json(bindingRuleJson(await acl.setBindingRule(bindingRuleOf(fields, id), writeOptions(request))));
+	if (fields.id !== "" && fields.id !== id) throw badRequest("BindingRule ID in URL and payload do not match");
+	return json(bindingRuleJson.shape(await acl.setBindingRule({ ...fields, id }, writeOptions(request))));
 }
 
 async function remove(request: ApiRequest, _: Context, acl: AclEndpoints): Promise<Reply> {

@@ -6,7 +6,7 @@ import { readOptions, writeOptions } from "../../handler/read-options.ts";
 import { json, type Reply } from "../../handler/reply.ts";
 import type { ApiRequest, Context, Route } from "../../handler/route.ts";
 import { aclOperation } from "./family.ts";
-import { replicationJson, tokenJson } from "./json.ts";
+import { replicationJson, shownToken } from "./json.ts";
 
 const bootstrapBody = objectOf({ BootstrapSecret: text });
 const loginBody = objectOf({ AuthMethod: text, BearerToken: text, Meta: mapOf(text) });
@@ -40,7 +40,7 @@ async function bootstrap(request: ApiRequest, _: Context, acl: AclEndpoints): Pr
 	const body = jsonBody(request);
 	const fields = isBlank(body) ? {} : decodeBodyOr("Request decode failed", body, bootstrapBody);
 	const token = await acl.bootstrap(fields.BootstrapSecret ?? "", writeOptions(request));
-	return json({ ID: token.secretId, ...tokenJson(token) });
+	return json({ ID: token.secretId, ...shownToken(token) });
 }
 
 /** Logins of a client within a second. Each one writes to all servers, and wrong ones cost as much time to verify. */
@@ -58,7 +58,7 @@ async function login(request: ApiRequest, { logins }: Context, acl: AclEndpoints
 		bearerToken: fields.BearerToken ?? "",
 		meta: fields.Meta ?? {},
 	};
-	return json(tokenJson(await acl.login(credential, writeOptions(request))));
+	return json(shownToken(await acl.login(credential, writeOptions(request))));
 }
 
 async function logout(request: ApiRequest, _: Context, acl: AclEndpoints): Promise<Reply> {

@@ -1,5 +1,7 @@
 import { hashingPolicies } from "../../../access/index.ts";
 import type { AclEndpoints, AclReference } from "../../../endpoints/index.ts";
+import { type AclPolicyRecord, policyMessage } from "../../../endpoints/index.ts";
+import { listedPolicyJson, policyInput, policyJson } from "../../../structs/index.ts";
 import { indexHeaders } from "../../handler/answer-headers.ts";
 import { decodeBodyOr, jsonBody } from "../../handler/body.ts";
 import { badRequest } from "../../handler/failures.ts";
@@ -7,9 +9,7 @@ import { readOptions, writeOptions } from "../../handler/read-options.ts";
 import { json, jsonList, type Reply } from "../../handler/reply.ts";
 import type { ApiRequest, Context, Route } from "../../handler/route.ts";
 import { elementOf } from "../../handler/shapes.ts";
-import { policyBody, policyOf } from "./bodies.ts";
 import { aclNotFound, aclOperation, requiredItem } from "./family.ts";
-import { listedPolicyJson, policyJson } from "./json.ts";
 
 /** `/v1/acl/policies` and `/v1/acl/policy/...` */
 export const aclPolicyRoutes: readonly Route[] = [
@@ -21,7 +21,7 @@ export const aclPolicyRoutes: readonly Route[] = [
 	{
 		path: "/v1/acl/policy",
 		about: { PUT: { summary: "Create a policy", query: ["dc"] } },
-		methods: { PUT: aclOperation("setPolicy", set, policyBody) },
+		methods: { PUT: aclOperation("setPolicy", set, policyInput) },
 	},
 	{
 		path: "/v1/acl/policy/",
@@ -32,7 +32,7 @@ export const aclPolicyRoutes: readonly Route[] = [
 		},
 		methods: {
 			GET: aclOperation("policy", (request, _, acl) => read(request, acl, { id: requiredItem(request, "policy ID") })),
-			PUT: aclOperation("setPolicy", set, policyBody),
+			PUT: aclOperation("setPolicy", set, policyInput),
 			DELETE: aclOperation("deletePolicy", remove),
 		},
 	},
@@ -47,7 +47,7 @@ export const aclPolicyRoutes: readonly Route[] = [
 	},
 ];
 
-const encodePolicy = elementOf(listedPolicyJson);
+const encodePolicy = elementOf((policy: AclPolicyRecord) => listedPolicyJson.shape(policyMessage(policy)));
 
 async function list(request: ApiRequest, _: Context, acl: AclEndpoints): Promise<Reply> {
 	const answer = await hashingPolicies(acl).policies(readOptions(request));
@@ -57,15 +57,16 @@ async function list(request: ApiRequest, _: Context, acl: AclEndpoints): Promise
 async function read(request: ApiRequest, acl: AclEndpoints, reference: AclReference): Promise<Reply> {
 	const answer = await hashingPolicies(acl).policy(reference, readOptions(request));
 	if (answer.value === undefined) throw aclNotFound();
-	return json(policyJson(answer.value), indexHeaders(answer));
+	return json(policyJson.shape(policyMessage(answer.value)), indexHeaders(answer));
 }
 
 async function set(request: ApiRequest, _: Context, acl: AclEndpoints): Promise<Reply> {
-	const fields = decodeBodyOr("Policy decoding failed", jsonBody(request), policyBody);
+	const fields = decodeBodyOr("Policy decoding failed", jsonBody(request), policyInput);
 	const { item: id } = request;
-	if (id === "" && (fields.ID ?? "") !== "") throw badRequest("Cannot specify the ID when creating a new policy");
-	if ((fields.ID ?? "") !== "" && fields.ID !== id) throw badRequest("Policy ID in URL and payload do not match");
-	return json(policyJson(await hashingPolicies(acl).setPolicy(policyOf(fields, id), writeOptions(request))));
+	if (id === "" && fields.id !== "") throw badRequest("Cannot specify the ID when creating a new policy");
+	if (fields.id !== "" && fields.id !== id) throw badRequest("Policy ID in URL and payload do not match");
+	const policy = await hashingPolicies(acl).setPolicy({ ...fields, id }, writeOptions(request));
+	return json(policyJson.shape(policyMessage(policy)));
 }
 
 async function remove(request: ApiRequest, _: Context, acl: AclEndpoints): Promise<Reply> {

@@ -1,4 +1,6 @@
 import type { AclEndpoints, AclReference } from "../../../endpoints/index.ts";
+import { type AclRole, requestedRole, roleMessage } from "../../../endpoints/index.ts";
+import { roleInput, roleJson, type Struct } from "../../../structs/index.ts";
 import { indexHeaders } from "../../handler/answer-headers.ts";
 import { decodeBodyOr, jsonBody } from "../../handler/body.ts";
 import { badRequest } from "../../handler/failures.ts";
@@ -6,9 +8,7 @@ import { readOptions, writeOptions } from "../../handler/read-options.ts";
 import { empty, json, jsonList, type Reply } from "../../handler/reply.ts";
 import type { ApiRequest, Context, Route } from "../../handler/route.ts";
 import { elementOf } from "../../handler/shapes.ts";
-import { roleBody, roleOf } from "./bodies.ts";
 import { aclOperation, requiredItem } from "./family.ts";
-import { roleJson } from "./json.ts";
 
 /** `/v1/acl/roles` and `/v1/acl/role/...` */
 export const aclRoleRoutes: readonly Route[] = [
@@ -20,7 +20,7 @@ export const aclRoleRoutes: readonly Route[] = [
 	{
 		path: "/v1/acl/role",
 		about: { PUT: { summary: "Create a role", query: ["dc"] } },
-		methods: { PUT: aclOperation("setRole", set, roleBody) },
+		methods: { PUT: aclOperation("setRole", set, roleInput) },
 	},
 	{
 		path: "/v1/acl/role/",
@@ -31,7 +31,7 @@ export const aclRoleRoutes: readonly Route[] = [
 		},
 		methods: {
 			GET: aclOperation("role", (request, _, acl) => read(request, acl, { id: requiredItem(request, "role ID") })),
-			PUT: aclOperation("setRole", set, roleBody),
+			PUT: aclOperation("setRole", set, roleInput),
 			DELETE: aclOperation("deleteRole", remove),
 		},
 	},
@@ -44,7 +44,11 @@ export const aclRoleRoutes: readonly Route[] = [
 	},
 ];
 
-const encodeRole = elementOf(roleJson);
+function shownRole(role: AclRole): Struct {
+	return roleJson.shape(roleMessage(role));
+}
+
+const encodeRole = elementOf(shownRole);
 
 async function list(request: ApiRequest, _: Context, acl: AclEndpoints): Promise<Reply> {
 	const policy = request.query.first("policy") ?? "";
@@ -55,14 +59,14 @@ async function list(request: ApiRequest, _: Context, acl: AclEndpoints): Promise
 async function read(request: ApiRequest, acl: AclEndpoints, reference: AclReference): Promise<Reply> {
 	const answer = await acl.role(reference, readOptions(request));
 	// Consul sends no index with this 404.
-	return answer.value === undefined ? empty(404) : json(roleJson(answer.value), indexHeaders(answer));
+	return answer.value === undefined ? empty(404) : json(shownRole(answer.value), indexHeaders(answer));
 }
 
 async function set(request: ApiRequest, _: Context, acl: AclEndpoints): Promise<Reply> {
-	const fields = decodeBodyOr("Role decoding failed", jsonBody(request), roleBody);
+	const fields = decodeBodyOr("Role decoding failed", jsonBody(request), roleInput);
 	const { item: id } = request;
-	if ((fields.ID ?? "") !== "" && fields.ID !== id) throw badRequest("Role ID in URL and payload do not match");
-	return json(roleJson(await acl.setRole(roleOf(fields, id), writeOptions(request))));
+	if (fields.id !== "" && fields.id !== id) throw badRequest("Role ID in URL and payload do not match");
+	return json(shownRole(await acl.setRole(requestedRole({ ...fields, id }), writeOptions(request))));
 }
 
 async function remove(request: ApiRequest, _: Context, acl: AclEndpoints): Promise<Reply> {

@@ -1,5 +1,8 @@
+import { DiscoError } from "../../../../lib/errors.ts";
 import { hashingPolicies } from "../../../access/index.ts";
 import type { AclEndpoints, AclTokenFilter } from "../../../endpoints/index.ts";
+import { requestedToken } from "../../../endpoints/index.ts";
+import { tokenInput } from "../../../structs/index.ts";
 import { indexHeaders } from "../../handler/answer-headers.ts";
 import { decodeBodyOr, jsonBody } from "../../handler/body.ts";
 import { badRequest } from "../../handler/failures.ts";
@@ -8,9 +11,8 @@ import { readOptions, writeOptions } from "../../handler/read-options.ts";
 import { json, jsonList, type Reply } from "../../handler/reply.ts";
 import type { ApiRequest, Context, Route } from "../../handler/route.ts";
 import { elementOf } from "../../handler/shapes.ts";
-import { tokenBody, tokenOf } from "./bodies.ts";
 import { aclNotFound, aclOperation, requiredItem } from "./family.ts";
-import { expandedTokenJson, tokenJson } from "./json.ts";
+import { expandedTokenJson, shownToken } from "./json.ts";
 
 const cloneEnd = "/clone";
 
@@ -29,7 +31,7 @@ export const aclTokenRoutes: readonly Route[] = [
 	{
 		path: "/v1/acl/token",
 		about: { PUT: { summary: "Create a token", query: ["dc"] } },
-		methods: { PUT: aclOperation("setToken", set, tokenBody) },
+		methods: { PUT: aclOperation("setToken", set, tokenInput) },
 	},
 	{
 		path: "/v1/acl/token/",
@@ -47,7 +49,7 @@ export const aclTokenRoutes: readonly Route[] = [
 			PUT: aclOperation(
 				["setToken", "cloneToken"],
 				(...asked) => (asked[0].item.endsWith(cloneEnd) ? clone(...asked) : set(...asked)),
-				tokenBody,
+				tokenInput,
 			),
 			DELETE: aclOperation("deleteToken", remove),
 		},
@@ -59,7 +61,7 @@ export const aclTokenRoutes: readonly Route[] = [
 	},
 ];
 
-const encodeToken = elementOf(tokenJson);
+const encodeToken = elementOf(shownToken);
 
 async function list(request: ApiRequest, _: Context, acl: AclEndpoints): Promise<Reply> {
 	const answer = await acl.tokens(filterOf(request.query), readOptions(request));
@@ -89,31 +91,33 @@ async function read(request: ApiRequest, { config }: Context, acl: AclEndpoints)
 	}
 	const answer = await acl.token(id, readOptions(request));
 	if (answer.value === undefined) throw aclNotFound();
-	return json(tokenJson(answer.value), indexHeaders(answer));
+	return json(shownToken(answer.value), indexHeaders(answer));
 }
 
 /** Returns the caller's own token. Consul ignores `?expanded` here. */
 async function readOwn(request: ApiRequest, _: Context, acl: AclEndpoints): Promise<Reply> {
 	const answer = await acl.ownToken(readOptions(request));
 	if (answer.value === undefined) throw aclNotFound();
-	return json(tokenJson(answer.value), indexHeaders(answer));
+	return json(shownToken(answer.value), indexHeaders(answer));
 }
 
 async function set(request: ApiRequest, _: Context, acl: AclEndpoints): Promise<Reply> {
-	const fields = decodeBodyOr("Token decoding failed", jsonBody(request), tokenBody);
+	const { rules = "", ...fields } = decodeBodyOr("Token decoding failed", jsonBody(request), tokenInput);
 	const { item: id } = request;
-	const accessorId = fields.AccessorID ?? "";
+	const accessorId = fields.accessorId ?? "";
 	if (id !== "" && accessorId !== "" && accessorId !== id) {
 		throw badRequest("Token Accessor ID in URL and payload do not match");
 	}
 	const isNew = id === "";
-	return json(tokenJson(await acl.setToken(tokenOf(fields, isNew ? accessorId : id), isNew, writeOptions(request))));
+	if (rules !== "") throw new DiscoError("ACL_INVALID", "Rules cannot be specified for this token");
+	const token = requestedToken({ ...fields, accessorId: isNew ? accessorId : id });
+	return json(shownToken(await acl.setToken(token, isNew, writeOptions(request))));
 }
 
 async function clone(request: ApiRequest, _: Context, acl: AclEndpoints): Promise<Reply> {
-	const fields = decodeBodyOr("Token decoding failed", jsonBody(request), tokenBody);
+	const fields = decodeBodyOr("Token decoding failed", jsonBody(request), tokenInput);
 	const id = request.item.slice(0, -cloneEnd.length);
-	return json(tokenJson(await acl.cloneToken(id, fields.Description ?? "", writeOptions(request))));
+	return json(shownToken(await acl.cloneToken(id, fields.description ?? "", writeOptions(request))));
 }
 
 async function remove(request: ApiRequest, _: Context, acl: AclEndpoints): Promise<Reply> {

@@ -1,28 +1,24 @@
 import { inSlices } from "../../../../lib/node/index.ts";
 import { flatMapInSteps } from "../../../../lib/steps.ts";
 import { anonymousToken, hashPolicies } from "../../../acl/index.ts";
-import type { AclEndpoints, AclExpandedToken, AclTokenInput } from "../../../endpoints/index.ts";
-import { aclRole, aclToken } from "../../wire/acl-structs.ts";
+import {
+	type AclEndpoints,
+	type AclExpandedToken,
+	type AclTokenInput,
+	policyMessage,
+} from "../../../endpoints/index.ts";
+import {
+	newRecord,
+	roleMsgpack,
+	type TokenMessage,
+	timeMsOf,
+	tokenMsgpack,
+	withoutHash,
+	zeroTimeMs,
+} from "../../../structs/index.ts";
 import { methods } from "../../wire/methods.ts";
 import { ask, askRaw, type Caller, command } from "../caller.ts";
-import {
-	authMethodOf,
-	bindingRuleOf,
-	policyRecord,
-	roleOf,
-	timeMs,
-	tokenOf,
-	usesOf,
-	wireAuthMethod,
-	wireBindingRule,
-	wireIdentities,
-	wirePolicy,
-	wireReferences,
-	wireTime,
-	wireUses,
-} from "./acl-convert.ts";
-
-const nanosecondsPerMs = 1e6;
+import { roleOf, tokenOf, usesOf, wireReferences, wireUses } from "./acl-convert.ts";
 
 /** Returns endpoints that ask a server. */
 export function aclClient(caller: Caller): AclEndpoints {
@@ -48,8 +44,8 @@ export function aclClient(caller: Caller): AclEndpoints {
 				replicatedIndex: status.ReplicatedIndex,
 				replicatedRoleIndex: status.ReplicatedRoleIndex,
 				replicatedTokenIndex: status.ReplicatedTokenIndex,
-				lastSuccessMs: timeMs(status.LastSuccess),
-				lastErrorMs: timeMs(status.LastError),
+				lastSuccessMs: timeMsOf(status.LastSuccess),
+				lastErrorMs: timeMsOf(status.LastError),
 				lastError: status.LastErrorMessage,
 			};
 		},
@@ -70,18 +66,18 @@ function policyClient(caller: Caller): Pick<AclEndpoints, "policy" | "policies" 
 			ask(caller, methods.policyRead, {
 				fields: "id" in reference ? { PolicyID: reference.id } : { PolicyName: reference.name },
 				options,
-				take: ({ Policy }) => (Policy === null ? undefined : policyRecord(Policy)),
+				take: ({ Policy }) => (Policy === null ? undefined : withoutHash(Policy)),
 			}),
 		policies: (options) =>
 			ask(caller, methods.policyList, {
 				fields: {},
 				options,
-				take: ({ Policies }) => (Policies ?? []).map(policyRecord),
+				take: ({ Policies }) => (Policies ?? []).map(withoutHash),
 			}),
 		async setPolicy(policy, options) {
-			const record = { ...policy, createIndex: 0, modifyIndex: 0 };
+			const record = newRecord(policy);
 			await inSlices(hashPolicies([record]));
-			return policyRecord(await command(caller, methods.policySet, { Policy: wirePolicy(record) }, options));
+			return withoutHash(await command(caller, methods.policySet, { Policy: policyMessage(record) }, options));
 		},
 		async deletePolicy(id, options) {
 			await command(caller, methods.policyDelete, { PolicyID: id }, options);
@@ -104,14 +100,7 @@ function roleClient(caller: Caller): Pick<AclEndpoints, "role" | "roles" | "setR
 				take: ({ Roles }) => (Roles ?? []).map(roleOf),
 			}),
 		async setRole(role, options) {
-			const Role = {
-				...aclRole.zero,
-				ID: role.id,
-				Name: role.name,
-				Description: role.description,
-				Policies: wireReferences(role.policies),
-				...wireIdentities(role),
-			};
+			const Role = { ...roleMsgpack.zero, ...role, policies: wireReferences(role.policies) };
 			return roleOf(await command(caller, methods.roleSet, { Role }, options));
 		},
 		async deleteRole(id, options) {
@@ -150,7 +139,7 @@ function tokenClient(caller: Caller): Pick<AclEndpoints, TokenMethods> {
 						? undefined
 						: {
 								token: tokenOf(reply.Token),
-								policies: (reply.ExpandedPolicies ?? []).map(policyRecord),
+								policies: (reply.ExpandedPolicies ?? []).map(withoutHash),
 								roles: (reply.ExpandedRoles ?? []).map(roleOf),
 								defaultPolicy: reply.AgentACLDefaultPolicy,
 								downPolicy: reply.AgentACLDownPolicy,
@@ -174,7 +163,7 @@ function tokenClient(caller: Caller): Pick<AclEndpoints, TokenMethods> {
 			return tokenOf(await command(caller, methods.tokenSet, fields, options));
 		},
 		async cloneToken(accessorId, description, options) {
-			const ACLToken = { ...aclToken.zero, AccessorID: accessorId, Description: description };
+			const ACLToken = { ...tokenMsgpack.zero, accessorId, description };
 			return tokenOf(await command(caller, methods.tokenClone, { ACLToken }, options));
 		},
 		async deleteToken(accessorId, options) {
@@ -183,21 +172,13 @@ function tokenClient(caller: Caller): Pick<AclEndpoints, TokenMethods> {
 	};
 }
 
-function wireInput(token: AclTokenInput) {
+function wireInput(token: AclTokenInput): TokenMessage {
 	return {
-		...aclToken.zero,
-		AccessorID: token.accessorId,
-		SecretID: token.secretId,
-		Name: token.name,
-		Description: token.description,
-		Policies: wireReferences(token.policies),
-		Roles: wireReferences(token.roles),
-		...wireIdentities(token),
-		Local: token.local,
-		AuthMethod: token.authMethod ?? "",
-		ExpirationTime: token.expiresMs === undefined ? null : wireTime(token.expiresMs),
-		ExpirationTTL: Math.round((token.expiresAfterMs ?? 0) * nanosecondsPerMs),
-		CreateTime: wireTime(undefined),
+		...tokenMsgpack.zero,
+		...token,
+		policies: wireReferences(token.policies),
+		roles: wireReferences(token.roles),
+		createdMs: zeroTimeMs,
 	};
 }
 
@@ -219,18 +200,16 @@ function loginClient(caller: Caller): Pick<AclEndpoints, LoginMethods> {
 			ask(caller, methods.authMethodRead, {
 				fields: { AuthMethodName: name },
 				options,
-				take: ({ AuthMethod }) => (AuthMethod === null ? undefined : authMethodOf(AuthMethod)),
+				take: ({ AuthMethod }) => AuthMethod ?? undefined,
 			}),
 		authMethods: (options) =>
 			ask(caller, methods.authMethodList, {
 				fields: {},
 				options,
-				take: ({ AuthMethods }) => (AuthMethods ?? []).map(authMethodOf),
+				take: ({ AuthMethods }) => AuthMethods ?? [],
 			}),
-		async setAuthMethod(method, options) {
-			const AuthMethod = wireAuthMethod(method);
-			return authMethodOf(await command(caller, methods.authMethodSet, { AuthMethod }, options));
-		},
+		setAuthMethod: (method, options) =>
+			command(caller, methods.authMethodSet, { AuthMethod: newRecord(method) }, options),
 		async deleteAuthMethod(name, options) {
 			await command(caller, methods.authMethodDelete, { AuthMethodName: name }, options);
 		},
@@ -238,18 +217,16 @@ function loginClient(caller: Caller): Pick<AclEndpoints, LoginMethods> {
 			ask(caller, methods.bindingRuleRead, {
 				fields: { BindingRuleID: id },
 				options,
-				take: ({ BindingRule }) => (BindingRule === null ? undefined : bindingRuleOf(BindingRule)),
+				take: ({ BindingRule }) => BindingRule ?? undefined,
 			}),
 		bindingRules: ({ authMethod = "" }, options) =>
 			ask(caller, methods.bindingRuleList, {
 				fields: { AuthMethod: authMethod },
 				options,
-				take: ({ BindingRules }) => (BindingRules ?? []).map(bindingRuleOf),
+				take: ({ BindingRules }) => BindingRules ?? [],
 			}),
-		async setBindingRule(rule, options) {
-			const BindingRule = wireBindingRule(rule);
-			return bindingRuleOf(await command(caller, methods.bindingRuleSet, { BindingRule }, options));
-		},
+		setBindingRule: (rule, options) =>
+			command(caller, methods.bindingRuleSet, { BindingRule: newRecord(rule) }, options),
 		async deleteBindingRule(id, options) {
 			await command(caller, methods.bindingRuleDelete, { BindingRuleID: id }, options);
 		},

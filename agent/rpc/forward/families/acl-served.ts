@@ -1,37 +1,25 @@
 import { DiscoError } from "../../../../lib/errors.ts";
 import { hashingPolicies } from "../../../access/index.ts";
-import type {
-	AclEndpoints,
-	AclExpandedToken,
-	AclToken,
-	AclTokenInput,
-	Answer,
-	Endpoints,
-	ReadOptions,
+import {
+	type AclEndpoints,
+	type AclExpandedToken,
+	type AclToken,
+	type Answer,
+	type Endpoints,
+	policyMessage,
+	type ReadOptions,
+	requestedRole,
+	requestedToken,
+	roleMessage,
+	tokenMessage,
 } from "../../../endpoints/index.ts";
-import type { WireToken } from "../../wire/acl-structs.ts";
+import { contentOf, timeBytes, withoutHash } from "../../../structs/index.ts";
 import { methods } from "../../wire/methods.ts";
 import { type ServedMethod, served } from "../../wire/rpc.ts";
 import { metaOf, readOptionsOf, servedRead, writeOptionsOf } from "../caller.ts";
 import { authorizations } from "./acl-authorize.ts";
-import {
-	authMethodOf,
-	bindingRuleOf,
-	identitiesOf,
-	policyRecord,
-	referencesOf,
-	timeMs,
-	usesOf,
-	wireAuthMethod,
-	wireBindingRule,
-	wirePolicy,
-	wireRole,
-	wireTime,
-	wireToken,
-	wireUses,
-} from "./acl-convert.ts";
+import { roleForAgents, tokenForAgents, usesOf, wireUses } from "./acl-convert.ts";
 
-const nanosecondsPerMs = 1e6;
 const hidden = "<hidden>";
 
 /** Returns the methods with which agents find the rights of tokens, and with which clients change tokens, policies and roles. */
@@ -40,7 +28,7 @@ export function aclServed(endpoints: Endpoints, { datacenter }: { readonly datac
 	const acl = { ...endpoints.acl, ...hashingPolicies(endpoints.acl) };
 	return [
 		served(methods.aclBootstrap, async (argument) =>
-			wireToken(await acl.bootstrap(argument.BootstrapSecret, writeOptionsOf(argument)), false),
+			tokenMessage(await acl.bootstrap(argument.BootstrapSecret, writeOptionsOf(argument))),
 		),
 		served(methods.aclReplication, async (argument, call) => {
 			const status = await acl.replication(readOptionsOf(argument, call));
@@ -52,8 +40,8 @@ export function aclServed(endpoints: Endpoints, { datacenter }: { readonly datac
 				ReplicatedIndex: status.replicatedIndex,
 				ReplicatedRoleIndex: status.replicatedRoleIndex,
 				ReplicatedTokenIndex: status.replicatedTokenIndex,
-				LastSuccess: wireTime(status.lastSuccessMs),
-				LastError: wireTime(status.lastErrorMs),
+				LastSuccess: timeBytes(status.lastSuccessMs),
+				LastError: timeBytes(status.lastErrorMs),
 				LastErrorMessage: status.lastError,
 			};
 		}),
@@ -100,14 +88,14 @@ function tokensServed(acl: AclEndpoints, datacenter: string): ServedMethod[] {
 			const token = value !== undefined && "token" in value ? value.token : value;
 			return {
 				...metaOf(answer),
-				Token: token === undefined ? null : wireToken(token, isSecret),
+				Token: token === undefined ? null : (isSecret ? tokenForAgents : tokenMessage)(token),
 				Redacted: token?.secretId === hidden,
 				SourceDatacenter: datacenter,
 				...(expanded === undefined
 					? none
 					: {
-							ExpandedPolicies: expanded.policies.map(wirePolicy),
-							ExpandedRoles: expanded.roles.map((role) => wireRole(role, false)),
+							ExpandedPolicies: expanded.policies.map(policyMessage),
+							ExpandedRoles: expanded.roles.map((role) => roleMessage(role)),
 							AgentACLDefaultPolicy: expanded.defaultPolicy,
 							AgentACLDownPolicy: expanded.downPolicy,
 						}),
@@ -125,24 +113,24 @@ function tokensServed(acl: AclEndpoints, datacenter: string): ServedMethod[] {
 				};
 				return acl.tokens({ ...filter, includeLocal: IncludeLocal, includeGlobal: IncludeGlobal }, options);
 			},
-			(tokens) => ({ Tokens: tokens.map((token) => wireToken(token, false)) }),
+			(tokens) => ({ Tokens: tokens.map((token) => tokenMessage(token)) }),
 		),
 		servedRead(
 			methods.tokenBatchRead,
 			async ({ AccessorIDs }, options) =>
 				withIds(await acl.tokens({}, options), AccessorIDs, (token) => token.accessorId),
 			(tokens) => ({
-				Tokens: tokens.map((token) => wireToken(token, false)),
+				Tokens: tokens.map((token) => tokenMessage(token)),
 				Redacted: tokens.some(({ secretId }) => secretId === hidden),
 				Removed: false,
 			}),
 		),
 		served(methods.tokenSet, async (argument) =>
-			wireToken(await acl.setToken(inputOf(argument.ACLToken), argument.Create, writeOptionsOf(argument)), false),
+			tokenMessage(await acl.setToken(requestedToken(argument.ACLToken), argument.Create, writeOptionsOf(argument))),
 		),
 		served(methods.tokenClone, async (argument) => {
-			const { AccessorID, Description } = argument.ACLToken;
-			return wireToken(await acl.cloneToken(AccessorID, Description, writeOptionsOf(argument)), false);
+			const { accessorId, description } = argument.ACLToken;
+			return tokenMessage(await acl.cloneToken(accessorId, description, writeOptionsOf(argument)));
 		}),
 		served(methods.tokenDelete, async (argument) => {
 			await acl.deleteToken(argument.TokenID, writeOptionsOf(argument));
@@ -152,7 +140,7 @@ function tokensServed(acl: AclEndpoints, datacenter: string): ServedMethod[] {
 			const { Auth } = argument;
 			if (Auth === null) throw new DiscoError("ACL_INVALID", "Invalid Login request: Missing auth parameters");
 			const credential = { authMethod: Auth.AuthMethod, bearerToken: Auth.BearerToken, meta: Auth.Meta ?? {} };
-			return wireToken(await acl.login(credential, writeOptionsOf(argument)), false);
+			return tokenMessage(await acl.login(credential, writeOptionsOf(argument)));
 		}),
 		served(methods.logout, async (argument) => {
 			await acl.logout(writeOptionsOf(argument));
@@ -176,7 +164,7 @@ function resolvesServed(acl: AclEndpoints): ServedMethod[] {
 				const answer = await expanded(options);
 				return ownOnly({ ...answer, value: answer.value.policies }, PolicyIDs);
 			},
-			(policies) => ({ Policies: policies.map(wirePolicy) }),
+			(policies) => ({ Policies: policies.map(policyMessage) }),
 		),
 		servedRead(
 			methods.roleResolve,
@@ -184,7 +172,7 @@ function resolvesServed(acl: AclEndpoints): ServedMethod[] {
 				const answer = await expanded(options);
 				return ownOnly({ ...answer, value: answer.value.roles }, RoleIDs);
 			},
-			(roles) => ({ Roles: roles.map((role) => wireRole(role, true)) }),
+			(roles) => ({ Roles: roles.map(roleForAgents) }),
 		),
 	];
 }
@@ -217,21 +205,21 @@ function policiesServed(acl: AclEndpoints): ServedMethod[] {
 			methods.policyRead,
 			({ PolicyID, PolicyName }, options) =>
 				acl.policy(PolicyID === "" ? { name: PolicyName } : { id: PolicyID }, options),
-			(policy) => ({ Policy: policy === undefined ? null : wirePolicy(policy) }),
+			(policy) => ({ Policy: policy === undefined ? null : policyMessage(policy) }),
 		),
 		servedRead(
 			methods.policyList,
 			(_, options) => acl.policies(options),
-			(policies) => ({ Policies: policies.map(wirePolicy) }),
+			(policies) => ({ Policies: policies.map(policyMessage) }),
 		),
 		servedRead(
 			methods.policyBatchRead,
 			async ({ PolicyIDs }, options) => withIds(await acl.policies(options), PolicyIDs, ({ id }) => id),
-			(policies) => ({ Policies: policies.map(wirePolicy) }),
+			(policies) => ({ Policies: policies.map(policyMessage) }),
 		),
 		served(methods.policySet, async (argument) => {
-			const { createIndex: _, modifyIndex: __, ...policy } = policyRecord(argument.Policy);
-			return wirePolicy(await acl.setPolicy(policy, writeOptionsOf(argument)));
+			const policy = contentOf(withoutHash(argument.Policy));
+			return policyMessage(await acl.setPolicy(policy, writeOptionsOf(argument)));
 		}),
 		served(methods.policyDelete, async (argument) => {
 			await acl.deletePolicy(argument.PolicyID, writeOptionsOf(argument));
@@ -245,22 +233,20 @@ function rolesServed(acl: AclEndpoints): ServedMethod[] {
 		servedRead(
 			methods.roleRead,
 			({ RoleID, RoleName }, options) => acl.role(RoleID === "" ? { name: RoleName } : { id: RoleID }, options),
-			(role) => ({ Role: role === undefined ? null : wireRole(role, false) }),
+			(role) => ({ Role: role === undefined ? null : roleMessage(role) }),
 		),
 		servedRead(
 			methods.roleList,
 			({ Policy }, options) => acl.roles(Policy === "" ? {} : { policy: Policy }, options),
-			(roles) => ({ Roles: roles.map((role) => wireRole(role, false)) }),
+			(roles) => ({ Roles: roles.map((role) => roleMessage(role)) }),
 		),
 		servedRead(
 			methods.roleBatchRead,
 			async ({ RoleIDs }, options) => withIds(await acl.roles({}, options), RoleIDs, ({ id }) => id),
-			(roles) => ({ Roles: roles.map((role) => wireRole(role, false)) }),
+			(roles) => ({ Roles: roles.map((role) => roleMessage(role)) }),
 		),
 		served(methods.roleSet, async (argument) => {
-			const { ID: id, Name: name, Description: description, Policies } = argument.Role;
-			const role = { id, name, description, policies: referencesOf(Policies), ...identitiesOf(argument.Role) };
-			return wireRole(await acl.setRole(role, writeOptionsOf(argument)), false);
+			return roleMessage(await acl.setRole(requestedRole(argument.Role), writeOptionsOf(argument)));
 		}),
 		served(methods.roleDelete, async (argument) => {
 			await acl.deleteRole(argument.RoleID, writeOptionsOf(argument));
@@ -274,17 +260,16 @@ function authMethodsServed(acl: AclEndpoints): ServedMethod[] {
 		servedRead(
 			methods.authMethodRead,
 			({ AuthMethodName }, options) => acl.authMethod(AuthMethodName, options),
-			(found) => ({ AuthMethod: found === undefined ? null : wireAuthMethod(found) }),
+			(found) => ({ AuthMethod: found ?? null }),
 		),
 		servedRead(
 			methods.authMethodList,
 			(_, options) => acl.authMethods(options),
-			(found) => ({ AuthMethods: found.map(wireAuthMethod) }),
+			(found) => ({ AuthMethods: found }),
 		),
-		served(methods.authMethodSet, async (argument) => {
-			const { createIndex: _, modifyIndex: __, ...method } = authMethodOf(argument.AuthMethod);
-			return wireAuthMethod(await acl.setAuthMethod(method, writeOptionsOf(argument)));
-		}),
+		served(methods.authMethodSet, (argument) =>
+			acl.setAuthMethod(contentOf(argument.AuthMethod), writeOptionsOf(argument)),
+		),
 		served(methods.authMethodDelete, async (argument) => {
 			await acl.deleteAuthMethod(argument.AuthMethodName, writeOptionsOf(argument));
 			return true;
@@ -297,37 +282,19 @@ function bindingRulesServed(acl: AclEndpoints): ServedMethod[] {
 		servedRead(
 			methods.bindingRuleRead,
 			({ BindingRuleID }, options) => acl.bindingRule(BindingRuleID, options),
-			(rule) => ({ BindingRule: rule === undefined ? null : wireBindingRule(rule) }),
+			(rule) => ({ BindingRule: rule ?? null }),
 		),
 		servedRead(
 			methods.bindingRuleList,
 			({ AuthMethod }, options) => acl.bindingRules(AuthMethod === "" ? {} : { authMethod: AuthMethod }, options),
-			(rules) => ({ BindingRules: rules.map(wireBindingRule) }),
+			(rules) => ({ BindingRules: rules }),
 		),
-		served(methods.bindingRuleSet, async (argument) => {
-			const { createIndex: _, modifyIndex: __, ...rule } = bindingRuleOf(argument.BindingRule);
-			return wireBindingRule(await acl.setBindingRule(rule, writeOptionsOf(argument)));
-		}),
+		served(methods.bindingRuleSet, (argument) =>
+			acl.setBindingRule(contentOf(argument.BindingRule), writeOptionsOf(argument)),
+		),
 		served(methods.bindingRuleDelete, async (argument) => {
 			await acl.deleteBindingRule(argument.BindingRuleID, writeOptionsOf(argument));
 			return true;
 		}),
 	];
-}
-
-function inputOf(token: WireToken): AclTokenInput {
-	const expiresMs = timeMs(token.ExpirationTime);
-	return {
-		accessorId: token.AccessorID,
-		secretId: token.SecretID,
-		name: token.Name,
-		description: token.Description,
-		policies: referencesOf(token.Policies),
-		roles: referencesOf(token.Roles),
-		...identitiesOf(token),
-		local: token.Local,
-		authMethod: token.AuthMethod,
-		...(token.ExpirationTTL === 0 ? {} : { expiresAfterMs: token.ExpirationTTL / nanosecondsPerMs }),
-		...(expiresMs === undefined ? {} : { expiresMs }),
-	};
 }

@@ -115,14 +115,14 @@ describe("an agent of Consul", () => {
 			write,
 		);
 		const { Token } = await ask(methods.tokenRead, { TokenID: secretId, TokenIDType: "secret" });
-		const PolicyIDs = [id, ...(Token?.Policies ?? []).map(({ ID }) => ID)];
+		const PolicyIDs = [id, ...(Token?.policies ?? []).map(({ id }) => id)];
 		const found = await ask(methods.policyResolve, {
 			Token: secretId,
 			PolicyIDs,
 		});
-		expect(found.Policies?.map(({ Rules }) => Rules)).toEqual(["", expect.stringContaining('service "web"')]);
+		expect(found.Policies?.map(({ rules }) => rules)).toEqual(["", expect.stringContaining('service "web"')]);
 		expect(await ask(methods.roleResolve, { Token: secretId, RoleIDs: [roleId] })).toMatchObject({
-			Roles: [{ ID: roleId, Policies: [{ ID: id, Name: "p" }] }],
+			Roles: [{ id: roleId, policies: [{ id, name: "p" }] }],
 		});
 		const strange = ask(methods.policyResolve, { Token: secretId, PolicyIDs: [globalManagement.id] });
 		await expect(strange).rejects.toMatchObject({ code: "PERMISSION_DENIED" });
@@ -144,7 +144,7 @@ describe("an agent of Consul", () => {
 	it("gets the anonymous token, and no token for an unknown secret", async () => {
 		const { ask } = await startAclPair();
 		const secret = (TokenID: string) => ask(methods.tokenRead, { TokenID, TokenIDType: "secret" });
-		expect(await secret("anonymous")).toMatchObject({ Token: { AccessorID: anonymousToken.accessorId } });
+		expect(await secret("anonymous")).toMatchObject({ Token: { accessorId: anonymousToken.accessorId } });
 		expect(await secret(unknownId)).toMatchObject({ Token: null });
 	});
 });

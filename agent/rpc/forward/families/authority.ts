@@ -1,6 +1,6 @@
 import { DiscoError } from "../../../../lib/errors.ts";
-import { encodeTime } from "../../../../lib/msgpack/index.ts";
 import { type AuthorityEndpoints, type AuthorityRoots, type Endpoints, rootDetails } from "../../../endpoints/index.ts";
+import { timeBytes } from "../../../structs/index.ts";
 import { methods } from "../../wire/methods.ts";
 import { type ServedMethod, served } from "../../wire/rpc.ts";
 import { ask, type Caller, command, metaOf, servedRead, writeOptionsOf } from "../caller.ts";
@@ -103,14 +103,14 @@ function wireRoots(given: AuthorityRoots | undefined) {
 			SerialNumber: serialNumber,
 			SigningKeyID: root.signingKeyId,
 			ExternalTrustDomain: trustDomain.replace(/\.consul$/, ""),
-			NotBefore: wireTime(notBeforeMs),
-			NotAfter: wireTime(notAfterMs),
+			NotBefore: timeBytes(notBeforeMs),
+			NotAfter: timeBytes(notAfterMs),
 			RootCert: root.certificate,
 			IntermediateCerts: null,
 			SigningCert: "",
 			SigningKey: "",
 			Active: place === 0,
-			RotatedOutAt: encodeTime(undefined),
+			RotatedOutAt: timeBytes(undefined),
 			PrivateKeyType: "ec",
 			PrivateKeyBits: 256,
 			CreateIndex: root.createIndex,
@@ -121,7 +121,3 @@ function wireRoots(given: AuthorityRoots | undefined) {
 }
 
 const rootName = "disco CA";
-
-function wireTime(timeMs: number): Uint8Array {
-	return encodeTime(BigInt(timeMs) * 1_000_000n);
-}

@@ -29,14 +29,14 @@ export function catalogClient(caller: Caller): CatalogEndpoints {
 			(await caller.call(methods.datacenters, methods.datacenters.argument.zero, { isRead: true, waitMs: 0 })) ?? [],
 		nodes: (options) =>
 			ask(caller, methods.nodes, {
-				remember: "",
+				cacheKey: "",
 				fields: metaFilter(options),
 				options,
 				take: ({ Nodes }) => Nodes ?? [],
 			}),
 		services: (options) =>
 			ask(caller, methods.services, {
-				remember: "",
+				cacheKey: "",
 				fields: metaFilter(options),
 				options,
 				// Consul's servers send them in random order.
@@ -47,14 +47,14 @@ export function catalogClient(caller: Caller): CatalogEndpoints {
 			}),
 		service: (name, options) =>
 			ask(caller, methods.serviceNodes, {
-				remember: "",
+				cacheKey: "",
 				fields: serviceFields(name, options),
 				options,
 				take: ({ ServiceNodes }) => ServiceNodes ?? [],
 			}),
 		node: (name, options) =>
 			ask(caller, methods.nodeServiceList, {
-				remember: "",
+				cacheKey: "",
 				fields: { Node: name },
 				options,
 				take: ({ NodeServices: { Node: node, Services } }) =>

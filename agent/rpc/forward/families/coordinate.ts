@@ -9,7 +9,7 @@ import { ask, type Caller, command, servedRead, writeOptionsOf } from "../caller
 
 export function coordinateClient(caller: Caller): CoordinateEndpoints {
 	const nodes: CoordinateEndpoints["nodes"] = (options) =>
-		ask(caller, methods.coordinates, { fields: {}, options, take: taken, remember: "" });
+		ask(caller, methods.coordinates, { fields: {}, options, take: taken, cacheKey: "" });
 	return {
 		async update({ node, segment, coordinate }, options) {
 			await command(caller, methods.coordinateUpdate, { Node: node, Segment: segment, Coord: coordinate }, options);

@@ -12,17 +12,17 @@ import { metaFilter, serviceFields, tagsOf } from "./service-question.ts";
 export function healthClient(caller: Caller): HealthEndpoints {
 	return {
 		node: (name, options) =>
-			ask(caller, methods.nodeChecks, { fields: { Node: name }, options, take: checksOf, remember: "" }),
+			ask(caller, methods.nodeChecks, { fields: { Node: name }, options, take: checksOf, cacheKey: "" }),
 		checks: (service, options) =>
 			ask(caller, methods.serviceChecks, {
 				fields: serviceFields(service, options),
 				options,
 				take: checksOf,
-				remember: "",
+				cacheKey: "",
 			}),
 		service: (name, options) =>
 			ask(caller, methods.healthServiceNodes, {
-				remember: options.passing === true ? "passing" : "",
+				cacheKey: options.passing === true ? "passing" : "",
 				fields: serviceFields(name, options),
 				options,
 				*takeInSteps({ Nodes }) {
@@ -33,7 +33,7 @@ export function healthClient(caller: Caller): HealthEndpoints {
 			}),
 		state: (status, options) =>
 			ask(caller, methods.checksInState, {
-				remember: "",
+				cacheKey: "",
 				fields: { State: status, ...metaFilter(options) },
 				options,
 				take: checksOf,

@@ -24,7 +24,7 @@ export function internalClient(caller: Caller): InternalEndpoints {
 	const dumps: Pick<InternalEndpoints, "serviceDump" | "nodeDump"> = {
 		serviceDump: (options) =>
 			ask(caller, methods.serviceDump, {
-				remember: "",
+				cacheKey: "",
 				fields: {},
 				options,
 				*takeInSteps({ Nodes }) {
@@ -33,7 +33,7 @@ export function internalClient(caller: Caller): InternalEndpoints {
 			}),
 		nodeDump: (options) =>
 			ask(caller, methods.nodeDump, {
-				remember: "",
+				cacheKey: "",
 				fields: {},
 				options,
 				takeInSteps: ({ Dump }) => flatMapInSteps(Dump ?? [], (info) => [infoOf(options.datacenter)(info)]),

@@ -36,14 +36,14 @@ export function kvClient(caller: Caller): KvEndpoints {
 			}),
 		list: (prefix, options) =>
 			ask(caller, methods.kvList, {
-				remember: "",
+				cacheKey: "",
 				fields: { Key: prefix },
 				options,
 				takeInSteps: ({ Entries }) => flatMapInSteps(Entries ?? [], (entry) => [keyRecordOf(entry)]),
 			}),
 		keys: (prefix, separator, options) =>
 			ask(caller, methods.kvListKeys, {
-				remember: "",
+				cacheKey: "",
 				fields: { Prefix: prefix, Seperator: separator },
 				options,
 				take: ({ Keys }) => Keys ?? [],

@@ -1,9 +1,9 @@
 import type { Infer } from "../../../../lib/msgpack/index.ts";
-import { decodeTime, encodeTime } from "../../../../lib/msgpack/index.ts";
+import { decodeTime } from "../../../../lib/msgpack/index.ts";
 import { autopilotDefaults } from "../../../datacenter/index.ts";
 import type { AutopilotHealth, Endpoints, OperatorEndpoints } from "../../../endpoints/index.ts";
 import type { CatalogUsage } from "../../../state/index.ts";
-import { newRecord } from "../../../structs/index.ts";
+import { newRecord, timeBytes } from "../../../structs/index.ts";
 import { methods } from "../../wire/methods.ts";
 import { type ServedMethod, served } from "../../wire/rpc.ts";
 import type { autopilotHealth, autopilotState, usage } from "../../wire/structs.ts";
@@ -149,7 +149,7 @@ function wireHealth({ healthy, failureTolerance, servers, lostServers }: Autopil
 			LastIndex: server.lastIndex,
 			Healthy: server.healthy,
 			Voter: server.voter,
-			StableSince: wireTime(server.stableSinceMs),
+			StableSince: timeBytes(server.stableSinceMs),
 		})),
 	};
 }
@@ -181,7 +181,7 @@ function wireState({ healthy, failureTolerance, servers }: AutopilotHealth): Wir
 						LastTerm: server.lastTerm,
 						LastIndex: server.lastIndex,
 					},
-					Health: { Healthy: server.healthy, StableSince: wireTime(server.stableSinceMs) },
+					Health: { Healthy: server.healthy, StableSince: timeBytes(server.stableSinceMs) },
 				},
 			]),
 		),
@@ -208,10 +208,6 @@ function usageOf(value: WireUsage | undefined): CatalogUsage {
 		ordinaryInstances: value?.BillableServiceInstances ?? 0,
 		nodes: value?.Nodes ?? 0,
 	};
-}
-
-function wireTime(timeMs: number): Uint8Array {
-	return encodeTime(BigInt(Math.round(timeMs)) * 1_000_000n);
 }
 
 function healthOf({ Healthy, FailureTolerance, Servers, LostServers }: WireHealth): AutopilotHealth {

@@ -1,0 +1,201 @@
+import { type Decoder, isZero } from "../../lib/json/index.ts";
+import type {
+	AclAuthMethodContent,
+	AclAuthMethodRecord,
+	AclBindingRuleContent,
+	AclBindingRuleRecord,
+	AclGrants,
+	AclPolicyContent,
+	AclPolicyRecord,
+	AclRoleRecord,
+	AclTokenRecord,
+	Indexed,
+} from "../state/index.ts";
+import { emptyAsNull, hash, omittedWhenEmpty, settings, templateVariable } from "./acl-forms.ts";
+import { durationText, nanoseconds } from "./durations.ts";
+import { type Form, field, fieldsOf, optional, unused } from "./fields.ts";
+import { boolean, indexFields, recordsForm, text, textsOrNull } from "./forms.ts";
+import { completed, inputOf } from "./input.ts";
+import { recordJson } from "./json.ts";
+import { msgpackOf } from "./msgpack.ts";
+import { contentOf } from "./new-record.ts";
+import { serverTime, timeOrNull } from "./times.ts";
+
+interface Link {
+	readonly id: string;
+	readonly name: string;
+}
+
+/** Links to policies or roles. In requests, either the ID or the name may be empty. */
+export type LinksMessage = readonly Link[] | null;
+
+interface Hashed {
+	readonly hash: Uint8Array | null;
+}
+
+/** A policy as answers and messages between agents have it. */
+export interface PolicyMessage extends AclPolicyRecord, Hashed {}
+
+/** A role or a request for one. */
+export interface RoleMessage extends Omit<AclRoleRecord, "policies">, Hashed {
+	readonly policies: LinksMessage;
+}
+
+/** A token or a request for one. */
+export interface TokenMessage extends Omit<AclTokenRecord, "policies" | "roles" | "createdMs">, Hashed {
+	readonly policies: LinksMessage;
+	readonly roles: LinksMessage;
+	/** Only requests have it. */
+	readonly expiresAfterMs?: number;
+	readonly createdMs?: number;
+}
+
+/** Returns a field that answers omit if it is empty. */
+function unlessEmpty<Value>(name: string, form: Form<Value>) {
+	return field<Value, string>(name, form, { omits: isZero });
+}
+
+/** Clients of the Enterprise version send these. */
+const accepts = ["Namespace", "Partition"];
+
+const datacenterList = emptyAsNull(textsOrNull);
+const datacenters = unlessEmpty("Datacenters", datacenterList);
+const lastFields = { hash: field("Hash", hash), ...indexFields };
+
+const linkFields = fieldsOf<Link>()({ id: field("ID", text), name: field("Name", text) });
+const links = recordsForm<Link>(linkFields, { ignoreUnknown: true });
+
+type ServiceIdentity = AclGrants["serviceIdentities"][number];
+const serviceIdentities = recordsForm<ServiceIdentity>(
+	fieldsOf<ServiceIdentity>()({ service: field("ServiceName", text), datacenters }),
+);
+
+type NodeIdentity = AclGrants["nodeIdentities"][number];
+const nodeIdentities = recordsForm<NodeIdentity>(
+	fieldsOf<NodeIdentity>()({ node: field("NodeName", text), datacenter: field("Datacenter", text) }),
+);
+
+type TemplatedPolicy = AclGrants["templatedPolicies"][number];
+const templatedPolicies = recordsForm<TemplatedPolicy>(
+	fieldsOf<TemplatedPolicy>()({
+		templateId: unused("TemplateID", text),
+		template: field("TemplateName", text),
+		name: unlessEmpty("TemplateVariables", templateVariable),
+		datacenters,
+	}),
+	{ ignoreUnknown: true },
+);
+
+const identityFields = {
+	serviceIdentities: unlessEmpty("ServiceIdentities", emptyAsNull(serviceIdentities)),
+	nodeIdentities: unlessEmpty("NodeIdentities", emptyAsNull(nodeIdentities)),
+	templatedPolicies: unlessEmpty("TemplatedPolicies", omittedWhenEmpty(emptyAsNull(templatedPolicies))),
+};
+
+const policyFields = fieldsOf<PolicyMessage>()({
+	id: field("ID", text),
+	name: field("Name", text),
+	description: field("Description", text),
+	rules: field("Rules", text),
+	datacenters,
+	...lastFields,
+});
+
+const roleFields = fieldsOf<RoleMessage>()({
+	id: field("ID", text),
+	name: field("Name", text),
+	description: field("Description", text),
+	policies: unlessEmpty("Policies", links),
+	...identityFields,
+	...lastFields,
+});
+
+const tokenFields = fieldsOf<TokenMessage>()({
+	accessorId: field("AccessorID", text),
+	secretId: field("SecretID", text),
+	name: unlessEmpty("Name", omittedWhenEmpty(text)),
+	description: field("Description", text),
+	policies: unlessEmpty("Policies", links),
+	roles: unlessEmpty("Roles", links),
+	...identityFields,
+	local: field("Local", boolean),
+	authMethod: unlessEmpty("AuthMethod", text),
+	expiresMs: optional("ExpirationTime", timeOrNull),
+	expiresAfterMs: optional("ExpirationTTL", nanoseconds),
+	createdMs: optional("CreateTime", serverTime),
+	...lastFields,
+});
+
+const authMethodFields = fieldsOf<AclAuthMethodRecord>()({
+	name: field("Name", text),
+	type: field("Type", text),
+	displayName: unlessEmpty("DisplayName", text),
+	description: unlessEmpty("Description", text),
+	maxTokenTtlMs: unlessEmpty("MaxTokenTTL", durationText),
+	tokenLocality: unlessEmpty("TokenLocality", text),
+	config: field("Config", settings),
+	...indexFields,
+});
+
+const bindingRuleFields = fieldsOf<AclBindingRuleRecord>()({
+	id: field("ID", text),
+	description: field("Description", text),
+	authMethod: field("AuthMethod", text),
+	selector: field("Selector", text),
+	bindType: field("BindType", text),
+	bindName: field("BindName", text),
+	bindVariable: unlessEmpty("BindVars", omittedWhenEmpty(templateVariable)),
+	...indexFields,
+});
+
+export const policyMsgpack = msgpackOf<PolicyMessage>(policyFields);
+export const roleMsgpack = msgpackOf<RoleMessage>(roleFields);
+export const tokenMsgpack = msgpackOf<TokenMessage>(tokenFields);
+export const authMethodMsgpack = msgpackOf<AclAuthMethodRecord>(authMethodFields);
+export const bindingRuleMsgpack = msgpackOf<AclBindingRuleRecord>(bindingRuleFields);
+
+export const policyJson = recordJson<PolicyMessage>(policyFields);
+/** Lists show policies without their rules, and with `null` if they are valid in all datacenters. */
+export const listedPolicyJson = recordJson<PolicyMessage>({
+	...withoutField(policyFields, "rules"),
+	datacenters: field("Datacenters", datacenterList),
+});
+export const roleJson = recordJson<RoleMessage>(roleFields);
+export const tokenJson = recordJson<TokenMessage>(tokenFields);
+/** Consul's answers begin with `MaxTokenTTL`. */
+const shownMethodFields = {
+	maxTokenTtlMs: authMethodFields.maxTokenTtlMs,
+	...withoutField(authMethodFields, "maxTokenTtlMs"),
+};
+export const authMethodJson = recordJson<AclAuthMethodRecord>(shownMethodFields);
+/** Lists show auth methods without their settings. */
+export const listedAuthMethodJson = recordJson<AclAuthMethodRecord>(withoutField(shownMethodFields, "config"));
+export const bindingRuleJson = recordJson<AclBindingRuleRecord>(bindingRuleFields);
+
+export const policyInput: Decoder<AclPolicyContent> = completed(
+	inputOf(policyFields, { accepts }),
+	contentOf(withoutHash(policyMsgpack.zero)),
+);
+export const roleInput: Decoder<RoleMessage> = completed(inputOf(roleFields, { accepts }), roleMsgpack.zero);
+/** Returns only the given fields. Tokens had `rules` before Consul 1.4. */
+export const tokenInput: Decoder<Partial<TokenMessage & { readonly rules: string }>> = inputOf(
+	{ ...tokenFields, rules: field("Rules", text) },
+	{ accepts: ["AuthMethodNamespace", "Legacy", ...accepts] },
+);
+export const authMethodInput: Decoder<AclAuthMethodContent> = completed(
+	inputOf(authMethodFields, { accepts: ["NamespaceRules", "Hash", ...accepts] }),
+	contentOf(authMethodMsgpack.zero),
+);
+export const bindingRuleInput: Decoder<AclBindingRuleContent> = completed(
+	inputOf(bindingRuleFields, { accepts: ["Hash", ...accepts] }),
+	contentOf(bindingRuleMsgpack.zero),
+);
+
+export function withoutHash<Message extends Hashed & Indexed>(message: Message): Omit<Message, "hash"> {
+	return withoutField(message, "hash");
+}
+
+function withoutField<Item, Name extends keyof Item>(item: Item, name: Name): Omit<Item, Name> {
+	const { [name]: _, ...others } = item;
+	return others;
+}

@@ -1,0 +1,53 @@
+import { DiscoError } from "../../lib/errors.ts";
+import { type Decoder, text, withSchema } from "../../lib/json/index.ts";
+import { bytes, converting, decodeTime, encodeTime } from "../../lib/msgpack/index.ts";
+import { type Form, shapedForm } from "./fields.ts";
+
+/** Go's zero time, which stands for "never", in milliseconds since the Unix epoch. */
+export const zeroTimeMs = -62_135_596_800_000;
+
+/** Returns a time as messages between agents have it. */
+export function timeBytes(ms: number | undefined): Uint8Array {
+	return encodeTime(ms === undefined || ms === zeroTimeMs ? undefined : BigInt(Math.round(ms)) * 1_000_000n);
+}
+
+/** Reads a time from a message. Returns undefined for Go's zero time. */
+export function timeMsOf(encoded: Uint8Array | null): number | undefined {
+	const nanoseconds = encoded === null || encoded.length === 0 ? undefined : decodeTime(encoded);
+	return nanoseconds === undefined ? undefined : Number(nanoseconds / 1_000_000n);
+}
+
+/** Returns a time in RFC 3339 without zeros at the end of the fraction, as Consul writes it. */
+export function timeText(ms: number = zeroTimeMs): string {
+	return new Date(ms).toISOString().replace(/\.?0+Z$/, "Z");
+}
+
+const decode: Decoder<number> = withSchema({ type: "string", description: "a time in RFC 3339" }, (value, field) => {
+	const given = text(value, field);
+	const isTime = /^\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d(?:\.\d+)?(?:Z|[+-]\d\d:\d\d)$/.test(given);
+	const ms = isTime ? Date.parse(given) : Number.NaN;
+	if (!Number.isNaN(ms)) return ms;
+	const message = `parsing time ${JSON.stringify(given)} as ${field}: write it like 2027-01-31T12:00:00Z`;
+	throw new DiscoError("JSON_FIELD_INVALID", message);
+});
+
+const read = converting(bytes, timeMsOf);
+
+/** A time that the servers set, so it is ignored in requests. */
+export const serverTime: Form<number | undefined> = shapedForm(timeText, {
+	msgpack: {
+		zero: undefined,
+		write: (writer, ms) => bytes.write(writer, ms === undefined ? bytes.zero : timeBytes(ms)),
+		read,
+	},
+});
+
+/** A time that clients can set. Messages have null if it is absent. */
+export const timeOrNull: Form<number | undefined> = shapedForm<number | undefined>(timeText, {
+	decode,
+	msgpack: {
+		zero: undefined,
+		write: (writer, ms) => (ms === undefined ? writer.nil() : bytes.write(writer, timeBytes(ms))),
+		read,
+	},
+});
