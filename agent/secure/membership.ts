@@ -11,6 +11,7 @@ import type {
 	WriteOptions,
 } from "../endpoints/index.ts";
 import {
+	type Admission,
 	authorityId,
 	authorityKeyOf,
 	type CertifiedAgent,
@@ -52,121 +53,38 @@ const forgettingFormat = 4;
 /** Options of writes that the leader makes by itself. */
 const own: WriteOptions = { datacenter: "", token: "" };
 
-/** Returns the endpoints of a cluster's membership. */
-export function membershipEndpoints(
-	server: Server,
-	parts: {
-		readonly settings: MembershipSettings | undefined;
-		readonly acl: AclEndpoints | undefined;
-		readonly pool: ServerPool | undefined;
-		readonly datacenter: string;
-		readonly clock: Clock;
-		readonly random: Random;
-		readonly logger: Logger;
-		readonly leadership: Leadership | undefined;
-	},
-): MembershipEndpoints {
+interface Parts {
+	readonly settings: MembershipSettings | undefined;
+	readonly acl: AclEndpoints | undefined;
+	readonly pool: ServerPool | undefined;
+	readonly datacenter: string;
+	readonly clock: Clock;
+	readonly random: Random;
+	readonly logger: Logger;
+	readonly leadership: Leadership | undefined;
+}
+
+/** Returns the endpoints that admit agents to a secure cluster, and remove them. */
+export function membershipEndpoints(server: Server, parts: Parts): MembershipEndpoints {
 	const { datacenter, clock, logger, leadership } = parts;
 	const followers = createFollowers(server, { clock, leadership });
-	const table = () => server.store.membership;
+	const open = (options: WriteOptions) => openCluster(server, parts, options);
 	const rotation = authorityRotation(server, {
 		...parts,
 		followers,
 		signerAccess: () => parts.settings?.signerAccess() ?? { nodeId: "", privateKey: "", sealKey: "" },
-		removeAgent: removeNode,
+		removeAgent: (node) => removeNode(server, parts, node),
 	});
 
 	followPrimary(server, { ...parts, followers, primary: () => parts.settings?.elsewhere.primary() });
-
-	/** Fails as `remove` does. */
-	async function removeNode(node: string): Promise<void> {
-		await removeAgent(node, {
-			admissions: table().admissions(),
-			pool: parts.pool,
-			markRemoved: (found) =>
-				server.write(own, membership({ kind: "update", admission: { ...found, isRemoved: true } })),
-		});
-		for (const each of table().admissions())
-			if (each.node === node && each.isRemoved && parts.acl !== undefined)
-				await deleteTokens(parts.acl, each.accessorIds);
-	}
-
-	/** Fails if this cluster has no authority, or if this server does not lead. */
-	async function open(options: WriteOptions) {
-		await server.admit(options);
-		const { settings, acl } = parts;
-		const record = table().get().value;
-		if (settings === undefined || acl === undefined || record === undefined)
-			throw new DiscoError(
-				"MEMBERSHIP_OFF",
-				"this cluster was not created with disco cluster init; add agents with -retry-join, and see docs/secure-a-cluster.md",
-			);
-		return { settings, acl, record };
-	}
-
-	/** Deletes the records of agents that cannot return. */
-	async function forgetGone(acl: AclEndpoints, options: WriteOptions): Promise<void> {
-		const gone = goneAgents(table().admissions(), clock.nowMs());
-		if (gone.length === 0 || (parts.pool?.dataFormat?.() ?? forgettingFormat) < forgettingFormat) return;
-		for (const { accessorIds } of gone) await deleteTokens(acl, accessorIds);
-		await server.write(options, membership({ kind: "forget", nodeIds: gone.map(({ nodeId }) => nodeId) }));
-	}
 
 	return {
 		...joinTokenEndpoints(server, { open, datacenter, clock }),
 		async agents(options) {
 			await open(options);
-			return table().admissions();
+			return server.store.membership.admissions();
 		},
-		async admit(applicant, options) {
-			const { settings, acl, record } = await open(options);
-			if (applicant.agentToken === "") await forgetGone(acl, options);
-			const used = await permitJoin(applicant, { table: table(), acl, nowMs: clock.nowMs() });
-			if (used !== undefined) requireRoom(server);
-			const former = table().admission(applicant.nodeId);
-			const kind = used?.kind ?? former?.kind ?? "client";
-			const isRenewal = applicant.agentToken !== "";
-			const access = settings.signerAccess();
-			const addresses = provenAddresses(applicant, sealKeyOf(record.signer, access));
-			const tokens = isRenewal ? undefined : await createTokens(acl, applicant.node, { kind, datacenter });
-			const old = former?.accessorIds ?? [];
-			const nowMs = clock.nowMs();
-			const certificate = signed(record, { ...applicant, kind, datacenter, nowMs, addresses }, access);
-			const admission: AdmissionRecord = {
-				...{ nodeId: applicant.nodeId, node: applicant.node, kind },
-				keyHash: hashOfKey(applicant.publicKey),
-				tokenId: used?.id ?? former?.tokenId ?? "",
-				admittedMs: former?.admittedMs ?? nowMs,
-				expiresMs: Date.parse(new X509Certificate(certificate).validTo),
-				signerId: authorityId(record.signer.certificate),
-				...(kind === "server" ? { publicKey: applicant.publicKey } : {}),
-				accessorIds: tokens?.accessorIds ?? old,
-				isRemoved: false,
-			};
-			const change = { kind: "admit", admission, usedToken: used?.id ?? "" } as const;
-			if (!(await server.write(options, membership(change)))) {
-				await deleteTokens(acl, admission.accessorIds);
-				throw refused("another agent used the join token or the name at the same moment; try again");
-			}
-			if (!isRenewal) await deleteTokens(acl, old);
-			if (!isRenewal && kind === "server") await rotation.share(admission, record.signer);
-			logger.info(isRenewal ? "renewed the certificate of an agent" : "admitted an agent", {
-				node: applicant.node,
-				kind,
-			});
-			const { domain, authorities } = record;
-			const shared = { domain, authorities, certificate, gossipKey: await settings.gossipKey() };
-			if (kind === "datacenter") {
-				const primary = { datacenter, ...settings.elsewhere.own() };
-				return { ...shared, ...datacenterAdmission(applicant.node, primary, tokens) };
-			}
-			return {
-				...{ ...shared, kind, datacenter, join: settings.joinAddresses(), servers: settings.servers() },
-				...primaryAdmission(kind, settings.elsewhere, tokens),
-				...(record.stage === undefined ? {} : { stage: record.stage }),
-				...(kind === "server" && !isRenewal ? { authorityKey: authorityKeyOf(record.signer, access) } : {}),
-			};
-		},
+		admit: (applicant, options) => admit(server, { ...parts, rotation }, applicant, options),
 		async admitConsul(agent, options) {
 			const { settings, acl, record } = await open(options);
 			return admitConsul(server, { ...parts, settings, acl, record }, agent, options);
@@ -182,11 +100,107 @@ export function membershipEndpoints(
 		},
 		async remove(node, options) {
 			await open(options);
-			await removeNode(node);
+			await removeNode(server, parts, node);
 			logger.info("removed an agent", { node });
 		},
+		...gossipKeyEndpoints(server, parts),
+	};
+}
+
+/** Fails as `remove` does. */
+async function removeNode(server: Server, parts: Parts, node: string): Promise<void> {
+	await removeAgent(node, {
+		admissions: server.store.membership.admissions(),
+		pool: parts.pool,
+		markRemoved: (found) => server.write(own, membership({ kind: "update", admission: { ...found, isRemoved: true } })),
+	});
+	for (const each of server.store.membership.admissions())
+		if (each.node === node && each.isRemoved && parts.acl !== undefined)
+			await deleteTokens(parts.acl, each.accessorIds);
+}
+
+/** Fails if this cluster has no authority, or if this server does not lead. */
+async function openCluster(server: Server, parts: Parts, options: WriteOptions) {
+	await server.admit(options);
+	const { settings, acl } = parts;
+	const record = server.store.membership.get().value;
+	if (settings === undefined || acl === undefined || record === undefined)
+		throw new DiscoError(
+			"MEMBERSHIP_OFF",
+			"this cluster was not created with disco cluster init; add agents with -retry-join, and see docs/secure-a-cluster.md",
+		);
+	return { settings, acl, record };
+}
+
+/** Deletes the records of agents that cannot return. */
+async function forgetGone(server: Server, parts: Parts, acl: AclEndpoints, options: WriteOptions): Promise<void> {
+	const gone = goneAgents(server.store.membership.admissions(), parts.clock.nowMs());
+	if (gone.length === 0 || (parts.pool?.dataFormat?.() ?? forgettingFormat) < forgettingFormat) return;
+	for (const { accessorIds } of gone) await deleteTokens(acl, accessorIds);
+	await server.write(options, membership({ kind: "forget", nodeIds: gone.map(({ nodeId }) => nodeId) }));
+}
+
+/** Admits a new agent, or renews the certificate of one that was admitted before. */
+async function admit(
+	server: Server,
+	parts: Parts & { readonly rotation: ReturnType<typeof authorityRotation> },
+	applicant: Parameters<MembershipEndpoints["admit"]>[0],
+	options: WriteOptions,
+): Promise<Admission> {
+	const { datacenter, rotation, clock, logger } = parts;
+	const { settings, acl, record } = await openCluster(server, parts, options);
+	if (applicant.agentToken === "") await forgetGone(server, parts, acl, options);
+	const used = await permitJoin(applicant, { table: server.store.membership, acl, nowMs: clock.nowMs() });
+	if (used !== undefined) requireRoom(server);
+	const former = server.store.membership.admission(applicant.nodeId);
+	const kind = used?.kind ?? former?.kind ?? "client";
+	const isRenewal = applicant.agentToken !== "";
+	const access = settings.signerAccess();
+	const addresses = provenAddresses(applicant, sealKeyOf(record.signer, access));
+	const tokens = isRenewal ? undefined : await createTokens(acl, applicant.node, { kind, datacenter });
+	const old = former?.accessorIds ?? [];
+	const nowMs = clock.nowMs();
+	const certificate = signed(record, { ...applicant, kind, datacenter, nowMs, addresses }, access);
+	const admission: AdmissionRecord = {
+		...{ nodeId: applicant.nodeId, node: applicant.node, kind },
+		keyHash: hashOfKey(applicant.publicKey),
+		tokenId: used?.id ?? former?.tokenId ?? "",
+		admittedMs: former?.admittedMs ?? nowMs,
+		expiresMs: Date.parse(new X509Certificate(certificate).validTo),
+		signerId: authorityId(record.signer.certificate),
+		...(kind === "server" ? { publicKey: applicant.publicKey } : {}),
+		accessorIds: tokens?.accessorIds ?? old,
+		isRemoved: false,
+	};
+	const change = { kind: "admit", admission, usedToken: used?.id ?? "" } as const;
+	if (!(await server.write(options, membership(change)))) {
+		await deleteTokens(acl, admission.accessorIds);
+		throw refused("another agent used the join token or the name at the same moment; try again");
+	}
+	if (!isRenewal) await deleteTokens(acl, old);
+	if (!isRenewal && kind === "server") await rotation.share(admission, record.signer);
+	logger.info(isRenewal ? "renewed the certificate of an agent" : "admitted an agent", {
+		node: applicant.node,
+		kind,
+	});
+	const { domain, authorities } = record;
+	const shared = { domain, authorities, certificate, gossipKey: await settings.gossipKey() };
+	if (kind === "datacenter") {
+		const primary = { datacenter, ...settings.elsewhere.own() };
+		return { ...shared, ...datacenterAdmission(applicant.node, primary, tokens) };
+	}
+	return {
+		...{ ...shared, kind, datacenter, join: settings.joinAddresses(), servers: settings.servers() },
+		...primaryAdmission(kind, settings.elsewhere, tokens),
+		...(record.stage === undefined ? {} : { stage: record.stage }),
+		...(kind === "server" && !isRenewal ? { authorityKey: authorityKeyOf(record.signer, access) } : {}),
+	};
+}
+
+function gossipKeyEndpoints(server: Server, parts: Parts): Pick<MembershipEndpoints, "createGossipKey" | "gossipKey"> {
+	return {
 		async createGossipKey(options) {
-			const { settings } = await open(options);
+			const { settings } = await openCluster(server, parts, options);
 			const primary = settings.elsewhere.primary();
 			// All datacenters use the same key, and can fetch it from there.
 			if (primary !== undefined)
@@ -194,9 +208,9 @@ export function membershipEndpoints(
 			return Buffer.from(await settings.createGossipKey()).toString("base64");
 		},
 		async gossipKey(node, reference, options) {
-			const { settings } = await open(options);
+			const { settings } = await openCluster(server, parts, options);
 			// A token that may write every node does not make a program an agent.
-			if (!table().isNameTaken(node, "")) throw agentUnknown(node);
+			if (!server.store.membership.isNameTaken(node, "")) throw agentUnknown(node);
 			const key = settings.gossipKeyWithReference(Buffer.from(reference, "base64"));
 			if (key !== undefined) return Buffer.from(key).toString("base64");
 			const primary = settings.elsewhere.primary();
@@ -204,7 +218,7 @@ export function membershipEndpoints(
 				throw new DiscoError("GOSSIP_KEY_UNKNOWN", "the leader does not have this gossip key; replace the key again");
 			// The key may have been created in the primary datacenter, which knows this one by its entry.
 			const there = { datacenter: primary.datacenter.datacenter, token: primary.token };
-			return primary.membership().gossipKey(datacenterEntry(datacenter), reference, there);
+			return primary.membership().gossipKey(datacenterEntry(parts.datacenter), reference, there);
 		},
 	};
 }

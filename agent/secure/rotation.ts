@@ -85,75 +85,25 @@ function serverKeys(
 	return keys;
 }
 
+interface RotationParts {
+	readonly datacenter: string;
+	readonly signerAccess: () => SignerAccess;
+	readonly followers: Followers;
+	/** Deletes the tokens of an agent, and refuses its certificate. */
+	readonly removeAgent: (node: string) => Promise<void>;
+	readonly pool: ServerPool | undefined;
+	readonly leadership: Leadership | undefined;
+	readonly clock: Clock;
+	readonly logger: Logger;
+}
+
 /** Replaces the authority of a cluster. The leader takes each step when the agents are ready for it, so a rotation continues after every crash. */
-export function authorityRotation(
-	server: Server,
-	parts: {
-		readonly datacenter: string;
-		readonly signerAccess: () => SignerAccess;
-		readonly followers: Followers;
-		/** Deletes the tokens of an agent, and refuses its certificate. */
-		readonly removeAgent: (node: string) => Promise<void>;
-		readonly pool: ServerPool | undefined;
-		readonly leadership: Leadership | undefined;
-		readonly clock: Clock;
-		readonly logger: Logger;
-	},
-) {
-	const { datacenter, signerAccess, followers, removeAgent, pool, leadership, clock, logger } = parts;
+export function authorityRotation(server: Server, parts: RotationParts) {
+	const { leadership, clock, logger } = parts;
 	const table = () => server.store.membership;
 	const leads = () => leadership?.leads() !== false;
 	let leadsSinceMs = clock.monotonicMs();
 	let timer: Timer | undefined;
-
-	/** Returns false if the record has changed since it was read. */
-	function replace({ modifyIndex, ...record }: MembershipRecord, change: Partial<MembershipContent>): Promise<boolean> {
-		const content = { ...record, ...change };
-		return server.write(own, { kind: "membership", change: { kind: "set", content, index: modifyIndex } });
-	}
-
-	function needs(record: MembershipRecord) {
-		const known = followers.all();
-		return table()
-			.admissions()
-			.flatMap((admission) => {
-				const follower = known.get(admission.nodeId);
-				const need = needOf(record, admission, follower, clock.nowMs());
-				return need === undefined ? [] : [{ admission, need, isReachable: follower?.isReachable === true }];
-			});
-	}
-
-	async function step(record: MembershipRecord): Promise<void> {
-		const { rotation } = record;
-		if (rotation === undefined || clock.monotonicMs() < leadsSinceMs + settleMs) return;
-		const { next, ...rest } = rotation;
-		const ageMs = clock.nowMs() - rotation.startedMs;
-		const waiting = needs(record);
-		if (next !== undefined) {
-			if (waiting.length > 0 && !(rotation.isUrgent && ageMs > urgentTrustMs)) return;
-			// Fails if this server could not sign afterwards.
-			sealKeyOf(next, signerAccess());
-			if (await replace(record, { signer: next, rotation: rest }))
-				logger.info("a new authority signs the certificates of the cluster");
-			return;
-		}
-		const isSettled = clock.monotonicMs() >= leadsSinceMs + removalSettleMs;
-		const isLate = ageMs > urgentRenewMs + renewalMsOf(server);
-		const isOver = rotation.isUrgent && isSettled && (isLate || !waiting.some(mayStillRenew));
-		if (waiting.length > 0 && !isOver) return;
-		for (const { admission } of waiting) await removeAgent(admission.node);
-		const { rotation: _, ...others } = record;
-		const { certificate } = record.signer;
-		const removed = record.authorities.filter((each) => each !== certificate);
-		const content = {
-			...others,
-			authorities: [certificate],
-			...(rotation.isUrgent ? revocation(record, removed) : {}),
-		};
-		const change = { kind: "set", content } as const;
-		if (await server.write(own, { kind: "membership", change: { ...change, index: record.modifyIndex } }))
-			logger.info("removed the old authority of the cluster", { "agents-removed": waiting.length });
-	}
 
 	/** Looks at the agents again and again while a rotation is in progress. */
 	function watch(): void {
@@ -164,7 +114,7 @@ export function authorityRotation(
 		timer = clock.after(pauseMs, () => {
 			const record = table().get().value;
 			if (record === undefined || !leads()) return;
-			step(record)
+			step(server, parts, record, leadsSinceMs)
 				.catch((error: unknown) =>
 					logger.warn("failed to replace the authority of the cluster; trying again", { error: errorMessage(error) }),
 				)
@@ -179,75 +129,149 @@ export function authorityRotation(
 	watch();
 
 	return {
-		/**
-		 * Lets a new server, which has the key of `known`, sign with the next authority, too. That one may have begun to sign while the server was
-		 * admitted.
-		 */
-		async share({ nodeId, publicKey = "" }: AdmissionRecord, known: SignerContent): Promise<void> {
-			const shared = (signer: SignerContent): SignerContent => {
-				const sealKey = sealFor(publicKey, sealKeyOf(signer, signerAccess()));
-				return { ...signer, sealKeys: { ...signer.sealKeys, [nodeId]: sealKey } };
-			};
-			for (;;) {
-				const record = table().get().value;
-				if (record === undefined) return;
-				const { signer, rotation } = record;
-				const isOther = signer.sealedKey !== known.sealedKey;
-				if (!isOther && rotation?.next === undefined) return;
-				const change = {
-					...(isOther ? { signer: shared(signer) } : {}),
-					...(rotation?.next === undefined ? {} : { rotation: { ...rotation, next: shared(rotation.next) } }),
-				};
-				if (await replace(record, change)) return;
-			}
-		},
-		/** Begins a rotation. One that is in progress continues, unless the new one is urgent. */
+		share: (admission: AdmissionRecord, known: SignerContent) => share(server, parts, admission, known),
 		async begin(record: MembershipRecord, isUrgent: boolean): Promise<void> {
-			requireDataFormat(pool, 4, "replacing the authority");
-			const { signer, authorities, rotation } = record;
-			if (rotation !== undefined && (!isUrgent || rotation.isUrgent)) return;
-			if (!authorities.includes(signer.certificate))
-				throw new DiscoError(
-					"ROTATION_REFUSED",
-					"the authority belongs to the primary datacenter; run this command there",
-				);
-			const nowMs = clock.nowMs();
-			// Two authorities must not have the same name, because connections are closed by it.
-			const commonName = `disco ${datacenter} ${new Date(nowMs).toISOString()}`;
-			const { sealKey: _, ...next } = createSigner(commonName, {
-				...{ nowMs, servers: serverKeys(table().admissions(), followers.all(), isUrgent) },
-				...(isUrgent ? {} : { former: { signer, access: signerAccess() } }),
-			});
-			if (isUrgent) {
-				// They name the old authority, with which a thief could pose as a server.
-				for (const { id } of table().tokens())
-					await server.write(own, { kind: "membership", change: { kind: "token-delete", id } });
-			}
-			const trusted = authorities.filter((each) => each !== rotation?.next?.certificate);
-			const change = {
-				authorities: [next.certificate, ...trusted],
-				trustDomain: trustDomainOf(record),
-				rotation: { startedMs: nowMs, isUrgent, next },
-			};
-			if (!(await replace(record, change)))
-				throw new DiscoError("ROTATION_REFUSED", "another change was made at the same moment; try again", {
-					retryable: true,
-				});
-			logger.info("began to replace the authority of the cluster", { urgent: isUrgent });
-			watch();
+			if (await begin(server, parts, record, isUrgent)) watch();
 		},
-		status(record: MembershipRecord): AuthorityStatus {
-			const { signer, rotation } = record;
-			return {
-				signerId: authorityId(signer.certificate),
-				step: rotation === undefined ? "none" : rotation.next === undefined ? "renew" : "trust",
-				startedMs: rotation?.startedMs ?? 0,
-				isUrgent: rotation?.isUrgent === true,
-				waiting: needs(record).map(({ admission, need, isReachable }) => ({
-					...{ node: admission.node, need, isReachable, isConsul: admission.isConsul === true },
-					expiresMs: admission.expiresMs,
-				})),
-			};
-		},
+		status: (record: MembershipRecord) => status(server, parts, record),
+	};
+}
+
+/** Returns false if the record has changed since it was read. */
+function replace(
+	server: Server,
+	{ modifyIndex, ...record }: MembershipRecord,
+	change: Partial<MembershipContent>,
+): Promise<boolean> {
+	const content = { ...record, ...change };
+	return server.write(own, { kind: "membership", change: { kind: "set", content, index: modifyIndex } });
+}
+
+function needs(server: Server, { followers, clock }: RotationParts, record: MembershipRecord) {
+	const known = followers.all();
+	return server.store.membership.admissions().flatMap((admission) => {
+		const follower = known.get(admission.nodeId);
+		const need = needOf(record, admission, follower, clock.nowMs());
+		return need === undefined ? [] : [{ admission, need, isReachable: follower?.isReachable === true }];
+	});
+}
+
+/** Takes the next step of a rotation if the agents are ready for it. */
+async function step(
+	server: Server,
+	parts: RotationParts,
+	record: MembershipRecord,
+	leadsSinceMs: number,
+): Promise<void> {
+	const { signerAccess, removeAgent, clock, logger } = parts;
+	const { rotation } = record;
+	if (rotation === undefined || clock.monotonicMs() < leadsSinceMs + settleMs) return;
+	const { next, ...rest } = rotation;
+	const ageMs = clock.nowMs() - rotation.startedMs;
+	const waiting = needs(server, parts, record);
+	if (next !== undefined) {
+		if (waiting.length > 0 && !(rotation.isUrgent && ageMs > urgentTrustMs)) return;
+		// Fails if this server could not sign afterwards.
+		sealKeyOf(next, signerAccess());
+		if (await replace(server, record, { signer: next, rotation: rest }))
+			logger.info("a new authority signs the certificates of the cluster");
+		return;
+	}
+	const isSettled = clock.monotonicMs() >= leadsSinceMs + removalSettleMs;
+	const isLate = ageMs > urgentRenewMs + renewalMsOf(server);
+	const isOver = rotation.isUrgent && isSettled && (isLate || !waiting.some(mayStillRenew));
+	if (waiting.length > 0 && !isOver) return;
+	for (const { admission } of waiting) await removeAgent(admission.node);
+	const { rotation: _, ...others } = record;
+	const { certificate } = record.signer;
+	const removed = record.authorities.filter((each) => each !== certificate);
+	const content = {
+		...others,
+		authorities: [certificate],
+		...(rotation.isUrgent ? revocation(record, removed) : {}),
+	};
+	const change = { kind: "set", content } as const;
+	if (await server.write(own, { kind: "membership", change: { ...change, index: record.modifyIndex } }))
+		logger.info("removed the old authority of the cluster", { "agents-removed": waiting.length });
+}
+
+/**
+ * Lets a new server, which has the key of `known`, sign with the next authority, too. That one may have begun to sign while the server was
+ * admitted.
+ */
+async function share(
+	server: Server,
+	{ signerAccess }: RotationParts,
+	{ nodeId, publicKey = "" }: AdmissionRecord,
+	known: SignerContent,
+): Promise<void> {
+	const shared = (signer: SignerContent): SignerContent => {
+		const sealKey = sealFor(publicKey, sealKeyOf(signer, signerAccess()));
+		return { ...signer, sealKeys: { ...signer.sealKeys, [nodeId]: sealKey } };
+	};
+	for (;;) {
+		const record = server.store.membership.get().value;
+		if (record === undefined) return;
+		const { signer, rotation } = record;
+		const isOther = signer.sealedKey !== known.sealedKey;
+		if (!isOther && rotation?.next === undefined) return;
+		const change = {
+			...(isOther ? { signer: shared(signer) } : {}),
+			...(rotation?.next === undefined ? {} : { rotation: { ...rotation, next: shared(rotation.next) } }),
+		};
+		if (await replace(server, record, change)) return;
+	}
+}
+
+/** Begins a rotation, and returns whether it did. One that is in progress continues, unless the new one is urgent. */
+async function begin(
+	server: Server,
+	parts: RotationParts,
+	record: MembershipRecord,
+	isUrgent: boolean,
+): Promise<boolean> {
+	const { datacenter, signerAccess, followers, pool, clock, logger } = parts;
+	requireDataFormat(pool, 4, "replacing the authority");
+	const { signer, authorities, rotation } = record;
+	if (rotation !== undefined && (!isUrgent || rotation.isUrgent)) return false;
+	if (!authorities.includes(signer.certificate))
+		throw new DiscoError("ROTATION_REFUSED", "the authority belongs to the primary datacenter; run this command there");
+	const nowMs = clock.nowMs();
+	// Two authorities must not have the same name, because connections are closed by it.
+	const commonName = `disco ${datacenter} ${new Date(nowMs).toISOString()}`;
+	const { sealKey: _, ...next } = createSigner(commonName, {
+		...{ nowMs, servers: serverKeys(server.store.membership.admissions(), followers.all(), isUrgent) },
+		...(isUrgent ? {} : { former: { signer, access: signerAccess() } }),
+	});
+	if (isUrgent) {
+		// They name the old authority, with which a thief could pose as a server.
+		for (const { id } of server.store.membership.tokens())
+			await server.write(own, { kind: "membership", change: { kind: "token-delete", id } });
+	}
+	const trusted = authorities.filter((each) => each !== rotation?.next?.certificate);
+	const change = {
+		authorities: [next.certificate, ...trusted],
+		trustDomain: trustDomainOf(record),
+		rotation: { startedMs: nowMs, isUrgent, next },
+	};
+	if (!(await replace(server, record, change)))
+		throw new DiscoError("ROTATION_REFUSED", "another change was made at the same moment; try again", {
+			retryable: true,
+		});
+	logger.info("began to replace the authority of the cluster", { urgent: isUrgent });
+	return true;
+}
+
+function status(server: Server, parts: RotationParts, record: MembershipRecord): AuthorityStatus {
+	const { signer, rotation } = record;
+	return {
+		signerId: authorityId(signer.certificate),
+		step: rotation === undefined ? "none" : rotation.next === undefined ? "renew" : "trust",
+		startedMs: rotation?.startedMs ?? 0,
+		isUrgent: rotation?.isUrgent === true,
+		waiting: needs(server, parts, record).map(({ admission, need, isReachable }) => ({
+			...{ node: admission.node, need, isReachable, isConsul: admission.isConsul === true },
+			expiresMs: admission.expiresMs,
+		})),
 	};
 }

@@ -26,15 +26,31 @@ const locatedMs = 1_000;
 /** A server that joins a cluster normally becomes part of it within this time. */
 const joinedWithinMs = 10_000;
 
+type Parts = ReplicatedParts<RaftEngine>;
+
+/** The servers as Raft and gossip know them. */
+interface RaftView {
+	readonly isRunning: () => boolean;
+	/** Returns the servers in Raft's configuration, or none if the log has stopped. */
+	readonly configuredServers: () => readonly Server[];
+	readonly members: () => ReadonlyMap<string, ServerMember>;
+}
+
+interface Forming {
+	joinTried(): void;
+	look(): void;
+	close(): void;
+}
+
 /** The role of a server that replicates its log with other servers. It may also be the only one. */
-export function amongOthers(parts: ReplicatedParts<RaftEngine>): ServerRole {
-	const { config, self, engine, servers, clock, network, logger } = parts;
+export function amongOthers(parts: Parts): ServerRole {
+	const { config, self, engine, servers, clock, logger } = parts;
 	const { log, store, leadership } = engine;
 	const configured: AutopilotContent = { ...autopilotDefaults, ...config.cluster.autopilot };
 	const autopilot = () => store.autopilot().value ?? configured;
-	const isRunning = () => !["stopped", "failed"].includes(log.state().role);
-	const configuredServers = () => (isRunning() ? log.cluster().configuration.servers : []);
-	const members = () => serversById(servers(), (id) => configuredServers().find((each) => each.id === id)?.address);
+	const view = raftView(parts);
+	const { isRunning, configuredServers, members } = view;
+	const voters = () => configuredServers().filter(({ voter }) => voter);
 	const pool = raftServerPool({
 		log,
 		members,
@@ -46,27 +62,120 @@ export function amongOthers(parts: ReplicatedParts<RaftEngine>): ServerRole {
 		const leader = isRunning() ? log.cluster().leader : undefined;
 		return leader === undefined ? undefined : { address: leader.address, term: log.state().term };
 	}, clock);
-	let expected: ExpectedServers | undefined;
-	let first: FirstServer | undefined;
-	let reminder: Timer | undefined;
+	const locator = serverLocator(members, clock);
+	let forming: Forming | undefined;
 	const nameForeign = reportForeignServers("raft", logger);
 	const nameCopies = reportCopiedServers(logger);
 
-	/**
-	 * Returns why Raft calls of another server are refused, or undefined if they are accepted. Calls of a Consul leader must be refused,
-	 * because this server would treat its entries as disco's.
-	 */
-	function refusal({ id, address }: Peer): string | undefined {
-		const member = members().get(id);
-		const isCopy = member?.address !== address && servers().some((each) => each.id === id && each.address === address);
-		if (member?.status === "alive" && isCopy) return `${member.name} has the same ID, and was in the cluster first`;
-		if (member !== undefined)
-			return member.engine === "raft" ? undefined : "it is not a disco server with the same log";
-		const known = log.cluster().configuration.servers.some((server) => server.id === id);
-		return known ? undefined : "it is not in the gossip pool";
-	}
+	return {
+		leadership,
+		serverPool: pool,
+		duties: dutiesOf(parts, view, { pool, configured, autopilot }),
+		keeps: () => true,
+		leaderAddress: () => (isRunning() ? (log.cluster().leader?.address ?? "") : ""),
+		peerAddresses: () => configuredServers().map(({ address }) => address),
+		leaderChangeCount: () => leaderChanges.count(),
+		standsAlone: () => isRunning() && voters().every(({ id }) => id === self.id) && voters().length > 0,
+		begin() {
+			engine.locateServers(locator.locate);
+			engine.refuseCalls((peer) => refusal(parts, view, peer));
+			forming = formCluster(parts, view);
+		},
+		joinTried: () => forming?.joinTried(),
+		look() {
+			locator.clear();
+			nameForeign(servers());
+			nameCopies(servers());
+			forming?.look();
+		},
+		async stepDown() {
+			if (!leadership.leads() || voters().length <= 1) return;
+			try {
+				await log.transferLeadership();
+				await untilLed(() => log.cluster().leader !== undefined, clock);
+			} catch (error) {
+				logger.warn("leadership transfer failed", { error: errorMessage(error) });
+			}
+		},
+		close() {
+			leaderChanges.close();
+			forming?.close();
+		},
+	};
+}
 
+function raftView({ engine: { log }, servers }: Parts): RaftView {
+	const isRunning = () => !["stopped", "failed"].includes(log.state().role);
+	const configuredServers = () => (isRunning() ? log.cluster().configuration.servers : []);
+	const members = () => serversById(servers(), (id) => configuredServers().find((each) => each.id === id)?.address);
+	return { isRunning, configuredServers, members };
+}
+
+function dutiesOf(
+	parts: Parts,
+	{ configuredServers, members }: RaftView,
+	{
+		pool,
+		configured,
+		autopilot,
+	}: {
+		readonly pool: ReturnType<typeof raftServerPool>;
+		readonly configured: AutopilotContent;
+		readonly autopilot: () => AutopilotContent;
+	},
+) {
+	const { self, clock, logger } = parts;
+	const { log, store } = parts.engine;
+	return raftDuties({
+		selfId: self.id,
+		log,
+		pool,
+		admission: admission({
+			own: configuredServers,
+			...serverQuestions(parts),
+			lastIndex: () => log.state().lastIndex,
+			isRemoved: (id) => store.membership.admission(id)?.isRemoved === true,
+			clock,
+			logger,
+		}),
+		members,
+		autopilot,
+		writeAutopilot: async () => {
+			if (store.autopilot().value === undefined) await parts.writeAutopilot(configured);
+		},
+		forget: parts.forget,
+		lost: parts.lost,
+		clock,
+		logger,
+	});
+}
+
+/**
+ * Returns why Raft calls of another server are refused, or undefined if they are accepted. Calls of a Consul leader must be refused,
+ * because this server would treat its entries as disco's.
+ */
+function refusal(
+	{ engine: { log }, servers }: Parts,
+	{ members }: RaftView,
+	{ id, address }: Peer,
+): string | undefined {
+	const member = members().get(id);
+	const isCopy = member?.address !== address && servers().some((each) => each.id === id && each.address === address);
+	if (member?.status === "alive" && isCopy) return `${member.name} has the same ID, and was in the cluster first`;
+	if (member !== undefined) return member.engine === "raft" ? undefined : "it is not a disco server with the same log";
+	const known = log.cluster().configuration.servers.some((server) => server.id === id);
+	return known ? undefined : "it is not in the gossip pool";
+}
+
+/** Begins a cluster as `bootstrap` or `bootstrap_expect` say, or waits until one adds this server. */
+function formCluster(parts: Parts, { isRunning }: RaftView): Forming {
+	const { config, self, servers, clock, logger } = parts;
+	const { log } = parts.engine;
+	const { peersOf } = serverQuestions(parts);
 	const hasLog = () => log.state().lastIndex > 0;
+	let expected: ExpectedServers | undefined;
+	let first: FirstServer | undefined;
+	let reminder: Timer | undefined;
 
 	/** Logs how to form a cluster. Without `bootstrap_expect`, a server with an empty log silently waits until a cluster adds it. */
 	function remind(): void {
@@ -80,12 +189,35 @@ export function amongOthers(parts: ReplicatedParts<RaftEngine>): ServerRole {
 		);
 	}
 
-	function voters(): Server[] {
-		return log.cluster().configuration.servers.filter(({ voter }) => voter);
-	}
+	const beginAlone = () => void log.bootstrap({ servers: [{ ...self, voter: true }] });
+	const joinsOthers = config.join.start.length + config.join.retry.length > 0;
+	if (config.bootstrap && joinsOthers && !hasLog())
+		first = beginUnlessFound({ servers, selfId: self.id, hasLog, peersOf, begin: beginAlone, clock, logger });
+	else if (config.bootstrap) beginAlone();
+	if (config.bootstrapExpect === 0 && !hasLog()) reminder = clock.after(joinedWithinMs, remind);
+	if (config.bootstrapExpect !== 0)
+		expected = awaitExpectedServers({
+			expect: config.bootstrapExpect,
+			servers,
+			selfId: self.id,
+			hasLog,
+			peersOf,
+			begin: (configuration) => log.bootstrap(configuration),
+			clock,
+			logger,
+		});
+	return {
+		joinTried: () => first?.joinTried(),
+		look: () => expected?.look(),
+		close() {
+			reminder?.cancel();
+			expected?.close();
+			first?.close();
+		},
+	};
+}
 
-	const addresses = () => configuredServers().map(({ address }) => address);
-
+function serverLocator(members: RaftView["members"], clock: Parts["clock"]) {
 	/** The servers that `locate` uses until the pool changes. A pool can have thousands of members, and Raft makes thousands of calls a second. */
 	let located: { readonly members: ReadonlyMap<string, ServerMember>; readonly untilMs: number } | undefined;
 
@@ -97,6 +229,15 @@ export function amongOthers(parts: ReplicatedParts<RaftEngine>): ServerRole {
 		return member?.status === "alive" ? member.address : address;
 	}
 
+	return {
+		locate,
+		clear() {
+			located = undefined;
+		},
+	};
+}
+
+function serverQuestions({ config, network, clock }: Parts) {
 	async function peersOf(address: string): Promise<readonly string[]> {
 		const argument = { Datacenter: config.datacenter, AllowStale: true };
 		const question = { method: methods.peers, argument, timeoutMs: peersTimeoutMs };
@@ -115,84 +256,7 @@ export function amongOthers(parts: ReplicatedParts<RaftEngine>): ServerRole {
 		return ifKnown(callServer({ network, clock }, address, question).then(({ LastIndex }) => LastIndex));
 	}
 
-	return {
-		leadership,
-		serverPool: pool,
-		duties: raftDuties({
-			selfId: self.id,
-			log,
-			pool,
-			admission: admission({
-				own: configuredServers,
-				peersOf,
-				peerIdsOf,
-				appliedIndexOf,
-				lastIndex: () => log.state().lastIndex,
-				isRemoved: (id) => store.membership.admission(id)?.isRemoved === true,
-				clock,
-				logger,
-			}),
-			members,
-			autopilot,
-			writeAutopilot: async () => {
-				if (store.autopilot().value === undefined) await parts.writeAutopilot(configured);
-			},
-			forget: parts.forget,
-			lost: parts.lost,
-			clock,
-			logger,
-		}),
-		keeps: () => true,
-		leaderAddress: () => (isRunning() ? (log.cluster().leader?.address ?? "") : ""),
-		peerAddresses: addresses,
-		leaderChangeCount: () => leaderChanges.count(),
-		standsAlone: () => isRunning() && voters().every(({ id }) => id === self.id) && voters().length > 0,
-		begin() {
-			engine.locateServers(locate);
-			engine.refuseCalls(refusal);
-			const beginAlone = () => void log.bootstrap({ servers: [{ ...self, voter: true }] });
-			const joinsOthers = config.join.start.length + config.join.retry.length > 0;
-			if (config.bootstrap && joinsOthers && !hasLog())
-				first = beginUnlessFound({ servers, selfId: self.id, hasLog, peersOf, begin: beginAlone, clock, logger });
-			else if (config.bootstrap) beginAlone();
-			if (config.bootstrapExpect === 0) {
-				if (!hasLog()) reminder = clock.after(joinedWithinMs, remind);
-				return;
-			}
-			expected = awaitExpectedServers({
-				expect: config.bootstrapExpect,
-				servers,
-				selfId: self.id,
-				hasLog,
-				peersOf,
-				begin: (configuration) => log.bootstrap(configuration),
-				clock,
-				logger,
-			});
-		},
-		joinTried: () => first?.joinTried(),
-		look() {
-			located = undefined;
-			nameForeign(servers());
-			nameCopies(servers());
-			expected?.look();
-		},
-		async stepDown() {
-			if (!leadership.leads() || voters().length <= 1) return;
-			try {
-				await log.transferLeadership();
-				await untilLed(() => log.cluster().leader !== undefined, clock);
-			} catch (error) {
-				logger.warn("leadership transfer failed", { error: errorMessage(error) });
-			}
-		},
-		close() {
-			leaderChanges.close();
-			reminder?.cancel();
-			expected?.close();
-			first?.close();
-		},
-	};
+	return { peersOf, peerIdsOf, appliedIndexOf };
 }
 
 /** Returns the answer of another server, or undefined if it has an older version that does not know the method. */

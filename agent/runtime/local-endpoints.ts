@@ -1,0 +1,116 @@
+import type { AclSettings } from "../access/index.ts";
+import type { RuntimeConfig } from "../config/index.ts";
+import type { AclEndpoints, Endpoints } from "../endpoints/index.ts";
+import { askKeyrings } from "../rpc/index.ts";
+import { aclSettings } from "./acl-settings.ts";
+import { agentPool } from "./agent-actions.ts";
+import type { CommonClock } from "./cluster/index.ts";
+import { timeWrites } from "./metrics/index.ts";
+import { encodeUserEvent } from "./pool/index.ts";
+import { protectServices } from "./protect-services.ts";
+import { membershipSettings, removedNodes } from "./security/index.ts";
+import { createServerEndpoints } from "./server-endpoints.ts";
+import type { ServerCore, ServerParts } from "./server-parts.ts";
+
+/** The endpoints that answer from this server's state, without checking tokens. */
+export interface LocalEndpoints {
+	current(): Endpoints;
+	/** Applies the ACL settings of another configuration. Returns whether that turned ACLs on. */
+	reconfigure(config: RuntimeConfig): boolean;
+}
+
+export function openLocalEndpoints(parts: ServerParts, core: ServerCore, common: CommonClock): LocalEndpoints {
+	let settings = aclSettingsOf(parts, core, parts.config);
+	let openAcl: (given: AclSettings) => AclEndpoints;
+	let own = createEndpoints(parts, core, common, {
+		...(settings === undefined ? {} : { acl: settings }),
+		offerAcl: (open) => {
+			openAcl = open;
+		},
+	});
+	return {
+		current: () => own,
+		reconfigure(config) {
+			const next = aclSettingsOf(parts, core, config);
+			if (next === undefined) return false;
+			const isNew = own.acl === undefined;
+			if (isNew) own = { ...own, acl: openAcl(next) };
+			// The endpoints keep the object with the first settings.
+			settings = Object.assign(settings ?? next, next);
+			return isNew;
+		},
+	};
+}
+
+function aclSettingsOf(
+	parts: ServerParts,
+	{ datacenters }: ServerCore,
+	config: RuntimeConfig,
+): AclSettings | undefined {
+	const settings = aclSettings(config, {
+		logger: parts.logger.named("agent.server"),
+		replicationToken: parts.tokens.forReplication,
+		aclOf: (name) => datacenters.endpointsOf(name).acl,
+	});
+	return settings && { ...settings, uses: parts.uses };
+}
+
+function createEndpoints(
+	parts: ServerParts,
+	core: ServerCore,
+	common: CommonClock,
+	acl: Pick<Parameters<typeof createServerEndpoints>[0], "acl" | "offerAcl">,
+): Endpoints {
+	const { config, random, metrics, logger, opened } = parts;
+	const { engine, cluster, datacenters } = core;
+	const protection = protectServices(engine, {
+		...{ active: parts.active, metrics, clock: common, logger: logger.named("agent.server") },
+		event: () => own.event,
+	});
+	opened.push(protection.close);
+	const own: Endpoints = createServerEndpoints({
+		...engine,
+		protection,
+		clock: common,
+		isClockCompared: common.isCompared,
+		random,
+		logger: logger.named("agent.server"),
+		datacenter: config.datacenter,
+		domain: config.dns.domain,
+		datacenters,
+		...acl,
+		membership: () => secureSettings(parts, core, () => own),
+		sessionTtlMinMs: config.cluster.sessionTtlMinMs,
+		leaderAddress: () => cluster.leaderAddress(),
+		peerAddresses: () => cluster.peerAddresses(),
+		serverPool: cluster.serverPool,
+		agents: agentPool({ node: config.nodeName, pool: parts.pool, onOwnActions: parts.onActions }),
+		sendEvent: parts.sendEvent,
+		sendEventElsewhere: (event, { datacenter, token }) =>
+			datacenters.spreadEvent(datacenter, { name: event.name, payload: encodeUserEvent(event).payload, token }),
+		keyring: askKeyrings({
+			datacenter: config.datacenter,
+			nodeName: config.nodeName,
+			pool: parts.pool,
+			datacenters: () => datacenters.names(),
+			removedNodes: () => removedNodes(engine.store),
+			operatorOf: (name) => datacenters.endpointsOf(name).operator,
+		}),
+		eventAudience: parts.eventAudience,
+		timeWrite: timeWrites(metrics),
+		offerWaiting: (waiting) => metrics.gauge("rpc.queries_blocking", waiting),
+	});
+	return own;
+}
+
+function secureSettings(parts: ServerParts, { cluster, datacenters }: ServerCore, own: () => Endpoints) {
+	return membershipSettings(parts.active.current().config, {
+		servers: () => cluster.peerAddresses(),
+		members: () => parts.pool()?.members() ?? [],
+		keyring: () => own().operator?.keyring,
+		pool: parts.pool,
+		wanMembers: () => parts.pool()?.wan?.members() ?? [],
+		replicationToken: parts.tokens.forReplication,
+		membershipOf: (name) => datacenters.endpointsOf(name).membership,
+	});
+}

@@ -1,0 +1,56 @@
+import type { Trace } from "../../lib/api/index.ts";
+import type { Clock, Network, Random } from "../../lib/env/index.ts";
+import type { FairQueue } from "../../lib/fair-queue/index.ts";
+import type { Logger } from "../../lib/log/index.ts";
+import type { Metrics } from "../../lib/metrics/index.ts";
+import type { UseLog } from "../acl/index.ts";
+import type { RuntimeConfig } from "../config/index.ts";
+import type { EventAudience } from "../datacenter/index.ts";
+import type { UserEvent } from "../endpoints/index.ts";
+import type { AgentTokens } from "../local/index.ts";
+import type { DatacenterEndpoints } from "../rpc/index.ts";
+import type { ActiveConfig } from "./active-config.ts";
+import type { Cluster } from "./cluster/index.ts";
+import type { AgentMetricName } from "./metrics/index.ts";
+import type { LanPool } from "./pool/index.ts";
+import type { RpcTls } from "./rpc-tls.ts";
+import type { StateEngine } from "./state-engine.ts";
+
+export interface ServerParts {
+	readonly config: RuntimeConfig;
+	readonly active: Pick<ActiveConfig, "current">;
+	readonly tokens: AgentTokens;
+	readonly nodeId: string;
+	/** Returns the gossip pool, or undefined while it is not open. */
+	readonly pool: () => LanPool | undefined;
+	readonly clock: Clock;
+	readonly random: Random;
+	/** The network for connections to servers of this datacenter. */
+	readonly network: Network;
+	readonly rpcTls: RpcTls;
+	readonly metrics: Metrics<AgentMetricName>;
+	/** Decides when calls of other agents run. */
+	readonly queue: FairQueue;
+	/** Sends the ways of changes to OTLP receivers, if there are any. */
+	readonly sendTraces: (traces: readonly Trace[]) => Promise<void>;
+	readonly logger: Logger;
+	readonly sendEvent: (event: UserEvent) => void;
+	readonly eventAudience: EventAudience;
+	/** Called when this server has actions for its own agent. */
+	readonly onActions: () => void;
+	/** Called when this agent has to stop, because it cannot read its data. */
+	readonly onUnusable: () => void;
+	/** Records what tokens do without a rule, if `observesUses`. */
+	readonly uses: UseLog;
+	/** Resolves if the agent has to stop. After the start, the server is closed like everything else. */
+	readonly stopping: Promise<void> | undefined;
+	/** Functions that close what was opened. They are called in reverse order. */
+	readonly opened: (() => Promise<void> | void)[];
+}
+
+/** The parts of a server that are opened before its endpoints. */
+export interface ServerCore {
+	readonly engine: StateEngine;
+	readonly cluster: Cluster;
+	readonly datacenters: DatacenterEndpoints;
+}

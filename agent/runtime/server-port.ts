@@ -1,0 +1,75 @@
+import type { Listener } from "../../lib/env/index.ts";
+import { DiscoError, errorCode, errorMessage } from "../../lib/errors.ts";
+import type { Explain, GuardedEndpoints } from "../endpoints/index.ts";
+import { answerFilters } from "../http/index.ts";
+import { createServedMethods, type GrpcService, listenOnServerPort, serveSnapshots } from "../rpc/index.ts";
+import type { Access } from "./access.ts";
+import { currentSealKey, serveJoin } from "./security/index.ts";
+import type { ServerCore, ServerParts } from "./server-parts.ts";
+
+interface Served {
+	readonly endpoints: GuardedEndpoints;
+	readonly grpc: GrpcService;
+	readonly access: Access;
+	readonly explain: Explain;
+}
+
+/** Opens the server port. Returns undefined if the port is off and not needed, or if another agent uses it in dev mode. */
+export async function openServerPort(
+	{ config, active, pool, network, rpcTls, queue, clock, logger }: ServerParts,
+	{ engine, cluster, datacenters }: ServerCore,
+	{ endpoints, grpc, access, explain }: Served,
+): Promise<Listener | undefined> {
+	const { server: port } = config.ports;
+	if (port < 0) {
+		if (config.bootstrap || cluster.standsAlone()) return undefined;
+		throw new DiscoError(
+			"CONFIG_INVALID",
+			"ports.server is -1, but servers reach each other through this port; set it, or run a single server with -bootstrap",
+		);
+	}
+	try {
+		return await listenOnServerPort({
+			network,
+			clock,
+			host: config.bindAddress,
+			port,
+			...config.cluster.serverPort,
+			queue,
+			methods: createServedMethods(endpoints, {
+				datacenter: config.datacenter,
+				filters: answerFilters,
+				logState: () => engine.log.state(),
+				raftServers: () => engine.raft?.serverIds() ?? [],
+				nowMs: () => clock.nowMs(),
+				explain,
+				autoEncrypt: () => (active.current().config.givesCertificates ? rpcTls.verification() : undefined),
+				fireEvent: async (datacenter, event) => {
+					if (datacenter !== "" && datacenter !== config.datacenter) {
+						return datacenters.spreadEvent(datacenter, event);
+					}
+					await access.requireEvent(event.token, event.name);
+					pool()?.spread(event.name, event.payload);
+				},
+			}),
+			onRaft: async (connection) => engine.raft?.serve(connection),
+			onSnapshot: serveSnapshots(endpoints),
+			...rpcTls,
+			onJoin: serveJoin({
+				membership: () => endpoints.membership,
+				sealKey: () => currentSealKey(active.current().config, engine.store),
+				clock,
+				logger: logger.named("agent.join"),
+			}),
+			onGrpc: (connection) => grpc.serve(connection),
+		});
+	} catch (error) {
+		if (errorCode(error) !== "ADDRESS_IN_USE") throw error;
+		if (!config.dev) {
+			const text = `RPC: ${errorMessage(error)}; stop the other program or choose another port (ports.server, -server-port)`;
+			throw new DiscoError("ADDRESS_IN_USE", text, { cause: error });
+		}
+		logger.warn(`other agents cannot reach this server: ${errorMessage(error)} (ports.server)`);
+		return undefined;
+	}
+}
