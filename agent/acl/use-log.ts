@@ -85,9 +85,12 @@ export class UseLog {
 	list(): readonly TokenUses[] {
 		const nowMs = this.#nowMs();
 		return [...this.#tokens.values()].map(({ accessorId, address, permissions }) => ({
-			...{ accessorId, address },
+			accessorId,
+			address,
 			uses: [...permissions].map(([permission, { names, hasMore }]) => ({
-				...{ permission, names: [...names.keys()], hasMore },
+				permission,
+				names: [...names.keys()],
+				hasMore,
 				ages: [...names.values()].map((lastMs) => Math.ceil((nowMs - lastMs) / 1_000)),
 			})),
 		}));

@@ -177,8 +177,13 @@ describe("the agent's own TLS", () => {
 		const ask = (table: typeof own, kind: string, change: Partial<ProbePlan>) =>
 			table[kind]?.(probePlan({ kind, ...change }), new AbortController().signal);
 		const http = {
-			...{ url: `https://${host}:${portOf(https)}/`, method: "", header: {}, body: "", disableRedirects: false },
-			...{ tlsServerName: "checked.test", tlsSkipVerify: false },
+			url: `https://${host}:${portOf(https)}/`,
+			method: "",
+			header: {},
+			body: "",
+			disableRedirects: false,
+			tlsServerName: "checked.test",
+			tlsSkipVerify: false,
 		};
 		expect(await ask(own, "http", { http })).toMatchObject({ status: "passing" });
 		expect(await ask(probes, "http", { http })).toMatchObject({ status: "critical" });

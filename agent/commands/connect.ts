@@ -96,8 +96,8 @@ interface Route {
 	readonly service: {
 		readonly text: string;
 		readonly name: string;
-		readonly tag?: string;
-		readonly datacenter?: string;
+		readonly tag?: string | undefined;
+		readonly datacenter?: string | undefined;
 	};
 }
 
@@ -143,8 +143,8 @@ function parseService(text: string): Route["service"] {
 	return {
 		text,
 		name,
-		...(tag === undefined ? {} : { tag }),
-		...(datacenter === undefined ? {} : { datacenter }),
+		tag,
+		datacenter,
 	};
 }
 

@@ -87,8 +87,17 @@ whether the move can begin, and prints its steps. -from is the HTTP address of t
 					const time = new Date(nodeClock.nowMs()).toISOString().replaceAll(/[-:]|\..*/g, "");
 					await withNewFile(resolve(file ?? `migrated-${from.datacenter}-${time}.snap`), io, (keep) =>
 						move({
-							...{ from, to, fromClient, toClient, movedClient, keep, stopCommand: stop },
-							...{ clock: nodeClock, portState, print: io.stdout, environment: environmentOf(io) },
+							from,
+							to,
+							fromClient,
+							toClient,
+							movedClient,
+							keep,
+							stopCommand: stop,
+							clock: nodeClock,
+							portState,
+							print: io.stdout,
+							environment: environmentOf(io),
 						}),
 					);
 					io.stdout(doneText(to));

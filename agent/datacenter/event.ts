@@ -35,11 +35,11 @@ export function eventEndpoints(parts: {
 	readonly random: Random;
 	readonly audience: EventAudience;
 	/** Sends an event to the other agents; absent without gossip. */
-	readonly send?: (event: UserEvent) => void;
+	readonly send?: ((event: UserEvent) => void) | undefined;
 	/** This agent's datacenter. */
 	readonly datacenter?: string;
 	/** Sends an event to the agents of another datacenter. Fails with `DATACENTER_UNKNOWN` or as calls do. */
-	readonly sendElsewhere?: (event: UserEvent, options: WriteOptions) => Promise<void>;
+	readonly sendElsewhere?: ((event: UserEvent, options: WriteOptions) => Promise<void>) | undefined;
 }): EventEndpoints {
 	const { clock, random, audience } = parts;
 	const events: UserEvent[] = [];

@@ -43,7 +43,13 @@ function serviceWith(share: number, ...statuses: readonly Status[]) {
 			.map(({ checks: [check] }) => check?.status)
 			.join(" ");
 	return {
-		...{ clock, changes, protection, set, shown, instances: () => instances, start: () => set(...statuses) },
+		clock,
+		changes,
+		protection,
+		set,
+		shown,
+		instances: () => instances,
+		start: () => set(...statuses),
 		setAgeMs: (next: number) => {
 			ageMs = next;
 		},

@@ -17,7 +17,9 @@ it("continues after an older state from a backup has replaced a batch that was w
 		catchUp: async () => appender.reloaded(),
 	};
 	const appender = new Appender<number>({
-		...{ clock, random: fakeRandom(1), keys: keysOf("disco/dc1/") },
+		clock,
+		random: fakeRandom(1),
+		keys: keysOf("disco/dc1/"),
 		client: { ...client, transact: async () => ({ succeeded: true, revision: 1, read: [] }) },
 		replica: replica as unknown as Replica<number>,
 		onOutdated: () => undefined,

@@ -28,7 +28,7 @@ const answerMsMax = 10_000;
 interface Proposal<Result> {
 	readonly entry: BatchEntry;
 	/** The highest index in a restored snapshot. */
-	readonly newestIndex?: number;
+	readonly newestIndex?: number | undefined;
 	readonly sinceMs: number;
 	readonly resolve: (committed: Committed<Result>) => void;
 	readonly reject: (error: DiscoError) => void;
@@ -96,7 +96,7 @@ export class Appender<Result> {
 			throw logBusy(this.#queue.length);
 		const committed = new Promise<Committed<Result>>((resolve, reject) => {
 			const sinceMs = this.#options.clock.monotonicMs();
-			this.#queue.push({ entry, ...(newestIndex === undefined ? {} : { newestIndex }), sinceMs, resolve, reject });
+			this.#queue.push({ entry, newestIndex, sinceMs, resolve, reject });
 			this.#queueBytes += entry.data.length;
 			this.#pumping ??= this.#pump();
 		});

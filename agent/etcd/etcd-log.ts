@@ -41,7 +41,7 @@ export interface EtcdLogOptions<Result> {
 	/** The leader's lease: another server can take over this long after a leader has failed. */
 	readonly leaseMs: number;
 	/** Takes a snapshot after this many entries (default 16,384). */
-	readonly snapshotAfterEntries?: number;
+	readonly snapshotAfterEntries?: number | undefined;
 	/** Entries before a snapshot that stay in the log, for servers that are a little behind (default 4,096). */
 	readonly trailingEntries?: number;
 	readonly machine: StateMachine<Result>;
@@ -123,7 +123,8 @@ export class EtcdLog<Result> implements ReplicatedLog<Result> {
 			onLost: () => this.#lost(),
 		});
 		this.#follower = new Follower({
-			...{ ...shared, replica: this.#replica },
+			...shared,
+			replica: this.#replica,
 			term: () => this.#established,
 			onNoLeader: () => void this.#election.run(),
 			onLeader: (revision) => void this.#election.resume(revision),
@@ -133,7 +134,8 @@ export class EtcdLog<Result> implements ReplicatedLog<Result> {
 			onOutdated: () => this.#stepDown(),
 		});
 		this.#snapshots = new Snapshots({
-			...{ ...shared, replica: this.#replica },
+			...shared,
+			replica: this.#replica,
 			term: () => this.#established,
 			newestIndex: () => this.#follower.snapshot?.index ?? 0,
 		});

@@ -4,7 +4,7 @@ export interface RestoreEntry {
 	readonly name: string;
 	readonly partCount: number;
 	/** Passed to `StateMachine.restore`. */
-	readonly options?: Uint8Array;
+	readonly options?: Uint8Array | undefined;
 }
 
 /** The length of the description, which the options follow. */

@@ -28,8 +28,8 @@ interface SnapshotsOptions {
 	readonly random: Random;
 	readonly logger: Logger;
 	readonly replica: Pick<Replica<unknown>, "position" | "capture" | "lastRestoreIndex">;
-	readonly snapshotAfterEntries?: number;
-	readonly trailingEntries?: number;
+	readonly snapshotAfterEntries?: number | undefined;
+	readonly trailingEntries?: number | undefined;
 	/** Returns this server's leadership. */
 	readonly term: () => Term | undefined;
 	/** Index of the newest snapshot in etcd. */
@@ -91,7 +91,7 @@ export class Snapshots {
 				},
 			);
 			const { options } = snapshot;
-			return append({ name, partCount, ...(options === undefined ? {} : { options }) });
+			return append({ name, partCount, options });
 		});
 	}
 

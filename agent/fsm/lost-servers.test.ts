@@ -4,8 +4,15 @@ import { removeLostServers } from "./lost-servers.ts";
 
 function admission(nodeId: string, kind: "server" | "client"): AdmissionRecord {
 	return {
-		...{ nodeId, node: `n-${nodeId}`, kind, keyHash: "", tokenId: "", accessorIds: [`token-${nodeId}`] },
-		...{ admittedMs: 0, expiresMs: 0, isRemoved: false },
+		nodeId,
+		node: `n-${nodeId}`,
+		kind,
+		keyHash: "",
+		tokenId: "",
+		accessorIds: [`token-${nodeId}`],
+		admittedMs: 0,
+		expiresMs: 0,
+		isRemoved: false,
 	};
 }
 

@@ -52,7 +52,11 @@ async function startServer({
 }
 
 const tokenFor = (...addresses: readonly string[]): JoinToken => ({
-	...{ kind: "client", id: "01abcdef", secret: Buffer.alloc(16, 7), datacenter: "dc1", domain: "consul" },
+	kind: "client",
+	id: "01abcdef",
+	secret: Buffer.alloc(16, 7),
+	datacenter: "dc1",
+	domain: "consul",
 	authorityHash: authorityHash(authority.certificate),
 	servers: addresses,
 });

@@ -22,8 +22,12 @@ const clockFaults: ReadonlySet<string> = new Set(["CERT_HAS_EXPIRED", "CERT_NOT_
 
 /** Codes of errors for a certificate whose authority is not trusted. */
 const foreignFaults: ReadonlySet<string> = new Set([
-	...["SELF_SIGNED_CERT_IN_CHAIN", "DEPTH_ZERO_SELF_SIGNED_CERT", "CERT_SIGNATURE_FAILURE"],
-	...["UNABLE_TO_GET_ISSUER_CERT", "UNABLE_TO_GET_ISSUER_CERT_LOCALLY", "UNABLE_TO_VERIFY_LEAF_SIGNATURE"],
+	"SELF_SIGNED_CERT_IN_CHAIN",
+	"DEPTH_ZERO_SELF_SIGNED_CERT",
+	"CERT_SIGNATURE_FAILURE",
+	"UNABLE_TO_GET_ISSUER_CERT",
+	"UNABLE_TO_GET_ISSUER_CERT_LOCALLY",
+	"UNABLE_TO_VERIFY_LEAF_SIGNATURE",
 ]);
 
 /** A new agent. */

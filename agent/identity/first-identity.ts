@@ -32,11 +32,18 @@ export function firstIdentity({ signer, addresses, nowMs, replication, ...shared
 	const access = { nodeId, privateKey, sealKey: signer.sealKey };
 	const agent = { node, nodeId, kind: "server", datacenter, nowMs, addresses, publicKey } as const;
 	return {
-		...{ format: 1, kind: "server", ...shared, join: [], servers: [] },
+		format: 1,
+		kind: "server",
+		...shared,
+		join: [],
+		servers: [],
 		certificate: certificateOf({ signer, domain }, agent, access),
 		privateKey,
 		tokens: {
-			...{ agent: randomUUID(), dns: randomUUID(), registrator: randomUUID(), template: randomUUID() },
+			agent: randomUUID(),
+			dns: randomUUID(),
+			registrator: randomUUID(),
+			template: randomUUID(),
 			...(replication === undefined ? {} : { replication }),
 		},
 		authorityKey: authorityKeyOf(signer, access),

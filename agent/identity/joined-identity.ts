@@ -6,7 +6,11 @@ import type { NewAgent } from "./new-agent.ts";
 export function joinedIdentity(node: string, { nodeId, privateKey }: NewAgent, admission: Admission): Identity {
 	const { tokens, authorityKey, kind, ...parts } = admission;
 	return {
-		...{ format: 1, kind: kind === "server" ? kind : "client", node, nodeId, ...parts },
+		format: 1,
+		kind: kind === "server" ? kind : "client",
+		node,
+		nodeId,
+		...parts,
 		privateKey: privateKey.export({ type: "pkcs8", format: "pem" }).toString(),
 		tokens: tokens ?? { agent: "", dns: "" },
 		...(authorityKey === undefined ? {} : { authorityKey }),

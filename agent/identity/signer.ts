@@ -172,7 +172,9 @@ export function datacenterCertificateOf(
 ): string {
 	const { datacenter, id, publicKey, nowMs } = authority;
 	const request = {
-		...{ publicKey, nowMs: nowMs - slowClockMsMax, commonName: `disco ${datacenter.slice(0, 20)} ${id}` },
+		publicKey,
+		nowMs: nowMs - slowClockMsMax,
+		commonName: `disco ${datacenter.slice(0, 20)} ${id}`,
 		// All agents have the second name, too, for programs on their machine.
 		permittedDomains: [`${datacenter}.${domain}`, "localhost"],
 	};

@@ -34,9 +34,9 @@ interface ApplierOptions<Result> {
 	readonly clock: Clock;
 	/** Head of the snapshot that the state was restored from. */
 	readonly head: SnapshotHead | undefined;
-	readonly snapshotAfterEntries?: number;
+	readonly snapshotAfterEntries?: number | undefined;
 	readonly snapshotAfterBytes?: number;
-	readonly trailingEntries?: number;
+	readonly trailingEntries?: number | undefined;
 	/** Called when more entries can be applied, after other tasks had a turn. */
 	readonly onMore: () => void;
 	readonly onFailed: (error: unknown) => void;

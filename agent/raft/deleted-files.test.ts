@@ -20,9 +20,15 @@ afterEach(async () => {
 async function start(disk: FakeDisk) {
 	let state: string[] = [];
 	const log = new RaftLog<string>({
-		...{ self: { id: "a", address: "a:8300" }, clock, disk, folder: "raft", random: fakeRandom(1), timings },
+		self: { id: "a", address: "a:8300" },
+		clock,
+		disk,
+		folder: "raft",
+		random: fakeRandom(1),
+		timings,
 		transport: { call: () => Promise.reject(new Error("there is no other server")) },
-		...{ snapshotAfterEntries: 20, trailingEntries: 3 },
+		snapshotAfterEntries: 20,
+		trailingEntries: 3,
 		machine: {
 			apply: (_, command) => {
 				state.push(new TextDecoder().decode(command));

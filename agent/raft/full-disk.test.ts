@@ -27,7 +27,12 @@ async function cluster(ids: readonly string[]) {
 	const start = async (id: string, disk: FakeDisk) => {
 		const applied: string[] = [];
 		const log = new RaftLog<string>({
-			...{ clock, disk, transport, timings, folder: "raft", random: fakeRandom(id.charCodeAt(0)) },
+			clock,
+			disk,
+			transport,
+			timings,
+			folder: "raft",
+			random: fakeRandom(id.charCodeAt(0)),
 			self: { id, address: `${id}:1` },
 			machine: {
 				apply: (_, bytes) => {

@@ -61,7 +61,8 @@ export async function markRaft(disk: Disk, folder: string): Promise<void> {
 export async function missingFiles(disk: Disk, folder: string, { segments, snapshots }: LogFiles): Promise<string[]> {
 	const found = await disk.list(folder);
 	const expected = [
-		...[layoutFile, "vote"],
+		layoutFile,
+		"vote",
 		...segments.map((first) => `log-${digits(first)}`),
 		...snapshots.map((index) => `snapshot-${digits(index)}`),
 	];

@@ -8,7 +8,9 @@ function recorded() {
 	const outcomes: string[] = [];
 	const add = (index: number, term: number) =>
 		proposals.add({
-			...{ index, term, sizeBytes: 10 },
+			index,
+			term,
+			sizeBytes: 10,
 			resolve: ({ result }) => outcomes.push(`${index}: ${result}`),
 			reject: ({ code }) => outcomes.push(`${index}: ${code}`),
 		});

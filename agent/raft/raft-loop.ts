@@ -36,14 +36,14 @@ export interface RaftLoopOptions<Result> {
 	readonly transport: RaftTransport;
 	readonly timings: Timings;
 	/** Takes a snapshot after this many entries (default 16,384) or bytes of entries (default 64 MiB), whichever comes first. */
-	readonly snapshotAfterEntries?: number;
+	readonly snapshotAfterEntries?: number | undefined;
 	readonly snapshotAfterBytes?: number;
 	/** Number of entries that are kept after a snapshot, for followers that are slightly behind (default 10,240). */
-	readonly trailingEntries?: number;
+	readonly trailingEntries?: number | undefined;
 	/**
 	 * Limits the entries in one call (default: 256). With few, followers lag behind for longer, so that simulations find more.
 	 */
-	readonly appendEntriesMax?: number;
+	readonly appendEntriesMax?: number | undefined;
 	/** Only tests replace the rules of the Raft paper. */
 	readonly rules?: Rules;
 	/** Called once, when the log stops permanently because the disk or the state machine failed. */

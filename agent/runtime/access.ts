@@ -93,7 +93,7 @@ function guardedAccess(
 		datacenter,
 		defaultPolicy: acl.defaultPolicy,
 		clock,
-		...(elsewhere === undefined ? {} : { elsewhere }),
+		elsewhere,
 	});
 	const observed = observesUses(acl) ? observeServerRights(found, uses, acl.countsOnly) : found;
 	const rights = withServerRecoveryToken(observed, tokens, config.nodeName);

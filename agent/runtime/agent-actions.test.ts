@@ -37,7 +37,10 @@ function start(waiting: readonly PendingAction[]) {
 		serviceMaintenance: async (...asked: unknown[]) => void calls.push(asked),
 	} as unknown as LocalAgent;
 	const notified = createActionRunner({
-		...{ local, agents: () => agents, tokens: noAgentTokens, clock },
+		local,
+		agents: () => agents,
+		tokens: noAgentTokens,
+		clock,
 		logger: silentLogger,
 	});
 	return { clock, notified, calls, outcomes, questions: () => questions };

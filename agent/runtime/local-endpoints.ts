@@ -64,7 +64,10 @@ function createEndpoints(
 	const { config, random, metrics, logger, opened } = parts;
 	const { engine, cluster, datacenters } = core;
 	const protection = protectServices(engine, {
-		...{ active: parts.active, metrics, clock: common, logger: logger.named("agent.server") },
+		active: parts.active,
+		metrics,
+		clock: common,
+		logger: logger.named("agent.server"),
 		event: () => own.event,
 	});
 	opened.push(protection.close);

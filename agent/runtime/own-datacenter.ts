@@ -134,7 +134,11 @@ export async function openOwnDatacenter(
 		const { acl: family } = endpoints;
 		opened.push(
 			reportUses({
-				...{ uses, acl: () => family, token: tokens.forAgent, clock, logger: logger.named("agent.acl") },
+				uses,
+				acl: () => family,
+				token: tokens.forAgent,
+				clock,
+				logger: logger.named("agent.acl"),
 				noteOthers: async () => {
 					const { rights } = connection;
 					const local = parts.local();

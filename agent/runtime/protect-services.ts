@@ -23,7 +23,9 @@ export function protectServices(
 ): Protection {
 	const { active, metrics, clock, logger } = parts;
 	const protection = createProtection({
-		...{ store, clock, share: () => active.current().config.protect },
+		store,
+		clock,
+		share: () => active.current().config.protect,
 		onChange({ service, instances }) {
 			if (instances === 0)
 				logger.info("enough instances are healthy again; answers show their real state", { service });

@@ -6,7 +6,10 @@ import type { Endpoints } from "../endpoints/index.ts";
 import { reportConsumers } from "./report-consumers.ts";
 
 const watching = {
-	...{ request: "/v1/kv/a", address: "10.0.0.9", userAgent: "curl/8", tool: "" },
+	request: "/v1/kv/a",
+	address: "10.0.0.9",
+	userAgent: "curl/8",
+	tool: "",
 	use: { Kind: "key", Name: "a" },
 } as const;
 
@@ -20,7 +23,11 @@ function start(build: string, failure?: string) {
 		if (failure !== undefined) throw new Error(failure);
 	};
 	const stop = reportConsumers({
-		...{ log, node: "n1", clock, logger: silentLogger, token: () => "" },
+		log,
+		node: "n1",
+		clock,
+		logger: silentLogger,
+		token: () => "",
 		endpoints: { consumers: { report } } as unknown as Endpoints,
 		members: () => [{ tags: { role: "consul", build } }],
 	});

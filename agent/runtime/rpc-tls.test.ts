@@ -271,8 +271,11 @@ describe("TLS between agents", () => {
 		const plain = await nodeNetwork.connect({ host: "127.0.0.1", port: server.port }, { timeoutMs: 5_000 });
 		await plain.write(Uint8Array.of(firstBytes.tlsWithoutCertificate));
 		const connection = await connectOverTls(plain, {
-			...{ context: createSecureContext({ ca: ours.cert }), serverName: "server.dc1.consul", timeoutMs: 5_000 },
-			...{ halfOpen: false, onSilentEnd: () => new DiscoError("CONNECTION_LOST", "no answer") },
+			context: createSecureContext({ ca: ours.cert }),
+			serverName: "server.dc1.consul",
+			timeoutMs: 5_000,
+			halfOpen: false,
+			onSilentEnd: () => new DiscoError("CONNECTION_LOST", "no answer"),
 		});
 		const stream = new RpcStream(new ConnectionStream(connection), createDeadlines(nodeClock));
 		await expect(stream.call(methods.ping, {}, { timeoutMs: 5_000 })).rejects.toThrow("can't find service Status.Ping");

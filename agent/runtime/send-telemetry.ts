@@ -10,7 +10,10 @@ export function sendMetrics({ config, metrics, clock, logger }: AgentContext): P
 	const { destinations: configured, metricsPrefix, filter } = config.telemetry;
 	const isShown = metricFilter(filter);
 	return startTelemetry(process.env, {
-		...{ name: "disco", configured, clock, logger: logger.named("agent") },
+		name: "disco",
+		configured,
+		clock,
+		logger: logger.named("agent"),
 		load: async () => () => [
 			...familiesOfReport(metrics.report(), metricsPrefix).filter(({ name, path = name }) => isShown(path)),
 			...familiesOf(processMetrics, processReadings()),

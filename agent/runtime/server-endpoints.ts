@@ -156,7 +156,11 @@ export function createServerEndpoints(options: ServerEndpointsOptions): Endpoint
 	let acl: AclEndpoints | undefined;
 	const openAcl = (settings: AclSettings) => {
 		acl = aclEndpoints(server, {
-			...{ settings, datacenter, clock, random, logger },
+			settings,
+			datacenter,
+			clock,
+			random,
+			logger,
 			isClockCompared: options.isClockCompared ?? (() => true),
 			leadership: options.leadership,
 			pool: options.serverPool,
@@ -185,16 +189,18 @@ export function createServerEndpoints(options: ServerEndpointsOptions): Endpoint
 			clock,
 			random,
 			audience: options.eventAudience ?? nobody,
-			...(options.sendEvent === undefined ? {} : { send: options.sendEvent }),
+			send: options.sendEvent,
 			datacenter,
-			...(options.sendEventElsewhere === undefined ? {} : { sendElsewhere: options.sendEventElsewhere }),
+			sendElsewhere: options.sendEventElsewhere,
 		}),
 		snapshot: snapshotEndpoints(server, { log, pool: options.serverPool, clock, logger }),
 		internal: internalEndpoints(server),
 		agents: agentsEndpoints(server, { clock, random, pool: options.agents }),
 		timeline: timelineEndpoints(server, { ...options, logger }),
 		consumers: consumerEndpoints(server, {
-			...{ clock, commits, datacenter },
+			clock,
+			commits,
+			datacenter,
 			ownNode: () => options.eventAudience?.node ?? "",
 		}),
 		membership: membershipEndpoints(
@@ -209,7 +215,10 @@ export function createServerEndpoints(options: ServerEndpointsOptions): Endpoint
 			}),
 		),
 		authority: authorityEndpoints(server, {
-			...{ clock, random, datacenter, domain: options.domain ?? "consul" },
+			clock,
+			random,
+			datacenter,
+			domain: options.domain ?? "consul",
 			pool: options.serverPool,
 			membership: () => options.membership?.(),
 		}),

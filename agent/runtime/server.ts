@@ -71,7 +71,10 @@ export async function startServer(parts: ServerParts): Promise<RunningServer> {
 	found(config);
 	const accessListeners: (() => void)[] = [];
 	const access: ChangingAccess = openAccess(local.current(), config, {
-		...{ tokens, clock: common, store: engine.store, uses: parts.uses },
+		tokens,
+		clock: common,
+		store: engine.store,
+		uses: parts.uses,
 		logger: logger.named("agent.acl"),
 	});
 	const endpoints = routedEndpoints(parts, core, access.endpoints);
@@ -124,7 +127,8 @@ async function startEngine(parts: ServerParts, self: Self): Promise<StateEngine>
 	const hasLog = !config.dev && config.dataFolder !== "" && config.engine === undefined;
 	const ownLog = hasLog ? await requireLog(config.dataFolder, { ...config, nodeId }) : undefined;
 	const engine = await openEngine(config, self, {
-		...{ network, logger: logger.named("agent.log") },
+		network,
+		logger: logger.named("agent.log"),
 		onNewerData: parts.onUnusable,
 	});
 	const { log, raft } = engine;
@@ -177,7 +181,10 @@ function followIdentities(parts: ServerParts, { engine, cluster }: ServerCore): 
 	const { leadership } = engine;
 	if (leadership !== undefined) {
 		const stop = leaveLeadership({
-			...{ store: engine.store, leadership, clock, logger: logger.named("agent.server") },
+			store: engine.store,
+			leadership,
+			clock,
+			logger: logger.named("agent.server"),
 			hasKey: () => parts.active.current().config.identity?.authorityKey !== undefined,
 			isAlive: (id) => cluster.servers().some((each) => each.id === id && each.status === "alive"),
 			transfer: async (id) => cluster.serverPool?.transferLeadership(id),

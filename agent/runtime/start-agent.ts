@@ -163,7 +163,10 @@ function ownCertificate(
 ): AutoEncrypt["apply"] {
 	if (config.autoEncrypt === undefined) return (given) => given;
 	const auto = startAutoEncrypt(config, {
-		...{ token: tokens.forAgent, clock, random, logger: logger.named("agent.tls") },
+		token: tokens.forAgent,
+		clock,
+		random,
+		logger: logger.named("agent.tls"),
 		onChange: () => void rpcTls.prepare(auto.apply(active.current().config))(),
 	});
 	opened.push(auto.stop);

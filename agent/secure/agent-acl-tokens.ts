@@ -14,8 +14,15 @@ export interface AgentAclTokens {
 /** Creates the tokens of an agent: one for its own node, and one with which its DNS server finds services. */
 export async function createAgentTokens(acl: AclEndpoints, node: string, datacenter: string): Promise<AgentAclTokens> {
 	const input = {
-		...{ accessorId: "", secretId: "", name: "", policies: [], roles: [], serviceIdentities: [] },
-		...{ nodeIdentities: [], templatedPolicies: [], local: true },
+		accessorId: "",
+		secretId: "",
+		name: "",
+		policies: [],
+		roles: [],
+		serviceIdentities: [],
+		nodeIdentities: [],
+		templatedPolicies: [],
+		local: true,
 	};
 	const grants = await nodeGrants(acl, node, datacenter);
 	const dns = [{ template: "builtin/dns", name: "", datacenters: [] }];

@@ -59,7 +59,11 @@ export async function admitConsul(
 	if (present === undefined) await deleteTokens(acl, former?.accessorIds ?? []);
 	logger.info("admitted an agent", { node, kind: "client", program: "Consul" });
 	return {
-		...{ kind: "client", datacenter, domain: record.domain, authorities: record.authorities, certificate },
+		kind: "client",
+		datacenter,
+		domain: record.domain,
+		authorities: record.authorities,
+		certificate,
 		...(record.stage === undefined ? {} : { stage: record.stage }),
 		gossipKey: await settings.gossipKey(),
 		join: settings.joinAddresses(),
@@ -123,7 +127,13 @@ async function certify(
 					settings.signerAccess(),
 				);
 	const admission: AdmissionRecord = {
-		...{ nodeId, node, kind: "client", isConsul: true, tokenId: "", accessorIds, isRemoved: false },
+		nodeId,
+		node,
+		kind: "client",
+		isConsul: true,
+		tokenId: "",
+		accessorIds,
+		isRemoved: false,
 		keyHash,
 		admittedMs: former?.admittedMs ?? nowMs,
 		expiresMs: nowMs + days * dayMs,

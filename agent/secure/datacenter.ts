@@ -89,7 +89,8 @@ export async function createTokens(
 	return {
 		accessorIds: [agent.accessorId, dns.accessorId, ...ofTools.map(([, { accessorId }]) => accessorId)],
 		secrets: {
-			...{ agent: agent.secretId, dns: dns.secretId },
+			agent: agent.secretId,
+			dns: dns.secretId,
 			...Object.fromEntries(ofTools.map(([tool, { secretId }]) => [tool, secretId])),
 		},
 	};
@@ -98,7 +99,13 @@ export async function createTokens(
 /** Creates the token with which a new datacenter copies policies, roles and tokens. It is global, so that it also works there. */
 async function createReplicationToken(node: string, acl: AclEndpoints): Promise<CreatedTokens> {
 	const input: AclTokenInput = {
-		...{ accessorId: "", secretId: "", name: "", policies: [], roles: [], serviceIdentities: [], nodeIdentities: [] },
+		accessorId: "",
+		secretId: "",
+		name: "",
+		policies: [],
+		roles: [],
+		serviceIdentities: [],
+		nodeIdentities: [],
 		description: `Replication to datacenter ${datacenterOfEntry(node)}`,
 		templatedPolicies: [{ template: replicationTemplate, name: "", datacenters: [] }],
 		local: false,

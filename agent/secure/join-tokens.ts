@@ -68,7 +68,11 @@ export function joinTokenEndpoints(
 			};
 			await server.write(options, { kind: "membership", change: { kind: "token-set", token } });
 			const text = encodeJoinToken({
-				...{ kind, id, secret, datacenter, domain: record.domain },
+				kind,
+				id,
+				secret,
+				datacenter,
+				domain: record.domain,
 				...(isDatacenter ? { newDatacenter: name } : {}),
 				authorityHash: authorityHash(record.signer.certificate),
 				servers: (isDatacenter ? settings.elsewhere.own().servers : settings.servers()).slice(0, addressesMax),

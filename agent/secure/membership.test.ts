@@ -60,7 +60,12 @@ async function startCluster(pool: Partial<ServerPool> = {}, seed = 1, fakeClock 
 		return {
 			tokenId: token.id,
 			secret: Buffer.from(token.secret).toString("base64"),
-			...{ agentToken: "", nodeId: id(2), node: "n2", clockMs: clock.nowMs(), ...proof(createAgentKey()), ...fields },
+			agentToken: "",
+			nodeId: id(2),
+			node: "n2",
+			clockMs: clock.nowMs(),
+			...proof(createAgentKey()),
+			...fields,
 		};
 	};
 	return { ...started, members, apply, authority };
@@ -104,7 +109,9 @@ it("admits a datacenter with an authority for its own names, and a token for cop
 	const certificate = new X509Certificate(admission.certificate);
 	expect(certificate.ca && certificate.verify(new X509Certificate(authority.certificate).publicKey)).toBe(true);
 	expect(admission).toMatchObject({
-		...{ kind: "datacenter", datacenter: "dc2", join: [] },
+		kind: "datacenter",
+		datacenter: "dc2",
+		join: [],
 		primary: { datacenter: "dc1", join: ["10.0.0.1:8302"], servers: ["10.0.0.1:8300"] },
 	});
 	const own = (await acl.ownToken({ ...read, token: admission.tokens?.replication ?? "" })).value;
@@ -193,7 +200,11 @@ it("names the agent's address in its certificate only if a server has seen it", 
 
 it("takes the vote of a removed server, but never that of the last one", async () => {
 	let servers = [1, 2].map((number) => ({
-		...{ id: id(number), node: `n${number}`, address: "", leader: number === 1, voter: true },
+		id: id(number),
+		node: `n${number}`,
+		address: "",
+		leader: number === 1,
+		voter: true,
 	}));
 	const transfers: unknown[] = [];
 	const { members, apply } = await startCluster({

@@ -162,7 +162,9 @@ async function admit(
 	const nowMs = clock.nowMs();
 	const certificate = signed(record, { ...applicant, kind, datacenter, nowMs, addresses }, access);
 	const admission: AdmissionRecord = {
-		...{ nodeId: applicant.nodeId, node: applicant.node, kind },
+		nodeId: applicant.nodeId,
+		node: applicant.node,
+		kind,
 		keyHash: hashOfKey(applicant.publicKey),
 		tokenId: used?.id ?? former?.tokenId ?? "",
 		admittedMs: former?.admittedMs ?? nowMs,
@@ -190,7 +192,11 @@ async function admit(
 		return { ...shared, ...datacenterAdmission(applicant.node, primary, tokens) };
 	}
 	return {
-		...{ ...shared, kind, datacenter, join: settings.joinAddresses(), servers: settings.servers() },
+		...shared,
+		kind,
+		datacenter,
+		join: settings.joinAddresses(),
+		servers: settings.servers(),
 		...primaryAdmission(kind, settings.elsewhere, tokens),
 		...(record.stage === undefined ? {} : { stage: record.stage }),
 		...(kind === "server" && !isRenewal ? { authorityKey: authorityKeyOf(record.signer, access) } : {}),

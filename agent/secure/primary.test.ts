@@ -21,7 +21,10 @@ async function startDatacenters() {
 	const { certificate, authorities, tokens } = await ask(key, { tokenId: token.id, secret });
 	const agentToken = tokens?.replication ?? "";
 	const second = await startCluster({}, undefined, {
-		...{ datacenter: "dc2", fakeClock: clock, authorities, signer: datacenterSigner(certificate, key) },
+		datacenter: "dc2",
+		fakeClock: clock,
+		authorities,
+		signer: datacenterSigner(certificate, key),
 		primary: {
 			datacenter: { datacenter: "dc1", join: [], servers: [] },
 			token: agentToken,

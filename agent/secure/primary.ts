@@ -68,7 +68,9 @@ export function followPrimary(
 			(each) => needOf(renewing, each, known.get(each.nodeId), clock.nowMs()) === undefined,
 		);
 		return {
-			...{ nodeId: datacenterIdOf(record.signer.certificate), node, publicKey: "" },
+			nodeId: datacenterIdOf(record.signer.certificate),
+			node,
+			publicKey: "",
 			trusts: record.authorities.map(authorityId).filter(isTrusted),
 			signerId: isRenewed ? issuerIdOf(record) : "",
 		};

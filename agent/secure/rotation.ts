@@ -240,7 +240,8 @@ async function begin(
 	// Two authorities must not have the same name, because connections are closed by it.
 	const commonName = `disco ${datacenter} ${new Date(nowMs).toISOString()}`;
 	const { sealKey: _, ...next } = createSigner(commonName, {
-		...{ nowMs, servers: serverKeys(server.store.membership.admissions(), followers.all(), isUrgent) },
+		nowMs,
+		servers: serverKeys(server.store.membership.admissions(), followers.all(), isUrgent),
 		...(isUrgent ? {} : { former: { signer, access: signerAccess() } }),
 	});
 	if (isUrgent) {
@@ -270,7 +271,10 @@ function status(server: Server, parts: RotationParts, record: MembershipRecord):
 		startedMs: rotation?.startedMs ?? 0,
 		isUrgent: rotation?.isUrgent === true,
 		waiting: needs(server, parts, record).map(({ admission, need, isReachable }) => ({
-			...{ node: admission.node, need, isReachable, isConsul: admission.isConsul === true },
+			node: admission.node,
+			need,
+			isReachable,
+			isConsul: admission.isConsul === true,
 			expiresMs: admission.expiresMs,
 		})),
 	};

@@ -6,7 +6,7 @@ import { read, write } from "../datacenter/testing/test-server.ts";
 import type { ServerPool } from "../endpoints/server-pool.ts";
 import { type AgentFacts, type PoolAgent, readiness } from "./stages.ts";
 
-const agent = { ...{ nodeId: "id-1", node: "n1", address: "10.0.0.1" }, isServer: false, isDisco: true, isAlive: true };
+const agent = { nodeId: "id-1", node: "n1", address: "10.0.0.1", isServer: false, isDisco: true, isAlive: true };
 const server = { ...agent, isServer: true };
 const consul = { ...agent, isDisco: false };
 const admission = { isRemoved: false };
@@ -49,9 +49,13 @@ async function start(stage: ClusterStage | undefined, pool: Partial<ServerPool> 
 	const agents: PoolAgent[] = [{ ...server, node: "s1", nodeId: "id-s1" }];
 	const settings = {
 		signerAccess: () => ({ nodeId: "id-s1", privateKey: "", sealKey: "" }),
-		...{ servers: () => [], joinAddresses: () => [], gossipKey: async () => "" },
-		...{ createGossipKey: async () => new Uint8Array(), gossipKeyWithReference: () => undefined },
-		...{ agents: () => agents, withoutKey: async () => new Set<string>() },
+		servers: () => [],
+		joinAddresses: () => [],
+		gossipKey: async () => "",
+		createGossipKey: async () => new Uint8Array(),
+		gossipKeyWithReference: () => undefined,
+		agents: () => agents,
+		withoutKey: async () => new Set<string>(),
 		elsewhere: { own: () => ({ join: [], servers: [] }), primary: () => undefined },
 	};
 	const started = await startAclServer(aclTestSettings(), pool, { membership: () => settings });
@@ -62,7 +66,10 @@ async function start(stage: ClusterStage | undefined, pool: Partial<ServerPool> 
 	store.membershipChange(1_000, { kind: "create", content });
 	const joined = {
 		...({ nodeId: "id-s1", node: "s1", kind: "server", keyHash: "", tokenId: "" } as const),
-		...{ admittedMs: 0, expiresMs: 0, accessorIds: [], isRemoved: false },
+		admittedMs: 0,
+		expiresMs: 0,
+		accessorIds: [],
+		isRemoved: false,
 	};
 	store.membershipChange(1_001, { kind: "admit", admission: joined, usedToken: "" });
 	const { membership } = endpoints;

@@ -10,7 +10,13 @@ const templates: Readonly<Record<Tool, string>> = { registrator: "disco/registra
 /** Returns the token of a tool on a node; an empty `secretId` lets the server choose one. */
 export function toolTokenInput(tool: Tool, node: string, secretId = ""): AclTokenInput {
 	return {
-		...{ accessorId: "", secretId, name: "", policies: [], roles: [], serviceIdentities: [], nodeIdentities: [] },
+		accessorId: "",
+		secretId,
+		name: "",
+		policies: [],
+		roles: [],
+		serviceIdentities: [],
+		nodeIdentities: [],
 		description: `disco-${tool} on node ${node}`,
 		templatedPolicies: [{ template: templates[tool], name: "", datacenters: [] }],
 		local: true,

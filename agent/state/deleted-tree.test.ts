@@ -6,7 +6,13 @@ import { WatchSet } from "./watch-set.ts";
 const keyCount = 2_000;
 const origin = { timeMs: 1_000, author: "ops" };
 const deleteAll: TxnOperation = {
-	...{ kind: "kv", verb: "delete-tree", key: "app/", value: new Uint8Array(), flags: 0n, index: 0, session: "" },
+	kind: "kv",
+	verb: "delete-tree",
+	key: "app/",
+	value: new Uint8Array(),
+	flags: 0n,
+	index: 0,
+	session: "",
 };
 
 /** Returns a store with keys in and next to the folder `app/`, and the slices that it schedules. */

@@ -14,8 +14,13 @@ function filled({ services = serviceCount, instances = instanceCount, checks = c
 		const id = `s${number}`;
 		const service = `service-${number % services}`;
 		store.register(++index, {
-			...{ node: `n${number % nodeCount}`, id: "", address: `10.0.0.${number % nodeCount}`, datacenter: "dc1" },
-			...{ taggedAddresses: null, meta: { rack: `r${number % 2}` }, skipNodeUpdate: false },
+			node: `n${number % nodeCount}`,
+			id: "",
+			address: `10.0.0.${number % nodeCount}`,
+			datacenter: "dc1",
+			taggedAddresses: null,
+			meta: { rack: `r${number % 2}` },
+			skipNodeUpdate: false,
 			service: serviceContent(service, { id, tags: [tag], address: number % 3 === 0 ? "10.1.0.1" : "" }),
 			checks: [checkContent(id, { status: number % 50 === 0 ? "critical" : "passing", serviceId: id })],
 		});
@@ -23,8 +28,13 @@ function filled({ services = serviceCount, instances = instanceCount, checks = c
 	for (let number = 0; number < instances; number++) register(number, "v1");
 	for (let node = 0; node < nodeCount; node++) {
 		store.register(++index, {
-			...{ node: `n${node}`, id: "", address: `10.0.0.${node}`, datacenter: "dc1", taggedAddresses: null },
-			...{ meta: { rack: `r${node % 2}` }, skipNodeUpdate: false },
+			node: `n${node}`,
+			id: "",
+			address: `10.0.0.${node}`,
+			datacenter: "dc1",
+			taggedAddresses: null,
+			meta: { rack: `r${node % 2}` },
+			skipNodeUpdate: false,
 			checks: Array.from({ length: checks }, (_, number) => checkContent(`c${number}`, {})),
 		});
 	}

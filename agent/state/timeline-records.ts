@@ -51,7 +51,7 @@ export interface TimelineRecord {
 	/** Newest first. */
 	readonly changes: readonly ChangeRecord[];
 	/** Set if older changes match, too: the last change of this page as `index.order`. */
-	readonly next?: string;
+	readonly next?: string | undefined;
 }
 
 /** The part of the list that one record of a snapshot has. */

@@ -192,7 +192,7 @@ export class Timeline {
 			}
 			changes.push(Object.freeze(complete(record)));
 		}
-		return { sinceMs: this.#sinceMs, changes, ...(next === undefined ? {} : { next }) };
+		return { sinceMs: this.#sinceMs, changes, next };
 	}
 
 	/** Returns the list in parts, as it is now. */

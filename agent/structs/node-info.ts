@@ -23,7 +23,11 @@ const { ID, Node, Address, TaggedAddresses, Meta } = nodeSelectors;
 
 /** The fields of a node with its services and checks that a filter can select. */
 export const nodeInfoSelectors = {
-	...{ ID, Node, Address, TaggedAddresses, Meta },
+	ID,
+	Node,
+	Address,
+	TaggedAddresses,
+	Meta,
 	Services: { list: { fields: serviceSelectors } },
 	Checks: { list: { fields: checkSelectors } },
 } as Selectors;

@@ -13,7 +13,13 @@ export async function createDnsElsewhere(acl: AclEndpoints): Promise<void> {
 	const read = { datacenter: "", token: "", consistency: "default", minIndex: 0, maxWaitMs: 0 } as const;
 	if ((await acl.token(accessorId, read)).value !== undefined) return;
 	const input = {
-		...{ accessorId, secretId: "", name: "", policies: [], roles: [], serviceIdentities: [], nodeIdentities: [] },
+		accessorId,
+		secretId: "",
+		name: "",
+		policies: [],
+		roles: [],
+		serviceIdentities: [],
+		nodeIdentities: [],
 		description: "DNS queries about other datacenters",
 		templatedPolicies: [{ template, name: "", datacenters: [] }],
 		local: false,

@@ -81,7 +81,13 @@ export function tokenWriter({ tables, change, clock, random }: AclFamily): Token
 			const expiresMs = expiryOf(input, createdMs);
 			if ((input.authMethod ?? "") !== "") throw aclInvalid("AuthMethod field is disallowed outside of login");
 			const content: AclTokenContent = {
-				...{ accessorId, secretId, name, description, local, authMethod, createdMs },
+				accessorId,
+				secretId,
+				name,
+				description,
+				local,
+				authMethod,
+				createdMs,
 				...(expiresMs === undefined ? {} : { expiresMs }),
 				...grantsOf(input),
 			};

@@ -146,7 +146,7 @@ function withoutWrites<Own extends Endpoints>(own: Own): Own {
 	const { event, operator } = reading;
 	const change = own.kv.change?.bind(own.kv);
 	const planned: KvEndpoints["change"] = (asked, options) =>
-		change?.(asked, { ...options, ...{ isDry: true, consistency: "stale" } }) ?? refuse();
+		change?.(asked, { ...options, isDry: true, consistency: "stale" }) ?? refuse();
 	return {
 		...reading,
 		// The keys that a change needs are known only when it is planned.

@@ -7,8 +7,13 @@ import { guardEndpoints } from "./guard-endpoints.ts";
 
 const all = () => () => true;
 const filters = {
-	...{ node: all, service: all, check: all, nodeInfo: all },
-	...{ catalogService: all, instance: all, listedService: all },
+	node: all,
+	service: all,
+	check: all,
+	nodeInfo: all,
+	catalogService: all,
+	instance: all,
+	listedService: all,
 };
 
 /** Starts a server with keys, and returns its endpoints for a token with these rules. */
@@ -21,7 +26,10 @@ async function start(rules: string) {
 	const rights = compileRights([parsePolicy(rules, "")], "deny");
 	const { kv } = guardEndpoints(own, {
 		rights: { rightsOf: () => ({ accessorId: "the-accessor", rights }) },
-		...{ datacenter: "dc1", state, filters, keyListPolicy: false },
+		datacenter: "dc1",
+		state,
+		filters,
+		keyListPolicy: false,
 	});
 	const token = "secret";
 	return {

@@ -36,7 +36,10 @@ type Method = (...asked: unknown[]) => unknown;
 const authority = createAuthority({ commonName: "disco dc1" }, { days: 1, nowMs: 0 }).certificate;
 const admitted = {
 	...({ nodeId: "id-1", node: "n1", kind: "client", keyHash: "", tokenId: "" } as const),
-	...{ admittedMs: 0, expiresMs: 0, accessorIds: [], isRemoved: false },
+	admittedMs: 0,
+	expiresMs: 0,
+	accessorIds: [],
+	isRemoved: false,
 };
 
 /** Starts a server whose state has records of every kind. */

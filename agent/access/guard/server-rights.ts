@@ -31,7 +31,7 @@ export function createServerRights(parts: {
 	readonly defaultPolicy: DefaultPolicy;
 	readonly clock: Clock;
 	/** Finds tokens that are not in the tables. Fails with `ACL_NOT_FOUND`. Without this function, such tokens are unknown. */
-	readonly elsewhere?: (secret: string) => MaybeLater<RightsElsewhere>;
+	readonly elsewhere?: ((secret: string) => MaybeLater<RightsElsewhere>) | undefined;
 }): ServerRights {
 	const { hash, clock, elsewhere } = parts;
 	const compiled = new RightsCache({ ...parts, countMax: cachedMax });

@@ -9,7 +9,15 @@ import type { CommandIo } from "../command.ts";
 
 /** The agent's options that matter most for these commands; the others work, too, but the help does not list them. */
 const shown: ReadonlySet<string> = new Set([
-	...["advertise", "bind", "client", "config-dir", "config-file", "data-dir", "datacenter", "log-level", "node"],
+	"advertise",
+	"bind",
+	"client",
+	"config-dir",
+	"config-file",
+	"data-dir",
+	"datacenter",
+	"log-level",
+	"node",
 ]);
 
 /** The options of `disco agent`, most of them hidden from the help. Only here, the data folder has a default. */

@@ -64,7 +64,10 @@ function createdCluster({
 }: RuntimeConfig): Omit<FormerCluster, "join"> & { readonly join?: undefined } {
 	const signer = createSigner(`disco ${datacenter}`, { nowMs: nodeClock.nowMs(), servers: {} });
 	return {
-		...{ datacenter, domain: dns.domain, signer, authorities: [signer.certificate] },
+		datacenter,
+		domain: dns.domain,
+		signer,
+		authorities: [signer.certificate],
 		gossipKey: randomBytes(32).toString("base64"),
 	};
 }

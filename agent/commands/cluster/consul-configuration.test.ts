@@ -10,13 +10,15 @@ const base = mkdtempSync(join(tmpdir(), "disco-consul-"));
 afterAll(() => rmSync(base, { recursive: true }));
 
 const admission = {
-	...{ Node: "web1", Datacenter: "dc1", Domain: "example.org", Authorities: ["ca\n"], Certificate: "certificate\n" },
-	...{
-		CertificateExpires: "2027-12-24T00:00:00.000Z",
-		GossipKey: "key",
-		Join: ["10.0.0.1:8301"],
-		Servers: ["10.0.0.1:8305"],
-	},
+	Node: "web1",
+	Datacenter: "dc1",
+	Domain: "example.org",
+	Authorities: ["ca\n"],
+	Certificate: "certificate\n",
+	CertificateExpires: "2027-12-24T00:00:00.000Z",
+	GossipKey: "key",
+	Join: ["10.0.0.1:8301"],
+	Servers: ["10.0.0.1:8305"],
 	Tokens: { Agent: "agent-token", DNS: "dns-token" },
 };
 

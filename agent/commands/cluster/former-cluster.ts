@@ -53,7 +53,10 @@ export async function formerCluster(file: string, { records }: SnapshotContent):
 	const { datacenter, domain, gossipKey } = identity;
 	const nodes = records.flatMap(({ kind, value }) => (kind === "node" ? [value.address] : []));
 	return {
-		...{ datacenter, domain, gossipKey, signer: { ...signer, sealKey } },
+		datacenter,
+		domain,
+		gossipKey,
+		signer: { ...signer, sealKey },
 		authorities: signer === own ? identity.authorities : (content?.authorities ?? identity.authorities),
 		join: [...new Set([...identity.join, ...nodes])].slice(0, joinMax),
 	};

@@ -54,15 +54,26 @@ async function startAdmitting() {
 			admitted.set(node, publicKey);
 			const own = signCertificate(authority, { publicKey, subject: { commonName: nodeId }, ...validity });
 			const admission = {
-				...{ kind: "client", datacenter: "dc1", domain: "consul", authorities: [authority.certificate] },
-				...{ certificate: own, gossipKey: "a".repeat(43), join: [], servers: [], tokens: { agent: "a", dns: "d" } },
+				kind: "client",
+				datacenter: "dc1",
+				domain: "consul",
+				authorities: [authority.certificate],
+				certificate: own,
+				gossipKey: "a".repeat(43),
+				join: [],
+				servers: [],
+				tokens: { agent: "a", dns: "d" },
 			};
 			socket.end(JSON.stringify(isKnown ? { error: "", admission } : { error: "the join token was used already" }));
 		});
 	});
 	await new Promise<void>((resolve) => server.listen(0, host, resolve));
 	joinToken = encodeJoinToken({
-		...{ kind: "client", id: "01abcdef", secret: Buffer.alloc(16, 7), datacenter: "dc1", domain: "consul" },
+		kind: "client",
+		id: "01abcdef",
+		secret: Buffer.alloc(16, 7),
+		datacenter: "dc1",
+		domain: "consul",
 		authorityHash: authorityHash(authority.certificate),
 		servers: [`${host}:${(server.address() as AddressInfo).port}`],
 	});

@@ -32,7 +32,12 @@ export async function newDatacenter(token: JoinToken, config: RuntimeConfig): Pr
 			`the servers of ${token.datacenter} cannot admit datacenters; update disco on all of them`,
 		);
 	return firstServer(config, {
-		...{ datacenter, domain, authorities, gossipKey, primary, replication: tokens.replication },
+		datacenter,
+		domain,
+		authorities,
+		gossipKey,
+		primary,
+		replication: tokens.replication,
 		signer: datacenterSigner(certificate, privateKey.export({ type: "pkcs8", format: "pem" }).toString()),
 		founding: { managementToken: "" },
 	});

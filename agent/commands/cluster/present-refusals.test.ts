@@ -3,14 +3,18 @@ import type { AclToken } from "../../../client/index.ts";
 import { presentRefusals } from "./present-refusals.ts";
 
 const use = (Permission: string, seen: Readonly<Record<string, number>>) => ({
-	...{ Permission, Names: Object.keys(seen), HasMore: false, SecondsAgo: Object.values(seen) },
+	Permission,
+	Names: Object.keys(seen),
+	HasMore: false,
+	SecondsAgo: Object.values(seen),
 });
 
 it("names what happens without a rule now, by whom, and nothing that has ended", () => {
 	const tokens = [{ AccessorID: "1", Description: "Anonymous\nToken" }] as unknown as readonly AclToken[];
 	const uses = [
 		{
-			...{ AccessorID: "1", Address: "10.0.0.1" },
+			AccessorID: "1",
+			Address: "10.0.0.1",
 			Uses: [
 				use("key:write", { old: 900, a: 30, b: 5, c: 60, d: 61 }),
 				use("service:write", { web: 4_000 }),

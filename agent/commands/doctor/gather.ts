@@ -131,10 +131,10 @@ async function gather(client: Client, options: GatherOptions): Promise<Facts> {
 async function askLeader(
 	client: Client,
 	limit: { readonly timeoutMs: number },
-): Promise<{ readonly leader: string; readonly date?: string }> {
+): Promise<{ readonly leader: string; readonly date?: string | undefined }> {
 	try {
 		const { body, headers } = await client.call({ path: "/v1/status/leader", ...limit });
-		return { leader: leaderOf(body), ...(headers.date === undefined ? {} : { date: headers.date }) };
+		return { leader: leaderOf(body), date: headers.date };
 	} catch (error) {
 		if (error instanceof HttpStatusError && error.status >= 500) return { leader: "" };
 		throw error;

@@ -249,7 +249,9 @@ it("names a server that autopilot removed, with its services", () => {
 		findings({ ...well, lostServers }, 0).filter(({ code }) => code.startsWith("SERVER"));
 	expect(found([{ ...lost, Services: ["billing"], Instances: 2 }])).toMatchObject([
 		{
-			...{ code: "SERVER_LOST", severity: "critical", advice: expect.stringContaining("disco force-leave s3") },
+			code: "SERVER_LOST",
+			severity: "critical",
+			advice: expect.stringContaining("disco force-leave s3"),
 			text: "server s3 failed, and was removed at 2026-01-02 03:04:05 UTC with 2 service instances (billing)",
 		},
 	]);

@@ -7,9 +7,22 @@ const server = (Node: string, Leader = false): RaftServer => {
 	return { ID: Node, Node, Address: `${Node}:8300`, Leader, ProtocolVersion: "3", Voter: true };
 };
 const side = {
-	...{ address: "a", version: "1.14.4", datacenter: "dc1", isLeader: true, leavesWhenStopped: false, hasAcls: false },
-	...{ usesTls: false, isOnEtcd: false, clients: [], gossipKey: "key", hasOneKey: true },
-	...{ leaderAddress: "old-1:8300", joinAddresses: [], remoteServers: [], hasData: true, members: [] },
+	address: "a",
+	version: "1.14.4",
+	datacenter: "dc1",
+	isLeader: true,
+	leavesWhenStopped: false,
+	hasAcls: false,
+	usesTls: false,
+	isOnEtcd: false,
+	clients: [],
+	gossipKey: "key",
+	hasOneKey: true,
+	leaderAddress: "old-1:8300",
+	joinAddresses: [],
+	remoteServers: [],
+	hasData: true,
+	members: [],
 };
 const from: Side = {
 	...side,

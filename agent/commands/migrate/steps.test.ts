@@ -15,13 +15,15 @@ const servers = [server("old-1", "[fd00::1]:8300", true), server("old-2", "[fd00
 const led = "[fd00::1]:8300";
 const member = (Name: string, Addr: string, Port: number) => ({ Name, Addr, Port, Status: 1, Tags: {} });
 const side = {
-	...{ node: "old-1", isConsul: true, version: "1.14.4", leaderAddress: "[fd00::1]:8300", servers },
-	...{
-		members: ["old-1", "old-2", "app"],
-		clients: [member("app", "fd00::4", 8301)],
-		remoteServers: [member("far.dc2", "10.0.0.1", 8302)],
-		joinAddresses: ["[fd00::8]:8301"],
-	},
+	node: "old-1",
+	isConsul: true,
+	version: "1.14.4",
+	leaderAddress: "[fd00::1]:8300",
+	servers,
+	members: ["old-1", "old-2", "app"],
+	clients: [member("app", "fd00::4", 8301)],
+	remoteServers: [member("far.dc2", "10.0.0.1", 8302)],
+	joinAddresses: ["[fd00::8]:8301"],
 } as unknown as Side;
 
 /** Moves between servers that only note what they are asked. */
@@ -96,7 +98,12 @@ async function tried({
 	let printed = "";
 	let probes = 0;
 	const error = await move({
-		...{ ...clients, from: side, to: side, stopCommand, clock: nodeClock, environment: process.env as never },
+		...clients,
+		from: side,
+		to: side,
+		stopCommand,
+		clock: nodeClock,
+		environment: process.env as never,
 		portState: async (host) => {
 			if (host !== "fd00::2" || probes >= (isStopping ? 3 : 1)) return "closed";
 			if (probes++ > 0) done.push("old-2 still runs");

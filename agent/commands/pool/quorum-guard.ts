@@ -88,8 +88,14 @@ async function seenHere(client: Client, isMeant: (server: Named) => boolean): Pr
 async function seenByLeader(client: Client): Promise<Seen> {
 	const { Servers: all } = await client.operator.autopilotHealth(limit);
 	const servers = all.map((server) => ({
-		...{ id: server.ID, name: server.Name, address: server.Address, isVoter: server.Voter },
-		...{ isAlive: server.SerfStatus === "alive", isHealthy: server.Healthy, isReplaced: false, behindCount: 0 },
+		id: server.ID,
+		name: server.Name,
+		address: server.Address,
+		isVoter: server.Voter,
+		isAlive: server.SerfStatus === "alive",
+		isHealthy: server.Healthy,
+		isReplaced: false,
+		behindCount: 0,
 	}));
 	return { servers, isOnEtcd: false };
 }

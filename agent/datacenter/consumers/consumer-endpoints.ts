@@ -90,7 +90,8 @@ export function consumerEndpoints(server: Server, parts: ConsumerParts): Consume
 		traces: ({ service, sinceMs, untilMs = Number.POSITIVE_INFINITY, limit }, options) =>
 			answer(options, () => {
 				const question = {
-					...{ kinds: ["service", "check"], limit },
+					kinds: ["service", "check"],
+					limit,
 					...(service === undefined ? {} : { service }),
 					...(sinceMs === undefined ? {} : { sinceMs }),
 				};

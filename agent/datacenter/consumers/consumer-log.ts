@@ -90,7 +90,9 @@ export class ConsumerLog {
 		if (known === undefined) this.version++;
 		this.#lookups.set(key, {
 			Kind: "dns",
-			...{ Client: "", ClientID: "", Host: "" },
+			Client: "",
+			ClientID: "",
+			Host: "",
 			Address: address,
 			Request: request,
 			Use: use,

@@ -18,10 +18,19 @@ const file: ToolFile = {
 	State: "rendered",
 	WaitsFor: [],
 	Uses: [{ Kind: "key", Name: "app/web.json" }],
-	...{ ChangedAt: "", Cause: "", Error: "", Diff: "" },
+	ChangedAt: "",
+	Cause: "",
+	Error: "",
+	Diff: "",
 };
 const tool = {
-	...{ Name: "disco-template", ID: "7", Host: "lb-1", Version: "", StartedAt: "", Ready: true, Summary: "" },
+	Name: "disco-template",
+	ID: "7",
+	Host: "lb-1",
+	Version: "",
+	StartedAt: "",
+	Ready: true,
+	Summary: "",
 	Files: [file],
 };
 
@@ -114,7 +123,10 @@ it("shows the service at a client's address, and the files that a tool makes fro
 	const log = new ConsumerLog(clock, "n1");
 	log.watching(watching);
 	log.watching({
-		...{ request: "/v1/kv/app/web.json", address: "127.0.0.1", userAgent: "", tool: "disco-template;7;lb-1" },
+		request: "/v1/kv/app/web.json",
+		address: "127.0.0.1",
+		userAgent: "",
+		tool: "disco-template;7;lb-1",
 		use: { Kind: "key", Name: "app/web.json" },
 	});
 	log.announced(tool, "127.0.0.1");

@@ -27,7 +27,7 @@ export interface ConsumerReport {
 	readonly Clients: readonly SeenClient[];
 	readonly Tools: readonly Tool[];
 	/** The time of the report by the agent's clock. Absent in reports of older agents. */
-	readonly SentMs?: number;
+	readonly SentMs?: number | undefined;
 }
 
 const kinds: readonly Use["Kind"][] = ["service", "node", "key", "prefix"];
@@ -145,7 +145,7 @@ export function* decodeReport(encoded: string): Steps<ConsumerReport> {
 		Node: short(given.Node),
 		Clients: clients,
 		Tools: tools,
-		...(sentMs === undefined ? {} : { SentMs: sentMs }),
+		SentMs: sentMs,
 	};
 }
 

@@ -9,18 +9,26 @@ const commits = new CommitTimes();
 commits.add(42, startMs + 20, startMs + 25);
 const parts = { commits, leader: "s1", datacenter: "dc1" };
 const record: ChangeRecord = {
-	...{ index: 42, order: 0, timeMs: startMs + 20, kind: "service", node: "n1" },
-	...{ serviceName: "web", serviceId: "host:web:80", after: "10.0.0.1:80" },
+	index: 42,
+	order: 0,
+	timeMs: startMs + 20,
+	kind: "service",
+	node: "n1",
+	serviceName: "web",
+	serviceId: "host:web:80",
+	after: "10.0.0.1:80",
 };
 
 function reported(name: string, change: Partial<ToolChange>, timesMs: readonly number[]): ReportedChange {
 	const names = name === "disco-registrator" ? (["event", "register"] as const) : (["render", "command"] as const);
 	const steps = names.map((Name, at) => ({
-		...{ Name, StartUs: (startMs + (timesMs[at] ?? 0)) * 1000, EndUs: (startMs + (timesMs[at + 1] ?? 0)) * 1000 },
+		Name,
+		StartUs: (startMs + (timesMs[at] ?? 0)) * 1000,
+		EndUs: (startMs + (timesMs[at + 1] ?? 0)) * 1000,
 	}));
 	return {
 		tool: { Name: name, Host: "h", Node: "n1" },
-		change: { ...{ Service: "web", Instance: "", Target: "", Since: 0, Index: 0 }, ...change, Steps: steps },
+		change: { Service: "web", Instance: "", Target: "", Since: 0, Index: 0, ...change, Steps: steps },
 	};
 }
 

@@ -88,7 +88,10 @@ function registrationOf(
 function stepsOf(tool: ReportedChange["tool"], { Target, Steps }: ToolChange): TimedStep[] {
 	return Steps.map(({ Name, StartUs, EndUs }) => ({
 		...programOf(tool),
-		...{ Name, Target, startMs: StartUs / 1000, endMs: EndUs / 1000 },
+		Name,
+		Target,
+		startMs: StartUs / 1000,
+		endMs: EndUs / 1000,
 	}));
 }
 

@@ -51,9 +51,9 @@ export interface SerfOptions {
 	/** Stores the keys after a key query changed them. Fails if they cannot be stored. */
 	readonly saveKeys?: () => Promise<void>;
 	/** Returns the key with a reference (`keyReference`). Without it, keys cannot be installed by reference. */
-	readonly fetchKey?: (reference: Uint8Array) => Promise<Uint8Array>;
+	readonly fetchKey?: ((reference: Uint8Array) => Promise<Uint8Array>) | undefined;
 	/** Called when most members know our name at another address. This node must then stop. */
-	readonly onNameConflict?: () => void;
+	readonly onNameConflict?: (() => void) | undefined;
 	/** Returns why a node may not be a member (for example another datacenter). Joining its pool fails with this text. */
 	readonly refuse?: (node: RemoteNode) => string | undefined;
 }

@@ -33,7 +33,10 @@ export class BroadcastQueue {
 	 * Adds a message. A named message replaces the queued one with the same name. `onFinished` is called when the message was sent
 	 * often enough, was replaced, or was dropped.
 	 */
-	push(message: Uint8Array, options: { readonly name?: string; readonly onFinished?: () => void } = {}): void {
+	push(
+		message: Uint8Array,
+		options: { readonly name?: string; readonly onFinished?: (() => void) | undefined } = {},
+	): void {
 		const { name, onFinished } = options;
 		if (name !== undefined) {
 			const replaced = this.#byName.get(name);

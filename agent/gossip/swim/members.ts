@@ -292,7 +292,7 @@ export class Members {
 	}
 
 	#broadcast(name: string, message: Uint8Array, onFinished?: () => void): void {
-		this.broadcasts.push(message, { name, ...(onFinished === undefined ? {} : { onFinished }) });
+		this.broadcasts.push(message, { name, onFinished });
 	}
 }
 

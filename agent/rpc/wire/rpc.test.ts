@@ -272,7 +272,10 @@ describe("the server port", () => {
 		});
 		const read = { ...served(methods.leader, () => new Promise<string>(() => {})), isRead: true } as const;
 		const listener = await listenOnServerPort({
-			...{ network: here, clock, host: "10.0.0.1", port: 8300 },
+			network: here,
+			clock,
+			host: "10.0.0.1",
+			port: 8300,
 			methods: new Map([write, read].map((method) => [method.name, method])),
 			onRaft: async () => undefined,
 		});

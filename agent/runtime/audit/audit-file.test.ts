@@ -14,7 +14,11 @@ afterEach(() => rmSync(folder, { recursive: true }));
 
 const parts = { clock: nodeClock, logger: silentLogger };
 const config = (more: object = {}) => ({
-	...{ path: join(folder, "audit.json"), mode: 0o600, sizeBytesMax: 0, ageMsMax: 60_000, filesMax: 0 },
+	path: join(folder, "audit.json"),
+	mode: 0o600,
+	sizeBytesMax: 0,
+	ageMsMax: 60_000,
+	filesMax: 0,
 	...more,
 });
 

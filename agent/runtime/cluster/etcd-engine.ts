@@ -46,9 +46,15 @@ export async function etcdEngine(parts: {
 	const observers: ((leads: boolean) => void)[] = [];
 	let leads = false;
 	const log = new EtcdLog<CommandResult>({
-		...{ self, prefix, datacenter, leaseMs, clock, random, logger },
+		self,
+		prefix,
+		datacenter,
+		leaseMs,
+		clock,
+		random,
+		logger,
 		client: openEtcdClient({ endpoints, ...access, clock, logger }),
-		...(snapshotAfterEntries === undefined ? {} : { snapshotAfterEntries }),
+		snapshotAfterEntries,
 		machine: stateMachine(store),
 		onNewerData: parts.onNewerData,
 		onLeading: (now) => {

@@ -48,8 +48,11 @@ export function etcdServerPool(parts: {
 	function servers(): RaftServer[] {
 		const leader = log.leader();
 		return present().map(({ id, name, address }) => ({
-			...{ id, node: name, address },
-			...{ leader: id === leader?.id, voter: true },
+			id,
+			node: name,
+			address,
+			leader: id === leader?.id,
+			voter: true,
 		}));
 	}
 
@@ -68,7 +71,12 @@ export function etcdServerPool(parts: {
 				appliedIndex + maxTrailingLogs >= state.lastIndex;
 			return {
 				...server,
-				...{ serfStatus: status, version, lastContactMs, lastTerm: term, lastIndex: appliedIndex, healthy },
+				serfStatus: status,
+				version,
+				lastContactMs,
+				lastTerm: term,
+				lastIndex: appliedIndex,
+				healthy,
 				stableSinceMs: times.sinceMs(server.id, healthy),
 			};
 		});

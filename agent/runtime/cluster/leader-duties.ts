@@ -44,7 +44,7 @@ export function leaderDuties(parts: {
 	/** Returns whether the leader updates this member's health in the catalog. */
 	readonly keeps: (member: AgentMemberRecord) => boolean;
 	readonly catalog: CatalogMembers;
-	readonly raft?: RaftDuties;
+	readonly raft?: RaftDuties | undefined;
 	readonly clock: Clock;
 	readonly logger: Logger;
 }): LeaderDuties {

@@ -39,7 +39,10 @@ export function onEtcd(parts: ReplicatedParts<EtcdEngine>): ServerRole {
 		return leader === undefined ? undefined : { address: leader.address, term: log.state().term };
 	}, clock);
 	const stopComparing = reportUnknownLeader({
-		...{ self, leader: () => log.leader(), clock, logger },
+		self,
+		leader: () => log.leader(),
+		clock,
+		logger,
 		isKnown: (id) => servers().some((server) => server.id === id),
 	});
 
@@ -52,7 +55,8 @@ export function onEtcd(parts: ReplicatedParts<EtcdEngine>): ServerRole {
 				try {
 					const { LastContact, LastTerm: term, LastIndex } = await callServer({ network, clock }, address, question);
 					reports.set(id, {
-						...{ appliedIndex: LastIndex, term },
+						appliedIndex: LastIndex,
+						term,
 						lastContactMs: parseDurationMs(LastContact, "LastContact"),
 					});
 				} catch (error) {

@@ -59,7 +59,10 @@ export function openCluster(parts: {
 		const write = async (content: AutopilotContent, index: number) =>
 			(await endpoints().operator?.setAutopilotConfiguration(content, index, { datacenter: "", token: "" })) === true;
 		const replicated = ({ store }: RaftEngine | EtcdEngine) => ({
-			...{ ...common, config, network, forget: parts.forceLeave },
+			...common,
+			config,
+			network,
+			forget: parts.forceLeave,
 			lost: lostServers({ store, write, clock, logger }),
 			writeAutopilot: async (content: AutopilotContent) => void (await write(content, 0)),
 		});
@@ -85,7 +88,7 @@ export function openCluster(parts: {
 					isAlive: (id) => members().some(({ status, tags }) => status === "alive" && tags["id"]?.toLowerCase() === id),
 					pause: () => new Promise((resolve) => void clock.after(0, resolve)),
 				}),
-				...(role.duties === undefined ? {} : { raft: role.duties }),
+				raft: role.duties,
 				clock,
 				logger,
 			});

@@ -84,8 +84,8 @@ export function raftEngine(parts: {
 		machine: stateMachine(store),
 		transport,
 		timings,
-		...(snapshotAfterEntries === undefined ? {} : { snapshotAfterEntries }),
-		...(trailingEntries === undefined ? {} : { trailingEntries }),
+		snapshotAfterEntries,
+		trailingEntries,
 		onFailed: (error) => {
 			const isNewer = error.code === "DATA_NEWER";
 			const text = isNewer

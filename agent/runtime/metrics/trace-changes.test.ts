@@ -9,8 +9,15 @@ import { traceChanges } from "./trace-changes.ts";
 
 const place = { Program: "disco-template", Host: "h", Node: "n1", Target: "/etc/a" };
 const trace: Trace = {
-	...{ Index: 42, ID: "ab".repeat(16), Time: "2027-01-15T08:00:00.000Z", Kind: "service", Service: "web" },
-	...{ Instance: "web-1", Node: "n1", Check: "", TotalMs: 30 },
+	Index: 42,
+	ID: "ab".repeat(16),
+	Time: "2027-01-15T08:00:00.000Z",
+	Kind: "service",
+	Service: "web",
+	Instance: "web-1",
+	Node: "n1",
+	Check: "",
+	TotalMs: 30,
 	Steps: [
 		{ ...place, Name: "watch", StartMs: 0, DurationMs: 10 },
 		{ ...place, Name: "render", StartMs: 10, DurationMs: 20 },

@@ -167,8 +167,8 @@ export async function openGossipPool(parts: PoolSurroundings, kind: PoolKind): P
 			kind.onEvent(event);
 		},
 		saveKeys: keepKeys,
-		...(parts.fetchKey === undefined ? {} : { fetchKey: parts.fetchKey }),
-		...(kind.onNameConflict === undefined ? {} : { onNameConflict: kind.onNameConflict }),
+		fetchKey: parts.fetchKey,
+		onNameConflict: kind.onNameConflict,
 		refuse: kind.refuse,
 	});
 	try {

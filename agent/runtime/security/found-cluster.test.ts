@@ -12,8 +12,16 @@ it("completes an open cluster after a server was killed, and forgets another one
 	const nowMs = clock.nowMs();
 	const signer = createSigner("disco dc1", { nowMs, servers: {} });
 	const identity = firstIdentity({
-		...{ datacenter: "dc1", domain: "consul", node: "s2", nodeId: "2", addresses: ["127.0.0.1"], nowMs, signer },
-		...{ authorities: [signer.certificate], founding: { managementToken: "secret" }, gossipKey: "" },
+		datacenter: "dc1",
+		domain: "consul",
+		node: "s2",
+		nodeId: "2",
+		addresses: ["127.0.0.1"],
+		nowMs,
+		signer,
+		authorities: [signer.certificate],
+		founding: { managementToken: "secret" },
+		gossipKey: "",
 	});
 	const secrets: string[] = [];
 	const deleted: string[] = [];

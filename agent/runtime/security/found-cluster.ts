@@ -13,9 +13,15 @@ import type { MembershipChange, StateStore } from "../../state/index.ts";
 const retryMs = 200;
 const own = { datacenter: "", token: "" };
 const managementInput = {
-	...{ accessorId: "", name: "", description: "Management token of disco cluster secure", local: false },
-	...{ policies: [{ id: globalManagement.id }], roles: [] },
-	...{ serviceIdentities: [], nodeIdentities: [], templatedPolicies: [] },
+	accessorId: "",
+	name: "",
+	description: "Management token of disco cluster secure",
+	local: false,
+	policies: [{ id: globalManagement.id }],
+	roles: [],
+	serviceIdentities: [],
+	nodeIdentities: [],
+	templatedPolicies: [],
 };
 
 /**
@@ -56,7 +62,10 @@ export function foundCluster(
 		await write({
 			kind: "create",
 			content: {
-				...{ authorities, signer, domain, trustDomain: trustDomainOf({ authorities }) },
+				authorities,
+				signer,
+				domain,
+				trustDomain: trustDomainOf({ authorities }),
 				...(stage === undefined ? {} : { stage }),
 			},
 		});
@@ -81,7 +90,13 @@ export function foundCluster(
 		const grants =
 			purpose === "agent" ? await nodeGrants(acl, nodeName, datacenter) : { nodeIdentities: [], policies: [] };
 		const input: AclTokenInput = {
-			...{ accessorId: "", secretId, name: "", policies: [], roles: [], serviceIdentities: [], local: true },
+			accessorId: "",
+			secretId,
+			name: "",
+			policies: [],
+			roles: [],
+			serviceIdentities: [],
+			local: true,
 			description: `${purpose === "agent" ? "Agent" : "DNS"} of node ${nodeName}`,
 			...grants,
 			templatedPolicies: purpose === "dns" ? [{ template: "builtin/dns", name: "", datacenters: [] }] : [],
@@ -121,7 +136,11 @@ export async function addManagementToken(secretId: string, store: StateStore, ac
 function firstAdmission(identity: Identity, accessorIds: readonly string[], nowMs: number) {
 	const certificate = new X509Certificate(identity.certificate);
 	return {
-		...{ nodeId: identity.nodeId, node: identity.node, kind: "server" as const, tokenId: "", accessorIds },
+		nodeId: identity.nodeId,
+		node: identity.node,
+		kind: "server" as const,
+		tokenId: "",
+		accessorIds,
 		keyHash: authorityId(identity.certificate),
 		admittedMs: nowMs,
 		expiresMs: Date.parse(certificate.validTo),

@@ -65,7 +65,9 @@ export function membershipSettings(
 
 function poolAgent({ name, address, status, tags }: AgentMemberRecord): PoolAgent {
 	return {
-		...{ node: name, address, nodeId: tags["id"] ?? "" },
+		node: name,
+		address,
+		nodeId: tags["id"] ?? "",
 		isServer: tags["role"] === "consul",
 		isDisco: tags["build"]?.endsWith(":disco") === true,
 		isAlive: status === "alive",

@@ -38,15 +38,13 @@ async function storedIdentity(nowMs: number): Promise<Identity> {
 	const privatePem = privateKey.export({ type: "pkcs8", format: "pem" }).toString();
 	const access = { nodeId: agent.nodeId, privateKey: privatePem, sealKey };
 	const identity: Identity = {
-		...{
-			format: 1,
-			...agent,
-			domain: "consul",
-			authorities: [signer.certificate],
-			gossipKey: "",
-			join: [],
-			servers: [],
-		},
+		format: 1,
+		...agent,
+		domain: "consul",
+		authorities: [signer.certificate],
+		gossipKey: "",
+		join: [],
+		servers: [],
 		certificate: certificateOf({ signer, domain: "consul" }, { ...agent, publicKey, nowMs }, access),
 		privateKey: privatePem,
 		tokens: { agent: "a", dns: "d" },
@@ -61,14 +59,14 @@ function renew(identity: Identity, clock: FakeClock, reached: readonly string[])
 	const config = { identity, dataFolder: folder, advertiseAddress: "127.0.0.1", ports: { server: 1 } };
 	const onRenewed = vi.fn(async () => undefined);
 	const { stop } = renewCertificate(config as unknown as RuntimeConfig, {
-		...{
-			servers: () => reached,
-			join: () => ["10.0.0.2:8301"],
-			isFounded: () => true,
-			rejoin: async () => undefined,
-			onRenewed,
-		},
-		...{ clock, random: fakeRandom(1), logger: silentLogger },
+		servers: () => reached,
+		join: () => ["10.0.0.2:8301"],
+		isFounded: () => true,
+		rejoin: async () => undefined,
+		onRenewed,
+		clock,
+		random: fakeRandom(1),
+		logger: silentLogger,
 	});
 	return { onRenewed, stop };
 }

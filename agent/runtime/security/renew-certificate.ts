@@ -176,7 +176,11 @@ async function renewedParts(
 		const admission = await askToRenew(identity, servers, applicant, tokens.agent);
 		const { authorities, certificate, gossipKey, join, stage } = admission;
 		return {
-			...{ authorities, certificate, gossipKey, join, servers: admission.servers },
+			authorities,
+			certificate,
+			gossipKey,
+			join,
+			servers: admission.servers,
 			...(stage === undefined ? {} : { stage }),
 		};
 	} catch (error) {

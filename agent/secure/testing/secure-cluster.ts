@@ -38,8 +38,12 @@ export async function startCluster(
 	const access = { nodeId: idOf(1), privateKey: pemOf(createAgentKey()), sealKey: "" };
 	const settings = {
 		signerAccess: () => access,
-		...{ servers: () => [], joinAddresses: () => [], gossipKey: async () => "key", agents: () => [] },
-		...{ createGossipKey: async () => Uint8Array.of(), gossipKeyWithReference: () => undefined },
+		servers: () => [],
+		joinAddresses: () => [],
+		gossipKey: async () => "key",
+		agents: () => [],
+		createGossipKey: async () => Uint8Array.of(),
+		gossipKeyWithReference: () => undefined,
 		withoutKey: async () => new Set<string>(),
 		elsewhere: {
 			own: () => ({ join: ["10.0.0.1:8302"], servers: ["10.0.0.1:8300"] }),
@@ -48,7 +52,8 @@ export async function startCluster(
 	};
 	const { datacenter = "dc1", fakeClock } = other ?? {};
 	const options = {
-		...{ membership: () => settings, datacenter },
+		membership: () => settings,
+		datacenter,
 		...(fakeClock === undefined ? {} : { fakeClock }),
 		...(leadership === undefined ? {} : { leadership }),
 	};

@@ -121,7 +121,11 @@ class Access implements Guest {
 	readonly started = (parts: StartedServer & { readonly endpoints: Endpoints }): void => {
 		const { store, clock, endpoints, leadership, log, server } = parts;
 		const found = createServerRights({
-			...{ tables: () => store.acl, hash: String, datacenter: "dc1", defaultPolicy: "deny", clock },
+			tables: () => store.acl,
+			hash: String,
+			datacenter: "dc1",
+			defaultPolicy: "deny",
+			clock,
 		});
 		const rights = this.#sabotage.rights?.(found, parts) ?? found;
 		const guard = { rights, datacenter: "dc1", state: store, filters: answerFilters, keyListPolicy: false };

@@ -42,7 +42,7 @@ export async function runCluster(options: {
 	/** Runs in parallel with clients and faults. */
 	readonly alongside?: (world: Cluster, ends: () => boolean) => Promise<void>;
 	readonly sabotage?: Sabotage;
-	readonly appendEntriesMax?: number;
+	readonly appendEntriesMax?: number | undefined;
 	/** Causes faults until `ends` returns true (default: any faults at random times). */
 	readonly faults?: (world: Cluster, ends: () => boolean) => Promise<void>;
 }): Promise<RunResult> {
@@ -51,9 +51,11 @@ export async function runCluster(options: {
 	const { seed, serverCount = 5, faultsMs = 60_000, beginnerCount = serverCount, alongside } = options;
 	const { guests = [], sabotage, appendEntriesMax, faults = mischief } = options;
 	const world = new Cluster({
-		...{ seed, serverCount, beginnerCount },
-		...(sabotage === undefined ? {} : { sabotage }),
-		...(appendEntriesMax === undefined ? {} : { appendEntriesMax }),
+		seed,
+		serverCount,
+		beginnerCount,
+		sabotage,
+		appendEntriesMax,
 	});
 	world.guests = guests.map((make) => make(world));
 	const histories = new KeyHistories();

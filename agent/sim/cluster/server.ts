@@ -208,7 +208,7 @@ export class SimulatedServer implements Inhabitant {
 			snapshotAfterEntries: 60,
 			trailingEntries: 20,
 			...(sabotage?.rules === undefined ? {} : { rules: sabotage.rules }),
-			...(world.options.appendEntriesMax === undefined ? {} : { appendEntriesMax: world.options.appendEntriesMax }),
+			appendEntriesMax: world.options.appendEntriesMax,
 			onFailed: (error) => this.#failed(error),
 			onElected: (term) => world.invariants.leads(this.id, term),
 			onLeading: (now) => {

@@ -31,9 +31,9 @@ export interface WorldOptions {
 	readonly serverCount: number;
 	/** Number of servers that form the cluster at the start; the others wait to be added (default: all). */
 	readonly beginnerCount?: number;
-	readonly sabotage?: Sabotage;
+	readonly sabotage?: Sabotage | undefined;
 	/** Limits the entries in one call between servers (default: as in real servers). */
-	readonly appendEntriesMax?: number;
+	readonly appendEntriesMax?: number | undefined;
 }
 
 /** The same as Consul's with `raft_multiplier` 1. */

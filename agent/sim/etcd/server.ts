@@ -132,7 +132,10 @@ export class EtcdServer implements AskedServer {
 		// The endpoints observe only what is applied from now on.
 		this.stateSinceMs = world.clock.monotonicMs();
 		this.endpoints = openEndpoints(world, {
-			...{ server: this, store, log, clock },
+			server: this,
+			store,
+			log,
+			clock,
 			leaderAddress: () => log.leader()?.address ?? "",
 			leadership: { leads: () => log.state().role === "leader", observe: (observer) => void observers.push(observer) },
 		});

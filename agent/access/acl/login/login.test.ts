@@ -24,7 +24,10 @@ function jwt(claims: unknown, key = privateKey, header: object = { alg: "RS256" 
 function method(fields: Partial<AclAuthMethodContent> = {}, config: object = {}): AclAuthMethodContent {
 	const texts = { displayName: "", description: "", tokenLocality: "" };
 	return {
-		...{ name: "ci", type: "jwt", ...texts, maxTokenTtlMs: 0 },
+		name: "ci",
+		type: "jwt",
+		...texts,
+		maxTokenTtlMs: 0,
 		config: {
 			JWTValidationPubKeys: [pem(publicKey)],
 			BoundIssuer: "iss",

@@ -25,7 +25,10 @@ async function list(request: ApiRequest, _: Context, acl: AclEndpoints): Promise
 			AccessorID: accessorId,
 			...(address === "" ? {} : { Address: address }),
 			Uses: uses.map(({ permission, names, hasMore, ages }) => ({
-				...{ Permission: permission, Names: names, HasMore: hasMore, SecondsAgo: ages },
+				Permission: permission,
+				Names: names,
+				HasMore: hasMore,
+				SecondsAgo: ages,
 			})),
 		})),
 	);

@@ -65,7 +65,10 @@ export function wireUses(seen: readonly TokenUses[]): WireTokenUses {
 		AccessorID: accessorId,
 		Address: address,
 		Uses: uses.map(({ permission, names, hasMore, ages }) => ({
-			...{ Permission: permission, Names: names, HasMore: hasMore, Ages: ages },
+			Permission: permission,
+			Names: names,
+			HasMore: hasMore,
+			Ages: ages,
 		})),
 	}));
 }

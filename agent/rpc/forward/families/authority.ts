@@ -26,7 +26,10 @@ export function authorityClient(caller: Caller): AuthorityEndpoints {
 					return {
 						trustDomain,
 						roots: roots.map(({ RootCert: certificate, SigningKeyID: signingKeyId, CreateIndex, ModifyIndex }) => ({
-							...{ certificate, signingKeyId, createIndex: CreateIndex, modifyIndex: ModifyIndex },
+							certificate,
+							signingKeyId,
+							createIndex: CreateIndex,
+							modifyIndex: ModifyIndex,
 						})),
 					};
 				},

@@ -132,7 +132,14 @@ function nodeInfoOf(info: WireNodeInfo, datacenter: string): NodeInfoRecord {
 	const { ID: id, Node: node, Address: address, TaggedAddresses: taggedAddresses, Meta: meta, Locality } = info;
 	return {
 		node: {
-			...{ id, node, address, datacenter, taggedAddresses, meta, createIndex: 0, modifyIndex: 0 },
+			id,
+			node,
+			address,
+			datacenter,
+			taggedAddresses,
+			meta,
+			createIndex: 0,
+			modifyIndex: 0,
 			...(Locality === undefined ? {} : { locality: Locality }),
 		},
 		services: (info.Services ?? []).map((service) => ({ ...service, node })),

@@ -80,7 +80,10 @@ function entryOf(entry: WireKvPageEntry): KvPageEntry {
 	const { Name: name, IsFolder, Count: count, Size: sizeBytes, Flags: flags, Session: session } = entry;
 	if (IsFolder) return { name, count };
 	return {
-		...{ name, sizeBytes, flags, modifyIndex: entry.ModifyIndex },
+		name,
+		sizeBytes,
+		flags,
+		modifyIndex: entry.ModifyIndex,
 		...(session === "" ? {} : { session }),
 		...(entry.HasLine ? { line: entry.Line } : {}),
 	};
@@ -92,8 +95,15 @@ function wireEntry(entry: KvPageEntry): WireKvPageEntry {
 	if ("count" in entry) return { ...noEntry, Name: entry.name, IsFolder: true, Count: entry.count };
 	const { name, sizeBytes, flags, session = "", modifyIndex, line } = entry;
 	return {
-		...{ ...noEntry, Name: name, IsFolder: false, Size: sizeBytes, Flags: flags, Session: session },
-		...{ ModifyIndex: modifyIndex, HasLine: line !== undefined, Line: line ?? "" },
+		...noEntry,
+		Name: name,
+		IsFolder: false,
+		Size: sizeBytes,
+		Flags: flags,
+		Session: session,
+		ModifyIndex: modifyIndex,
+		HasLine: line !== undefined,
+		Line: line ?? "",
 	};
 }
 
@@ -124,7 +134,8 @@ function changeOf(wire: WireKvChange): KvChange {
 			return {
 				kind,
 				entries: (wire.Entries ?? []).map(({ Key: key, Value, Flags: flags }) => ({
-					...{ key, flags },
+					key,
+					flags,
 					value: (Value ?? new Uint8Array()).slice(),
 				})),
 				overwrites,

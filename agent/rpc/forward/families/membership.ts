@@ -15,8 +15,13 @@ const keyQuestion = objectOf({ node: text, reference: text });
 const tokenInput = objectOf({ kind: text, ttlMs: integer, uses: integer, node: text });
 
 const followReport = objectOf({
-	...{ nodeId: text, node: text, trusts: listOf(text), signerId: text, publicKey: text },
-	...{ stage: text, plainPeers: listOf(text) },
+	nodeId: text,
+	node: text,
+	trusts: listOf(text),
+	signerId: text,
+	publicKey: text,
+	stage: text,
+	plainPeers: listOf(text),
 });
 const noReport = { nodeId: "", node: "", trusts: [], signerId: "", publicKey: "" };
 

@@ -12,8 +12,13 @@ it("lets an agent join again only if the cluster did not admit it", async () => 
 	const authorityHash = new Uint8Array(32);
 	// Without servers, every request to join fails before a connection is made.
 	const token = encodeJoinToken({
-		...{ kind: "server", id: "00000000", secret: new Uint8Array(16), authorityHash, datacenter: "dc1" },
-		...{ domain: "consul", servers: [] },
+		kind: "server",
+		id: "00000000",
+		secret: new Uint8Array(16),
+		authorityHash,
+		datacenter: "dc1",
+		domain: "consul",
+		servers: [],
 	});
 	const config = { dataFolder, nodeName: "s1", server: true, identity: {} };
 	const active = { current: () => ({ config }) } as unknown as ActiveConfig;

@@ -57,8 +57,15 @@ export async function secureCluster(
 		const signer =
 			authority === undefined ? createSigner(`disco ${datacenter}`, { nowMs, servers: {} }) : givenSigner(authority);
 		const identity = firstIdentity({
-			...{ datacenter, domain: dns.domain, node, nodeId, addresses: [advertiseAddress], nowMs, signer },
-			...{ authorities: [signer.certificate], founding: { managementToken } },
+			datacenter,
+			domain: dns.domain,
+			node,
+			nodeId,
+			addresses: [advertiseAddress],
+			nowMs,
+			signer,
+			authorities: [signer.certificate],
+			founding: { managementToken },
 			gossipKey: gossip.key || randomBytes(32).toString("base64"),
 		});
 		await writeIdentity(config.dataFolder, { ...identity, stage: "offered" });
