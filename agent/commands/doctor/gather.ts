@@ -4,6 +4,7 @@ import { type AgentSelf, type Client, HttpStatusError, isHttpStatus } from "../.
 import type { AgentCheck, AgentMember, AgentService, HealthCheck } from "../../../lib/api/index.ts";
 import { DiscoError, errorCode, errorMessage } from "../../../lib/errors.ts";
 import { hostPort } from "../../../lib/ip-address.ts";
+import { ifUnanswered } from "../unanswered.ts";
 import { askDns } from "./ask-dns.ts";
 import { type CertificateFact, readCertificate, servedCertificate } from "./certificates.ts";
 import { clockAhead, serverClocks } from "./clocks.ts";
@@ -72,7 +73,7 @@ async function gather(client: Client, options: GatherOptions): Promise<Facts> {
 	const read = { ...limit, ...(leader === "" ? { consistency: "stale" as const } : {}) };
 	const isEncrypted = self.Stats?.["serf_lan"]?.["encrypted"] === "true";
 	const [servers, lostServers, unhealthy, serviceCount, clocks, certificates, keyrings] = await Promise.all([
-		readServers(client, members, { hasLeader: leader !== "", ...limit }).catch(() => []),
+		readServers(client, members, { hasLeader: leader !== "", ...limit }).catch(ifUnanswered([])),
 		leader === "" ? [] : readLostServers(client, limit).catch((error: unknown) => ({ error: errorMessage(error) })),
 		unhealthyChecks(client, checks, read),
 		countServices(client, read),
@@ -203,7 +204,7 @@ async function countServices(
 	client: Client,
 	read: { readonly timeoutMs: number; readonly consistency?: "stale" },
 ): Promise<number | undefined> {
-	const services = await client.catalog.services(read).catch(() => undefined);
+	const services = await client.catalog.services(read).catch(ifUnanswered(undefined));
 	return services === undefined ? undefined : Object.keys(services.value).length;
 }
 
@@ -231,7 +232,7 @@ async function servedCertificates(
 
 /** Reads the certificate that an agent shows to servers. Consul's agents and tokens without `agent:read` return none. */
 async function ownCertificates(client: Client, node: string): Promise<readonly CertificateFact[]> {
-	const certificates = await client.agent.certificates({ timeoutMs: answerMsMax }).catch(() => []);
+	const certificates = await client.agent.certificates({ timeoutMs: answerMsMax }).catch(ifUnanswered([]));
 	return certificates
 		.filter(({ subtype }) => subtype === "server")
 		.map(({ not_after: end }) => ({

@@ -1,6 +1,7 @@
 import type { Client } from "../../../client/index.ts";
 import type { AgentMember, AutopilotState, LostServer } from "../../../lib/api/index.ts";
 import { hostPort } from "../../../lib/ip-address.ts";
+import { ifUnanswered } from "../unanswered.ts";
 import type { KeyringFact, ServerFact } from "./facts.ts";
 
 const alive = 1;
@@ -18,7 +19,7 @@ export async function readServers(
 ): Promise<readonly ServerFact[]> {
 	const options = { timeoutMs, ...(hasLeader ? {} : { stale: true }) };
 	const configuration = await client.operator.raftConfiguration(options);
-	const health = hasLeader ? await client.operator.autopilotHealth(options).catch(() => undefined) : undefined;
+	const health = hasLeader ? await client.operator.autopilotHealth(options).catch(ifUnanswered(undefined)) : undefined;
 	const judged = new Map((health?.Servers ?? []).map((server) => [server.ID, server]));
 	const leaderIndex = Math.max(
 		0,
@@ -62,7 +63,7 @@ export async function gatherKeyrings(
 	client: Client,
 	limit: { readonly timeoutMs: number },
 ): Promise<readonly KeyringFact[]> {
-	const rings = await client.operator.keyrings(limit).catch(() => []);
+	const rings = await client.operator.keyrings(limit).catch(ifUnanswered([]));
 	return rings.map(({ WAN, Datacenter, Keys, PrimaryKeys, NumNodes }) => ({
 		pool: WAN ? "WAN" : Datacenter,
 		memberCount: NumNodes,

@@ -3,6 +3,7 @@ import { isCompatible, requireArguments, simpleCommand } from "../command.ts";
 import { clientFlags, serverFlags, withClient } from "../input/client-flags.ts";
 import { fittedColumns } from "../output/columns.ts";
 import { formatFlags, jsonText, wantsJson } from "../output/format.ts";
+import { ifUnanswered } from "../unanswered.ts";
 
 export const raftListPeers = simpleCommand({
 	usage: "[options]",
@@ -16,7 +17,7 @@ export const raftListPeers = simpleCommand({
 		const [{ Servers }, health] = await withClient(values, io, async ({ operator }) => [
 			await operator.raftConfiguration(options),
 			// Consul 1.14 does not print how far the servers are behind.
-			isCompatible(io) || json ? undefined : await operator.autopilotHealth().catch(() => undefined),
+			isCompatible(io) || json ? undefined : await operator.autopilotHealth().catch(ifUnanswered(undefined)),
 		]);
 		if (json) {
 			io.stdout(jsonText(Servers));

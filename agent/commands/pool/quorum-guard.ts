@@ -5,6 +5,7 @@ import { type CommandIo, isCompatible } from "../command.ts";
 import type { ServerFact } from "../doctor/facts.ts";
 import { quorumOf, recoveryAdvice } from "../doctor/rules/server-rules.ts";
 import { isOnEtcd, readServers } from "../doctor/servers.ts";
+import { ifUnanswered } from "../unanswered.ts";
 
 /** The option of commands that remove a server from the cluster. */
 export const forceFlags = {
@@ -77,7 +78,7 @@ async function seenHere(client: Client, isMeant: (server: Named) => boolean): Pr
 	const meant = members.filter(({ Name: name, Tags }) => isMeant({ id: Tags["id"] ?? "", name, address: "" }));
 	if (meant.length > 0 && meant.every(({ Tags }) => Tags["role"] !== "consul")) return { servers: [], isOnEtcd: false };
 	// Without an answer, the agent is asked for its own list of servers, as if no leader existed.
-	const leader = await client.status.leader(limit).catch(() => "");
+	const leader = await client.status.leader(limit).catch(ifUnanswered(""));
 	return {
 		servers: await readServers(client, members, { hasLeader: leader !== "", ...limit }),
 		isOnEtcd: isOnEtcd(members),

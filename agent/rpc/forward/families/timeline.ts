@@ -1,7 +1,52 @@
+import { DiscoError } from "../../../../lib/errors.ts";
+import { bodyValue, decodeBody, listOf, number, objectOf, plainData, text } from "../../../../lib/json/index.ts";
 import type { Endpoints, TimelineEndpoints } from "../../../endpoints/index.ts";
+import type { TimelineQuestion, TimelineRecord } from "../../../state/index.ts";
 import { methods } from "../../wire/methods.ts";
 import type { ServedMethod } from "../../wire/rpc.ts";
 import { ask, type Caller, servedRead } from "../caller.ts";
+
+// Newer agents may send further fields.
+const lenient = { ignoreUnknown: true };
+const position = objectOf({ index: number, order: number }, lenient);
+const question = objectOf(
+	{
+		sinceMs: number,
+		service: text,
+		node: text,
+		key: text,
+		session: text,
+		kinds: listOf(text),
+		search: text,
+		before: position,
+		limit: number,
+	},
+	lenient,
+);
+const change = objectOf(
+	{
+		index: number,
+		order: number,
+		timeMs: number,
+		kind: text,
+		node: text,
+		serviceName: text,
+		serviceId: text,
+		checkId: text,
+		checkName: text,
+		key: text,
+		session: text,
+		before: text,
+		after: text,
+		output: text,
+		author: text,
+		note: text,
+		changes: number,
+		firstMs: number,
+	},
+	lenient,
+);
+const page = objectOf({ sinceMs: number, changes: listOf(change), next: text }, lenient);
 
 export function timelineClient(caller: Caller): TimelineEndpoints {
 	return {
@@ -9,7 +54,7 @@ export function timelineClient(caller: Caller): TimelineEndpoints {
 			ask(caller, methods.timeline, {
 				fields: { Question: JSON.stringify(question) },
 				options,
-				take: ({ Answer }) => JSON.parse(Answer),
+				take: ({ Answer }) => answerOf(Answer),
 			}),
 	};
 }
@@ -19,8 +64,30 @@ export function timelineServed({ timeline }: Endpoints): ServedMethod[] {
 	return [
 		servedRead(
 			methods.timeline,
-			({ Question }, options) => timeline.changes(JSON.parse(Question), options),
+			({ Question }, options) => timeline.changes(questionOf(Question), options),
 			(answer) => ({ Answer: JSON.stringify(answer) }),
 		),
 	];
+}
+
+/** Fails with `JSON_INVALID` or `JSON_FIELD_INVALID`. */
+function questionOf(json: string): TimelineQuestion {
+	const { limit, before, ...filters } = decodeBody(json, question);
+	if (limit === undefined) throw missing("limit");
+	if (before === undefined) return { ...filters, limit };
+	const { index, order } = before;
+	if (index === undefined || order === undefined) throw missing("before.index or before.order");
+	return { ...filters, limit, before: { index, order } };
+}
+
+/** Fails like `questionOf`. */
+function answerOf(json: string): TimelineRecord {
+	const value = bodyValue(json);
+	if (page(value, "").changes === undefined) throw missing("changes");
+	// The decoder's result lacks members that are null, but a change needs them: null means that its value is unknown.
+	return plainData(value) as unknown as TimelineRecord;
+}
+
+function missing(field: string): DiscoError {
+	return new DiscoError("JSON_FIELD_INVALID", `failed to decode a timeline message: it has no ${field}`);
 }
