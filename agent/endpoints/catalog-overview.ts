@@ -26,7 +26,7 @@ type Counts = { -readonly [Key in keyof HealthCount]: HealthCount[Key] };
 
 /**
  * Returns a function that counts as Consul does (measured): only its own checks decide the health of an instance, and only the checks of the
- * node itself decide that of a node. Without checks, both are passing. The function remembers the last counts, so it looks only at the nodes
+ * node itself decide that of a node. Without checks, both are passing. The function caches the last counts, so it looks only at the nodes
  * and services that have changed since the last call.
  */
 export function createOverview(): (
@@ -74,7 +74,7 @@ export function createOverview(): (
 
 const countsOfServices = new WeakMap<readonly InstanceRecord[], HealthCount>();
 
-/** Counts the instances of a service. The result is remembered until the service changes. */
+/** Counts the instances of a service. The result is cached until the service changes. */
 function countOf(instances: readonly InstanceRecord[]): HealthCount {
 	const known = countsOfServices.get(instances);
 	if (known !== undefined) return known;

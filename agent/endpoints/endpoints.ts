@@ -34,8 +34,8 @@ import type {
 import type { AclEndpoints } from "./acl-endpoints.ts";
 import type { CatalogOverview } from "./catalog-overview.ts";
 import type { ConsumerEndpoints } from "./consumer-endpoints.ts";
+import type { EnrollmentEndpoints } from "./enrollment-endpoints.ts";
 import type { KvChange, KvChanged, KvChangeOptions, KvPage, KvPageOptions, KvPageQuestion } from "./kv-types.ts";
-import type { MembershipEndpoints } from "./membership-endpoints.ts";
 import type { Answer, EndSignal, ReadOptions, WriteOptions } from "./options.ts";
 import type { ServiceDigest } from "./summaries/index.ts";
 
@@ -65,7 +65,7 @@ export interface Endpoints {
 	readonly agents?: AgentsEndpoints;
 	readonly timeline?: TimelineEndpoints;
 	readonly consumers?: ConsumerEndpoints;
-	readonly membership?: MembershipEndpoints;
+	readonly enrollment?: EnrollmentEndpoints;
 	/** Absent while ACLs are off. */
 	readonly acl?: AclEndpoints;
 }

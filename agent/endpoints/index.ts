@@ -99,6 +99,17 @@ export type {
 	UserEvent,
 	WriteOptions,
 } from "./endpoints.ts";
+export type {
+	AgentNeed,
+	AuthorityStatus,
+	ConsulAgent,
+	EnrollmentEndpoints,
+	FollowAnswer,
+	FollowReport,
+	ShownJoinToken,
+	StagedAgent,
+	StageReport,
+} from "./enrollment-endpoints.ts";
 export { datacenterUnknown, referenceText } from "./error-texts.ts";
 export type { Explain, ExplainQuestion } from "./explain.ts";
 export {
@@ -123,17 +134,6 @@ export type {
 	KvPageQuestion,
 } from "./kv-types.ts";
 export { type Leadership, requireLeads } from "./leadership.ts";
-export type {
-	AgentNeed,
-	AuthorityStatus,
-	ConsulAgent,
-	FollowAnswer,
-	FollowReport,
-	MembershipEndpoints,
-	ShownJoinToken,
-	StagedAgent,
-	StageReport,
-} from "./membership-endpoints.ts";
 export { type AnyMethod, kindOf, type MethodKind, methodNames, wrapMethods } from "./method-kinds.ts";
 export type { Author } from "./options.ts";
 export { originOf } from "./origin.ts";

@@ -103,7 +103,7 @@ const methodKinds = {
 	authority: { roots: "read", signService: "write", signAgent: "write" },
 	agents: { act: "write", take: "write", report: "write" },
 	consumers: { report: "write", list: "read", tools: "read", traces: "read" },
-	membership: {
+	enrollment: {
 		createToken: "write",
 		tokens: "write",
 		deleteToken: "write",

@@ -4,9 +4,9 @@ import type {
 	AutopilotContent,
 	CoordinateRecord,
 	Deregistration,
+	EnrollmentChange,
 	KvHistoryRule,
 	KvWrite,
-	MembershipChange,
 	PreparedQueryContent,
 	Registration,
 	SessionContent,
@@ -47,7 +47,7 @@ export type Command =
 	| { readonly kind: "authority"; readonly content: AuthorityContent }
 	/** Makes all changes or none. */
 	| { readonly kind: "acl"; readonly changes: readonly AclChange[] }
-	| { readonly kind: "membership"; readonly change: MembershipChange };
+	| { readonly kind: "enrollment"; readonly change: EnrollmentChange };
 
 /**
  * First byte of a command in the log. A number never gets another meaning: if a format changes incompatibly, it gets a new number, so that
@@ -69,7 +69,7 @@ const commandTypes = {
 	"kv-history-rules": 11,
 	authority: 12,
 	acl: 13,
-	membership: 14,
+	enrollment: 14,
 } as const;
 
 const kvOperations = ["set", "cas", "lock", "unlock", "delete", "delete-cas", "delete-tree"] as const;
@@ -133,7 +133,7 @@ export function encodeCommand(command: Command): Uint8Array {
 		case "acl":
 			writer.text(JSON.stringify(command.changes));
 			break;
-		case "membership":
+		case "enrollment":
 			writer.text(JSON.stringify(command.change));
 			break;
 	}
@@ -171,8 +171,8 @@ export function decodeCommand(bytes: Uint8Array): Command {
 			return { kind: "authority", content: JSON.parse(reader.text()) };
 		case commandTypes.acl:
 			return { kind: "acl", changes: JSON.parse(reader.text()) };
-		case commandTypes.membership:
-			return { kind: "membership", change: JSON.parse(reader.text()) };
+		case commandTypes.enrollment:
+			return { kind: "enrollment", change: JSON.parse(reader.text()) };
 		default:
 			throw newerData(`a command of type ${type}`);
 	}

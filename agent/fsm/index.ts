@@ -1,3 +1,3 @@
 export { type Command, dataFormat, decodeCommand, encodeCommand } from "./command.ts";
 export { encodeSnapshot, SnapshotEncoder, snapshotRecordsOf } from "./snapshot-form.ts";
-export { type CommandResult, keepingMembership, type StateStoreMachine, stateMachine } from "./state-machine.ts";
+export { type CommandResult, keepingEnrollment, type StateStoreMachine, stateMachine } from "./state-machine.ts";

@@ -25,13 +25,13 @@ function storeWithAgents(): StateStore {
 			admission: admission(id, id === "d" ? "client" : "server"),
 			usedToken: "",
 		} as const;
-		store.membershipChange(1, change);
+		store.enrollmentChange(1, change);
 	}
 	return store;
 }
 
 const removedOf = (store: StateStore) =>
-	store.membership
+	store.enrollment
 		.admissions()
 		.filter(({ isRemoved }) => isRemoved)
 		.map(({ nodeId }) => nodeId);

@@ -5,13 +5,13 @@ import type { StateStore } from "../state/index.ts";
  * elect a leader among themselves, and that one would replace what the remaining servers have written since.
  */
 export function removeLostServers(store: StateStore, index: number, remaining: readonly string[]): void {
-	const admissions = store.membership.admissions();
+	const admissions = store.enrollment.admissions();
 	// The list may have a typing error. This server must not remove itself then.
 	if (!admissions.some(({ nodeId }) => remaining.includes(nodeId))) return;
 	for (const admission of admissions) {
 		const { kind, nodeId, accessorIds, isRemoved } = admission;
 		if (kind !== "server" || isRemoved || remaining.includes(nodeId)) continue;
-		store.membershipChange(index, { kind: "update", admission: { ...admission, isRemoved: true } });
+		store.enrollmentChange(index, { kind: "update", admission: { ...admission, isRemoved: true } });
 		store.aclChange(
 			index,
 			accessorIds.map((accessorId) => ({ kind: "token-delete", accessorId })),

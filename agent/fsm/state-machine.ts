@@ -1,5 +1,5 @@
 import { DiscoError } from "../../lib/errors.ts";
-import type { KeptMembership, StateStore, TxnOutcome } from "../state/index.ts";
+import type { KeptEnrollment, StateStore, TxnOutcome } from "../state/index.ts";
 import { type Command, decodeCommand } from "./command.ts";
 import { removeLostServers } from "./lost-servers.ts";
 import { decodeSnapshot, encodeSnapshot } from "./snapshot-form.ts";
@@ -24,7 +24,7 @@ export interface StateStoreMachine {
 	snapshot(): Iterable<Uint8Array>;
 	/**
 	 * Replaces the content of the store and wakes all waiting queries. The pieces may be split anywhere. `options` are those of
-	 * `keepingMembership`. Fails with `SNAPSHOT_INVALID` or `DATA_NEWER`, and then changes nothing.
+	 * `keepingEnrollment`. Fails with `SNAPSHOT_INVALID` or `DATA_NEWER`, and then changes nothing.
 	 */
 	restore(pieces: Iterable<Uint8Array> | AsyncIterable<Uint8Array>, options?: Uint8Array): Promise<void>;
 	/** Removes the agents of all other servers from the cluster (see `removeLostServers`). */
@@ -32,7 +32,7 @@ export interface StateStoreMachine {
 }
 
 /** Returns the options with which a restored snapshot does not replace who belongs to the cluster. */
-export function keepingMembership(kept: KeptMembership): Uint8Array {
+export function keepingEnrollment(kept: KeptEnrollment): Uint8Array {
 	return new TextEncoder().encode(JSON.stringify(kept));
 }
 
@@ -103,7 +103,7 @@ function change(store: StateStore, index: number, command: Exclude<Command, { ki
 			return store.authorityCreate(index, command.content);
 		case "acl":
 			return store.aclChange(index, command.changes);
-		case "membership":
-			return store.membershipChange(index, command.change);
+		case "enrollment":
+			return store.enrollmentChange(index, command.change);
 	}
 }

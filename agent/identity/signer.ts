@@ -22,7 +22,7 @@ const dnsPattern = /^[\w.-]{1,63}$/;
 /** Former authorities through which new certificates can be verified. An agent that was off during more replacements has to join again. */
 const chainMax = 8;
 
-/** The key that signs the certificates of agents, as the replicated state has it (`SignerContent` in agent/state/membership-records.ts). */
+/** The key that signs the certificates of agents, as the replicated state has it (`SignerContent` in agent/state/enrollment-records.ts). */
 export interface Signer {
 	readonly certificate: string;
 	readonly chain: readonly string[];

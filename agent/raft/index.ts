@@ -1,7 +1,7 @@
 export { beginWithState } from "./begin-with-state.ts";
 export type {
 	Configuration,
-	MembershipChange,
+	ConfigurationChange,
 	Peer,
 	Rules,
 	Server,

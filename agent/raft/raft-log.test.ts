@@ -167,14 +167,14 @@ describe("the log of several servers", () => {
 			.get("a")
 			?.plant((tried) => (tried === "rename" && failuresLeft-- > 0 ? new DiscoError("EIO", "EIO") : undefined));
 		await servers.start("b");
-		await servers.during(leader.changeMembership({ kind: "add-non-voter", id: "b", address: "b:8300" }));
+		await servers.during(leader.changeConfiguration({ kind: "add-non-voter", id: "b", address: "b:8300" }));
 		await servers.during(leader.propose(bytes("joined")));
 		await servers.clock.advanceAsync(8_000);
 		expect(problems).toHaveLength(1);
 		expect(servers.machines.get("b")?.applied).toEqual(servers.machines.get("a")?.applied);
-		await servers.during(leader.changeMembership({ kind: "add-voter", id: "b", address: "b:8300" }));
+		await servers.during(leader.changeConfiguration({ kind: "add-voter", id: "b", address: "b:8300" }));
 		await servers.during(leader.transferLeadership("b"));
-		await servers.during((await servers.leader()).changeMembership({ kind: "remove", id: "a" }));
+		await servers.during((await servers.leader()).changeConfiguration({ kind: "remove", id: "a" }));
 		await servers.clock.advanceAsync(5_000);
 		const rest = servers.logs.get("b");
 		expect(rest?.cluster().configuration.servers.map(({ id }) => id)).toEqual(["b"]);
@@ -229,7 +229,7 @@ describe("the log of several servers", () => {
 		const path = disk?.paths.find((each) => each.includes("/snapshot-")) ?? "";
 		disk?.edit(path, (content) => content.map((byte, at) => (at === 60 ? byte ^ 1 : byte)));
 		await servers.start("d", settings);
-		await servers.during(leader.changeMembership({ kind: "add-non-voter", id: "d", address: "d:8300" }));
+		await servers.during(leader.changeConfiguration({ kind: "add-non-voter", id: "d", address: "d:8300" }));
 		await servers.clock.advanceAsync(15_000);
 		expect(repaired).toEqual([expect.stringContaining(path)]);
 		expect(servers.machines.get("d")?.applied.map(([, text]) => text)).toEqual(["0", "1", "2", "3", "4"]);
@@ -316,16 +316,16 @@ describe("the log of several servers", () => {
 		const servers = new Servers();
 		const leader = await servers.cluster(["a", "b"]);
 		await servers.start("c");
-		await servers.during(leader.changeMembership({ kind: "add-non-voter", id: "c", address: "c:8300" }));
+		await servers.during(leader.changeConfiguration({ kind: "add-non-voter", id: "c", address: "c:8300" }));
 		await servers.during(leader.propose(bytes("x")));
-		await servers.during(leader.changeMembership({ kind: "add-voter", id: "c", address: "c:8300" }));
+		await servers.during(leader.changeConfiguration({ kind: "add-voter", id: "c", address: "c:8300" }));
 		await servers.clock.advanceAsync(200);
 		expect(servers.machines.get("c")?.applied.map(([, text]) => text)).toEqual(["x"]);
 		await servers.during(leader.transferLeadership("c"));
 		await servers.clock.advanceAsync(200);
 		const next = servers.logs.get("c");
 		expect(next?.state().role).toBe("leader");
-		await servers.during(next?.changeMembership({ kind: "remove", id: "a" }) ?? Promise.reject());
+		await servers.during(next?.changeConfiguration({ kind: "remove", id: "a" }) ?? Promise.reject());
 		expect(next?.cluster().configuration.servers.map(({ id }) => id)).toEqual(["b", "c"]);
 	});
 

@@ -1,6 +1,6 @@
 import { DiscoError } from "../../lib/errors.ts";
 import type { Waiting } from "./applier.ts";
-import type { Configuration, MembershipChange, Peer, Request, Response } from "./core/index.ts";
+import type { Configuration, ConfigurationChange, Peer, Request, Response } from "./core/index.ts";
 import {
 	assertEntrySize,
 	isNewerData,
@@ -129,11 +129,11 @@ export class RaftLog<Result> implements ReplicatedLog<Result> {
 
 	/**
 	 * Changes the members of the cluster. Resolves with the index of the change when it is committed. Fails with the errors of
-	 * `core/membership.ts` and with `LEADERSHIP_LOST`.
+	 * `core/change-configuration.ts` and with `LEADERSHIP_LOST`.
 	 */
-	async changeMembership(change: MembershipChange, previousIndex = 0): Promise<number> {
+	async changeConfiguration(change: ConfigurationChange, previousIndex = 0): Promise<number> {
 		const loop = this.#running();
-		const index = loop.with((raft) => raft.changeMembership(change, previousIndex));
+		const index = loop.with((raft) => raft.changeConfiguration(change, previousIndex));
 		const { term } = loop.raft;
 		return new Promise((resolve, reject) => {
 			this.#changes.push({ index, term, waiting: { resolve: () => resolve(index), reject } });

@@ -88,7 +88,7 @@ describe("Raft over streams", () => {
 			await Promise.all(proposals);
 		}
 		await world.start(4);
-		const change = leader.changeMembership({ kind: "add-voter", id: "s4", address: "10.0.0.4:8300" });
+		const change = leader.changeConfiguration({ kind: "add-voter", id: "s4", address: "10.0.0.4:8300" });
 		await world.clock.advanceAsync(3_000);
 		await change;
 		for (const [id, applied] of world.applied) expect(applied, id).toEqual(commands);

@@ -68,10 +68,10 @@ function accessOf(own: Endpoints, config: RuntimeConfig, parts: AccessParts): Ac
 	if (config.acl.enabled) return guardedAccess(own, config, parts);
 	const { acl: _, ...others } = own;
 	// While an open cluster becomes secure, join tokens need the management token, because one for a server gives control of the cluster.
-	const { membership } = config.identity === undefined ? own : guardedAccess(own, config, parts).endpoints;
+	const { enrollment } = config.identity === undefined ? own : guardedAccess(own, config, parts).endpoints;
 	return {
 		rights: undefined,
-		endpoints: openToAll({ ...others, ...(membership === undefined ? {} : { membership }) }),
+		endpoints: openToAll({ ...others, ...(enrollment === undefined ? {} : { enrollment }) }),
 		requireEvent: async () => undefined,
 	};
 }

@@ -8,7 +8,7 @@ import type { CommonClock } from "./cluster/index.ts";
 import { timeWrites } from "./metrics/index.ts";
 import { encodeUserEvent } from "./pool/index.ts";
 import { protectServices } from "./protect-services.ts";
-import { membershipSettings, removedNodes } from "./security/index.ts";
+import { enrollmentSettings, removedNodes } from "./security/index.ts";
 import { createServerEndpoints } from "./server-endpoints.ts";
 import type { ServerCore, ServerParts } from "./server-parts.ts";
 
@@ -82,7 +82,7 @@ function createEndpoints(
 		domain: config.dns.domain,
 		datacenters,
 		...acl,
-		membership: () => secureSettings(parts, core, () => own),
+		enrollment: () => secureSettings(parts, core, () => own),
 		sessionTtlMinMs: config.cluster.sessionTtlMinMs,
 		leaderAddress: () => cluster.leaderAddress(),
 		peerAddresses: () => cluster.peerAddresses(),
@@ -107,13 +107,13 @@ function createEndpoints(
 }
 
 function secureSettings(parts: ServerParts, { cluster, datacenters }: ServerCore, own: () => Endpoints) {
-	return membershipSettings(parts.active.current().config, {
+	return enrollmentSettings(parts.active.current().config, {
 		servers: () => cluster.peerAddresses(),
 		members: () => parts.pool()?.members() ?? [],
 		keyring: () => own().operator?.keyring,
 		pool: parts.pool,
 		wanMembers: () => parts.pool()?.wan?.members() ?? [],
 		replicationToken: parts.tokens.forReplication,
-		membershipOf: (name) => datacenters.endpointsOf(name).membership,
+		enrollmentOf: (name) => datacenters.endpointsOf(name).enrollment,
 	});
 }

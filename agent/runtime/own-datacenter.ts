@@ -183,11 +183,11 @@ export async function openOwnDatacenter(
 async function gossipKey(
 	reference: Uint8Array,
 	{ config, tokens }: AgentContext,
-	{ membership }: GuardedEndpoints,
+	{ enrollment }: GuardedEndpoints,
 ): Promise<Uint8Array> {
-	if (membership === undefined) throw new DiscoError("MEMBERSHIP_OFF", "no server can return this key");
+	if (enrollment === undefined) throw new DiscoError("MEMBERSHIP_OFF", "no server can return this key");
 	const text = Buffer.from(reference).toString("base64");
-	const key = await membership.gossipKey(config.nodeName, text, { datacenter: "", token: tokens.forAgent() });
+	const key = await enrollment.gossipKey(config.nodeName, text, { datacenter: "", token: tokens.forAgent() });
 	return new Uint8Array(Buffer.from(key, "base64"));
 }
 

@@ -42,7 +42,7 @@ import {
 } from "../endpoints/index.ts";
 import { type Command, type CommandResult, encodeCommand } from "../fsm/index.ts";
 import type { ReplicatedLog } from "../raft/index.ts";
-import { authorityEndpoints, type MembershipSettings, membershipEndpoints } from "../secure/index.ts";
+import { authorityEndpoints, type EnrollmentSettings, enrollmentEndpoints } from "../secure/index.ts";
 import { snapshotEndpoints } from "../snapshot/index.ts";
 import type { StateStore } from "../state/index.ts";
 
@@ -89,7 +89,7 @@ interface ServerEndpointsOptions {
 	/** Gets a function that creates the ACL endpoints later, for a server whose ACLs are off at first. */
 	readonly offerAcl?: (open: (settings: AclSettings) => AclEndpoints) => void;
 	/** Returns undefined in clusters without an authority of their own. */
-	readonly membership?: () => MembershipSettings | undefined;
+	readonly enrollment?: () => EnrollmentSettings | undefined;
 	/** Shortest TTL of a session; `session.ts` has the default. */
 	readonly sessionTtlMinMs?: number;
 	/** Blocking queries that may wait at the same time; `blocking-query.ts` has the default. */
@@ -169,9 +169,9 @@ export function createServerEndpoints(options: ServerEndpointsOptions): Endpoint
 	};
 	if (options.acl !== undefined) openAcl(options.acl);
 	options.offerAcl?.(openAcl);
-	const membership = {
+	const enrollment = {
 		get settings() {
-			return options.membership?.();
+			return options.enrollment?.();
 		},
 		get acl() {
 			return acl;
@@ -203,9 +203,9 @@ export function createServerEndpoints(options: ServerEndpointsOptions): Endpoint
 			datacenter,
 			ownNode: () => options.eventAudience?.node ?? "",
 		}),
-		membership: membershipEndpoints(
+		enrollment: enrollmentEndpoints(
 			server,
-			Object.assign(membership, {
+			Object.assign(enrollment, {
 				pool: options.serverPool,
 				datacenter,
 				clock,
@@ -220,7 +220,7 @@ export function createServerEndpoints(options: ServerEndpointsOptions): Endpoint
 			datacenter,
 			domain: options.domain ?? "consul",
 			pool: options.serverPool,
-			membership: () => options.membership?.(),
+			enrollment: () => options.enrollment?.(),
 		}),
 		...(acl === undefined ? {} : { acl }),
 		...(options.serverPool === undefined

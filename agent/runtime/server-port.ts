@@ -56,7 +56,7 @@ export async function openServerPort(
 			onSnapshot: serveSnapshots(endpoints),
 			...rpcTls,
 			onJoin: serveJoin({
-				membership: () => endpoints.membership,
+				enrollment: () => endpoints.enrollment,
 				sealKey: () => currentSealKey(active.current().config, engine.store),
 				clock,
 				logger: logger.named("agent.join"),

@@ -192,7 +192,7 @@ function followIdentities(parts: ServerParts, { engine, cluster }: ServerCore): 
 		opened.push(stop);
 	}
 	const closeRefused = parts.rpcTls.judge(refuseRemoved(engine.store));
-	engine.store.observe({ membershipChanged: closeRefused, restored: closeRefused });
+	engine.store.observe({ enrollmentChanged: closeRefused, restored: closeRefused });
 	if (config.givesCertificates) {
 		opened.push(followAuthority({ store: engine.store, clock }, parts.rpcTls.acceptClientsOf));
 	}
@@ -217,7 +217,7 @@ function foundIfAclsOn(
 		store: engine.store,
 		acl,
 		leadership: engine.leadership,
-		write: (change) => engine.log.propose(encodeCommand({ kind: "membership", change })),
+		write: (change) => engine.log.propose(encodeCommand({ kind: "enrollment", change })),
 		clock,
 		logger: logger.named("agent.server"),
 	});

@@ -190,7 +190,7 @@ function startIdentity(
 			servers: () => aliveServers(serversOf(datacenter.members(), config.datacenter), config.nodeName),
 			join: () => gossipAddresses(datacenter.members().filter(({ name }) => name !== config.nodeName)),
 			store: datacenter.server?.engine.store,
-			membership: () => datacenter.endpoints.membership,
+			enrollment: () => datacenter.endpoints.enrollment,
 			token: tokens.forAgent,
 			rejoin: async (gossipKey, addresses) => datacenter.pool?.rejoin(gossipKey, addresses),
 			onChanged: () => active.reload(),

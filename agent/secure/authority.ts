@@ -11,10 +11,10 @@ import {
 	type WriteOptions,
 } from "../endpoints/index.ts";
 import { authorityId, issuerOf } from "../identity/index.ts";
-import type { AuthorityRecord, MembershipRecord } from "../state/index.ts";
+import type { AuthorityRecord, EnrollmentRecord } from "../state/index.ts";
 import { refuseServerNames } from "./agent-names.ts";
 import { certifyConsul, trustDomainOf } from "./consul-clients.ts";
-import type { MembershipSettings } from "./membership.ts";
+import type { EnrollmentSettings } from "./enrollment.ts";
 
 const rootDays = 3650;
 /** Days that the certificate of a service or agent is valid, as in Consul. */
@@ -46,10 +46,10 @@ export function authorityEndpoints(
 		readonly domain: string;
 		readonly pool: ServerPool | undefined;
 		/** Returns the settings of a cluster that `disco cluster init` created. */
-		readonly membership: () => MembershipSettings | undefined;
+		readonly enrollment: () => EnrollmentSettings | undefined;
 	},
 ): AuthorityEndpoints {
-	const { clock, random, datacenter, domain, pool, membership } = parts;
+	const { clock, random, datacenter, domain, pool, enrollment } = parts;
 	const { store } = server;
 
 	async function existing(options: WriteOptions): Promise<AuthorityRecord> {
@@ -74,8 +74,8 @@ export function authorityEndpoints(
 	}
 
 	async function issuer(options: WriteOptions): Promise<Issuer> {
-		const cluster = store.membership.get().value;
-		const settings = membership();
+		const cluster = store.enrollment.get().value;
+		const settings = enrollment();
 		if (cluster !== undefined && settings !== undefined) {
 			const { signer, modifyIndex } = cluster;
 			const authority = issuerOf(signer, settings.signerAccess());
@@ -95,9 +95,9 @@ export function authorityEndpoints(
 
 	return {
 		async roots(options) {
-			if (store.membership.get().value === undefined) await existing(options);
+			if (store.enrollment.get().value === undefined) await existing(options);
 			return server.read(options, (watchSet) => {
-				const cluster = store.membership.get(watchSet);
+				const cluster = store.enrollment.get(watchSet);
 				if (cluster.value !== undefined) return { index: cluster.index, value: rootsOfCluster(cluster.value) };
 				const { index, value } = store.authority(watchSet);
 				return { index, value: value === undefined ? undefined : rootsOf(value) };
@@ -115,8 +115,8 @@ export function authorityEndpoints(
 		async signAgent({ node, publicKey, dnsNames, ipAddresses }, options) {
 			await server.admit(options);
 			if (publicKey.length > publicKeyLengthMax) throw invalidKey();
-			const record = store.membership.get().value;
-			const settings = membership();
+			const record = store.enrollment.get().value;
+			const settings = enrollment();
 			if (record !== undefined && settings !== undefined) {
 				// The names that the agent wants cannot be verified, so its certificate contains only those that follow from its node name.
 				const own = { settings, record, datacenter, clock, random };
@@ -131,27 +131,24 @@ export function authorityEndpoints(
 	};
 }
 
-const known = new WeakMap<AuthorityRecord | MembershipRecord, AuthorityRoots>();
+const known = new WeakMap<AuthorityRecord | EnrollmentRecord, AuthorityRoots>();
 
 /** Returns the same object for the same record, as all answers do (see `Answer.value`). */
-function remembered<Key extends AuthorityRecord | MembershipRecord>(
-	record: Key,
-	make: (record: Key) => AuthorityRoots,
-) {
+function cached<Key extends AuthorityRecord | EnrollmentRecord>(record: Key, make: (record: Key) => AuthorityRoots) {
 	const roots = known.get(record) ?? Object.freeze(make(record));
 	known.set(record, roots);
 	return roots;
 }
 
 function rootsOf(given: AuthorityRecord): AuthorityRoots {
-	return remembered(given, ({ privateKey: _, trustDomain, ...root }) => ({
+	return cached(given, ({ privateKey: _, trustDomain, ...root }) => ({
 		trustDomain,
 		roots: [{ ...root, signingKeyId: signingKeyId(root.certificate) }],
 	}));
 }
 
-function rootsOfCluster(given: MembershipRecord): AuthorityRoots {
-	return remembered(given, (record) => {
+function rootsOfCluster(given: EnrollmentRecord): AuthorityRoots {
+	return cached(given, (record) => {
 		const { authorities, signer, createIndex, modifyIndex } = record;
 		const signerId = authorityId(signer.certificate);
 		const active = authorities.find((each) => authorityId(each) === signerId) ?? authorities[0];

@@ -20,7 +20,7 @@ function requestFor(uris: readonly string[], dnsNames: readonly string[] = ["loc
 /** Starts a server of a cluster that `disco cluster init` created. */
 async function startSecureServer() {
 	const sealKey = createSealKey();
-	const membership = {
+	const enrollment = {
 		signerAccess: () => ({ nodeId: "", privateKey: "", sealKey }),
 		servers: () => ["10.0.0.1:8300"],
 		joinAddresses: () => ["10.0.0.1:8301"],
@@ -31,11 +31,11 @@ async function startSecureServer() {
 		withoutKey: async () => new Set<string>(),
 		elsewhere: { own: () => ({ join: [], servers: [] }), primary: () => undefined },
 	};
-	const started = await startAclServer(aclTestSettings(), {}, { membership: () => membership });
+	const started = await startAclServer(aclTestSettings(), {}, { enrollment: () => enrollment });
 	const made = createAuthority({ commonName: "disco dc1" }, { days: 3650, nowMs: started.clock.nowMs() });
 	const content = { authority: made.certificate, sealedKey: seal(made.privateKey, sealKey), domain: "consul" };
-	started.store.membershipChange(1_000, { kind: "create", content });
-	const { authority, membership: members } = started.endpoints;
+	started.store.enrollmentChange(1_000, { kind: "create", content });
+	const { authority, enrollment: members } = started.endpoints;
 	return { ...started, authority, members, root: new X509Certificate(made.certificate) };
 }
 

@@ -5,7 +5,7 @@ import type { Logger } from "../../lib/log/index.ts";
 import { isIdentityName } from "../acl/index.ts";
 import type { AclEndpoints, ConsulAgent, Server, WriteOptions } from "../endpoints/index.ts";
 import { type Admission, authorityId, certificateOf, nodeNameInvalid, type SignerAccess } from "../identity/index.ts";
-import type { AdmissionRecord, MembershipContent, MembershipRecord } from "../state/index.ts";
+import type { AdmissionRecord, EnrollmentContent, EnrollmentRecord } from "../state/index.ts";
 import { type AgentAclTokens, createAgentTokens, deleteTokens } from "./agent-acl-tokens.ts";
 import { hashOfKey } from "./join-permission.ts";
 
@@ -29,7 +29,7 @@ export interface AdmissionSettings {
 
 interface Parts {
 	readonly settings: AdmissionSettings;
-	readonly record: MembershipRecord;
+	readonly record: EnrollmentRecord;
 	readonly datacenter: string;
 	readonly clock: Clock;
 	readonly random: Random;
@@ -81,7 +81,7 @@ export async function certifyConsul(
 ): Promise<{ readonly certificate: string; readonly uri: string }> {
 	const { node } = agent;
 	const former = admissionOf(server, node);
-	const wasRemoved = server.store.membership.admissions().some((each) => each.node === node);
+	const wasRemoved = server.store.enrollment.admissions().some((each) => each.node === node);
 	if (former === undefined && wasRemoved)
 		throw refused(
 			`this agent was removed from the cluster; to add it again: disco cluster token create -consul -node=${node} client`,
@@ -96,7 +96,7 @@ export async function certifyConsul(
 
 /** Returns the record of the Consul agent with this name; undefined if no agent has it. Fails if another agent has the name. */
 function admissionOf({ store }: Server, node: string): AdmissionRecord | undefined {
-	const found = store.membership.admissions().find((each) => each.node === node && !each.isRemoved);
+	const found = store.enrollment.admissions().find((each) => each.node === node && !each.isRemoved);
 	if (found === undefined || found.isConsul === true) return found;
 	throw refused(`another agent has the name "${node}"; choose another one, or run: disco cluster remove ${node}`);
 }
@@ -139,14 +139,14 @@ async function certify(
 		expiresMs: nowMs + days * dayMs,
 		signerId: authorityId(record.signer.certificate),
 	};
-	if (!(await server.write(options, { kind: "membership", change: { kind: "admit", admission, usedToken: "" } })))
+	if (!(await server.write(options, { kind: "enrollment", change: { kind: "admit", admission, usedToken: "" } })))
 		throw refused("another agent took the name at the same moment; try again");
 	return { certificate, uri };
 }
 
 /** Fails with `JOIN_REFUSED` if the cluster cannot have another agent. */
 export function requireRoom({ store }: Server): void {
-	if (store.membership.admissions().length >= agentsMax)
+	if (store.enrollment.admissions().length >= agentsMax)
 		throw refused(`the cluster has ${agentsMax} agents; remove those that are gone: disco cluster remove NODE`);
 }
 
@@ -165,7 +165,7 @@ async function presentTokens(
 export function trustDomainOf({
 	trustDomain,
 	authorities,
-}: Pick<MembershipContent, "trustDomain" | "authorities">): string {
+}: Pick<EnrollmentContent, "trustDomain" | "authorities">): string {
 	if (trustDomain !== undefined) return trustDomain;
 	const id = authorityId(authorities.at(-1) ?? "").replace(/^(.{8})(.{4})(.{4})(.{4})(.{12}).*$/, "$1-$2-$3-$4-$5");
 	return `${id}.consul`;

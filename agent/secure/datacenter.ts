@@ -1,6 +1,6 @@
 import { DiscoError } from "../../lib/errors.ts";
 import { createDnsElsewhere } from "../access/index.ts";
-import type { AclEndpoints, AclTokenInput, MembershipEndpoints } from "../endpoints/index.ts";
+import type { AclEndpoints, AclTokenInput, EnrollmentEndpoints } from "../endpoints/index.ts";
 import {
 	type Admission,
 	type Applicant,
@@ -17,7 +17,7 @@ import { createToolTokens } from "./tool-tokens.ts";
 export type WanAddresses = Pick<PrimaryDatacenter, "join" | "servers">;
 
 /** The connections of a server with the other datacenters of its cluster. */
-export interface MembershipElsewhere {
+export interface EnrollmentElsewhere {
 	/** Returns how this datacenter can be reached; without addresses if its servers are not in the WAN pool. */
 	readonly own: () => WanAddresses;
 	/** Returns undefined in the primary datacenter. */
@@ -30,7 +30,7 @@ export interface PrimaryConnection {
 	/** The token for copying policies, roles and tokens. */
 	readonly token: string;
 	/** Fails with `DATACENTER_UNKNOWN`. */
-	readonly membership: () => MembershipEndpoints;
+	readonly enrollment: () => EnrollmentEndpoints;
 	/** Gets a certificate for this datacenter's authority. It also works if the primary datacenter does not accept the present one any more. */
 	readonly renew: (authority: Applicant, trusted: readonly string[]) => Promise<Admission>;
 }
@@ -48,7 +48,7 @@ const own = { datacenter: "", token: "" };
 /** Returns the node name of the record of a new datacenter. Fails with `JOIN_TOKEN_INVALID`, which says why it cannot be created. */
 export function newDatacenterEntry(
 	name: string,
-	here: MembershipElsewhere & {
+	here: EnrollmentElsewhere & {
 		readonly datacenter: string;
 		readonly uses: number;
 		readonly isTaken: (node: string) => boolean;
@@ -128,7 +128,7 @@ export function datacenterAdmission(
 /** Returns the tokens of an agent's admission, and outside of the primary datacenter what the agent needs to know about that one. */
 export function primaryAdmission(
 	kind: AgentKind,
-	elsewhere: MembershipElsewhere,
+	elsewhere: EnrollmentElsewhere,
 	tokens: CreatedTokens | undefined,
 ): Pick<Admission, "primary" | "tokens"> {
 	const found = elsewhere.primary();

@@ -1,8 +1,8 @@
 import type { Clock } from "../../lib/env/index.ts";
 import { DiscoError } from "../../lib/errors.ts";
-import type { FollowAnswer, FollowReport, Leadership, MembershipEndpoints, Server } from "../endpoints/index.ts";
+import type { EnrollmentEndpoints, FollowAnswer, FollowReport, Leadership, Server } from "../endpoints/index.ts";
 import { authorityId } from "../identity/index.ts";
-import type { MembershipRecord } from "../state/index.ts";
+import type { EnrollmentRecord } from "../state/index.ts";
 
 /** An agent still counts as reachable for this time after its last call, because it needs a moment between two calls. */
 const pauseMsMax = 30_000;
@@ -11,10 +11,10 @@ const spreadMsEach = 10;
 
 /** Returns the time in which the agents of a cluster ask for new certificates. */
 export function renewalMsOf({ store }: Server): number {
-	return store.membership.admissions().length * spreadMsEach;
+	return store.enrollment.admissions().length * spreadMsEach;
 }
 
-/** An agent that follows the changes of the membership. */
+/** An agent that follows the changes of the enrollment. */
 export interface Follower {
 	readonly report: FollowReport;
 	/** Whether it is connected to this cluster at the moment. */
@@ -22,7 +22,7 @@ export interface Follower {
 }
 
 export interface Followers {
-	readonly follow: MembershipEndpoints["follow"];
+	readonly follow: EnrollmentEndpoints["follow"];
 	/** Returns what the agents have reported to this server since it leads, by node ID. */
 	all(): ReadonlyMap<string, Follower>;
 }
@@ -39,7 +39,7 @@ export function createFollowers(
 	const known = new Map<string, { report: FollowReport; calls: number; endedMs: number }>();
 	/** End the calls that wait. */
 	const waiting = new Set<(error: DiscoError) => void>();
-	let last: { readonly record: MembershipRecord; readonly answer: FollowAnswer } | undefined;
+	let last: { readonly record: EnrollmentRecord; readonly answer: FollowAnswer } | undefined;
 
 	leadership?.observe((leads) => {
 		if (leads) return;
@@ -48,7 +48,7 @@ export function createFollowers(
 		for (const end of waiting) end(error);
 	});
 
-	function answerOf(record: MembershipRecord): FollowAnswer {
+	function answerOf(record: EnrollmentRecord): FollowAnswer {
 		if (last?.record === record) return last.answer;
 		const answer = Object.freeze({
 			authorities: record.authorities,
@@ -63,8 +63,8 @@ export function createFollowers(
 	return {
 		async follow(report, options) {
 			await server.admit(options);
-			const { membership } = server.store;
-			const admission = membership.admission(report.nodeId);
+			const { enrollment } = server.store;
+			const admission = enrollment.admission(report.nodeId);
 			if (admission === undefined || admission.isRemoved || admission.node !== report.node)
 				throw new DiscoError("AGENT_UNKNOWN", `no agent of this cluster has the name "${report.node}" and this ID`);
 			const follower = known.get(report.nodeId) ?? { report, calls: 0, endedMs: 0 };
@@ -77,7 +77,7 @@ export function createFollowers(
 					end = reject;
 					waiting.add(end);
 					const answer = server.read(options, (watchSet) => {
-						const { index, value: record } = membership.get(watchSet);
+						const { index, value: record } = enrollment.get(watchSet);
 						if (record === undefined) throw new DiscoError("MEMBERSHIP_OFF", "the cluster has no authority");
 						return { index, value: answerOf(record) };
 					});

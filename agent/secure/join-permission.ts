@@ -10,7 +10,7 @@ import {
 	isSigned,
 	nodeNameInvalid,
 } from "../identity/index.ts";
-import type { AdmissionRecord, JoinTokenRecord, MembershipTable } from "../state/index.ts";
+import type { AdmissionRecord, EnrollmentTable, JoinTokenRecord } from "../state/index.ts";
 import { replicationTemplate } from "./datacenter.ts";
 import { hashOf } from "./join-tokens.ts";
 
@@ -20,7 +20,7 @@ const nodeIdPattern = /^[\da-f]{8}(?:-[\da-f]{4}){3}-[\da-f]{12}$/i;
 /** Returns the join token that the agent uses; undefined if it was admitted before. Fails with `JOIN_REFUSED`. */
 export async function permitJoin(
 	applicant: BoundJoinRequest,
-	{ table, acl, nowMs }: { readonly table: MembershipTable; readonly acl: AclEndpoints; readonly nowMs: number },
+	{ table, acl, nowMs }: { readonly table: EnrollmentTable; readonly acl: AclEndpoints; readonly nowMs: number },
 ): Promise<JoinTokenRecord | undefined> {
 	const { nodeId, node, publicKey } = applicant;
 	// Every agent can call this method over RPC, so the signature is checked here, and not only where the agent has connected.

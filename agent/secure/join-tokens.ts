@@ -2,10 +2,10 @@ import { createHash, randomBytes } from "node:crypto";
 import type { Clock } from "../../lib/env/index.ts";
 import { DiscoError } from "../../lib/errors.ts";
 import { isIdentityName } from "../acl/index.ts";
-import type { MembershipEndpoints, Server, ShownJoinToken, WriteOptions } from "../endpoints/index.ts";
+import type { EnrollmentEndpoints, Server, ShownJoinToken, WriteOptions } from "../endpoints/index.ts";
 import { authorityHash, encodeJoinToken, nodeNameInvalid } from "../identity/index.ts";
-import type { MembershipRecord } from "../state/index.ts";
-import { type MembershipElsewhere, newDatacenterEntry } from "./datacenter.ts";
+import type { EnrollmentRecord } from "../state/index.ts";
+import { type EnrollmentElsewhere, newDatacenterEntry } from "./datacenter.ts";
 
 const dayMs = 86_400_000;
 /** Longest life and highest number of uses of a join token. */
@@ -16,8 +16,8 @@ const tokensMax = 1_000;
 const addressesMax = 3;
 
 interface Open {
-	readonly settings: { readonly servers: () => readonly string[]; readonly elsewhere: MembershipElsewhere };
-	readonly record: MembershipRecord;
+	readonly settings: { readonly servers: () => readonly string[]; readonly elsewhere: EnrollmentElsewhere };
+	readonly record: EnrollmentRecord;
 }
 
 /** Returns the endpoints that manage join tokens. `open` fails if this server cannot admit agents. */
@@ -28,9 +28,9 @@ export function joinTokenEndpoints(
 		readonly datacenter: string;
 		readonly clock: Clock;
 	},
-): Pick<MembershipEndpoints, "createToken" | "tokens" | "deleteToken"> {
+): Pick<EnrollmentEndpoints, "createToken" | "tokens" | "deleteToken"> {
 	const { open, datacenter, clock } = parts;
-	const table = () => server.store.membership;
+	const table = () => server.store.enrollment;
 	return {
 		async createToken({ kind, ttlMs, uses, node: name }, options) {
 			const { settings, record } = await open(options);
@@ -52,7 +52,7 @@ export function joinTokenEndpoints(
 			// Forget those that cannot be used any more.
 			for (const { id, expiresMs } of table().tokens()) {
 				if (expiresMs < nowMs - dayMs)
-					await server.write(options, { kind: "membership", change: { kind: "token-delete", id } });
+					await server.write(options, { kind: "enrollment", change: { kind: "token-delete", id } });
 			}
 			if (table().tokens().length >= tokensMax) throw invalid(`there are ${tokensMax} join tokens; revoke some`);
 			const id = randomBytes(4).toString("hex");
@@ -66,7 +66,7 @@ export function joinTokenEndpoints(
 				expiresMs: nowMs + ttlMs,
 				usesLeft: uses,
 			};
-			await server.write(options, { kind: "membership", change: { kind: "token-set", token } });
+			await server.write(options, { kind: "enrollment", change: { kind: "token-set", token } });
 			const text = encodeJoinToken({
 				kind,
 				id,
@@ -87,7 +87,7 @@ export function joinTokenEndpoints(
 		},
 		async deleteToken(id, options) {
 			await open(options);
-			if (!(await server.write(options, { kind: "membership", change: { kind: "token-delete", id } })))
+			if (!(await server.write(options, { kind: "enrollment", change: { kind: "token-delete", id } })))
 				throw new DiscoError(
 					"JOIN_TOKEN_UNKNOWN",
 					`there is no join token with ID "${id}"; disco cluster token list shows them`,

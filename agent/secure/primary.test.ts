@@ -7,15 +7,15 @@ import { idOf, pass, pemOf, proofOf, startCluster } from "./testing/secure-clust
 /** Starts a primary datacenter, and `dc2`, which has joined it. Each has one agent. */
 async function startDatacenters() {
 	const primary = await startCluster();
-	const { membership, clock } = primary;
+	const { enrollment, clock } = primary;
 	const id = { nodeId: idOf(9), node: "*.dc2" };
 	const ask = (privateKey: string, credentials: { tokenId?: string; secret?: string; agentToken?: string }) =>
-		membership.admit(
+		enrollment.admit(
 			{ tokenId: "", secret: "", agentToken: "", ...credentials, ...id, ...proofOf(privateKey), clockMs: 0 },
 			write,
 		);
 	const input = { kind: "datacenter", ttlMs: 60_000, uses: 1, node: "dc2" } as const;
-	const token = decodeJoinToken((await membership.createToken(input, write)).token);
+	const token = decodeJoinToken((await enrollment.createToken(input, write)).token);
 	const key = pemOf(createAgentKey());
 	const secret = Buffer.from(token.secret).toString("base64");
 	const { certificate, authorities, tokens } = await ask(key, { tokenId: token.id, secret });
@@ -28,7 +28,7 @@ async function startDatacenters() {
 		primary: {
 			datacenter: { datacenter: "dc1", join: [], servers: [] },
 			token: agentToken,
-			membership: () => membership,
+			enrollment: () => enrollment,
 			renew: ({ privateKey }) => ask(pemOf(privateKey), { agentToken }),
 		},
 	});
@@ -37,17 +37,17 @@ async function startDatacenters() {
 
 it("replaces the authority of another datacenter, too, and waits for its agents", async () => {
 	const { primary, second, clock } = await startDatacenters();
-	const { membership } = primary;
+	const { enrollment } = primary;
 	await pass(clock, 60_000, [primary.first, second.first]);
-	await membership.rotateAuthority(false, write);
+	await enrollment.rotateAuthority(false, write);
 	await pass(clock, 60_000, [primary.first]);
-	const renewing = await membership.authority(write);
+	const renewing = await enrollment.authority(write);
 	expect(renewing).toMatchObject({ step: "renew", waiting: [{ node: "*.dc2", need: "certificate" }] });
 	await pass(clock, 60_000, [primary.first, second.first]);
-	expect((await membership.authority(write)).step).toBe("none");
+	expect((await enrollment.authority(write)).step).toBe("none");
 	expect([primary.first.trusts(), second.first.trusts()]).toEqual([[renewing.signerId], [renewing.signerId]]);
 	const [root, own] = [primary, second].map(
-		({ store }) => new X509Certificate(store.membership.get().value?.signer.certificate ?? ""),
+		({ store }) => new X509Certificate(store.enrollment.get().value?.signer.certificate ?? ""),
 	);
 	expect(own?.verify((root as X509Certificate).publicKey)).toBe(true);
 	expect(own?.subject).toBe(`CN=disco dc2 ${idOf(9)}`);

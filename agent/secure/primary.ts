@@ -11,7 +11,7 @@ import {
 	sealFor,
 	signerIdOf,
 } from "../identity/index.ts";
-import type { MembershipContent, MembershipRecord } from "../state/index.ts";
+import type { EnrollmentContent, EnrollmentRecord } from "../state/index.ts";
 import type { PrimaryConnection } from "./datacenter.ts";
 import type { Followers } from "./follow.ts";
 import { needOf } from "./rotation.ts";
@@ -48,12 +48,12 @@ export function followPrimary(
 	},
 ): void {
 	const { primary, datacenter, followers, leadership, clock, logger } = parts;
-	const table = () => server.store.membership;
+	const table = () => server.store.enrollment;
 	const node = datacenterEntry(datacenter);
 	let ending: AbortController | undefined;
 
 	/** Returns what this datacenter as a whole trusts, and who signed its authority if all agents have certificates of that one. */
-	function reportOf(record: MembershipRecord): FollowReport {
+	function reportOf(record: EnrollmentRecord): FollowReport {
 		const known = followers.all();
 		const agents = table()
 			.admissions()
@@ -77,7 +77,7 @@ export function followPrimary(
 	}
 
 	/** Creates a new authority for this datacenter, which the present one of the primary datacenter signs. */
-	async function renewed(record: MembershipRecord, { renew }: PrimaryConnection): Promise<Partial<MembershipContent>> {
+	async function renewed(record: EnrollmentRecord, { renew }: PrimaryConnection): Promise<Partial<EnrollmentContent>> {
 		const privateKey = createAgentKey();
 		const applicant = { node, nodeId: datacenterIdOf(record.signer.certificate), privateKey };
 		const { certificate, authorities } = await renew(applicant, record.authorities);
@@ -89,14 +89,14 @@ export function followPrimary(
 		return { authorities, signer: { ...signer, sealKeys } };
 	}
 
-	async function adopt(record: MembershipRecord, answer: FollowAnswer, connection: PrimaryConnection): Promise<void> {
+	async function adopt(record: EnrollmentRecord, answer: FollowAnswer, connection: PrimaryConnection): Promise<void> {
 		const { modifyIndex: index, createIndex: _, ...content } = record;
 		const { authorities, signerId } = answer;
 		const isOfOther = signerId !== issuerIdOf(record);
 		if (!isOfOther && authorities.join() === record.authorities.join()) return;
 		const change = isOfOther ? await renewed(record, connection) : { authorities };
 		const set = { kind: "set", content: { ...content, ...change }, index } as const;
-		if (!(await server.write(own, { kind: "membership", change: set })))
+		if (!(await server.write(own, { kind: "enrollment", change: set })))
 			throw new DiscoError("MEMBERSHIP_CHANGED", "another change was made at the same moment");
 		logger.info(
 			isOfOther
@@ -123,7 +123,7 @@ export function followPrimary(
 					} = connection;
 					const options = { datacenter: name, token, consistency: "default", minIndex: index, signal } as const;
 					const maxWaitMs = isMoving ? movingMs : waitMs;
-					const answer = await connection.membership().follow(report, { ...options, maxWaitMs });
+					const answer = await connection.enrollment().follow(report, { ...options, maxWaitMs });
 					await adopt(record, answer.value, connection);
 					movingMs = isMoving && answer.index === index ? Math.min(movingMs * 2, movingMsMax) : firstMovingMs;
 					index = answer.index < index ? 0 : answer.index;
@@ -154,6 +154,6 @@ export function followPrimary(
 }
 
 /** Returns the `authorityId` of the key that signed this datacenter's authority. */
-function issuerIdOf({ signer, authorities }: MembershipRecord): string {
+function issuerIdOf({ signer, authorities }: EnrollmentRecord): string {
 	return signerIdOf({ certificate: signer.chain.join(""), authorities });
 }

@@ -10,60 +10,60 @@ const fail = (): never => {
 };
 
 it("replaces the authority step by step, and keeps the old one for an agent that is away", async () => {
-	const { membership, clock, first, former } = await startCluster();
-	const present = [first, await join(membership, clock, { number: 2, kind: "client" })];
-	const away = await join(membership, clock, { number: 3, kind: "client" });
+	const { enrollment, clock, first, former } = await startCluster();
+	const present = [first, await join(enrollment, clock, { number: 2, kind: "client" })];
+	const away = await join(enrollment, clock, { number: 3, kind: "client" });
 	await pass(clock, 60_000, present);
-	const begun = await membership.rotateAuthority(false, write);
+	const begun = await enrollment.rotateAuthority(false, write);
 	expect(begun).toMatchObject({ step: "trust", signerId: former, isUrgent: false });
 	expect(begun.waiting.map(({ node, need }) => [node, need])).toEqual([
 		["n1", "trust"],
 		["n2", "trust"],
 	]);
 	// The second call continues the same replacement.
-	expect(await membership.rotateAuthority(false, write)).toEqual(begun);
+	expect(await enrollment.rotateAuthority(false, write)).toEqual(begun);
 	// Nothing happens while a connected agent does not trust the new authority.
 	await clock.advanceAsync(20_000);
-	expect((await membership.authority(write)).step).toBe("trust");
+	expect((await enrollment.authority(write)).step).toBe("trust");
 	await pass(clock, 30_000, present);
-	const renewed = await membership.authority(write);
+	const renewed = await enrollment.authority(write);
 	expect(renewed).toMatchObject({ step: "renew", waiting: [{ node: "n3", need: "certificate", isReachable: false }] });
 	expect(renewed.signerId).not.toBe(former);
 	expect(present.map((each) => each.signerId())).toEqual([renewed.signerId, renewed.signerId]);
 	await pass(clock, 30_000, [...present, away]);
-	expect(await membership.authority(write)).toMatchObject({ step: "none", waiting: [] });
+	expect(await enrollment.authority(write)).toMatchObject({ step: "none", waiting: [] });
 	await pass(clock, 5_000, [...present, away]);
 	expect(away.trusts()).toEqual([renewed.signerId]);
 });
 
 it("does not need the old authority for an agent whose certificate has expired", async () => {
-	const { membership, clock, store, first } = await startCluster();
-	await join(membership, clock, { number: 2, kind: "client" });
-	await membership.rotateAuthority(false, write);
+	const { enrollment, clock, store, first } = await startCluster();
+	await join(enrollment, clock, { number: 2, kind: "client" });
+	await enrollment.rotateAuthority(false, write);
 	await pass(clock, 20_000, [first]);
-	const record = store.membership.get().value;
-	const away = store.membership.admission(idOf(2));
+	const record = store.enrollment.get().value;
+	const away = store.enrollment.admission(idOf(2));
 	if (record === undefined || away === undefined) throw new Error("both exist");
 	expect(needOf(record, away, undefined, away.expiresMs - 1)).toBe("certificate");
 	expect(needOf(record, away, undefined, away.expiresMs)).toBeUndefined();
 });
 
 it("removes agents that are away, and all join tokens, after a theft", async () => {
-	const { membership, clock, store, first } = await startCluster();
-	const away = await join(membership, clock, { number: 2, kind: "client" });
-	await membership.createToken({ kind: "client", ttlMs: dayMs, uses: 1, node: "" }, write);
+	const { enrollment, clock, store, first } = await startCluster();
+	const away = await join(enrollment, clock, { number: 2, kind: "client" });
+	await enrollment.createToken({ kind: "client", ttlMs: dayMs, uses: 1, node: "" }, write);
 	// It replaces a rotation that is in progress, because the old authority signed the new one.
-	await membership.rotateAuthority(false, write);
+	await enrollment.rotateAuthority(false, write);
 	await pass(clock, 20_000, [first]);
-	const { isUrgent } = await membership.rotateAuthority(true, write);
-	expect([isUrgent, await membership.tokens(write)]).toEqual([true, []]);
+	const { isUrgent } = await enrollment.rotateAuthority(true, write);
+	expect([isUrgent, await enrollment.tokens(write)]).toEqual([true, []]);
 	await pass(clock, 60_000, [first]);
-	expect((await membership.authority(write)).step).toBe("none");
+	expect((await enrollment.authority(write)).step).toBe("none");
 	expect(first.trusts()).toHaveLength(1);
-	const revoked = store.membership.get().value?.revoked;
+	const revoked = store.enrollment.get().value?.revoked;
 	// The authority that was to replace the stolen one is revoked, too, because the stolen one had signed it.
 	expect(revoked).toEqual([expect.stringMatching(/^CN=disco dc1 \d{4}-/), "CN=disco dc1"]);
-	expect((await membership.agents(write)).map(({ node, isRemoved }) => [node, isRemoved])).toEqual([
+	expect((await enrollment.agents(write)).map(({ node, isRemoved }) => [node, isRemoved])).toEqual([
 		["n1", false],
 		["n2", true],
 	]);
@@ -73,53 +73,53 @@ it("removes agents that are away, and all join tokens, after a theft", async () 
 it("does not remove agents that have not reached a new leader yet", async () => {
 	const observers: ((leads: boolean) => void)[] = [];
 	const leadership = { leads: () => true, observe: (each: (leads: boolean) => void) => void observers.push(each) };
-	const { membership, clock, first } = await startCluster({}, leadership);
-	const late = await join(membership, clock, { number: 2, kind: "client" });
+	const { enrollment, clock, first } = await startCluster({}, leadership);
+	const late = await join(enrollment, clock, { number: 2, kind: "client" });
 	await pass(clock, 60_000, [first, late]);
-	await membership.rotateAuthority(true, write);
+	await enrollment.rotateAuthority(true, write);
 	for (const leads of [false, true]) for (const each of observers) each(leads);
 	await pass(clock, 40_000, [first]);
-	expect(await membership.authority(write)).toMatchObject({ step: "renew", waiting: [{ node: "n2" }] });
+	expect(await enrollment.authority(write)).toMatchObject({ step: "renew", waiting: [{ node: "n2" }] });
 	await pass(clock, 30_000, [first, late]);
-	expect((await membership.authority(write)).step).toBe("none");
-	expect((await membership.agents(write)).filter(({ isRemoved }) => isRemoved)).toEqual([]);
+	expect((await enrollment.authority(write)).step).toBe("none");
+	expect((await enrollment.agents(write)).filter(({ isRemoved }) => isRemoved)).toEqual([]);
 });
 
 it("never revokes the name of the authority that signs", async () => {
-	const { membership, clock, store, first } = await startCluster();
-	await membership.rotateAuthority(false, write);
+	const { enrollment, clock, store, first } = await startCluster();
+	await enrollment.rotateAuthority(false, write);
 	// At the same moment.
-	await membership.rotateAuthority(true, write);
+	await enrollment.rotateAuthority(true, write);
 	await pass(clock, 60_000, [first]);
-	const { signer, revoked } = store.membership.get().value ?? {};
+	const { signer, revoked } = store.enrollment.get().value ?? {};
 	expect(revoked).toEqual(["CN=disco dc1"]);
 	expect(revoked).not.toContain(new X509Certificate(signer?.certificate ?? "").subject);
 });
 
 it("lets a server sign with the new authority that began to sign while the server was admitted", async () => {
-	const { membership, clock, store, first } = await startCluster();
-	await membership.rotateAuthority(false, write);
-	const { createIndex: _, modifyIndex: index, ...content } = store.membership.get().value ?? fail();
+	const { enrollment, clock, store, first } = await startCluster();
+	await enrollment.rotateAuthority(false, write);
+	const { createIndex: _, modifyIndex: index, ...content } = store.enrollment.get().value ?? fail();
 	const { next, ...rotation } = content.rotation ?? fail();
-	const isAdmitted = store.membership.admission;
+	const isAdmitted = store.enrollment.admission;
 	// The first question about the new server comes after the leader has read which authority signs.
-	store.membership.admission = (id) => {
-		store.membership.admission = isAdmitted;
-		store.membershipChange(2_000, { kind: "set", content: { ...content, rotation, signer: next ?? fail() }, index });
-		return store.membership.admission(id);
+	store.enrollment.admission = (id) => {
+		store.enrollment.admission = isAdmitted;
+		store.enrollmentChange(2_000, { kind: "set", content: { ...content, rotation, signer: next ?? fail() }, index });
+		return store.enrollment.admission(id);
 	};
-	const second = await join(membership, clock, { number: 2, kind: "server" });
-	expect(Object.keys(store.membership.get().value?.signer.sealKeys ?? {})).toEqual([idOf(1), idOf(2)]);
+	const second = await join(enrollment, clock, { number: 2, kind: "server" });
+	expect(Object.keys(store.enrollment.get().value?.signer.sealKeys ?? {})).toEqual([idOf(1), idOf(2)]);
 	await pass(clock, 60_000, [first, second]);
-	expect((await membership.authority(write)).step).toBe("none");
+	expect((await enrollment.authority(write)).step).toBe("none");
 });
 
 it("lets a server sign with the new authority that joined while it was not in use yet", async () => {
-	const { membership, clock, store, first } = await startCluster();
-	await membership.rotateAuthority(false, write);
-	const second = await join(membership, clock, { number: 2, kind: "server" });
+	const { enrollment, clock, store, first } = await startCluster();
+	await enrollment.rotateAuthority(false, write);
+	const second = await join(enrollment, clock, { number: 2, kind: "server" });
 	await pass(clock, 60_000, [first, second]);
-	const { signer } = store.membership.get().value ?? {};
+	const { signer } = store.enrollment.get().value ?? {};
 	expect(Object.keys(signer?.sealKeys ?? {})).toEqual([idOf(1), idOf(2)]);
 	const certificate = new X509Certificate(signer?.certificate ?? "");
 	expect(certificate.subject).toMatch(/^CN=disco dc1 \d{4}-/);
@@ -128,19 +128,19 @@ it("lets a server sign with the new authority that joined while it was not in us
 it("continues with the next leader, which first waits for the reports of the agents", async () => {
 	let observers: ((leads: boolean) => void)[] = [];
 	const leadership = { leads: () => true, observe: (each: (leads: boolean) => void) => void observers.push(each) };
-	const { membership, clock, first } = await startCluster({}, leadership);
+	const { enrollment, clock, first } = await startCluster({}, leadership);
 	await pass(clock, 20_000, [first]);
-	await membership.rotateAuthority(false, write);
+	await enrollment.rotateAuthority(false, write);
 	for (const each of observers) each(false);
 	for (const each of observers) each(true);
 	observers = [];
 	await clock.advanceAsync(5_000);
-	expect((await membership.authority(write)).step).toBe("trust");
+	expect((await enrollment.authority(write)).step).toBe("trust");
 	await pass(clock, 40_000, [first]);
-	expect((await membership.authority(write)).step).toBe("none");
+	expect((await enrollment.authority(write)).step).toBe("none");
 });
 
 it("refuses to begin while a server is older than this version", async () => {
-	const { membership } = await startCluster({ dataFormat: () => 3 });
-	await expect(membership.rotateAuthority(false, write)).rejects.toThrow(/needs a newer disco on all servers/);
+	const { enrollment } = await startCluster({ dataFormat: () => 3 });
+	await expect(enrollment.rotateAuthority(false, write)).rejects.toThrow(/needs a newer disco on all servers/);
 });

@@ -12,7 +12,7 @@ import {
 	type WriteOptions,
 } from "../endpoints/index.ts";
 import { authorityId, createSigner, type SignerAccess, sealFor, sealKeyOf } from "../identity/index.ts";
-import type { AdmissionRecord, MembershipContent, MembershipRecord, SignerContent } from "../state/index.ts";
+import type { AdmissionRecord, EnrollmentContent, EnrollmentRecord, SignerContent } from "../state/index.ts";
 import { trustDomainOf } from "./consul-clients.ts";
 import { type Follower, type Followers, renewalMsOf } from "./follow.ts";
 
@@ -36,7 +36,7 @@ const own: WriteOptions = { datacenter: "", token: "" };
  * not trust the new authority first, because it is signed by the old one.
  */
 export function needOf(
-	{ signer, rotation }: MembershipContent,
+	{ signer, rotation }: EnrollmentContent,
 	admission: AdmissionRecord,
 	follower: Follower | undefined,
 	nowMs: number,
@@ -56,7 +56,7 @@ function mayStillRenew(waiting: { readonly admission: AdmissionRecord; readonly 
 	return waiting.isReachable || kind === "datacenter" || isConsul === true;
 }
 
-function revocation({ revoked = [], signer }: MembershipContent, authorities: readonly string[]) {
+function revocation({ revoked = [], signer }: EnrollmentContent, authorities: readonly string[]) {
 	const subjectOf = (certificate: string) => new X509Certificate(certificate).subject;
 	// Otherwise, the servers would refuse every agent.
 	const subjects = authorities.map(subjectOf).filter((each) => each !== subjectOf(signer.certificate));
@@ -100,7 +100,7 @@ interface RotationParts {
 /** Replaces the authority of a cluster. The leader takes each step when the agents are ready for it, so a rotation continues after every crash. */
 export function authorityRotation(server: Server, parts: RotationParts) {
 	const { leadership, clock, logger } = parts;
-	const table = () => server.store.membership;
+	const table = () => server.store.enrollment;
 	const leads = () => leadership?.leads() !== false;
 	let leadsSinceMs = clock.monotonicMs();
 	let timer: Timer | undefined;
@@ -130,26 +130,26 @@ export function authorityRotation(server: Server, parts: RotationParts) {
 
 	return {
 		share: (admission: AdmissionRecord, known: SignerContent) => share(server, parts, admission, known),
-		async begin(record: MembershipRecord, isUrgent: boolean): Promise<void> {
+		async begin(record: EnrollmentRecord, isUrgent: boolean): Promise<void> {
 			if (await begin(server, parts, record, isUrgent)) watch();
 		},
-		status: (record: MembershipRecord) => status(server, parts, record),
+		status: (record: EnrollmentRecord) => status(server, parts, record),
 	};
 }
 
 /** Returns false if the record has changed since it was read. */
 function replace(
 	server: Server,
-	{ modifyIndex, ...record }: MembershipRecord,
-	change: Partial<MembershipContent>,
+	{ modifyIndex, ...record }: EnrollmentRecord,
+	change: Partial<EnrollmentContent>,
 ): Promise<boolean> {
 	const content = { ...record, ...change };
-	return server.write(own, { kind: "membership", change: { kind: "set", content, index: modifyIndex } });
+	return server.write(own, { kind: "enrollment", change: { kind: "set", content, index: modifyIndex } });
 }
 
-function needs(server: Server, { followers, clock }: RotationParts, record: MembershipRecord) {
+function needs(server: Server, { followers, clock }: RotationParts, record: EnrollmentRecord) {
 	const known = followers.all();
-	return server.store.membership.admissions().flatMap((admission) => {
+	return server.store.enrollment.admissions().flatMap((admission) => {
 		const follower = known.get(admission.nodeId);
 		const need = needOf(record, admission, follower, clock.nowMs());
 		return need === undefined ? [] : [{ admission, need, isReachable: follower?.isReachable === true }];
@@ -160,7 +160,7 @@ function needs(server: Server, { followers, clock }: RotationParts, record: Memb
 async function step(
 	server: Server,
 	parts: RotationParts,
-	record: MembershipRecord,
+	record: EnrollmentRecord,
 	leadsSinceMs: number,
 ): Promise<void> {
 	const { signerAccess, removeAgent, clock, logger } = parts;
@@ -191,7 +191,7 @@ async function step(
 		...(rotation.isUrgent ? revocation(record, removed) : {}),
 	};
 	const change = { kind: "set", content } as const;
-	if (await server.write(own, { kind: "membership", change: { ...change, index: record.modifyIndex } }))
+	if (await server.write(own, { kind: "enrollment", change: { ...change, index: record.modifyIndex } }))
 		logger.info("removed the old authority of the cluster", { "agents-removed": waiting.length });
 }
 
@@ -210,7 +210,7 @@ async function share(
 		return { ...signer, sealKeys: { ...signer.sealKeys, [nodeId]: sealKey } };
 	};
 	for (;;) {
-		const record = server.store.membership.get().value;
+		const record = server.store.enrollment.get().value;
 		if (record === undefined) return;
 		const { signer, rotation } = record;
 		const isOther = signer.sealedKey !== known.sealedKey;
@@ -227,7 +227,7 @@ async function share(
 async function begin(
 	server: Server,
 	parts: RotationParts,
-	record: MembershipRecord,
+	record: EnrollmentRecord,
 	isUrgent: boolean,
 ): Promise<boolean> {
 	const { datacenter, signerAccess, followers, pool, clock, logger } = parts;
@@ -241,13 +241,13 @@ async function begin(
 	const commonName = `disco ${datacenter} ${new Date(nowMs).toISOString()}`;
 	const { sealKey: _, ...next } = createSigner(commonName, {
 		nowMs,
-		servers: serverKeys(server.store.membership.admissions(), followers.all(), isUrgent),
+		servers: serverKeys(server.store.enrollment.admissions(), followers.all(), isUrgent),
 		...(isUrgent ? {} : { former: { signer, access: signerAccess() } }),
 	});
 	if (isUrgent) {
 		// They name the old authority, with which a thief could pose as a server.
-		for (const { id } of server.store.membership.tokens())
-			await server.write(own, { kind: "membership", change: { kind: "token-delete", id } });
+		for (const { id } of server.store.enrollment.tokens())
+			await server.write(own, { kind: "enrollment", change: { kind: "token-delete", id } });
 	}
 	const trusted = authorities.filter((each) => each !== rotation?.next?.certificate);
 	const change = {
@@ -263,7 +263,7 @@ async function begin(
 	return true;
 }
 
-function status(server: Server, parts: RotationParts, record: MembershipRecord): AuthorityStatus {
+function status(server: Server, parts: RotationParts, record: EnrollmentRecord): AuthorityStatus {
 	const { signer, rotation } = record;
 	return {
 		signerId: authorityId(signer.certificate),

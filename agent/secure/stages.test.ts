@@ -58,12 +58,12 @@ async function start(stage: ClusterStage | undefined, pool: Partial<ServerPool> 
 		withoutKey: async () => new Set<string>(),
 		elsewhere: { own: () => ({ join: [], servers: [] }), primary: () => undefined },
 	};
-	const started = await startAclServer(aclTestSettings(), pool, { membership: () => settings });
+	const started = await startAclServer(aclTestSettings(), pool, { enrollment: () => settings });
 	const { store, endpoints, clock } = started;
 	const authority = createAuthority({ commonName: "disco dc1" }, { days: 1, nowMs: clock.nowMs() }).certificate;
 	const signer = { certificate: authority, chain: [], sealedKey: "", sealKeys: {} };
 	const content = { authorities: [authority], signer, domain: "consul", ...(stage === undefined ? {} : { stage }) };
-	store.membershipChange(1_000, { kind: "create", content });
+	store.enrollmentChange(1_000, { kind: "create", content });
 	const joined = {
 		...({ nodeId: "id-s1", node: "s1", kind: "server", keyHash: "", tokenId: "" } as const),
 		admittedMs: 0,
@@ -71,16 +71,16 @@ async function start(stage: ClusterStage | undefined, pool: Partial<ServerPool> 
 		accessorIds: [],
 		isRemoved: false,
 	};
-	store.membershipChange(1_001, { kind: "admit", admission: joined, usedToken: "" });
-	const { membership } = endpoints;
+	store.enrollmentChange(1_001, { kind: "admit", admission: joined, usedToken: "" });
+	const { enrollment } = endpoints;
 	const follow = async () => {
-		const present = store.membership.get().value?.stage;
+		const present = store.enrollment.get().value?.stage;
 		const report = { ...followerIn("offered").report, nodeId: "id-s1", node: "s1" };
-		await membership.follow({ ...report, ...(present === undefined ? {} : { stage: present }) }, read);
+		await enrollment.follow({ ...report, ...(present === undefined ? {} : { stage: present }) }, read);
 	};
 	const change = (direction: "next" | "back", isForced = false) =>
-		membership.changeStage({ direction, isForced }, write);
-	return { agents, membership, follow, change, store };
+		enrollment.changeStage({ direction, isForced }, write);
+	return { agents, enrollment, follow, change, store };
 }
 
 it("leads through all stages and back, when the agents follow", async () => {
@@ -111,8 +111,8 @@ it("names the agents that are not ready, and continues only if it is forced", as
 });
 
 it("changes nothing in clusters that were secure from the start, or with older servers", async () => {
-	const { membership, change } = await start(undefined);
-	await expect(membership.stage(write)).rejects.toMatchObject({ code: "STAGE_NONE" });
+	const { enrollment, change } = await start(undefined);
+	await expect(enrollment.stage(write)).rejects.toMatchObject({ code: "STAGE_NONE" });
 	await expect(change("next")).rejects.toMatchObject({ code: "STAGE_NONE" });
 	const older = await start("required", { dataFormat: () => 3 });
 	await older.follow();

@@ -2,7 +2,7 @@ import { type ClusterStage, clusterStages } from "../../lib/api/index.ts";
 import { DiscoError } from "../../lib/errors.ts";
 import type { Logger } from "../../lib/log/index.ts";
 import {
-	type MembershipEndpoints,
+	type EnrollmentEndpoints,
 	requireDataFormat,
 	type Server,
 	type ServerPool,
@@ -11,7 +11,7 @@ import {
 	type WriteOptions,
 } from "../endpoints/index.ts";
 import { authorityId } from "../identity/index.ts";
-import type { AdmissionRecord, MembershipRecord } from "../state/index.ts";
+import type { AdmissionRecord, EnrollmentRecord } from "../state/index.ts";
 import type { Follower, Followers } from "./follow.ts";
 
 /** An agent in the gossip pool. */
@@ -43,7 +43,7 @@ interface Open {
 		readonly agents: () => readonly PoolAgent[];
 		readonly withoutKey: () => Promise<ReadonlySet<string>>;
 	};
-	readonly record: MembershipRecord;
+	readonly record: EnrollmentRecord;
 }
 
 /** Returns the endpoints that lead an open cluster to a secure one, stage by stage. */
@@ -60,17 +60,17 @@ export function stageEndpoints(
 		readonly pool: ServerPool | undefined;
 		readonly logger: Logger;
 	},
-): Pick<MembershipEndpoints, "stage" | "changeStage"> {
+): Pick<EnrollmentEndpoints, "stage" | "changeStage"> {
 	async function report({ settings, record }: Open): Promise<StageReport> {
 		const stage = stageOf(record);
-		const { membership } = server.store;
+		const { enrollment } = server.store;
 		const reports = followers.all();
 		const plain = new Set([...reports.values()].flatMap(({ report: { plainPeers = [] } }) => plainPeers));
 		// Every member of the pool is asked for this, so it is only done before the first one encrypts.
 		const withoutKey = stage === "joined" ? await settings.withoutKey() : new Set<string>();
 		const agents = settings.agents().map((agent) => {
 			const facts: AgentFacts = {
-				admission: membership.admission(agent.nodeId),
+				admission: enrollment.admission(agent.nodeId),
 				follower: reports.get(agent.nodeId),
 				hasKey: !withoutKey.has(agent.node),
 				isPlain: plain.has(agent.address),
@@ -104,17 +104,17 @@ export function stageEndpoints(
 			requireDataFormat(pool, 4, "a cluster that becomes secure");
 			const { createIndex: _, modifyIndex: index, ...content } = record;
 			const change = { kind: "set", content: { ...content, stage }, index } as const;
-			if (!(await server.write(options, { kind: "membership", change })))
+			if (!(await server.write(options, { kind: "enrollment", change })))
 				throw new DiscoError("STAGE_REFUSED", "the cluster was changed at the same moment; try again", {
 					retryable: true,
 				});
 			logger.info("the cluster has entered another stage", { stage });
-			return report({ ...opened, record: server.store.membership.get().value ?? record });
+			return report({ ...opened, record: server.store.enrollment.get().value ?? record });
 		},
 	};
 }
 
-function stageOf({ stage }: MembershipRecord): ClusterStage {
+function stageOf({ stage }: EnrollmentRecord): ClusterStage {
 	if (stage !== undefined) return stage;
 	throw new DiscoError("STAGE_NONE", "this cluster was secure from the start; disco cluster status shows its agents");
 }

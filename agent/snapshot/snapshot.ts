@@ -5,14 +5,14 @@ import type { Logger } from "../../lib/log/index.ts";
 import { inSlices } from "../../lib/node/index.ts";
 import { globalManagement } from "../acl/index.ts";
 import { requireDataFormat, type Server, type ServerPool, type SnapshotEndpoints } from "../endpoints/index.ts";
-import { type CommandResult, keepingMembership, snapshotRecordsOf, stateMachine } from "../fsm/index.ts";
+import { type CommandResult, keepingEnrollment, snapshotRecordsOf, stateMachine } from "../fsm/index.ts";
 import type { ReplicatedLog } from "../raft/index.ts";
 import { decodeArchive, encodeArchive } from "./archive.ts";
 import { encodeConsulState, isConsulState } from "./consul/consul-state.ts";
 
 const pieceSizeBytes = 64 * 1024;
-/** Servers of older data formats would replace the membership, and then differ from the others. */
-const keptMembershipFormat = 4;
+/** Servers of older data formats would replace the enrollment, and then differ from the others. */
+const keptEnrollmentFormat = 4;
 /** Number of pieces that are encoded before other work gets a turn; this takes some milliseconds. */
 const piecesPerSlice = 8;
 /** Number of records that are checked before other work gets a turn. */
@@ -44,12 +44,12 @@ export function snapshotEndpoints(
 
 	/** In a cluster of `disco cluster init`, agents, join tokens and authorities stay, and so does the management token of the caller. */
 	function optionsFor(secretId: string): { readonly options?: Uint8Array } {
-		const { membership, acl } = server.store;
-		if (membership.get().value === undefined) return {};
-		requireDataFormat(pool, keptMembershipFormat, "restoring a snapshot in this cluster");
+		const { enrollment, acl } = server.store;
+		if (enrollment.get().value === undefined) return {};
+		requireDataFormat(pool, keptEnrollmentFormat, "restoring a snapshot in this cluster");
 		const token = acl.tokens.withSecret(secretId).value;
 		const isManagement = token?.policies.includes(globalManagement.id) === true;
-		return { options: keepingMembership({ accessorId: isManagement ? token.accessorId : "" }) };
+		return { options: keepingEnrollment({ accessorId: isManagement ? token.accessorId : "" }) };
 	}
 
 	return {

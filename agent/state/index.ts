@@ -17,21 +17,21 @@ export { type AclResolved, AclTables } from "./acl/tables.ts";
 export type { HashSecret } from "./acl/token-table.ts";
 export { foldCase } from "./byte-order.ts";
 export type { CatalogIndexes, NodeIndexes, ServiceIndex } from "./catalog/tables.ts";
-export { sameContent } from "./freeze.ts";
-export type { KeptMembership } from "./kept-membership.ts";
-export type { Tombstone } from "./kv/tombstones.ts";
-export type { MaybeLater } from "./kv/views.ts";
 export type {
 	AdmissionRecord,
 	AgentKind,
+	EnrollmentChange,
+	EnrollmentContent,
+	EnrollmentRecord,
 	JoinTokenRecord,
-	MembershipChange,
-	MembershipContent,
-	MembershipRecord,
 	RotationContent,
 	SignerContent,
-} from "./membership-records.ts";
-export type { MembershipTable } from "./membership-table.ts";
+} from "./enrollment-records.ts";
+export type { EnrollmentTable } from "./enrollment-table.ts";
+export { sameContent } from "./freeze.ts";
+export type { KeptEnrollment } from "./kept-enrollment.ts";
+export type { Tombstone } from "./kv/tombstones.ts";
+export type { MaybeLater } from "./kv/views.ts";
 export type {
 	AuthorityContent,
 	AuthorityRecord,

@@ -82,7 +82,7 @@ function loadRecord(
 		case "membership":
 		case "join-token":
 		case "admission":
-			tables.membership.load(record);
+			tables.enrollment.load(record);
 			break;
 	}
 }
@@ -106,7 +106,7 @@ export function snapshotRecords(tables: Tables): Iterable<SnapshotRecord> {
 	const authority = tables.authority.get().value;
 	const acl = tables.acl.snapshot();
 	const timeline = tables.timeline.snapshot();
-	const membership = tables.membership.snapshot();
+	const enrollment = tables.enrollment.snapshot();
 	const indexes = {
 		catalog: catalog.indexes,
 		kv: kv.index,
@@ -133,6 +133,6 @@ export function snapshotRecords(tables: Tables): Iterable<SnapshotRecord> {
 		if (autopilot !== undefined) yield { kind: "autopilot", value: autopilot };
 		if (authority !== undefined) yield { kind: "authority", value: authority };
 		yield* acl;
-		yield* membership;
+		yield* enrollment;
 	})();
 }

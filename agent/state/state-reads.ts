@@ -1,7 +1,7 @@
 import type { AclTables } from "./acl/tables.ts";
 import { catalogUsage } from "./catalog/usage.ts";
+import type { EnrollmentTable } from "./enrollment-table.ts";
 import type { MaybeLater } from "./kv/views.ts";
-import type { MembershipTable } from "./membership-table.ts";
 import type {
 	AuthorityRecord,
 	AutopilotRecord,
@@ -299,8 +299,8 @@ export abstract class StateReads {
 	}
 
 	/** The authority that signs the agents' certificates, the join tokens and the admitted agents. */
-	get membership(): MembershipTable {
-		return this.tables.membership;
+	get enrollment(): EnrollmentTable {
+		return this.tables.enrollment;
 	}
 
 	/** Executes a transaction that only reads. The caller must not pass operations that write. */

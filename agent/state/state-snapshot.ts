@@ -1,7 +1,7 @@
 import type { AclSnapshotRecord } from "./acl/records.ts";
 import type { CatalogIndexes, CatalogRecord } from "./catalog/tables.ts";
+import type { EnrollmentSnapshotRecord } from "./enrollment-records.ts";
 import type { Tombstone } from "./kv/tombstones.ts";
-import type { MembershipSnapshotRecord } from "./membership-records.ts";
 import type {
 	AuthorityRecord,
 	AutopilotRecord,
@@ -44,7 +44,7 @@ export type SnapshotRecord =
 	| { readonly kind: "autopilot"; readonly value: AutopilotRecord }
 	| { readonly kind: "authority"; readonly value: AuthorityRecord }
 	| AclSnapshotRecord
-	| MembershipSnapshotRecord;
+	| EnrollmentSnapshotRecord;
 
 /** The whole state at one moment, even if reading it takes long. */
 export interface StateSnapshot {

@@ -2,9 +2,9 @@ import { DiscoError } from "../../lib/errors.ts";
 import type { AclChange } from "./acl/records.ts";
 import type { HashSecret } from "./acl/token-table.ts";
 import { deregister, register } from "./catalog/writes.ts";
-import { type KeptMembership, withKeptMembership } from "./kept-membership.ts";
+import type { EnrollmentChange } from "./enrollment-records.ts";
+import { type KeptEnrollment, withKeptEnrollment } from "./kept-enrollment.ts";
 import { deletedPerSlice } from "./kv/table.ts";
-import type { MembershipChange } from "./membership-records.ts";
 import type {
 	AuthorityContent,
 	AutopilotContent,
@@ -212,9 +212,9 @@ export class StateStore extends StateReads {
 		return isNew;
 	}
 
-	membershipChange(index: number, change: MembershipChange): boolean {
-		const happened = this.tables.membership.apply(index, change);
-		if (happened) for (const observer of this.#observers) observer.membershipChanged?.();
+	enrollmentChange(index: number, change: EnrollmentChange): boolean {
+		const happened = this.tables.enrollment.apply(index, change);
+		if (happened) for (const observer of this.#observers) observer.enrollmentChanged?.();
 		return happened;
 	}
 
@@ -244,12 +244,12 @@ export class StateStore extends StateReads {
 
 	/**
 	 * Begins to replace the whole state with the records of a snapshot. Until `finish`, the store answers from the old state. With `kept`, the
-	 * membership stays.
+	 * enrollment stays.
 	 */
-	restore(kept?: KeptMembership): StateRestore {
+	restore(kept?: KeptEnrollment): StateRestore {
 		const tables = this.#newTables();
 		return restoreInto(tables, () => {
-			this.tables = kept === undefined ? tables : withKeptMembership(tables, this.tables, kept);
+			this.tables = kept === undefined ? tables : withKeptEnrollment(tables, this.tables, kept);
 			this.watches.allChanged();
 			for (const observer of this.#observers) observer.restored?.();
 		});
@@ -319,7 +319,7 @@ export interface StateObserver {
 	readonly sessionCreated?: (session: SessionRecord) => void;
 	readonly sessionEnded?: (end: SessionEnd) => void;
 	/** Called after an agent or a join token was added, changed or removed. */
-	readonly membershipChanged?: () => void;
+	readonly enrollmentChanged?: () => void;
 	/** Called after a snapshot replaced the whole state. */
 	readonly restored?: () => void;
 }

@@ -5,10 +5,10 @@ import { AutopilotTable } from "./autopilot-table.ts";
 import { CatalogReads } from "./catalog/reads.ts";
 import { CatalogTables } from "./catalog/tables.ts";
 import { CoordinateTable } from "./coordinate-table.ts";
+import { EnrollmentTable } from "./enrollment-table.ts";
 import { Journal } from "./journal.ts";
 import { KvHistory } from "./kv/history.ts";
 import { KvTable } from "./kv/table.ts";
-import { MembershipTable } from "./membership-table.ts";
 import { QueryTable } from "./query-table.ts";
 import type { SessionRecord } from "./records.ts";
 import { setSessionChecks } from "./session-checks.ts";
@@ -31,7 +31,7 @@ export interface Tables {
 	readonly authority: AuthorityTable;
 	readonly acl: AclTables;
 	readonly timeline: Timeline;
-	readonly membership: MembershipTable;
+	readonly enrollment: EnrollmentTable;
 }
 
 /** A session that ended, with the keys that it had locked. */
@@ -81,6 +81,6 @@ export function newTables(watches: Watches, hashSecret: HashSecret, onSessionEnd
 		authority: new AuthorityTable(),
 		acl: new AclTables(watches, journal, hashSecret),
 		timeline,
-		membership: new MembershipTable(watches),
+		enrollment: new EnrollmentTable(watches),
 	};
 }

@@ -17,7 +17,7 @@ export type TableName =
 	| "aclTokens"
 	| "aclAuthMethods"
 	| "aclBindingRules"
-	| "membership";
+	| "enrollment";
 
 /** Runs `slice` soon, after the current write has returned. Processes use `setImmediate`, simulations their clock. */
 export type SliceScheduler = (slice: () => void) => void;
@@ -101,7 +101,7 @@ export class Watches {
 		if (happened) for (const change of held) change();
 	}
 
-	/** Runs an action now, or after the running transaction has succeeded. Tables use it to drop remembered results. */
+	/** Runs an action now, or after the running transaction has succeeded. Tables use it to drop cached results. */
 	whenHappened(action: () => void): void {
 		if (this.#held === undefined) action();
 		else this.#held.push(action);

@@ -2,8 +2,8 @@ import { RightsCache, UseLog, usesWithoutRule } from "../../acl/index.ts";
 import type { AclEndpoints } from "../../endpoints/index.ts";
 import type { AclFamily } from "./family.ts";
 
-/** Limits the policies that are remembered, and the sets of them. */
-const rememberedMax = 1_000;
+/** Limits the policies that are cached, and the sets of them. */
+const cachedMax = 1_000;
 
 /**
  * Returns the endpoints for what tokens do without a rule. The leader collects it in memory; agents report it again to the next leader. What the
@@ -16,7 +16,7 @@ export function useEndpoints({
 	tables,
 }: AclFamily): Pick<AclEndpoints, "reportUses" | "uses"> {
 	const log = settings.uses ?? new UseLog();
-	const compiled = new RightsCache({ datacenter, defaultPolicy: "deny", countMax: rememberedMax });
+	const compiled = new RightsCache({ datacenter, defaultPolicy: "deny", countMax: cachedMax });
 	return {
 		async reportUses(uses) {
 			log.merge(uses);

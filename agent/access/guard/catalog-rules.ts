@@ -55,7 +55,7 @@ interface NodeWithServices {
 	readonly services: readonly ServiceRecord[];
 }
 
-/** Stands for a node that the requester may not read, because only objects can be remembered. */
+/** Stands for a node that the requester may not read, because only objects can be cached. */
 const hiddenNode = { services: [] } as unknown as NodeWithServices;
 const noNode = { value: undefined, isPartial: true } as const;
 

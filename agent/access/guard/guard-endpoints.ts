@@ -145,8 +145,8 @@ function withoutWrites<Own extends Endpoints>(own: Own): Own {
 	// These two are not routed, so they were not wrapped.
 	const { event, operator } = reading;
 	const change = own.kv.change?.bind(own.kv);
-	const planned: KvEndpoints["change"] = (asked, options) =>
-		change?.(asked, { ...options, isDry: true, consistency: "stale" }) ?? refuse();
+	const dry = { isDry: true, consistency: "stale" } as const;
+	const planned: KvEndpoints["change"] = (asked, options) => change?.(asked, { ...options, ...dry }) ?? refuse();
 	return {
 		...reading,
 		// The keys that a change needs are known only when it is planned.

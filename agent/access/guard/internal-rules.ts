@@ -145,12 +145,12 @@ function readableNodes(by: Requester, nodes: readonly NodeInfoRecord[]): MaybeLa
 	);
 }
 
-/** Stands for a node that the requester may not read, because only objects can be remembered. */
+/** Stands for a node that the requester may not read, because only objects can be cached. */
 const hidden = { services: [], checks: [] } as unknown as NodeInfoRecord;
 
 const infoViews = new WeakMap<NodeInfoRecord, WeakMap<Requester["rights"], View<NodeInfoRecord>>>();
 
-/** Returns a node with the services and checks that may be read, or `hidden`. The result is remembered until the node changes. */
+/** Returns a node with the services and checks that may be read, or `hidden`. The result is cached until the node changes. */
 function readableInfo(by: Requester, info: NodeInfoRecord): View<NodeInfoRecord> {
 	const byRights = infoViews.get(info) ?? new WeakMap<Requester["rights"], View<NodeInfoRecord>>();
 	infoViews.set(info, byRights);

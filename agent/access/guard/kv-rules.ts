@@ -64,7 +64,7 @@ function requireList(by: Requester, prefix: string): void {
 }
 
 const cut = new WeakMap<readonly string[], BoundedMap<string, MaybeLater<readonly string[]>>>();
-/** Limits the questions whose names are remembered for one list. */
+/** Limits the questions whose names are cached for one list. */
 const questionsMax = 64;
 
 /** Cuts each name after the first separator that follows the prefix. Names that are then equal appear once. */

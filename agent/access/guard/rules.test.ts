@@ -61,8 +61,8 @@ async function start() {
 	await own.consumers.report("n1", JSON.stringify(reported), write);
 	await own.coordinate.update({ node: "n1", segment: "", coordinate }, write);
 	const content = { authority, sealedKey: "", domain: "consul" };
-	store.membershipChange(100, { kind: "create", content });
-	store.membershipChange(101, { kind: "admit", admission: admitted, usedToken: "" });
+	store.enrollmentChange(100, { kind: "create", content });
+	store.enrollmentChange(101, { kind: "admit", admission: admitted, usedToken: "" });
 	await clock.advanceAsync(2_000);
 	return { own: { ...own, operator: { ...own.operator, keyring: async () => [] } }, store, ids };
 }

@@ -2,11 +2,11 @@ import { aclRules } from "./acl-rules.ts";
 import { agentsRules } from "./agents-rules.ts";
 import { catalogRules } from "./catalog-rules.ts";
 import { consumerRules } from "./consumer-rules.ts";
+import { enrollmentRules } from "./enrollment-rules.ts";
 import { coordinateRules, eventRules } from "./gossip-rules.ts";
 import { healthRules } from "./health-rules.ts";
 import { internalRules } from "./internal-rules.ts";
 import { kvRules } from "./kv-rules.ts";
-import { membershipRules } from "./membership-rules.ts";
 import { authorityRules, operatorRules, snapshotRules, statusRules } from "./operator-rules.ts";
 import { queryRules } from "./query-rules.ts";
 import type { Rules } from "./rule.ts";
@@ -32,6 +32,6 @@ export const rules: Rules = {
 	agents: agentsRules,
 	timeline: timelineRules,
 	consumers: consumerRules,
-	membership: membershipRules,
+	enrollment: enrollmentRules,
 	acl: aclRules,
 };

@@ -15,7 +15,7 @@ export const timelineRules: FamilyRules<"timeline"> = {
 				isPartial ||= !may;
 				return may;
 			};
-			// The state remembers the answer to each question object. This one must not be used with other rights.
+			// The state caches the answer to each question object. This one must not be used with other rights.
 			const answer = await changes({ ...question }, { ...options, mayRead: isReadable });
 			return withView(by, answer, { value: answer.value, isPartial });
 		},

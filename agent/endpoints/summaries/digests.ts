@@ -8,7 +8,7 @@ const perSlice = 256;
 type ChangedMsOf<Source> = (source: Source) => number | undefined;
 
 /**
- * Returns functions that make a digest of each element of a list, and remember it as long as the state keeps the element. Most elements are
+ * Returns functions that make a digest of each element of a list, and cache it as long as the state keeps the element. Most elements are
  * the same after a change, so only the digests of the others are made again.
  */
 export function createDigests<Source extends object, Digest extends object>(

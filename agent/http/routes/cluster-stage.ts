@@ -21,8 +21,8 @@ export const clusterStageRoutes: readonly Route[] = [
 			PUT: { summary: "Begin the next stage on this way, or go back to the one before" },
 		},
 		methods: {
-			GET: { permission: "guarded", asks: ["membership.stage"], handle: readStage },
-			PUT: { permission: "guarded", asks: ["membership.changeStage"], handle: changeStage, body: stageBody },
+			GET: { permission: "guarded", asks: ["enrollment.stage"], handle: readStage },
+			PUT: { permission: "guarded", asks: ["enrollment.changeStage"], handle: changeStage, body: stageBody },
 		},
 	},
 	{
@@ -53,13 +53,13 @@ function stageJson({ stage, agents }: StageReport): Reply {
 }
 
 async function readStage(request: ApiRequest, { endpoints }: Context): Promise<Reply> {
-	return stageJson(await family(endpoints, "membership").stage(writeOptions(request)));
+	return stageJson(await family(endpoints, "enrollment").stage(writeOptions(request)));
 }
 
 async function changeStage(request: ApiRequest, { endpoints }: Context): Promise<Reply> {
 	const { Direction: direction, Force: isForced = false } = decodeBody(jsonBody(request), stageBody);
 	if (direction !== "next" && direction !== "back") throw badRequest("Direction must be next or back");
-	return stageJson(await family(endpoints, "membership").changeStage({ direction, isForced }, writeOptions(request)));
+	return stageJson(await family(endpoints, "enrollment").changeStage({ direction, isForced }, writeOptions(request)));
 }
 
 async function secure(request: ApiRequest, context: Context): Promise<Reply> {

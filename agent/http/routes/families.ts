@@ -13,7 +13,7 @@ type OptionalFamily =
 	| "agents"
 	| "timeline"
 	| "consumers"
-	| "membership"
+	| "enrollment"
 	| "internal";
 
 /** Returns endpoints that an agent has only if it knows a server. Fails with `NO_LEADER`, which callers may retry. */

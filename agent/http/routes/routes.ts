@@ -30,6 +30,7 @@ import { consumerRoutes } from "./consumers.ts";
 import { coordinateRoutes } from "./coordinate.ts";
 import { discoInstancesRoutes } from "./disco-instances.ts";
 import { dnsRoutes } from "./dns.ts";
+import { enrollmentRoutes } from "./enrollment.ts";
 import { eventRoutes } from "./event.ts";
 import { healthRoutes } from "./health.ts";
 import { internalUiRoutes } from "./internal-ui.ts";
@@ -41,7 +42,6 @@ import { kvRoutes, kvValueBytesMaxDefault } from "./kv/kv.ts";
 import { txnRoutes } from "./kv/txn.ts";
 import { locksRoutes } from "./locks.ts";
 import { logLevelRoutes } from "./log-level.ts";
-import { membershipRoutes } from "./membership.ts";
 import { meshRoutes } from "./mesh.ts";
 import { metricsProxyRoutes } from "./metrics-proxy.ts";
 import { openApiRoutes } from "./openapi.ts";
@@ -83,7 +83,7 @@ export function routes(options: HttpServerOptions): readonly Route[] {
 		...agentReachabilityRoutes,
 		...agentMonitorRoutes,
 		...agentsRoutes,
-		...membershipRoutes,
+		...enrollmentRoutes,
 		...clusterStageRoutes,
 		...agentMetricsRoutes(options.metrics ?? noMetrics(options)),
 		...catalogRoutes,

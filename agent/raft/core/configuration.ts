@@ -4,7 +4,7 @@ import type { Configuration, Server } from "./types.ts";
 export const noServers: Configuration = Object.freeze({ servers: Object.freeze([]) });
 
 /** A change of one server. The majorities before and after the change always have a voter in common (thesis §4.1). */
-export type MembershipChange =
+export type ConfigurationChange =
 	| { readonly kind: "add-voter"; readonly id: string; readonly address: string }
 	/** A server that is already a voter remains a voter. */
 	| { readonly kind: "add-non-voter"; readonly id: string; readonly address: string }
@@ -24,13 +24,13 @@ export function isVoter(configuration: Configuration, id: string): boolean {
 }
 
 /** Returns the configuration after the change. Fails with `CONFIGURATION_INVALID`. */
-export function changed(configuration: Configuration, change: MembershipChange): Configuration {
+export function changed(configuration: Configuration, change: ConfigurationChange): Configuration {
 	const next = { servers: changedServers(configuration.servers, change) };
 	assertValid(next);
 	return next;
 }
 
-function changedServers(servers: readonly Server[], change: MembershipChange): Server[] {
+function changedServers(servers: readonly Server[], change: ConfigurationChange): Server[] {
 	const others = servers.filter(({ id }) => id !== change.id);
 	const present = servers.find(({ id }) => id === change.id);
 	switch (change.kind) {

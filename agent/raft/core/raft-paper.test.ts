@@ -351,7 +351,7 @@ describe("§5.4 safety", () => {
 	});
 });
 
-describe("§6 and thesis §4 membership", () => {
+describe("§6 and thesis §4 changes of the configuration", () => {
 	it("a configuration is in force as soon as it is stored, and gone when its entry is removed", () => {
 		const { raft, append } = server();
 		const configuration = voterConfiguration("a", "b", "c", "d");

@@ -1,5 +1,6 @@
 import { assert } from "../../../lib/errors.ts";
-import { assertValid, type MembershipChange } from "./configuration.ts";
+import { changeConfiguration } from "./change-configuration.ts";
+import { assertValid, type ConfigurationChange } from "./configuration.ts";
 import { noLeaderHere, transferring } from "./core-errors.ts";
 import {
 	electionTimeout,
@@ -25,7 +26,6 @@ import {
 	leaderStep,
 	leaseEndMs,
 } from "./leader.ts";
-import { changeMembership } from "./membership.ts";
 import {
 	answer,
 	appendEntry,
@@ -272,10 +272,10 @@ export class Raft {
 
 	/**
 	 * Changes the members of the cluster. `previousIndex` is the index of the configuration that the change is based on, or 0 for any. Fails
-	 * with the errors of `membership.ts`.
+	 * with the errors of `change-configuration.ts`.
 	 */
-	changeMembership(change: MembershipChange, previousIndex = 0): number {
-		return changeMembership(this.#state, change, previousIndex);
+	changeConfiguration(change: ConfigurationChange, previousIndex = 0): number {
+		return changeConfiguration(this.#state, change, previousIndex);
 	}
 
 	/**

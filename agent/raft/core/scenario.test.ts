@@ -65,18 +65,18 @@ const commands: Readonly<Record<string, Command>> = {
 		on(
 			cluster,
 			id,
-			({ raft }) => void raft.changeMembership({ kind: "add-voter", id: added, address: address(added) }),
+			({ raft }) => void raft.changeConfiguration({ kind: "add-voter", id: added, address: address(added) }),
 		),
 	"add-non-voter": (cluster, [id = "", added = ""]) =>
 		on(
 			cluster,
 			id,
-			({ raft }) => void raft.changeMembership({ kind: "add-non-voter", id: added, address: address(added) }),
+			({ raft }) => void raft.changeConfiguration({ kind: "add-non-voter", id: added, address: address(added) }),
 		),
 	remove: (cluster, [id = "", removed = ""]) =>
-		on(cluster, id, ({ raft }) => void raft.changeMembership({ kind: "remove", id: removed })),
+		on(cluster, id, ({ raft }) => void raft.changeConfiguration({ kind: "remove", id: removed })),
 	demote: (cluster, [id = "", demoted = ""]) =>
-		on(cluster, id, ({ raft }) => void raft.changeMembership({ kind: "demote-voter", id: demoted })),
+		on(cluster, id, ({ raft }) => void raft.changeConfiguration({ kind: "demote-voter", id: demoted })),
 	status: (cluster) => {
 		for (const { id, raft, running } of cluster.nodes.values()) {
 			const { servers } = raft.configuration;

@@ -31,7 +31,7 @@ export interface Caller {
 	 * is.
 	 */
 	readonly datacenter: string;
-	/** The last answers to earlier requests; without it, none are remembered. */
+	/** The last answers to earlier requests; without it, none are cached. */
 	readonly cache?: AnswerCache;
 	/** Returns `host:port` of the server that would be asked now. Fails with `NO_LEADER` or `SERVERS_UNKNOWN`. */
 	address(): string;
@@ -152,28 +152,28 @@ export function servedRead<Argument extends ReadArgument, Reply extends QueryMet
 	act: (argument: Argument, options: ReadOptions) => Promise<Answer<Value>>,
 	fieldsOf: (value: Value) => Omit<Reply, keyof QueryMeta>,
 ): ServedMethod<Argument> {
-	const remembered = new WeakMap<object, EncodedList>();
+	const encodedLists = new WeakMap<object, EncodedList>();
 
 	/** Encodes an answer. A list that is the same object as before is not encoded again. */
 	function encoded(answer: Answer<Value>): EncodedList["parts"] {
 		const { value, index, knownLeader, lastContactMs, filteredByAcls } = answer;
 		const list = Array.isArray(value) || value instanceof Map ? value : undefined;
-		const known = list === undefined ? undefined : remembered.get(list);
+		const cached = list === undefined ? undefined : encodedLists.get(list);
 		if (
-			known?.index === index &&
-			known.knownLeader === knownLeader &&
-			known.lastContactMs === lastContactMs &&
-			known.filteredByAcls === filteredByAcls
+			cached?.index === index &&
+			cached.knownLeader === knownLeader &&
+			cached.lastContactMs === lastContactMs &&
+			cached.filteredByAcls === filteredByAcls
 		)
-			return known.parts;
+			return cached.parts;
 		// The metadata and the other fields are the complete reply.
 		const reply = { ...metaOf(answer), ...fieldsOf(value) } as unknown as Reply;
 		const encoding = encodeInParts(method.reply, reply);
 		const first = encoding.next();
 		const parts = first.done === true ? [first.value] : inTurns(first.value, encoding);
 		if (list === undefined) return parts;
-		remembered.set(list, { index, knownLeader, lastContactMs, filteredByAcls, parts });
-		if (parts instanceof Promise) parts.catch(() => remembered.delete(list));
+		encodedLists.set(list, { index, knownLeader, lastContactMs, filteredByAcls, parts });
+		if (parts instanceof Promise) parts.catch(() => encodedLists.delete(list));
 		return parts;
 	}
 

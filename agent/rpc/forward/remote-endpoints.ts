@@ -7,10 +7,10 @@ import { authorityClient } from "./families/authority.ts";
 import { catalogClient } from "./families/catalog.ts";
 import { consumersClient } from "./families/consumers.ts";
 import { coordinateClient } from "./families/coordinate.ts";
+import { enrollmentClient } from "./families/enrollment.ts";
 import { healthClient } from "./families/health.ts";
 import { internalClient } from "./families/internal.ts";
 import { kvClient } from "./families/kv.ts";
-import { membershipClient } from "./families/membership.ts";
 import { operatorClient } from "./families/operator.ts";
 import { queryClient } from "./families/query.ts";
 import { sessionClient } from "./families/session.ts";
@@ -41,7 +41,7 @@ export function remoteEndpoints(
 		agents: agentsClient(caller),
 		timeline: timelineClient(caller),
 		consumers: consumersClient(caller),
-		membership: membershipClient(caller),
+		enrollment: enrollmentClient(caller),
 		acl: aclClient(caller),
 		snapshot: snapshotClient({ network, clock, datacenter: caller.datacenter, address: () => caller.address() }),
 	};

@@ -7,13 +7,13 @@ import { type AutoEncryptSettings, authorityServed } from "./families/authority.
 import { catalogServed } from "./families/catalog.ts";
 import { consumersServed } from "./families/consumers.ts";
 import { coordinateServed } from "./families/coordinate.ts";
+import { enrollmentServed } from "./families/enrollment.ts";
 import type { EncodedEvent } from "./families/event.ts";
 import { explainServed } from "./families/explain.ts";
 import { healthServed } from "./families/health.ts";
 import { internalServed } from "./families/internal.ts";
 import { keyringServed } from "./families/keyring.ts";
 import { kvServed } from "./families/kv.ts";
-import { membershipServed } from "./families/membership.ts";
 import { operatorServed } from "./families/operator.ts";
 import { queryServed } from "./families/query.ts";
 import { refusedMethods } from "./families/refused-methods.ts";
@@ -63,7 +63,7 @@ export function createServedMethods(
 		...operatorServed(endpoints, options),
 		...agentsServed(endpoints),
 		...timelineServed(endpoints),
-		...membershipServed(endpoints),
+		...enrollmentServed(endpoints),
 		...internalServed(endpoints, options),
 		...keyringServed(endpoints, options),
 		...consumersServed(endpoints),

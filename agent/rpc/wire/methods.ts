@@ -48,7 +48,7 @@ import {
 	tracesRequest,
 	tracesResponse,
 } from "./consumer-structs.ts";
-import { followReply, followRequest, membershipReply, membershipRequest } from "./membership-structs.ts";
+import { enrollmentReply, enrollmentRequest, followReply, followRequest } from "./enrollment-structs.ts";
 import type { Method } from "./rpc.ts";
 import * as structs from "./structs.ts";
 import { timelineReply, timelineRequest } from "./timeline-structs.ts";
@@ -181,8 +181,8 @@ export const methods = {
 	clock: method("Disco.Clock", empty, structs.clock),
 
 	sessionLocks: method("Disco.SessionLocks", dcSpecificRequest, structs.indexedLocks),
-	membership: method("Disco.Membership", membershipRequest, membershipReply),
-	followMembership: method("Disco.FollowMembership", followRequest, followReply),
+	enrollment: method("Disco.Membership", enrollmentRequest, enrollmentReply),
+	followEnrollment: method("Disco.FollowMembership", followRequest, followReply),
 	agentAct: method("Disco.AgentAct", agentActionRequest, empty),
 	agentTake: method("Disco.AgentTake", takeActionsRequest, pendingActions),
 	agentReport: method("Disco.AgentReport", actionOutcome, empty),

@@ -134,7 +134,7 @@ function dutiesOf(
 			own: configuredServers,
 			...serverQuestions(parts),
 			lastIndex: () => log.state().lastIndex,
-			isRemoved: (id) => store.membership.admission(id)?.isRemoved === true,
+			isRemoved: (id) => store.enrollment.admission(id)?.isRemoved === true,
 			clock,
 			logger,
 		}),

@@ -1,9 +1,9 @@
 import type { AutopilotContent, ServerHealth } from "../../endpoints/index.ts";
-import type { MembershipChange, Server } from "../../raft/index.ts";
+import type { ConfigurationChange, Server } from "../../raft/index.ts";
 import type { ServerMember } from "./server-member.ts";
 
 /** One change that brings Raft's configuration closer to the servers in the gossip pool. */
-export type ServerStep = MembershipChange & {
+export type ServerStep = ConfigurationChange & {
 	/** The reason, for the log. */
 	readonly why: string;
 	/** Name of a failed member that gossip should treat as one that left. */

@@ -59,7 +59,7 @@ export function lostServers(parts: {
 		},
 		async forgetReturned(working) {
 			const isSettled = ({ id, name }: LostServer) =>
-				store.membership.admission(id)?.isRemoved === true ||
+				store.enrollment.admission(id)?.isRemoved === true ||
 				working.some((each) => each.id === id || each.name.toLowerCase() === name.toLowerCase());
 			if (listed().some(isSettled)) await replace(listed().filter((lost) => !isSettled(lost)));
 		},

@@ -1,7 +1,7 @@
 import { expect, it } from "vitest";
 import { FakeClock } from "../../../lib/env/testing/index.ts";
 import { silentLogger } from "../../../lib/log/index.ts";
-import type { MembershipChange, Server } from "../../raft/index.ts";
+import type { ConfigurationChange, Server } from "../../raft/index.ts";
 import { raftDuties } from "./raft-duties.ts";
 import { type ServerMember, serverMember } from "./server-member.ts";
 
@@ -19,7 +19,7 @@ it("removes a server that left from Raft's configuration, although gossip has fo
 		selfId: "1",
 		log: {
 			cluster: () => ({ configuration: { servers } }),
-			changeMembership: async ({ id }: MembershipChange) => {
+			changeConfiguration: async ({ id }: ConfigurationChange) => {
 				servers = servers.filter((server) => server.id !== id);
 			},
 		} as unknown as Parts["log"],

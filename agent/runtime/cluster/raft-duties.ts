@@ -67,7 +67,7 @@ export function raftDuties(parts: {
 		const { why, forget: forgotten, ...change } = step;
 		const name = members().get(change.id)?.name ?? "(unknown)";
 		logger.info(`autopilot: ${change.kind}`, { server: name, id: change.id, why });
-		await log.changeMembership(change);
+		await log.changeConfiguration(change);
 		if (forgotten === undefined) return;
 		await forget(forgotten).catch((error: unknown) =>
 			logger.warn("failed to remove a failed server from the gossip pool", {

@@ -53,7 +53,7 @@ it("removes a server whose addition is not committed yet", async () => {
 		typeof raftServerPool
 	>[0]);
 	const changes = Promise.all([
-		log.changeMembership({ kind: "add-non-voter", id: "b", address: "b:8300" }),
+		log.changeConfiguration({ kind: "add-non-voter", id: "b", address: "b:8300" }),
 		pool.remove("b"),
 	]);
 	await Promise.all([changes, clock.advanceAsync(1_000)]);

@@ -21,7 +21,7 @@ export interface RaftServerPool extends ServerPool {
 export function raftServerPool(parts: {
 	readonly log: Pick<
 		RaftLog<unknown>,
-		"cluster" | "state" | "termAt" | "barrier" | "changeMembership" | "transferLeadership"
+		"cluster" | "state" | "termAt" | "barrier" | "changeConfiguration" | "transferLeadership"
 	>;
 	/** Returns the servers in the gossip pool by ID. */
 	readonly members: () => ReadonlyMap<string, ServerMember>;
@@ -99,7 +99,7 @@ export function raftServerPool(parts: {
 			while (log.cluster().configurationIndex > log.cluster().commitIndex) await log.barrier();
 			const left = servers().filter((server) => server.voter && server.id !== id);
 			if (left.length === 0) throw lastPeer(id);
-			await log.changeMembership({ kind: "remove", id });
+			await log.changeConfiguration({ kind: "remove", id });
 		},
 		transferLeadership: (id) => log.transferLeadership(id),
 	};

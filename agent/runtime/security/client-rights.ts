@@ -47,7 +47,7 @@ interface CachedRights extends RightsElsewhere {
 }
 
 /**
- * Returns the rights of tokens at a client agent. It asks a server and remembers the answer for the shortest of `token_ttl`, `policy_ttl` and
+ * Returns the rights of tokens at a client agent. It asks a server and caches the answer for the shortest of `token_ttl`, `policy_ttl` and
  * `role_ttl` that concerns the token. While no server answers, `down_policy` decides.
  */
 export function createClientRights(options: ClientRightsOptions): AskedRights {

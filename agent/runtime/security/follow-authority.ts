@@ -17,7 +17,7 @@ export function followAuthority(
 	function read(): void {
 		const watchSet = new WatchSet();
 		const { value } = store.authority(watchSet);
-		if (store.membership.get(watchSet).value === undefined) accept(value === undefined ? [] : [value.certificate]);
+		if (store.enrollment.get(watchSet).value === undefined) accept(value === undefined ? [] : [value.certificate]);
 		else timer ??= clock.after(graceMs, () => accept([]));
 		end = watchSet.wait(read);
 	}

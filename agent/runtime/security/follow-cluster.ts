@@ -2,7 +2,7 @@ import { type Clock, pause, type Random } from "../../../lib/env/index.ts";
 import { errorMessage } from "../../../lib/errors.ts";
 import type { Logger } from "../../../lib/log/index.ts";
 import { publicKeyOf } from "../../../lib/x509/index.ts";
-import type { FollowAnswer, FollowReport, MembershipEndpoints } from "../../endpoints/index.ts";
+import type { EnrollmentEndpoints, FollowAnswer, FollowReport } from "../../endpoints/index.ts";
 import { authorityId, changeIdentity, type Identity, readIdentity, signerIdOf } from "../../identity/index.ts";
 
 /** How long a call waits for a change. */
@@ -23,13 +23,13 @@ export interface Following {
 }
 
 /**
- * Follows the changes of the cluster's membership: learns which authorities to trust, stores them in the identity file, and reports to the leader
+ * Follows the changes of the cluster's enrollment: learns which authorities to trust, stores them in the identity file, and reports to the leader
  * what this agent uses.
  */
 export function followCluster(
 	dataFolder: string,
 	parts: {
-		readonly membership: () => MembershipEndpoints | undefined;
+		readonly enrollment: () => EnrollmentEndpoints | undefined;
 		/** Returns the agent's own token. */
 		readonly token: () => string;
 		/** Makes the agent use the changed identity. */
@@ -45,7 +45,7 @@ export function followCluster(
 		readonly logger: Logger;
 	},
 ): Following {
-	const { membership, token, onChanged, onFollowed, onLost, clock, random, logger } = parts;
+	const { enrollment, token, onChanged, onFollowed, onLost, clock, random, logger } = parts;
 	const stopping = new AbortController();
 	const { signal: stopped } = stopping;
 	/** Ends the present call. */
@@ -58,7 +58,7 @@ export function followCluster(
 		asking = new AbortController();
 		const { signal } = asking;
 		const identity = readIdentity(dataFolder);
-		const endpoints = membership();
+		const endpoints = enrollment();
 		if (identity === undefined || endpoints === undefined) return;
 		const report = { ...reportOf(identity, trusted), ...parts.report() };
 		const maxWaitMs = report.plainPeers === undefined ? waitMsMax : plainWaitMsMax;

@@ -4,7 +4,7 @@ import { silentLogger } from "../../../lib/log/index.ts";
 import type { RuntimeConfig } from "../../config/index.ts";
 import type { AclEndpoints, AclTokenInput } from "../../endpoints/index.ts";
 import { createSigner, firstIdentity } from "../../identity/index.ts";
-import type { MembershipChange, StateStore } from "../../state/index.ts";
+import type { EnrollmentChange, StateStore } from "../../state/index.ts";
 import { foundCluster } from "./found-cluster.ts";
 
 it("completes an open cluster after a server was killed, and forgets another one that was killed before", async () => {
@@ -34,7 +34,7 @@ it("completes an open cluster after a server was killed, and forgets another one
 		deleteToken: async (id: string) => void deleted.push(id),
 	} as unknown as AclEndpoints;
 	const store = {
-		membership: {
+		enrollment: {
 			get: () => ({ value: undefined }),
 			admissions: () => [
 				{ nodeId: "1", accessorIds: ["a", "b"] },
@@ -43,7 +43,7 @@ it("completes an open cluster after a server was killed, and forgets another one
 		},
 		acl: { tokens: { withSecret: () => ({ value: undefined }) } },
 	} as unknown as StateStore;
-	const write = async (change: MembershipChange) => {
+	const write = async (change: EnrollmentChange) => {
 		changes.push(change.kind === "forget" ? `forget ${change.nodeIds.join()}` : change.kind);
 	};
 	const config = { identity: { ...identity, stage: "offered" }, nodeName: "s2", datacenter: "dc1" } as RuntimeConfig;

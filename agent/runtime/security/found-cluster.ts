@@ -8,7 +8,7 @@ import type { RuntimeConfig } from "../../config/index.ts";
 import type { AclEndpoints, AclTokenInput, Leadership } from "../../endpoints/index.ts";
 import { authorityId, type Identity, ownSigner, tools } from "../../identity/index.ts";
 import { deleteTokens, nodeGrants, toolTokenInput, trustDomainOf } from "../../secure/index.ts";
-import type { MembershipChange, StateStore } from "../../state/index.ts";
+import type { EnrollmentChange, StateStore } from "../../state/index.ts";
 
 const retryMs = 200;
 const own = { datacenter: "", token: "" };
@@ -34,7 +34,7 @@ export function foundCluster(
 		readonly store: StateStore;
 		readonly acl: AclEndpoints;
 		readonly leadership: Leadership | undefined;
-		readonly write: (change: MembershipChange) => Promise<unknown>;
+		readonly write: (change: EnrollmentChange) => Promise<unknown>;
 		readonly clock: Clock;
 		readonly logger: Logger;
 	},
@@ -43,7 +43,7 @@ export function foundCluster(
 	const { store, acl, leadership, write, clock, logger } = parts;
 
 	async function found(): Promise<void> {
-		if (store.membership.get().value !== undefined) return;
+		if (store.enrollment.get().value !== undefined) return;
 		const agent = await tokenOf(identity as Identity, "agent");
 		const dns = await tokenOf(identity as Identity, "dns");
 		const ofTools = await toolTokensOf(identity as Identity);
@@ -75,7 +75,7 @@ export function foundCluster(
 	/** Forgets the servers that were killed while they created an authority for this cluster. */
 	async function forgetOthers(): Promise<void> {
 		if (identity?.stage === undefined) return;
-		const others = store.membership.admissions().filter(({ nodeId }) => nodeId !== identity.nodeId);
+		const others = store.enrollment.admissions().filter(({ nodeId }) => nodeId !== identity.nodeId);
 		if (others.length === 0) return;
 		const accessorIds = others.flatMap((each) => each.accessorIds);
 		await deleteTokens(acl, accessorIds);
@@ -93,12 +93,12 @@ export function foundCluster(
 			accessorId: "",
 			secretId,
 			name: "",
-			policies: [],
+			policies: grants.policies,
 			roles: [],
 			serviceIdentities: [],
 			local: true,
 			description: `${purpose === "agent" ? "Agent" : "DNS"} of node ${nodeName}`,
-			...grants,
+			nodeIdentities: grants.nodeIdentities,
 			templatedPolicies: purpose === "dns" ? [{ template: "builtin/dns", name: "", datacenters: [] }] : [],
 		};
 		return (await acl.setToken(input, true, own)).accessorId;

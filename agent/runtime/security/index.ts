@@ -2,11 +2,11 @@
 export { openAgentTokens, type ReloadableTokens } from "./agent-tokens.ts";
 export { type AutoEncrypt, startAutoEncrypt } from "./auto-encrypt.ts";
 export { createClientRights } from "./client-rights.ts";
+export { currentSealKey, enrollmentSettings, gossipAddresses, refuseRemoved, removedNodes } from "./enrollment.ts";
 export { followAuthority } from "./follow-authority.ts";
 export { addManagementToken, foundCluster } from "./found-cluster.ts";
 export { cacheHashes } from "./hash-cache.ts";
 export { keepIdentity } from "./keep-identity.ts";
-export { currentSealKey, gossipAddresses, membershipSettings, refuseRemoved, removedNodes } from "./membership.ts";
 export { noteRegistrations } from "./note-registrations.ts";
 export { primaryRights } from "./primary-rights.ts";
 export { withRecoveryToken, withServerRecoveryToken } from "./recovery-token.ts";

@@ -16,7 +16,7 @@ type FollowParts = Parameters<typeof followCluster>[1];
 export function keepIdentity(
 	config: RuntimeConfig,
 	parts: Omit<RenewalParts, "onRenewed" | "isFounded"> &
-		Pick<FollowParts, "membership" | "token"> & {
+		Pick<FollowParts, "enrollment" | "token"> & {
 			/** Only on servers. */
 			readonly store: StateStore | undefined;
 			/** Makes the agent use the changed identity. */
@@ -27,7 +27,7 @@ export function keepIdentity(
 	if (config.identity === undefined) return () => {};
 	const { store, onChanged } = parts;
 	const { dataFolder } = config;
-	const current = () => store?.membership.get().value;
+	const current = () => store?.enrollment.get().value;
 
 	/** Stores the key that signs certificates, so that a server can renew its own one when no other server answers. */
 	async function keepAuthorityKey(): Promise<void> {

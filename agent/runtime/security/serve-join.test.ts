@@ -3,7 +3,7 @@ import type { Connection } from "../../../lib/env/index.ts";
 import { FakeClock } from "../../../lib/env/testing/index.ts";
 import { DiscoError } from "../../../lib/errors.ts";
 import { createLogger } from "../../../lib/log/index.ts";
-import type { MembershipEndpoints } from "../../endpoints/index.ts";
+import type { EnrollmentEndpoints } from "../../endpoints/index.ts";
 import { serveJoin } from "./serve-join.ts";
 
 /** Starts a server that refuses every agent, and returns a function that asks it. */
@@ -16,7 +16,7 @@ function refusingServer() {
 		throw new DiscoError("JOIN_REFUSED", "the join token is unknown or was revoked");
 	};
 	const serve = serveJoin({
-		membership: () => ({ admit }) as unknown as MembershipEndpoints,
+		enrollment: () => ({ admit }) as unknown as EnrollmentEndpoints,
 		sealKey: () => Buffer.alloc(32).toString("base64"),
 		clock,
 		logger: createLogger({ level: "info", clock, write: (line) => lines.push(line) }),

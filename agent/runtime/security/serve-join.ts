@@ -2,7 +2,7 @@ import { ClientRates } from "../../../lib/client-rates.ts";
 import type { Clock, Connection } from "../../../lib/env/index.ts";
 import { DiscoError, errorCode, errorMessage } from "../../../lib/errors.ts";
 import type { Logger } from "../../../lib/log/index.ts";
-import type { MembershipEndpoints } from "../../endpoints/index.ts";
+import type { EnrollmentEndpoints } from "../../endpoints/index.ts";
 import {
 	addressProof,
 	decodeJoinRequest,
@@ -23,18 +23,18 @@ const newline = 0x0a;
  * has signed it with its key, and the leader checks the signature, so a request that was recorded elsewhere is refused.
  */
 export function serveJoin(parts: {
-	readonly membership: () => MembershipEndpoints | undefined;
+	readonly enrollment: () => EnrollmentEndpoints | undefined;
 	/** Returns the key that only servers have; undefined if this server does not have it. */
 	readonly sealKey: () => string | undefined;
 	readonly clock: Clock;
 	readonly logger: Logger;
 }): (connection: Connection, binding: Uint8Array) => Promise<void> {
-	const { membership, sealKey, clock } = parts;
+	const { enrollment, sealKey, clock } = parts;
 	const rates = new ClientRates(clock);
 	const logRefusal = refusalLog(clock, parts.logger);
 
 	async function answer(request: JoinRequest, value: Uint8Array, from: string): Promise<JoinAnswer> {
-		const endpoints = membership();
+		const endpoints = enrollment();
 		const key = sealKey();
 		if (endpoints === undefined || key === undefined)
 			return { error: "this server does not admit new agents", mayChange: true };

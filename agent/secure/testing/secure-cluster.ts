@@ -2,8 +2,8 @@ import { createPublicKey, randomBytes, sign } from "node:crypto";
 import type { FakeClock } from "../../../lib/env/testing/index.ts";
 import { aclTestSettings, startAclServer } from "../../access/acl/testing/acl-server.ts";
 import { read, write } from "../../datacenter/testing/test-server.ts";
+import type { EnrollmentEndpoints } from "../../endpoints/enrollment-endpoints.ts";
 import type { Leadership } from "../../endpoints/leadership.ts";
-import type { MembershipEndpoints } from "../../endpoints/membership-endpoints.ts";
 import type { ServerPool } from "../../endpoints/server-pool.ts";
 import {
 	authorityId,
@@ -52,7 +52,7 @@ export async function startCluster(
 	};
 	const { datacenter = "dc1", fakeClock } = other ?? {};
 	const options = {
-		membership: () => settings,
+		enrollment: () => settings,
 		datacenter,
 		...(fakeClock === undefined ? {} : { fakeClock }),
 		...(leadership === undefined ? {} : { leadership }),
@@ -62,10 +62,10 @@ export async function startCluster(
 	const { sealKey, ...signer } = made;
 	access.sealKey = sealKey;
 	const content = { authorities: other?.authorities ?? [signer.certificate], signer, domain: "consul" };
-	store.membershipChange(1_000, { kind: "create", content });
-	const { membership } = endpoints;
-	const first = await join(membership, clock, { number: 1, kind: "server", key: access.privateKey });
-	return { membership, clock, store, first, former: authorityId(signer.certificate) };
+	store.enrollmentChange(1_000, { kind: "create", content });
+	const { enrollment } = endpoints;
+	const first = await join(enrollment, clock, { number: 1, kind: "server", key: access.privateKey });
+	return { enrollment, clock, store, first, former: authorityId(signer.certificate) };
 }
 
 /** Returns the fields that prove that an agent has its key (PEM). */
@@ -82,16 +82,16 @@ export type Agent = Awaited<ReturnType<typeof join>>;
 
 /** Adds an agent, which then does the same as a real one when `look` is called. */
 export async function join(
-	membership: MembershipEndpoints,
+	enrollment: EnrollmentEndpoints,
 	clock: FakeClock,
 	{ number, kind, key = pemOf(createAgentKey()) }: { number: number; kind: "server" | "client"; key?: string },
 ) {
 	const [nodeId, node] = [idOf(number), `n${number}`];
 	const publicKey = createPublicKey(key).export({ type: "spki", format: "pem" }).toString();
 	const ask = (credentials: Pick<BoundJoinRequest, "tokenId" | "secret" | "agentToken">) =>
-		membership.admit({ ...credentials, nodeId, node, ...proofOf(key), clockMs: clock.nowMs() }, write);
+		enrollment.admit({ ...credentials, nodeId, node, ...proofOf(key), clockMs: clock.nowMs() }, write);
 	const input = { kind: kind satisfies AgentKind, ttlMs: 60_000, uses: 1, node: "" };
-	const token = decodeJoinToken((await membership.createToken(input, write)).token);
+	const token = decodeJoinToken((await enrollment.createToken(input, write)).token);
 	const secret = Buffer.from(token.secret).toString("base64");
 	let { authorities, certificate, tokens, authorityKey } = await ask({ tokenId: token.id, secret, agentToken: "" });
 	return {
@@ -103,7 +103,7 @@ export async function join(
 		async look() {
 			const report = { nodeId, node, trusts: authorities.map(authorityId), publicKey };
 			const signerId = signerIdOf({ authorities, certificate });
-			const { value } = await membership.follow({ ...report, signerId }, read);
+			const { value } = await enrollment.follow({ ...report, signerId }, read);
 			({ authorities } = value);
 			if (value.signerId === signerId) return;
 			({ authorities, certificate } = await ask({ tokenId: "", secret: "", agentToken: tokens?.agent ?? "" }));

@@ -26,9 +26,9 @@ function isTooRisky(world: Cluster, { kind, id }: Change): boolean {
 	return voters.length <= votersMinWithDamage;
 }
 
-type Change = Parameters<NonNullable<SimulatedServer["log"]>["changeMembership"]>[0];
+type Change = Parameters<NonNullable<SimulatedServer["log"]>["changeConfiguration"]>[0];
 
-/** Changes the membership through the current leader. Tries several times, then gives up. */
+/** Changes Raft's configuration through the current leader. Tries several times, then gives up. */
 export async function changeAtLeader(world: Cluster, change: Change): Promise<void> {
 	for (let tries = 0; tries < 10; tries++) {
 		try {
@@ -36,7 +36,7 @@ export async function changeAtLeader(world: Cluster, change: Change): Promise<vo
 			if ((change.kind === "remove" && mustStay(world, change.id)) || isTooRisky(world, change)) return;
 			// Do not wait forever: a leader that crashes in the meantime never settles the promise.
 			if (leader?.log !== undefined) {
-				await Promise.race([leader.log.changeMembership(change), world.sleep(2_000)]);
+				await Promise.race([leader.log.changeConfiguration(change), world.sleep(2_000)]);
 				world.trace(`${change.kind} ${change.id}`);
 				return;
 			}
@@ -49,7 +49,7 @@ export async function changeAtLeader(world: Cluster, change: Change): Promise<vo
 }
 
 /** Makes every server a voter again. */
-export async function restoreMembership(world: Cluster): Promise<void> {
+export async function restoreConfiguration(world: Cluster): Promise<void> {
 	const configured = () => world.leader?.log?.cluster().configuration.servers ?? [];
 	for (const { peer } of world.servers) {
 		const isVoter = () => configured().some(({ id, voter }) => id === peer.id && voter);

@@ -1,4 +1,4 @@
-import { changeAtLeader, restoreMembership } from "./change-members.ts";
+import { changeAtLeader, restoreConfiguration } from "./change-members.ts";
 import type { Cluster } from "./cluster.ts";
 import type { Guest } from "./guests.ts";
 import { calm } from "./mischief.ts";
@@ -34,7 +34,7 @@ export async function rivalChanges(world: Cluster, ends: () => boolean): Promise
 		await world.sleep(world.between(300, 1_000));
 		await round(world, ends);
 		calm(world);
-		await restoreMembership(world);
+		await restoreConfiguration(world);
 	}
 }
 
@@ -46,11 +46,11 @@ async function round(world: Cluster, ends: () => boolean): Promise<void> {
 	await world.sleep(100);
 	if (!first.leads) return;
 	world.weather.cutOff(first.id, added.id);
-	first.log?.changeMembership({ kind: "add-voter", ...added.peer }).catch(() => undefined);
+	first.log?.changeConfiguration({ kind: "add-voter", ...added.peer }).catch(() => undefined);
 	const second = await leaderOf(world, ends, others, (leader) => {
 		const lonely = others.find((each) => each !== leader);
 		if (lonely !== undefined) world.weather.block(leader.id, lonely.id);
-		leader.log?.changeMembership({ kind: "remove", id: first.peer.id }).catch(() => undefined);
+		leader.log?.changeConfiguration({ kind: "remove", id: first.peer.id }).catch(() => undefined);
 	});
 	if (second === undefined) return;
 	await world.sleep(world.between(300, 800));

@@ -1,4 +1,4 @@
-import { restoreMembership } from "./change-members.ts";
+import { restoreConfiguration } from "./change-members.ts";
 import { Client, KeyHistories, keyClient, readKey } from "./clients.ts";
 import { Cluster } from "./cluster.ts";
 import type { MakeGuest } from "./guests.ts";
@@ -80,7 +80,7 @@ export async function runCluster(options: {
 	void (async () => {
 		await world.sleep(3_000);
 		calm(world);
-		await restoreMembership(world);
+		await restoreConfiguration(world);
 		const reader = new Client(world, "r");
 		for (const key of keys)
 			if ((await readKey(reader, histories, key, 100)) === undefined)

@@ -110,7 +110,7 @@ export class KvTable {
 	}
 
 	/**
-	 * Returns the same records as `list`, for use in a transaction: the result is not remembered, because the transaction may be rolled
+	 * Returns the same records as `list`, for use in a transaction: the result is not cached, because the transaction may be rolled
 	 * back.
 	 */
 	scan(prefix: string): readonly KvRecord[] {

@@ -134,7 +134,7 @@ export function methodSamples(ids: SampleIds): Samples {
 			nodeInfo: ["n1", read],
 			catalogOverview: [read],
 		},
-		membership: {
+		enrollment: {
 			createToken: [{ kind: "client", ttlMs: 60_000, uses: 1, node: "" }, write],
 			tokens: [write],
 			deleteToken: ["01abcdef", write],

@@ -10,6 +10,6 @@ export function clusterActions(context: AgentContext, { server, endpoints, pool 
 	const requests = new InOrder();
 	return {
 		secure: (request) => requests.run(() => secureCluster(request, { ...context, server })),
-		join: (token) => requests.run(() => joinCluster(token, { ...context, pool, membership: endpoints.membership })),
+		join: (token) => requests.run(() => joinCluster(token, { ...context, pool, enrollment: endpoints.enrollment })),
 	};
 }

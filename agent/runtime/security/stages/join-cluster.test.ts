@@ -2,7 +2,7 @@ import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect, it } from "vitest";
-import type { MembershipEndpoints } from "../../../endpoints/index.ts";
+import type { EnrollmentEndpoints } from "../../../endpoints/index.ts";
 import { encodeJoinToken } from "../../../identity/index.ts";
 import type { ActiveConfig } from "../../active-config.ts";
 import { joinCluster } from "./join-cluster.ts";
@@ -28,8 +28,8 @@ it("lets an agent join again only if the cluster did not admit it", async () => 
 			authorityIds: [Buffer.from(authorityHash).toString("hex")],
 			agents: [{ node: "s1", lacks, isMoving }],
 		};
-		const membership = { stage: async () => report } as unknown as MembershipEndpoints;
-		return joinCluster(token, { active, nodeId: "1", membership, pool: undefined });
+		const enrollment = { stage: async () => report } as unknown as EnrollmentEndpoints;
+		return joinCluster(token, { active, nodeId: "1", enrollment, pool: undefined });
 	};
 	await expect(joined("", false)).rejects.toThrow("it has joined already");
 	await expect(joined("it has not reported to the leader yet", true)).rejects.toThrow("it has joined already");

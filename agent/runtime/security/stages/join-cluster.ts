@@ -1,5 +1,5 @@
 import { DiscoError } from "../../../../lib/errors.ts";
-import type { MembershipEndpoints } from "../../../endpoints/index.ts";
+import type { EnrollmentEndpoints } from "../../../endpoints/index.ts";
 import {
 	askToJoin,
 	decodeJoinToken,
@@ -22,11 +22,11 @@ export async function joinCluster(
 	parts: {
 		readonly active: ActiveConfig;
 		readonly nodeId: string;
-		readonly membership: MembershipEndpoints | undefined;
+		readonly enrollment: EnrollmentEndpoints | undefined;
 		readonly pool: Pick<LanPool, "rejoin"> | undefined;
 	},
 ): Promise<void> {
-	const { active, nodeId, membership, pool } = parts;
+	const { active, nodeId, enrollment, pool } = parts;
 	const { config } = active.current();
 	const { dataFolder, nodeName: node, server } = config;
 	if (dataFolder === "") throw refused("it has no data folder");
@@ -35,7 +35,7 @@ export async function joinCluster(
 	if (token.kind !== kind)
 		throw refused(`it is a ${kind}; create a token for it with disco cluster token create ${kind}`);
 	// Otherwise the agent would trust servers that are not its own.
-	const known = await membership?.stage(own);
+	const known = await enrollment?.stage(own);
 	if (known?.authorityIds.includes(Buffer.from(token.authorityHash).toString("hex")) !== true)
 		throw refused("the token is for another cluster than the agent's own one");
 	// A server that was killed while it created an authority has an identity of that one, although the cluster may have got another one since.

@@ -25,9 +25,9 @@ export function leaveLeadership(parts: {
 
 	function look(): void {
 		timer?.cancel();
-		const { membership } = store;
-		if (!leadership.leads() || hasKey() || membership.get().value?.stage === undefined) return;
-		const successor = membership
+		const { enrollment } = store;
+		if (!leadership.leads() || hasKey() || enrollment.get().value?.stage === undefined) return;
+		const successor = enrollment
 			.admissions()
 			.find(({ kind, isRemoved, nodeId }) => kind === "server" && !isRemoved && isAlive(nodeId));
 		if (successor === undefined)

@@ -41,7 +41,7 @@ export async function secureCluster(
 	if (server?.engine.leadership === undefined || config.dataFolder === "")
 		throw refused("this agent is not a server with a data folder; run the command on a server");
 	const { store, leadership } = server.engine;
-	if (store.membership.get().value !== undefined)
+	if (store.enrollment.get().value !== undefined)
 		throw refused("the cluster has an authority already; disco cluster secure -next begins the next stage");
 	if (!leadership.leads()) throw refused(`this server does not lead; run the command on ${leaderOf(server)}`);
 	requireDataFormat(server.cluster.serverPool, 4, "a cluster that becomes secure");
@@ -72,7 +72,7 @@ export async function secureCluster(
 		await active.reload();
 	}
 	const untilMs = clock.monotonicMs() + foundedMsMax;
-	while (store.membership.get().value === undefined) {
+	while (store.enrollment.get().value === undefined) {
 		if (clock.monotonicMs() > untilMs)
 			throw new DiscoError(
 				"CLUSTER_INCOMPLETE",

@@ -2,10 +2,10 @@ import type { X509Certificate } from "node:crypto";
 import { DiscoError } from "../../../lib/errors.ts";
 import { hostPort } from "../../../lib/ip-address.ts";
 import type { RuntimeConfig } from "../../config/index.ts";
-import type { MembershipEndpoints, OperatorEndpoints } from "../../endpoints/index.ts";
+import type { EnrollmentEndpoints, OperatorEndpoints } from "../../endpoints/index.ts";
 import { askToRenew, readIdentity, sealKeyOf, signerAccess } from "../../identity/index.ts";
 import type { AgentMemberRecord } from "../../local/index.ts";
-import type { MembershipElsewhere, MembershipSettings, PoolAgent, WanAddresses } from "../../secure/index.ts";
+import type { EnrollmentElsewhere, EnrollmentSettings, PoolAgent, WanAddresses } from "../../secure/index.ts";
 import type { StateStore } from "../../state/index.ts";
 import { aliveServers, serversOf } from "../cluster/index.ts";
 import type { LanPool } from "../pool/index.ts";
@@ -14,7 +14,7 @@ import type { LanPool } from "../pool/index.ts";
 const addressesMax = 10;
 
 /** Returns what a server needs to admit agents; undefined if the cluster was not created with `disco cluster init`. */
-export function membershipSettings(
+export function enrollmentSettings(
 	config: RuntimeConfig,
 	parts: {
 		/** Return `host:port` of the servers' server ports, and the members of the gossip pool. */
@@ -26,9 +26,9 @@ export function membershipSettings(
 		readonly wanMembers: () => readonly AgentMemberRecord[];
 		readonly replicationToken: () => string;
 		/** Returns the endpoints of another datacenter. Fails with `DATACENTER_UNKNOWN`. */
-		readonly membershipOf: (datacenter: string) => MembershipEndpoints;
+		readonly enrollmentOf: (datacenter: string) => EnrollmentEndpoints;
 	},
-): MembershipSettings | undefined {
+): EnrollmentSettings | undefined {
 	const { identity, gossip, dataFolder } = config;
 	if (identity?.authorityKey === undefined) return undefined;
 	return {
@@ -36,7 +36,7 @@ export function membershipSettings(
 		signerAccess: () => signerAccess(readIdentity(dataFolder) ?? identity),
 		servers: parts.servers,
 		joinAddresses: () => gossipAddresses(parts.members()),
-		elsewhere: membershipElsewhere(config, parts),
+		elsewhere: enrollmentElsewhere(config, parts),
 		async gossipKey() {
 			const question = { operation: "list-keys", relayFactor: 0, localOnly: true, isForwarded: false } as const;
 			const [report] = (await parts.keyring()?.(question, { datacenter: "", token: "" })) ?? [];
@@ -76,15 +76,15 @@ function poolAgent({ name, address, status, tags }: AgentMemberRecord): PoolAgen
 
 /** Returns the seal key of the key that signs certificates at the moment; undefined in other clusters. */
 export function currentSealKey({ identity, dataFolder }: RuntimeConfig, store: StateStore): string | undefined {
-	const signer = store.membership.get().value?.signer;
+	const signer = store.enrollment.get().value?.signer;
 	if (identity?.authorityKey === undefined || signer === undefined) return identity?.authorityKey?.sealKey;
 	return sealKeyOf(signer, signerAccess(readIdentity(dataFolder) ?? identity));
 }
 
-function membershipElsewhere(
+function enrollmentElsewhere(
 	{ identity, datacenter }: RuntimeConfig,
-	parts: Pick<Parameters<typeof membershipSettings>[1], "wanMembers" | "replicationToken" | "membershipOf">,
-): MembershipElsewhere {
+	parts: Pick<Parameters<typeof enrollmentSettings>[1], "wanMembers" | "replicationToken" | "enrollmentOf">,
+): EnrollmentElsewhere {
 	return {
 		own: () => wanAddresses(parts.wanMembers(), datacenter),
 		primary() {
@@ -96,7 +96,7 @@ function membershipElsewhere(
 			return {
 				datacenter: { ...primary, ...known },
 				token,
-				membership: () => parts.membershipOf(primary.datacenter),
+				enrollment: () => parts.enrollmentOf(primary.datacenter),
 				renew: (authority, authorities) =>
 					askToRenew({ authorities, datacenter: primary.datacenter, domain }, known.servers, authority, token),
 			};
@@ -122,22 +122,22 @@ export function gossipAddresses(members: readonly AgentMemberRecord[]): readonly
 }
 
 /** Returns the names of nodes whose agents were removed, except those that another agent has now. */
-export function removedNodes({ membership }: StateStore): ReadonlySet<string> {
-	const admissions = membership.admissions();
+export function removedNodes({ enrollment }: StateStore): ReadonlySet<string> {
+	const admissions = enrollment.admissions();
 	const present = new Set(admissions.filter(({ isRemoved }) => !isRemoved).map(({ node }) => node));
 	return new Set(admissions.map(({ node }) => node).filter((node) => !present.has(node)));
 }
 
 /** Returns a function that says why a certificate is refused although the authority has signed it: its agent was removed, or it is a service's. */
 export function refuseRemoved(store: StateStore): (certificate: X509Certificate) => string | undefined {
-	const isRemoved = (id: string | undefined) => id !== undefined && store.membership.admission(id)?.isRemoved === true;
+	const isRemoved = (id: string | undefined) => id !== undefined && store.enrollment.admission(id)?.isRemoved === true;
 	return (certificate) => {
 		const { subjectAltName = "", issuer } = certificate;
 		if (/URI:spiffe:\/\/[^,]*\/svc\//.test(subjectAltName))
 			return "it has the certificate of a service; agents need their own";
 		if (isRemoved(/URI:urn:uuid:([\da-f-]{36})/i.exec(subjectAltName)?.[1]))
 			return "its agent was removed from the cluster";
-		const { revoked = [] } = store.membership.get().value ?? {};
+		const { revoked = [] } = store.enrollment.get().value ?? {};
 		if (revoked.length > 0 && issuersOf(certificate).some((each) => revoked.includes(each)))
 			return "its authority was replaced after a theft";
 		// The authorities of other datacenters have their IDs in their names.

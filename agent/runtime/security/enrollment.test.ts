@@ -2,7 +2,7 @@ import { X509Certificate } from "node:crypto";
 import { expect, it } from "vitest";
 import { createAuthority, createKeyPair, signAuthority, signCertificate } from "../../../lib/x509/index.ts";
 import { StateStore } from "../../state/index.ts";
-import { refuseRemoved } from "./membership.ts";
+import { refuseRemoved } from "./enrollment.ts";
 
 const nowMs = Date.UTC(2026, 0, 1);
 const validity = { days: 30, nowMs };
@@ -33,7 +33,7 @@ it("refuses what a revoked authority has signed, also through the authority of a
 	expect(all.map(refusalOf)).toEqual([undefined, undefined, undefined]);
 	const signer = { certificate: present.certificate, chain: [], sealedKey: "", sealKeys: {} };
 	const content = { authorities: [present.certificate], signer, domain: "consul", revoked: ["CN=former"] };
-	store.membershipChange(1, { kind: "create", content });
+	store.enrollmentChange(1, { kind: "create", content });
 	const why = "its authority was replaced after a theft";
 	expect(all.map(refusalOf)).toEqual([why, why, undefined]);
 });

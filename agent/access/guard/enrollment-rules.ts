@@ -3,7 +3,7 @@ import type { FamilyRules } from "./rule.ts";
 
 const writes = { needs: (by: Requester) => by.require(aclWrite) };
 
-export const membershipRules: FamilyRules<"membership"> = {
+export const enrollmentRules: FamilyRules<"enrollment"> = {
 	createToken: writes,
 	tokens: { needs: (by) => by.require(aclRead) },
 	deleteToken: writes,

@@ -1,21 +1,21 @@
-import { deepFreeze } from "./freeze.ts";
 import type {
 	AdmissionRecord,
-	FormerMembershipContent,
+	EnrollmentChange,
+	EnrollmentContent,
+	EnrollmentRecord,
+	EnrollmentSnapshotRecord,
+	FormerEnrollmentContent,
 	JoinTokenRecord,
-	MembershipChange,
-	MembershipContent,
-	MembershipRecord,
-	MembershipSnapshotRecord,
-} from "./membership-records.ts";
+} from "./enrollment-records.ts";
+import { deepFreeze } from "./freeze.ts";
 import type { QueryResult } from "./records.ts";
 import type { WatchSet } from "./watch-set.ts";
 import type { Watches } from "./watches.ts";
 
 /** Who belongs to the cluster: its authority, the join tokens, and the agents that were admitted. */
-export class MembershipTable {
+export class EnrollmentTable {
 	readonly #watches: Watches;
-	#record: MembershipRecord | undefined;
+	#record: EnrollmentRecord | undefined;
 	readonly #tokens = new Map<string, JoinTokenRecord>();
 	readonly #admissions = new Map<string, AdmissionRecord>();
 
@@ -24,8 +24,8 @@ export class MembershipTable {
 	}
 
 	/** Returns the cluster's record. Changes of join tokens and agents do not wake its readers. */
-	get(watchSet?: WatchSet): QueryResult<MembershipRecord | undefined> {
-		watchSet?.addTable(this.#watches, "membership");
+	get(watchSet?: WatchSet): QueryResult<EnrollmentRecord | undefined> {
+		watchSet?.addTable(this.#watches, "enrollment");
 		return { index: this.#record?.modifyIndex ?? 1, value: this.#record };
 	}
 
@@ -54,7 +54,7 @@ export class MembershipTable {
 	}
 
 	/** Returns false if the change has no effect. */
-	apply(index: number, change: MembershipChange): boolean {
+	apply(index: number, change: EnrollmentChange): boolean {
 		switch (change.kind) {
 			case "create":
 				if (this.#record !== undefined) return false;
@@ -84,9 +84,9 @@ export class MembershipTable {
 		}
 	}
 
-	#set(record: MembershipRecord): void {
+	#set(record: EnrollmentRecord): void {
 		this.#record = deepFreeze(record);
-		this.#watches.changed("table", "membership");
+		this.#watches.changed("table", "enrollment");
 	}
 
 	#use(id: string): boolean {
@@ -96,7 +96,7 @@ export class MembershipTable {
 		return true;
 	}
 
-	snapshot(): readonly MembershipSnapshotRecord[] {
+	snapshot(): readonly EnrollmentSnapshotRecord[] {
 		return [
 			...(this.#record === undefined ? [] : [{ kind: "membership", value: withFormerFields(this.#record) } as const]),
 			...this.tokens().map((value) => ({ kind: "join-token", value }) as const),
@@ -105,7 +105,7 @@ export class MembershipTable {
 	}
 
 	/** Restores a record into a new, empty table. */
-	load(record: MembershipSnapshotRecord): void {
+	load(record: EnrollmentSnapshotRecord): void {
 		if (record.kind === "membership") {
 			const { createIndex, modifyIndex, ...content } = record.value;
 			this.#record = deepFreeze({ ...completed(content), createIndex, modifyIndex });
@@ -116,13 +116,13 @@ export class MembershipTable {
 }
 
 /** Returns the content in the present form. In data format 3, a cluster had one authority, which signed all certificates. */
-function completed(content: FormerMembershipContent | MembershipContent): MembershipContent {
-	const { authority, sealedKey, ...present } = content as FormerMembershipContent & Partial<MembershipContent>;
+function completed(content: FormerEnrollmentContent | EnrollmentContent): EnrollmentContent {
+	const { authority, sealedKey, ...present } = content as FormerEnrollmentContent & Partial<EnrollmentContent>;
 	const signer = { certificate: authority, chain: [], sealedKey, sealKeys: {} };
 	return { authorities: [authority], signer, ...present };
 }
 
-function withFormerFields(record: MembershipRecord) {
+function withFormerFields(record: EnrollmentRecord) {
 	const { certificate, sealedKey } = record.signer;
 	return { ...record, authority: certificate, sealedKey };
 }

@@ -1,7 +1,7 @@
 import { X509Certificate } from "node:crypto";
 import { boolean, decodeBody, durationMs, integer, objectOf, text } from "../../../lib/json/index.ts";
 import type { MethodName } from "../../access/index.ts";
-import type { AuthorityStatus, MembershipEndpoints } from "../../endpoints/index.ts";
+import type { AuthorityStatus, EnrollmentEndpoints } from "../../endpoints/index.ts";
 import { jsonBody } from "../handler/body.ts";
 import { badRequest } from "../handler/failures.ts";
 import { writeOptions } from "../handler/read-options.ts";
@@ -15,26 +15,26 @@ const consulBody = objectOf({ Node: text, PublicKey: text });
 const ttlMsDefault = 3_600_000;
 
 /** `/v1/disco/cluster/...`: join tokens and members of a cluster that `disco cluster init` created. It exists only in disco. */
-export const membershipRoutes: readonly Route[] = [
+export const enrollmentRoutes: readonly Route[] = [
 	{
 		path: "/v1/disco/cluster/join-token",
 		about: { PUT: { summary: "Create a token with which agents join the cluster", query: ["dc"] } },
-		methods: { PUT: { ...asking("membership.createToken", createToken), body: tokenBody } },
+		methods: { PUT: { ...asking("enrollment.createToken", createToken), body: tokenBody } },
 	},
 	{
 		path: "/v1/disco/cluster/join-tokens",
 		about: { GET: { summary: "List the join tokens, without their secrets", query: ["dc"] } },
-		methods: { GET: asking("membership.tokens", tokens) },
+		methods: { GET: asking("enrollment.tokens", tokens) },
 	},
 	{
 		path: "/v1/disco/cluster/join-token/",
 		about: { DELETE: { summary: "Revoke a join token", item: "join_token_id", query: ["dc"] } },
-		methods: { DELETE: asking("membership.deleteToken", deleteToken) },
+		methods: { DELETE: asking("enrollment.deleteToken", deleteToken) },
 	},
 	{
 		path: "/v1/disco/cluster/agents",
 		about: { GET: { summary: "List the agents that were admitted to the cluster", query: ["dc"] } },
-		methods: { GET: asking("membership.agents", agents) },
+		methods: { GET: asking("enrollment.agents", agents) },
 	},
 	{
 		path: "/v1/disco/cluster/authority",
@@ -43,14 +43,14 @@ export const membershipRoutes: readonly Route[] = [
 			PUT: { summary: "Replace the authority that signs certificates", query: ["dc"] },
 		},
 		methods: {
-			GET: asking("membership.authority", authority),
-			PUT: { ...asking("membership.rotateAuthority", rotateAuthority), body: rotationBody },
+			GET: asking("enrollment.authority", authority),
+			PUT: { ...asking("enrollment.rotateAuthority", rotateAuthority), body: rotationBody },
 		},
 	},
 	{
 		path: "/v1/disco/cluster/agent/",
 		about: { DELETE: { summary: "Refuse the certificate and tokens of a node's agent", item: "node", query: ["dc"] } },
-		methods: { DELETE: asking("membership.remove", remove) },
+		methods: { DELETE: asking("enrollment.remove", remove) },
 	},
 	{
 		path: "/v1/disco/cluster/consul-agent",
@@ -60,7 +60,7 @@ export const membershipRoutes: readonly Route[] = [
 				query: ["dc"],
 			},
 		},
-		methods: { PUT: { ...asking("membership.admitConsul", admitConsul), body: consulBody } },
+		methods: { PUT: { ...asking("enrollment.admitConsul", admitConsul), body: consulBody } },
 	},
 	{
 		path: "/v1/disco/cluster/gossip-key",
@@ -71,21 +71,21 @@ export const membershipRoutes: readonly Route[] = [
 				query: ["dc"],
 			},
 		},
-		methods: { PUT: asking("membership.createGossipKey", createGossipKey) },
+		methods: { PUT: asking("enrollment.createGossipKey", createGossipKey) },
 	},
 ];
 
-type Handle = (membership: MembershipEndpoints, request: ApiRequest) => Promise<Reply>;
+type Handle = (enrollment: EnrollmentEndpoints, request: ApiRequest) => Promise<Reply>;
 
 function asking(method: MethodName, handle: Handle): Operation {
 	return {
 		permission: "guarded",
 		asks: [method],
-		handle: (request, context: Context) => handle(family(context.endpoints, "membership"), request),
+		handle: (request, context: Context) => handle(family(context.endpoints, "enrollment"), request),
 	};
 }
 
-async function createToken(membership: MembershipEndpoints, request: ApiRequest): Promise<Reply> {
+async function createToken(enrollment: EnrollmentEndpoints, request: ApiRequest): Promise<Reply> {
 	const {
 		Kind: kind,
 		TTL: ttlMs = ttlMsDefault,
@@ -99,14 +99,14 @@ async function createToken(membership: MembershipEndpoints, request: ApiRequest)
 		throw badRequest("NewDatacenter must be the name of the datacenter if Kind is datacenter, and empty otherwise");
 	if (kind === "datacenter" && givenNode !== "") throw badRequest("Node must be empty if Kind is datacenter");
 	const node = newDatacenter || givenNode;
-	const { id, token } = await membership.createToken({ kind, ttlMs, uses, node }, writeOptions(request));
+	const { id, token } = await enrollment.createToken({ kind, ttlMs, uses, node }, writeOptions(request));
 	return json({ ID: id, Token: token });
 }
 
-async function admitConsul(membership: MembershipEndpoints, request: ApiRequest): Promise<Reply> {
+async function admitConsul(enrollment: EnrollmentEndpoints, request: ApiRequest): Promise<Reply> {
 	const { Node: node = "", PublicKey: publicKey = "" } = decodeBody(jsonBody(request), consulBody);
 	if (node === "") throw badRequest("Node must be the name of the agent");
-	const admitted = await membership.admitConsul({ node, publicKey }, writeOptions(request));
+	const admitted = await enrollment.admitConsul({ node, publicKey }, writeOptions(request));
 	const { certificate, tokens } = admitted;
 	return json({
 		...{ Node: node, Datacenter: admitted.datacenter, Domain: admitted.domain, Authorities: admitted.authorities },
@@ -118,8 +118,8 @@ async function admitConsul(membership: MembershipEndpoints, request: ApiRequest)
 	});
 }
 
-async function tokens(membership: MembershipEndpoints, request: ApiRequest): Promise<Reply> {
-	const found = await membership.tokens(writeOptions(request));
+async function tokens(enrollment: EnrollmentEndpoints, request: ApiRequest): Promise<Reply> {
+	const found = await enrollment.tokens(writeOptions(request));
 	return json(
 		found.map(({ id, kind, node, createdMs, expiresMs, usesLeft }) => ({
 			...{ ID: id, Kind: kind, Node: node, UsesLeft: usesLeft },
@@ -129,13 +129,13 @@ async function tokens(membership: MembershipEndpoints, request: ApiRequest): Pro
 	);
 }
 
-async function deleteToken(membership: MembershipEndpoints, request: ApiRequest): Promise<Reply> {
-	await membership.deleteToken(request.item, writeOptions(request));
+async function deleteToken(enrollment: EnrollmentEndpoints, request: ApiRequest): Promise<Reply> {
+	await enrollment.deleteToken(request.item, writeOptions(request));
 	return empty();
 }
 
-async function agents(membership: MembershipEndpoints, request: ApiRequest): Promise<Reply> {
-	const found = await membership.agents(writeOptions(request));
+async function agents(enrollment: EnrollmentEndpoints, request: ApiRequest): Promise<Reply> {
+	const found = await enrollment.agents(writeOptions(request));
 	return json(
 		found.map(({ nodeId, node, kind, tokenId, admittedMs, expiresMs, isRemoved, isConsul = false }) => ({
 			...{ Node: node, ID: nodeId, Kind: kind, JoinToken: tokenId, Removed: isRemoved, Consul: isConsul },
@@ -145,17 +145,17 @@ async function agents(membership: MembershipEndpoints, request: ApiRequest): Pro
 	);
 }
 
-async function createGossipKey(membership: MembershipEndpoints, request: ApiRequest): Promise<Reply> {
-	return json({ Reference: await membership.createGossipKey(writeOptions(request)) });
+async function createGossipKey(enrollment: EnrollmentEndpoints, request: ApiRequest): Promise<Reply> {
+	return json({ Reference: await enrollment.createGossipKey(writeOptions(request)) });
 }
 
-async function authority(membership: MembershipEndpoints, request: ApiRequest): Promise<Reply> {
-	return authorityReply(await membership.authority(writeOptions(request)));
+async function authority(enrollment: EnrollmentEndpoints, request: ApiRequest): Promise<Reply> {
+	return authorityReply(await enrollment.authority(writeOptions(request)));
 }
 
-async function rotateAuthority(membership: MembershipEndpoints, request: ApiRequest): Promise<Reply> {
+async function rotateAuthority(enrollment: EnrollmentEndpoints, request: ApiRequest): Promise<Reply> {
 	const { Now: isUrgent = false } = decodeBody(jsonBody(request) || "{}", rotationBody);
-	return authorityReply(await membership.rotateAuthority(isUrgent, writeOptions(request)));
+	return authorityReply(await enrollment.rotateAuthority(isUrgent, writeOptions(request)));
 }
 
 function authorityReply({ signerId, step, startedMs, isUrgent, waiting }: AuthorityStatus): Reply {
@@ -169,7 +169,7 @@ function authorityReply({ signerId, step, startedMs, isUrgent, waiting }: Author
 	});
 }
 
-async function remove(membership: MembershipEndpoints, request: ApiRequest): Promise<Reply> {
-	await membership.remove(request.item, writeOptions(request));
+async function remove(enrollment: EnrollmentEndpoints, request: ApiRequest): Promise<Reply> {
+	await enrollment.remove(request.item, writeOptions(request));
 	return empty();
 }

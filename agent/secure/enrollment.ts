@@ -4,8 +4,8 @@ import { DiscoError } from "../../lib/errors.ts";
 import type { Logger } from "../../lib/log/index.ts";
 import type {
 	AclEndpoints,
+	EnrollmentEndpoints,
 	Leadership,
-	MembershipEndpoints,
 	Server,
 	ServerPool,
 	WriteOptions,
@@ -23,10 +23,10 @@ import {
 	type SignerAccess,
 	sealKeyOf,
 } from "../identity/index.ts";
-import type { AdmissionRecord, AgentKind, MembershipChange, MembershipRecord } from "../state/index.ts";
+import type { AdmissionRecord, AgentKind, EnrollmentChange, EnrollmentRecord } from "../state/index.ts";
 import { deleteTokens } from "./agent-acl-tokens.ts";
 import { type AdmissionSettings, admitConsul, requireRoom } from "./consul-clients.ts";
-import { createTokens, datacenterAdmission, type MembershipElsewhere, primaryAdmission } from "./datacenter.ts";
+import { createTokens, datacenterAdmission, type EnrollmentElsewhere, primaryAdmission } from "./datacenter.ts";
 import { createFollowers } from "./follow.ts";
 import { hashOfKey, permitJoin } from "./join-permission.ts";
 import { joinTokenEndpoints } from "./join-tokens.ts";
@@ -36,7 +36,7 @@ import { authorityRotation } from "./rotation.ts";
 import { type PoolAgent, stageEndpoints } from "./stages.ts";
 
 /** What a server of such a cluster knows besides the state. */
-export interface MembershipSettings extends AdmissionSettings {
+export interface EnrollmentSettings extends AdmissionSettings {
 	/** Returns all agents that gossip knows, except those that have left. */
 	readonly agents: () => readonly PoolAgent[];
 	/** Returns the names of agents that do not have the gossip key. */
@@ -45,7 +45,7 @@ export interface MembershipSettings extends AdmissionSettings {
 	readonly createGossipKey: () => Promise<Uint8Array>;
 	/** Returns the key of this server with a reference. */
 	readonly gossipKeyWithReference: (reference: Uint8Array) => Uint8Array | undefined;
-	readonly elsewhere: MembershipElsewhere;
+	readonly elsewhere: EnrollmentElsewhere;
 }
 
 /** The data format with the command that deletes the records of agents. */
@@ -54,7 +54,7 @@ const forgettingFormat = 4;
 const own: WriteOptions = { datacenter: "", token: "" };
 
 interface Parts {
-	readonly settings: MembershipSettings | undefined;
+	readonly settings: EnrollmentSettings | undefined;
 	readonly acl: AclEndpoints | undefined;
 	readonly pool: ServerPool | undefined;
 	readonly datacenter: string;
@@ -65,7 +65,7 @@ interface Parts {
 }
 
 /** Returns the endpoints that admit agents to a secure cluster, and remove them. */
-export function membershipEndpoints(server: Server, parts: Parts): MembershipEndpoints {
+export function enrollmentEndpoints(server: Server, parts: Parts): EnrollmentEndpoints {
 	const { datacenter, clock, logger, leadership } = parts;
 	const followers = createFollowers(server, { clock, leadership });
 	const open = (options: WriteOptions) => openCluster(server, parts, options);
@@ -82,7 +82,7 @@ export function membershipEndpoints(server: Server, parts: Parts): MembershipEnd
 		...joinTokenEndpoints(server, { open, datacenter, clock }),
 		async agents(options) {
 			await open(options);
-			return server.store.membership.admissions();
+			return server.store.enrollment.admissions();
 		},
 		admit: (applicant, options) => admit(server, { ...parts, rotation }, applicant, options),
 		async admitConsul(agent, options) {
@@ -110,11 +110,11 @@ export function membershipEndpoints(server: Server, parts: Parts): MembershipEnd
 /** Fails as `remove` does. */
 async function removeNode(server: Server, parts: Parts, node: string): Promise<void> {
 	await removeAgent(node, {
-		admissions: server.store.membership.admissions(),
+		admissions: server.store.enrollment.admissions(),
 		pool: parts.pool,
-		markRemoved: (found) => server.write(own, membership({ kind: "update", admission: { ...found, isRemoved: true } })),
+		markRemoved: (found) => server.write(own, enrollment({ kind: "update", admission: { ...found, isRemoved: true } })),
 	});
-	for (const each of server.store.membership.admissions())
+	for (const each of server.store.enrollment.admissions())
 		if (each.node === node && each.isRemoved && parts.acl !== undefined)
 			await deleteTokens(parts.acl, each.accessorIds);
 }
@@ -123,7 +123,7 @@ async function removeNode(server: Server, parts: Parts, node: string): Promise<v
 async function openCluster(server: Server, parts: Parts, options: WriteOptions) {
 	await server.admit(options);
 	const { settings, acl } = parts;
-	const record = server.store.membership.get().value;
+	const record = server.store.enrollment.get().value;
 	if (settings === undefined || acl === undefined || record === undefined)
 		throw new DiscoError(
 			"MEMBERSHIP_OFF",
@@ -134,25 +134,25 @@ async function openCluster(server: Server, parts: Parts, options: WriteOptions) 
 
 /** Deletes the records of agents that cannot return. */
 async function forgetGone(server: Server, parts: Parts, acl: AclEndpoints, options: WriteOptions): Promise<void> {
-	const gone = goneAgents(server.store.membership.admissions(), parts.clock.nowMs());
+	const gone = goneAgents(server.store.enrollment.admissions(), parts.clock.nowMs());
 	if (gone.length === 0 || (parts.pool?.dataFormat?.() ?? forgettingFormat) < forgettingFormat) return;
 	for (const { accessorIds } of gone) await deleteTokens(acl, accessorIds);
-	await server.write(options, membership({ kind: "forget", nodeIds: gone.map(({ nodeId }) => nodeId) }));
+	await server.write(options, enrollment({ kind: "forget", nodeIds: gone.map(({ nodeId }) => nodeId) }));
 }
 
 /** Admits a new agent, or renews the certificate of one that was admitted before. */
 async function admit(
 	server: Server,
 	parts: Parts & { readonly rotation: ReturnType<typeof authorityRotation> },
-	applicant: Parameters<MembershipEndpoints["admit"]>[0],
+	applicant: Parameters<EnrollmentEndpoints["admit"]>[0],
 	options: WriteOptions,
 ): Promise<Admission> {
 	const { datacenter, rotation, clock, logger } = parts;
 	const { settings, acl, record } = await openCluster(server, parts, options);
 	if (applicant.agentToken === "") await forgetGone(server, parts, acl, options);
-	const used = await permitJoin(applicant, { table: server.store.membership, acl, nowMs: clock.nowMs() });
+	const used = await permitJoin(applicant, { table: server.store.enrollment, acl, nowMs: clock.nowMs() });
 	if (used !== undefined) requireRoom(server);
-	const former = server.store.membership.admission(applicant.nodeId);
+	const former = server.store.enrollment.admission(applicant.nodeId);
 	const kind = used?.kind ?? former?.kind ?? "client";
 	const isRenewal = applicant.agentToken !== "";
 	const access = settings.signerAccess();
@@ -175,7 +175,7 @@ async function admit(
 		isRemoved: false,
 	};
 	const change = { kind: "admit", admission, usedToken: used?.id ?? "" } as const;
-	if (!(await server.write(options, membership(change)))) {
+	if (!(await server.write(options, enrollment(change)))) {
 		await deleteTokens(acl, admission.accessorIds);
 		throw refused("another agent used the join token or the name at the same moment; try again");
 	}
@@ -203,20 +203,20 @@ async function admit(
 	};
 }
 
-function gossipKeyEndpoints(server: Server, parts: Parts): Pick<MembershipEndpoints, "createGossipKey" | "gossipKey"> {
+function gossipKeyEndpoints(server: Server, parts: Parts): Pick<EnrollmentEndpoints, "createGossipKey" | "gossipKey"> {
 	return {
 		async createGossipKey(options) {
 			const { settings } = await openCluster(server, parts, options);
 			const primary = settings.elsewhere.primary();
 			// All datacenters use the same key, and can fetch it from there.
 			if (primary !== undefined)
-				return primary.membership().createGossipKey({ ...options, datacenter: primary.datacenter.datacenter });
+				return primary.enrollment().createGossipKey({ ...options, datacenter: primary.datacenter.datacenter });
 			return Buffer.from(await settings.createGossipKey()).toString("base64");
 		},
 		async gossipKey(node, reference, options) {
 			const { settings } = await openCluster(server, parts, options);
 			// A token that may write every node does not make a program an agent.
-			if (!server.store.membership.isNameTaken(node, "")) throw agentUnknown(node);
+			if (!server.store.enrollment.isNameTaken(node, "")) throw agentUnknown(node);
 			const key = settings.gossipKeyWithReference(Buffer.from(reference, "base64"));
 			if (key !== undefined) return Buffer.from(key).toString("base64");
 			const primary = settings.elsewhere.primary();
@@ -224,14 +224,14 @@ function gossipKeyEndpoints(server: Server, parts: Parts): Pick<MembershipEndpoi
 				throw new DiscoError("GOSSIP_KEY_UNKNOWN", "the leader does not have this gossip key; replace the key again");
 			// The key may have been created in the primary datacenter, which knows this one by its entry.
 			const there = { datacenter: primary.datacenter.datacenter, token: primary.token };
-			return primary.membership().gossipKey(datacenterEntry(parts.datacenter), reference, there);
+			return primary.enrollment().gossipKey(datacenterEntry(parts.datacenter), reference, there);
 		},
 	};
 }
 
 /** Returns the certificate of an agent, or that of a datacenter's authority. */
 function signed(
-	record: MembershipRecord,
+	record: EnrollmentRecord,
 	agent: Omit<CertifiedAgent, "kind"> & { readonly kind: AgentKind },
 	access: SignerAccess,
 ): string {
@@ -240,8 +240,8 @@ function signed(
 	return datacenterCertificateOf(record, { datacenter: datacenterOfEntry(node), id, publicKey, nowMs }, access);
 }
 
-function membership(change: MembershipChange) {
-	return { kind: "membership", change } as const;
+function enrollment(change: EnrollmentChange) {
+	return { kind: "enrollment", change } as const;
 }
 
 function refused(why: string): DiscoError {

@@ -6,10 +6,10 @@ import { createAuthority } from "../../lib/x509/index.ts";
 import { aclTestSettings, startAclServer, token } from "../access/acl/testing/acl-server.ts";
 import { globalManagement } from "../acl/index.ts";
 import { read, write } from "../datacenter/testing/test-server.ts";
-import type { JoinTokenInput, MembershipEndpoints } from "../endpoints/membership-endpoints.ts";
+import type { EnrollmentEndpoints, JoinTokenInput } from "../endpoints/enrollment-endpoints.ts";
 import type { ServerPool } from "../endpoints/server-pool.ts";
 import { addressProof, createAgentKey, createSealKey, decodeJoinToken, seal } from "../identity/index.ts";
-import type { MembershipElsewhere } from "./datacenter.ts";
+import type { EnrollmentElsewhere } from "./datacenter.ts";
 
 const sealKey = createSealKey();
 const id = (number: number) => `00000000-0000-4000-8000-${String(number).padStart(12, "0")}`;
@@ -25,11 +25,11 @@ function proof(privateKey: KeyObject) {
 }
 
 /** The primary datacenter of the clusters that are started. */
-let primary: ReturnType<MembershipElsewhere["primary"]>;
+let primary: ReturnType<EnrollmentElsewhere["primary"]>;
 
 /** Starts the first server of a cluster. */
 async function startCluster(pool: Partial<ServerPool> = {}, seed = 1, fakeClock = new FakeClock()) {
-	const membership = {
+	const enrollment = {
 		signerAccess: () => ({ nodeId: id(1), privateKey: "", sealKey }),
 		servers: () => ["10.0.0.1:8300"],
 		joinAddresses: () => ["10.0.0.1:8301"],
@@ -41,7 +41,7 @@ async function startCluster(pool: Partial<ServerPool> = {}, seed = 1, fakeClock 
 		elsewhere: { own: () => ({ join: ["10.0.0.1:8302"], servers: ["10.0.0.1:8300"] }), primary: () => primary },
 	};
 	const started = await startAclServer(aclTestSettings(), pool, {
-		membership: () => membership,
+		enrollment: () => enrollment,
 		random: fakeRandom(seed),
 		fakeClock,
 	});
@@ -52,8 +52,8 @@ async function startCluster(pool: Partial<ServerPool> = {}, seed = 1, fakeClock 
 		sealedKey: seal(authority.privateKey, sealKey),
 		domain: "consul",
 	};
-	store.membershipChange(1_000, { kind: "create", content });
-	const members = endpoints.membership;
+	store.enrollmentChange(1_000, { kind: "create", content });
+	const members = endpoints.enrollment;
 	const apply = async (input: Partial<JoinTokenInput>, fields: object = {}) => {
 		const asked = { kind: "client", ttlMs: 3_600_000, uses: 1, node: "", ...input } as const;
 		const token = decodeJoinToken((await members.createToken(asked, write)).token);
@@ -247,7 +247,7 @@ it("gets a gossip key that was created in the primary datacenter from there", as
 	primary = {
 		datacenter: { datacenter: "dc0", join: [], servers: [] },
 		token: "replication",
-		membership: () => ({ gossipKey }) as unknown as MembershipEndpoints,
+		enrollment: () => ({ gossipKey }) as unknown as EnrollmentEndpoints,
 		renew: () => Promise.reject(new Error("unused")),
 	};
 	try {
@@ -346,7 +346,7 @@ it("forgets agents that cannot return, unless its clock seems to be wrong", asyn
 it("refuses requests in which anything was altered, and changes nothing", async () => {
 	const { members, apply, store } = await startCluster();
 	const applicant = await apply({ node: "n2" });
-	const before = JSON.stringify([store.membership.tokens(), store.membership.admissions()]);
+	const before = JSON.stringify([store.enrollment.tokens(), store.enrollment.admissions()]);
 	const flipped = (text: string) => {
 		const bytes = Buffer.from(text, "base64");
 		bytes[3] = 1 ^ (bytes[3] ?? 0);
@@ -366,6 +366,6 @@ it("refuses requests in which anything was altered, and changes nothing", async 
 		await expect(members.admit({ ...applicant, [field]: value }, write), field).rejects.toMatchObject({
 			code: "JOIN_REFUSED",
 		});
-	expect(JSON.stringify([store.membership.tokens(), store.membership.admissions()])).toBe(before);
+	expect(JSON.stringify([store.enrollment.tokens(), store.enrollment.admissions()])).toBe(before);
 	expect((await members.admit(applicant, write)).kind).toBe("client");
 });

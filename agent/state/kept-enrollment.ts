@@ -1,8 +1,8 @@
 import type { AclTokenRecord } from "./acl/records.ts";
 import type { Tables } from "./tables.ts";
 
-/** Options for restoring a snapshot in a secure cluster, where it does not replace the membership. */
-export interface KeptMembership {
+/** Options for restoring a snapshot in a secure cluster, where it does not replace the enrollment. */
+export interface KeptEnrollment {
 	/** Accessor ID of the management token with which the snapshot is restored; empty if it was another one. */
 	readonly accessorId: string;
 }
@@ -13,11 +13,11 @@ export interface KeptMembership {
  *
  * The agents keep their tokens, and those in the snapshot that belong to no agent any more are deleted. The operator keeps the own token.
  */
-export function withKeptMembership(restored: Tables, present: Tables, { accessorId }: KeptMembership): Tables {
-	if (present.membership.get().value === undefined) return restored;
-	const formerAgents = [...restored.membership.admissions(), ...present.membership.admissions()];
+export function withKeptEnrollment(restored: Tables, present: Tables, { accessorId }: KeptEnrollment): Tables {
+	if (present.enrollment.get().value === undefined) return restored;
+	const formerAgents = [...restored.enrollment.admissions(), ...present.enrollment.admissions()];
 	for (const id of formerAgents.flatMap((each) => each.accessorIds)) restored.acl.tokens.unload(id);
-	const agents = present.membership.admissions().filter(({ isRemoved }) => !isRemoved);
+	const agents = present.enrollment.admissions().filter(({ isRemoved }) => !isRemoved);
 	const kept = [...agents.flatMap((each) => each.accessorIds), ...(accessorId === "" ? [] : [accessorId])];
 	for (const id of kept) {
 		const token = present.acl.tokens.get(id).value;
@@ -25,7 +25,7 @@ export function withKeptMembership(restored: Tables, present: Tables, { accessor
 	}
 	restored.acl.keepBootstrap(present.acl.bootstrapIndex);
 	const hasAuthority = present.authority.get().value !== undefined;
-	return { ...restored, membership: present.membership, ...(hasAuthority ? { authority: present.authority } : {}) };
+	return { ...restored, enrollment: present.enrollment, ...(hasAuthority ? { authority: present.authority } : {}) };
 }
 
 function replaceToken({ acl }: Tables, token: AclTokenRecord): void {

@@ -29,7 +29,7 @@ export interface RotationContent {
 }
 
 /** The authorities of a cluster that `disco cluster init` created: the one that signs certificates, and those that agents trust. */
-export interface MembershipContent {
+export interface EnrollmentContent {
 	/** Certificates (PEM) of the authorities that agents trust, the newest first. */
 	readonly authorities: readonly string[];
 	readonly signer: SignerContent;
@@ -43,10 +43,10 @@ export interface MembershipContent {
 	readonly stage?: ClusterStage;
 }
 
-export interface MembershipRecord extends MembershipContent, Indexed {}
+export interface EnrollmentRecord extends EnrollmentContent, Indexed {}
 
 /** The fields that logs and snapshots of data format 3 have instead of `authorities` and `signer`. */
-export interface FormerMembershipContent {
+export interface FormerEnrollmentContent {
 	readonly authority: string;
 	readonly sealedKey: string;
 	readonly domain: string;
@@ -92,11 +92,11 @@ export interface AdmissionRecord {
 	readonly isRemoved: boolean;
 }
 
-export type MembershipChange =
+export type EnrollmentChange =
 	/** Has no effect if the cluster has an authority. */
-	| { readonly kind: "create"; readonly content: MembershipContent | FormerMembershipContent }
+	| { readonly kind: "create"; readonly content: EnrollmentContent | FormerEnrollmentContent }
 	/** Replaces the content of the cluster's record if its `modifyIndex` is still `index`. Needs data format 4 on all servers. */
-	| { readonly kind: "set"; readonly content: MembershipContent; readonly index: number }
+	| { readonly kind: "set"; readonly content: EnrollmentContent; readonly index: number }
 	| { readonly kind: "token-set"; readonly token: JoinTokenRecord }
 	| { readonly kind: "token-delete"; readonly id: string }
 	/**
@@ -109,8 +109,9 @@ export type MembershipChange =
 	/** Deletes the records of agents. Needs data format 4 on all servers. */
 	| { readonly kind: "forget"; readonly nodeIds: readonly string[] };
 
-export type MembershipSnapshotRecord =
+export type EnrollmentSnapshotRecord =
 	/** Also has the fields of data format 3, so that its servers can read the snapshots of newer ones during an upgrade. */
-	| { readonly kind: "membership"; readonly value: FormerMembershipContent & Indexed & Partial<MembershipContent> }
+	/** The name of this kind stays, because `disco snapshot` shows it. */
+	| { readonly kind: "membership"; readonly value: FormerEnrollmentContent & Indexed & Partial<EnrollmentContent> }
 	| { readonly kind: "join-token"; readonly value: JoinTokenRecord }
 	| { readonly kind: "admission"; readonly value: AdmissionRecord };

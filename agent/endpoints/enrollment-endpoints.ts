@@ -96,10 +96,10 @@ export interface AuthorityStatus {
 }
 
 /**
- * Who belongs to a cluster that `disco cluster init` created. The leader answers all methods. They fail with `MEMBERSHIP_OFF` in other
+ * Enrolls agents in a cluster that `disco cluster init` created. The leader answers all methods. They fail with `MEMBERSHIP_OFF` in other
  * clusters.
  */
-export interface MembershipEndpoints {
+export interface EnrollmentEndpoints {
 	/** Returns the text of a new join token. */
 	createToken(input: JoinTokenInput, options: WriteOptions): Promise<{ readonly id: string; readonly token: string }>;
 	tokens(options: WriteOptions): Promise<readonly ShownJoinToken[]>;

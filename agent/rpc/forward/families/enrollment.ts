@@ -1,15 +1,15 @@
 import { clusterStages } from "../../../../lib/api/index.ts";
 import { DiscoError } from "../../../../lib/errors.ts";
 import { boolean, decodeBody, integer, listOf, objectOf, text } from "../../../../lib/json/index.ts";
-import type { Endpoints, FollowReport, MembershipEndpoints, WriteOptions } from "../../../endpoints/index.ts";
+import type { Endpoints, EnrollmentEndpoints, FollowReport, WriteOptions } from "../../../endpoints/index.ts";
 import { decodeBoundJoinRequest, decodeJoinToken } from "../../../identity/index.ts";
 import { methods } from "../../wire/methods.ts";
 import { type ServedMethod, served } from "../../wire/rpc.ts";
 import { ask, type Caller, command, servedRead, writeOptionsOf } from "../caller.ts";
 
-type Name = Exclude<keyof MembershipEndpoints, "follow">;
+type Name = Exclude<keyof EnrollmentEndpoints, "follow">;
 /** Calls a method with the JSON text of its argument. */
-type Answer = (membership: MembershipEndpoints, argument: string, options: WriteOptions) => Promise<unknown>;
+type Answer = (enrollment: EnrollmentEndpoints, argument: string, options: WriteOptions) => Promise<unknown>;
 
 const keyQuestion = objectOf({ node: text, reference: text });
 const tokenInput = objectOf({ kind: text, ttlMs: integer, uses: integer, node: text });
@@ -29,39 +29,39 @@ const consulAgent = objectOf({ node: text, publicKey: text });
 const stageChange = objectOf({ direction: text, isForced: boolean });
 
 const answers: Readonly<Record<Name, Answer>> = {
-	createToken: (membership, argument, options) => {
+	createToken: (enrollment, argument, options) => {
 		const { kind, ttlMs = 0, uses = 0, node = "" } = decodeBody(argument, tokenInput);
 		const known = kind === "server" || kind === "datacenter" ? kind : "client";
-		return membership.createToken({ kind: known, ttlMs, uses, node }, options);
+		return enrollment.createToken({ kind: known, ttlMs, uses, node }, options);
 	},
-	tokens: (membership, _, options) => membership.tokens(options),
-	deleteToken: (membership, argument, options) => membership.deleteToken(decodeBody(argument, text), options),
-	agents: (membership, _, options) => membership.agents(options),
-	admit: (membership, argument, options) => membership.admit(decodeBoundJoinRequest(argument), options),
-	admitConsul: (membership, argument, options) => {
+	tokens: (enrollment, _, options) => enrollment.tokens(options),
+	deleteToken: (enrollment, argument, options) => enrollment.deleteToken(decodeBody(argument, text), options),
+	agents: (enrollment, _, options) => enrollment.agents(options),
+	admit: (enrollment, argument, options) => enrollment.admit(decodeBoundJoinRequest(argument), options),
+	admitConsul: (enrollment, argument, options) => {
 		const { node = "", publicKey = "" } = decodeBody(argument, consulAgent);
-		return membership.admitConsul({ node, publicKey }, options);
+		return enrollment.admitConsul({ node, publicKey }, options);
 	},
-	stage: (membership, _, options) => membership.stage(options),
-	changeStage: (membership, argument, options) => {
+	stage: (enrollment, _, options) => enrollment.stage(options),
+	changeStage: (enrollment, argument, options) => {
 		const { direction, isForced = false } = decodeBody(argument, stageChange);
-		return membership.changeStage({ direction: direction === "back" ? direction : "next", isForced }, options);
+		return enrollment.changeStage({ direction: direction === "back" ? direction : "next", isForced }, options);
 	},
-	authority: (membership, _, options) => membership.authority(options),
-	rotateAuthority: (membership, argument, options) =>
-		membership.rotateAuthority(decodeBody(argument, boolean), options),
-	remove: (membership, argument, options) => membership.remove(decodeBody(argument, text), options),
-	createGossipKey: (membership, _, options) => membership.createGossipKey(options),
-	gossipKey: (membership, argument, options) => {
+	authority: (enrollment, _, options) => enrollment.authority(options),
+	rotateAuthority: (enrollment, argument, options) =>
+		enrollment.rotateAuthority(decodeBody(argument, boolean), options),
+	remove: (enrollment, argument, options) => enrollment.remove(decodeBody(argument, text), options),
+	createGossipKey: (enrollment, _, options) => enrollment.createGossipKey(options),
+	gossipKey: (enrollment, argument, options) => {
 		const { node = "", reference = "" } = decodeBody(argument, keyQuestion);
-		return membership.gossipKey(node, reference, options);
+		return enrollment.gossipKey(node, reference, options);
 	},
 };
 
-export function membershipClient(caller: Caller): MembershipEndpoints {
+export function enrollmentClient(caller: Caller): EnrollmentEndpoints {
 	async function call(method: Name, options: WriteOptions, argument: unknown = null) {
 		const fields = { Method: method, Argument: JSON.stringify(argument) };
-		const { Result } = await command(caller, methods.membership, fields, options);
+		const { Result } = await command(caller, methods.enrollment, fields, options);
 		return JSON.parse(Result);
 	}
 	return {
@@ -80,7 +80,7 @@ export function membershipClient(caller: Caller): MembershipEndpoints {
 		agents: (options) => call("agents", options),
 		admit: (applicant, options) => call("admit", options, applicant),
 		follow: (report, options) =>
-			ask(caller, methods.followMembership, {
+			ask(caller, methods.followEnrollment, {
 				fields: { Report: JSON.stringify(report) },
 				options,
 				take: ({ Answer }) => JSON.parse(Answer),
@@ -96,19 +96,19 @@ export function membershipClient(caller: Caller): MembershipEndpoints {
 	};
 }
 
-export function membershipServed({ membership }: Endpoints): ServedMethod[] {
-	if (membership === undefined) return [];
+export function enrollmentServed({ enrollment }: Endpoints): ServedMethod[] {
+	if (enrollment === undefined) return [];
 	return [
-		served(methods.membership, async (argument) => {
+		served(methods.enrollment, async (argument) => {
 			const { Method: name, Argument: given } = argument;
 			const answer = Object.hasOwn(answers, name) ? answers[name as Name] : undefined;
 			if (answer === undefined) throw new DiscoError("METHOD_UNKNOWN", `this server does not know ${name}; update it`);
-			const result = await answer(membership, given, writeOptionsOf(argument));
+			const result = await answer(enrollment, given, writeOptionsOf(argument));
 			return { Result: JSON.stringify(result ?? null) };
 		}),
 		servedRead(
-			methods.followMembership,
-			({ Report }, options) => membership.follow(reportOf(Report), options),
+			methods.followEnrollment,
+			({ Report }, options) => enrollment.follow(reportOf(Report), options),
 			(answer) => ({ Answer: JSON.stringify(answer) }),
 		),
 	];

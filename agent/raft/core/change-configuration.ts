@@ -1,4 +1,4 @@
-import { changed, type MembershipChange } from "./configuration.ts";
+import { type ConfigurationChange, changed } from "./configuration.ts";
 import { configurationBusy, noLeaderHere, transferring } from "./core-errors.ts";
 import { appendOwn } from "./leader.ts";
 import { configurationIndexOf, configurationOf, type RaftState } from "./state.ts";
@@ -9,7 +9,7 @@ import { configurationIndexOf, configurationOf, type RaftState } from "./state.t
  *
  * Fails with `NO_LEADER`, `LEADERSHIP_TRANSFERRING`, `CONFIGURATION_BUSY` or `CONFIGURATION_INVALID`.
  */
-export function changeMembership(state: RaftState, change: MembershipChange, previousIndex: number): number {
+export function changeConfiguration(state: RaftState, change: ConfigurationChange, previousIndex: number): number {
 	const { leading } = state;
 	if (leading === undefined) throw noLeaderHere();
 	if (leading.transfer !== undefined) throw transferring();

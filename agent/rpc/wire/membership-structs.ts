@@ -1,9 +1,0 @@
-import { string, struct } from "../../../lib/msgpack/index.ts";
-import { queryMeta, queryOptions } from "./common.ts";
-
-// Messages about the membership of a cluster. They exist only in disco. Argument and result are JSON, because these calls are rare.
-
-export const membershipRequest = struct({ Datacenter: string, Method: string, Argument: string, Token: string });
-export const membershipReply = struct({ Result: string });
-export const followRequest = struct({ Datacenter: string, Report: string, ...queryOptions });
-export const followReply = struct({ Answer: string, ...queryMeta });
