@@ -61,7 +61,13 @@ it.each([403, 429])("does not repeat an announcement with each answer after stat
 
 it("leaves out details that the agent would refuse because of their size", async () => {
 	const file: ToolFile = {
-		...{ Name: "a.ctmpl", Destination: "/etc/a", State: "rendered", WaitsFor: [], ChangedAt: "", Cause: "", Error: "" },
+		Name: "a.ctmpl",
+		Destination: "/etc/a",
+		State: "rendered",
+		WaitsFor: [],
+		ChangedAt: "",
+		Cause: "",
+		Error: "",
 		Uses: [{ Kind: "key", Name: "app/a" }],
 		Diff: "+ü".repeat(5_000),
 	};

@@ -1,4 +1,5 @@
 import type { UserEvent } from "../lib/api/index.ts";
+import { BoundedMap } from "../lib/bounded-map.ts";
 import { callOptions, parseJson, type ReadOptions, type ReadResult, readAnswer, result } from "./http/read.ts";
 import { type CallOptions, type Requester, v1 } from "./http/request.ts";
 
@@ -21,12 +22,12 @@ export interface EventClient {
 
 export type EventListOptions = ReadOptions & { readonly name?: string };
 
-/** Maximum number of exact indexes that are remembered; each waiting watch needs one. */
+/** Maximum number of exact indexes that are kept; each waiting watch needs one. */
 const exactIndexesMax = 1_024;
 
 export function createEventClient(requester: Requester): EventClient {
 	/** Exact indexes by the rounded number that was returned. Event indexes use all 64 bits, but a number has only 53. */
-	const exactIndexes = new Map<number, string>();
+	const exactIndexes = new BoundedMap<number, string>({ entriesMax: exactIndexesMax });
 
 	async function list({ name, ...options }: EventListOptions = {}): Promise<ReadResult<readonly UserEvent[]>> {
 		const path = v1("event", "list");
@@ -38,10 +39,7 @@ export function createEventClient(requester: Requester): EventClient {
 		const found = result(answer, parseJson<readonly UserEvent[]>(answer.body.toString("utf8"), path));
 		const index = answer.headers["x-consul-index"];
 		if (typeof index === "string" && !Number.isSafeInteger(found.index)) {
-			exactIndexes.delete(found.index);
 			exactIndexes.set(found.index, index);
-			const [oldest] = exactIndexes.keys();
-			if (exactIndexes.size > exactIndexesMax && oldest !== undefined) exactIndexes.delete(oldest);
 		}
 		return found;
 	}

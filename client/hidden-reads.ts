@@ -1,4 +1,5 @@
 import type { AclAuthorizationRequest } from "../lib/api/index.ts";
+import { BoundedMap } from "../lib/bounded-map.ts";
 import type { Clock } from "../lib/env/index.ts";
 import { DiscoError, errorMessage } from "../lib/errors.ts";
 import type { Client } from "./client.ts";
@@ -7,7 +8,7 @@ import { callOptions, type ReadOptions, type ReadResult } from "./http/read.ts";
 
 /** Client agents use the rights of a token for 30 s by default, while servers already hide entries by its new rights. */
 const cachedRightsMs = 35_000;
-/** Maximum number of reads that are remembered; the oldest one is forgotten first. */
+/** Maximum number of reads whose past is kept. */
 const readsMax = 20_000;
 
 /** A right to read. It is enough to have it for one of the names; errors show the first one. */
@@ -43,11 +44,11 @@ export function refuseHiddenReads(
 	client: Client,
 	{ hasToken, clock }: { readonly hasToken: boolean; readonly clock: Pick<Clock, "monotonicMs"> },
 ): Client {
-	const pasts = new Map<string, Past>();
+	const pasts = new BoundedMap<string, Past>({ entriesMax: readsMax });
 
 	function pastOf(id: string): Past {
 		const past = pasts.get(id) ?? {};
-		if (pasts.set(id, past).size > readsMax) pasts.delete(pasts.keys().next().value ?? "");
+		pasts.set(id, past);
 		return past;
 	}
 

@@ -81,7 +81,10 @@ export function createKvClient(requester: Requester): KvClient {
 			change(requester, "PUT", required(key), options, {
 				body: value,
 				query: {
-					...{ flags: options.flags, cas: options.cas, acquire: options.acquire, release: options.release },
+					flags: options.flags,
+					cas: options.cas,
+					acquire: options.acquire,
+					release: options.release,
 					...originQuery(options),
 				},
 			}),

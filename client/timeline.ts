@@ -29,7 +29,14 @@ export function createTimelineClient(requester: Requester): TimelineClient {
 	return {
 		changes: ({ since, service, node, key, session, kinds, search, limit, after, ...options } = {}) =>
 			read(requester, v1("disco", "timeline"), options, {
-				...{ since, service, node, key, session, search, limit, after },
+				since,
+				service,
+				node,
+				key,
+				session,
+				search,
+				limit,
+				after,
 				kind: kinds?.join(","),
 			}),
 	};

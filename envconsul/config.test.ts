@@ -123,7 +123,7 @@ test("a repeated prefix counts once, at its last position", () => {
 		exec: { command: ["env"] },
 	});
 	expect(sources).toMatchObject([{ prefix: "b/" }, { prefix: "a/" }]);
-	expect(sources[1]).not.toHaveProperty("format");
+	expect(sources[1]).toHaveProperty("format", undefined);
 });
 
 test("with -compat a configuration without sources is valid", () => {

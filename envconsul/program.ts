@@ -84,7 +84,7 @@ async function startReports(config: Config, runner: Runner, logger: Logger): Pro
 		import("../lib/start-telemetry.ts"),
 	]);
 	const closeServer =
-		config.http === undefined ? () => {} : await startStatusServer(config.http, () => runner.status());
+		config.http === undefined ? () => {} : await startStatusServer(config.http, () => runner.status(), logger);
 	const stopTelemetry = await startTelemetry(process.env, {
 		name: "disco-env",
 		load: async () => () => envFamilies(runner.status()),

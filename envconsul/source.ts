@@ -8,11 +8,11 @@ export interface PrefixSource {
 	readonly id: string;
 	/** Text with which the keys start: empty, or a path that ends in a slash (with `-compat` any text). */
 	readonly prefix: string;
-	readonly datacenter?: string;
+	readonly datacenter?: string | undefined;
 	/** Text before each variable's name: empty, or the path with `_`. */
 	readonly namePrefix: string;
 	/** A template for the variable's name, in which `key` is available. */
-	readonly format?: string;
+	readonly format?: string | undefined;
 	/** If the prefix cannot be read (no permission, unknown datacenter), treat it as empty. */
 	readonly optional?: boolean;
 }
@@ -22,7 +22,7 @@ export interface KeySource {
 	readonly kind: "key";
 	readonly id: string;
 	readonly key: string;
-	readonly datacenter?: string;
+	readonly datacenter?: string | undefined;
 	/** The variable's exact name. */
 	readonly name: string;
 }
@@ -32,8 +32,8 @@ export interface LinksSource {
 	readonly kind: "links";
 	readonly id: string;
 	readonly name: string;
-	readonly tag?: string;
-	readonly datacenter?: string;
+	readonly tag?: string | undefined;
+	readonly datacenter?: string | undefined;
 }
 
 /** A service whose instances become variables. */
@@ -41,15 +41,15 @@ export interface ServiceSource {
 	readonly kind: "service";
 	readonly id: string;
 	readonly name: string;
-	readonly tag?: string;
-	readonly datacenter?: string;
-	readonly near?: string;
+	readonly tag?: string | undefined;
+	readonly datacenter?: string | undefined;
+	readonly near?: string | undefined;
 	/** Templates for the variables' names, in which `service` and `key` are available. */
 	readonly formats: {
 		readonly id?: string;
 		readonly name?: string;
 		readonly address?: string;
-		readonly tag?: string;
+		readonly tag?: string | undefined;
 		readonly port?: string;
 	};
 }
@@ -97,8 +97,8 @@ export function parsePrefix(
 		id: `prefix ${prefix}@${match[2] ?? ""}`,
 		prefix,
 		namePrefix: options.withPath ? `${path.replace(/[^A-Za-z0-9_]/gu, "_")}_` : "",
-		...(match[2] === undefined ? {} : { datacenter: match[2] }),
-		...(options.format === undefined ? {} : { format: options.format }),
+		datacenter: match[2],
+		format: options.format,
 		...(options.optional === true ? { optional: true } : {}),
 	};
 }
@@ -110,7 +110,7 @@ export function parseMapping(text: string): KeySource {
 		throw new DiscoError("CONFIG_MAP_INVALID", `map "${text}" is not NAME=KEY, such as DB_URL=service/api/db/url`);
 	}
 	const [, name = "", key = "", datacenter] = match;
-	return { kind: "key", id: `map ${name}`, name, key, ...(datacenter === undefined ? {} : { datacenter }) };
+	return { kind: "key", id: `map ${name}`, name, key, datacenter };
 }
 
 /** Reads `[TAG.]NAME[@DATACENTER]`. Error: `SERVICE_QUERY_INVALID`. */
@@ -123,8 +123,8 @@ export function parseServiceLinks(text: string): LinksSource {
 		kind: "links",
 		id: `links ${text}`,
 		name,
-		...(tag === undefined ? {} : { tag }),
-		...(datacenter === undefined ? {} : { datacenter }),
+		tag,
+		datacenter,
 	};
 }
 
@@ -140,8 +140,8 @@ export function parseServiceQuery(text: string, formats: ServiceSource["formats"
 		id: `service ${text}`,
 		name,
 		formats,
-		...(tag === undefined ? {} : { tag }),
-		...(datacenter === undefined ? {} : { datacenter }),
-		...(near === undefined ? {} : { near }),
+		tag,
+		datacenter,
+		near,
 	};
 }

@@ -29,7 +29,10 @@ export class ChangeLog {
 		const offsetMs = this.#clock.nowMs() - this.#clock.monotonicMs();
 		const microseconds = (ms: number) => Math.round((offsetMs + ms) * 1000);
 		const made: Mutable<ToolChange> = {
-			...{ Instance: "", Target: "", Since: 0, Index: 0 },
+			Instance: "",
+			Target: "",
+			Since: 0,
+			Index: 0,
 			...change,
 			Steps: names.map((Name, at) => ({
 				Name,

@@ -1,3 +1,4 @@
+import { BoundedMap } from "./bounded-map.ts";
 import type { Clock } from "./env/index.ts";
 import { parseIpAddress } from "./ip-address.ts";
 
@@ -10,7 +11,7 @@ const clientsMax = 65_536;
 /** Limits how often each client may do something. */
 export class ClientRates {
 	readonly #clock: Clock;
-	readonly #allowances = new Map<string, { left: number; atMs: number }>();
+	readonly #allowances = new BoundedMap<string, { left: number; atMs: number }>({ entriesMax: clientsMax });
 
 	constructor(clock: Clock) {
 		this.#clock = clock;
@@ -20,13 +21,13 @@ export class ClientRates {
 	allows(address: string, perSecond: number): boolean {
 		const key = networkOf(address);
 		const nowMs = this.#clock.monotonicMs();
-		const allowance = this.#allowances.get(key) ?? { left: perSecond, atMs: nowMs };
+		let allowance = this.#allowances.peek(key);
+		if (allowance === undefined) {
+			allowance = { left: perSecond, atMs: nowMs };
+			this.#allowances.set(key, allowance);
+		}
 		allowance.left = Math.min(perSecond, allowance.left + ((nowMs - allowance.atMs) * perSecond) / 1000);
 		allowance.atMs = nowMs;
-		if (this.#allowances.size >= clientsMax && !this.#allowances.has(key)) {
-			this.#allowances.delete(this.#allowances.keys().next().value ?? "");
-		}
-		this.#allowances.set(key, allowance);
 		if (allowance.left < 1) return false;
 		allowance.left--;
 		return true;

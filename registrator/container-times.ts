@@ -1,8 +1,8 @@
+import { BoundedMap } from "../lib/bounded-map.ts";
 import { ChangeLog } from "../lib/change-log.ts";
 import type { Clock } from "../lib/env/index.ts";
-import { remember } from "../lib/remember.ts";
 
-/** Maximum number of services and of containers that are remembered. */
+/** Maximum number of services and of containers that are tracked. */
 const servicesMax = 10_000;
 
 /** A write that begins later than this after an event has another cause, such as a registry that lost its data. */
@@ -20,9 +20,9 @@ export class ContainerTimes {
 	readonly #clock: Clock;
 	readonly log: ChangeLog;
 	/** Events of containers whose services are not known yet. Containers that have ended stay until newer ones replace them. */
-	readonly #events = new Map<string, number>();
-	readonly #containers = new Map<string, string>();
-	readonly #causes = new Map<string, Cause>();
+	readonly #events = new BoundedMap<string, number>({ entriesMax: servicesMax });
+	readonly #containers = new BoundedMap<string, string>({ entriesMax: servicesMax });
+	readonly #causes = new BoundedMap<string, Cause>({ entriesMax: servicesMax });
 
 	constructor(clock: Clock) {
 		this.#clock = clock;
@@ -32,7 +32,7 @@ export class ContainerTimes {
 	/** Called with each event of a container that may change its services. */
 	event(containerId: string): void {
 		const nowMs = this.#clock.monotonicMs();
-		remember(this.#events, containerId, nowMs, servicesMax);
+		this.#events.set(containerId, nowMs);
 		for (const [service, container] of this.#containers) if (container === containerId) this.#cause(service, nowMs);
 	}
 
@@ -43,7 +43,7 @@ export class ContainerTimes {
 		for (const id of serviceIds) {
 			// A new container with the name of an old one has its own events.
 			if (this.#containers.get(id) !== containerId) this.#causes.delete(id);
-			remember(this.#containers, id, containerId, servicesMax);
+			this.#containers.set(id, containerId);
 			if (eventMs !== undefined) this.#cause(id, eventMs);
 		}
 	}
@@ -65,7 +65,6 @@ export class ContainerTimes {
 	}
 
 	#cause(service: string, eventMs: number): void {
-		if (this.#causes.get(service)?.isTried !== true)
-			remember(this.#causes, service, { eventMs, isTried: false }, servicesMax);
+		if (this.#causes.get(service)?.isTried !== true) this.#causes.set(service, { eventMs, isTried: false });
 	}
 }

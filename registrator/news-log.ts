@@ -1,6 +1,7 @@
+import { BoundedMap } from "../lib/bounded-map.ts";
 import type { Fields, Logger } from "../lib/log/index.ts";
 
-/** Maximum number of subjects whose last lines are remembered. If there are more, some lines are logged again. */
+/** Maximum number of subjects whose last lines are kept. If there are more, some lines are logged again. */
 const subjectsMax = 10_000;
 
 interface Line {
@@ -19,12 +20,11 @@ export interface NewsLog {
 }
 
 export function createNewsLog(logger: Logger): NewsLog {
-	const last = new Map<string, string>();
+	const last = new BoundedMap<string, string>({ entriesMax: subjectsMax });
 	return {
 		say(subject, lines) {
 			const text = lines.map((line) => line.text).join("\n");
 			if (text === (last.get(subject) ?? "")) return;
-			if (last.size >= subjectsMax) last.clear();
 			if (text === "") last.delete(subject);
 			else last.set(subject, text);
 			for (const { level, text: message, fields } of lines) logger[level](message, fields);

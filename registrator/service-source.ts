@@ -1,3 +1,4 @@
+import { BoundedMap } from "../lib/bounded-map.ts";
 import { DiscoError, errorCode, errorMessage } from "../lib/errors.ts";
 import { type Balancer, withUnconnected } from "./balancers.ts";
 import type { Container } from "./container.ts";
@@ -15,8 +16,8 @@ export interface ForcedTags {
 	render(inspect: unknown): Promise<string>;
 }
 
-/** Maximum number of containers whose last tags are remembered. When it is reached, all are forgotten. */
-const rememberedMax = 10_000;
+/** Maximum number of containers whose last tags are kept. */
+const containersMax = 10_000;
 
 /**
  * Returns the function that maps containers to services, with the tags of `-tags`. If their template fails for a container, the
@@ -25,13 +26,12 @@ const rememberedMax = 10_000;
  * `incomplete`.
  */
 export function serviceSource(tags: ForcedTags, options: MappingOptions): ServiceSource {
-	const rendered = new Map<string, string>();
+	const rendered = new BoundedMap<string, string>({ entriesMax: containersMax });
 	return async (container, peer, balancers = []) => {
 		const warnings: string[] = [];
 		let incomplete = false;
 		try {
 			const text = await tags.render(container.inspect);
-			if (rendered.size >= rememberedMax) rendered.clear();
 			rendered.set(container.id, text);
 		} catch (error) {
 			const message = `container ${container.name}: -tags: ${errorMessage(error)}`;

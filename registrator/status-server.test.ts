@@ -1,10 +1,11 @@
 import { request } from "node:http";
 import { afterEach, describe, expect, test } from "vitest";
 import { silentLogger } from "../lib/log/index.ts";
+import type { StatusServer } from "../lib/status-server.ts";
 import { parseStatusAddress } from "./options.ts";
 import { reconcilerOfHost, registration } from "./reconcile/testing/registrations.ts";
 import { createStatus } from "./status.ts";
-import { type StatusServer, startStatusServer } from "./status-server.ts";
+import { startStatusServer } from "./status-server.ts";
 
 const servers: StatusServer[] = [];
 afterEach(async () => {

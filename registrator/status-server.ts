@@ -1,8 +1,7 @@
-import { createServer, type IncomingMessage, type Server } from "node:http";
 import { DiscoError, errorMessage } from "../lib/errors.ts";
 import type { Logger } from "../lib/log/index.ts";
-import { contentTypes, formatOfQuery, type MetricFamily, metricsText } from "../lib/metrics/index.ts";
-import { guarded } from "./boundary.ts";
+import type { MetricFamily } from "../lib/metrics/index.ts";
+import { type Page, plainPage, type StatusServer, serveStatus } from "../lib/status-server.ts";
 import { registratorFamilies } from "./metrics.ts";
 import { parseStatusAddress } from "./options.ts";
 import type { Overview } from "./reconcile/types.ts";
@@ -29,18 +28,6 @@ export interface StatusSource {
 	readonly overview: () => Overview | undefined;
 }
 
-export interface StatusServer {
-	/** `http://host:port`, with the actual port. */
-	readonly url: string;
-	/** Stops the server. Can be called several times. */
-	close(): Promise<void>;
-}
-
-/** Time-out after which a client that has not sent its request is disconnected. */
-const requestMsMax = 5_000;
-/** Maximum number of connections; further ones are refused. */
-const connectionsMax = 64;
-
 /**
  * Starts the status server: `/health` (the process runs), `/ready` (Docker was listed, its events arrive, the registry answers),
  * `/metrics` (Prometheus) and `/state` (containers and services as JSON). It is read-only and returns no secrets. Error:
@@ -48,70 +35,30 @@ const connectionsMax = 64;
  */
 export async function startStatusServer(address: string, subject: StatusSubject): Promise<StatusServer> {
 	const { host, port } = parseStatusAddress(address);
-	const limits = { requestTimeout: requestMsMax, headersTimeout: requestMsMax };
-	const server = createServer(limits, (request, response) => {
-		guarded(subject.logger, `answering ${request.method} ${request.url}`, async () => {
-			const page = await answerTo(request, subject);
-			response.writeHead(page.status, { "content-type": page.type }).end(request.method === "HEAD" ? "" : page.body);
-		});
+	return serveStatus({
+		host,
+		port,
+		logger: subject.logger,
+		page: (path) => pageOf(path, subject),
+		metrics: () => familiesOfSources(subject.sources),
+		listenError: (error) =>
+			new DiscoError("HTTP_LISTEN", `-http: cannot listen on ${host}:${port}: ${errorMessage(error)}`),
 	});
-	server.maxConnections = connectionsMax;
-	await listen(server, host, port);
-	server.on("error", (error) => subject.logger.error(`-http: ${errorMessage(error)}`));
-	const taken = server.address();
-	const takenPort = typeof taken === "object" && taken !== null ? taken.port : port;
-	return {
-		url: `http://${host.includes(":") ? `[${host}]` : host}:${takenPort}`,
-		close: () =>
-			new Promise((resolve) => {
-				server.close(() => resolve());
-				server.closeAllConnections();
-			}),
-	};
 }
 
-interface Page {
-	readonly status: number;
-	readonly type: string;
-	readonly body: string;
-}
-
-async function answerTo({ method, url = "/" }: IncomingMessage, subject: StatusSubject): Promise<Page> {
-	if (method !== "GET" && method !== "HEAD") return plain(405, "only GET and HEAD are supported\n");
-	try {
-		const [path = "", query] = url.split("?", 2);
-		return await pageOf({ path, query }, subject);
-	} catch (error) {
-		subject.logger.error(`answering ${url} failed: ${errorMessage(error)}`);
-		return plain(500, `${errorMessage(error)}\n`);
-	}
-}
-
-async function pageOf(
-	{ path, query }: { readonly path: string; readonly query: string | undefined },
-	subject: StatusSubject,
-): Promise<Page> {
+async function pageOf(path: string, subject: StatusSubject): Promise<Page> {
 	switch (path) {
 		case "/health":
-			return plain(200, "ok\n");
+			return plainPage(200, "ok\n");
 		case "/ready": {
 			const missing = [...new Set((await Promise.all(subject.sources.map(notReady))).flat())];
-			return missing.length === 0 ? plain(200, "ready\n") : plain(503, `${missing.join("\n")}\n`);
+			return missing.length === 0 ? plainPage(200, "ready\n") : plainPage(503, `${missing.join("\n")}\n`);
 		}
-		case "/metrics":
-			return {
-				...plain(200, metricsText(familiesOfSources(subject.sources), formatOfQuery(query))),
-				type: contentTypes[formatOfQuery(query)],
-			};
 		case "/state":
 			return { status: 200, type: "application/json", body: `${JSON.stringify(state(subject), undefined, 2)}\n` };
 		default:
-			return plain(404, "not found; use /health, /ready, /metrics or /state\n");
+			return plainPage(404, "not found; use /health, /ready, /metrics or /state\n");
 	}
-}
-
-function plain(status: number, body: string): Page {
-	return { status, type: "text/plain; charset=utf-8", body };
 }
 
 async function notReady({ status, answers, address }: StatusSource): Promise<string[]> {
@@ -162,13 +109,4 @@ export function familiesOfSources(sources: StatusSubject["sources"]): readonly M
 		pictureOf(sources),
 		countsOf(sources),
 	);
-}
-
-function listen(server: Server, host: string, port: number): Promise<void> {
-	return new Promise((resolve, reject) => {
-		server.once("error", (error) => {
-			reject(new DiscoError("HTTP_LISTEN", `-http: cannot listen on ${host}:${port}: ${errorMessage(error)}`));
-		});
-		server.listen(port, host, resolve);
-	});
 }

@@ -1,10 +1,10 @@
+import { BoundedMap } from "../lib/bounded-map.ts";
 import { ChangeLog } from "../lib/change-log.ts";
 import type { Clock } from "../lib/env/index.ts";
-import { remember } from "../lib/remember.ts";
 import { useOf } from "./report/announcement.ts";
 import type { Rendering, RunnerTemplate } from "./runner/index.ts";
 
-/** Maximum number of dependencies that are remembered. */
+/** Maximum number of dependencies that are tracked. */
 const dependenciesMax = 10_000;
 
 interface Received {
@@ -17,7 +17,7 @@ export class ChangeTimes {
 	readonly #clock: Clock;
 	readonly log: ChangeLog;
 	/** The last two answers for each dependency that is a service, newest first. */
-	readonly #received = new Map<string, readonly (Received | undefined)[]>();
+	readonly #received = new BoundedMap<string, readonly (Received | undefined)[]>({ entriesMax: dependenciesMax });
 
 	constructor(clock: Clock) {
 		this.#clock = clock;
@@ -27,7 +27,7 @@ export class ChangeTimes {
 	received(id: string, index: number): void {
 		if (useOf(id)?.Kind !== "service") return;
 		const [former] = this.#received.get(id) ?? [];
-		remember(this.#received, id, [{ index, atMs: this.#clock.monotonicMs() }, former], dependenciesMax);
+		this.#received.set(id, [{ index, atMs: this.#clock.monotonicMs() }, former]);
 	}
 
 	/** Records that the HAProxies have the servers of a backend. Times are by the clock's `monotonicMs`. */
@@ -51,7 +51,7 @@ export class ChangeTimes {
 	/** Returns the template with measurements. `target` is its destination. */
 	measured(template: RunnerTemplate, target: string): RunnerTemplate {
 		/** The indexes with which the template was last written. */
-		const written = new Map<string, number>();
+		const written = new BoundedMap<string, number>({ entriesMax: dependenciesMax });
 		let startedMs = 0;
 		let used: Rendering["used"] = [];
 		let commands: ((name: "command") => void)[] = [];
@@ -74,7 +74,7 @@ export class ChangeTimes {
 					const answer = this.#received.get(id)?.find((each) => each !== undefined && each.atMs <= startedMs);
 					if (answer === undefined) continue;
 					const since = written.get(id);
-					remember(written, id, answer.index, dependenciesMax);
+					written.set(id, answer.index);
 					if (result.changed && since !== undefined && answer.index > since)
 						commands.push(...this.#rendered(id, target, { since, ...answer }));
 				}

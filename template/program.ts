@@ -118,7 +118,7 @@ async function supervise(commandLine: CommandLine, first: RuntimeConfig, log: Lo
 		const { http } = config;
 		if (http !== undefined) {
 			const { startStatusServer } = await import("./report/status-server.ts");
-			server = await startStatusServer(http, () => (session as Session).status());
+			server = await startStatusServer(http, () => (session as Session).status(), log);
 		}
 		stopTelemetry = await startTelemetry(process.env, {
 			name: "disco-template",

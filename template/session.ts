@@ -131,7 +131,7 @@ export async function prepareSession(config: RuntimeConfig, log: Logger, options
 		nowMs: nodeClock.nowMs,
 		log,
 		compat: config.compat,
-		...(haproxy === undefined ? {} : { haproxyServers: haproxy.dependency }),
+		haproxyServers: haproxy?.dependency,
 	};
 	const loaded = await loadUnits(config, world, { strict: options.strict, reloads: reloadsTemplates(config) });
 	const unitWorld = unitWorldOf(surroundings, variablesFor, options.print);
@@ -202,7 +202,7 @@ function unitWorldOf(
 			log.info(`removed ${path}, a temporary file that a killed disco-template left`),
 		),
 		snapshot: (used, valueFor) => keySnapshot(client, log, used, valueFor),
-		...(haproxy === undefined ? {} : { haproxy }),
+		haproxy,
 	};
 }
 
@@ -275,7 +275,7 @@ function watchesOf(
 		joinsKeys: joinsReads,
 		waitMs: config.blockQueryWaitMs,
 		maxStaleMs: config.maxStaleMs,
-		...(config.consul.retry === undefined ? {} : { retry: config.consul.retry }),
+		retry: config.consul.retry,
 		honourNoRetry: config.compat || config.once,
 		firstValueOnly: config.once,
 		waitsForRights: !config.once || config.timeoutMs !== undefined,

@@ -10,7 +10,7 @@ import type { Haproxy } from "./haproxy/index.ts";
 import { changeExcerpt, unifiedDiff } from "./publish/diff.ts";
 import type { Leftovers } from "./publish/leftovers.ts";
 import { publicChange } from "./publish/public-change.ts";
-import { type KnownFiles, type Publication, type PublishedFile, publishFiles } from "./publish/publish.ts";
+import { type FileCache, type Publication, type PublishedFile, publishFiles } from "./publish/publish.ts";
 import { differs, type PreparedFile } from "./publish/write-file.ts";
 import { type BundledFile, bundleText, filesOfBundle } from "./render/bundle.ts";
 import { checkLimits } from "./render/limits.ts";
@@ -51,7 +51,7 @@ export interface UnitWorld {
 	/** See `RunnerTemplate.snapshot`; only groups use it. */
 	readonly snapshot: NonNullable<RunnerTemplate["snapshot"]>;
 	/** Knows whether HAProxy must read a file again, and is notified when it has done so. */
-	readonly haproxy?: Pick<Haproxy, "files" | "reloaded">;
+	readonly haproxy?: Pick<Haproxy, "files" | "reloaded"> | undefined;
 }
 
 /** Returns the unit in the form that the runner needs. */
@@ -63,7 +63,7 @@ export function runnerTemplate(unit: Unit, world: UnitWorld): RunnerTemplate {
 	const place = unit.group === undefined ? (unit.members[0]?.config.destination ?? "") : `group "${unit.group}"`;
 	const owners = unit.members.map(({ config }) => (config.prune ? createOwnership(config.destination) : undefined));
 	const variables = () => world.variablesFor(actions.commandEnvironment);
-	const known: KnownFiles = new Map();
+	const fileCache: FileCache = new Map();
 	let latest: { readonly publication: Publication; readonly files: readonly string[] } | undefined;
 
 	function filesOf(text: string): readonly BundledFile[] {
@@ -111,7 +111,7 @@ export function runnerTemplate(unit: Unit, world: UnitWorld): RunnerTemplate {
 		template,
 		errorFatal: actions.errorFatal ?? false,
 		...(unit.group === undefined ? {} : { snapshot: world.snapshot }),
-		...(wait === undefined ? {} : { wait }),
+		wait,
 		...(actions.maxAgeMs === undefined ? {} : { aging: { maxAgeMs: actions.maxAgeMs, onStale: actions.onStale } }),
 		...(command === undefined || !runsCommands ? {} : { commandKey: JSON.stringify(command) }),
 		async write(text) {
@@ -122,7 +122,7 @@ export function runnerTemplate(unit: Unit, world: UnitWorld): RunnerTemplate {
 				if (world.dry) return { changed: await show(files.map(published), destinations, owners, world) };
 				await claim(owners, destinations);
 				const loaded = await compare(files);
-				const publication = await publishFiles(files.map(published), check, known);
+				const publication = await publishFiles(files.map(published), check, fileCache);
 				logRendered(
 					world.log,
 					publication.changed.map(({ destination }) => destination),

@@ -3,7 +3,9 @@ import { countStates, type HealthState, stateOfService } from "../../lib/api/ind
 import { describeCounts, stateOfInstance } from "./health.ts";
 
 const check = (Status: "passing" | "warning" | "critical", CheckID = "c", ServiceID = "s") => ({
-	...{ CheckID, Status, ServiceID },
+	CheckID,
+	Status,
+	ServiceID,
 });
 
 describe("the state of an instance", () => {

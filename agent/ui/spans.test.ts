@@ -5,7 +5,12 @@ import { spansOf } from "./spans.ts";
 const minute = 60_000;
 const time = (at: number) => new Date(at * minute).toISOString();
 const change = (at: number, before: string | undefined, after: string | undefined, id = "http"): TimelineEntry => ({
-	...{ ID: `${at}.0`, Time: time(at), Kind: "check", Node: "n", CheckID: id, Output: `${after} at ${at}` },
+	ID: `${at}.0`,
+	Time: time(at),
+	Kind: "check",
+	Node: "n",
+	CheckID: id,
+	Output: `${after} at ${at}`,
 	...(before === undefined ? {} : { Before: before }),
 	...(after === undefined ? {} : { After: after }),
 });

@@ -40,7 +40,9 @@ export class QuickConnection {
 		this.#pool = pool;
 		this.#socket = connect({
 			...(address.socketPath === undefined ? { host: address.host, port: address.port } : { path: address.socketPath }),
-			...{ noDelay: true, keepAlive: true, keepAliveInitialDelay: 30_000 },
+			noDelay: true,
+			keepAlive: true,
+			keepAliveInitialDelay: 30_000,
 			onread: {
 				buffer: received,
 				callback: (length) => {

@@ -30,7 +30,10 @@ export function createQuickReads(address: AgentAddress, options: ClientOptions):
 	const all = new Set<QuickConnection>();
 	const idle: QuickConnection[] = [];
 	const pool = {
-		...{ address, idleMs, connectTimeoutMs, repeat: start },
+		address,
+		idleMs,
+		connectTimeoutMs,
+		repeat: start,
 		keep(connection: QuickConnection) {
 			if (idle.length < idleMax) idle.push(connection);
 			else connection.close();

@@ -42,7 +42,11 @@ it("writes objects that Elasticsearch and Loki read without rules", () => {
 	logger.named("agent.http").warn("two\nlines", { count: 2, isLast: true, left: undefined });
 	expect(JSON.parse(lines.join(""))).toEqual({
 		"@timestamp": expect.stringMatching(/^\d{4}-.*Z$/),
-		...{ "log.level": "warn", level: "warn", "log.logger": "agent.http", "ecs.version": "1.6.0" },
-		...{ message: "two\nlines", labels: { count: "2", isLast: "true" } },
+		"log.level": "warn",
+		level: "warn",
+		"log.logger": "agent.http",
+		"ecs.version": "1.6.0",
+		message: "two\nlines",
+		labels: { count: "2", isLast: "true" },
 	});
 });

@@ -170,7 +170,12 @@ function ecsLine(time: string, level: LogLevel, module: string, message: string,
 	// One name with values of several types would be refused by Elasticsearch, so all of them are texts.
 	const labels = Object.entries(fields).flatMap(([key, value]) => (value === undefined ? [] : [[key, String(value)]]));
 	const record = {
-		...{ "@timestamp": time, "log.level": level, message, "ecs.version": "1.6.0", "log.logger": module, level },
+		"@timestamp": time,
+		"log.level": level,
+		message,
+		"ecs.version": "1.6.0",
+		"log.logger": module,
+		level,
 		...(labels.length === 0 ? {} : { labels: Object.fromEntries(labels) }),
 	};
 	return `${JSON.stringify(record)}\n`;

@@ -58,5 +58,5 @@ export function compile(folder: string, part: string): Script {
 	} catch {
 		// Optional: without this file, V8 compiles each function when it is first called.
 	}
-	return new Script(source, { filename, ...(cachedData === undefined ? {} : { cachedData }) });
+	return new Script(source, { filename, cachedData });
 }

@@ -24,7 +24,10 @@ export function otlpTraces(traces: readonly Trace[]): object {
 		const root = spanId(trace, "");
 		const startMs = Date.parse(trace.Time);
 		const span = (name: string, id: string, [fromMs, forMs]: readonly [number, number]) => ({
-			...{ traceId: trace.ID, spanId: id, name, kind: internal },
+			traceId: trace.ID,
+			spanId: id,
+			name,
+			kind: internal,
 			startTimeUnixNano: nanoseconds(startMs + fromMs),
 			endTimeUnixNano: nanoseconds(startMs + fromMs + forMs),
 		});
@@ -34,7 +37,10 @@ export function otlpTraces(traces: readonly Trace[]): object {
 			{
 				...span(`change of ${Service}`, root, [0, trace.TotalMs]),
 				attributes: attributes({
-					...{ "disco.service": Service, "disco.instance": Instance, "disco.node": Node, "disco.index": String(Index) },
+					"disco.service": Service,
+					"disco.instance": Instance,
+					"disco.node": Node,
+					"disco.index": String(Index),
 					...(Check === "" ? {} : { "disco.check": Check }),
 				}),
 			},

@@ -174,8 +174,16 @@ describe("otlp", () => {
 		const place = { Program: "disco", Host: "h", Node: "n", Target: "" };
 		const steps = Array(400).fill({ ...place, Name: "render", StartMs: 0, DurationMs: 1 });
 		const trace: Trace = {
-			...{ Index: 1, ID: "ab".repeat(16), Time: "2027-01-15T08:00:00.000Z", Kind: "service", Service: "web" },
-			...{ Instance: "", Node: "n", Check: "", TotalMs: 1, Steps: steps },
+			Index: 1,
+			ID: "ab".repeat(16),
+			Time: "2027-01-15T08:00:00.000Z",
+			Kind: "service",
+			Service: "web",
+			Instance: "",
+			Node: "n",
+			Check: "",
+			TotalMs: 1,
+			Steps: steps,
 		};
 		const url = `http://127.0.0.1:${(server.address() as AddressInfo).port}?encoding=json`;
 		await sendTraces(parseDestinations(url), [trace, trace, trace], silentLogger);

@@ -22,8 +22,8 @@ export interface ValueOptions {
 
 /** The marks before a value: its name for aliases (`&name`), and its type (`!!int`, without the prefix of YAML's own types). */
 export interface Properties {
-	readonly anchor?: string;
-	readonly tag?: string;
+	readonly anchor?: string | undefined;
+	readonly tag?: string | undefined;
 }
 
 /** Maximum nesting of lists and maps. Deeper texts are refused, so that they cannot use up the stack. */

@@ -61,8 +61,20 @@ function literal(text: string, indent: number): string {
 }
 
 const escapes: Readonly<Record<string, string>> = {
-	...{ "\0": "0", "\x07": "a", "\b": "b", "\t": "t", "\n": "n", "\v": "v", "\f": "f", "\r": "r", "\x1b": "e" },
-	...{ '"': '"', "\\": "\\", "\x85": "N", "\u2028": "L", "\u2029": "P" },
+	"\0": "0",
+	"\x07": "a",
+	"\b": "b",
+	"\t": "t",
+	"\n": "n",
+	"\v": "v",
+	"\f": "f",
+	"\r": "r",
+	"\x1b": "e",
+	'"': '"',
+	"\\": "\\",
+	"\x85": "N",
+	"\u2028": "L",
+	"\u2029": "P",
 };
 
 function doubleQuoted(text: string): string {

@@ -1,3 +1,4 @@
+import { BoundedMap } from "../../lib/bounded-map.ts";
 import type { Winner } from "./container-table.ts";
 import type {
 	ConditionChange,
@@ -13,7 +14,7 @@ import { unknownName } from "./types.ts";
 
 /** How often an entry that we did not register may be removed. If it comes back once more, another registrator owns it. */
 const foundRemovalsMax = 2;
-/** Maximum number of entries for which this is counted. When it is reached, all counts are reset. */
+/** Maximum number of entries for which this is counted. */
 const foundEntriesMax = 10_000;
 
 /** An entry that is in the registry, or may be. */
@@ -43,7 +44,7 @@ export class EntryTable {
 	/** Epoch of the claim that the registry refused, by entry; 0 for a refused removal. */
 	readonly #refused = new Map<string, number>();
 	/** How often an entry was removed that we found but did not register. Reset when we register the entry ourselves. */
-	readonly #foundRemovals = new Map<string, number>();
+	readonly #foundRemovals = new BoundedMap<string, number>({ entriesMax: foundEntriesMax });
 
 	constructor(options: Options) {
 		this.#options = options;
@@ -205,7 +206,6 @@ export class EntryTable {
 		if (outcome === "done") this.#conditions.delete(key);
 		if (outcome === "done" || !this.#options.repair) {
 			const wasFound = this.#standing.get(key)?.epoch === 0;
-			if (this.#foundRemovals.size >= foundEntriesMax) this.#foundRemovals.clear();
 			if (wasFound) this.#foundRemovals.set(key, (this.#foundRemovals.get(key) ?? 0) + 1);
 			this.#standing.delete(key);
 		} else if (outcome === "refused") this.#refused.set(key, 0);
@@ -224,8 +224,8 @@ export class EntryTable {
 					address,
 					port,
 					state,
-					...(drainingUntilMs === undefined ? {} : { drainingUntilMs }),
-					...(health === undefined ? {} : { health: health.status }),
+					drainingUntilMs,
+					health: health?.status,
 				} as const;
 			})
 			.sort((a, b) => (a.id < b.id ? -1 : 1));

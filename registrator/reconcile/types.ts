@@ -190,9 +190,9 @@ export interface Overview {
 		/** `refused`: the registry does not accept the service. */
 		readonly state: "registered" | "pending" | "refused";
 		/** When its container should have ended, in milliseconds since the epoch; absent if the service is not draining. */
-		readonly drainingUntilMs?: number;
+		readonly drainingUntilMs?: number | undefined;
 		/** State of the container's HEALTHCHECK. */
-		readonly health?: ServiceHealth["status"];
+		readonly health?: ServiceHealth["status"] | undefined;
 	}[];
 }
 

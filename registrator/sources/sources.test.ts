@@ -150,8 +150,11 @@ const inHostNetwork: readonly [string, readonly string[], Readonly<Record<string
 describe.each(Object.entries({ ...sources, systemd }))("%s, in the host's network", (_, declare) => {
 	test.each(inHostNetwork)("%s: registers the same as from Docker", async (_case, exposed, environment) => {
 		const source = await declare({
-			...{ container_name: "web", image: "web", network_mode: "host" },
-			...{ expose: exposed.map((port) => port.replace("/tcp", "")), environment },
+			container_name: "web",
+			image: "web",
+			network_mode: "host",
+			expose: exposed.map((port) => port.replace("/tcp", "")),
+			environment,
 		});
 		const draft = { image: "web", exposed, networkMode: "host", environment };
 		const found = services(await read(source, { PATH: `${folder}:/usr/bin:/bin` }), false);

@@ -74,7 +74,7 @@ export function finalizeConfig(layer: ConfigLayer, mode: Mode): RuntimeConfig {
 			haproxy,
 		),
 		groups: (layer.groups ?? []).map((group) => groupConfig(group, layer, mode)),
-		...(exec === undefined ? {} : { exec }),
+		exec,
 		once: mode.once,
 		...optional("timeoutMs", mode.timeoutMs),
 		dry: mode.dry,
@@ -85,17 +85,17 @@ export function finalizeConfig(layer: ConfigLayer, mode: Mode): RuntimeConfig {
 		watchTemplates: layer.watchTemplates ?? false,
 		parseOnly: mode.parseOnly,
 		compat: mode.compat,
-		...(killSignal === undefined ? {} : { killSignal }),
-		...(reloadSignal === undefined ? {} : { reloadSignal }),
+		killSignal,
+		reloadSignal,
 		logLevel,
 		logFormat: parseLogFormat(layer.logFormat ?? "text", "log_format"),
-		...(logFile === undefined ? {} : { logFile }),
+		logFile,
 		...(layer.pidFile === undefined || layer.pidFile === "" ? {} : { pidFile: layer.pidFile }),
-		...(wait === undefined ? {} : { wait }),
+		wait,
 		maxStaleMs: layer.maxStaleMs ?? 2_000,
 		blockQueryWaitMs: layer.blockQueryWaitMs ?? 60_000,
 		errOnFailedLookup: layer.errOnFailedLookup ?? false,
-		...(dedup === undefined ? {} : { dedup }),
+		dedup,
 		haproxy,
 	});
 }
@@ -132,7 +132,7 @@ function consulConfig(layer: ConsulLayer, mode: Mode): ConsulConfig {
 		...(auth?.username === undefined
 			? {}
 			: { auth: auth.password === undefined ? auth.username : `${auth.username}:${auth.password}` }),
-		...(retry === undefined ? {} : { retry }),
+		retry,
 		tls: tlsConfig(layer.ssl),
 	};
 }
@@ -203,7 +203,7 @@ function execConfig(layer: ExecLayer | undefined, { once, compat }: Mode): ExecC
 		environment: environmentConfig(layer.environment),
 		killSignal: parseSignal(layer.killSignal ?? "SIGINT", "exec.kill_signal") ?? "SIGINT",
 		killTimeoutMs: layer.killTimeoutMs ?? 30_000,
-		...(reloadSignal === undefined ? {} : { reloadSignal }),
+		reloadSignal,
 		splayMs: layer.splayMs ?? 0,
 	};
 }

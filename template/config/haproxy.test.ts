@@ -34,7 +34,11 @@ describe("haproxy blocks", () => {
 			timeoutMs: 1_000,
 		});
 		expect(haproxy[0]?.backends[0]).toEqual({
-			...{ name: "api", service: "v2.api@dc2~_agent", mode: "slots", slots: 32, emptyHoldMs: 0 },
+			name: "api",
+			service: "v2.api@dc2~_agent",
+			mode: "slots",
+			slots: 32,
+			emptyHoldMs: 0,
 			serverLine: "check cookie {name} slowstart 10000ms",
 		});
 		expect(templates[0]).toMatchObject({ command: { text: "systemctl reload haproxy" }, commandTimeoutMs: 5_000 });

@@ -75,8 +75,8 @@ function haproxyConfig(layer: HaproxyLayer): HaproxyConfig {
 	}
 	return {
 		sockets,
-		...(layer.file === undefined ? {} : { file: layer.file }),
-		...(layer.reload === undefined ? {} : { reload: layer.reload }),
+		file: layer.file,
+		reload: layer.reload,
 		reloadTimeoutMs: layer.reloadTimeoutMs ?? 30_000,
 		backends,
 		pollMs: atLeast(layer.pollMs ?? 1_000, 50, "haproxy.poll"),

@@ -110,7 +110,7 @@ export interface ConsulConfig {
 	/** `user` or `user:password`. */
 	readonly auth?: string;
 	/** Retries; if undefined, the first error ends the program. */
-	readonly retry?: RetryConfig;
+	readonly retry?: RetryConfig | undefined;
 	readonly tls: TlsConfig;
 }
 
@@ -140,7 +140,7 @@ export interface ExecConfig {
 	readonly killSignal: NodeJS.Signals;
 	readonly killTimeoutMs: number;
 	/** Signal that is sent after a change instead of a restart. */
-	readonly reloadSignal?: NodeJS.Signals;
+	readonly reloadSignal?: NodeJS.Signals | undefined;
 	/** Maximum of the random wait before a reload or a restart. */
 	readonly splayMs: number;
 }
@@ -167,9 +167,9 @@ export interface HaproxyConfig {
 	/** At least one socket; all get the same servers. */
 	readonly sockets: readonly SocketAddress[];
 	/** The file that HAProxy reads, which one of the templates must write; undefined if disco-template does not write it. */
-	readonly file?: string;
+	readonly file?: string | undefined;
 	/** Command that makes HAProxy read the file again. */
-	readonly reload?: Command;
+	readonly reload?: Command | undefined;
 	readonly reloadTimeoutMs: number;
 	/** The backends. Their names are unique among all blocks. */
 	readonly backends: readonly HaproxyBackendConfig[];
@@ -204,7 +204,7 @@ export interface RuntimeConfig {
 	readonly etcdAddress?: string;
 	readonly templates: readonly TemplateConfig[];
 	readonly groups: readonly GroupConfig[];
-	readonly exec?: ExecConfig;
+	readonly exec?: ExecConfig | undefined;
 	readonly once: boolean;
 	/** With `once`: how long to wait for data. */
 	readonly timeoutMs?: number;
@@ -222,19 +222,19 @@ export interface RuntimeConfig {
 	readonly parseOnly: boolean;
 	/** Behave like consul-template even where our default is better. */
 	readonly compat: boolean;
-	readonly killSignal?: NodeJS.Signals;
-	readonly reloadSignal?: NodeJS.Signals;
+	readonly killSignal?: NodeJS.Signals | undefined;
+	readonly reloadSignal?: NodeJS.Signals | undefined;
 	readonly logLevel: "trace" | "debug" | "info" | "warn" | "error";
 	readonly logFormat: "text" | "json" | "ecs";
-	readonly logFile?: LogFileConfig;
+	readonly logFile?: LogFileConfig | undefined;
 	readonly pidFile?: string;
 	/** Default quiescence timer of all templates; undefined: none. */
-	readonly wait?: WaitConfig;
+	readonly wait?: WaitConfig | undefined;
 	/** Maximum age of stale answers; 0 turns stale queries off. */
 	readonly maxStaleMs: number;
 	readonly blockQueryWaitMs: number;
 	/** With `-once`, a key that does not exist is an error after one wait; otherwise the program would wait for it forever. */
 	readonly errOnFailedLookup: boolean;
-	readonly dedup?: DedupConfig;
+	readonly dedup?: DedupConfig | undefined;
 	readonly haproxy: readonly HaproxyConfig[];
 }

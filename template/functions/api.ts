@@ -1,3 +1,4 @@
+import { BoundedMap } from "../../lib/bounded-map.ts";
 import { quoteText, withoutMark } from "../../lib/text/index.ts";
 import {
 	connectDependency,
@@ -25,37 +26,36 @@ import { goFunc, goPointer } from "../gotmpl/index.ts";
 import type { FunctionContext, FunctionFamily } from "./context.ts";
 import { catalogNodeType, recordTypes } from "./record-types.ts";
 
-/** Maximum number of remembered arguments per function. When it is reached, all are forgotten and parsed again. */
-const rememberedMax = 20_000;
+/** Maximum number of cached arguments per function. */
+const cacheSizeMax = 20_000;
 
 /**
  * Returns a function that parses each argument only once, because a template with a thousand services passes the same thousand
  * texts in each pass.
  */
-function remembering(make: (text: string) => Dependency): (text: string) => Dependency {
-	const made = new Map<string, Dependency>();
+function withCache(make: (text: string) => Dependency): (text: string) => Dependency {
+	const cache = new BoundedMap<string, Dependency>({ entriesMax: cacheSizeMax });
 	return (text) => {
-		const known = made.get(text);
-		if (known !== undefined) return known;
+		const cached = cache.peek(text);
+		if (cached !== undefined) return cached;
 		const dependency = make(text);
-		if (made.size >= rememberedMax) made.clear();
-		made.set(text, dependency);
+		cache.set(text, dependency);
 		return dependency;
 	};
 }
 
 const byText = {
-	key: remembering(keyDependency),
-	optionalKey: remembering(optionalKeyDependency),
-	keyList: remembering(keyListDependency),
-	children: remembering((text) => safeKeyListDependency(text, "children")),
-	descendants: remembering((text) => safeKeyListDependency(text, "descendants")),
-	service: remembering(serviceDependency),
-	connect: remembering(connectDependency),
-	instances: remembering(namedServiceDependency),
-	services: remembering(servicesDependency),
-	nodes: remembering(nodesDependency),
-	node: remembering(nodeDependency),
+	key: withCache(keyDependency),
+	optionalKey: withCache(optionalKeyDependency),
+	keyList: withCache(keyListDependency),
+	children: withCache((text) => safeKeyListDependency(text, "children")),
+	descendants: withCache((text) => safeKeyListDependency(text, "descendants")),
+	service: withCache(serviceDependency),
+	connect: withCache(connectDependency),
+	instances: withCache(namedServiceDependency),
+	services: withCache(servicesDependency),
+	nodes: withCache(nodesDependency),
+	node: withCache(nodeDependency),
 };
 
 /**

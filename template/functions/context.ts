@@ -14,7 +14,7 @@ export interface FunctionContext {
 	 * Returns the dependency for the server lines of a HAProxy backend; absent if the configuration has no `haproxy` blocks.
 	 * Error: `HAPROXY_BACKEND_UNKNOWN`.
 	 */
-	readonly haproxyServers?: (backend: string) => Dependency;
+	readonly haproxyServers?: ((backend: string) => Dependency) | undefined;
 	/** Returns the wall-clock time. */
 	readonly nowMs: () => number;
 	/** Returns the store of `scratch`, which is empty at the start of a pass. */

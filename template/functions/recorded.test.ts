@@ -17,12 +17,31 @@ const keys: Readonly<Record<string, string>> = {
 	uni: "añ日本",
 };
 const pair = (Key: string, Value: string) => ({
-	...{ Path: `app/${Key}`, Key, Value, CreateIndex: 5, ModifyIndex: 6, LockIndex: 0, Flags: 7, Session: "" },
+	Path: `app/${Key}`,
+	Key,
+	Value,
+	CreateIndex: 5,
+	ModifyIndex: 6,
+	LockIndex: 0,
+	Flags: 7,
+	Session: "",
 });
 const instance = (id: string, Port: number, ...Tags: string[]) => ({
-	...{ Node: `n-${id}`, NodeID: "nid", NodeAddress: "10.0.0.1", NodeTaggedAddresses: { lan: "10.0.0.1" } },
-	...{ NodeMeta: { z: "1" }, ServiceMeta: { ver: id, w: "5" }, Address: `10.0.0.${id}`, ServiceTaggedAddresses: {} },
-	...{ ID: `api-${id}`, Name: "api", Tags, Checks: [], Status: "passing", Port, Weights: { Passing: 1, Warning: 2 } },
+	Node: `n-${id}`,
+	NodeID: "nid",
+	NodeAddress: "10.0.0.1",
+	NodeTaggedAddresses: { lan: "10.0.0.1" },
+	NodeMeta: { z: "1" },
+	ServiceMeta: { ver: id, w: "5" },
+	Address: `10.0.0.${id}`,
+	ServiceTaggedAddresses: {},
+	ID: `api-${id}`,
+	Name: "api",
+	Tags,
+	Checks: [],
+	Status: "passing",
+	Port,
+	Weights: { Passing: 1, Warning: 2 },
 });
 const data: Readonly<Record<string, unknown>> = {
 	...Object.fromEntries(Object.entries(keys).map(([key, value]) => [`kv.block(${key})`, value])),

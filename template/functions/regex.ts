@@ -1,4 +1,5 @@
 import type { RE2JS } from "re2js";
+import { BoundedMap } from "../../lib/bounded-map.ts";
 import { goFunc, wellFormed } from "../gotmpl/index.ts";
 import type { FunctionFamily } from "./context.ts";
 
@@ -22,12 +23,12 @@ export const regexFunctions: FunctionFamily = {
 };
 
 const cacheSizeMax = 500;
-const compiled = new Map<string, RE2JS>();
+const compiled = new BoundedMap<string, RE2JS>({ entriesMax: cacheSizeMax });
 
 /** Compiles an expression. Errors have Go's text (`error parsing regexp: missing closing ): ...`). */
 export function compileRegex(expression: string): RE2JS {
-	const known = compiled.get(expression);
-	if (known !== undefined) return known;
+	const cached = compiled.peek(expression);
+	if (cached !== undefined) return cached;
 	if (engine === undefined) throw new Error("the regular expression engine was not loaded");
 	if (wellFormed(expression) !== expression) {
 		throw new Error(`error parsing regexp: invalid UTF-8: \`${wellFormed(expression)}\``);
@@ -39,7 +40,6 @@ export function compileRegex(expression: string): RE2JS {
 		const text = (error as Error).message.replace(/^error parsing regexp: /, "");
 		throw new Error(`error parsing regexp: ${text}`);
 	}
-	if (compiled.size >= cacheSizeMax) compiled.clear();
 	compiled.set(expression, made);
 	return made;
 }

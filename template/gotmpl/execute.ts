@@ -36,11 +36,11 @@ type Frame = {
 	/** Number of variables that exist outside the list. */
 	readonly variables: number;
 	/** Set if the list is the body of a loop. */
-	readonly loop?: Loop;
-	/** Set if the whole loop's text is remembered when the loop ends. */
-	readonly recording?: Recording;
-	/** Set if the loop's iterations are remembered one by one. */
-	readonly turns?: Turns;
+	readonly loop?: Loop | undefined;
+	/** Set if the whole loop's text is cached when the loop ends. */
+	readonly recording?: Recording | undefined;
+	/** Set if the loop's iterations are cached one by one. */
+	readonly turns?: Turns | undefined;
 	/** Set for the `else` part of a `range`. As in Go, a break in it ends this range, and a continue continues the enclosing one. */
 	readonly elseOfRange?: true;
 	/** Set for a `{{template}}`: the caller's state, which is restored when it ends. */
@@ -52,7 +52,7 @@ type Recording = { readonly end: () => void };
 type Turns = {
 	readonly node: Branch;
 	readonly captured: Captured;
-	/** Ends the recording of the current iteration; `keep` says whether to remember it. */
+	/** Ends the recording of the current iteration; `keep` says whether to cache it. */
 	end: ((keep: boolean) => void) | undefined;
 };
 
@@ -127,7 +127,7 @@ function leave(state: State, frames: Frames, frame: Frame): void {
 		state.executing = frame.caller.executing;
 		state.budget.depthLeft++;
 	}
-	// An iteration that a break has left is not remembered: besides writing its text, it also ended the loop.
+	// An iteration that a break has left is not cached: besides writing its text, it also ended the loop.
 	frame.turns?.end?.(false);
 	frame.recording?.end();
 }
@@ -228,9 +228,9 @@ function executeRange(state: State, frames: Frames, outer: Frame, node: Branch):
 		dot: undefined,
 		seenAs: undefined,
 		variables,
-		...(loop === undefined ? {} : { loop }),
-		...(recording === undefined ? {} : { recording }),
-		...(turns === undefined ? {} : { turns }),
+		loop,
+		recording,
+		turns,
 	};
 	if (loop !== undefined && nextTurn(state, frame, loop)) {
 		frames.push(frame);

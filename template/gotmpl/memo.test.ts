@@ -55,8 +55,8 @@ function world(text: string) {
 		said: () => said,
 		memo,
 		fresh: () => template.execute({ functions }),
-		remembering: (budget = newBudget()) => template.execute({ functions, memo, budget }),
-		rememberingTurns: (budget = newBudget()) => template.execute({ functions, memo: byTurns, budget }),
+		cached: (budget = newBudget()) => template.execute({ functions, memo, budget }),
+		cachedByTurns: (budget = newBudget()) => template.execute({ functions, memo: byTurns, budget }),
 	};
 }
 
@@ -97,35 +97,35 @@ describe("remembered texts of loops", () => {
 	it("are equal to what the loop would write", () => {
 		fc.assert(
 			fc.property(text, fc.array(change, { maxLength: 5 }), (written, changes) => {
-				const { lists, fresh, remembering, rememberingTurns } = world(written);
+				const { lists, fresh, cached, cachedByTurns } = world(written);
 				for (const { name, port, empty } of [{ name: "a", port: 1, empty: false }, ...changes]) {
 					lists.set(name, empty ? [] : three(port));
 					const wanted = fresh();
-					expect(remembering()).toBe(wanted);
-					expect(rememberingTurns()).toBe(wanted);
+					expect(cached()).toBe(wanted);
+					expect(cachedByTurns()).toBe(wanted);
 				}
 			}),
 		);
 	});
 
 	it("are not used if the loop needs data, or if its outer variables have changed", () => {
-		const { lists, remembering, asked } = world('{{$n := 1}}{{range list "a"}}{{ask .}}{{end}}');
+		const { lists, cached, asked } = world('{{$n := 1}}{{range list "a"}}{{ask .}}{{end}}');
 		lists.set("a", three(1));
-		remembering();
-		remembering();
+		cached();
+		cached();
 		expect(asked()).toBe(6);
 	});
 
 	it("are used for each element whose data has not changed", () => {
-		const { lists, rememberingTurns, fresh, said } = world(
+		const { lists, cachedByTurns, fresh, said } = world(
 			'{{range $i, $a := list "a"}}{{range list .Name}}{{say .Name}}{{end}}{{$i}} {{end}}',
 		);
 		lists.set("a", three(1));
 		for (const name of ["x", "y", "z"]) lists.set(name, three(1));
-		rememberingTurns();
+		cachedByTurns();
 		const before = said();
 		lists.set("y", three(1).slice(1));
-		expect(rememberingTurns()).toBe("XYZ0 YZ1 XYZ2 ");
+		expect(cachedByTurns()).toBe("XYZ0 YZ1 XYZ2 ");
 		expect(said() - before).toBe(2);
 		expect(fresh()).toBe("XYZ0 YZ1 XYZ2 ");
 	});
@@ -133,15 +133,15 @@ describe("remembered texts of loops", () => {
 	it.each(['{{range list "a"}}{{.Name}}{{end}}', '{{range list "a"}}{{.Name}}{{with list "b"}}{{end}}{{end}}'])(
 		"count for the limits like written text: %s",
 		(text) => {
-			const { lists, rememberingTurns } = world(text);
+			const { lists, cachedByTurns } = world(text);
 			lists.set("a", three(1));
 			const left = [newBudget({ steps: 20 }), newBudget({ steps: 20 })].map((budget) => {
-				rememberingTurns(budget);
+				cachedByTurns(budget);
 				return budget.stepsLeft;
 			});
 			expect(left[0]).toBe(left[1]);
-			expect(() => rememberingTurns(newBudget({ steps: 5 }))).toThrow('more than 5 steps (limit "steps")');
-			expect(() => rememberingTurns(newBudget({ outputLength: 2 }))).toThrow('(limit "outputLength")');
+			expect(() => cachedByTurns(newBudget({ steps: 5 }))).toThrow('more than 5 steps (limit "steps")');
+			expect(() => cachedByTurns(newBudget({ outputLength: 2 }))).toThrow('(limit "outputLength")');
 		},
 	);
 });

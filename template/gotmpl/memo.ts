@@ -1,29 +1,29 @@
 /**
- * Remembers the text that loops have written, for the next execution. A loop over the same list writes the same text again if its
+ * Caches the text that loops have written, for the next execution. A loop over the same list writes the same text again if its
  * body reads only the element, its own variables, and a few outer variables that still have the same values. Lists never change;
  * new data is a new list.
  *
  * If one of a thousand services has changed, only that service's loop is executed again.
  *
- * A loop whose body asks for data (`Reads`) is remembered by iteration: an iteration over the same element writes the same text
+ * A loop whose body asks for data (`Reads`) is cached by iteration: an iteration over the same element writes the same text
  * again if the data that it read has not changed.
  */
 import { indirect } from "./access.ts";
 import type { Branch, List, Operand, Pipe, Statement } from "./nodes.ts";
 import { type GoValue, Typed } from "./values.ts";
 
-/** The remembered loops of one template; pass it to every execution of that template. */
+/** The cached loops of one template; pass it to every execution of that template. */
 export type Memo = {
 	/** Returns the outer variables that the loop's body reads; undefined if its text also depends on something else. */
 	captures(loop: Branch): readonly string[] | undefined;
 	/**
-	 * Returns the same for a single iteration, whose body may read data. Also undefined if it is better to remember the loops
+	 * Returns the same for a single iteration, whose body may read data. Also undefined if it is better to cache the loops
 	 * inside the body.
 	 */
 	turnCaptures(loop: Branch): readonly string[] | undefined;
-	/** Returns what was remembered; `over` is the loop's list, or the element of an iteration. */
-	recall(loop: Branch, over: object, captured: Captured): Remembered | undefined;
-	keep(loop: Branch, over: object, remembered: Remembered): void;
+	/** Returns what was cached; `over` is the loop's list, or the element of an iteration. */
+	recall(loop: Branch, over: object, captured: Captured): CachedLoop | undefined;
+	keep(loop: Branch, over: object, cached: CachedLoop): void;
 	readonly reads: Reads | undefined;
 };
 
@@ -40,12 +40,12 @@ export type Reads = {
 };
 
 /** The result of one execution of a loop over one list. */
-export type Remembered = {
+export type CachedLoop = {
 	readonly captured: Captured;
 	readonly text: string;
 	/**
 	 * Steps that are subtracted from the budget, so that a limit is reached at the same place whether or not the loop is
-	 * remembered.
+	 * cached.
 	 */
 	readonly steps: number;
 	/** For an iteration: the data that it read (`Reads.end`). */
@@ -64,31 +64,31 @@ export function newMemo(
 	isPure: (name: string) => boolean,
 	reads?: Reads,
 ): Memo {
-	const captures = remembering((loop) => capturedBy(loop, definitions, isPure));
-	const turnCaptures = remembering((loop) => {
+	const captures = withCache((loop) => capturedBy(loop, definitions, isPure));
+	const turnCaptures = withCache((loop) => {
 		if (reads === undefined || captures(loop) !== undefined) return undefined;
-		// An inner loop whose body reads data remembers its own iterations, which are smaller.
+		// An inner loop whose body reads data caches its own iterations, which are smaller.
 		const allowed = (inner: Branch) => captures(inner) !== undefined;
 		return capturedBy(loop, definitions, (name) => isPure(name) || reads.isRead(name), allowed);
 	});
 	/** Keyed by list, so that the texts are freed together with the data. */
-	const byList = new WeakMap<object, Map<Branch, Remembered>>();
+	const byList = new WeakMap<object, Map<Branch, CachedLoop>>();
 	return {
 		captures,
 		turnCaptures,
 		reads,
 		recall(loop, over, captured) {
-			const known = byList.get(over)?.get(loop);
-			return known?.captured.every((value, position) => value === captured[position]) === true ? known : undefined;
+			const cached = byList.get(over)?.get(loop);
+			return cached?.captured.every((value, position) => value === captured[position]) === true ? cached : undefined;
 		},
-		keep(loop, over, remembered) {
-			const loops = byList.get(over) ?? new Map<Branch, Remembered>();
-			byList.set(over, loops.set(loop, remembered));
+		keep(loop, over, cached) {
+			const loops = byList.get(over) ?? new Map<Branch, CachedLoop>();
+			byList.set(over, loops.set(loop, cached));
 		},
 	};
 }
 
-function remembering(find: (loop: Branch) => readonly string[] | undefined) {
+function withCache(find: (loop: Branch) => readonly string[] | undefined) {
 	const found = new Map<Branch, readonly string[] | null>();
 	return (loop: Branch) => {
 		let known = found.get(loop);

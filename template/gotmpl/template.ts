@@ -87,7 +87,7 @@ export type Template = {
 	start(options?: ExecuteOptions): Execution;
 	/**
 	 * Creates a memo for `ExecuteOptions.memo`. `isPure` returns whether a function returns equal results for equal arguments and
-	 * changes nothing. With `reads`, loops that read data are remembered by iteration.
+	 * changes nothing. With `reads`, loops that read data are cached by iteration.
 	 */
 	memo(isPure: (name: string) => boolean, reads?: Reads): Memo;
 	/** Returns the text as the parser understood it; parsing it again returns the same tree. */

@@ -19,7 +19,7 @@ export interface Publication {
 }
 
 /** The files that a program has written, with which it can check whether they are unchanged without reading them. */
-export type KnownFiles = Map<string, { readonly text: string; readonly stamp: string }>;
+export type FileCache = Map<string, { readonly text: string; readonly stamp: string }>;
 
 /** Number of files that are checked and written at the same time, because most of the time is spent waiting for the disk. */
 const atOnce = 16;
@@ -37,17 +37,17 @@ const renamesInRow = 256;
 export async function publishFiles(
 	files: readonly PublishedFile[],
 	check: (file: PreparedFile, published: PublishedFile) => Promise<void>,
-	known: KnownFiles = new Map(),
+	cache: FileCache = new Map(),
 ): Promise<Publication> {
 	const inOrder: ({ readonly file: PreparedFile; readonly published: PublishedFile } | undefined)[] = [];
 	const swapped: PreparedFile[] = [];
 	try {
 		await inParallel([...files.entries()], async ([position, published]) => {
-			const left = await asLeft(published, known);
+			const left = await asLeft(published, cache);
 			if (left?.text === published.text) return;
 			const file = await prepareFile(published.settings, bytesOfText(published.text), left?.file);
 			if (file !== undefined) inOrder[position] = { file, published };
-			else await remember(published, known);
+			else await addToCache(published, cache);
 		});
 		const prepared = preparedOf(inOrder);
 		for (const { file, published } of prepared) await check(file, published);
@@ -65,12 +65,12 @@ export async function publishFiles(
 		for (const { file } of preparedOf(inOrder)) await file.discard();
 		throw error;
 	}
-	await inParallel(preparedOf(inOrder), ({ published }) => remember(published, known));
+	await inParallel(preparedOf(inOrder), ({ published }) => addToCache(published, cache));
 	return {
 		changed: swapped,
 		async rollBack() {
 			for (const file of [...swapped].reverse()) {
-				known.delete(file.destination);
+				cache.delete(file.destination);
 				await file.restore();
 			}
 		},
@@ -82,8 +82,8 @@ function preparedOf<T>(inOrder: readonly (T | undefined)[]): readonly T[] {
 }
 
 /** Returns the destination's text and attributes if no one has changed the file since it was written here; otherwise undefined. */
-async function asLeft({ settings }: PublishedFile, known: KnownFiles) {
-	const before = known.get(settings.destination);
+async function asLeft({ settings }: PublishedFile, cache: FileCache) {
+	const before = cache.get(settings.destination);
 	if (before === undefined) return undefined;
 	const now = await stampOf(settings.destination);
 	if (now === undefined || before.stamp !== now.stamp) return undefined;
@@ -92,9 +92,9 @@ async function asLeft({ settings }: PublishedFile, known: KnownFiles) {
 	return { text, file };
 }
 
-async function remember({ settings, text }: PublishedFile, known: KnownFiles): Promise<void> {
+async function addToCache({ settings, text }: PublishedFile, cache: FileCache): Promise<void> {
 	const now = await stampOf(settings.destination);
-	if (now !== undefined) known.set(settings.destination, { text, stamp: now.stamp });
+	if (now !== undefined) cache.set(settings.destination, { text, stamp: now.stamp });
 }
 
 /** Returns a stamp that differs after any change to the file, and the file's attributes. */

@@ -31,7 +31,7 @@ export function createOwnership(pattern: string): Ownership {
 		return known;
 	}
 
-	async function remember(paths: ReadonlySet<string>): Promise<void> {
+	async function store(paths: ReadonlySet<string>): Promise<void> {
 		const before = await owned();
 		if (paths.size === before.size && [...paths].every((path) => before.has(path))) return;
 		try {
@@ -53,7 +53,7 @@ export function createOwnership(pattern: string): Ownership {
 	return {
 		surplus,
 		async claim(destinations) {
-			await remember(new Set([...(await owned()), ...destinations.map((destination) => resolve(destination))]));
+			await store(new Set([...(await owned()), ...destinations.map((destination) => resolve(destination))]));
 		},
 		async prune(destinations) {
 			const gone = await surplus(destinations);
@@ -63,7 +63,7 @@ export function createOwnership(pattern: string): Ownership {
 					throw new DiscoError("DESTINATION_UNWRITABLE", `cannot remove ${path}: ${errorMessage(error)}`);
 				});
 			}
-			await remember(new Set(destinations.map((destination) => resolve(destination))));
+			await store(new Set(destinations.map((destination) => resolve(destination))));
 			return gone;
 		},
 	};

@@ -1,3 +1,4 @@
+import { BoundedMap } from "../../lib/bounded-map.ts";
 import type { Logger } from "../../lib/log/index.ts";
 import type { Dependency } from "../dependencies/index.ts";
 import type { FunctionContext } from "../functions/index.ts";
@@ -11,7 +12,7 @@ export interface RenderingWorld {
 	/** Log for messages of templates. */
 	readonly log: Logger;
 	/** Returns the server lines of a backend; absent if the configuration has no `haproxy` blocks. */
-	readonly haproxyServers?: (backend: string) => Dependency;
+	readonly haproxyServers?: ((backend: string) => Dependency) | undefined;
 	/** Behave like consul-template where we are stricter by default. */
 	readonly compat: boolean;
 }
@@ -30,7 +31,7 @@ interface SharedPlace {
 
 type AnyPlace = Place | SharedPlace | number;
 
-/** Maximum number of warnings that are remembered, so that each is logged only once. */
+/** Maximum number of warnings that are kept, so that each is logged only once. */
 const warnedMax = 10_000;
 
 /** Records which data an execution uses, and provides the data that has arrived. */
@@ -62,7 +63,7 @@ export function createRecorder(
 	let places = new Map<string, AnyPlace>();
 	let lastCall: AnyPlace = 0;
 	let noted: Noted[] | undefined;
-	const warned = new Set<string>();
+	const warned = new BoundedMap<string, true>({ entriesMax: warnedMax });
 
 	function data(dependency: Dependency): unknown {
 		const { id } = dependency;
@@ -83,14 +84,13 @@ export function createRecorder(
 		context: {
 			environment: world.environment,
 			nowMs: world.nowMs,
-			...(world.haproxyServers === undefined ? {} : { haproxyServers: world.haproxyServers }),
+			haproxyServers: world.haproxyServers,
 			sandboxPath: options.sandboxPath,
 			sandboxesEffects: !world.compat,
 			compat: world.compat,
 			warnOnce(text) {
 				if (warned.has(text)) return;
-				if (warned.size >= warnedMax) warned.clear();
-				warned.add(text);
+				warned.set(text, true);
 				world.log.warn(text);
 			},
 			dataInUse: (dependency) => (used.has(dependency.id) ? data(dependency) : undefined),

@@ -10,7 +10,7 @@ export interface RunnerTemplate {
 	/** Whether a failing execution or write ends the runner. */
 	readonly errorFatal: boolean;
 	/** Quiescence timer for all renderings after the first; undefined: no wait. */
-	readonly wait?: { readonly minMs: number; readonly maxMs: number };
+	readonly wait?: { readonly minMs: number; readonly maxMs: number } | undefined;
 	/** The reaction to data that could not be confirmed for `maxAgeMs`; undefined: data is never too old. */
 	readonly aging?: { readonly maxAgeMs: number; readonly onStale: "keep" | "empty" | "fail" };
 	/** Identifies the command: equal ones run only once in a pass. Undefined: no command. */

@@ -36,7 +36,7 @@ export interface WatchSettings {
 	/** Maximum age of stale answers; 0: never send stale queries. */
 	readonly maxStaleMs: number;
 	/** Retries after failures. Undefined: none; `attempts` 0: no limit. */
-	readonly retry?: { readonly attempts: number; readonly backoffMs: number; readonly maxBackoffMs: number };
+	readonly retry?: { readonly attempts: number; readonly backoffMs: number; readonly maxBackoffMs: number } | undefined;
 	/** Whether dependencies with `noRetry` are given up after their first failure. */
 	readonly honourNoRetry: boolean;
 	/** Stop after the first value (`-once`). */

@@ -21,7 +21,9 @@ function world(isConsul = false) {
 		requests.push(`${names.length} ${passing} ${datacenter}`);
 		if (isConsul) throw new HttpStatusError(404, "Invalid URL path", "not found");
 		const value = names.map((name) => ({
-			...{ Service: name, Index: Number(name), Instances: instancesOf(name) },
+			Service: name,
+			Index: Number(name),
+			Instances: instancesOf(name),
 			...(name === "7" ? { Filtered: true as const } : {}),
 		}));
 		return { ...headers, filteredByAcls: true, index: 0, value };

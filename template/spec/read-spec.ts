@@ -20,14 +20,14 @@ export interface SpecCase {
 
 export interface Expected {
 	/** The complete expected text, and the file that contains it (`-update` writes that file). */
-	readonly text?: string;
-	readonly file?: string;
+	readonly text?: string | undefined;
+	readonly file?: string | undefined;
 	/** With `for_each`: the expected text of each destination. */
 	readonly files?: Readonly<Record<string, string>>;
 	/** Parts that the text must contain. */
 	readonly contains: readonly string[];
 	/** A part of the expected error. */
-	readonly error?: string;
+	readonly error?: string | undefined;
 	/** Ids of the dependencies that it must wait for. */
 	readonly waits?: readonly string[];
 	/** Whether to apply the template's limits and check to the text. */
@@ -104,13 +104,13 @@ function expectedOf(given: SpecValue, folder: string, wrong: Wrong): Expected {
 	const wholeText = text("text") ?? (file === undefined ? undefined : readIfThere(file, wrong));
 	const error = text("error");
 	return {
-		...(wholeText === undefined ? {} : { text: wholeText }),
-		...(file === undefined ? {} : { file }),
+		text: wholeText,
+		file,
 		...(member(given, "files").value === undefined
 			? {}
 			: { files: textsByName(member(given, "files"), "files", wrong) }),
 		contains: list(member(given, "contains"), "contains", wrong),
-		...(error === undefined ? {} : { error }),
+		error,
 		...(member(given, "waits").value === undefined ? {} : { waits: list(member(given, "waits"), "waits", wrong) }),
 		check: truthOf(member(given, "check").value, "check", wrong),
 	};

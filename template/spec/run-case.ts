@@ -31,7 +31,10 @@ export async function runCase(spec: SpecCase): Promise<CaseResult> {
 	let rendering: Rendering;
 	try {
 		const world: RenderingWorld = {
-			...{ environment: spec.environment, nowMs: () => spec.nowMs, log: silentLogger, compat: false },
+			environment: spec.environment,
+			nowMs: () => spec.nowMs,
+			log: silentLogger,
+			compat: false,
 			haproxyServers: (backend) => ({ id: serversId(backend), local: true, fetch: () => Promise.reject(noAgent) }),
 		};
 		const template = await loadTemplate(config, world);

@@ -1,4 +1,5 @@
 import { type ReadonlySignal, type Signal, signal } from "@preact/signals";
+import { BoundedMap } from "../../../lib/bounded-map.ts";
 import { place } from "../router.ts";
 import { settings } from "../settings.ts";
 import { request } from "./request.ts";
@@ -12,14 +13,14 @@ export interface Right {
 	readonly Segment?: string;
 }
 
-/** Number of answers that are kept; then all are forgotten. */
+/** Maximum number of cached answers. */
 const answersMax = 10_000;
 /** The server's limit for one request. */
 const questionsMax = 64;
 
 const noWrites = signal(settings.readOnly);
 const allowed = signal(undefined);
-const answers = new Map<string, Signal<string | undefined>>();
+const answers = new BoundedMap<string, Signal<string | undefined>>({ entriesMax: answersMax });
 let waiting: Right[] = [];
 
 session.subscribe(() => answers.clear());
@@ -32,9 +33,8 @@ export function refusalOf(right: Right): ReadonlySignal<string | undefined> {
 	if (settings.readOnly !== "" && right.Access === "write") return noWrites;
 	if (!settings.acls) return allowed;
 	const key = keyOf(right, place.peek().datacenter);
-	const known = answers.get(key);
-	if (known !== undefined) return known;
-	if (answers.size >= answersMax) answers.clear();
+	const cached = answers.get(key);
+	if (cached !== undefined) return cached;
 	const answer = signal<string | undefined>(undefined);
 	answers.set(key, answer);
 	if (waiting.length === 0) queueMicrotask(() => void askAll());

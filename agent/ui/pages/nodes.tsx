@@ -31,7 +31,10 @@ function Nodes({ nodes }: { readonly nodes: readonly BriefNodeSummary[] }) {
 		const { Node: name, Address: address, Status: state, Meta: meta } = node;
 		const pairs = Object.entries(meta ?? {}).map(([key, value]) => `${key}=${value}`.toLowerCase());
 		return {
-			...{ name, state, node, json: node },
+			name,
+			state,
+			node,
+			json: node,
 			changedAt: timeOf(node.ChangedAt),
 			texts: [name.toLowerCase(), address.toLowerCase(), ...pairs],
 		};

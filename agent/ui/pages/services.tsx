@@ -45,7 +45,11 @@ function Services({ services, nodes }: ServicesProps) {
 	const rows = services.map((service) => {
 		const { Name: name, Tags: tags, Status: state } = service;
 		return {
-			...{ name, state, tags: tags ?? [], service, json: service },
+			name,
+			state,
+			tags: tags ?? [],
+			service,
+			json: service,
 			changedAt: timeOf(service.ChangedAt),
 			texts: [name.toLowerCase(), ...(tags ?? []).map((tag) => tag.toLowerCase()), nodes.get(name) ?? ""],
 		};

@@ -59,8 +59,13 @@ export async function readProject(
 	const name = named(paths.join(", "), () => projectName(tops, folder, variables));
 	const lookup: Lookup = (variable) => (variable === "COMPOSE_PROJECT_NAME" ? name : variables(variable));
 	const found = await servicesOf(documents, {
-		...{ files, lookup, projectLookup: lookup, folder, topsOf },
-		...{ trail: [], counts: { includes: 0 } },
+		files,
+		lookup,
+		projectLookup: lookup,
+		folder,
+		topsOf,
+		trail: [],
+		counts: { includes: 0 },
 	});
 	if (found.size === 0) throw invalid(`${paths.join(", ")} has no services`);
 	const profiles = new Set((lookup("COMPOSE_PROFILES") ?? "").split(",").map((profile) => profile.trim()));

@@ -7,8 +7,16 @@ import { inspectAnswer } from "../../../registrator/testing/containers.ts";
 import { refused, type Target } from "../target.ts";
 
 const options = {
-	...{ owner: "host", explicit: false, drainMs: 0, only: [], exclude: [], spelling: metadataSpelling([], false) },
-	...{ compat: false, internal: false, localOnly: false, hostIp: "10.0.0.1" },
+	owner: "host",
+	explicit: false,
+	drainMs: 0,
+	only: [],
+	exclude: [],
+	spelling: metadataSpelling([], false),
+	compat: false,
+	internal: false,
+	localOnly: false,
+	hostIp: "10.0.0.1",
 } as never;
 
 /** Docker's answers and events, with the labels and variables of services, and the units of systemd. */

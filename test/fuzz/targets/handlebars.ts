@@ -4,8 +4,13 @@ import { loadHandlebarsTemplate } from "../../../template/handlebars/load.ts";
 import type { Target } from "../target.ts";
 
 const config = {
-	...{ engine: "handlebars", destination: "", leftDelimiter: "{{", rightDelimiter: "}}", errorOnMissingKey: false },
-	...{ functionDenylist: ["executeTemplate", "plugin", "file"], partials: [] },
+	engine: "handlebars",
+	destination: "",
+	leftDelimiter: "{{",
+	rightDelimiter: "}}",
+	errorOnMissingKey: false,
+	functionDenylist: ["executeTemplate", "plugin", "file"],
+	partials: [],
 } as unknown as TemplateConfig;
 const world = { environment: { HOME: "/root" }, nowMs: () => 0, log: silentLogger, compat: false };
 const data: Readonly<Record<string, unknown>> = {

@@ -9,8 +9,12 @@ import type { Target } from "../target.ts";
 /** The largest value of a key. */
 const bytesMax = 512 * 1024;
 const config = {
-	...{ destination: "", leftDelimiter: "{{", rightDelimiter: "}}", errorOnMissingKey: false },
-	...{ functionDenylist: [], partials: [] },
+	destination: "",
+	leftDelimiter: "{{",
+	rightDelimiter: "}}",
+	errorOnMissingKey: false,
+	functionDenylist: [],
+	partials: [],
 } as unknown as TemplateConfig;
 const world = { environment: {}, nowMs: () => 0, log: silentLogger, compat: false };
 

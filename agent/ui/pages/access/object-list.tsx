@@ -31,7 +31,11 @@ export function ObjectList({ kind, path }: ObjectListProps) {
 			</p>
 			<Loaded live={live}>
 				{(objects) =>
-					objects.length === 0 ? <p class="empty">There are no {path}.</p> : <List {...{ objects, kind, path }} />
+					objects.length === 0 ? (
+						<p class="empty">There are no {path}.</p>
+					) : (
+						<List objects={objects} kind={kind} path={path} />
+					)
 				}
 			</Loaded>
 		</>

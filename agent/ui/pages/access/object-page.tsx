@@ -52,7 +52,7 @@ export function ObjectPage({ kind, id, list }: ObjectPageProps) {
 				{(editable) => (
 					<>
 						{kind === "token" && editable.object !== undefined && <Token token={editable.object} />}
-						<Definition {...{ kind, id, list, editable, refusal }} />
+						<Definition kind={kind} id={id} list={list} editable={editable} refusal={refusal} />
 						{kind === "token" && id !== undefined && <Explain accessorId={id} />}
 					</>
 				)}

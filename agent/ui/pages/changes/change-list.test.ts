@@ -3,7 +3,10 @@ import type { TimelineEntry } from "../../../../lib/api/index.ts";
 import { grouped, withNewest, withOlder } from "./change-list.ts";
 
 const entry = (id: number, fields: Partial<TimelineEntry> = {}): TimelineEntry => ({
-	...{ ID: `${id}.0`, Time: new Date(id * 1000).toISOString(), Kind: "key", Key: `k${id}` },
+	ID: `${id}.0`,
+	Time: new Date(id * 1000).toISOString(),
+	Kind: "key",
+	Key: `k${id}`,
 	...fields,
 });
 const entries = (...ids: number[]) => ids.map((id) => entry(id));

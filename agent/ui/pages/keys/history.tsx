@@ -96,7 +96,7 @@ export function Comparison({ revisions, shown, current }: ComparisonProps) {
 	const revision = revisions[position];
 	if (revision === undefined) return null;
 	const before = revisions[position + 1];
-	return <ShownRevision key={revision.Index} {...{ revision, before, shown, current }} />;
+	return <ShownRevision key={revision.Index} revision={revision} before={before} shown={shown} current={current} />;
 }
 
 interface ShownRevisionProps extends Omit<ComparisonProps, "revisions"> {
