@@ -20,7 +20,7 @@ export { bodyLimits, bodyValue, decodeBody, parseBody, textOfBody } from "./deco
 export type { Encodable } from "./encode.ts";
 export { compareUtf8, encodeJson, joined } from "./encode.ts";
 export type { Json, JsonLimits } from "./parse.ts";
-export { jsonMistake, parseFirstJson, readJson, readWholeJson } from "./parse.ts";
+export { jsonMistake, parseFirstJson, readJson } from "./parse.ts";
 export { jsonOf, plainData } from "./plain.ts";
 export type { JsonSchema } from "./schema.ts";
 export { schemaOf, withSchema } from "./schema.ts";

@@ -27,15 +27,6 @@ export function parseFirstJson(text: string, limits = noLimits): Json {
 	return withoutPause(readJson({ text, at: 0 }, limits));
 }
 
-/** Reads a text that must be a single value, as Go's `json.Unmarshal` does. Errors are those of `parseFirstJson`. */
-export function* readWholeJson(text: string): Steps<Json> {
-	const reader: Position = { text, at: 0 };
-	const value = yield* readJson(reader);
-	skipSpace(reader);
-	if (reader.at < text.length) throw unexpected(reader, "after top-level value");
-	return value;
-}
-
 /** Returns the first mistake in a JSON text, which must be a single value, with its position in UTF-16 units. */
 export function jsonMistake(text: string): { readonly offset: number; readonly reason: string } | undefined {
 	const reader: Position = { text, at: 0 };

@@ -1,6 +1,6 @@
 import type { Steps } from "../../lib/steps.ts";
 
-export type NextPass = (ended?: "inThread" | "withLongOutput") => void;
+export type NextPass = (ended?: "withLongOutput") => void;
 
 /** A parser that is tested with random input: by `npm run fuzz`, and with fewer inputs by `targets.test.ts`. */
 export interface Target {
@@ -11,8 +11,8 @@ export interface Target {
 	 * (`refused`).
 	 *
 	 * `nextPass` starts the time again. Call it only between steps that disco never does in one turn of the event loop: two parsers
-	 * for different requests or files, or a parser and the comparison with its reference. With `inThread`, the pass that ends does not count,
-	 * because disco runs it in a thread of its own. Neither does one `withLongOutput`, which the input has asked for.
+	 * for different requests or files, or a parser and the comparison with its reference. With `withLongOutput`, the pass that ends
+	 * does not count, because the input has asked for much output.
 	 */
 	run(input: Buffer, nextPass: NextPass): unknown;
 	/** Size of the largest inputs that are tried. */
