@@ -35,7 +35,10 @@ export function auditConfig({
 	if (!/^0?[0-7]{3}$/.test(mode)) throw invalid(`${at}.mode: "${mode}" is not octal; write permissions such as "0640"`);
 	return {
 		path: path.endsWith("/") ? `${resolve(path)}/audit.json` : resolve(path),
-		...{ sizeBytesMax, filesMax, ageMsMax: ageMsMax || rotateMsDefault, mode: Number.parseInt(mode, 8) },
+		sizeBytesMax,
+		filesMax,
+		ageMsMax: ageMsMax || rotateMsDefault,
+		mode: Number.parseInt(mode, 8),
 	};
 }
 

@@ -137,8 +137,15 @@ function engineTls(given: Fragment["engine_tls"]): EtcdEngineConfig["tls"] {
 	if ((certFile === "") !== (keyFile === ""))
 		throw invalid("engine_tls.cert_file and engine_tls.key_file belong together; set both, or remove both");
 	return {
-		...{ caFile, caFolder: "", certFile, keyFile, serverName },
-		...{ versionMin: "TLSv1.2", suites: [], verifyIncoming: false, verifyOutgoing: true },
+		caFile,
+		caFolder: "",
+		certFile,
+		keyFile,
+		serverName,
+		versionMin: "TLSv1.2",
+		suites: [],
+		verifyIncoming: false,
+		verifyOutgoing: true,
 	};
 }
 

@@ -47,13 +47,13 @@ export interface HttpSettings {
 /** Time limits in milliseconds. Absent fields: the server's own limits. None of them limits how long a blocking query waits. */
 export interface HttpTimeLimits {
 	/** Until the request line and headers have arrived. */
-	readonly headersMs?: number;
+	readonly headersMs?: number | undefined;
 	/** Until the whole request has arrived. */
-	readonly requestMs?: number;
+	readonly requestMs?: number | undefined;
 	/** Between two pieces of an answer, while its client does not read. */
-	readonly answerMs?: number;
+	readonly answerMs?: number | undefined;
 	/** Between two requests on one connection. */
-	readonly keepAliveMs?: number;
+	readonly keepAliveMs?: number | undefined;
 }
 
 /** Go accepts this many bytes more than `max_header_bytes`. */
@@ -95,9 +95,9 @@ export function httpSettings(given: Fragment, warn: (text: string) => void): Htt
 /** Returns the time limits. 0 keeps the server's own limit, because a server without any limit would collect abandoned connections. */
 function timeLimits(http: NonNullable<Fragment["http_config"]>): HttpTimeLimits {
 	return {
-		...(http.read_header_timeout ? { headersMs: http.read_header_timeout } : {}),
-		...(http.read_timeout ? { requestMs: http.read_timeout } : {}),
-		...(http.write_timeout ? { answerMs: http.write_timeout } : {}),
-		...(http.idle_timeout ? { keepAliveMs: http.idle_timeout } : {}),
+		headersMs: http.read_header_timeout || undefined,
+		requestMs: http.read_timeout || undefined,
+		answerMs: http.write_timeout || undefined,
+		keepAliveMs: http.idle_timeout || undefined,
 	};
 }

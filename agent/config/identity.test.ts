@@ -12,7 +12,12 @@ const silent = () => {};
 function settings(stage: ClusterStage | undefined, given: Fragment = {}) {
 	const identity = {
 		...({ format: 1, kind: "client", datacenter: "dc1", domain: "consul", node: "n1", nodeId: "id" } as const),
-		...{ authorities: ["ca"], certificate: "cert", privateKey: "key", gossipKey: "gossip", join: [], servers: [] },
+		authorities: ["ca"],
+		certificate: "cert",
+		privateKey: "key",
+		gossipKey: "gossip",
+		join: [],
+		servers: [],
 		tokens: { agent: "agent-secret", dns: "dns-secret" },
 		...(stage === undefined ? {} : { stage }),
 	} satisfies Identity;

@@ -124,7 +124,10 @@ export function tlsWithIdentity(given: TlsConfig, identity: Identity | undefined
 		...tls,
 		internalRpc: {
 			...internalRpc,
-			...{ caFile: "", caFolder: "", certFile: "", keyFile: "" },
+			caFile: "",
+			caFolder: "",
+			certFile: "",
+			keyFile: "",
 			texts: textsOf(identity),
 			verifyIncoming: true,
 			verifyOutgoing: true,

@@ -67,8 +67,9 @@ function isJsonObject(text: string): boolean {
 	try {
 		const value: unknown = JSON.parse(text);
 		return typeof value === "object" && value !== null && !Array.isArray(value);
-	} catch {
-		return false;
+	} catch (error) {
+		if (error instanceof SyntaxError) return false;
+		throw error;
 	}
 }
 

@@ -20,7 +20,7 @@ export function compressNames(reply: Buffer): Buffer {
 	if (reply.readUInt16BE(4) !== 1 || records === 0) return reply;
 	const questionName = plainNameEnd(reply, headerBytes);
 	if (questionName === undefined) return reply;
-	const known = new Map<string, number>();
+	const offsets = new Map<string, number>();
 	const pieces: Buffer[] = [];
 	let written = 0;
 	const copy = (bytes: Buffer) => {
@@ -29,14 +29,14 @@ export function compressNames(reply: Buffer): Buffer {
 	};
 	/** Writes a name and returns its compressed length. */
 	const copyName = (name: Buffer) => {
-		const short = compressed(name, known);
-		remember(name, written, known);
+		const short = compressed(name, offsets);
+		recordOffsets(name, written, offsets);
 		copy(short);
 		return short.length;
 	};
 	let at = questionName + 4;
 	copy(reply.subarray(0, at));
-	remember(reply.subarray(headerBytes, questionName), headerBytes, known);
+	recordOffsets(reply.subarray(headerBytes, questionName), headerBytes, offsets);
 	for (let index = 0; index < records; index++) {
 		const nameEnd = plainNameEnd(reply, at);
 		if (nameEnd === undefined || nameEnd + fixedBytes > reply.length) return reply;
@@ -71,9 +71,9 @@ function plainNameEnd(packet: Buffer, start: number): number | undefined {
 }
 
 /** Returns the name with its longest known ending replaced by a pointer. */
-function compressed(name: Buffer, known: ReadonlyMap<string, number>): Buffer {
+function compressed(name: Buffer, offsets: ReadonlyMap<string, number>): Buffer {
 	for (let at = 0; name[at] !== 0; at += 1 + (name[at] ?? 0)) {
-		const offset = known.get(name.toString("latin1", at));
+		const offset = offsets.get(name.toString("latin1", at));
 		if (offset === undefined) continue;
 		const pointer = Buffer.alloc(2);
 		pointer.writeUInt16BE(0xc000 | offset, 0);
@@ -82,11 +82,11 @@ function compressed(name: Buffer, known: ReadonlyMap<string, number>): Buffer {
 	return name;
 }
 
-/** Remembers the offsets of the name's endings that are written in full. The others are already known. */
-function remember(name: Buffer, start: number, known: Map<string, number>): void {
+/** Records the offsets of the name's endings that are written in full. The others are already recorded. */
+function recordOffsets(name: Buffer, start: number, offsets: Map<string, number>): void {
 	for (let at = 0; name[at] !== 0; at += 1 + (name[at] ?? 0)) {
 		const end = name.toString("latin1", at);
-		if (known.has(end)) return;
-		if (start + at <= pointerMax) known.set(end, start + at);
+		if (offsets.has(end)) return;
+		if (start + at <= pointerMax) offsets.set(end, start + at);
 	}
 }

@@ -140,7 +140,7 @@ class AnswerWriter {
 
 	answer({ bytes, srv }: PreparedRecord): boolean {
 		if (this.at + bytes.length > messageBytesMax) return false;
-		if (srv !== undefined) this.#rememberTarget(srv, this.at + beforeTargetBytes);
+		if (srv !== undefined) this.#recordTarget(srv, this.at + beforeTargetBytes);
 		this.#append(bytes);
 		return true;
 	}
@@ -180,10 +180,10 @@ class AnswerWriter {
 	}
 
 	/**
-	 * Remembers the offsets of a target and its endings for later pointers, which have 14 bits. The target itself is written in
+	 * Records the offsets of a target and its endings for later pointers, which have 14 bits. The target itself is written in
 	 * full (RFC 2782).
 	 */
-	#rememberTarget({ target, isNode, label }: PreparedTarget, start: number): void {
+	#recordTarget({ target, isNode, label }: PreparedTarget, start: number): void {
 		const known = this.#names();
 		if (start <= pointerMax && !known.targets.has(target)) known.targets.set(target, start);
 		const kindStart = start + label.length;

@@ -1,3 +1,4 @@
+import { BoundedMap } from "../../lib/bounded-map.ts";
 import type { DnsConfig } from "../config/index.ts";
 import type { ConsumerLog, LookupPeriod } from "../datacenter/index.ts";
 import type { InstanceRecord, ReadOptions } from "../endpoints/index.ts";
@@ -20,7 +21,7 @@ import { answersMaxOf, sizeLimitsOf, stepwiseBytesMax, udpAnswersMax } from "./t
 
 /**
  * Answers A, AAAA and SRV questions for services without decoding them. When a question comes for the second time, its records are
- * prepared as bytes and kept until the service's instances change. An answer is then a selection of them, with the same bytes as
+ * prepared as bytes and cached until the service's instances change. An answer is then a selection of them, with the same bytes as
  * from the general path (`lookup.ts`, `answers.ts`, `truncate.ts`); `fast-path.test.ts` compares the two.
  *
  * Returns undefined for questions that the general path must answer. These include questions for which a server must be asked,
@@ -28,13 +29,15 @@ import { answersMaxOf, sizeLimitsOf, stepwiseBytesMax, udpAnswersMax } from "./t
  */
 export type FastPath = (packet: Buffer, transport: Transport, client?: string) => Buffer | undefined;
 
-/** Maximum number of kept questions. One more removes them all, because so many different questions are seldom repeated. */
+/** Maximum number of cached questions. Beyond it, the oldest one is evicted. */
 const plansMax = 4096;
-/** Maximum number of records in all kept answers together. More remove them all. */
+/** Maximum number of records in all cached answers together. */
 const recordsMax = 200_000;
 
-/** The parsed meaning of a question. The key is the question's name, type and class, as received. */
+/** The parsed meaning of a question. */
 interface Plan {
+	/** The question's name, type and class, as received. */
+	readonly key: string;
 	readonly options: DnsConfig;
 	readonly token: string;
 	readonly service: string;
@@ -58,31 +61,16 @@ interface ParsedQuestion {
 	readonly udpSizeBytes: number | undefined;
 }
 
-interface FastPathParts extends Pick<ResponderParts, "options" | "datacenter" | "token" | "random" | "onLeftOut"> {
-	readonly endpoints: { readonly health: Pick<ResponderParts["endpoints"]["health"], "serviceNow"> };
-	readonly consumers?: FoundClients;
-}
-
-type FoundClients = Pick<ConsumerLog, "period" | "lookedUp">;
-
-export function createFastPath(parts: FastPathParts): FastPath {
-	const plans = new Map<string, Plan>();
-	let recordsHeld = 0;
-
-	function forget(): void {
-		plans.clear();
-		recordsHeld = 0;
-	}
+export function createFastPath(parts: ResponderParts): FastPath {
+	const plans = new BoundedMap<string, Plan>({ entriesMax: plansMax, weightMax: recordsMax });
 
 	function planOf(packet: Buffer, { type, end }: ParsedQuestion, options: DnsConfig): Plan | undefined {
-		const key = packet.toString("latin1", headerBytes, end);
 		const token = parts.token?.() ?? "";
-		const known = plans.get(key);
-		if (known !== undefined && known.options === options && known.token === token) return known;
+		const cached = plans.peek(packet.toString("latin1", headerBytes, end));
+		if (cached !== undefined && cached.options === options && cached.token === token) return cached;
 		const plan = makePlan(packet.subarray(headerBytes, end), type, options, token, parts);
 		if (plan === undefined) return undefined;
-		if (plans.size >= plansMax) forget();
-		plans.set(key, plan);
+		plans.set(plan.key, plan, 0);
 		// Prepare the answer only when the question is repeated: resolvers that vary the case of names send each spelling once.
 		return undefined;
 	}
@@ -91,11 +79,9 @@ export function createFastPath(parts: FastPathParts): FastPath {
 		if (plan.instances === instances) return plan.prepared;
 		const { onlyPassing } = plan.options;
 		const served = instances.filter((instance) => isServed(instance, onlyPassing));
-		recordsHeld -= plan.prepared?.records.length ?? 0;
 		plan.instances = instances;
 		plan.prepared = prepareAnswers(served, plan.context);
-		recordsHeld += plan.prepared?.records.length ?? 0;
-		if (recordsHeld > recordsMax) forget();
+		plans.set(plan.key, plan, plan.prepared?.records.length ?? 0);
 		return plan.prepared;
 	}
 
@@ -103,7 +89,7 @@ export function createFastPath(parts: FastPathParts): FastPath {
 	let period: LookupPeriod | undefined;
 
 	/** Records who uses a service. In each period, only the first question of a client costs more than a look-up in a set. */
-	function record(plan: Plan, client: string, log: FoundClients): void {
+	function record(plan: Plan, client: string, log: ConsumerLog): void {
 		if (period !== log.period) beginPeriod(log.period);
 		if (client === plan.latestClient) return;
 		const { clients } = plan;
@@ -113,7 +99,7 @@ export function createFastPath(parts: FastPathParts): FastPath {
 		log.lookedUp({ Kind: "service", Name: plan.service }, plan.context.owner.toLowerCase(), client);
 	}
 
-	/** Forgets the clients of all names, also of those that nobody asks for any more, so that they do not fill the memory. */
+	/** Removes the clients of all names, also of those that no client asks for any more, so that they do not fill the memory. */
 	function beginPeriod(next: LookupPeriod): void {
 		period = next;
 		for (const plan of plans.values()) {
@@ -256,6 +242,7 @@ function makePlan(
 	if (query.datacenter !== "" && query.datacenter !== datacenter) return undefined;
 	const owner = labels.at(-1 - zone.domain.split(".").length);
 	return {
+		key: question.toString("latin1"),
 		options,
 		token,
 		service: query.service,

@@ -1,19 +1,19 @@
+import { BoundedMap } from "../../lib/bounded-map.ts";
 import type { Logger } from "../../lib/log/index.ts";
 
 /** Called with each instance or node that an answer cannot contain, and the reason. */
 export type ReportLeftOut = (what: string, reason: string) => void;
 
-/** Maximum number of remembered reports. Beyond it, the oldest is forgotten and may be logged again. */
+/** Maximum number of recorded reports. Beyond it, the oldest is evicted and may be logged again. */
 const reportsMax = 1000;
 
 /** Logs each report once, because the same instance is left out of every answer. */
 export function createLeftOutLog(logger: Logger): ReportLeftOut {
-	const reported = new Set<string>();
+	const reported = new BoundedMap<string, true>({ entriesMax: reportsMax });
 	return (what, reason) => {
 		const key = `${what}\0${reason}`;
 		if (reported.has(key)) return;
-		if (reported.size >= reportsMax) reported.delete(reported.values().next().value ?? "");
-		reported.add(key);
+		reported.set(key, true);
 		logger.warn("left out of DNS answers", { entry: what, reason });
 	};
 }

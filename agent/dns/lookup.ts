@@ -309,8 +309,8 @@ function order({ service }: InstanceRecord): string {
 }
 
 function indexByAddress(nodes: readonly NodeRecord[]): ReadonlyMap<string, NodeRecord> {
-	const known = nodesByAddress.get(nodes);
-	if (known !== undefined) return known;
+	const cached = nodesByAddress.get(nodes);
+	if (cached !== undefined) return cached;
 	const index = new Map<string, NodeRecord>();
 	for (const node of nodes) {
 		const key = addressKey(node.address);

@@ -359,7 +359,7 @@ class MessageWriter {
 			else this.#questionName();
 			return;
 		}
-		if (this.#compress && !this.#questionIsKnown) this.#rememberQuestion();
+		if (this.#compress && !this.#questionIsKnown) this.#recordQuestion();
 		for (let rest = name; rest !== ""; ) {
 			const known = this.#compress ? this.#offsets.get(rest) : undefined;
 			if (known !== undefined && mayPoint) {
@@ -390,10 +390,10 @@ class MessageWriter {
 	}
 
 	/**
-	 * Remembers the offsets of the question's name. Called when the first other name is written, because most answers have no other
+	 * Records the offsets of the question's name. Called when the first other name is written, because most answers have no other
 	 * name.
 	 */
-	#rememberQuestion(): void {
+	#recordQuestion(): void {
 		this.#questionIsKnown = true;
 		const { labels, wire } = this.#question;
 		let offset = 0;

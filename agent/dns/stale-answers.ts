@@ -1,8 +1,9 @@
+import { BoundedMap } from "../../lib/bounded-map.ts";
 import type { Clock } from "../../lib/env/index.ts";
 import { errorCode } from "../../lib/errors.ts";
 import type { Answer, GuardedEndpoints, ReadOptions } from "../endpoints/index.ts";
 
-/** Maximum number of remembered answers. The oldest is removed first. */
+/** Maximum number of cached answers. The oldest is removed first. */
 const answersMax = 10_000;
 /** Errors that are answers, not failures: the servers were reached. */
 const answers: ReadonlySet<string> = new Set(["DATACENTER_UNKNOWN", "PERMISSION_DENIED", "ACL_NOT_FOUND"]);
@@ -18,7 +19,7 @@ export interface StaleAnswers {
 	readonly count: () => number;
 }
 
-interface Remembered {
+interface CachedAnswer {
 	readonly answer: Answer<unknown>;
 	readonly foundMs: number;
 	/** Whether the last lookup failed or took too long. */
@@ -36,44 +37,38 @@ export function withStaleAnswers(
 	endpoints: GuardedEndpoints,
 	options: { readonly clock: Clock; readonly staleIfErrorMs: () => number },
 ): StaleAnswers {
-	const remembered = new Map<string, Remembered>();
+	const cache = new BoundedMap<string, CachedAnswer>({ entriesMax: answersMax });
 	let given = 0;
-
-	function remember(key: string, answer: Answer<unknown>, foundMs: number): void {
-		remembered.delete(key);
-		if (remembered.size >= answersMax) remembered.delete(remembered.keys().next().value ?? "");
-		remembered.set(key, { answer, foundMs, isFailing: false, asking: undefined });
-	}
 
 	async function ask<Value>(key: string, question: () => Promise<Answer<Value>>): Promise<Answer<Value>> {
 		const maxAgeMs = options.staleIfErrorMs();
 		if (maxAgeMs === 0) return question();
-		const known = remembered.get(key);
+		const cached = cache.peek(key);
 		const nowMs = options.clock.monotonicMs();
 		const fresh = async () => {
 			const answer = await question();
-			remember(key, answer, nowMs);
+			cache.set(key, { answer, foundMs: nowMs, isFailing: false, asking: undefined });
 			return answer;
 		};
-		if (known === undefined || nowMs - known.foundMs > maxAgeMs) return fresh();
+		if (cached === undefined || nowMs - cached.foundMs > maxAgeMs) return fresh();
 		let asking: Promise<Answer<unknown>>;
-		if (known.isFailing) {
-			known.asking ??= fresh().finally(() => {
-				known.asking = undefined;
+		if (cached.isFailing) {
+			cached.asking ??= fresh().finally(() => {
+				cached.asking = undefined;
 			});
-			asking = known.asking;
+			asking = cached.asking;
 		} else asking = fresh();
 		try {
-			const answer = await inTime(asking, known.isFailing ? failingPatienceMs : patienceMs);
+			const answer = await inTime(asking, cached.isFailing ? failingPatienceMs : patienceMs);
 			// The key contains the kind of lookup, so the answer has the right type.
 			if (answer !== undefined) return answer as Answer<Value>;
 		} catch (error) {
 			const code = errorCode(error);
 			if (code !== undefined && answers.has(code)) throw error;
 		}
-		known.isFailing = true;
+		cached.isFailing = true;
 		given++;
-		return { ...(known.answer as Answer<Value>), knownLeader: false };
+		return { ...(cached.answer as Answer<Value>), knownLeader: false };
 	}
 
 	/** Resolves with undefined if the promise takes longer than `limitMs`. A later failure is ignored. */

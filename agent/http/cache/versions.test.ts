@@ -71,8 +71,19 @@ describe("versions", () => {
 	const services = ["", "web", "db"];
 	const keys = ["a", "a/b", "a/c", "b"];
 	const check = (serviceId: string, serviceName: string, status: string) => ({
-		...{ checkId: `${serviceId || "node"}-check`, name: "", status, notes: "", output: "", serviceId, serviceName },
-		...{ serviceTags: [], type: "", interval: "", timeout: "", exposedPort: 0, definition: {} },
+		checkId: `${serviceId || "node"}-check`,
+		name: "",
+		status,
+		notes: "",
+		output: "",
+		serviceId,
+		serviceName,
+		serviceTags: [],
+		type: "",
+		interval: "",
+		timeout: "",
+		exposedPort: 0,
+		definition: {},
 	});
 	const change = fc.oneof(
 		fc.tuple(fc.constantFrom(...keys), fc.string({ maxLength: 1 })).map(

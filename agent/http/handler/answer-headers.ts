@@ -59,8 +59,11 @@ export function catalogHeaders(
 
 /** Returns the headers that say whether the agent was asked the same with this token before, and how old the answer is. */
 export function cacheHeaders(request: ApiRequest, context: Context): Headers {
-	const ageSeconds = context.cachedQuestions.ageSeconds(`${request.token} ${question(request.url)}`);
-	return ageSeconds === undefined ? { "X-Cache": "MISS" } : { "X-Cache": "HIT", Age: String(ageSeconds) };
+	const key = `${request.token} ${question(request.url)}`;
+	// The age is always 0, because servers answer from their own state.
+	if (context.cachedQuestions.get(key) === true) return { "X-Cache": "HIT", Age: "0" };
+	context.cachedQuestions.set(key, true);
+	return { "X-Cache": "MISS" };
 }
 
 /** Removes the parameters that only say how long to wait, so that the rest identifies the question. */

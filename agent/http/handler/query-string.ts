@@ -74,7 +74,8 @@ function hexDigit(code = 0): number {
 export function decodePercent(text: string): string | undefined {
 	try {
 		return decodeURIComponent(text);
-	} catch {
-		return undefined;
+	} catch (error) {
+		if (error instanceof URIError) return undefined;
+		throw error;
 	}
 }

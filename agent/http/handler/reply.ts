@@ -31,9 +31,9 @@ export interface JsonPieces {
 	/** Encodes an element of a list, or a member of an object with its name, at indentation level 1. */
 	readonly encode: (item: unknown, pretty: boolean) => string;
 	/** Returns the key that identifies an element of a list in `?stream&delta`. The elements must be in the byte order of their keys. */
-	readonly keyOf?: (item: unknown) => string;
+	readonly keyOf?: ((item: unknown) => string) | undefined;
 	/** The object that the pieces were made from, and a name for how. Absent if the answer is for this reader only. */
-	readonly shared?: { readonly source: object; readonly view: string };
+	readonly shared?: { readonly source: object; readonly view: string } | undefined;
 }
 
 type Headers = Readonly<Record<string, string>>;
@@ -57,7 +57,7 @@ export function json(value: Encodable, headers: Headers = {}, status = 200): Rep
 
 interface PiecesOptions<Item> {
 	readonly headers: Headers;
-	readonly shared?: { readonly source: object; readonly view: string };
+	readonly shared?: { readonly source: object; readonly view: string } | undefined;
 	readonly keyOf?: (item: Item) => string;
 }
 
@@ -89,8 +89,8 @@ function pieces<Item>(
 		open,
 		items,
 		encode: encode as JsonPieces["encode"],
-		...(shared === undefined ? {} : { shared }),
-		...(keyOf === undefined ? {} : { keyOf: keyOf as (item: unknown) => string }),
+		shared,
+		keyOf: keyOf as JsonPieces["keyOf"],
 	};
 	return { status: 200, headers, body: { kind: "json-pieces", pieces: made } };
 }

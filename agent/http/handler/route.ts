@@ -1,4 +1,5 @@
 import type { IncomingHttpHeaders } from "node:http";
+import type { BoundedMap } from "../../../lib/bounded-map.ts";
 import type { ClientRates } from "../../../lib/client-rates.ts";
 import type { Decoder, ParsedBody } from "../../../lib/json/index.ts";
 import type { Logger } from "../../../lib/log/index.ts";
@@ -7,7 +8,6 @@ import type { Authorizer, Permission, TokenRights } from "../../acl/index.ts";
 import type { ConsumerLog } from "../../datacenter/index.ts";
 import type { EndSignal, GuardedEndpoints, WatchSet } from "../../endpoints/index.ts";
 import type { LocalAgent, MemberPool } from "../../local/index.ts";
-import type { CachedQuestions } from "./cached-questions.ts";
 import type { Description } from "./description.ts";
 import type { HttpConfig, HttpServerOptions } from "./options.ts";
 import type { Query } from "./query-string.ts";
@@ -116,7 +116,8 @@ export interface Context {
 	readonly reload: HttpServerOptions["reload"];
 	readonly cluster: HttpServerOptions["cluster"];
 	readonly ownCertificates: () => OwnCertificates;
-	readonly cachedQuestions: CachedQuestions;
+	/** The questions that were asked with `?cached`, for the header `X-Cache`. */
+	readonly cachedQuestions: BoundedMap<string, true>;
 	/** Limits the logins of each client. */
 	readonly logins: ClientRates;
 	/** The programs that use this agent. Absent with `-compat`. */

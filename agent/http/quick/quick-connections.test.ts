@@ -23,7 +23,8 @@ it("refuses a request that the queue refuses, and reads the next one after a pau
 				exchange.answer(200, [], undefined);
 				return true;
 			},
-			...{ queue, handOver: () => {} },
+			queue,
+			handOver: () => {},
 		},
 		{ clock, limits },
 	);
@@ -60,7 +61,7 @@ it("sends all of a large answer to a client that has closed its side", async () 
 				exchange.answer(200, [], body);
 				return true;
 			},
-			...{ handOver: () => {} },
+			handOver: () => {},
 		},
 		{ clock: new FakeClock(), limits },
 	);

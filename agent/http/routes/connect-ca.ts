@@ -1,4 +1,5 @@
 import { X509Certificate } from "node:crypto";
+import { BoundedMap } from "../../../lib/bounded-map.ts";
 import type { Encodable } from "../../../lib/json/index.ts";
 import { createKeyPair } from "../../../lib/x509/index.ts";
 import { type Answer, type AuthorityRoots, rootDetails } from "../../endpoints/index.ts";
@@ -12,7 +13,7 @@ import { family } from "./families.ts";
 /** The endpoints of the datacenter's certificate authority: its root, and certificates that it signs for services. */
 export function connectCaRoutes(): readonly Route[] {
 	const readRoots: Operation = { permission: "guarded", asks: ["authority.roots"], handle: roots };
-	const leaves = createLeaves();
+	const leaves: Leaves = new BoundedMap({ entriesMax: leavesMax });
 	return [
 		{
 			path: "/v1/connect/ca/roots",
@@ -31,7 +32,7 @@ export function connectCaRoutes(): readonly Route[] {
 			},
 			methods: {
 				GET: {
-					// The agent remembers certificates, so it checks the permission itself, too.
+					// The agent caches certificates, so it checks the permission itself, too.
 					permission: { resource: "service", access: "write", of: ({ item }) => item },
 					asks: ["authority.signService"],
 					handle: (request, context) => leaf(request, context, leaves),
@@ -92,26 +93,10 @@ interface Leaf {
 	readonly index: number;
 }
 
-interface Leaves {
-	get(service: string): Leaf | undefined;
-	set(service: string, leaf: Leaf): void;
-}
+type Leaves = BoundedMap<string, Leaf>;
 
-/** Maximum number of services whose certificates are kept. Beyond it, the oldest certificate is removed. */
+/** Maximum number of services whose certificates are cached. Beyond it, the oldest certificate is removed. */
 const leavesMax = 4096;
-
-function createLeaves(): Leaves {
-	const known = new Map<string, Leaf>();
-	return {
-		get: (service) => known.get(service),
-		set(service, made) {
-			known.delete(service);
-			known.set(service, made);
-			const [oldest] = known.keys();
-			if (known.size > leavesMax && oldest !== undefined) known.delete(oldest);
-		},
-	};
-}
 
 /**
  * Returns the service's certificate with its key. It stays the same until half of its validity is over. With `index`, the request waits
@@ -121,7 +106,7 @@ async function leaf(request: ApiRequest, context: Context, leaves: Leaves): Prom
 	const service = request.item;
 	if (service === "" || service.includes("/")) throw badRequest("Missing service name");
 	const read = readOptions(request);
-	let present = leaves.get(service);
+	let present = leaves.peek(service);
 	if (present !== undefined && present.index <= read.minIndex) await untilRenewal(present, read, context);
 	if (present === undefined || present.renewAtMs <= context.clock.nowMs()) {
 		present = await issue(service, present, request, context);

@@ -109,11 +109,16 @@ async function admitConsul(enrollment: EnrollmentEndpoints, request: ApiRequest)
 	const admitted = await enrollment.admitConsul({ node, publicKey }, writeOptions(request));
 	const { certificate, tokens } = admitted;
 	return json({
-		...{ Node: node, Datacenter: admitted.datacenter, Domain: admitted.domain, Authorities: admitted.authorities },
+		Node: node,
+		Datacenter: admitted.datacenter,
+		Domain: admitted.domain,
+		Authorities: admitted.authorities,
 		Certificate: certificate,
 		CertificateExpires: certificate === "" ? "" : new Date(new X509Certificate(certificate).validTo).toISOString(),
-		...(admitted.stage === undefined ? {} : { Stage: admitted.stage }),
-		...{ GossipKey: admitted.gossipKey, Join: admitted.join, Servers: admitted.servers },
+		Stage: admitted.stage,
+		GossipKey: admitted.gossipKey,
+		Join: admitted.join,
+		Servers: admitted.servers,
 		Tokens: { Agent: tokens?.agent ?? "", DNS: tokens?.dns ?? "" },
 	});
 }
@@ -122,7 +127,10 @@ async function tokens(enrollment: EnrollmentEndpoints, request: ApiRequest): Pro
 	const found = await enrollment.tokens(writeOptions(request));
 	return json(
 		found.map(({ id, kind, node, createdMs, expiresMs, usesLeft }) => ({
-			...{ ID: id, Kind: kind, Node: node, UsesLeft: usesLeft },
+			ID: id,
+			Kind: kind,
+			Node: node,
+			UsesLeft: usesLeft,
 			Created: new Date(createdMs).toISOString(),
 			Expires: new Date(expiresMs).toISOString(),
 		})),
@@ -138,7 +146,12 @@ async function agents(enrollment: EnrollmentEndpoints, request: ApiRequest): Pro
 	const found = await enrollment.agents(writeOptions(request));
 	return json(
 		found.map(({ nodeId, node, kind, tokenId, admittedMs, expiresMs, isRemoved, isConsul = false }) => ({
-			...{ Node: node, ID: nodeId, Kind: kind, JoinToken: tokenId, Removed: isRemoved, Consul: isConsul },
+			Node: node,
+			ID: nodeId,
+			Kind: kind,
+			JoinToken: tokenId,
+			Removed: isRemoved,
+			Consul: isConsul,
 			Admitted: new Date(admittedMs).toISOString(),
 			CertificateExpires: new Date(expiresMs).toISOString(),
 		})),
@@ -160,10 +173,15 @@ async function rotateAuthority(enrollment: EnrollmentEndpoints, request: ApiRequ
 
 function authorityReply({ signerId, step, startedMs, isUrgent, waiting }: AuthorityStatus): Reply {
 	return json({
-		...{ ID: signerId, Step: step, Now: isUrgent },
+		ID: signerId,
+		Step: step,
+		Now: isUrgent,
 		...(startedMs === 0 ? {} : { Started: new Date(startedMs).toISOString() }),
 		Waiting: waiting.map(({ node, need, isReachable, isConsul, expiresMs }) => ({
-			...{ Node: node, Needs: need, Reachable: isReachable, Consul: isConsul },
+			Node: node,
+			Needs: need,
+			Reachable: isReachable,
+			Consul: isConsul,
 			CertificateExpires: new Date(expiresMs).toISOString(),
 		})),
 	});

@@ -9,7 +9,9 @@ const ui = "/v1/internal/ui";
 /** Registers an instance of a service. `checks` has the status of each of its checks. */
 async function register(base: string, node: string, ID: string, checks: readonly string[] = [], more = {}) {
 	const body = {
-		...{ Node: node, Address: "10.0.0.1", Service: { ID, Service: ID.split("-")[0], ...more } },
+		Node: node,
+		Address: "10.0.0.1",
+		Service: { ID, Service: ID.split("-")[0], ...more },
 		Checks: checks.map((Status, at) => ({ CheckID: `${ID}:${at}`, ServiceID: ID, Name: "alive", Status, Output: "o" })),
 	};
 	expect((await put(`${base}/v1/catalog/register`, body)).status).toBe(200);
@@ -26,9 +28,20 @@ describe("/v1/internal/ui/services", () => {
 		await nodeCheck(base, "a", "critical");
 		expect(await list(`${base}${ui}/services`)).toEqual([
 			{
-				...{ Name: "web", Datacenter: "dc1", Tags: ["x", "y"], Nodes: ["a", "a"], ExternalSources: ["nomad"] },
-				...{ InstanceCount: 2, ChecksPassing: 1, ChecksWarning: 1, ChecksCritical: 1, GatewayConfig: {} },
-				...{ TransparentProxy: false, ConnectNative: false, ConnectedWithProxy: false, ConnectedWithGateway: false },
+				Name: "web",
+				Datacenter: "dc1",
+				Tags: ["x", "y"],
+				Nodes: ["a", "a"],
+				ExternalSources: ["nomad"],
+				InstanceCount: 2,
+				ChecksPassing: 1,
+				ChecksWarning: 1,
+				ChecksCritical: 1,
+				GatewayConfig: {},
+				TransparentProxy: false,
+				ConnectNative: false,
+				ConnectedWithProxy: false,
+				ConnectedWithGateway: false,
 			},
 		]);
 	});

@@ -80,10 +80,10 @@ const serviceFields = [
 	...(["ConnectNative", "ConnectedWithProxy", "ConnectedWithGateway"] as const),
 ] satisfies readonly (keyof ServiceSummary)[];
 
-const encodeService = remembered(elementOf((service: ServiceDigest) => withFields(service, serviceFields)));
-const encodeBriefService = remembered(elementOf((service: ServiceDigest) => withFields(service, briefServiceFields)));
-const encodeNode = remembered(elementOf(nodeInfoShape));
-const encodeBriefNode = remembered(elementOf((summary: BriefNodeSummary) => ({ ...summary })));
+const encodeService = withCache(elementOf((service: ServiceDigest) => withFields(service, serviceFields)));
+const encodeBriefService = withCache(elementOf((service: ServiceDigest) => withFields(service, briefServiceFields)));
+const encodeNode = withCache(elementOf(nodeInfoShape));
+const encodeBriefNode = withCache(elementOf((summary: BriefNodeSummary) => ({ ...summary })));
 
 /** Returns an object with the given fields that the summary has, in this order. */
 function withFields(summary: ServiceDigest, fields: readonly (keyof ServiceDigest)[]): Record<string, Encodable> {
@@ -177,17 +177,20 @@ async function overview(request: ApiRequest, context: Context): Promise<Reply> {
 function countShape({ name, total, passing, warning, critical }: HealthCount) {
 	return {
 		...(name === "" ? {} : { Name: name }),
-		...{ Total: total, Passing: passing, Warning: warning, Critical: critical },
+		Total: total,
+		Passing: passing,
+		Warning: warning,
+		Critical: critical,
 	};
 }
 
-/** Returns an encoder that keeps the text of each element, because most of them are the same in the next answer. */
-function remembered<Item extends object>(
+/** Returns an encoder that caches the text of each element, because most of them are the same in the next answer. */
+function withCache<Item extends object>(
 	encode: (item: Item, pretty: boolean) => string,
 ): (item: Item, pretty: boolean) => string {
-	const known = { compact: new WeakMap<Item, string>(), pretty: new WeakMap<Item, string>() };
+	const caches = { compact: new WeakMap<Item, string>(), pretty: new WeakMap<Item, string>() };
 	return (item, pretty) => {
-		const texts = pretty ? known.pretty : known.compact;
+		const texts = pretty ? caches.pretty : caches.compact;
 		let text = texts.get(item);
 		if (text === undefined) {
 			text = encode(item, pretty);

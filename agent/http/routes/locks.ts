@@ -25,8 +25,15 @@ async function list(request: ApiRequest, { endpoints }: Context): Promise<Reply>
 
 function sessionJson({ id, name, node, behavior, ttl, lockDelayMs, createdMs, expiresMs, keys }: SessionLocks) {
 	return {
-		...{ ID: id, Name: name, Node: node, Behavior: behavior, TTL: ttl, LockDelay: lockDelayMs * nanosecondsPerMs },
-		...{ CreatedAt: timeOf(createdMs), ExpiresAt: timeOf(expiresMs), Keys: keys },
+		ID: id,
+		Name: name,
+		Node: node,
+		Behavior: behavior,
+		TTL: ttl,
+		LockDelay: lockDelayMs * nanosecondsPerMs,
+		CreatedAt: timeOf(createdMs),
+		ExpiresAt: timeOf(expiresMs),
+		Keys: keys,
 	};
 }
 

@@ -5,6 +5,7 @@ import { createLimit } from "../../../lib/limit.ts";
 import { requireEvery } from "../../acl/index.ts";
 import type { MetricsProxyConfig } from "../../config/index.ts";
 import type { UiOptions } from "../handler/options.ts";
+import { decodePercent } from "../handler/query-string.ts";
 import { plainText, type Reply } from "../handler/reply.ts";
 import type { ApiRequest, Context, Route } from "../handler/route.ts";
 
@@ -52,16 +53,8 @@ function allowedPath(item: string, { baseUrl, allowedPaths }: MetricsProxyConfig
 /** Returns the query without the parameter that can contain the token. */
 function queryOf({ url }: ApiRequest): string {
 	const [, query = ""] = url.split(/\?(.*)/s, 2);
-	const parts = query.split("&").filter((part) => part !== "" && !/^token(?:=|$)/i.test(decoded(part)));
+	const parts = query.split("&").filter((part) => part !== "" && !/^token(?:=|$)/i.test(decodePercent(part) ?? part));
 	return parts.length === 0 ? "" : `?${parts.join("&")}`;
-}
-
-function decoded(part: string): string {
-	try {
-		return decodeURIComponent(part);
-	} catch {
-		return part;
-	}
 }
 
 async function forward(

@@ -31,8 +31,12 @@ export function auditOf(
 		const timestamp = new Date(parts.clock.nowMs()).toISOString();
 		void author.then((accessor_id) =>
 			parts.audit({
-				...{ type: "HTTPEvent", timestamp, auth: { accessor_id }, request },
-				...{ response: { status: String(status) }, stage: "OperationComplete" },
+				type: "HTTPEvent",
+				timestamp,
+				auth: { accessor_id },
+				request,
+				response: { status: String(status) },
+				stage: "OperationComplete",
 			}),
 		);
 	};
@@ -43,6 +47,7 @@ async function accessorOf(token: string, rights: RightsSource | undefined): Prom
 	try {
 		return rights === undefined ? "" : (await rights.rightsOf(token)).accessorId;
 	} catch {
+		// The request fails for the same reason, and must be recorded nevertheless.
 		return "";
 	}
 }

@@ -1,9 +1,9 @@
 import { type IncomingMessage, type ServerResponse, STATUS_CODES } from "node:http";
 import fastify, { type FastifyInstance } from "fastify";
+import { BoundedMap } from "../../../lib/bounded-map.ts";
 import { ClientRates } from "../../../lib/client-rates.ts";
 import { errorMessage } from "../../../lib/errors.ts";
 import type { Take } from "../cache/index.ts";
-import { createCachedQuestions } from "../handler/cached-questions.ts";
 import type { HttpServerOptions } from "../handler/options.ts";
 import { judgePath, routedPath } from "../handler/paths.ts";
 import { readLimitsOf } from "../handler/read-options.ts";
@@ -23,6 +23,8 @@ import { createPathTable, type PathTable } from "./path-table.ts";
 
 /** Every method has to reach its route, because only the route knows which ones it allows. */
 const methods = ["GET", "HEAD", "PUT", "POST", "DELETE", "PATCH", "OPTIONS", "TRACE"];
+
+const cachedQuestionsMax = 10_000;
 
 /** Answers a request with a clean path. `search` is the text after the `?`. */
 type Answer = (path: string, search: string, exchange: Exchange) => Promise<void> | void;
@@ -230,7 +232,7 @@ function contextOf(options: HttpServerOptions, ownCertificates: Context["ownCert
 		reload: options.reload,
 		cluster: options.cluster,
 		ownCertificates,
-		cachedQuestions: createCachedQuestions(),
+		cachedQuestions: new BoundedMap({ entriesMax: cachedQuestionsMax }),
 		consumers: options.consumers,
 		logins: new ClientRates(options.clock),
 		logger: options.logger,

@@ -1,6 +1,7 @@
 import type { IncomingHttpHeaders } from "node:http";
 import { formatDuration } from "../../../lib/duration.ts";
 import type { Logger } from "../../../lib/log/index.ts";
+import { decodePercent } from "../handler/query-string.ts";
 import type { Exchange } from "../wire/exchange.ts";
 
 /** Logs each request at level debug, worded as in Consul. It does nothing if no one reads that level. */
@@ -38,9 +39,5 @@ export function withoutSecrets(url: string): string {
 }
 
 function isTokenName(name: string): boolean {
-	try {
-		return decodeURIComponent(name) === "token";
-	} catch {
-		return false;
-	}
+	return decodePercent(name) === "token";
 }

@@ -36,7 +36,8 @@ export async function countedAgent(
 	const started: Awaited<ReturnType<typeof agent>> = await agent(
 		{},
 		{
-			...{ cache: counted.cache, ...options },
+			cache: counted.cache,
+			...options,
 			metrics: { metrics, prefix: "consul", gaugeHost: "", prometheus: false },
 		},
 	);

@@ -81,8 +81,8 @@ const lastDeltas = new WeakMap<Elements, { readonly after: WeakRef<Elements>; re
 
 /** Returns the differences as JSON, or undefined if there are none. */
 export function deltaJson(before: Elements, after: Elements): string | undefined {
-	const known = lastDeltas.get(before);
-	if (known?.after.deref() === after) return known.json;
+	const cached = lastDeltas.get(before);
+	if (cached?.after.deref() === after) return cached.json;
 	const json = makeDelta(before, after);
 	lastDeltas.set(before, { after: new WeakRef(after), json });
 	return json;

@@ -3,7 +3,7 @@ import { constants, gzip } from "node:zlib";
 import type { Clock } from "../../../lib/env/index.ts";
 import { encodeJson, joined } from "../../../lib/json/index.ts";
 import type { JsonPieces } from "../handler/reply.ts";
-import { type Block, KnownBlocks, nextBlock } from "./encoded-blocks.ts";
+import { type Block, BlockCache, nextBlock } from "./encoded-blocks.ts";
 import { EncodingTurns } from "./encoding-turns.ts";
 import { gzipPieces } from "./gzip-pieces.ts";
 
@@ -71,8 +71,8 @@ export function encodePieces(
 		encoded.set(shared.source, kept);
 	}
 	const variant = `${shared.view}${options.pretty ? " pretty" : ""}${options.gzip ? " gzip" : ""}`;
-	const known = kept.get(variant);
-	if (known !== undefined) return known;
+	const cached = kept.get(variant);
+	if (cached !== undefined) return cached;
 	const answer = made(pieces, options, clock);
 	if (!(answer instanceof Promise)) {
 		const body = forMany(answer);
@@ -121,15 +121,15 @@ function encodeShort({ items, encode }: JsonPieces, pretty: boolean): readonly s
 const sharedItemsMin = 512;
 
 /** The blocks of answers by the encoder of their items, separately for indented text. */
-const knownBlocks = { compact: new WeakMap<object, KnownBlocks>(), pretty: new WeakMap<object, KnownBlocks>() };
+const blockCaches = { compact: new WeakMap<object, BlockCache>(), pretty: new WeakMap<object, BlockCache>() };
 
 /** Returns the blocks that an answer can share with earlier ones. Only records of the state are certain not to change. */
-function knownBlocksFor({ shared, items, encode }: JsonPieces, pretty: boolean): KnownBlocks | undefined {
+function blockCacheFor({ shared, items, encode }: JsonPieces, pretty: boolean): BlockCache | undefined {
 	if (shared === undefined || items.length < sharedItemsMin) return undefined;
-	const byEncoder = knownBlocks[pretty ? "pretty" : "compact"];
-	const known = byEncoder.get(encode) ?? new KnownBlocks();
-	byEncoder.set(encode, known);
-	return known;
+	const byEncoder = blockCaches[pretty ? "pretty" : "compact"];
+	const cache = byEncoder.get(encode) ?? new BlockCache();
+	byEncoder.set(encode, cache);
+	return cache;
 }
 
 /** Encodes the items in slices, and compresses them. */
@@ -140,8 +140,8 @@ async function encodedInSlices(
 ): Promise<EncodedBody> {
 	const { open, items } = pieces;
 	const separator = pretty ? ",\n    " : ",";
-	const known = knownBlocksFor(pieces, pretty);
-	const options = { pretty, separator, ...(known === undefined ? {} : { known }) };
+	const cache = blockCacheFor(pieces, pretty);
+	const options = { pretty, separator, cache };
 	const blocks: Block[] = [];
 	try {
 		for (let next = 0, newBytes = 0; next < items.length; ) {
@@ -158,9 +158,9 @@ async function encodedInSlices(
 		const end = `${pretty ? "\n" : ""}${closing(open)}${finalNewline(pretty)}`;
 		const start = pretty ? `${open}\n    ` : open;
 		const body = bodyOf(blocks, { start, separator, end });
-		if (known === undefined) return await squeezed(body, isCompressed);
+		if (cache === undefined) return await squeezed(body, isCompressed);
 		const shared = blocksIn(body, blocks, { start, separator });
-		for (const block of shared) known.add(block);
+		for (const block of shared) cache.add(block);
 		return await squeezed({ ...body, blocks: shared }, isCompressed);
 	} finally {
 		encodingTurns.end(blocks);

@@ -15,7 +15,7 @@ const spread = 2;
  * Finds the blocks of earlier answers by their first item. Records never change, so a block can be sent again while a list has the same records in
  * the same order. It does not keep the blocks in memory: the answers do.
  */
-export class KnownBlocks {
+export class BlockCache {
 	readonly #blocks = new WeakMap<object, WeakRef<Block>>();
 
 	add(block: Block): void {
@@ -45,21 +45,25 @@ function isObject(item: unknown): item is object {
 export function nextBlock(
 	{ items, encode }: JsonPieces,
 	next: number,
-	{ pretty, separator, known }: { readonly pretty: boolean; readonly separator: string; readonly known?: KnownBlocks },
+	{
+		pretty,
+		separator,
+		cache,
+	}: { readonly pretty: boolean; readonly separator: string; readonly cache?: BlockCache | undefined },
 ): Block {
-	const same = known?.find(items, next);
+	const same = cache?.find(items, next);
 	if (same !== undefined) return same;
 	let text = encode(items[next], pretty);
 	let end = next + 1;
 	/** Set when the block has its usual size. */
 	let endMax: number | undefined;
 	while (end < items.length) {
-		if (known === undefined) {
+		if (cache === undefined) {
 			if (text.length >= usual.characters) break;
 		} else {
 			const size = Math.max((end - next) / usual.items, text.length / usual.characters);
-			if (size >= 1 / spread && known.hasFirst(items[end])) break;
-			if (size >= 1) endMax ??= nextFirst(items, end, known);
+			if (size >= 1 / spread && cache.hasFirst(items[end])) break;
+			if (size >= 1) endMax ??= nextFirst(items, end, cache);
 			if (end === endMax) break;
 		}
 		text += separator + encode(items[end++], pretty);
@@ -67,9 +71,9 @@ export function nextBlock(
 	return { items: items.slice(next, end), bytes: Buffer.from(text) };
 }
 
-/** Returns the position of the next item with which a known block begins, or `from` if it is too far away. */
-function nextFirst(items: readonly unknown[], from: number, known: KnownBlocks): number {
+/** Returns the position of the next item with which a cached block begins, or `from` if it is too far away. */
+function nextFirst(items: readonly unknown[], from: number, cache: BlockCache): number {
 	const end = Math.min(items.length, from + usual.items * (spread - 1));
-	for (let at = from; at < end; at++) if (known.hasFirst(items[at])) return at;
+	for (let at = from; at < end; at++) if (cache.hasFirst(items[at])) return at;
 	return from;
 }

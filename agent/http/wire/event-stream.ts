@@ -72,7 +72,7 @@ interface Source {
 	readonly next: (index: string) => Promise<Reply>;
 	readonly signal: EndSignal;
 	readonly delta: boolean;
-	/** Returns the elements that a client has read as the answer with this index, if they are remembered. */
+	/** Returns the elements that a client has read as the answer with this index, if they are cached. */
 	readonly before: (index: string) => Elements | undefined;
 	/** Whether the stream has a beat even if it is short. */
 	readonly isPaced: boolean;

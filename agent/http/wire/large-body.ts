@@ -1,3 +1,4 @@
+import { InOrder } from "../../../lib/in-order.ts";
 import { inSlices } from "../../../lib/node/index.ts";
 import type { Steps } from "../../../lib/steps.ts";
 import { textInSteps } from "../handler/body.ts";
@@ -6,7 +7,7 @@ import { holdingBytes } from "./read-body.ts";
 /** Handlers parse bodies up to this size without a pause, which takes a few milliseconds. */
 export const smallBodyBytesMax = 64 * 1024;
 
-let latest: Promise<unknown> = Promise.resolve();
+const parsing = new InOrder();
 
 /**
  * Converts a body to text and parses it, both in slices. Bodies take turns, because a parsed one needs many times the memory of its text. Fails like
@@ -18,11 +19,5 @@ export function parseInTurn<Result>(body: Uint8Array, parse: (text: string) => S
 		yield;
 		return yield* parse(text);
 	}
-	return holdingBytes(body.length, () => {
-		const parsed = latest.then(() => inSlices(steps()));
-		// The caller gets the error, and the next body needs neither it nor the value.
-		const ignore = () => undefined;
-		latest = parsed.then(ignore, ignore);
-		return parsed;
-	});
+	return holdingBytes(body.length, () => parsing.run(() => inSlices(steps())));
 }

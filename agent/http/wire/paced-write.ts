@@ -61,7 +61,15 @@ export function writePaced(
 	clientCounts.set(keyOf(body), count + 1);
 	if (count === 0) sendingBytes += body.byteLength;
 	const sending: Sending = {
-		...{ to, connection, head, body, parts: piecesOf(body.content), onEnd, part: 0, offset: 0, isReleased: false },
+		to,
+		connection,
+		head,
+		body,
+		parts: piecesOf(body.content),
+		onEnd,
+		part: 0,
+		offset: 0,
+		isReleased: false,
 		onClose: () => release(sending),
 	};
 	connection.once("close", sending.onClose);

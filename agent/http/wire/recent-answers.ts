@@ -1,8 +1,9 @@
+import { BoundedMap } from "../../../lib/bounded-map.ts";
 import { withoutEnd } from "../../../lib/text/index.ts";
 import type { JsonPieces, Reply } from "../handler/reply.ts";
 import type { ApiRequest } from "../handler/route.ts";
 
-/** Number of answers that are remembered. They share most of their elements. */
+/** Number of answers that are cached. They share most of their elements. */
 const answersMax = 64;
 
 /**
@@ -15,19 +16,13 @@ export interface RecentAnswers {
 }
 
 export function createRecentAnswers(): RecentAnswers {
-	const answers = new Map<string, JsonPieces>();
+	const answers = new BoundedMap<string, JsonPieces>({ entriesMax: answersMax });
 	return {
 		note(request, { headers, body }) {
 			if (body.kind !== "json-pieces" || !request.query.has("brief")) return;
-			const key = keyOf(request, headers["X-Consul-Index"] ?? "");
-			answers.delete(key);
-			answers.set(key, body.pieces);
-			for (const oldest of answers.keys()) {
-				if (answers.size <= answersMax) break;
-				answers.delete(oldest);
-			}
+			answers.set(keyOf(request, headers["X-Consul-Index"] ?? ""), body.pieces);
 		},
-		find: (request, index) => answers.get(keyOf(request, index)),
+		find: (request, index) => answers.peek(keyOf(request, index)),
 	};
 }
 

@@ -57,7 +57,9 @@ function entryJson(entry: KvPageEntry) {
 	if ("count" in entry) return { Name: entry.name, Count: entry.count };
 	const { name, sizeBytes, flags, session, modifyIndex, line } = entry;
 	return {
-		...{ Name: name, Size: sizeBytes, Flags: flags },
+		Name: name,
+		Size: sizeBytes,
+		Flags: flags,
 		...(session === undefined ? {} : { Session: session }),
 		ModifyIndex: modifyIndex,
 		...(line === undefined ? {} : { Line: line }),
