@@ -8,8 +8,6 @@ import { eventually } from "../support/programs.ts";
 
 const recorded = "test/conformance";
 
-export const isLong = process.env["DISCO_LONG"] !== undefined;
-
 /** The environment of replays, which compare with the reference's behaviour. */
 export const compat = { DISCO_COMPAT: "1" };
 
