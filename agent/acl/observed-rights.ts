@@ -14,18 +14,18 @@ import type { UseLog } from "./use-log.ts";
  */
 export function observer(uses: UseLog, countsOnly = false): <Found extends TokenRights>(found: Found) => Found {
 	const Kind = countsOnly ? CountedRights : ObservedRights;
-	let known = new WeakMap<TokenRights, Map<string, TokenRights>>();
+	let cache = new WeakMap<TokenRights, Map<string, TokenRights>>();
 	let byToken = new WeakMap<Authorizer, Map<string, Authorizer>>();
 	let { minute } = uses;
 	return <Found extends TokenRights>(found: Found): Found => {
 		if (uses.minute !== minute) {
-			known = new WeakMap();
+			cache = new WeakMap();
 			byToken = new WeakMap();
 			({ minute } = uses);
 		}
 		// A list is filtered once for the same rights, so every address has its own ones.
 		const { address } = uses;
-		const present = known.get(found)?.get(address);
+		const present = cache.get(found)?.get(address);
 		if (present !== undefined) return present as Found;
 		const { rights, accessorId } = found;
 		if (!isExplainable(rights)) return found;
@@ -35,7 +35,7 @@ export function observer(uses: UseLog, countsOnly = false): <Found extends Token
 		const own = observed.get(key) ?? new Kind(rights, accessorId, uses);
 		observed.set(key, own);
 		const result = { ...found, rights: own };
-		known.set(found, (known.get(found) ?? new Map()).set(address, result));
+		cache.set(found, (cache.get(found) ?? new Map()).set(address, result));
 		return result;
 	};
 }

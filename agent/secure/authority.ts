@@ -131,12 +131,12 @@ export function authorityEndpoints(
 	};
 }
 
-const known = new WeakMap<AuthorityRecord | EnrollmentRecord, AuthorityRoots>();
+const cache = new WeakMap<AuthorityRecord | EnrollmentRecord, AuthorityRoots>();
 
 /** Returns the same object for the same record, as all answers do (see `Answer.value`). */
 function cached<Key extends AuthorityRecord | EnrollmentRecord>(record: Key, make: (record: Key) => AuthorityRoots) {
-	const roots = known.get(record) ?? Object.freeze(make(record));
-	known.set(record, roots);
+	const roots = cache.get(record) ?? Object.freeze(make(record));
+	cache.set(record, roots);
 	return roots;
 }
 

@@ -15,8 +15,6 @@ import { roleEndpoints } from "./roles.ts";
 import { tokenEndpoints, tokenWriter } from "./tokens.ts";
 import { useEndpoints } from "./uses.ts";
 
-export { tokenElsewhere } from "./dns-elsewhere.ts";
-export { generatedPolicies } from "./expanded.ts";
 export type { AclSettings, ResetFile } from "./family.ts";
 export type { Claims, SelectorFilter } from "./login/claims.ts";
 

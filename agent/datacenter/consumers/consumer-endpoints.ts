@@ -199,12 +199,12 @@ interface Owners {
 }
 
 /** The owners of addresses for each state of the catalog, because the list of services stays the same object while nothing changes. */
-const known = new WeakMap<object, Owners>();
+const cache = new WeakMap<object, Owners>();
 
 function ownersOf(store: StateStore): Owners {
 	const { value: services } = store.allServices(undefined);
-	const made = known.get(services) ?? findOwners(services);
-	known.set(services, made);
+	const made = cache.get(services) ?? findOwners(services);
+	cache.set(services, made);
 	return made;
 }
 

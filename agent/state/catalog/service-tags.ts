@@ -19,7 +19,7 @@ interface Source {
 }
 
 /** The tags of a service, and its index when they were read. Nearly all services have one spelling of their name. */
-interface Known {
+interface CachedTags {
 	readonly index: number;
 	readonly entries: readonly TaggedService[];
 }
@@ -28,11 +28,11 @@ interface Known {
 export class ServiceTags {
 	readonly #source: Source;
 	/** By the service's name in lower case. */
-	readonly #known = new Map<string, Known>();
+	readonly #cache = new Map<string, CachedTags>();
 	#all: readonly TaggedService[] = Object.freeze([]);
 	/** The entries that differ from those in `#all`, by the order of their names. */
 	#moved = new Map<string, TaggedService | undefined>();
-	/** The position of the newest change that `#known` contains; undefined before the first `read`. */
+	/** The position of the newest change that `#cache` contains; undefined before the first `read`. */
 	#position: number | undefined;
 
 	constructor(source: Source) {
@@ -48,26 +48,26 @@ export class ServiceTags {
 	changed(): string[] {
 		const { changes, services, indexOf } = this.#source;
 		const recent = this.#position === undefined ? undefined : changes.since(this.#position);
-		if (recent !== undefined) return [...recent].filter((name) => this.#known.get(name)?.index !== indexOf(name));
+		if (recent !== undefined) return [...recent].filter((name) => this.#cache.get(name)?.index !== indexOf(name));
 		const changed: string[] = [];
 		const present = new Set<string>();
 		for (const { service, index } of services()) {
 			present.add(service);
-			if (this.#known.get(service)?.index !== index) changed.push(service);
+			if (this.#cache.get(service)?.index !== index) changed.push(service);
 		}
-		for (const service of this.#known.keys()) if (!present.has(service)) changed.push(service);
+		for (const service of this.#cache.keys()) if (!present.has(service)) changed.push(service);
 		return changed;
 	}
 
 	/** Does for one service what `read` does for all. Returns the number of its instances. */
 	prepare(name: string): number {
 		const { indexOf, instancesOf } = this.#source;
-		const before = this.#known.get(name)?.entries ?? [];
+		const before = this.#cache.get(name)?.entries ?? [];
 		const index = indexOf(name);
 		const instances = index === undefined ? [] : instancesOf(name);
 		const entries = entriesOf(instances).map((entry) => before.find((known) => isSame(known, entry)) ?? entry);
-		if (index === undefined) this.#known.delete(name);
-		else this.#known.set(name, { index, entries });
+		if (index === undefined) this.#cache.delete(name);
+		else this.#cache.set(name, { index, entries });
 		if (entries.length === before.length && entries.every((entry) => before.includes(entry))) return instances.length;
 		for (const [service] of before) this.#moved.set(byteOrderKey(service), undefined);
 		for (const entry of entries) this.#moved.set(byteOrderKey(entry[0]), entry);
@@ -81,7 +81,7 @@ export class ServiceTags {
 		if (this.#moved.size === 0) return this.#all;
 		const all =
 			this.#moved.size > patchedMax
-				? [...this.#known.values()].flatMap(({ entries }) => entries).sort(([a], [b]) => compareUtf8(a, b))
+				? [...this.#cache.values()].flatMap(({ entries }) => entries).sort(([a], [b]) => compareUtf8(a, b))
 				: patchedList(this.#all, this.#moved, ([service]) => byteOrderKey(service));
 		this.#moved = new Map();
 		this.#all = Object.freeze(all);

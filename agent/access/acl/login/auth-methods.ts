@@ -18,10 +18,10 @@ export interface Validator {
 
 /** Returns a function that reads the settings of a method once, as long as it does not change. */
 export function createValidators(clock: Clock): (method: AclAuthMethodRecord) => Validator {
-	const known = new WeakMap<AclAuthMethodRecord, Validator>();
+	const cache = new WeakMap<AclAuthMethodRecord, Validator>();
 	return (method) => {
-		const found = known.get(method) ?? validatorOf(method, clock);
-		known.set(method, found);
+		const found = cache.get(method) ?? validatorOf(method, clock);
+		cache.set(method, found);
 		return found;
 	};
 }
