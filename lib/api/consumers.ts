@@ -1,3 +1,4 @@
+import type { RouteReport } from "./routes.ts";
 import type { ToolChange } from "./trace.ts";
 
 /** A part of the registry that a program reads: a service, a node, a key, or all keys that begin with a text. An empty name means all of them. */
@@ -65,6 +66,10 @@ export interface Announcement {
 	readonly Files: readonly ToolFile[];
 	/** The last changes of services that the tool handled. They are shown in `/v1/disco/traces`. */
 	readonly Changes?: readonly ToolChange[];
+	/** The routes of a balancer, failing ones first. If they exceed the size of an announcement, the last ones are left out. */
+	readonly Routes?: readonly RouteReport[];
+	/** Number of routes that were left out. */
+	readonly RoutesLeftOut?: number;
 	/** The time of the announcement by the tool's clock, in milliseconds since the Unix epoch. Required with `Changes`. */
 	readonly Clock?: number;
 }

@@ -81,6 +81,7 @@ export type {
 	CatalogDeregistration,
 	CatalogRegistration,
 } from "./registration.ts";
+export type { RouteInstanceReport, RouteReport, RouteTraffic } from "./routes.ts";
 export type { SearchResults } from "./search.ts";
 export type {
 	BriefNodeSummary,

@@ -1,0 +1,42 @@
+/** A route as one balancer serves it, or a claim of a service that the balancer has refused. */
+export interface RouteReport {
+	/** As in the label, without `https://`: `shop.example.com/api`, `http://old.example.com`, `tcp://:5432`. Empty if the label has none. */
+	readonly Address: string;
+	readonly Service: string;
+	/** `degraded`: it answers, but has a problem. `refused`: this service gets no requests for the address. */
+	readonly State: "ok" | "degraded" | "down" | "refused";
+	/** Number of instances that get requests, and of all instances. */
+	readonly Ready: number;
+	readonly Total: number;
+	/** The first problem is the most important one. */
+	readonly Problems: readonly string[];
+	/** The options in words, such as "limit 100/10s". They contain no secrets. */
+	readonly Options: readonly string[];
+	/** Only routes with HTTPS have this. `Source` and `NotAfter` are empty while the certificate is missing. */
+	readonly Certificate?: { readonly Source: "file" | "local" | "acme" | ""; readonly NotAfter: string };
+	readonly Traffic: RouteTraffic;
+	readonly Instances: readonly RouteInstanceReport[];
+}
+
+export interface RouteInstanceReport {
+	readonly ID: string;
+	readonly Node: string;
+	/** `ADDRESS:PORT` */
+	readonly Address: string;
+	/** `invalid`: its labels or its address are wrong. */
+	readonly State: "ready" | "draining" | "critical" | "invalid";
+	/** Whether the balancer can connect to it; absent if it has not tried. */
+	readonly Reachable?: boolean;
+	readonly Problem: string;
+	readonly Traffic: RouteTraffic;
+}
+
+/** From HAProxy's counters. Errors are answers with a status from 500, or failed connections of a TCP route. */
+export interface RouteTraffic {
+	/** Since the balancer started. */
+	readonly Requests: number;
+	readonly Errors: number;
+	/** During the last few seconds. */
+	readonly RequestsPerSecond: number;
+	readonly ErrorsPerSecond: number;
+}

@@ -1,0 +1,3 @@
+/** What balancers and `disco routes` share: the addresses of routes, and their keys. */
+export { parseRouteAddress, parseRouteHost, type RouteAddress, routeAddressText, wildcardOf } from "./address.ts";
+export { routeKeys } from "./keys.ts";

@@ -1,0 +1,13 @@
+/** The keys in which operators and balancers keep what concerns routes. */
+export const routeKeys = {
+	/** `users/NAME` has lines `USER:HASH`. */
+	users: "disco/routes/users/",
+	/** `reserved/HOST` has the names of the services that may use the host, one on each line. */
+	reserved: "disco/routes/reserved/",
+	/** Balancers write only below this prefix. */
+	state: "disco/routes/state/",
+	/** Each key has the name of the service that keeps an address. */
+	owners: "disco/routes/state/owners/",
+	/** The certificate of the authority for local names, as PEM. */
+	localAuthority: "disco/routes/state/ca.pem",
+} as const;
