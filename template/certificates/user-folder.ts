@@ -1,0 +1,122 @@
+import { readdir, stat } from "node:fs/promises";
+import { join } from "node:path";
+import { errorCode, errorMessage } from "../../lib/errors.ts";
+import type { Logger } from "../../lib/log/index.ts";
+import { inSlices, readBytes } from "../../lib/node/index.ts";
+import { wildcardOf } from "../../lib/routes/index.ts";
+import { type PemFile, parsePemFile } from "./pem-file.ts";
+import { pairFiles, type UserPair, type UserPairs } from "./user-pairs.ts";
+
+const entriesMax = 10_000;
+/** Reaches `live/NAME/fullchain.pem` in certbot's folder. */
+const depthMax = 2;
+const fileBytesMax = 1024 * 1024;
+const extension = /\.(?:pem|crt|cer|cert|key|ca-bundle|der|pfx|p12)$/i;
+
+/** The certificates in the folder of `-certificates`. */
+export class UserFolder {
+	readonly #folder: string;
+	readonly #log: Logger;
+	#files = new Map<string, PemFile & { readonly version: string }>();
+	#found: UserPairs = { pairs: new Map(), problems: new Map() };
+	#problem: string | undefined;
+
+	constructor(folder: string, log: Logger) {
+		this.#folder = folder;
+		this.#log = log;
+	}
+
+	/** Why the folder or one of its files cannot be read. The file may be that of any host. */
+	get problem(): string | undefined {
+		if (this.#problem !== undefined) return this.#problem;
+		for (const [path, { problem }] of this.#files) if (problem !== undefined) return `cannot use ${path}: ${problem}`;
+		return undefined;
+	}
+
+	/** Returns the best certificate for a host: a valid one, with its exact name, that expires last, and has the longest chain. */
+	find(host: string, nowMs: number): { readonly pair: UserPair | undefined; readonly problem: string | undefined } {
+		const { pairs, problems } = this.#found;
+		const wildcard = wildcardOf(host) ?? "";
+		const candidates = [...(pairs.get(host) ?? []), ...(pairs.get(wildcard) ?? [])];
+		const pair = candidates.find((each) => each.notBeforeMs <= nowMs && nowMs < each.certificate.notAfterMs);
+		return {
+			pair: pair ?? candidates[0],
+			problem: pair === undefined ? (problems.get(host) ?? problems.get(wildcard)) : undefined,
+		};
+	}
+
+	/** Reads the files that have changed, and returns whether any has. A folder that cannot be read keeps its certificates. */
+	async scan(): Promise<boolean> {
+		const formerProblem = this.#problem;
+		const versions = new Map<string, string>();
+		try {
+			await list(this.#folder, 0, { versions, entries: 0 });
+			this.#problem = undefined;
+		} catch (error) {
+			this.#problem = `cannot read the folder of -certificates: ${errorMessage(error)}`;
+			if (this.#problem !== formerProblem) this.#log.error(this.#problem);
+			return this.#problem !== formerProblem;
+		}
+		const isSame = ([path, version]: readonly [string, string]) => this.#files.get(path)?.version === version;
+		if (versions.size === this.#files.size && [...versions].every(isSame)) return formerProblem !== undefined;
+		const files = new Map<string, PemFile & { readonly version: string }>();
+		for (const [path, version] of versions) {
+			const known = this.#files.get(path);
+			files.set(path, known?.version === version ? known : { ...(await this.#read(path)), version });
+		}
+		this.#found = this.#merge(await inSlices(pairFiles(files)), files);
+		this.#files = files;
+		return true;
+	}
+
+	async #read(path: string): Promise<PemFile> {
+		const file = await readBytes(path, { maxBytes: fileBytesMax }).then(parsePemFile, (error: unknown) => ({
+			certificates: [],
+			keys: [],
+			problem: errorMessage(error),
+		}));
+		if (file.problem !== undefined) this.#log.warn(`cannot use ${path}: ${file.problem}`);
+		return file;
+	}
+
+	/** Keeps a pair whose files are half replaced, so that a renewal in two steps interrupts nothing. */
+	#merge(next: UserPairs, files: ReadonlyMap<string, PemFile>): UserPairs {
+		const pairs = new Map(next.pairs);
+		for (const [name, former] of this.#found.pairs) {
+			const isBroken = ({ path }: UserPair) => next.problems.has(name) || files.get(path)?.problem !== undefined;
+			if (!pairs.has(name) && former.some(isBroken)) pairs.set(name, former);
+		}
+		for (const [name, problem] of next.problems) {
+			if (!next.pairs.has(name) && this.#found.problems.get(name) !== problem) this.#log.warn(problem, { host: name });
+		}
+		for (const [name, found] of pairs) pairs.set(name, found.toSorted(byPreference));
+		return { pairs, problems: next.problems };
+	}
+}
+
+function byPreference({ certificate: one }: UserPair, { certificate: other }: UserPair): number {
+	return other.notAfterMs - one.notAfterMs || other.pem.length - one.pem.length;
+}
+
+/** Collects the files with a text that changes with their content. Links are followed, and hidden names are left out. */
+async function list(
+	folder: string,
+	depth: number,
+	found: { readonly versions: Map<string, string>; entries: number },
+): Promise<void> {
+	for (const name of (await readdir(folder)).sort()) {
+		if (name.startsWith(".")) continue;
+		if (++found.entries > entriesMax) throw new Error(`it has more than ${entriesMax} entries`);
+		const path = join(folder, name);
+		try {
+			const stats = await stat(path);
+			if (stats.isDirectory() && depth < depthMax) await list(path, depth + 1, found);
+			else if (stats.isFile() && extension.test(name))
+				found.versions.set(path, `${stats.ino} ${stats.size} ${stats.ctimeMs}`);
+		} catch (error) {
+			if (errorCode(error) === undefined) throw error;
+			// Reading the path fails again, and reports it as one file's problem.
+			found.versions.set(path, errorMessage(error));
+		}
+	}
+}
