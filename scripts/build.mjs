@@ -71,7 +71,7 @@ const common = {
 	format: "esm",
 	target: "node20",
 	external: ["*.node"],
-	loader: { ".html": "text", ".css": "text", ".svg": "text" },
+	loader: { ".html": "text", ".css": "text", ".svg": "text", ".ctmpl": "text", ".lua": "text" },
 	logLevel: "warning",
 	sourcemap: false,
 };

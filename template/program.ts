@@ -35,6 +35,10 @@ const forwarded: readonly NodeJS.Signals[] = [
 ];
 
 const commands: Readonly<Record<(typeof commandNames)[number], (args: readonly string[]) => Promise<number>>> = {
+	async balancer(args) {
+		const { balancerCommand } = await import("./routes/command.ts");
+		return balancerCommand(args, { variables: process.env, print, render });
+	},
 	plan: (args) => render(["-dry", "-diff", ...args]),
 	record: (args) =>
 		configured(["-once", "-dry", ...args], async (_commandLine, config, log) => {

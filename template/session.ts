@@ -21,6 +21,7 @@ import { announcedState } from "./report/announcement.ts";
 import type { Reason } from "./report/reasons.ts";
 import { type Status, templateStatus } from "./report/status.ts";
 import { createWatchHealth, type WatchHealth } from "./report/watch-health.ts";
+import type { Balancer } from "./routes/index.ts";
 import {
 	createRunner,
 	createWatches,
@@ -82,6 +83,8 @@ interface Surroundings {
 	readonly checked: Source["checked"];
 	/** Undefined if the configuration has no `haproxy` blocks. */
 	readonly haproxy: Haproxy | undefined;
+	/** Undefined if the configuration has no `routes` block. */
+	readonly balancer: Balancer | undefined;
 	/** Measures how long changes take; undefined if the agent is not informed. */
 	readonly times: ChangeTimes | undefined;
 }
@@ -125,13 +128,15 @@ export async function prepareSession(config: RuntimeConfig, log: Logger, options
 		return Object.fromEntries(childEnvironment({ variables, added: Object.entries(agent), filter, globs: "shell" }));
 	};
 	const haproxy = haproxyOf({ config, log, client, checked, times }, variablesFor);
-	const surroundings: Surroundings = { config, log, client, checked, haproxy, times };
+	const balancer = await balancerOf(config, checked(client), log);
+	const surroundings: Surroundings = { config, log, client, checked, haproxy, balancer, times };
 	const world: RenderingWorld = {
 		environment: { ...process.env, ...agent },
 		nowMs: nodeClock.nowMs,
 		log,
 		compat: config.compat,
 		haproxyServers: haproxy?.dependency,
+		routes: balancer?.dependency,
 	};
 	const loaded = await loadUnits(config, world, { strict: options.strict, reloads: reloadsTemplates(config) });
 	const unitWorld = unitWorldOf(surroundings, variablesFor, options.print);
@@ -161,10 +166,11 @@ function isAnnounced({ announce, compat, once, dry, parseOnly }: RuntimeConfig):
 }
 
 function haproxyOf(
-	{ config, client, checked, log, times }: Omit<Surroundings, "haproxy">,
+	{ config, client, checked, log, times }: Omit<Surroundings, "haproxy" | "balancer">,
 	variablesFor: VariablesFor,
 ): Haproxy | undefined {
-	if (config.haproxy.length === 0) return undefined;
+	// For routes, it only decides whether a new file needs a reload.
+	if (config.haproxy.length === 0 && config.routes === undefined) return undefined;
 	return createHaproxy(config.haproxy, {
 		client: checked(client),
 		clock: nodeClock,
@@ -178,6 +184,20 @@ function haproxyOf(
 			if (reload === undefined) return;
 			await runCommand(reload, { environment: variablesFor(everyVariable), timeoutMs: reloadTimeoutMs });
 		},
+	});
+}
+
+async function balancerOf(config: RuntimeConfig, client: Client, log: Logger): Promise<Balancer | undefined> {
+	if (config.routes === undefined) return undefined;
+	const { Balancer } = await import("./routes/index.ts");
+	const passive = config.dry || config.parseOnly || config.exec === undefined;
+	return new Balancer(config.routes, {
+		client,
+		clock: nodeClock,
+		random: nodeRandom,
+		log,
+		waitMs: config.blockQueryWaitMs,
+		passive,
 	});
 }
 
@@ -213,7 +233,7 @@ function follow(
 	program: Supervisor,
 	options: SessionOptions,
 ): Pick<Parts, "health" | "watches" | "sharing" | "runner"> {
-	const { config, log, haproxy } = surroundings;
+	const { config, log, haproxy, balancer } = surroundings;
 	const health = createWatchHealth(nodeClock.nowMs);
 	// Watches and runner call each other, but not before the runner exists.
 	const watches = watchesOf(surroundings, health, options, () => runner);
@@ -232,7 +252,8 @@ function follow(
 			if (!toldReady) tellSystemdReady(process.env, ({ message }) => log.warn(`failed to notify systemd: ${message}`));
 			toldReady = true;
 			if (config.once) await haproxy?.settled(settledMs);
-			return config.dry ? undefined : program.rendered(changed);
+			if (config.dry) return undefined;
+			return balancer === undefined ? program.rendered(changed) : balancer.rendered(changed, program);
 		},
 		onWaiting: (_template, waits) => {
 			if (config.compat) return;
@@ -363,6 +384,7 @@ async function run(parts: Parts): Promise<number> {
 	const expiry = config.timeoutMs === undefined ? undefined : nodeClock.after(config.timeoutMs, () => runner.expire());
 	let hotReload: { close(): Promise<void> } | undefined;
 	try {
+		if (!config.parseOnly) await parts.balancer?.start();
 		if (reloadsTemplates(config)) {
 			const { watchSources } = await import("./render/hot-reload.ts");
 			const load = (template: TemplateConfig) => loadTemplate(template, parts.world);
@@ -379,7 +401,13 @@ async function run(parts: Parts): Promise<number> {
 		return exitCodes.failed;
 	} finally {
 		expiry?.cancel();
-		await Promise.all([program.stop(), sharing?.close(), hotReload?.close(), haproxy?.close()]);
+		await Promise.all([
+			program.stop(),
+			sharing?.close(),
+			hotReload?.close(),
+			haproxy?.close(),
+			parts.balancer?.close(),
+		]);
 		client.close();
 	}
 }
@@ -400,11 +428,12 @@ async function codeOf(end: RunnerEnd, { config, log, runner, program, health, ha
 	return end.kind === "done" && program.started() ? program.ended : 0;
 }
 
-function statusOf({ client, haproxy, health, runner, units, watches }: Parts): Status {
+function statusOf({ client, haproxy, balancer, health, runner, units, watches }: Parts): Status {
 	const reports = runner.report();
 	const blocks = haproxy?.status();
+	const routes = balancer?.status();
 	return {
-		Ready: reports.every(({ state }) => state === "rendered") && isApplied(blocks ?? []),
+		Ready: reports.every(({ state }) => state === "rendered") && isApplied(blocks ?? []) && routes?.Ready !== false,
 		Agent: client.address,
 		Watches: watches.size(),
 		WatchRestarts: health.restarts(),
@@ -413,6 +442,7 @@ function statusOf({ client, haproxy, health, runner, units, watches }: Parts): S
 			templateStatus(report, destinationOf(units[position] as Unit), (id) => reasonFor(id, health, haproxy)),
 		),
 		...(blocks === undefined ? {} : { Haproxy: blocks }),
+		Balancer: routes,
 	};
 }
 

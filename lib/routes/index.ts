@@ -1,3 +1,4 @@
 /** What balancers and `disco routes` share: the addresses of routes, and their keys. */
 export { parseRouteAddress, parseRouteHost, type RouteAddress, routeAddressText, wildcardOf } from "./address.ts";
 export { routeKeys } from "./keys.ts";
+export { parseNetwork } from "./network.ts";

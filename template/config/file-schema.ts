@@ -16,6 +16,7 @@ import type {
 	TemplateLayer,
 	WaitLayer,
 } from "./layer.ts";
+import { routesBlock } from "./routes.ts";
 import { block, fieldsOf, layerOf, type Rows, to } from "./rows.ts";
 import { parseWait } from "./values.ts";
 
@@ -233,6 +234,7 @@ const top: Rows<ConfigLayer> = {
 	announce: to("announce", text),
 	watch_templates: to("watchTemplates", bool),
 	haproxy: to("haproxy", haproxyBlocks(command)),
+	routes: to("routes", routesBlock),
 };
 
 /** Top-level keys from other programs or older versions, and what to do instead. */

@@ -18,6 +18,7 @@ import type {
 	SslLayer,
 	TemplateLayer,
 } from "./layer.ts";
+import { routesConfig } from "./routes.ts";
 import type {
 	ConsulConfig,
 	DedupConfig,
@@ -65,6 +66,9 @@ export function finalizeConfig(layer: ConfigLayer, mode: Mode): RuntimeConfig {
 			"deduplicate does not work with the source etcd, because it needs an agent's sessions",
 		);
 	}
+	if (etcdAddress !== undefined && layer.routes !== undefined) {
+		throw new DiscoError("CONFIG_UNSUPPORTED", "routes does not work with the source etcd, because it needs services");
+	}
 	const haproxy = haproxyConfigs(layer.haproxy ?? []);
 	return Object.freeze({
 		consul: consulConfig(layer.consul ?? {}, mode),
@@ -97,6 +101,7 @@ export function finalizeConfig(layer: ConfigLayer, mode: Mode): RuntimeConfig {
 		errOnFailedLookup: layer.errOnFailedLookup ?? false,
 		dedup,
 		haproxy,
+		routes: layer.routes && routesConfig(layer.routes),
 	});
 }
 

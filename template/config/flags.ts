@@ -13,7 +13,7 @@ const duration = (usage: string) => ({ kind: "duration", usage, placeholder: "du
 const list = (usage: string, placeholder: string) => ({ kind: "list", usage, placeholder }) as const;
 
 /** The options, in the order of the help text (RUNNER.md "Flags"). */
-const specs = {
+export const optionSpecs = {
 	template: list("Template, its destination and a command to run after changes; may be repeated", "SRC:DST:CMD"),
 	check: list(
 		"Command that must succeed before the file of the last -template is replaced; {{.Src}} is the new file",
@@ -95,7 +95,7 @@ const specs = {
 } as const satisfies FlagSpecs;
 
 /** Commands that can be the first word of the command line. */
-export const commandNames = ["plan", "record", "status", "test"] as const;
+export const commandNames = ["balancer", "plan", "record", "status", "test"] as const;
 
 /** The parsed command line. */
 export interface CommandLine {
@@ -126,7 +126,7 @@ export function parseCommandLine(args: readonly string[]): CommandLine {
 			);
 		}
 	}
-	const { values, inOrder, rest, help } = parseFlags(args, specs);
+	const { values, inOrder, rest, help } = parseFlags(args, optionSpecs);
 	if (rest.length > 0) {
 		const meant = rest[0] === args[0] ? nearest(rest[0] ?? "", commandNames) : undefined;
 		const advice = meant === undefined ? "options are written as -name value" : `did you mean ${meant}?`;
@@ -259,13 +259,14 @@ export function helpText(): string {
 		"  disco-template -template 'haproxy.ctmpl:/etc/haproxy/haproxy.cfg:systemctl reload haproxy'",
 		"",
 		"Commands:",
+		"  balancer [options]       Run HAProxy, and put services on the domains in their labels, with HTTPS",
 		"  plan [options]           Show what would change; exit with 2 if anything would",
 		"  status -http [HOST:]PORT Show what a running disco-template has rendered and what it waits for",
 		"  test SPEC...             Test templates with recorded data, without an agent",
 		"  record [options]         Print the data that templates use, for test",
 		"",
 		"Options:",
-		flagsHelp(specs),
+		flagsHelp(optionSpecs),
 		"",
 	].join("\n");
 }

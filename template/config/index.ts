@@ -1,6 +1,6 @@
 /** Turns flags, files and variables into one frozen `RuntimeConfig`. */
 export { withSource } from "./commands.ts";
-export { type CommandLine, commandNames, helpText, parseCommandLine } from "./flags.ts";
+export { type CommandLine, commandNames, helpText, optionSpecs, parseCommandLine } from "./flags.ts";
 export { loadConfig, loadConfigText } from "./load.ts";
 export type {
 	ActionsConfig,
@@ -12,6 +12,7 @@ export type {
 	HaproxyConfig,
 	LimitsConfig,
 	LogFileConfig,
+	RoutesConfig,
 	RuntimeConfig,
 	SocketAddress,
 	TemplateConfig,

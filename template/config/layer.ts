@@ -29,8 +29,30 @@ export interface ConfigLayer {
 	readonly errOnFailedLookup?: boolean;
 	readonly templateErrorFatal?: boolean;
 	readonly haproxy?: readonly HaproxyLayer[];
+	readonly routes?: RoutesLayer;
 	/** Partials for all templates. */
 	readonly partials?: readonly string[];
+}
+
+export interface RoutesLayer {
+	readonly kind?: string;
+	readonly file?: string;
+	readonly dataFolder?: string;
+	readonly bind?: readonly string[];
+	readonly httpPort?: number;
+	readonly httpsPort?: number;
+	readonly tcpPorts?: readonly string[];
+	readonly trustedProxies?: readonly string[];
+	readonly user?: string;
+	readonly accessLog?: boolean;
+	readonly partialsFolder?: string;
+	readonly certificatesFolder?: string;
+	readonly keyFile?: string;
+	readonly acmeEmail?: string;
+	readonly acmeDirectory?: string;
+	readonly acmeCaFile?: string;
+	readonly acmeDnsCommand?: string;
+	readonly tags?: string;
 }
 
 export interface HaproxyLayer {
@@ -183,6 +205,7 @@ export function mergeLayers(earlier: ConfigLayer, later: ConfigLayer): ConfigLay
 		...merged("exec", earlier.exec, later.exec, mergeExec),
 		...merged("wait", earlier.wait, later.wait, spread),
 		...merged("dedup", earlier.dedup, later.dedup, spread),
+		...merged("routes", earlier.routes, later.routes, spread),
 		...merged("syslog", earlier.syslog, later.syslog, spread),
 		...merged("logFile", earlier.logFile, later.logFile, spread),
 		...merged("delimiters", earlier.delimiters, later.delimiters, spread),

@@ -1,5 +1,6 @@
 import type { Command } from "../../lib/process/command.ts";
 import type { EnvironmentFilter } from "../../lib/process/environment.ts";
+import type { CertificateSettings } from "../certificates/index.ts";
 
 /** How long to wait until no more changes come before a template is rendered again. */
 export interface WaitConfig {
@@ -197,6 +198,25 @@ export interface HaproxyBackendConfig {
 	readonly emptyHoldMs: number;
 }
 
+/** A balancer that puts services on the addresses in their labels (docs/routes.md). */
+export interface RoutesConfig extends Pick<CertificateSettings, "dataFolder" | "keyFile" | "acme"> {
+	readonly kind: "haproxy" | "nginx";
+	/** The balancer's file, which one of the templates must write. */
+	readonly file: string;
+	readonly bind: readonly string[];
+	readonly httpPort: number;
+	readonly httpsPort: number;
+	/** The ports that `tcp://` routes may use. */
+	readonly tcpPorts: readonly number[];
+	readonly trustedProxies: readonly string[];
+	/** The user as whom the balancer runs after it has opened its ports. */
+	readonly user: string | undefined;
+	readonly accessLog: boolean;
+	readonly partialsFolder: string | undefined;
+	readonly certificatesFolder: string | undefined;
+	readonly readsFabioTags: boolean;
+}
+
 /** The complete configuration, parsed once. The rest of the program never reads flags, files or variables. */
 export interface RuntimeConfig {
 	readonly consul: ConsulConfig;
@@ -237,4 +257,5 @@ export interface RuntimeConfig {
 	readonly errOnFailedLookup: boolean;
 	readonly dedup?: DedupConfig | undefined;
 	readonly haproxy: readonly HaproxyConfig[];
+	readonly routes?: RoutesConfig | undefined;
 }

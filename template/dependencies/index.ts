@@ -15,6 +15,13 @@ export type {
 	ServiceNameRecord,
 } from "./records.ts";
 export {
+	type BalancerRecord,
+	type CertificateRecord,
+	type RouteRecord,
+	type RoutesRecord,
+	routesId,
+} from "./route-records.ts";
+export {
 	connectDependency,
 	isServiceText,
 	namedInList,

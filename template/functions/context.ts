@@ -15,6 +15,8 @@ export interface FunctionContext {
 	 * Error: `HAPROXY_BACKEND_UNKNOWN`.
 	 */
 	readonly haproxyServers?: ((backend: string) => Dependency) | undefined;
+	/** Provides routes, certificates and settings; absent if the configuration has no `routes` block. */
+	readonly routes?: Dependency | undefined;
 	/** Returns the wall-clock time. */
 	readonly nowMs: () => number;
 	/** Returns the store of `scratch`, which is empty at the start of a pass. */

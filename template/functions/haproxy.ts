@@ -1,13 +1,20 @@
-import { goFunc } from "../gotmpl/index.ts";
+import { type GoValue, goFunc } from "../gotmpl/index.ts";
 import type { FunctionContext, FunctionFamily } from "./context.ts";
+import { fieldOf, textOf } from "./values.ts";
 
 /**
- * Returns `haproxyServers`, which returns the server lines of a backend. The `haproxy` block keeps them equal to the running
+ * Returns `haproxyServers`, which returns the server lines of a backend or route. Its block keeps them equal to the running
  * state.
  */
 export function haproxyFunctions({ data, haproxyServers }: FunctionContext): FunctionFamily {
 	return {
-		haproxyServers: goFunc("func(string) (string, error)", (backend: string) => {
+		haproxyServers: goFunc("func(any) (string, error)", (given: GoValue) => {
+			const backend = textOf(given);
+			if (backend === undefined) {
+				const lines = textOf(fieldOf(given, "HaproxyServers"));
+				if (lines === undefined) throw new Error("haproxyServers: the argument must be a backend's name or a route");
+				return lines;
+			}
 			if (haproxyServers === undefined) {
 				throw new Error(`haproxyServers: the configuration has no haproxy block with the backend "${backend}"`);
 			}

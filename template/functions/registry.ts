@@ -16,6 +16,7 @@ import { nestingFunctions } from "./nesting.ts";
 import { parseFunctions } from "./parse.ts";
 import { pluginFunctions } from "./plugin.ts";
 import { loadRegex, regexFunctions } from "./regex.ts";
+import { routeFunctions } from "./routes.ts";
 import { scratchFunctions } from "./scratch.ts";
 import { sockaddrFunctions } from "./sockaddr.ts";
 import { spewFunctions } from "./spew.ts";
@@ -53,6 +54,7 @@ const bound: readonly ((context: FunctionContext) => FunctionFamily)[] = [
 	haproxyFunctions,
 	nestedTemplateFunctions,
 	pluginFunctions,
+	routeFunctions,
 	scratchFunctions,
 	sprigFunctions,
 	timeFunctions,

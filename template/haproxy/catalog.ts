@@ -2,19 +2,19 @@ import { type Client, watch } from "../../client/index.ts";
 import type { Clock, Random } from "../../lib/env/index.ts";
 import type { Dependency, ServiceInstanceRecord } from "../dependencies/index.ts";
 
-export interface CatalogSettings {
+export interface CatalogSettings<Instance = ServiceInstanceRecord> {
 	readonly client: Client;
 	readonly clock: Clock;
 	readonly random: Random;
 	readonly waitMs: number;
 	/** Reads the instances of the service. */
-	readonly dependency: Dependency;
+	readonly dependency: Pick<Dependency, "fetch">;
 	/** How long to ignore an empty answer after the agent has lost its data. */
 	readonly emptyHoldMs: number;
 	/** Whether HAProxy had servers of this service before the first answer. */
 	readonly hadServers: boolean;
 	readonly signal: AbortSignal;
-	readonly onInstances: (records: readonly ServiceInstanceRecord[], index: number) => void;
+	readonly onInstances: (records: readonly Instance[], index: number) => void;
 	/** Called with a message when a query has failed and will be repeated, and with undefined when a query succeeds. */
 	readonly onError: (message: string | undefined) => void;
 	/** Called when an empty answer is ignored for now. */
@@ -30,7 +30,9 @@ export interface CatalogSettings {
  * same way, an empty first answer does not remove the servers that HAProxy already has. If the answer is still empty after
  * `emptyHoldMs`, it is accepted.
  */
-export async function followInstances(settings: CatalogSettings): Promise<void> {
+export async function followInstances<Instance = ServiceInstanceRecord>(
+	settings: CatalogSettings<Instance>,
+): Promise<void> {
 	const { client, clock, random, waitMs, signal, dependency } = settings;
 	let indexMax = settings.hadServers ? Number.POSITIVE_INFINITY : 0;
 	let had = settings.hadServers;
@@ -54,13 +56,13 @@ export async function followInstances(settings: CatalogSettings): Promise<void> 
 			},
 		},
 	);
-	const give = (records: readonly ServiceInstanceRecord[], index: number) => {
+	const give = (records: readonly Instance[], index: number) => {
 		had = records.length > 0;
 		settings.onInstances(records, index);
 	};
 	signal.addEventListener("abort", () => held?.cancel(), { once: true });
 	for await (const { value, index } of answers) {
-		const records = value as readonly ServiceInstanceRecord[];
+		const records = value as readonly Instance[];
 		const lost = index < indexMax;
 		held?.cancel();
 		held = undefined;

@@ -1,3 +1,17 @@
 /** Keeps HAProxy's servers equal to the catalog through its Runtime API, without reloads (docs/load-balancing.md). */
+
+export { followInstances } from "./catalog.ts";
+export { RuntimeCertificates } from "./certificate-list.ts";
+export { type Counters, countersCommand, parseCounters } from "./counters.ts";
 export { createHaproxy, type Haproxy, serversId } from "./haproxy.ts";
+export { instancesOf } from "./instances.ts";
+export { mapText, RuntimeMap } from "./map.ts";
+export { reloadMaster } from "./master.ts";
+export { ask } from "./runtime-socket.ts";
+export { otherServers, sectionText } from "./section.ts";
+export { endpointText, type Server } from "./server.ts";
+export { parseServerOptions } from "./server-options.ts";
 export { type HaproxyStatus, haproxyText, isApplied } from "./status.ts";
+export { createTarget, type Target, type TargetStatus } from "./target.ts";
+export type { BackendGoal } from "./target-backend.ts";
+export { createWaiters, type Waiters } from "./waiters.ts";

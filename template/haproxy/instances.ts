@@ -17,6 +17,8 @@ export interface Instance {
 	readonly draining: boolean;
 }
 
+type InstanceRecord = Pick<ServiceInstanceRecord, "Node" | "ID" | "Address" | "Port" | "Status" | "Weights">;
+
 const portMax = 65_535;
 /** HAProxy's maximum weight. */
 const weightMax = 256;
@@ -36,14 +38,14 @@ const labelLengthMax = 100;
  * `agentWeightFactor`.
  */
 export function instancesOf(
-	records: readonly ServiceInstanceRecord[],
+	records: readonly InstanceRecord[],
 	agentChecked = false,
 ): {
 	readonly instances: readonly Instance[];
 	readonly leftOut: readonly string[];
 } {
 	const leftOut: string[] = [];
-	const taken: { readonly record: ServiceInstanceRecord; readonly address: string; readonly weight: number }[] = [];
+	const taken: { readonly record: InstanceRecord; readonly address: string; readonly weight: number }[] = [];
 	for (const record of records) {
 		const { Node, ID, Address, Port, Status, Weights } = record;
 		if (Status === "critical") continue;

@@ -1,3 +1,4 @@
+import { BoundedMap } from "../../lib/bounded-map.ts";
 import type { Clock } from "../../lib/env/index.ts";
 import type { Logger } from "../../lib/log/index.ts";
 import type { HaproxyBackendConfig } from "../config/index.ts";
@@ -54,7 +55,7 @@ export class PublishedBackend {
 	/** Messages about the instances that are left out. */
 	#leftOut: readonly string[] = [];
 	/** Messages that were already logged, so that an instance that comes and goes is not logged each time. */
-	readonly #logged = new Set<string>();
+	readonly #logged = new BoundedMap<string, true>({ entriesMax: loggedMax });
 	#catalogError: string | undefined;
 	/** When the last answer of the catalog arrived, and when the one arrived that led to the current goal. */
 	#receivedAtMs = 0;
@@ -104,8 +105,7 @@ export class PublishedBackend {
 		this.#leftOut = leftOut;
 		for (const reason of leftOut) {
 			if (this.#logged.has(reason)) continue;
-			if (this.#logged.size >= loggedMax) this.#logged.clear();
-			this.#logged.add(reason);
+			this.#logged.set(reason, true);
 			this.#options.log.warn(`haproxy backend ${this.config.name}: ${reason}`);
 		}
 	}

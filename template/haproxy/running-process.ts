@@ -18,7 +18,7 @@ interface Options {
 	/** Sends one command and returns the answer; fails if there is no answer. */
 	readonly ask: (command: string) => Promise<string>;
 	/** Returns the servers that are not ours, by backend. Called when another process is found. */
-	readonly others?: () => Promise<ReadonlyMap<string, ReadonlySet<string>>>;
+	readonly others?: (backends: readonly string[]) => Promise<ReadonlyMap<string, ReadonlySet<string>>>;
 }
 
 /** The HAProxy process that answers at a socket. Another one can take its place at any time. */
@@ -72,7 +72,7 @@ export class RunningProcess {
 			return undefined;
 		}
 		const backends = parseBackends(await ask("show backend"));
-		this.#others = (await others?.()) ?? new Map();
+		this.#others = (await others?.(backends)) ?? new Map();
 		const servers = await this.servers();
 		this.#info = info;
 		this.#startedAtMs = startedAtMs;

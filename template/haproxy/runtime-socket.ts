@@ -30,7 +30,8 @@ export function ask(address: SocketAddress, command: string, timeoutMs: number):
 		const failed = (code: string, reason: string, cause?: unknown) => {
 			socket.destroy();
 			clearTimeout(timer);
-			const message = `"${command}" failed: ${reason}`;
+			// Further lines are a payload, which may be a private key.
+			const message = `"${command.split("\n")[0]}" failed: ${reason}`;
 			reject(new DiscoError(code, message, { cause, retryable: code !== "HAPROXY_ANSWER" }));
 		};
 		const socket = connect("path" in address ? { path: address.path } : { ...address });

@@ -1,3 +1,5 @@
+import { socketWord } from "./map.ts";
+
 /** The options of a server (`server_line`), parsed once, and written in the syntax of each place where HAProxy reads them. */
 export interface ServerOptions {
 	/** The options enable health checks. */
@@ -25,17 +27,11 @@ export function parseServerOptions(text: string): ServerOptions {
 		agentChecked: words.includes("agent-check"),
 		fileText: (server) => text.replaceAll(nameMark, server),
 		socketText: (server) =>
-			notOnSocket === undefined ? words.map((word) => escaped(word.replaceAll(nameMark, server))).join(" ") : undefined,
+			notOnSocket === undefined
+				? words.map((word) => socketWord(word.replaceAll(nameMark, server))).join(" ")
+				: undefined,
 		notOnSocket,
 	};
-}
-
-/**
- * Escapes a word for the Runtime API, which splits at whitespace and treats `;` as the start of another command and `<<` as that
- * of a payload. A backslash makes each of these an ordinary character.
- */
-function escaped(word: string): string {
-	return word.replace(/[\\\s;<]/g, "\\$&");
 }
 
 const spaces = /\s/;

@@ -30,29 +30,32 @@ export interface TargetSettings {
 	readonly pollMs: number;
 	readonly goals: () => ReadonlyMap<string, BackendGoal>;
 	/** Returns the servers that are not ours, by backend. Called when another process is found. */
-	readonly others?: () => Promise<ReadonlyMap<string, ReadonlySet<string>>>;
+	readonly others?: (backends: readonly string[]) => Promise<ReadonlyMap<string, ReadonlySet<string>>>;
 	/** Called when another process than before is behind the socket, and for the first one. */
-	readonly onProcess: (info: ProcessInfo, features: Features) => void;
+	readonly onProcess?: (info: ProcessInfo, features: Features) => void;
 	/** Called before `onProcess` with the servers that the process had when it was found. */
-	readonly onServers: (servers: ServersByBackend) => void;
+	readonly onServers?: (servers: ServersByBackend) => void;
 	/** Called when the backend has the state of this generation. */
-	readonly onApplied: (backend: string, generation: number) => void;
+	readonly onApplied?: (backend: string, generation: number) => void;
 	/** Called when a server could not be added, with HAProxy's answer. */
-	readonly onAddRefused: (backend: string, answer: string) => void;
+	readonly onAddRefused?: (backend: string, answer: string) => void;
 	/** Called when HAProxy cannot be reached or does not have the wanted state; `status` says why. */
-	readonly onFailed: () => void;
+	readonly onFailed?: () => void;
+	/** Called in each pass before the goals are read, and after the backends have them. They may send further commands. */
+	readonly beforeServers?: () => Promise<void>;
+	readonly afterServers?: () => Promise<void>;
 	/** Whether a command can make HAProxy read its file again. Without it, servers keep weights that cannot be changed at run time. */
 	readonly canReload: boolean;
 	/** Called when the running process still lacks things that only a reload brings, although it had time to reload. */
-	readonly onLacking: (lacking: readonly string[]) => void;
+	readonly onLacking?: (lacking: readonly string[]) => void;
 }
 
 /** Keeps the servers of one HAProxy equal to the goals. */
 export interface Target {
 	/** Starts; `goals` may still be empty. */
 	start(): void;
-	/** Called when the goal of this backend has changed. */
-	wake(backend: string): void;
+	/** Called when the goal of this backend has changed, or without one if only a pass is needed. */
+	wake(backend?: string): void;
 	/** Called after a reload was requested: checks immediately, and then often until another process answers. */
 	reloaded(): void;
 	status(): TargetStatus;
@@ -82,6 +85,7 @@ class PolledTarget implements Target {
 	/** Backends whose goals have changed, and whether all of them must be compared. */
 	readonly #dirty = new Set<string>();
 	#isAllDirty = true;
+	#isPassDue = false;
 	#polls = 0;
 	#pollAtMs = Number.NEGATIVE_INFINITY;
 	/** Until then another process is expected to answer, because a reload was requested. */
@@ -119,7 +123,7 @@ class PolledTarget implements Target {
 				pauseMs = Math.min(pauseMs, handoverPauseMs);
 				this.#pollAtMs = Number.NEGATIVE_INFINITY;
 			} else if (this.#handoverUntilMs > 0 && this.#error === undefined) this.#handoverEnded();
-			if (this.#isClosed || (this.#dirty.size > 0 && this.#error === undefined)) continue;
+			if (this.#isClosed || (this.#hasNews() && this.#error === undefined)) continue;
 			this.#idle = new AbortController();
 			await pause(pauseMs, clock, this.#idle.signal);
 		}
@@ -135,6 +139,8 @@ class PolledTarget implements Target {
 			this.#polls++;
 			if (this.#polls % pollsPerComparison === 0) this.#isAllDirty = true;
 		}
+		this.#isPassDue = false;
+		await this.#settings.beforeServers?.();
 		const goals = goalsNow();
 		for (const name of this.#backends.keys()) if (!goals.has(name)) this.#backends.delete(name);
 		const names = this.#isAllDirty ? [...goals.keys()] : [...this.#dirty].filter((name) => goals.has(name));
@@ -143,13 +149,14 @@ class PolledTarget implements Target {
 		let refusal: string | undefined;
 		try {
 			refusal = await this.#bring(names);
+			await this.#settings.afterServers?.();
 			if (isDue) await this.#removeUnused();
 		} catch (thrown) {
 			this.#isAllDirty = true;
 			throw thrown;
 		}
 		const lacking = this.#lacking();
-		if (isDue && lacking.length > 0 && clock.monotonicMs() >= this.#handoverUntilMs) onLacking(lacking);
+		if (isDue && lacking.length > 0 && clock.monotonicMs() >= this.#handoverUntilMs) onLacking?.(lacking);
 		if (refusal === undefined) return;
 		this.#isAllDirty = true;
 		throw new DiscoError("HAPROXY_REFUSED", refusal);
@@ -168,8 +175,8 @@ class PolledTarget implements Target {
 			this.#restored++;
 			log.info(`haproxy at ${socket}: a new process (pid ${info.pid}) answers; restoring its servers`);
 		}
-		onServers(servers);
-		onProcess(info, features);
+		onServers?.(servers);
+		onProcess?.(info, features);
 	}
 
 	/** Brings backends to their goals. Returns the first refusal, if there are any. */
@@ -197,8 +204,8 @@ class PolledTarget implements Target {
 			log,
 			canReload,
 			goal: () => goals().get(name),
-			onApplied: (generation) => onApplied(name, generation),
-			onAddRefused: (answer) => onAddRefused(name, answer),
+			onApplied: (generation) => onApplied?.(name, generation),
+			onAddRefused: (answer) => onAddRefused?.(name, answer),
 		});
 		this.#backends.set(name, backend);
 		return backend;
@@ -210,7 +217,7 @@ class PolledTarget implements Target {
 		);
 		for (const { backend, server } of unused.slice(0, removalsMax)) {
 			// New changes are more urgent than removals.
-			if (this.#dirty.size > 0) return;
+			if (this.#hasNews()) return;
 			await backend.remove(server);
 		}
 	}
@@ -223,7 +230,7 @@ class PolledTarget implements Target {
 		if (this.#error !== message) log[isNotStarted ? "info" : "warn"](`haproxy at ${socket}: ${message}`);
 		this.#error = message;
 		this.#pollAtMs = Number.NEGATIVE_INFINITY;
-		onFailed();
+		onFailed?.();
 	}
 
 	#handoverEnded(): void {
@@ -235,12 +242,17 @@ class PolledTarget implements Target {
 		);
 	}
 
+	#hasNews(): boolean {
+		return this.#isPassDue || this.#dirty.size > 0;
+	}
+
 	#lacking(): readonly string[] {
 		return [...this.#backends.values()].flatMap(({ lacking }) => lacking);
 	}
 
-	wake(backend: string): void {
-		this.#dirty.add(backend);
+	wake(backend?: string): void {
+		if (backend === undefined) this.#isPassDue = true;
+		else this.#dirty.add(backend);
 		this.#idle.abort();
 	}
 

@@ -13,6 +13,7 @@ export interface RenderingWorld {
 	readonly log: Logger;
 	/** Returns the server lines of a backend; absent if the configuration has no `haproxy` blocks. */
 	readonly haproxyServers?: ((backend: string) => Dependency) | undefined;
+	readonly routes?: FunctionContext["routes"];
 	/** Behave like consul-template where we are stricter by default. */
 	readonly compat: boolean;
 }
@@ -85,6 +86,7 @@ export function createRecorder(
 			environment: world.environment,
 			nowMs: world.nowMs,
 			haproxyServers: world.haproxyServers,
+			routes: world.routes,
 			sandboxPath: options.sandboxPath,
 			sandboxesEffects: !world.compat,
 			compat: world.compat,

@@ -23,7 +23,7 @@ const waitsMax = 20;
  * changes of the files, except of those that may be secret.
  */
 export function announcedState(
-	{ Ready, Templates }: Status,
+	{ Ready, Templates, Balancer }: Status,
 	reports: readonly TemplateReport[],
 	changes: boolean,
 ): ReturnType<AnnouncedTool["state"]> {
@@ -31,8 +31,9 @@ export function announcedState(
 	const files = Templates.slice(0, filesMax);
 	return {
 		Ready,
-		Summary: `Templates up to date: ${rendered} of ${Templates.length}`,
+		Summary: Balancer?.Problems[0] ?? `Templates up to date: ${rendered} of ${Templates.length}`,
 		Files: files.map((template, position) => fileOf(template, reports[position], changes)),
+		...(Balancer && { Routes: Balancer.Routes }),
 	};
 }
 

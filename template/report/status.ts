@@ -1,4 +1,5 @@
 import { type HaproxyStatus, haproxyText } from "../haproxy/index.ts";
+import type { BalancerStatus } from "../routes/index.ts";
 import type { TemplateReport } from "../runner/index.ts";
 import type { Reason } from "./reasons.ts";
 import type { FailingWatch } from "./watch-health.ts";
@@ -40,6 +41,8 @@ export interface Status {
 	readonly Templates: readonly TemplateStatus[];
 	/** Absent if the configuration has no `haproxy` blocks. */
 	readonly Haproxy?: readonly HaproxyStatus[];
+	/** Absent if the configuration has no `routes` block. */
+	readonly Balancer?: BalancerStatus | undefined;
 }
 
 export function templateStatus(
@@ -72,7 +75,7 @@ function waitLine({ At, Dependency, Text }: WaitStatus): string {
 }
 
 /** Returns the status as text for a terminal. */
-export function statusText({ Ready, Agent, Watches, Failing, Templates, Haproxy = [] }: Status): string {
+export function statusText({ Ready, Agent, Watches, Failing, Templates, Haproxy = [], Balancer }: Status): string {
 	const lines = [`${Ready ? "ready" : "not ready"}: ${Templates.length} templates, ${Watches} watches, agent ${Agent}`];
 	for (const template of Templates) {
 		const name = template.Destination === "" ? template.Name : `${template.Name} -> ${template.Destination}`;
@@ -88,5 +91,10 @@ export function statusText({ Ready, Agent, Watches, Failing, Templates, Haproxy 
 		if (template.Error !== null) lines.push(`          ${template.Error}`);
 	}
 	for (const { Dependency, Since, Text } of Failing) lines.push(`failing   ${Dependency} since ${Since}: ${Text}`);
+	for (const problem of Balancer?.Problems ?? []) lines.push(`balancer  ${problem}`);
+	for (const { State, Address, Service, Ready, Total, Problems } of Balancer?.Routes ?? []) {
+		lines.push(`${State.padEnd(8)}  ${Address} -> ${Service}  (${Ready} of ${Total} instances)`);
+		for (const problem of Problems) lines.push(`          ${problem}`);
+	}
 	return `${[...lines, ...haproxyText(Haproxy)].join("\n")}\n`;
 }

@@ -4,6 +4,7 @@ import { basename, join } from "node:path";
 import { errorMessage } from "../../lib/errors.ts";
 import { silentLogger } from "../../lib/log/index.ts";
 import { nodeClock } from "../../lib/node/index.ts";
+import { routesId } from "../dependencies/index.ts";
 import { bytesOfText } from "../gotmpl/index.ts";
 import { serversId } from "../haproxy/index.ts";
 import { loadTemplate } from "../load-template.ts";
@@ -36,6 +37,7 @@ export async function runCase(spec: SpecCase): Promise<CaseResult> {
 			log: silentLogger,
 			compat: false,
 			haproxyServers: (backend) => ({ id: serversId(backend), local: true, fetch: () => Promise.reject(noAgent) }),
+			routes: { id: routesId, local: true, fetch: () => Promise.reject(noAgent) },
 		};
 		const template = await loadTemplate(config, world);
 		const lookup: Lookup = ({ id }) => (Object.hasOwn(data, id) ? { value: data[id] } : undefined);

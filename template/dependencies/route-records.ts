@@ -1,0 +1,92 @@
+/** The values that `routes`, `certificates` and `balancer` return to templates (docs/routes.md). */
+
+/** Name of the dependency that has all of them. */
+export const routesId = "routes";
+
+export interface RoutesRecord {
+	readonly routes: readonly RouteRecord[];
+	/** All numbered backends in their order, also the spare ones. */
+	readonly backends: readonly RouteRecord[];
+	readonly certificates: readonly CertificateRecord[];
+	readonly balancer: BalancerRecord;
+}
+
+interface NamedValue {
+	readonly Name: string;
+	readonly Value: string;
+}
+
+/** A route with its backend. A backend without a route has no address and the default options. */
+export interface RouteRecord {
+	readonly Backend: string;
+	readonly Key: string;
+	readonly Address: string;
+	readonly Scheme: string;
+	readonly Host: string;
+	readonly Path: string;
+	readonly Port: number;
+	readonly Service: string;
+	readonly Mode: "http" | "tcp";
+	readonly Available: boolean;
+	readonly RedirectTo: string;
+	/** A regular expression for the path. */
+	readonly PathPattern: string;
+	readonly Rewrite: string;
+	readonly Protocol: string;
+	readonly Sticky: boolean;
+	readonly Allow: readonly string[];
+	readonly Auth: string;
+	/** The names and hashes in the list `Auth`. */
+	readonly Users: readonly NamedValue[];
+	readonly AuthBackend: string;
+	readonly AuthPath: string;
+	readonly LimitRequests: number;
+	readonly LimitSeconds: number;
+	readonly Headers: readonly NamedValue[];
+	readonly Compress: boolean;
+	readonly HoldSeconds: number;
+	readonly Use: readonly string[];
+	/** An IPv6 address has brackets. A server that drains has the weight 0. */
+	readonly Servers: readonly {
+		readonly Name: string;
+		readonly Address: string;
+		readonly Port: number;
+		readonly Weight: number;
+	}[];
+	/** The result of `haproxyServers`. */
+	readonly HaproxyServers: string;
+}
+
+export interface CertificateRecord {
+	readonly Host: string;
+	/** It has the chain and the private key. */
+	readonly File: string;
+	readonly Source: string;
+	readonly NotAfter: string;
+	/** Changes with the certificate. */
+	readonly Checksum: string;
+}
+
+/** The settings of the `routes` block, and the paths of its files. */
+export interface BalancerRecord {
+	/** An IPv6 address has brackets. */
+	readonly Bind: readonly string[];
+	readonly HTTPPort: number;
+	readonly HTTPSPort: number;
+	readonly TCPPorts: readonly number[];
+	readonly TrustedProxies: readonly string[];
+	readonly User: string;
+	readonly AccessLog: boolean;
+	/** The names of the files in the folder of partials. */
+	readonly Partials: readonly string[];
+	readonly ErrorPage: string;
+	readonly Folder: string;
+	readonly Jail: string;
+	readonly Socket: string;
+	readonly Map: string;
+	readonly CertificateList: string;
+	readonly Thumbprint: string;
+	/** Whether any route has `tls://`, or `ROUTE_FORWARD_AUTH`. */
+	readonly ForwardsTLS: boolean;
+	readonly ForwardsAuth: boolean;
+}

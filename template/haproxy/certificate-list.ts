@@ -1,0 +1,57 @@
+import { refused, socketWord, type Tell } from "./map.ts";
+
+/** A `crt-list` of the running HAProxy. Each certificate is known by the path of its file, which HAProxy does not read for changes. */
+export class RuntimeCertificates {
+	readonly #list: string;
+	readonly #tell: Tell;
+	#files = new Set<string>();
+
+	constructor(list: string, tell: Tell) {
+		this.#list = socketWord(list);
+		this.#tell = tell;
+	}
+
+	get files(): ReadonlySet<string> {
+		return this.#files;
+	}
+
+	/** Reads from HAProxy which files are in the list. Error: `HAPROXY_REFUSED`. */
+	async read(): Promise<void> {
+		const command = `show ssl crt-list ${this.#list}`;
+		const answer = await this.#tell(command);
+		if (!answer.startsWith("# ")) throw refused(command, answer);
+		const lines = answer.split("\n").slice(1);
+		this.#files = new Set(lines.map((line) => line.replace(/ .*/, "")));
+	}
+
+	/** Adds or replaces the certificate of a host. `pem` must have no empty lines. Error: `HAPROXY_REFUSED`. */
+	async set(file: string, host: string, pem: string): Promise<void> {
+		const name = socketWord(file);
+		const isListed = this.#files.has(file);
+		if (!isListed) await this.#expect(`new ssl cert ${name}`, /^New empty|already exists/);
+		try {
+			await this.#expect(`set ssl cert ${name} <<\n${pem.trim()}\n`, /^Transaction (?:created|updated)/);
+			await this.#expect(`commit ssl cert ${name}`, /Success!$/);
+		} catch (error) {
+			// An open transaction would block all other certificates.
+			await this.#tell(`abort ssl cert ${name}`);
+			throw error;
+		}
+		if (!isListed) await this.#expect(`add ssl crt-list ${this.#list} <<\n${file} ${host}\n`, /Success!$/);
+		this.#files.add(file);
+	}
+
+	/** HAProxy 2.6 keeps the first certificate of its list until it is reloaded. Error: `HAPROXY_REFUSED`. */
+	async delete(file: string): Promise<void> {
+		const name = socketWord(file);
+		const answer = await this.#expect(`del ssl crt-list ${this.#list} ${name}`, /deleted|default certificate/);
+		this.#files.delete(file);
+		if (!answer.includes("default certificate")) await this.#expect(`del ssl cert ${name}`, /deleted/);
+	}
+
+	async #expect(command: string, success: RegExp): Promise<string> {
+		const answer = await this.#tell(command);
+		if (!success.test(answer)) throw refused(command, answer);
+		return answer;
+	}
+}

@@ -1,0 +1,68 @@
+import { DiscoError } from "../../lib/errors.ts";
+
+/** Sends a command that changes something, and returns the trimmed answer. */
+export type Tell = (command: string) => Promise<string>;
+
+/** A map of the running HAProxy. Its keys and values must have no spaces, semicolons or backslashes. */
+export class RuntimeMap {
+	readonly #name: string;
+	readonly #tell: Tell;
+	#entries = new Map<string, string>();
+
+	/** `name` is the map's file, as HAProxy's configuration has it. */
+	constructor(name: string, tell: Tell) {
+		this.#name = socketWord(name);
+		this.#tell = tell;
+	}
+
+	get entries(): ReadonlyMap<string, string> {
+		return this.#entries;
+	}
+
+	/** Reads the entries from HAProxy. Error: `HAPROXY_REFUSED`. */
+	async read(): Promise<void> {
+		const command = `show map ${this.#name}`;
+		const entries = new Map<string, string>();
+		for (const line of (await this.#tell(command)).split("\n")) {
+			if (line === "") continue;
+			const [, key, value = ""] = /^0x[0-9a-f]+ (\S+) (.*)$/.exec(line) ?? [];
+			if (key === undefined) throw refused(command, line);
+			entries.set(key, value);
+		}
+		this.#entries = entries;
+	}
+
+	/** Error: `HAPROXY_REFUSED`. */
+	async set(key: string, value: string): Promise<void> {
+		await this.#change(`${this.#entries.has(key) ? "set" : "add"} map ${this.#name} ${key} ${value}`);
+		this.#entries.set(key, value);
+	}
+
+	/** Error: `HAPROXY_REFUSED`. */
+	async delete(key: string): Promise<void> {
+		await this.#change(`del map ${this.#name} ${key}`);
+		this.#entries.delete(key);
+	}
+
+	async #change(command: string): Promise<void> {
+		const answer = await this.#tell(command);
+		if (answer !== "") throw refused(command, answer);
+	}
+}
+
+/** Returns the text of a map's file. Longer keys come first, because some versions choose the first prefix that matches. */
+export function mapText(entries: ReadonlyMap<string, string>): string {
+	return [...entries]
+		.sort(([a], [b]) => b.length - a.length || (a < b ? -1 : 1))
+		.map(([key, value]) => `${key} ${value}\n`)
+		.join("");
+}
+
+/** Escapes a word for the Runtime API, which splits at whitespace, and ends a command at `;` and `<<`. */
+export function socketWord(word: string): string {
+	return word.replace(/[\\\s;<]/g, "\\$&");
+}
+
+export function refused(command: string, answer: string): DiscoError {
+	return new DiscoError("HAPROXY_REFUSED", `refused "${command.split("\n")[0]}": ${answer.replaceAll("\n", " ")}`);
+}

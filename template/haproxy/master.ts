@@ -1,0 +1,52 @@
+import { connect } from "node:net";
+import { type Clock, pause } from "../../lib/env/index.ts";
+import { DiscoError, errorCode } from "../../lib/errors.ts";
+
+/** How long HAProxy may take to start or reload. */
+const patienceMs = 60_000;
+const pollMs = 10;
+
+/**
+ * Reloads HAProxy through its master's socket, and resolves when the new process runs. A signal would be lost while the master starts or
+ * reloads. Errors: `HAPROXY_REFUSED` (the old process keeps running), `HAPROXY_TIMEOUT`.
+ */
+export async function reloadMaster(path: string, clock: Clock, signal: AbortSignal): Promise<void> {
+	const endMs = clock.monotonicMs() + patienceMs;
+	const until = async (isReached: (reloads: number) => boolean) => {
+		while (!signal.aborted) {
+			const [, reloads, failed] = /\bmaster\s+(\d+) \[failed: (\d+)\]/.exec(await tell(path, "show proc")) ?? [];
+			if (reloads !== undefined && isReached(Number(reloads)))
+				return { reloads: Number(reloads), failed: Number(failed) };
+			if (clock.monotonicMs() > endMs)
+				throw new DiscoError("HAPROXY_TIMEOUT", `HAProxy's master at ${path} does not answer`);
+			await pause(pollMs, clock, signal);
+		}
+		return undefined;
+	};
+	const before = await until(() => true);
+	if (before === undefined) return;
+	await tell(path, "reload");
+	const after = await until((reloads) => reloads > before.reloads);
+	if (after !== undefined && after.failed > 0) {
+		throw new DiscoError("HAPROXY_REFUSED", "HAProxy refuses its new file and keeps the old one; its log says why");
+	}
+}
+
+/** The master closes its socket while it reloads. */
+const interruptions = new Set(["ENOENT", "ECONNREFUSED", "ECONNRESET", "EPIPE"]);
+
+/** Returns the answer, which is empty if the master is not there. */
+function tell(path: string, command: string): Promise<string> {
+	return new Promise((resolve, reject) => {
+		let answer = "";
+		const socket = connect(path, () => socket.write(`${command}; quit\n`));
+		socket.setEncoding("utf8").on("data", (text: string) => {
+			answer += text;
+		});
+		socket.setTimeout(patienceMs, () => socket.destroy());
+		socket.on("error", (error) => {
+			if (!interruptions.has(errorCode(error) ?? "")) reject(error);
+		});
+		socket.on("close", () => resolve(answer));
+	});
+}

@@ -1,0 +1,33 @@
+import type { RoutesConfig } from "../../config/index.ts";
+import forwardAuth from "./forward-auth.lua";
+import haproxy from "./haproxy.ctmpl";
+
+/** A balancer that `disco-template balancer` can run. */
+export interface BuiltIn {
+	/** Name of the rendered file. */
+	readonly file: string;
+	readonly template: string;
+	/** Files that the rendered one refers to, by name. */
+	readonly others: Readonly<Record<string, string>>;
+	/** Returns further keys of the `template` block, and the keys of the `exec` block. */
+	blocks(paths: { readonly program: string; readonly file: string; readonly master: string }): {
+		readonly template: Readonly<Record<string, unknown>>;
+		readonly exec: Readonly<Record<string, unknown>>;
+	};
+}
+
+export const builtIns: Partial<Readonly<Record<RoutesConfig["kind"], BuiltIn>>> = {
+	haproxy: {
+		file: "haproxy.cfg",
+		template: haproxy,
+		others: { "forward-auth.lua": forwardAuth },
+		blocks: ({ program, file, master }) => ({
+			template: {},
+			exec: {
+				command: [program, "-W", "-db", "-S", `${master},mode,600`, "-f", file],
+				kill_signal: "SIGUSR1",
+				kill_timeout: "5s",
+			},
+		}),
+	},
+};

@@ -1,0 +1,31 @@
+/** Number of backends that are added beyond the needed ones. New routes take them without a reload. */
+export const spareBackends = 32;
+
+/** Hands out the numbers of backends. A key keeps its number, and a number that becomes free waits for the next table. */
+export class BackendNumbers {
+	readonly #former: ReadonlyMap<string, number>;
+	readonly #taken: Set<number>;
+	#next = 1;
+	#count: number;
+
+	constructor(former: ReadonlyMap<string, number>, count: number) {
+		this.#former = former;
+		this.#taken = new Set(former.values());
+		this.#count = count;
+	}
+
+	/** Call it once for each key. */
+	of(key: string): number {
+		const kept = this.#former.get(key);
+		if (kept !== undefined) return kept;
+		while (this.#taken.has(this.#next)) this.#next++;
+		this.#taken.add(this.#next);
+		return this.#next;
+	}
+
+	/** Returns the number of backends that the file needs. It changes only when the spare ones have run out. */
+	count(): number {
+		if (this.#count === 0 || this.#next > this.#count) this.#count = this.#taken.size + spareBackends;
+		return this.#count;
+	}
+}

@@ -1,0 +1,167 @@
+import { formatDuration, tryParseDurationMs } from "../../lib/duration.ts";
+import { DiscoError } from "../../lib/errors.ts";
+import { nearest } from "../../lib/nearest.ts";
+import { parseNetwork, parseRouteHost } from "../../lib/routes/index.ts";
+import { quoteShort } from "../../lib/text/index.ts";
+
+/** What the labels `ROUTE_*` say about a route. No value is ever text of a configuration file. */
+export interface RouteOptions {
+	/** Replaces the matched path. It ends with a slash. */
+	readonly rewrite?: string;
+	readonly redirectFrom?: readonly string[];
+	readonly protocol?: "h2c" | "https";
+	readonly weight?: number;
+	readonly sticky?: true;
+	readonly allow?: readonly string[];
+	/** Name of a list of users. */
+	readonly auth?: string;
+	readonly forwardAuth?: { readonly service: string; readonly path: string };
+	readonly limit?: { readonly requests: number; readonly seconds: number };
+	readonly headers?: readonly (readonly [name: string, value: string])[];
+	readonly compress?: true;
+	readonly holdSeconds?: number;
+	/** Names of partials. */
+	readonly use?: readonly string[];
+}
+
+export const holdSecondsDefault = 15;
+const holdSecondsMax = 300;
+const limitSecondsMax = 24 * 3600;
+
+/** Each reader gets a trimmed value, and throws what is wrong with it. */
+const readers: Readonly<Record<string, (text: string) => RouteOptions>> = {
+	rewrite(text) {
+		if (!/^\/[\w.~@:+=/-]*$/.test(text) || /\/\.\.?(?:\/|$)/.test(text)) throw wrong("a path such as / or /v2");
+		return { rewrite: text.endsWith("/") ? text : `${text}/` };
+	},
+	redirect_from: (text) => ({ redirectFrom: listOf(text).map((host) => parseRouteHost(host)) }),
+	protocol(text) {
+		const protocol = text.toLowerCase();
+		if (protocol === "http") return {};
+		if (protocol === "https" || protocol === "h2c") return { protocol };
+		throw wrong("http, https or h2c");
+	},
+	weight(text) {
+		if (!/^\d{1,5}$/.test(text)) throw wrong("a number from 0 to 99999");
+		return { weight: Number(text) };
+	},
+	sticky: (text) => (isOn(text) ? { sticky: true } : {}),
+	allow: (text) => ({ allow: listOf(text).map(networkOf) }),
+	auth: (text) => ({ auth: nameOf(text, "the name of a list of users") }),
+	forward_auth(text) {
+		const [, service, path = "/"] = /^([\w.-]+)(\/[\w.~@:+=/?&%-]*)?$/.exec(text) ?? [];
+		if (service === undefined) throw wrong("SERVICE/PATH, such as authelia/api/verify");
+		return { forwardAuth: { service, path } };
+	},
+	limit(text) {
+		const [, requests = "0", period = ""] = /^(\d{1,9})\s*\/\s*(\S+)$/.exec(text) ?? [];
+		const seconds = secondsOf(/^\d/.test(period) ? period : `1${period}`);
+		if (Number(requests) < 1 || !(seconds >= 1 && seconds <= limitSecondsMax)) {
+			throw wrong("REQUESTS/TIME with a time from 1s to 24h, such as 100/10s");
+		}
+		return { limit: { requests: Number(requests), seconds } };
+	},
+	compress: (text) => (isOn(text) ? { compress: true } : {}),
+	hold(text) {
+		const seconds = secondsOf(text);
+		if (!(seconds >= 0 && seconds <= holdSecondsMax)) throw wrong("a time from 0s to 5m, such as 30s");
+		return seconds === holdSecondsDefault ? {} : { holdSeconds: seconds };
+	},
+	use: (text) => ({ use: listOf(text).map((name) => nameOf(name, "a list of names of partials")) }),
+};
+
+/** These say how a message is sent, so another value would break it. */
+const framingHeaders = new Set(["connection", "content-length", "transfer-encoding", "upgrade"]);
+
+/**
+ * Reads the options of one route. Their names are in lower case and lack the prefix, which messages get from `prefix`. Error:
+ * `ROUTE_INVALID`.
+ */
+export function parseOptions(labels: ReadonlyMap<string, string>, prefix: string): RouteOptions {
+	let options: RouteOptions = {};
+	// The order of the labels must not change the name of a backend.
+	for (const name of [...labels.keys()].sort()) {
+		const text = labels.get(name) ?? "";
+		const shown = `${prefix}_${name}`.toUpperCase();
+		const header = /^header_([a-z0-9][\w-]*)$/.exec(name)?.[1]?.replaceAll("_", "-");
+		const read = header === undefined ? readerOf(name, shown, prefix) : headerReader(header, options);
+		try {
+			options = { ...options, ...read(text.trim()) };
+		} catch (error) {
+			if (!(error instanceof DiscoError)) throw error;
+			const reason = error.code === "VALUE_WRONG" ? `${quoteShort(text)} is not ${error.message}` : error.message;
+			throw new DiscoError("ROUTE_INVALID", `${shown}: ${reason}`);
+		}
+	}
+	return options;
+}
+
+function readerOf(name: string, shown: string, prefix: string): (text: string) => RouteOptions {
+	const read = Object.hasOwn(readers, name) ? readers[name] : undefined;
+	if (read !== undefined) return read;
+	const meant = nearest(name, Object.keys(readers));
+	const advice = meant === undefined ? "" : `; did you mean ${`${prefix}_${meant}`.toUpperCase()}?`;
+	throw new DiscoError("ROUTE_INVALID", `${shown} is not an option${advice}`);
+}
+
+function headerReader(name: string, { headers = [] }: RouteOptions): (text: string) => RouteOptions {
+	return (text) => {
+		if (framingHeaders.has(name)) throw new DiscoError("ROUTE_INVALID", "this header cannot be set");
+		if (!/^[ -~]+$/.test(text)) throw wrong("one line of ASCII text");
+		return { headers: [...headers, [name, text]] };
+	};
+}
+
+/** Returns whether the options can refuse a client. A partial may do so. */
+export function isProtected({ allow, auth, forwardAuth, use }: RouteOptions): boolean {
+	return [allow, auth, forwardAuth, use].some((option) => option !== undefined);
+}
+
+/** Returns the options in words, without the values of headers. */
+export function optionTexts(options: RouteOptions): readonly string[] {
+	const { rewrite, protocol, sticky, allow, auth, forwardAuth, limit, headers, compress, holdSeconds, use } = options;
+	return [
+		allow && `allow ${allow.join(", ")}`,
+		auth && `users ${auth}`,
+		forwardAuth && `forward authentication by ${forwardAuth.service}`,
+		limit && `limit ${limit.requests}/${formatDuration(limit.seconds * 1000)}`,
+		use && `use ${use.join(", ")}`,
+		rewrite && `rewrite to ${rewrite}`,
+		protocol && `protocol ${protocol}`,
+		sticky && "sticky",
+		headers && `headers ${headers.map(([name]) => name).join(", ")}`,
+		compress && "compress",
+		holdSeconds === undefined ? undefined : `hold ${formatDuration(holdSeconds * 1000)}`,
+	].filter((text) => text !== undefined);
+}
+
+/** Splits at commas and spaces. An empty list is refused, because it could mean "nobody" or "everybody". */
+export function listOf(text: string): readonly string[] {
+	const items = text.split(/[\s,]+/).filter((item) => item !== "");
+	if (items.length === 0) throw new DiscoError("ROUTE_INVALID", "it is empty");
+	return [...new Set(items)];
+}
+
+function networkOf(text: string): string {
+	const network = parseNetwork(text);
+	if (network !== undefined) return network;
+	throw new DiscoError("ROUTE_INVALID", `${quoteShort(text)} is not an IP address or a network such as 10.0.0.0/8`);
+}
+
+function nameOf(text: string, what: string): string {
+	if (!/^\w[\w.-]{0,63}$/.test(text)) throw wrong(what);
+	return text;
+}
+
+function isOn(text: string): boolean {
+	if (!/^(?:true|false|yes|no|on|off|1|0)$/i.test(text)) throw wrong("true or false");
+	return /^(?:true|yes|on|1)$/i.test(text);
+}
+
+function secondsOf(text: string): number {
+	return Math.ceil((tryParseDurationMs(text.toLowerCase()) ?? Number.NaN) / 1000);
+}
+
+function wrong(wanted: string): DiscoError {
+	return new DiscoError("VALUE_WRONG", wanted);
+}

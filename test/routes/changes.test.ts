@@ -1,0 +1,194 @@
+import { once } from "node:events";
+import { readFileSync, statSync } from "node:fs";
+import { connect } from "node:net";
+import { join } from "node:path";
+import { afterAll, beforeAll, describe, expect, test } from "vitest";
+import { type Client, createClient } from "../../client/index.ts";
+import { newHost } from "../support/addresses.ts";
+import { haproxyPrograms } from "../support/balancer.ts";
+import { consulProgram, type DevAgent, discoWords, startDevAgent } from "../support/dev-agents.ts";
+import { startLoad } from "../support/load.ts";
+import { eventually, succeed } from "../support/programs.ts";
+import {
+	type Application,
+	type BalancerOptions,
+	newFolder,
+	register,
+	repeat,
+	startApplication,
+	startBalancer,
+	type TestBalancer,
+	templateProgram,
+	writeCertificate,
+} from "./support.ts";
+
+/** The short form has the newest HAProxy and the real Consul, because options.test.ts has the oldest one and disco. */
+const variants = [
+	{ program: haproxyPrograms().at(-1) ?? "", words: [consulProgram()] as const },
+	...(process.env["DISCO_LONG"] === undefined
+		? []
+		: haproxyPrograms().map((program) => ({ program, words: discoWords }))),
+];
+
+describe.each(variants)("routes that change, %#", ({ program, words }) => {
+	const host = newHost();
+	const folder = newFolder();
+	const dataFolder = join(folder.path, "data");
+	const { ca } = writeCertificate(join(folder.path, "certificates"), ["*.example.com"]);
+	const applications: Application[] = [];
+	let agent: DevAgent;
+	let client: Client;
+	let options: BalancerOptions;
+	let balancer: TestBalancer;
+	const application = async (name: string) => {
+		applications.push(await startApplication(host, name));
+		return applications.at(-1) as Application;
+	};
+	const loadOn = (name: string) =>
+		startLoad({ address: `${host}:${balancer.httpPort}`, host: name, requestsPerSecond: 100 });
+
+	beforeAll(async () => {
+		agent = await startDevAgent(words, host);
+		client = createClient({ address: agent.address });
+		options = {
+			host,
+			agent: agent.address,
+			dataFolder,
+			ca,
+			args: [`-program=${program}`, `-certificates=${folder.path}/certificates`],
+		};
+		balancer = await startBalancer(options);
+	});
+	afterAll(async () => {
+		client?.close();
+		await balancer?.stop();
+		await Promise.all([agent?.stop(), ...applications.map((one) => one.close())]);
+		folder.remove();
+	});
+
+	test("twenty routes come and go under load without a reload or a failure, and a WebSocket stays open", async () => {
+		const steady = await application("steady");
+		await register(client, "steady", steady, { route: "http://steady.example.com" });
+		await balancer.until("http://steady.example.com/", "steady");
+		const socket = connect(balancer.httpPort, host).setEncoding("utf8");
+		const upgrade = `Connection: Upgrade\r\nUpgrade: websocket\r\nSec-WebSocket-Key: ${btoa("0123456789abcdef")}`;
+		socket.write(`GET / HTTP/1.1\r\nHost: steady.example.com\r\n${upgrade}\r\n\r\n`);
+		expect((await once(socket, "data"))[0]).toContain("101");
+		const load = loadOn("steady.example.com");
+		for (let number = 1; number <= 20; number++) {
+			await register(client, `site${number}`, steady, { route: `site${number}.example.com` });
+			await balancer.until(`https://site${number}.example.com/`, "steady");
+			if (number > 1) await client.agent.deregisterService(`site${number - 1}`);
+		}
+		await eventually("the file has the last route", () =>
+			readFileSync(join(dataFolder, "run/routes.map"), "utf8").includes("site20"),
+		);
+		expect(await load.stop()).toMatchObject({ failed: 0, instances: 1 });
+		expect(await balancer.reloads()).toBe(0);
+		socket.write("ping");
+		expect(await once(socket, "data")).toEqual(["ping"]);
+		socket.destroy();
+	});
+
+	test("reloads once when the spare backends run out", async () => {
+		const load = loadOn("steady.example.com");
+		const route = Array.from({ length: 15 }, (_, at) => `many${at}.example.com`).join(",");
+		await register(client, "many", await application("many"), { route });
+		await balancer.until("https://many14.example.com/", "many");
+		expect(await load.stop()).toMatchObject({ failed: 0 });
+		expect(await eventually("a reload", async () => (await balancer.reloads()) || undefined)).toBe(1);
+	});
+
+	test("replacing the only instance under load fails no POST and delivers none twice", async () => {
+		const [old, next] = [await application("old"), await application("next")];
+		const url = "http://orders.example.com/";
+		await register(client, "orders/1", old, { route: url });
+		await balancer.until(url, "old");
+		let sent = 0;
+		const load = repeat((count) => {
+			sent++;
+			return balancer.ask(url, { method: "POST", body: String(count) });
+		});
+		await eventually("some orders", () => old.posts.length > 10);
+		await client.agent.deregisterService("1");
+		await balancer.report("http://orders.example.com", "orders", ({ Total }) => Total === 0);
+		await eventually("requests wait", () => sent - load.replies.length === 3);
+		// A container is registered before its program listens.
+		next.server.close();
+		await register(client, "orders/2", next, { route: url });
+		await balancer.report("http://orders.example.com", "orders", ({ Total }) => Total === 1);
+		next.server.listen(next.Port, host);
+		await eventually("more orders", () => next.posts.length > 10);
+		const replies = await load.stop();
+		expect(replies.filter(({ status }) => status !== 200)).toEqual([]);
+		expect([...old.posts, ...next.posts].map(Number).sort((a, b) => a - b)).toEqual(replies.map((_, at) => at));
+	});
+
+	test("a rolling replacement that changes options fails no request", async () => {
+		const url = "http://rolling.example.com/";
+		await register(client, "rolling/v1", await application("v1"), { route: url });
+		await balancer.until(url, "v1");
+		const load = loadOn("rolling.example.com");
+		await register(client, "rolling/v2", await application("v2"), {
+			route: url,
+			route_allow: "127.0.0.0/8",
+			route_header_x_version: "2",
+		});
+		expect((await balancer.until(url, "v2")).headers["x-version"]).toBe("2");
+		await client.agent.deregisterService("v1");
+		const { answered } = load.report();
+		await eventually("more answers", () => load.report().answered > answered + 20);
+		expect(await load.stop()).toMatchObject({ failures: {}, failed: 0 });
+	});
+
+	test("the first service keeps a route across replacements and restarts, until a reservation switches it", async () => {
+		const url = "https://pay.example.com/";
+		const [blue, green] = [await application("blue"), await application("green")];
+		await register(client, "blue/b1", blue, { route: url });
+		await balancer.until(url, "blue");
+		await register(client, "green", green, { route: `${url},http://pay.example.com` });
+		expect((await balancer.report("pay.example.com", "green")).State).toBe("refused");
+		await eventually(
+			"the record",
+			async () => (await client.kv.get("disco/routes/state/owners/pay.example.com")).value,
+		);
+		await client.agent.deregisterService("b1");
+		await balancer.stop();
+		balancer = await startBalancer(options);
+		const held = balancer.ask(url);
+		await register(client, "blue/b2", blue, { route: url });
+		expect((await held).echo?.instance).toBe("blue");
+		expect((await balancer.ask("http://pay.example.com/")).status).toBe(308);
+		await client.kv.put("disco/routes/reserved/pay.example.com", "green\n");
+		await balancer.until(url, "green");
+		expect((await balancer.report("pay.example.com", "blue")).Problems).toEqual([
+			"pay.example.com is reserved for green",
+		]);
+	});
+
+	test("an ejected template renders the same file, which only its owner can read", async () => {
+		const file = join(dataFolder, "run/haproxy.cfg");
+		const ejected = join(folder.path, "ejected");
+		const ports = [`-bind=${host}`, `-http-port=${balancer.httpPort}`, `-https-port=${balancer.httpsPort}`];
+		await succeed(process.execPath, [
+			templateProgram,
+			"balancer",
+			`-data-dir=${dataFolder}`,
+			...ports,
+			`-eject=${ejected}`,
+		]);
+		await eventually("the same text", async () => {
+			const dry = ["-config", join(ejected, "balancer.hcl"), `-consul-addr=${agent.address}`, "-once", "-dry", "-diff"];
+			return (await succeed(process.execPath, [templateProgram, ...dry])) === "";
+		});
+		expect(statSync(file).mode & 0o077).toBe(0);
+	});
+
+	test("starts with its routes and certificates while the agent is down", async () => {
+		await balancer.stop();
+		await agent.stop();
+		balancer = await startBalancer(options);
+		expect((await balancer.ask("https://pay.example.com/")).echo?.instance).toBe("green");
+		expect((await balancer.status()).Ready).toBe(false);
+	});
+});

@@ -1,0 +1,304 @@
+import { once } from "node:events";
+import { mkdirSync, writeFileSync } from "node:fs";
+import { createServer } from "node:http";
+import { connect as connectHttp2, createServer as createHttp2Server } from "node:http2";
+import { createServer as createHttpsServer } from "node:https";
+import { type AddressInfo, connect, createServer as createTcpServer, type Server } from "node:net";
+import { join } from "node:path";
+import { connect as connectTls } from "node:tls";
+import { afterAll, beforeAll, describe, expect, test } from "vitest";
+import { freePort, startAgent, type TestAgent } from "../agent/support.ts";
+import { newNetwork } from "../support/addresses.ts";
+import { haproxyPrograms } from "../support/balancer.ts";
+import { eventually } from "../support/programs.ts";
+import {
+	type Application,
+	newFolder,
+	register,
+	repeat,
+	startApplication,
+	startBalancer,
+	type TestBalancer,
+	writeCertificate,
+} from "./support.ts";
+
+/** The password is "secret". */
+const staff = "ada:$6$saltsalt$TVLlQcbpFVof5W3Yz4DTP6gRstiNuHwwTt6GLc1E5n0U0aDehy0S5knV8wiOQSpT0Y77vwPZN.Pq.H91p5hVO1";
+const asAda = { headers: { authorization: `Basic ${btoa("ada:secret")}` } };
+const programs = haproxyPrograms().slice(0, process.env["DISCO_LONG"] === undefined ? 1 : undefined);
+
+describe.each(programs)("the rules and options of routes with %s", (program) => {
+	const network = newNetwork();
+	const [host, proxy, office] = [`${network}.1`, `${network}.2`, `${network}.3`];
+	const folder = newFolder();
+	const site = writeCertificate(join(folder.path, "certificates"), ["*.example.com", "*.apps.example.com"]);
+	const servers: Server[] = [];
+	let agent: TestAgent;
+	let balancer: TestBalancer;
+	let tcpPort: number;
+	let a: Application;
+	let b: Application;
+	let c: Application;
+	const add = (...words: Parameters<typeof register> extends [unknown, ...infer Rest] ? Rest : never) =>
+		register(agent.client, ...words);
+	const listening = async (server: Server) => {
+		servers.push(server);
+		await once(server.listen(0, host), "listening");
+		return { Address: host, Port: (server.address() as AddressInfo).port };
+	};
+
+	beforeAll(async () => {
+		const partials = join(folder.path, "partials");
+		mkdirSync(partials);
+		writeFileSync(join(partials, "cors.tpl"), "\thttp-response set-header access-control-allow-origin {{ .Host }}\n");
+		writeFileSync(join(partials, "frontend.tpl"), "\thttp-request set-header x-edge yes\n");
+		writeFileSync(join(partials, "503.html"), "<p>Back soon</p>");
+		agent = await startAgent(host);
+		[a, b, c] = await Promise.all([
+			startApplication(host, "a"),
+			startApplication(host, "b"),
+			startApplication(host, "c"),
+		]);
+		tcpPort = await freePort(host);
+		balancer = await startBalancer({
+			host,
+			agent: agent.httpAddress,
+			dataFolder: join(folder.path, "data"),
+			ca: site.ca,
+			args: [
+				`-program=${program}`,
+				`-certificates=${folder.path}/certificates`,
+				`-partials=${partials}`,
+				"-tags=fabio",
+			],
+			env: { DISCO_TCP_PORTS: String(tcpPort), DISCO_TRUSTED_PROXIES: proxy },
+		});
+	});
+	afterAll(async () => {
+		await balancer?.stop();
+		await Promise.all([agent?.kill("SIGKILL"), a?.close(), b?.close(), c?.close()]);
+		for (const server of servers) server.close();
+		folder.remove();
+	});
+
+	test("serves HTTPS over HTTP/2 and redirects HTTP and other hosts, without a reload", async () => {
+		await add("shop", a, { route: "Shop.example.com", route_redirect_from: "www.example.com" });
+		const { echo } = await balancer.until("https://shop.example.com/", "a", {
+			headers: { "x-forwarded-for": "1.2.3.4", "x-forwarded-port": "1" },
+			from: office,
+		});
+		expect(echo?.headers).toMatchObject({ "x-forwarded-for": office, "x-forwarded-proto": "https", "x-edge": "yes" });
+		expect(echo?.headers["x-forwarded-port"]).toBeUndefined();
+		const target = `https://shop.example.com:${balancer.httpsPort}/cart?x=1`;
+		for (const url of [
+			"http://shop.example.com/cart?x=1",
+			"http://www.example.com/cart?x=1",
+			"https://www.example.com/cart?x=1",
+		]) {
+			expect((await balancer.until(url, 308)).headers.location).toBe(target);
+		}
+		const socket = connectTls({
+			host,
+			port: balancer.httpsPort,
+			servername: "shop.example.com",
+			ca: site.ca,
+			ALPNProtocols: ["h2"],
+		});
+		await once(socket, "secureConnect");
+		expect(socket.alpnProtocol).toBe("h2");
+		socket.destroy();
+		await expect(balancer.ask("https://other.example.com/")).rejects.toThrow();
+		expect(await balancer.reloads()).toBe(0);
+	});
+
+	test("prefers an exact host to a wildcard, and then the longest path", async () => {
+		await add("any", c, { route: "*.apps.example.com/api/v2/more,*.apps.example.com" });
+		await add("root", a, { route: "one.apps.example.com" });
+		await add("api", b, { route: "one.apps.example.com/api", route_rewrite: "/" });
+		await add("v2", c, { route: "one.apps.example.com/api/v2" });
+		await balancer.until("https://one.apps.example.com/api/v2", "c");
+		await balancer.until("https://one.apps.example.com/api", "b");
+		const seen = async (url: string) => {
+			const { echo } = await balancer.ask(`https://${url}`);
+			return `${echo?.instance} ${echo?.url}`;
+		};
+		expect(await seen("one.apps.example.com/apix")).toBe("a /apix");
+		expect(await seen("one.apps.example.com/api")).toBe("b /");
+		expect(await seen("one.apps.example.com/api/users/?x=/api")).toBe("b /users/?x=/api");
+		expect(await seen("one.apps.example.com/api/v2/more")).toBe("c /api/v2/more");
+		expect(await seen("two.apps.example.com/api")).toBe("c /api");
+		expect((await balancer.ask("http://a.two.apps.example.com/")).status).toBe(404);
+		expect((await balancer.ask("https://one.apps.example.com/api%2Fx/y")).status).toBe(400);
+	});
+
+	test("never opens a protected path: while it is added, in another spelling, or with a wrong option", async () => {
+		const site = "http://wiki.example.com";
+		const load = repeat(() => balancer.ask(`${site}/admin`));
+		await agent.client.kv.put("disco/routes/users/staff", `\ufeff${staff}\r\n\r\n`);
+		const labels = { route: site, route_2: `${site}/admin` };
+		await add("wiki", a, { ...labels, route_2_auth: "staff" });
+		await balancer.until(`${site}/admin`, 401);
+		await balancer.until(`${site}/`, "a");
+		expect((await balancer.ask(`${site}/admin/x`, asAda)).echo?.url).toBe("/admin/x");
+		for (const path of ["//admin", "/%61dmin", "/ADMIN/", "/admin;x", "/\\admin", "/%2fadmin/x"]) {
+			expect([path, (await balancer.ask(site + path)).status]).toEqual([path, 401]);
+		}
+		for (const path of ["/x/../admin", "/x/%2e%2e/admin", "/./admin", "/x/..;/admin", "/%61dmin/%zz", "/admin%00"]) {
+			expect([path, (await balancer.ask(site + path)).status]).toEqual([path, 400]);
+		}
+		expect((await balancer.ask(`${site}/admin`, { headers: { host: "wiki.example.com/x" } })).status).toBe(400);
+		await add("wiki", a, { ...labels, route_2_auht: "staff" });
+		expect((await balancer.until(`${site}/admin`, 503)).text).toBe("<p>Back soon</p>");
+		const { Problems } = await balancer.report(`${site}/admin`, "wiki");
+		expect(Problems).toEqual(["wiki: ROUTE_2_AUHT is not an option; did you mean ROUTE_2_AUTH?"]);
+		const statuses = new Set((await load.stop()).map(({ status }) => status));
+		expect([...statuses].filter((status) => ![401, 404, 503].includes(status))).toEqual([]);
+	});
+
+	test("passes labels on as text, or refuses them with a reason", async () => {
+		const value = `a "b" 'c' \\ # $HOME \${HOME} %[src] 100%`;
+		await add("broken", a, { route: "http://broken.example.com", route_header_x_note: "a\n\thttp-request allow" });
+		await add("odd", a, { route: 'http://odd.example.com" ;\nx' });
+		await add("text/a b;\"c'", a, {
+			route: "http://text.example.com",
+			route_header_x_note: value,
+			route_compress: "true",
+			route_use: "cors",
+		});
+		const { headers } = await balancer.until("http://text.example.com/", 200, {
+			headers: { "accept-encoding": "gzip" },
+		});
+		expect(headers).toMatchObject({
+			"x-note": value,
+			"content-encoding": "gzip",
+			"access-control-allow-origin": "text.example.com",
+		});
+		expect((await balancer.ask("http://broken.example.com/")).status).toBe(503);
+		expect((await balancer.report("http://broken.example.com", "broken")).Problems[0]).toContain(
+			"is not one line of ASCII text",
+		);
+		expect((await balancer.report("", "odd")).Problems[0]).toContain("is not an address");
+	});
+
+	test("applies allow lists and limits to the client, also behind a trusted proxy", async () => {
+		await add("inside", a, {
+			route: "http://inside.example.com",
+			route_allow: `${office}/32, fd00::/8`,
+			route_limit: "3/1h",
+		});
+		const url = "http://inside.example.com/";
+		await balancer.until(url, 403);
+		const behind = { headers: { "x-forwarded-for": office, "x-forwarded-proto": "https" } };
+		expect((await balancer.ask(url, behind)).status).toBe(403);
+		const { echo } = await balancer.ask(url, { ...behind, from: proxy });
+		expect(echo?.headers).toMatchObject({ "x-forwarded-for": `${office}, ${proxy}`, "x-forwarded-proto": "https" });
+		const statuses = [];
+		for (let count = 0; count < 3; count++) statuses.push((await balancer.ask(url, { from: office })).status);
+		expect(statuses).toEqual([200, 200, 429]);
+	});
+
+	test("shares requests by weight, and keeps clients with a cookie", async () => {
+		const url = "http://canary.example.com/";
+		const labels = { route: url, route_sticky: "true" };
+		await add("canary/1", a, { ...labels, route_weight: "3" });
+		await balancer.until(url, "a");
+		await add("canary/2", b, { ...labels, route_weight: "1" });
+		const cookie = (await balancer.until(url, "b")).headers["set-cookie"]?.[0]?.split(";")[0] ?? "";
+		const instances = async (headers: Record<string, string>) => {
+			const replies = await Promise.all(Array.from({ length: 8 }, () => balancer.ask(url, { headers })));
+			return replies
+				.map(({ echo }) => echo?.instance)
+				.sort()
+				.join("");
+		};
+		expect(await instances({})).toBe("aaaaaabb");
+		expect(await instances({ cookie })).toBe("bbbbbbbb");
+	});
+
+	test("asks an authentication service first", async () => {
+		const gate = createServer(({ headers, url }, response) => {
+			if (headers.cookie === "session=1") response.writeHead(200, { "remote-user": "ada" }).end();
+			else response.writeHead(302, { location: `${url}?rd=${headers["x-original-url"]}` }).end("log in");
+		});
+		await add("gate", await listening(gate), {});
+		await add("private", a, { route: "http://private.example.com", route_forward_auth: "gate/verify" });
+		const refused = await balancer.until("http://private.example.com/x?y", 302, { headers: { "remote-user": "eve" } });
+		expect([refused.headers.location, refused.text]).toEqual(["/verify?rd=http://private.example.com/x?y", "log in"]);
+		const headers = { cookie: "session=1", "remote-user": "eve", remote_groups: "admins" };
+		const { echo } = await balancer.ask("http://private.example.com/", { headers, method: "POST", body: "order" });
+		expect([echo?.headers["remote-user"], echo?.headers["remote_groups"], a.posts]).toEqual([
+			"ada",
+			undefined,
+			["order"],
+		]);
+	});
+
+	test("speaks HTTP/2 with trailers, as gRPC does, and HTTPS to instances", async () => {
+		const grpc = createHttp2Server((_request, response) => {
+			response.addTrailers({ "grpc-status": "0" });
+			response.end("message");
+		});
+		await add("grpc", await listening(grpc), { route: "grpc.example.com", route_protocol: "h2c" });
+		const secure = createHttpsServer(site, (_request, response) => response.writeHead(201).end());
+		await add("secure", await listening(secure), { route: "http://secure.example.com", route_protocol: "https" });
+		await balancer.until("http://secure.example.com/", 201);
+		await balancer.until("https://grpc.example.com/", 200);
+		const session = connectHttp2(`https://${host}:${balancer.httpsPort}`, {
+			servername: "grpc.example.com",
+			ca: site.ca,
+		});
+		const stream = session
+			.request({ ":authority": "grpc.example.com", ":method": "POST", te: "trailers" })
+			.end("question")
+			.resume();
+		expect((await once(stream, "trailers"))[0]).toMatchObject({ "grpc-status": "0" });
+		session.destroy();
+	});
+
+	test("forwards TCP ports, and TLS by the server name next to HTTPS", async () => {
+		const greeter = createTcpServer((socket) => socket.on("error", () => socket.destroy()).end("hello"));
+		const address = await listening(greeter);
+		await add("db", address, { route: `tcp://:${tcpPort}`, route_allow: office });
+		await add("other-db", address, { route: "tcp://:1" });
+		const own = writeCertificate(join(folder.path, "own"), ["vault.example.com"]);
+		const vault = createHttpsServer(own, (_request, response) => response.writeHead(202).end());
+		await add("vault", await listening(vault), { route: "tls://vault.example.com" });
+		await balancer.until("https://vault.example.com/", 202, { ca: own.ca });
+		const greeting = async (localAddress: string) =>
+			(await connect({ host, port: tcpPort, localAddress }).toArray()).join("");
+		await eventually("a greeting", async () => (await greeting(office)) === "hello");
+		expect(await greeting(proxy)).toBe("");
+		expect(
+			(await balancer.until("https://shop.example.com/", "a", { from: office })).echo?.headers["x-forwarded-for"],
+		).toBe(office);
+		expect((await balancer.report("tcp://:1", "other-db")).Problems[0]).toContain("-tcp-ports");
+	});
+
+	test("reads fabio's tags, and disables a route with an unknown option", async () => {
+		await add("fabio", b, {}, [
+			"urlprefix-fabio.example.com/app strip=/app",
+			"urlprefix-fabio.example.com/app/admin auth=basic",
+		]);
+		expect((await balancer.until("http://fabio.example.com/app/x", "b")).echo?.url).toBe("/x");
+		expect((await balancer.ask("http://fabio.example.com/app/admin")).status).toBe(503);
+	});
+
+	test("reports traffic, and instances to which it cannot connect", async () => {
+		await add("count/up", c, { route: "http://count.example.com" });
+		await add("count/down", { Address: host, Port: await freePort(host) }, { route: "http://count.example.com" });
+		await balancer.until("http://count.example.com/fail", 500);
+		await balancer.ask("http://count.example.com/");
+		const report = await balancer.report(
+			"http://count.example.com",
+			"count",
+			({ Traffic, Ready }) => Traffic.Requests === 2 && Ready === 1,
+		);
+		expect(report).toMatchObject({ State: "degraded", Total: 2, Traffic: { Errors: 1 } });
+		expect(report.Problems).toEqual([expect.stringMatching(/^down: the balancer cannot connect to .*nothing listens/)]);
+		expect(report.Instances.find(({ ID }) => ID === "up")).toMatchObject({
+			Reachable: true,
+			Traffic: { Requests: 2, Errors: 1 },
+		});
+		expect(balancer.output()).not.toMatch(/PRIVATE KEY|\$6\$|ALERT/);
+	});
+});
