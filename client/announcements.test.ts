@@ -11,11 +11,16 @@ afterEach(() => {
 });
 
 /** Starts an agent that answers announcements with `status`, and returns a client with its requests and their bodies. */
-async function start(headers: Readonly<Record<string, string>>, status: number, files: readonly ToolFile[] = []) {
+async function start(
+	headers: Readonly<Record<string, string>>,
+	status: number,
+	files: readonly ToolFile[] = [],
+	more = {},
+) {
 	const tool: AnnouncedTool = {
 		name: "disco-template",
 		version: async () => "1.0",
-		state: () => ({ Ready: true, Summary: "fine", Files: files }),
+		state: () => ({ Ready: true, Summary: "fine", Files: files, ...more }),
 	};
 	const seen: string[] = [];
 	const bodies: string[] = [];
@@ -76,4 +81,18 @@ it("leaves out details that the agent would refuse because of their size", async
 	await eventually("an announcement", () => bodies[seen.indexOf(announced)]?.endsWith("}") === true);
 	const { Files: files } = JSON.parse(bodies[seen.indexOf(announced)] ?? "") as { Files: readonly ToolFile[] };
 	expect(files).toEqual(Array(30).fill({ ...file, Diff: "" }));
+});
+
+it("leaves out the instances of working routes, and then the last routes", async () => {
+	const route = (State: string) => ({ Address: "x".repeat(200), State, Instances: [{ ID: "y".repeat(200) }] });
+	const { client, bodies } = await start({ "X-Disco-Announce": "true" }, 200, [], {
+		Routes: [route("down"), ...Array(1_999).fill(route("ok"))],
+	});
+	await client.status.leader();
+	const { Routes, RoutesLeftOut } = await eventually("an announcement", () => JSON.parse(bodies[1] ?? ""));
+	expect([Routes[0].Instances.length, Routes[1].Instances.length, Routes.length + RoutesLeftOut]).toEqual([
+		1, 0, 2_000,
+	]);
+	expect(Routes.length).toBeGreaterThan(1_000);
+	expect(bodies[1]?.length).toBeLessThan(256 * 1024);
 });

@@ -82,15 +82,33 @@ export function withAnnouncements(requester: Requester, tool: AnnouncedTool): Re
 	};
 }
 
-/** Returns an announcement as JSON. If it is too large, it first loses the changed lines of files, and then the data that the files use and the times of changes. */
-function shortened(announcement: Announcement): string {
-	const { Files: files } = announcement;
-	const withFiles = (Files: Announcement["Files"]) => JSON.stringify({ ...announcement, Files });
-	const whole = withFiles(files);
-	if (Buffer.byteLength(whole) <= bytesMax) return whole;
-	const withoutChanges = files.map((file) => ({ ...file, Diff: "" }));
-	const shorter = withFiles(withoutChanges);
-	if (Buffer.byteLength(shorter) <= bytesMax) return shorter;
-	const { Changes: _, ...rest } = announcement;
-	return JSON.stringify({ ...rest, Files: withoutChanges.map((file) => ({ ...file, Uses: [] })) });
+/**
+ * Returns an announcement as JSON. If it is too large, it loses the changed lines of files, then the data that the files use and the times of
+ * changes, then the instances of routes without problems, and then its last routes.
+ */
+function shortened(whole: Announcement): string {
+	const steps: readonly ((announcement: Announcement) => Announcement)[] = [
+		(same) => same,
+		(given) => ({ ...given, Files: given.Files.map((file) => ({ ...file, Diff: "" })) }),
+		({ Changes: _, ...given }) => ({ ...given, Files: given.Files.map((file) => ({ ...file, Uses: [] })) }),
+		({ Routes, ...given }) => ({
+			...given,
+			...(Routes && { Routes: Routes.map((route) => (route.State === "ok" ? { ...route, Instances: [] } : route)) }),
+		}),
+	];
+	let announcement = whole;
+	let excessBytes = 0;
+	for (const step of steps) {
+		announcement = step(announcement);
+		const text = JSON.stringify(announcement);
+		excessBytes = Buffer.byteLength(text) - bytesMax;
+		if (excessBytes <= 0 || (step === steps.at(-1) && whole.Routes === undefined)) return text;
+	}
+	const routes = [...(announcement.Routes ?? [])];
+	while (excessBytes > 0 && routes.length > 0) excessBytes -= Buffer.byteLength(JSON.stringify(routes.pop()));
+	return JSON.stringify({
+		...announcement,
+		Routes: routes,
+		RoutesLeftOut: (whole.Routes?.length ?? 0) - routes.length,
+	});
 }

@@ -103,6 +103,10 @@ const commands: Readonly<Record<string, CommandEntry>> = {
 		summary: "Make the agent read its configuration again",
 		load: async () => (await import("./reload.ts")).reload,
 	},
+	routes: {
+		summary: "Print the domains of services with their certificates",
+		load: async () => (await import("./routes.ts")).routes,
+	},
 	rtt: { summary: "Estimate the round trip time between nodes", load: async () => (await import("./pool/rtt.ts")).rtt },
 	services: {
 		summary: "Print, register and deregister services",

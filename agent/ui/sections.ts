@@ -24,6 +24,7 @@ const access: Section = {
 /** The sections in the order of the navigation. `/` shows the first one. */
 export const sections: readonly Section[] = [
 	{ path: "overview", label: "Overview", key: "o", load: async () => (await import("./pages/all.ts")).OverviewPage },
+	{ path: "routes", label: "Routes", key: "r", load: async () => (await import("./pages/all.ts")).RoutesPage },
 	{
 		path: "services",
 		label: "Services",

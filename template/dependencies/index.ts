@@ -17,6 +17,7 @@ export type {
 export {
 	type BalancerRecord,
 	type CertificateRecord,
+	type HostRecord,
 	type RouteRecord,
 	type RoutesRecord,
 	routesId,

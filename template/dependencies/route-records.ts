@@ -67,6 +67,15 @@ export interface CertificateRecord {
 	readonly Checksum: string;
 }
 
+/** A host with the routes that answer its HTTP and its HTTPS, longest path first. A route of the other scheme redirects or refuses there. */
+export interface HostRecord {
+	readonly Name: string;
+	readonly NeedsCertificate: boolean;
+	readonly Certificate: CertificateRecord | undefined;
+	readonly HTTP: readonly RouteRecord[];
+	readonly HTTPS: readonly RouteRecord[];
+}
+
 /** The settings of the `routes` block, and the paths of its files. */
 export interface BalancerRecord {
 	/** An IPv6 address has brackets. */
@@ -86,6 +95,7 @@ export interface BalancerRecord {
 	readonly Map: string;
 	readonly CertificateList: string;
 	readonly Thumbprint: string;
+	readonly Hosts: readonly HostRecord[];
 	/** Whether any route has `tls://`, or `ROUTE_FORWARD_AUTH`. */
 	readonly ForwardsTLS: boolean;
 	readonly ForwardsAuth: boolean;

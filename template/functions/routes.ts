@@ -1,5 +1,5 @@
 import type { RoutesRecord } from "../dependencies/index.ts";
-import { boolType, goFunc, goPointer, intType, sliceOf, stringType, structType } from "../gotmpl/index.ts";
+import { boolType, goFunc, goPointer, intType, pointerTo, sliceOf, stringType, structType } from "../gotmpl/index.ts";
 import type { FunctionContext, FunctionFamily } from "./context.ts";
 
 const texts = sliceOf(stringType);
@@ -46,6 +46,14 @@ const certificateType = structType("routes.Certificate", {
 	Checksum: stringType,
 });
 
+const hostType = structType("routes.Host", {
+	Name: stringType,
+	NeedsCertificate: boolType,
+	Certificate: pointerTo(certificateType),
+	HTTP: sliceOf(pointerTo(routeType)),
+	HTTPS: sliceOf(pointerTo(routeType)),
+});
+
 const balancerType = structType("routes.Balancer", {
 	Bind: texts,
 	HTTPPort: intType,
@@ -62,6 +70,7 @@ const balancerType = structType("routes.Balancer", {
 	Map: stringType,
 	CertificateList: stringType,
 	Thumbprint: stringType,
+	Hosts: sliceOf(hostType),
 	ForwardsTLS: boolType,
 	ForwardsAuth: boolType,
 });

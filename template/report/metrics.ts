@@ -1,3 +1,4 @@
+import type { RouteReport } from "../../lib/api/index.ts";
 import {
 	familiesOf,
 	histogramLimits,
@@ -23,6 +24,20 @@ export const templateMetrics = {
 		unit: "seconds",
 		help: "Time from the agent's answer until every HAProxy has the change (step runtime).",
 	},
+	disco_route_certificate_expiry_seconds: {
+		type: "gauge",
+		unit: "seconds",
+		help: "Unix time at which the certificate of a route expires.",
+	},
+	disco_route_errors_total: {
+		type: "counter",
+		help: "Answers of a route with a status from 500, or its failed TCP connections.",
+	},
+	disco_route_instance_errors_total: { type: "counter", help: "The same for one instance." },
+	disco_route_instance_requests_total: { type: "counter", help: "Requests that one instance of a route has got." },
+	disco_route_instances_ready: { type: "gauge", help: "Instances of a route that get requests." },
+	disco_route_problems: { type: "gauge", help: "Problems of a route, or of a refused claim to it." },
+	disco_route_requests_total: { type: "counter", help: "Requests for a route, or its TCP connections." },
 	disco_template_changed_seconds: {
 		type: "gauge",
 		unit: "seconds",
@@ -50,6 +65,7 @@ export function templateFamilies(status: Status): readonly MetricFamily[] {
 	return [
 		...familiesOf(templateMetrics, {
 			...haproxyReadings(Haproxy),
+			...routeReadings(status.Balancer?.Routes ?? []),
 			disco_template_changed_seconds: each(({ ChangedAt }) =>
 				ChangedAt === null ? Number.NaN : Date.parse(ChangedAt) / 1000,
 			).filter(({ value }) => !Number.isNaN(value)),
@@ -92,6 +108,28 @@ function haproxyReadings(blocks: readonly HaproxyStatus[]) {
 				},
 			),
 		),
+	};
+}
+
+function routeReadings(reports: readonly RouteReport[]) {
+	const routes = reports.filter(({ State }) => State !== "refused");
+	const labelsOf = ({ Address, Service }: RouteReport) => ({ route: Address, service: Service });
+	const ofInstances = (field: "Requests" | "Errors") =>
+		routes.flatMap((route) =>
+			route.Instances.map(({ ID, Node, Traffic }) => point({ ...labelsOf(route), id: ID, node: Node }, Traffic[field])),
+		);
+	return {
+		disco_route_certificate_expiry_seconds: routes.flatMap((route) =>
+			route.Certificate?.NotAfter ? point(labelsOf(route), Date.parse(route.Certificate.NotAfter) / 1000) : [],
+		),
+		disco_route_errors_total: routes.map((route) => point(labelsOf(route), route.Traffic.Errors)),
+		disco_route_instance_errors_total: ofInstances("Errors"),
+		disco_route_instance_requests_total: ofInstances("Requests"),
+		disco_route_instances_ready: routes.map((route) => point(labelsOf(route), route.Ready)),
+		disco_route_problems: reports.map((route) =>
+			point({ ...labelsOf(route), refused: String(route.State === "refused") }, route.Problems.length),
+		),
+		disco_route_requests_total: routes.map((route) => point(labelsOf(route), route.Traffic.Requests)),
 	};
 }
 

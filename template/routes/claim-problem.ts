@@ -13,6 +13,8 @@ function lackOf(
 	users: RouteRecords["users"],
 	settings: RouteSettings,
 ): string | undefined {
+	const unsupported = settings.kind === "nginx" ? beyondNginx(address?.scheme, options) : undefined;
+	if (unsupported !== undefined) return `${unsupported} needs HAProxy, and the balancer is nginx`;
 	if (address?.scheme === "tcp" && !settings.tcpPorts.includes(address.port)) {
 		return `port ${address.port} is not among the balancer's -tcp-ports`;
 	}
@@ -23,4 +25,19 @@ function lackOf(
 	return "problem" in list
 		? `the users in ${routeKeys.users}${options.auth} cannot be used: ${list.problem}`
 		: undefined;
+}
+
+function beyondNginx(
+	scheme: string | undefined,
+	{ sticky, auth, forwardAuth, limit, holdSeconds }: Claim["options"],
+): string | undefined {
+	if (scheme === "tcp" || scheme === "tls") return `${scheme}://`;
+	const labels = {
+		ROUTE_STICKY: sticky,
+		ROUTE_AUTH: auth,
+		ROUTE_FORWARD_AUTH: forwardAuth,
+		ROUTE_LIMIT: limit,
+		ROUTE_HOLD: holdSeconds,
+	};
+	return Object.entries(labels).find(([, value]) => value)?.[0];
 }

@@ -36,7 +36,7 @@ const settings = {
 	user: option(
 		"string",
 		"name",
-		"User to change to after opening the ports (default for root: haproxy, or else nobody)",
+		"User to change to after opening the ports (default for root: the balancer's own, or else nobody)",
 	),
 	"access-log": option("bool", "", "Print a line for each request"),
 	partials: option(
@@ -90,8 +90,6 @@ export async function balancerCommand(
 	const keys = routesKeys(values);
 	const { kind, dataFolder, partialsFolder } = checked({ ...keys, config: "unused" });
 	const builtIn = builtIns[kind];
-	if (builtIn === undefined)
-		throw new DiscoError("FLAG_VALUE_INVALID", `option -kind: there is no template for ${kind}`);
 	const files = new RouteFiles({ dataFolder });
 	const folder = values.eject === undefined ? files.paths.run : resolve(values.eject);
 	const [source, configuration] = [join(folder, `${kind}.ctmpl`), join(folder, "balancer.hcl")];
@@ -133,10 +131,11 @@ function variableFlags(variables: Surroundings["variables"]): readonly string[] 
 /** Returns the keys of the `routes` block, with the defaults that depend on this machine. */
 function routesKeys(values: Readonly<Record<string, unknown>>): Readonly<Record<string, unknown>> {
 	const isRoot = process.getuid?.() === 0;
+	const users = values["kind"] === "nginx" ? ["nginx", "www-data"] : ["haproxy"];
 	const defaults: Readonly<Record<string, unknown>> = {
 		"data-dir": isRoot ? "/var/lib/disco-balancer" : join(homedir(), ".local/share/disco-balancer"),
 		bind: existsSync("/proc/net/if_inet6") ? ["0.0.0.0", "::"] : undefined,
-		user: isRoot ? (findUserId("haproxy") === undefined ? "nobody" : "haproxy") : undefined,
+		user: isRoot ? (users.find((name) => findUserId(name) !== undefined) ?? "nobody") : undefined,
 	};
 	return Object.fromEntries(
 		Object.entries(settings).map(([name, { placeholder }]) => {

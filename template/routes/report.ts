@@ -1,6 +1,6 @@
 import type { RouteInstanceReport, RouteReport } from "../../lib/api/index.ts";
 import { hostPort } from "../../lib/ip-address.ts";
-import { routeAddressText } from "../../lib/routes/index.ts";
+import { compareRoutes, routeAddressText } from "../../lib/routes/index.ts";
 import { instancesOf, type Server } from "../haproxy/index.ts";
 import { serverSuffix } from "./backends.ts";
 import type { RouteDriver } from "./driver.ts";
@@ -19,14 +19,10 @@ export interface Observations {
 	readonly driver: Pick<RouteDriver, "hasBackend" | "certificateRefusal"> | undefined;
 }
 
-const order: readonly RouteReport["State"][] = ["down", "refused", "degraded", "ok"];
-
 /** Returns the routes and the refused claims, failing ones first. */
 export function routeReports(snapshot: Snapshot, seen: Observations): readonly RouteReport[] {
 	const reports = [...snapshot.table.routes.values()].map((route) => routeReport(route, snapshot, seen));
-	return [...reports, ...refusedReports(snapshot.table.refused)].sort(
-		(a, b) => order.indexOf(a.State) - order.indexOf(b.State) || (a.Address < b.Address ? -1 : 1),
-	);
+	return [...reports, ...refusedReports(snapshot.table.refused)].sort(compareRoutes);
 }
 
 function routeReport(route: Route, snapshot: Snapshot, seen: Observations): RouteReport {

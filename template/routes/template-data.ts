@@ -6,6 +6,7 @@ import type { BalancerRecord, CertificateRecord, RouteRecord, RoutesRecord } fro
 import { sectionText } from "../haproxy/index.ts";
 import { type RouteBackend, spareName } from "./backends.ts";
 import type { RouteFiles } from "./files.ts";
+import { hostRecords } from "./hosts.ts";
 import { publicUrl } from "./map-entries.ts";
 import { holdSecondsDefault } from "./options.ts";
 import type { Snapshot } from "./snapshot.ts";
@@ -25,11 +26,13 @@ export class TemplateData {
 
 	of(snapshot: Snapshot, partials: readonly string[]): RoutesRecord {
 		const backends = Array.from({ length: snapshot.table.backendCount }, (_, at) => this.#backend(at + 1, snapshot));
+		const routes = backends.filter(({ Address }) => Address !== "").sort((a, b) => (a.Key < b.Key ? -1 : 1));
+		const certificates = this.#certificates(snapshot);
 		return {
 			backends,
-			routes: backends.filter(({ Address }) => Address !== "").sort((a, b) => (a.Key < b.Key ? -1 : 1)),
-			certificates: this.#certificates(snapshot),
-			balancer: this.#balancer(snapshot, partials),
+			routes,
+			certificates,
+			balancer: { ...this.#balancer(snapshot, partials), Hosts: hostRecords(routes, certificates) },
 		};
 	}
 
@@ -93,7 +96,7 @@ export class TemplateData {
 			}));
 	}
 
-	#balancer({ table, certificates }: Snapshot, partials: readonly string[]): BalancerRecord {
+	#balancer({ table, certificates }: Snapshot, partials: readonly string[]): Omit<BalancerRecord, "Hosts"> {
 		const { bind, httpPort, httpsPort, tcpPorts, trustedProxies, user, accessLog, partialsFolder } = this.#config;
 		const { run, socket, map, certificateList, jail } = this.#files.paths;
 		return {

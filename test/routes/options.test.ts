@@ -10,7 +10,7 @@ import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { freePort, startAgent, type TestAgent } from "../agent/support.ts";
 import { newNetwork } from "../support/addresses.ts";
 import { haproxyPrograms } from "../support/balancer.ts";
-import { eventually } from "../support/programs.ts";
+import { eventually, outcome } from "../support/programs.ts";
 import {
 	type Application,
 	newFolder,
@@ -283,7 +283,7 @@ describe.each(programs)("the rules and options of routes with %s", (program) => 
 		expect((await balancer.ask("http://fabio.example.com/app/admin")).status).toBe(503);
 	});
 
-	test("reports traffic, and instances to which it cannot connect", async () => {
+	test("reports traffic and unreachable instances, which disco routes shows", async () => {
 		await add("count/up", c, { route: "http://count.example.com" });
 		await add("count/down", { Address: host, Port: await freePort(host) }, { route: "http://count.example.com" });
 		await balancer.until("http://count.example.com/fail", 500);
@@ -299,6 +299,24 @@ describe.each(programs)("the rules and options of routes with %s", (program) => 
 			Reachable: true,
 			Traffic: { Requests: 2, Errors: 1 },
 		});
+		const routes = (...words: string[]) =>
+			outcome(process.execPath, ["dist/disco.js", "routes", ...words], {
+				env: { CONSUL_HTTP_ADDR: agent.httpAddress },
+			});
+		await eventually("an announcement", async () =>
+			JSON.stringify(await agent.client.consumers.tools()).includes("nothing listens"),
+		);
+		const [list, one] = await Promise.all([routes(), routes("shop.example.com/cart")]);
+		expect(list).toMatchObject({
+			exitCode: 2,
+			stdout: expect.stringMatching(/\nshop.example.com +shop +1\/1 +29 days/),
+		});
+		expect(list.stdout).toMatch(/count.example.com +count +1\/2 .* down: the balancer cannot connect/);
+		expect(one).toMatchObject({ exitCode: 0, stdout: expect.stringContaining("goes to the service shop") });
+		expect(await routes("reserve", "Count.example.com", "shop")).toMatchObject({ exitCode: 0 });
+		await balancer.report("http://count.example.com", "count", ({ Total }) => Total === 0);
+		expect(await routes("release", "count.example.com")).toMatchObject({ exitCode: 0 });
+		await balancer.until("http://count.example.com/", "c");
 		expect(balancer.output()).not.toMatch(/PRIVATE KEY|\$6\$|ALERT/);
 	});
 });

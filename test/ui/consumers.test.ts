@@ -108,6 +108,53 @@ describe("programs that depend on something, in Chromium", () => {
 		expect(ui.problems.splice(0).filter((problem) => !problem.includes("403"))).toEqual([]);
 	});
 
+	inEachView(
+		"explains a route's problem, with its balancers and instances",
+		() => ui,
+		"dc1/nodes",
+		async (page) => {
+			const Traffic = { Requests: 90, Errors: 0, RequestsPerSecond: 30, ErrorsPerSecond: 0 };
+			const Instances = [
+				{ ID: "web-1", Node: "node-1", Address: "10.0.0.7:8080", State: "ready", Problem: "", Traffic },
+			] as const;
+			const shop = {
+				Address: "shop.example.com",
+				Service: "web",
+				State: "ok",
+				Ready: 1,
+				Total: 1,
+				Problems: [],
+				Options: ["sticky"],
+				Traffic,
+				Instances,
+			} as const;
+			const problem = "resolves to 203.0.113.9, where no balancer answers";
+			const blog = {
+				...shop,
+				Address: "blog.example.com",
+				State: "down",
+				Problems: [problem],
+				Certificate: { Source: "", NotAfter: "" },
+			} as const;
+			const tool = {
+				Name: "disco-template",
+				ID: "1",
+				Host: "edge-1",
+				Version: "",
+				StartedAt: "",
+				Ready: true,
+				Summary: "",
+				Files: [],
+			};
+			await agent.client.consumers.announce({ ...tool, Routes: [shop, blog] });
+			await eventually("a report", async () => (await agent.client.consumers.tools()).some(({ Routes }) => Routes));
+			await page.goto(`${ui.root}ui/dc1/routes`);
+			await page.getByRole("row").filter({ hasText: "blog.example.com" }).filter({ hasText: problem }).waitFor();
+			await page.getByRole("button", { name: "shop.example.com" }).click();
+			await page.getByText("10.0.0.7:8080, ready, 30 requests").waitFor();
+		},
+	);
+
 	it("names the templates that read a key", async () => {
 		const readers = await agent.client.consumers.of({ key: "app/web.json" });
 		const files = readers.flatMap(({ Files: found }) => found.map(({ Destination: destination }) => destination));

@@ -24,3 +24,19 @@ test("the programs that read keys reveal no other keys, services and nodes", asy
 		value: [{ Request: "/v1/kv/app/a", Host: "10.0.0.9", Service: "" }],
 	});
 });
+
+test("a balancer's routes reveal no other services and nodes", async () => {
+	const { endpoints, store } = await startServer();
+	const route = (Service: string, Node: string) => ({ Service, Instances: [{ Node }] });
+	const Tools = [{ Name: "disco-template", Routes: [route("shop", "n1"), route("secret", "n1"), route("shop", "n2")] }];
+	await endpoints.consumers.report("n1", JSON.stringify({ Tools }), write);
+	const rules = 'agent "n1" { policy = "read" } node "n1" { policy = "read" } service "shop" { policy = "read" }';
+	const rights = compileRights([parsePolicy(rules, "test")], "deny");
+	const by = new Requester({ accessorId: "", rights }, true, { state: store } as RuleParts);
+	const { tools } = consumerRules;
+	if (!("shows" in tools) || tools.shows === undefined) throw new Error("the rule shows a part of the answer");
+	expect(await tools.shows(by, await endpoints.consumers.tools(read), read)).toMatchObject({
+		filteredByAcls: true,
+		value: [{ Routes: [route("shop", "n1")] }],
+	});
+});

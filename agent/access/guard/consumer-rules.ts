@@ -1,7 +1,7 @@
-import type { Consumer, Trace, Use } from "../../../lib/api/index.ts";
+import type { Consumer, Tool, Trace, Use } from "../../../lib/api/index.ts";
 import { agentRead, keyRead, nodeRead, nodeWrite, type Requester, serviceRead } from "./requester.ts";
 import type { FamilyRules } from "./rule.ts";
-import { shownList, withView } from "./shown.ts";
+import { withView } from "./shown.ts";
 
 const subjects = { service: serviceRead, node: nodeRead, key: keyRead, prefix: keyRead } as const;
 
@@ -26,6 +26,15 @@ function shownConsumer(by: Requester, consumer: Consumer): Consumer {
 function shownTrace(by: Requester, trace: Trace): Trace {
 	const steps = trace.Steps.filter(({ Name, Node: node }) => Name === "raft" || by.may(agentRead, node));
 	return steps.length === trace.Steps.length ? trace : { ...trace, Steps: steps };
+}
+
+/** Leaves out the routes whose service the caller may not read, or one of whose nodes, because their problems name instances. */
+function shownTool(by: Requester, tool: Tool): Tool {
+	const routes = tool.Routes?.filter(
+		({ Service, Instances }) =>
+			by.may(serviceRead, Service) && Instances.every(({ Node: node }) => by.may(nodeRead, node)),
+	);
+	return routes === undefined || routes.length === tool.Routes?.length ? tool : { ...tool, Routes: routes };
 }
 
 export const consumerRules: FamilyRules<"consumers"> = {
@@ -53,5 +62,12 @@ export const consumerRules: FamilyRules<"consumers"> = {
 			return withView(by, answer, { value, isPartial: isPartial || value.length < answer.value.length });
 		},
 	},
-	tools: { shows: (by, answer) => shownList(by, answer, ({ Node: node }) => by.may(agentRead, node)) },
+	tools: {
+		shows: (by, answer) => {
+			const readable = answer.value.filter(({ Node: node }) => by.may(agentRead, node));
+			const value = readable.map((tool) => shownTool(by, tool));
+			const isPartial = value.some((tool, position) => tool !== readable[position]);
+			return withView(by, answer, { value, isPartial: isPartial || value.length < answer.value.length });
+		},
+	},
 };

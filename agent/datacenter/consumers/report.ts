@@ -13,6 +13,7 @@ import {
 	text,
 } from "../../../lib/json/index.ts";
 import type { Steps } from "../../../lib/steps.ts";
+import { routeBody, routeOf } from "./announced-routes.ts";
 
 /** A client of one agent, as the agent has seen it. Times are in milliseconds since the Unix epoch. */
 export interface SeenClient extends Pick<Consumer, "Kind" | "Client" | "ClientID" | "Host" | "Address" | "Request"> {
@@ -85,6 +86,8 @@ const announcementFields = {
 	Summary: text,
 	Files: listOf(file),
 	Changes: listOf(change),
+	Routes: listOf(routeBody),
+	RoutesLeftOut: integer,
 	Clock: integer,
 };
 
@@ -188,6 +191,10 @@ export function announcementOf(given: ReturnType<typeof announcementBody>): Anno
 			Diff: (each.Diff ?? "").slice(0, diffMax),
 		})),
 		...(given.Changes === undefined ? {} : { Changes: given.Changes.slice(-changesMax).map(changeOf) }),
+		...(given.Routes && {
+			Routes: given.Routes.map((route) => routeOf(route, short)),
+			RoutesLeftOut: given.RoutesLeftOut ?? 0,
+		}),
 		...(given.Clock === undefined ? {} : { Clock: given.Clock }),
 	};
 }

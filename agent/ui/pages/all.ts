@@ -11,5 +11,6 @@ export { LocksPage } from "./locks.tsx";
 export { NodesSection } from "./nodes-section.tsx";
 export { OverviewPage } from "./overview.tsx";
 export { QueriesSection } from "./queries/queries-section.tsx";
+export { RoutesPage } from "./routes.tsx";
 export { ServicesSection } from "./services-section.tsx";
 export { ToolsPage } from "./tools/tools.tsx";

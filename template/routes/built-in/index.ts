@@ -1,6 +1,7 @@
 import type { RoutesConfig } from "../../config/index.ts";
 import forwardAuth from "./forward-auth.lua";
 import haproxy from "./haproxy.ctmpl";
+import nginx from "./nginx.ctmpl";
 
 /** A balancer that `disco-template balancer` can run. */
 export interface BuiltIn {
@@ -16,7 +17,7 @@ export interface BuiltIn {
 	};
 }
 
-export const builtIns: Partial<Readonly<Record<RoutesConfig["kind"], BuiltIn>>> = {
+export const builtIns: Readonly<Record<RoutesConfig["kind"], BuiltIn>> = {
 	haproxy: {
 		file: "haproxy.cfg",
 		template: haproxy,
@@ -26,6 +27,21 @@ export const builtIns: Partial<Readonly<Record<RoutesConfig["kind"], BuiltIn>>> 
 			exec: {
 				command: [program, "-W", "-db", "-S", `${master},mode,600`, "-f", file],
 				kill_signal: "SIGUSR1",
+				kill_timeout: "5s",
+			},
+		}),
+	},
+	nginx: {
+		file: "nginx.conf",
+		template: nginx,
+		others: {},
+		blocks: ({ program, file }) => ({
+			// Each change is a reload, so changes that come together should share one.
+			template: { check: [program, "-e", "stderr", "-q", "-t", "-c", "{{.Src}}"], wait: "200ms:1s" },
+			exec: {
+				command: [program, "-e", "stderr", "-c", file],
+				reload_signal: "SIGHUP",
+				kill_signal: "SIGQUIT",
 				kill_timeout: "5s",
 			},
 		}),

@@ -1,0 +1,25 @@
+import { type Command, type CommandEntry, commandGroup } from "./command.ts";
+import { routesList } from "./routes/list.ts";
+
+const commands: Readonly<Record<string, CommandEntry>> = {
+	ca: {
+		summary: "Print the certificate of the authority for .localhost, .test and .internal",
+		load: async () => (await import("./routes/ca.ts")).routesCa,
+	},
+	release: {
+		summary: "End the reservation of a host",
+		load: async () => (await import("./routes/reserve.ts")).routesRelease,
+	},
+	reserve: {
+		summary: "Limit a host to some services",
+		load: async () => (await import("./routes/reserve.ts")).routesReserve,
+	},
+};
+const group = commandGroup("", commands);
+
+/** Without one of its subcommands, it lists or explains routes. */
+export const routes: Command = {
+	...routesList,
+	commands,
+	run: (args, io, path) => (Object.hasOwn(commands, args[0] ?? "") ? group : routesList).run(args, io, path),
+};

@@ -1,0 +1,127 @@
+import type { RouteInstanceReport, RouteTraffic } from "../../../lib/api/index.ts";
+import { DiscoError } from "../../../lib/errors.ts";
+import {
+	certificateText,
+	type MergedRoute,
+	parseRouteAddress,
+	type RouteAddress,
+	wildcardOf,
+} from "../../../lib/routes/index.ts";
+import { showInvisible } from "../../../lib/text/index.ts";
+import { columns } from "../output/columns.ts";
+
+/** The route that answers a URL, and why the others of its host do not. */
+export interface RouteMatch {
+	readonly URL: string;
+	readonly Route: MergedRoute | null;
+	/** Whether the request is first redirected to HTTPS. */
+	readonly Redirected: boolean;
+	readonly Others: readonly { readonly Address: string; readonly Service: string; readonly Reason: string }[];
+}
+
+/** HTTP is redirected to HTTPS, and a client of HTTPS may be forwarded by its server name. */
+const alsoReached: Partial<Record<RouteAddress["scheme"], string>> = { http: "https", https: "tls" };
+
+interface Candidate {
+	readonly route: MergedRoute;
+	readonly address: RouteAddress;
+}
+
+/** Applies the balancers' rules to a URL. Without a scheme it means HTTPS, or HTTP if only that has a route. Error: `ROUTE_INVALID`. */
+export function matchRoutes(url: string, routes: readonly MergedRoute[]): RouteMatch {
+	const asked = askedAddress(url);
+	const anyScheme = !url.includes("://");
+	const ofHost = routes.flatMap((route): Candidate[] => {
+		const address = addressOf(route);
+		const isOfHost = address?.port === asked.port && [asked.host, wildcardOf(asked.host)].includes(address.host);
+		return isOfHost ? [{ route, address }] : [];
+	});
+	const obstacle = ({ route, address }: Candidate) => {
+		if (route.State === "refused") return route.Problems[0] ?? "it was refused";
+		if (!`${asked.path}/`.startsWith(`${address.path}/`)) return "its path does not match";
+		const isReached = anyScheme || address.scheme === asked.scheme || address.scheme === alsoReached[asked.scheme];
+		return isReached ? undefined : `it serves only ${address.scheme}://`;
+	};
+	const rank = ({ address }: Candidate) =>
+		(address.host === asked.host ? 1e6 : 0) + 2 * address.path.length + Number(address.scheme === asked.scheme);
+	const [winner] = ofHost.filter((one) => obstacle(one) === undefined).sort((a, b) => rank(b) - rank(a));
+	const loss = ({ address }: Candidate) =>
+		address.host !== winner?.address.host
+			? "an exact host beats a wildcard"
+			: address.path !== winner.address.path
+				? "a longer path wins"
+				: "it has another scheme";
+	return {
+		URL: url,
+		Route: winner?.route ?? null,
+		Redirected: asked.scheme === "http" && winner?.address.scheme === "https",
+		Others: ofHost
+			.filter((one) => one !== winner)
+			.map((one) => ({ Address: one.route.Address, Service: one.route.Service, Reason: obstacle(one) ?? loss(one) })),
+	};
+}
+
+/** Reads a URL as the balancer's lookup does. */
+function askedAddress(url: string): RouteAddress {
+	if (/^tcp:/i.test(url)) return parseRouteAddress(url);
+	const [, origin = "", path = ""] = /^((?:\w+:\/\/)?[^/?#]*)([^?#]*)/s.exec(url) ?? [];
+	const decoded = path.replace(/%([0-9a-f]{2})/gi, (_, hex: string) => String.fromCharCode(Number.parseInt(hex, 16)));
+	const plain = decoded
+		.toLowerCase()
+		.replace(/;[^/]*/g, "")
+		.replace(/[/\\]+/g, "/");
+	if (/\/\.\.?(?:\/|$)/.test(plain))
+		throw new DiscoError("ROUTE_INVALID", 'balancers answer a path with "." or ".." with 400');
+	return { ...parseRouteAddress(origin.replace(/:\d+$/, "")), path: plain };
+}
+
+/** Returns undefined for a claim without a valid address. */
+function addressOf({ Address }: MergedRoute): RouteAddress | undefined {
+	try {
+		return parseRouteAddress(Address);
+	} catch (error) {
+		if (error instanceof DiscoError) return undefined;
+		throw error;
+	}
+}
+
+export function explanationText({ URL: url, Route: route, Redirected, Others }: RouteMatch, nowMs: number): string {
+	const section = (title: string, rows: readonly (readonly string[])[]) =>
+		rows.length === 0 ? "" : `\n${title}\n${columns(rows.map((row) => ["", ...row.map(showInvisible)]))}`;
+	const others = section(
+		"Other routes of this host:",
+		Others.map(({ Address, Service, Reason }) => [Address, Service, Reason]),
+	);
+	if (route === null) return `No route matches ${showInvisible(url)}.\n${others}`;
+	const certificate = certificateText(route, nowMs);
+	const how = Redirected ? "is redirected to HTTPS, and then goes" : "goes";
+	return [
+		`${showInvisible(`${url} ${how} to the service ${route.Service} by the route ${route.Address}.`)}\n`,
+		section(
+			"Problems:",
+			route.Problems.map((problem) => [problem]),
+		),
+		section(
+			"Options:",
+			route.Options.map((option) => [option]),
+		),
+		section("Certificate:", certificate === "" ? [] : [[certificate, route.Certificate?.Source ?? ""]]),
+		section(
+			"Balancers:",
+			route.Balancers.map(({ Host, State, Traffic }) => [Host, State, trafficText(Traffic)]),
+		),
+		section(
+			"Instances:",
+			route.Instances.map((one) => [`${one.ID} on ${one.Node}`, one.Address, stateText(one), trafficText(one.Traffic)]),
+		),
+		others,
+	].join("");
+}
+
+function stateText({ State, Reachable }: RouteInstanceReport): string {
+	return Reachable === undefined ? State : `${State}, ${Reachable ? "reachable" : "not reachable"}`;
+}
+
+function trafficText({ Requests, Errors, RequestsPerSecond }: RouteTraffic): string {
+	return `${Requests} requests (${RequestsPerSecond}/s), ${Errors} errors`;
+}

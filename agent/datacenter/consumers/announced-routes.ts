@@ -1,0 +1,63 @@
+import type { RouteInstanceReport, RouteReport, RouteTraffic } from "../../../lib/api/index.ts";
+import { boolean, integer, listOf, number, objectOf, text } from "../../../lib/json/index.ts";
+
+const lenient = { ignoreUnknown: true };
+
+const traffic = objectOf(
+	{ Requests: integer, Errors: integer, RequestsPerSecond: number, ErrorsPerSecond: number },
+	lenient,
+);
+
+const instance = objectOf(
+	{ ID: text, Node: text, Address: text, State: text, Reachable: boolean, Problem: text, Traffic: traffic },
+	lenient,
+);
+
+export const routeBody = objectOf(
+	{
+		Address: text,
+		Service: text,
+		State: text,
+		Ready: integer,
+		Total: integer,
+		Problems: listOf(text),
+		Options: listOf(text),
+		Certificate: objectOf({ Source: text, NotAfter: text }, lenient),
+		Traffic: traffic,
+		Instances: listOf(instance),
+	},
+	lenient,
+);
+
+/** Completes a route of an announcement. An unknown state counts as a bad one. `short` cuts texts that are too long. */
+export function routeOf(given: ReturnType<typeof routeBody>, short: (text: string | undefined) => string): RouteReport {
+	const { Certificate: certificate } = given;
+	const source = (["file", "local", "acme"] as const).find((each) => each === certificate?.Source) ?? "";
+	return {
+		Address: short(given.Address),
+		Service: short(given.Service),
+		State: (["ok", "degraded", "refused"] as const).find((state) => state === given.State) ?? "down",
+		Ready: given.Ready ?? 0,
+		Total: given.Total ?? 0,
+		Problems: (given.Problems ?? []).map(short),
+		Options: (given.Options ?? []).map(short),
+		...(certificate && { Certificate: { Source: source, NotAfter: short(certificate.NotAfter) } }),
+		Traffic: trafficOf(given.Traffic),
+		Instances: (given.Instances ?? []).map(
+			(each): RouteInstanceReport => ({
+				ID: short(each.ID),
+				Node: short(each.Node),
+				Address: short(each.Address),
+				State: (["ready", "draining", "critical"] as const).find((state) => state === each.State) ?? "invalid",
+				...(each.Reachable === undefined ? {} : { Reachable: each.Reachable }),
+				Problem: short(each.Problem),
+				Traffic: trafficOf(each.Traffic),
+			}),
+		),
+	};
+}
+
+function trafficOf(given: ReturnType<typeof traffic> = {}): RouteTraffic {
+	const { Requests = 0, Errors = 0, RequestsPerSecond = 0, ErrorsPerSecond = 0 } = given;
+	return { Requests, Errors, RequestsPerSecond, ErrorsPerSecond };
+}

@@ -1,0 +1,92 @@
+import type { RouteInstanceReport, RouteReport, RouteTraffic, Tool } from "../api/index.ts";
+
+/** A route as all balancers together serve it. It has the worst of their states, and the sum of their traffic. */
+export interface MergedRoute extends RouteReport {
+	/** The balancers that report it. */
+	readonly Balancers: readonly {
+		readonly Host: string;
+		readonly State: RouteReport["State"];
+		readonly Traffic: RouteTraffic;
+	}[];
+}
+
+const states: readonly RouteReport["State"][] = ["down", "refused", "degraded", "ok"];
+const dayMs = 86_400_000;
+
+/** Sorts failing routes first, and then by address. */
+export function compareRoutes(a: RouteReport, b: RouteReport): number {
+	return (
+		states.indexOf(a.State) - states.indexOf(b.State) || (a.Address < b.Address ? -1 : Number(a.Address > b.Address))
+	);
+}
+
+/** Returns the balancers among tools. A balancer that was started again is listed twice for a while, so only the newer one counts. */
+export function balancersOf(tools: readonly Tool[]): readonly Tool[] {
+	const balancers = tools
+		.filter(({ Routes }) => Routes !== undefined)
+		.sort((a, b) => (a.StartedAt < b.StartedAt ? -1 : 1));
+	return [...new Map(balancers.map((tool) => [`${tool.Node} ${tool.Host}`, tool])).values()];
+}
+
+/** Combines the routes of balancers, and names those that disagree. */
+export function mergeRoutes(balancers: readonly Tool[]): readonly MergedRoute[] {
+	const groups = new Map<string, Map<Tool, RouteReport>>();
+	for (const balancer of balancers) {
+		for (const route of balancer.Routes ?? []) {
+			const key = JSON.stringify([route.Address, route.Service, route.State === "refused"]);
+			groups.set(key, (groups.get(key) ?? new Map()).set(balancer, route));
+		}
+	}
+	return [...groups.values()].map((reports) => merged(reports, balancers)).sort(compareRoutes);
+}
+
+function merged(reports: ReadonlyMap<Tool, RouteReport>, balancers: readonly Tool[]): MergedRoute {
+	const all = [...reports.values()].sort(compareRoutes);
+	const worst = all[0] as RouteReport;
+	const hostsOf = (tools: readonly Tool[]) => tools.map(({ Host }) => Host).join(", ");
+	const problems = [...new Set(all.flatMap(({ Problems }) => Problems))].map((problem) => {
+		const having = [...reports].flatMap(([tool, { Problems }]) => (Problems.includes(problem) ? tool : []));
+		return having.length === reports.size ? problem : `${problem} (only at ${hostsOf(having)})`;
+	});
+	const lacking = balancers.filter((tool) => !reports.has(tool) && (tool.RoutesLeftOut ?? 0) === 0);
+	if (lacking.length > 0) problems.push(`the balancers disagree: ${hostsOf(lacking)} does not report this`);
+	return {
+		...worst,
+		State: worst.State === "ok" && problems.length > 0 ? "degraded" : worst.State,
+		Problems: problems,
+		Traffic: sum(all.map(({ Traffic }) => Traffic)),
+		Instances: mergedInstances(all),
+		Balancers: [...reports].map(([{ Host }, { State, Traffic }]) => ({ Host, State, Traffic })),
+	};
+}
+
+function mergedInstances(reports: readonly RouteReport[]): readonly RouteInstanceReport[] {
+	const instances = new Map<string, RouteInstanceReport>();
+	for (const instance of reports.flatMap(({ Instances }) => Instances)) {
+		const key = `${instance.Node} ${instance.ID}`;
+		const other = instances.get(key);
+		const shown = other === undefined || other.Problem === "" ? instance : other;
+		instances.set(key, other === undefined ? instance : { ...shown, Traffic: sum([other.Traffic, instance.Traffic]) });
+	}
+	return [...instances.values()];
+}
+
+function sum(all: readonly RouteTraffic[]): RouteTraffic {
+	const total = (field: keyof RouteTraffic) =>
+		Math.round(10 * all.reduce((sum, traffic) => sum + traffic[field], 0)) / 10;
+	return {
+		Requests: total("Requests"),
+		Errors: total("Errors"),
+		RequestsPerSecond: total("RequestsPerSecond"),
+		ErrorsPerSecond: total("ErrorsPerSecond"),
+	};
+}
+
+/** Returns how long a route's certificate is valid, such as `61 days`; empty if it needs none. */
+export function certificateText({ Certificate: certificate }: RouteReport, nowMs: number): string {
+	if (certificate === undefined) return "";
+	if (certificate.Source === "") return "waiting";
+	const leftMs = Date.parse(certificate.NotAfter) - nowMs;
+	if (!(leftMs > 0)) return "expired";
+	return leftMs < 2 * dayMs ? `${Math.floor((24 * leftMs) / dayMs)} hours` : `${Math.floor(leftMs / dayMs)} days`;
+}

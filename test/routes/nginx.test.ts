@@ -1,0 +1,95 @@
+import { once } from "node:events";
+import { join } from "node:path";
+import { connect } from "node:tls";
+import { afterAll, beforeAll, expect, test } from "vitest";
+import { startAgent, type TestAgent } from "../agent/support.ts";
+import { newHost } from "../support/addresses.ts";
+import {
+	type Application,
+	newFolder,
+	register,
+	startApplication,
+	startBalancer,
+	type TestBalancer,
+	writeCertificate,
+} from "./support.ts";
+
+const host = newHost();
+const folder = newFolder();
+const { ca } = writeCertificate(join(folder.path, "certificates"), ["*.example.com", "*.apps.example.com"]);
+const site = "https://shop.example.com";
+const value = `a "b" 'c' \\ # $HOME \${HOME} %[src] ; }`;
+let agent: TestAgent;
+let balancer: TestBalancer;
+let applications: readonly Application[] = [];
+
+beforeAll(async () => {
+	agent = await startAgent(host);
+	const [a, b, c] = await Promise.all([
+		startApplication(host, "a"),
+		startApplication(host, "b"),
+		startApplication(host, "c"),
+	]);
+	applications = [a, b, c];
+	const { client, httpAddress } = agent;
+	await register(client, "shop", a, {
+		route: site,
+		route_header_x_note: value,
+		route_2: `${site}/admin`,
+		route_2_allow: "10.0.0.0/8",
+	});
+	await register(client, "api", b, { route: `${site}/api`, route_rewrite: "/" });
+	await register(client, "broken", b, { route: `${site}/broken`, route_header_x_note: "a;\n}" });
+	await register(client, "sticky", b, { route: `${site}/sticky`, route_sticky: "true" });
+	const args = ["-kind=nginx", `-certificates=${folder.path}/certificates`];
+	balancer = await startBalancer({ host, agent: httpAddress, dataFolder: join(folder.path, "data"), ca, args });
+	await register(client, "v2", c, { route: `${site}/api/v2,*.apps.example.com` });
+	await balancer.until(`${site}/api/v2`, "c");
+});
+afterAll(async () => {
+	await balancer?.stop();
+	await Promise.all([agent?.kill("SIGKILL"), ...applications.map((one) => one.close())]);
+	folder.remove();
+});
+
+test("serves HTTPS over HTTP/2, and redirects HTTP", async () => {
+	const socket = connect({ host, port: balancer.httpsPort, servername: "shop.example.com", ca, ALPNProtocols: ["h2"] });
+	await once(socket, "secureConnect");
+	expect(socket.alpnProtocol).toBe("h2");
+	socket.destroy();
+	expect((await balancer.ask("http://shop.example.com/a?b")).headers.location).toBe(
+		`${site}:${balancer.httpsPort}/a?b`,
+	);
+	const { echo } = await balancer.until(`${site}/`, "a", {
+		headers: { "x-forwarded-proto": "http", "x-forwarded-for": "1.2.3.4" },
+		from: host,
+	});
+	expect(echo?.headers).toMatchObject({
+		host: "shop.example.com",
+		"x-forwarded-proto": "https",
+		"x-forwarded-for": host,
+	});
+});
+
+test("chooses the longest path, rewrites it, and matches one more label with a wildcard", async () => {
+	expect((await balancer.until(`${site}/apix`, "a")).echo?.url).toBe("/apix");
+	expect((await balancer.until(`${site}/api/users?x`, "b")).echo?.url).toBe("/users?x");
+	await balancer.until("https://one.apps.example.com/", "c");
+	expect((await balancer.ask("http://a.one.apps.example.com/")).status).toBe(404);
+});
+
+test("keeps a protected path closed in every spelling", async () => {
+	const paths = ["/admin", "//admin", "/%61dmin/", "/ADMIN;x", "/\\admin", "/admin/../", "/x/..;/admin"];
+	const replies = await Promise.all(paths.map((path) => balancer.ask(site + path)));
+	expect(replies.map(({ status }) => status)).toEqual([403, 403, 403, 403, 403, 400, 400]);
+});
+
+test("passes labels on as text, and refuses wrong ones and options that nginx lacks", async () => {
+	expect((await balancer.ask(`${site}/`)).headers["x-note"]).toBe(value);
+	expect([(await balancer.ask(`${site}/broken`)).status, (await balancer.ask(`${site}/sticky`)).status]).toEqual([
+		503, 503,
+	]);
+	expect((await balancer.report("shop.example.com/sticky", "sticky")).Problems).toEqual([
+		"sticky: ROUTE_STICKY needs HAProxy, and the balancer is nginx",
+	]);
+});
