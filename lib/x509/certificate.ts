@@ -33,9 +33,13 @@ export interface CertificateContent {
 	readonly nowMs: number;
 	/**
 	 * Set if the certificate can sign others. `permittedDomains` lists the DNS domains for which it can sign; empty means all. With `isLast`, it
-	 * cannot sign other authorities.
+	 * cannot sign other authorities. With `excludesAddresses`, an authority with permitted domains cannot sign for IP addresses.
 	 */
-	readonly authority?: { readonly permittedDomains: readonly string[]; readonly isLast?: boolean };
+	readonly authority?: {
+		readonly permittedDomains: readonly string[];
+		readonly isLast?: boolean;
+		readonly excludesAddresses?: boolean;
+	};
 	readonly dnsNames?: readonly string[];
 	readonly ipAddresses?: readonly string[];
 	readonly uris?: readonly string[];
@@ -126,7 +130,10 @@ function extensions(content: CertificateContent): Buffer[] {
 		const permitted = authority.permittedDomains.map((domain) =>
 			sequence(context(2, false, Buffer.from(domain, "latin1"))),
 		);
-		add(oid.nameConstraints, true, sequence(context(0, true, ...permitted)));
+		// An address and a mask of zeros cover all of IPv4 or IPv6.
+		const networks = [8, 32].map((octets) => sequence(context(7, false, Buffer.alloc(octets))));
+		const excluded = authority.excludesAddresses === true ? [context(1, true, ...networks)] : [];
+		add(oid.nameConstraints, true, sequence(context(0, true, ...permitted), ...excluded));
 	}
 	return list;
 }

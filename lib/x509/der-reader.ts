@@ -21,6 +21,11 @@ export function derElements(bytes: Uint8Array): readonly DerElement[] {
 	return found;
 }
 
+/** Returns the elements inside an element; none if it is missing. */
+export function childrenOf(element: DerElement | undefined): readonly DerElement[] {
+	return element === undefined ? [] : derElements(element.content);
+}
+
 function contentOf(bytes: Uint8Array, at: number): { readonly start: number; readonly end: number } {
 	const first = bytes[at + 1] ?? 0x80;
 	const octets = first < 0x80 ? 0 : first & 0x7f;

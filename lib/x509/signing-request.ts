@@ -3,7 +3,7 @@ import { DiscoError, errorMessage } from "../errors.ts";
 import { type AlternativeNames, decodeNames, encodeNames } from "./alternative-names.ts";
 import { digestOf, signatureAlgorithm } from "./certificate.ts";
 import { bitString, context, objectIdentifier, octetString, sequence, set, unsignedInteger } from "./der.ts";
-import { type DerElement, derElements, dottedIdentifier } from "./der-reader.ts";
+import { childrenOf, type DerElement, derElements, dottedIdentifier } from "./der-reader.ts";
 
 /** A request for a certificate (PKCS #10, RFC 2986). Its sender has the private key of `publicKey`. */
 export interface SigningRequest extends Required<AlternativeNames> {
@@ -66,10 +66,6 @@ function namesIn(attributes: DerElement | undefined): ReturnType<typeof decodeNa
 		}
 	}
 	return { dnsNames: [], uris: [], ipAddresses: [], others: 0 };
-}
-
-function childrenOf(element: DerElement | undefined): readonly DerElement[] {
-	return element === undefined ? [] : derElements(element.content);
 }
 
 /** Creates a request in PEM for a certificate with these names. */

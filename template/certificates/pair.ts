@@ -13,7 +13,7 @@ export function checkedPem(chain: readonly X509Certificate[], key: KeyObject): s
 	if (cert.length + keyText.length > pemBytesMax) throw unusable(`chain and key have more than ${pemBytesMax} bytes`);
 	try {
 		// Debian and others run OpenSSL at this level, which refuses SHA-1 and RSA keys with less than 2,048 bits.
-		createSecureContext({ cert, key: keyText, ciphers: "DEFAULT:@SECLEVEL=2" });
+		createSecureContext({ cert, key: keyText, ca: [], ciphers: "DEFAULT:@SECLEVEL=2" });
 	} catch (error) {
 		throw unusable(`OpenSSL refuses it (${errorMessage(error).split("::").at(-1)})`);
 	}

@@ -19,7 +19,10 @@ export class UserFolder {
 	readonly #log: Logger;
 	#files = new Map<string, PemFile & { readonly version: string }>();
 	#found: UserPairs = { pairs: new Map(), problems: new Map() };
+	/** Pairs that are still used although their files are broken now. */
+	#retained = new Set<UserPair>();
 	#problem: string | undefined;
+	#fileProblem: string | undefined;
 
 	constructor(folder: string, log: Logger) {
 		this.#folder = folder;
@@ -28,9 +31,7 @@ export class UserFolder {
 
 	/** Why the folder or one of its files cannot be read. The file may be that of any host. */
 	get problem(): string | undefined {
-		if (this.#problem !== undefined) return this.#problem;
-		for (const [path, { problem }] of this.#files) if (problem !== undefined) return `cannot use ${path}: ${problem}`;
-		return undefined;
+		return this.#problem ?? this.#fileProblem;
 	}
 
 	/** Returns the best certificate for a host: a valid one, with its exact name, that expires last, and has the longest chain. */
@@ -39,14 +40,14 @@ export class UserFolder {
 		const wildcard = wildcardOf(host) ?? "";
 		const candidates = [...(pairs.get(host) ?? []), ...(pairs.get(wildcard) ?? [])];
 		const pair = candidates.find((each) => each.notBeforeMs <= nowMs && nowMs < each.certificate.notAfterMs);
-		return {
-			pair: pair ?? candidates[0],
-			problem: pair === undefined ? (problems.get(host) ?? problems.get(wildcard)) : undefined,
-		};
+		const problem = problems.get(host) ?? problems.get(wildcard);
+		// A file that cannot be used matters only if no other one can.
+		const isReplaced = pair !== undefined && !this.#retained.has(pair);
+		return { pair: pair ?? candidates[0], problem: isReplaced ? undefined : (problem ?? (pair && this.problem)) };
 	}
 
-	/** Reads the files that have changed, and returns whether any has. A folder that cannot be read keeps its certificates. */
-	async scan(): Promise<boolean> {
+	/** Reads the files that have changed. A folder that cannot be read keeps its certificates. */
+	async scan(): Promise<void> {
 		const formerProblem = this.#problem;
 		const versions = new Map<string, string>();
 		try {
@@ -55,10 +56,10 @@ export class UserFolder {
 		} catch (error) {
 			this.#problem = `cannot read the folder of -certificates: ${errorMessage(error)}`;
 			if (this.#problem !== formerProblem) this.#log.error(this.#problem);
-			return this.#problem !== formerProblem;
+			return;
 		}
 		const isSame = ([path, version]: readonly [string, string]) => this.#files.get(path)?.version === version;
-		if (versions.size === this.#files.size && [...versions].every(isSame)) return formerProblem !== undefined;
+		if (versions.size === this.#files.size && [...versions].every(isSame)) return;
 		const files = new Map<string, PemFile & { readonly version: string }>();
 		for (const [path, version] of versions) {
 			const known = this.#files.get(path);
@@ -66,7 +67,8 @@ export class UserFolder {
 		}
 		this.#found = this.#merge(await inSlices(pairFiles(files)), files);
 		this.#files = files;
-		return true;
+		const broken = [...files].find(([, { problem }]) => problem !== undefined);
+		this.#fileProblem = broken && `cannot use ${broken[0]}: ${broken[1].problem}`;
 	}
 
 	async #read(path: string): Promise<PemFile> {
@@ -82,9 +84,12 @@ export class UserFolder {
 	/** Keeps a pair whose files are half replaced, so that a renewal in two steps interrupts nothing. */
 	#merge(next: UserPairs, files: ReadonlyMap<string, PemFile>): UserPairs {
 		const pairs = new Map(next.pairs);
+		this.#retained = new Set();
 		for (const [name, former] of this.#found.pairs) {
 			const isBroken = ({ path }: UserPair) => next.problems.has(name) || files.get(path)?.problem !== undefined;
-			if (!pairs.has(name) && former.some(isBroken)) pairs.set(name, former);
+			if (pairs.has(name) || !former.some(isBroken)) continue;
+			pairs.set(name, former);
+			for (const pair of former) this.#retained.add(pair);
 		}
 		for (const [name, problem] of next.problems) {
 			if (!next.pairs.has(name) && this.#found.problems.get(name) !== problem) this.#log.warn(problem, { host: name });

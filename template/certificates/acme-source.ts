@@ -1,0 +1,117 @@
+import { isIP } from "node:net";
+import type { Orderer } from "./acme/index.ts";
+import { type Copies, hashOf, type OrderedCertificate } from "./copies.ts";
+import { orderProblem } from "./order-problem.ts";
+import { hostRecordOf, isNewerThan, limitsOf } from "./order-records.ts";
+import type { KeySharing } from "./shared-key.ts";
+import type { Finding, Source } from "./source.ts";
+import type { Store } from "./store.ts";
+import { storeKeys } from "./store-keys.ts";
+import type { CertificateSettings, CertificateWorld } from "./types.ts";
+
+export interface AcmeParts {
+	readonly settings: CertificateSettings["acme"];
+	readonly store: Store;
+	readonly copies: Copies<OrderedCertificate>;
+	readonly world: CertificateWorld;
+}
+
+/** The certificates of an ACME authority: fetches those that any balancer has ordered, and takes part in ordering. */
+export class AcmeSource implements Source {
+	readonly #parts: AcmeParts;
+	readonly #authority: string;
+	/** All hosts that were taken, and those of them that can be ordered. */
+	readonly #taken = new Set<string>();
+	readonly #hosts = new Set<string>();
+	/** The ID of each host's stored certificate that cannot be opened. */
+	readonly #damaged = new Map<string, string>();
+	#ordering: { readonly orderer: Orderer; readonly sharing: KeySharing } | undefined;
+
+	constructor(parts: AcmeParts) {
+		this.#parts = parts;
+		this.#authority = hashOf(parts.settings?.directory ?? "");
+	}
+
+	take(host: string, nowMs: number): Finding {
+		const { store, copies } = this.#parts;
+		const certificate = copies.get(host);
+		this.#taken.add(host);
+		const obstacle = this.#obstacle(host);
+		if (obstacle !== undefined) return { certificate, problem: obstacle };
+		this.#hosts.add(host);
+		const key = storeKeys.host(host, this.#authority);
+		const record = hostRecordOf(store.get(key));
+		if (record.certificate !== undefined && this.#damaged.get(host) === record.certificate.id) {
+			return { certificate, problem: `its stored certificate is missing or damaged; delete the key ${key}` };
+		}
+		const limits = limitsOf(store.get(storeKeys.limits(this.#authority)));
+		const problem = orderProblem({ host, record, limits }, nowMs, this.#ordering?.orderer.problem);
+		return {
+			certificate,
+			problem: problem ?? (certificate === undefined ? "its certificate is being ordered" : undefined),
+		};
+	}
+
+	drop(host: string): void {
+		this.#taken.delete(host);
+		this.#hosts.delete(host);
+		this.#damaged.delete(host);
+	}
+
+	async work(sharing: KeySharing | undefined): Promise<void> {
+		const { settings, store, copies, world } = this.#parts;
+		for (const [host, { notAfterMs }] of copies.entries()) {
+			if (notAfterMs <= world.clock.nowMs() && !this.#taken.has(host)) await copies.set(host, undefined);
+		}
+		if (this.#ordering?.sharing !== sharing) await this.close();
+		if (sharing === undefined || settings === undefined) return;
+		const hasWork = () => this.#hosts.size > 0 || [...store.keys()].some((key) => key.startsWith(storeKeys.hosts));
+		if (this.#ordering === undefined && hasWork()) {
+			const { startOrderer } = await import("./acme/index.ts");
+			const parts = { settings, sharing, world, copies, authority: this.#authority, hosts: this.#hosts };
+			this.#ordering = { sharing, orderer: startOrderer(parts) };
+		}
+		this.#ordering?.orderer.wake();
+		for (const host of this.#hosts) if (this.#lacks(host)) await this.#fetch(host, sharing);
+	}
+
+	async close(): Promise<void> {
+		const ordering = this.#ordering;
+		this.#ordering = undefined;
+		await ordering?.orderer.close();
+	}
+
+	#obstacle(host: string): string | undefined {
+		const { settings } = this.#parts;
+		const file = "put a certificate into the folder of -certificates";
+		if (isIP(host) !== 0 || host.includes("_"))
+			return `certificates are not ordered for IP addresses and names with _; ${file}`;
+		if (settings === undefined) return `no certificate is ordered without -acme-email; set it, or ${file}`;
+		if (host.startsWith("*") && settings.dnsCommand === undefined)
+			return `a wildcard needs -acme-dns-command; set it, or ${file}`;
+		return undefined;
+	}
+
+	#stored(host: string) {
+		return hostRecordOf(this.#parts.store.get(storeKeys.host(host, this.#authority))).certificate;
+	}
+
+	#lacks(host: string): boolean {
+		const stored = this.#stored(host);
+		const copy = this.#parts.copies.get(host);
+		if (stored === undefined || stored.id === copy?.id || stored.id === this.#damaged.get(host)) return false;
+		return !isNewerThan(copy, stored, this.#authority);
+	}
+
+	async #fetch(host: string, { secret }: KeySharing): Promise<void> {
+		const { store, copies } = this.#parts;
+		const stored = this.#stored(host);
+		if (stored === undefined) return;
+		const { id, notBeforeMs, notAfterMs } = stored;
+		const key = storeKeys.certificate(host, this.#authority);
+		const pem = secret.open(await store.text(key), key);
+		// If the certificate was renewed just now, its record follows with another ID.
+		if (pem === undefined || hashOf(pem) !== id) this.#damaged.set(host, id);
+		else await copies.set(host, { source: "acme", pem, id, authority: this.#authority, notBeforeMs, notAfterMs });
+	}
+}

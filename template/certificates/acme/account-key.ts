@@ -1,0 +1,27 @@
+import { createHash, createPublicKey, generateKeyPairSync, type KeyObject } from "node:crypto";
+import { privateKeyText } from "../pair.ts";
+import type { KeyKind } from "../shared-key.ts";
+import { storeKeys } from "../store-keys.ts";
+
+/** Describes the key of the ACME account. Its public part is the thumbprint (RFC 7638). */
+export const accountKind: KeyKind = {
+	key: storeKeys.account,
+	create() {
+		const key = newKey();
+		const publicPart = createHash("sha256")
+			.update(JSON.stringify(jwkOf(key)))
+			.digest("base64url");
+		return { publicPart, privateKey: privateKeyText(key) };
+	},
+};
+
+export function newKey(): KeyObject {
+	return generateKeyPairSync("ec", { namedCurve: "P-256" }).privateKey;
+}
+
+/** Returns the public key with its fields in the order that the thumbprint needs. */
+export function jwkOf(key: KeyObject): object {
+	// The point is the end of the DER form. Node 20 can deadlock when it exports a new key as JWK.
+	const point = createPublicKey(key).export({ type: "spki", format: "der" }).subarray(-64);
+	return { crv: "P-256", kty: "EC", x: point.toString("base64url", 0, 32), y: point.toString("base64url", 32) };
+}

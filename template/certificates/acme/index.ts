@@ -1,0 +1,3 @@
+/** Orders certificates from an ACME authority (RFC 8555). This folder is loaded when the first host needs it. */
+export type { Orderer } from "./orderer.ts";
+export { startOrderer } from "./start.ts";

@@ -1,0 +1,40 @@
+import type { Finding } from "./source.ts";
+import type { CertificateState, HostCertificate } from "./types.ts";
+
+/** Collects the state of the hosts. A state that was handed out never changes, and stays the same object until something is set. */
+export class HostTable {
+	readonly #certificates = new Map<string, HostCertificate>();
+	readonly #problems = new Map<string, string>();
+	#thumbprint: string | undefined;
+	#state: CertificateState | undefined;
+
+	/** Returns whether this is a change. */
+	set(host: string, { certificate, problem }: Finding): boolean {
+		const former = this.#certificates.get(host);
+		const isSame = former?.pem === certificate?.pem;
+		if (isSame && this.#problems.get(host) === problem) return false;
+		if (certificate === undefined) this.#certificates.delete(host);
+		else if (!isSame) this.#certificates.set(host, certificate);
+		if (problem === undefined) this.#problems.delete(host);
+		else this.#problems.set(host, problem);
+		this.#state = undefined;
+		return true;
+	}
+
+	/** Returns whether this is a change. */
+	setThumbprint(thumbprint: string | undefined): boolean {
+		if (thumbprint === this.#thumbprint) return false;
+		this.#thumbprint = thumbprint;
+		this.#state = undefined;
+		return true;
+	}
+
+	state(): CertificateState {
+		this.#state ??= {
+			certificates: new Map(this.#certificates),
+			problems: new Map(this.#problems),
+			thumbprint: this.#thumbprint,
+		};
+		return this.#state;
+	}
+}

@@ -1,0 +1,117 @@
+import type { OrderedCertificate } from "./copies.ts";
+import { type JsonObject, listOf, numberOf, objectOf, textOf } from "./json-object.ts";
+
+/** Describes a stored certificate. */
+export interface StoredCertificate {
+	readonly id: string;
+	readonly notBeforeMs: number;
+	readonly notAfterMs: number;
+	readonly renewAtMs: number;
+	/** The name under which the authority has renewal information (ARI), and when to ask for it. */
+	readonly renewalId?: string | undefined;
+	readonly askAtMs?: number | undefined;
+}
+
+/** An order that the authority has accepted. It is stored so that another balancer can finish it. */
+export interface OpenOrder {
+	readonly url: string;
+	readonly sealedKey: string;
+	readonly startedMs: number;
+	readonly resumeAtMs: number;
+}
+
+/** The state of one host at one authority. All times are wall-clock times, because they outlast restarts. */
+export interface HostRecord {
+	readonly certificate?: StoredCertificate | undefined;
+	readonly order?: OpenOrder | undefined;
+	/** Why the check before an order fails. */
+	readonly checkProblem?: string | undefined;
+	/** When to order although the check fails, and how often this was done. */
+	readonly uncheckedAtMs?: number | undefined;
+	readonly uncheckedOrders?: number | undefined;
+	readonly orderProblem?: string | undefined;
+	/** The number of orders that failed after a successful check, and the earliest time of the next order. */
+	readonly failures?: number | undefined;
+	readonly retryAtMs?: number | undefined;
+	/** The times of the last orders without a certificate. */
+	readonly failedMs?: readonly number[] | undefined;
+	/** The bucket of certificates for this name (see order-limits.ts). */
+	readonly issuedFullAtMs?: number | undefined;
+}
+
+/** The state of the account at one authority. */
+export interface Limits {
+	/** The buckets of orders, and of new certificates by registered domain (see order-limits.ts). */
+	readonly ordersFullAtMs?: number | undefined;
+	readonly domainsFullAtMs?: JsonObject | undefined;
+	/** No request is sent before this time, because the authority is down or has asked for it. */
+	readonly pausedUntilMs?: number | undefined;
+	readonly pauses?: number | undefined;
+	readonly problem?: string | undefined;
+}
+
+const hostRecords = new WeakMap<JsonObject, HostRecord>();
+
+/** Reads a record. Fields of the wrong type count as missing, because operators can write these keys, too. */
+export function hostRecordOf(stored: JsonObject | undefined): HostRecord {
+	if (stored === undefined) return {};
+	const record = hostRecords.get(stored) ?? {
+		certificate: certificateOf(objectOf(stored["certificate"])),
+		order: orderOf(objectOf(stored["order"])),
+		checkProblem: textOf(stored["checkProblem"]),
+		uncheckedAtMs: numberOf(stored["uncheckedAtMs"]),
+		uncheckedOrders: numberOf(stored["uncheckedOrders"]),
+		orderProblem: textOf(stored["orderProblem"]),
+		failures: numberOf(stored["failures"]),
+		retryAtMs: numberOf(stored["retryAtMs"]),
+		failedMs: listOf(stored["failedMs"]).flatMap((each) => numberOf(each) ?? []),
+		issuedFullAtMs: numberOf(stored["issuedFullAtMs"]),
+	};
+	hostRecords.set(stored, record);
+	return record;
+}
+
+function certificateOf(stored: JsonObject): StoredCertificate | undefined {
+	const id = textOf(stored["id"]);
+	const time = (field: string) => numberOf(stored[field]) ?? 0;
+	if (id === undefined) return undefined;
+	return {
+		id,
+		notBeforeMs: time("notBeforeMs"),
+		notAfterMs: time("notAfterMs"),
+		renewAtMs: time("renewAtMs"),
+		renewalId: textOf(stored["renewalId"]),
+		askAtMs: numberOf(stored["askAtMs"]),
+	};
+}
+
+function orderOf(stored: JsonObject): OpenOrder | undefined {
+	const [url, sealedKey] = [textOf(stored["url"]), textOf(stored["sealedKey"])];
+	if (url === undefined || sealedKey === undefined) return undefined;
+	return {
+		url,
+		sealedKey,
+		startedMs: numberOf(stored["startedMs"]) ?? 0,
+		resumeAtMs: numberOf(stored["resumeAtMs"]) ?? 0,
+	};
+}
+
+export function limitsOf(stored: JsonObject = {}): Limits {
+	return {
+		ordersFullAtMs: numberOf(stored["ordersFullAtMs"]),
+		domainsFullAtMs: objectOf(stored["domainsFullAtMs"]),
+		pausedUntilMs: numberOf(stored["pausedUntilMs"]),
+		pauses: numberOf(stored["pauses"]),
+		problem: textOf(stored["problem"]),
+	};
+}
+
+/** Returns whether a balancer's copy is newer than the stored certificate, as it is after the agent has lost its data or restored a snapshot. */
+export function isNewerThan(
+	copy: OrderedCertificate | undefined,
+	stored: StoredCertificate | undefined,
+	authority: string,
+): boolean {
+	if (copy?.authority !== authority) return false;
+	return stored === undefined || (copy.notBeforeMs > stored.notBeforeMs && copy.notAfterMs > stored.notAfterMs);
+}

@@ -1,0 +1,126 @@
+import { once } from "node:events";
+import { writeFileSync } from "node:fs";
+import { get } from "node:https";
+import { join } from "node:path";
+import { createAuthority, createKeyPair, signCertificate } from "../../lib/x509/index.ts";
+import { type Background, background, whileRunning } from "./programs.ts";
+import { programPath } from "./tools.ts";
+
+/** Let's Encrypt's test authority, and the only DNS server that it asks. */
+export interface Pebble {
+	readonly programs: readonly Background[];
+	readonly directory: string;
+	/** The file for `-acme-ca-file`. */
+	readonly caFile: string;
+	/** The root of the certificates that it issues, as PEM. */
+	readonly root: string;
+	/** `host:port` of the DNS server. */
+	readonly dnsServer: string;
+	/** A program for `-acme-dns-command`. */
+	readonly dnsCommand: string;
+	/** The options and variables with which a balancer asks only this authority and this DNS server. */
+	readonly args: readonly string[];
+	readonly env: Readonly<Record<string, string>>;
+	/** Sets the addresses of a name. Other names have none. */
+	resolve(name: string, ...addresses: readonly string[]): Promise<void>;
+	/** Returns the number of accepted orders and of issued certificates. */
+	counts(): { readonly orders: number; readonly certificates: number };
+	stop(): Promise<void>;
+}
+
+export interface PebbleOptions {
+	/** The loopback address of both programs. */
+	readonly host: string;
+	/** An existing folder for their files. */
+	readonly folder: string;
+	/** The port at which hosts are validated. */
+	readonly httpPort: number;
+	readonly lifetimeSeconds?: number;
+}
+
+export async function startPebble({
+	host,
+	folder,
+	httpPort,
+	lifetimeSeconds = 90 * 86_400,
+}: PebbleOptions): Promise<Pebble> {
+	const file = (name: string, content: string, mode = 0o644) => {
+		writeFileSync(join(folder, name), content, { mode });
+		return join(folder, name);
+	};
+	const validity = { days: 2, nowMs: Date.now() };
+	const authority = createAuthority({ commonName: "Authority of Pebble's listener" }, validity);
+	const { publicKey, privateKey } = createKeyPair();
+	const certificate = signCertificate(authority, {
+		publicKey,
+		subject: { commonName: "pebble", ipAddresses: [host] },
+		...validity,
+	});
+	const pebble = {
+		listenAddress: `${host}:14000`,
+		managementListenAddress: `${host}:15000`,
+		certificate: file("pebble.crt", certificate),
+		privateKey: file("pebble.key", privateKey),
+		httpPort,
+		tlsPort: 5001,
+		certificateValidityPeriod: lifetimeSeconds,
+	};
+	const dnsServer = `${host}:8053`;
+	const management = `${host}:8055`;
+	// By default it listens on all addresses, and resolves every name.
+	const unused = ["http01", "https01", "tlsalpn01", "defaultIPv4", "defaultIPv6"].map((name) => `-${name}=`);
+	const dns = background(programPath("pebble-challtestsrv"), [
+		`-dns01=${dnsServer}`,
+		`-management=${management}`,
+		...unused,
+	]);
+	const acme = background(
+		programPath("pebble"),
+		["-strict", `-config=${file("pebble.json", JSON.stringify({ pebble }))}`, `-dnsserver=${dnsServer}`],
+		{
+			// A fifth of the nonces is refused, and every order needs a validation.
+			env: { PEBBLE_VA_NOSLEEP: "1", PEBBLE_WFE_NONCEREJECT: "20", PEBBLE_AUTHZREUSE: "0" },
+		},
+	);
+	const programs = [dns, acme];
+	const stop = async () => void (await Promise.all(programs.map((each) => each.stop("SIGKILL"))));
+	const manage = async (path: string, body: object) => {
+		const response = await fetch(`http://${management}/${path}`, { method: "POST", body: JSON.stringify(body) });
+		if (!response.ok) throw new Error(`${path}: ${response.status} ${await response.text()}`);
+	};
+	const root = await whileRunning(programs, "Pebble's root", async () => {
+		await manage("clear-a", { host: "unknown.invalid." });
+		const [response] = await once(
+			get(`https://${pebble.managementListenAddress}/roots/0`, { ca: authority.certificate, agent: false }),
+			"response",
+		);
+		return Buffer.concat(await response.toArray()).toString();
+	}).catch(async (error: unknown) => {
+		await stop();
+		throw error;
+	});
+	const directory = `https://${pebble.listenAddress}/dir`;
+	const caFile = file("pebble-ca.pem", authority.certificate);
+	const script = [
+		"#!/bin/sh",
+		'if [ "$1" = present ]; then action=set; else action=clear; fi',
+		`exec curl -fsS --noproxy '*' -d "{\\"host\\":\\"$2\\",\\"value\\":\\"$3\\"}" "http://${management}/$action-txt"`,
+	];
+	const count = (text: string) => acme.output().split(text).length - 1;
+	return {
+		programs,
+		directory,
+		caFile,
+		root,
+		dnsServer,
+		dnsCommand: file("dns-command", `${script.join("\n")}\n`, 0o755),
+		args: ["-acme-email=test@example.com", `-acme-directory=${directory}`, `-acme-ca-file=${caFile}`],
+		env: { NODE_OPTIONS: `--require ${file("dns-server.cjs", `require("node:dns").setServers(["${dnsServer}"]);\n`)}` },
+		async resolve(name, ...addresses) {
+			await manage("clear-a", { host: `${name}.` });
+			if (addresses.length > 0) await manage("add-a", { host: `${name}.`, addresses });
+		},
+		counts: () => ({ orders: count("Added order "), certificates: count("Issued certificate serial ") }),
+		stop,
+	};
+}
