@@ -21,7 +21,7 @@ say() { printf 'tools: %s\n' "$*"; }
 packages=(
 	"dockerd docker.io" "docker docker.io" "haproxy haproxy" "dig dnsutils" "busybox busybox-static" "ip iproute2"
 	"iptables iptables" "nft nftables" "nsenter util-linux" "curl curl" "tar tar" "ps procps" "git git" "openssl openssl" "jq jq" "etcd etcd-server" "nginx nginx-light"
-	"dnsmasq dnsmasq-base" "unbound unbound" "named bind9"
+	"dnsmasq dnsmasq-base" "unbound unbound" "named bind9" "pebble pebble"
 	"debootstrap debootstrap" "prometheus prometheus" "check_http monitoring-plugins-basic" "flask python3-flask" "systemd-analyze systemd" "chromium-headless-shell chromium-headless-shell" "zsh zsh" "fish fish"
 )
 # ZooKeeper is a jar, so there is no program on the PATH to look for.
@@ -278,6 +278,7 @@ version nginx nginx -v
 version dnsmasq dnsmasq --version
 version unbound unbound -V
 version named named -v
+version pebble dpkg-query -W pebble
 version java java -version
 if [ -e $zookeeper_jar ]; then
 	say "zookeeper: $(dpkg-query -W -f='${Version}' zookeeper 2>/dev/null || echo "$zookeeper_jar")"

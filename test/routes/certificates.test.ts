@@ -1,0 +1,241 @@
+import { once } from "node:events";
+import { copyFileSync, existsSync, mkdirSync, readFileSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { connect } from "node:tls";
+import { gunzipSync } from "node:zlib";
+import { afterAll, beforeAll, describe, expect, test } from "vitest";
+import { kvText } from "../../client/index.ts";
+import { routeKeys } from "../../lib/routes/index.ts";
+import { storeKeys } from "../../template/certificates/store-keys.ts";
+import { freePort } from "../agent/support.ts";
+import { newNetwork } from "../support/addresses.ts";
+import { type DevAgent, discoWords, startDevAgent } from "../support/dev-agents.ts";
+import { type Pebble, startPebble } from "../support/pebble.ts";
+import { eventually, succeed, whileRunning } from "../support/programs.ts";
+import {
+	type Application,
+	newFolder,
+	register,
+	repeat,
+	startApplication,
+	startBalancer,
+	type TestBalancer,
+} from "./support.ts";
+
+const isLong = process.env["DISCO_LONG"] !== undefined;
+
+/** An agent, Pebble, an application, and balancers that share a secret. */
+class Site {
+	readonly network = newNetwork();
+	readonly host = `${this.network}.1`;
+	readonly folder = newFolder();
+	readonly balancers: TestBalancer[] = [];
+	agent!: DevAgent;
+	pebble!: Pebble;
+	#application!: Application;
+	#httpPort = 0;
+
+	async start(lifetimeSeconds = 90 * 86_400): Promise<void> {
+		const { host } = this;
+		this.#httpPort = await freePort(host);
+		this.#application = await startApplication(host, "app");
+		this.pebble = await startPebble({ host, folder: this.folder.path, httpPort: this.#httpPort, lifetimeSeconds });
+		this.agent = await startDevAgent(discoWords, host);
+	}
+
+	/** Starts a balancer. All but the first get a copy of its key file. */
+	async balancer(index: number, dnsCommand = this.pebble.dnsCommand): Promise<TestBalancer> {
+		const { args, env, root: ca } = this.pebble;
+		const dataFolder = join(this.folder.path, `data${index}`);
+		if (index > 0) {
+			const keyFile = join(this.folder.path, "data0/routes.key");
+			await eventually("the key file", () => existsSync(keyFile));
+			mkdirSync(dataFolder, { recursive: true, mode: 0o700 });
+			copyFileSync(keyFile, join(dataFolder, "routes.key"));
+		}
+		const place = {
+			host: `${this.network}.${10 + index}`,
+			httpPort: this.#httpPort,
+			agent: this.agent.address,
+			dataFolder,
+		};
+		const balancer = await startBalancer({ ...place, ca, env, args: [...args, `-acme-dns-command=${dnsCommand}`] });
+		this.balancers[index] = balancer;
+		return balancer;
+	}
+
+	/** Registers a route whose host resolves to these addresses. The service has the name of the host's first label. */
+	async route(name: string, addresses = this.balancers.map(({ host }) => host)): Promise<void> {
+		if (!name.startsWith("*")) await this.pebble.resolve(name, ...addresses);
+		await register(this.agent.client, /\w+/.exec(name)?.[0] ?? "", this.#application, { route: name });
+	}
+
+	async stop(): Promise<void> {
+		await Promise.all(this.balancers.map((each) => each.stop()));
+		await Promise.all([this.agent?.stop(), this.pebble?.stop(), this.#application?.close()]);
+		this.folder.remove();
+	}
+
+	async serial({ host, httpsPort: port }: TestBalancer, servername: string): Promise<string> {
+		const socket = connect({ host, port, servername, ca: this.pebble.root });
+		await once(socket, "secureConnect");
+		const { serialNumber } = socket.getPeerCertificate();
+		socket.destroy();
+		return serialNumber;
+	}
+
+	/** Sends requests to the hosts until each has another certificate. None may fail, and HAProxy must not be reloaded. */
+	async expectRenewal(balancer: TestBalancer, names: readonly string[], cause: () => Promise<void>): Promise<void> {
+		for (const name of names) await balancer.until(`https://${name}/`, "app");
+		const serials = () => Promise.all(names.map((name) => this.serial(balancer, name)));
+		const [before, reloads] = [await serials(), await balancer.reloads()];
+		const load = repeat((count) => balancer.ask(`https://${names[count % names.length]}/`), 1);
+		try {
+			await cause();
+			await whileRunning(
+				[balancer],
+				"the renewals",
+				async () => (await serials()).every((each) => !before.includes(each)),
+				60_000,
+			);
+		} finally {
+			await load.stop();
+		}
+		expect(new Set(load.replies.map(({ status, text }) => (status === 200 ? "answered" : text)))).toEqual(
+			new Set(["answered"]),
+		);
+		expect(await balancer.reloads()).toBe(reloads);
+	}
+}
+
+describe("three balancers with an ACME authority", () => {
+	const site = new Site();
+	const { balancers } = site;
+	const first = () => balancers[0] as TestBalancer;
+	beforeAll(async () => {
+		await site.start();
+		await site.balancer(0);
+	});
+	afterAll(() => site.stop());
+
+	test("one label leads to verified HTTPS over HTTP/2, and HTTP redirects", async () => {
+		await site.route("shop.example.com");
+		const { host, httpsPort } = first();
+		await first().until("https://shop.example.com/", "app");
+		const root = join(site.folder.path, "root.pem");
+		writeFileSync(root, site.pebble.root);
+		const origin = `shop.example.com:${httpsPort}`;
+		const curl = ["-sS", "--noproxy", "*", "--cacert", root, "--resolve", `${origin}:${host}`, "-o", "/dev/null"];
+		expect(await succeed("curl", [...curl, "-w", "%{http_version} %{http_code}", `https://${origin}/`])).toBe("2 200");
+		expect((await first().ask("http://shop.example.com/cart?a=1")).headers.location).toBe(`https://${origin}/cart?a=1`);
+		const report = await first().report("shop.example.com", "shop", ({ State }) => State === "ok");
+		expect(report).toMatchObject({ Problems: [], Certificate: { Source: "acme" } });
+	});
+
+	test("each certificate is ordered once, and no key or snapshot has a readable private key", async () => {
+		await Promise.all([site.balancer(1), site.balancer(2)]);
+		for (const name of ["one.example.com", "two.example.com", "*.apps.example.com", "local.test"])
+			await site.route(name);
+		for (const name of ["shop.example.com", "one.example.com", "two.example.com", "x.apps.example.com"]) {
+			for (const balancer of balancers) await balancer.until(`https://${name}/`, "app");
+			expect(new Set(await Promise.all(balancers.map((balancer) => site.serial(balancer, name)))).size).toBe(1);
+		}
+		expect(site.pebble.counts()).toEqual({ orders: 4, certificates: 4 });
+		const { kv } = site.agent.client;
+		const ca = String(
+			await eventually("the local authority", async () => (await kv.raw(routeKeys.localAuthority)).value),
+		);
+		for (const balancer of balancers) await balancer.until("https://local.test/", "app", { ca });
+
+		const snapshot = join(site.folder.path, "snapshot");
+		await succeed(process.execPath, [
+			"dist/disco.js",
+			"snapshot",
+			"save",
+			`-http-addr=${site.agent.address}`,
+			snapshot,
+		]);
+		const values = (await kv.list("")).value.map(kvText).join();
+		for (const text of [values, gunzipSync(readFileSync(snapshot)).toString("latin1")]) {
+			expect(text).toContain("BEGIN CERTIFICATE");
+			// Every P-256 key in PKCS #8 begins with the second text.
+			expect(text).not.toMatch(/PRIVATE KEY|MIGHAgEAMBMGByqGSM49/);
+		}
+	});
+
+	test("every balancer explains a wrong DNS record, and the certificate follows its correction", async () => {
+		const wrong = `${site.network}.99`;
+		const before = site.pebble.counts();
+		await site.route("blog.example.com", [wrong]);
+		const problem = `resolves to ${wrong}, where no balancer answers`;
+		for (const balancer of balancers)
+			await balancer.report("blog.example.com", "blog", ({ Problems }) => Problems.includes(problem));
+		expect(site.pebble.counts()).toEqual(before);
+		await site.pebble.resolve("blog.example.com", first().host);
+		await whileRunning(balancers, "the certificate", () => site.serial(first(), "blog.example.com"), 60_000);
+		for (const balancer of balancers)
+			await balancer.report("blog.example.com", "blog", ({ Problems }) => Problems.length === 0);
+	});
+
+	test("a certificate and a wildcard are renewed under load without a reload", async () => {
+		const { kv } = site.agent.client;
+		await site.expectRenewal(first(), ["shop.example.com", "x.apps.example.com"], async () => {
+			for (const name of ["shop.example.com", "*.apps.example.com"]) {
+				const [key = ""] = (await kv.keys(`${storeKeys.hosts}${name}/`)).value;
+				const record = JSON.parse(String((await kv.raw(key)).value));
+				await kv.put(key, JSON.stringify({ ...record, certificate: { ...record.certificate, renewAtMs: 0 } }));
+			}
+		});
+	});
+
+	test("a balancer restarts with HTTPS while the agent is down", async () => {
+		const ca = String((await site.agent.client.kv.raw(routeKeys.localAuthority)).value);
+		await Promise.all(balancers.map((each) => each.stop()));
+		await site.agent.stop();
+		const balancer = await site.balancer(0);
+		const replies = [
+			await balancer.ask("https://shop.example.com/"),
+			await balancer.ask("https://x.apps.example.com/"),
+			await balancer.ask("https://local.test/", { ca }),
+		];
+		expect(replies.map(({ echo }) => echo?.instance)).toEqual(["app", "app", "app"]);
+	});
+});
+
+// These wait for real lifetimes of certificates and sessions.
+if (isLong) {
+	test("short-lived certificates are renewed in time", async ({ onTestFinished }) => {
+		const site = new Site();
+		onTestFinished(() => site.stop());
+		await site.start(36);
+		const balancer = await site.balancer(0);
+		for (const name of ["shop.example.com", "*.apps.example.com"]) await site.route(name);
+		for (let round = 0; round < 2; round++)
+			await site.expectRenewal(balancer, ["shop.example.com", "x.apps.example.com"], async () => {});
+	});
+
+	test("killing the lock's holder during an order only delays it", async ({ onTestFinished }) => {
+		const site = new Site();
+		onTestFinished(() => site.stop());
+		await site.start();
+		const [command, holderFile] = [join(site.folder.path, "stalling"), join(site.folder.path, "holder")];
+		const stall = `[ -e ${holderFile} ] || { echo $PPID > ${holderFile}; exec sleep 120; }`;
+		writeFileSync(command, `#!/bin/sh\n${stall}\nexec ${site.pebble.dnsCommand} "$@"\n`, { mode: 0o755 });
+		for (const index of [0, 1, 2]) await site.balancer(index, command);
+		await site.route("*.apps.example.com");
+		const holder = await eventually("the order", () =>
+			site.balancers.find(({ child }) => child.pid === Number(readFileSync(holderFile, "utf8"))),
+		);
+		const childrenOf = (pid: number | undefined): number[] =>
+			(readFileSync(`/proc/${pid}/task/${pid}/children`, "utf8").match(/\d+/g) ?? [])
+				.map(Number)
+				.flatMap((each) => [each, ...childrenOf(each)]);
+		const children = childrenOf(holder.child.pid);
+		holder.child.kill("SIGKILL");
+		for (const pid of children.reverse()) process.kill(pid, "SIGKILL");
+		for (const balancer of site.balancers.filter((each) => each !== holder)) {
+			await whileRunning([balancer], "the certificate", () => site.serial(balancer, "x.apps.example.com"), 120_000);
+		}
+		expect(site.pebble.counts()).toEqual({ orders: 1, certificates: 1 });
+	});
+}
