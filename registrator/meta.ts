@@ -1,4 +1,5 @@
 import { isSetting, type Metadata } from "./metadata.ts";
+import { isAddressKey, type RouteMeta, withProblem } from "./route-keys.ts";
 
 /** Consul 1.14's limits for the metadata of a service. */
 export const pairsMax = 64;
@@ -33,6 +34,31 @@ export function serviceMeta(metadata: Metadata, compat: boolean): MetaResult {
 		else warnings.push(`SERVICE_${key.toUpperCase()} is not registered as Meta: ${refusal}`);
 	}
 	return { meta, warnings };
+}
+
+/**
+ * Returns routes whose keys all fit into Meta. A key that does not fit may be the one that protects a route, so the routes then keep only their
+ * addresses, and get a problem.
+ */
+export function fittingRoutes(routes: RouteMeta): RouteMeta {
+	const refusals = [...routes].flatMap(([key, value]) => {
+		const refusal = refusalOf(key, value);
+		return refusal === undefined ? [] : [`${key.toUpperCase().slice(0, keyBytesMax)} cannot be registered: ${refusal}`];
+	});
+	if (routes.size > pairsMax) refusals.push(`the routes of a port can have only ${pairsMax} keys`);
+	const [problem] = refusals;
+	if (problem === undefined) return routes;
+	const addresses = [...routes].filter(([key]) => isAddressKey(key) && refusalOf(key, "") === undefined);
+	return withProblem(new Map(addresses.slice(0, pairsMax / 2).map(([key, list]) => [key, fittingList(list)])), problem);
+}
+
+/** Returns the first addresses of a list that is too long. */
+function fittingList(list: string): string {
+	if (Buffer.byteLength(list) <= valueBytesMax) return list;
+	const start = Buffer.from(list)
+		.subarray(0, valueBytesMax - 3)
+		.toString();
+	return start.replace(/[\s,][^\s,]*$/, "");
 }
 
 function refusalOf(key: string, value: string): string | undefined {

@@ -79,6 +79,24 @@ export function metadataOfPort(container: Container, port: NamedPort, spelling: 
 	return { values, ofPort: new Set(ofPort) };
 }
 
+/** Returns the metadata that names no port. */
+export function generalMetadata(container: Container, spelling: MetadataSpelling): ReadonlyMap<string, string> {
+	return new Map([...sources(container, spelling)].filter(([key]) => !portsKey.test(key)));
+}
+
+/** Returns the TCP ports that the wanted keys name one by one. Ranges do not count, because most of their ports do not exist. */
+export function namedPorts(
+	container: Container,
+	spelling: MetadataSpelling,
+	isWanted: (key: string) => boolean,
+): number[] {
+	return [...sources(container, spelling)].flatMap(([key]) => {
+		const [, ports = "", protocol = "tcp", name = ""] = portsKey.exec(key) ?? [];
+		if (protocol !== "tcp" || !isWanted(name)) return [];
+		return ports.split(",").flatMap((port) => (/^0*[1-9]\d*$/.test(port) ? [Number(port)] : []));
+	});
+}
+
 /**
  * Returns a value without characters that were added by accident. `docker run --env-file` keeps quotes, and the carriage returns
  * of files from Windows; lists in Compose files also keep quotes (`- SERVICE_NAME="web"`). Values for Meta keep their text, and

@@ -3,6 +3,7 @@ import { type FlagSpecs, flagsHelp, parseFlags } from "../lib/flags.ts";
 import { tryParseListenAddress } from "../lib/listen-address.ts";
 import { type LogFormat, type LogLevel, logLevels, parseLogFormat, parseLogLevel } from "../lib/log/index.ts";
 import type { DeregistrationPolicy } from "./deregistration.ts";
+import { type LabelDialect, parseDialects } from "./labels/index.ts";
 import { type MetadataSpelling, metadataSpelling } from "./metadata.ts";
 import { type ContainerPattern, parsePattern } from "./selection.ts";
 import { parseSource, type SourceOption } from "./sources/source-option.ts";
@@ -10,7 +11,15 @@ import { parseSource, type SourceOption } from "./sources/source-option.ts";
 const specs = {
 	ip: { kind: "string", usage: "Address for all services with published ports" },
 	internal: { kind: "bool", usage: "Register the containers' own addresses and ports, published or not" },
-	explicit: { kind: "bool", usage: "Register only services that have a SERVICE_NAME or SERVICE_<port>_NAME" },
+	explicit: {
+		kind: "bool",
+		usage: "Register only services that have a SERVICE_NAME, a SERVICE_<port>_NAME or a route",
+	},
+	labels: {
+		kind: "string",
+		usage: "Translate the labels of other load balancers into routes: nginx-proxy, traefik, or both with a comma",
+		placeholder: "names",
+	},
 	useIpFromLabel: { kind: "string", usage: "Take the address from this label of the container", placeholder: "label" },
 	network: {
 		kind: "string",
@@ -110,6 +119,7 @@ export interface Options {
 	readonly dockerHosts: readonly string[];
 	readonly source: SourceOption;
 	readonly spelling: MetadataSpelling;
+	readonly dialects: readonly LabelDialect[];
 	readonly only: readonly ContainerPattern[];
 	readonly exclude: readonly ContainerPattern[];
 	readonly tags: string;
@@ -205,6 +215,7 @@ export function parseCommandLine(
 			dockerHosts: dockerHosts(values),
 			source: parseSource(values.source ?? "docker"),
 			spelling: metadataSpelling(values.prefix ?? [], compat),
+			dialects: dialects(values.labels ?? "", compat),
 			only: (values.only ?? []).map((text) => parsePattern("only", text)),
 			exclude: (values.exclude ?? []).map((text) => parsePattern("exclude", text)),
 			tags: values.tags ?? "",
@@ -249,6 +260,12 @@ function dockerHosts(values: {
 		throw invalid(`-ip ${ip} with ${docker.length} times -docker: each Docker host has its own address; leave -ip out`);
 	}
 	return docker;
+}
+
+function dialects(text: string, compat: boolean): readonly LabelDialect[] {
+	if (compat && text !== "")
+		throw invalid("-labels with -compat: the original registrator has no routes; leave -compat out");
+	return parseDialects(text);
 }
 
 function deregistrationPolicy(text: string): DeregistrationPolicy {

@@ -21,6 +21,11 @@ export function servicePorts(container: Container, compat: boolean): ServicePort
 	return [...names].flatMap((name) => parsePort(name, container, compat)).sort(byNumberAndProtocol);
 }
 
+/** Returns the numbers of the exposed and published TCP ports, sorted. */
+export function tcpPorts(container: Container): number[] {
+	return servicePorts(container, false).flatMap(({ innerPort, protocol }) => (protocol === "tcp" ? [innerPort] : []));
+}
+
 /** Returns whether ports cannot be published in this network mode: `host`, `none` or `container:X`. */
 function isUnpublishable(networkMode: string): boolean {
 	return networkMode === "host" || networkMode === "none" || networkMode.startsWith("container:");

@@ -2,30 +2,24 @@ import { type AddressOptions, endpointOfPort, isLoopback, networkOfPort } from "
 import { checkOfService } from "./checks.ts";
 import type { Container } from "./container.ts";
 import { serviceHealth } from "./health.ts";
-import { serviceMeta } from "./meta.ts";
-import {
-	isOff,
-	type Metadata,
-	type MetadataSpelling,
-	metadataOfPort,
-	metadataValue,
-	serviceDrain,
-} from "./metadata.ts";
+import { fittingRoutes, serviceMeta } from "./meta.ts";
+import { isOff, type Metadata, metadataOfPort, metadataValue, serviceDrain } from "./metadata.ts";
 import { nameFromImage, printable, serviceId } from "./names.ts";
 import { type ServicePort, servicePorts } from "./ports.ts";
 import type { WantedService } from "./registration.ts";
+import { isRouteKey, problemsOf, type RouteMeta, withProblem } from "./route-keys.ts";
+import { type ContainerRoutes, containerRoutes, publishingProblem, type RouteOptions } from "./routes.ts";
 import { type ContainerPattern, isSelected } from "./selection.ts";
 
 const portMax = 65_535;
 
-export interface MappingOptions extends AddressOptions {
+export interface MappingOptions extends AddressOptions, RouteOptions {
 	/** First part of every id: the host's name or `-owner`. */
 	readonly owner: string;
-	/** Register only services that have a name in their metadata (`-explicit`). */
+	/** Register only services that have a name or a route in their metadata (`-explicit`). */
 	readonly explicit: boolean;
 	/** Draining time of services without `SERVICE_DRAIN` (`-drain`); 0: they do not drain. */
 	readonly drainMs: number;
-	readonly spelling: MetadataSpelling;
 	/** Patterns of `-only` and `-exclude`; empty lists select all containers. */
 	readonly only: readonly ContainerPattern[];
 	readonly exclude: readonly ContainerPattern[];
@@ -57,20 +51,29 @@ export function servicesFromContainer(
 	if (!isSelected(container, options.only, options.exclude)) {
 		return { services: [], warnings: [], skipped: skipped("-only or -exclude does not select it") };
 	}
-	const warnings: string[] = [];
-	const ports = servicePorts(container, options.compat);
+	const routes = options.compat ? undefined : containerRoutes(container, options);
+	const warnings = [...(routes?.warnings ?? [])];
+	// Warnings about the container itself are found once for each port.
+	const lines = () => [...new Set(warnings.map((warning) => `container ${container.name}: ${warning}`))];
+	const routed = [...(routes?.ports?.keys() ?? [])].map((port) => `${port}/tcp`);
+	const ports = servicePorts({ ...container, exposedPorts: [...container.exposedPorts, ...routed] }, options.compat);
 	const usable = ports
-		.map((port) => reachOfPort(container, port, options))
-		.filter(({ port, network }) => options.internal || network !== undefined || port.binding !== undefined);
+		.map((port) => withRoutes(reachOfPort(container, port, options), routes, options))
+		.filter(({ port, network, routed }) => options.internal || (network ?? port.binding ?? routed) !== undefined);
 	if (usable.length === 0 && !options.compat) usable.push(...reachWithoutPort(container, options));
-	if (usable.length === 0) return { services: [], warnings: [], skipped: skipped(unreachable(ports)) };
+	if (usable.length === 0) return { services: [], warnings: lines(), skipped: skipped(unreachable(ports)) };
 	const refusals = new Set<string>();
 	// Ignored ports also count when deciding whether names need a suffix, so that a name does not change when another port is
 	// ignored.
 	const drafts = usable.flatMap((reach) => {
-		// A service without a port is registered with the container's own address.
-		const own = reach.port.innerPort === 0 ? { ...options, internal: true } : options;
-		const draft = draftOfPort(container, reach, peer, forcedTags, usable.length > 1, own);
+		// A service without a published port is registered with the container's own address.
+		const own =
+			reach.port.innerPort === 0 || (reach.routed !== undefined && reach.port.binding === undefined)
+				? { ...options, internal: true }
+				: options;
+		// The name of a routed service must not change when a new image exposes another port.
+		const suffixed = (reach.routed === undefined ? usable : routed).length > 1;
+		const draft = draftOfPort(container, reach, peer, forcedTags, suffixed, own);
 		if ("refusal" in draft) {
 			refusals.add(draft.refusal);
 			return [];
@@ -79,11 +82,9 @@ export function servicesFromContainer(
 		return [draft];
 	});
 	const services = options.compat ? drafts.map(({ service }) => service) : withUniqueIds(drafts, warnings);
-	// Warnings about the container itself were found once for each port.
-	const lines = new Set(warnings.map((warning) => `container ${container.name}: ${warning}`));
 	return {
 		services,
-		warnings: [...lines],
+		warnings: lines(),
 		...(services.length === 0 ? { skipped: skipped([...refusals].join("; ")) } : {}),
 	};
 }
@@ -106,7 +107,28 @@ interface Reach {
 	readonly port: ServicePort;
 	readonly metadata: Metadata;
 	readonly network: string | undefined;
+	/** Set if the port has routes, with the name of a service that has none. */
+	readonly routed?: { readonly name: string };
 	readonly warnings: readonly string[];
+}
+
+/** Replaces the route keys in a port's metadata by those that apply to it. They come first, so that Meta has room for them. */
+function withRoutes(reach: Reach, routes: ContainerRoutes | undefined, options: MappingOptions): Reach {
+	if (routes?.ports === undefined) return reach;
+	const { port, metadata, network } = reach;
+	const wanted = port.protocol === "tcp" ? routes.ports.get(port.innerPort) : undefined;
+	const needsPublishing =
+		!options.internal && network === undefined && (options.ip !== "" || port.binding === undefined);
+	const problem = needsPublishing ? publishingProblem(port, options.ip || options.hostAddress) : undefined;
+	const own: RouteMeta = fittingRoutes(
+		problem === undefined ? (wanted ?? new Map()) : withProblem(wanted ?? new Map(), problem),
+	);
+	const values = new Map([...own, ...[...metadata.values].filter(([key]) => !isRouteKey(key))]);
+	return {
+		...reach,
+		metadata: { ...metadata, values },
+		...(wanted === undefined ? {} : { routed: { name: routes.name } }),
+	};
 }
 
 function reachOfPort(container: Container, port: ServicePort, options: MappingOptions): Reach {
@@ -139,14 +161,14 @@ interface Refusal {
 
 function draftOfPort(
 	container: Container,
-	{ port, metadata, network, warnings: networkWarnings }: Reach,
+	{ port, metadata, network, routed, warnings: networkWarnings }: Reach,
 	peer: Container | undefined,
 	forcedTags: string,
 	suffixed: boolean,
 	options: MappingOptions,
 ): Draft | Refusal {
 	const givenName = metadataValue(metadata, "name");
-	const refusal = refusalByMetadata(metadata, options);
+	const refusal = refusalByMetadata(metadata, routed === undefined ? options : { ...options, explicit: false });
 	if (refusal !== undefined) return { refusal };
 	const endpoint = endpointOfPort(container, port, peer, network, options);
 	if (endpoint === undefined)
@@ -161,7 +183,7 @@ function draftOfPort(
 			warnings.push(`${JSON.stringify(text)} contains characters that URLs cannot contain; registered as ${kept}`);
 		return kept;
 	};
-	const name = clean(givenName ?? nameFromImage(container.image, options.compat));
+	const name = clean(givenName ?? routed?.name ?? nameFromImage(container.image, options.compat));
 	// In the original registrator an empty name for the port also counts as set, and the image's name is then used without a
 	// suffix.
 	const exactName = (options.compat || givenName !== undefined) && metadata.ofPort.has("name");
@@ -191,16 +213,25 @@ function draftOfPort(
 		containerHostName: container.hostName,
 	};
 	const loopback =
-		isLoopback(endpoint.address) && !options.localOnly
+		isLoopback(endpoint.address) && !options.localOnly && (routed === undefined || options.ip === "")
 			? [
 					`${service.name} is registered at ${endpoint.address}, which other machines cannot reach; give an address with -ip`,
 				]
 			: [];
+	const problems = routed === undefined ? [] : problemsOf(meta).map((problem) => `its route is disabled: ${problem}`);
 	return {
 		service,
 		protocol: port.protocol,
 		named: givenId !== undefined,
-		warnings: [...warnings, ...networkWarnings, ...metaWarnings, ...checkWarnings, ...drainWarnings, ...loopback],
+		warnings: [
+			...warnings,
+			...networkWarnings,
+			...metaWarnings,
+			...checkWarnings,
+			...drainWarnings,
+			...loopback,
+			...problems,
+		],
 	};
 }
 

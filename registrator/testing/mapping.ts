@@ -13,6 +13,7 @@ export const plainMapping: MappingOptions = {
 	network: "",
 	drainMs: 10_000,
 	spelling: metadataSpelling([], false),
+	dialects: [],
 	only: [],
 	exclude: [],
 	compat: false,

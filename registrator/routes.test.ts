@@ -1,0 +1,110 @@
+import { expect, test } from "vitest";
+import { parseContainer } from "./container.ts";
+import { metadataSpelling } from "./metadata.ts";
+import { type MappingOptions, servicesFromContainer } from "./services-from-container.ts";
+import { type ContainerDraft, inspectAnswer } from "./testing/containers.ts";
+import { plainMapping } from "./testing/mapping.ts";
+
+function map(draft: ContainerDraft, options: Partial<MappingOptions> = {}) {
+	const all = { ...plainMapping, internal: true, explicit: true, ...options };
+	return servicesFromContainer(parseContainer(inspectAnswer(draft)), undefined, "", all);
+}
+const brief = (...args: Parameters<typeof map>) =>
+	map(...args).services.map(({ name, port, meta }) => [name, port, meta]);
+const metaOf = (...args: Parameters<typeof map>) => map(...args).services[0]?.meta;
+const route = { route: "a.test" };
+const environment = { SERVICE_5000_ROUTE: "a.test" };
+
+test.each<[string, ContainerDraft, unknown[]]>([
+	["a port without EXPOSE", { environment }, [["foobar", 5000, route]]],
+	[
+		"a label",
+		{ labels: { "disco.service.81.route": "a.test", "disco.service.81.route.2.auth": "x" } },
+		[["foobar", 81, { ...route, route_2_auth: "x" }]],
+	],
+	[
+		"the only port",
+		{ exposed: ["81/tcp", "53/udp"], environment: { SERVICE_ROUTE: "a.test" } },
+		[["foobar", 81, route]],
+	],
+	[
+		"80 of several",
+		{ exposed: ["81/tcp", "82/tcp"], environment: { SERVICE_ROUTE: "a.test" } },
+		[["foobar", 80, route]],
+	],
+	["80 of none", { environment: { SERVICE_ROUTE: '"a.test"\r' } }, [["foobar", 80, route]]],
+	["an empty route", { environment: { SERVICE_5000_ROUTE: "" } }, []],
+	["an ignored container", { environment: { ...environment, SERVICE_IGNORE: "1" } }, []],
+	["a task of compose run", { environment, labels: { "com.docker.compose.oneoff": "True" } }, []],
+	[
+		"options for all routed ports",
+		{
+			exposed: ["9/tcp"],
+			environment: { ...environment, SERVICE_81_ROUTE: "b.test", SERVICE_ROUTE_AUTH: "x", SERVICE_NAME: "s" },
+		},
+		[
+			["s-9", 9, {}],
+			["s-81", 81, { route: "b.test", route_auth: "x" }],
+			["s-5000", 5000, { ...route, route_auth: "x" }],
+		],
+	],
+	[
+		"no route",
+		{ exposed: ["81/tcp"], environment: { SERVICE_NAME: "s", SERVICE_ROUTE_TABLE: "7" } },
+		[["s", 81, { route_table: "7" }]],
+	],
+])("routes: %s", (_, draft, wanted) => {
+	expect(brief(draft)).toEqual(wanted);
+});
+
+test("-compat knows no routes", () => {
+	const options = { compat: true, explicit: false, spelling: metadataSpelling([], true) };
+	expect(brief({ environment }, options)).toEqual([]);
+});
+
+test("the name depends on the Compose project, and not on the image or its other ports", () => {
+	const nameOf = (project: string, draft: ContainerDraft) => {
+		const keys = Object.entries({ project, service: "web", "container-number": "1" });
+		const labels = Object.fromEntries(keys.map(([key, value]) => [`com.docker.compose.${key}`, value]));
+		return map({ environment, labels, ...draft }).services.map(({ name }) => name);
+	};
+	expect(nameOf("shop", { image: "a:1" })).toEqual(["shop-web"]);
+	expect(nameOf("shop", { image: "b:2", exposed: ["9090/tcp"] })).toEqual(["shop-web"]);
+	expect(nameOf("blog", { image: "a:1" })).toEqual(["blog-web"]);
+});
+
+const headers = (count: number, prefix: string) =>
+	Object.fromEntries(Array.from({ length: count }, (_, at) => [`${prefix}${at}`, "x"]));
+
+test.each<[Record<string, string>, string]>([
+	[
+		{ SERVICE_5000_ROUTE_ALLOW: "10.0.0.1,".repeat(60) },
+		"ROUTE_ALLOW cannot be registered: its value is longer than 512 bytes",
+	],
+	[{ "SERVICE_5000_ROUTE.AUTH": "staff" }, "ROUTE.AUTH cannot be registered"],
+	[{ SERVICE_5001_ROUTE_AUTH: "staff" }, "port 5001 has options of a route, but no route"],
+	[headers(64, "SERVICE_ROUTE_HEADER_X"), "only 64 keys"],
+	[{ SERVICE_5000_ROUTE: `a.test,${"ü".repeat(300)}` }, "ROUTE cannot be registered"],
+])("a key that may be lost disables the route (%#)", (more, problem) => {
+	const { services, warnings } = map({ environment: { ...environment, ...more } });
+	expect(services.map(({ meta }) => meta)).toEqual([{ ...route, route_problem: expect.stringContaining(problem) }]);
+	expect(warnings).toEqual([expect.stringContaining(problem)]);
+});
+
+test("other Meta cannot push out the protection of a route", () => {
+	const meta = metaOf({ environment: { ...headers(70, "SERVICE_X"), ...environment, SERVICE_ROUTE_AUTH: "staff" } });
+	expect(meta).toMatchObject({ ...route, route_auth: "staff" });
+});
+
+test("without -internal, a routed port must be published at the registered address", () => {
+	const at = (...bindings: string[]) =>
+		brief({ environment, published: { "5000/tcp": bindings } }, { internal: false, ip: "10.0.0.1" });
+	expect(at("0.0.0.0:8001")).toEqual([["foobar", 8001, route]]);
+	expect(at("10.0.0.1:8001")).toEqual([["foobar", 8001, route]]);
+	const refused = (text: string) => ({ ...route, route_problem: expect.stringContaining(text) });
+	expect(at("127.0.0.1:8001")).toEqual([["foobar", 8001, refused("published only at 127.0.0.1")]]);
+	expect(at()).toEqual([["foobar", 5000, refused("-p 10.0.0.1::5000")]]);
+	expect(brief({ environment, networkMode: "host" }, { internal: false, ip: "10.0.0.1" })).toEqual([
+		["foobar", 5000, route],
+	]);
+});
