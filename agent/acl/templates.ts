@@ -47,6 +47,15 @@ export const policyTemplates: readonly PolicyTemplate[] = [
 		all("service", "write"),
 	]),
 	{ name: "builtin/service", about: "Register a service", needsName: true, rules: serviceIdentityRules },
+	template("disco/balancer", "Serve routes with disco-template balancer", [
+		all("service", "read"),
+		all("node", "read"),
+		// For the name of the agent's node, and for the reports of the other balancers.
+		all("agent", "read"),
+		all("session", "write"),
+		{ resource: "key", match: "prefix", name: "disco/routes/", level: "read" },
+		{ resource: "key", match: "prefix", name: "disco/routes/state/", level: "write" },
+	]),
 	template("disco/exec", "Run commands on agents with disco exec", [
 		all("agent", "read"),
 		all("session", "write"),

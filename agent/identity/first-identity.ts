@@ -9,7 +9,7 @@ import { authorityKeyOf, certificateOf, type Signer } from "./signer.ts";
 export interface FirstServer
 	extends Pick<
 		Identity,
-		"datacenter" | "domain" | "node" | "nodeId" | "authorities" | "gossipKey" | "founding" | "primary"
+		"datacenter" | "domain" | "node" | "nodeId" | "authorities" | "gossipKey" | "founding" | "primary" | "routesKey"
 	> {
 	readonly signer: Signer & { readonly sealKey: string };
 	/** See `CertifiedAgent.addresses`. */
@@ -44,6 +44,7 @@ export function firstIdentity({ signer, addresses, nowMs, replication, ...shared
 			dns: randomUUID(),
 			registrator: randomUUID(),
 			template: randomUUID(),
+			...(shared.routesKey === undefined ? {} : { balancer: randomUUID() }),
 			...(replication === undefined ? {} : { replication }),
 		},
 		authorityKey: authorityKeyOf(signer, access),

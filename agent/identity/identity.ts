@@ -26,6 +26,8 @@ export interface Identity {
 	/** `host:port` of some servers' server ports, for an agent that gossip does not reach. */
 	readonly servers: readonly string[];
 	readonly tokens: IdentityTokens;
+	/** The secret with which balancers seal private keys, in base64. Only in a cluster of `disco cluster init -balancers`, and never in its state. */
+	readonly routesKey?: string;
 	/** Absent in the primary datacenter. */
 	readonly primary?: PrimaryDatacenter;
 	/** Only on servers, which sign certificates. */
@@ -36,9 +38,13 @@ export interface Identity {
 	readonly founding?: Founding;
 }
 
-/** The programs that get a token of their own on each machine: disco-registrator and disco-template. */
-export const tools = ["registrator", "template"] as const;
+/** The programs that get a token of their own on each machine: disco-registrator, disco-template, and with `routesKey` its balancer. */
+export const tools = ["registrator", "template", "balancer"] as const;
 export type Tool = (typeof tools)[number];
+
+export function toolName(tool: Tool): string {
+	return tool === "balancer" ? "the balancer" : `disco-${tool}`;
+}
 
 /** The tokens of the tools are absent if an older version has admitted the agent. */
 export interface IdentityTokens extends Readonly<Partial<Record<Tool, string>>> {
@@ -87,6 +93,11 @@ export function toolTokenPath(dataFolder: string, tool: Tool): string {
 	return join(dataFolder, "cluster", `${tool}.token`);
 }
 
+/** Returns the file that has `Identity.routesKey`, for the option `-key-file` of a balancer. */
+export function routesKeyPath(dataFolder: string): string {
+	return join(dataFolder, "cluster", "routes.key");
+}
+
 /** Reads the identity of an agent; undefined if the folder does not belong to such a cluster. Fails with `IDENTITY_INVALID`. */
 export function readIdentity(dataFolder: string): Identity | undefined {
 	const path = identityPath(dataFolder);
@@ -112,13 +123,13 @@ export function parseIdentity(path: string, text: string): Identity {
 	return identity as Identity;
 }
 
-/** Writes a new identity and the token files of the tools, all readable only for the agent's user. */
+/** Writes a new identity and the files with the secrets of the tools, all readable only for the agent's user. */
 export async function writeIdentity(dataFolder: string, identity: Identity): Promise<void> {
 	makeFolders(join(dataFolder, "cluster"), 0o700);
-	for (const tool of tools) {
-		const [path, token] = [toolTokenPath(dataFolder, tool), identity.tokens[tool]];
-		if (token === undefined) await rm(path, { force: true });
-		else await writeFileAtomic(path, `${token}\n`, fileModes);
+	const secrets = new Map(tools.map((tool) => [toolTokenPath(dataFolder, tool), identity.tokens[tool]]));
+	for (const [path, secret] of secrets.set(routesKeyPath(dataFolder), identity.routesKey)) {
+		if (secret === undefined) await rm(path, { force: true });
+		else await writeFileAtomic(path, `${secret}\n`, fileModes);
 	}
 	// This comes last, because an interrupted command starts again only if the identity is missing.
 	await writeIdentityFile(dataFolder, identity);

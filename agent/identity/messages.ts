@@ -53,6 +53,8 @@ export interface Admission {
 	readonly servers: readonly string[];
 	/** Absent if the agent only renews its certificate. */
 	readonly tokens?: IdentityTokens;
+	/** See `Identity.routesKey`. Absent if the agent only renews its certificate. */
+	readonly routesKey?: string;
 	/** Absent for agents of the primary datacenter. */
 	readonly primary?: PrimaryDatacenter;
 	/** Only for servers. */

@@ -81,11 +81,15 @@ export function newDatacenterEntry(
 export async function createTokens(
 	acl: AclEndpoints,
 	node: string,
-	{ kind, datacenter }: { readonly kind: AgentKind; readonly datacenter: string },
+	{
+		kind,
+		datacenter,
+		hasBalancer,
+	}: { readonly kind: AgentKind; readonly datacenter: string; readonly hasBalancer: boolean },
 ): Promise<CreatedTokens> {
 	if (kind === "datacenter") return createReplicationToken(node, acl);
 	const { agent, dns } = await createAgentTokens(acl, node, datacenter);
-	const ofTools = [...(await createToolTokens(acl, node))];
+	const ofTools = [...(await createToolTokens(acl, node, hasBalancer))];
 	return {
 		accessorIds: [agent.accessorId, dns.accessorId, ...ofTools.map(([, { accessorId }]) => accessorId)],
 		secrets: {

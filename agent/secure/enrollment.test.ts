@@ -28,8 +28,9 @@ function proof(privateKey: KeyObject) {
 let primary: ReturnType<EnrollmentElsewhere["primary"]>;
 
 /** Starts the first server of a cluster. */
-async function startCluster(pool: Partial<ServerPool> = {}, seed = 1, fakeClock = new FakeClock()) {
+async function startCluster(pool: Partial<ServerPool> = {}, seed = 1, fakeClock = new FakeClock(), routesKey?: string) {
 	const enrollment = {
+		routesKey,
 		signerAccess: () => ({ nodeId: id(1), privateKey: "", sealKey }),
 		servers: () => ["10.0.0.1:8300"],
 		joinAddresses: () => ["10.0.0.1:8301"],
@@ -84,10 +85,28 @@ it("admits an agent with a certificate, a token for its node only, and no key of
 		gossipKey: "gossip-key",
 		join: ["10.0.0.1:8301"],
 	});
-	expect(admission.authorityKey).toBeUndefined();
+	expect([admission.authorityKey, admission.routesKey, admission.tokens?.balancer]).toEqual([
+		undefined,
+		undefined,
+		undefined,
+	]);
 	const own = (await acl.ownToken({ ...read, token: admission.tokens?.agent ?? "" })).value;
 	expect(own?.nodeIdentities).toEqual([{ node: "n2", datacenter: "dc1" }]);
 	expect(own?.policies).toEqual([]);
+});
+
+it("gives an agent of a cluster with balancers their token and secret, but not when it renews its certificate", async () => {
+	const { members, apply, acl } = await startCluster({}, 1, new FakeClock(), "secret");
+	const applicant = await apply({});
+	const { routesKey, tokens } = await members.admit(applicant, write);
+	expect(routesKey).toBe("secret");
+	const own = (await acl.ownToken({ ...read, token: tokens?.balancer ?? "" })).value;
+	expect(own?.templatedPolicies).toMatchObject([{ template: "disco/balancer" }]);
+	const renewed = await members.admit(
+		{ ...applicant, tokenId: "", secret: "", agentToken: tokens?.agent ?? "" },
+		write,
+	);
+	expect(renewed.routesKey).toBeUndefined();
 });
 
 it("gives servers the key of the authority, and a name that only servers have", async () => {

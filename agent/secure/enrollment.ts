@@ -46,6 +46,8 @@ export interface EnrollmentSettings extends AdmissionSettings {
 	/** Returns the key of this server with a reference. */
 	readonly gossipKeyWithReference: (reference: Uint8Array) => Uint8Array | undefined;
 	readonly elsewhere: EnrollmentElsewhere;
+	/** See `Identity.routesKey`. */
+	readonly routesKey?: string | undefined;
 }
 
 /** The data format with the command that deletes the records of agents. */
@@ -157,7 +159,9 @@ async function admit(
 	const isRenewal = applicant.agentToken !== "";
 	const access = settings.signerAccess();
 	const addresses = provenAddresses(applicant, sealKeyOf(record.signer, access));
-	const tokens = isRenewal ? undefined : await createTokens(acl, applicant.node, { kind, datacenter });
+	const { routesKey } = settings;
+	const hasBalancer = routesKey !== undefined;
+	const tokens = isRenewal ? undefined : await createTokens(acl, applicant.node, { kind, datacenter, hasBalancer });
 	const old = former?.accessorIds ?? [];
 	const nowMs = clock.nowMs();
 	const certificate = signed(record, { ...applicant, kind, datacenter, nowMs, addresses }, access);
@@ -199,6 +203,7 @@ async function admit(
 		servers: settings.servers(),
 		...primaryAdmission(kind, settings.elsewhere, tokens),
 		...(record.stage === undefined ? {} : { stage: record.stage }),
+		...(hasBalancer && !isRenewal ? { routesKey } : {}),
 		...(kind === "server" && !isRenewal ? { authorityKey: authorityKeyOf(record.signer, access) } : {}),
 	};
 }

@@ -1,11 +1,15 @@
 import type { AclEndpoints, AclToken, AclTokenInput } from "../endpoints/index.ts";
-import { type Tool, tools } from "../identity/index.ts";
+import { type Tool, toolName, tools } from "../identity/index.ts";
 
 /**
  * The rights of the tools on each machine. disco-template may not read keys, because a client's join token would otherwise give access to all of
  * them. `builtin/dns` lets it find services and nodes, also in other datacenters (`tokenElsewhere`).
  */
-const templates: Readonly<Record<Tool, string>> = { registrator: "disco/registrator", template: "builtin/dns" };
+const templates: Readonly<Record<Tool, string>> = {
+	registrator: "disco/registrator",
+	template: "builtin/dns",
+	balancer: "disco/balancer",
+};
 
 /** Returns the token of a tool on a node; an empty `secretId` lets the server choose one. */
 export function toolTokenInput(tool: Tool, node: string, secretId = ""): AclTokenInput {
@@ -17,16 +21,21 @@ export function toolTokenInput(tool: Tool, node: string, secretId = ""): AclToke
 		roles: [],
 		serviceIdentities: [],
 		nodeIdentities: [],
-		description: `disco-${tool} on node ${node}`,
+		description: `${toolName(tool)} on node ${node}`,
 		templatedPolicies: [{ template: templates[tool], name: "", datacenters: [] }],
 		local: true,
 	};
 }
 
-/** Creates the tokens of all tools on a node. */
-export async function createToolTokens(acl: AclEndpoints, node: string): Promise<ReadonlyMap<Tool, AclToken>> {
+/** Creates the tokens of the tools on a node. */
+export async function createToolTokens(
+	acl: AclEndpoints,
+	node: string,
+	hasBalancer: boolean,
+): Promise<ReadonlyMap<Tool, AclToken>> {
 	const tokens = new Map<Tool, AclToken>();
 	for (const tool of tools) {
+		if (tool === "balancer" && !hasBalancer) continue;
 		tokens.set(tool, await acl.setToken(toolTokenInput(tool, node), true, { datacenter: "", token: "" }));
 	}
 	return tokens;

@@ -3,7 +3,14 @@ import { uuid } from "../../../lib/env/index.ts";
 import { DiscoError } from "../../../lib/errors.ts";
 import { nodeClock, nodeRandom } from "../../../lib/node/index.ts";
 import type { RuntimeConfig } from "../../config/index.ts";
-import { changeIdentity, createSigner, type Founding, type Identity, writeIdentity } from "../../identity/index.ts";
+import {
+	changeIdentity,
+	createSealKey,
+	createSigner,
+	type Founding,
+	type Identity,
+	writeIdentity,
+} from "../../identity/index.ts";
 import { restoreCluster } from "../../runtime/index.ts";
 import { firstServer, requireNewServer } from "./first-server.ts";
 import { type FormerCluster, formerCluster, readBackup, requireFreeName } from "./former-cluster.ts";
@@ -22,14 +29,19 @@ export const restoreFlags = {
 /** Writes the files of a new cluster, unless they exist. An interrupted call can be repeated with the same options. */
 export async function beginCluster(
 	config: RuntimeConfig,
-	values: { readonly restore?: string | undefined; readonly "restore-identity"?: string | undefined },
+	values: {
+		readonly restore?: string | undefined;
+		readonly "restore-identity"?: string | undefined;
+		readonly balancers?: boolean | undefined;
+	},
 ): Promise<void> {
 	const { dataFolder, identity: present } = config;
 	if (present !== undefined && present.founding?.isRestoring !== true) return;
 	const { restore: backup, "restore-identity": formerIdentity } = values;
+	const routes = values.balancers === true ? { routesKey: createSealKey() } : {};
 	if (backup === undefined) {
 		if (formerIdentity !== undefined) throw new DiscoError("ARGUMENT_INVALID", "-restore-identity needs -restore");
-		if (present === undefined) await writeIdentity(dataFolder, newCluster(config));
+		if (present === undefined) await writeIdentity(dataFolder, newCluster(config, routes));
 		// Otherwise the agent does not start, and says why.
 		return;
 	}
@@ -37,7 +49,7 @@ export async function beginCluster(
 	const former = formerIdentity === undefined ? undefined : await formerCluster(formerIdentity, snapshot);
 	const keepsAgents = former !== undefined;
 	if (keepsAgents) requireFreeName(config.nodeName, snapshot);
-	const identity = present ?? newCluster(config, former, { isRestoring: true });
+	const identity = present ?? newCluster(config, routes, former, { isRestoring: true });
 	if (present === undefined) await writeIdentity(dataFolder, identity);
 	await restoreCluster(config, { snapshot, nodeId: identity.nodeId, keepsAgents });
 	await changeIdentity(dataFolder, ({ founding, ...others }) => {
@@ -49,13 +61,14 @@ export async function beginCluster(
 /** Creates all keys and tokens of a new cluster. With `former`, its authority and its gossip key are those of a cluster that was lost. */
 function newCluster(
 	config: RuntimeConfig,
+	routes: Pick<Identity, "routesKey">,
 	former?: FormerCluster,
 	founding: Pick<Founding, "isRestoring"> = {},
 ): Identity {
 	requireNewServer(config, "that was started without disco cluster init");
 	const { join = [], ...shared } = former ?? createdCluster(config);
 	const managementToken = uuid(nodeRandom);
-	return { ...firstServer(config, { ...shared, founding: { managementToken, ...founding } }), join };
+	return { ...firstServer(config, { ...routes, ...shared, founding: { managementToken, ...founding } }), join };
 }
 
 function createdCluster({

@@ -14,7 +14,8 @@ import { type SnapshotContent, snapshotContent } from "../../runtime/index.ts";
 import { fileReason } from "../output/file-reason.ts";
 
 /** What `disco cluster init -restore` takes over from the identity file of a lost server. */
-export interface FormerCluster extends Pick<Identity, "authorities" | "gossipKey" | "datacenter" | "domain" | "join"> {
+export interface FormerCluster
+	extends Pick<Identity, "authorities" | "gossipKey" | "datacenter" | "domain" | "join" | "routesKey"> {
 	readonly signer: Signer & { readonly sealKey: string };
 }
 
@@ -50,12 +51,13 @@ export async function formerCluster(file: string, { records }: SnapshotContent):
 	// The authority may have been replaced after the identity file or the snapshot was written.
 	const signer = content?.signer !== undefined && isOpen(content.signer, access) ? content.signer : own;
 	const { sealKey } = authorityKeyOf(signer, access);
-	const { datacenter, domain, gossipKey } = identity;
+	const { datacenter, domain, gossipKey, routesKey } = identity;
 	const nodes = records.flatMap(({ kind, value }) => (kind === "node" ? [value.address] : []));
 	return {
 		datacenter,
 		domain,
 		gossipKey,
+		...(routesKey === undefined ? {} : { routesKey }),
 		signer: { ...signer, sealKey },
 		authorities: signer === own ? identity.authorities : (content?.authorities ?? identity.authorities),
 		join: [...new Set([...identity.join, ...nodes])].slice(0, joinMax),

@@ -14,6 +14,10 @@ import { machineLines } from "./machine-lines.ts";
 
 const own = {
 	prepare: { kind: "bool", usage: "Only write the files; then disco agent -data-dir=FOLDER runs the server" },
+	balancers: {
+		kind: "bool",
+		usage: "Give every machine a token for disco-template balancer, and the secret that seals the keys of certificates",
+	},
 	...restoreFlags,
 	"no-profile": { kind: "bool", usage: "Do not keep the management token for this user's commands" },
 } as const satisfies FlagSpecs;

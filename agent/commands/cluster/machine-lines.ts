@@ -1,6 +1,6 @@
 import { existsSync } from "node:fs";
 import type { RuntimeConfig } from "../../config/index.ts";
-import { tools, toolTokenPath } from "../../identity/index.ts";
+import { routesKeyPath, toolName, tools, toolTokenPath } from "../../identity/index.ts";
 import type { RunningAgent } from "../../runtime/index.ts";
 import { localAddress } from "./first-start.ts";
 
@@ -10,7 +10,9 @@ export function machineLines(running: RunningAgent, { dataFolder, ui, uiPath }: 
 	const tokens = tools
 		.map((tool) => ({ tool, path: toolTokenPath(dataFolder, tool) }))
 		.filter(({ path }) => existsSync(path))
-		.map(({ tool, path }) => `${`Token for disco-${tool}:`.padEnd(35)}${path}`);
+		.map(({ tool, path }) => `${`Token for ${toolName(tool)}:`.padEnd(35)}${path}`);
+	const key = routesKeyPath(dataFolder);
+	if (existsSync(key)) tokens.push(`${"Key file for the balancer:".padEnd(35)}${key}`);
 	if (!ui || !hasHttp) return tokens;
 	return [`${"Web UI (disco ui logs you in):".padEnd(35)}http://${localAddress(running)}${uiPath}`, ...tokens];
 }

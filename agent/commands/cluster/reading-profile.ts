@@ -8,7 +8,7 @@ import { localAddress } from "./first-start.ts";
 
 /**
  * Lets the user of an agent that has joined a cluster run commands that show nodes and services, unless this user has a profile already. The
- * token is that of the agent's DNS server, which may only read these.
+ * token is that of the agent's DNS server, which may only read these, or that of the machine's balancer, so that `disco routes` works.
  */
 export async function keepReadingProfile(running: RunningAgent, dataFolder: string, io: CommandIo): Promise<void> {
 	const { tokens, authorities } = readIdentity(dataFolder) ?? {};
@@ -17,7 +17,7 @@ export async function keepReadingProfile(running: RunningAgent, dataFolder: stri
 		if (readProfile(io.env) !== undefined) return;
 		const path = await writeProfile(io.env, {
 			address: localAddress(running),
-			token: tokens.dns,
+			token: tokens.balancer ?? tokens.dns,
 			...(authorities && { authorities }),
 		});
 		io.stdout(

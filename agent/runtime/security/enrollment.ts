@@ -34,6 +34,7 @@ export function enrollmentSettings(
 	return {
 		// The file changes when the authority is replaced.
 		signerAccess: () => signerAccess(readIdentity(dataFolder) ?? identity),
+		routesKey: identity.routesKey,
 		servers: parts.servers,
 		joinAddresses: () => gossipAddresses(parts.members()),
 		elsewhere: enrollmentElsewhere(config, parts),
