@@ -15,7 +15,7 @@ RUN npm pkg delete $(printf 'devDependencies.%s ' @arethetypeswrong/cli @biomejs
 	&& npm ci --ignore-scripts
 # .dockerignore lists the sources.
 COPY . .
-RUN node scripts/build.mjs disco disco-registrator disco-template disco-env ui compiled && chmod -R a+rX examples
+RUN node scripts/build.mjs disco disco-registrator disco-template disco-env disco-start ui compiled && chmod -R a+rX examples
 
 FROM node AS programs
 COPY --from=build /src/dist /opt/disco
@@ -71,22 +71,36 @@ COPY --chown=node examples/demo/walkthrough.mjs /opt/demo/walkthrough.mjs
 USER node
 CMD ["node", "/opt/demo/walkthrough.mjs"]
 
-# Everything for one machine in one container: agent, registrator, disco-template and HAProxy (examples/all-in-one).
-FROM ${HAPROXY_IMAGE} AS all
+# Agent, registrator, disco-template and HAProxy in one container. registrator/image starts and supervises them.
+FROM ${HAPROXY_IMAGE} AS together
 USER root
 COPY --from=node /usr/local/bin/node /usr/local/bin/node
 COPY --from=build /src/dist /opt/disco
-COPY --from=build /src/examples/demo/haproxy /etc/disco
-COPY examples/all-in-one/start.mjs /opt/disco/start.mjs
 RUN ln -s /opt/disco/disco.js /usr/local/bin/disco \
+	&& ln -s /opt/disco/disco-template.js /usr/local/bin/disco-template \
 	&& echo 'disco:x:1000:1000::/data:/bin/sh' >>/etc/passwd && echo 'disco:x:1000:' >>/etc/group \
-	&& mkdir -p /run/disco /data && chown haproxy:haproxy /run/disco && chown 1000:1000 /data
+	&& mkdir -p /data
 # This container must never become a service, because HAProxy would then serve the agent's API on its public port.
 LABEL SERVICE_IGNORE=true disco.balancer=true
-ENV NODE_ENV=production HAPROXY_PORT=80
+ENV NODE_ENV=production
 STOPSIGNAL SIGTERM
+
+# Serves containers at their domains, in the host's network (docs/domains.md).
+FROM together AS edge
+# `docker exec disco disco ...` finds its token in this folder. Further arenas of malloc would only cost memory.
+ENV XDG_CONFIG_HOME=/data/agent/config MALLOC_ARENA_MAX=1
 VOLUME /data
-EXPOSE 80 8500 8600 8600/udp
+HEALTHCHECK --interval=30s --timeout=10s --start-period=30s CMD ["disco", "catalog", "datacenters"]
+ENTRYPOINT ["node", "--max-semi-space-size=1", "--v8-pool-size=1", "/opt/disco/disco-start.js", "edge"]
+CMD []
+
+# Everything for one machine, with each named container at NAME.localhost (examples/all-in-one).
+FROM together AS all
+COPY --from=build /src/examples/demo/haproxy /etc/disco
+RUN mkdir -p /run/disco && chown haproxy:haproxy /run/disco && chown 1000:1000 /data
+ENV HAPROXY_PORT=80
+VOLUME /data
+EXPOSE 80 443 8500 8600 8600/udp
 HEALTHCHECK --interval=10s --timeout=5s --start-period=20s CMD disco info || disco catalog datacenters
-ENTRYPOINT ["node", "/opt/disco/start.mjs"]
+ENTRYPOINT ["node", "/opt/disco/disco-start.js", "all"]
 CMD []

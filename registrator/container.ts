@@ -67,6 +67,11 @@ export function parseContainer(inspect: unknown): Container {
 	};
 }
 
+/** Returns the further names that a container has in a network. */
+export function networkAliases({ inspect }: Container, network: string): readonly string[] {
+	return list(field(field(field(field(inspect, "NetworkSettings"), "Networks"), network), "Aliases")).map(text);
+}
+
 function parseHealth(health: unknown): Container["health"] {
 	const state = text(field(health, "Status"));
 	if (state === "" || state === "none") return undefined;

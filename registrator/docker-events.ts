@@ -60,6 +60,15 @@ export async function connectDocker(
 					throw error;
 				}
 			}),
+		connect: (network, containerId, aliases) =>
+			call(async () => {
+				const options = { Container: containerId, EndpointConfig: { Aliases: [...aliases] }, ...limit() };
+				await docker.getNetwork(network).connect(options);
+			}),
+		disconnect: (network, containerId) =>
+			call(async () => {
+				await docker.getNetwork(network).disconnect({ Container: containerId, ...limit() });
+			}),
 		follow: ({ signal, onOpen, onEvent }) =>
 			call(async () => {
 				// An engine sends the headers of its answer immediately, even if there are no events.

@@ -37,6 +37,9 @@ export interface Docker {
 	list(options: { readonly ended: boolean }): Promise<readonly DockerListing[]>;
 	/** Returns Docker's complete answer; undefined if the container does not exist (any more). */
 	inspect(containerId: string): Promise<unknown>;
+	/** Connect a container to a network, and disconnect it. Only `-join-networks` uses them, and other sources do not have them. */
+	connect?(network: string, containerId: string, aliases: readonly string[]): Promise<void>;
+	disconnect?(network: string, containerId: string): Promise<void>;
 	/**
 	 * Follows events until the stream ends or `signal` is aborted. `onOpen` is called when the stream is open, before any event.
 	 * Resolves when the stream ends. Error: `DOCKER_UNREACHABLE`.

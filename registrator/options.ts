@@ -26,6 +26,11 @@ const specs = {
 		usage: "Register containers that are in this network with their own address and port there",
 		placeholder: "name",
 	},
+	"join-networks": {
+		kind: "bool",
+		usage:
+			"With -internal: connect the load balancer in which the registrator runs to the networks of routed containers",
+	},
 	docker: {
 		kind: "list",
 		usage:
@@ -115,6 +120,7 @@ export interface Options {
 	readonly addressLabel: string;
 	/** Preferred network (`-network`); empty: none. */
 	readonly network: string;
+	readonly joinsNetworks: boolean;
 	/** The values of `-docker`; if empty, `DOCKER_HOST` or the usual socket is used. */
 	readonly dockerHosts: readonly string[];
 	readonly source: SourceOption;
@@ -199,6 +205,13 @@ export function parseCommandLine(
 	if (once && /^zookeeper:/i.test(uri)) {
 		throw invalid("-once with zookeeper://: its entries last only as long as the registrator runs; leave -once out");
 	}
+	const joinsNetworks = values["join-networks"] ?? false;
+	const isOneEngine = (values.source ?? "docker") === "docker" && (values.docker ?? []).length < 2;
+	if (joinsNetworks && (values.internal !== true || !isOneEngine || compat || once || isDiff || values.dry === true)) {
+		throw invalid(
+			"-join-networks needs -internal and one Docker host, and does not work with -compat, -once, -dry or diff",
+		);
+	}
 	const ttlSeconds = values.ttl ?? 0;
 	const ttlRefreshSeconds = values["ttl-refresh"] ?? 0;
 	checkTtl(ttlSeconds, ttlRefreshSeconds);
@@ -212,6 +225,7 @@ export function parseCommandLine(
 			explicit: values.explicit ?? false,
 			addressLabel: values.useIpFromLabel ?? "",
 			network: values.network ?? "",
+			joinsNetworks,
 			dockerHosts: dockerHosts(values),
 			source: parseSource(values.source ?? "docker"),
 			spelling: metadataSpelling(values.prefix ?? [], compat),

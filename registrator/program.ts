@@ -1,3 +1,4 @@
+import { networkInterfaces } from "node:os";
 import { errorCode, errorMessage } from "../lib/errors.ts";
 import { createLogger } from "../lib/log/index.ts";
 import { nodeClock } from "../lib/node/index.ts";
@@ -7,6 +8,7 @@ import { announcedState } from "./announcement.ts";
 import { dryBackend } from "./backends/dry.ts";
 import { openBackend } from "./backends/open.ts";
 import { ContainerTimes } from "./container-times.ts";
+import { JoinedNetworks } from "./join-networks.ts";
 import { difference, runOnce } from "./once.ts";
 import { helpText, type Options, parseCommandLine } from "./options.ts";
 import type { Overview } from "./reconcile/types.ts";
@@ -127,7 +129,7 @@ async function start(
 		);
 		if (kind === "diff") return await diff(syncs, signal);
 		if (options.once) return await once(syncs, signal);
-		await runAll(syncs, signal);
+		await (options.joinsNetworks ? runJoining(syncs[0] as SyncOptions, signal) : runAll(syncs, signal));
 		return 0;
 	} finally {
 		stopTelemetry();
@@ -143,6 +145,16 @@ async function runAll(syncs: readonly SyncOptions[], signal: AbortSignal): Promi
 	const ends = syncs.map((sync) => runSync(sync, both).finally(() => stop.abort()));
 	await Promise.allSettled(ends);
 	await Promise.all(ends);
+}
+
+async function runJoining(sync: SyncOptions, signal: AbortSignal): Promise<void> {
+	const own = Object.values(networkInterfaces()).flatMap((all = []) => all.map(({ address }) => address));
+	const networks = await JoinedNetworks.open(sync.docker, own, sync.logger);
+	try {
+		await runSync({ ...sync, docker: networks.docker, servicesOf: networks.joining(sync.servicesOf) }, signal);
+	} finally {
+		await networks.close();
+	}
 }
 
 async function once(syncs: readonly SyncOptions[], signal: AbortSignal): Promise<number> {

@@ -15,6 +15,8 @@ const programs = {
 	"disco-template": "template/main.ts",
 	"disco-env": "envconsul/main.ts",
 	"gotext-engine": "template/gotmpl/engine-main.ts",
+	// Only images need it, so it is built only if it is named.
+	...(process.argv.includes("disco-start") ? { "disco-start": "registrator/image/main.ts" } : {}),
 };
 /** Programs of further threads. Bundled CommonJS packages need the names of the banner. */
 const threads = {
@@ -32,7 +34,7 @@ const banner = [
 	"const __dirname = __pathDirname(__filename);",
 ].join("\n");
 
-const divided = new Set(["disco", "disco-registrator", "disco-template"]);
+const divided = new Set(["disco", "disco-registrator", "disco-template", "disco-start"]);
 /** How long parts of earlier builds are kept, because a running program may still import one. */
 const partsKeptMs = 3_600_000;
 

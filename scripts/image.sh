@@ -1,10 +1,10 @@
 #!/usr/bin/env bash
-# Builds the images: disco, disco-registrator, disco-haproxy, disco-demo-api, disco-demo, disco-all. Arguments go to `docker build`
+# Builds the images: disco, disco-registrator, disco-haproxy, disco-demo-api, disco-demo, disco-edge, disco-all. Arguments go to `docker build`
 # (for example --build-arg NODE_IMAGE=node:24-bookworm-slim).
 set -euo pipefail
 cd "$(dirname "$0")/.."
 
-for image in disco:disco registrator:disco-registrator haproxy:disco-haproxy demo-api:disco-demo-api demo:disco-demo all:disco-all; do
+for image in disco:disco registrator:disco-registrator haproxy:disco-haproxy demo-api:disco-demo-api demo:disco-demo edge:disco-edge all:disco-all; do
 	docker build --quiet --target "${image%%:*}" --tag "${image#*:}" "$@" . >/dev/null
 	echo "built ${image#*:}"
 done

@@ -1,0 +1,30 @@
+import { expect, test } from "vitest";
+import { type EdgeMode, edgePlan } from "./edge-plan.ts";
+
+const docker = {
+	docker0: [{ address: "172.17.0.1" }],
+	"br-0123456789ab": [{ address: "172.18.0.1" }],
+	eth0: [{ address: "203.0.113.9" }],
+};
+const interfaces = { ...docker, eth1: [{ address: "10.0.0.1" }] };
+const plan = (line: string, former?: EdgeMode) => edgePlan(line.split(" ").filter(Boolean), former, interfaces);
+
+test.each<[string, EdgeMode | undefined, string]>([
+	["", undefined, "cluster init -balancers -bind=127.0.0.1"],
+	["init -node=a", "single", "cluster init -balancers -bind=10.0.0.1 -node=a"],
+	["", "init", "cluster init -balancers -bind=10.0.0.1"],
+	["init", "join", "cluster join -bind=10.0.0.1"],
+	["join disco-join-1-x -advertise 10.0.0.9", undefined, "cluster join -advertise 10.0.0.9"],
+	["disco cluster join disco-join-1-x", undefined, "cluster join -bind=10.0.0.1"],
+])("disco-edge %s with the data of %s", (line, former, wanted) => {
+	const { agentArgs, joinToken } = plan(line, former);
+	expect(agentArgs.join(" ")).toBe(wanted);
+	expect(joinToken).toBe(/disco-join\S+/.exec(line)?.[0]);
+});
+
+test("refuses what would cut a machine off, or expose it", () => {
+	expect(() => plan("join disco-join-1-x", "single")).toThrow("join with an empty volume");
+	expect(() => plan("disco-join-1-x")).toThrow(/^write join before the token$/);
+	expect(() => plan("int")).toThrow('"int" is neither init nor join');
+	expect(() => edgePlan(["init"], undefined, docker)).toThrow("add -bind=ADDRESS");
+});

@@ -1,0 +1,74 @@
+import { mkdtempSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { eventually, outcome, succeed } from "../support/programs.ts";
+
+/** A Docker host that runs disco-edge. */
+export type EdgeMachine = ReturnType<typeof edgeMachine>;
+
+/** `inside` begins the commands for another engine than that of the test, whose socket is `socket`. */
+export function edgeMachine(
+	inside: readonly string[] = [],
+	socket = (process.env["DOCKER_HOST"] ?? "unix:///var/run/docker.sock").replace(/^unix:\/\//, ""),
+) {
+	const command = (...words: readonly string[]) => {
+		const [program = "", ...args] = [...inside, ...words];
+		return [program, args] as const;
+	};
+	const docker = (...words: readonly string[]) => succeed(...command("docker", ...words));
+	/** Requests a host by HTTPS. Without `ca`, the certificate is not verified. */
+	const get = (host: string, ca?: string) =>
+		succeed(
+			...command(
+				"curl",
+				"-sS",
+				"--max-time",
+				"20",
+				"--resolve",
+				`${host}:443:127.0.0.1`,
+				...(ca === undefined ? ["-k"] : ["--cacert", ca]),
+				`https://${host}/`,
+			),
+		);
+	const disco = (...words: readonly string[]) => docker("exec", "disco", "disco", ...words);
+	return {
+		command,
+		docker,
+		disco,
+		get,
+		/** Runs the line of docs/domains.md. */
+		start: (words: readonly string[] = [], options = ["-v", `${socket}:/var/run/docker.sock`]) =>
+			docker(
+				"run",
+				"-d",
+				"--name",
+				"disco",
+				"--network",
+				"host",
+				"-v",
+				"disco:/data",
+				...options,
+				"disco-edge",
+				...words,
+			),
+		/** Starts the demo's service, and returns the name with which it answers. */
+		run: async (name: string, ...options: readonly string[]) =>
+			(await docker("run", "-d", "--name", name, ...options, "disco-demo-api")).slice(0, 12),
+		answers: (host: string, instance: string, ca?: string) =>
+			eventually(`${instance} answers at ${host}`, async () => (await get(host, ca)).includes(instance), 90_000),
+		/** Returns a file with the certificate of the authority for local names. */
+		async authority() {
+			const file = join(mkdtempSync(join(tmpdir(), "disco-edge-")), "ca.pem");
+			writeFileSync(file, await disco("kv", "get", "disco/routes/state/ca.pem"));
+			return file;
+		},
+		async logs() {
+			const { stdout, stderr } = await outcome(...command("docker", "logs", "disco"));
+			return stdout + stderr;
+		},
+		async remove(...containers: readonly string[]) {
+			await outcome(...command("docker", "rm", "-f", "disco", ...containers));
+			await outcome(...command("docker", "volume", "rm", "disco"));
+		},
+	};
+}

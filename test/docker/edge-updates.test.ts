@@ -1,0 +1,168 @@
+import { mkdtempSync, readFileSync, writeFileSync } from "node:fs";
+import { createServer, request } from "node:http";
+import { Agent, request as httpsRequest } from "node:https";
+import type { AddressInfo } from "node:net";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { afterAll, beforeAll, beforeEach, expect, it, onTestFailed } from "vitest";
+import { eventually, outcome, succeed } from "../support/programs.ts";
+import { edgeMachine } from "./edge-machine.ts";
+
+// Replaces applications, and disco-edge itself, on one machine. Docker is reached through a proxy that only reads.
+
+const machine = edgeMachine();
+const folder = mkdtempSync(join(tmpdir(), "disco-edge-"));
+const deliveries = join(folder, "deliveries");
+
+/** An ordinary application: it needs a second to start, and closes its port immediately at the stop signal. */
+const application = `
+const server = require("node:http").createServer((request, response) => {
+	if (request.method === "POST") require("node:fs").appendFileSync("/test/deliveries", request.url + "\\n");
+	request.resume().on("end", () => setTimeout(() => response.end(process.env.ANSWER), 10));
+});
+setTimeout(() => server.listen(5000), 1000);
+process.on("SIGTERM", () => server.close(() => process.exit()));
+`;
+const composeFile = `
+services:
+  web:
+    image: edge-app:\${TAG}
+    command: [node, /test/application.cjs]
+    volumes: ["${folder}:/test"]
+    environment: { SERVICE_5000_ROUTE: "\${COMPOSE_PROJECT_NAME}.test", ANSWER: "\${COMPOSE_PROJECT_NAME} \${TAG}" }
+`;
+const compose = (project: string, tag: number, ...words: string[]) =>
+	succeed("docker-compose", ["-f", join(folder, "compose.yaml"), ...words], {
+		env: { COMPOSE_PROJECT_NAME: project, TAG: String(tag) },
+	});
+
+const refused: string[] = [];
+const proxy = createServer(({ method, url = "" }, response) => {
+	if (method !== "GET" || !/^\/(_ping|events|containers\/(\w+\/)?json)/.test(url)) {
+		refused.push(`${method} ${url}`);
+		response.writeHead(403).end();
+		return;
+	}
+	const socketPath = process.env["DOCKER_HOST"]?.replace("unix://", "");
+	const forwarded = request({ socketPath, path: url }, (answer) => {
+		response.writeHead(answer.statusCode ?? 502, answer.headers).flushHeaders();
+		answer.pipe(response);
+	});
+	forwarded.on("error", () => response.destroy()).end();
+	response.on("close", () => forwarded.destroy());
+});
+const start = () =>
+	machine.start(
+		[],
+		[
+			"-e",
+			`DOCKER_HOST=tcp://127.0.0.1:${(proxy.address() as AddressInfo).port}`,
+			"-e",
+			"DISCO_LABELS=nginx-proxy,traefik",
+		],
+	);
+
+beforeAll(async () => {
+	writeFileSync(join(folder, "application.cjs"), application);
+	writeFileSync(join(folder, "compose.yaml"), composeFile);
+	for (const tag of [1, 2]) await machine.docker("tag", "node:22-bookworm-slim", `edge-app:${tag}`);
+	await new Promise<void>((resolve) => proxy.listen(0, "127.0.0.1", resolve));
+	await start();
+	for (const project of ["shop", "blog"]) await compose(project, 1, "up", "-d");
+}, 120_000);
+beforeEach(() => onTestFailed(async () => console.error(await machine.logs())));
+afterAll(async () => {
+	await machine.remove("edge-nginx", "edge-traefik", "edge-guarded");
+	for (const project of ["shop", "blog"]) await compose(project, 1, "down");
+	proxy.close().closeAllConnections();
+}, 120_000);
+
+it("two Compose projects with the same image answer on their own hosts", async () => {
+	await machine.answers("shop.test", "shop 1");
+	await machine.answers("blog.test", "blog 1");
+	expect(await machine.disco("catalog", "services")).toBe("blog-web\nconsul\nshop-web\n");
+	expect(refused).toEqual([]);
+}, 180_000);
+
+it("docker compose up -d with a new image fails no request, and delivers no POST twice", async () => {
+	const agent = new Agent({ keepAlive: true, ca: readFileSync(await machine.authority()) });
+	const answers: string[] = [];
+	const post = (path: string) =>
+		new Promise<string>((resolve) => {
+			const options = {
+				agent,
+				host: "127.0.0.1",
+				servername: "shop.test",
+				headers: { host: "shop.test" },
+				method: "POST",
+				path,
+			};
+			httpsRequest(options, async (answer) => resolve(`${answer.statusCode} ${(await answer.toArray()).join("")}`))
+				.on("error", (error) => resolve(error.message))
+				.end("body");
+		});
+	let sent = 0;
+	let isRunning = true;
+	const clients = Array.from({ length: 8 }, async () => {
+		while (isRunning) answers.push(await post(`/${sent++}`));
+	});
+	try {
+		for (const tag of [2, 1, 2, 1, 2]) {
+			await compose("shop", tag, "up", "-d");
+			await eventually(`version ${tag} answers`, () => answers.slice(-100).every((each) => each === `200 shop ${tag}`));
+		}
+	} finally {
+		isRunning = false;
+		await Promise.all(clients);
+		agent.destroy();
+	}
+	console.info(`${sent} requests`);
+	expect(answers.filter((each) => !each.startsWith("200 "))).toEqual([]);
+	const delivered = readFileSync(deliveries, "utf8").trim().split("\n");
+	expect([delivered.length, new Set(delivered).size]).toEqual([sent, sent]);
+}, 300_000);
+
+it("serves containers with the labels of nginx-proxy and Traefik, but none with an unknown middleware", async () => {
+	const router = (host: string) => [
+		"-l",
+		`traefik.http.routers.r.rule=Host(\`${host}\`)`,
+		"-l",
+		"traefik.http.routers.r.tls=true",
+	];
+	await machine.run("edge-guarded", ...router("guarded.test"), "-l", "traefik.http.routers.r.middlewares=sso@file");
+	await machine.answers(
+		"nginx.test",
+		await machine.run("edge-nginx", "-e", "VIRTUAL_HOST=nginx.test", "-e", "ACME_HOST=nginx.test"),
+	);
+	await machine.answers("traefik.test", await machine.run("edge-traefik", ...router("traefik.test")));
+	await machine.answers("guarded.test", "503");
+}, 180_000);
+
+it("starts its programs again, and a new container continues with the certificates", async () => {
+	const ca = await machine.authority();
+	const pidsOf = async (pattern: RegExp) =>
+		(await machine.docker("top", "disco", "-eo", "pid,args"))
+			.split("\n")
+			.flatMap((line) => (pattern.test(line) ? [Number.parseInt(line, 10)] : []));
+	const haproxies = await pidsOf(/haproxy -W/);
+	const programs = await pidsOf(/disco(-template)?\.js (cluster|balancer)/);
+	expect([haproxies.length > 0, programs.length]).toEqual([true, 2]);
+	for (const pid of programs) process.kill(pid, "SIGKILL");
+	await eventually(
+		"the old HAProxy has ended",
+		async () => !(await pidsOf(/haproxy -W/)).some((pid) => haproxies.includes(pid)),
+	);
+	await machine.answers("blog.test", "blog 1", ca);
+
+	await machine.docker("restart", "disco");
+	await machine.answers("blog.test", "blog 1", ca);
+	await machine.docker("stop", "disco");
+	expect(await machine.docker("inspect", "-f", "{{.State.ExitCode}}", "disco")).toBe("0\n");
+	await machine.docker("rm", "disco");
+	await compose("blog", 2, "up", "-d");
+	await start();
+	await machine.answers("blog.test", "blog 2", ca);
+
+	await compose("blog", 2, "down");
+	expect((await outcome("docker", ["network", "inspect", "blog_default"])).exitCode).toBe(1);
+}, 300_000);
