@@ -97,7 +97,9 @@ it("docker compose up -d with a new image fails no request, and delivers no POST
 				method: "POST",
 				path,
 			};
-			httpsRequest(options, async (answer) => resolve(`${answer.statusCode} ${(await answer.toArray()).join("")}`))
+			httpsRequest(options, (answer) =>
+				resolve(answer.toArray().then((parts) => `${answer.statusCode} ${parts.join("")}`)),
+			)
 				.on("error", (error) => resolve(error.message))
 				.end("body");
 		});
