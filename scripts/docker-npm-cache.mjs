@@ -17,6 +17,8 @@ const locked = Object.entries(JSON.parse(readFileSync("package-lock.json", "utf8
 	.filter(([path]) => path !== "")
 	.map(([path, entry]) => ({ name: path.split("node_modules/").at(-1), ...entry }));
 const listKey = (name) => `make-fetch-happen:request-cache:${registry}${name.replace("/", "%2f")}`;
+/** npm asks for a list of versions in one of these formats, and the cache has only the one that any npm command used last. */
+const listFormats = ["application/vnd.npm.install-v1+json; q=1.0, application/json; q=0.8, */*", "application/json"];
 
 let entries = await cacache.ls(source);
 if (!hasAll(entries)) {
@@ -28,7 +30,8 @@ const lists = new Map(locked.map(({ name }) => [listKey(name), name]));
 for (const { key, integrity, path, metadata } of Object.values(entries)) {
 	if (!archives.has(integrity) && !lists.has(key)) continue;
 	const content = lists.has(key) ? lockedVersions(lists.get(key), path) : readFileSync(path);
-	await cacache.put(join(target, "_cacache"), key, content, { metadata });
+	const forms = lists.has(key) ? listFormats.map((accept) => ({ ...metadata, reqHeaders: { accept } })) : [metadata];
+	for (const form of forms) await cacache.put(join(target, "_cacache"), key, content, { metadata: form });
 }
 
 /** Returns whether the cache has every package that is not optional. Optional ones may be for other platforms. */
