@@ -7,6 +7,8 @@ export interface Counters {
 	readonly server: string | undefined;
 	readonly requests: number;
 	readonly errors: number;
+	/** Requests that have no answer yet. */
+	readonly open: number;
 	/** Connections that failed, also those that were repeated. */
 	readonly failedConnections: number;
 }
@@ -19,7 +21,8 @@ export function parseCounters(text: string): readonly Counters[] {
 	const [header = "", ...lines] = text.trim().split("\n");
 	if (!header.startsWith("# pxname,svname,")) throw refused(countersCommand, header);
 	const names = header.split(",");
-	const [total = 0, failed = 0, repeated = 0, moved = 0, serverErrors = 0] = [
+	const [open = 0, total = 0, failed = 0, repeated = 0, moved = 0, serverErrors = 0] = [
+		"scur",
 		"stot",
 		"econ",
 		"wretr",
@@ -34,6 +37,7 @@ export function parseCounters(text: string): readonly Counters[] {
 			backend,
 			server: server === "BACKEND" ? undefined : server,
 			requests: number(total),
+			open: number(open),
 			errors: number(cells[serverErrors] === "" ? failed : serverErrors),
 			failedConnections: number(failed) + number(repeated) + number(moved),
 		};

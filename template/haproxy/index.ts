@@ -9,7 +9,7 @@ export { mapText, RuntimeMap } from "./map.ts";
 export { reloadMaster } from "./master.ts";
 export { ask } from "./runtime-socket.ts";
 export { otherServers, sectionText } from "./section.ts";
-export { endpointText, type Server } from "./server.ts";
+export { endpointText, type Server, takesRequests } from "./server.ts";
 export { parseServerOptions } from "./server-options.ts";
 export { type HaproxyStatus, haproxyText, isApplied } from "./status.ts";
 export { createTarget, type Target, type TargetStatus } from "./target.ts";

@@ -18,6 +18,7 @@ import {
 } from "../haproxy/index.ts";
 import { formerBackend, numberOf, type RouteBackend } from "./backends.ts";
 import type { RouteFiles } from "./files.ts";
+import { heldRequestsEnded } from "./held-requests.ts";
 import { mapEntries, numberedBackends } from "./map-entries.ts";
 import type { Snapshot } from "./snapshot.ts";
 
@@ -114,6 +115,14 @@ export class RouteDriver {
 	 */
 	async reload(): Promise<void> {
 		const { files, clock, log } = this.#options;
+		if (this.#target.status().error === undefined && this.#current !== undefined) {
+			await heldRequestsEnded(
+				() => this.#current,
+				(command) => this.ask(command),
+				clock,
+				this.#ended.signal,
+			).catch((error: unknown) => log.warn(`reloading although requests may be waiting: ${errorMessage(error)}`));
+		}
 		this.#isReloading = true;
 		try {
 			await this.rendered();

@@ -113,12 +113,18 @@ describe.each(variants)("routes that change, %#", ({ program, words }) => {
 		await client.agent.deregisterService("1");
 		await balancer.report("http://orders.example.com", "orders", ({ Total }) => Total === 0);
 		await eventually("requests wait", () => sent - load.replies.length === 3);
+		// This needs a reload, which must not leave the requests with a process that gets no new servers.
+		await register(client, "packed", old, { route: "http://packed.example.com", route_compress: "true" });
+		await eventually("the new file", () =>
+			readFileSync(join(dataFolder, "run/haproxy.cfg"), "utf8").includes("compression algo"),
+		);
 		// A container is registered before its program listens.
 		next.server.close();
 		await register(client, "orders/2", next, { route: url });
 		await balancer.report("http://orders.example.com", "orders", ({ Total }) => Total === 1);
 		next.server.listen(next.Port, host);
 		await eventually("more orders", () => next.posts.length > 10);
+		await balancer.until("http://packed.example.com/", "old");
 		const replies = await load.stop();
 		expect(replies.filter(({ status }) => status !== 200)).toEqual([]);
 		expect([...old.posts, ...next.posts].map(Number).sort((a, b) => a - b)).toEqual(replies.map((_, at) => at));
