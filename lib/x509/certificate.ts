@@ -81,7 +81,7 @@ export function createCertificate(content: CertificateContent, signer: KeyObject
 		content.issuer ?? subject,
 		sequence(time(content.nowMs - backdateMs), time(content.nowMs + content.days * dayMs)),
 		subject,
-		content.publicKey.export({ type: "spki", format: "der" }),
+		publicKeyInfo(content.publicKey),
 		context(3, true, sequence(...extensions(content))),
 	);
 	const certificate = sequence(toSign, signature, bitString(sign(digestOf(signer), toSign, signer)));
@@ -138,10 +138,16 @@ function extensions(content: CertificateContent): Buffer[] {
 	return list;
 }
 
+/** Exporting a key takes several times as long as signing, and an authority uses the same keys for many certificates. */
+const exportedKeys = new WeakMap<KeyObject, Buffer>();
+
+function publicKeyInfo(key: KeyObject): Buffer {
+	const exported = exportedKeys.get(key) ?? key.export({ type: "spki", format: "der" });
+	exportedKeys.set(key, exported);
+	return exported;
+}
+
 /** Returns a hash of the public key, with which a certificate refers to its issuer's (RFC 5280 §4.2.1.2, with SHA-256). */
 export function keyId(key: KeyObject): Buffer {
-	return createHash("sha256")
-		.update(key.export({ type: "spki", format: "der" }))
-		.digest()
-		.subarray(0, 20);
+	return createHash("sha256").update(publicKeyInfo(key)).digest().subarray(0, 20);
 }

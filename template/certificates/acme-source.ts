@@ -100,6 +100,9 @@ export class AcmeSource implements Source {
 		const stored = this.#stored(host);
 		const copy = this.#parts.copies.get(host);
 		if (stored === undefined || stored.id === copy?.id || stored.id === this.#damaged.get(host)) return false;
+		// An authority that was used long ago may have left an expired certificate.
+		const nowMs = this.#parts.world.clock.nowMs();
+		if (stored.notAfterMs <= nowMs && nowMs < (copy?.notAfterMs ?? 0)) return false;
 		return !isNewerThan(copy, stored, this.#authority);
 	}
 

@@ -8,7 +8,7 @@ import type { Finding, Source } from "./source.ts";
 import { storeKeys } from "./store-keys.ts";
 import type { CertificateWorld, HostCertificate } from "./types.ts";
 
-/** Certificates that are signed immediately. Further ones are signed in slices, so that a thousand new hosts do not block the event loop. */
+/** Certificates that are signed immediately in one turn of the event loop. Further ones are signed in slices, so that a thousand new hosts do not block it. */
 const immediateMax = 50;
 
 /** The certificates of disco's own authority. */
@@ -36,12 +36,14 @@ export class LocalSource implements Source {
 	}
 
 	take(host: string, nowMs: number): Finding {
-		let certificate = this.#hosts.get(host);
-		if (certificate === undefined) {
-			if (this.#authority !== undefined && this.#immediate++ < immediateMax)
-				certificate = this.#authority.issue(host, nowMs);
-			this.#hosts.set(host, certificate);
+		if (!this.#hosts.has(host)) {
+			if (this.#immediate++ === 0)
+				this.#world.clock.after(0, () => {
+					this.#immediate = 0;
+				});
+			this.#hosts.set(host, this.#immediate <= immediateMax ? this.#authority?.issue(host, nowMs) : undefined);
 		}
+		const certificate = this.#hosts.get(host);
 		return certificate === undefined ? { problem: "waiting for disco's local authority" } : { certificate };
 	}
 
@@ -51,7 +53,6 @@ export class LocalSource implements Source {
 	}
 
 	async work(sharing: KeySharing | undefined): Promise<void> {
-		this.#immediate = 0;
 		if (this.#hosts.size === 0) return;
 		await inSlices(this.#issue());
 		if (sharing === undefined) return;

@@ -1,7 +1,7 @@
 import type { KeySharing } from "./shared-key.ts";
 import type { HostCertificate } from "./types.ts";
 
-/** What a source has for a host. */
+/** The certificate and the problem of a host in one source. */
 export interface Finding {
 	readonly certificate?: HostCertificate | undefined;
 	readonly problem?: string | undefined;

@@ -1,5 +1,6 @@
 import { X509Certificate } from "node:crypto";
 import dns from "node:dns";
+import { once } from "node:events";
 import {
 	copyFileSync,
 	existsSync,
@@ -10,8 +11,9 @@ import {
 	statSync,
 	writeFileSync,
 } from "node:fs";
+import { createServer } from "node:http";
 import { tmpdir } from "node:os";
-import { join } from "node:path";
+import { basename, join } from "node:path";
 import { afterAll, afterEach, beforeAll, describe, expect, test } from "vitest";
 import { createClient, kvText } from "../../client/index.ts";
 import type { Clock } from "../../lib/env/index.ts";
@@ -43,7 +45,7 @@ describe.each(agents)("certificates that are shared through $name", ({ words }) 
 	const clock: Clock = {
 		...nodeClock,
 		nowMs: () => Date.now() + aheadMs,
-		after: (delayMs, callback) => nodeClock.after(delayMs === 2_000 ? 100 : delayMs, callback),
+		after: (delayMs, callback) => nodeClock.after(delayMs === 2_000 ? 200 : delayMs, callback),
 	};
 	const keyFile = (name: string) => join(folder, "data", name, "routes.key");
 	const acme = (more = {}) => ({ ...pebble, email: "test@example.com", httpPort: 5002, ...more });
@@ -215,6 +217,23 @@ describe.each(agents)("certificates that are shared through $name", ({ words }) 
 				!existsSync(join(folder, "data/a/ordered/+.old.example.com.json"))
 			);
 		});
+	});
+
+	test("reports the authority's reason if only the balancer's own check passes", async ({ onTestFinished }) => {
+		const name = "firewall.example.com";
+		let balancer: Certificates | undefined;
+		// Pebble asks another port, which is closed.
+		const server = createServer(({ url = "" }, response) =>
+			response.end(`${basename(url)}.${balancer?.state().thumbprint}`),
+		);
+		onTestFinished(() => void server.close());
+		await once(server.listen(5003, host), "listening");
+		await pebble.resolve(name, host);
+		const { orders } = pebble.counts();
+		balancer = await start("a", [name], { acme: acme({ httpPort: 5003 }) });
+		await problemOf(balancer, name, "the authority could not validate the host: ");
+		expect(balancer.state().problems.get(name)).toMatch(/connection refused; the next attempt is at /);
+		await eventually("the order in Pebble's log", () => pebble.counts().orders === orders + 1);
 	});
 
 	test("a host that cannot be ordered says why", async () => {

@@ -11,7 +11,7 @@ import { freePort } from "../agent/support.ts";
 import { newNetwork } from "../support/addresses.ts";
 import { type DevAgent, discoWords, startDevAgent } from "../support/dev-agents.ts";
 import { type Pebble, startPebble } from "../support/pebble.ts";
-import { eventually, succeed, whileRunning } from "../support/programs.ts";
+import { eventually, outcome, succeed, whileRunning } from "../support/programs.ts";
 import {
 	type Application,
 	newFolder,
@@ -108,7 +108,7 @@ class Site {
 	}
 }
 
-describe("three balancers with an ACME authority", () => {
+describe("several balancers with an ACME authority", () => {
 	const site = new Site();
 	const { balancers } = site;
 	const first = () => balancers[0] as TestBalancer;
@@ -133,7 +133,7 @@ describe("three balancers with an ACME authority", () => {
 	});
 
 	test("each certificate is ordered once, and no key or snapshot has a readable private key", async () => {
-		await Promise.all([site.balancer(1), site.balancer(2)]);
+		await Promise.all((isLong ? [1, 2] : [1]).map((index) => site.balancer(index)));
 		for (const name of ["one.example.com", "two.example.com", "*.apps.example.com", "local.test"])
 			await site.route(name);
 		for (const name of ["shop.example.com", "one.example.com", "two.example.com", "x.apps.example.com"]) {
@@ -171,6 +171,14 @@ describe("three balancers with an ACME authority", () => {
 		for (const balancer of balancers)
 			await balancer.report("blog.example.com", "blog", ({ Problems }) => Problems.includes(problem));
 		expect(site.pebble.counts()).toEqual(before);
+		await eventually("the problem in disco routes", async () => {
+			const { exitCode, stdout } = await outcome(process.execPath, [
+				"dist/disco.js",
+				"routes",
+				`-http-addr=${site.agent.address}`,
+			]);
+			return exitCode === 2 && stdout.includes(problem);
+		});
 		await site.pebble.resolve("blog.example.com", first().host);
 		await whileRunning(balancers, "the certificate", () => site.serial(first(), "blog.example.com"), 60_000);
 		for (const balancer of balancers)

@@ -29,7 +29,7 @@ export interface WorkParts {
 	readonly log: Logger;
 }
 
-/** What a balancer uses while it holds the lock. */
+/** The parts that a balancer uses while it holds the lock. */
 export interface Term {
 	readonly authority: Authority;
 	/** Returns why the host does not reach a balancer; undefined if it does. */

@@ -207,18 +207,19 @@ test("a check that comes and goes does not lead to more than four failures in an
 		expect(atMs - (world.orders[index]?.atMs ?? 0)).toBeGreaterThanOrEqual(hourMs);
 });
 
-test("a thousand new hosts stay within the limit of orders, also across restarts, and renewals come first", async () => {
+test("many new hosts stay within the limit of orders, also across restarts, and renewals come first", async () => {
+	const count = process.env["DISCO_LONG"] === undefined ? 300 : 1_000;
 	const world = new World([shop]);
 	world.lifetimeMs = 15 * minuteMs;
 	await world.run(0);
 	world.lifetimeMs = 90 * dayMs;
-	for (let index = 0; index < 1_000; index++) world.hosts.add(`site${index}.com`);
+	for (let index = 0; index < count; index++) world.hosts.add(`site${index}.com`);
 	await world.run(6 * minuteMs);
 	await world.restart();
 	await world.run(6 * minuteMs);
 	expect(world.orders.length).toBe(250 + 18);
 	expect(world.issued.filter(({ host }) => host === shop).length).toBe(2);
-	expect(world.problem("site999.com")).toContain(
+	expect(world.problem(`site${count - 1}.com`)).toContain(
 		"waiting because of the authority's rate limits; the next attempt is at",
 	);
 });
