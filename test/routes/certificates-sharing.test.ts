@@ -27,10 +27,9 @@ import { consulProgram, type DevAgent, discoWords, startDevAgent } from "../supp
 import { type Pebble, startPebble } from "../support/pebble.ts";
 import { eventually, outcome } from "../support/programs.ts";
 
-/** The short form has the real Consul, because certificates.test.ts has disco. */
 const agents = [
 	{ name: "Consul", words: [consulProgram()] as const },
-	...(process.env["DISCO_LONG"] === undefined ? [] : [{ name: "disco", words: discoWords }]),
+	{ name: "disco", words: discoWords },
 ];
 
 describe.each(agents)("certificates that are shared through $name", ({ words }) => {

@@ -171,14 +171,16 @@ describe("several balancers with an ACME authority", () => {
 		for (const balancer of balancers)
 			await balancer.report("blog.example.com", "blog", ({ Problems }) => Problems.includes(problem));
 		expect(site.pebble.counts()).toEqual(before);
-		await eventually("the problem in disco routes", async () => {
-			const { exitCode, stdout } = await outcome(process.execPath, [
-				"dist/disco.js",
-				"routes",
-				`-http-addr=${site.agent.address}`,
-			]);
-			return exitCode === 2 && stdout.includes(problem);
-		});
+		if (isLong) {
+			await eventually("the problem in disco routes", async () => {
+				const { exitCode, stdout } = await outcome(process.execPath, [
+					"dist/disco.js",
+					"routes",
+					`-http-addr=${site.agent.address}`,
+				]);
+				return exitCode === 2 && stdout.includes(problem);
+			});
+		}
 		await site.pebble.resolve("blog.example.com", first().host);
 		await whileRunning(balancers, "the certificate", () => site.serial(first(), "blog.example.com"), 60_000);
 		for (const balancer of balancers)
