@@ -29,7 +29,7 @@ interface Input {
 
 const refusedBody = (body: string | Buffer): Input => ({ path: "catalog/register", body: () => body, status: 400 });
 
-/** Returns a policy that is different in each round, because agents remember parsed policies. */
+/** Returns a policy that is different in each round, because agents cache parsed policies. */
 const policy = (count: number): Input => ({
 	path: "acl/policy",
 	body(round) {
@@ -46,7 +46,7 @@ const inputs: Readonly<Record<string, Input>> = {
 	"12,000 rules": policy(12_000),
 	"40,000 rules": policy(40_000),
 	"a slow filter": {
-		path: `health/node/long?filter=${encodeURIComponent('Output matches "(.?){500}[^a]"')}`,
+		path: `health/node/long?filter=${encodeURIComponent('Output matches "(.?){100}[^a]"')}`,
 		status: 200,
 	},
 	"20,000 instances": { path: "health/service/web", status: 200, prepare: changeInstances },

@@ -4,7 +4,9 @@
  *
  *     node --import tsx bench/lists.bench.ts            BENCH_ROUNDS=9
  */
+
 import { type CheckContent, StateStore } from "../agent/state/index.ts";
+import { withoutPause } from "../lib/steps.ts";
 import { formatSpread, spread } from "./statistics.ts";
 
 const rounds = Number(process.env["BENCH_ROUNDS"] ?? 9);
@@ -41,13 +43,13 @@ function register(number: number, tag: string): void {
 for (let number = 0; number < instances; number++) register(number, "v1");
 
 const reads: Readonly<Record<string, () => unknown>> = {
-	"all services": () => store.services(),
-	"all services of nodes with metadata": () => store.services(undefined, { rack: "r1" }),
-	"checks in any state": () => store.checksInState("any"),
-	"critical checks": () => store.checksInState("critical"),
+	"all services": () => withoutPause(store.services()),
+	"all services of nodes with metadata": () => withoutPause(store.services(undefined, { rack: "r1" })),
+	"checks in any state": () => withoutPause(store.checksInState("any")),
+	"critical checks": () => withoutPause(store.checksInState("critical")),
 	nodes: () => store.nodes(),
-	"instances of all services": () => store.allServices(),
-	"all nodes with services": () => store.allNodes(),
+	"instances of all services": () => withoutPause(store.allServices()),
+	"all nodes with services": () => withoutPause(store.allNodes()),
 };
 for (const [name, read] of Object.entries(reads)) {
 	read();

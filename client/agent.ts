@@ -150,7 +150,9 @@ export interface AgentClient {
 	 * disco only: asks all members through gossip which of them answer within `forMs` (default: by the size of the pool, 3.2 s for up
 	 * to nine members). With `wan`, it asks the servers of all datacenters.
 	 */
-	reachability(options?: CallOptions & { readonly forMs?: number; readonly wan?: boolean }): Promise<AgentReachability>;
+	reachability(
+		options?: CallOptions & { readonly forMs?: number | undefined; readonly wan?: boolean },
+	): Promise<AgentReachability>;
 	/** Returns facts about the machine: memory, processors, disk, and operating system. */
 	host(options?: CallOptions): Promise<Readonly<Record<string, unknown>>>;
 	/** Returns the metrics of the last ten seconds. */

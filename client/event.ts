@@ -4,10 +4,10 @@ import { callOptions, parseJson, type ReadOptions, type ReadResult, readAnswer, 
 import { type CallOptions, type Requester, v1 } from "./http/request.ts";
 
 export interface EventFireOptions extends CallOptions {
-	readonly payload?: string | Uint8Array;
-	readonly node?: string;
-	readonly service?: string;
-	readonly tag?: string;
+	readonly payload?: string | Uint8Array | undefined;
+	readonly node?: string | undefined;
+	readonly service?: string | undefined;
+	readonly tag?: string | undefined;
 }
 
 /** `/v1/event`. */
@@ -53,7 +53,7 @@ export function createEventClient(requester: Requester): EventClient {
 				path,
 				query: { node: options.node, service: options.service, tag: options.tag },
 				...callOptions(options),
-				...(options.payload === undefined ? {} : { body: options.payload }),
+				body: options.payload,
 			});
 			return parseJson<UserEvent>(answer.body.toString("utf8"), path);
 		},

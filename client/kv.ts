@@ -7,7 +7,7 @@ import { cleanKey, kvPath } from "./kv-path.ts";
 
 /** disco only: says in the key's history who changed it, and why. */
 export interface KvOriginOptions {
-	readonly note?: string;
+	readonly note?: string | undefined;
 	/** Name of the author. With access control, the description of the token is stored instead. */
 	readonly author?: string;
 }

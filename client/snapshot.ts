@@ -12,7 +12,9 @@ export interface SnapshotClient {
 	 * format `consul`; the header `X-Disco-Left-Out` then says what Consul does not have. The format `consul-before-join` is for servers of Consul that
 	 * the other agents have not joined yet: it leaves out the health of these agents, because Consul would remove their nodes.
 	 */
-	save(options?: CallOptions & { readonly stale?: boolean; readonly format?: SnapshotFormat }): Promise<StreamedAnswer>;
+	save(
+		options?: CallOptions & { readonly stale?: boolean; readonly format?: SnapshotFormat | undefined },
+	): Promise<StreamedAnswer>;
 	/** Replaces the whole state by a snapshot. */
 	restore(snapshot: Uint8Array, options?: CallOptions): Promise<void>;
 }

@@ -13,7 +13,7 @@ const unitNs: Readonly<Record<string, number>> = {
 };
 
 /** Longer texts are not durations, because adding up a million parts would block the event loop. */
-const lengthMax = 1024;
+const lengthMax = 65_536;
 
 /**
  * Returns Go's duration text (`10s`, `1m30s`, `1.5h`, `-2ms`, `0`) in milliseconds, including fractions; undefined if it is not a

@@ -14,23 +14,23 @@ it.each([
 });
 
 it.each([
-	"a".repeat(8193),
-	"a+".repeat(2000),
-	"(a)".repeat(2000),
-	"a{1,}".repeat(1500),
-	"a{1000}".repeat(9),
-	"(abcdefghij){0,1000}",
-	"((abcdefghij){30}){30}",
-	"\\pL".repeat(500),
-	"(?i)".concat("[b-\\x{1e000}]".repeat(5)),
-	"(?i:".concat("[b-\u{1e000}]".repeat(5), ")"),
+	"a".repeat(24_577),
+	"a+".repeat(8000),
+	"(a)".repeat(8000),
+	"a{1,}".repeat(6000),
+	"a{1000}".repeat(33),
+	"(abcdefghij){0,1000}".repeat(4),
+	"((abcdefghij){30}){30}".repeat(4),
+	"\\pL".repeat(2000),
+	"(?i)".concat("[b-\\x{1e000}]".repeat(20)),
+	"(?i:".concat("[b-\u{1e000}]".repeat(20), ")"),
 ])("refuses large expression %#", (pattern) => {
-	expect(() => compileRe2(pattern)).toThrow(/more than 8192 characters/);
+	expect(() => compileRe2(pattern)).toThrow(/more than 24576 characters/);
 });
 
 it("counts the expressions of one request together", () => {
 	const budget = newRe2Budget();
-	for (let count = 0; count < 8; count++) compileRe2("a{1000}", budget);
+	for (let count = 0; count < 24; count++) compileRe2("a{1000}", budget);
 	expect(() => compileRe2("a{1000}", budget)).toThrow(/too large/);
 });
 

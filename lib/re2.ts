@@ -1,7 +1,8 @@
-import { type Matcher, RE2JS } from "re2js";
+import { RE2JS } from "re2js";
+import { withTimeLimit } from "./time-limit.ts";
 
 /** Maximum size of the regular expressions of one request. */
-const sizeMax = 8192;
+const sizeMax = 24_576;
 
 /** The size that further regular expressions of a request may have. */
 export interface Re2Budget {
@@ -26,19 +27,23 @@ export function compileRe2(pattern: string, budget = newRe2Budget()): RE2JS {
 	return RE2JS.compile(pattern);
 }
 
-/** Maximum work for matching one text. */
-const matchingWorkMax = 2 ** 19;
+/** Matching needs no time limit up to this number of comparisons, which take at most 40 ms. */
+export const quickWorkMax = 400_000;
 
 /** Returns the most comparisons that matching can need: each character with each instruction. */
 export function matchingWork(pattern: RE2JS, text: string): number {
 	return pattern.programSize() * (text.length + 1);
 }
 
-/** Returns a matcher for the text. Throws if matching could block the event loop, because it cannot be interrupted. */
-export function matcherOf(pattern: RE2JS, text: string): Matcher {
-	if (matchingWork(pattern, text) <= matchingWorkMax) return pattern.matcher(text);
-	const most = Math.floor(matchingWorkMax / pattern.programSize()) - 1;
-	throw new Error(`the text has ${text.length} characters, and an expression of this size can match up to ${most}`);
+/** Returns the first match and its groups, or undefined without one. Fails with `WORK_TOO_LONG`; the pattern must not be used afterwards. */
+export function groupsOfMatch(pattern: RE2JS, text: string): string[] | undefined {
+	const find = () => {
+		const matcher = pattern.matcher(text);
+		if (!matcher.find()) return undefined;
+		return Array.from({ length: matcher.groupCount() + 1 }, (_, group) => matcher.group(group) ?? "");
+	};
+	// Each comparison can copy the positions of all groups.
+	return matchingWork(pattern, text) * (pattern.groupCount() + 1) <= quickWorkMax ? find() : withTimeLimit(find);
 }
 
 /** Matches quoted text, an escape, a class in brackets, a repetition with its counts, or a single character. */

@@ -1,6 +1,6 @@
 /**
- * Work that can be interrupted: it yields where other tasks may have a turn, and returns its result. `inSlices` (lib/node) runs it with
- * pauses that depend on real time. Steps that the simulator runs must therefore not yield for small inputs.
+ * Work that can be interrupted: it yields where other tasks may have a turn, and returns its result. The caller runs it with pauses
+ * (`inSlices`) or in one piece (`withoutPause`).
  */
 export type Steps<Result> = Generator<undefined, Result, undefined>;
 
@@ -44,6 +44,56 @@ const itemsPerStep = 1_024;
 export function pauseCounter(): () => boolean {
 	let count = 0;
 	return () => ++count % itemsPerStep === 0;
+}
+
+/** Calls `visit` for each item. */
+export function* forEachInSteps<Item>(items: readonly Item[], visit: (item: Item) => void): Steps<void> {
+	for (let at = 0; at < items.length; at++) {
+		if (at > 0 && at % itemsPerStep === 0) yield;
+		visit(items[at] as Item);
+	}
+}
+
+/** Works like `filter`. It can pause after each item, because a client's filter can be slow. */
+export function* filterInSteps<Item>(items: readonly Item[], test: (item: Item) => boolean): Steps<Item[]> {
+	const kept: Item[] = [];
+	for (let at = 0; at < items.length; at++) {
+		if (at > 0) yield;
+		if (test(items[at] as Item)) kept.push(items[at] as Item);
+	}
+	return kept;
+}
+
+/** Works like `filterInSteps` for each group. */
+export function* filterGroupsInSteps<Item>(
+	groups: readonly (readonly Item[])[],
+	test: (item: Item) => boolean,
+): Steps<Item[][]> {
+	const kept: Item[][] = [];
+	for (const group of groups) {
+		if (kept.length > 0) yield;
+		kept.push(yield* filterInSteps(group, test));
+	}
+	return kept;
+}
+
+/** Works like `some`, and pauses like `filterInSteps`. */
+export function* someInSteps<Item>(items: Iterable<Item>, test: (item: Item) => boolean): Steps<boolean> {
+	for (const item of items) {
+		if (test(item)) return true;
+		yield;
+	}
+	return false;
+}
+
+/** Collects items that take long to make, one in each step. */
+export function* collectInSteps<Item>(items: Iterable<Item>): Steps<Item[]> {
+	const all: Item[] = [];
+	for (const item of items) {
+		all.push(item);
+		yield;
+	}
+	return all;
 }
 
 /** Works like `flatMap`. */

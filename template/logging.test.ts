@@ -39,9 +39,13 @@ describe("the log file", () => {
 		expect(lines().map((line) => line.split(" ").at(-1))).toEqual(["mine", "two", "three", "four"]);
 	});
 
-	it("does not stop the program if it cannot be written", () => {
+	it("reports once that it cannot be written, and does not stop the program", () => {
 		const log = createProgramLog(loadConfigText('log_level = "info" log_file { path = "/proc/none/t.log" }', "c.hcl"));
-		log.info("still on standard error");
-		expect(process.stderr.write).toHaveBeenCalledTimes(1);
+		for (const word of ["one", "two"]) log.info(word);
+		expect(vi.mocked(process.stderr.write).mock.calls.map(([line]) => line)).toEqual([
+			expect.stringContaining("one"),
+			expect.stringContaining("failed to write the log file /proc/none/t.log: ENOENT"),
+			expect.stringContaining("two"),
+		]);
 	});
 });

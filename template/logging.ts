@@ -1,16 +1,17 @@
 import { appendFileSync, readdirSync, rmSync, statSync } from "node:fs";
 import { basename, dirname, extname, join } from "node:path";
+import { errorMessage } from "../lib/errors.ts";
 import { createLogger, type Logger } from "../lib/log/index.ts";
 import { nodeClock } from "../lib/node/index.ts";
 import type { LogFileConfig, RuntimeConfig } from "./config/index.ts";
 
 /** Creates the program's log, which writes to standard error and to the log file, if there is one. */
 export function createProgramLog(config: RuntimeConfig): Logger {
-	const file = config.logFile === undefined ? undefined : createLogFile(config.logFile);
+	const options = { level: config.logLevel, format: config.logFormat, clock: nodeClock };
+	const withoutFile = createLogger({ ...options, write: (line) => void process.stderr.write(line) });
+	const file = config.logFile === undefined ? undefined : createLogFile(config.logFile, withoutFile);
 	return createLogger({
-		level: config.logLevel,
-		format: config.logFormat,
-		clock: nodeClock,
+		...options,
 		write: (line) => {
 			process.stderr.write(line);
 			file?.(line);
@@ -19,14 +20,15 @@ export function createProgramLog(config: RuntimeConfig): Logger {
 }
 
 /**
- * Returns a function that appends to `NAME-STAMP.EXT`. At the size or age limit it starts a new file and removes old ones. Errors
- * are ignored, because a log that cannot be written must not end the program, and the line is also on standard error.
+ * Returns a function that appends to `NAME-STAMP.EXT`. At the size or age limit it starts a new file and removes old ones. The first of
+ * several errors in a row goes to `logger`. It does not end the program, because the lines are also on standard error.
  */
-function createLogFile(config: LogFileConfig): (line: string) => void {
+function createLogFile(config: LogFileConfig, logger: Logger): (line: string) => void {
 	const folder = dirname(config.path);
 	const ending = extname(config.path);
 	const stem = basename(config.path, ending);
 	let current: { readonly path: string; readonly beganMs: number; bytes: number } | undefined;
+	let isFailing = false;
 	const begin = () => {
 		const nowMs = nodeClock.nowMs();
 		const path = join(folder, `${stem}-${nowMs}${ending === "" ? ".log" : ending}`);
@@ -40,7 +42,10 @@ function createLogFile(config: LogFileConfig): (line: string) => void {
 			if (current === undefined || full || old) current = begin();
 			appendFileSync(current.path, line, { mode: 0o640 });
 			current.bytes += Buffer.byteLength(line);
-		} catch {
+			isFailing = false;
+		} catch (error) {
+			if (!isFailing) logger.error(`failed to write the log file ${config.path}: ${errorMessage(error)}`);
+			isFailing = true;
 			current = undefined;
 		}
 	};

@@ -23,10 +23,10 @@ export const event = simpleCommand({
 		const [payload] = rest;
 		const sent = await withClient(values, io, (client) =>
 			client.event.fire(name, {
-				...(payload === undefined ? {} : { payload }),
-				...(node === undefined ? {} : { node }),
-				...(service === undefined ? {} : { service }),
-				...(tag === undefined ? {} : { tag }),
+				payload,
+				node,
+				service,
+				tag,
 			}),
 		);
 		io.stdout(`Event ID: ${sent.ID}\n`);

@@ -59,9 +59,9 @@ script on standard input. The exit code is 2 if the command failed on any agent.
 				const announcement: ExecAnnouncement = { Prefix: prefix, Session: session };
 				await client.event.fire(execEvent, {
 					payload: JSON.stringify(announcement),
-					...(node === undefined ? {} : { node }),
-					...(service === undefined ? {} : { service }),
-					...(tag === undefined ? {} : { tag }),
+					node,
+					service,
+					tag,
 				});
 				tell("The agents are notified");
 				return await gather(client, folder, { waitMs, signal: signals.signal, io, tell });

@@ -124,7 +124,9 @@ function summary(facts: Facts): readonly (readonly string[])[] {
 		[
 			"Servers",
 			voters.length === 0
-				? "none known"
+				? facts.serversError === undefined
+					? "none known"
+					: `unknown: ${facts.serversError}`
 				: `${aliveCount} of ${voters.length} alive, ${leader === "" ? "no leader" : `leader ${leader}`}, ${toleranceText(facts)}${lost.length === 0 ? "" : `, lost: ${few(lost)}`}`,
 		],
 		...(facts.etcd === undefined ? [] : [["Engine", etcdText(facts.etcd)]]),

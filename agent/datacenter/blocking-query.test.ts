@@ -1,5 +1,7 @@
 import { describe, expect, it } from "vitest";
+import { hurriedClock } from "../../lib/env/testing/hurried-clock.ts";
 import { FakeClock, fakeRandom } from "../../lib/env/testing/index.ts";
+import { inSlices } from "../../lib/in-slices.ts";
 import { StateStore } from "../state/index.ts";
 import { createBlockingQueries } from "./blocking-query.ts";
 
@@ -61,14 +63,21 @@ describe("blocking queries", () => {
 
 	it("wait for what is read in slices, and read again when it changed meanwhile", async () => {
 		const { clock, store, blocking, put } = started();
+		const hurried = hurriedClock((slice) => clock.after(0, slice));
 		for (let number = 0; number < 40_000; number++) put(`many/${number}`);
-		const waiting = blocking.run((set) => store.kvListInSlices("many/", set), { minIndex: 40_000, maxWaitMs: 60_000 });
+		const waiting = blocking.run((set) => inSlices(store.kvList("many/", set), hurried), {
+			minIndex: 40_000,
+			maxWaitMs: 60_000,
+		});
 		put("many/0");
 		await clock.advanceAsync(10);
 		const { index, value: records } = await waiting;
 		expect([index, records.length]).toEqual([40_001, 40_000]);
 		// The list did not change while it was read, so the query waits for the next change.
-		const next = blocking.run((set) => store.kvListInSlices("many/1", set), { minIndex: 40_001, maxWaitMs: 60_000 });
+		const next = blocking.run((set) => inSlices(store.kvList("many/1", set), hurried), {
+			minIndex: 40_001,
+			maxWaitMs: 60_000,
+		});
 		await clock.advanceAsync(1_000);
 		expect(blocking.waiting()).toBe(1);
 		put("many/1");
@@ -78,10 +87,10 @@ describe("blocking queries", () => {
 		const signal = AbortSignal.abort();
 		const options = { minIndex: 50_000, maxWaitMs: 1 };
 		await expect(
-			blocking.run((set) => store.kvListInSlices("many/", set), { ...options, signal }),
+			blocking.run((set) => inSlices(store.kvList("many/", set), hurried), { ...options, signal }),
 		).rejects.toMatchObject({ code: "WAIT_ABORTED" });
 		put("many/2");
-		const due = blocking.run((set) => store.kvListInSlices("many/", set), options);
+		const due = blocking.run((set) => inSlices(store.kvList("many/", set), hurried), options);
 		await clock.advanceAsync(100);
 		expect((await due).index).toBe(40_003);
 		expect([blocking.waiting(), store.counts().watchedTopics]).toEqual([0, 0]);

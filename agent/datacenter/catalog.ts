@@ -1,6 +1,6 @@
 import type { Clock } from "../../lib/env/index.ts";
+import { andThen, inSlices } from "../../lib/in-slices.ts";
 import { type CatalogEndpoints, type Datacenters, originOf, type Server } from "../endpoints/index.ts";
-import { andThen } from "./in-slices.ts";
 import { instanceSelector } from "./select.ts";
 
 /** Answers `/v1/catalog/...` from this server's state. */
@@ -18,10 +18,13 @@ export function catalogEndpoints(
 		},
 		datacenters: async () => datacenters.names(),
 		nodes: (options) => server.read(options, (watchSet) => store.nodes(watchSet, options.nodeMeta)),
-		services: (options) => server.read(options, (watchSet) => store.servicesInSlices(watchSet, options.nodeMeta)),
+		services: (options) =>
+			server.read(options, (watchSet) => inSlices(store.services(watchSet, options.nodeMeta), server.clock)),
 		service: (name, options) => {
 			const select = instanceSelector(server.selections, options);
-			return server.read(options, (watchSet) => andThen(store.serviceInstancesInSlices(name, watchSet), select));
+			return server.read(options, (watchSet) =>
+				andThen(inSlices(store.serviceInstances(name, watchSet), server.clock), select),
+			);
 		},
 		node: (name, options) => server.read(options, (watchSet) => store.nodeServices(name, watchSet)),
 	};

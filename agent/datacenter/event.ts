@@ -1,6 +1,6 @@
 import { type Clock, type Random, uuid } from "../../lib/env/index.ts";
 import { DiscoError, errorMessage } from "../../lib/errors.ts";
-import { compileRe2, matcherOf } from "../../lib/re2.ts";
+import { compileRe2, groupsOfMatch } from "../../lib/re2.ts";
 import {
 	datacenterUnknown,
 	type EndSignal,
@@ -127,7 +127,7 @@ function isMeantFor(event: UserEvent, { node, services }: EventAudience): boolea
 /** Returns false if the expression does not compile, because another agent may have sent it. */
 function matches(filter: string, text: string): boolean {
 	try {
-		return matcherOf(compileRe2(filter), text).find();
+		return groupsOfMatch(compileRe2(filter), text) !== undefined;
 	} catch {
 		return false;
 	}

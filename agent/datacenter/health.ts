@@ -1,16 +1,17 @@
+import { andThen, inSlices, type MaybeLater } from "../../lib/in-slices.ts";
+import { withoutPause } from "../../lib/steps.ts";
 import type { HealthEndpoints, Server } from "../endpoints/index.ts";
-import type { InstanceRecord, MaybeLater, QueryResult, WatchSet } from "../state/index.ts";
-import { andThen } from "./in-slices.ts";
+import type { InstanceRecord, QueryResult, WatchSet } from "../state/index.ts";
 import { instanceSelector } from "./select.ts";
 
 /** Returns the instances of a service as clients see them. Protection has to see every state in order, so it cannot read in slices. */
 export function shownInstances(
-	{ store, protection }: Server,
+	{ store, protection, clock }: Server,
 	name: string,
 	watchSet?: WatchSet,
 ): MaybeLater<QueryResult<readonly InstanceRecord[]>> {
-	if (!protection.isOn()) return store.serviceInstancesInSlices(name, watchSet);
-	const { index, value } = store.serviceInstances(name, watchSet);
+	if (!protection.isOn()) return inSlices(store.serviceInstances(name, watchSet), clock);
+	const { index, value } = withoutPause(store.serviceInstances(name, watchSet));
 	return { index, value: protection.shown(name, value) };
 }
 
@@ -30,7 +31,9 @@ export function healthEndpoints(server: Server): HealthEndpoints {
 			return server.readNow(options, () => andThen(shownInstances(server, name), select));
 		},
 		state: (status, options) =>
-			server.read(options, (watchSet) => store.checksInStateInSlices(status, watchSet, options.nodeMeta)),
+			server.read(options, (watchSet) =>
+				inSlices(store.checksInState(status, watchSet, options.nodeMeta), server.clock),
+			),
 		byAddress: (address, options) => server.read(options, (watchSet) => store.instancesByAddress(address, watchSet)),
 	};
 }

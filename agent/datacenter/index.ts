@@ -15,7 +15,6 @@ export {
 export { coordinateEndpoints } from "./coordinate.ts";
 export { type EventAudience, eventEndpoints } from "./event.ts";
 export { healthEndpoints } from "./health.ts";
-export { andThen, anyPasses, visitInSlices } from "./in-slices.ts";
 export { internalEndpoints } from "./internal.ts";
 export { kvEndpoints } from "./kv.ts";
 export { createLockDelays } from "./lock-delays.ts";

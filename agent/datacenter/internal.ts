@@ -1,3 +1,5 @@
+import { inSlices, type MaybeLater } from "../../lib/in-slices.ts";
+import { withoutPause } from "../../lib/steps.ts";
 import {
 	createOverview,
 	type InternalEndpoints,
@@ -5,7 +7,7 @@ import {
 	type Server,
 	serviceDigests,
 } from "../endpoints/index.ts";
-import type { InstanceRecord, MaybeLater, NodeInfoRecord, QueryResult } from "../state/index.ts";
+import type { InstanceRecord, NodeInfoRecord, QueryResult } from "../state/index.ts";
 
 /** Answers questions about the whole catalog from this server's state. */
 export function internalEndpoints(server: Server): InternalEndpoints {
@@ -16,20 +18,20 @@ export function internalEndpoints(server: Server): InternalEndpoints {
 	const nodesOf = (nodes: readonly NodeInfoRecord[]) =>
 		nodeDigests.all(nodes, ({ node }) => store.lastChangedMs("node", node.node));
 	return {
-		serviceDump: (options) => server.read(options, (watchSet) => store.allServicesInSlices(watchSet)),
+		serviceDump: (options) => server.read(options, (watchSet) => inSlices(store.allServices(watchSet), server.clock)),
 		serviceSummaries: (options) =>
-			server.read(options, (watchSet) => summarized(store.allServicesInSlices(watchSet), servicesOf)),
-		nodeDump: (options) => server.read(options, (watchSet) => store.allNodesInSlices(watchSet)),
+			server.read(options, (watchSet) => summarized(inSlices(store.allServices(watchSet), server.clock), servicesOf)),
+		nodeDump: (options) => server.read(options, (watchSet) => inSlices(store.allNodes(watchSet), server.clock)),
 		nodeSummaries: (options) =>
-			server.read(options, (watchSet) => summarized(store.allNodesInSlices(watchSet), nodesOf)),
+			server.read(options, (watchSet) => summarized(inSlices(store.allNodes(watchSet), server.clock), nodesOf)),
 		nodeInfo: (name, options) => server.read(options, (watchSet) => store.nodeInfo(name, watchSet)),
 		catalogOverview: (options) =>
 			server.read(options, async (watchSet) => {
-				await store.allServicesInSlices(watchSet);
-				await store.allNodesInSlices(watchSet);
+				await inSlices(store.allServices(watchSet), server.clock);
+				await inSlices(store.allNodes(watchSet), server.clock);
 				// Both are quick now, and belong to the same state.
-				const { index, value } = store.allServices(watchSet);
-				return { index, value: overviewOf(value, store.allNodes(watchSet).value) };
+				const { index, value } = withoutPause(store.allServices(watchSet));
+				return { index, value: overviewOf(value, withoutPause(store.allNodes(watchSet)).value) };
 			}),
 	};
 }

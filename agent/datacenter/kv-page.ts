@@ -1,23 +1,22 @@
-import { setImmediate as nextTurn } from "node:timers/promises";
 import { compareUtf8 } from "../../lib/json/index.ts";
+import type { Steps } from "../../lib/steps.ts";
 import type { KvPage, KvPageEntry, KvPageQuestion } from "../endpoints/index.ts";
 import type { KvRecord } from "../state/index.ts";
 
-/**
- * Number of bytes in names and values that one search looks at before it returns what it has found so far, and before it lets other work
- * have its turn. Each key counts for some more.
- */
+/** Number of bytes in names and values that one search looks at before it returns what it has found. Each key counts for some more. */
 const searchedBytesMax = 64 * 1024 * 1024;
-const sliceBytesMax = 512 * 1024;
 const keyCostBytes = 64;
 const lineCharactersMax = 200;
 
 /** Returns one page of `records`, which are all keys below the prefix in byte order. */
-export async function pageOf(records: readonly KvRecord[], question: KvPageQuestion): Promise<KvPage> {
+export function* pageOf(records: readonly KvRecord[], question: KvPageQuestion): Steps<KvPage> {
 	const { prefix, search } = question;
 	const total = records.length - (isMark(records[0], prefix) ? 1 : 0);
 	const words = search.toLowerCase().split(/\s+/).filter(Boolean);
-	return { total, ...(words.length === 0 ? folderPage(records, question) : await foundPage(records, words, question)) };
+	return {
+		total,
+		...(words.length === 0 ? folderPage(records, question) : yield* foundPage(records, words, question)),
+	};
 }
 
 type Found = Omit<KvPage, "total">;
@@ -45,26 +44,22 @@ function folderPage(records: readonly KvRecord[], { prefix, after, limit }: KvPa
 }
 
 /** Finds the keys that contain all words in their name or, if asked for, in their value. */
-async function foundPage(
+function* foundPage(
 	records: readonly KvRecord[],
 	words: readonly string[],
 	{ after, limit, inValues }: KvPageQuestion,
-): Promise<Found> {
+): Steps<Found> {
 	const entries: KvPageEntry[] = [];
 	let searchedBytes = 0;
-	let sliceBytes = 0;
 	const start = after === "" ? 0 : firstIndex(records, 0, ({ key }) => compareUtf8(key, after) > 0);
 	for (let at = start; at < records.length; at++) {
 		const record = records[at] as KvRecord;
 		const found = match(record, words, inValues);
 		if (found !== undefined) entries.push({ ...entryOf(record), ...found });
-		sliceBytes += keyCostBytes + record.key.length + (inValues ? record.value.length : 0);
-		if (sliceBytes < sliceBytesMax && entries.length < limit) continue;
-		searchedBytes += sliceBytes;
+		searchedBytes += keyCostBytes + record.key.length + (inValues ? record.value.length : 0);
 		const isFull = entries.length === limit || searchedBytes >= searchedBytesMax;
 		if (isFull) return { entries, ...(at + 1 < records.length ? nextOf(record.key) : {}) };
-		sliceBytes = 0;
-		await nextTurn();
+		yield;
 	}
 	return { entries };
 }

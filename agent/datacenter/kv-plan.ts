@@ -1,6 +1,7 @@
 import { DiscoError } from "../../lib/errors.ts";
 import { compareUtf8 } from "../../lib/json/index.ts";
 import { sameBytes } from "../../lib/same-bytes.ts";
+import { withoutPause } from "../../lib/steps.ts";
 import type { KvChange, KvChanged, KvChangeRights, KvImported } from "../endpoints/index.ts";
 import type { KvRecord, KvRevision, StateStore, TxnOperation } from "../state/index.ts";
 
@@ -58,7 +59,7 @@ class Plan {
 
 	removeTree(prefix: string): void {
 		this.#rights?.requireTree(prefix);
-		const { value } = this.#store.kvList(prefix);
+		const { value } = withoutPause(this.#store.kvList(prefix));
 		for (const { key } of value) this.deleted.push(key);
 		if (value.length > 0) this.#operation({ verb: "delete-tree", key: prefix });
 	}
@@ -113,7 +114,7 @@ function planCopy(
 	if (to === "" && !isPrefix) throw invalid("the new name is empty");
 	if (from === to) throw invalid(`the keys are already at ${from}`);
 	const one = isPrefix ? undefined : store.kvGet(from).value;
-	const sources = isPrefix ? store.kvList(from).value : one === undefined ? [] : [one];
+	const sources = isPrefix ? withoutPause(store.kvList(from)).value : one === undefined ? [] : [one];
 	const readable = rights === undefined ? sources : sources.filter(({ key }) => rights.mayRead(key));
 	if (readable.length === 0) {
 		const what = isPrefix ? `no key begins with ${from}` : `no key ${from} exists`;

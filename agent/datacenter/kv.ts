@@ -1,4 +1,5 @@
 import type { Clock } from "../../lib/env/index.ts";
+import { inSlices } from "../../lib/in-slices.ts";
 import { type KvEndpoints, type Leadership, originOf, requireLeads, type Server } from "../endpoints/index.ts";
 import type { KvHistoryRule } from "../state/index.ts";
 import { changeKeys } from "./kv-change.ts";
@@ -20,13 +21,16 @@ export function kvEndpoints(
 			return await server.write(options, { kind: "kv", write, origin: originOf(options, parts.clock) });
 		},
 		get: (key, options) => server.read(options, (watchSet) => store.kvGet(key, watchSet)),
-		list: (prefix, options) => server.read(options, (watchSet) => store.kvListInSlices(prefix, watchSet)),
+		list: (prefix, options) =>
+			server.read(options, (watchSet) => inSlices(store.kvList(prefix, watchSet), server.clock)),
 		keys: (prefix, separator, options) =>
-			server.read(options, (watchSet) => store.kvKeysInSlices(prefix, separator, watchSet)),
+			server.read(options, (watchSet) => inSlices(store.kvKeys(prefix, separator, watchSet), server.clock)),
 		async page(question, options) {
-			const answer = await server.read(options, (watchSet) => store.kvListInSlices(question.prefix, watchSet));
+			const answer = await server.read(options, (watchSet) =>
+				inSlices(store.kvList(question.prefix, watchSet), server.clock),
+			);
 			const records = (await options.readable?.(answer.value)) ?? answer.value;
-			return { ...answer, value: await pageOf(records, question) };
+			return { ...answer, value: await inSlices(pageOf(records, question), server.clock) };
 		},
 		change: (change, options) => changeKeys(server, change, { ...parts, options }),
 		history: (key, options) => server.read(options, (watchSet) => store.kvHistory(key, watchSet)),

@@ -82,9 +82,9 @@ describe("a template", () => {
 	});
 });
 
-it("refuses large expressions and long names, but executes a large expression that is already stored", () => {
-	const large = query({ service: "${match(1)}" }, { regexp: `^vv-(a)${"b{0,1000}".repeat(9)}` });
+it("refuses large expressions, but executes one that is already stored, and long names", () => {
+	const large = query({ service: "${match(1)}" }, { regexp: `^vv-(a)${"b{0,1000}".repeat(27)}` });
 	expect(() => assertTemplate(large)).toThrow(/expression too large/);
 	expect(renderTemplate(large, "vv-a").service.service).toBe("a");
-	expect(() => renderTemplate(query({}), "vv-".padEnd(513, "a"))).toThrow(/longer than 512/);
+	expect(() => renderTemplate(query({}), "vv-".padEnd(513, "a"))).not.toThrow();
 });

@@ -1,7 +1,8 @@
 // biome-ignore-all lint/suspicious/noTemplateCurlyInString: it is the templates' own syntax
-import type { Matcher, RE2JS } from "re2js";
-import { DiscoError, errorMessage } from "../../lib/errors.ts";
-import { compileRe2, matcherOf, type Re2Budget } from "../../lib/re2.ts";
+
+import type { RE2JS } from "re2js";
+import { DiscoError, errorCode, errorMessage } from "../../lib/errors.ts";
+import { compileRe2, groupsOfMatch, type Re2Budget } from "../../lib/re2.ts";
 import type { PreparedQueryContent, PreparedQueryRecord, QueryService, StringMap } from "../state/index.ts";
 
 /** The values that a template's `${...}` can refer to. */
@@ -62,22 +63,13 @@ function compileRegexp(regexp: string, budget?: Re2Budget): RE2JS {
 	}
 }
 
-/** Matching takes time for each character. Names in DNS have at most 253. */
-const nameLengthMax = 512;
-
 function matchesOf(regexp: string, name: string): string[] {
-	if (name.length > nameLengthMax)
-		throw new DiscoError("QUERY_INVALID", `the name for a template is longer than ${nameLengthMax} characters`);
 	// The size was checked when the query was stored, maybe by a version or by Consul with another limit.
-	const matcher = nameMatcher(compileRegexp(regexp, { left: Number.POSITIVE_INFINITY }), name);
-	if (!matcher.find()) return [];
-	return Array.from({ length: matcher.groupCount() + 1 }, (_, group) => matcher.group(group) ?? "");
-}
-
-function nameMatcher(pattern: RE2JS, name: string): Matcher {
+	const pattern = compileRegexp(regexp, { left: Number.POSITIVE_INFINITY });
 	try {
-		return matcherOf(pattern, name);
+		return groupsOfMatch(pattern, name) ?? [];
 	} catch (error) {
+		if (errorCode(error) !== "WORK_TOO_LONG") throw error;
 		throw new DiscoError("QUERY_INVALID", `the name for a template is too long: ${errorMessage(error)}`);
 	}
 }

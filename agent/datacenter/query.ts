@@ -1,8 +1,8 @@
 import { tryParseDurationMs } from "../../lib/duration.ts";
 import { type Random, shuffle, uuid } from "../../lib/env/index.ts";
 import { DiscoError, errorCode, errorMessage } from "../../lib/errors.ts";
+import { inSlices } from "../../lib/in-slices.ts";
 import type { Logger } from "../../lib/log/index.ts";
-import { inSlices } from "../../lib/node/index.ts";
 import type {
 	Datacenters,
 	QueryEndpoints,
@@ -39,7 +39,7 @@ const everything: ReadableInstances = (instances) => instances;
 export function queryEndpoints(server: Server, parts: QueryParts): QueryEndpoints {
 	const { store } = server;
 	const instancesOf = async (query: QueryService) =>
-		inSlices(instancesOfQuery(query, (await shownInstances(server, query.service)).value));
+		inSlices(instancesOfQuery(query, (await shownInstances(server, query.service)).value), server.clock);
 
 	/** Answers from the current state without waiting; the index is always 1. */
 	async function once<Value>(options: ReadOptions, value: () => Value | Promise<Value>) {

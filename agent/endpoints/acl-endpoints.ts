@@ -72,11 +72,11 @@ export interface AclTokenInput
 /** Limits a list of tokens. An absent field does not limit it. */
 export interface AclTokenFilter {
 	/** ID of a policy. */
-	readonly policy?: string;
+	readonly policy?: string | undefined;
 	/** ID of a role. */
-	readonly role?: string;
-	readonly authMethod?: string;
-	readonly serviceName?: string;
+	readonly role?: string | undefined;
+	readonly authMethod?: string | undefined;
+	readonly serviceName?: string | undefined;
 	readonly includeLocal?: boolean;
 	readonly includeGlobal?: boolean;
 }

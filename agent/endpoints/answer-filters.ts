@@ -1,9 +1,10 @@
-import { inSlices } from "../../lib/node/index.ts";
-import { passing, type Verdict } from "../../lib/verdicts.ts";
+import { inSlices } from "../../lib/in-slices.ts";
+import { nodeClock } from "../../lib/node/index.ts";
+import { filterInSteps } from "../../lib/steps.ts";
 import type { CheckRecord, InstanceRecord, NodeInfoRecord, NodeRecord, ServiceRecord } from "../state/index.ts";
 import type { Answer } from "./endpoints.ts";
 
-type Filter<Item> = (expression: string) => (item: Item) => Verdict;
+type Filter<Item> = (expression: string) => (item: Item) => boolean;
 
 /**
  * Filters for the lists that Consul's clients ask the server to filter (`?filter=`). They look at the fields that the API shows. Each
@@ -31,5 +32,7 @@ export async function filtered<Item>(
 ): Promise<Answer<readonly Item[]>> {
 	const keep = expression === "" || filter === undefined ? undefined : filter(expression);
 	const answer = await asked;
-	return keep === undefined ? answer : { ...answer, value: await inSlices(passing(answer.value, keep)) };
+	return keep === undefined
+		? answer
+		: { ...answer, value: await inSlices(filterInSteps(answer.value, keep), nodeClock) };
 }

@@ -1,4 +1,5 @@
 import type { BriefNodeSummary } from "../../lib/api/index.ts";
+import type { MaybeLater } from "../../lib/in-slices.ts";
 import type {
 	AutopilotContent,
 	AutopilotRecord,
@@ -14,7 +15,6 @@ import type {
 	KvRevision,
 	KvWrite,
 	LostServer,
-	MaybeLater,
 	NodeInfoRecord,
 	NodeRecord,
 	PreparedQueryContent,

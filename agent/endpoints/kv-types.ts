@@ -1,4 +1,5 @@
-import type { KvRecord, MaybeLater } from "../state/index.ts";
+import type { MaybeLater } from "../../lib/in-slices.ts";
+import type { KvRecord } from "../state/index.ts";
 import type { ReadOptions, WriteOptions } from "./options.ts";
 
 /** A question for one page of names. */

@@ -30,7 +30,7 @@ export interface ReadOptions extends WriteOptions {
 	 */
 	readonly consistency: "default" | "consistent" | "stale";
 	/** With `stale`: if the answer is older than this, the leader is asked instead. */
-	readonly maxStaleMs?: number;
+	readonly maxStaleMs?: number | undefined;
 	/** Waits until the result's index is above this; 0 answers immediately. */
 	readonly minIndex: number;
 	/** The longest time to wait. It is already within the allowed range; the endpoint adds jitter. */
@@ -43,7 +43,7 @@ export interface ReadOptions extends WriteOptions {
 	 */
 	readonly filter?: string;
 	/** Collects what the answer depends on, if it is read from this server's state without a wait. */
-	readonly notes?: WatchSet;
+	readonly notes?: WatchSet | undefined;
 }
 
 export interface Answer<Value> {

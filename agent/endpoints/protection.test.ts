@@ -1,5 +1,6 @@
 import { expect, it } from "vitest";
 import { FakeClock } from "../../lib/env/testing/index.ts";
+import type { Steps } from "../../lib/steps.ts";
 import type { InstanceRecord } from "../state/index.ts";
 import { createProtection, hasProtected, type ProtectedService } from "./protection.ts";
 
@@ -15,8 +16,8 @@ function serviceWith(share: number, ...statuses: readonly Status[]) {
 	let least = share;
 	const protection = createProtection({
 		store: {
-			serviceInstances: () => ({ index: 1, value: instances }),
-			servicesInSlices: () => ({ index: 1, value: [["Web", []]] }),
+			serviceInstances: () => answerWith(instances),
+			services: () => answerWith([["Web", []] as const]),
 			lastChangedMs: () => clock.nowMs() - ageMs,
 			onServiceChange: (listener) => {
 				onServiceChange = listener;
@@ -117,4 +118,9 @@ it("follows a new value of `protect` although no instance changes", async () => 
 function status(letter: string) {
 	const names = { p: "passing", w: "warning", c: "critical", m: "maintenance", g: "gone" } as const;
 	return names[letter as keyof typeof names] as Status;
+}
+
+function* answerWith<Value>(value: Value): Steps<{ readonly index: number; readonly value: Value }> {
+	yield;
+	return { index: 1, value };
 }

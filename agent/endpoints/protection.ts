@@ -1,5 +1,7 @@
 import { isMaintenanceCheck } from "../../lib/api/maintenance.ts";
 import type { Clock } from "../../lib/env/index.ts";
+import { inSlices } from "../../lib/in-slices.ts";
+import { withoutPause } from "../../lib/steps.ts";
 import { type CheckRecord, foldCase, type InstanceRecord, type StateStore } from "../state/index.ts";
 
 /** Instances that fail within this time count as one event. Checks often have an interval of 10 to 30 s. */
@@ -20,10 +22,7 @@ export interface ProtectedService {
 }
 
 export interface ProtectionOptions {
-	readonly store: Pick<
-		StateStore,
-		"serviceInstances" | "servicesInSlices" | "lastChangedMs" | "onServiceChange" | "observe"
-	>;
+	readonly store: Pick<StateStore, "serviceInstances" | "services" | "lastChangedMs" | "onServiceChange" | "observe">;
 	readonly clock: Clock;
 	/** The smallest healthy part of a service's instances; 0 switches protection off. */
 	readonly share: () => number;
@@ -109,7 +108,7 @@ export function createProtection({ store, clock, share, onChange }: ProtectionOp
 		let left = instancesPerSlice;
 		for (const name of changed) {
 			changed.delete(name);
-			const { value: instances } = store.serviceInstances(name);
+			const { value: instances } = withoutPause(store.serviceInstances(name));
 			evaluate(name, instances);
 			left -= instances.length + 1;
 			if (left <= 0) break;
@@ -128,7 +127,7 @@ export function createProtection({ store, clock, share, onChange }: ProtectionOp
 	async function noteAll(): Promise<void> {
 		for (const name of tracked.keys()) note(name);
 		if (share() === 0) return;
-		const { value: services } = await store.servicesInSlices();
+		const { value: services } = await inSlices(store.services(), clock);
 		for (const [name] of services) note(foldCase(name));
 	}
 

@@ -1,5 +1,7 @@
+import type { Clock } from "../../lib/env/index.ts";
+import type { MaybeLater } from "../../lib/in-slices.ts";
 import type { Command, CommandResult } from "../fsm/index.ts";
-import type { MaybeLater, QueryResult, StateStore, WatchSet } from "../state/index.ts";
+import type { QueryResult, StateStore, WatchSet } from "../state/index.ts";
 import type { Answer, ReadOptions, WriteOptions } from "./endpoints.ts";
 import type { Protection } from "./protection.ts";
 import type { Selections } from "./selections.ts";
@@ -7,6 +9,7 @@ import type { Selections } from "./selections.ts";
 /** The base of all families of endpoints: reads and writes that apply the rules that all of them share. */
 export interface Server {
 	readonly store: StateStore;
+	readonly clock: Clock;
 	readonly selections: Selections;
 	readonly protection: Protection;
 	/** Checks the datacenter, the leader and the consistency mode, then reads and waits as `options` say. */

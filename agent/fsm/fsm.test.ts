@@ -1,5 +1,6 @@
 import fc from "fast-check";
 import { describe, expect, it } from "vitest";
+import { withoutPause } from "../../lib/steps.ts";
 import {
 	type AclChange,
 	type AutopilotContent,
@@ -174,7 +175,7 @@ function record(type: number, content: readonly number[]): number[] {
 
 /** Returns the whole content of the store in order, so that two stores can be compared. */
 function everything(store: StateStore): unknown {
-	return { records: [...store.snapshot().records], kv: store.kvList(""), nodes: store.nodes() };
+	return { records: [...store.snapshot().records], kv: withoutPause(store.kvList("")), nodes: store.nodes() };
 }
 
 describe("commands", () => {

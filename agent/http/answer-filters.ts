@@ -1,6 +1,4 @@
 import type { Encodable } from "../../lib/json/index.ts";
-import { withoutPause } from "../../lib/steps.ts";
-import { stepsOf } from "../../lib/verdicts.ts";
 import type { SelectorFilter } from "../access/index.ts";
 import type { AnswerFilters } from "../endpoints/index.ts";
 import {
@@ -31,7 +29,7 @@ const claimFields: Selectors = { value: { map: "string" }, list: { map: { list: 
 /** Compiles the selectors of binding rules. */
 export const selectorFilter: SelectorFilter = (selector) => {
 	const keep = compileFilter(parseFilter(selector), claimFields);
-	return ({ values, lists }) => withoutPause(stepsOf(keep({ value: values, list: lists })));
+	return ({ values, lists }) => keep({ value: values, list: lists });
 };
 
 function filterOf<Item>(schema: SchemaName, shape: (item: Item) => Encodable) {

@@ -1,4 +1,5 @@
 import { errorMessage } from "../../lib/errors.ts";
+import type { MaybeLater } from "../../lib/in-slices.ts";
 import { type CatalogSyncOptions, createCatalogSync } from "./catalog-sync.ts";
 import { type CheckHealthOptions, createCheckHealth } from "./check-health.ts";
 import type { AgentMemberRecord, LocalAgent, ReportCheck } from "./local-agent.ts";
@@ -101,7 +102,7 @@ export async function createLocalAgent(options: LocalAgentOptions): Promise<Runn
 }
 
 /** Is called between changes, and may let other work have its turn. */
-type Pause = () => Promise<void> | undefined;
+type Pause = () => MaybeLater<void>;
 
 async function dropOthers(
 	table: RegistrationTable,

@@ -2,7 +2,7 @@ import { DiscoError } from "../../lib/errors.ts";
 import { foldedName, isObject, type Json } from "../../lib/json/index.ts";
 
 /** Maximum number of checks in one registration over HTTP. Completing more of them would block the event loop. */
-const checksMax = 1024;
+const checksMax = 8_192;
 
 /** Fails with `CHECK_INVALID` if a registration that is not decoded yet has too many checks. */
 export function requireFewChecks(registration: Json): void {

@@ -1,6 +1,7 @@
 import { InOrder } from "../../lib/in-order.ts";
+import { inSlices } from "../../lib/in-slices.ts";
 import type { Logger } from "../../lib/log/index.ts";
-import { inSlices } from "../../lib/node/index.ts";
+import { nodeClock } from "../../lib/node/index.ts";
 import { type Steps, withoutPause } from "../../lib/steps.ts";
 import { openKeyWarnings } from "../../lib/tls/index.ts";
 import type { RuntimeConfig } from "../config/index.ts";
@@ -59,7 +60,7 @@ export function createActiveConfig(
 	void reloads.run(() => allowed);
 	async function reloadNow(): Promise<void> {
 		if (readAgain === undefined) return;
-		const next = await inSlices(load(await readAgain()));
+		const next = await inSlices(load(await readAgain()), nodeClock);
 		const changes = parts.map((prepare) => prepare(next));
 		for (const change of changes) await change();
 		current = next;

@@ -1,5 +1,6 @@
-import { setImmediate as nextTurn } from "node:timers/promises";
 import { DiscoError } from "../../lib/errors.ts";
+import { slicePauses } from "../../lib/in-slices.ts";
+import { nodeClock } from "../../lib/node/index.ts";
 import { type Steps, withoutPause } from "../../lib/steps.ts";
 import { checkFieldsOf, type RuntimeConfig, serviceFieldsOf } from "../config/index.ts";
 import type { RunningLocalAgent } from "../local/index.ts";
@@ -12,9 +13,6 @@ import {
 	standaloneCheck,
 } from "../registration/index.ts";
 import { type ConfiguredWatch, parseConfiguredWatch } from "../watch/index.ts";
-
-/** Number of changes that a reload makes between two pauses. */
-const changesPerSlice = 32;
 
 /** The services, checks and watches that are defined in the configuration. */
 export interface Definitions {
@@ -62,9 +60,8 @@ export async function applyDefinitions(
 	definitions: Definitions,
 	reload?: { readonly dropApi: boolean },
 ): Promise<void> {
-	let count = 0;
 	// A start does not pause, because anti-entropy would remove the services that are still missing from the catalog.
-	const pause = () => (reload !== undefined && ++count % changesPerSlice === 0 ? nextTurn() : undefined);
+	const pause = reload === undefined ? () => undefined : slicePauses(nodeClock);
 	if (reload !== undefined) {
 		const keep = {
 			serviceIds: new Set(definitions.services.map(({ service }) => service.id || service.service)),

@@ -112,6 +112,7 @@ export function createServerEndpoints(options: ServerEndpointsOptions): Endpoint
 	const commits = new CommitTimes();
 
 	const server: Server = {
+		clock: options.clock,
 		store,
 		selections: createSelections(),
 		protection: options.protection ?? noProtection,

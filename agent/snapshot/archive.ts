@@ -1,8 +1,10 @@
 import { createHash } from "node:crypto";
 import { Readable } from "node:stream";
-import { setImmediate as nextTurn } from "node:timers/promises";
 import { createGunzip, createGzip } from "node:zlib";
 import { DiscoError, errorMessage } from "../../lib/errors.ts";
+import { inSlices } from "../../lib/in-slices.ts";
+import { nodeClock } from "../../lib/node/index.ts";
+import type { Steps } from "../../lib/steps.ts";
 import { decodeTar, encodeTar } from "../../lib/tar.ts";
 
 /** The content of an archive's `meta.json`, with Consul's names. */
@@ -19,8 +21,8 @@ export interface SnapshotMeta {
 /** Limits the unpacked size of an archive to restore; a larger one is refused. */
 const archiveSizeBytesMax = 2 * 1024 * 1024 * 1024;
 const metaVersion = 1;
-/** Bytes that are hashed before other work gets a turn; this takes some milliseconds. */
-const hashedPerSliceBytes = 4 * 1024 * 1024;
+/** Bytes that are hashed in one step; this takes some milliseconds. */
+const hashedPerStepBytes = 4 * 1024 * 1024;
 /** Level 6 would take three times as long and make archives only a tenth smaller. */
 const compressionLevel = 1;
 /** Each piece is unpacked by another thread. On a busy machine, waiting for it takes longer than the work, so the pieces are large. */
@@ -44,7 +46,7 @@ export async function* encodeArchive(
 		Size: sizeBytes,
 	};
 	const metaPieces = [new TextEncoder().encode(JSON.stringify(meta))];
-	const sums = `${await sha256(metaPieces)}  meta.json\n${await sha256(state)}  state.bin\n`;
+	const sums = `${await inSlices(sha256(metaPieces), nodeClock)}  meta.json\n${await inSlices(sha256(state), nodeClock)}  state.bin\n`;
 	const files = [
 		{ name: "meta.json", pieces: metaPieces },
 		{ name: "state.bin", pieces: state },
@@ -75,8 +77,10 @@ export async function decodeArchive(
 			.split("\n")
 			.map((line): [string, string] => [line.slice(66), line.slice(0, 64)]),
 	);
-	if (expected.get("meta.json") !== (await sha256([metaBytes]))) fail("meta.json does not have its checksum");
-	if (expected.get("state.bin") !== (await sha256([state]))) fail("state.bin does not have its checksum");
+	if (expected.get("meta.json") !== (await inSlices(sha256([metaBytes]), nodeClock)))
+		fail("meta.json does not have its checksum");
+	if (expected.get("state.bin") !== (await inSlices(sha256([state]), nodeClock)))
+		fail("state.bin does not have its checksum");
 	return { meta: metaOf(metaBytes, state.length), state };
 }
 
@@ -116,17 +120,12 @@ function metaOf(bytes: Uint8Array, stateSizeBytes: number): SnapshotMeta {
 	return { Version, ID, Index: Index as number, Term, Size: stateSizeBytes };
 }
 
-async function sha256(pieces: readonly Uint8Array[]): Promise<string> {
+function* sha256(pieces: readonly Uint8Array[]): Steps<string> {
 	const hash = createHash("sha256");
-	let sinceTurn = 0;
 	for (const piece of pieces) {
-		for (let from = 0; from < piece.length; from += hashedPerSliceBytes) {
-			const slice = piece.subarray(from, from + hashedPerSliceBytes);
-			hash.update(slice);
-			sinceTurn += slice.length;
-			if (sinceTurn < hashedPerSliceBytes) continue;
-			sinceTurn = 0;
-			await nextTurn();
+		for (let from = 0; from < piece.length; from += hashedPerStepBytes) {
+			hash.update(piece.subarray(from, from + hashedPerStepBytes));
+			yield;
 		}
 	}
 	return hash.digest("hex");

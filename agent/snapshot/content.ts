@@ -1,4 +1,5 @@
-import { inSlices } from "../../lib/node/index.ts";
+import { inSlices } from "../../lib/in-slices.ts";
+import { nodeClock } from "../../lib/node/index.ts";
 import { snapshotRecordsOf } from "../fsm/index.ts";
 import type { SnapshotRecord } from "../state/index.ts";
 import { decodeArchive } from "./archive.ts";
@@ -17,6 +18,9 @@ export async function snapshotContent(archive: AsyncIterable<Uint8Array>): Promi
 	const newestIndex = meta.Index;
 	if (!isConsulState(state)) return { records: [...snapshotRecordsOf(state)], newestIndex };
 	const records: SnapshotRecord[] = [];
-	await inSlices(convertConsulState(state, new Map(), (record) => records.push(record)));
+	await inSlices(
+		convertConsulState(state, new Map(), (record) => records.push(record)),
+		nodeClock,
+	);
 	return { records, newestIndex };
 }

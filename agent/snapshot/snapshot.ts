@@ -1,8 +1,11 @@
 import { consulRecordsOfServers } from "../../lib/consul-records.ts";
 import type { Clock } from "../../lib/env/index.ts";
+import { pause } from "../../lib/env/index.ts";
 import { InOrder } from "../../lib/in-order.ts";
+import { inSlices } from "../../lib/in-slices.ts";
 import type { Logger } from "../../lib/log/index.ts";
-import { inSlices } from "../../lib/node/index.ts";
+import { nodeClock } from "../../lib/node/index.ts";
+import { collectInSteps, pauseCounter, type Steps } from "../../lib/steps.ts";
 import { globalManagement } from "../acl/index.ts";
 import { requireDataFormat, type Server, type ServerPool, type SnapshotEndpoints } from "../endpoints/index.ts";
 import { type CommandResult, keepingEnrollment, snapshotRecordsOf, stateMachine } from "../fsm/index.ts";
@@ -13,10 +16,6 @@ import { encodeConsulState, isConsulState } from "./consul/consul-state.ts";
 const pieceSizeBytes = 64 * 1024;
 /** Servers of older data formats would replace the enrollment, and then differ from the others. */
 const keptEnrollmentFormat = 4;
-/** Number of pieces that are encoded before other work gets a turn; this takes some milliseconds. */
-const piecesPerSlice = 8;
-/** Number of records that are checked before other work gets a turn. */
-const recordsPerSlice = 1_000;
 
 /** Answers `/v1/snapshot` from this server's state. */
 export function snapshotEndpoints(
@@ -35,7 +34,7 @@ export function snapshotEndpoints(
 	/** Converts the state of a snapshot of Consul, before anything is replaced. */
 	async function converted(state: Uint8Array): Promise<readonly Uint8Array[]> {
 		const skipped = new Map<string, number>();
-		const pieces = await inSlices(encodeConsulState(state, skipped));
+		const pieces = await inSlices(encodeConsulState(state, skipped), nodeClock);
 		const lost = [...skipped].filter(([name]) => !consulRecordsOfServers.has(name));
 		const leftOut = lost.map(([name, count]) => `${name} (${count})`).join(", ");
 		logger.info("restoring a snapshot of Consul", { "records left out": leftOut || "none" });
@@ -60,41 +59,29 @@ export function snapshotEndpoints(
 				value: stateMachine(server.store).snapshot(),
 			}));
 			const { index } = taken;
-			const state = await gather(taken.value, clock);
+			// All pieces are needed first, because an archive has the size before the content.
+			const state = await inSlices(collectInSteps(taken.value), clock);
 			return { archive: encodeArchive({ index, term: log.state().term, nowMs: clock.nowMs() }, state), index };
 		},
 		async restore(archive, options) {
 			await server.admit(options);
 			return restores.run(async () => {
 				const { meta, state } = await decodeArchive(archive);
-				const pieces = isConsulState(state) ? await converted(state) : await checked(state, clock);
-				const giveWay = () => nextTurn(clock);
+				const pieces = isConsulState(state) ? await converted(state) : await inSlices(checked(state), clock);
+				const giveWay = () => pause(0, clock);
 				await log.restore({ pieces, newestIndex: meta.Index, giveWay, ...optionsFor(options.token) });
 			});
 		},
 	};
 }
 
-/** Encodes all pieces, in slices. They are all needed first, because an archive has the size before the content. */
-async function gather(pieces: Iterable<Uint8Array>, clock: Clock): Promise<Uint8Array[]> {
-	const gathered: Uint8Array[] = [];
-	for (const piece of pieces) {
-		gathered.push(piece);
-		if (gathered.length % piecesPerSlice === 0) await nextTurn(clock);
-	}
-	return gathered;
-}
-
 /**
  * Returns the pieces of a state that this version can read. Fails with `SNAPSHOT_INVALID` or `DATA_NEWER`. During an upgrade, newer servers could
  * read more than this one, and would then have another state.
  */
-async function checked(state: Uint8Array, clock: Clock): Promise<Uint8Array[]> {
-	let count = 0;
-	for (const _record of snapshotRecordsOf(state)) {
-		count++;
-		if (count % recordsPerSlice === 0) await nextTurn(clock);
-	}
+function* checked(state: Uint8Array): Steps<Uint8Array[]> {
+	const isPauseDue = pauseCounter();
+	for (const _record of snapshotRecordsOf(state)) if (isPauseDue()) yield;
 	return cut(state);
 }
 
@@ -103,8 +90,4 @@ function cut(bytes: Uint8Array): Uint8Array[] {
 	for (let from = 0; from < bytes.length; from += pieceSizeBytes)
 		pieces.push(bytes.subarray(from, from + pieceSizeBytes));
 	return pieces;
-}
-
-function nextTurn(clock: Clock): Promise<void> {
-	return new Promise((resolve) => void clock.after(0, resolve));
 }

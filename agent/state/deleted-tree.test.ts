@@ -1,5 +1,6 @@
 import { expect, it } from "vitest";
 import { fakeRandom } from "../../lib/env/testing/index.ts";
+import { withoutPause } from "../../lib/steps.ts";
 import { type KvWrite, StateStore, type TxnOperation } from "./index.ts";
 import { WatchSet } from "./watch-set.ts";
 
@@ -32,8 +33,8 @@ function filled(): { readonly store: StateStore; readonly slices: (() => void)[]
 }
 
 const answers = (store: StateStore) => [
-	...["", "a", "app", "app/", "app/1", "app/7", "b/"].map((prefix) => store.kvList(prefix)),
-	...["", "app/"].map((prefix) => store.kvKeys(prefix, "/")),
+	...["", "a", "app", "app/", "app/1", "app/7", "b/"].map((prefix) => withoutPause(store.kvList(prefix))),
+	...["", "app/"].map((prefix) => withoutPause(store.kvKeys(prefix, "/"))),
 	...["b", "app/0", "app/3", "app/7", "app/1999", "app/none"].map((key) => [store.kvGet(key), store.kvHistory(key)]),
 	store.counts().kv,
 ];
@@ -125,7 +126,7 @@ it("wakes those who wait for a deleted key or for a prefix of one, and nobody el
 	};
 	for (const key of ["app", "app/12", "app/none", "b"]) wait(`key ${key}`, (watchSet) => store.kvGet(key, watchSet));
 	for (const prefix of ["", "app", "app/12", "app/none", "b"])
-		wait(`prefix ${prefix}`, (watchSet) => store.kvList(prefix, watchSet));
+		wait(`prefix ${prefix}`, (watchSet) => withoutPause(store.kvList(prefix, watchSet)));
 	store.kvWrite(9_000, { operation: "delete-tree", prefix: "app/" });
 	while (slices.length > 0) slices.shift()?.();
 	expect(woken.sort()).toEqual(["key app/12", "prefix ", "prefix app", "prefix app/12"]);

@@ -31,7 +31,6 @@ export type { EnrollmentTable } from "./enrollment-table.ts";
 export { sameContent } from "./freeze.ts";
 export type { KeptEnrollment } from "./kept-enrollment.ts";
 export type { Tombstone } from "./kv/tombstones.ts";
-export type { MaybeLater } from "./kv/views.ts";
 export type {
 	AuthorityContent,
 	AuthorityRecord,

@@ -1,10 +1,14 @@
 import { isDeepStrictEqual } from "node:util";
 import fc from "fast-check";
 import { expect, it } from "vitest";
+import { hurriedClock } from "../../lib/env/testing/hurried-clock.ts";
+import { inSlices } from "../../lib/in-slices.ts";
+import { withoutPause } from "../../lib/steps.ts";
 import { StateStore } from "./index.ts";
 import { checkContent, registration } from "./testing/records.ts";
 
 const count = 2_100;
+const clock = hurriedClock((slice) => void setImmediate(slice));
 const number = fc.nat(count + 20);
 const change = fc.record({
 	number,
@@ -48,9 +52,9 @@ it("long lists are the same after any changes as those that are read anew", asyn
 		fc.asyncProperty(fc.array(change, { minLength: 1, maxLength: 25 }), async (changes) => {
 			const { store, act } = filled();
 			const reads = async () => [
-				await store.kvListInSlices("a/"),
-				await store.checksInStateInSlices("any"),
-				await store.checksInStateInSlices("passing"),
+				await inSlices(store.kvList("a/"), clock),
+				await inSlices(store.checksInState("any"), clock),
+				await inSlices(store.checksInState("passing"), clock),
 			];
 			await reads();
 			for (const each of changes) {
@@ -59,9 +63,9 @@ it("long lists are the same after any changes as those that are read anew", asyn
 			}
 			// These questions have the same answers, and nobody has asked them before.
 			const { value: checks } = store.nodeChecks("n1");
-			const { index } = store.checksInState("any");
+			const { index } = withoutPause(store.checksInState("any"));
 			const expected = [
-				store.kvList("a"),
+				withoutPause(store.kvList("a")),
 				{ index, value: checks },
 				{ index, value: checks.filter(({ status }) => status === "passing") },
 			];

@@ -1,5 +1,8 @@
 import { isDeepStrictEqual } from "node:util";
 import { expect, it } from "vitest";
+import { hurriedClock } from "../../lib/env/testing/hurried-clock.ts";
+import { inSlices } from "../../lib/in-slices.ts";
+import { withoutPause } from "../../lib/steps.ts";
 import { StateStore, WatchSet } from "./index.ts";
 import { checkContent, serviceContent } from "./testing/records.ts";
 
@@ -8,6 +11,7 @@ const [nodeCount, serviceCount, instanceCount, checksOfNode] = [100, 200, 1_500,
 /** Returns a store with 1,500 instances and 18,000 checks, and runs its slices, with a change of the state in the first pause. */
 function filled({ services = serviceCount, instances = instanceCount, checks = checksOfNode } = {}) {
 	const slices: (() => void)[] = [];
+	const clock = hurriedClock((slice) => slices.push(slice));
 	const store = new StateStore({ wakeSlices: (slice) => slices.push(slice), hashSecret: String });
 	let index = 0;
 	const register = (number: number, tag: string) => {
@@ -52,43 +56,46 @@ function filled({ services = serviceCount, instances = instanceCount, checks = c
 		}
 		return done;
 	}
-	return { store, slices, register, finish };
+	return { clock, store, slices, register, finish };
 }
 
 it("lists that are read in slices are the same as those that are read in one piece", async () => {
 	const [one, other] = [filled(), filled()];
-	const { store, finish } = one;
+	const { clock, store, finish } = one;
 	const change = () => {
 		for (const { register } of [one, other]) register(7, "v2");
 	};
 	// Vitest's own comparison takes seconds for as many records.
 	const expectSame = (found: unknown, wanted: unknown) => expect(isDeepStrictEqual(found, wanted)).toBe(true);
-	expectSame(await finish(store.servicesInSlices(), change), other.store.services());
+	expectSame(await finish(inSlices(store.services(), clock), change), withoutPause(other.store.services()));
 	const meta = { rack: "r1" };
-	expectSame(await finish(store.servicesInSlices(undefined, meta)), other.store.services(undefined, meta));
-	expectSame(await finish(store.allServicesInSlices(), change), other.store.allServices());
-	expectSame(await finish(store.allNodesInSlices(), change), other.store.allNodes());
-	const before = other.store.checksInState("any");
-	expectSame(await finish(store.checksInStateInSlices("any"), change), before);
-	const ofRack = other.store.checksInState("any", undefined, meta);
+	expectSame(
+		await finish(inSlices(store.services(undefined, meta), clock)),
+		withoutPause(other.store.services(undefined, meta)),
+	);
+	expectSame(await finish(inSlices(store.allServices(), clock), change), withoutPause(other.store.allServices()));
+	expectSame(await finish(inSlices(store.allNodes(), clock), change), withoutPause(other.store.allNodes()));
+	const before = withoutPause(other.store.checksInState("any"));
+	expectSame(await finish(inSlices(store.checksInState("any"), clock), change), before);
+	const ofRack = withoutPause(other.store.checksInState("any", undefined, meta));
 	const removeNode = () => {
 		for (const { store: each } of [one, other]) each.deregister(200_000, { node: "n99" });
 	};
-	expectSame(await finish(store.checksInStateInSlices("any", undefined, meta), removeNode), ofRack);
+	expectSame(await finish(inSlices(store.checksInState("any", undefined, meta), clock), removeNode), ofRack);
 	for (const status of ["any", "critical", "PASSING"])
-		expectSame(store.checksInState(status), other.store.checksInState(status));
-	expectSame(store.checksInStateInSlices("any"), other.store.checksInState("any"));
+		expectSame(withoutPause(store.checksInState(status)), withoutPause(other.store.checksInState(status)));
+	expectSame(inSlices(store.checksInState("any"), clock), withoutPause(other.store.checksInState("any")));
 });
 
 it("wakes queries that began to wait while a list was read", async () => {
-	const { store, slices, register, finish } = filled();
+	const { clock, store, slices, register, finish } = filled();
 	const sets = Array.from({ length: 4 }, () => new WatchSet());
 	const [services, all, nodes, checks] = sets;
 	const reads = [
-		store.servicesInSlices(services),
-		store.allServicesInSlices(all),
-		store.allNodesInSlices(nodes),
-		store.checksInStateInSlices("any", checks),
+		inSlices(store.services(services), clock),
+		inSlices(store.allServices(all), clock),
+		inSlices(store.allNodes(nodes), clock),
+		inSlices(store.checksInState("any", checks), clock),
 	];
 	const woken: number[] = [];
 	for (const [position, set] of sets.entries()) set.wait(() => woken.push(position));
@@ -102,8 +109,7 @@ it("wakes queries that began to wait while a list was read", async () => {
 it("finds the instances at an address after any change", () => {
 	const { store, register } = filled();
 	const expected = (address: string) =>
-		store
-			.allServices()
+		withoutPause(store.allServices())
 			.value.flat()
 			.filter(({ node, service }) => (service.address || node.address) === address)
 			.map(({ service }) => service.id);
@@ -118,21 +124,21 @@ it("finds the instances at an address after any change", () => {
 const oneLongService = { services: 1, instances: 2_500, checks: 1 };
 
 it("reads a service with many instances as it was at the call, and does not remember an outdated list", async () => {
-	const [{ store, register, finish }, other] = [filled(oneLongService), filled(oneLongService)];
-	const before = other.store.serviceInstances("service-0");
-	const found = await finish(store.serviceInstancesInSlices("SERVICE-0"), () => register(2_499, "v2"));
+	const [{ clock, store, register, finish }, other] = [filled(oneLongService), filled(oneLongService)];
+	const before = withoutPause(other.store.serviceInstances("service-0"));
+	const found = await finish(inSlices(store.serviceInstances("SERVICE-0"), clock), () => register(2_499, "v2"));
 	expect(isDeepStrictEqual(found, before)).toBe(true);
 	other.register(2_499, "v2");
-	const now = await finish(store.serviceInstancesInSlices("service-0"));
-	expect(isDeepStrictEqual(now, other.store.serviceInstances("service-0"))).toBe(true);
-	expect(store.serviceInstancesInSlices("service-0")).toEqual({ index: now.index, value: now.value });
+	const now = await finish(inSlices(store.serviceInstances("service-0"), clock));
+	expect(isDeepStrictEqual(now, withoutPause(other.store.serviceInstances("service-0")))).toBe(true);
+	expect(inSlices(store.serviceInstances("service-0"), clock)).toEqual({ index: now.index, value: now.value });
 });
 
 it("makes one list of such a service at a time, and gives no reader one from before its call", async () => {
-	const { store, slices, register, finish } = filled(oneLongService);
+	const { clock, store, slices, register, finish } = filled(oneLongService);
 	const reads = Array.from({ length: 20 }, (_, at) => {
 		register(at, "v2");
-		return store.serviceInstancesInSlices("service-0");
+		return inSlices(store.serviceInstances("service-0"), clock);
 	});
 	expect(slices).toHaveLength(1);
 	const [first, ...later] = await finish(Promise.all(reads));
@@ -144,9 +150,9 @@ it("makes one list of such a service at a time, and gives no reader one from bef
 });
 
 it("wakes a query that began to wait while such a service was read", async () => {
-	const { store, slices, register, finish } = filled(oneLongService);
+	const { clock, store, slices, register, finish } = filled(oneLongService);
 	const watchSet = new WatchSet();
-	const read = store.serviceInstancesInSlices("service-0", watchSet);
+	const read = inSlices(store.serviceInstances("service-0", watchSet), clock);
 	let isWoken = false;
 	watchSet.wait(() => {
 		isWoken = true;

@@ -1,6 +1,7 @@
 import fc from "fast-check";
 import { expect, it } from "vitest";
 import { DiscoError } from "../../lib/errors.ts";
+import { withoutPause } from "../../lib/steps.ts";
 import {
 	type CheckContent,
 	type KvWrite,
@@ -90,14 +91,14 @@ const questions: readonly Question[] = [
 	question(
 		"all checks",
 		"own",
-		(s, w) => s.checksInState("any", w),
+		(s, w) => withoutPause(s.checksInState("any", w)),
 		(rows) => rows.map(check),
 		(m) => m.checksBy(() => true).map(check),
 	),
 	question(
 		"services",
 		"own",
-		(s, w) => s.services(w),
+		(s, w) => withoutPause(s.services(w)),
 		(rows) => rows.map(([name]) => name),
 		(m) => [...new Set(m.services.map((row) => row.service))].sort(byText),
 		(m) => m.services.map((row) => JSON.stringify(row)).sort(),
@@ -106,7 +107,7 @@ const questions: readonly Question[] = [
 		question(
 			`instances of ${name}`,
 			"extinction",
-			(s, w) => s.serviceInstances(name, w),
+			(s, w) => withoutPause(s.serviceInstances(name, w)),
 			(rows) =>
 				rows.map((row) => ({ node: node(row.node), service: service(row.service), checks: row.checks.map(check) })),
 			(m) =>
@@ -160,7 +161,7 @@ const questions: readonly Question[] = [
 		question(
 			`keys below ${prefix}`,
 			prefix === "" ? "own" : "kv",
-			(s, w) => s.kvList(prefix, w),
+			(s, w) => withoutPause(s.kvList(prefix, w)),
 			(rows) => rows.map(keyRow),
 			(m) => keysBelow(m, prefix),
 		),

@@ -1,7 +1,7 @@
+import type { Steps } from "../../lib/steps.ts";
 import type { AclTables } from "./acl/tables.ts";
 import { catalogUsage } from "./catalog/usage.ts";
 import type { EnrollmentTable } from "./enrollment-table.ts";
-import type { MaybeLater } from "./kv/views.ts";
 import type {
 	AuthorityRecord,
 	AutopilotRecord,
@@ -38,6 +38,8 @@ import type { Watches } from "./watches.ts";
  * and the result is still cached, so callers can keep data that they derive from it in a WeakMap. A `WatchSet` notes
  * what the answer depends on. The rules for indexes are in test/conformance/http/README.md, "Indexes". Names of nodes, services and
  * checks are compared without regard to case; results are in byte order.
+ *
+ * Reads that can be long return `Steps`. Their result is not older than their first step.
  */
 export abstract class StateReads {
 	protected abstract readonly watches: Watches;
@@ -61,7 +63,7 @@ export abstract class StateReads {
 	 * Maps each service name to all tags of its instances, ordered by name; with `meta`, only for instances on nodes with these pairs. The
 	 * index is the table's.
 	 */
-	services(watchSet?: WatchSet, meta?: StringMap): QueryResult<readonly TaggedService[]> {
+	services(watchSet?: WatchSet, meta?: StringMap): Steps<QueryResult<readonly TaggedService[]>> {
 		return this.tables.reads.services(watchSet, meta);
 	}
 
@@ -69,20 +71,15 @@ export abstract class StateReads {
 	 * Returns the instances of a service, ordered by node, then service ID. The index is the service's; without an instance, it is that of
 	 * the last time any service lost its last instance.
 	 */
-	serviceInstances(name: string, watchSet?: WatchSet): QueryResult<readonly InstanceRecord[]> {
+	serviceInstances(name: string, watchSet?: WatchSet): Steps<QueryResult<readonly InstanceRecord[]>> {
 		return this.tables.reads.serviceInstances(name, watchSet);
-	}
-
-	/** Returns the same as `serviceInstances`. Many instances are read in slices, and the result is not older than the call. */
-	serviceInstancesInSlices(name: string, watchSet?: WatchSet): MaybeLater<QueryResult<readonly InstanceRecord[]>> {
-		return this.tables.reads.serviceInstancesInSlices(name, watchSet);
 	}
 
 	/**
 	 * Returns the instances of every service, one list for each, ordered by the service's name. The index is the catalog's. The list of a
 	 * service that has not changed is the same object as before.
 	 */
-	allServices(watchSet?: WatchSet): QueryResult<readonly (readonly InstanceRecord[])[]> {
+	allServices(watchSet?: WatchSet): Steps<QueryResult<readonly (readonly InstanceRecord[])[]>> {
 		return this.tables.reads.allServices(watchSet);
 	}
 
@@ -107,7 +104,7 @@ export abstract class StateReads {
 	}
 
 	/** Returns every node like `nodeInfo`, ordered by name. The index is the catalog's. */
-	allNodes(watchSet?: WatchSet): QueryResult<readonly NodeInfoRecord[]> {
+	allNodes(watchSet?: WatchSet): Steps<QueryResult<readonly NodeInfoRecord[]>> {
 		return this.tables.reads.allNodes(watchSet);
 	}
 
@@ -120,29 +117,8 @@ export abstract class StateReads {
 	 * Returns the checks with a status, or all for `any`, ordered by node, then check ID. The result is empty for an unknown status. The
 	 * index is the table's.
 	 */
-	checksInState(status: string, watchSet?: WatchSet, meta?: StringMap): QueryResult<readonly CheckRecord[]> {
+	checksInState(status: string, watchSet?: WatchSet, meta?: StringMap): Steps<QueryResult<readonly CheckRecord[]>> {
 		return this.tables.reads.checksInState(status, watchSet, meta);
-	}
-
-	/** Returns the same as `services`, like the next methods in slices if that would take long. */
-	servicesInSlices(watchSet?: WatchSet, meta?: StringMap): MaybeLater<QueryResult<readonly TaggedService[]>> {
-		return this.tables.reads.servicesInSlices(watchSet, meta);
-	}
-
-	allServicesInSlices(watchSet?: WatchSet): MaybeLater<QueryResult<readonly (readonly InstanceRecord[])[]>> {
-		return this.tables.reads.allServicesInSlices(watchSet);
-	}
-
-	allNodesInSlices(watchSet?: WatchSet): MaybeLater<QueryResult<readonly NodeInfoRecord[]>> {
-		return this.tables.reads.allNodesInSlices(watchSet);
-	}
-
-	checksInStateInSlices(
-		status: string,
-		watchSet?: WatchSet,
-		meta?: StringMap,
-	): MaybeLater<QueryResult<readonly CheckRecord[]>> {
-		return this.tables.reads.checksInStateInSlices(status, watchSet, meta);
 	}
 
 	/** Returns the instances at an IP address. Instances without an address have their node's. The index is the catalog's. */
@@ -162,7 +138,7 @@ export abstract class StateReads {
 	 * Returns every key that begins with `prefix`. The index is that of the newest change below it, including deletes, or the table's if
 	 * there was none.
 	 */
-	kvList(prefix: string, watchSet?: WatchSet): QueryResult<readonly KvRecord[]> {
+	kvList(prefix: string, watchSet?: WatchSet): Steps<QueryResult<readonly KvRecord[]>> {
 		return this.tables.kv.list(prefix, watchSet);
 	}
 
@@ -170,21 +146,8 @@ export abstract class StateReads {
 	 * Returns the names of the keys below `prefix`. With a separator, each is cut after the first one behind the prefix, and equal names
 	 * appear once. The index follows the rules of `kvList`.
 	 */
-	kvKeys(prefix: string, separator: string, watchSet?: WatchSet): QueryResult<readonly string[]> {
+	kvKeys(prefix: string, separator: string, watchSet?: WatchSet): Steps<QueryResult<readonly string[]>> {
 		return this.tables.kv.keys(prefix, separator, watchSet);
-	}
-
-	/**
-	 * Returns the same as `kvList`. More than 16,384 keys are read in slices, so that other requests do not have to wait, and the promise
-	 * resolves with the keys as they were at the time of the call.
-	 */
-	kvListInSlices(prefix: string, watchSet?: WatchSet): MaybeLater<QueryResult<readonly KvRecord[]>> {
-		return this.tables.kv.listInSlices(prefix, watchSet);
-	}
-
-	/** Returns the same as `kvKeys`, in slices like `kvListInSlices`. */
-	kvKeysInSlices(prefix: string, separator: string, watchSet?: WatchSet): MaybeLater<QueryResult<readonly string[]>> {
-		return this.tables.kv.keysInSlices(prefix, separator, watchSet);
 	}
 
 	session(id: string, watchSet?: WatchSet): QueryResult<SessionRecord | undefined> {

@@ -1,4 +1,5 @@
 import { describe, expect, it } from "vitest";
+import { withoutPause } from "../../lib/steps.ts";
 import { type KvWrite, StateStore, WatchSet } from "./index.ts";
 import { checkContent as check, registration, serviceContent as service } from "./testing/records.ts";
 
@@ -22,8 +23,8 @@ describe("keys", () => {
 			store.kvWrite(at + 1, set(key));
 		});
 		const byBytes = [...keys].sort((a, b) => Buffer.compare(Buffer.from(a), Buffer.from(b)));
-		expect(store.kvKeys("a/", "").value).toEqual(byBytes);
-		expect(store.kvList("a/").value.map(({ key }) => key)).toEqual(byBytes);
+		expect(withoutPause(store.kvKeys("a/", "")).value).toEqual(byBytes);
+		expect(withoutPause(store.kvList("a/")).value.map(({ key }) => key)).toEqual(byBytes);
 	});
 
 	it("have the index of their last change, a missing one that of the table, never 0", () => {
@@ -40,10 +41,10 @@ describe("keys", () => {
 	it("do not change when the same is written again", () => {
 		const { store } = newStore();
 		store.kvWrite(5, set("a"));
-		const before = store.kvList("");
+		const before = withoutPause(store.kvList(""));
 		store.kvWrite(6, set("a"));
-		expect(store.kvList("")).toEqual(before);
-		expect(store.kvList("").value).toBe(before.value);
+		expect(withoutPause(store.kvList(""))).toEqual(before);
+		expect(withoutPause(store.kvList("")).value).toBe(before.value);
 		store.kvWrite(7, { operation: "set", key: "a", value: bytes("v"), flags: 1n });
 		expect(store.kvGet("a").value).toMatchObject({ createIndex: 5, modifyIndex: 7, flags: 1n });
 	});
@@ -75,14 +76,14 @@ describe("keys", () => {
 		store.kvWrite(1, set("a/1"));
 		store.kvWrite(2, set("a/2"));
 		store.kvWrite(3, set("b"));
-		expect(store.kvList("a/").index).toBe(2);
+		expect(withoutPause(store.kvList("a/")).index).toBe(2);
 		store.kvWrite(4, { operation: "delete", key: "a/1" });
 		store.kvWrite(5, set("b", "other"));
-		expect(store.kvList("a/").index).toBe(4);
+		expect(withoutPause(store.kvList("a/")).index).toBe(4);
 		store.kvWrite(6, { operation: "delete-tree", prefix: "a" });
 		store.kvWrite(7, set("b", "third"));
-		expect(store.kvList("a/")).toEqual({ index: 6, value: [] });
-		expect(store.kvList("nothing/").index).toBe(7);
+		expect(withoutPause(store.kvList("a/"))).toEqual({ index: 6, value: [] });
+		expect(withoutPause(store.kvList("nothing/")).index).toBe(7);
 	});
 
 	it("are cut after the separator, once each", () => {
@@ -90,9 +91,9 @@ describe("keys", () => {
 		["a/b/1", "a/b/2", "a/c", "a/d/", "b"].forEach((key, at) => {
 			store.kvWrite(at + 1, set(key));
 		});
-		expect(store.kvKeys("", "/").value).toEqual(["a/", "b"]);
-		expect(store.kvKeys("a/", "/").value).toEqual(["a/b/", "a/c", "a/d/"]);
-		expect(store.kvKeys("a", "").value).toEqual(["a/b/1", "a/b/2", "a/c", "a/d/"]);
+		expect(withoutPause(store.kvKeys("", "/")).value).toEqual(["a/", "b"]);
+		expect(withoutPause(store.kvKeys("a/", "/")).value).toEqual(["a/b/", "a/c", "a/d/"]);
+		expect(withoutPause(store.kvKeys("a", "")).value).toEqual(["a/b/1", "a/b/2", "a/c", "a/d/"]);
 	});
 });
 
@@ -186,7 +187,7 @@ describe("catalog", () => {
 		expect(woken(() => store.register(3, registration("n", { checks: [check("other")] })))).toBe(false);
 		expect(woken(() => store.deregister(4, { node: "n", checkId: "named" }))).toBe(true);
 		expect(store.serviceChecks("ghost")).toEqual({ index: 4, value: [] });
-		expect(store.services().value.length).toBe(0);
+		expect(withoutPause(store.services()).value.length).toBe(0);
 	});
 
 	it("does not take how a check is made for a change of it", () => {
@@ -203,7 +204,7 @@ describe("catalog", () => {
 		const { store } = newStore();
 		const web = service("web", { id: "web1", tags: ["a"] });
 		store.register(1, registration("n", { service: web, checks: [check("zz"), check("aa", { serviceId: "web1" })] }));
-		const { index, value } = store.serviceInstances("WEB");
+		const { index, value } = withoutPause(store.serviceInstances("WEB"));
 		expect(index).toBe(1);
 		expect(value.map(({ node, service, checks }) => [node.node, service.id, checks.map((c) => c.checkId)])).toEqual([
 			["n", "web1", ["zz", "aa"]],
@@ -211,8 +212,8 @@ describe("catalog", () => {
 		expect(value[0]?.checks[1]).toMatchObject({ serviceName: "web", serviceTags: ["a"] });
 		expect(store.serviceChecks("web").value.map((c) => c.checkId)).toEqual(["aa"]);
 		expect(store.nodeChecks("N").value.map((c) => c.checkId)).toEqual(["aa", "zz"]);
-		expect([...store.services().value]).toEqual([["web", ["a"]]]);
-		expect(store.serviceInstances("web").value).toBe(value);
+		expect([...withoutPause(store.services()).value]).toEqual([["web", ["a"]]]);
+		expect(withoutPause(store.serviceInstances("web")).value).toBe(value);
 		expect(Object.isFrozen(value[0]?.service.weights)).toBe(true);
 	});
 
@@ -220,26 +221,34 @@ describe("catalog", () => {
 		const { store } = newStore();
 		const same = () => registration("n", { service: service("web"), checks: [check("c", { serviceId: "web" })] });
 		store.register(1, same());
-		const before = { nodes: store.nodes(), services: store.services(), state: store.checksInState("any") };
+		const before = {
+			nodes: store.nodes(),
+			services: withoutPause(store.services()),
+			state: withoutPause(store.checksInState("any")),
+		};
 		store.register(2, same());
-		expect({ nodes: store.nodes(), services: store.services(), state: store.checksInState("any") }).toEqual(before);
-		expect(store.serviceInstances("web").index).toBe(1);
+		expect({
+			nodes: store.nodes(),
+			services: withoutPause(store.services()),
+			state: withoutPause(store.checksInState("any")),
+		}).toEqual(before);
+		expect(withoutPause(store.serviceInstances("web")).index).toBe(1);
 	});
 
 	it("has an index per service; one without instances has that of the last disappearance", () => {
 		const { store } = newStore();
-		expect(store.serviceInstances("web").index).toBe(1);
+		expect(withoutPause(store.serviceInstances("web")).index).toBe(1);
 		store.register(2, registration("n", { service: service("web") }));
 		store.register(3, registration("m", { service: service("db") }));
-		expect(store.serviceInstances("web").index).toBe(2);
-		expect(store.serviceInstances("none").index).toBe(3);
+		expect(withoutPause(store.serviceInstances("web")).index).toBe(2);
+		expect(withoutPause(store.serviceInstances("none")).index).toBe(3);
 		store.register(4, registration("n", { checks: [check("node-check")] }));
-		expect(store.serviceInstances("web").index).toBe(4);
-		expect(store.serviceInstances("db").index).toBe(3);
+		expect(withoutPause(store.serviceInstances("web")).index).toBe(4);
+		expect(withoutPause(store.serviceInstances("db")).index).toBe(3);
 		store.deregister(5, { node: "n", serviceId: "web" });
 		store.register(6, registration("m", { address: "10.0.0.2" }));
-		expect(store.serviceInstances("web")).toEqual({ index: 5, value: [] });
-		expect(store.serviceInstances("db").index).toBe(6);
+		expect(withoutPause(store.serviceInstances("web"))).toEqual({ index: 5, value: [] });
+		expect(withoutPause(store.serviceInstances("db")).index).toBe(6);
 	});
 
 	it("removes checks with their service and everything with the node", () => {
@@ -250,7 +259,7 @@ describe("catalog", () => {
 		expect(store.nodeChecks("n").value.map((c) => c.checkId)).toEqual(["n"]);
 		store.deregister(3, { node: "n" });
 		expect(store.nodes()).toEqual({ index: 3, value: [] });
-		expect(store.checksInState("any")).toEqual({ index: 3, value: [] });
+		expect(withoutPause(store.checksInState("any"))).toEqual({ index: 3, value: [] });
 		expect(store.nodeServices("n").value).toBeUndefined();
 	});
 
@@ -259,7 +268,9 @@ describe("catalog", () => {
 		store.register(1, registration("a", { id: "id-1", service: service("web"), checks: [check("c")] }));
 		store.register(2, registration("b", { id: "id-1" }));
 		expect(store.nodes().value.map((n) => [n.node, n.createIndex])).toEqual([["b", 1]]);
-		expect(store.serviceInstances("web").value.map((i) => [i.node.node, i.checks.length])).toEqual([["b", 1]]);
+		expect(withoutPause(store.serviceInstances("web")).value.map((i) => [i.node.node, i.checks.length])).toEqual([
+			["b", 1],
+		]);
 		expect(store.nodeChecks("a").value).toEqual([]);
 	});
 
@@ -283,7 +294,7 @@ describe("catalog", () => {
 		const checks = [check("c", { serviceId: "x" })];
 		store.register(1, registration("n", { service: service("one", { id: "x" }), checks }));
 		store.register(2, registration("n", { service: service("two", { id: "x" }) }));
-		expect(store.serviceInstances("one")).toEqual({ index: 2, value: [] });
+		expect(withoutPause(store.serviceInstances("one"))).toEqual({ index: 2, value: [] });
 		expect(store.serviceChecks("two").value.map((c) => c.serviceName)).toEqual(["two"]);
 	});
 
@@ -293,8 +304,11 @@ describe("catalog", () => {
 		store.register(2, registration("n", { skipNodeUpdate: true, service: service("plain") }));
 		expect(store.instancesByAddress("10.9.9.9").value.map((i) => i.service.id)).toEqual(["own"]);
 		expect(store.instancesByAddress("10.0.0.1").value.map((i) => i.service.id)).toEqual(["plain"]);
-		expect([...store.services(undefined, { rack: "2" }).value]).toEqual([]);
-		expect(store.services(undefined, { rack: "1" }).value.map(([name]) => name)).toEqual(["own", "plain"]);
+		expect([...withoutPause(store.services(undefined, { rack: "2" })).value]).toEqual([]);
+		expect(withoutPause(store.services(undefined, { rack: "1" })).value.map(([name]) => name)).toEqual([
+			"own",
+			"plain",
+		]);
 	});
 });
 
@@ -309,8 +323,18 @@ describe("watches", () => {
 
 	it.each([
 		{ name: "key", read: (s: StateStore, w: WatchSet) => s.kvGet("a/b", w), wakes: "a/b", not: "a/bc" },
-		{ name: "prefix", read: (s: StateStore, w: WatchSet) => s.kvList("a/b", w), wakes: "a/bc", not: "a/c" },
-		{ name: "root", read: (s: StateStore, w: WatchSet) => s.kvKeys("", "/", w), wakes: "x", not: undefined },
+		{
+			name: "prefix",
+			read: (s: StateStore, w: WatchSet) => withoutPause(s.kvList("a/b", w)),
+			wakes: "a/bc",
+			not: "a/c",
+		},
+		{
+			name: "root",
+			read: (s: StateStore, w: WatchSet) => withoutPause(s.kvKeys("", "/", w)),
+			wakes: "x",
+			not: undefined,
+		},
 	])("$name", ({ read, wakes, not }) => {
 		const { store, runSlices } = newStore();
 		const waiter = watched((watchSet) => read(store, watchSet));
@@ -328,8 +352,8 @@ describe("watches", () => {
 	it("nothing is called after a wait was ended, and nothing stays behind", () => {
 		const { store, runSlices } = newStore();
 		const waiter = watched((watchSet) => {
-			store.kvList("a", watchSet);
-			store.serviceInstances("web", watchSet);
+			withoutPause(store.kvList("a", watchSet));
+			withoutPause(store.serviceInstances("web", watchSet));
 		});
 		store.kvWrite(1, set("a"));
 		waiter.stop();
@@ -355,7 +379,7 @@ describe("watches", () => {
 		let woken = 0;
 		for (let waiter = 0; waiter < 10_000; waiter++) {
 			const watchSet = new WatchSet();
-			store.serviceInstances("web", watchSet);
+			withoutPause(store.serviceInstances("web", watchSet));
 			watchSet.wait(() => woken++);
 		}
 		store.register(1, registration("n", { service: service("web") }));
@@ -393,9 +417,9 @@ describe("snapshots", () => {
 		store.kvWrite(400, { operation: "delete", key: "k/5" });
 		const snapshot = store.snapshot();
 		const expected = {
-			list: store.kvList("k/"),
-			web: store.serviceInstances("web"),
-			gone: store.serviceInstances("no"),
+			list: withoutPause(store.kvList("k/")),
+			web: withoutPause(store.serviceInstances("web")),
+			gone: withoutPause(store.serviceInstances("no")),
 		};
 		store.kvWrite(500, { operation: "delete-tree", prefix: "" });
 		store.deregister(501, { node: "n" });
@@ -404,9 +428,9 @@ describe("snapshots", () => {
 		for (const record of snapshot.records) restore.add(record);
 		restore.finish();
 		expect({
-			list: other.kvList("k/"),
-			web: other.serviceInstances("web"),
-			gone: other.serviceInstances("no"),
+			list: withoutPause(other.kvList("k/")),
+			web: withoutPause(other.serviceInstances("web")),
+			gone: withoutPause(other.serviceInstances("no")),
 		}).toEqual(expected);
 	});
 });

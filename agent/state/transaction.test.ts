@@ -1,4 +1,5 @@
 import { describe, expect, it } from "vitest";
+import { withoutPause } from "../../lib/steps.ts";
 import { StateStore, type TxnOperation, WatchSet } from "./index.ts";
 import { checkContent, registration, serviceContent } from "./testing/records.ts";
 
@@ -78,7 +79,7 @@ describe("a transaction", () => {
 			["kv", 0, true],
 		]);
 		expect(results[2]).toMatchObject({ record: { serviceName: "web", serviceTags: ["t"] } });
-		expect(store.serviceInstances("web").index).toBe(9);
+		expect(withoutPause(store.serviceInstances("web")).index).toBe(9);
 		expect(store.kvGet("a").value).toBeUndefined();
 	});
 
@@ -87,9 +88,10 @@ describe("a transaction", () => {
 		const before = everything(store);
 		let woken = 0;
 		const watchSet = new WatchSet();
-		for (const read of [store.kvList("", watchSet), store.nodes(watchSet), store.sessions(watchSet)]) void read;
+		for (const read of [withoutPause(store.kvList("", watchSet)), store.nodes(watchSet), store.sessions(watchSet)])
+			void read;
 		watchSet.wait(() => woken++);
-		const kept = store.kvList("").value;
+		const kept = withoutPause(store.kvList("")).value;
 		const outcome = store.txn(9, [
 			node("delete", "n"),
 			kv("delete-tree", ""),
@@ -108,7 +110,7 @@ describe("a transaction", () => {
 		expect(everything(store)).toEqual(before);
 		for (const slice of slices) slice();
 		expect(woken).toBe(0);
-		expect(store.kvList("").value).toBe(kept);
+		expect(withoutPause(store.kvList("")).value).toBe(kept);
 	});
 
 	it("tells who keeps something about sessions only of what happened", () => {

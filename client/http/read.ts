@@ -95,10 +95,10 @@ export function parseJson<T>(text: string, path: string): T {
 /** Returns only the options that all calls have. */
 export function callOptions(options: CallOptions): CallOptions {
 	return {
-		...(options.token === undefined ? {} : { token: options.token }),
-		...(options.datacenter === undefined ? {} : { datacenter: options.datacenter }),
-		...(options.signal === undefined ? {} : { signal: options.signal }),
-		...(options.timeoutMs === undefined ? {} : { timeoutMs: options.timeoutMs }),
+		token: options.token,
+		datacenter: options.datacenter,
+		signal: options.signal,
+		timeoutMs: options.timeoutMs,
 	};
 }
 

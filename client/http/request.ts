@@ -13,13 +13,13 @@ export type QueryValue = string | number | bigint | boolean | readonly string[] 
 /** Options of every call. */
 export interface CallOptions {
 	/** Replaces the client's value. */
-	readonly token?: string;
+	readonly token?: string | undefined;
 	/** The datacenter to query (default: the agent's own). */
-	readonly datacenter?: string;
+	readonly datacenter?: string | undefined;
 	/** Cancels the call, which then fails with `REQUEST_ABORTED`. */
-	readonly signal?: AbortSignal;
+	readonly signal?: AbortSignal | undefined;
 	/** Longest time for the whole call; 0: no limit. */
-	readonly timeoutMs?: number;
+	readonly timeoutMs?: number | undefined;
 }
 
 export interface RequestOptions extends CallOptions {
@@ -27,9 +27,9 @@ export interface RequestOptions extends CallOptions {
 	readonly method?: string;
 	/** Encoded; starts with `/v1/`. */
 	readonly path: string;
-	readonly query?: Readonly<Record<string, QueryValue>>;
+	readonly query?: Readonly<Record<string, QueryValue>> | undefined;
 	readonly headers?: Readonly<Record<string, string>>;
-	readonly body?: string | Uint8Array;
+	readonly body?: string | Uint8Array | undefined;
 	/** A body to send as JSON, instead of `body`. */
 	readonly json?: unknown;
 	/** Set if the request changes nothing, so that it can be repeated. A GET never changes anything. */
@@ -81,7 +81,7 @@ export function createRequester(options: ClientOptions): Requester {
 		timeoutMs: request.timeoutMs ?? timeoutMs,
 		isRead: request.isRead ?? (request.method === undefined || request.method === "GET"),
 		...bodyOf(request),
-		...(request.signal === undefined ? {} : { signal: request.signal }),
+		signal: request.signal,
 	});
 	/** Returns undefined if the request must be sent in the other way. */
 	const readQuickly = async (request: TransportRequest, bytesMax: number): Promise<Answer | undefined> => {

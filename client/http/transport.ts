@@ -27,7 +27,7 @@ export interface TransportRequest {
 	readonly target: string;
 	readonly headers: Readonly<Record<string, string>>;
 	readonly body?: string | Uint8Array;
-	readonly signal?: AbortSignal;
+	readonly signal?: AbortSignal | undefined;
 	/** Longest time for the whole call; 0: no limit. */
 	readonly timeoutMs: number;
 	/** Whether the request changes nothing, so that it can be repeated. */

@@ -3,7 +3,7 @@
  * tree into typed values with a table of known keys. Pure.
  */
 export { type Cursor, createCursor, found } from "./cursor.ts";
-export { parseHcl } from "./hcl.ts";
+export { parseHcl, readHcl } from "./hcl.ts";
 export { parseJsonConfig } from "./json.ts";
 export { type ConfigEntry, type ConfigNode, type ConfigObject, type Position, plainValue } from "./node.ts";
 export { parseConfig, readConfig } from "./parse.ts";

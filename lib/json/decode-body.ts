@@ -3,7 +3,7 @@ import type { Decoder } from "./decode.ts";
 import { type Json, type JsonLimits, parseFirstJson, readJson } from "./parse.ts";
 
 /** Limits the values in a body. Decoding more of them would block the event loop. */
-export const bodyLimits: JsonLimits = { valuesMax: 131_072, membersMax: 4096 };
+export const bodyLimits: JsonLimits = { valuesMax: 262_144, membersMax: 65_536 };
 
 /** A body that was parsed in advance. `value` throws if it is invalid, because each handler reports that in its own way. */
 export interface ParsedBody {

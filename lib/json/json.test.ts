@@ -69,9 +69,9 @@ describe("parseFirstJson", () => {
 
 	it("refuses a body with too many values, but not other texts", () => {
 		const list = (count: number) => JSON.stringify(Array(count).fill(0));
-		expect(bodyValue(list(131_071))).toHaveLength(131_071);
-		expect(() => bodyValue(list(131_072))).toThrow("more than 131072 values");
-		expect(parseFirstJson(list(131_072))).toHaveLength(131_072);
+		expect(bodyValue(list(262_143))).toHaveLength(262_143);
+		expect(() => bodyValue(list(262_144))).toThrow("more than 262144 values");
+		expect(parseFirstJson(list(262_144))).toHaveLength(262_144);
 	});
 
 	it("agrees with JSON.parse on every value", () => {

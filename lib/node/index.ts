@@ -4,7 +4,6 @@ export { findGroupId, findUserId, type SocketRights } from "./accounts.ts";
 export { leftBehind, type StagedFile, stageFile, writeFileAtomic } from "./atomic-file.ts";
 export { nodeClock } from "./clock.ts";
 export { nodeDisk } from "./disk.ts";
-export { inSlices } from "./in-slices.ts";
 export { makeFolders } from "./make-folders.ts";
 export { connectionOf, firstByteOf, nodeNetwork, socketOf } from "./network.ts";
 export { nodeRandom } from "./random.ts";

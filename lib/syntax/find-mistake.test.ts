@@ -1,4 +1,5 @@
 import { expect, it } from "vitest";
+import { withoutPause } from "../steps.ts";
 import { findMistake, type Syntax } from "./index.ts";
 
 it.each<[Syntax, string, string | undefined]>([
@@ -63,7 +64,7 @@ a = 1\r
 	["toml", "[a", "1:2 incomplete"],
 	["toml", `a = ${"[".repeat(500)}`, "1:105 document contains excessively nested"],
 ])("%s %j: %s", (syntax, text, expected) => {
-	const mistake = findMistake(text, syntax);
+	const mistake = withoutPause(findMistake(text, syntax));
 	const shown = mistake && `${mistake.line}:${mistake.column} ${mistake.reason}`;
 	if (expected === undefined) expect(shown).toBeUndefined();
 	else expect(shown?.slice(0, expected.length)).toBe(expected);

@@ -1,7 +1,8 @@
 import { parse as parseToml, TomlError } from "smol-toml";
 import { DiscoError } from "../errors.ts";
-import { parseHcl } from "../hcl/index.ts";
+import { readHcl } from "../hcl/index.ts";
 import { jsonMistake } from "../json/index.ts";
+import type { Steps } from "../steps.ts";
 import { readYamlDocuments, YamlError } from "../yaml/index.ts";
 
 export const syntaxes = ["json", "yaml", "hcl", "toml"] as const;
@@ -14,8 +15,8 @@ export interface Mistake {
 	readonly reason: string;
 }
 
-/** Returns the first mistake in a text, or undefined if it is valid. */
-export function findMistake(text: string, syntax: Syntax): Mistake | undefined {
+/** Returns the first mistake in a text, or undefined if it is valid. Only HCL is slow enough to need steps. */
+export function* findMistake(text: string, syntax: Syntax): Steps<Mistake | undefined> {
 	switch (syntax) {
 		case "json": {
 			const mistake = jsonMistake(text);
@@ -24,7 +25,12 @@ export function findMistake(text: string, syntax: Syntax): Mistake | undefined {
 		case "yaml":
 			return thrownBy(text, () => readYamlDocuments(text));
 		case "hcl":
-			return thrownBy(text, () => parseHcl(text, file));
+			try {
+				yield* readHcl(text, file);
+				return undefined;
+			} catch (error) {
+				return mistakeOf(text, error);
+			}
 		case "toml":
 			return thrownBy(text, () => parseToml(text, { maxDepth: 100, integersAsBigInt: "asNeeded" }));
 	}
@@ -39,12 +45,16 @@ function thrownBy(text: string, parse: () => unknown): Mistake | undefined {
 		parse();
 		return undefined;
 	} catch (error) {
-		if (error instanceof YamlError) return { ...placeOf(text, error.offset), reason: error.reason };
-		if (error instanceof TomlError) return tomlMistake(text, error);
-		if (!(error instanceof DiscoError)) throw error;
-		const [start = "", line = 1, column = 1] = position.exec(error.message) ?? [];
-		return { line: Number(line), column: Number(column), reason: error.message.slice(start.length) };
+		return mistakeOf(text, error);
 	}
+}
+
+function mistakeOf(text: string, error: unknown): Mistake {
+	if (error instanceof YamlError) return { ...placeOf(text, error.offset), reason: error.reason };
+	if (error instanceof TomlError) return tomlMistake(text, error);
+	if (!(error instanceof DiscoError)) throw error;
+	const [start = "", line = 1, column = 1] = position.exec(error.message) ?? [];
+	return { line: Number(line), column: Number(column), reason: error.message.slice(start.length) };
 }
 
 /** The package counts columns in UTF-16 units, and its message continues with an excerpt of the text. */

@@ -66,7 +66,7 @@ export function createEtcdClient(options: ClientOptions): Client {
 				body: creates.map((create) => JSON.stringify(create)).join("\n"),
 				headers: { "content-type": "application/json" },
 				timeoutMs: waitMs,
-				...(signal === undefined ? {} : { signal }),
+				signal,
 			})
 			.catch(unreachable);
 		try {

@@ -31,7 +31,7 @@ interface Wanted<Options, Answer> {
  * Returns a function like `readAlone` for programs that start with many reads. Those that begin at the same time are sent in few requests. The
  * answers are the same as without this. Reads that fail together are repeated one by one, which also returns their errors.
  */
-export function joinReads<Options extends { readonly signal?: AbortSignal }, Answer>(
+export function joinReads<Options extends { readonly signal?: AbortSignal | undefined }, Answer>(
 	clock: Clock,
 	{ readsMax, groupOf, readAlone, readTogether }: Joined<Options, Answer>,
 ): (name: string, options?: Options) => Promise<Answer> {

@@ -1,4 +1,5 @@
-import { inSlices } from "../../../lib/node/index.ts";
+import { inSlices } from "../../../lib/in-slices.ts";
+import { nodeClock } from "../../../lib/node/index.ts";
 import { hashPolicies } from "../../acl/index.ts";
 import type { AclEndpoints } from "../../endpoints/index.ts";
 
@@ -7,7 +8,7 @@ type Policies = Parameters<typeof hashPolicies>[0];
 /** Resolves with a value after the hashes of its policies were computed in slices, so that `policyHash` does not block. */
 async function withHashes<Value>(value: Promise<Value>, policiesOf: (value: Value) => Policies): Promise<Value> {
 	const resolved = await value;
-	await inSlices(hashPolicies(policiesOf(resolved)));
+	await inSlices(hashPolicies(policiesOf(resolved)), nodeClock);
 	return resolved;
 }
 

@@ -1,6 +1,7 @@
 import { uuid } from "../../../lib/env/index.ts";
 import { errorMessage } from "../../../lib/errors.ts";
-import { inSlices } from "../../../lib/node/index.ts";
+import { inSlices } from "../../../lib/in-slices.ts";
+import { nodeClock } from "../../../lib/node/index.ts";
 import type { Steps } from "../../../lib/steps.ts";
 import { globalManagement, globalReadOnly, isPolicyName, readPolicy } from "../../acl/index.ts";
 import type { AclEndpoints, AclPolicyInput } from "../../endpoints/index.ts";
@@ -50,7 +51,7 @@ export function policyEndpoints({
 		policies: (options) => server.read(options, (watchSet) => tables().policies.list(watchSet)),
 		async setPolicy(policy, options) {
 			// This comes first, so that no other write takes the name between its check and the change.
-			const mistake = await inSlices(mistakeIn(policy.rules));
+			const mistake = await inSlices(mistakeIn(policy.rules), nodeClock);
 			const former = replaced(policy);
 			requireSameBuiltin(policy, former);
 			if (mistake !== undefined) throw aclInvalid(`Failed to parse ACL rules: ${mistake}`);

@@ -1,5 +1,5 @@
+import { andThen } from "../../../lib/in-slices.ts";
 import type { RightsSource, TokenRights } from "../../acl/index.ts";
-import { andThen } from "../../datacenter/index.ts";
 import type { AnyMethod } from "../../endpoints/index.ts";
 import type { Requester, RuleParts } from "./requester.ts";
 

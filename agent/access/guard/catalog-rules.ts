@@ -1,9 +1,17 @@
 import { isDeepStrictEqual } from "node:util";
 import { DiscoError } from "../../../lib/errors.ts";
-import { somePasses } from "../../../lib/verdicts.ts";
-import { andThen, anyPasses } from "../../datacenter/index.ts";
+import { andThen, inSlices } from "../../../lib/in-slices.ts";
+import { nodeClock } from "../../../lib/node/index.ts";
+import { someInSteps, withoutPause } from "../../../lib/steps.ts";
 import type { ReadOptions } from "../../endpoints/index.ts";
-import type { CheckContent, NodeRecord, Registration, ServiceRecord, TaggedService } from "../../state/index.ts";
+import type {
+	CheckContent,
+	InstanceRecord,
+	NodeRecord,
+	Registration,
+	ServiceRecord,
+	TaggedService,
+} from "../../state/index.ts";
 import { nodeRead, nodeWrite, type Requester, serviceRead, serviceWrite } from "./requester.ts";
 import type { FamilyRules } from "./rule.ts";
 import { mayReadInstance, mayReadNode, shownList, withView } from "./shown.ts";
@@ -43,7 +51,10 @@ export const catalogRules: FamilyRules<"catalog"> = {
 				withView<NodeWithServices | undefined>(by, answer, shown.value === hiddenNode ? noNode : shown, () => {
 					if (filter === "" || shown.value === hiddenNode) return true;
 					const passes = by.parts.filters.service(filter);
-					return anyPasses(value.services, (each) => !by.may(serviceRead, each.service) && passes(each));
+					return inSlices(
+						someInSteps(value.services, (each) => !by.may(serviceRead, each.service) && passes(each)),
+						nodeClock,
+					);
 				}),
 			);
 		},
@@ -74,10 +85,11 @@ function mayReadService(by: Requester): (service: TaggedService) => boolean {
 function hidesInstances(by: Requester, services: readonly TaggedService[], { filter = "" }: ReadOptions) {
 	if (filter === "") return true;
 	const passes = by.parts.filters.listedService(filter);
-	return anyPasses(
-		services,
-		([name]) => !by.may(serviceRead, name) && somePasses(by.parts.state.serviceInstances(name).value, passes),
-	);
+	function* hiddenInstances(): Generator<InstanceRecord> {
+		for (const [name] of services)
+			if (!by.may(serviceRead, name)) yield* withoutPause(by.parts.state.serviceInstances(name)).value;
+	}
+	return inSlices(someInSteps(hiddenInstances(), passes), nodeClock);
 }
 
 /**

@@ -1,5 +1,5 @@
+import type { MaybeLater } from "../../../lib/in-slices.ts";
 import type { RightsSource, TokenRights } from "../../acl/index.ts";
-import type { MaybeLater } from "../../state/index.ts";
 
 /** The rights of tokens as a server finds them, in its own state or in the primary datacenter. */
 export interface ServerRights extends RightsSource {

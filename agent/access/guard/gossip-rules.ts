@@ -1,6 +1,6 @@
 import { DiscoError } from "../../../lib/errors.ts";
+import { andThen } from "../../../lib/in-slices.ts";
 import type { TokenRights } from "../../acl/index.ts";
-import { andThen } from "../../datacenter/index.ts";
 import type { CoordinateRecord } from "../../state/index.ts";
 import { eventRead, eventWrite, nodeRead, nodeWrite } from "./requester.ts";
 import type { FamilyRules } from "./rule.ts";

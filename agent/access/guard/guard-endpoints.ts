@@ -1,6 +1,7 @@
 import { DiscoError } from "../../../lib/errors.ts";
+import { andThen, type MaybeLater } from "../../../lib/in-slices.ts";
 import type { Authorizer, RightsSource } from "../../acl/index.ts";
-import { andThen, isReadOnlyTxn } from "../../datacenter/index.ts";
+import { isReadOnlyTxn } from "../../datacenter/index.ts";
 import {
 	type AnyMethod,
 	type Endpoints,
@@ -14,7 +15,7 @@ import {
 	type WriteOptions,
 	wrapMethods,
 } from "../../endpoints/index.ts";
-import type { MaybeLater, TxnOperation } from "../../state/index.ts";
+import type { TxnOperation } from "../../state/index.ts";
 import { type AnyRule, apply, type Rights, tokenOf } from "./any-rule.ts";
 import { guardRead } from "./guard-read.ts";
 import { Requester, type RuleParts } from "./requester.ts";

@@ -1,8 +1,9 @@
 import type { BriefNodeSummary } from "../../../lib/api/index.ts";
-import { somePasses } from "../../../lib/verdicts.ts";
-import { andThen, anyPasses, visitInSlices } from "../../datacenter/index.ts";
+import { andThen, inSlices, type MaybeLater } from "../../../lib/in-slices.ts";
+import { nodeClock } from "../../../lib/node/index.ts";
+import { forEachInSteps, someInSteps } from "../../../lib/steps.ts";
 import { nodeDigests, type ServiceDigest, serviceDigests } from "../../endpoints/index.ts";
-import type { InstanceRecord, MaybeLater, NodeInfoRecord } from "../../state/index.ts";
+import type { InstanceRecord, NodeInfoRecord } from "../../state/index.ts";
 import { nodeRead, operatorRead, type Requester, serviceRead } from "./requester.ts";
 import type { FamilyRules } from "./rule.ts";
 import { mayReadCheck, mayReadInstance, withView } from "./shown.ts";
@@ -18,7 +19,10 @@ export const internalRules: FamilyRules<"internal"> = {
 						if (filter === "") return true;
 						const passes = by.parts.filters.instance(filter);
 						const mayRead = mayReadInstance(by);
-						return anyPasses(answer.value, (service) => somePasses(service, (each) => !mayRead(each) && passes(each)));
+						return inSlices(
+							someInSteps(instancesOf(answer.value), (each) => !mayRead(each) && passes(each)),
+							nodeClock,
+						);
 					}),
 			),
 	},
@@ -44,7 +48,10 @@ export const internalRules: FamilyRules<"internal"> = {
 					withView(by, answer, view, () => {
 						if (filter === "") return true;
 						const passes = by.parts.filters.nodeInfo(filter);
-						return anyPasses(answer.value, (info) => readableInfo(by, info).isPartial && passes(info));
+						return inSlices(
+							someInSteps(answer.value, (info) => readableInfo(by, info).isPartial && passes(info)),
+							nodeClock,
+						);
 					}),
 			),
 	},
@@ -108,6 +115,10 @@ function readableNodeSummaries(
 
 type Services = readonly (readonly InstanceRecord[])[];
 
+function* instancesOf(services: Services): Generator<InstanceRecord> {
+	for (const instances of services) yield* instances;
+}
+
 /** Leaves out instances that may not be read, and services without any other instance. */
 function readableServices(by: Requester, services: Services): MaybeLater<View<Services>> {
 	const mayRead = mayReadInstance(by);
@@ -115,15 +126,17 @@ function readableServices(by: Requester, services: Services): MaybeLater<View<Se
 	// Views of long lists are made in slices, and so are promises.
 	const later: Promise<void>[] = [];
 	let isPartial = false;
-	const visited = visitInSlices(services, (service) => {
-		const at = readable.push([]) - 1;
-		const made = andThen(listView(service, by.rights, mayRead), (view) => {
-			readable[at] = view.value;
-			isPartial ||= view.isPartial;
-		});
-		if (made instanceof Promise) later.push(made);
-		return undefined;
-	});
+	const visited = inSlices(
+		forEachInSteps(services, (service) => {
+			const at = readable.push([]) - 1;
+			const made = andThen(listView(service, by.rights, mayRead), (view) => {
+				readable[at] = view.value;
+				isPartial ||= view.isPartial;
+			});
+			if (made instanceof Promise) later.push(made);
+		}),
+		nodeClock,
+	);
 	const result = () =>
 		isPartial
 			? { value: Object.freeze(readable.filter(({ length }) => length > 0)), isPartial }
@@ -134,12 +147,14 @@ function readableServices(by: Requester, services: Services): MaybeLater<View<Se
 function readableNodes(by: Requester, nodes: readonly NodeInfoRecord[]): MaybeLater<View<readonly NodeInfoRecord[]>> {
 	const readable: NodeInfoRecord[] = [];
 	let isPartial = false;
-	const visited = visitInSlices(nodes, (info) => {
-		const view = readableInfo(by, info);
-		isPartial ||= view.isPartial;
-		if (view.value !== hidden) readable.push(view.value);
-		return undefined;
-	});
+	const visited = inSlices(
+		forEachInSteps(nodes, (info) => {
+			const view = readableInfo(by, info);
+			isPartial ||= view.isPartial;
+			if (view.value !== hidden) readable.push(view.value);
+		}),
+		nodeClock,
+	);
 	return andThen(visited, () =>
 		isPartial ? { value: Object.freeze(readable), isPartial } : { value: nodes, isPartial },
 	);

@@ -1,6 +1,8 @@
 import { BoundedMap } from "../../../lib/bounded-map.ts";
-import { andThen, visitInSlices } from "../../datacenter/index.ts";
-import type { KvRecord, KvWrite, MaybeLater } from "../../state/index.ts";
+import { andThen, inSlices, type MaybeLater } from "../../../lib/in-slices.ts";
+import { nodeClock } from "../../../lib/node/index.ts";
+import { forEachInSteps } from "../../../lib/steps.ts";
+import type { KvRecord, KvWrite } from "../../state/index.ts";
 import { keyList, keyRead, keyWrite, operatorWrite, type Requester } from "./requester.ts";
 import type { FamilyRules } from "./rule.ts";
 import { shownList, withView } from "./shown.ts";
@@ -80,11 +82,13 @@ function cutNames(names: readonly string[], prefix: string, separator: string): 
 
 function cutAll(names: readonly string[], from: number, separator: string): MaybeLater<readonly string[]> {
 	const found: string[] = [];
-	const visited = visitInSlices(names, (key) => {
-		const at = key.indexOf(separator, from);
-		const name = at < 0 ? key : key.slice(0, at + separator.length);
-		if (found.at(-1) !== name) found.push(name);
-		return undefined;
-	});
+	const visited = inSlices(
+		forEachInSteps(names, (key) => {
+			const at = key.indexOf(separator, from);
+			const name = at < 0 ? key : key.slice(0, at + separator.length);
+			if (found.at(-1) !== name) found.push(name);
+		}),
+		nodeClock,
+	);
 	return andThen(visited, () => Object.freeze(found));
 }

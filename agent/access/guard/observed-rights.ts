@@ -1,7 +1,6 @@
 import { errorCode } from "../../../lib/errors.ts";
+import { andThen, type MaybeLater } from "../../../lib/in-slices.ts";
 import { observer, type UseLog } from "../../acl/index.ts";
-import { andThen } from "../../datacenter/index.ts";
-import type { MaybeLater } from "../../state/index.ts";
 import type { FoundRights, ServerRights } from "./found-rights.ts";
 
 /**

@@ -1,6 +1,7 @@
 import { DiscoError } from "../../../lib/errors.ts";
+import { andThen } from "../../../lib/in-slices.ts";
 import { anonymousToken } from "../../acl/index.ts";
-import { andThen, hiddenToken } from "../../datacenter/index.ts";
+import { hiddenToken } from "../../datacenter/index.ts";
 import type { Answer, ReadableInstances } from "../../endpoints/index.ts";
 import type { InstanceRecord, PreparedQueryContent, PreparedQueryRecord } from "../../state/index.ts";
 import { aclWrite, queryRead, queryWrite, Requester, type RuleParts } from "./requester.ts";

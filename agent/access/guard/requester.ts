@@ -1,6 +1,7 @@
+import type { MaybeLater } from "../../../lib/in-slices.ts";
 import { type Permission, permissionDenied, type TokenRights } from "../../acl/index.ts";
 import type { AnswerFilters } from "../../endpoints/index.ts";
-import type { MaybeLater, StateStore } from "../../state/index.ts";
+import type { StateStore } from "../../state/index.ts";
 
 /** Facts that the rules need in addition to the request. */
 export interface RuleParts {

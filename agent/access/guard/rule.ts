@@ -1,5 +1,5 @@
+import type { MaybeLater } from "../../../lib/in-slices.ts";
 import type { Endpoints } from "../../endpoints/index.ts";
-import type { MaybeLater } from "../../state/index.ts";
 import type { Requester, RuleParts } from "./requester.ts";
 
 /**

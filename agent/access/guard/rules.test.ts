@@ -1,5 +1,6 @@
 import { describe, expect, it } from "vitest";
 import { errorCode, errorMessage } from "../../../lib/errors.ts";
+import { withoutPause } from "../../../lib/steps.ts";
 import { createAuthority } from "../../../lib/x509/index.ts";
 import {
 	type Authorizer,
@@ -174,7 +175,12 @@ describe("a dry run", () => {
 			...parts,
 			rights: { rightsOf: () => ({ accessorId: "a", rights: allowAll }) },
 		});
-		const before = JSON.stringify([state.kvList("").index, state.nodes(), state.sessions(), state.preparedQueries()]);
+		const before = JSON.stringify([
+			withoutPause(state.kvList("")).index,
+			state.nodes(),
+			state.sessions(),
+			state.preparedQueries(),
+		]);
 		const samples = methodSamples(ids) as unknown as Record<string, Record<string, unknown>>;
 		for (const { family, name } of methods) {
 			const asked = samples[family]?.[name];
@@ -188,8 +194,8 @@ describe("a dry run", () => {
 			// The stored query is executed with its own token.
 			if (name !== "execute") expect(rights.needs, `${family}.${name}`).not.toEqual([]);
 		}
-		expect(JSON.stringify([state.kvList("").index, state.nodes(), state.sessions(), state.preparedQueries()])).toBe(
-			before,
-		);
+		expect(
+			JSON.stringify([withoutPause(state.kvList("")).index, state.nodes(), state.sessions(), state.preparedQueries()]),
+		).toBe(before);
 	});
 });

@@ -1,4 +1,6 @@
 import { describe, expect, it } from "vitest";
+import type { Clock } from "../../../lib/env/index.ts";
+import { hurriedClock } from "../../../lib/env/testing/hurried-clock.ts";
 import { FakeClock } from "../../../lib/env/testing/index.ts";
 import { DiscoError } from "../../../lib/errors.ts";
 import { allowAll, anonymousToken, type DefaultPolicy } from "../../acl/index.ts";
@@ -14,7 +16,7 @@ interface Given {
 	readonly elsewhere?: (secret: string) => RightsElsewhere | Promise<RightsElsewhere>;
 }
 
-function start({ defaultPolicy = "deny", ...given }: Given = {}) {
+function start({ defaultPolicy = "deny", ...given }: Given = {}, rightsClock?: Clock) {
 	const clock = new FakeClock();
 	let tables = newAclTables();
 	let hashed = 0;
@@ -27,7 +29,7 @@ function start({ defaultPolicy = "deny", ...given }: Given = {}) {
 		},
 		datacenter: "dc1",
 		defaultPolicy,
-		clock,
+		clock: rightsClock ?? clock,
 	});
 	return {
 		clock,
@@ -46,7 +48,7 @@ const policy = (id: string, rules: string) => ({ id, name: id, description: "", 
 
 describe("the rights of a token on a server", () => {
 	it("are those at the end of the compilation of a large policy", async () => {
-		const { rights, tables } = start();
+		const { rights, tables } = start({}, hurriedClock(setImmediate));
 		const rules = (name: string) =>
 			Array.from({ length: 20_000 }, (_, at) => `key "${name}${at}" { policy = "read" }`).join("\n");
 		tables.policies.set(1, policy("p", rules("a")));

@@ -1,9 +1,9 @@
 import { BoundedMap } from "../../../lib/bounded-map.ts";
 import type { Clock } from "../../../lib/env/index.ts";
 import { DiscoError, errorCode } from "../../../lib/errors.ts";
-import { inSlices } from "../../../lib/node/index.ts";
+import { inSlices, type MaybeLater } from "../../../lib/in-slices.ts";
 import { anonymousToken, type DefaultPolicy, RightsCache, type TokenRights } from "../../acl/index.ts";
-import type { AclTables, AclTokenRecord, HashSecret, MaybeLater } from "../../state/index.ts";
+import type { AclTables, AclTokenRecord, HashSecret } from "../../state/index.ts";
 import type { FoundRights, ServerRights } from "./found-rights.ts";
 import { watchRights } from "./watch-rights.ts";
 
@@ -52,7 +52,7 @@ export function createServerRights(parts: {
 
 	function compile(token: AclTokenRecord, secret: string): MaybeLater<FoundRights> {
 		const { accessorId, expiresMs = Number.POSITIVE_INFINITY } = token;
-		const rights = inSlices(compiled.rightsInSteps(tables.resolve(token)));
+		const rights = inSlices(compiled.rightsInSteps(tables.resolve(token)), clock);
 		// The token can change while large policies are compiled. If it has not, the second attempt finds them in the cache.
 		if (rights instanceof Promise) return rights.then(() => rightsOf(secret));
 		return { accessorId, rights, expiresMs, generation };

@@ -1,7 +1,8 @@
-import type { Verdict } from "../../../lib/verdicts.ts";
-import { andThen, anyPasses } from "../../datacenter/index.ts";
+import { andThen, inSlices, type MaybeLater } from "../../../lib/in-slices.ts";
+import { nodeClock } from "../../../lib/node/index.ts";
+import { someInSteps } from "../../../lib/steps.ts";
 import type { Answer } from "../../endpoints/index.ts";
-import type { CheckRecord, InstanceRecord, MaybeLater } from "../../state/index.ts";
+import type { CheckRecord, InstanceRecord } from "../../state/index.ts";
 import { nodeRead, type Requester, serviceRead } from "./requester.ts";
 import { listView, type View } from "./views.ts";
 
@@ -35,7 +36,7 @@ export function withView<Value>(
 /** The expression of a request's `?filter=`, and how it is compiled for the elements of the answer. */
 interface Filtering<Item> {
 	readonly expression: string | undefined;
-	readonly compile: (expression: string) => (item: Item) => Verdict;
+	readonly compile: (expression: string) => (item: Item) => boolean;
 }
 
 /**
@@ -60,5 +61,8 @@ function hidesPassing<Item>(
 ): MaybeLater<boolean> {
 	if (expression === "" || compile === undefined) return true;
 	const passes = compile(expression);
-	return anyPasses(list, (item) => !mayRead(item) && passes(item));
+	return inSlices(
+		someInSteps(list, (item) => !mayRead(item) && passes(item)),
+		nodeClock,
+	);
 }

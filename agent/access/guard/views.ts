@@ -1,6 +1,7 @@
+import { andThen, inSlices, type MaybeLater } from "../../../lib/in-slices.ts";
+import { nodeClock } from "../../../lib/node/index.ts";
+import { forEachInSteps } from "../../../lib/steps.ts";
 import type { Authorizer } from "../../acl/index.ts";
-import { andThen, visitInSlices } from "../../datacenter/index.ts";
-import type { MaybeLater } from "../../state/index.ts";
 
 /** The part of a value that some rights allow to read. */
 export interface View<Value> {
@@ -49,10 +50,12 @@ export function listView<Item>(
 	if (list.length === 0) return { value: list, isPartial: false };
 	return viewOf(list, rights, () => {
 		const readable: Item[] = [];
-		const visited = visitInSlices(list, (item) => {
-			if (mayRead(item)) readable.push(item);
-			return undefined;
-		});
+		const visited = inSlices(
+			forEachInSteps(list, (item) => {
+				if (mayRead(item)) readable.push(item);
+			}),
+			nodeClock,
+		);
 		return andThen(visited, () =>
 			readable.length === list.length
 				? { value: list, isPartial: false }

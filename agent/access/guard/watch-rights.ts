@@ -1,12 +1,9 @@
-import { setImmediate as nextTurn } from "node:timers/promises";
 import type { Clock, Timer } from "../../../lib/env/index.ts";
 import { DiscoError } from "../../../lib/errors.ts";
-import { andThen } from "../../datacenter/index.ts";
-import { type AclTables, type MaybeLater, WatchSet } from "../../state/index.ts";
+import { andThen, inSlices, type MaybeLater } from "../../../lib/in-slices.ts";
+import type { Steps } from "../../../lib/steps.ts";
+import { type AclTables, WatchSet } from "../../state/index.ts";
 import type { FoundRights, ServerRights } from "./found-rights.ts";
-
-/** Number of requests that are notified in one slice. Each of them reads again. */
-const perSlice = 256;
 
 interface Waiting {
 	/** Ends the wait if these rights of the token are not those that the request began with. */
@@ -33,17 +30,16 @@ export function watchRights(parts: {
 		watchSet.wait(() => {
 			isWatching = false;
 			watch();
-			void notify();
+			void inSlices(notify(), clock);
 		});
 	}
 
-	async function notify(): Promise<void> {
-		let looked = 0;
+	function* notify(): Steps<void> {
 		for (const [secret, requests] of [...waiting]) {
 			const present = presentRights(secret);
 			for (const each of [...requests]) {
-				if (++looked % perSlice === 0) await nextTurn();
 				if (requests.has(each)) void andThen(present, (found) => each.compare(found));
+				yield;
 			}
 		}
 	}

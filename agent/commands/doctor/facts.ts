@@ -96,6 +96,8 @@ export interface Facts {
 	readonly members: readonly AgentMember[];
 	/** Servers of the replicated log; empty if no server could be queried. */
 	readonly servers: readonly ServerFact[];
+	/** The reason why `servers` is empty, if the request for them failed. */
+	readonly serversError?: string | undefined;
 	/** Failed servers that autopilot removed, or the reason why the leader did not list them. Empty without a leader. */
 	readonly lostServers: readonly LostServer[] | { readonly error: string };
 	/** Whether the servers keep their log in etcd (`-engine`). Then they do not vote, and each of them can lead. */

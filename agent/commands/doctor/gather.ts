@@ -73,8 +73,8 @@ async function gather(client: Client, options: GatherOptions): Promise<Facts> {
 	const read = { ...limit, ...(leader === "" ? { consistency: "stale" as const } : {}) };
 	const isEncrypted = self.Stats?.["serf_lan"]?.["encrypted"] === "true";
 	const [servers, lostServers, unhealthy, serviceCount, clocks, certificates, keyrings] = await Promise.all([
-		readServers(client, members, { hasLeader: leader !== "", ...limit }).catch(ifUnanswered([])),
-		leader === "" ? [] : readLostServers(client, limit).catch((error: unknown) => ({ error: errorMessage(error) })),
+		readServers(client, members, { hasLeader: leader !== "", ...limit }).catch(failureOf),
+		leader === "" ? [] : readLostServers(client, limit).catch(failureOf),
 		unhealthyChecks(client, checks, read),
 		countServices(client, read),
 		options.isThorough ? serverClocks(client, members, self, options.nowMs) : [],
@@ -104,7 +104,8 @@ async function gather(client: Client, options: GatherOptions): Promise<Facts> {
 		domain,
 		...(await gatherDns(client, self, domain, options)),
 		members,
-		servers,
+		servers: "error" in servers ? [] : servers,
+		serversError: "error" in servers ? servers.error : undefined,
 		lostServers,
 		isOnEtcd: isOnEtcd(members),
 		etcd: etcdOf(stats["etcd"]),
@@ -123,6 +124,11 @@ async function gather(client: Client, options: GatherOptions): Promise<Facts> {
 		process: runningHere,
 		certificates: [...certificates, ...options.certificates.map(readCertificate)],
 	};
+}
+
+/** Returns the reason why a request failed. Throws all other errors. */
+function failureOf(error: unknown): { readonly error: string } {
+	return ifUnanswered({ error: errorMessage(error) })(error);
 }
 
 /**

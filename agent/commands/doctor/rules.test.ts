@@ -259,6 +259,13 @@ it("names a server that autopilot removed, with its services", () => {
 	expect(found({ error: "no answer" })).toMatchObject([{ code: "SERVERS_UNKNOWN" }]);
 });
 
+it("reports a failed request for the servers once", () => {
+	const facts = { ...well, servers: [], serversError: "no answer", lostServers: { error: "no answer" } };
+	expect(findings(facts, 0).filter(({ code }) => code.startsWith("SERVER"))).toMatchObject([
+		{ code: "SERVERS_UNKNOWN", text: "failed to read the list of servers: no answer" },
+	]);
+});
+
 it("advises to replace a lost server before it is removed", () => {
 	const found = findings({ ...well, ...cluster(["n1", "n2", "n3"], ["n3"]) }, nowMs);
 	expect(found.map(({ code }) => code)).toEqual(["SERVER_FAILED", "NO_SPARE_SERVER"]);

@@ -28,7 +28,7 @@ export const kvDelete = simpleCommand({
 			const deleted = await client.kv.delete(key, {
 				...(values.recurse === true ? { recurse: true } : {}),
 				...(values.cas === true ? { cas: index } : {}),
-				...(values.note === undefined ? {} : { note: values.note }),
+				note: values.note,
 			});
 			if (!deleted) {
 				io.stderr(`Error: ${key} was not removed: its ModifyIndex is not ${index}\n`);

@@ -37,7 +37,7 @@ export const kvPut = simpleCommand({
 		return withClient(values, io, async (client) => {
 			const written = await client.kv.put(key, value, {
 				...(flags === 0n ? {} : { flags }),
-				...(values.note === undefined ? {} : { note: values.note }),
+				note: values.note,
 				...(values.cas === true ? { cas: values["modify-index"] ?? 0 } : {}),
 				...(values.acquire === true ? { acquire: values.session ?? "" } : {}),
 				...(values.release === true ? { release: values.session ?? "" } : {}),

@@ -77,7 +77,7 @@ function explain(error: unknown): never {
 }
 
 async function list(client: Client, query: Parameters<Client["call"]>[0]["query"]): Promise<readonly Keyring[]> {
-	const answer = await client.call({ path, ...(query === undefined ? {} : { query }) }).catch(explain);
+	const answer = await client.call({ path, query }).catch(explain);
 	return JSON.parse(answer.body.toString("utf8")) as readonly Keyring[];
 }
 

@@ -24,7 +24,7 @@ that means. The exit code is 0 if exactly the living agents acknowledged it, and
 		const json = wantsJson(values.format);
 		const { Members, Unknown } = await withClient(values, io, (client) =>
 			client.agent.reachability({
-				...(values.timeout === undefined ? {} : { forMs: values.timeout }),
+				forMs: values.timeout,
 				wan: values.wan === true,
 			}),
 		);

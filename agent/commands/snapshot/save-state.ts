@@ -24,7 +24,7 @@ export async function saveState(
 	{ stale = false, format }: { readonly stale?: boolean; readonly format?: "consul" | undefined } = {},
 ): Promise<SavedState> {
 	const unfinished = `${file}.unfinished.${process.pid}`;
-	const answer = await client.snapshot.save({ stale, ...(format === undefined ? {} : { format }) });
+	const answer = await client.snapshot.save({ stale, format });
 	try {
 		const handle = await open(unfinished, "w", 0o600).catch((error: unknown) => {
 			answer.cancel();

@@ -1,7 +1,9 @@
 import type { Consumer, Tool, Trace, Use } from "../../../lib/api/index.ts";
 import type { Clock } from "../../../lib/env/index.ts";
 import { DiscoError } from "../../../lib/errors.ts";
-import { inSlices } from "../../../lib/node/index.ts";
+import { inSlices } from "../../../lib/in-slices.ts";
+import { nodeClock } from "../../../lib/node/index.ts";
+import { withoutPause } from "../../../lib/steps.ts";
 import type { Answer, ConsumerEndpoints, ReadOptions, Server } from "../../endpoints/index.ts";
 import {
 	type ChangeRecord,
@@ -70,7 +72,7 @@ export function consumerEndpoints(server: Server, parts: ConsumerParts): Consume
 		async report(node, encoded, options) {
 			await server.admit(options);
 			requireRoom(node, encoded);
-			const report = await inSlices(decodeReport(encoded));
+			const report = await inSlices(decodeReport(encoded), nodeClock);
 			// Other reports may have been stored meanwhile.
 			requireRoom(node, encoded);
 			const differenceMs = clockDifference(reports.get(node)?.byMs, report.SentMs, clock.nowMs());
@@ -202,7 +204,7 @@ interface Owners {
 const cache = new WeakMap<object, Owners>();
 
 function ownersOf(store: StateStore): Owners {
-	const { value: services } = store.allServices(undefined);
+	const { value: services } = withoutPause(store.allServices(undefined));
 	const made = cache.get(services) ?? findOwners(services);
 	cache.set(services, made);
 	return made;

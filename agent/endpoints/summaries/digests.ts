@@ -1,10 +1,11 @@
-import { setImmediate as nextTurn } from "node:timers/promises";
-import type { MaybeLater } from "../../state/index.ts";
+import { inSlices, type MaybeLater } from "../../../lib/in-slices.ts";
+import { nodeClock } from "../../../lib/node/index.ts";
+import type { Steps } from "../../../lib/steps.ts";
 
-/** Number of digests that are made in one slice, which takes a few milliseconds. */
-const perSlice = 256;
+/** Number of digests that are made in one step, which takes about a millisecond. */
+const digestsPerStep = 64;
 
-/** Returns when an element last changed, in milliseconds since 1970, if that is known. */
+/** Returns when an element last changed, in milliseconds since 1970, if that is cachedAt. */
 type ChangedMsOf<Source> = (source: Source) => number | undefined;
 
 /**
@@ -21,7 +22,7 @@ export function createDigests<Source extends object, Digest extends object>(
 	/** The last list and its digests. Most elements of the next one are in the same places, where they are found without a map. */
 	let last: { readonly list: readonly Source[]; readonly made: readonly Digest[] } = { list: [], made: [] };
 
-	const known = (source: Source, at: number) => (last.list[at] === source ? last.made[at] : digests.get(source));
+	const cachedAt = (source: Source, at: number) => (last.list[at] === source ? last.made[at] : digests.get(source));
 
 	function make(source: Source, changedMsOf: ChangedMsOf<Source> | undefined): Digest {
 		const made = digestOf(source, changedMsOf?.(source));
@@ -30,24 +31,16 @@ export function createDigests<Source extends object, Digest extends object>(
 		return made;
 	}
 
-	function makeAll(list: readonly Source[], changedMsOf?: ChangedMsOf<Source>): readonly Digest[] {
-		const made = Object.freeze(list.map((source, at) => known(source, at) ?? make(source, changedMsOf)));
-		last = { list, made };
-		return made;
-	}
-
-	async function inSlices(list: readonly Source[], changedMsOf?: ChangedMsOf<Source>): Promise<readonly Digest[]> {
-		const unknown = list.filter((source) => !digests.has(source));
-		for (const [at, source] of unknown.entries()) {
-			if (at > 0 && at % perSlice === 0) await nextTurn();
-			if (!digests.has(source)) make(source, changedMsOf);
+	function* makeAll(list: readonly Source[], changedMsOf?: ChangedMsOf<Source>): Steps<readonly Digest[]> {
+		const made: Digest[] = [];
+		let newCount = 0;
+		for (const source of list) {
+			const cached = cachedAt(source, made.length);
+			made.push(cached ?? make(source, changedMsOf));
+			if (cached === undefined && ++newCount % digestsPerStep === 0) yield;
 		}
-		return makeAll(list, changedMsOf);
-	}
-
-	function hasManyNew(list: readonly Source[]): boolean {
-		let count = 0;
-		return list.some((source, at) => known(source, at) === undefined && ++count > perSlice);
+		last = { list, made };
+		return Object.freeze(made);
 	}
 
 	return {
@@ -55,7 +48,7 @@ export function createDigests<Source extends object, Digest extends object>(
 		all(list: readonly Source[], changedMsOf?: ChangedMsOf<Source>): MaybeLater<readonly Digest[]> {
 			const before = lists.get(list);
 			if (before !== undefined) return before;
-			const made = hasManyNew(list) ? inSlices(list, changedMsOf) : makeAll(list, changedMsOf);
+			const made = inSlices(makeAll(list, changedMsOf), nodeClock);
 			lists.set(list, made);
 			if (made instanceof Promise) void made.then((digestsOfList) => lists.set(list, digestsOfList));
 			return made;

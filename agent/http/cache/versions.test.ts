@@ -1,6 +1,7 @@
 import { inspect } from "node:util";
 import fc from "fast-check";
 import { beforeEach, describe, expect, it } from "vitest";
+import { withoutPause } from "../../../lib/steps.ts";
 import { StateStore, WatchSet } from "../../state/index.ts";
 import { type Stamp, Versions } from "./versions.ts";
 
@@ -38,7 +39,7 @@ describe("versions", () => {
 		set("a");
 		node("n1", "web", "db");
 		const key = stampOf((notes) => store.kvGet("a", notes));
-		const web = stampOf((notes) => store.serviceInstances("web", notes));
+		const web = stampOf((notes) => withoutPause(store.serviceInstances("web", notes)));
 		set("b");
 		expect([key, web].map((stamp) => versions.isCurrent(stamp))).toEqual([true, true]);
 		set("a", "other");
@@ -54,8 +55,8 @@ describe("versions", () => {
 		node("n1", "web");
 		const reads = [
 			(notes: WatchSet) => store.kvGet("none", notes),
-			(notes: WatchSet) => store.kvList("a", notes),
-			(notes: WatchSet) => store.serviceInstances("none", notes),
+			(notes: WatchSet) => withoutPause(store.kvList("a", notes)),
+			(notes: WatchSet) => withoutPause(store.serviceInstances("none", notes)),
 			(notes: WatchSet) => store.nodeChecks("n1", notes),
 			(notes: WatchSet) => store.nodeServices("none", notes),
 		];
@@ -113,11 +114,11 @@ describe("versions", () => {
 	const reads: readonly ((notes?: WatchSet) => unknown)[] = [
 		...keys.flatMap((key) => [
 			(notes?: WatchSet) => store.kvGet(key, notes),
-			(notes?: WatchSet) => store.kvList(key, notes),
-			(notes?: WatchSet) => store.kvKeys(key, "/", notes),
+			(notes?: WatchSet) => withoutPause(store.kvList(key, notes)),
+			(notes?: WatchSet) => withoutPause(store.kvKeys(key, "/", notes)),
 		]),
 		...["web", "db"].flatMap((name) => [
-			(notes?: WatchSet) => store.serviceInstances(name, notes),
+			(notes?: WatchSet) => withoutPause(store.serviceInstances(name, notes)),
 			(notes?: WatchSet) => store.serviceChecks(name, notes),
 		]),
 		...nodes.flatMap((name) => [
@@ -125,8 +126,8 @@ describe("versions", () => {
 			(notes?: WatchSet) => store.nodeChecks(name, notes),
 		]),
 		(notes) => store.nodes(notes),
-		(notes) => store.services(notes),
-		(notes) => store.checksInState("critical", notes),
+		(notes) => withoutPause(store.services(notes)),
+		(notes) => withoutPause(store.checksInState("critical", notes)),
 	];
 
 	it("are the same only while the whole answer is, its index included", () => {

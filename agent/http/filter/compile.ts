@@ -1,14 +1,13 @@
 import type { RE2JS } from "re2js";
 import { DiscoError, errorMessage } from "../../../lib/errors.ts";
 import type { Encodable } from "../../../lib/json/index.ts";
-import { compileRe2, newRe2Budget, type Re2Budget } from "../../../lib/re2.ts";
-import { somePasses, thenVerdict, type Verdict } from "../../../lib/verdicts.ts";
+import { compileRe2, matchingWork, newRe2Budget, type Re2Budget } from "../../../lib/re2.ts";
 import type { Selectors, SelectorType } from "../../structs/index.ts";
 import type { Expression, Match } from "./syntax.ts";
 import { FilterWork } from "./work.ts";
 
-/** Tests a record. A predicate counts the work of all its calls, so each answer needs its own. Fails with `FILTER_INVALID` if that is too much. */
-export type Predicate = (value: Encodable) => Verdict;
+/** Tests a record. Fails with `FILTER_INVALID` if that takes too long, and must not be used afterwards. */
+export type Predicate = (value: Encodable) => boolean;
 
 /** The limits that all parts of an expression share. */
 interface Limits {
@@ -21,7 +20,9 @@ interface Limits {
  * field does not support, and for a value that does not have the field's type.
  */
 export function compileFilter(expression: Expression, fields: Selectors): Predicate {
-	return compile(expression, fields, { budget: newRe2Budget(), work: new FilterWork() });
+	const work = new FilterWork();
+	const test = compile(expression, fields, { budget: newRe2Budget(), work });
+	return (value) => work.run(test, value);
 }
 
 function compile(expression: Expression, fields: Selectors, limits: Limits): Predicate {
@@ -30,20 +31,16 @@ function compile(expression: Expression, fields: Selectors, limits: Limits): Pre
 		case "or": {
 			const left = compile(expression.left, fields, limits);
 			const right = compile(expression.right, fields, limits);
-			const deciding = expression.kind === "or";
-			return (value) => thenVerdict(left(value), (passed) => (passed === deciding ? passed : right(value)));
+			return expression.kind === "or" ? (value) => left(value) || right(value) : (value) => left(value) && right(value);
 		}
 		case "not": {
 			const operand = compile(expression.operand, fields, limits);
-			return (value) => thenVerdict(operand(value), (passed) => !passed);
+			return (value) => !operand(value);
 		}
 		case "match": {
 			const type = typeAt({ fields }, expression.selector);
 			if (type === undefined) throw invalid(`Selector "${expression.selector.join(".")}" is not valid`);
-			const visitor: Visitor = {
-				test: compileMatch(expression, type, limits),
-				decided: (passed) => limits.work.spend(testWork, Boolean, passed),
-			};
+			const visitor: Visitor = { test: compileMatch(expression, type, limits), work: limits.work };
 			return (value) => holds(expression, { value, type: { fields } }, 0, visitor);
 		}
 	}
@@ -52,23 +49,27 @@ function compile(expression: Expression, fields: Selectors, limits: Limits): Pre
 /** The work of finding a field, in the units of `FilterWork`. */
 const testWork = 16;
 
-/** Gets the field that a selector leads to, or the result if it leads to none. */
+/** The work of starting to match a regular expression. */
+const startWork = 32;
+
 interface Visitor {
-	readonly test: (field: Encodable | undefined) => Verdict;
-	readonly decided: (passed: boolean) => Verdict;
+	/** Gets the field that a selector leads to. */
+	readonly test: FieldTest;
+	readonly work: FilterWork;
 }
 
 /**
  * Follows the selector from position `at`. A list passes if one of its elements does, also for `!=`. A key that a map does not have counts
  * as different from every value and as empty, and it passes every regular expression (measured).
  */
-function holds(match: Match, { value, type }: Typed, at: number, visitor: Visitor): Verdict {
+function holds(match: Match, { value, type }: Typed, at: number, visitor: Visitor): boolean {
+	visitor.work.spend(testWork);
 	const name = match.selector[at];
 	if (name === undefined || typeof type !== "object") return visitor.test(value);
 	if ("list" in type) {
 		const element = type.list;
-		if (element === "string" || !Array.isArray(value) || value.length === 0) return visitor.decided(false);
-		return somePasses(value, (each: Encodable) => holds(match, { value: each, type: element }, at, visitor));
+		if (element === "string" || !Array.isArray(value)) return false;
+		return value.some((each: Encodable) => holds(match, { value: each, type: element }, at, visitor));
 	}
 	if ("fields" in type) {
 		return holds(match, { value: memberOf(value, name), type: type.fields[name] ?? "string" }, at + 1, visitor);
@@ -76,7 +77,7 @@ function holds(match: Match, { value, type }: Typed, at: number, visitor: Visito
 	if (value instanceof Map && value.has(name)) {
 		return holds(match, { value: value.get(name), type: type.map }, at + 1, visitor);
 	}
-	return visitor.decided(match.operator === "matches" || (match.operator === "empty") !== match.negated);
+	return match.operator === "matches" || (match.operator === "empty") !== match.negated;
 }
 
 interface Typed {
@@ -92,16 +93,21 @@ function memberOf(value: Encodable | undefined, name: string): Encodable | undef
 /** Tests a field's value, which is undefined if the answer omits an empty field. */
 type FieldTest = (field: Encodable | undefined) => boolean;
 
-function compileMatch(match: Match, type: SelectorType, { budget, work }: Limits): Visitor["test"] {
+function compileMatch(match: Match, type: SelectorType, { budget, work }: Limits): FieldTest {
 	const { operator, negated, value = "" } = match;
 	if (operator !== "matches") {
 		const test = comparison({ ...match, operator }, type, value);
-		const passes: FieldTest = (field) => test(field) !== negated;
-		return (field) => work.spend(testWork + (operator === "in" ? searchWork(field) : 0), passes, field);
+		return (field) => {
+			if (operator === "in") work.spend(searchWork(field));
+			return test(field) !== negated;
+		};
 	}
 	if (type !== "string") throw wrongOperator(match);
 	const pattern = regularExpression(value, budget);
-	return (field) => thenVerdict(work.find(pattern, textOf(field)), (isFound) => isFound !== negated);
+	return (field) => {
+		work.spend(startWork + matchingWork(pattern, textOf(field)));
+		return pattern.matcher(textOf(field)).find() !== negated;
+	};
 }
 
 /** Returns the work of looking for a value in a text or a list. */

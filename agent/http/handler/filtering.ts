@@ -1,6 +1,7 @@
+import { inSlices } from "../../../lib/in-slices.ts";
 import type { Encodable } from "../../../lib/json/index.ts";
-import { inSlices } from "../../../lib/node/index.ts";
-import { passing } from "../../../lib/verdicts.ts";
+import { nodeClock } from "../../../lib/node/index.ts";
+import { filterInSteps } from "../../../lib/steps.ts";
 import { compileFilter, type Predicate, parseFilter, type SchemaName, schemas } from "../filter/index.ts";
 import type { ApiRequest } from "./route.ts";
 
@@ -32,5 +33,10 @@ export function applyFilter<Item>(
 	items: readonly Item[],
 	shape: (item: Item) => Encodable,
 ): readonly Item[] | Promise<readonly Item[]> {
-	return filter === undefined ? items : inSlices(passing(items, (item) => filter(shape(item))));
+	return filter === undefined
+		? items
+		: inSlices(
+				filterInSteps(items, (item) => filter(shape(item))),
+				nodeClock,
+			);
 }

@@ -45,7 +45,7 @@ export function readOptions(request: ApiRequest): ReadRequest {
 		maxWaitMs,
 		...(minIndex > 0 ? { signal: request.signal() } : {}),
 		...(filter === "" ? {} : { filter }),
-		...(notes === undefined ? {} : { notes }),
+		notes,
 	};
 }
 
@@ -64,7 +64,7 @@ export function consistencyOf(
 	return {
 		consistency: stale ? "stale" : consistent ? "consistent" : "default",
 		effective: stale ? "stale" : consistent ? "consistent" : "leader",
-		...(maxStaleMs === undefined ? {} : { maxStaleMs }),
+		maxStaleMs,
 		cached,
 	};
 }

@@ -52,7 +52,7 @@ interface OperationParts {
 	readonly asks?: readonly MethodName[];
 	readonly handle: (request: ApiRequest, context: Context) => Reply | Promise<Reply>;
 	/** Decodes a JSON body. The OpenAPI document shows what it accepts, and large bodies are parsed before the handler runs. */
-	readonly body?: Decoder<unknown>;
+	readonly body?: Decoder<unknown> | undefined;
 }
 
 /** A request as handlers see it. */

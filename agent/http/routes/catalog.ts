@@ -1,7 +1,8 @@
 import { DiscoError, errorCode, errorMessage } from "../../../lib/errors.ts";
+import { inSlices } from "../../../lib/in-slices.ts";
 import { encodeJson } from "../../../lib/json/index.ts";
-import { inSlices } from "../../../lib/node/index.ts";
-import { passing } from "../../../lib/verdicts.ts";
+import { nodeClock } from "../../../lib/node/index.ts";
+import { filterInSteps } from "../../../lib/steps.ts";
 import type { MethodName } from "../../access/index.ts";
 import type { Answer, NodeRecord, ServiceRecord, TaggedService } from "../../endpoints/index.ts";
 import {
@@ -144,7 +145,10 @@ async function filteredServices(
 		const question = { ...read, minIndex: 0, ...nodeMetaOf(request) };
 		const { value } = await context.endpoints.catalog.service(name, question);
 		const named = value.filter((instance) => instance.service.service === name);
-		const kept = await inSlices(passing(named, (instance) => filter(shape(instance))));
+		const kept = await inSlices(
+			filterInSteps(named, (instance) => filter(shape(instance))),
+			nodeClock,
+		);
 		if (kept.length > 0) shown.push([name, [...new Set(kept.flatMap(({ service }) => service.tags ?? []))]]);
 	}
 	return shown;

@@ -1,4 +1,4 @@
-import { setImmediate as nextTurn } from "node:timers/promises";
+import { slicePauses } from "../../../lib/in-slices.ts";
 import { encodeJson } from "../../../lib/json/index.ts";
 import type { Answer, InstanceRecord } from "../../endpoints/index.ts";
 import { healthEntryJson } from "../../structs/index.ts";
@@ -13,8 +13,6 @@ import type { ApiRequest, Context, Route } from "../handler/route.ts";
 const servicesMax = 64;
 /** Number of services that are read at the same time, because on client agents each one is a request to a server. */
 const readsAtOnce = 16;
-/** Number of instances after which other tasks get a turn. */
-const instancesPerTurn = 2_048;
 /** Maximum number of instances that are encoded without a look at the clock. */
 const instancesPerPiece = 32;
 
@@ -33,7 +31,7 @@ export const discoInstancesRoutes: readonly Route[] = [
 	},
 ];
 
-async function instances(request: ApiRequest, { endpoints }: Context): Promise<Reply> {
+async function instances(request: ApiRequest, { endpoints, clock }: Context): Promise<Reply> {
 	const names = request.query.all("service");
 	if (names.length === 0 || names.includes("")) throw badRequest("Missing service name; give ?service=NAME");
 	if (names.length > servicesMax) throw badRequest(`${names.length} services; at most ${servicesMax} are possible`);
@@ -42,18 +40,15 @@ async function instances(request: ApiRequest, { endpoints }: Context): Promise<R
 	const options = { ...read, minIndex: 0, passing: passingOf(request) };
 	const pieces: Piece[] = [];
 	const answers: Answer<readonly InstanceRecord[]>[] = [];
-	let sinceTurn = 0;
+	const pauseIfDue = slicePauses(clock);
 	for (let at = 0; at < names.length; at += readsAtOnce) {
 		const some = names.slice(at, at + readsAtOnce);
 		const found = await Promise.all(some.map((name) => endpoints.health.service(name, options)));
 		for (const [position, answer] of found.entries()) {
 			answers.push(answer);
 			pieces.push(...piecesOf(some[position] as string, answer));
-			sinceTurn += answer.value.length;
 		}
-		if (sinceTurn < instancesPerTurn) continue;
-		sinceTurn = 0;
-		await nextTurn();
+		await pauseIfDue();
 	}
 	return jsonList(pieces, encodePiece, {
 		headers: {

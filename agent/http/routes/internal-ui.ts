@@ -1,7 +1,8 @@
 import type { BriefNodeSummary, BriefServiceSummary, ServiceSummary } from "../../../lib/api/index.ts";
+import { inSlices } from "../../../lib/in-slices.ts";
 import { type Encodable, encodeJson } from "../../../lib/json/index.ts";
-import { inSlices } from "../../../lib/node/index.ts";
-import { passingInGroups } from "../../../lib/verdicts.ts";
+import { nodeClock } from "../../../lib/node/index.ts";
+import { filterGroupsInSteps } from "../../../lib/steps.ts";
 import {
 	type Answer,
 	type HealthCount,
@@ -115,7 +116,10 @@ async function summariesOfPassing(
 	dump: Answer<readonly (readonly InstanceRecord[])[]>,
 	filter: Predicate,
 ): Promise<Answer<readonly ServiceDigest[]>> {
-	const groups = await inSlices(passingInGroups(dump.value, (each) => filter(healthEntryJson.view(each))));
+	const groups = await inSlices(
+		filterGroupsInSteps(dump.value, (each) => filter(healthEntryJson.view(each))),
+		nodeClock,
+	);
 	const passing = groups.filter(({ length }) => length > 0);
 	return { ...dump, value: await serviceDigests.all(passing) };
 }

@@ -35,12 +35,21 @@ it.each([
 });
 
 it.each([
-	[{ Checks: Array(1025).fill({ Name: "c" }) }, "1025 checks are too many for one registration; send at most 1024"],
-	[{ NodeMeta: { ...Array(4097).fill("") } }, "more than 4096 members in one object"],
+	[{ Checks: Array(8_193).fill({ Name: "c" }) }, "8193 checks are too many for one registration; send at most 8192"],
+	[{ NodeMeta: { ...Array(65_537).fill("") } }, "more than 65536 members in one object"],
 ])("refuses a registration that would block the agent (%#)", async (fields, message) => {
 	const { base } = await agent();
 	const response = await put(`${base}/v1/catalog/register`, { Node: "a", Address: "b", ...fields });
 	expect([response.status, await response.text()]).toEqual([400, expect.stringContaining(message)]);
+});
+
+it("accepts a node with 3,000 checks and 5,000 tagged addresses", async () => {
+	const { base } = await agent();
+	const Checks = Array.from({ length: 3_000 }, (_, at) => ({ CheckID: `port-${at}`, Name: "port" }));
+	const TaggedAddresses = { ...Array(5_000).fill("10.0.0.1") };
+	const response = await put(`${base}/v1/catalog/register`, { Node: "a", Address: "b", Checks, TaggedAddresses });
+	expect([response.status, await response.text()]).toEqual([200, expect.stringContaining("true")]);
+	expect(await (await fetch(`${base}/v1/health/node/a`)).json()).toHaveLength(3_000);
 });
 
 it("parses bodies that arrive together, also after invalid ones", async () => {

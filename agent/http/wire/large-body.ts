@@ -1,5 +1,6 @@
 import { InOrder } from "../../../lib/in-order.ts";
-import { inSlices } from "../../../lib/node/index.ts";
+import { inSlices } from "../../../lib/in-slices.ts";
+import { nodeClock } from "../../../lib/node/index.ts";
 import type { Steps } from "../../../lib/steps.ts";
 import { textInSteps } from "../handler/body.ts";
 import { holdingBytes } from "./read-body.ts";
@@ -19,5 +20,5 @@ export function parseInTurn<Result>(body: Uint8Array, parse: (text: string) => S
 		yield;
 		return yield* parse(text);
 	}
-	return holdingBytes(body.length, () => parsing.run(() => inSlices(steps())));
+	return holdingBytes(body.length, () => parsing.run(() => inSlices(steps(), nodeClock)));
 }

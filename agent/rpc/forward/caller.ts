@@ -1,6 +1,6 @@
-import { setImmediate as nextTurn } from "node:timers/promises";
+import { inSlices } from "../../../lib/in-slices.ts";
 import { encodeInParts } from "../../../lib/msgpack/index.ts";
-import { inSlices } from "../../../lib/node/index.ts";
+import { nodeClock } from "../../../lib/node/index.ts";
 import type { Steps } from "../../../lib/steps.ts";
 import type { Answer, EndSignal, ReadOptions, WriteOptions } from "../../endpoints/index.ts";
 import type { QueryMeta, QueryOptions } from "../wire/common.ts";
@@ -81,7 +81,7 @@ async function askOnce<Argument extends ReadArgument, Reply extends QueryMeta, V
 	const { fields, options, cacheKey } = asked;
 	const { cache } = caller;
 	if (cacheKey === undefined || cache === undefined)
-		return inSlices(answerOf(asked, await askRaw(caller, method, fields, options)));
+		return inSlices(answerOf(asked, await askRaw(caller, method, fields, options)), nodeClock);
 	// Tokens with different rights get different answers. If they shared a place, each would replace the other's.
 	const question = JSON.stringify([method.name, cacheKey, fields, options.token, options.filter]);
 	function* decoded(encoded: Uint8Array): Steps<Answer<Value>> {
@@ -168,9 +168,7 @@ export function servedRead<Argument extends ReadArgument, Reply extends QueryMet
 			return cached.parts;
 		// The metadata and the other fields are the complete reply.
 		const reply = { ...metaOf(answer), ...fieldsOf(value) } as unknown as Reply;
-		const encoding = encodeInParts(method.reply, reply);
-		const first = encoding.next();
-		const parts = first.done === true ? [first.value] : inTurns(first.value, encoding);
+		const parts = inSlices(allParts(encodeInParts(method.reply, reply)), nodeClock);
 		if (list === undefined) return parts;
 		encodedLists.set(list, { index, knownLeader, lastContactMs, filteredByAcls, parts });
 		if (parts instanceof Promise) parts.catch(() => encodedLists.delete(list));
@@ -198,14 +196,14 @@ interface EncodedList {
 	readonly parts: readonly Uint8Array[] | Promise<readonly Uint8Array[]>;
 }
 
-/** Encodes the rest of a long reply, and lets other work have its turn before each part. */
-async function inTurns(first: Uint8Array, rest: Iterator<Uint8Array, Uint8Array>): Promise<readonly Uint8Array[]> {
-	const parts = [first];
+/** Encodes one part of a reply in each step. */
+function* allParts(encoding: Iterator<Uint8Array, Uint8Array>): Steps<readonly Uint8Array[]> {
+	const parts: Uint8Array[] = [];
 	for (;;) {
-		await nextTurn();
-		const { value, done } = rest.next();
+		const { value, done } = encoding.next();
 		parts.push(value);
 		if (done === true) return parts;
+		yield;
 	}
 }
 

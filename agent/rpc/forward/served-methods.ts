@@ -30,7 +30,7 @@ export interface ServedOptions {
 	/** Filters lists for Consul's clients, which leave that to the server. Without it, nothing is filtered. */
 	readonly filters?: AnswerFilters;
 	/** Spreads a user event of another agent in the named datacenter. It has to check the event's token. */
-	readonly fireEvent?: FireEvent;
+	readonly fireEvent?: FireEvent | undefined;
 	/** Returns the state of this server's log. */
 	readonly logState?: () => LogState;
 	/** Returns the IDs of the servers in this server's Raft configuration. */

@@ -1,6 +1,7 @@
 import fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { settle } from "../../../lib/env/testing/index.ts";
+import { withoutPause } from "../../../lib/steps.ts";
 import {
 	checkContent,
 	registration,
@@ -72,7 +73,7 @@ describe("a subscription", () => {
 		await takeAll(subscriber, server);
 		expect(subscriber.view.size).toBe(0);
 		expect(subscriber.kinds.slice(2)).toEqual(["change", "change"]);
-		expect(subscriber.index).toBe(server.store.serviceInstances("web").index);
+		expect(subscriber.index).toBe(withoutPause(server.store.serviceInstances("web")).index);
 	});
 
 	it("tells nothing of other services", async () => {
@@ -132,7 +133,7 @@ describe("a subscription", () => {
 		await all("y");
 		await takeAll(subscriber, server);
 		expect(subscriber.kinds.slice(4)).toEqual(["new-snapshot", "part", "part", "part", "end-of-snapshot"]);
-		expect(subscriber.view).toEqual(viewOf(server.store.serviceInstances("web").value));
+		expect(subscriber.view).toEqual(viewOf(withoutPause(server.store.serviceInstances("web")).value));
 	});
 
 	it("of proxies, of peers and of config entries finds none, and refuses what it cannot tell", async () => {
@@ -226,7 +227,7 @@ describe("any changes", () => {
 				const slow = new PulledSubscriber(server.subscriptions, {});
 				const answers = new Map<number, View>();
 				const note = () => {
-					const { index, value } = store.serviceInstances("web");
+					const { index, value } = withoutPause(store.serviceInstances("web"));
 					answers.set(index, viewOf(value));
 				};
 				note();
@@ -243,7 +244,7 @@ describe("any changes", () => {
 				for (const { told, view } of [eager, slow]) {
 					for (const { index, view: then } of told) expect(then).toEqual(answers.get(index));
 					expect(told.map(({ index }) => index)).toEqual(told.map(({ index }) => index).sort((a, b) => a - b));
-					expect(view).toEqual(viewOf(store.serviceInstances("web").value));
+					expect(view).toEqual(viewOf(withoutPause(store.serviceInstances("web")).value));
 				}
 			}),
 			{ numRuns: process.env["DISCO_LONG"] === undefined ? 80 : 5_000 },

@@ -1,6 +1,7 @@
 import { DiscoError } from "../../../lib/errors.ts";
+import { inSlices } from "../../../lib/in-slices.ts";
 import { type Readable, Reader, readInSteps, ValueEnd } from "../../../lib/msgpack/index.ts";
-import { inSlices } from "../../../lib/node/index.ts";
+import { nodeClock } from "../../../lib/node/index.ts";
 import type { Steps } from "../../../lib/steps.ts";
 import type { Parse } from "../../../lib/stream/index.ts";
 
@@ -8,9 +9,9 @@ import type { Parse } from "../../../lib/stream/index.ts";
 export type ReplyReader<Value> = Readable<Value> | { readEncoded(encoded: Uint8Array): Steps<Value> };
 
 /** Limits for the argument of a call. */
-const valuesMax = 262_144;
-const mapsMax = 16_384;
-const membersMax = 4096;
+const valuesMax = 524_288;
+const mapsMax = 65_536;
+const membersMax = 65_536;
 /** Messages with up to this number of values are read without pauses, which is faster. */
 const smallValuesMax = 4096;
 /** Replies up to this size are read without pauses, which is faster. */
@@ -65,7 +66,10 @@ export function replyParser<Value>(reply: ReplyReader<Value>): Parse<Value | Pro
 	return (buffer, offset) => {
 		const endOffset = offset + end.find(buffer.subarray(offset));
 		const encoded = buffer.subarray(offset, endOffset);
-		return { value: inSlices("read" in reply ? readReply(reply, encoded) : reply.readEncoded(encoded)), endOffset };
+		return {
+			value: inSlices("read" in reply ? readReply(reply, encoded) : reply.readEncoded(encoded), nodeClock),
+			endOffset,
+		};
 	};
 }
 

@@ -183,9 +183,9 @@ describe("the server port", () => {
 	it("refuses a request with too many values, and answers the next one", async () => {
 		const { client, during } = await world();
 		const huge = { name: methods.ping.name, argument: list(bool), reply: empty };
-		await expect(during(client.call(huge, Array(300_000).fill(true), { timeoutMs: 1_000 }))).rejects.toMatchObject({
+		await expect(during(client.call(huge, Array(530_000).fill(true), { timeoutMs: 1_000 }))).rejects.toMatchObject({
 			code: "MESSAGE_TOO_LARGE",
-			message: "the message has more than 262144 values; send less at a time",
+			message: "the message has more than 524288 values; send less at a time",
 		});
 		expect(await during(client.call(methods.ping, {}, { timeoutMs: 1_000 }))).toEqual({});
 	});

@@ -1,7 +1,8 @@
 import type { Address } from "../../../lib/env/index.ts";
 import { DiscoError } from "../../../lib/errors.ts";
 import type { FairQueue, QueuedRequest } from "../../../lib/fair-queue/index.ts";
-import { inSlices, withSource } from "../../../lib/node/index.ts";
+import { inSlices } from "../../../lib/in-slices.ts";
+import { nodeClock, withSource } from "../../../lib/node/index.ts";
 import type { Steps } from "../../../lib/steps.ts";
 import type { Parse } from "../../../lib/stream/index.ts";
 import { CallEnd, referenceText } from "../../endpoints/index.ts";
@@ -129,7 +130,7 @@ class StreamServer implements QueuedRequest {
 
 	async #admitLong(begun: Begun, steps: Steps<unknown>): Promise<void> {
 		try {
-			this.#admit(begun, { argument: await inSlices(steps) });
+			this.#admit(begun, { argument: await inSlices(steps, nodeClock) });
 		} catch {
 			// A malformed argument ends the stream, as in `proceed`.
 			this.#end();

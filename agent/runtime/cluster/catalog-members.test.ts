@@ -30,7 +30,7 @@ async function world(alive: readonly string[] = []) {
 		datacenter: "dc1",
 		selfName: "s1",
 		isAlive: (id) => alive.includes(id),
-		pause: async () => undefined,
+		clock: new FakeClock(),
 	});
 	const statusOf = async (name: string) =>
 		(await endpoints.health.node(name, read)).value.find(({ checkId }) => checkId === "serfHealth")?.status;

@@ -1,3 +1,6 @@
+import type { Clock } from "../../../lib/env/index.ts";
+import { inSlices } from "../../../lib/in-slices.ts";
+import { flatMapInSteps } from "../../../lib/steps.ts";
 import type {
 	CheckContent,
 	Endpoints,
@@ -12,9 +15,6 @@ import { serfHealth, serverService } from "../node-entry.ts";
 const read: ReadOptions = { datacenter: "", token: "", consistency: "stale", minIndex: 0, maxWaitMs: 0 };
 
 const write = { datacenter: "", token: "" };
-
-/** Number of checks that are looked at before other work has its turn. */
-const checksPerSlice = 2_048;
 
 /** The text that Consul writes. */
 const failedOutput = "Agent not live or unreachable";
@@ -34,10 +34,9 @@ export function catalogMembers(parts: {
 	readonly selfName: string;
 	/** Returns whether a living member of the pool has this node ID. */
 	readonly isAlive: (id: string) => boolean;
-	/** Resolves soon, after other work had its turn. */
-	readonly pause: () => Promise<void>;
+	readonly clock: Clock;
 }): CatalogMembers {
-	const { endpoints, datacenter, selfName, isAlive, pause } = parts;
+	const { endpoints, datacenter, selfName, isAlive, clock } = parts;
 
 	/**
 	 * Marks a node as failed whose name now belongs to an agent with another ID, because its data folder was deleted. Otherwise the catalog
@@ -95,11 +94,10 @@ export function catalogMembers(parts: {
 		async removeStrangers(members) {
 			const known = new Set(members.map(({ name }) => name.toLowerCase()));
 			const { value: checks } = await endpoints.health.state("any", read);
-			for (const [at, { checkId, node }] of checks.entries()) {
-				if (at % checksPerSlice === checksPerSlice - 1) await pause();
-				if (checkId !== serfHealth.checkId || known.has(node.toLowerCase())) continue;
-				await endpoints.catalog.deregister({ node }, write);
-			}
+			const strangers = flatMapInSteps(checks, ({ checkId, node }) =>
+				checkId === serfHealth.checkId && !known.has(node.toLowerCase()) ? [node] : [],
+			);
+			for (const node of await inSlices(strangers, clock)) await endpoints.catalog.deregister({ node }, write);
 		},
 	};
 }

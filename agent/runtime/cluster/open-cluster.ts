@@ -86,7 +86,7 @@ export function openCluster(parts: {
 					datacenter: config.datacenter,
 					selfName: config.nodeName,
 					isAlive: (id) => members().some(({ status, tags }) => status === "alive" && tags["id"]?.toLowerCase() === id),
-					pause: () => new Promise((resolve) => void clock.after(0, resolve)),
+					clock,
 				}),
 				raft: role.duties,
 				clock,

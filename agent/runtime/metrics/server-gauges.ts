@@ -1,6 +1,7 @@
 import { X509Certificate } from "node:crypto";
 import type { Clock } from "../../../lib/env/index.ts";
 import type { Metrics } from "../../../lib/metrics/index.ts";
+import { withoutPause } from "../../../lib/steps.ts";
 import type { Cluster } from "../cluster/index.ts";
 import type { StateEngine } from "../state-engine.ts";
 import type { AgentMetricName } from "./table.ts";
@@ -61,7 +62,7 @@ function registerCatalogGauges(metrics: Metrics<AgentMetricName>, { engine: { st
 	metrics.gauge("state.service_instances", () => usage().instances);
 	metrics.gauge("state.kv_entries", () => store.counts().kv);
 	for (const status of ["warning", "critical"])
-		metrics.gauge("state.checks_failing", () => store.checksInState(status).value.length, { status });
+		metrics.gauge("state.checks_failing", () => withoutPause(store.checksInState(status)).value.length, { status });
 	metrics.gauge("session_ttl.active", () => store.sessions().value.filter(({ ttl }) => ttl !== "").length);
 }
 

@@ -5,7 +5,7 @@ import { type Address, type Clock, type Disk, type Network, type Random, shuffle
 import { DiscoError, errorCode, errorMessage } from "../../../lib/errors.ts";
 import { ipNetworks } from "../../../lib/ip-networks.ts";
 import type { Logger } from "../../../lib/log/index.ts";
-import { compileRe2, matcherOf } from "../../../lib/re2.ts";
+import { compileRe2, groupsOfMatch } from "../../../lib/re2.ts";
 import type { GossipConfig, RuntimeConfig } from "../../config/index.ts";
 import {
 	type Framing,
@@ -318,7 +318,7 @@ async function rejoin(serf: Serf, snapshot: PoolSnapshot | undefined, random: Ra
 
 function matchesRe2(expression: string, text: string): boolean {
 	try {
-		return matcherOf(compileRe2(expression), text).find();
+		return groupsOfMatch(compileRe2(expression), text) !== undefined;
 	} catch {
 		return false;
 	}

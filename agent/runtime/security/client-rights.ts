@@ -1,13 +1,13 @@
 import { BoundedMap } from "../../../lib/bounded-map.ts";
 import type { Clock } from "../../../lib/env/index.ts";
 import { DiscoError, errorCode, errorMessage } from "../../../lib/errors.ts";
+import { inSlices, type MaybeLater } from "../../../lib/in-slices.ts";
 import type { Logger } from "../../../lib/log/index.ts";
-import { inSlices, sha256 } from "../../../lib/node/index.ts";
+import { sha256 } from "../../../lib/node/index.ts";
 import type { RightsElsewhere } from "../../access/index.ts";
 import { allowAll, type Granted, RightsCache, type RightsSource, type TokenRights } from "../../acl/index.ts";
 import type { AclConfig } from "../../config/index.ts";
 import type { AclExpandedToken } from "../../endpoints/index.ts";
-import type { MaybeLater } from "../../state/index.ts";
 
 export interface ClientRightsOptions {
 	readonly config: AclConfig;
@@ -161,7 +161,7 @@ class ClientRights implements AskedRights {
 		if (copiedGrants === undefined) return cached;
 		const granted = copiedGrants(cached.answer);
 		if (granted === undefined) return undefined;
-		const rights = inSlices(this.#compiled.rightsInSteps(granted));
+		const rights = inSlices(this.#compiled.rightsInSteps(granted), this.#options.clock);
 		return rights instanceof Promise ? rights : { ...cached, rights };
 	}
 
@@ -189,7 +189,7 @@ class ClientRights implements AskedRights {
 		return {
 			accessorId: token.accessorId,
 			askedMs: clock.monotonicMs(),
-			rights: await inSlices(this.#compiled.rightsInSteps(copiedGrants?.(answer) ?? granted)),
+			rights: await inSlices(this.#compiled.rightsInSteps(copiedGrants?.(answer) ?? granted), this.#options.clock),
 			answer,
 			ttlMs: lifeMs,
 			expiresMs,

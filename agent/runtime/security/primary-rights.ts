@@ -1,10 +1,11 @@
 import type { Clock } from "../../../lib/env/index.ts";
+import type { MaybeLater } from "../../../lib/in-slices.ts";
 import type { Logger } from "../../../lib/log/index.ts";
 import type { RightsElsewhere } from "../../access/index.ts";
 import type { Granted } from "../../acl/index.ts";
 import type { RuntimeConfig } from "../../config/index.ts";
 import type { AclEndpoints, AclExpandedToken } from "../../endpoints/index.ts";
-import type { AclTables, MaybeLater } from "../../state/index.ts";
+import type { AclTables } from "../../state/index.ts";
 import { createClientRights } from "./client-rights.ts";
 
 const fromThisServer = { datacenter: "", consistency: "stale", minIndex: 0, maxWaitMs: 0 } as const;

@@ -1,13 +1,12 @@
+import { withoutPause } from "../../../lib/steps.ts";
 import type { StateStore } from "../../state/index.ts";
 import type { World } from "./world.ts";
 
 /** Checks that the state machines of all servers are equal. */
-export async function judgeStores(
+export function judgeStores(
 	world: World & { readonly servers: readonly { readonly store: StateStore | undefined }[] },
-): Promise<void> {
-	const snapshots = await Promise.all(
-		world.servers.map(async ({ store }) => comparable((await store?.kvListInSlices(""))?.value)),
-	);
+): void {
+	const snapshots = world.servers.map(({ store }) => comparable(store && withoutPause(store.kvList("")).value));
 	const sessions = world.servers.map(({ store }) => comparable(store?.sessions().value));
 	for (const all of [snapshots, sessions])
 		if (new Set(all).size > 1) world.invariants.broken("state machines differ after everything was applied");

@@ -120,7 +120,7 @@ function agreed(world: Cluster): boolean {
 
 /** Checks that the state machines are equal, and that the remaining entries of the logs match. */
 async function judgeStates(world: Cluster): Promise<void> {
-	await judgeStores(world);
+	judgeStores(world);
 	const last = world.servers[0]?.log?.state().lastIndex ?? 0;
 	for (let index = last; index > 0; index--) {
 		const terms = world.servers.map(({ log }) => log?.termAt(index)).filter((term) => term !== undefined);

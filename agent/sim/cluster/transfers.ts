@@ -1,3 +1,4 @@
+import { withoutPause } from "../../../lib/steps.ts";
 import type { StateStore, TxnOperation } from "../../state/index.ts";
 import { type AskedWorld, Client, write } from "./clients.ts";
 import type { Guest } from "./guests.ts";
@@ -24,7 +25,7 @@ export function transfersGuest(world: AskedWorld, sabotage: TransferSabotage = {
 	const stores = new Map<string, StateStore>();
 	const judge = () => {
 		for (const [id, store] of stores) {
-			const { value } = store.kvList(folder);
+			const { value } = withoutPause(store.kvList(folder));
 			const sum = value.reduce((total, record) => total + amountOf(record.value), 0);
 			if (value.length > 0 && sum !== accounts.length * initialSum)
 				world.invariants.broken(`transactions: the sum at ${id} is ${sum}`);

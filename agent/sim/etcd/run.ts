@@ -60,7 +60,7 @@ export async function runOnEtcd({
 			if ((await readKey(reader, histories, key, 100)) === undefined)
 				world.invariants.broken(`liveness: no answer for ${key}`);
 		while (!agreed(world)) await world.sleep(200);
-		await judgeStores(world);
+		judgeStores(world);
 		for (const { judge } of world.guests) await judge?.();
 		isJudged = true;
 	})();

@@ -1,4 +1,6 @@
-import { setImmediate as nextTurn } from "node:timers/promises";
+import { inSlices } from "../../../lib/in-slices.ts";
+import { nodeClock } from "../../../lib/node/index.ts";
+import { collectInSteps } from "../../../lib/steps.ts";
 import { snapshotRecordsOf } from "../../fsm/index.ts";
 import type { SnapshotRecord } from "../../state/index.ts";
 import { decodeArchive, encodeArchive } from "../archive.ts";
@@ -18,10 +20,7 @@ export async function consulArchiveOf(
 ): Promise<ConsulArchive> {
 	const { meta, state } = await decodeArchive(archive);
 	const leftOut = new Map<SnapshotRecord["kind"], number>();
-	const pieces: Uint8Array[] = [];
-	for (const piece of consulStateOf(snapshotRecordsOf(state), meta.Index, leftOut, { beforeJoin })) {
-		pieces.push(piece);
-		await nextTurn();
-	}
+	const converted = consulStateOf(snapshotRecordsOf(state), meta.Index, leftOut, { beforeJoin });
+	const pieces = await inSlices(collectInSteps(converted), nodeClock);
 	return { archive: encodeArchive({ index: meta.Index, term: meta.Term, nowMs }, pieces), leftOut };
 }

@@ -1,9 +1,10 @@
+import { type Steps, sharedSteps } from "../../../lib/steps.ts";
 import { compositeKey, foldCase } from "../byte-order.ts";
 import type { OrderedMap } from "../ordered-map.ts";
 import type { CheckRecord, InstanceRecord, NodeRecord, ServiceRecord } from "../records.ts";
 
-/** Number of instances that are read in one slice, which takes a few milliseconds. */
-const instancesPerSlice = 512;
+/** Number of instances that are read in one step, which takes a few milliseconds. */
+const instancesPerStep = 512;
 /** Lists up to this length are read in one piece. */
 const shortListMax = 2_048;
 
@@ -26,15 +27,13 @@ export function instanceOf({ nodes, checks }: InstanceTables, service: ServiceRe
 	return Object.freeze({ node, service, checks: Object.freeze(all) });
 }
 
-/** Reads services with many instances in slices. It makes one list of a service at a time, however often the service changes. */
+/** Reads services with many instances in steps. It makes one list of a service at a time, however often the service changes. */
 export class LongInstanceLists {
 	readonly #tables: InstanceTables;
-	readonly #pause: () => Promise<void>;
-	readonly #underWay = new Map<string, { readonly index: number; readonly list: Promise<InstanceRecord[]> }>();
+	readonly #underWay = new Map<string, { readonly index: number; readonly list: () => Steps<InstanceRecord[]> }>();
 
-	constructor(tables: InstanceTables, pause: () => Promise<void>) {
+	constructor(tables: InstanceTables) {
 		this.#tables = tables;
-		this.#pause = pause;
 	}
 
 	isLong(name: string): boolean {
@@ -43,26 +42,32 @@ export class LongInstanceLists {
 	}
 
 	/**
-	 * Resolves with the instances as they are now; `index` is the service's. If an older list is still being made, resolves with undefined
-	 * when that one is complete, and the caller has to ask again.
+	 * Returns the instances as they are at the first step; `index` is the service's. If an older list is still being made, completes that
+	 * one and returns undefined, and the caller has to ask again.
 	 */
-	read(name: string, index: number): Promise<InstanceRecord[] | undefined> {
+	*read(name: string, index: number): Steps<InstanceRecord[] | undefined> {
 		const prefix = compositeKey(foldCase(name));
-		const underWay = this.#underWay.get(prefix);
-		if (underWay !== undefined) return underWay.list.then((list) => (underWay.index === index ? list : undefined));
-		const list = this.#inSlices(prefix).finally(() => this.#underWay.delete(prefix));
-		this.#underWay.set(prefix, { index, list });
-		return list;
+		const isJoining = this.#underWay.has(prefix);
+		const underWay = this.#underWay.get(prefix) ?? { index, list: sharedSteps(this.#collect(prefix)) };
+		this.#underWay.set(prefix, underWay);
+		try {
+			// One change can wake thousands of readers, which must not each do a step in the same turn.
+			if (isJoining) yield;
+			const list = yield* underWay.list();
+			return underWay.index === index ? list : undefined;
+		} finally {
+			if (this.#underWay.get(prefix) === underWay) this.#underWay.delete(prefix);
+		}
 	}
 
-	async #inSlices(prefix: string): Promise<InstanceRecord[]> {
+	*#collect(prefix: string): Steps<InstanceRecord[]> {
 		const { nodes, instances, checks } = this.#tables;
 		const copy = { nodes: nodes.clone(), instances: instances.clone(), checks: checks.clone() };
 		const found: InstanceRecord[] = [];
 		let after: string | undefined;
 		do {
-			await this.#pause();
-			const range = { after, countMax: instancesPerSlice };
+			yield;
+			const range = { after, countMax: instancesPerStep };
 			after = copy.instances.visitSome(prefix, range, (service) => found.push(instanceOf(copy, service)));
 		} while (after !== undefined);
 		return found;

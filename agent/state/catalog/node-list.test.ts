@@ -1,5 +1,6 @@
 import fc from "fast-check";
 import { expect, it } from "vitest";
+import { withoutPause } from "../../../lib/steps.ts";
 import { StateStore } from "../index.ts";
 import { checkContent, registration, serviceContent } from "../testing/records.ts";
 
@@ -25,7 +26,7 @@ it("lists every node as it is after any changes", () => {
 				}
 				if (at % readEvery > 0) return;
 				const expected = store.nodes().value.map((each) => store.nodeInfo(each.node).value);
-				expect(store.allNodes().value).toEqual(expected);
+				expect(withoutPause(store.allNodes()).value).toEqual(expected);
 			});
 		}),
 	);
@@ -35,8 +36,8 @@ it("keeps a node that has not changed", () => {
 	const store = new StateStore({ wakeSlices: () => {}, hashSecret: String });
 	store.register(1, registration("n1"));
 	store.register(2, registration("n2"));
-	const [first, second] = store.allNodes().value;
+	const [first, second] = withoutPause(store.allNodes()).value;
 	store.register(3, registration("n2", { service: serviceContent("web") }));
-	expect(store.allNodes().value[0]).toBe(first);
-	expect(store.allNodes().value[1]).not.toBe(second);
+	expect(withoutPause(store.allNodes()).value[0]).toBe(first);
+	expect(withoutPause(store.allNodes()).value[1]).not.toBe(second);
 });

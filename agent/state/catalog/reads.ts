@@ -1,6 +1,6 @@
 import { BoundedMap } from "../../../lib/bounded-map.ts";
+import type { Steps } from "../../../lib/steps.ts";
 import { compositeKey, foldCase } from "../byte-order.ts";
-import type { MaybeLater } from "../kv/views.ts";
 import type { OrderedMap } from "../ordered-map.ts";
 import type {
 	CheckRecord,
@@ -26,14 +26,14 @@ const cachedRecordsMax = 1_000_000;
 
 /** Maximum number of results in `CatalogReads.#latest`. */
 const latestMax = 1_024;
-/** Number of checks that are read in one slice, which takes about a millisecond. */
-const checksPerSlice = 2_048;
-/** Lists are prepared in slices if more services or nodes than this have changed. */
+/** Number of checks that are read in one step, which takes about a millisecond. */
+const checksPerStep = 2_048;
+/** Lists are prepared in steps if more services or nodes than this have changed. */
 const preparedNamesMin = 64;
-/** With more services than this, finding the changed ones and making the answer are separate slices. */
-const namesPerSlice = 2_048;
-/** Number of instances or checks that are prepared in one slice, which takes about a millisecond. */
-const preparedPerSlice = 512;
+/** With more services than this, finding the changed ones and making the answer are separate steps. */
+const namesPerStep = 2_048;
+/** Number of instances or checks that are prepared in one step, which takes about a millisecond. */
+const preparedPerStep = 512;
 
 const nothing: readonly never[] = Object.freeze([]);
 const noMeta: StringMap = Object.freeze({});
@@ -54,16 +54,14 @@ export class CatalogReads {
 		weightMax: cachedRecordsMax,
 	});
 	/** The instances of services that were read since the last change of the state. */
-	#latest: { readonly changes: number; readonly results: Map<string, QueryResult<readonly InstanceRecord[]>> } = {
-		changes: -1,
-		results: new Map(),
-	};
+	readonly #latest = new BoundedMap<string, QueryResult<readonly InstanceRecord[]>>({ entriesMax: latestMax });
+	#latestChanges = -1;
 
 	constructor(tables: CatalogTables, watches: Watches) {
 		this.#tables = tables;
 		this.#watches = watches;
 		this.#instanceTables = tables.instanceTables;
-		this.#longLists = new LongInstanceLists(this.#instanceTables, () => watches.pause());
+		this.#longLists = new LongInstanceLists(this.#instanceTables);
 	}
 
 	nodes(watchSet?: WatchSet, meta: StringMap = noMeta): QueryResult<readonly NodeRecord[]> {
@@ -80,8 +78,13 @@ export class CatalogReads {
 		return { index: node?.modifyIndex ?? atLeastOne(this.#tables.indexes.nodes), value: node };
 	}
 
-	services(watchSet?: WatchSet, meta: StringMap = noMeta): QueryResult<readonly TaggedService[]> {
+	/** If much has changed since the last call, the tags are read in steps. */
+	*services(watchSet?: WatchSet, meta: StringMap = noMeta): Steps<QueryResult<readonly TaggedService[]>> {
+		// Blocking queries watch for changes while the tags are read.
 		this.#watchServices(watchSet, meta);
+		const tags = this.#tagsFor(meta);
+		const names = tags.changed();
+		if (names.length > preparedNamesMin) yield* prepareAll(names, (name) => tags.prepare(name));
 		const { services, nodes } = this.#tables.indexes;
 		const index = Object.keys(meta).length > 0 ? Math.max(services, nodes) : services;
 		return this.#cached(`services ${metaKey(meta)}`, index, () => {
@@ -92,38 +95,29 @@ export class CatalogReads {
 		});
 	}
 
-	serviceInstances(name: string, watchSet?: WatchSet): QueryResult<readonly InstanceRecord[]> {
-		if (watchSet !== undefined) return this.#serviceInstances(name, watchSet);
-		const results = this.#latestResults();
-		let result = results.get(name);
-		if (result === undefined) {
-			result = this.#serviceInstances(name, undefined);
-			results.set(name, result);
+	*serviceInstances(name: string, watchSet?: WatchSet): Steps<QueryResult<readonly InstanceRecord[]>> {
+		const latest = watchSet === undefined ? this.#latestResults().peek(name) : undefined;
+		if (latest !== undefined) return latest;
+		const question = instancesKey(name);
+		for (;;) {
+			const index = this.#tables.serviceIndex(name);
+			if (index === undefined || this.#cachedAt(question, index) !== undefined || !this.#longLists.isLong(name)) break;
+			watchSet?.add(this.#watches, "service", foldCase(name));
+			const found = yield* this.#longLists.read(name, index);
+			if (found === undefined) continue;
+			const isCurrent = this.#tables.serviceIndex(name) === index;
+			return isCurrent ? this.#list(question, index, () => found) : { index, value: Object.freeze(found) };
 		}
+		const result = this.#serviceInstances(name, watchSet);
+		if (watchSet === undefined) this.#latestResults().set(name, result);
 		return result;
 	}
 
-	/** Returns the same as `serviceInstances`. Many instances are read in slices. */
-	serviceInstancesInSlices(name: string, watchSet?: WatchSet): MaybeLater<QueryResult<readonly InstanceRecord[]>> {
-		const latest = watchSet === undefined ? this.#latestResults().get(name) : undefined;
-		if (latest !== undefined) return latest;
-		const index = this.#tables.serviceIndex(name);
-		const question = instancesKey(name);
-		if (index === undefined || this.#cachedAt(question, index) !== undefined || !this.#longLists.isLong(name))
-			return this.serviceInstances(name, watchSet);
-		watchSet?.add(this.#watches, "service", foldCase(name));
-		return this.#longLists.read(name, index).then((found) => {
-			if (found === undefined) return this.serviceInstancesInSlices(name, watchSet);
-			const isCurrent = this.#tables.serviceIndex(name) === index;
-			return isCurrent ? this.#list(question, index, () => found) : { index, value: Object.freeze(found) };
-		});
-	}
-
 	/** DNS reads the same services tens of thousands of times a second. */
-	#latestResults(): Map<string, QueryResult<readonly InstanceRecord[]>> {
-		if (this.#latest.changes !== this.#watches.changes || this.#latest.results.size >= latestMax)
-			this.#latest = { changes: this.#watches.changes, results: new Map() };
-		return this.#latest.results;
+	#latestResults(): BoundedMap<string, QueryResult<readonly InstanceRecord[]>> {
+		if (this.#latestChanges !== this.#watches.changes) this.#latest.clear();
+		this.#latestChanges = this.#watches.changes;
+		return this.#latest;
 	}
 
 	#serviceInstances(name: string, watchSet: WatchSet | undefined): QueryResult<readonly InstanceRecord[]> {
@@ -138,13 +132,16 @@ export class CatalogReads {
 		);
 	}
 
-	allServices(watchSet?: WatchSet): QueryResult<readonly (readonly InstanceRecord[])[]> {
+	/** If much has changed since the last call, the instances are read in steps. */
+	*allServices(watchSet?: WatchSet): Steps<QueryResult<readonly (readonly InstanceRecord[])[]>> {
 		this.#watchAll(watchSet);
+		const instancesOf = (name: string) => this.#serviceInstances(name, undefined).value;
+		yield* this.#prepare(this.#services.changed(this.#tables.allServiceIndexes()), (name) => instancesOf(name).length);
 		const index = this.#newestIndex();
 		const value = this.#services.read({
 			index,
 			services: () => this.#tables.allServiceIndexes(),
-			instancesOf: (name) => this.serviceInstances(name).value,
+			instancesOf,
 		});
 		return { index: atLeastOne(index), value };
 	}
@@ -198,8 +195,13 @@ export class CatalogReads {
 		});
 	}
 
-	allNodes(watchSet?: WatchSet): QueryResult<readonly NodeInfoRecord[]> {
+	/** If much has changed since the last call, the nodes are read in steps. */
+	*allNodes(watchSet?: WatchSet): Steps<QueryResult<readonly NodeInfoRecord[]>> {
 		this.#watchAll(watchSet);
+		yield* this.#prepare(this.#nodes.changed(this.#tables.allNodeIndexes()), (name) => {
+			const info = this.nodeInfo(name).value;
+			return info === undefined ? 0 : info.services.length + info.checks.length;
+		});
 		const index = this.#newestIndex();
 		const value = this.#nodes.read({
 			index,
@@ -211,25 +213,20 @@ export class CatalogReads {
 		return { index: atLeastOne(index), value };
 	}
 
-	checksInState(status: string, watchSet?: WatchSet, meta: StringMap = noMeta): QueryResult<readonly CheckRecord[]> {
-		const { question, index, hasStatus, isFiltered } = this.#checksQuestion(status, watchSet, meta);
-		return this.#list(question, index, () => {
-			const isFailing = status !== "any" && status.toLowerCase() !== "passing";
-			const checks = isFailing ? this.#tables.failingChecks() : this.#tables.checks.values();
-			return [...checks].filter((check) => hasStatus(check) && (!isFiltered || this.#nodeHasMeta(check.node, meta)));
-		});
-	}
-
-	/** Returns the same as `checksInState`. Many checks are read in slices, as they were at the time of the call. */
-	checksInStateInSlices(
+	/** Many checks are read in steps, as they were at the first one. */
+	*checksInState(
 		status: string,
 		watchSet?: WatchSet,
 		meta: StringMap = noMeta,
-	): MaybeLater<QueryResult<readonly CheckRecord[]>> {
+	): Steps<QueryResult<readonly CheckRecord[]>> {
 		const { question, index, hasStatus, isFiltered } = this.#checksQuestion(status, watchSet, meta);
 		const isFailing = status !== "any" && status.toLowerCase() !== "passing";
-		if (isFailing || this.#tables.checks.size <= checksPerSlice || this.#cachedAt(question, index) !== undefined)
-			return this.checksInState(status, watchSet, meta);
+		if (isFailing || this.#tables.checks.size <= checksPerStep || this.#cachedAt(question, index) !== undefined) {
+			return this.#list(question, index, () => {
+				const checks = isFailing ? this.#tables.failingChecks() : this.#tables.checks.values();
+				return [...checks].filter((check) => hasStatus(check) && (!isFiltered || this.#nodeHasMeta(check.node, meta)));
+			});
+		}
 		const { lastChecks, checks } = this.#tables;
 		const checkAt = (order: string) => {
 			const check = checks.get(order);
@@ -242,31 +239,30 @@ export class CatalogReads {
 			return result;
 		}
 		const { position } = lastChecks;
-		// The nodes can change between the slices.
+		// The nodes can change between the steps.
 		const nodes = isFiltered ? new Set(this.nodes(undefined, meta).value.map(({ node }) => foldCase(node))) : undefined;
 		const matches = (check: CheckRecord) => hasStatus(check) && nodes?.has(foldCase(check.node)) !== false;
-		return this.#checksLater(checks.clone(), matches).then((found) => {
-			const isCurrent = this.#checksQuestion(status, undefined, meta).index === index;
-			const result = isCurrent
-				? this.#list(question, index, () => found)
-				: { index: atLeastOne(index), value: Object.freeze(found) };
-			if (!isFiltered) lastChecks.keep(question, result, position);
-			return result;
-		});
+		const found = yield* this.#matchingChecks(checks.clone(), matches);
+		const isCurrent = this.#checksQuestion(status, undefined, meta).index === index;
+		const result = isCurrent
+			? this.#list(question, index, () => found)
+			: { index: atLeastOne(index), value: Object.freeze(found) };
+		if (!isFiltered) lastChecks.keep(question, result, position);
+		return result;
 	}
 
-	async #checksLater(
+	*#matchingChecks(
 		checks: Pick<OrderedMap<CheckRecord>, "visitSome">,
 		matches: (check: CheckRecord) => boolean,
-	): Promise<CheckRecord[]> {
+	): Steps<CheckRecord[]> {
 		const found: CheckRecord[] = [];
 		const visit = (check: CheckRecord) => {
 			if (matches(check)) found.push(check);
 		};
 		let after: string | undefined;
 		do {
-			after = checks.visitSome("", { after, countMax: checksPerSlice }, visit);
-			if (after !== undefined) await this.#watches.pause();
+			after = checks.visitSome("", { after, countMax: checksPerStep }, visit);
+			if (after !== undefined) yield;
 		} while (after !== undefined);
 		return found;
 	}
@@ -302,63 +298,10 @@ export class CatalogReads {
 		);
 	}
 
-	/** Returns the same as `services`. If much has changed since the last call, the tags are read in slices. */
-	servicesInSlices(watchSet?: WatchSet, meta: StringMap = noMeta): MaybeLater<QueryResult<readonly TaggedService[]>> {
-		// Blocking queries watch for changes while the tags are read.
-		this.#watchServices(watchSet, meta);
-		const kept = this.#tagsFor(meta);
-		const names = kept.changed();
-		if (names.length <= preparedNamesMin) return this.services(watchSet, meta);
-		return this.#prepareAll(names, (name) => kept.prepare(name)).then(() => this.services(watchSet, meta));
-	}
-
-	/** Returns the same as `allServices`. If much has changed since the last call, the instances are read in slices. */
-	allServicesInSlices(watchSet?: WatchSet): MaybeLater<QueryResult<readonly (readonly InstanceRecord[])[]>> {
-		this.#watchAll(watchSet);
-		return this.#prepared(
-			this.#services.changed(this.#tables.allServiceIndexes()),
-			(name) => this.serviceInstances(name).value.length,
-			() => this.allServices(watchSet),
-		);
-	}
-
-	/** Returns the same as `allNodes`. If much has changed since the last call, the nodes are read in slices. */
-	allNodesInSlices(watchSet?: WatchSet): MaybeLater<QueryResult<readonly NodeInfoRecord[]>> {
-		this.#watchAll(watchSet);
-		return this.#prepared(
-			this.#nodes.changed(this.#tables.allNodeIndexes()),
-			(name) => {
-				const info = this.nodeInfo(name).value;
-				return info === undefined ? 0 : info.services.length + info.checks.length;
-			},
-			() => this.allNodes(watchSet),
-		);
-	}
-
-	/**
-	 * Reads after `prepare` was called for each name, with pauses if there are many. `prepare` makes the read cheaper, and returns how many records
-	 * it has looked at.
-	 */
-	#prepared<Value>(
-		names: readonly string[],
-		prepare: (name: string) => number,
-		read: () => QueryResult<Value>,
-	): MaybeLater<QueryResult<Value>> {
-		const isLarge = this.#tables.serviceCount > namesPerSlice;
-		if (names.length === 0 || (names.length <= preparedNamesMin && !isLarge)) return read();
-		return this.#prepareAll(names, prepare).then(read);
-	}
-
-	async #prepareAll(names: readonly string[], prepare: (name: string) => number): Promise<void> {
-		let count = 0;
-		for (const name of names) {
-			count += prepare(name) + 1;
-			if (count < preparedPerSlice) continue;
-			count = 0;
-			await this.#watches.pause();
-		}
-		// Making the answer is a slice of its own.
-		await this.#watches.pause();
+	/** Works like `prepareAll`, unless the read is quick without it. */
+	*#prepare(names: readonly string[], prepare: (name: string) => number): Steps<void> {
+		const isLarge = this.#tables.serviceCount > namesPerStep;
+		if (names.length > (isLarge ? 0 : preparedNamesMin)) yield* prepareAll(names, prepare);
 	}
 
 	#watchServices(watchSet: WatchSet | undefined, meta: StringMap): void {
@@ -443,6 +386,19 @@ export class CatalogReads {
 		this.#cache.set(question, { index, value }, recordCount + 1);
 		return { index: atLeastOne(index), value };
 	}
+}
+
+/** Calls `prepare` for each name. It makes the following read cheaper, and returns how many records it has looked at. */
+function* prepareAll(names: readonly string[], prepare: (name: string) => number): Steps<void> {
+	let count = 0;
+	for (const name of names) {
+		count += prepare(name) + 1;
+		if (count < preparedPerStep) continue;
+		count = 0;
+		yield;
+	}
+	// Making the answer is a step of its own.
+	yield;
 }
 
 function instancesKey(name: string): string {

@@ -1,6 +1,7 @@
 import fc from "fast-check";
 import { expect, it } from "vitest";
 import { compareUtf8 } from "../../../lib/json/index.ts";
+import { withoutPause } from "../../../lib/steps.ts";
 import { StateStore } from "../index.ts";
 import { checkContent, registration, serviceContent } from "../testing/records.ts";
 
@@ -28,17 +29,19 @@ it("lists every service as it is after any changes", () => {
 				} else if (each.id === undefined) store.deregister(at + 1, { node: each.node });
 				else store.deregister(at + 1, { node: each.node, serviceId: each.id });
 				if (at % readEvery > 0) return;
-				const instances = ["web", "api", "db"].flatMap((service) => store.serviceInstances(service).value);
+				const instances = ["web", "api", "db"].flatMap(
+					(service) => withoutPause(store.serviceInstances(service)).value,
+				);
 				const names = [...new Set(instances.map(({ service }) => service.service))].sort(compareUtf8);
 				const tagsOf = (name: string) =>
 					instances.flatMap(({ service }) => (service.service === name ? (service.tags ?? []) : []));
-				expect(store.services().value).toEqual(names.map((service) => [service, [...new Set(tagsOf(service))]]));
-				const expected = store
-					.services()
-					.value.map(([service]) =>
-						store.serviceInstances(service).value.filter((one) => one.service.service === service),
-					);
-				expect(store.allServices().value).toEqual(expected);
+				expect(withoutPause(store.services()).value).toEqual(
+					names.map((service) => [service, [...new Set(tagsOf(service))]]),
+				);
+				const expected = withoutPause(store.services()).value.map(([service]) =>
+					withoutPause(store.serviceInstances(service)).value.filter((one) => one.service.service === service),
+				);
+				expect(withoutPause(store.allServices()).value).toEqual(expected);
 			});
 		}),
 	);
@@ -48,8 +51,8 @@ it("keeps the list of a service that has not changed", () => {
 	const store = new StateStore({ wakeSlices: () => {}, hashSecret: String });
 	store.register(1, registration("n1", { service: serviceContent("api") }));
 	store.register(2, registration("n2", { service: serviceContent("web") }));
-	const [api, web] = store.allServices().value;
+	const [api, web] = withoutPause(store.allServices()).value;
 	store.register(3, registration("n2", { service: serviceContent("web", { port: 80 }) }));
-	expect(store.allServices().value[0]).toBe(api);
-	expect(store.allServices().value[1]).not.toBe(web);
+	expect(withoutPause(store.allServices()).value[0]).toBe(api);
+	expect(withoutPause(store.allServices()).value[1]).not.toBe(web);
 });

@@ -1,4 +1,7 @@
 import { expect, it } from "vitest";
+import { hurriedClock } from "../../../lib/env/testing/hurried-clock.ts";
+import { inSlices } from "../../../lib/in-slices.ts";
+import { withoutPause } from "../../../lib/steps.ts";
 import { StateStore, WatchSet } from "../index.ts";
 
 const value = new Uint8Array([1]);
@@ -7,6 +10,7 @@ const count = 40_000;
 /** Returns a store with 40,000 keys whose slices run when the test calls `runSlices`. */
 function filled() {
 	const slices: (() => void)[] = [];
+	const clock = hurriedClock((slice) => slices.push(slice));
 	const store = new StateStore({ wakeSlices: (slice) => slices.push(slice), hashSecret: String });
 	for (let number = 0; number < count; number++) {
 		const key = `many/${String(number).padStart(6, "0")}`;
@@ -20,6 +24,7 @@ function filled() {
 	};
 	return {
 		store,
+		clock,
 		slices,
 		runSlices,
 		put: (index: number, key: string) => store.kvWrite(index, { operation: "set", key, value, flags: 1n }),
@@ -27,58 +32,57 @@ function filled() {
 }
 
 it("gives few keys at once, and what is remembered", () => {
-	const { store } = filled();
-	expect(store.kvListInSlices("many/0000")).toEqual(store.kvList("many/0000"));
-	expect(store.kvKeysInSlices("none", "/")).toEqual(store.kvKeys("none", "/"));
-	const all = store.kvList("many/");
-	expect(store.kvListInSlices("many/")).toBe(all);
+	const { clock, store } = filled();
+	expect(inSlices(store.kvList("many/0000"), clock)).toEqual(withoutPause(store.kvList("many/0000")));
+	expect(inSlices(store.kvKeys("none", "/"), clock)).toEqual(withoutPause(store.kvKeys("none", "/")));
+	const all = withoutPause(store.kvList("many/"));
+	expect(inSlices(store.kvList("many/"), clock)).toBe(all);
 });
 
 it("gives many keys later, as they were at the call, once for all who ask meanwhile", async () => {
-	const { store, runSlices, put } = filled();
-	const asked = store.kvListInSlices("many/");
-	const names = store.kvKeysInSlices("many/", "");
+	const { clock, store, runSlices, put } = filled();
+	const asked = inSlices(store.kvList("many/"), clock);
+	const names = inSlices(store.kvKeys("many/", ""), clock);
 	expect(asked).toBeInstanceOf(Promise);
-	expect(store.kvListInSlices("many/")).toBe(asked);
 	put(count + 1, "elsewhere");
-	expect(store.kvListInSlices("many/")).toBe(asked);
+	const again = inSlices(store.kvList("many/"), clock);
 	put(count + 2, "many/039999");
 	store.kvWrite(count + 3, { operation: "delete-tree", prefix: "many/01" });
 	put(count + 4, "many/x");
-	const later = store.kvListInSlices("many/");
-	expect(later).not.toBe(asked);
+	const later = inSlices(store.kvList("many/"), clock);
 	await runSlices();
+	expect(await again).toBe(await asked);
 	const [before, after] = [await asked, await later];
 	expect([before.index, before.value.length, before.value.at(-1)?.flags]).toEqual([count, count, 0n]);
 	expect((await names).value).toEqual(before.value.map(({ key }) => key));
-	expect(after).toEqual(store.kvList("many/"));
+	expect(after).toEqual(withoutPause(store.kvList("many/")));
 	expect([after.index, after.value.length]).toEqual([count + 4, count - 10_000 + 1]);
 	// The first answer is outdated, so only the second one is remembered.
-	expect(store.kvListInSlices("many/")).toBe(after);
+	expect(inSlices(store.kvList("many/"), clock)).toBe(after);
 });
 
 it("remembers no outdated answer if the query was asked again after a change", async () => {
-	const { store, runSlices, put } = filled();
-	const before = store.kvListInSlices("many/");
+	const { clock, store, runSlices, put } = filled();
+	const before = inSlices(store.kvList("many/"), clock);
 	put(count + 1, "many/000000");
-	const after = store.kvListInSlices("many/");
+	const after = inSlices(store.kvList("many/"), clock);
 	await runSlices();
 	expect([(await before).index, (await after).index]).toEqual([count, count + 1]);
-	expect(store.kvList("many/")).toBe(await after);
+	expect(withoutPause(store.kvList("many/"))).toBe(await after);
 	// The same list is read in one piece while it is read in slices.
 	put(count + 2, "many/000001");
-	const sliced = store.kvListInSlices("many/");
-	expect(store.kvList("many/").index).toBe(count + 2);
+	const sliced = inSlices(store.kvList("many/"), clock);
+	expect(withoutPause(store.kvList("many/")).index).toBe(count + 2);
 	await runSlices();
 	expect((await sliced).index).toBe(count + 2);
 	put(count + 3, "many/000002");
-	expect(store.kvList("many/").index).toBe(count + 3);
+	expect(withoutPause(store.kvList("many/")).index).toBe(count + 3);
 });
 
 it("notes what the answer depends on before it is there", async () => {
-	const { store, runSlices, put } = filled();
+	const { clock, store, runSlices, put } = filled();
 	const watchSet = new WatchSet();
-	const asked = store.kvListInSlices("many/", watchSet);
+	const asked = inSlices(store.kvList("many/", watchSet), clock);
 	let woken = 0;
 	watchSet.wait(() => woken++);
 	put(count + 1, "elsewhere");

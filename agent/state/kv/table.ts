@@ -1,5 +1,6 @@
 import { assert, DiscoError } from "../../../lib/errors.ts";
 import { sameBytes } from "../../../lib/same-bytes.ts";
+import type { Steps } from "../../../lib/steps.ts";
 import { byteOrderKey, compositeKey } from "../byte-order.ts";
 import { DeletedTree } from "../deleted-tree.ts";
 import type { Journal } from "../journal.ts";
@@ -11,7 +12,7 @@ import { followAll, type WatchSet } from "../watch-set.ts";
 import type { Watches } from "../watches.ts";
 import type { KvHistory } from "./history.ts";
 import { type Tombstone, Tombstones, tombstonesMax } from "./tombstones.ts";
-import { KvViews, type MaybeLater, type PrefixIndexes } from "./views.ts";
+import { KvViews, type PrefixIndexes } from "./views.ts";
 import { deletion } from "./waiting-revisions.ts";
 
 /** What the table needs to know about sessions. */
@@ -61,10 +62,7 @@ export class KvTable {
 		this.#records = new OrderedMap(parts.journal);
 		this.#tombstones = new Tombstones(parts.journal);
 		this.#held = new OrderedMap(parts.journal);
-		this.#views = new KvViews(
-			(prefix) => this.#indexesOfPrefix(prefix),
-			() => watches.pause(),
-		);
+		this.#views = new KvViews((prefix) => this.#indexesOfPrefix(prefix));
 	}
 
 	get size(): number {
@@ -79,34 +77,16 @@ export class KvTable {
 		return { index: record?.modifyIndex ?? this.tableIndex(), value: record };
 	}
 
-	list(prefix: string, watchSet: WatchSet | undefined): QueryResult<readonly KvRecord[]> {
+	list(prefix: string, watchSet: WatchSet | undefined): Steps<QueryResult<readonly KvRecord[]>> {
 		watchSet?.addPrefix(this.#watches, prefix);
 		followAll(watchSet);
 		return this.#views.list(prefix, this.#records);
 	}
 
-	keys(prefix: string, separator: string, watchSet: WatchSet | undefined): QueryResult<readonly string[]> {
+	keys(prefix: string, separator: string, watchSet: WatchSet | undefined): Steps<QueryResult<readonly string[]>> {
 		watchSet?.addPrefix(this.#watches, prefix);
 		followAll(watchSet);
 		return this.#views.keys(prefix, separator, this.#records);
-	}
-
-	/** Returns the same as `list`. Many keys are read in slices, as they are at the time of the call. */
-	listInSlices(prefix: string, watchSet: WatchSet | undefined): MaybeLater<QueryResult<readonly KvRecord[]>> {
-		watchSet?.addPrefix(this.#watches, prefix);
-		followAll(watchSet);
-		return this.#views.listInSlices(prefix, this.#records);
-	}
-
-	/** Returns the same as `keys`. Many keys are read in slices, as they are at the time of the call. */
-	keysInSlices(
-		prefix: string,
-		separator: string,
-		watchSet: WatchSet | undefined,
-	): MaybeLater<QueryResult<readonly string[]>> {
-		watchSet?.addPrefix(this.#watches, prefix);
-		followAll(watchSet);
-		return this.#views.keysInSlices(prefix, separator, this.#records);
 	}
 
 	/**

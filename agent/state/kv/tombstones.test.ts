@@ -1,4 +1,5 @@
 import { expect, it } from "vitest";
+import { withoutPause } from "../../../lib/steps.ts";
 import { StateStore } from "../index.ts";
 import { Tombstones, tombstonesMax } from "./tombstones.ts";
 
@@ -46,11 +47,11 @@ it("a tree above the limit raises every prefix's index to it", () => {
 	store.kvWrite(1, { operation: "set", key: "kept/key", value, flags: 0n });
 	for (let at = 0; at <= tombstonesMax; at++)
 		store.kvWrite(2 + at, { operation: "set", key: `tree/${at}`, value, flags: 0n });
-	const before = store.kvList("kept/").value;
+	const before = withoutPause(store.kvList("kept/")).value;
 	store.kvWrite(100_000, { operation: "delete-tree", prefix: "tree/" });
 	store.kvWrite(100_001, { operation: "set", key: "other", value, flags: 0n });
-	expect(store.kvList("tree/")).toEqual({ index: 100_001, value: [] });
+	expect(withoutPause(store.kvList("tree/"))).toEqual({ index: 100_001, value: [] });
 	store.kvWrite(100_002, { operation: "set", key: "kept/two", value, flags: 0n });
 	store.kvWrite(100_003, { operation: "delete", key: "kept/two" });
-	expect(store.kvList("kept/")).toEqual({ index: 100_003, value: before });
+	expect(withoutPause(store.kvList("kept/"))).toEqual({ index: 100_003, value: before });
 });

@@ -1,4 +1,5 @@
 import { BoundedMap } from "../../../lib/bounded-map.ts";
+import { type Steps, sharedSteps } from "../../../lib/steps.ts";
 import { byteOrderKey } from "../byte-order.ts";
 import type { DeletedTree } from "../deleted-tree.ts";
 import { LastLists } from "../last-lists.ts";
@@ -8,8 +9,8 @@ import type { KvRecord, QueryResult } from "../records.ts";
 
 /** Limits how many records all cached lists together may refer to, and separately how many names: 16 MB of references each. */
 const cachedRecordsMax = 2_000_000;
-/** Number of records that are read in one slice, which takes about a millisecond. */
-const recordsPerSlice = 2_048;
+/** Number of records that are read in one step, which takes about a millisecond. */
+const recordsPerStep = 2_048;
 
 /** The indexes that decide the index of an answer about a prefix. */
 export interface PrefixIndexes {
@@ -44,13 +45,12 @@ interface Collecting<Item> {
 
 interface UnderWay {
 	readonly collecting: Collecting<unknown>;
-	readonly answer: Promise<QueryResult<readonly unknown[]>>;
+	readonly answer: () => Steps<QueryResult<readonly unknown[]>>;
 }
 
 /** Answers queries for whole prefixes and caches the answers until a key below the prefix changes. */
 export class KvViews {
 	readonly #indexes: (prefix: string) => PrefixIndexes;
-	readonly #pause: () => Promise<void>;
 	/** Maps a prefix to the queries about it that are cached or being answered. */
 	readonly #questions = new PrefixMap<Set<string>>();
 	readonly #lists = new BoundedMap<string, Cached<readonly KvRecord[]>>({
@@ -62,37 +62,21 @@ export class KvViews {
 		onRemoved: (question, { prefix }) => this.#forget(prefix, question),
 	});
 	readonly #last = new LastLists<KvRecord>(({ key }) => byteOrderKey(key));
-	/** Queries that are being answered in slices. They are removed if a key below their prefix changes. */
+	/** Queries that are being answered in steps. They are removed if a key below their prefix changes. */
 	readonly #underWay = new Map<string, UnderWay>();
 
-	/** `pause` resolves soon, after other work had its turn. */
-	constructor(indexes: (prefix: string) => PrefixIndexes, pause: () => Promise<void>) {
+	constructor(indexes: (prefix: string) => PrefixIndexes) {
 		this.#indexes = indexes;
-		this.#pause = pause;
 	}
 
-	list(prefix: string, records: OrderedMap<KvRecord>): QueryResult<readonly KvRecord[]> {
+	/** Returns the records below a prefix as they are at the first step. */
+	*list(prefix: string, records: OrderedMap<KvRecord>): Steps<QueryResult<readonly KvRecord[]>> {
 		const question = this.#listQuestion(prefix);
-		return this.#fromLast(question, records) ?? this.#atOnce(question, records);
+		return this.#fromLast(question, records) ?? (yield* this.#read(question, records));
 	}
 
-	keys(prefix: string, separator: string, records: OrderedMap<KvRecord>): QueryResult<readonly string[]> {
-		return this.#atOnce(this.#keysQuestion(prefix, separator), records);
-	}
-
-	/** Returns the same as `list`. Many records are read in slices, as they were at the time of the call. */
-	listInSlices(prefix: string, records: OrderedMap<KvRecord>): MaybeLater<QueryResult<readonly KvRecord[]>> {
-		const question = this.#listQuestion(prefix);
-		return this.#fromLast(question, records) ?? this.#inSlices(question, records);
-	}
-
-	/** Returns the same as `keys`. Many records are read in slices, as they were at the time of the call. */
-	keysInSlices(
-		prefix: string,
-		separator: string,
-		records: OrderedMap<KvRecord>,
-	): MaybeLater<QueryResult<readonly string[]>> {
-		return this.#inSlices(this.#keysQuestion(prefix, separator), records);
+	keys(prefix: string, separator: string, records: OrderedMap<KvRecord>): Steps<QueryResult<readonly string[]>> {
+		return this.#read(this.#keysQuestion(prefix, separator), records);
 	}
 
 	keyChanged(key: string): void {
@@ -137,44 +121,37 @@ export class KvViews {
 		return { name: `keys:${separator.length}:${separator}${prefix}`, prefix, cache: this.#keys, collect };
 	}
 
-	#atOnce<Item>(question: Question<Item>, records: OrderedMap<KvRecord>): QueryResult<readonly Item[]> {
-		const cached = question.cache.get(question.name);
-		if (cached !== undefined) return cached.result;
-		const collecting = question.collect();
-		records.forEachPrefixed(byteOrderKey(question.prefix), (record) => {
-			collecting.visit(record);
-			return true;
-		});
-		return this.#answer(question, collecting);
-	}
-
-	#inSlices<Item>(question: Question<Item>, records: OrderedMap<KvRecord>): MaybeLater<QueryResult<readonly Item[]>> {
+	*#read<Item>(question: Question<Item>, records: OrderedMap<KvRecord>): Steps<QueryResult<readonly Item[]>> {
 		const cached = question.cache.get(question.name);
 		if (cached !== undefined) return cached.result;
 		const underWay = this.#underWay.get(question.name);
-		// The cast is safe: the name of a question decides the type of its answer.
-		if (underWay !== undefined) return underWay.answer as Promise<QueryResult<readonly Item[]>>;
+		if (underWay !== undefined) {
+			// One change can wake thousands of readers, which must not each do a step in the same turn.
+			yield;
+			// The cast is safe: the name of a question decides the type of its answer.
+			return (yield* underWay.answer()) as QueryResult<readonly Item[]>;
+		}
 		const collecting = question.collect();
-		const range = { after: undefined, countMax: recordsPerSlice };
+		const range = { after: undefined, countMax: recordsPerStep };
 		const last = records.visitSome(byteOrderKey(question.prefix), range, collecting.visit);
 		if (last === undefined) return this.#answer(question, collecting);
-		const answer = this.#finish(question, collecting, { records: records.clone(), last });
+		const answer = sharedSteps(this.#finish(question, collecting, { records: records.clone(), last }));
 		this.#underWay.set(question.name, { collecting, answer });
 		this.#ask(question);
-		return answer;
+		return yield* answer();
 	}
 
-	async #finish<Item>(
+	*#finish<Item>(
 		question: Question<Item>,
 		collecting: Collecting<Item>,
 		rest: { readonly records: OrderedMap<KvRecord>; readonly last: string },
-	): Promise<QueryResult<readonly Item[]>> {
+	): Steps<QueryResult<readonly Item[]>> {
 		const { name, prefix, cache, keep } = question;
 		const indexes = this.#indexes(prefix);
 		const { position } = this.#last;
 		for (let after: string | undefined = rest.last; after !== undefined; ) {
-			await this.#pause();
-			const range = { after, countMax: recordsPerSlice };
+			yield;
+			const range = { after, countMax: recordsPerStep };
 			after = rest.records.visitSome(byteOrderKey(prefix), range, collecting.visit);
 		}
 		const result = { index: indexOf(indexes, collecting.newest), value: Object.freeze(collecting.found) };
@@ -183,8 +160,7 @@ export class KvViews {
 		// asked again since.
 		if (this.#underWay.get(name)?.collecting !== collecting) return result;
 		this.#underWay.delete(name);
-		// `list` may have cached the same answer meanwhile. Replacing it would forget to which prefix it belongs.
-		if (cache.get(name) === undefined) cache.set(name, { prefix, result }, result.value.length + 1);
+		cache.set(name, { prefix, result }, result.value.length + 1);
 		return result;
 	}
 
@@ -216,9 +192,6 @@ export class KvViews {
 		if (questions?.size === 0) this.#questions.delete(prefix);
 	}
 }
-
-/** A value, or a promise for it if computing it takes long. */
-export type MaybeLater<Value> = Value | Promise<Value>;
 
 function indexOf({ deleted, floor, table }: PrefixIndexes, newestRecord: number): number {
 	const newest = Math.max(newestRecord, deleted);

@@ -1,8 +1,7 @@
 import { compileFilter, parseFilter, schemas } from "../../../agent/http/filter/index.ts";
 import type { Encodable } from "../../../lib/json/index.ts";
-import { stepsOf } from "../../../lib/verdicts.ts";
 import { recorded } from "../samples.ts";
-import { inPasses, refused, type Target, withCode } from "../target.ts";
+import { refused, type Target, withCode } from "../target.ts";
 
 const service: Encodable = {
 	ServiceID: "web-1",
@@ -38,7 +37,8 @@ export const target: Target = {
 		if (filter === undefined) return;
 		for (const each of [service, longTexts]) {
 			nextPass();
-			const passed = refused(() => inPasses(stepsOf(filter(each)), nextPass), isExpected) ?? false;
+			const passed = refused(() => filter(each), isExpected);
+			if (passed === undefined) return;
 			if (typeof passed !== "boolean") throw new Error("the result is not a boolean");
 		}
 	},

@@ -1,7 +1,7 @@
 import { findMistake, syntaxes } from "../../../lib/syntax/index.ts";
 import { decodeText } from "../../../lib/text/index.ts";
 import { filesIn } from "../samples.ts";
-import { refused, type Target, withCode } from "../target.ts";
+import { inPasses, refused, type Target, withCode } from "../target.ts";
 
 /** Texts whose mistakes the web UI shows, in any encoding. The first byte selects JSON, YAML, HCL or TOML. */
 export const target: Target = {
@@ -20,7 +20,7 @@ export const target: Target = {
 		if (whole === undefined || syntax === undefined) return;
 		const text = whole.slice(1);
 		nextPass();
-		const mistake = findMistake(text, syntax);
+		const mistake = inPasses(findMistake(text, syntax), nextPass);
 		nextPass();
 		if (mistake === undefined) return;
 		const lines = text.split(/\r\n?|\n/);

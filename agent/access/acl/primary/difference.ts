@@ -1,4 +1,4 @@
-import { visitInSlices } from "../../../datacenter/index.ts";
+import { forEachInSteps, type Steps } from "../../../../lib/steps.ts";
 import type { AclChange } from "../../../state/index.ts";
 
 interface Indexed {
@@ -13,14 +13,11 @@ const batchLengthMax = 256 * 1024;
 /** The modify index of each record in the primary datacenter when it was last copied. */
 export type CopiedIndexes = ReadonlyMap<string, number>;
 
-/** Number of records that are compared before other work has its turn. */
-const perSlice = 512;
-
 /**
  * Compares the records of this datacenter with those of the primary one. Only records that have changed there since the last copy are read.
  * `recordOf` returns a record as it is stored here. `indexes` are those to pass to the next comparison, after the changes were written.
  */
-export async function difference<Value extends Indexed, There extends Indexed>(
+export function* difference<Value extends Indexed, There extends Indexed>(
 	here: readonly Value[],
 	there: readonly There[],
 	{
@@ -32,7 +29,7 @@ export async function difference<Value extends Indexed, There extends Indexed>(
 		readonly recordOf: (record: There) => Value;
 		readonly copied: CopiedIndexes;
 	},
-): Promise<{
+): Steps<{
 	readonly changed: readonly Omit<Value, keyof Indexed>[];
 	readonly deleted: readonly Value[];
 	readonly indexes: CopiedIndexes;
@@ -40,9 +37,8 @@ export async function difference<Value extends Indexed, There extends Indexed>(
 	const others = new Map<string, Value>();
 	const addOther = (record: Value) => {
 		others.set(idOf(record), record);
-		return true;
 	};
-	await visitInSlices(here, addOther, perSlice);
+	yield* forEachInSteps(here, addOther);
 	const indexes = new Map<string, number>();
 	const changed: Omit<Value, keyof Indexed>[] = [];
 	const compare = (found: There) => {
@@ -50,12 +46,11 @@ export async function difference<Value extends Indexed, There extends Indexed>(
 		const present = others.get(id);
 		others.delete(id);
 		indexes.set(id, found.modifyIndex);
-		if (present !== undefined && copied.get(id) === found.modifyIndex) return true;
+		if (present !== undefined && copied.get(id) === found.modifyIndex) return;
 		const record = recordOf(found);
 		if (present === undefined || contentText(present) !== contentText(record)) changed.push(contentOf(record));
-		return true;
 	};
-	await visitInSlices(there, compare, perSlice);
+	yield* forEachInSteps(there, compare);
 	return { changed, deleted: [...others.values()], indexes };
 }
 

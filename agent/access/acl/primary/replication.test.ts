@@ -1,5 +1,6 @@
 import { describe, expect, it } from "vitest";
 import { fakeRandom } from "../../../../lib/env/testing/index.ts";
+import { withoutPause } from "../../../../lib/steps.ts";
 import { anonymousToken, globalManagement } from "../../../acl/index.ts";
 import { read, write } from "../../../datacenter/testing/test-server.ts";
 import type { AclEndpoints } from "../../../endpoints/acl-endpoints.ts";
@@ -21,24 +22,14 @@ async function startDatacenters(fields: Partial<PrimaryDatacenter> = {}) {
 
 const names = async (acl: AclEndpoints) => (await acl.policies(read)).value.map(({ name }) => name);
 
-it("compares long lists in slices, between which other work has its turn", async () => {
+it("compares long lists in steps", () => {
 	const records = Array.from({ length: 5_000 }, (_, at) => ({ id: `${at}`, createIndex: 1, modifyIndex: at }));
 	const compared = { idOf: ({ id }: { readonly id: string }) => id, recordOf: (each: (typeof records)[0]) => each };
-	let turns = 0;
-	let isDone = false;
-	const count = () => {
-		turns++;
-		if (!isDone) setImmediate(count);
-	};
-	setImmediate(count);
 	const there = records.slice(1);
-	const { changed, deleted, indexes } = await difference(records.slice(0, -1), there, {
-		...compared,
-		copied: new Map(),
-	});
-	isDone = true;
+	const steps = () => difference(records.slice(0, -1), there, { ...compared, copied: new Map() });
+	const { changed, deleted, indexes } = withoutPause(steps());
 	expect([changed, deleted, indexes.size]).toEqual([[{ id: "4999" }], [records[0]], 4_999]);
-	expect(turns).toBeGreaterThan(4);
+	expect([...steps()].length).toBeGreaterThan(4);
 });
 
 describe("a datacenter that is not the primary one", () => {

@@ -1,5 +1,6 @@
 import { pause } from "../../../../lib/env/index.ts";
 import { DiscoError, errorMessage } from "../../../../lib/errors.ts";
+import { inSlices } from "../../../../lib/in-slices.ts";
 import type {
 	AclEndpoints,
 	AclReplicationStatus,
@@ -132,7 +133,10 @@ const copies: Readonly<Record<Kind, Copy>> = {
 		}
 		const here = known.list().value;
 		const recordOf = (policy: AclPolicyRecord) => policy;
-		const { changed, deleted, indexes } = await difference(here, complete, { idOf, recordOf, copied });
+		const { changed, deleted, indexes } = await inSlices(
+			difference(here, complete, { idOf, recordOf, copied }),
+			family.clock,
+		);
 		const outdated = [...deleted, ...renamedHolders(here, changed)];
 		await write(family, outdated, ({ id }) => ({ kind: "policy-delete", id }));
 		await write(family, changed, (policy) => ({ kind: "policy-set", policy }));
@@ -142,7 +146,10 @@ const copies: Readonly<Record<Kind, Copy>> = {
 		const { index, value } = await from.roles({}, read);
 		const here = family.tables().roles.list().value;
 		const recordOf = (role: AclRole): AclRoleRecord => ({ ...role, policies: role.policies.map(idOf) });
-		const { changed, deleted, indexes } = await difference(here, value, { idOf, recordOf, copied });
+		const { changed, deleted, indexes } = await inSlices(
+			difference(here, value, { idOf, recordOf, copied }),
+			family.clock,
+		);
 		const outdated = [...deleted, ...renamedHolders(here, changed)];
 		await write(family, outdated, ({ id }) => ({ kind: "role-delete", id }));
 		await write(family, changed, (role) => ({ kind: "role-set", role }));
@@ -153,7 +160,7 @@ const copies: Readonly<Record<Kind, Copy>> = {
 		const { tokens } = family.tables();
 		const known = tokens.list().value.filter(({ local: isLocal }) => !isLocal);
 		const compared = { idOf: accessorIdOf, recordOf, copied };
-		const { changed, deleted, indexes } = await difference(known, answer.value, compared);
+		const { changed, deleted, indexes } = await inSlices(difference(known, answer.value, compared), family.clock);
 		await write(family, deleted, ({ accessorId }) => ({ kind: "token-delete", accessorId }));
 		await write(family, changed, (token) => {
 			const expectedIndex = tokens.get(token.accessorId).value?.modifyIndex ?? 0;

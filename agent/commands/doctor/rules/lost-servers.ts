@@ -4,12 +4,21 @@ import type { Facts } from "../facts.ts";
 import { critical, type Finding, joinHint, warning } from "../finding.ts";
 
 const namesMax = 10;
+const unknownAdvice = "try again; with access control, use a token with operator:read";
+
+/** Reports a failed request for the servers, because all other rules then see none. Without a leader, `NO_LEADER` is the cause. */
+export function unknownServers({ serversError, leader }: Facts): readonly Finding[] {
+	if (serversError === undefined || leader === "") return [];
+	return [warning("SERVERS_UNKNOWN", `failed to read the list of servers: ${serversError}`, unknownAdvice)];
+}
 
 /** Reports the failed servers that autopilot removed. All other facts look as if these servers and their services had never existed. */
-export function lostServers({ lostServers: all, isOnEtcd }: Facts): readonly Finding[] {
+export function lostServers({ lostServers: all, isOnEtcd, serversError }: Facts): readonly Finding[] {
 	if ("error" in all) {
+		// `unknownServers` has the same advice.
+		if (serversError !== undefined) return [];
 		const text = `failed to ask the leader whether servers were lost: ${all.error}`;
-		return [warning("SERVERS_UNKNOWN", text, "try again; with access control, use a token with operator:read")];
+		return [warning("SERVERS_UNKNOWN", text, unknownAdvice)];
 	}
 	return all.map((lost) =>
 		(lost.Instances === 0 ? warning : critical)(

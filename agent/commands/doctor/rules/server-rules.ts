@@ -2,7 +2,7 @@ import { shellWord } from "../../output/shell-word.ts";
 import type { Facts, ServerFact } from "../facts.ts";
 import { critical, type Finding, joinHint, warning } from "../finding.ts";
 import { noLeaderOnEtcd } from "./etcd-rules.ts";
-import { lostServers } from "./lost-servers.ts";
+import { lostServers, unknownServers } from "./lost-servers.ts";
 import { upgradeAdvice } from "./versions.ts";
 
 /** Limit for changes of the leader in ten minutes. An upgrade stays below it. */
@@ -25,6 +25,7 @@ export function joinCause({ joinFailure, leader, isServer }: Facts): Facts["join
 /** Rules about the servers and their replicated log. Data may be lost here, so each advice begins with the step that loses nothing. */
 export const serverRules: readonly ((facts: Facts, nowMs: number) => readonly Finding[])[] = [
 	noLeader,
+	unknownServers,
 	lostServers,
 	noSpareServer,
 	unhealthyServers,

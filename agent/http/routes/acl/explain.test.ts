@@ -1,4 +1,5 @@
 import { afterEach, expect, it } from "vitest";
+import { withoutPause } from "../../../../lib/steps.ts";
 import { initialManagement, policy, startAclServer, token } from "../../../access/acl/testing/acl-server.ts";
 import { guardEndpoints } from "../../../access/guard/guard-endpoints.ts";
 import { createServerRights } from "../../../access/guard/server-rights.ts";
@@ -46,7 +47,7 @@ it("explains what a request lacks, and writes nothing", async () => {
 	});
 	const allowed = await explain({ Method: "DELETE", Path: "/v1/kv/app/?recurse" });
 	expect(allowed).toMatchObject({ Allowed: true, Needs: [{ Permission: "key:write-prefix", Name: "app/" }] });
-	expect(store.kvList("app/").value).toHaveLength(3);
+	expect(withoutPause(store.kvList("app/")).value).toHaveLength(3);
 	const registration = { Node: "n9", Address: "a", Service: { Service: "web" } };
 	const register = { Method: "PUT", Path: "/v1/catalog/register", Body: JSON.stringify(registration) };
 	expect((await explain({ AccessorID, ...register })).Smallest).toBe(

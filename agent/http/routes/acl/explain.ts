@@ -1,5 +1,5 @@
+import { inSlices } from "../../../../lib/in-slices.ts";
 import { listOf, objectOf, text, textOfBody } from "../../../../lib/json/index.ts";
-import { inSlices } from "../../../../lib/node/index.ts";
 import type { Steps } from "../../../../lib/steps.ts";
 import {
 	compileInSteps,
@@ -72,11 +72,11 @@ async function explain(
 	const accessorId = question.AccessorID || undefined;
 	const { value: expanded } = await acl.expandedToken(accessorId, readOptions(request));
 	if (expanded === undefined) throw aclNotFound();
-	const policies = await inSlices(policiesOf(expanded, context.config.datacenter));
+	const policies = await inSlices(policiesOf(expanded, context.config.datacenter), context.clock);
 	// A client agent decides about requests to itself with its own default policy.
 	const given = askServer === undefined ? expanded.defaultPolicy : context.config.defaultAclPolicy;
 	const defaultPolicy: DefaultPolicy = given === "allow" ? "allow" : "deny";
-	const rights = await inSlices(compileInSteps(policies, defaultPolicy));
+	const rights = await inSlices(compileInSteps(policies, defaultPolicy), context.clock);
 	const caller = { accessorId: expanded.token.accessorId, rights };
 	const result = isRequest
 		? await runDry(requestOf(question), routes, { request, context, caller })

@@ -19,7 +19,7 @@ export function aclOperation(
 		permission: "guarded",
 		asks: [methods].flat().map((method) => `acl.${method}` as const),
 		handle: (request, context) => handle(request, context, aclOf(context)),
-		...(body === undefined ? {} : { body }),
+		body,
 	};
 }
 

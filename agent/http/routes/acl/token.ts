@@ -75,10 +75,10 @@ function filterOf(query: Query): AclTokenFilter {
 	const authMethod = given("authmethod");
 	const serviceName = given("servicename");
 	return {
-		...(policy === undefined ? {} : { policy }),
-		...(role === undefined ? {} : { role }),
-		...(authMethod === undefined ? {} : { authMethod }),
-		...(serviceName === undefined ? {} : { serviceName }),
+		policy,
+		role,
+		authMethod,
+		serviceName,
 	};
 }
 

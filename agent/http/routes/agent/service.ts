@@ -1,6 +1,6 @@
 import { createHash } from "node:crypto";
+import { inSlices } from "../../../../lib/in-slices.ts";
 import { encodeJson } from "../../../../lib/json/index.ts";
-import { inSlices } from "../../../../lib/node/index.ts";
 import type { EndSignal } from "../../../endpoints/index.ts";
 import type { LocalService } from "../../../local/index.ts";
 import {
@@ -80,7 +80,7 @@ async function register(request: ApiRequest, context: Context): Promise<Reply> {
  * together.
  */
 async function registerAll(request: ApiRequest, context: Context): Promise<Reply> {
-	const registrations = await inSlices(parseServiceRegistrations(jsonBody(request), rulesOf(context)));
+	const registrations = await inSlices(parseServiceRegistrations(jsonBody(request), rulesOf(context)), context.clock);
 	for (const each of registrations) authorizeRegistration(request, context, each);
 	await Promise.all(registrations.map((each) => registerOne(request, context, each)));
 	return empty();

@@ -1,8 +1,9 @@
 import type { KvCheck } from "../../../../lib/api/index.ts";
+import { inSlices } from "../../../../lib/in-slices.ts";
 import { decodeText } from "../../../../lib/text/index.ts";
 import { badRequest } from "../../handler/failures.ts";
 import { json, type Reply } from "../../handler/reply.ts";
-import type { ApiRequest, Route } from "../../handler/route.ts";
+import type { ApiRequest, Context, Route } from "../../handler/route.ts";
 
 /** Maximum size of a text in bytes. */
 const textBytesMax = 128 * 1024;
@@ -25,12 +26,12 @@ export function discoKvCheckRoutes(valueBytesMax: number): readonly Route[] {
 	];
 }
 
-async function check({ query, body }: ApiRequest): Promise<Reply> {
+async function check({ query, body }: ApiRequest, { clock }: Context): Promise<Reply> {
 	const { findMistake, syntaxes } = await import("../../../../lib/syntax/index.ts");
 	const syntax = syntaxes.find((name) => name === query.first("as"));
 	if (syntax === undefined)
 		throw badRequest(`as is ${JSON.stringify(query.first("as") ?? "")}; give ${syntaxes.join(", ")}`);
-	const mistake = findMistake(decodeText(body, "the body"), syntax);
+	const mistake = await inSlices(findMistake(decodeText(body, "the body"), syntax), clock);
 	const errors = mistake === undefined ? [] : [{ Line: mistake.line, Column: mistake.column, Message: mistake.reason }];
 	return json({ Errors: errors } satisfies KvCheck);
 }

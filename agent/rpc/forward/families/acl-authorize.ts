@@ -1,5 +1,6 @@
 import { DiscoError } from "../../../../lib/errors.ts";
-import { inSlices } from "../../../../lib/node/index.ts";
+import { inSlices } from "../../../../lib/in-slices.ts";
+import { nodeClock } from "../../../../lib/node/index.ts";
 import { type Access, namedResources, type Resource, RightsCache, wholeResources } from "../../../acl/index.ts";
 import type { AclExpandedToken } from "../../../endpoints/index.ts";
 
@@ -26,7 +27,7 @@ export async function authorizations(
 	});
 	// Policies of identities and templates are already among the token's.
 	const granted = { policies, serviceIdentities: [], nodeIdentities: [], templatedPolicies: [] };
-	const rights = await inSlices(cache.rightsInSteps(granted));
+	const rights = await inSlices(cache.rightsInSteps(granted), nodeClock);
 	return questions.map(({ Resource: resource, Segment, Access: access }) => {
 		if (!resources.includes(resource)) {
 			throw new DiscoError("ACL_INVALID", `Invalid ACL resource requested: ${JSON.stringify(resource)}`);

@@ -1,4 +1,5 @@
-import { inSlices } from "../../../../lib/node/index.ts";
+import { inSlices } from "../../../../lib/in-slices.ts";
+import { nodeClock } from "../../../../lib/node/index.ts";
 import { flatMapInSteps } from "../../../../lib/steps.ts";
 import { anonymousToken, hashPolicies } from "../../../acl/index.ts";
 import {
@@ -76,7 +77,7 @@ function policyClient(caller: Caller): Pick<AclEndpoints, "policy" | "policies" 
 			}),
 		async setPolicy(policy, options) {
 			const record = newRecord(policy);
-			await inSlices(hashPolicies([record]));
+			await inSlices(hashPolicies([record]), nodeClock);
 			return withoutHash(await command(caller, methods.policySet, { Policy: policyMessage(record) }, options));
 		},
 		async deletePolicy(id, options) {

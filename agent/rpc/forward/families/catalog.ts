@@ -1,6 +1,7 @@
+import { inSlices } from "../../../../lib/in-slices.ts";
 import { compareUtf8 } from "../../../../lib/json/index.ts";
-import { inSlices } from "../../../../lib/node/index.ts";
-import { passing, type Verdict } from "../../../../lib/verdicts.ts";
+import { nodeClock } from "../../../../lib/node/index.ts";
+import { filterInSteps } from "../../../../lib/steps.ts";
 import {
 	type AnswerFilters,
 	type CatalogEndpoints,
@@ -74,7 +75,7 @@ export function catalogServed(
 		const keep = argument.Filter === "" ? undefined : filters?.service(argument.Filter);
 		const answer = await catalog.node(argument.Node, options);
 		if (answer.value === undefined || keep === undefined) return answer;
-		const services = await inSlices(passing(answer.value.services, keep));
+		const services = await inSlices(filterInSteps(answer.value.services, keep), nodeClock);
 		return { ...answer, value: { ...answer.value, services } };
 	};
 	return [
@@ -142,13 +143,16 @@ export function catalogServed(
 async function servicesWith(
 	catalog: CatalogEndpoints,
 	services: readonly TaggedService[],
-	keep: (instance: InstanceRecord) => Verdict,
+	keep: (instance: InstanceRecord) => boolean,
 	options: ReadOptions,
 ): Promise<readonly TaggedService[]> {
 	const shown: TaggedService[] = [];
 	for (const [name] of services) {
 		const { value } = await catalog.service(name, { ...options, minIndex: 0 });
-		const kept = await inSlices(passing(value, (instance) => instance.service.service === name && keep(instance)));
+		const kept = await inSlices(
+			filterInSteps(value, (instance) => instance.service.service === name && keep(instance)),
+			nodeClock,
+		);
 		if (kept.length > 0) shown.push([name, [...new Set(kept.flatMap(({ service }) => service.tags ?? []))]]);
 	}
 	return shown;

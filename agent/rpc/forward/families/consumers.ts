@@ -1,13 +1,49 @@
 import type { Consumer, Tool, Trace } from "../../../../lib/api/index.ts";
 import { DiscoError, errorCode, errorMessage } from "../../../../lib/errors.ts";
+import { boolean, listOf, number, text } from "../../../../lib/json/index.ts";
 import { subjectOf } from "../../../datacenter/index.ts";
 import type { ConsumerEndpoints, Endpoints } from "../../../endpoints/index.ts";
 import { methods } from "../../wire/methods.ts";
 import { type ServedMethod, served } from "../../wire/rpc.ts";
 import { ask, type Caller, command, servedRead, writeOptionsOf } from "../caller.ts";
+import { checkedJson, fieldsOf, recordOf } from "./checked-json.ts";
 
 /** Maximum number of traces in an answer. */
 const tracesMax = 1_000;
+
+const fileFields = fieldsOf(text, "Name", "Destination", "State", "ChangedAt");
+const consumer = recordOf({
+	...fieldsOf(text, "Kind", "Client", "ClientID", "Host", "Address", "Node", "Service", "Request", "Since", "LastSeen"),
+	Files: listOf(recordOf(fileFields)),
+});
+const toolFile = recordOf({
+	...fileFields,
+	...fieldsOf(text, "Cause", "Error", "Diff"),
+	WaitsFor: listOf(text),
+	Uses: listOf(recordOf({ Kind: text, Name: text })),
+});
+const tool = recordOf(
+	{
+		...fieldsOf(text, "Name", "ID", "Host", "Version", "StartedAt", "Summary", "Node", "Address"),
+		Ready: boolean,
+		Files: listOf(toolFile),
+	},
+	{ Changes: listOf(recordOf({ Service: text })) },
+);
+const step = recordOf({
+	...fieldsOf(text, "Name", "Program", "Host", "Node", "Target"),
+	StartMs: number,
+	DurationMs: number,
+});
+const trace = recordOf(
+	{
+		...fieldsOf(text, "ID", "Time", "Kind", "Service", "Instance", "Node", "Check"),
+		Index: number,
+		TotalMs: number,
+		Steps: listOf(step),
+	},
+	{ Before: text, After: text },
+);
 
 export function consumersClient(caller: Caller): ConsumerEndpoints {
 	return {
@@ -18,19 +54,19 @@ export function consumersClient(caller: Caller): ConsumerEndpoints {
 			ask(caller, methods.consumers, {
 				fields: { Kind, Name },
 				options,
-				take: ({ Consumers }) => JSON.parse(Consumers) as readonly Consumer[],
+				take: ({ Consumers }) => checkedJson<readonly Consumer[]>(Consumers, listOf(consumer)),
 			}).catch(explainUnknown),
 		tools: (options) =>
 			ask(caller, methods.tools, {
 				fields: {},
 				options,
-				take: ({ Tools }) => JSON.parse(Tools) as readonly Tool[],
+				take: ({ Tools }) => checkedJson<readonly Tool[]>(Tools, listOf(tool)),
 			}).catch(explainUnknown),
 		traces: ({ service = "", sinceMs = 0, limit }, options) =>
 			ask(caller, methods.traces, {
 				fields: { Service: service, SinceMs: sinceMs, Limit: limit },
 				options,
-				take: ({ Traces }) => JSON.parse(Traces) as readonly Trace[],
+				take: ({ Traces }) => checkedJson<readonly Trace[]>(Traces, listOf(trace)),
 			}).catch(explainUnknown),
 	};
 }

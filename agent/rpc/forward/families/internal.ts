@@ -1,8 +1,8 @@
 import { DiscoError } from "../../../../lib/errors.ts";
+import { inSlices } from "../../../../lib/in-slices.ts";
 import { compareUtf8 } from "../../../../lib/json/index.ts";
-import { inSlices } from "../../../../lib/node/index.ts";
-import { flatMapInSteps } from "../../../../lib/steps.ts";
-import { passingInGroups } from "../../../../lib/verdicts.ts";
+import { nodeClock } from "../../../../lib/node/index.ts";
+import { filterGroupsInSteps, flatMapInSteps } from "../../../../lib/steps.ts";
 import {
 	type AnswerFilters,
 	type Endpoints,
@@ -65,7 +65,7 @@ export function internalClient(caller: Caller): InternalEndpoints {
 export function internalServed(
 	{ internal }: Endpoints,
 	options: {
-		readonly fireEvent?: (datacenter: string, event: EncodedEvent) => Promise<void>;
+		readonly fireEvent?: ((datacenter: string, event: EncodedEvent) => Promise<void>) | undefined;
 		readonly filters?: AnswerFilters;
 	},
 ): ServedMethod[] {
@@ -101,7 +101,7 @@ function dumpsServed(internal: InternalEndpoints, { filters }: { readonly filter
 				const keep = expression === "" ? undefined : filters?.instance(expression);
 				const answer = await internal.serviceDump(options);
 				if (keep === undefined) return answer;
-				return { ...answer, value: await inSlices(passingInGroups(answer.value, keep)) };
+				return { ...answer, value: await inSlices(filterGroupsInSteps(answer.value, keep), nodeClock) };
 			},
 			(services) => ({ Nodes: services.flat().map(wireInstance), ImportedNodes: null, Gateways: [] }),
 		),

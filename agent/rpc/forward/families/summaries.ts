@@ -1,7 +1,10 @@
 import type { BriefNodeSummary } from "../../../../lib/api/index.ts";
 import { BoundedMap } from "../../../../lib/bounded-map.ts";
 import { errorCode, errorMessage } from "../../../../lib/errors.ts";
-import { compareUtf8 } from "../../../../lib/json/index.ts";
+import { inSlices } from "../../../../lib/in-slices.ts";
+import { compareUtf8, type Decoder, listOf, mapOf, number, text } from "../../../../lib/json/index.ts";
+import { nodeClock } from "../../../../lib/node/index.ts";
+import { flatMapInSteps } from "../../../../lib/steps.ts";
 import {
 	type Answer,
 	type InternalEndpoints,
@@ -13,6 +16,7 @@ import {
 import { methods } from "../../wire/methods.ts";
 import type { ServedMethod } from "../../wire/rpc.ts";
 import { ask, type Caller, servedRead } from "../caller.ts";
+import { checkedJson, fieldsOf, recordOf } from "./checked-json.ts";
 import { createListVersions, type ListDelta, withChanges } from "./list-versions.ts";
 
 /** Number of questions whose last answer a caller keeps: one for each datacenter and token. */
@@ -24,6 +28,27 @@ type Dumps = Pick<InternalEndpoints, "serviceDump" | "nodeDump">;
 const nameOfService = ({ Name }: ServiceDigest) => Name;
 const nameOfNode = ({ Node }: BriefNodeSummary) => Node;
 
+const serviceSummary = recordOf(
+	{
+		...fieldsOf(text, "Name", "Datacenter", "Status", "Reason"),
+		...fieldsOf(number, "InstanceCount", "NodeCount", "ChecksPassing", "ChecksWarning", "ChecksCritical"),
+		...fieldsOf(
+			number,
+			"InstancesPassing",
+			"InstancesWarning",
+			"InstancesCritical",
+			"InstancesMaintenance",
+			"InstancesUnchecked",
+		),
+		Nodes: listOf(text),
+	},
+	{ Kind: text, ChangedAt: text, Tags: listOf(text), ExternalSources: listOf(text) },
+);
+const nodeSummary = recordOf(
+	{ ...fieldsOf(text, "ID", "Node", "Address", "Status", "Reason"), ServiceCount: number, ServicesCritical: number },
+	{ ChangedAt: text, Meta: mapOf(text) },
+);
+
 /** Asks servers for summaries. They send only what has changed since the last answer. */
 export function summariesClient(
 	caller: Caller,
@@ -32,6 +57,7 @@ export function summariesClient(
 	return {
 		serviceSummaries: summariesOf<ServiceDigest>(caller, methods.serviceSummaries, {
 			keyOf: nameOfService,
+			check: serviceSummary,
 			otherwise: async (options) => {
 				const answer = await dumps.serviceDump(options);
 				return { ...answer, value: await serviceDigests.all(answer.value) };
@@ -39,6 +65,7 @@ export function summariesClient(
 		}),
 		nodeSummaries: summariesOf<BriefNodeSummary>(caller, methods.nodeSummaries, {
 			keyOf: nameOfNode,
+			check: nodeSummary,
 			// Servers order nodes without regard to case.
 			compare: (a, b) => compareUtf8(a.toLowerCase(), b.toLowerCase()),
 			otherwise: async (options) => {
@@ -59,16 +86,17 @@ function summariesOf<Item extends object>(
 	method: SummariesMethod,
 	parts: {
 		readonly keyOf: (item: Item) => string;
+		readonly check: Decoder<unknown>;
 		/** Orders the keys as the server does. By default, they are in the order of their bytes. */
 		readonly compare?: (a: string, b: string) => number;
 		/** Asks servers without the method: Consul's and older ones. */
 		readonly otherwise: (options: ReadOptions) => Promise<Answer<readonly Item[]>>;
 	},
 ): (options: ReadOptions) => Promise<Answer<readonly Item[]>> {
-	const { keyOf, compare = compareUtf8, otherwise } = parts;
+	const { keyOf, check, compare = compareUtf8, otherwise } = parts;
 	const answers = new BoundedMap<string, CachedList<Item>>({ entriesMax: questionsMax });
 
-	function listOf(question: string, base: CachedList<Item> | undefined, delta: ListDelta<Item>): readonly Item[] {
+	function updatedList(question: string, base: CachedList<Item> | undefined, delta: ListDelta<Item>): readonly Item[] {
 		const latest = answers.peek(question);
 		// Callers that asked at the same time get the same list, so that everything made from it is shared.
 		const isCached = latest?.version === delta.version;
@@ -82,17 +110,12 @@ function summariesOf<Item extends object>(
 		const question = JSON.stringify([options.datacenter, options.token]);
 		const cached = answers.peek(question);
 		try {
-			return await ask(caller, method, {
-				fields: { Known: cached?.version ?? "" },
-				options,
-				take: ({ Version, Base, Items, Removed }) =>
-					listOf(question, cached, {
-						version: Version,
-						base: Base,
-						items: (Items ?? []).map((text) => Object.freeze(JSON.parse(text) as Item)),
-						removed: Removed ?? [],
-					}),
-			});
+			const fields = { Known: cached?.version ?? "" };
+			const answer = await ask(caller, method, { fields, options, take: (reply) => reply });
+			const { Version: version, Base: base, Items, Removed } = answer.value;
+			const parse = (json: string) => [Object.freeze(checkedJson<Item>(json, check))];
+			const items = await inSlices(flatMapInSteps(Items ?? [], parse), nodeClock);
+			return { ...answer, value: updatedList(question, cached, { version, base, items, removed: Removed ?? [] }) };
 		} catch (error) {
 			if (errorCode(error) !== "RPC_FAILED" || !errorMessage(error).startsWith("rpc: can't find")) throw error;
 			return otherwise(options);

@@ -38,7 +38,7 @@ export function serve(
 		port,
 		methods: createServedMethods(openToAll(endpoints), {
 			datacenter,
-			...(fireEvent === undefined ? {} : { fireEvent }),
+			fireEvent,
 		}),
 		onRaft: async () => undefined,
 		onSnapshot: serveSnapshots(openToAll(endpoints)),

@@ -1,7 +1,10 @@
 import { setImmediate as nextTurn } from "node:timers/promises";
 import { expect, it } from "vitest";
-import { type Steps, sharedSteps, withoutPause } from "../steps.ts";
-import { inSlices } from "./in-slices.ts";
+import { FakeClock } from "./env/testing/fake-clock.ts";
+import { hurriedClock } from "./env/testing/hurried-clock.ts";
+import { inSlices, slicePauses } from "./in-slices.ts";
+import { nodeClock } from "./node/index.ts";
+import { type Steps, sharedSteps, withoutPause } from "./steps.ts";
 
 /** Each step takes longer than a slice. */
 function* slow(count: number, name: string, done: string[] = []): Steps<string> {
@@ -15,13 +18,13 @@ function* slow(count: number, name: string, done: string[] = []): Steps<string> 
 }
 
 it("returns the result of short work immediately, and throws its error", () => {
-	expect(inSlices(slow(0, "a"))).toBe("a");
-	expect(() => inSlices(slow(0, "broken"))).toThrow("broken");
+	expect(inSlices(slow(0, "a"), nodeClock)).toBe("a");
+	expect(() => inSlices(slow(0, "broken"), nodeClock)).toThrow("broken");
 });
 
 it("runs one slice in each turn, however many jobs wait, and continues after an error", async () => {
 	const done: string[] = [];
-	const jobs = Promise.allSettled(["a", "broken", "c"].map((name) => inSlices(slow(5, name, done))));
+	const jobs = Promise.allSettled(["a", "broken", "c"].map((name) => inSlices(slow(5, name, done), nodeClock)));
 	while (done.length < 15) {
 		const before = done.length;
 		await nextTurn();
@@ -36,9 +39,9 @@ it("ends a short job before a long one that began earlier", async () => {
 		while (!isShortDone) yield* slow(1, "long");
 		return "long";
 	}
-	const long = inSlices(untilShortIsDone());
+	const long = inSlices(untilShortIsDone(), nodeClock);
 	await nextTurn();
-	expect(await inSlices(slow(4, "short"))).toBe("short");
+	expect(await inSlices(slow(4, "short"), nodeClock)).toBe("short");
 	isShortDone = true;
 	expect(await long).toBe("long");
 });
@@ -46,8 +49,17 @@ it("ends a short job before a long one that began earlier", async () => {
 it("does shared steps only once, and gives every caller their result or error", async () => {
 	const done: string[] = [];
 	const steps = sharedSteps(slow(6, "a", done));
-	expect(await Promise.all([inSlices(steps()), inSlices(steps())])).toEqual(["a", "a"]);
+	expect(await Promise.all([inSlices(steps(), nodeClock), inSlices(steps(), nodeClock)])).toEqual(["a", "a"]);
 	expect([withoutPause(steps()), done.length]).toEqual(["a", 6]);
 	const broken = sharedSteps(slow(1, "broken"));
 	for (const _ of [1, 2]) expect(() => withoutPause(broken())).toThrow("broken");
+});
+
+it("pauses a loop that awaits only when its slice is used up", async () => {
+	expect(slicePauses(new FakeClock())()).toBeUndefined();
+	const slices: (() => void)[] = [];
+	const paused = slicePauses(hurriedClock((slice) => slices.push(slice)))();
+	expect(slices).toHaveLength(1);
+	slices[0]?.();
+	await paused;
 });
