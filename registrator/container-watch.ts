@@ -96,6 +96,9 @@ export function createContainerWatch(options: ContainerWatchOptions): ContainerW
 			case "kill":
 				if (event.signal !== undefined) reconciler.signalled(containerId, event.signal, timeMs);
 				break;
+			case "replace":
+				reconciler.replacing(containerId, timeMs);
+				break;
 			case "health": {
 				const inspection = conditions ? reconciler.changed(containerId) : undefined;
 				if (inspection !== undefined) void inspections.add(inspection);

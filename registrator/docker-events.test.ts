@@ -26,6 +26,14 @@ test.each([
 		{ ...die, Action: "health_status: healthy" },
 		{ kind: "health", containerId: "abc" },
 	],
+	[
+		{
+			...die,
+			Action: "create",
+			Actor: { ID: "abc", Attributes: { name: "0123456789ab_a-web-1", "com.docker.compose.project": "a" } },
+		},
+		{ kind: "replace", containerId: "0123456789ab" },
+	],
 ])("%j", (event, expected) => {
 	expect(parseEvent(JSON.stringify(event))).toMatchObject(expected);
 });

@@ -13,7 +13,7 @@ const callMsMax = 30_000;
 /** Time-out of `answers`. A working engine answers a ping within a few milliseconds. */
 const pingMsMax = 2_000;
 const kinds = ["start", "die", "destroy", "kill"] as const;
-const eventFilters = JSON.stringify({ type: ["container"], event: [...kinds, "health_status"] });
+const eventFilters = JSON.stringify({ type: ["container"], event: [...kinds, "create", "health_status"] });
 
 /**
  * Connects to Docker's API. `callMs` is the time-out of each call, and of opening the event stream. Error:
@@ -127,17 +127,22 @@ export function parseEvent(line: string): DockerEvent | undefined {
 		readonly timeNano?: number;
 	} | null;
 	const { Action: action, Actor: actor } = event ?? {};
+	const name = actor?.Attributes?.["name"] ?? "";
+	// Compose names a successor after the ID and the name of the container that it replaces.
+	const isSuccessor = action === "create" && actor?.Attributes?.["com.docker.compose.project"] !== undefined;
+	const replaced = isSuccessor ? /^([0-9a-f]{12})_/.exec(name)?.[1] : undefined;
 	// The action is `health_status: healthy`; some engines leave out the state.
-	const kind = action?.startsWith("health_status") === true ? "health" : kinds.find((known) => known === action);
+	const own = action?.startsWith("health_status") === true ? "health" : kinds.find((known) => known === action);
+	const kind = replaced === undefined ? own : "replace";
 	if (kind === undefined || actor?.ID === undefined) return undefined;
-	const number = (name: string) => {
-		const value = actor.Attributes?.[name];
+	const number = (key: string) => {
+		const value = actor.Attributes?.[key];
 		return value === undefined ? undefined : Number(value);
 	};
 	return {
 		kind,
-		containerId: actor.ID,
-		containerName: actor.Attributes?.["name"] ?? "",
+		containerId: replaced ?? actor.ID,
+		containerName: name,
 		timeMs: (event?.timeNano ?? 0) / 1e6,
 		exitCode: number("exitCode"),
 		signal: number("signal"),

@@ -43,6 +43,17 @@ describe("draining", () => {
 		expect(settle(reconciler)).toEqual(["-"]);
 	});
 
+	test("begins when Compose creates a successor, but only for a routed container", () => {
+		const reconciler = running();
+		reconciler.replacing("a", 2000);
+		expect(settle(reconciler)).toEqual([]);
+		const services = [{ ...registration("a", 8001), drainMs: 10_000, meta: { route: "a.test" } }];
+		reconciler.inspected(reconciler.started("a", "a", 1000), { ...answer(1000), services });
+		settle(reconciler);
+		reconciler.replacing("a", 2000);
+		expect(settle(reconciler)).toEqual([drains]);
+	});
+
 	test.each([
 		["another signal", () => running(), 1, 2000],
 		["SIGKILL", () => running(), 9, 2000],

@@ -1,4 +1,5 @@
 import type { WantedService } from "../registration.ts";
+import { isAddressKey } from "../route-keys.ts";
 import type {
 	ContainerPhase,
 	Generations,
@@ -175,6 +176,14 @@ export class ContainerTable {
 		// This does not change the generation, because it says nothing about the services, so that an inspection in progress
 		// stays valid.
 		this.#put(containerId, { ...record, drainingSinceMs: timeMs });
+	}
+
+	replacing(idStart: string, timeMs: number): void {
+		for (const [id, { claims, stopSignal }] of this.#containers) {
+			if (!id.startsWith(idStart) || stopSignal === undefined) continue;
+			const isRouted = claims.some(({ service }) => Object.keys(service.meta).some(isAddressKey));
+			if (isRouted) this.signalled(id, stopSignal, timeMs);
+		}
 	}
 
 	endOverdueDrains(nowMs: number, graceMs: number): readonly string[] {

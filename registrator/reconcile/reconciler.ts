@@ -17,6 +17,7 @@ export function createReconciler(options: ReconcilerOptions): Reconciler {
 		inspected: (inspection, answer) => containers.inspected(inspection, answer),
 		changed: (containerId) => containers.changed(containerId),
 		signalled: (containerId, signal, timeMs) => containers.signalled(containerId, signal, timeMs),
+		replacing: (idStart, timeMs) => containers.replacing(idStart, timeMs),
 		endOverdueDrains: (nowMs, graceMs) => containers.endOverdueDrains(nowMs, graceMs),
 		died: (containerId, timeMs, keep) => containers.died(containerId, timeMs, keep),
 		destroyed: (containerId) => containers.destroyed(containerId),

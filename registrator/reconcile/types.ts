@@ -122,6 +122,11 @@ export interface Reconciler {
 	 */
 	signalled(containerId: string, signal: number, timeMs: number): void;
 	/**
+	 * Reports that Compose is about to stop the container whose ID begins with `idStart`. A routed container drains now, because requests are lost
+	 * if it closes its connections at the stop signal, before the balancer knows of it.
+	 */
+	replacing(idStart: string, timeMs: number): void;
+	/**
 	 * Ends the draining of containers that are still running `graceMs` after their draining time, because the signal did not stop
 	 * them. Returns their names.
 	 */

@@ -2,7 +2,7 @@ import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { afterAll, beforeAll, beforeEach, expect, it, onTestFailed } from "vitest";
 import { type DockerEngine, startEngine } from "../support/docker-engine.ts";
-import { eventually, succeed } from "../support/programs.ts";
+import { eventually, outcome, succeed } from "../support/programs.ts";
 import { type EdgeMachine, edgeMachine } from "./edge-machine.ts";
 
 // Tests "Three machines" of docs/domains.md with three engines. Their containers get the same addresses, as on real machines.
@@ -81,6 +81,9 @@ it("a single disco-edge becomes the first machine, and every machine serves ever
 it("a port that is not published is served nowhere, and the log says what to publish", async () => {
 	await machine(1).run("closed", "-e", "SERVICE_5000_ROUTE=closed.test");
 	for (const each of machines) await each.answers("closed.test", "503", ca);
+	const routes = async () =>
+		(await outcome(...machine(2).command("docker", "exec", "disco", "disco", "routes"))).stdout;
+	await eventually("a machine that has joined shows the route", async () => (await routes()).includes("closed.test"));
 	expect(await machine(1).logs()).toContain(`publish it with -p ${addressOf(1)}::5000`);
 }, 300_000);
 

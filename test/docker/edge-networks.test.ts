@@ -1,4 +1,4 @@
-import { afterEach, beforeEach, expect, it, onTestFailed } from "vitest";
+import { afterEach, expect, it } from "vitest";
 import { eventually, outcome, succeed } from "../support/programs.ts";
 import { edgeMachine } from "./edge-machine.ts";
 
@@ -24,8 +24,8 @@ const start = (...words: string[]) =>
 	);
 const networks = ["0-disco", "a_default", "own"];
 
-beforeEach(() => onTestFailed(async () => console.error(await machine.logs())));
-afterEach(async () => {
+afterEach(async ({ task }) => {
+	if (task.result?.state === "fail") console.error(await machine.logs());
 	await machine.remove("edge-shop", "edge-open", "edge-named");
 	await outcome("docker", ["network", "rm", ...networks]);
 }, 60_000);

@@ -14,14 +14,14 @@ const machine = edgeMachine();
 const folder = mkdtempSync(join(tmpdir(), "disco-edge-"));
 const deliveries = join(folder, "deliveries");
 
-/** An ordinary application: it needs a second to start, and closes its port immediately at the stop signal. */
+/** An ordinary application: it needs a second to start, and closes its port half a second after the stop signal. */
 const application = `
 const server = require("node:http").createServer((request, response) => {
 	if (request.method === "POST") require("node:fs").appendFileSync("/test/deliveries", request.url + "\\n");
 	request.resume().on("end", () => setTimeout(() => response.end(process.env.ANSWER), 10));
 });
 setTimeout(() => server.listen(5000), 1000);
-process.on("SIGTERM", () => server.close(() => process.exit()));
+process.on("SIGTERM", () => setTimeout(() => server.close(() => process.exit()), 500));
 `;
 const composeFile = `
 services:

@@ -1,5 +1,5 @@
 import { afterAll, expect, it, onTestFailed } from "vitest";
-import { succeed } from "../support/programs.ts";
+import { eventually, succeed } from "../support/programs.ts";
 import { edgeMachine } from "./edge-machine.ts";
 
 // Tests the beginning of docs/domains.md. edge-updates.test.ts and edge-cluster.test.ts test the rest in the long suite.
@@ -14,6 +14,7 @@ it("disco-edge serves a route with HTTPS, and exposes nothing else", async () =>
 	const shop = await machine.run("edge-shop", "-e", "PORT=5001", "-e", "SERVICE_5001_ROUTE=shop.test");
 	await machine.answers("shop.test", shop);
 	expect(await machine.get("shop.test", await machine.authority())).toContain(shop);
+	await eventually("disco routes shows it", async () => (await machine.disco("routes")).includes("shop.test"));
 
 	const status = (url: string, ...options: string[]) =>
 		succeed("curl", ["-s", "-o", "/dev/null", "-w", "%{http_code}", ...options, url]);
