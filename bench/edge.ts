@@ -71,6 +71,7 @@ async function create(service: string, host: string, route = `http://${host}`): 
 		Image: "haproxy:2.6-bookworm",
 		Cmd: ["haproxy", "-db", "-f", "/app.cfg"],
 		Env: [`SERVICE_8000_NAME=${service}`, `SERVICE_8000_ROUTE=${route}`],
+		StopSignal: "SIGUSR1",
 		ExposedPorts: { "8000/tcp": {} },
 		Labels: {
 			"traefik.enable": "true",
@@ -140,8 +141,7 @@ async function measureReplacements(): Promise<void> {
 			const next = await create("shop", host);
 			if (overlaps) await next.start();
 			await sleep(calmMs);
-			await container.kill({ signal: "SIGTERM" });
-			await container.wait();
+			await container.stop();
 			if (!overlaps) await next.start();
 			container = next;
 			await sleep(calmMs);

@@ -6,7 +6,6 @@ import type { Logger } from "../../lib/log/index.ts";
 import { type Certificates, createCertificates } from "../certificates/index.ts";
 import type { RoutesConfig } from "../config/index.ts";
 import type { Dependency } from "../dependencies/index.ts";
-import type { Supervisor } from "../process/supervisor.ts";
 import { RouteDriver } from "./driver.ts";
 import { RouteFiles } from "./files.ts";
 import { RouteObserver } from "./observer.ts";
@@ -28,6 +27,13 @@ export interface BalancerWorld {
 	readonly waitMs: number;
 	/** Only reads, and neither changes HAProxy nor orders certificates (`-dry`, or no `exec`). */
 	readonly passive: boolean;
+}
+
+/** The supervised HAProxy or nginx. */
+interface Program {
+	started(): boolean;
+	/** Starts it, or sends it its reload signal if files have changed. */
+	rendered(changed: boolean): Promise<DiscoError | undefined>;
 }
 
 export interface BalancerStatus {
@@ -105,7 +111,7 @@ export class Balancer {
 	/**
 	 * Called after each rendering; starts or reloads the balancer. If HAProxy refuses a reload, that is logged, and its old process continues.
 	 */
-	async rendered(changed: boolean, program: Pick<Supervisor, "started" | "rendered">): Promise<DiscoError | undefined> {
+	async rendered(changed: boolean, program: Program): Promise<DiscoError | undefined> {
 		const driver = this.#driver;
 		if (driver === undefined) return program.rendered(changed);
 		const { fileWork } = this.#publisher;

@@ -1,5 +1,5 @@
 import { quoteShort } from "../../lib/text/index.ts";
-import type { RouteLabels } from "./labels.ts";
+import type { RouteLabels } from "./options.ts";
 
 const fabioPrefix = "urlprefix-";
 

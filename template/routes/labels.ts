@@ -2,7 +2,7 @@ import { DiscoError } from "../../lib/errors.ts";
 import { parseRouteAddress, type RouteAddress, routeAddressText } from "../../lib/routes/index.ts";
 import { fabioLabels } from "./fabio.ts";
 import type { RouteInstance } from "./instance.ts";
-import { listOf, parseOptions, type RouteOptions } from "./options.ts";
+import { listOf, parseOptions, type RouteLabels, type RouteOptions } from "./options.ts";
 
 /** The wish of an instance to serve one address. */
 export interface Claim {
@@ -14,14 +14,6 @@ export interface Claim {
 	readonly redirectTo?: RouteAddress;
 	/** Why the instance cannot serve the address. */
 	readonly problem?: string;
-}
-
-/** The labels of one route: `ROUTE` or `ROUTE_2`, and its options without that prefix. */
-export interface RouteLabels {
-	readonly prefix: string;
-	addresses: string | undefined;
-	readonly options: Map<string, string>;
-	problem?: string;
 }
 
 /** Returns what the labels of an instance ask for. */

@@ -1,5 +1,5 @@
 /** Number of backends that are added beyond the needed ones. New routes take them without a reload. */
-export const spareBackends = 32;
+const spareBackends = 32;
 
 /** Hands out the numbers of backends. A key keeps its number, and a number that becomes free waits for the next table. */
 export class BackendNumbers {

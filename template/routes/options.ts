@@ -4,6 +4,14 @@ import { nearest } from "../../lib/nearest.ts";
 import { parseNetwork, parseRouteHost } from "../../lib/routes/index.ts";
 import { quoteShort } from "../../lib/text/index.ts";
 
+/** The labels of one route: `ROUTE` or `ROUTE_2`, and its options without that prefix. */
+export interface RouteLabels {
+	readonly prefix: string;
+	addresses: string | undefined;
+	readonly options: Map<string, string>;
+	problem?: string;
+}
+
 /** What the labels `ROUTE_*` say about a route. No value is ever text of a configuration file. */
 export interface RouteOptions {
 	/** Replaces the matched path. It ends with a slash. */

@@ -6,7 +6,7 @@ import { holdsUntilMs, ownerAmong, placeOf, reservationAgainst } from "./ownersh
 import type { Owner, Route, RouteRecords, RouteSettings, RouteTable } from "./types.ts";
 
 /** How long a route without instances stays. */
-export const vacantMs = 600_000;
+const vacantMs = 600_000;
 
 export interface TableInput {
 	readonly claims: Iterable<Claim>;
