@@ -51,7 +51,7 @@ class BalancerCertificates implements Certificates {
 		this.#store = new Store(inner, this.#closing.signal);
 		this.#keys = new Copies(join(dataFolder, "shared-keys"), world.log);
 		this.#ordered = new Copies(join(dataFolder, "ordered"), world.log);
-		this.#folder = folder === undefined ? undefined : new UserFolder(folder, world.log);
+		this.#folder = folder === undefined ? undefined : new UserFolder(folder, world);
 		this.#local = new LocalSource(this.#keys, inner);
 		this.#acme = new AcmeSource({ settings: acme, store: this.#store, copies: this.#ordered, world: inner });
 	}

@@ -1,5 +1,5 @@
 import { basename } from "node:path";
-import { inSlices } from "../../lib/node/index.ts";
+import { inSlices } from "../../lib/in-slices.ts";
 import type { Steps } from "../../lib/steps.ts";
 import type { Copies, SharedKey } from "./copies.ts";
 import type { LocalAuthority } from "./local-authority.ts";
@@ -54,12 +54,12 @@ export class LocalSource implements Source {
 
 	async work(sharing: KeySharing | undefined): Promise<void> {
 		if (this.#hosts.size === 0) return;
-		await inSlices(this.#issue());
+		await inSlices(this.#issue(), this.#world.clock);
 		if (sharing === undefined) return;
 		const { localAuthorityKind } = await import("./local-authority.ts");
 		await sharedKey(localAuthorityKind(this.#world.clock), sharing);
 		await this.load();
-		await inSlices(this.#issue());
+		await inSlices(this.#issue(), this.#world.clock);
 	}
 
 	*#issue(): Steps<void> {

@@ -1,10 +1,11 @@
 import { readdir, stat } from "node:fs/promises";
 import { join } from "node:path";
 import { errorCode, errorMessage } from "../../lib/errors.ts";
-import type { Logger } from "../../lib/log/index.ts";
-import { inSlices, readBytes } from "../../lib/node/index.ts";
+import { inSlices } from "../../lib/in-slices.ts";
+import { readBytes } from "../../lib/node/index.ts";
 import { wildcardOf } from "../../lib/routes/index.ts";
 import { type PemFile, parsePemFile } from "./pem-file.ts";
+import type { CertificateWorld } from "./types.ts";
 import { pairFiles, type UserPair, type UserPairs } from "./user-pairs.ts";
 
 const entriesMax = 10_000;
@@ -16,7 +17,7 @@ const extension = /\.(?:pem|crt|cer|cert|key|ca-bundle|der|pfx|p12)$/i;
 /** The certificates in the folder of `-certificates`. */
 export class UserFolder {
 	readonly #folder: string;
-	readonly #log: Logger;
+	readonly #world: Pick<CertificateWorld, "clock" | "log">;
 	#files = new Map<string, PemFile & { readonly version: string }>();
 	#found: UserPairs = { pairs: new Map(), problems: new Map() };
 	/** Pairs that are still used although their files are broken now. */
@@ -24,9 +25,9 @@ export class UserFolder {
 	#problem: string | undefined;
 	#fileProblem: string | undefined;
 
-	constructor(folder: string, log: Logger) {
+	constructor(folder: string, world: Pick<CertificateWorld, "clock" | "log">) {
 		this.#folder = folder;
-		this.#log = log;
+		this.#world = world;
 	}
 
 	/** Why the folder or one of its files cannot be read. The file may be that of any host. */
@@ -55,7 +56,7 @@ export class UserFolder {
 			this.#problem = undefined;
 		} catch (error) {
 			this.#problem = `cannot read the folder of -certificates: ${errorMessage(error)}`;
-			if (this.#problem !== formerProblem) this.#log.error(this.#problem);
+			if (this.#problem !== formerProblem) this.#world.log.error(this.#problem);
 			return;
 		}
 		const isSame = ([path, version]: readonly [string, string]) => this.#files.get(path)?.version === version;
@@ -65,7 +66,7 @@ export class UserFolder {
 			const known = this.#files.get(path);
 			files.set(path, known?.version === version ? known : { ...(await this.#read(path)), version });
 		}
-		this.#found = this.#merge(await inSlices(pairFiles(files)), files);
+		this.#found = this.#merge(await inSlices(pairFiles(files), this.#world.clock), files);
 		this.#files = files;
 		const broken = [...files].find(([, { problem }]) => problem !== undefined);
 		this.#fileProblem = broken && `cannot use ${broken[0]}: ${broken[1].problem}`;
@@ -77,7 +78,7 @@ export class UserFolder {
 			keys: [],
 			problem: errorMessage(error),
 		}));
-		if (file.problem !== undefined) this.#log.warn(`cannot use ${path}: ${file.problem}`);
+		if (file.problem !== undefined) this.#world.log.warn(`cannot use ${path}: ${file.problem}`);
 		return file;
 	}
 
@@ -92,7 +93,8 @@ export class UserFolder {
 			for (const pair of former) this.#retained.add(pair);
 		}
 		for (const [name, problem] of next.problems) {
-			if (!next.pairs.has(name) && this.#found.problems.get(name) !== problem) this.#log.warn(problem, { host: name });
+			if (!next.pairs.has(name) && this.#found.problems.get(name) !== problem)
+				this.#world.log.warn(problem, { host: name });
 		}
 		for (const [name, found] of pairs) pairs.set(name, found.toSorted(byPreference));
 		return { pairs, problems: next.problems };
