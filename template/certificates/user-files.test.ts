@@ -6,6 +6,7 @@ import { afterEach, beforeEach, expect, test } from "vitest";
 import { createClient } from "../../client/index.ts";
 import { FakeClock, fakeRandom } from "../../lib/env/testing/index.ts";
 import { silentLogger } from "../../lib/log/index.ts";
+import { nodeClock } from "../../lib/node/index.ts";
 import { createAuthority, createKeyPair, publicKeyOf, signAuthority, signCertificate } from "../../lib/x509/index.ts";
 import { createCertificates } from "./index.ts";
 import { UserFolder } from "./user-folder.ts";
@@ -40,7 +41,7 @@ let folder: UserFolder;
 
 beforeEach(() => {
 	path = mkdtempSync(join(tmpdir(), "disco-user-files-"));
-	folder = new UserFolder(path, silentLogger);
+	folder = new UserFolder(path, { log: silentLogger, clock: nodeClock });
 });
 afterEach(() => rmSync(path, { recursive: true, force: true }));
 

@@ -21,7 +21,7 @@ export const backoff = { firstMs: 100, maxMs: 5_000 };
 /** How long instances are kept after the agent has lost its data. */
 const emptyHoldMs = 60_000;
 /** A filter cannot match the beginning of a key, so it lists those that a service needs to have a route. */
-const routedFilter = ["route", "ROUTE", "Route", "route_1", "route_2", "route_3"]
+const routedFilter = ["route", "ROUTE", "Route", "route_1", "route_2", "route_3", "route_problem"]
 	.map((key) => `"${key}" in ServiceMeta`)
 	.join(" or ");
 

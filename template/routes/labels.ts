@@ -1,5 +1,6 @@
 import { DiscoError } from "../../lib/errors.ts";
 import { parseRouteAddress, type RouteAddress, routeAddressText } from "../../lib/routes/index.ts";
+import { showInvisible } from "../../lib/text/index.ts";
 import { fabioLabels } from "./fabio.ts";
 import type { RouteInstance } from "./instance.ts";
 import { listOf, parseOptions, type RouteLabels, type RouteOptions } from "./options.ts";
@@ -39,6 +40,8 @@ function labelsOf(meta: RouteInstance["Meta"]): readonly RouteLabels[] {
 		const former = name === undefined ? labels.addresses : labels.options.get(name);
 		if (former !== undefined && former !== value) labels.problem = `${key.toUpperCase()} is set twice`;
 		if (name === undefined) labels.addresses = value;
+		// The registrator says this way why it could not translate a label.
+		else if (name === "problem") labels.problem = showInvisible(value) || `${key.toUpperCase()} is set`;
 		else labels.options.set(name, value);
 	}
 	return [...routes.values()];
@@ -47,7 +50,7 @@ function labelsOf(meta: RouteInstance["Meta"]): readonly RouteLabels[] {
 function routeClaims(instance: RouteInstance, labels: RouteLabels): readonly Claim[] {
 	const name = labels.prefix.toUpperCase();
 	const refused = (problem: string, address?: RouteAddress): Claim => ({ instance, address, options: {}, problem });
-	if (labels.addresses === undefined) return [refused(`${name} is missing, but it has options`)];
+	if (labels.addresses === undefined) return [refused(labels.problem ?? `${name} is missing, but it has options`)];
 	const texts = attempt(() => listOf(labels.addresses ?? ""));
 	if (typeof texts === "string") return [refused(`${name}: ${texts}`)];
 	const options = labels.problem ?? attempt(() => parseOptions(labels.options, labels.prefix));

@@ -108,6 +108,8 @@ describe("wrong labels", () => {
 		[{ route_header_content_length: "1" }, "cannot be set"],
 		[{ route_sticky: "yes", ROUTE_STICKY: "no" }, "set twice"],
 		[{ route_2: "a.test/admin%", route_2_auth: "staff" }, "ROUTE_2:"],
+		[{ route_problem: "publish its port" }, "publish its port"],
+		[{ route_2_problem: "its rule is unknown" }, "its rule is unknown"],
 		[{ route_2_auth: "staff" }, "ROUTE_2 is missing"],
 		[{ route_2: "a.test", route_2_auth: "staff" }, "twice, with different options"],
 	])("%j disables the route", (labels, reason) => {

@@ -17,6 +17,7 @@ const options = {
 	internal: false,
 	localOnly: false,
 	hostIp: "10.0.0.1",
+	dialects: ["nginx-proxy", "traefik"],
 } as never;
 
 /** Docker's answers and events, with the labels and variables of services, and the units of systemd. */
