@@ -63,3 +63,18 @@ it("pauses a loop that awaits only when its slice is used up", async () => {
 	slices[0]?.();
 	await paused;
 });
+
+it("does short work in the caller's turn while a long job waits, but not that of any number of callers", () => {
+	let nowMs = 0;
+	const clock = { nowMs: () => 0, monotonicMs: () => nowMs, after: () => ({ cancel() {} }) };
+	function* lasting(ms: number): Steps<string> {
+		for (let step = 0; step < ms; step++) {
+			yield;
+			nowMs++;
+		}
+		return "done";
+	}
+	expect(inSlices(lasting(100), clock)).toBeInstanceOf(Promise);
+	const results = Array.from({ length: 50 }, () => inSlices(lasting(2), clock));
+	expect(results.filter((result) => result === "done")).toHaveLength(10);
+});

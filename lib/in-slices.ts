@@ -14,6 +14,10 @@ export function andThen<Value, Next>(
 
 /** Long work runs for this long before the event loop gets its turn. */
 const sliceMs = 2;
+/** The first slice runs in the caller's turn, so the fair queue counts it against the client. It is long enough for most requests. */
+const firstSliceMs = 4;
+/** Limits the first slices of one turn while jobs wait, because one change can wake many readers. */
+const firstSlicesMsMax = 20;
 
 interface Job {
 	/** Runs steps until this time, and returns whether the job has ended. */
@@ -21,8 +25,14 @@ interface Job {
 	usedMs: number;
 }
 
+interface Waiting {
+	readonly jobs: Set<Job>;
+	/** Time of the first slices in this turn of the event loop. */
+	firstSlicesMs: number;
+}
+
 /** The jobs that wait for a slice. Each simulated machine has its own clock, and so its own jobs. */
-const jobsOf = new WeakMap<Clock, Set<Job>>();
+const waitingOf = new WeakMap<Clock, Waiting>();
 
 /**
  * Runs steps so that they do not block the event loop. Returns their result immediately if one slice is enough, and otherwise a promise. Each turn of
@@ -31,9 +41,11 @@ const jobsOf = new WeakMap<Clock, Set<Job>>();
 export function inSlices<Result>(steps: Steps<Result>, clock: Clock): MaybeLater<Result> {
 	const first = steps.next();
 	if (first.done === true) return first.value;
-	// While other jobs wait, a new one waits, too. Otherwise, the many readers that one change wakes would each get a slice in the same turn.
-	if (!jobsOf.has(clock)) {
-		const step = runUntil(steps, clock.monotonicMs() + sliceMs, clock);
+	const waiting = waitingOf.get(clock);
+	if (waiting === undefined || waiting.firstSlicesMs < firstSlicesMsMax) {
+		const startMs = clock.monotonicMs();
+		const step = runUntil(steps, startMs + firstSliceMs, clock);
+		if (waiting !== undefined) waiting.firstSlicesMs += clock.monotonicMs() - startMs;
 		if (step.done === true) return step.value;
 	}
 	return new Promise((resolve, reject) => {
@@ -73,16 +85,18 @@ function runUntil<Result>(steps: Steps<Result>, endMs: number, clock: Clock): It
 }
 
 function schedule(job: Job, clock: Clock): void {
-	const jobs = jobsOf.get(clock) ?? new Set();
-	if (!jobsOf.has(clock)) {
-		jobsOf.set(clock, jobs);
-		clock.after(0, () => runSlice(jobs, clock));
+	const waiting = waitingOf.get(clock) ?? { jobs: new Set(), firstSlicesMs: 0 };
+	if (!waitingOf.has(clock)) {
+		waitingOf.set(clock, waiting);
+		clock.after(0, () => runSlice(waiting, clock));
 	}
-	jobs.add(job);
+	waiting.jobs.add(job);
 }
 
 /** Runs one slice. If a job ends early, the next one gets the rest. */
-function runSlice(jobs: Set<Job>, clock: Clock): void {
+function runSlice(waiting: Waiting, clock: Clock): void {
+	const { jobs } = waiting;
+	waiting.firstSlicesMs = 0;
 	let nowMs = clock.monotonicMs();
 	const endMs = nowMs + sliceMs;
 	while (nowMs < endMs) {
@@ -93,8 +107,8 @@ function runSlice(jobs: Set<Job>, clock: Clock): void {
 		nowMs = clock.monotonicMs();
 		job.usedMs += nowMs - startMs;
 	}
-	if (jobs.size > 0) clock.after(0, () => runSlice(jobs, clock));
-	else jobsOf.delete(clock);
+	if (jobs.size > 0) clock.after(0, () => runSlice(waiting, clock));
+	else waitingOf.delete(clock);
 }
 
 function leastServed(jobs: ReadonlySet<Job>): Job | undefined {
