@@ -48,8 +48,9 @@ export function openLogFile(settings: Settings, { clock, onProblem, compat = fal
 
 	/** Returns a path with the current time that no file has. */
 	function timedPath(): string {
+		const nowMs = clock.nowMs();
 		for (let count = 0; ; count++) {
-			const path = join(folder, oldFileName(stem, ending, clock.nowMs(), count));
+			const path = join(folder, oldFileName(stem, ending, nowMs, count));
 			if (statSync(path, { throwIfNoEntry: false }) === undefined) return path;
 		}
 	}

@@ -23,8 +23,11 @@ const config = (more: object = {}) => ({
 });
 
 it("keeps all lines in their order, and starts a new file at the size limit", async () => {
-	for (const line of ["a\n", "b\n", "c\n", "d\n"]) {
-		const file = openAuditFile(config({ sizeBytesMax: 2, filesMax: 2 }), parts);
+	// All files are replaced within one millisecond.
+	const nowMs = Date.now();
+	const clock = { ...nodeClock, nowMs: () => nowMs };
+	for (const line of ["z\n", "a\n", "b\n", "c\n", "d\n"]) {
+		const file = openAuditFile(config({ sizeBytesMax: 2, filesMax: 2 }), { ...parts, clock });
 		file.write(line);
 		await file.close();
 	}

@@ -41,9 +41,12 @@ export function openAuditFile(
 		const isOld = file.birthtimeMs > 0 && clock.nowMs() - file.birthtimeMs >= config.ageMsMax;
 		if (!isOld && (config.sizeBytesMax === 0 || file.size < config.sizeBytesMax)) return;
 		const names = new Set(await readdir(folder));
+		const nowMs = clock.nowMs();
+		// The name must sort after those of the same millisecond, also if the first of them has been removed.
+		const newest = oldFileNames([...names], stem, ending).findLast((each) => each.startsWith(`${stem}-${nowMs}`)) ?? "";
 		let count = 0;
-		while (names.has(oldFileName(stem, ending, clock.nowMs(), count))) count++;
-		const name = oldFileName(stem, ending, clock.nowMs(), count);
+		while (oldFileName(stem, ending, nowMs, count) <= newest) count++;
+		const name = oldFileName(stem, ending, nowMs, count);
 		await rename(path, join(folder, name));
 		if (config.filesMax === 0) return;
 		const old = oldFileNames([...names, name], stem, ending);
