@@ -91,7 +91,7 @@ describe("one container for everything", () => {
 	beforeAll(async () => {
 		await shell(readmeLine("docker build -t disco-all ."));
 		await shell(readmeLine("docker build -t disco-demo-api"));
-		await run(readmeLine("docker run -d --name disco "));
+		await run(readmeLine("docker run -d --name disco --restart"));
 		await docker("cp", "disco:/opt/disco", join(folder, "dist"));
 		await shell(
 			'mkdir ../bin && for name in disco disco-template disco-env; do ln -s "../dist/$name.js" "../bin/$name"; done',
