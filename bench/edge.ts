@@ -2,7 +2,7 @@
  * Compares disco's balancer with Traefik and Caddy, in the network namespace of a private Docker engine. disco and Traefik follow the same
  * containers at the same time, and Traefik repeats failed requests. Needs root, wrk, and `traefik` and `caddy` from conda-forge on the PATH.
  *
- *   npm run bench:edge
+ *   npm run bench:edge [-- starts replacements throughput memory many]
  */
 import { once } from "node:events";
 import { chmodSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
@@ -36,7 +36,7 @@ const starts = 7;
 const patienceMs = 60_000;
 
 if (!isInsideEngine()) {
-	insidePrivateEngine(9, ["scripts/docker-images.sh"], ["bench/edge.ts"]);
+	insidePrivateEngine(9, ["scripts/docker-images.sh"], ["bench/edge.ts", ...process.argv.slice(2)]);
 	process.exit(0);
 }
 
@@ -54,11 +54,17 @@ const traefik = startTraefik(folder, certificates);
 const running = [disco, traefik];
 let created = 0;
 try {
-	await measureStarts();
-	await measureReplacements();
-	await measureThroughput();
-	await measureMemory();
-	await measureManyRoutes();
+	await (await create("first", "first.example.com")).start();
+	await Promise.all(running.map((one) => firstAnswer(one, "first.example.com")));
+	const parts = {
+		starts: measureStarts,
+		replacements: measureReplacements,
+		throughput: measureThroughput,
+		memory: measureMemory,
+		many: measureManyRoutes,
+	};
+	for (const [name, measure] of Object.entries(parts))
+		if (process.argv.length === 2 || process.argv.includes(name)) await measure();
 } finally {
 	for (const { programs } of running) for (const program of programs.toReversed()) await program.stop();
 	rmSync(folder, { recursive: true, force: true });
@@ -121,8 +127,6 @@ async function startTimes(contenders: readonly Contender[], secure: boolean): Pr
 }
 
 async function measureStarts(): Promise<void> {
-	await (await create("first", "first.example.com")).start();
-	await Promise.all(running.map((one) => firstAnswer(one, "first.example.com")));
 	const times = await startTimes(running, false);
 	report("docker start to the first answer, ms", running, times);
 }
