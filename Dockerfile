@@ -97,10 +97,11 @@ CMD []
 # Everything for one machine, with each named container at NAME.localhost (examples/all-in-one).
 FROM together AS all
 COPY --from=build /src/examples/demo/haproxy /etc/disco
-RUN mkdir -p /run/disco && chown haproxy:haproxy /run/disco && chown 1000:1000 /data
+COPY --from=build /src/examples/all-in-one/start.mjs /opt/examples/all-in-one/start.mjs
+RUN ln -s disco /opt/dist && mkdir -p /run/disco && chown haproxy:haproxy /run/disco && chown 1000:1000 /data
 ENV HAPROXY_PORT=80
 VOLUME /data
 EXPOSE 80 443 8500 8600 8600/udp
 HEALTHCHECK --interval=10s --timeout=5s --start-period=20s CMD disco info || disco catalog datacenters
-ENTRYPOINT ["node", "/opt/disco/disco-start.js", "all"]
+ENTRYPOINT ["node", "/opt/examples/all-in-one/start.mjs"]
 CMD []
