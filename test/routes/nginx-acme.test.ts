@@ -1,0 +1,34 @@
+import { join } from "node:path";
+import { expect, onTestFinished, test } from "vitest";
+import { freePort, startAgent } from "../agent/support.ts";
+import { newHost } from "../support/addresses.ts";
+import { startPebble } from "../support/pebble.ts";
+import { newFolder, register, startApplication, startBalancer } from "./support.ts";
+
+test("nginx answers the authority's challenge, and serves the certificate", async () => {
+	const host = newHost();
+	const folder = newFolder();
+	onTestFinished(folder.remove);
+	const httpPort = await freePort(host);
+	const pebble = await startPebble({ host, folder: folder.path, httpPort });
+	onTestFinished(pebble.stop);
+	await pebble.resolve("shop.example.com", host);
+	const agent = await startAgent(host);
+	onTestFinished(() => agent.kill("SIGKILL"));
+	const shop = await startApplication(host, "shop");
+	onTestFinished(shop.close);
+	const balancer = await startBalancer({
+		host,
+		httpPort,
+		agent: agent.httpAddress,
+		dataFolder: join(folder.path, "data"),
+		ca: pebble.root,
+		args: ["-kind=nginx", ...pebble.args],
+		env: pebble.env,
+	});
+	onTestFinished(() => balancer.stop());
+	await register(agent.client, "shop", shop, { route: "shop.example.com" });
+	await balancer.until("https://shop.example.com/", "shop");
+	expect((await balancer.ask("http://shop.example.com/")).status).toBe(308);
+	expect(pebble.counts()).toEqual({ orders: 1, certificates: 1 });
+});
