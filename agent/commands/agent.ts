@@ -2,12 +2,12 @@ import { hostname } from "node:os";
 import { errorCode, errorMessage } from "../../lib/errors.ts";
 import { parseFlags } from "../../lib/flags.ts";
 import { createLogger, type Logger } from "../../lib/log/index.ts";
+import { openSyslog } from "../../lib/log/syslog.ts";
 import { nodeClock, tellSystemdReady } from "../../lib/node/index.ts";
 import { agentFlags, loadAgentConfig, loadAgentConfigAside, type RuntimeConfig } from "../config/index.ts";
 import { banner, catchSignals, type RunningAgent, startAgent, untilEnded } from "../runtime/index.ts";
 import { watchConfig } from "./agent/config-watch.ts";
 import { openLogFile } from "./agent/log-file.ts";
-import { openSyslog } from "./agent/syslog.ts";
 import { type Command, type CommandIo, helpText } from "./command.ts";
 import { outputWidth } from "./output/wrap.ts";
 

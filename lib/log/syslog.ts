@@ -1,5 +1,5 @@
 import { spawn } from "node:child_process";
-import { DiscoError } from "../../../lib/errors.ts";
+import { DiscoError } from "../errors.ts";
 
 /** Facility numbers of RFC 5424 by the names that `syslog_facility` accepts. */
 const facilities: Readonly<Record<string, number>> = {
@@ -26,7 +26,7 @@ const facilities: Readonly<Record<string, number>> = {
 };
 const severities: Readonly<Record<string, number>> = { ERROR: 3, WARN: 4, INFO: 6, DEBUG: 7, TRACE: 7 };
 
-/** Limits the bytes that wait for syslog. Further lines are dropped, so that a slow syslog does not delay the agent. */
+/** Limits the bytes that wait for syslog. Further lines are dropped, so that a slow syslog does not delay the program. */
 const waitingBytesMax = 1024 * 1024;
 
 export interface Syslog {
@@ -38,7 +38,7 @@ export interface Syslog {
  * Writes log lines to the machine's syslog. Node cannot write to its datagram socket, so one process of the
  * system's `logger` writes all lines. Fails with `CONFIG_INVALID` for an unknown facility. Later problems are reported once to `onProblem`.
  */
-export function openSyslog(facility: string, onProblem: (text: string) => void): Syslog {
+export function openSyslog(facility: string, onProblem: (text: string) => void, name = "disco"): Syslog {
 	const number = facilities[facility.toUpperCase()];
 	if (number === undefined) {
 		throw new DiscoError(
@@ -46,7 +46,7 @@ export function openSyslog(facility: string, onProblem: (text: string) => void):
 			`syslog_facility: "${facility}" is not one of ${Object.keys(facilities).join(", ")}`,
 		);
 	}
-	const child = spawn("logger", ["--tag", "disco", "--prio-prefix"], { stdio: ["pipe", "ignore", "ignore"] });
+	const child = spawn("logger", ["--tag", name, "--prio-prefix"], { stdio: ["pipe", "ignore", "ignore"] });
 	let isOver = false;
 	const over = (reason: string) => {
 		if (!isOver)
@@ -68,8 +68,8 @@ export function openSyslog(facility: string, onProblem: (text: string) => void):
 	};
 }
 
-/** Returns the severity of a line in either log format. */
+/** Returns the severity of a line in any log format. */
 function severityOf(line: string): number {
-	const level = /^\S+ \[([A-Z]+)\]|"@level":"([a-z]+)"/.exec(line);
+	const level = /^\S+ \[([A-Z]+)\]|"@?level":"([a-z]+)"/.exec(line);
 	return severities[(level?.[1] ?? level?.[2] ?? "info").toUpperCase()] ?? 6;
 }
