@@ -1,7 +1,9 @@
-import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import type Dockerode from "dockerode";
 import { DiscoError, errorMessage } from "../lib/errors.ts";
+import { clientAuthorities } from "../lib/tls/client.ts";
+import { keyFault, type PemFile } from "../lib/tls/key-fault.ts";
+import { certificateBlocks, readPemText } from "../lib/tls/pem.ts";
 import type { DockerAddress } from "./docker-address.ts";
 
 /** dockerode with options that it accepts but its types do not contain. */
@@ -39,14 +41,22 @@ function clientOptions(address: DockerAddress): Dockerode.DockerOptions {
 	const { protocol, host, port, certFolder } = address;
 	// dockerode accepts an IPv6 address only in a URL.
 	const where = { protocol, host: host.includes(":") ? `${protocol}://[${host}]` : host, port };
-	if (certFolder === undefined) return where;
-	const [ca, cert, key] = ["ca.pem", "cert.pem", "key.pem"].map((name) => readPem(join(certFolder, name)));
-	return { ...where, ca, cert, key };
+	if (certFolder === undefined) return protocol === "https" ? { ...where, ca: clientAuthorities() } : where;
+	const [ca, cert, key] = [
+		readPem(certFolder, "ca.pem"),
+		readPem(certFolder, "cert.pem"),
+		readPem(certFolder, "key.pem"),
+	];
+	const empty = [ca, cert].find(({ text }) => certificateBlocks(text).length === 0);
+	const fault = empty === undefined ? keyFault(key, cert) : `${empty.path} has no certificate; use a PEM file`;
+	if (fault !== undefined) throw new DiscoError("DOCKER_TLS_UNREADABLE", `DOCKER_CERT_PATH: ${fault}`);
+	return { ...where, ca: clientAuthorities([ca.text]), cert: cert.text, key: key.text };
 }
 
-function readPem(path: string): Buffer {
+function readPem(folder: string, name: string): PemFile {
+	const path = join(folder, name);
 	try {
-		return readFileSync(path);
+		return { path, text: readPemText(path) };
 	} catch (error) {
 		throw new DiscoError("DOCKER_TLS_UNREADABLE", `DOCKER_CERT_PATH: ${errorMessage(error)}`, { cause: error });
 	}

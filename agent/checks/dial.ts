@@ -1,5 +1,6 @@
 import { connect as connectTcp, type Socket } from "node:net";
 import { connect as connectTls } from "node:tls";
+import { clientTls } from "../../lib/tls/index.ts";
 import type { OwnTls, ProbePlan } from "./plan.ts";
 import type { Target } from "./target.ts";
 
@@ -22,7 +23,7 @@ export function dial(
 						{
 							host,
 							port,
-							...own,
+							...clientTls(own),
 							...(protocols === undefined ? {} : { ALPNProtocols: [...protocols] }),
 							rejectUnauthorized: !tls.skipVerify,
 							...(tls.serverName === "" ? {} : { servername: tls.serverName }),

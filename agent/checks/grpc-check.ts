@@ -1,6 +1,7 @@
 import type { ServiceError } from "@grpc/grpc-js";
 import { errorMessage } from "../../lib/errors.ts";
 import { hostPort } from "../../lib/ip-address.ts";
+import { clientTls } from "../../lib/tls/index.ts";
 import { dialText } from "./go-errors.ts";
 import { type Outcome, type OwnTls, type ProbePlan, type TlsProbe, timeoutMsDefault } from "./plan.ts";
 import { splitHostPort, type Target, targetText } from "./target.ts";
@@ -35,8 +36,6 @@ async function grpc() {
 	return (await import("@grpc/grpc-js")).default;
 }
 
-const pem = (text: string | undefined) => (text === undefined ? null : Buffer.from(text));
-
 async function ask(
 	plan: ProbePlan,
 	{ address, service }: { readonly address: Target; readonly service: string },
@@ -50,7 +49,7 @@ async function ask(
 		hostPort(host, port),
 		tls === undefined
 			? credentials.createInsecure()
-			: credentials.createSsl(pem(own?.ca?.join("\n")), pem(own?.key), pem(own?.cert), {
+			: credentials.createFromSecureContext(clientTls(own).secureContext, {
 					rejectUnauthorized: !tls.skipVerify,
 				}),
 		{

@@ -3,6 +3,7 @@ import { request as httpsRequest } from "node:https";
 import type { Duplex } from "node:stream";
 import { errorMessage } from "../../lib/errors.ts";
 import { createLimit } from "../../lib/limit.ts";
+import { clientTls } from "../../lib/tls/index.ts";
 import { hideAddressSecrets } from "../../lib/url-secrets.ts";
 import { CheckUrlError, parseCheckUrl } from "./check-url.ts";
 import { dialText } from "./go-errors.ts";
@@ -97,7 +98,7 @@ function send(
 			hop.url.protocol === "https:"
 				? httpsRequest(hop.url, {
 						...shared,
-						...own,
+						...clientTls(own),
 						rejectUnauthorized: !http.tlsSkipVerify,
 						...(http.tlsServerName === "" ? {} : { servername: http.tlsServerName }),
 					})

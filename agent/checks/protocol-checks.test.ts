@@ -29,7 +29,6 @@ const cert = Buffer.from(
 			subject: [["CN", "checked.test"]],
 			dnsNames: ["checked.test"],
 			publicKey,
-			issuerPublicKey: publicKey,
 			days: 2,
 			nowMs: Date.now(),
 			authority: { permittedDomains: [] },

@@ -6,7 +6,6 @@ import {
 	createCertificate,
 	signAuthority,
 	signCertificate,
-	subjectOf,
 } from "../../lib/x509/index.ts";
 import { authorityHash } from "./ask-to-join.ts";
 import type { AuthorityKey, Identity } from "./identity.ts";
@@ -126,9 +125,8 @@ function chainFrom(
 	const link = createCertificate(
 		{
 			subject: [["CN", next.commonName]],
-			issuer: subjectOf(new X509Certificate(signer.certificate)),
+			issuer: new X509Certificate(signer.certificate),
 			publicKey: createPublicKey(next.certificate),
-			issuerPublicKey: createPublicKey(signer.certificate),
 			days: authorityDays,
 			nowMs: next.nowMs,
 			authority: { permittedDomains: [] },

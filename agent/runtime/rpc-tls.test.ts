@@ -365,7 +365,7 @@ describe("TLS between agents", () => {
 	it("a file that cannot be used leaves what is in force", async () => {
 		const server = await startServer(configOf(serverPair, verifyAll));
 		const broken = configOf({ ...serverPair, key: clientPair.key }, verifyAll);
-		expect(() => server.tls.prepare(broken)).toThrow(/cannot be used together/);
+		expect(() => server.tls.prepare(broken)).toThrow(/is not the private key of/);
 		expect(await clientOf(configOf(clientPair, verifyAll), server).ping()).toEqual({});
 	});
 });

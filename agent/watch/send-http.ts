@@ -25,12 +25,14 @@ export async function sendToHandler(
 ): Promise<void> {
 	const url = new URL(handler.url);
 	const start = url.protocol === "https:" ? (await import("node:https")).request : httpRequest;
+	const tls = url.protocol === "https:" ? (await import("../../lib/tls/client.ts")).clientTls() : {};
 	const body = Buffer.from(`${change.json}\n`);
 	const failed = (reason: string) =>
 		new DiscoError("HANDLER_FAILED", `handler ${handler.method} ${url.origin}${url.pathname}: ${reason}`);
 	const limit = createLimit(signal, handler.timeoutMs);
 	await new Promise<void>((resolve, reject) => {
 		const outgoing = start(url, {
+			...tls,
 			method: handler.method,
 			signal: limit.signal,
 			headers: {

@@ -1,9 +1,9 @@
-import { readdirSync, statSync } from "node:fs";
 import type { AgentOptions } from "node:https";
-import { join } from "node:path";
-import * as tls from "node:tls";
 import { DiscoError, errorMessage } from "../../lib/errors.ts";
-import { certificatesIn, readPemText } from "../../lib/tls/pem.ts";
+import { clientTls } from "../../lib/tls/client.ts";
+import { keyFault, type PemFile } from "../../lib/tls/key-fault.ts";
+import { certificatesBelow, certificatesIn, readPemText } from "../../lib/tls/pem.ts";
+import { systemAuthorities } from "../../lib/tls/system-authorities.ts";
 import type { ClientTls } from "../options.ts";
 
 /** Reads the files that a client needs for TLS. Error: `TLS_FILE_UNREADABLE`, which names the file and the problem. */
@@ -15,19 +15,15 @@ export function tlsOptions(given: ClientTls): AgentOptions {
 	const { moreAuthorities = [] } = given;
 	if (authorities.length === 0 && moreAuthorities.length > 0)
 		authorities.push(...systemAuthorities(), ...moreAuthorities);
+	const { certFile, keyFile } = given;
+	const cert =
+		certFile === undefined ? undefined : { path: certFile, text: certificates(certFile, "client certificate") };
+	const key = keyFile === undefined ? undefined : privateKey(keyFile, cert);
 	return {
-		...(authorities.length === 0 ? {} : { ca: authorities }),
-		...(given.certFile === undefined ? {} : { cert: certificates(given.certFile, "client certificate") }),
-		...(given.keyFile === undefined ? {} : { key: privateKey(given.keyFile) }),
+		...clientTls({ ca: authorities, cert: cert?.text, key }),
 		...(given.serverName === undefined ? {} : { servername: given.serverName }),
 		rejectUnauthorized: given.verify ?? true,
 	};
-}
-
-/** Returns the authorities that Node trusts by default. Versions before 22.15 cannot list those in `NODE_EXTRA_CA_CERTS`. */
-function systemAuthorities(): readonly string[] {
-	const { getCACertificates } = tls as { readonly getCACertificates?: () => readonly string[] };
-	return getCACertificates?.() ?? tls.rootCertificates;
 }
 
 function certificates(path: string, what: string): string {
@@ -36,22 +32,20 @@ function certificates(path: string, what: string): string {
 	throw unusable(path, what, "has no certificate", "a PEM file with -----BEGIN CERTIFICATE-----");
 }
 
-/** Reads the certificates in a folder. It may contain other files, but at least one certificate. */
+/** Reads the certificates in a folder and its subfolders. It may contain other files, but at least one certificate. */
 function certificatesOfFolder(folder: string): string[] {
 	const what = "CA folder";
-	const paths = attempt(folder, what, () => readdirSync(folder).map((name) => join(folder, name)));
-	const found = paths
-		.filter((path) => statSync(path, { throwIfNoEntry: false })?.isFile() === true)
-		.flatMap((path) => attempt(path, what, () => certificatesIn(path)) ?? []);
+	const found = attempt(folder, what, () => certificatesBelow(folder));
 	if (found.length > 0) return found;
 	throw unusable(folder, what, "has no file with a certificate", "a folder of PEM certificates");
 }
 
-function privateKey(path: string): string {
+function privateKey(path: string, certificate: PemFile | undefined): string {
 	const what = "client key";
 	const text = attempt(path, what, () => readPemText(path));
-	if (/-----BEGIN [A-Z ]*PRIVATE KEY-----/.test(text)) return text;
-	throw unusable(path, what, "has no private key", "a PEM file with -----BEGIN PRIVATE KEY-----");
+	const fault = keyFault({ path, text }, certificate);
+	if (fault === undefined) return text;
+	throw new DiscoError("TLS_FILE_UNREADABLE", `${what} ${fault}`);
 }
 
 function attempt<T>(path: string, what: string, read: () => T): T {

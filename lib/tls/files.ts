@@ -1,21 +1,27 @@
 import { constants } from "node:crypto";
-import { readdirSync, statSync } from "node:fs";
-import { join } from "node:path";
+import { statSync } from "node:fs";
 import { createSecureContext, type SecureContextOptions } from "node:tls";
 import { DiscoError, errorMessage } from "../errors.ts";
 import type { InterfaceTls } from "./interface-tls.ts";
-import { certificatesIn, readPemText } from "./pem.ts";
+import { keyFault } from "./key-fault.ts";
+import { certificatesBelow, certificatesIn, readPemText } from "./pem.ts";
+import { trustAnchors } from "./trust-anchors.ts";
 
-/** Options for Node's TLS functions. `ca` is absent if no authority is configured; Node then trusts those of the system. */
+/** The settings and PEM texts of an interface. `ca` is absent if no authority is configured. */
 export interface TlsFiles extends SecureContextOptions {
 	readonly ca?: string[];
 	readonly cert?: string;
 	readonly key?: string;
 }
 
+/** Returns Node's options for a server. It accepts client certificates only from the configured authorities, never from the system's. */
+export function serverOptions(files: TlsFiles): SecureContextOptions {
+	return { ...files, ca: trustAnchors(files.ca ?? []) };
+}
+
 /** Returns the options of the TLS context for connections between agents, which has no session tickets. */
 export function contextOptions(files: TlsFiles): SecureContextOptions {
-	return { ...files, secureOptions: constants.SSL_OP_NO_TICKET };
+	return { ...serverOptions(files), secureOptions: constants.SSL_OP_NO_TICKET };
 }
 
 /**
@@ -24,12 +30,13 @@ export function contextOptions(files: TlsFiles): SecureContextOptions {
  */
 export function readTlsFiles(tls: InterfaceTls): TlsFiles {
 	const { texts } = tls;
-	const ca = [...(tls.caFile === "" ? [] : [tls.caFile]), ...(tls.caFolder === "" ? [] : filesOf(tls.caFolder))].map(
-		readCertificates,
-	);
+	const ca = [
+		...(tls.caFile === "" ? [] : [readCertificates(tls.caFile)]),
+		...(tls.caFolder === "" ? [] : readFolder(tls.caFolder)),
+	];
 	if (texts !== undefined)
 		return { minVersion: tls.versionMin, ca: [...texts.ca, ...ca], cert: texts.cert, key: texts.key };
-	// Without this, Node would trust the public authorities instead.
+	// Without this, the system's authorities would be trusted instead.
 	if (ca.length === 0 && tls.caFolder !== "")
 		throw invalid(`ca_path ${tls.caFolder} has no certificate; put the authority's PEM file there, or set ca_file`);
 	const cert = tls.certFile === "" ? undefined : readCertificates(tls.certFile);
@@ -37,6 +44,10 @@ export function readTlsFiles(tls: InterfaceTls): TlsFiles {
 	if ((cert === undefined) !== (key === undefined)) {
 		const [given, missing] = cert === undefined ? ["key_file", "cert_file"] : ["cert_file", "key_file"];
 		throw invalid(`${missing} is missing; ${given} needs it`);
+	}
+	if (cert !== undefined && key !== undefined) {
+		const fault = keyFault({ path: tls.keyFile, text: key }, { path: tls.certFile, text: cert });
+		if (fault !== undefined) throw invalid(`key_file ${fault}`);
 	}
 	const ciphers = ciphersOf(tls);
 	const { curves = [] } = tls;
@@ -51,7 +62,7 @@ export function readTlsFiles(tls: InterfaceTls): TlsFiles {
 		createSecureContext(files);
 	} catch (error) {
 		throw invalid(
-			`${tls.certFile} and ${tls.keyFile} cannot be used together: ${errorMessage(error)}; set a PEM certificate and its key without a passphrase`,
+			`${tls.certFile} and ${tls.keyFile} cannot be used together: ${errorMessage(error)}; create another certificate and key`,
 			error,
 		);
 	}
@@ -77,12 +88,9 @@ function ciphersOf({ suites, versionMin }: InterfaceTls): string | undefined {
 	return [...all, ...(isOld ? ["@SECLEVEL=0"] : [])].join(":");
 }
 
-function filesOf(folder: string): string[] {
+function readFolder(folder: string): string[] {
 	try {
-		return readdirSync(folder)
-			.sort()
-			.map((name) => join(folder, name))
-			.filter((path) => statSync(path).isFile());
+		return certificatesBelow(folder);
 	} catch (error) {
 		throw invalid(`failed to read ca_path ${folder}: ${errorMessage(error)}; set a folder of PEM certificates`, error);
 	}

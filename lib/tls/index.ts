@@ -1,6 +1,8 @@
-/** Handles TLS of an interface: its configuration and files, and both sides of a connection between agents. */
+/** Handles TLS: the options of every client, the configuration and files of an interface, and both sides of a connection between agents. */
 
 export { type AcceptedTls, createTlsAcceptor, type TlsAcceptor } from "./accept.ts";
+export { type ClientPems, clientAuthorities, clientTls } from "./client.ts";
 export { type ConnectTlsOptions, connectTls } from "./connect.ts";
-export { contextOptions, openKeyWarnings, readTlsFiles, type TlsFiles } from "./files.ts";
+export { contextOptions, openKeyWarnings, readTlsFiles, serverOptions, type TlsFiles } from "./files.ts";
 export { type InterfaceTls, type TlsVersion, tlsSuites } from "./interface-tls.ts";
+export { keyFault } from "./key-fault.ts";

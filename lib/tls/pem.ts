@@ -1,9 +1,13 @@
 import { X509Certificate } from "node:crypto";
+import { readdirSync, realpathSync, statSync } from "node:fs";
+import { join } from "node:path";
 import { errorMessage } from "../errors.ts";
 import { readBytesSync } from "../node/read-text.ts";
 import { utf16Order, withoutMark } from "../text/index.ts";
 
-const fileBytesMax = 1024 * 1024;
+const fileBytesMax = 4 * 1024 * 1024;
+/** Limits the levels of subfolders in a folder of authorities. */
+const folderLevelsMax = 8;
 
 /**
  * Returns the certificates of a file as PEM; undefined if it has none. Other text around them is allowed. If the file or a
@@ -11,11 +15,11 @@ const fileBytesMax = 1024 * 1024;
  */
 export function certificatesIn(path: string): string | undefined {
 	const bytes = readBytesSync(path, { maxBytes: fileBytesMax });
-	const blocks = textOf(bytes).match(/-----BEGIN CERTIFICATE-----[^-]*-----END CERTIFICATE-----/g);
-	if (blocks === null && isDerCertificate(bytes)) {
+	const blocks = certificateBlocks(textOf(bytes));
+	if (blocks.length === 0 && isDerCertificate(bytes)) {
 		throw new Error("it is in DER form; convert it with openssl x509 -inform DER");
 	}
-	if (blocks === null) return undefined;
+	if (blocks.length === 0) return undefined;
 	for (const block of blocks) {
 		try {
 			new X509Certificate(block);
@@ -24,6 +28,40 @@ export function certificatesIn(path: string): string | undefined {
 		}
 	}
 	return `${blocks.join("\n")}\n`;
+}
+
+/** Returns each certificate in a text, without checking it. */
+export function certificateBlocks(text: string): string[] {
+	return text.match(/-----BEGIN CERTIFICATE-----[^-]*-----END CERTIFICATE-----/g) ?? [];
+}
+
+/**
+ * Returns the certificates (PEM) of each file in a folder and its subfolders. Skips files without a certificate, as Consul does. Throws an
+ * error that names the file if one cannot be read.
+ */
+export function certificatesBelow(folder: string): string[] {
+	return filesBelow(folder, folderLevelsMax).flatMap((path) => {
+		try {
+			return certificatesIn(path) ?? [];
+		} catch (error) {
+			throw new Error(`${path}: ${errorMessage(error)}`, { cause: error });
+		}
+	});
+}
+
+/** Returns the real path of each file in a folder and in `levels` levels of subfolders, once. Skips links that lead nowhere. */
+export function filesBelow(folder: string, levels: number, seen = new Set<string>()): string[] {
+	return readdirSync(folder)
+		.sort()
+		.flatMap((name) => {
+			const stats = statSync(join(folder, name), { throwIfNoEntry: false });
+			if (stats === undefined) return [];
+			const path = realpathSync.native(join(folder, name));
+			if (seen.has(path)) return [];
+			seen.add(path);
+			if (stats.isDirectory() && levels > 0) return filesBelow(path, levels - 1, seen);
+			return stats.isFile() ? [path] : [];
+		});
 }
 
 /** Returns the text of a PEM file. Only ASCII characters matter, so comments can be in any encoding. */

@@ -1,6 +1,5 @@
 import { createPrivateKey, createPublicKey, generateKeyPairSync, type KeyObject, X509Certificate } from "node:crypto";
 import { createCertificate } from "./certificate.ts";
-import { subjectOf } from "./issuer.ts";
 
 const dayMs = 86_400_000;
 
@@ -29,7 +28,6 @@ export function createAuthority(
 			...subjectFields(subject),
 			...validity,
 			publicKey,
-			issuerPublicKey: publicKey,
 			authority: { permittedDomains: [] },
 		},
 		privateKey,
@@ -57,9 +55,8 @@ export function signAuthority(
 			...subjectFields({ commonName }),
 			days: (Date.parse(issuer.validTo) - nowMs) / dayMs,
 			nowMs,
-			issuer: subjectOf(issuer),
+			issuer: issuer,
 			publicKey: createPublicKey(publicKey),
-			issuerPublicKey: issuer.publicKey,
 			authority: { permittedDomains, isLast: true },
 		},
 		createPrivateKey(authority.privateKey),
@@ -91,9 +88,8 @@ export function signCertificate(
 			...subjectFields(subject),
 			days,
 			nowMs,
-			issuer: subjectOf(new X509Certificate(authority.certificate)),
+			issuer: new X509Certificate(authority.certificate),
 			publicKey: createPublicKey(publicKey),
-			issuerPublicKey: createPublicKey(authority.certificate),
 			usages: ["server", "client"],
 		},
 		createPrivateKey(authority.privateKey),

@@ -2,7 +2,6 @@ import { generateKeyPairSync, X509Certificate } from "node:crypto";
 import { expect, it } from "vitest";
 import { createCertificate } from "./certificate.ts";
 import { objectIdentifier, time, unsignedInteger } from "./der.ts";
-import { subjectOf } from "./issuer.ts";
 
 const nowMs = Date.UTC(2026, 0, 1);
 
@@ -15,7 +14,6 @@ function authority() {
 				["CN", "Test CA"],
 			],
 			publicKey: keys.publicKey,
-			issuerPublicKey: keys.publicKey,
 			days: 10,
 			nowMs,
 			authority: { permittedDomains: ["consul"] },
@@ -35,9 +33,8 @@ it("an authority signs itself, and what it signs names it", () => {
 		createCertificate(
 			{
 				subject: [["CN", "server.dc1.consul"]],
-				issuer: subjectOf(ca.certificate),
+				issuer: ca.certificate,
 				publicKey: keys.publicKey,
-				issuerPublicKey: ca.publicKey,
 				days: 1,
 				nowMs,
 				dnsNames: ["server.dc1.consul", "localhost"],

@@ -1,4 +1,4 @@
-import { createHash, type KeyObject, randomBytes, sign } from "node:crypto";
+import { createHash, type KeyObject, randomBytes, sign, type X509Certificate } from "node:crypto";
 import { encodeNames } from "./alternative-names.ts";
 import {
 	bitString,
@@ -13,6 +13,7 @@ import {
 	unsignedInteger,
 	utf8String,
 } from "./der.ts";
+import { statedKeyId, subjectOf } from "./issuer.ts";
 
 const dayMs = 86_400_000;
 /** Certificates are valid from a minute ago, so that peers whose clocks are a little behind accept them. */
@@ -24,11 +25,9 @@ export type NamePart = readonly ["C" | "ST" | "L" | "O" | "STREET" | "POSTAL" | 
 /** The content of a certificate. */
 export interface CertificateContent {
 	readonly subject: readonly NamePart[];
-	/** The subject of the issuer's certificate, byte for byte (DER); absent for a self-signed certificate. */
-	readonly issuer?: Uint8Array;
+	/** The issuer's certificate; absent for a self-signed certificate. */
+	readonly issuer?: X509Certificate;
 	readonly publicKey: KeyObject;
-	/** The issuer's public key; for a self-signed certificate its own. */
-	readonly issuerPublicKey: KeyObject;
 	readonly days: number;
 	readonly nowMs: number;
 	/**
@@ -78,7 +77,7 @@ export function createCertificate(content: CertificateContent, signer: KeyObject
 		// authorities never use the same one.
 		unsignedInteger(Buffer.concat([Buffer.from([0x01]), randomBytes(15)])),
 		signature,
-		content.issuer ?? subject,
+		content.issuer === undefined ? subject : subjectOf(content.issuer),
 		sequence(time(content.nowMs - backdateMs), time(content.nowMs + content.days * dayMs)),
 		subject,
 		publicKeyInfo(content.publicKey),
@@ -93,6 +92,8 @@ export function createCertificate(content: CertificateContent, signer: KeyObject
 export function signatureAlgorithm({ asymmetricKeyType }: KeyObject): Buffer {
 	if (asymmetricKeyType === "ed25519") return sequence(objectIdentifier(oid.ed25519));
 	if (asymmetricKeyType === "ec") return sequence(objectIdentifier(oid.ecdsaWithSha256));
+	if (asymmetricKeyType !== "rsa")
+		throw new Error(`keys of type ${asymmetricKeyType} cannot sign; use an RSA, EC or Ed25519 key`);
 	return sequence(objectIdentifier(oid.rsaWithSha256), Buffer.from([0x05, 0x00]));
 }
 
@@ -122,7 +123,9 @@ function extensions(content: CertificateContent): Buffer[] {
 	const lengthMax = authority?.isLast === true ? [unsignedInteger(Buffer.of(0))] : [];
 	add(oid.basicConstraints, true, authority === undefined ? sequence() : sequence(boolean(true), ...lengthMax));
 	add(oid.subjectKeyId, false, octetString(keyId(content.publicKey)));
-	add(oid.authorityKeyId, false, sequence(context(0, false, keyId(content.issuerPublicKey))));
+	// OpenSSL finds the issuer only by the value that its certificate states (RFC 5280 §4.2.1.2), and each program computes another one.
+	const issuerId = content.issuer === undefined ? keyId(content.publicKey) : statedKeyId(content.issuer);
+	if (issuerId !== undefined) add(oid.authorityKeyId, false, sequence(context(0, false, issuerId)));
 	if (dnsNames.length + ipAddresses.length + uris.length > 0) {
 		add(oid.subjectAltName, false, encodeNames({ dnsNames, uris, ipAddresses }));
 	}

@@ -1,26 +1,32 @@
 import type { X509Certificate } from "node:crypto";
+import { childrenOf, type DerElement, derElements, dottedIdentifier } from "./der-reader.ts";
 
-/**
- * Returns the subject of a certificate byte for byte (DER), because certificates must repeat their issuer's name exactly.
- *
- * RFC 5280 §4.1: Certificate { TBSCertificate { [0] version, serial, signature, issuer, validity, subject, ... } ... }.
- */
-export function subjectOf(certificate: X509Certificate): Buffer {
-	const raw = certificate.raw;
-	const outer = elementAt(raw, 0);
-	const inner = elementAt(raw, outer.contentStart);
-	let position = inner.contentStart;
-	if (raw[position] === 0xa0) position = elementAt(raw, position).end;
-	// Skip serial, signature, issuer and validity.
-	for (let skipped = 0; skipped < 4; skipped++) position = elementAt(raw, position).end;
-	return raw.subarray(position, elementAt(raw, position).end);
+const versionTag = 0xa0;
+const extensionsTag = 0xa3;
+const subjectKeyId = "2.5.29.14";
+
+/** Returns the fields of a certificate after its version: serial, signature, issuer, validity, subject, key and more (RFC 5280 §4.1). */
+function fieldsOf(der: Uint8Array): readonly DerElement[] {
+	const [signed] = childrenOf(derElements(der)[0]);
+	return childrenOf(signed).filter(({ tag }) => tag !== versionTag);
 }
 
-function elementAt(bytes: Uint8Array, start: number): { readonly contentStart: number; readonly end: number } {
-	const first = bytes[start + 1] ?? 0;
-	if (first < 0x80) return { contentStart: start + 2, end: start + 2 + first };
-	const octets = first & 0x7f;
-	let length = 0;
-	for (let index = 0; index < octets; index++) length = length * 256 + (bytes[start + 2 + index] ?? 0);
-	return { contentStart: start + 2 + octets, end: start + 2 + octets + length };
+/** Returns the subject of a certificate byte for byte (DER), because certificates must repeat their issuer's name exactly. */
+export function subjectOf(certificate: X509Certificate): Buffer {
+	return Buffer.from(fieldsOf(certificate.raw)[4]?.bytes ?? []);
+}
+
+/** Returns the identifier that a certificate states for its own key; undefined if it states none. */
+export function statedKeyId(certificate: X509Certificate): Uint8Array | undefined {
+	const [extensions] = childrenOf(fieldsOf(certificate.raw).find(({ tag }) => tag === extensionsTag));
+	const found = childrenOf(extensions)
+		.map(childrenOf)
+		.find(([id]) => id !== undefined && dottedIdentifier(id.content) === subjectKeyId);
+	return childrenOf(found?.at(-1))[0]?.content;
+}
+
+/** Returns whether a certificate (DER) names itself as its issuer. This is much faster than parsing it. Throws if it is damaged. */
+export function isSelfIssued(der: Uint8Array): boolean {
+	const [, , issuer, , subject] = fieldsOf(der);
+	return issuer !== undefined && subject !== undefined && Buffer.compare(issuer.bytes, subject.bytes) === 0;
 }

@@ -1,7 +1,7 @@
 import { createPrivateKey, generateKeyPairSync, type KeyObject, X509Certificate } from "node:crypto";
 import type { Clock } from "../../lib/env/index.ts";
 import { routeKeys } from "../../lib/routes/index.ts";
-import { createCertificate, keyId, subjectOf } from "../../lib/x509/index.ts";
+import { createCertificate, keyId } from "../../lib/x509/index.ts";
 import type { SharedKey } from "./copies.ts";
 import { localDomains } from "./local-names.ts";
 import { privateKeyText } from "./pair.ts";
@@ -25,7 +25,6 @@ export function localAuthorityKind(clock: Clock): KeyKind {
 				// Trust stores confuse authorities that have the same name.
 				subject: [["CN", `disco local authority ${keyId(publicKey).toString("hex", 0, 4)}`]] as const,
 				publicKey,
-				issuerPublicKey: publicKey,
 				days: authorityDays,
 				nowMs: clock.nowMs(),
 				authority: { permittedDomains: localDomains, excludesAddresses: true, isLast: true },
@@ -38,7 +37,7 @@ export function localAuthorityKind(clock: Clock): KeyKind {
 /** Signs certificates for local names. They stay in memory and share one key, because signing again is faster than reading a file. */
 export class LocalAuthority {
 	readonly certificate: string;
-	readonly #issuer: { readonly issuer: Buffer; readonly issuerPublicKey: KeyObject };
+	readonly #issuer: X509Certificate;
 	readonly #signer: KeyObject;
 	readonly #hostKey = generateKeyPairSync("ec", { namedCurve: "P-256" });
 	readonly #hostKeyText = privateKeyText(this.#hostKey.privateKey);
@@ -46,13 +45,13 @@ export class LocalAuthority {
 	constructor({ publicPart, privateKey }: SharedKey) {
 		const certificate = new X509Certificate(publicPart);
 		this.certificate = publicPart;
-		this.#issuer = { issuer: subjectOf(certificate), issuerPublicKey: certificate.publicKey };
+		this.#issuer = certificate;
 		this.#signer = createPrivateKey(privateKey);
 	}
 
 	issue(host: string, nowMs: number): HostCertificate {
 		const content = {
-			...this.#issuer,
+			issuer: this.#issuer,
 			// A common name has at most 64 characters, and clients ignore it.
 			subject: [host.length > 64 ? (["O", "disco"] as const) : (["CN", host] as const)],
 			publicKey: this.#hostKey.publicKey,

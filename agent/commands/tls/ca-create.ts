@@ -47,7 +47,6 @@ export const caCreate = simpleCommand({
 			{
 				subject,
 				publicKey,
-				issuerPublicKey: publicKey,
 				days,
 				nowMs: nodeClock.nowMs(),
 				authority: { permittedDomains },

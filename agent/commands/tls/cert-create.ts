@@ -1,9 +1,11 @@
 import { createPrivateKey, generateKeyPairSync, type KeyObject, X509Certificate } from "node:crypto";
-import { existsSync, readFileSync } from "node:fs";
+import { existsSync } from "node:fs";
 import { isIP } from "node:net";
-import { DiscoError, errorCode } from "../../../lib/errors.ts";
+import { DiscoError } from "../../../lib/errors.ts";
 import { nodeClock } from "../../../lib/node/index.ts";
-import { createCertificate, subjectOf } from "../../../lib/x509/index.ts";
+import { keyFault } from "../../../lib/tls/key-fault.ts";
+import { certificateBlocks, certificatesIn, readPemText } from "../../../lib/tls/pem.ts";
+import { createCertificate } from "../../../lib/x509/index.ts";
 import { requireArguments, simpleCommand } from "../command.ts";
 import { fileReason } from "../output/file-reason.ts";
 import { requireDays, requireName } from "./ca-create.ts";
@@ -56,9 +58,8 @@ export const certCreate = simpleCommand({
 		const certificate = createCertificate(
 			{
 				subject: [["CN", name]],
-				issuer: subjectOf(authority.certificate),
+				issuer: authority.certificate,
 				publicKey,
-				issuerPublicKey: authority.certificate.publicKey,
 				days,
 				nowMs: nodeClock.nowMs(),
 				dnsNames: [...(values["additional-dnsname"] ?? []), ...nodeNames, name, "localhost"],
@@ -89,24 +90,35 @@ function readAuthority(
 	certificateFile: string,
 	keyFile: string,
 ): { readonly certificate: X509Certificate; readonly key: KeyObject } {
-	const certificate = load(certificateFile, "certificate", (pem) => new X509Certificate(pem));
-	const key = load(keyFile, "key", (pem) => createPrivateKey(pem));
-	if (!certificate.checkPrivateKey(key)) {
-		throw new DiscoError("TLS_FILE_UNREADABLE", `${keyFile} is not the key of ${certificateFile}; give -ca and -key`);
-	}
+	const certificates = load(certificateFile, "certificate", certificatesIn);
+	if (certificates === undefined)
+		throw unreadable(`${certificateFile} does not have the authority's certificate in PEM format`);
+	const text = load(keyFile, "key", readPemText);
+	const fault = keyFault({ path: keyFile, text });
+	if (fault !== undefined) throw unreadable(fault);
+	const key = createPrivateKey(text);
+	if (!["rsa", "ec", "ed25519"].includes(key.asymmetricKeyType ?? ""))
+		throw unreadable(
+			`${keyFile} has a key of type ${key.asymmetricKeyType}; use an authority with an RSA, EC or Ed25519 key`,
+		);
+	// The file may have a whole chain, in any order.
+	const certificate = certificateBlocks(certificates)
+		.map((block) => new X509Certificate(block))
+		.find((each) => each.checkPrivateKey(key));
+	if (certificate === undefined) throw unreadable(`${keyFile} is not the key of ${certificateFile}; give -ca and -key`);
 	return { certificate, key };
 }
 
-function load<Value>(path: string, what: string, parse: (pem: Buffer) => Value): Value {
+function load<Value>(path: string, what: string, read: (path: string) => Value): Value {
 	try {
-		return parse(readFileSync(path));
+		return read(path);
 	} catch (error) {
-		// OpenSSL's texts are internal codes, which do not help users.
-		if (errorCode(error)?.startsWith("ERR_OSSL") === true)
-			throw new DiscoError("TLS_FILE_UNREADABLE", `${path} does not have the authority's ${what} in PEM format`);
-		throw new DiscoError(
-			"TLS_FILE_UNREADABLE",
+		throw unreadable(
 			`the authority's ${what} ${path} cannot be read: ${fileReason(error)}; make one with disco tls ca create`,
 		);
 	}
+}
+
+function unreadable(text: string): DiscoError {
+	return new DiscoError("TLS_FILE_UNREADABLE", text);
 }

@@ -2,6 +2,7 @@ import { type IncomingMessage, request as requestHttp } from "node:http";
 import { request as requestHttps } from "node:https";
 import { errorMessage } from "../../../lib/errors.ts";
 import { createLimit } from "../../../lib/limit.ts";
+import { clientTls } from "../../../lib/tls/index.ts";
 import { requireEvery } from "../../acl/index.ts";
 import type { MetricsProxyConfig } from "../../config/index.ts";
 import type { UiOptions } from "../handler/options.ts";
@@ -70,6 +71,7 @@ async function forward(
 		const answer = await new Promise<IncomingMessage>((resolve, reject) => {
 			const start = url.protocol === "https:" ? requestHttps : requestHttp;
 			start(url, {
+				...(url.protocol === "https:" ? clientTls() : {}),
 				signal: limit.signal,
 				headers: { accept: request.headers.accept ?? "*/*", ...Object.fromEntries(headers) },
 			})

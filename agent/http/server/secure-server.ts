@@ -3,6 +3,7 @@ import { createServer } from "node:https";
 import type { Server } from "node:tls";
 import { errorMessage } from "../../../lib/errors.ts";
 import type { Logger } from "../../../lib/log/index.ts";
+import { serverOptions } from "../../../lib/tls/index.ts";
 import type { HttpTls } from "../handler/options.ts";
 
 /** Creates a server for HTTP/1.1 over TLS. Connections whose handshake fails are closed and logged at level debug. */
@@ -25,7 +26,12 @@ export function createSecureServer(
 
 /** Returns Node's options for servers of HTTP/1.1 over TLS. */
 function secureOptions({ files, verifyIncoming }: HttpTls) {
-	return { ...files, requestCert: verifyIncoming, rejectUnauthorized: verifyIncoming, ALPNProtocols: ["http/1.1"] };
+	return {
+		...serverOptions(files),
+		requestCert: verifyIncoming,
+		rejectUnauthorized: verifyIncoming,
+		ALPNProtocols: ["http/1.1"],
+	};
 }
 
 /** Uses other TLS settings for new connections. */

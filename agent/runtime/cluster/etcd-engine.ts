@@ -2,7 +2,7 @@ import type { Clock, Random } from "../../../lib/env/index.ts";
 import { DiscoError, errorMessage } from "../../../lib/errors.ts";
 import type { Logger } from "../../../lib/log/index.ts";
 import { readTextFileSync } from "../../../lib/node/index.ts";
-import { readTlsFiles } from "../../../lib/tls/index.ts";
+import { clientAuthorities, readTlsFiles } from "../../../lib/tls/index.ts";
 import type { ClusterConfig, EtcdEngineConfig } from "../../config/index.ts";
 import type { Leadership } from "../../endpoints/index.ts";
 import type { EtcdClientOptions, EtcdLog } from "../../etcd/index.ts";
@@ -83,7 +83,7 @@ function accessOf({ tls, login }: EtcdEngineConfig): Pick<EtcdClientOptions, "tl
 					tls: () => {
 						const { ca, cert, key } = readTlsFiles(tls);
 						return {
-							...(ca === undefined ? {} : { ca: ca.join("\n") }),
+							ca: clientAuthorities(ca).join("\n"),
 							...(cert === undefined || key === undefined ? {} : { cert, key }),
 							...(tls.serverName === "" ? {} : { serverName: tls.serverName }),
 						};

@@ -1,5 +1,5 @@
-import { generateKeyPairSync, type KeyObject, X509Certificate } from "node:crypto";
-import { createCertificate, subjectOf } from "../index.ts";
+import { createPrivateKey, generateKeyPairSync, type KeyObject, X509Certificate } from "node:crypto";
+import { createCertificate } from "../index.ts";
 
 const dayMs = 86_400_000;
 
@@ -17,20 +17,20 @@ export interface TestAuthority extends TestPair {
 	): TestPair;
 }
 
-/** Creates an authority for tests, with `name` as its common name. */
-export function testAuthority(name: string): TestAuthority {
+/** Creates an authority for tests, with `name` as its common name. It is self-signed, or an intermediate authority of `parent`. */
+export function testAuthority(name: string, parent?: TestPair): TestAuthority {
 	const { publicKey, privateKey } = generateKeyPairSync("ec", { namedCurve: "prime256v1" });
 	const pem = (key: KeyObject) => key.export({ type: "pkcs8", format: "pem" }).toString();
 	const cert = createCertificate(
 		{
 			subject: [["CN", name]],
 			publicKey,
-			issuerPublicKey: publicKey,
 			days: 1_000,
 			nowMs: Date.now() - 500 * dayMs,
 			authority: { permittedDomains: [] },
+			...(parent === undefined ? {} : { issuer: new X509Certificate(parent.cert) }),
 		},
-		privateKey,
+		parent === undefined ? privateKey : createPrivateKey(parent.key),
 	);
 	return {
 		cert,
@@ -41,9 +41,8 @@ export function testAuthority(name: string): TestAuthority {
 			const issued = createCertificate(
 				{
 					subject: [["CN", names[0] ?? ""]],
-					issuer: subjectOf(new X509Certificate(cert)),
+					issuer: new X509Certificate(cert),
 					publicKey: own.publicKey,
-					issuerPublicKey: publicKey,
 					days: 2,
 					nowMs: Date.now() - agedDays * dayMs,
 					dnsNames: names,

@@ -1,6 +1,7 @@
 import { createPrivateKey, type KeyObject, sign } from "node:crypto";
 import type { Clock } from "../../../lib/env/index.ts";
 import { errorCode, errorMessage } from "../../../lib/errors.ts";
+import { clientTls } from "../../../lib/tls/client.ts";
 import { certificatesIn } from "../../../lib/tls/pem.ts";
 import { type JsonObject, objectOf, parseObject, textOf } from "../json-object.ts";
 import { dayMs } from "../order-limits.ts";
@@ -138,9 +139,9 @@ export class AcmeSession {
 			"user-agent": "disco",
 			...(body === undefined ? {} : { "content-type": "application/jose+json" }),
 		};
-		const ca = this.#trusted();
+		const tls = clientTls({ ca: this.#trusted() });
 		try {
-			const reply = await exchange(url, { method, headers, body, ca, signal, timeoutMs, bytesMax });
+			const reply = await exchange(url, { method, headers, body, ...tls, signal, timeoutMs, bytesMax });
 			return {
 				...reply,
 				json: parseObject(reply.text),
@@ -157,13 +158,13 @@ export class AcmeSession {
 		}
 	}
 
-	#trusted(): string | undefined {
+	#trusted(): readonly string[] {
 		const { caFile } = this.#options;
-		if (caFile === undefined) return undefined;
+		if (caFile === undefined) return [];
 		try {
 			const certificates = certificatesIn(caFile);
 			if (certificates === undefined) throw new Error("it has no certificate");
-			return certificates;
+			return [certificates];
 		} catch (error) {
 			throw new AcmeError("authority", `cannot use -acme-ca-file ${caFile}: ${errorMessage(error)}`);
 		}

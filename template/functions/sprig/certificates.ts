@@ -1,7 +1,7 @@
 import { type KeyObject, X509Certificate } from "node:crypto";
 import { isIP } from "node:net";
 import { errorMessage } from "../../../lib/errors.ts";
-import { createCertificate, subjectOf } from "../../../lib/x509/index.ts";
+import { createCertificate } from "../../../lib/x509/index.ts";
 import { type GoValue, goFunc, stringType, structType } from "../../gotmpl/index.ts";
 import type { FunctionContext, FunctionFamily } from "../context.ts";
 import { textOf, typeName } from "../values.ts";
@@ -27,7 +27,7 @@ export function sprigCertificateFunctions({ nowMs }: FunctionContext): FunctionF
 	function authority(name: string, days: number, key: KeyObject): Pair {
 		const publicKey = publicKeyOf(key);
 		const usages = ["server", "client"] as const;
-		const content = { publicKey, issuerPublicKey: publicKey, days, nowMs: nowMs(), usages };
+		const content = { publicKey, days, nowMs: nowMs(), usages };
 		return {
 			Cert: createCertificate({ ...content, subject: [["CN", name]], authority: { permittedDomains: [] } }, key),
 			Key: pemOf(key),
@@ -40,13 +40,12 @@ export function sprigCertificateFunctions({ nowMs }: FunctionContext): FunctionF
 		const content = {
 			subject: [["CN", name]] as const,
 			publicKey,
-			issuerPublicKey: issuer?.certificate.publicKey ?? publicKey,
 			days,
 			nowMs: nowMs(),
 			dnsNames: dnsNames(names),
 			ipAddresses: ipAddresses(addresses),
 			usages: ["server", "client"] as const,
-			...(issuer === undefined ? {} : { issuer: subjectOf(issuer.certificate) }),
+			...(issuer === undefined ? {} : { issuer: issuer.certificate }),
 		};
 		return { Cert: createCertificate(content, issuer?.key ?? key), Key: pemOf(key) };
 	}

@@ -1,0 +1,33 @@
+import { createPrivateKey, type KeyObject, X509Certificate } from "node:crypto";
+
+/** A PEM text and the name of its file. */
+export interface PemFile {
+	readonly path: string;
+	readonly text: string;
+}
+
+/**
+ * Returns one line that says why a private key cannot be used, alone or with a certificate, and what to do. Returns undefined if it can be
+ * used. The line contains nothing of the key. OpenSSL's own check is not enough, because it accepts a key of another type than the
+ * certificate's, and then fails every handshake.
+ */
+export function keyFault(key: PemFile, certificate?: PemFile): string | undefined {
+	if (!/-----BEGIN [A-Z ]*PRIVATE KEY-----/.test(key.text))
+		return `${key.path} has no private key; use a PEM file with -----BEGIN PRIVATE KEY-----`;
+	if (/-----BEGIN ENCRYPTED PRIVATE KEY-----|Proc-Type: *4,ENCRYPTED/.test(key.text))
+		return `${key.path} has a private key with a passphrase; remove the passphrase with openssl pkey -in ${key.path} -out NEW-FILE`;
+	const parsed = privateKeyIn(key.text);
+	if (parsed === undefined)
+		return `${key.path} has a private key that is damaged or of an unknown type; use an RSA, EC or Ed25519 key in PEM`;
+	if (certificate === undefined || new X509Certificate(certificate.text).checkPrivateKey(parsed)) return undefined;
+	return `${key.path} is not the private key of the first certificate in ${certificate.path}; use a certificate and its own key`;
+}
+
+function privateKeyIn(text: string): KeyObject | undefined {
+	try {
+		return createPrivateKey(text);
+	} catch {
+		// OpenSSL's texts are internal codes, which do not help users.
+		return undefined;
+	}
+}

@@ -1,0 +1,65 @@
+import { existsSync } from "node:fs";
+import { delimiter } from "node:path";
+import * as tls from "node:tls";
+import { certificateBlocks, filesBelow, readPemText } from "./pem.ts";
+
+/** The places in which a system keeps the authorities that it trusts. */
+export interface SystemStore {
+	/** Files with all authorities. Only the first one that exists is read. */
+	readonly bundles: readonly string[];
+	readonly folders: readonly string[];
+}
+
+/** The places of Debian, Red Hat, SUSE, Alpine and macOS. Go reads the same ones. */
+const usualStore: SystemStore = {
+	bundles: [
+		"/etc/ssl/certs/ca-certificates.crt",
+		"/etc/pki/tls/certs/ca-bundle.crt",
+		"/etc/ssl/ca-bundle.pem",
+		"/etc/pki/tls/cacert.pem",
+		"/etc/pki/ca-trust/extracted/pem/tls-ca-bundle.pem",
+		"/etc/ssl/cert.pem",
+	],
+	folders: ["/etc/ssl/certs", "/etc/pki/tls/certs"],
+};
+
+let known: readonly string[] | undefined;
+
+/** Returns the authorities (PEM) that a client trusts if none is configured. They are read once, at the first use. */
+export function systemAuthorities(): readonly string[] {
+	known ??= readSystemAuthorities(process.env, usualStore);
+	return known;
+}
+
+/**
+ * Reads the system's authorities as Go does: `SSL_CERT_FILE` replaces the bundle, and `SSL_CERT_DIR` the folders. `NODE_EXTRA_CA_CERTS` adds
+ * more. Slim images have no bundle, so Node's built-in list is used there, unless both variables replace the store.
+ */
+export function readSystemAuthorities(env: NodeJS.ProcessEnv, store: SystemStore): readonly string[] {
+	const { SSL_CERT_FILE: file, SSL_CERT_DIR: folders, NODE_EXTRA_CA_CERTS: extra } = env;
+	const bundle = store.bundles.find((path) => existsSync(path));
+	const inFolders = (folders ? folders.split(delimiter) : store.folders).flatMap((folder) =>
+		ifReadable(() => filesBelow(folder, 0)),
+	);
+	const paths = new Set([file || bundle, ...inFolders, extra]);
+	const texts = [...paths].flatMap((path) => (path ? ifReadable(() => [readPemText(path)]) : []));
+	const builtIn = file && folders ? [] : [...(bundle === undefined ? tls.rootCertificates : []), ...keychain()];
+	const blocks = [...texts, ...builtIn].flatMap(certificateBlocks);
+	// Most authorities are both in the bundle and in a folder.
+	return [...new Map(blocks.map((block) => [block.replace(/\s/g, ""), block])).values()];
+}
+
+/** Returns the authorities that macOS and Windows keep outside of files. Node can read them since 22.15. */
+function keychain(): readonly string[] {
+	const { getCACertificates } = tls as { readonly getCACertificates?: (type: "system") => readonly string[] };
+	return process.platform === "linux" ? [] : (getCACertificates?.("system") ?? []);
+}
+
+function ifReadable(read: () => string[]): string[] {
+	try {
+		return read();
+	} catch {
+		// Every system lacks some of the places, and its folders may have other files. Go and OpenSSL skip them, too.
+		return [];
+	}
+}

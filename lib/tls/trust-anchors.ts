@@ -1,0 +1,32 @@
+import { X509Certificate } from "node:crypto";
+import { objectIdentifier, sequence } from "../x509/der.ts";
+import { isSelfIssued } from "../x509/issuer.ts";
+import { certificateBlocks } from "./pem.ts";
+
+const anyUsage = "2.5.29.37.0";
+
+/**
+ * Returns authorities (PEM) for Node's option `ca`, so that a chain may end at each of them, as in Go.
+ *
+ * OpenSSL ends a chain at an intermediate authority only if its certificate is followed by the usages for which it is trusted. This is the
+ * format of `openssl x509 -addtrust`. Node's option `allowPartialTrustChain` is no alternative, because Node's servers ignore it.
+ */
+export function trustAnchors(authorities: readonly string[]): string[] {
+	return authorities.flatMap(certificateBlocks).flatMap((block) => {
+		const der = Buffer.from(block.replace(/-----[A-Z ]+-----/g, ""), "base64");
+		try {
+			return [isSelfIssued(der) ? block : trusted(new X509Certificate(der))];
+		} catch {
+			// A damaged certificate in the system's store must not hide the others. Configured files were checked when they were read.
+			return [];
+		}
+	});
+}
+
+function trusted({ raw, keyUsage: usages = [anyUsage] }: X509Certificate): string {
+	const trust = sequence(sequence(...usages.map(objectIdentifier)));
+	const lines = Buffer.concat([raw, trust])
+		.toString("base64")
+		.replace(/.{1,64}/g, "$&\n");
+	return `-----BEGIN TRUSTED CERTIFICATE-----\n${lines}-----END TRUSTED CERTIFICATE-----\n`;
+}
