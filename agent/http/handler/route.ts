@@ -118,7 +118,7 @@ export interface Context {
 	readonly ownCertificates: () => OwnCertificates;
 	/** The questions that were asked with `?cached`, for the header `X-Cache`. */
 	readonly cachedQuestions: BoundedMap<string, true>;
-	/** Limits the logins of each client. */
+	/** Limits the failed logins of each client. */
 	readonly logins: ClientRates;
 	/** The programs that use this agent. Absent with `-compat`. */
 	readonly consumers: ConsumerLog | undefined;

@@ -1,5 +1,6 @@
-import { afterEach, describe, expect, it } from "vitest";
+import { afterEach, describe, expect, it, vi } from "vitest";
 import { FakeClock } from "../../../../lib/env/testing/index.ts";
+import { DiscoError } from "../../../../lib/errors.ts";
 import type { Permission } from "../../../acl/index.ts";
 import {
 	type AclEndpoints,
@@ -178,24 +179,29 @@ describe("/v1/acl/", () => {
 	});
 });
 
-it("logins are limited for each address, whatever a proxy's header says", async () => {
-	const acl = { login: async () => token } as unknown as AclEndpoints;
+it("only failed logins are limited for each address, whatever a proxy's header says", async () => {
+	const acl = {
+		async login({ bearerToken }: { readonly bearerToken: string }) {
+			if (bearerToken === "valid") return token;
+			throw new DiscoError("PERMISSION_DENIED", "Permission denied");
+		},
+	} as unknown as AclEndpoints;
 	// The clock stands still, so that no allowance grows.
-	const { base } = await agent({}, { endpoints: openToAll({ acl } as Endpoints), clock: new FakeClock() });
-	const login = async (from: string) => {
-		const body = JSON.stringify({ AuthMethod: "ci", BearerToken: "x" });
-		const response = await fetch(`${base}/v1/acl/login`, {
-			method: "POST",
-			headers: { "X-Forwarded-For": from },
-			body,
-		});
+	const clock = new FakeClock();
+	const { base } = await agent({}, { endpoints: openToAll({ acl } as Endpoints), clock });
+	const login = async (BearerToken: string, from: string) => {
+		const body = JSON.stringify({ AuthMethod: "ci", BearerToken });
+		const headers = { "X-Forwarded-For": from };
+		const response = await fetch(`${base}/v1/acl/login`, { method: "POST", headers, body });
 		return [response.status, await response.text()];
 	};
-	for (let count = 0; count < 10; count++) expect((await login(`10.0.0.${count}`))[0]).toBe(200);
-	expect(await login("10.0.0.99")).toEqual([
-		429,
-		expect.stringContaining("127.0.0.1 has logged in more than 10 times"),
-	]);
+	for (let count = 0; count < 10; count++) expect((await login("wrong", `10.0.0.${count}`))[0]).toBe(403);
+	const after = vi.spyOn(clock, "after");
+	const refused = login("wrong", "10.0.0.99");
+	await vi.waitFor(() => expect(after).toHaveBeenCalledWith(1_000, expect.anything()));
+	for (let count = 0; count < 15; count++) expect((await login("valid", "10.0.0.1"))[0]).toBe(200);
+	clock.advance(1_000);
+	expect(await refused).toEqual([429, expect.stringContaining("10 logins from 127.0.0.1 have failed")]);
 });
 
 it("/v1/internal/acl/authorize asks about the caller's own permissions", async () => {

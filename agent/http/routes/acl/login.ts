@@ -1,4 +1,4 @@
-import { DiscoError } from "../../../../lib/errors.ts";
+import { DiscoError, errorMessage } from "../../../../lib/errors.ts";
 import { mapOf, objectOf, text } from "../../../../lib/json/index.ts";
 import type { AclEndpoints } from "../../../endpoints/index.ts";
 import { decodeBodyOr, isBlank, jsonBody } from "../../handler/body.ts";
@@ -43,22 +43,29 @@ async function bootstrap(request: ApiRequest, _: Context, acl: AclEndpoints): Pr
 	return json({ ID: token.secretId, ...shownToken(token) });
 }
 
-/** Logins of a client within a second. Each one writes to all servers, and wrong ones cost as much time to verify. */
-const loginsPerSecondMax = 10;
+/** Failed logins of a client within a second. Valid ones have no limit, because Nomad logs in for each task, always from one address. */
+const failuresPerSecondMax = 10;
+/** Further failures are answered after this time, which slows the client down, because its connections are limited. */
+const failurePauseMs = 1_000;
 
-async function login(request: ApiRequest, { logins }: Context, acl: AclEndpoints): Promise<Reply> {
+async function login(request: ApiRequest, { logins, clock }: Context, acl: AclEndpoints): Promise<Reply> {
 	const address = request.connectionAddress();
-	if (!logins.allows(address, loginsPerSecondMax)) {
-		const text = `${address} has logged in more than ${loginsPerSecondMax} times within a second; try again later`;
-		throw new DiscoError("LOGINS_TOO_MANY", text, { retryable: true });
-	}
 	const fields = decodeBodyOr("Failed to decode request body", jsonBody(request), loginBody);
 	const credential = {
 		authMethod: fields.AuthMethod ?? "",
 		bearerToken: fields.BearerToken ?? "",
 		meta: fields.Meta ?? {},
 	};
-	return json(shownToken(await acl.login(credential, writeOptions(request))));
+	try {
+		return json(shownToken(await acl.login(credential, writeOptions(request))));
+	} catch (error) {
+		// The client is not to blame if the servers are unavailable.
+		const isTemporary = error instanceof DiscoError && (error.retryable || error.code === "NO_LEADER");
+		if (isTemporary || logins.allows(address, failuresPerSecondMax)) throw error;
+		await new Promise<void>((resolve) => clock.after(failurePauseMs, resolve));
+		const text = `more than ${failuresPerSecondMax} logins from ${address} have failed within a second: ${errorMessage(error)}`;
+		throw new DiscoError("LOGINS_TOO_MANY", text, { retryable: true });
+	}
 }
 
 async function logout(request: ApiRequest, _: Context, acl: AclEndpoints): Promise<Reply> {
