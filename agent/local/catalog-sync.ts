@@ -32,6 +32,8 @@ export interface CatalogSync {
 	 * a leader, the change is written later.
 	 */
 	write(units: Iterable<string>, checkIds?: readonly string[]): Promise<void>;
+	/** Returns a `write` that does not wait, and a function that waits for all of its calls, at most `syncWaitMs` in total. */
+	batch(): { readonly write: CatalogSync["write"]; readonly written: () => Promise<void> };
 	/**
 	 * Writes the new result of a check. If only its output changed, the write waits, because probes that print the time would otherwise cause
 	 * a write at each run. The first output does not wait.
@@ -72,8 +74,11 @@ export function createCatalogSync(options: CatalogSyncOptions): CatalogSync {
 	let failures = 0;
 	let closed = false;
 
-	async function write(changed: Iterable<string>, checkIds?: readonly string[]): Promise<void> {
-		const done = Promise.all([...changed].map((unit) => units.push(unit, checkIds)));
+	function pushAll(changed: Iterable<string>, checkIds?: readonly string[]): Promise<unknown> {
+		return Promise.all([...changed].map((unit) => units.push(unit, checkIds)));
+	}
+
+	async function waitFor(done: Promise<unknown>): Promise<void> {
 		let timer: Timer | undefined;
 		const waited = new Promise<void>((resolve) => {
 			timer = clock.after(options.syncWaitMs ?? syncWaitMsDefault, resolve);
@@ -116,7 +121,14 @@ export function createCatalogSync(options: CatalogSyncOptions): CatalogSync {
 	}
 
 	return {
-		write,
+		write: (changed, checkIds) => waitFor(pushAll(changed, checkIds)),
+		batch() {
+			const writes: Promise<unknown>[] = [];
+			return {
+				write: async (changed, checkIds) => void writes.push(pushAll(changed, checkIds)),
+				written: () => waitFor(Promise.all(writes)),
+			};
+		},
 		writeResult(before, { checkId, serviceId, status }) {
 			const push = () => void units.push(serviceId, [checkId]);
 			if (before.status === status && before.output !== "" && outputWaitMs > 0) {

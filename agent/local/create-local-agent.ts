@@ -25,6 +25,15 @@ interface KeptRegistrations {
 	readonly checkIds: ReadonlySet<string>;
 }
 
+/** The changes of `inBatch`. */
+export interface Batch extends Registrations {
+	/**
+	 * Removes the services and checks from configuration files that are not in `keep`; with `api`, also those that were registered over the
+	 * API. Used by reloads.
+	 */
+	dropOthers(keep: KeptRegistrations, api: boolean, pause?: Pause): Promise<void>;
+}
+
 /** `LocalAgent` with methods that only the composition root and tests use. */
 export interface RunningLocalAgent extends LocalAgent {
 	/** Records the result of a probe. Unknown IDs are ignored, because the check may just have been removed. */
@@ -32,10 +41,10 @@ export interface RunningLocalAgent extends LocalAgent {
 	/** Compares everything with the catalog now. */
 	compare(): Promise<void>;
 	/**
-	 * Removes the services and checks from configuration files that are not in `keep`; with `api`, also those that were registered over the
-	 * API. Used by reloads.
+	 * Lets `change` make many changes, none of which waits for the catalog. Resolves when they are made, with a function that waits for the
+	 * catalog once for all of them.
 	 */
-	dropOthers(keep: KeptRegistrations, api: boolean, pause?: Pause): Promise<void>;
+	inBatch(change: (batch: Batch) => Promise<void>): Promise<() => Promise<void>>;
 	/** Returns the number of registrations that have a file, or undefined while some of the files are being written or removed. */
 	storedCount(): number | undefined;
 	/** Writes the files of all registrations again, because somebody deleted them. */
@@ -78,7 +87,12 @@ export async function createLocalAgent(options: LocalAgentOptions): Promise<Runn
 		onChange: table.onChange,
 		reportCheck: health.report,
 		compare: sync.compare,
-		dropOthers: (keep, api, pause) => dropOthers(table, registrations, keep, { api, pause }),
+		async inBatch(change) {
+			const { write, written } = sync.batch();
+			const batch = createRegistrations({ table, store, health, sync: { write } });
+			await change({ ...batch, dropOthers: (keep, api, pause) => dropOthers(table, batch, keep, { api, pause }) });
+			return written;
+		},
 		storedCount() {
 			if (store.isChanging()) return undefined;
 			return [...table.services.values(), ...table.checks.values()].filter(({ source }) => source === "api").length;

@@ -1,7 +1,7 @@
 export type { AgentTokenName, AgentTokens } from "./agent-tokens.ts";
 export { agentTokenNames, noAgentTokens } from "./agent-tokens.ts";
 export type { NodeIdentity } from "./catalog-writer.ts";
-export type { LocalAgentOptions, RunningLocalAgent } from "./create-local-agent.ts";
+export type { Batch, LocalAgentOptions, RunningLocalAgent } from "./create-local-agent.ts";
 export { createLocalAgent } from "./create-local-agent.ts";
 export type {
 	AgentMemberRecord,

@@ -192,9 +192,27 @@ describe("local agent", () => {
 		await register(agent, service("old"), [plan()], { ...api, source: "file" });
 		await register(agent, service("kept"), [], { ...api, source: "file" });
 		await register(agent, service("by-api"), [], api);
-		await agent.dropOthers({ serviceIds: new Set(["kept"]), checkIds: new Set() }, false);
+		const keep = { serviceIds: new Set(["kept"]), checkIds: new Set<string>() };
+		const written = await agent.inBatch((batch) => batch.dropOthers(keep, false));
+		await written();
 		expect([...agent.services().keys()]).toEqual(["kept", "by-api"]);
 		expect(await shown(endpoints)).toEqual({ "": [], kept: ["80"], "by-api": ["80"] });
+	});
+
+	it("registers a batch without a leader immediately, and writes all of it soon after the first write succeeds", async () => {
+		let hasLeader = false;
+		const register: Endpoints["catalog"]["register"] = (...given) =>
+			hasLeader ? endpoints.catalog.register(...given) : Promise.reject(new DiscoError("NO_LEADER", "no leader"));
+		const agent = await start({ endpoints: { ...endpoints, catalog: { ...endpoints.catalog, register } } });
+		// The clock stands still, so a registration that waited for the catalog would never end.
+		await agent.inBatch(async (batch) => {
+			for (let count = 0; count < 20; count++) await batch.registerService(service(`app-${count}`), [], api);
+		});
+		await clock.advanceAsync(60_000);
+		hasLeader = true;
+		await agent.registerService(service("last"), [], api);
+		await settle();
+		expect(Object.keys(await shown(endpoints))).toHaveLength(22);
 	});
 
 	it("adds one critical check for maintenance, with the first reason", async () => {

@@ -12,7 +12,7 @@ export interface RegistrationParts {
 	readonly table: RegistrationTable;
 	readonly store: LocalStore;
 	readonly health: CheckHealth;
-	readonly sync: CatalogSync;
+	readonly sync: Pick<CatalogSync, "write">;
 }
 
 /** The functions of `LocalAgent` that change registrations. */

@@ -47,6 +47,9 @@ export function createUnitWrites(
 ): UnitWrites {
 	const states = new Map<string, UnitState>();
 	let closed = false;
+	/** Whether writes have failed since the last success. Without a leader, thousands of units fail, and only the first one is logged. */
+	let isFailing = false;
+	let retriedAllAtMs = Number.NEGATIVE_INFINITY;
 
 	function stateOf(unit: string): UnitState {
 		const state = states.get(unit) ?? newState();
@@ -76,6 +79,7 @@ export function createUnitWrites(
 			try {
 				await writer.write(unit, state.present, checkIds);
 				state.failures = 0;
+				if (isFailing) retryAll();
 				settle(state, version);
 			} catch (error) {
 				if (closed) break;
@@ -89,14 +93,24 @@ export function createUnitWrites(
 				}
 				addPending(state, checkIds);
 				state.failures++;
-				if (state.failures === 1)
+				if (!isFailing && state.failures === 1)
 					logger.info("failed to update the catalog; trying again", { unit, error: errorMessage(error) });
+				isFailing = true;
 				state.retry = clock.after(retryPauseMs(state.failures, random), () => void run(unit, state));
 				break;
 			}
 		}
 		state.running = false;
 		if (unit !== nodeUnit) forgetIfGone(unit, state);
+	}
+
+	/** Ends the pauses of all failed writes, because the catalog accepts writes again. */
+	function retryAll(): void {
+		isFailing = false;
+		// Servers that refuse a part of the writes because of their rate need the pauses.
+		if (clock.monotonicMs() - retriedAllAtMs < retryMsMax) return;
+		retriedAllAtMs = clock.monotonicMs();
+		for (const [unit, state] of states) if (state.retry !== undefined) void run(unit, state);
 	}
 
 	/** Frees the memory of a unit that was removed from the catalog. */

@@ -58,11 +58,12 @@ it.each([
 });
 
 it("names the definition that the agent refuses", async () => {
-	const refusing = { registerCheck: () => Promise.reject(new Error("no")) } as unknown as RunningLocalAgent;
+	const refusing = (error: Error) => {
+		const batch = { registerCheck: () => Promise.reject(error) };
+		return { inBatch: (change: (batch: object) => unknown) => change(batch) } as unknown as RunningLocalAgent;
+	};
 	const check = definitions('check { name = "a" service_id = "nope" ttl = "1s" }');
-	await expect(applyDefinitions(refusing, check)).rejects.toThrow("no");
-	const unknown = { registerCheck: () => Promise.reject(new DiscoError("SERVICE_UNKNOWN", "no service")) };
-	await expect(applyDefinitions(unknown as unknown as RunningLocalAgent, check)).rejects.toThrow(
-		'check "a" of the configuration: no service',
-	);
+	await expect(applyDefinitions(refusing(new Error("no")), check)).rejects.toThrow("no");
+	const unknown = refusing(new DiscoError("SERVICE_UNKNOWN", "no service"));
+	await expect(applyDefinitions(unknown, check)).rejects.toThrow('check "a" of the configuration: no service');
 });

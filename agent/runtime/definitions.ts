@@ -3,7 +3,7 @@ import { slicePauses } from "../../lib/in-slices.ts";
 import { nodeClock } from "../../lib/node/index.ts";
 import { type Steps, withoutPause } from "../../lib/steps.ts";
 import { checkFieldsOf, type RuntimeConfig, serviceFieldsOf } from "../config/index.ts";
-import type { RunningLocalAgent } from "../local/index.ts";
+import type { Batch, RunningLocalAgent } from "../local/index.ts";
 import {
 	type CheckPlan,
 	type RegistrationRules,
@@ -53,12 +53,22 @@ export function checkDefinitions(config: RuntimeConfig): void {
 
 /**
  * Registers the services and checks of the configuration. With `reload`, it first removes those that came from an earlier configuration
- * and are no longer in it; with `dropApi`, also those that were registered over HTTP.
+ * and are no longer in it; with `dropApi`, also those that were registered over HTTP. A start does not wait for the catalog, because
+ * the agent has not joined its servers yet. A reload waits once for all changes.
  */
 export async function applyDefinitions(
 	local: RunningLocalAgent,
 	definitions: Definitions,
 	reload?: { readonly dropApi: boolean },
+): Promise<void> {
+	const written = await local.inBatch((batch) => register(batch, definitions, reload));
+	if (reload !== undefined) await written();
+}
+
+async function register(
+	local: Batch,
+	definitions: Definitions,
+	reload: { readonly dropApi: boolean } | undefined,
 ): Promise<void> {
 	// A start does not pause, because anti-entropy would remove the services that are still missing from the catalog.
 	const pause = reload === undefined ? () => undefined : slicePauses(nodeClock);
