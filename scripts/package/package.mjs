@@ -16,9 +16,8 @@ import {
 import { tmpdir } from "node:os";
 import { dirname, join, resolve } from "node:path";
 import { fileURLToPath } from "node:url";
+import { fetchNode } from "./shipped-node.mjs";
 
-/** A long-term-support version. The npm package `node-linux-ARCH` has Node's own program and licence. */
-const nodeVersion = "24.23.0";
 const architectures = { x64: "amd64", arm64: "arm64" };
 const programs = ["disco", "disco-registrator", "disco-template", "disco-env"];
 
@@ -44,7 +43,8 @@ try {
 		execFileSync(process.execPath, ["scripts/build.mjs"], { cwd: root, stdio: "inherit" });
 	mkdirSync(output, { recursive: true });
 	for (const architecture of wanted.length > 0 ? wanted : Object.keys(architectures)) {
-		const runtime = fetchNode(architecture);
+		const runtime = join(work, `node-${architecture}`);
+		fetchNode(architecture, runtime);
 		report(makeArchive(architecture, runtime));
 		if (spawnSync("dpkg-deb", ["--version"]).status === 0) report(makeDeb(architecture, runtime));
 		else console.error("package: dpkg-deb is not installed, so no .deb was made");
@@ -55,20 +55,6 @@ try {
 
 function report(file) {
 	console.log(`${(statSync(file).size / 1e6).toFixed(1)} MB  ${file}`);
-}
-
-/** Returns the folder with `bin/node` and `LICENSE`. */
-function fetchNode(architecture) {
-	const folder = join(work, `node-${architecture}`);
-	mkdirSync(folder);
-	const name = `node-linux-${architecture}@${nodeVersion}`;
-	execFileSync("npm", ["pack", "--silent", "--pack-destination", folder, name], {
-		cwd: work,
-		stdio: ["ignore", "ignore", "inherit"],
-	});
-	const packed = readdirSync(folder).find((file) => file.endsWith(".tgz"));
-	execFileSync("tar", ["-xzf", join(folder, packed), "-C", folder, "--strip-components=1"]);
-	return folder;
 }
 
 /** Stores compiled functions that fit this Node, which only a machine of the same architecture can do. */
