@@ -46,7 +46,7 @@ async function runUntilEnd(commandLine: CommandLine): Promise<number> {
 		logger.warn(`orphaned processes in this container are not removed when they end; ${advice}`);
 	}
 	const closePidFile = openPidFile(config.pidFile);
-	let stopReports = () => {};
+	let stopReports = async () => {};
 	try {
 		const runner = run(config, {
 			own: ownVariables(),
@@ -69,15 +69,15 @@ async function runUntilEnd(commandLine: CommandLine): Promise<number> {
 		stopReports = await startReports(config, runner, logger);
 		return await runner.finished;
 	} finally {
-		stopReports();
+		await stopReports();
 		closePidFile();
 	}
 }
 
 /** Serves and sends metrics, if the configuration or the environment says so. Returns a function that ends both. */
-async function startReports(config: Config, runner: Runner, logger: Logger): Promise<() => void> {
+async function startReports(config: Config, runner: Runner, logger: Logger): Promise<() => Promise<void>> {
 	const isSending = (process.env["DISCO_TELEMETRY"] ?? "") !== "";
-	if (config.http === undefined && !isSending) return () => {};
+	if (config.http === undefined && !isSending) return async () => {};
 	const [{ startStatusServer }, { envFamilies }, { startTelemetry }] = await Promise.all([
 		import("./status-server.ts"),
 		import("./metrics.ts"),
@@ -91,9 +91,9 @@ async function startReports(config: Config, runner: Runner, logger: Logger): Pro
 		clock: nodeClock,
 		logger,
 	});
-	return () => {
+	return async () => {
 		closeServer();
-		stopTelemetry();
+		await stopTelemetry();
 	};
 }
 

@@ -4,8 +4,8 @@ import type { MetricFamily } from "./metrics/index.ts";
 import type { Destination, TelemetryVariables } from "./telemetry-destinations.ts";
 
 /**
- * Sends the program's metrics to the destinations in `DISCO_TELEMETRY` and in its configuration. Without them, no code is loaded. Returns a function that stops it. Fails with
- * `TELEMETRY_INVALID`.
+ * Sends the program's metrics to the destinations in `DISCO_TELEMETRY` and in its configuration. Without them, no code is loaded. Returns a function that
+ * sends them a last time and stops. Fails with `TELEMETRY_INVALID`.
  */
 export async function startTelemetry(
 	environment: TelemetryVariables,
@@ -18,9 +18,9 @@ export async function startTelemetry(
 		readonly clock: Clock;
 		readonly logger: Logger;
 	},
-): Promise<() => void> {
+): Promise<() => Promise<void>> {
 	const { configured = [] } = program;
-	if ((environment.DISCO_TELEMETRY ?? "").trim() === "" && configured.length === 0) return () => {};
+	if ((environment.DISCO_TELEMETRY ?? "").trim() === "" && configured.length === 0) return async () => {};
 	const [{ destinationsIn }, { pushMetrics, resourceOf }, { version }] = await Promise.all([
 		import("./telemetry-destinations.ts"),
 		import("./telemetry/index.ts"),

@@ -132,7 +132,7 @@ async function start(
 		await (options.joinsNetworks ? runJoining(syncs[0] as SyncOptions, signal) : runAll(syncs, signal));
 		return 0;
 	} finally {
-		stopTelemetry();
+		await stopTelemetry();
 		backend.close();
 		await server?.close();
 	}

@@ -112,7 +112,7 @@ async function supervise(commandLine: CommandLine, first: RuntimeConfig, log: Lo
 	let config = first;
 	let session: Session | undefined;
 	let server: { close(): Promise<void> } | undefined;
-	let stopTelemetry = () => {};
+	let stopTelemetry = async () => {};
 	const signals = createSignals();
 	try {
 		writePidFile(config);
@@ -161,7 +161,7 @@ async function supervise(commandLine: CommandLine, first: RuntimeConfig, log: Lo
 		return error instanceof DiscoError && error.code === "RELOAD_FAILED" ? exitCodes.configuration : exitCodes.failed;
 	} finally {
 		signals.close();
-		stopTelemetry();
+		await stopTelemetry();
 		await server?.close();
 		if (first.pidFile !== undefined) rmSync(first.pidFile, { force: true });
 	}

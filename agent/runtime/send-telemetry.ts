@@ -6,7 +6,7 @@ import type { AgentContext } from "./agent-context.ts";
 import { metricFilter } from "./metrics/index.ts";
 
 /** Sends the agent's metrics to StatsD, DogStatsD and OTLP, if it is configured. Returns a function that stops it. */
-export function sendMetrics({ config, metrics, clock, logger }: AgentContext): Promise<() => void> {
+export function sendMetrics({ config, metrics, clock, logger }: AgentContext): Promise<() => Promise<void>> {
 	const { destinations: configured, metricsPrefix, filter } = config.telemetry;
 	const isShown = metricFilter(filter);
 	return startTelemetry(process.env, {
@@ -22,11 +22,15 @@ export function sendMetrics({ config, metrics, clock, logger }: AgentContext): P
 }
 
 /** Returns a function that sends traces to the configured OTLP receivers. Without any, it loads no code. */
-export function tracesTo({ config, logger }: AgentContext): (traces: readonly Trace[]) => Promise<void> {
+export function tracesTo({ config, clock, logger, opened }: AgentContext): (traces: readonly Trace[]) => Promise<void> {
 	const destinations = [...config.telemetry.destinations, ...destinationsIn(process.env)];
+	if (!destinations.some(({ kind }) => kind === "otlp")) return async () => {};
+	const end = new AbortController();
+	opened.push(() => end.abort());
+	const world = { clock, logger: logger.named("agent"), signal: end.signal };
+	let send: ((traces: readonly Trace[]) => Promise<void>) | undefined;
 	return async (traces) => {
-		if (!destinations.some(({ kind }) => kind === "otlp")) return;
-		const { sendTraces } = await import("../../lib/telemetry/index.ts");
-		await sendTraces(destinations, traces, logger.named("agent"));
+		send ??= (await import("../../lib/telemetry/index.ts")).createTraceSender(destinations, world);
+		await send(traces);
 	};
 }

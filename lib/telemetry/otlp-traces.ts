@@ -1,15 +1,21 @@
 import { createHash } from "node:crypto";
 import type { Trace, TraceStep } from "../api/index.ts";
-import { errorMessage } from "../errors.ts";
+import { type Clock, pause } from "../env/index.ts";
+import { DiscoError } from "../errors.ts";
 import type { Logger } from "../log/index.ts";
 import type { Destination, OtlpDestination } from "../telemetry-destinations.ts";
 import { attributes, nanoseconds } from "./otlp-metrics.ts";
-import { sendOtlp } from "./send-otlp.ts";
+import { reportingFailures } from "./report-failures.ts";
+import { createOtlpSender, type OtlpSender } from "./send-otlp.ts";
 
 /** `SPAN_KIND_INTERNAL` of OTLP. */
 const internal = 1;
 /** Maximum number of steps in a request, except those of a single trace. */
 const stepsMax = 1_000;
+/** The pauses before a request is repeated. They are short, because the next traces wait meanwhile. */
+const pausesMs = [500, 1_000, 2_000];
+/** Traces are dropped if the receiver asks for a longer wait. */
+const waitMsMax = 5_000;
 
 /** Returns the ways of changes in the JSON form of OTLP: one trace for each change, and a span for each step at the program that made it. */
 export function otlpTraces(traces: readonly Trace[]): object {
@@ -62,24 +68,43 @@ export function otlpTraces(traces: readonly Trace[]): object {
 }
 
 /**
- * Sends traces to all OTLP receivers. Many traces are divided into several requests, so that encoding them does not block the program. A receiver that
- * fails gets no more of them. Failures are logged at level debug, because `pushMetrics` reports a receiver that does not answer.
+ * Returns a function that sends traces to all OTLP receivers. Many traces are divided into several requests, so that encoding them does
+ * not block the program. A receiver that still fails after a few attempts gets no more of these traces, which is logged once until it
+ * works again. `signal` ends all attempts.
  */
-export async function sendTraces(
+export function createTraceSender(
 	destinations: readonly Destination[],
-	traces: readonly Trace[],
-	logger: Logger,
-): Promise<void> {
+	world: { readonly clock: Clock; readonly logger: Logger; readonly signal: AbortSignal },
+): (traces: readonly Trace[]) => Promise<void> {
 	const receivers = destinations.filter((each): each is OtlpDestination => each.kind === "otlp");
-	await Promise.all(
-		receivers.map(async (receiver) => {
-			try {
-				for (const part of parts(traces)) await sendOtlp(receiver, "traces", otlpTraces(part));
-			} catch (error) {
-				logger.debug("failed to send traces", { error: errorMessage(error) });
-			}
-		}),
-	);
+	const senders = receivers.map((receiver) => {
+		const sender = createOtlpSender(receiver, "traces", world);
+		const attempt = reportingFailures("traces", receiver.url, world.logger);
+		return async (traces: readonly Trace[]) => {
+			if (traces.length === 0 || sender.waitMs() > 0) return;
+			await attempt(world.signal, async () => {
+				for (const part of parts(traces)) await sendRepeatedly(sender, otlpTraces(part), world);
+			});
+		};
+	});
+	return async (traces) => void (await Promise.all(senders.map((send) => send(traces))));
+}
+
+async function sendRepeatedly(
+	sender: OtlpSender,
+	body: object,
+	{ clock, signal }: { readonly clock: Clock; readonly signal: AbortSignal },
+): Promise<void> {
+	for (const pauseMs of pausesMs) {
+		try {
+			return await sender.send(body, signal);
+		} catch (error) {
+			const isFinal = error instanceof DiscoError && !error.retryable;
+			if (isFinal || sender.waitMs() > waitMsMax) throw error;
+			await pause(Math.max(pauseMs, sender.waitMs()), clock, signal);
+		}
+	}
+	await sender.send(body, signal);
 }
 
 /** Divides traces into parts with a limited number of steps. */

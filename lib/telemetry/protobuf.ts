@@ -20,6 +20,29 @@ export function encodeMessage(message: Message, value: object): Buffer {
 	return Buffer.concat(parts);
 }
 
+/** Returns the numbers and the fields with a length at the top of a message, by their numbers. It stops at anything else. */
+export function decodeFields(bytes: Buffer): ReadonlyMap<number, number | Buffer> {
+	const fields = new Map<number, number | Buffer>();
+	let at = 0;
+	const readVarint = () => {
+		let value = 0;
+		for (let factor = 1, byte = 128; byte > 127; factor *= 128) {
+			byte = bytes[at++] ?? 0;
+			value += (byte % 128) * factor;
+		}
+		return value;
+	};
+	while (at < bytes.length) {
+		const key = readVarint();
+		const wireType = key % 8;
+		if (wireType !== varint && wireType !== withLength) break;
+		const value = readVarint();
+		fields.set(Math.floor(key / 8), wireType === varint ? value : bytes.subarray(at, at + value));
+		if (wireType === withLength) at += value;
+	}
+	return fields;
+}
+
 function encodeField([number, type, repeated]: Field, given: unknown): readonly Buffer[] {
 	if (repeated === undefined) return [encodeOne(number, type, given)];
 	const values = given as readonly unknown[];

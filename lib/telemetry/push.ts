@@ -1,21 +1,24 @@
 import { createSocket } from "node:dgram";
-import type { Clock } from "../env/index.ts";
+import { type Clock, pause } from "../env/index.ts";
 import { errorMessage } from "../errors.ts";
 import type { Logger } from "../log/index.ts";
 import type { MetricFamily } from "../metrics/index.ts";
-import type { Destination, OtlpDestination, StatsdDestination } from "../telemetry-destinations.ts";
+import type { Destination, StatsdDestination } from "../telemetry-destinations.ts";
 import { otlpMetrics } from "./otlp-metrics.ts";
+import { reportingFailures } from "./report-failures.ts";
 import type { Resource } from "./resource.ts";
-import { sendOtlp } from "./send-otlp.ts";
+import { createOtlpSender } from "./send-otlp.ts";
 import { createStatsdEncoder } from "./statsd.ts";
 
 const intervalMs = 10_000;
+/** Time limit of the last push, which delays the end of the program. */
+const lastPushMsMax = 2_000;
 
-type Send = (families: readonly MetricFamily[]) => Promise<void>;
+type Send = (families: readonly MetricFamily[], signal: AbortSignal) => Promise<void>;
 
 /**
  * Sends the program's metrics to all destinations every ten seconds. Failures are logged once until the destination works again, and nothing else is
- * affected. Returns a function that stops it.
+ * affected. Returns a function that sends them a last time and stops.
  */
 export function pushMetrics(options: {
 	readonly destinations: readonly Destination[];
@@ -23,43 +26,50 @@ export function pushMetrics(options: {
 	readonly families: () => readonly MetricFamily[];
 	readonly clock: Clock;
 	readonly logger: Logger;
-}): () => void {
+}): () => Promise<void> {
 	const { destinations, resource, families, clock, logger } = options;
 	const startMs = clock.nowMs();
-	const senders = destinations.map((destination) => {
-		const send =
-			destination.kind === "otlp"
-				? toOtlp(destination, (now) => otlpMetrics(now, { resource, startMs, nowMs: clock.nowMs() }))
-				: toStatsd(destination);
-		return quietly(send, nameOf(destination), logger);
+	const senders = destinations.map((destination): Send => {
+		const attempt = reportingFailures("metrics", nameOf(destination), logger);
+		if (destination.kind !== "otlp") {
+			const send = toStatsd(destination);
+			return (now, signal) => attempt(signal, () => send(now));
+		}
+		const sender = createOtlpSender(destination, "metrics", options);
+		return async (now, signal) => {
+			// Nothing is lost meanwhile, because the values are totals since the start.
+			if (sender.waitMs() > 0) return;
+			await attempt(signal, () => sender.send(otlpMetrics(now, { resource, startMs, nowMs: clock.nowMs() }), signal));
+		};
 	});
-	let hasEnded = false;
+	const regular = new AbortController();
 	let timer = clock.after(intervalMs, next);
 
 	function next(): void {
-		void push()
-			.catch((error: unknown) => logger.error("failed to read the metrics", { error: errorMessage(error) }))
-			.finally(() => {
-				if (!hasEnded) timer = clock.after(intervalMs, next);
-			});
+		void push(regular.signal).finally(() => {
+			if (!regular.signal.aborted) timer = clock.after(intervalMs, next);
+		});
 	}
 
-	async function push(): Promise<void> {
-		const now = families();
-		await Promise.all(senders.map((send) => send(now)));
+	async function push(signal: AbortSignal): Promise<void> {
+		try {
+			const now = families();
+			await Promise.all(senders.map((send) => send(now, signal)));
+		} catch (error) {
+			logger.error("failed to read the metrics", { error: errorMessage(error) });
+		}
 	}
 
-	return () => {
-		hasEnded = true;
+	return async () => {
+		regular.abort();
 		timer.cancel();
+		const last = new AbortController();
+		await Promise.race([push(last.signal), pause(lastPushMsMax, clock, last.signal)]);
+		last.abort();
 	};
 }
 
-function toOtlp(destination: OtlpDestination, bodyOf: (families: readonly MetricFamily[]) => object): Send {
-	return (families) => sendOtlp(destination, "metrics", bodyOf(families));
-}
-
-function toStatsd(destination: StatsdDestination): Send {
+function toStatsd(destination: StatsdDestination): (families: readonly MetricFamily[]) => Promise<void> {
 	const encode = createStatsdEncoder(destination);
 	const { host, port } = destination;
 	return async (families) => {
@@ -77,21 +87,6 @@ function toStatsd(destination: StatsdDestination): Send {
 			}
 		} finally {
 			socket.close();
-		}
-	};
-}
-
-function quietly(send: Send, name: string, logger: Logger): Send {
-	let hasFailed = false;
-	return async (families) => {
-		try {
-			await send(families);
-			if (hasFailed) logger.info("sending metrics works again", { to: name });
-			hasFailed = false;
-		} catch (error) {
-			if (!hasFailed)
-				logger.warn("failed to send metrics; trying again every 10 s", { to: name, error: errorMessage(error) });
-			hasFailed = true;
 		}
 	};
 }

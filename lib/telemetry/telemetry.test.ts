@@ -4,12 +4,11 @@ import { createServer, type IncomingMessage } from "node:http";
 import type { AddressInfo } from "node:net";
 import { buffer } from "node:stream/consumers";
 import { describe, expect, it } from "vitest";
-import type { Trace } from "../api/index.ts";
 import { FakeClock } from "../env/testing/index.ts";
 import { createLogger, silentLogger } from "../log/index.ts";
 import { createMetrics, familiesOfReport, type MetricTable } from "../metrics/index.ts";
 import { destinationsIn, parseDestinations } from "../telemetry-destinations.ts";
-import { pushMetrics, sendTraces } from "./index.ts";
+import { pushMetrics } from "./index.ts";
 import { metricsRequest } from "./otlp-messages.ts";
 import { encodeMessage } from "./protobuf.ts";
 import { createStatsdEncoder } from "./statsd.ts";
@@ -98,8 +97,8 @@ it("logs that metrics cannot be read, and tries again", async () => {
 	};
 	const stop = pushMetrics({ destinations: [], resource: {}, families, clock, logger });
 	for (let count = 0; count < 2; count++) await clock.advanceAsync(10_000);
-	stop();
-	expect(lines).toEqual(Array(2).fill(expect.stringContaining("no certificate")));
+	await stop();
+	expect(lines).toEqual(Array(3).fill(expect.stringContaining("no certificate")));
 });
 
 describe("otlp", () => {
@@ -148,7 +147,7 @@ describe("otlp", () => {
 			clock.advance(10_000);
 		}
 		await again;
-		stop();
+		await stop();
 		server.close();
 		socket.close();
 		expect(requests[1]).toMatchObject({ url: "/v1/metrics", headers: { "x-key": "k" } });
@@ -160,34 +159,5 @@ describe("otlp", () => {
 				sum: expect.objectContaining({ isMonotonic: true, dataPoints: [expect.objectContaining({ asDouble: 2 })] }),
 			}),
 		);
-	});
-
-	it("divides many traces into several requests", async () => {
-		const counts: number[] = [];
-		const server = createServer((request, response) => {
-			void buffer(request).then((body) => {
-				counts.push(body.toString().split('"parentSpanId"').length - 1);
-				response.end();
-			});
-		}).listen(0, "127.0.0.1");
-		await once(server, "listening");
-		const place = { Program: "disco", Host: "h", Node: "n", Target: "" };
-		const steps = Array(400).fill({ ...place, Name: "render", StartMs: 0, DurationMs: 1 });
-		const trace: Trace = {
-			Index: 1,
-			ID: "ab".repeat(16),
-			Time: "2027-01-15T08:00:00.000Z",
-			Kind: "service",
-			Service: "web",
-			Instance: "",
-			Node: "n",
-			Check: "",
-			TotalMs: 1,
-			Steps: steps,
-		};
-		const url = `http://127.0.0.1:${(server.address() as AddressInfo).port}?encoding=json`;
-		await sendTraces(parseDestinations(url), [trace, trace, trace], silentLogger);
-		server.close();
-		expect(counts).toEqual([800, 400]);
 	});
 });

@@ -1,0 +1,60 @@
+import { quoteShort } from "../text/index.ts";
+import { decodeFields } from "./protobuf.ts";
+
+/** The body of a receiver's answer. */
+export interface OtlpAnswer {
+	readonly contentType: string;
+	readonly body: Buffer;
+}
+
+/** Returns what a receiver says about data that it did not accept in a successful request, or undefined if it accepted all. */
+export function partialSuccessOf(answer: OtlpAnswer): string | undefined {
+	const { rejected, message } = isProtobuf(answer) ? partialOfProtobuf(answer.body) : partialOfJson(answer.body);
+	if (!(rejected > 0) && message === "") return undefined;
+	return `${rejected} rejected${message === "" ? "" : `: ${quoteShort(message)}`}`;
+}
+
+/** Returns the explanation of a refusal: the message of a `google.rpc.Status`, or the text of a proxy. It can be empty. */
+export function explanationOf(answer: OtlpAnswer): string {
+	const { body } = answer;
+	const message = isProtobuf(answer) ? decodeFields(body).get(2) : (jsonOf(body)["message"] ?? body);
+	const text = textOf(message).trim();
+	return text === "" ? "" : quoteShort(text);
+}
+
+/** Returns the wait that a header `Retry-After` asks for, which has seconds or a date. Returns 0 if it has neither. */
+export function retryAfterMs(header: string | undefined, nowMs: number): number {
+	const text = header?.trim() ?? "";
+	const waitMs = /^\d+$/.test(text) ? Number(text) * 1000 : Date.parse(text) - nowMs;
+	return waitMs > 0 ? waitMs : 0;
+}
+
+function isProtobuf({ contentType }: OtlpAnswer): boolean {
+	return contentType.includes("protobuf");
+}
+
+function partialOfProtobuf(body: Buffer) {
+	const partial = decodeFields(body).get(1);
+	const fields = decodeFields(Buffer.isBuffer(partial) ? partial : Buffer.alloc(0));
+	return { rejected: Number(fields.get(1) ?? 0), message: textOf(fields.get(2)) };
+}
+
+function partialOfJson(body: Buffer) {
+	const { rejectedDataPoints, rejectedSpans, errorMessage } = Object(jsonOf(body)["partialSuccess"]) as Fields;
+	return { rejected: Number(rejectedDataPoints ?? rejectedSpans ?? 0), message: textOf(errorMessage) };
+}
+
+type Fields = Readonly<Record<string, unknown>>;
+
+function jsonOf(body: Buffer): Fields {
+	try {
+		return Object(JSON.parse(body.toString())) as Fields;
+	} catch {
+		// Empty bodies and the pages of proxies have no fields.
+		return {};
+	}
+}
+
+function textOf(value: unknown): string {
+	return typeof value === "string" || Buffer.isBuffer(value) ? value.toString() : "";
+}

@@ -1,0 +1,18 @@
+import { errorMessage } from "../errors.ts";
+import type { Logger } from "../log/index.ts";
+
+/** Returns a function that runs an attempt to send. It logs a failure once until sending works again, and ignores aborted attempts. */
+export function reportingFailures(kind: "metrics" | "traces", to: string, logger: Logger) {
+	let hasFailed = false;
+	return async (signal: AbortSignal, send: () => Promise<void>): Promise<void> => {
+		try {
+			await send();
+			if (hasFailed) logger.info(`sending ${kind} works again`, { to });
+			hasFailed = false;
+		} catch (error) {
+			if (signal.aborted) return;
+			if (!hasFailed) logger.warn(`failed to send ${kind}`, { to, error: errorMessage(error) });
+			hasFailed = true;
+		}
+	};
+}
