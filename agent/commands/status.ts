@@ -140,8 +140,8 @@ function summary(facts: Facts): readonly (readonly string[])[] {
 
 function etcdText({ endpoint, version, isReachable, isRefused, databaseBytes, hasNoSpace }: EtcdFact): string {
 	if (!isReachable) return isRefused ? "etcd refuses this server" : "etcd does not answer";
-	const size = databaseBytes === 0 ? "" : `, database ${Math.ceil(databaseBytes / 1024 ** 2)} MiB`;
-	return `etcd ${version} at ${endpoint}${size}${hasNoSpace ? ", out of space" : ""}`;
+	const size = databaseBytes === 0 ? ", size unknown" : `, database ${Math.ceil(databaseBytes / 1024 ** 2)} MiB`;
+	return `etcd ${version === "" ? "" : `${version} `}at ${endpoint}${size}${hasNoSpace ? ", out of space" : ""}`;
 }
 
 function versionText({ revision, apiVersion }: Facts): string {

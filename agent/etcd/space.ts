@@ -6,6 +6,7 @@ import type { EtcdClient, EtcdStatus } from "./client/index.ts";
 const lookMs = 10_000;
 /** etcd refuses writes when its database reaches the quota, which is 2 GB by default. */
 const warnBytes = 1_500_000_000;
+const unknown: EtcdStatus = { version: "", databaseBytes: 0, hasNoSpace: false };
 
 /** Reads the size of etcd's database regularly, and warns before etcd is out of space. */
 export class Space {
@@ -13,7 +14,8 @@ export class Space {
 	#timer: Timer | undefined;
 	#isClosed = false;
 	#isLarge = false;
-	status: EtcdStatus = { version: "", databaseBytes: 0, hasNoSpace: false };
+	#isRefused = false;
+	status = unknown;
 
 	constructor(options: { readonly client: EtcdClient; readonly clock: Clock; readonly logger: Logger }) {
 		this.#options = options;
@@ -33,10 +35,22 @@ export class Space {
 		const { client, clock, logger } = this.#options;
 		try {
 			this.#report(await client.status());
+			this.#isRefused = false;
 		} catch (error) {
-			logger.debug("failed to read the status of etcd", { error: errorMessage(error) });
+			if (/permission denied/i.test(errorMessage(error))) this.#reportRefusal();
+			else logger.debug("failed to read the status of etcd", { error: errorMessage(error) });
 		}
 		if (!this.#isClosed) this.#timer = clock.after(lookMs, () => void this.#look());
+	}
+
+	/** etcd 3.5.28 to 3.5.31 and 3.6.0 to 3.6.11 show their status only to the role `root`. */
+	#reportRefusal(): void {
+		if (!this.#isRefused)
+			this.#options.logger.warn(
+				"etcd does not show its status to this user, so its size is unknown and disco cannot warn before it is full; upgrade etcd, or watch its own metrics",
+			);
+		this.#isRefused = true;
+		this.status = unknown;
 	}
 
 	#report(status: EtcdStatus): void {

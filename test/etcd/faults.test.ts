@@ -9,7 +9,7 @@ import { createAuthority, createKeyPair, signCertificate } from "../../lib/x509/
 import { newNetwork } from "../support/addresses.ts";
 import { type EtcdCluster, type EtcdOptions, startEtcd } from "../support/etcd.ts";
 import { eventually } from "../support/programs.ts";
-import { type TestServer, type TestServerOptions, testServer } from "./server.ts";
+import { renewalCounts, type TestServer, type TestServerOptions, testServer } from "./server.ts";
 
 const network = newNetwork();
 
@@ -64,6 +64,15 @@ describe("a log in etcd", () => {
 		for (const alarm of alarms) await etcd.post("maintenance/alarm", { action: "DEACTIVATE", ...alarm });
 		await writes(first, "c");
 		expect(first.machine.items).toEqual(["a", "c"]);
+	});
+
+	test("renews a lease without a call that etcd counts as failed", async () => {
+		const etcd = await etcdWith();
+		const { client } = testServer(etcd);
+		ends.push(async () => client.close());
+		await client.grantLease(7, 60);
+		for (let count = 0; count < 10; count++) expect(await client.renewLease(7)).toBeGreaterThan(0);
+		await eventually("ten successful renewals", async () => (await renewalCounts(etcd)).join() === "OK 10");
 	});
 
 	test("logs in again when its token has expired, and explains a refused login", async () => {

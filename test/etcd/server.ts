@@ -95,3 +95,12 @@ function cuttable(client: EtcdClient, isCut: () => boolean): EtcdClient {
 		close: () => client.close(),
 	};
 }
+
+/** Returns how many renewals of leases the first member has counted with each result, such as `OK 10`. */
+export async function renewalCounts({ members: [first] }: EtcdCluster): Promise<readonly string[]> {
+	const metrics = await (await fetch(`http://${first?.host}:${first?.port}/metrics`)).text();
+	const counts = metrics.matchAll(
+		/^grpc_server_handled_total\{grpc_code="(\w+)",grpc_method="LeaseKeepAlive".* ([1-9]\d*)$/gm,
+	);
+	return [...counts].map(([, code, count]) => `${code} ${count}`);
+}

@@ -37,6 +37,8 @@ export interface EtcdOptions {
 	readonly host?: string;
 	/** Further flags for each member, such as `--quota-backend-bytes=...`. */
 	readonly flags?: readonly string[];
+	/** The program (default: `etcd`). */
+	readonly program?: string;
 }
 
 /** Starts a real etcd cluster on the loopback interface. Resolves when it accepts writes. */
@@ -44,6 +46,7 @@ export async function startEtcd({
 	members: count = 1,
 	host = newHost(),
 	flags = [],
+	program = "etcd",
 }: EtcdOptions = {}): Promise<EtcdCluster> {
 	const folder = mkdtempSync(join(tmpdir(), "disco-etcd-"));
 	const secure = flags.some((flag) => flag.startsWith("--cert-file"));
@@ -60,7 +63,7 @@ export async function startEtcd({
 			port: client,
 			folder: data,
 			async start() {
-				running = background("etcd", [
+				running = background(program, [
 					...["--name", `m${at}`, "--data-dir", data, "--initial-cluster", peers, "--logger=zap"],
 					...["--listen-client-urls", url, "--advertise-client-urls", url],
 					...[

@@ -32,6 +32,8 @@ function credentialsOf(endpoint: Endpoint, tls: TlsFiles | undefined): grpc.Chan
 /** A stream to etcd. */
 interface Stream<Request> {
 	write(request: Request): void;
+	/** Reports that no more requests follow. etcd then ends the stream normally. */
+	end(): void;
 	cancel(): void;
 }
 
@@ -96,6 +98,7 @@ export class Channel {
 		stream.on("end", () => end(new Error("etcd has ended the stream")));
 		return {
 			write: (request) => void stream.write(request),
+			end: () => void stream.end(),
 			cancel: () => {
 				isOpen = false;
 				stream.cancel();

@@ -84,15 +84,11 @@ export class GrpcEtcdClient implements EtcdClient {
 					const stream = channel.stream(
 						leaseKeepAlive,
 						{ deadlineMs: this.#deadline(options), token },
-						{
-							received: ({ TTL }) => {
-								resolve(numberOf(TTL));
-								stream.cancel();
-							},
-							ended: reject,
-						},
+						{ received: ({ TTL }) => resolve(numberOf(TTL)), ended: reject },
 					);
 					stream.write({ ID: id });
+					// etcd would count a cancelled stream as a failed call, which raises its standard alert.
+					stream.end();
 				}),
 		);
 	}

@@ -15,6 +15,8 @@ const tlsRefusal =
  */
 const tokenRefusal = /invalid auth token|revision of auth store is old|user name is empty/;
 const noLogins = "authentication is not enabled";
+/** A member that is still catching up refuses calls with this text: as `Unavailable` until etcd 3.5, later as `FailedPrecondition`. */
+const learner = "not supported for learner";
 
 /** Returns whether a new login can help. */
 export function isTokenRefused(error: unknown): boolean {
@@ -29,8 +31,10 @@ export function isLoginUnneeded(error: unknown): boolean {
 
 /** Returns whether the connection should be replaced by one to the next member. */
 export function isMemberFailure(error: unknown): boolean {
-	const { code } = partsOf(error);
-	return code === status.UNAVAILABLE || code === status.DEADLINE_EXCEEDED || code === undefined;
+	const { code, details } = partsOf(error);
+	return (
+		details.includes(learner) || code === status.UNAVAILABLE || code === status.DEADLINE_EXCEEDED || code === undefined
+	);
 }
 
 /** Turns an error of grpc-js into one of `errors.ts`. `endpoint` is the member that was asked. */
@@ -52,7 +56,7 @@ const meanings: Readonly<Record<number, (details: string) => EtcdErrorCode>> = {
 		/authentication failed|user name is empty/.test(details) ? "ETCD_REFUSED" : "ETCD_INVALID",
 	[status.OUT_OF_RANGE]: () => "ETCD_COMPACTED",
 	[status.NOT_FOUND]: () => "ETCD_INVALID",
-	[status.FAILED_PRECONDITION]: () => "ETCD_INVALID",
+	[status.FAILED_PRECONDITION]: (details) => (details.includes(learner) ? "ETCD_UNREACHABLE" : "ETCD_INVALID"),
 	[status.UNIMPLEMENTED]: () => "ETCD_INVALID",
 	[status.UNAVAILABLE]: (details) => (tlsRefusal.test(details) ? "ETCD_REFUSED" : "ETCD_UNREACHABLE"),
 };

@@ -43,7 +43,8 @@ export function registerServerGauges(metrics: Metrics<AgentMetricName>, sources:
 	const { etcd } = engine;
 	if (etcd !== undefined) {
 		metrics.gauge("etcd.reachable", () => Number(etcd.log.figures().isReachable));
-		metrics.gauge("etcd.database_bytes", () => etcd.log.figures().databaseBytes);
+		// A gauge without a number is left out, so that an unknown size does not look like an empty database.
+		metrics.gauge("etcd.database_bytes", () => etcd.log.figures().databaseBytes || Number.NaN);
 		metrics.gauge("etcd.snapshot_bytes", () => etcd.log.figures().snapshotBytes);
 		metrics.gauge("etcd.no_space", () => Number(etcd.log.figures().hasNoSpace));
 	}
