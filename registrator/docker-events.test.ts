@@ -61,3 +61,7 @@ test("names a missing socket and says what to do", async () => {
 			"cannot reach Docker at unix:///nowhere/docker.sock: no such socket; start Docker, mount the socket there, or set DOCKER_HOST",
 	});
 });
+
+test("reads Podman's event for a removed container", () => {
+	expect(parseEvent('{"Action":"remove","Actor":{"ID":"a"}}')).toMatchObject({ kind: "destroy", containerId: "a" });
+});

@@ -13,7 +13,7 @@ const callMsMax = 30_000;
 /** Time-out of `answers`. A working engine answers a ping within a few milliseconds. */
 const pingMsMax = 2_000;
 const kinds = ["start", "die", "destroy", "kill"] as const;
-const eventFilters = JSON.stringify({ type: ["container"], event: [...kinds, "create", "health_status"] });
+const eventFilters = JSON.stringify({ type: ["container"], event: [...kinds, "remove", "create", "health_status"] });
 
 /**
  * Connects to Docker's API. `callMs` is the time-out of each call, and of opening the event stream. Error:
@@ -126,7 +126,9 @@ export function parseEvent(line: string): DockerEvent | undefined {
 		readonly Actor?: { readonly ID?: string; readonly Attributes?: Readonly<Record<string, string>> };
 		readonly timeNano?: number;
 	} | null;
-	const { Action: action, Actor: actor } = event ?? {};
+	const actor = event?.Actor;
+	// Podman calls `destroy` `remove`.
+	const action = event?.Action === "remove" ? "destroy" : event?.Action;
 	const name = actor?.Attributes?.["name"] ?? "";
 	// Compose names a successor after the ID and the name of the container that it replaces.
 	const isSuccessor = action === "create" && actor?.Attributes?.["com.docker.compose.project"] !== undefined;

@@ -88,6 +88,8 @@ describe("answers of the Runtime API", () => {
 	it.each([
 		["", true],
 		["New server registered.", true],
+		["cookie will be ignored for server 'api/s1' (needs 'mode http').\nNew server registered.", true],
+		["New server registered.\nNo such backend.", false],
 		["Server deleted.", true],
 		["IP changed from '127.72.0.9' to '127.0.0.4', port changed from '9001' to '99' by 'stats socket command'", true],
 		["no need to change the addr, port changed from '9001' to '99' by 'stats socket command'", true],

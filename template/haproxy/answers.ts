@@ -110,7 +110,8 @@ function plainAddress(text: string): string {
 /** HAProxy's answers to commands that succeeded; any other answer is a refusal. */
 const successes = [
 	/^$/,
-	/^New server registered\.$/,
+	// Since version 3.4, warnings about the server's options can come before this line.
+	/(?:^|\n)New server registered\.$/,
 	/^Server deleted\.$/,
 	// The answer to `set server ... addr`, which reports address and port in one sentence.
 	/^(?:IP changed from|no need to change the addr|nothing changed)\b/,
