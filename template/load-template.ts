@@ -44,7 +44,7 @@ function showInvisibleIn(error: Error): void {
 
 async function parsedTemplate(config: TemplateConfig, world: RenderingWorld): Promise<Template> {
 	const renderer = await loadRenderer(config, world);
-	if (config.forEach !== undefined) return forEachTemplate(renderer, config, config.forEach);
+	if (config.forEach !== undefined) return forEachTemplate(renderer, config, config.forEach, world.log);
 	const { name, text, recorder, render } = renderer;
 	return { name, text, execute: (lookup, pacer) => recorder.render(lookup, () => render(null, pacer)) };
 }

@@ -1,5 +1,7 @@
 import { dirname, normalize, resolve, sep } from "node:path";
 import { DiscoError, errorMessage } from "../../lib/errors.ts";
+import type { Logger } from "../../lib/log/index.ts";
+import { quoteShort } from "../../lib/text/index.ts";
 import type { TemplateConfig } from "../config/index.ts";
 import { preloadFunctions } from "../functions/index.ts";
 import { type Template as GoTemplate, type GoValue, goFunc, parse } from "../gotmpl/index.ts";
@@ -9,6 +11,11 @@ import type { Renderer } from "./renderer.ts";
 
 /** Name of the function that collects the pipeline's elements; it cannot conflict with a user's function. */
 const collector = "disco_element";
+
+/** File systems allow names of 255 bytes, and the name of a temporary file is 26 bytes longer than that of its destination. */
+const nameBytesMax = 229;
+/** Linux allows paths of 4,095 bytes. */
+const pathBytesMax = 4_000;
 
 /**
  * Returns the folder that contains all files of a destination with actions: the part before the first action, up to its last
@@ -21,12 +28,18 @@ export function fixedFolder(destination: string): string {
 
 /**
  * Turns one template into many files: executes the template and its destination for each element of `pipeline`, with the element
- * as dot. Returns a bundle (`bundleText`).
+ * as dot. Returns a bundle (`bundleText`). An element whose destination is too long for a file is skipped with a warning, so that it
+ * does not stop the others.
  *
  * Errors: `TEMPLATE_PARSE`; executions fail with `TEMPLATE_EXECUTE` and with `DESTINATION_INVALID` (two elements with the same
  * destination, or a destination outside the folder before the first action).
  */
-export async function forEachTemplate(renderer: Renderer, config: TemplateConfig, pipeline: string): Promise<Template> {
+export async function forEachTemplate(
+	renderer: Renderer,
+	config: TemplateConfig,
+	pipeline: string,
+	log: Logger,
+): Promise<Template> {
 	const { name, recorder } = renderer;
 	await preloadFunctions(`${pipeline} ${config.destination}`);
 	let elements: GoValue[] = [];
@@ -53,6 +66,7 @@ export async function forEachTemplate(renderer: Renderer, config: TemplateConfig
 	};
 	const range = parsed("for_each", `{{ range ${pipeline} }}{{ ${collector} . }}{{ end }}`);
 	const destination = parsed("destination", config.destination);
+	let skipped: ReadonlySet<string> = new Set();
 	return {
 		name,
 		text: renderer.text,
@@ -61,15 +75,28 @@ export async function forEachTemplate(renderer: Renderer, config: TemplateConfig
 				elements = [];
 				executed("for_each", range, null);
 				const files: BundledFile[] = [];
+				const tooLong = new Set<string>();
 				for (const element of elements) {
 					const path = executed("destination", destination, element);
-					files.push({ member: 0, destination: path, text: await renderer.render(element, pacer) });
+					if (isTooLong(path)) tooLong.add(path);
+					else files.push({ member: 0, destination: path, text: await renderer.render(element, pacer) });
 					if (pacer.due()) await pacer.rest();
 				}
+				for (const path of tooLong) {
+					if (!skipped.has(path)) log.warn(`${name}: skipped ${quoteShort(path)}: the name is too long for a file`);
+				}
+				skipped = tooLong;
 				checkDestinations(name, config.destination, files);
 				return bundleText(files);
 			}),
 	};
+}
+
+function isTooLong(path: string): boolean {
+	return (
+		Buffer.byteLength(resolve(path)) > pathBytesMax ||
+		path.split(sep).some((part) => Buffer.byteLength(part) > nameBytesMax)
+	);
 }
 
 /**

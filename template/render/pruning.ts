@@ -59,7 +59,8 @@ export function createOwnership(pattern: string): Ownership {
 			const gone = await surplus(destinations);
 			for (const path of gone) {
 				await unlink(path).catch((error: unknown) => {
-					if (errorCode(error) === "ENOENT") return;
+					// A file is recorded before it is written, so the record can name one that could never be created.
+					if (["ENOENT", "ENOTDIR", "ENAMETOOLONG"].includes(errorCode(error) ?? "")) return;
 					throw new DiscoError("DESTINATION_UNWRITABLE", `cannot remove ${path}: ${errorMessage(error)}`);
 				});
 			}

@@ -130,6 +130,15 @@ describe("several files as one", () => {
 		expect(stderr).toContain(message);
 	});
 
+	test("for_each skips a name that is too long for a file", async () => {
+		const [longest, tooLong] = ["a".repeat(229), "ä".repeat(115)];
+		const list = `split \\",\\" \\"${tooLong},${longest}\\"`;
+		file("c.hcl", `template { contents = "x" destination = "${path("d")}/{{ . }}" for_each = "${list}" }`);
+		const { exitCode, stderr } = await run("-once", "-config", path("c.hcl"));
+		expect({ exitCode, files: readdirSync(path("d")) }).toEqual({ exitCode: 0, files: [longest] });
+		expect(stderr).toContain("the name is too long for a file");
+	});
+
 	test("for_each in Handlebars: the element is the context", async () => {
 		await agent.client.kv.put("each/a", "1");
 		await agent.client.kv.put("each/b", "2");
