@@ -1,7 +1,9 @@
+import { showInvisible } from "../../../lib/text/index.ts";
 import { wrapped } from "./wrap.ts";
 
 /** Returns rows as a text table. Two spaces separate the columns, and lines have no spaces at the end. */
-export function columns(rows: readonly (readonly string[])[]): string {
+export function columns(given: readonly (readonly string[])[]): string {
+	const rows = given.map((row) => row.map(oneLine));
 	const widths: number[] = [];
 	for (const row of rows) {
 		for (const [index, cell] of row.entries()) widths[index] = Math.max(widths[index] ?? 0, cell.length);
@@ -34,7 +36,17 @@ export function fittedColumns(
 		if (at >= 0) shown = shown.map((row) => row.filter((_, index) => index !== at));
 	}
 	const text = columns(shown);
-	return width === undefined || fits(text, width) ? text : blocks(rows, width);
+	return width === undefined || fits(text, width)
+		? text
+		: blocks(
+				rows.map((row) => row.map(oneLine)),
+				width,
+			);
+}
+
+/** Escapes line breaks and control characters, because other people choose the names, and a name must not forge a row or control the terminal. */
+function oneLine(cell: string): string {
+	return showInvisible(cell).replaceAll("\n", "\\n").replaceAll("\t", "\\t");
 }
 
 function fits(text: string, width: number): boolean {
