@@ -59,9 +59,11 @@ const durations: ReadonlySet<string> = new Set(
 	options.flatMap(([name, { type }]) => (type === "duration" ? [name] : [])),
 );
 
-/** Returns whether no field was given. An empty `Check` counts as no check. */
+/** Returns whether all fields are absent or have Go's zero value, such as a TTL of 0s. Such a `Check` counts as no check. */
 export function isNoCheck(check: CheckFields): boolean {
-	return Object.keys(check).length === 0;
+	return Object.values(check).every(
+		(value) => !value || (typeof value === "object" && Object.keys(value).length === 0),
+	);
 }
 
 /** Returns the options as the API writes them: durations are text. Leaves out the token. */

@@ -46,6 +46,7 @@ describe("parseServiceRegistration", () => {
 			"own",
 			"service:w1:3",
 		]);
+		expect(ids({ Check: { TTL: "0s", HTTP: "", TLSSkipVerify: false } })).toEqual([]);
 		expect(ids({ Check: {}, Checks: [{ TTL: "1s" }] })).toEqual(["service:w1"]);
 	});
 

@@ -10,6 +10,7 @@ const outputBytesMax = 16 * 1024 * 1024;
 export function pluginFunctions({ environment, sandboxPath, sandboxesEffects }: FunctionContext): FunctionFamily {
 	return {
 		plugin: goFunc("func(string, ...string) (string, error)", (program: string, ...args: string[]) => {
+			if (program === "") return "";
 			if (sandboxPath !== undefined && sandboxesEffects) {
 				throw new Error(
 					"plugin is not allowed with sandbox_path, because programs could read other files; remove one of them",

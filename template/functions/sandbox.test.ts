@@ -66,5 +66,6 @@ describe("the sandbox", () => {
 		const plugin = `{{ plugin "cat" "${join(folder, "secret")}" }}`;
 		expect(() => call(plugin, true)).toThrow("plugin is not allowed with sandbox_path");
 		expect(call(plugin, false)).toBe("secret");
+		expect(call('{{ plugin "" "x" }}', true)).toBe("");
 	});
 });

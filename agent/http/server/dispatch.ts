@@ -319,7 +319,7 @@ function tokenOf(headers: IncomingHttpHeaders, query: Query): string {
 	if (typeof given === "string" && given !== "") return given;
 	const { authorization } = headers;
 	if (authorization === undefined) return "";
-	const [, bearer] = /^bearer\s+(\S+)\s*$/i.exec(authorization) ?? [];
+	const [, bearer] = /^bearer\s+(\S+)/i.exec(authorization) ?? [];
 	return bearer ?? "";
 }
 

@@ -100,6 +100,7 @@ describe("permissions", () => {
 		expect((await put(`${base}/v1/kv/closed/a?token=root`, "1")).status).toBe(200);
 		expect((await put(`${base}/v1/kv/open/a`, "1", { "X-Consul-Token": "other" })).status).toBe(200);
 		expect((await put(`${base}/v1/kv/closed/a`, "1", { Authorization: "bearer root" })).status).toBe(200);
+		expect((await put(`${base}/v1/kv/closed/a`, "1", { Authorization: "Bearer root more" })).status).toBe(200);
 		expect((await fetch(`${base}/v1/kv/closed/a`)).status).toBe(403);
 		expect(await (await fetch(`${base}/v1/kv/?keys`)).json()).toEqual(["open/a"]);
 		expect(await (await fetch(`${base}/v1/catalog/nodes`)).json()).toEqual([]);
