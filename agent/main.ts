@@ -1,5 +1,8 @@
+import { mayRunServer, sizeHeap } from "../lib/start/heap.ts";
 import { runCommandLine } from "./commands/index.ts";
 import { titleWithoutSecrets } from "./commands/process-title.ts";
+
+if (mayRunServer(process.argv.slice(2))) sizeHeap();
 
 const title = titleWithoutSecrets(process.argv);
 if (title !== undefined) process.title = title;

@@ -20,6 +20,8 @@ export interface ClusterConfig {
 		readonly handshakeTimeoutMs: number;
 		readonly connectionsPerAddressMax: number;
 	};
+	/** The quota of the state. Undefined: it follows the memory. */
+	readonly stateBytesMax: number | undefined;
 	/** Shortest TTL that a session may have. */
 	readonly sessionTtlMinMs: number;
 	/** Autopilot's settings for the first leader of a new cluster. Absent fields have their defaults. */
@@ -49,6 +51,7 @@ export function clusterConfig(given: Fragment): ClusterConfig {
 			handshakeTimeoutMs: limits.rpc_handshake_timeout ?? 5_000,
 			connectionsPerAddressMax: limits.rpc_max_conns_per_client ?? 100,
 		},
+		stateBytesMax: limits.state_max_bytes || undefined,
 		// 0 means the default in Consul, too.
 		sessionTtlMinMs: given.session_ttl_min || 10_000,
 		autopilot: {

@@ -382,6 +382,8 @@ export const keys = {
 		rpc_max_burst: int,
 		rpc_max_conns_per_client: int,
 		rpc_rate: number,
+		/** The quota of the state. This key exists only in disco. */
+		state_max_bytes: count,
 		txn_max_req_len: count,
 	}),
 	log_file: text,

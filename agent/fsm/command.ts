@@ -7,6 +7,7 @@ import type {
 	EnrollmentChange,
 	KvHistoryRule,
 	KvWrite,
+	PastCounts,
 	PreparedQueryContent,
 	Registration,
 	SessionContent,
@@ -42,7 +43,8 @@ export type Command =
 	/** With `index`, the command changes something only if the record's modifyIndex is equal to it. */
 	| { readonly kind: "autopilot"; readonly content: AutopilotContent & WithLostServers; readonly index?: number }
 	| { readonly kind: "txn"; readonly operations: readonly TxnOperation[]; readonly origin?: WriteOrigin }
-	| { readonly kind: "kv-history-rules"; readonly rules: readonly KvHistoryRule[] }
+	/** With `kept`, it forgets the oldest revisions and tombstones instead. Versions up to 0.2.0 ignore that, so `rules` must be the present ones. */
+	| { readonly kind: "kv-history-rules"; readonly rules: readonly KvHistoryRule[]; readonly kept?: PastCounts }
 	/** Has no effect if an authority exists. */
 	| { readonly kind: "authority"; readonly content: AuthorityContent }
 	/** Makes all changes or none. */
@@ -126,6 +128,7 @@ export function encodeCommand(command: Command): Uint8Array {
 			break;
 		case "kv-history-rules":
 			writer.text(JSON.stringify(command.rules));
+			if (command.kept !== undefined) writer.text(JSON.stringify(command.kept));
 			break;
 		case "authority":
 			writer.text(JSON.stringify(command.content));
@@ -166,7 +169,11 @@ export function decodeCommand(bytes: Uint8Array): Command {
 		case commandTypes.txn:
 			return { kind: "txn", operations: decodeTxnOperations(reader), ...decodeOrigin(reader) };
 		case commandTypes["kv-history-rules"]:
-			return { kind: "kv-history-rules", rules: JSON.parse(reader.text()) };
+			return {
+				kind: "kv-history-rules",
+				rules: JSON.parse(reader.text()),
+				...(reader.leftBytes === 0 ? {} : { kept: JSON.parse(reader.text()) }),
+			};
 		case commandTypes.authority:
 			return { kind: "authority", content: JSON.parse(reader.text()) };
 		case commandTypes.acl:

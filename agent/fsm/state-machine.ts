@@ -38,7 +38,11 @@ export function keepingEnrollment(kept: KeptEnrollment): Uint8Array {
 
 export function stateMachine(store: StateStore): StateStoreMachine {
 	return {
-		apply: (index, command) => applyCommand(store, index, decodeCommand(command)),
+		apply: (index, command) => {
+			const result = applyCommand(store, index, decodeCommand(command));
+			store.noteGrowth();
+			return result;
+		},
 		complete: () => store.completeWrite(),
 		settled: () => store.settled(),
 		snapshot: () => encodeSnapshot(store.snapshot()),
@@ -97,7 +101,8 @@ function change(store: StateStore, index: number, command: Exclude<Command, { ki
 		case "autopilot":
 			return store.autopilotSet(index, command.content, command.index);
 		case "kv-history-rules":
-			store.setKvHistoryRules(command.rules);
+			if (command.kept === undefined) store.setKvHistoryRules(command.rules);
+			else store.keepNewest(command.kept);
 			return true;
 		case "authority":
 			return store.authorityCreate(index, command.content);

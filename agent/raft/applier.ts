@@ -15,7 +15,7 @@ const snapshotAfterEntriesDefault = 16_384;
 const snapshotAfterBytesDefault = 64 * 1024 * 1024;
 const trailingEntriesDefault = 10_240;
 /** Limits the size of the entries that are kept after a snapshot, whatever their number. */
-const trailingBytesMax = 64 * 1024 * 1024;
+const trailingBytesDefault = 64 * 1024 * 1024;
 
 /** Pause after a failed snapshot before the next attempt, if a follower needs one. */
 const snapshotRetryMs = 5_000;
@@ -36,6 +36,7 @@ interface ApplierOptions<Result> {
 	readonly head: SnapshotHead | undefined;
 	readonly snapshotAfterEntries?: number | undefined;
 	readonly snapshotAfterBytes?: number;
+	readonly trailingBytes?: number;
 	readonly trailingEntries?: number | undefined;
 	/** Called when more entries can be applied, after other tasks had a turn. */
 	readonly onMore: () => void;
@@ -230,7 +231,8 @@ export class Applier<Result> {
 		const { raft, store, clock, trailingEntries = trailingEntriesDefault } = this.#options;
 		try {
 			await store.takeSnapshot(head, pieces, () => {
-				const trailing = raft.logSizeBytes > trailingBytesMax ? 0 : trailingEntries;
+				const trailing =
+					raft.logSizeBytes > (this.#options.trailingBytes ?? trailingBytesDefault) ? 0 : trailingEntries;
 				raft.snapshotTaken(head, Math.max(0, head.index - trailing));
 				// Entries after the snapshot must stay on disk, even if they are no longer in memory (`forgetApplied`).
 				return Math.min(head.index, raft.compactedIndex);

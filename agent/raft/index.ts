@@ -20,6 +20,7 @@ export {
 	transferFailed,
 } from "./log-errors.ts";
 export { MemoryLog } from "./memory-log.ts";
+export { paced } from "./paced.ts";
 export { type ClusterView, RaftLog, type RaftLogOptions } from "./raft-log.ts";
 export type { RaftTransport, StateStream } from "./raft-transport.ts";
 export type { Committed, ForeignSnapshot, LogState, ReplicatedLog, StateMachine } from "./replicated-log.ts";

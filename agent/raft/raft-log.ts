@@ -179,6 +179,11 @@ export class RaftLog<Result> implements ReplicatedLog<Result> {
 		};
 	}
 
+	/** Whether writes wait for space on the disk. */
+	get isDiskFull(): boolean {
+		return this.#loop?.fullDisk.problem !== undefined;
+	}
+
 	cluster(): ClusterView {
 		const { raft } = this.#running();
 		const nowMs = this.#options.clock.monotonicMs();

@@ -38,6 +38,8 @@ export interface RaftLoopOptions<Result> {
 	/** Takes a snapshot after this many entries (default 16,384) or bytes of entries (default 64 MiB), whichever comes first. */
 	readonly snapshotAfterEntries?: number | undefined;
 	readonly snapshotAfterBytes?: number;
+	/** No entries are kept after a snapshot if the log in memory is larger than this (default 64 MiB). */
+	readonly trailingBytes?: number;
 	/** Number of entries that are kept after a snapshot, for followers that are slightly behind (default 10,240). */
 	readonly trailingEntries?: number | undefined;
 	/**

@@ -74,6 +74,7 @@ function createEndpoints(
 	const own: Endpoints = createServerEndpoints({
 		...engine,
 		protection,
+		quota: core.capacity.quota,
 		clock: common,
 		isClockCompared: common.isCompared,
 		random,

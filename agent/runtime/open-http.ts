@@ -41,7 +41,12 @@ export async function openHttp(context: AgentContext, parts: HttpParts): Promise
 	const audit = config.audit && openAudit(config.audit, { clock, logger: logger.named("agent.audit") });
 	if (audit !== undefined) opened.push(audit.close);
 	const server = createHttpServer({
-		config: httpConfig(config, () => active.current().config.acl.defaultPolicy),
+		config: Object.assign(
+			httpConfig(config, () => active.current().config.acl.defaultPolicy),
+			{
+				isMachineToken: (secret: string) => secret !== "" && secret === active.current().config.identity?.tokens.dns,
+			},
+		),
 		tls: active.current().httpTls,
 		rpcCertificate: parts.rpcTls.certificate,
 		endpoints,

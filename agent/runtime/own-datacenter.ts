@@ -97,7 +97,8 @@ export async function openOwnDatacenter(
 		: undefined;
 	const connection = server ?? openClient(common, context);
 	const { endpoints } = connection;
-	const self = ownMember(config, nodeId);
+	const tagsOf = (present: RuntimeConfig) => ({ ...ownMember(present, nodeId).tags, ...server?.capacity.tags() });
+	const self = { ...ownMember(config, nodeId), tags: tagsOf(config) };
 	pool = await openPool({
 		config,
 		self,
@@ -125,6 +126,10 @@ export async function openOwnDatacenter(
 		onNameConflict: parts.onUnusable,
 	});
 	opened.push(() => pool?.close());
+	let announced = config;
+	const announce = () => pool?.setTags(tagsOf(announced));
+	server?.capacity.onTags(announce);
+	if (JSON.stringify(tagsOf(config)) !== JSON.stringify(self.tags)) announce();
 	server?.cluster.begin();
 	let isReporting = false;
 	function report({ acl }: RuntimeConfig): void {
@@ -158,7 +163,8 @@ export async function openOwnDatacenter(
 		connection.replaceAccess(next.config);
 		await pool?.encrypt(next.config.gossip);
 		// Consul's clients use TLS for all connections only if the tags of a server say that it has TLS.
-		pool?.setTags(ownMember(next.config, nodeId).tags);
+		announced = next.config;
+		announce();
 		report(next.config);
 	});
 	return {

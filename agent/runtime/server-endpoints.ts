@@ -40,8 +40,8 @@ import {
 	type UserEvent,
 	type WriteOptions,
 } from "../endpoints/index.ts";
-import { type Command, type CommandResult, encodeCommand } from "../fsm/index.ts";
-import type { ReplicatedLog } from "../raft/index.ts";
+import { type Command, type CommandResult, encodeCommand, type StateQuota } from "../fsm/index.ts";
+import { paced, type ReplicatedLog } from "../raft/index.ts";
 import { authorityEndpoints, type EnrollmentSettings, enrollmentEndpoints } from "../secure/index.ts";
 import { snapshotEndpoints } from "../snapshot/index.ts";
 import type { StateStore } from "../state/index.ts";
@@ -96,6 +96,8 @@ interface ServerEndpointsOptions {
 	readonly waitersMax?: number;
 	/** Keeps instances in answers while most of a service fails; absent: does not. */
 	readonly protection?: Protection;
+	/** Refuses writes for which the state has no room; absent: accepts all. */
+	readonly quota?: StateQuota | undefined;
 	readonly timeWrite?: WriteTimer;
 	/** Gets a function that returns the number of blocking queries that are waiting. */
 	readonly offerWaiting?: (waiting: () => number) => void;
@@ -105,11 +107,13 @@ const nobody: EventAudience = { node: "", services: () => [] };
 
 /** Returns endpoints that answer from this server's state and write through its log. */
 export function createServerEndpoints(options: ServerEndpointsOptions): Endpoints {
-	const { store, log, datacenter, datacenters = onlyDatacenter(options.datacenter, "") } = options;
+	const { store, log, quota, datacenter, datacenters = onlyDatacenter(options.datacenter, "") } = options;
 	const blocking = createBlockingQueries(options);
 	options.offerWaiting?.(blocking.waiting);
 	const lockDelays = createLockDelays(options.clock);
 	const commits = new CommitTimes();
+
+	const propose = (command: Command) => log.propose(encodeCommand(command));
 
 	const server: Server = {
 		clock: options.clock,
@@ -138,7 +142,7 @@ export function createServerEndpoints(options: ServerEndpointsOptions): Endpoint
 		async apply(writeOptions, command) {
 			requireDatacenter(writeOptions, datacenter);
 			const startedMs = options.clock.monotonicMs();
-			const { index, result } = await log.propose(encodeCommand(command));
+			const { index, result } = await (quota === undefined ? propose(command) : quota.admit(command, propose));
 			const elapsedMs = options.clock.monotonicMs() - startedMs;
 			options.timeWrite?.(command.kind, elapsedMs);
 			if (command.kind === "register" || command.kind === "deregister") {
@@ -194,7 +198,7 @@ export function createServerEndpoints(options: ServerEndpointsOptions): Endpoint
 			datacenter,
 			sendElsewhere: options.sendEventElsewhere,
 		}),
-		snapshot: snapshotEndpoints(server, { log, pool: options.serverPool, clock, logger }),
+		snapshot: snapshotEndpoints(server, { log: withinQuota(log, quota), pool: options.serverPool, clock, logger }),
 		internal: internalEndpoints(server),
 		agents: agentsEndpoints(server, { clock, random, pool: options.agents }),
 		timeline: timelineEndpoints(server, { ...options, logger }),
@@ -236,6 +240,23 @@ export function createServerEndpoints(options: ServerEndpointsOptions): Endpoint
 				requireDatacenter({ datacenter: wanted }, datacenter);
 				return options.peerAddresses();
 			},
+		},
+	};
+}
+
+/** Returns a log that refuses to restore a snapshot that is too large, because it would stop every server. */
+function withinQuota(log: ReplicatedLog<CommandResult>, quota: StateQuota | undefined): ReplicatedLog<CommandResult> {
+	if (quota === undefined) return log;
+	return {
+		start: () => log.start(),
+		propose: (command) => log.propose(command),
+		verifyLeader: () => log.verifyLeader(),
+		barrier: () => log.barrier(),
+		state: () => log.state(),
+		close: () => log.close(),
+		async restore(snapshot) {
+			await quota.admitSnapshot(paced(snapshot.pieces, snapshot.giveWay));
+			return log.restore(snapshot);
 		},
 	};
 }

@@ -10,6 +10,7 @@ import type { UserEvent } from "../endpoints/index.ts";
 import type { AgentTokens } from "../local/index.ts";
 import type { DatacenterEndpoints } from "../rpc/index.ts";
 import type { ActiveConfig } from "./active-config.ts";
+import type { Capacity } from "./capacity/index.ts";
 import type { Cluster } from "./cluster/index.ts";
 import type { AgentMetricName } from "./metrics/index.ts";
 import type { LanPool } from "./pool/index.ts";
@@ -52,5 +53,6 @@ export interface ServerParts {
 export interface ServerCore {
 	readonly engine: StateEngine;
 	readonly cluster: Cluster;
+	readonly capacity: Capacity;
 	readonly datacenters: DatacenterEndpoints;
 }

@@ -2,6 +2,7 @@ import type { Clock } from "../../lib/env/index.ts";
 import { DiscoError } from "../../lib/errors.ts";
 import { hostPort } from "../../lib/ip-address.ts";
 import type { Logger } from "../../lib/log/index.ts";
+import { ownMemory } from "../../lib/start/heap.ts";
 import { type ServerRights, tokenElsewhere } from "../access/index.ts";
 import type { RuntimeConfig } from "../config/index.ts";
 import type { AclEndpoints, Endpoints, Explain, GuardedEndpoints } from "../endpoints/index.ts";
@@ -11,6 +12,7 @@ import { callServer, createForwardingEndpoints, createGrpcService, methods, rout
 import type { StateStore } from "../state/index.ts";
 import { type ChangingAccess, openAccess } from "./access.ts";
 import { aclStored } from "./acl-settings.ts";
+import { guardMemory, watchCapacity } from "./capacity/index.ts";
 import { bounded } from "./closers.ts";
 import { aliveServers, type Cluster, type CommonClock, commonClock, openCluster } from "./cluster/index.ts";
 import { openDatacenters } from "./datacenters.ts";
@@ -134,6 +136,7 @@ async function startEngine(parts: ServerParts, self: Self): Promise<StateEngine>
 	const { log, raft } = engine;
 	opened.push(() => log.close());
 	if (raft !== undefined) opened.push(() => raft.close());
+	guardMemory(engine.store, ownMemory(), logger.named("agent.server"));
 	let isStarting = true;
 	// A log in etcd waits until etcd answers. Closing it ends the start with an error.
 	if (engine.etcd !== undefined) void parts.stopping?.then(() => (isStarting ? log.close() : undefined));
@@ -172,7 +175,10 @@ function openCore(
 		tokenElsewhere: tokenElsewhere(() => engine.store.acl),
 	});
 	opened.push(() => datacenters.close());
-	return { engine, cluster, datacenters };
+	const members = () => parts.pool()?.members() ?? [];
+	const capacity = watchCapacity({ config, engine, members, metrics, clock, logger: logger.named("agent.server") });
+	opened.push(capacity.close);
+	return { engine, cluster, datacenters, capacity };
 }
 
 /** Refuses removed agents, accepts the certificates of the cluster's authority, and leaves the leadership to servers that can sign. */

@@ -4,11 +4,14 @@ import type { Network } from "../../lib/env/index.ts";
 import { DiscoError } from "../../lib/errors.ts";
 import type { Logger } from "../../lib/log/index.ts";
 import { nodeClock, nodeDisk, nodeRandom, sha256 } from "../../lib/node/index.ts";
+import { ownMemory } from "../../lib/start/heap.ts";
 import type { RuntimeConfig } from "../config/index.ts";
 import type { Leadership } from "../endpoints/index.ts";
 import { type CommandResult, stateMachine } from "../fsm/index.ts";
 import { MemoryLog, type Peer, type ReplicatedLog } from "../raft/index.ts";
 import { StateStore } from "../state/index.ts";
+import { logBytesOf } from "./capacity/budget.ts";
+import { requireRoomForSnapshots } from "./capacity/memory-guard.ts";
 import { type EtcdEngine, etcdEngine, type RaftEngine, raftEngine } from "./cluster/index.ts";
 
 /** A server's state with the log that changes it. */
@@ -27,7 +30,7 @@ const wakeSlices = (slice: () => void) => void setImmediate(slice);
 
 /**
  * Returns this server's engine, which still has to be started: in memory with `-dev`, in etcd if it is configured, otherwise Raft, even for a
- * single server. Fails with `RESTORE_INCOMPLETE`, `RESTORE_REFUSED`, `TLS_FILE_INVALID` or `PASSWORD_FILE_INVALID`.
+ * single server. Fails with `MEMORY_FULL`, `RESTORE_INCOMPLETE`, `RESTORE_REFUSED`, `TLS_FILE_INVALID` or `PASSWORD_FILE_INVALID`.
  */
 export async function openEngine(
 	config: RuntimeConfig,
@@ -53,10 +56,14 @@ export async function openEngine(
 			"RESTORE_INCOMPLETE",
 			`the data in ${config.dataFolder} is incomplete, because disco cluster init -restore=FILE was interrupted; run it again`,
 		);
+	const folder = join(config.dataFolder, "raft");
+	const memory = ownMemory();
+	requireRoomForSnapshots(folder, memory);
 	const engine = raftEngine({
 		...common,
 		config: config.cluster,
-		folder: join(config.dataFolder, "raft"),
+		folder,
+		logBytes: logBytesOf(memory),
 		disk: nodeDisk,
 		network,
 	});

@@ -55,6 +55,7 @@ export type {
 	NodeInfoRecord,
 	NodeRecord,
 	NodeServicesRecord,
+	PastCounts,
 	PreparedQueryContent,
 	PreparedQueryRecord,
 	QueryFailover,
@@ -78,6 +79,7 @@ export type {
 	WithLostServers,
 	WriteOrigin,
 } from "./records.ts";
+export { checkBytes, keyBytes, recordBytes, serviceBytes } from "./sizes.ts";
 export type { SnapshotRecord, StateIndexes, StateRestore, StateSnapshot } from "./state-snapshot.ts";
 export { type StateObserver, StateStore } from "./state-store.ts";
 export type { SessionEnd } from "./tables.ts";

@@ -3,6 +3,7 @@ import { deepFreeze } from "./freeze.ts";
 import type { Journal } from "./journal.ts";
 import { OrderedMap } from "./ordered-map.ts";
 import type { QueryResult } from "./records.ts";
+import { recordBytes } from "./sizes.ts";
 import type { WatchSet } from "./watch-set.ts";
 import type { TableName, Watches } from "./watches.ts";
 
@@ -23,12 +24,16 @@ export class ListedTable<Value> {
 		this.#name = name;
 		this.#watches = watches;
 		this.#journal = journal;
-		this.#records = new OrderedMap(journal);
+		this.#records = new OrderedMap<Value>(journal, recordBytes);
 	}
 
 	/** Log index of the last change; 0 before the first. */
 	get index(): number {
 		return this.#index;
+	}
+
+	get sizeBytes(): number {
+		return this.#records.sizeBytes;
 	}
 
 	get(key: string): Value | undefined {

@@ -18,15 +18,27 @@ function compare(a: string, b: string): number {
 export class OrderedMap<Value> {
 	#tree: InstanceType<typeof BTree<string, Value>>;
 	readonly #journal: Journal | undefined;
+	readonly #sizeOf: ((value: Value) => number) | undefined;
+	#sizeBytes = 0;
 
-	/** With a journal, changes made during a transaction can be undone. */
-	constructor(journal?: Journal) {
+	/** With a journal, changes made during a transaction can be undone. With `sizeOf`, the map adds up the sizes of its values. */
+	constructor(journal?: Journal, sizeOf?: (value: Value) => number) {
 		this.#journal = journal;
+		this.#sizeOf = sizeOf;
 		this.#tree = new BTree<string, Value>(undefined, compare);
 	}
 
 	get size(): number {
 		return this.#tree.size;
+	}
+
+	/** The sum of `sizeOf` for all values. Values that `takePrefixed` has moved count until they are passed to `uncount`. */
+	get sizeBytes(): number {
+		return this.#sizeBytes;
+	}
+
+	uncount(value: Value): void {
+		this.#sizeBytes -= this.#sizeOf?.(value) ?? 0;
 	}
 
 	get(key: string): Value | undefined {
@@ -39,11 +51,13 @@ export class OrderedMap<Value> {
 
 	set(key: string, value: Value): void {
 		if (this.#journal?.recording === true) this.#noteInverse(this.#journal, key);
+		this.#count(key, value);
 		this.#tree.set(key, value);
 	}
 
 	delete(key: string): boolean {
 		if (this.#journal?.recording === true) this.#noteInverse(this.#journal, key);
+		this.#count(key, undefined);
 		return this.#tree.delete(key);
 	}
 
@@ -135,9 +149,18 @@ export class OrderedMap<Value> {
 		return copy;
 	}
 
+	/** Counts the value that a key is about to get instead of its present one. */
+	#count(key: string, next: Value | undefined): void {
+		const sizeOf = this.#sizeOf;
+		if (sizeOf === undefined) return;
+		const before = this.#tree.get(key);
+		this.#sizeBytes += (next === undefined ? 0 : sizeOf(next)) - (before === undefined ? 0 : sizeOf(before));
+	}
+
 	#noteInverse(journal: Journal, key: string): void {
 		const before = this.#tree.get(key);
 		journal.note(() => {
+			this.#count(key, before);
 			if (before === undefined) this.#tree.delete(key);
 			else this.#tree.set(key, before);
 		});

@@ -23,6 +23,10 @@ export class QueryTable {
 		this.#idsBySession = new OrderedMap(journal);
 	}
 
+	get sizeBytes(): number {
+		return this.#table.sizeBytes;
+	}
+
 	get(id: string, watchSet: WatchSet | undefined): QueryResult<PreparedQueryRecord | undefined> {
 		return this.#table.answer(this.#record(id), watchSet);
 	}

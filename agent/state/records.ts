@@ -329,6 +329,12 @@ export interface KvHistoryRule {
 	readonly revisionsMax: number;
 }
 
+/** Numbers of revisions of keys, and of remembered deletes. */
+export interface PastCounts {
+	readonly revisions: number;
+	readonly tombstones: number;
+}
+
 /** The author and time of a write, as known to the server that received it. */
 export interface WriteOrigin {
 	/** Milliseconds since the Unix epoch. */

@@ -25,6 +25,10 @@ export class SessionTable {
 		this.#idsByCheck = new OrderedMap(journal);
 	}
 
+	get sizeBytes(): number {
+		return this.#table.sizeBytes;
+	}
+
 	has(id: string): boolean {
 		return this.#table.get(compositeKey(id)) !== undefined;
 	}

@@ -1,18 +1,22 @@
 import { DiscoError } from "../../lib/errors.ts";
 import type { AclChange } from "./acl/records.ts";
 import type { HashSecret } from "./acl/token-table.ts";
+import type { CatalogTables } from "./catalog/tables.ts";
 import { deregister, register } from "./catalog/writes.ts";
 import type { EnrollmentChange } from "./enrollment-records.ts";
 import { type KeptEnrollment, withKeptEnrollment } from "./kept-enrollment.ts";
-import { deletedPerSlice } from "./kv/table.ts";
+import { deletedPerSlice, uncountedPerSlice } from "./kv/table.ts";
 import type {
 	AuthorityContent,
 	AutopilotContent,
 	CoordinateRecord,
 	Deregistration,
 	KvHistoryRule,
+	KvRecord,
 	KvWrite,
+	PastCounts,
 	PreparedQueryContent,
+	PreparedQueryRecord,
 	Registration,
 	SessionContent,
 	SessionRecord,
@@ -26,13 +30,15 @@ import { checksOfSession } from "./session-table.ts";
 import { restoreInto, snapshotRecords } from "./snapshot-tables.ts";
 import { StateReads } from "./state-reads.ts";
 import type { StateRestore, StateSnapshot } from "./state-snapshot.ts";
-import { newTables, type SessionEnd, type Tables } from "./tables.ts";
+import { newTables, pastOfTables, type SessionEnd, sizeOfTables, type Tables } from "./tables.ts";
 import { sessionChange } from "./timeline-changes.ts";
 import { executeTxn } from "./transaction.ts";
 import { type ChangeListener, type SliceScheduler, Watches } from "./watches.ts";
 
 /** Number of revisions that the history adds in one slice, which takes a few milliseconds. */
 const revisionsPerSlice = 256;
+/** Observers are notified of growth in steps of this size. */
+const growthStepBytes = 512 * 1024;
 
 /**
  * The replicated state of a datacenter's servers, in memory.
@@ -49,6 +55,9 @@ export class StateStore extends StateReads {
 	protected tables: Tables;
 	/** Resolves when the history has all keys of a large recursive delete. */
 	#catchingUp: Promise<void> | undefined;
+	#uncounting: Promise<void> | undefined;
+	/** The size at which observers are next notified of growth. */
+	#nextGrowthBytes = growthStepBytes;
 
 	/**
 	 * `wakeSlices` runs a function soon, but not immediately: waiters are woken in slices after the write has returned. `hashSecret` returns
@@ -69,6 +78,38 @@ export class StateStore extends StateReads {
 	/** Counts changes. `listen` reports each of them. */
 	get changes(): number {
 		return this.watches.changes;
+	}
+
+	/** The estimated memory of keys, catalog, sessions, queries and ACL records. It counts against the quota. */
+	get sizeBytes(): number {
+		return sizeOfTables(this.tables);
+	}
+
+	/** The estimated memory of the revisions of keys and of the tombstones. */
+	get pastBytes(): number {
+		return pastOfTables(this.tables);
+	}
+
+	/** Resolves when `sizeBytes` no longer includes the keys of a large recursive delete; undefined if it does not. */
+	get uncounting(): Promise<void> | undefined {
+		return this.#uncounting;
+	}
+
+	pastCounts(): PastCounts {
+		return { revisions: this.tables.history.count, tombstones: this.tables.kv.tombstones.count };
+	}
+
+	/** Single records of the catalog, without indexes and watches, like the next two methods. */
+	get catalogRecords(): Pick<CatalogTables, "node" | "service" | "check"> {
+		return this.tables.catalog;
+	}
+
+	storedKey(key: string): KvRecord | undefined {
+		return this.tables.kv.get(key, undefined).value;
+	}
+
+	storedQuery(id: string): PreparedQueryRecord | undefined {
+		return this.tables.queries.get(id, undefined).value;
 	}
 
 	/** Calls `listener` with each change from now on, or no longer if it is undefined. There is only one listener. */
@@ -103,6 +144,7 @@ export class StateStore extends StateReads {
 	kvWrite(index: number, write: KvWrite, origin?: WriteOrigin): boolean {
 		const happened = this.#recorded(index, origin, () => this.tables.kv.write(index, write, origin));
 		if (!this.tables.history.isComplete) this.#catchingUp ??= this.#catchUp();
+		if (this.tables.kv.countsDeletedKeys) this.#uncounting ??= this.#uncount();
 		return happened;
 	}
 
@@ -138,6 +180,31 @@ export class StateStore extends StateReads {
 			if (!this.tables.kv.hasDeletedKeysLeft) this.tables.history.catchUp(revisionsPerSlice);
 		}
 		this.#catchingUp = undefined;
+	}
+
+	async #uncount(): Promise<void> {
+		while (this.tables.kv.countsDeletedKeys) {
+			await this.watches.pause();
+			this.tables.kv.uncountDeleted(uncountedPerSlice);
+		}
+		this.#uncounting = undefined;
+	}
+
+	/** Forgets the oldest revisions and tombstones, until at most these numbers are left. */
+	keepNewest({ revisions, tombstones }: PastCounts): void {
+		const { kv, history } = this.tables;
+		kv.noteDeleted();
+		history.keepNewest(revisions);
+		kv.tombstones.keepNewest(tombstones);
+	}
+
+	/** Notifies the observers if the state has grown by another step. Called after each command. */
+	noteGrowth(tables = this.tables): void {
+		const bytes =
+			this.sizeBytes + this.pastBytes + (tables === this.tables ? 0 : sizeOfTables(tables) + pastOfTables(tables));
+		const hasGrown = bytes >= this.#nextGrowthBytes;
+		if (hasGrown || bytes + growthStepBytes < this.#nextGrowthBytes) this.#nextGrowthBytes = bytes + growthStepBytes;
+		if (hasGrown) for (const observer of this.#observers) observer.grew?.();
 	}
 
 	/** Replaces the rules and forgets the revisions that the new ones do not keep. */
@@ -248,11 +315,18 @@ export class StateStore extends StateReads {
 	 */
 	restore(kept?: KeptEnrollment): StateRestore {
 		const tables = this.#newTables();
-		return restoreInto(tables, () => {
+		const { add, finish } = restoreInto(tables, () => {
 			this.tables = kept === undefined ? tables : withKeptEnrollment(tables, this.tables, kept);
 			this.watches.allChanged();
 			for (const observer of this.#observers) observer.restored?.();
 		});
+		return {
+			add: (record) => {
+				add(record);
+				this.noteGrowth(tables);
+			},
+			finish,
+		};
 	}
 
 	/** Runs a write that consists of several changes, and undoes all of them if it fails or if its outcome did not succeed. */
@@ -322,6 +396,8 @@ export interface StateObserver {
 	readonly enrollmentChanged?: () => void;
 	/** Called after a snapshot replaced the whole state. */
 	readonly restored?: () => void;
+	/** Called whenever the state, or one that is being restored, needs half a MiB more memory. */
+	readonly grew?: () => void;
 }
 
 /**

@@ -34,6 +34,16 @@ export interface Tables {
 	readonly enrollment: EnrollmentTable;
 }
 
+/** Returns the estimated memory of the records that clients write (`sizes.ts`). The other tables have fixed limits, or one entry for each node. */
+export function sizeOfTables({ kv, catalog, sessions, queries, acl }: Tables): number {
+	return kv.sizeBytes + catalog.sizeBytes + sessions.sizeBytes + queries.sizeBytes + acl.sizeBytes;
+}
+
+/** Returns the estimated memory of the revisions of keys and of the tombstones. */
+export function pastOfTables({ kv, history }: Tables): number {
+	return history.memoryBytes + kv.tombstones.sizeBytes;
+}
+
 /** A session that ended, with the keys that it had locked. */
 export interface SessionEnd {
 	readonly session: SessionRecord;

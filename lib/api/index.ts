@@ -83,6 +83,7 @@ export type {
 } from "./registration.ts";
 export type { RouteInstanceReport, RouteReport, RouteTraffic } from "./routes.ts";
 export type { SearchResults } from "./search.ts";
+export { conditionTags, freeBytesMin, type ServerFault, stateWarningPercent } from "./server-condition.ts";
 export type {
 	BriefNodeSummary,
 	BriefServiceSummary,

@@ -3,6 +3,7 @@ import {
 	aclWrite,
 	keyringRead,
 	keyringWrite,
+	nodeRead,
 	nodeWrite,
 	operatorRead,
 	operatorWrite,
@@ -17,6 +18,16 @@ const writes = { needs: (by: Requester) => by.require(operatorWrite) };
 /** A snapshot contains every secret, and restoring one replaces all tokens. */
 const everything = { needs: (by: Requester) => by.require(aclWrite) };
 
+/** `disco status` needs the servers and their health on every machine of a secure cluster, so the tokens that read nodes there may see them. */
+const readsServers = {
+	needs(by: Requester) {
+		const isOfMachine = by.parts.state.enrollment
+			.admissions()
+			.some(({ accessorIds, isRemoved }) => !isRemoved && accessorIds.includes(by.accessorId));
+		if (!isOfMachine || !by.may(nodeRead, "")) by.require(operatorRead);
+	},
+};
+
 /** Hides the names of those services of lost servers that the requester may not read. */
 function withReadableServices(by: Requester, health: AutopilotHealth): AutopilotHealth {
 	if (health.lostServers === undefined) return health;
@@ -29,12 +40,12 @@ function withReadableServices(by: Requester, health: AutopilotHealth): Autopilot
 
 export const operatorRules: FamilyRules<"operator"> = {
 	keyring: { needs: (by, { operation }) => by.require(operation === "list-keys" ? keyringRead : keyringWrite) },
-	raftConfiguration: reads,
+	raftConfiguration: readsServers,
 	removePeer: writes,
 	transferLeadership: writes,
 	autopilotConfiguration: reads,
 	setAutopilotConfiguration: writes,
-	autopilotHealth: { ...reads, shows: withReadableServices },
+	autopilotHealth: { ...readsServers, shows: withReadableServices },
 	usage: reads,
 };
 

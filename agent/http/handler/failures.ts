@@ -51,6 +51,7 @@ const statusByCode: Readonly<Record<string, number>> = {
 	LOG_BUSY: 503,
 	BODIES_TOO_LARGE: 503,
 	WAIT_ABORTED: 503,
+	STATE_FULL: 507,
 };
 
 /** Creates an error that is answered with status 400. */

@@ -37,6 +37,8 @@ export interface HttpConfig extends Partial<HttpSettings> {
 	readonly scriptChecks: boolean;
 	/** Whether to accept only what Consul accepts (`-compat`): no registration envelope, and no `script`. */
 	readonly compat: boolean;
+	/** Returns whether a secret is the token that `disco cluster join` has stored for the commands on this machine. */
+	readonly isMachineToken?: (secret: string) => boolean;
 	/** Value of the header `X-Consul-Default-ACL-Policy` (default: `allow`). */
 	readonly defaultAclPolicy?: "allow" | "deny";
 }

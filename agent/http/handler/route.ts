@@ -41,7 +41,7 @@ interface OperationParts {
 	/**
 	 * `open`: no permission is needed. `guarded`: the endpoints that the handler calls check the token. `filtered`: the handler checks
 	 * permissions itself, and leaves out what the token may not read. Otherwise, the token needs the permission for the name that `of`
-	 * returns, or the answer is 403; if `of` returns undefined, nothing with this name exists, and the handler says so.
+	 * returns, or the answer is 403; if `of` returns undefined, none is needed, for example because nothing with this name exists.
 	 */
 	readonly permission:
 		| "open"

@@ -52,6 +52,8 @@ export function raftEngine(parts: {
 	readonly config: ClusterConfig;
 	/** The folder of the log, which no other code uses. */
 	readonly folder: string;
+	/** Limits the entries that are collected before a snapshot, and those that are kept after it. Absent: the log's own defaults. */
+	readonly logBytes?: number;
 	readonly clock: Clock;
 	readonly random: Random;
 	readonly disk: Disk;
@@ -86,6 +88,7 @@ export function raftEngine(parts: {
 		timings,
 		snapshotAfterEntries,
 		trailingEntries,
+		...(parts.logBytes === undefined ? {} : { snapshotAfterBytes: parts.logBytes, trailingBytes: parts.logBytes }),
 		onFailed: (error) => {
 			const isNewer = error.code === "DATA_NEWER";
 			const text = isNewer

@@ -95,10 +95,19 @@ export const agentMetrics = {
 	},
 	"raft.applied_index": { type: "gauge", help: "Index of the last entry that this server has applied." },
 	"raft.apply": { type: "counter", help: "Writes that this server has proposed as the leader." },
+	"raft.can_write": {
+		type: "gauge",
+		help: "0 if this server cannot write, because its disk is full or has failed, or because of etcd.",
+	},
 	"raft.commitTime": {
 		type: "summary",
 		unit: "milliseconds",
 		help: "Time until a write is stored by a majority and applied (leader).",
+	},
+	"raft.disk_free_bytes": {
+		type: "gauge",
+		unit: "bytes",
+		help: "Free space on the disk of the log (servers with their own log).",
 	},
 	"raft.last_index": { type: "gauge", help: "Index of the last entry in this server's log." },
 	"raft.leader_changes": { type: "gauge", help: "Changes of the leader in the last ten minutes." },
@@ -142,8 +151,18 @@ export const agentMetrics = {
 		type: "gauge",
 		help: "Services whose last healthy instances stay in answers, because most failed within a minute (servers).",
 	},
+	"state.quota_bytes": {
+		type: "gauge",
+		unit: "bytes",
+		help: "Size above which the leader refuses writes that grow the state (servers).",
+	},
 	"state.service_instances": { type: "gauge", help: "Instances of services in the catalog (servers)." },
 	"state.services": { type: "gauge", help: "Different services in the catalog (servers)." },
+	"state.size_bytes": {
+		type: "gauge",
+		unit: "bytes",
+		help: "Estimated memory of the state, which counts against its quota (servers).",
+	},
 	"txn.apply": { type: "summary", unit: "milliseconds", help: "Time to apply a transaction (leader)." },
 	version: { type: "gauge", help: "Always 1; the label version has the agent's version." },
 } as const satisfies MetricTable;

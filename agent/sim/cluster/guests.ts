@@ -1,7 +1,7 @@
 import type { Clock } from "../../../lib/env/index.ts";
 import type { AclSettings } from "../../access/acl/family.ts";
 import type { Leadership, Endpoints as ServerEndpoints } from "../../endpoints/index.ts";
-import type { CommandResult } from "../../fsm/index.ts";
+import type { CommandResult, StateQuota } from "../../fsm/index.ts";
 import type { ReplicatedLog } from "../../raft/index.ts";
 import { createServerEndpoints } from "../../runtime/server-endpoints.ts";
 import type { StateStore } from "../../state/index.ts";
@@ -22,6 +22,8 @@ export interface StartedServer {
 export interface Guest {
 	/** The servers' settings of access control, if the guest needs it. */
 	readonly acl?: AclSettings;
+	/** Returns the quota of a server that starts, if the guest needs one. */
+	readonly quota?: (parts: StartedServer) => StateQuota;
 	/** Called when a server has started. */
 	readonly started?: (parts: StartedServer & { readonly endpoints: ServerEndpoints }) => void;
 	/** Runs in parallel with the other clients and the faults until `ends` returns true. */
@@ -43,6 +45,7 @@ export function openEndpoints(
 		...parts,
 		random: world.random,
 		datacenter: "dc1",
+		quota: world.guests.find((guest) => guest.quota !== undefined)?.quota?.(parts),
 		leaderAddress,
 		peerAddresses: () => [],
 		...(acl === undefined ? {} : { acl }),

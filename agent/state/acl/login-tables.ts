@@ -21,6 +21,10 @@ class KeyedTable<Content, Value extends Content & Indexed> {
 		this.#keyOf = keyOf;
 	}
 
+	get sizeBytes(): number {
+		return this.table.sizeBytes;
+	}
+
 	get(key: string, watchSet?: WatchSet): QueryResult<Value | undefined> {
 		return this.table.answer(this.table.get(tableKey(key)), watchSet);
 	}

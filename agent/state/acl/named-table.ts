@@ -26,6 +26,10 @@ export class AclNamedTable<Value extends Named> {
 		this.#keys = new OrderedMap(journal);
 	}
 
+	get sizeBytes(): number {
+		return this.#table.sizeBytes;
+	}
+
 	/** Log index of the last change; 0 before the first. */
 	get index(): number {
 		return this.#table.index;

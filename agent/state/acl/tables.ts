@@ -40,6 +40,16 @@ export class AclTables {
 		this.#journal = journal;
 	}
 
+	get sizeBytes(): number {
+		return (
+			this.policies.sizeBytes +
+			this.roles.sizeBytes +
+			this.tokens.sizeBytes +
+			this.authMethods.sizeBytes +
+			this.bindingRules.sizeBytes
+		);
+	}
+
 	/** Log index of the last change of a policy, role or token. It moves whenever the rights of a token may have changed. */
 	get index(): number {
 		return Math.max(this.policies.index, this.roles.index, this.tokens.index);

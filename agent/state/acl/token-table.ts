@@ -29,6 +29,10 @@ export class AclTokenTable {
 		this.#expiring = new OrderedMap(journal);
 	}
 
+	get sizeBytes(): number {
+		return this.#table.sizeBytes;
+	}
+
 	/** Log index of the last change; 0 before the first. */
 	get index(): number {
 		return this.#table.index;

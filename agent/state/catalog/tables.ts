@@ -5,6 +5,7 @@ import { LastLists } from "../last-lists.ts";
 import { OrderedMap } from "../ordered-map.ts";
 import { RecentChanges } from "../recent-changes.ts";
 import type { CheckRecord, NodeRecord, ServiceRecord } from "../records.ts";
+import { checkBytes, recordBytes, serviceBytes } from "../sizes.ts";
 import type { Timeline } from "../timeline.ts";
 import { checkChange, nodeChange, serviceChange } from "../timeline-changes.ts";
 import type { TableName, Watches } from "../watches.ts";
@@ -85,9 +86,9 @@ export class CatalogTables {
 		this.#journal = journal;
 		this.#timeline = timeline;
 		this.#followers = followers;
-		this.#nodes = new OrderedMap(journal);
-		this.#services = new OrderedMap(journal);
-		this.#checks = new OrderedMap(journal);
+		this.#nodes = new OrderedMap<NodeRecord>(journal, recordBytes);
+		this.#services = new OrderedMap<ServiceRecord>(journal, serviceBytes);
+		this.#checks = new OrderedMap<CheckRecord>(journal, checkBytes);
 		this.#nodeIndexes = new OrderedMap(journal);
 		this.#serviceIndexes = new OrderedMap(journal);
 		this.#nodeNamesById = new OrderedMap(journal);
@@ -100,6 +101,10 @@ export class CatalogTables {
 
 	get indexes(): CatalogIndexes {
 		return this.#indexes;
+	}
+
+	get sizeBytes(): number {
+		return this.#nodes.sizeBytes + this.#services.sizeBytes + this.#checks.sizeBytes;
 	}
 
 	/** Number of services that have an instance. */

@@ -4,6 +4,7 @@ import type { Journal } from "../journal.ts";
 import { OrderedMap } from "../ordered-map.ts";
 import { PrefixMap } from "../prefix-map.ts";
 import type { KvHistoryRule, KvRecord, KvRevision } from "../records.ts";
+import { textBytes } from "../sizes.ts";
 import { RevisionAges } from "./revision-ages.ts";
 import { WaitingRevisions } from "./waiting-revisions.ts";
 
@@ -32,8 +33,24 @@ export class KvHistory {
 
 	constructor(journal: Journal) {
 		this.#journal = journal;
-		this.#revisions = new OrderedMap(journal);
+		this.#revisions = new OrderedMap(journal, overheadOf);
 		this.#ages = new RevisionAges(journal);
+	}
+
+	get count(): number {
+		return this.#count;
+	}
+
+	/** The memory of all revisions. Values count even if a key still has them. */
+	get memoryBytes(): number {
+		return this.#sizeBytes + this.#revisions.sizeBytes;
+	}
+
+	/** Forgets the oldest revisions until at most `countMax` are left. */
+	keepNewest(countMax: number): void {
+		this.catchUp();
+		this.#forgetOldest(countMax);
+		this.#ages.compact();
 	}
 
 	rules(): KvHistoryRule[] {
@@ -187,8 +204,8 @@ export class KvHistory {
 		this.#resize(-forgotten.length, -forgotten.reduce((sum, revision) => sum + sizeOf(revision), 0));
 	}
 
-	#forgetOldest(): void {
-		while (this.#count > historyRevisionsMax || this.#sizeBytes > historyBytesMax) {
+	#forgetOldest(countMax = historyRevisionsMax): void {
+		while (this.#count > countMax || this.#sizeBytes > historyBytesMax) {
 			const oldest = this.#ages.takeOldest();
 			if (oldest === undefined) return;
 			this.#shorten(oldest.key, 1);
@@ -238,6 +255,11 @@ function formerState({ key, modifyIndex, value, flags }: KvRecord, replacedAt: n
 
 function* eachOf(lists: Iterable<readonly KvRevision[]>): Generator<KvRevision> {
 	for (const list of lists) yield* list;
+}
+
+/** Returns the memory of a key's revisions without their values. Each has a copy of the key. */
+function overheadOf(revisions: readonly KvRevision[]): number {
+	return revisions.length * (200 + textBytes(revisions[0]?.key ?? ""));
 }
 
 function sizeOf({ value, note }: KvRevision): number {

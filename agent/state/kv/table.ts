@@ -6,6 +6,7 @@ import { DeletedTree } from "../deleted-tree.ts";
 import type { Journal } from "../journal.ts";
 import { OrderedMap } from "../ordered-map.ts";
 import type { KvRecord, KvRevision, KvWrite, QueryResult, WriteOrigin } from "../records.ts";
+import { keyBytes } from "../sizes.ts";
 import type { Timeline } from "../timeline.ts";
 import { lockChange } from "../timeline-changes.ts";
 import { followAll, type WatchSet } from "../watch-set.ts";
@@ -26,6 +27,9 @@ const unknownOrigin: WriteOrigin = Object.freeze({ timeMs: 0, author: "" });
 /** Number of deleted keys that are noted in one slice, which takes about a millisecond. */
 export const deletedPerSlice = 512;
 
+/** Number of deleted keys whose sizes are subtracted in one slice, which takes a few milliseconds. */
+export const uncountedPerSlice = 16_384;
+
 /** Keys with their values, locks and tombstones. The rules for indexes are in test/conformance/http/README.md, "Indexes" and "KV". */
 export class KvTable {
 	readonly #watches: Watches;
@@ -40,6 +44,8 @@ export class KvTable {
 	readonly #held: OrderedMap<string>;
 	/** A large recursive delete whose keys are not all in the tombstones yet. */
 	#deleted: DeletedTree | undefined;
+	/** Large recursive deletes whose keys still count in `sizeBytes`. */
+	readonly #counted: DeletedTree[] = [];
 	/** Index of the last write that changed anything, deletes included. */
 	#index = 0;
 	/** Author and time of the write that is being applied. */
@@ -59,7 +65,7 @@ export class KvTable {
 		this.#sessions = parts.sessions;
 		this.#history = parts.history;
 		this.#timeline = parts.timeline;
-		this.#records = new OrderedMap(parts.journal);
+		this.#records = new OrderedMap<KvRecord>(parts.journal, keyBytes);
 		this.#tombstones = new Tombstones(parts.journal);
 		this.#held = new OrderedMap(parts.journal);
 		this.#views = new KvViews((prefix) => this.#indexesOfPrefix(prefix));
@@ -67,6 +73,26 @@ export class KvTable {
 
 	get size(): number {
 		return this.#records.size;
+	}
+
+	get sizeBytes(): number {
+		return this.#records.sizeBytes;
+	}
+
+	get tombstones(): Pick<Tombstones, "count" | "sizeBytes" | "keepNewest"> {
+		return this.#tombstones;
+	}
+
+	/** Whether `uncountDeleted` has something to do. */
+	get countsDeletedKeys(): boolean {
+		return this.#counted.length > 0;
+	}
+
+	/** Subtracts the next keys of large recursive deletes from `sizeBytes`. */
+	uncountDeleted(countMax: number): void {
+		const [tree] = this.#counted;
+		for (const record of tree?.take(countMax) ?? []) this.#records.uncount(record);
+		if (tree?.isTaken === true) this.#counted.shift();
 	}
 
 	/** Returns the record of a key. For a missing key the index is the table's, but its waiters wake only when the key is created. */
@@ -268,6 +294,8 @@ export class KvTable {
 		this.#tombstones.makeRoom(records.size, index);
 		// The tombstones forget larger trees immediately.
 		if (records.size <= tombstonesMax) this.#deleted = deleted;
+		this.#counted.push(new DeletedTree(index, this.#origin, records));
+		this.uncountDeleted(uncountedPerSlice);
 		this.#history.addDeleted(new DeletedTree(index, this.#origin, records));
 		this.#timeline.addDeleted([first[0] ?? "", records.last()?.key ?? ""], records.size);
 		this.#index = index;

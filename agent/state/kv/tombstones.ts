@@ -1,6 +1,7 @@
 import { byteOrderKey } from "../byte-order.ts";
 import type { Journal } from "../journal.ts";
 import { OrderedMap } from "../ordered-map.ts";
+import { textBytes } from "../sizes.ts";
 
 /** Limits the number of remembered deletes. Beyond it, the oldest are forgotten and the floor rises. */
 export const tombstonesMax = 65_536;
@@ -42,12 +43,28 @@ export class Tombstones {
 
 	constructor(journal?: Journal) {
 		this.#journal = journal;
-		this.#byKey = new OrderedMap(journal);
+		this.#byKey = new OrderedMap(journal, tombstoneBytes);
 		this.#groups = new OrderedMap(journal);
 	}
 
 	get floor(): number {
 		return this.#floor;
+	}
+
+	get count(): number {
+		return this.#count;
+	}
+
+	get sizeBytes(): number {
+		return this.#byKey.sizeBytes;
+	}
+
+	/** Forgets the oldest deletes until at most `countMax` are left, and frees their memory. */
+	keepNewest(countMax: number): void {
+		this.#forgetOldest(countMax);
+		this.#checked = undefined;
+		if (this.#count === 0) this.#clear();
+		else this.#removeForgotten(Number.POSITIVE_INFINITY);
 	}
 
 	add(key: string, index: number): void {
@@ -150,7 +167,7 @@ export class Tombstones {
 			this.#byKey = byKey;
 			this.#groups = groups;
 		});
-		this.#byKey = new OrderedMap(this.#journal);
+		this.#byKey = new OrderedMap(this.#journal, tombstoneBytes);
 		this.#groups = new OrderedMap(this.#journal);
 		this.#setCount(0);
 	}
@@ -171,6 +188,10 @@ export class Tombstones {
 		});
 		this.#floor = floor;
 	}
+}
+
+function tombstoneBytes({ key }: Tombstone): number {
+	return 150 + textBytes(key);
 }
 
 function* above(floor: number, tombstones: Iterable<Tombstone>): Generator<Tombstone> {

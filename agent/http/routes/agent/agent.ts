@@ -15,6 +15,14 @@ import { readableBy } from "./readable-entries.ts";
 
 const ownNode = (_request: ApiRequest, { config }: Context) => config.nodeName;
 
+/** The permission for facts that `disco status` needs. The machine's own token may read them without it. */
+export const readsOwnAgent = {
+	resource: "agent",
+	access: "read",
+	of: ({ ownToken }: ApiRequest, { config }: Context) =>
+		config.isMachineToken?.(ownToken) === true ? undefined : config.nodeName,
+} as const;
+
 /** The endpoints `/v1/agent/...` about the agent itself. They are never forwarded, and their answers have no index. */
 export const agentRoutes: readonly Route[] = [
 	{
@@ -22,7 +30,7 @@ export const agentRoutes: readonly Route[] = [
 		about: { GET: { summary: "Read the agent's configuration, statistics and member entry" } },
 		methods: {
 			GET: {
-				permission: { resource: "agent", access: "read", of: ownNode },
+				permission: readsOwnAgent,
 				handle: (_request, context) => json(context.self() as Encodable),
 			},
 		},

@@ -1,6 +1,7 @@
 import { X509Certificate } from "node:crypto";
 import { json, type Reply } from "../../handler/reply.ts";
 import type { ApiRequest, Context, Route } from "../../handler/route.ts";
+import { readsOwnAgent } from "./agent.ts";
 
 const criticalDaysDefault = 7;
 const warningDaysDefault = 30;
@@ -12,7 +13,7 @@ export const agentCertificatesRoutes: readonly Route[] = [
 		about: { GET: { summary: "Read how long the agent's certificates are valid" } },
 		methods: {
 			GET: {
-				permission: { resource: "agent", access: "read", of: (_request, { config }) => config.nodeName },
+				permission: readsOwnAgent,
 				handle: certificates,
 			},
 		},

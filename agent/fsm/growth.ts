@@ -1,0 +1,159 @@
+import {
+	type CheckContent,
+	checkBytes,
+	keyBytes,
+	type NodeContent,
+	type Registration,
+	recordBytes,
+	type ServiceContent,
+	type SnapshotRecord,
+	type StateStore,
+	serviceBytes,
+	type TxnOperation,
+} from "../state/index.ts";
+import type { Command } from "./command.ts";
+import { decodeSnapshot } from "./snapshot-form.ts";
+
+/** The result of an existing check does not count as growth up to this length: the default limit for outputs, and the note that one was cut. */
+const freeOutputMax = 4_096 + 256;
+
+/** Returns by how many bytes a command can grow `StateStore.sizeBytes`; 0 if it does not. The estimate assumes that its conditions hold. */
+export function growthOf(store: StateStore, command: Command): number {
+	switch (command.kind) {
+		case "kv":
+			return "value" in command.write ? keyGrowth(store, command.write) : 0;
+		case "txn":
+			return sumOf(command.operations, (operation) => operationGrowth(store, operation));
+		case "register":
+			return registrationGrowth(store, command.registration);
+		case "session-create":
+			return recordBytes(command.session);
+		case "query-set":
+			return growth(store.storedQuery(command.query.id), command.query, recordBytes);
+		case "acl":
+			return sumOf(command.changes, (change) => (change.kind.endsWith("-delete") ? 0 : recordBytes(change)));
+		case "authority":
+		case "autopilot":
+		case "coordinates":
+		case "deregister":
+		case "enrollment":
+		case "kv-history-rules":
+		case "leader":
+		case "query-delete":
+		case "session-destroy":
+			return 0;
+	}
+}
+
+/** Returns whether the cluster needs a command to manage itself: agents must be able to join, and operators to log in and to take locks. */
+export function isUpkeep(command: Command): boolean {
+	if (command.kind !== "register") return command.kind === "acl" || command.kind === "session-create";
+	const { service, checks } = command.registration;
+	return (service === undefined || service.id === "consul") && checks.every(({ checkId }) => checkId === "serfHealth");
+}
+
+/** Returns `StateStore.sizeBytes` of the state in a snapshot, without keeping its records. Fails like `decodeSnapshot`. */
+export async function sizeOfSnapshot(pieces: Iterable<Uint8Array> | AsyncIterable<Uint8Array>): Promise<number> {
+	let sum = 0;
+	const add = (record: SnapshotRecord) => {
+		sum += snapshotRecordBytes(record);
+	};
+	await decodeSnapshot(pieces, { add, finish: () => undefined });
+	return sum;
+}
+
+function snapshotRecordBytes(record: SnapshotRecord): number {
+	switch (record.kind) {
+		case "kv":
+			return keyBytes(record.value);
+		case "service":
+			return serviceBytes(record.value);
+		case "check":
+			return checkBytes(record.value);
+		case "node":
+		case "session":
+		case "query":
+		case "acl-policy":
+		case "acl-role":
+		case "acl-token":
+		case "acl-auth-method":
+		case "acl-binding-rule":
+			return recordBytes(record.value);
+		case "acl-indexes":
+		case "admission":
+		case "authority":
+		case "autopilot":
+		case "coordinate":
+		case "indexes":
+		case "join-token":
+		case "kv-history-rule":
+		case "kv-revision":
+		case "membership":
+		case "node-indexes":
+		case "service-index":
+		case "tombstone":
+			return 0;
+	}
+}
+
+function operationGrowth(store: StateStore, operation: TxnOperation): number {
+	if (!["set", "cas", "lock", "unlock"].includes(operation.verb)) return 0;
+	switch (operation.kind) {
+		case "kv":
+			return keyGrowth(store, operation);
+		case "node":
+			return nodeGrowth(store, operation.node);
+		case "service":
+			return serviceGrowth(store, operation.node, operation.service);
+		case "check":
+			return checkGrowth(store, operation.node, operation.check);
+		case "session":
+			return 0;
+	}
+}
+
+function registrationGrowth(store: StateStore, registration: Registration): number {
+	const { skipNodeUpdate, service, checks, ...node } = registration;
+	const isNodeKept = skipNodeUpdate && store.catalogRecords.node(node.node) !== undefined;
+	return (
+		(isNodeKept ? 0 : nodeGrowth(store, node)) +
+		(service === undefined ? 0 : serviceGrowth(store, node.node, service)) +
+		sumOf(checks, (check) => checkGrowth(store, node.node, check))
+	);
+}
+
+function keyGrowth(store: StateStore, write: { readonly key: string; readonly value: Uint8Array }): number {
+	const existing = store.storedKey(write.key);
+	return Math.max(0, keyBytes(write) - (existing === undefined ? 0 : keyBytes(existing)));
+}
+
+function nodeGrowth(store: StateStore, node: NodeContent): number {
+	return growth(store.catalogRecords.node(node.node), node, recordBytes);
+}
+
+function serviceGrowth(store: StateStore, node: string, service: ServiceContent): number {
+	return growth(store.catalogRecords.service(node, service.id), { ...service, node }, serviceBytes);
+}
+
+function checkGrowth(store: StateStore, node: string, check: CheckContent): number {
+	const existing = store.catalogRecords.check(node, check.checkId);
+	if (existing === undefined) return checkBytes({ ...check, node });
+	const { status, serviceName, serviceTags } = existing;
+	const output = check.output.length <= freeOutputMax ? existing.output : check.output;
+	// The name and the tags of a service are copied from the service.
+	const ofService = check.serviceId === "" ? {} : { serviceName, serviceTags };
+	const isUsual = ["passing", "warning", "critical"].includes(check.status);
+	return growth(existing, { ...check, ...ofService, ...(isUsual ? { status } : {}), node, output }, checkBytes);
+}
+
+function growth<Content extends object>(
+	existing: NoInfer<Content> | undefined,
+	content: Content,
+	sizeOf: (content: NoInfer<Content>) => number,
+): number {
+	return existing === undefined ? sizeOf(content) : Math.max(0, sizeOf({ ...existing, ...content }) - sizeOf(existing));
+}
+
+function sumOf<Item>(items: readonly Item[], sizeOf: (item: Item) => number): number {
+	return items.reduce((sum, item) => sum + sizeOf(item), 0);
+}

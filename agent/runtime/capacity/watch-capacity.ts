@@ -1,0 +1,143 @@
+import { statfs } from "node:fs/promises";
+import { conditionTags, freeBytesMin, type ServerFault, stateWarningPercent } from "../../../lib/api/index.ts";
+import type { Clock, Timer } from "../../../lib/env/index.ts";
+import { errorMessage } from "../../../lib/errors.ts";
+import type { Logger } from "../../../lib/log/index.ts";
+import type { Metrics } from "../../../lib/metrics/index.ts";
+import { ownMemory } from "../../../lib/start/heap.ts";
+import type { RuntimeConfig } from "../../config/index.ts";
+import { type CommandResult, encodeCommand, mebibytes, StateQuota } from "../../fsm/index.ts";
+import type { AgentMemberRecord } from "../../local/index.ts";
+import type { ReplicatedLog } from "../../raft/index.ts";
+import type { StateStore } from "../../state/index.ts";
+import type { EtcdEngine, RaftEngine } from "../cluster/index.ts";
+import type { AgentMetricName } from "../metrics/index.ts";
+import { defaultQuotaBytes } from "./budget.ts";
+
+const intervalMs = 2_000;
+/** The used part of the quota is announced in steps, because each change is a message to all agents. */
+const percentStep = 5;
+
+type Tags = AgentMemberRecord["tags"];
+
+/** The room that a server has in its memory and on its disk. */
+export interface Capacity {
+	readonly quota: StateQuota;
+	/** Returns the tags with which the server announces its quota and its faults in gossip. */
+	tags(): Tags;
+	/** Calls `changed` whenever these tags have changed. There is only one listener. */
+	onTags(changed: () => void): void;
+	close(): void;
+}
+
+interface Engine {
+	readonly store: StateStore;
+	readonly log: ReplicatedLog<CommandResult>;
+	readonly raft?: RaftEngine;
+	readonly etcd?: EtcdEngine;
+}
+
+interface CapacityParts {
+	readonly config: RuntimeConfig;
+	readonly engine: Engine;
+	readonly members: () => readonly AgentMemberRecord[];
+	readonly metrics: Metrics<AgentMetricName>;
+	readonly clock: Clock;
+	readonly logger: Logger;
+}
+
+/** Follows the quota and the disk. Every server has the whole state, so the smallest quota among the living servers counts. */
+export function watchCapacity(parts: CapacityParts): Capacity {
+	const { config, engine, members, metrics, clock, logger } = parts;
+	const { store, log } = engine;
+	const ownBytes = config.cluster.stateBytesMax ?? defaultQuotaBytes(ownMemory());
+	let quotaBytes = ownBytes;
+	let freeBytes = Number.NaN;
+	const quota = new StateQuota({
+		store,
+		bytesMax: () => quotaBytes,
+		propose: (command) => log.propose(encodeCommand(command)),
+		onFailed: (error) => logger.debug("failed to shorten the history of keys", { error: errorMessage(error) }),
+	});
+	metrics.gauge("state.size_bytes", () => store.sizeBytes);
+	metrics.gauge("state.quota_bytes", () => quotaBytes);
+	metrics.gauge("raft.can_write", () => Number([undefined, "disk-low"].includes(faultOf(engine, freeBytes))));
+	metrics.gauge("raft.disk_free_bytes", () => freeBytes);
+
+	const percent = () => Math.min(100, Math.floor((100 * quota.usedShare) / percentStep) * percentStep);
+	function presentTags(): Tags {
+		const fault = faultOf(engine, freeBytes);
+		return {
+			// A development agent has no other servers, and the same tags as Consul's.
+			...(config.dev ? {} : { [conditionTags.quota]: String(ownBytes) }),
+			...(percent() < stateWarningPercent ? {} : { [conditionTags.state]: String(percent()) }),
+			...(fault === undefined ? {} : { [conditionTags.fault]: fault }),
+		};
+	}
+
+	let tags = presentTags();
+	let onTags = () => {};
+	let loggedPercent = 0;
+	let timer: Timer | undefined;
+	let isClosed = false;
+	function look(): void {
+		quotaBytes = smallestQuota(members(), ownBytes);
+		if (percent() >= stateWarningPercent && percent() > loggedPercent) {
+			const sizes = { size: mebibytes(store.sizeBytes), quota: mebibytes(quotaBytes) };
+			logger.warn(`the state uses ${percent()}% of its quota; delete data, or give the servers more memory`, sizes);
+		}
+		loggedPercent = percent();
+		const next = presentTags();
+		if (JSON.stringify(next) !== JSON.stringify(tags)) {
+			tags = next;
+			onTags();
+		}
+		timer = clock.after(intervalMs, () => void measure());
+	}
+	async function measure(): Promise<void> {
+		if (engine.raft !== undefined) freeBytes = await freeBytesOf(config.dataFolder);
+		if (!isClosed) look();
+	}
+	void measure();
+	return {
+		quota,
+		tags: () => tags,
+		onTags(changed) {
+			onTags = changed;
+		},
+		close() {
+			isClosed = true;
+			timer?.cancel();
+		},
+	};
+}
+
+/** Returns the smallest quota that a living server announces. Servers of 0.2.0 and older announce none. */
+export function smallestQuota(
+	members: readonly Pick<AgentMemberRecord, "tags" | "status">[],
+	ownBytes: number,
+): number {
+	return members
+		.filter(({ status, tags }) => status === "alive" && tags["role"] === "consul")
+		.reduce((least, { tags }) => {
+			const announced = Number(tags[conditionTags.quota]);
+			return announced > 0 ? Math.min(least, announced) : least;
+		}, ownBytes);
+}
+
+function faultOf({ log, raft, etcd }: Engine, freeBytes: number): ServerFault | undefined {
+	if (log.state().role === "failed") return "log-failed";
+	if (raft?.log.isDiskFull === true) return "disk-full";
+	const figures = etcd?.log.figures();
+	if (figures?.hasNoSpace === true) return "etcd-full";
+	if (figures?.isReachable === false) return "etcd-unreachable";
+	return freeBytes < freeBytesMin ? "disk-low" : undefined;
+}
+
+/** Returns NaN if the file system does not tell. The log reports a folder that is gone. */
+function freeBytesOf(folder: string): Promise<number> {
+	return statfs(folder).then(
+		({ bavail, bsize, blocks }) => (blocks === 0 ? Number.NaN : bavail * bsize),
+		() => Number.NaN,
+	);
+}

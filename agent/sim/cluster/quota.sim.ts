@@ -1,0 +1,90 @@
+import { expect, it } from "vitest";
+import { errorCode } from "../../../lib/errors.ts";
+import { encodeCommand, StateQuota, sizeOfSnapshot, stateMachine } from "../../fsm/index.ts";
+import { Client, write } from "./clients.ts";
+import type { Cluster } from "./cluster.ts";
+import type { Guest } from "./guests.ts";
+import { runCluster } from "./run.ts";
+
+const seedCount = process.env["DISCO_LONG"] === undefined ? 3 : 500;
+const quotaBytes = 100_000;
+/** The other clients' keys are small enough to fit next to the large ones, so that their histories have no refusals. */
+const othersBytes = 30_000;
+
+interface Counts {
+	refused: number;
+	acceptedAfterRefusal: number;
+	forgotten: number;
+}
+
+/** Writes large keys from several clients until they are refused, deletes them, and begins again. */
+function fillingGuest(world: Cluster, counts: Counts, leaderBytes: number): Guest {
+	const refusedKeys = new Set<string>();
+	const stores = () => world.servers.flatMap(({ store, isUp }) => (isUp && store !== undefined ? [store] : []));
+	async function fill(client: Client, ends: () => boolean): Promise<void> {
+		for (let count = 0, wasRefused = false; !ends(); count++) {
+			await world.sleep(world.between(0, 400));
+			const key = `${client.name}/${count}`;
+			const value = new Uint8Array(othersBytes);
+			try {
+				await client.ask(({ kv }) => kv.write({ operation: "set", key, value, flags: 0n }, write));
+				if (wasRefused) counts.acceptedAfterRefusal++;
+				wasRefused = false;
+			} catch (error) {
+				if (errorCode(error) !== "STATE_FULL") continue;
+				counts.refused++;
+				wasRefused = true;
+				refusedKeys.add(key);
+				// Without an answer, the next refusal causes another attempt.
+				await client
+					.ask(({ kv }) => kv.write({ operation: "delete-tree", prefix: "fill" }, write))
+					.catch(() => undefined);
+			}
+			for (const { sizeBytes } of stores())
+				if (sizeBytes > 1.1 * quotaBytes) world.invariants.broken(`quota: a state has ${sizeBytes} bytes`);
+		}
+	}
+	return {
+		quota: ({ store, log }) =>
+			new StateQuota({
+				store,
+				bytesMax: () => leaderBytes,
+				propose: (command) => {
+					counts.forgotten++;
+					return log.propose(encodeCommand(command));
+				},
+				onFailed: (error) => world.trace(`quota: ${errorCode(error)}`),
+			}),
+		async work(ends) {
+			const rules = [{ prefix: "fill", revisionsMax: 3 }];
+			await new Client(world, "rules").ask(async ({ kv }) => kv.keepHistory?.(rules, write)).catch(() => undefined);
+			await Promise.all(["fill1", "fill2", "fill3"].map((name) => fill(new Client(world, name), ends)));
+		},
+		async judge() {
+			for (const store of stores()) {
+				if ([...refusedKeys].some((key) => store.storedKey(key) !== undefined))
+					world.invariants.broken("quota: a refused key was written");
+				const counted = await sizeOfSnapshot(stateMachine(store).snapshot());
+				if (counted !== store.sizeBytes)
+					world.invariants.broken(`quota: ${store.sizeBytes} bytes instead of ${counted}`);
+			}
+		},
+	};
+}
+
+const run = (seed: number, counts: Counts, leaderBytes: number) =>
+	runCluster({ seed, serverCount: 3, faultsMs: 25_000, guests: [(world) => fillingGuest(world, counts, leaderBytes)] });
+
+it("no state exceeds the quota under faults, and deletes make room", { timeout: 3_600_000 }, async () => {
+	const counts = { refused: 0, acceptedAfterRefusal: 0, forgotten: 0 };
+	for (let seed = 1; seed <= seedCount; seed++) {
+		await new Promise((resolve) => setImmediate(resolve));
+		expect((await run(seed, counts, quotaBytes)).breach, `seed ${seed}`).toBeUndefined();
+	}
+	for (const [name, count] of Object.entries(counts)) expect(count, name).toBeGreaterThan(seedCount);
+});
+
+it("finds a leader that admits too much", async () => {
+	const { breach } = await run(1, { refused: 0, acceptedAfterRefusal: 0, forgotten: 0 }, 2 * quotaBytes);
+	expect(breach).toContain("quota: a state has");
+});
