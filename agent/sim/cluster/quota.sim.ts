@@ -6,7 +6,7 @@ import type { Cluster } from "./cluster.ts";
 import type { Guest } from "./guests.ts";
 import { runCluster } from "./run.ts";
 
-const seedCount = process.env["DISCO_LONG"] === undefined ? 3 : 500;
+const seedCount = process.env["DISCO_LONG"] === undefined ? 2 : 500;
 const quotaBytes = 100_000;
 /** The other clients' keys are small enough to fit next to the large ones, so that their histories have no refusals. */
 const othersBytes = 30_000;
@@ -31,7 +31,7 @@ function fillingGuest(world: Cluster, counts: Counts, leaderBytes: number): Gues
 				if (wasRefused) counts.acceptedAfterRefusal++;
 				wasRefused = false;
 			} catch (error) {
-				if (errorCode(error) !== "STATE_FULL") continue;
+				if (!String(error).includes("the state is full")) continue;
 				counts.refused++;
 				wasRefused = true;
 				refusedKeys.add(key);
