@@ -4,7 +4,7 @@ import { nodeClock } from "../../../lib/node/index.ts";
 import { type CommandIo, requireArguments, simpleCommand } from "../command.ts";
 import { clientFlags, withClient } from "../input/client-flags.ts";
 import { forceFlags, guardQuorum } from "../pool/quorum-guard.ts";
-import { replaceGossipKey, sentByGossip } from "./replace-gossip-key.ts";
+import { replaceGossipKey } from "./replace-gossip-key.ts";
 
 export const remove = simpleCommand({
 	usage: "[options] NODE",
@@ -53,10 +53,10 @@ async function forceOut({ agent }: Client, node: string): Promise<void> {
 
 async function replaceKey(client: Client, node: string, io: CommandIo): Promise<void> {
 	try {
-		const way = await replaceGossipKey(client);
-		if (way === "secret") return;
+		const sentByGossip = await replaceGossipKey(client);
+		if (sentByGossip === undefined) return;
 		io.stderr(
-			`${sentByGossip(way)} If "${node}" still runs, it may know the key: stop it, then run disco cluster rotate gossip\n`,
+			`${sentByGossip} If "${node}" still runs, it may know the key: stop it, then run disco cluster rotate gossip\n`,
 		);
 	} catch (error) {
 		io.stderr(

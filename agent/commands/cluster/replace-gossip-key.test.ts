@@ -5,14 +5,24 @@ import { replaceGossipKey } from "./replace-gossip-key.ts";
 beforeEach(() => void vi.useFakeTimers());
 afterEach(() => void vi.useRealTimers());
 
-/** An agent whose pool has one member, and whose leader answers the call for a new key with an error. */
-function clusterWith(error: Error) {
+const member = (Name: string, build: string, Status = 1) => ({ Name, Status, Tags: { id: Name, build, role: "node" } });
+const present = member("a", "1.14.4:0.2.0:disco");
+
+/** Replaces the key in a pool whose first attempts to install one fail with these errors. Returns the keys that were sent by gossip. */
+async function replaced({
+	members = [present],
+	errors = [] as Error[],
+	agents = async (_?: { readonly datacenter: string }): Promise<readonly object[]> => [],
+}) {
 	const keys = new Set(["old"]);
 	const sent: string[] = [];
 	let primary = "old";
+	let created = 0;
 	const operator = {
 		async installKey(key: string) {
 			sent.push(key);
+			const error = errors.shift();
+			if (error !== undefined) throw error;
 			keys.add(key);
 		},
 		useKey: async (key: string) => (primary = key),
@@ -21,21 +31,59 @@ function clusterWith(error: Error) {
 			{ NumNodes: 1, Keys: Object.fromEntries([...keys].map((key) => [key, 1])), PrimaryKeys: { [primary]: 1 } },
 		],
 	};
-	const membership = { createGossipKey: vi.fn(() => Promise.reject(error)) };
-	return { client: { operator, membership } as unknown as Client, sent, keys, membership };
+	const client = {
+		operator,
+		membership: { agents, createGossipKey: async () => ({ Reference: `reference ${++created}` }) },
+		agent: { self: async () => ({ Config: { Datacenter: "dc1", Server: false } }), members: async () => members },
+		catalog: { datacenters: async () => ["dc1", "dc2"] },
+	};
+	const ended = replaceGossipKey(client as unknown as Client).catch((error: unknown) => error);
+	await vi.runAllTimersAsync();
+	return { result: await ended, keys: [...keys], exposed: sent.filter((key) => !key.startsWith("reference")) };
 }
 
 it("sends the key by gossip if the cluster cannot hand it out in another way", async () => {
-	const { client, sent, keys } = clusterWith(new HttpStatusError(404, "not created with disco cluster init", "x"));
-	expect(await replaceGossipKey(client)).toBe("no authority");
-	expect([...keys]).toEqual(sent);
+	const agents = () => Promise.reject(new HttpStatusError(404, "not created with disco cluster init", "x"));
+	const { result, keys, exposed } = await replaced({ agents });
+	expect(result).toContain("this cluster was not created with disco cluster init");
+	expect(keys).toEqual(exposed);
 });
 
-it("does not send the key by gossip after a passing error", async () => {
-	const { client, sent, membership } = clusterWith(new HttpStatusError(500, "No cluster leader", "x"));
-	const result = expect(replaceGossipKey(client)).rejects.toThrow("No cluster leader");
-	await vi.runAllTimersAsync();
-	await result;
-	expect(membership.createGossipKey.mock.calls.length).toBeGreaterThan(1);
-	expect(sent).toEqual([]);
+it("names the members whose versions cannot fetch a key, also in other datacenters", async () => {
+	const members = [
+		present,
+		member("b", "1.14.4:dae670fe"),
+		member("c", "1.14.4:disco"),
+		member("off", "1.14.4:disco", 4),
+	];
+	const agents = async (options?: object) => (options === undefined ? [] : [{ Node: "far", ID: "far", Consul: true }]);
+	expect((await replaced({ members, agents })).result).toMatch(/run Consul or disco 0.1.0: b, c, far\.$/);
 });
+
+it("ignores the version that a removed agent claims", async () => {
+	const agents = async () => [{ Node: "b", ID: "b", Removed: true }];
+	const members = [present, member("b", "1.14.4:dae670fe")];
+	expect(await replaced({ members, agents })).toEqual({ result: undefined, keys: ["reference 1"], exposed: [] });
+});
+
+it("creates another key if the leader has changed", async () => {
+	const errors = [new HttpStatusError(500, "the leader does not have this gossip key", "x")];
+	expect(await replaced({ errors })).toEqual({ result: undefined, keys: ["reference 2"], exposed: [] });
+});
+
+it.each(["No cluster leader", "key size must be 16, 24 or 32 bytes", "rpc: can't find method"])(
+	"does not send the key by gossip after the error %j",
+	async (text) => {
+		const error = new HttpStatusError(500, text, "x");
+		expect(await replaced({ errors: Array<Error>(20).fill(error) })).toEqual({
+			result: error,
+			keys: ["old"],
+			exposed: [],
+		});
+		expect(await replaced({ agents: () => Promise.reject(error) })).toEqual({
+			result: error,
+			keys: ["old"],
+			exposed: [],
+		});
+	},
+);

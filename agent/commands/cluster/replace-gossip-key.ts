@@ -2,78 +2,67 @@ import { randomBytes } from "node:crypto";
 import { type Client, isHttpStatus } from "../../../client/index.ts";
 import { keyReference } from "../../../lib/crypto/index.ts";
 import { pause } from "../../../lib/env/index.ts";
-import { DiscoError, errorMessage } from "../../../lib/errors.ts";
+import { DiscoError } from "../../../lib/errors.ts";
 import { nodeClock } from "../../../lib/node/index.ts";
 
 const attempts = 30;
 /** An agent that is busy may answer too late, and one that has just failed still counts for some seconds. */
 const askAttempts = 6;
-/** The errors of agents that cannot fetch a key: they run Consul or an older disco, or no server of their datacenter has it. */
-const cannotFetch = /key size must be|does not have this gossip key/;
 const pauseMs = 1_000;
-
-/** Whether an agent that was removed but still runs can read the new key, and why. */
-export type KeyWay =
-	/** The agents fetched the key from a server. */
-	| "secret"
-	/** The key was sent by gossip, because no server of this cluster can hand it out. */
-	| "no authority"
-	/** The key was sent by gossip, because an agent runs Consul or an older disco. */
-	| "older agents";
+const namesMax = 5;
+/** The tag `build` of agents that can fetch a key. It has disco's own version since 0.2.0. */
+const fetchingBuild = /^[^:]+:\d[^:]*:disco$/;
 
 /**
  * Installs a new key on every agent, uses it, and removes the others. Stops before a step that some agent would not survive.
  *
- * The agents fetch the key from a server if all of them can. Otherwise it is sent by gossip.
+ * The agents fetch the key from a server, so that a removed agent that still runs cannot read it. Only if the cluster or the version of a member
+ * cannot do that, or with `byGossip`, the key is sent by gossip; the result is then a sentence that says why. No error ever leads to that.
  */
-export async function replaceGossipKey({ operator, membership }: Client): Promise<KeyWay> {
-	const reference = await createdKey(membership);
-	const isSecret = reference !== undefined && (await isInstalled(operator, reference));
-	const key = isSecret ? reference : randomBytes(32).toString("base64");
-	if (!isSecret) await patiently(() => operator.installKey(key));
+export async function replaceGossipKey(client: Client, { byGossip = false } = {}): Promise<string | undefined> {
+	const { operator, membership } = client;
+	const reason = byGossip ? "-by-gossip was given" : await patiently(() => reasonForGossip(client));
+	const ownKey = randomBytes(32).toString("base64");
+	const key = await patiently(async () => {
+		// Each attempt needs a new key, because only the server that created one has it, and another one may lead by now.
+		const next = reason === undefined ? (await membership.createGossipKey()).Reference : ownKey;
+		await operator.installKey(next);
+		return next;
+	});
 	await untilAll(operator, key, "Keys");
 	await patiently(() => operator.useKey(key));
 	await untilAll(operator, key, "PrimaryKeys");
 	const rings = await patiently(() => operator.keyrings());
 	const old = new Set(rings.flatMap(({ Keys: keys }) => Object.keys(keys ?? {})).filter((each) => !isSame(each, key)));
 	for (const each of old) await patiently(() => operator.removeKey(each));
-	if (isSecret) return "secret";
-	return reference === undefined ? "no authority" : "older agents";
+	return reason === undefined ? undefined : `The new gossip key was sent by gossip, because ${reason}.`;
 }
 
-/** Returns the reference of a new key on the servers, or undefined if the cluster was not created with `disco cluster init`. */
-async function createdKey(membership: Client["membership"]): Promise<string | undefined> {
-	try {
-		return (await patiently(() => membership.createGossipKey())).Reference;
-	} catch (error) {
-		if (hasNoSuchCall(error)) return undefined;
+/** Returns why the agents cannot fetch a key from a server; undefined if they can. */
+async function reasonForGossip({ agent, catalog, membership }: Client): Promise<string | undefined> {
+	const { Config: config } = await agent.self();
+	const members = [...(await agent.members()), ...(config.Server ? await agent.members({ wan: true }) : [])];
+	const olderMembers = members.filter(({ Status, Tags }) => Status === 1 && !fetchingBuild.test(Tags["build"] ?? ""));
+	const own = await membership.agents().catch((error: unknown) => {
+		if (isHttpStatus(error, 404)) return undefined;
+		// Older servers do not know the request.
+		if (olderMembers.some(({ Tags }) => Tags["role"] === "consul")) return [];
 		throw error;
-	}
-}
-
-/** Returns whether the agent, or the server that leads, runs Consul or a disco that cannot create keys, or has no authority. */
-function hasNoSuchCall(error: unknown): boolean {
-	return isHttpStatus(error, 404) || errorMessage(error).includes("rpc: can't find");
-}
-
-/** Returns a sentence that says why removed agents may know the new key. */
-export function sentByGossip(way: Exclude<KeyWay, "secret">): string {
-	const reason =
-		way === "older agents"
-			? "some agents run Consul or an older disco"
-			: "this cluster was not created with disco cluster init";
-	return `The new gossip key was sent by gossip, because ${reason}.`;
-}
-
-/** Returns false if an agent cannot fetch the key. */
-async function isInstalled(operator: Client["operator"], reference: string): Promise<boolean> {
-	try {
-		await patiently(() => operator.installKey(reference));
-		return true;
-	} catch (error) {
-		if (cannotFetch.test(errorMessage(error))) return false;
-		throw error;
-	}
+	});
+	if (own === undefined) return "this cluster was not created with disco cluster init";
+	const others = (await catalog.datacenters()).filter((datacenter) => datacenter !== config.Datacenter);
+	// Keys are replaced in all datacenters, but gossip shows only their servers. One that does not answer fails the replacement itself.
+	const lists = await Promise.all(others.map((datacenter) => membership.agents({ datacenter }).catch(() => [])));
+	const elsewhere = lists.flat();
+	// A removed agent can claim any version.
+	const removed = new Set([...own, ...elsewhere].filter(({ Removed }) => Removed).map(({ ID }) => ID));
+	const older = [
+		...olderMembers.filter(({ Tags }) => !removed.has(Tags["id"] ?? "")).map(({ Name }) => Name),
+		...elsewhere.filter(({ Consul, Removed }) => Consul && !Removed).map(({ Node }) => Node),
+	];
+	if (older.length === 0) return undefined;
+	const more = older.length > namesMax ? ` and ${older.length - namesMax} more` : "";
+	return `these agents run Consul or disco 0.1.0: ${older.slice(0, namesMax).join(", ")}${more}`;
 }
 
 /** Repeats a question or a change until all agents have answered. A change has no effect on agents that have made it before. */
@@ -82,8 +71,7 @@ async function patiently<Answer>(ask: () => Promise<Answer>): Promise<Answer> {
 		try {
 			return await ask();
 		} catch (error) {
-			const isFinal = hasNoSuchCall(error) || cannotFetch.test(errorMessage(error));
-			if (attempt === askAttempts || isFinal) throw error;
+			if (attempt === askAttempts) throw error;
 			await pause(pauseMs, nodeClock);
 		}
 	}
