@@ -219,6 +219,8 @@ export interface AclExplanation {
 	readonly Needs: readonly AclExplainedNeed[];
 	/** Absent if the question was about permissions, or if no server answered it. */
 	readonly Lists?: readonly AclExplainedList[];
+	/** Set for a request without a token: the answer has only the first refusal, and does not say whether entries are hidden. */
+	readonly Partial?: boolean;
 	/** The error that the request would fail with for another reason than a missing permission. */
 	readonly OtherError?: string;
 	/** The token that was explained. */

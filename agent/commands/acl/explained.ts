@@ -4,12 +4,17 @@ import { hasName, permissionNames } from "../../acl/index.ts";
 import { wrapped } from "../output/wrap.ts";
 import { indented } from "./shown.ts";
 
+const partialText = `Not refused, but the answer leaves out the entries that the anonymous token may not read.
+To see which, use a token with acl:read and -accessor-id=00000000-0000-0000-0000-000000000002.
+`;
+
 /** Returns an explanation as text. Lines with rules are never broken, so that they can be pasted. */
 export function explanationText(explanation: AclExplanation, width: number): string {
 	const { Needs: needs, Lists: lists = [], Token: token, OtherError: otherError, Smallest: smallest } = explanation;
 	const parts = needs.map((need) => needText(need, explanation.DefaultPolicy, width));
 	parts.push(...lists.map(listText));
-	if (parts.length === 0 && otherError === undefined) parts.push("Allowed: the request needs no permission\n");
+	if (parts.length === 0 && otherError === undefined)
+		parts.push(explanation.Partial === true ? partialText : "Allowed: the request needs no permission\n");
 	const denied = needs.filter(({ Allowed }) => !Allowed);
 	const isPossible = denied.every(({ Blocking }) => Blocking.length === 0);
 	if (denied.length > 1 && isPossible && smallest !== "")

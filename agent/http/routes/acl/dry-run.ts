@@ -28,6 +28,12 @@ export interface DryRunResult {
 }
 
 /**
+ * How much the caller may learn. A dry run reads data that the token may not, so its result could show which names exist. `own` is a token without
+ * `acl:read`, which learns the number of hidden entries. `anonymous` learns only what the real request would answer.
+ */
+export type Sight = "all" | "own" | "anonymous";
+
+/**
  * Runs a request with the given rights to see which permissions it needs. The route's own handler runs, so that the result cannot differ from
  * a real request, but nothing is written.
  */
@@ -38,13 +44,19 @@ export async function runDry(
 		request,
 		context,
 		caller,
-	}: { readonly request: ApiRequest; readonly context: Context; readonly caller: TokenRights },
+		sight,
+	}: { readonly request: ApiRequest; readonly context: Context; readonly caller: TokenRights; readonly sight: Sight },
 ): Promise<DryRunResult> {
-	const recorder = new PermissionRecorder(caller.rights);
+	const recorder = new PermissionRecorder(caller.rights, { records: sight !== "anonymous" });
 	const endpoints = dryRun(context.endpoints, recorder);
 	const { operation, path, item, search } = operationOf(given, routes);
 	// A client agent has no endpoints that only read. It explains requests that use none.
 	assert(endpoints !== undefined || !usesEndpoints(operation), "requests that use endpoints are explained by a server");
+	const isTransaction = path === "/v1/txn";
+	if (isTransaction && sight === "anonymous")
+		throw badRequest(
+			"explaining a transaction needs a token; without one, explain a permission such as key:write NAME",
+		);
 	const query = parseQueryString(search);
 	if (query === undefined) throw badRequest(`the query of ${given.url} is invalid`);
 	const asked: ApiRequest = {
@@ -69,9 +81,37 @@ export async function runDry(
 		endpoints: endpoints === undefined ? context.endpoints : openToAll(endpoints),
 		local: readingOnly(context.local),
 		pool: undefined,
+		consumers: undefined,
 		reload: refuse,
 	};
-	return repeat(recorder, () => run(operation, asked, quiet), path === "/v1/txn");
+	const attempt = () => run(operation, asked, quiet);
+	if (sight === "anonymous") return once(recorder, attempt);
+	const result = await repeat(recorder, attempt, isTransaction);
+	if (sight === "all" || result.refused.length === 0) return result;
+	// The real request names its first refusal. Everything after it, and the entries that a transaction leaves out, comes from hidden data.
+	const question = [context.config.nodeName, path, decodePercent(search) ?? "", given.body].join("\n");
+	const isKnown = (name: string) => question.includes(name) || question.includes(JSON.stringify(name));
+	return {
+		refused: result.refused.filter(({ name }, at) => (at === 0 && !isTransaction) || isKnown(name)),
+		asked: result.asked.map((each) => ({
+			...each,
+			shown: new Set([...each.shown].filter(isKnown)),
+			hidden: new Set(),
+		})),
+		otherError: undefined,
+	};
+}
+
+/** Runs the request as a real one, which ends at its first refusal. */
+async function once(recorder: PermissionRecorder, attempt: () => Promise<void>): Promise<DryRunResult> {
+	try {
+		await attempt();
+		return { refused: [], asked: [], otherError: undefined };
+	} catch (error) {
+		const need = errorCode(error) === "PERMISSION_DENIED" ? recorder.grantLast() : undefined;
+		if (need === undefined) return { refused: [], asked: [], otherError: otherError(error) };
+		return { refused: [need], asked: [], otherError: undefined };
+	}
 }
 
 /**

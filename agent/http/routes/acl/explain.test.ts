@@ -96,3 +96,27 @@ it.each([
 	const { explain } = await start();
 	expect(await explain(question)).toBe(expected);
 });
+
+it.each([
+	["/v1/kv/@?keys", "app", "none"],
+	["/v1/kv/@?recurse", "app/", "nop/"],
+	["/v1/kv/@", "app/a", "app/z"],
+])("answers %s alike without a token, whether or not the name exists", async (path, present, absent) => {
+	const { explain } = await start();
+	const answer = async (name: string) =>
+		JSON.stringify(await explain({ Path: path.replace("@", name) }, "")).replaceAll(name, "@");
+	expect(await answer(present)).toBe(await answer(absent));
+	expect(await answer(present)).toContain('"Partial":true');
+});
+
+it("names a refusal without a token, and no keys that a transaction leaves out", async () => {
+	const { explain, web } = await start();
+	expect(await explain({ Method: "PUT", Path: "/v1/kv/a" }, "")).toMatchObject({
+		Allowed: false,
+		Needs: [{ Permission: "key:write", Name: "a" }],
+	});
+	const tree = { Method: "PUT", Path: "/v1/txn", Body: JSON.stringify([{ KV: { Verb: "get-tree", Key: "app/" } }]) };
+	expect(await explain(tree, "")).toContain("400 explaining a transaction needs a token");
+	expect(JSON.stringify(await explain(tree, web.secretId))).not.toContain('"Name":"app/secret"');
+	expect(JSON.stringify(await explain({ ...tree, AccessorID: web.accessorId }))).toContain('"Name":"app/secret"');
+});

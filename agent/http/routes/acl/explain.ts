@@ -2,6 +2,7 @@ import { inSlices } from "../../../../lib/in-slices.ts";
 import { listOf, objectOf, text, textOfBody } from "../../../../lib/json/index.ts";
 import type { Steps } from "../../../../lib/steps.ts";
 import {
+	anonymousToken,
 	compileInSteps,
 	type DefaultPolicy,
 	explainedNeeds,
@@ -78,12 +79,15 @@ async function explain(
 	const defaultPolicy: DefaultPolicy = given === "allow" ? "allow" : "deny";
 	const rights = await inSlices(compileInSteps(policies, defaultPolicy), context.clock);
 	const caller = { accessorId: expanded.token.accessorId, rights };
-	const result = isRequest
-		? await runDry(requestOf(question), routes, { request, context, caller })
-		: { refused: needsOf(question), asked: [], otherError: undefined };
 	// Callers that may read tokens can see everything that a token cannot.
 	const showsNames = accessorId !== undefined || rights.allows({ resource: "acl", access: "read" }, "");
+	const isAnonymous = expanded.token.accessorId === anonymousToken.accessorId;
+	const sight = showsNames ? "all" : isAnonymous ? "anonymous" : "own";
+	const result = isRequest
+		? await runDry(requestOf(question), routes, { request, context, caller, sight })
+		: { refused: needsOf(question), asked: [], otherError: undefined };
 	return json({
+		...(isRequest && sight === "anonymous" ? { Partial: true } : {}),
 		...explainedNeeds(policies, defaultPolicy, [...result.refused, ...decidingNeeds(result)].map(withName)),
 		...(isRequest ? { Lists: result.asked.filter(isList).map((each) => listJson(each, showsNames)) } : {}),
 		...(result.otherError === undefined ? {} : { OtherError: result.otherError }),

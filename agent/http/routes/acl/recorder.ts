@@ -19,8 +19,12 @@ export class PermissionRecorder implements Authorizer {
 	readonly #granted = new Set<string>();
 	#last: Need | undefined;
 
-	constructor(rights: Authorizer) {
+	readonly #records: boolean;
+
+	/** Without `records`, only the last question is remembered. */
+	constructor(rights: Authorizer, { records } = { records: true }) {
 		this.#rights = rights;
+		this.#records = records;
 	}
 
 	allows(permission: Permission, name: string): boolean {
@@ -54,6 +58,7 @@ export class PermissionRecorder implements Authorizer {
 		this.#last = need;
 		if (this.#granted.has(keyOf(need))) return true;
 		const isAllowed = ask();
+		if (!this.#records) return isAllowed;
 		const key = JSON.stringify(need.permission);
 		const asked = this.#asked.get(key) ?? { permission: need.permission, shown: new Set(), hidden: new Set() };
 		this.#asked.set(key, asked);
