@@ -47,8 +47,11 @@ export interface ClientOptions {
 	readonly token?: string;
 	/** A file with the token, if `token` is not set. It is read again when it changes. */
 	readonly tokenFile?: string;
-	/** Called with the path of a request whose answer is empty only because the token may not read any of its entries. */
-	readonly onAllHidden?: (path: string) => void;
+	/**
+	 * Called with the path of a request whose answer is empty only because the token may not read any of its entries. With `lacksToken`, that is only
+	 * possible: the request had no token, and the agent denies by default.
+	 */
+	readonly onAllHidden?: (path: string, why: { readonly lacksToken: boolean }) => void;
 	/** A long-running program that announces its state to disco's agents. They show it in the web UI. */
 	readonly tool?: AnnouncedTool;
 	readonly basicAuth?: { readonly username: string; readonly password: string };

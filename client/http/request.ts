@@ -64,6 +64,10 @@ function isFiltered({ headers }: Answer): boolean {
 	return headers["x-consul-results-filtered-by-acls"] === "true";
 }
 
+function hasToken({ headers }: TransportRequest): boolean {
+	return headers["x-consul-token"] !== undefined;
+}
+
 /** Errors: `ADDRESS_INVALID`, and those of `readTokenFile`. */
 export function createRequester(options: ClientOptions): Requester {
 	const address = parseAgentAddress(options.address ?? defaultAddress, { tls: options.tlsEnabled ?? false });
@@ -100,8 +104,13 @@ export function createRequester(options: ClientOptions): Requester {
 		const quick = await readQuickly(whole, bytesMax);
 		const answer = quick ?? (await wholeAnswer(await transport.send(whole), bytesMax, wanted.path));
 		const { status, body } = answer;
-		if (isFiltered(answer) && (status === 404 || emptyAnswers.has(body.toString("latin1", 0, 10).trim()))) {
-			options.onAllHidden?.(wanted.path);
+		// Agents do not tell callers without a token whether they have left something out.
+		const lacksToken = whole.isRead && answer.headers["x-consul-default-acl-policy"] === "deny" && !hasToken(whole);
+		if (
+			(isFiltered(answer) || lacksToken) &&
+			(status === 404 || emptyAnswers.has(body.toString("latin1", 0, 10).trim()))
+		) {
+			options.onAllHidden?.(wanted.path, { lacksToken: !isFiltered(answer) });
 		}
 		return answer;
 	};

@@ -15,7 +15,7 @@ const watcherKeptMs = 60_000;
 const lookupKeptMs = 60 * 60 * 1000;
 /** A tool that has not announced itself for this long is gone. */
 const toolKeptMs = 30_000;
-/** Maximum number of tools. Further ones are refused. */
+/** Maximum number of tools. Further ones are refused, unless another token has more than its share. */
 const toolsMax = 64;
 
 /** A request that waits for changes. */
@@ -49,7 +49,10 @@ export class ConsumerLog {
 	readonly #watchers = new Map<string, Watcher>();
 	/** The key is the name and the address. The first entry was not seen for the longest time. */
 	readonly #lookups = new BoundedMap<string, SeenClient>({ entriesMax: lookupsMax });
-	readonly #tools = new Map<string, { readonly tool: Tool; readonly byMs: number; readonly atMs: number }>();
+	readonly #tools = new Map<
+		string,
+		{ readonly tool: Tool; readonly owner: string; readonly byMs: number; readonly atMs: number }
+	>();
 	/** Changes when a client or tool appears, changes or disappears, but not with the times at which they were seen. */
 	version = 0;
 	/** Replaced every 10 s by `prune`. */
@@ -101,9 +104,10 @@ export class ConsumerLog {
 		});
 	}
 
-	/** Stores the state of a tool for 30 s. Returns false if there are too many tools. */
-	announced({ Clock: clockMs, Changes: changes, ...announcement }: Announcement, address: string): boolean {
-		const key = `${announcement.Name}\n${announcement.Host}\n${announcement.ID}`;
+	/** Stores the state of a tool for 30 s. `owner` is the accessor ID of its token, or empty. Returns false if there are too many tools. */
+	announced({ Clock: clockMs, Changes: changes, ...announcement }: Announcement, address: string, owner = ""): boolean {
+		// A caller without a token cannot replace the entry of a tool that has one.
+		const key = `${owner === ""}\n${announcement.Name}\n${announcement.Host}\n${announcement.ID}`;
 		const known = this.#tools.get(key);
 		// Programs on this machine have its clock.
 		const isLocal = address === "::1" || address.startsWith("127.");
@@ -114,10 +118,18 @@ export class ConsumerLog {
 			Address: short(address),
 			...(changes === undefined ? {} : { Changes: shifted(changes, byMs) }),
 		};
-		if (known === undefined && this.#tools.size >= toolsMax) return false;
+		if (known === undefined && this.#tools.size >= toolsMax && !this.#makeRoom(owner)) return false;
 		if (known === undefined || JSON.stringify(known.tool) !== JSON.stringify(tool)) this.version++;
-		this.#tools.set(key, { tool, byMs, atMs: this.#clock.nowMs() });
+		this.#tools.set(key, { tool, owner, byMs, atMs: this.#clock.nowMs() });
 		return true;
+	}
+
+	/** Removes a tool of the owner that has the most, if it then still has as many as this one, so that no token can keep the others out. */
+	#makeRoom(owner: string): boolean {
+		const keys = new Map<string, string[]>();
+		for (const [key, entry] of this.#tools) keys.set(entry.owner, [...(keys.get(entry.owner) ?? []), key]);
+		const [most = []] = [...keys.values()].sort((a, b) => b.length - a.length);
+		return most.length > (keys.get(owner)?.length ?? 0) + 1 && this.#tools.delete(most.at(-1) ?? "");
 	}
 
 	/** Removes what was not seen for a while, and starts a new period for DNS clients. Call it every 10 s. */

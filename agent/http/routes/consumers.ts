@@ -1,5 +1,6 @@
-import type { Use } from "../../../lib/api/index.ts";
+import type { Announcement, Use } from "../../../lib/api/index.ts";
 import type { Encodable } from "../../../lib/json/index.ts";
+import { anonymousToken } from "../../acl/index.ts";
 import { announcementBody, announcementOf } from "../../datacenter/index.ts";
 import { filteredHeader } from "../handler/answer-headers.ts";
 import { decodeBodyOr, jsonBody } from "../handler/body.ts";
@@ -49,7 +50,7 @@ export const consumerRoutes: readonly Route[] = [
 		path: "/v1/disco/announce",
 		about: { PUT: { summary: "Report the state of a tool, which is shown for 30 seconds" } },
 		bodyBytesMax: announcementBytesMax,
-		methods: { PUT: { permission: "open", handle: announce, body: announcementBody } },
+		methods: { PUT: { permission: "filtered", handle: announce, body: announcementBody } },
 	},
 ];
 
@@ -90,13 +91,25 @@ function subjectOf({ query }: ApiRequest): Use {
 	return subject;
 }
 
-function announce(request: ApiRequest, { consumers: log }: Context): Reply {
+function announce(request: ApiRequest, { consumers: log, config }: Context): Reply {
 	const announcement = announcementOf(
 		decodeBodyOr("Failed to decode request body", jsonBody(request), announcementBody),
 	);
 	if (announcement.Name === "" || announcement.ID === "") throw badRequest("Missing Name or ID");
-	if (log?.announced(announcement, request.clientAddress()) === false) {
+	const { accessorId } = request.caller;
+	const isAnonymous = accessorId === anonymousToken.accessorId;
+	if (isAnonymous && !readsAnything(request, announcement, config.nodeName))
+		return plainText(403, "Permission denied: a tool needs a token to announce itself");
+	if (log?.announced(announcement, request.clientAddress(), isAnonymous ? "" : accessorId) === false) {
 		return plainText(429, "This agent already lists its maximum number of tools");
 	}
 	return empty();
+}
+
+/** Returns whether a tool can work with the rights of the request: it may read something that it uses, or this agent's node. */
+function readsAnything({ authorizer }: ApiRequest, { Files: files }: Announcement, node: string): boolean {
+	const uses: readonly Use[] = [...files.flatMap(({ Uses }) => Uses), { Kind: "node", Name: node }];
+	return uses.some(({ Kind: kind, Name: name }) =>
+		authorizer.allows({ resource: kind === "prefix" ? "key" : kind, access: "read" }, name),
+	);
 }

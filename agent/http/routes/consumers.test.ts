@@ -1,0 +1,62 @@
+import { afterEach, expect, it } from "vitest";
+import { createClient } from "../../../client/index.ts";
+import { initialManagement, policy, startAclServer, token } from "../../access/acl/testing/acl-server.ts";
+import { guardEndpoints } from "../../access/guard/guard-endpoints.ts";
+import { createServerRights } from "../../access/guard/server-rights.ts";
+import { anonymousToken } from "../../acl/index.ts";
+import { ConsumerLog } from "../../datacenter/index.ts";
+import { write } from "../../datacenter/testing/test-server.ts";
+import { answerFilters } from "../answer-filters.ts";
+import { agent, closeAgents, put } from "../testing/test-agent.ts";
+
+afterEach(closeAgents);
+
+const management = { ...write, token: initialManagement };
+
+/** Starts an agent that denies by default. */
+async function start() {
+	const { endpoints: own, acl, store, clock } = await startAclServer();
+	const parts = { datacenter: "dc1", clock, defaultPolicy: "deny", hash: String } as const;
+	const rights = createServerRights({ ...parts, tables: () => store.acl });
+	const guard = { datacenter: "dc1", rights, state: store, filters: answerFilters, keyListPolicy: false };
+	const consumers = new ConsumerLog(clock, "n1");
+	const { base } = await agent(
+		{ defaultAclPolicy: "deny" },
+		{ rights, consumers, endpoints: guardEndpoints(own, guard) },
+	);
+	async function announce(ID: string, secret: string, Uses: readonly object[] = []) {
+		const body = { Name: "tool", ID, Files: [{ Name: "a", Uses }] };
+		return (await put(`${base}/v1/disco/announce`, body, { "X-Consul-Token": secret })).status;
+	}
+	return { base, acl, announce, listed: () => consumers.report().Tools.map(({ ID }) => ID) };
+}
+
+it("lists a tool without a token only if it can work without one", async () => {
+	const { acl, announce, listed } = await start();
+	const uses = [{ Kind: "prefix", Name: "app/" }];
+	expect([await announce("1", "", uses), await announce("2", "invented")]).toEqual([403, 403]);
+	await acl.setPolicy(policy("app", { rules: 'key_prefix "app/" { policy = "read" }' }), management);
+	await acl.setToken(token({ accessorId: anonymousToken.accessorId, policies: [{ name: "app" }] }), false, management);
+	expect([await announce("3", "", uses), await announce("4", "")]).toEqual([200, 403]);
+	expect(listed()).toEqual(["3"]);
+});
+
+it("lets no token keep the tools of others out of the list", async () => {
+	const { acl, announce, listed } = await start();
+	const { secretId } = await acl.setToken(token({}), true, management);
+	for (let id = 0; id < 64; id++) await announce(String(id), secretId);
+	expect([await announce("more", secretId), await announce("real", initialManagement)]).toEqual([429, 200]);
+	expect(await announce("63", secretId)).toBe(429);
+	expect(listed()).toHaveLength(64);
+	expect(listed()).toContain("real");
+});
+
+it("tells a program without a token that an empty answer may hide entries", async () => {
+	const { base } = await start();
+	const told: unknown[] = [];
+	const client = createClient({ address: base, quickReads: true, onAllHidden: (...given) => told.push(given) });
+	await client.health.service("web");
+	await client.health.service("web", { token: initialManagement });
+	client.close();
+	expect(told).toEqual([["/v1/health/service/web", { lacksToken: true }]]);
+});
