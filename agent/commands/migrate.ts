@@ -5,6 +5,7 @@ import { type Client, isHttpStatus } from "../../client/index.ts";
 import { DiscoError } from "../../lib/errors.ts";
 import { nodeClock } from "../../lib/node/index.ts";
 import { type CommandIo, requireArguments, simpleCommand } from "./command.ts";
+import { warning } from "./doctor/finding.ts";
 import { findingsText } from "./doctor/report.ts";
 import { clientFlags, withClient } from "./input/client-flags.ts";
 import { certificateObstacles } from "./migrate/certificates.ts";
@@ -15,7 +16,7 @@ import { move } from "./migrate/steps.ts";
 import { fileReason } from "./output/file-reason.ts";
 import { outputWidth } from "./output/wrap.ts";
 import { portState } from "./port-state.ts";
-import { leftOutOf } from "./snapshot/left-out.ts";
+import { leftOutOf, type Unusable, unusableOf } from "./snapshot/left-out.ts";
 import { readSnapshot } from "./snapshot/read-snapshot.ts";
 
 export const migrate = simpleCommand({
@@ -72,8 +73,10 @@ whether the move can begin, and prints its steps. -from is the HTTP address of t
 					]);
 					await assertMayRestore(toClient);
 					const others = from.servers.filter(({ Node }) => Node !== from.node);
+					const { leftOut, unusable } = await losses(fromClient, { from, to });
 					const found = [
-						...obstacles(from, to, await leftOut(fromClient, { from, to })),
+						...obstacles(from, to, leftOut),
+						...unusable.map(({ code, text, advice }) => warning(code, text, advice)),
 						...unreached(others, await reachedServers({ portState }, others)),
 					];
 					const trust = { nowMs: nodeClock.nowMs(), trustsBoth: values["trusts-both"] === true };
@@ -157,21 +160,26 @@ async function withNewFile(
 	}
 }
 
-/** Saves a snapshot of the old servers to find what the new ones do not have. */
-async function leftOut(client: Client, { from, to }: { readonly from: Side; readonly to: Side }): Promise<LeftOut> {
+/** Saves a snapshot of the old servers to find what the new ones do not have, or cannot use. */
+async function losses(
+	client: Client,
+	{ from, to }: { readonly from: Side; readonly to: Side },
+): Promise<{ readonly leftOut: LeftOut; readonly unusable: readonly Unusable[] }> {
 	const isForConsul = !from.isConsul && to.isConsul;
 	const answer = await client.snapshot.save({ stale: true, ...(isForConsul ? { format: "consul" } : {}) });
 	const pieces: Buffer[] = [];
 	for await (const piece of answer.body) pieces.push(piece);
 	const named = answer.headers["x-disco-left-out"];
-	if (typeof named === "string")
-		return new Map(named.split(",").map((each) => [each.split("=")[0] ?? "", Number(each.split("=")[1])]));
-	if (to.isConsul) return new Map();
+	if (typeof named === "string" || to.isConsul) {
+		const counts = typeof named === "string" ? named.split(",").map((each) => each.split("=")) : [];
+		return { leftOut: new Map(counts.map(([kind = "", count]) => [kind, Number(count)])), unusable: [] };
+	}
 	const folder = await mkdtemp(join(tmpdir(), "disco-migrate-"));
 	try {
 		const file = join(folder, "state.snap");
 		await writeFile(file, Buffer.concat(pieces), { mode: 0o600 });
-		return leftOutOf((await readSnapshot(file)).state);
+		const { state } = await readSnapshot(file);
+		return { leftOut: leftOutOf(state), unusable: unusableOf(state) };
 	} finally {
 		await rm(folder, { recursive: true, force: true });
 	}
@@ -192,8 +200,8 @@ function planOf(from: Side, to: Side): string {
 			? []
 			: [`Stop ${programOf(from)} on ${others.join(" and ")}. From here on, writes fail; reads and DNS continue.`]),
 		`Copy the state of ${from.node} again.`,
-		...(from.clients.length === 0 ? [] : [`Connect ${agents} with the new servers. Writes work again.`]),
-		`Stop ${programOf(from)} on ${from.node}.`,
+		...(from.clients.length === 0 ? [] : [`Connect ${agents} with the new servers, which accept writes from then on.`]),
+		`Stop ${programOf(from)} on ${from.node}. Until then, writes that other agents send there wait or fail.`,
 	];
 	const lines = steps.map((step, at) => `  ${at + 1}. ${step}\n`);
 	return `The move can begin. It has these steps; -run starts it:\n${lines.join("")}`;

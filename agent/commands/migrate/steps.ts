@@ -34,13 +34,14 @@ export async function move(parts: Move): Promise<void> {
 	const own = from.servers.filter(({ Node }) => Node === from.node);
 	const back = `start ${programOf(from)} on ${namesOf(others)} again`;
 	let hasStopped = false;
+	let frozenMs: number;
 	try {
 		await assertSameLeader(parts);
 		await prepare(parts);
-		if (others.length > 0) print(`If this command is interrupted before programs can write again, ${back}.\n`);
+		if (others.length > 0) print(`If this command is interrupted before the new servers accept writes, ${back}.\n`);
 		hasStopped = others.length > 0;
-		const frozenMs = await freezeAndCopy(parts, others);
-		await joinAgents(parts, frozenMs);
+		frozenMs = await freezeAndCopy(parts, others);
+		await joinAgents(parts);
 	} catch (error) {
 		const first = hasStopped ? `Now ${back}. ` : "";
 		print(
@@ -50,8 +51,12 @@ export async function move(parts: Move): Promise<void> {
 	}
 	try {
 		await forgetOldServers(parts);
+		const reached = await reachedServers(parts, own);
 		await stop(parts, own);
 		if (parts.stopCommand === undefined) await until("the old leader to stop", parts, () => isStopped(parts));
+		// The old leader keeps the writes that other agents have sent to it until its port closes, so only then do all writers continue.
+		await waitUntilStopped(parts, reached);
+		print(`Programs can write again after ${((parts.clock.monotonicMs() - frozenMs) / 1000).toFixed(1)} s.\n`);
 	} catch (error) {
 		print(
 			`The new servers are in use. Stop ${programOf(from)} on ${namesOf(own)}, and do not start the other old servers again.\n`,
@@ -180,15 +185,15 @@ async function patiently<Answer>({ clock }: Move, ask: () => Promise<Answer>): P
  * Connects the new servers with every agent, because in a small pool, news are sent only a few times, and with the servers of other
  * datacenters. Joining the other new servers again exchanges the lists of members, so that all of them know the agents.
  */
-async function joinAgents(parts: Move, frozenMs: number): Promise<void> {
-	const { from, to, clock, print } = parts;
+async function joinAgents(parts: Move): Promise<void> {
+	const { from, to, print } = parts;
 	const failed: string[] = [];
 	const joinAll = (members: Side["clients"], wan: boolean) =>
 		Promise.all(members.map((each) => join(parts, placeOf(each), wan).catch(() => failed.push(each.Name))));
 	await joinAll(from.clients, false);
 	if (failed.length === from.clients.length && failed.length > 0)
 		throw new DiscoError("AGENTS_UNREACHABLE", "the new servers reach none of the agents");
-	print(`Programs can write again after ${((clock.monotonicMs() - frozenMs) / 1000).toFixed(1)} s.\n`);
+	print(`The new servers accept writes. Agents that still ask ${from.node} wait until it is stopped.\n`);
 	await Promise.all(to.joinAddresses.map((address) => join(parts, address, false).catch(() => undefined)));
 	await joinAll(from.remoteServers, true);
 	if (failed.length > 0)

@@ -1,6 +1,6 @@
 import { expect, it } from "vitest";
 import { encode, struct, u64, type Value, Writer, writeValue } from "../../../lib/msgpack/index.ts";
-import { leftOutOf } from "./left-out.ts";
+import { leftOutOf, unusableOf } from "./left-out.ts";
 
 function bytes(...values: readonly Value[]): Uint8Array {
 	const writer = new Writer(256);
@@ -31,4 +31,23 @@ it("counts what belongs to the service mesh by kind, and nothing that each Consu
 		Peering: 1,
 		"legacy ACLToken": 1,
 	});
+});
+
+it("names the auth methods, tokens and roles that will not work", () => {
+	const method = (Name: string, Type: string, Config: Value = null) => [27, { Name, Type, Config }] as const;
+	const templated = (...names: string[]) => ({ TemplatedPolicies: names.map((TemplateName) => ({ TemplateName })) });
+	const state = stateOf(
+		...[method("k1", "kubernetes"), method("k2", "kubernetes"), method("keys", "jwt", { JWKSURL: "https://a" })],
+		method("open", "jwt", { oidcdiscoveryurl: "https://a", BoundAudiences: [] }),
+		method("bound", "jwt", { OIDCDiscoveryURL: "https://a", boundaudiences: ["consul"] }),
+		[17, { AccessorID: "t1", ...templated("builtin/dns", "builtin/api-gateway") }],
+		[17, { AccessorID: "t2", ...templated("builtin/service") }],
+		[23, { Name: "edge", ...templated("builtin/api-gateway") }],
+	);
+	expect(unusableOf(state).map(({ code, text }) => `${code} ${text}`)).toEqual([
+		expect.stringMatching(/^AUTH_METHOD_UNSUPPORTED .*"kubernetes": "k1", "k2"$/),
+		expect.stringMatching(/^AUTH_METHOD_AUDIENCES .*: "open"$/),
+		expect.stringMatching(/^TEMPLATE_UNKNOWN these tokens .*"builtin\/api-gateway".*: "t1"$/),
+		expect.stringMatching(/^TEMPLATE_UNKNOWN these roles .*: "edge"$/),
+	]);
 });

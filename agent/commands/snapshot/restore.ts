@@ -8,7 +8,7 @@ import { clientFlags, withClient } from "../input/client-flags.ts";
 import { fileReason } from "../output/file-reason.ts";
 import { createWaiting } from "../output/progress.ts";
 import { shellWord } from "../output/shell-word.ts";
-import { leftOutOf } from "./left-out.ts";
+import { lossesText } from "./left-out.ts";
 import { readSnapshot } from "./read-snapshot.ts";
 import { saveState } from "./save-state.ts";
 
@@ -18,7 +18,7 @@ export const snapshotRestore = simpleCommand({
 		"Replace the whole state of the datacenter with that of a snapshot, also of Consul. All changes since the snapshot are undone. The command first saves the present state to a file, from which you can restore it. The agents of a secure cluster, and its join tokens, stay as they are.",
 	examples: ["disco snapshot restore backup.snap", "disco snapshot restore -dry-run from-consul.snap"],
 	flags: {
-		"dry-run": { kind: "bool", usage: "Only check the file, and print what would be left out" },
+		"dry-run": { kind: "bool", usage: "Only check the file, and print what would be left out or would not work" },
 		datacenter: { kind: "string", usage: "Datacenter to use (default: the agent's own)", placeholder: "name" },
 		...clientFlags,
 	},
@@ -28,11 +28,7 @@ export const snapshotRestore = simpleCommand({
 		const content = await readFile(file).catch((error: unknown) => {
 			throw new DiscoError("FILE_UNREADABLE", `snapshot ${file} cannot be read: ${fileReason(error)}`);
 		});
-		const leftOut = leftOutOf((await readSnapshot(file)).state);
-		if (leftOut.size > 0) {
-			const kinds = [...leftOut].map(([name, count]) => `${name}=${count}`).join(", ");
-			io.stderr(`Left out, because disco has no service mesh: ${kinds}\n`);
-		}
+		io.stderr(lossesText((await readSnapshot(file)).state));
 		if (values["dry-run"] === true) {
 			io.stdout(`${file} can be restored.\n`);
 			return 0;
