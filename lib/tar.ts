@@ -14,11 +14,20 @@ export interface TarFile {
 export function* encodeTar(files: readonly TarFile[], modifiedMs: number): Generator<Uint8Array> {
 	for (const { name, pieces } of files) {
 		const sizeBytes = pieces.reduce((sum, piece) => sum + piece.length, 0);
-		yield header(name, sizeBytes, Math.floor(modifiedMs / 1000));
+		const { before, after } = tarFrame(name, sizeBytes, modifiedMs);
+		yield before;
 		yield* pieces;
-		yield new Uint8Array(paddingOf(sizeBytes));
+		yield after;
 	}
 	yield new Uint8Array(2 * blockBytes);
+}
+
+/** Returns the bytes before and after the content of one file, for a caller that streams the content. */
+export function tarFrame(name: string, sizeBytes: number, modifiedMs: number) {
+	return {
+		before: header(name, sizeBytes, Math.floor(modifiedMs / 1000)),
+		after: new Uint8Array(paddingOf(sizeBytes)),
+	};
 }
 
 /**

@@ -14,4 +14,8 @@ export const snapshot = commandGroup("Save and restore the whole replicated stat
 		load: async () => (await import("./snapshot/restore.ts")).snapshotRestore,
 	},
 	save: { summary: "Write a snapshot file", load: async () => (await import("./snapshot/save.ts")).snapshotSave },
+	verify: {
+		summary: "Try a backup without any network, and print what it holds",
+		load: async () => (await import("./snapshot/verify.ts")).snapshotVerify,
+	},
 });

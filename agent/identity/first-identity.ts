@@ -9,7 +9,16 @@ import { authorityKeyOf, certificateOf, type Signer } from "./signer.ts";
 export interface FirstServer
 	extends Pick<
 		Identity,
-		"datacenter" | "domain" | "node" | "nodeId" | "authorities" | "gossipKey" | "founding" | "primary" | "routesKey"
+		| "datacenter"
+		| "domain"
+		| "node"
+		| "nodeId"
+		| "authorities"
+		| "gossipKey"
+		| "founding"
+		| "primary"
+		| "routesKey"
+		| "incarnation"
 	> {
 	readonly signer: Signer & { readonly sealKey: string };
 	/** See `CertifiedAgent.addresses`. */

@@ -34,6 +34,10 @@ export interface Identity {
 	readonly authorityKey?: AuthorityKey;
 	/** How far a cluster is that was open before; absent in one that was secure from the start. */
 	readonly stage?: ClusterStage;
+	/** The restore of the cluster that this agent belongs to (see incarnation.ts); absent if there was none. */
+	readonly incarnation?: number;
+	/** See `Allegiance.copies`. */
+	readonly copies?: readonly number[];
 	/** Only on the first server until it has created the cluster. */
 	readonly founding?: Founding;
 }

@@ -9,6 +9,7 @@ export {
 	duration,
 } from "./ask-to-join.ts";
 export { type FirstServer, firstIdentity, type GivenAuthority, givenSigner } from "./first-identity.ts";
+export { type Allegiance, followIncarnations, type IncarnationFollower } from "./follow-incarnations.ts";
 export {
 	type AuthorityKey,
 	changeIdentity,
@@ -25,6 +26,15 @@ export {
 	toolTokenPath,
 	writeIdentity,
 } from "./identity.ts";
+export {
+	aliveIncarnations,
+	incarnationName,
+	incarnationOf,
+	incarnationTag,
+	incarnationTags,
+	type TaggedMember,
+	withoutOtherIncarnations,
+} from "./incarnation.ts";
 export { decodeJoinToken, encodeJoinToken, type JoinToken } from "./join-token.ts";
 export { joinedIdentity } from "./joined-identity.ts";
 export {

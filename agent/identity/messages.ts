@@ -59,6 +59,8 @@ export interface Admission {
 	readonly primary?: PrimaryDatacenter;
 	/** Only for servers. */
 	readonly authorityKey?: AuthorityKey;
+	/** See `Identity.incarnation`. */
+	readonly incarnation?: number;
 	/** See `Identity.stage`. */
 	readonly stage?: ClusterStage;
 }

@@ -1,7 +1,7 @@
-export { type SnapshotContent, snapshotContent } from "../snapshot/index.ts";
+export { type SnapshotContent, savedServers, snapshotContent, summarizeSnapshot } from "../snapshot/index.ts";
 export { banner } from "./banner.ts";
 export { checkDefinitions } from "./definitions.ts";
-export { type RecoveredServer, recoverServer } from "./recover-server.ts";
+export { type RecoveredServer, reachableServers, recoverServer } from "./recover-server.ts";
 export { restoreCluster } from "./restore-cluster.ts";
 export { catchSignals, untilEnded } from "./signals.ts";
 export { type AgentParts, type RunningAgent, startAgent } from "./start-agent.ts";

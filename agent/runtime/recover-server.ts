@@ -62,8 +62,24 @@ export async function recoverServer(
 
 /** Fails if a server can be reached, because the others may then still have a majority, and newer data. */
 async function requireLost(servers: readonly Server[], network: Pick<Network, "connect">): Promise<void> {
+	const [first] = await reachableServers(
+		servers.map(({ address }) => address),
+		network,
+	);
+	if (first === undefined) return;
+	throw new DiscoError(
+		"SERVERS_ALIVE",
+		`the server at ${first} can be reached, and may have newer data. Start this server normally; the cluster continues when a majority runs. If that server has lost its data, or if another program answers there, use -force`,
+	);
+}
+
+/** Returns the addresses (`host:port`) that accept a connection. */
+export async function reachableServers(
+	addresses: readonly string[],
+	network: Pick<Network, "connect">,
+): Promise<readonly string[]> {
 	const alive = await Promise.all(
-		servers.map(async ({ address }) => {
+		addresses.map(async (address) => {
 			const { hostname, port } = new URL(`tcp://${address}`);
 			const to = { host: hostname.replace(/^\[|\]$/g, ""), port: Number(port) };
 			const connection = await network.connect(to, { timeoutMs: connectMsMax }).catch(() => undefined);
@@ -71,12 +87,7 @@ async function requireLost(servers: readonly Server[], network: Pick<Network, "c
 			return connection === undefined ? [] : [address];
 		}),
 	);
-	const [first] = alive.flat();
-	if (first === undefined) return;
-	throw new DiscoError(
-		"SERVERS_ALIVE",
-		`the server at ${first} can be reached, and may have newer data. Start this server normally; the cluster continues when a majority runs. If that server has lost its data, or if another program answers there, use -force`,
-	);
+	return alive.flat();
 }
 
 /** Copies the folder next to itself, and returns the copy's path. */

@@ -48,6 +48,8 @@ export interface EnrollmentSettings extends AdmissionSettings {
 	readonly elsewhere: EnrollmentElsewhere;
 	/** See `Identity.routesKey`. */
 	readonly routesKey?: string | undefined;
+	/** See `Identity.incarnation`. */
+	readonly incarnation?: number | undefined;
 }
 
 /** The data format with the command that deletes the records of agents. */
@@ -92,7 +94,7 @@ export function enrollmentEndpoints(server: Server, parts: Parts): EnrollmentEnd
 			return admitConsul(server, { ...parts, settings, acl, record }, agent, options);
 		},
 		follow: followers.follow,
-		...stageEndpoints(server, { open, followers, pool: parts.pool, logger }),
+		...stageEndpoints(server, { open, followers, pool: parts.pool, leadership, clock, logger }),
 		async authority(options) {
 			return rotation.status((await open(options)).record);
 		},
@@ -203,6 +205,7 @@ async function admit(
 		servers: settings.servers(),
 		...primaryAdmission(kind, settings.elsewhere, tokens),
 		...(record.stage === undefined ? {} : { stage: record.stage }),
+		...(settings.incarnation === undefined ? {} : { incarnation: settings.incarnation }),
 		...(hasBalancer && !isRenewal ? { routesKey } : {}),
 		...(kind === "server" && !isRenewal ? { authorityKey: authorityKeyOf(record.signer, access) } : {}),
 	};

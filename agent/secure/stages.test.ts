@@ -80,13 +80,14 @@ async function start(stage: ClusterStage | undefined, pool: Partial<ServerPool> 
 	};
 	const change = (direction: "next" | "back", isForced = false) =>
 		enrollment.changeStage({ direction, isForced }, write);
-	return { agents, enrollment, follow, change, store };
+	return { agents, enrollment, follow, change, store, clock };
 }
 
 it("leads through all stages and back, when the agents follow", async () => {
-	const { follow, change } = await start("offered");
+	const { follow, change, clock } = await start("offered");
 	await expect(change("back")).rejects.toThrow("this is the first stage");
 	for (const stage of clusterStages.slice(1)) {
+		if (stage === "enforced") await clock.advanceAsync(360_000);
 		await follow();
 		expect(await change("next")).toMatchObject({ stage, agents: [{ node: "s1", isMoving: true }] });
 	}
@@ -95,6 +96,17 @@ it("leads through all stages and back, when the agents follow", async () => {
 		await follow();
 		expect((await change("back")).stage).toBe(stage);
 	}
+});
+
+it("does not skip the counting, unless it is forced", async () => {
+	const { follow, change, clock } = await start("required");
+	await clock.advanceAsync(600_000);
+	await follow();
+	await change("next");
+	await clock.advanceAsync(20_000);
+	await follow();
+	await expect(change("next")).rejects.toThrow(/for only 20 s.*try again in 340 s/);
+	expect((await change("next", true)).stage).toBe("enforced");
 });
 
 it("names the agents that are not ready, and continues only if it is forced", async () => {

@@ -1,8 +1,10 @@
 import { type ClusterStage, clusterStages } from "../../lib/api/index.ts";
+import type { Clock } from "../../lib/env/index.ts";
 import { DiscoError } from "../../lib/errors.ts";
 import type { Logger } from "../../lib/log/index.ts";
 import {
 	type EnrollmentEndpoints,
+	type Leadership,
 	requireDataFormat,
 	type Server,
 	type ServerPool,
@@ -37,6 +39,8 @@ export interface AgentFacts {
 
 /** Names in errors. */
 const namesMax = 10;
+/** Access control counts at least this long before it refuses, because a blocking query may be repeated only after 5:20 minutes. */
+const countedMsMin = 6 * 60_000;
 
 interface Open {
 	readonly settings: {
@@ -53,14 +57,24 @@ export function stageEndpoints(
 		open,
 		followers,
 		pool,
+		leadership,
+		clock,
 		logger,
 	}: {
 		readonly open: (options: WriteOptions) => Promise<Open>;
 		readonly followers: Pick<Followers, "all">;
 		readonly pool: ServerPool | undefined;
+		readonly leadership: Leadership | undefined;
+		readonly clock: Clock;
 		readonly logger: Logger;
 	},
 ): Pick<EnrollmentEndpoints, "stage" | "changeStage"> {
+	/** Only the leader has the counts, so a new leader begins again. */
+	let stageSinceMs = clock.monotonicMs();
+	leadership?.observe(() => {
+		stageSinceMs = clock.monotonicMs();
+	});
+
 	async function report({ settings, record }: Open): Promise<StageReport> {
 		const stage = stageOf(record);
 		const { enrollment } = server.store;
@@ -101,6 +115,7 @@ export function stageEndpoints(
 			// Agents that stop to use TLS need servers that accept plain traffic. All other ways back are safe at any time.
 			const waits = direction === "next" || before.stage === "used";
 			if (waits && !isForced && unready.length > 0) throw refused(notReady(unready, stage));
+			if (stage === "enforced" && !isForced) requireCounted(clock.monotonicMs() - stageSinceMs);
 			requireDataFormat(pool, 4, "a cluster that becomes secure");
 			const { createIndex: _, modifyIndex: index, ...content } = record;
 			const change = { kind: "set", content: { ...content, stage }, index } as const;
@@ -108,10 +123,19 @@ export function stageEndpoints(
 				throw new DiscoError("STAGE_REFUSED", "the cluster was changed at the same moment; try again", {
 					retryable: true,
 				});
+			stageSinceMs = clock.monotonicMs();
 			logger.info("the cluster has entered another stage", { stage });
 			return report({ ...opened, record: server.store.enrollment.get().value ?? record });
 		},
 	};
+}
+
+function requireCounted(countedMs: number): void {
+	if (countedMs >= countedMsMin) return;
+	const [counted, left] = [Math.floor(countedMs / 1000), Math.ceil((countedMsMin - countedMs) / 1000)];
+	throw refused(
+		`access control has counted requests for only ${counted} s, and a program that waits for changes may ask only every 6 minutes; try again in ${left} s, or begin the last stage now with -force`,
+	);
 }
 
 function stageOf({ stage }: EnrollmentRecord): ClusterStage {

@@ -5,7 +5,7 @@ import { DiscoError, errorMessage } from "../../lib/errors.ts";
 import { inSlices } from "../../lib/in-slices.ts";
 import { nodeClock } from "../../lib/node/index.ts";
 import type { Steps } from "../../lib/steps.ts";
-import { decodeTar, encodeTar } from "../../lib/tar.ts";
+import { decodeTar, encodeTar, tarFrame } from "../../lib/tar.ts";
 
 /** The content of an archive's `meta.json`, with Consul's names. */
 export interface SnapshotMeta {
@@ -16,6 +16,20 @@ export interface SnapshotMeta {
 	readonly Term: number;
 	/** Bytes of `state.bin`. */
 	readonly Size: number;
+}
+
+/** The position in the log and the time at which a state was saved. */
+export interface ArchiveHead {
+	readonly index: number;
+	readonly term: number;
+	readonly nowMs: number;
+}
+
+interface StreamedState {
+	readonly sizeBytes: number;
+	/** In hexadecimal digits. */
+	readonly sha256: string;
+	readonly pieces: Iterable<Uint8Array> | AsyncIterable<Uint8Array>;
 }
 
 /** Limits the unpacked size of an archive to restore; a larger one is refused. */
@@ -33,27 +47,49 @@ const unpackedPieceBytes = 1024 * 1024;
  * state can read it. The content of `state.bin` has disco's own format.
  */
 export async function* encodeArchive(
-	head: { readonly index: number; readonly term: number; readonly nowMs: number },
+	head: ArchiveHead,
 	state: readonly Uint8Array[],
 ): AsyncGenerator<Uint8Array, void, undefined> {
-	const { index, term, nowMs } = head;
 	const sizeBytes = state.reduce((sum, piece) => sum + piece.length, 0);
+	yield* encodeStreamedArchive(head, { sizeBytes, sha256: await inSlices(sha256(state), nodeClock), pieces: state });
+}
+
+/** Returns the position of the state in the unpacked archive. */
+export function stateOffsetOf(head: ArchiveHead, sizeBytes: number): number {
+	return partsAround(head, { sizeBytes, sha256: "" }).before.reduce((sum, piece) => sum + piece.length, 0);
+}
+
+function partsAround({ index, term, nowMs }: ArchiveHead, state: Omit<StreamedState, "pieces">) {
 	const meta: SnapshotMeta = {
 		Version: metaVersion,
 		ID: `${term}-${index}-${nowMs}`,
 		Index: index,
 		Term: term,
-		Size: sizeBytes,
+		Size: state.sizeBytes,
 	};
-	const metaPieces = [new TextEncoder().encode(JSON.stringify(meta))];
-	const sums = `${await inSlices(sha256(metaPieces), nodeClock)}  meta.json\n${await inSlices(sha256(state), nodeClock)}  state.bin\n`;
-	const files = [
-		{ name: "meta.json", pieces: metaPieces },
-		{ name: "state.bin", pieces: state },
-		{ name: "SHA256SUMS", pieces: [new TextEncoder().encode(sums)] },
-	];
+	const metaBytes = new TextEncoder().encode(JSON.stringify(meta));
+	const sums = `${createHash("sha256").update(metaBytes).digest("hex")}  meta.json\n${state.sha256}  state.bin\n`;
+	const ofMeta = tarFrame("meta.json", metaBytes.length, nowMs);
+	const ofState = tarFrame("state.bin", state.sizeBytes, nowMs);
+	return {
+		before: [ofMeta.before, metaBytes, ofMeta.after, ofState.before],
+		after: [ofState.after, ...encodeTar([{ name: "SHA256SUMS", pieces: [new TextEncoder().encode(sums)] }], nowMs)],
+	};
+}
+
+/** Works like `encodeArchive` for a state that is not in memory. */
+export async function* encodeStreamedArchive(
+	head: ArchiveHead,
+	state: StreamedState,
+): AsyncGenerator<Uint8Array, void, undefined> {
+	const { before, after } = partsAround(head, state);
+	async function* pieces(): AsyncGenerator<Uint8Array> {
+		yield* before;
+		yield* state.pieces;
+		yield* after;
+	}
 	const packed = createGzip({ level: compressionLevel });
-	const tar = Readable.from(encodeTar(files, nowMs));
+	const tar = Readable.from(pieces());
 	tar.on("error", (error) => packed.destroy(error));
 	try {
 		yield* tar.pipe(packed) as AsyncIterable<Uint8Array>;

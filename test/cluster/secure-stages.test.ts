@@ -62,7 +62,9 @@ describe("disco cluster secure", () => {
 		const Rules = await disco(leader.host, "acl", "suggest", "-accessor-id=anonymous");
 		await manager.acl.createPolicy({ Name: "suggested", Rules });
 		await manager.acl.updateToken(anonymous?.AccessorID ?? "", { Policies: [{ Name: "suggested" }] });
-		expect(await secure("-next")).toContain("Stage 6 of 6, enforced");
+		const soon = await outcome(process.execPath, [program, "cluster", "secure", "-next"], { env: env(leader.host) });
+		expect(soon.stderr).toContain("access control has counted requests for only");
+		expect(await secure("-next", "-force")).toContain("Stage 6 of 6, enforced");
 		manager.close();
 		await expect(clientAgent.client.kv.put("other", "1")).rejects.toMatchObject({ status: 403 });
 	});

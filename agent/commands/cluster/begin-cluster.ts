@@ -13,7 +13,13 @@ import {
 } from "../../identity/index.ts";
 import { restoreCluster } from "../../runtime/index.ts";
 import { firstServer, requireNewServer } from "./first-server.ts";
-import { type FormerCluster, formerCluster, readBackup, requireFreeName } from "./former-cluster.ts";
+import {
+	type FormerCluster,
+	formerCluster,
+	readBackup,
+	requireFreeName,
+	requireLostServers,
+} from "./former-cluster.ts";
 
 /** The options with which a cluster begins with the data of another one. */
 export const restoreFlags = {
@@ -24,6 +30,7 @@ export const restoreFlags = {
 			"With -restore: cluster/identity.json of a lost server, so that the clients of its cluster return by themselves",
 		placeholder: "file",
 	},
+	force: { kind: "bool", usage: "With -restore-identity: continue although a former server can be reached" },
 } as const;
 
 /** Writes the files of a new cluster, unless they exist. An interrupted call can be repeated with the same options. */
@@ -32,6 +39,7 @@ export async function beginCluster(
 	values: {
 		readonly restore?: string | undefined;
 		readonly "restore-identity"?: string | undefined;
+		readonly force?: boolean | undefined;
 		readonly balancers?: boolean | undefined;
 	},
 ): Promise<void> {
@@ -49,6 +57,7 @@ export async function beginCluster(
 	const former = formerIdentity === undefined ? undefined : await formerCluster(formerIdentity, snapshot);
 	const keepsAgents = former !== undefined;
 	if (keepsAgents) requireFreeName(config.nodeName, snapshot);
+	if (keepsAgents && values.force !== true) await requireLostServers(former);
 	const identity = present ?? newCluster(config, routes, former, { isRestoring: true });
 	if (present === undefined) await writeIdentity(dataFolder, identity);
 	await restoreCluster(config, { snapshot, nodeId: identity.nodeId, keepsAgents });
@@ -66,19 +75,18 @@ function newCluster(
 	founding: Pick<Founding, "isRestoring"> = {},
 ): Identity {
 	requireNewServer(config, "that was started without disco cluster init");
-	const { join = [], ...shared } = former ?? createdCluster(config);
+	const { join, servers: _, ...shared } = former ?? createdCluster(config);
 	const managementToken = uuid(nodeRandom);
 	return { ...firstServer(config, { ...routes, ...shared, founding: { managementToken, ...founding } }), join };
 }
 
-function createdCluster({
-	datacenter,
-	dns,
-}: RuntimeConfig): Omit<FormerCluster, "join"> & { readonly join?: undefined } {
+function createdCluster({ datacenter, dns }: RuntimeConfig): FormerCluster {
 	const signer = createSigner(`disco ${datacenter}`, { nowMs: nodeClock.nowMs(), servers: {} });
 	return {
 		datacenter,
 		domain: dns.domain,
+		join: [],
+		servers: [],
 		signer,
 		authorities: [signer.certificate],
 		gossipKey: randomBytes(32).toString("base64"),

@@ -1,7 +1,9 @@
 import { createReadStream } from "node:fs";
 import { readFile } from "node:fs/promises";
 import { DiscoError, errorCode } from "../../../lib/errors.ts";
+import { nodeClock, nodeNetwork } from "../../../lib/node/index.ts";
 import {
+	authorityId,
 	authorityKeyOf,
 	type Identity,
 	ownSigner,
@@ -10,12 +12,15 @@ import {
 	sealKeyOf,
 	signerAccess,
 } from "../../identity/index.ts";
-import { type SnapshotContent, snapshotContent } from "../../runtime/index.ts";
+import { reachableServers, type SnapshotContent, savedServers, snapshotContent } from "../../runtime/index.ts";
 import { fileReason } from "../output/file-reason.ts";
 
 /** What `disco cluster init -restore` takes over from the identity file of a lost server. */
 export interface FormerCluster
-	extends Pick<Identity, "authorities" | "gossipKey" | "datacenter" | "domain" | "join" | "routesKey"> {
+	extends Pick<
+		Identity,
+		"authorities" | "gossipKey" | "datacenter" | "domain" | "join" | "servers" | "routesKey" | "incarnation"
+	> {
 	readonly signer: Signer & { readonly sealKey: string };
 }
 
@@ -33,8 +38,13 @@ export async function readBackup(file: string): Promise<SnapshotContent> {
 	}
 }
 
-/** Reads the identity file of a server of the former cluster. Fails with `IDENTITY_INVALID`. */
-export async function formerCluster(file: string, { records }: SnapshotContent): Promise<FormerCluster> {
+/** Reads the identity file of a server of the former cluster. Fails with `IDENTITY_INVALID`; with `mustMatch` also if it is of another cluster. */
+export async function formerCluster(
+	file: string,
+	snapshot: SnapshotContent,
+	{ mustMatch = false } = {},
+): Promise<FormerCluster> {
+	const { records } = snapshot;
 	const text = await readFile(file, "utf8").catch((error: unknown) => {
 		throw new DiscoError("FILE_UNREADABLE", `${file} cannot be read: ${fileReason(error)}`);
 	});
@@ -48,6 +58,13 @@ export async function formerCluster(file: string, { records }: SnapshotContent):
 		);
 	const stored = records.find(({ kind }) => kind === "membership");
 	const content = stored?.kind === "membership" ? stored.value : undefined;
+	const isListed = records.some(({ kind, value }) => kind === "admission" && value.nodeId === identity.nodeId);
+	const trusted = new Set(identity.authorities.map(authorityId));
+	if (mustMatch && !isListed && content?.authorities?.some((each) => trusted.has(authorityId(each))) !== true)
+		throw new DiscoError(
+			"IDENTITY_INVALID",
+			`${file} does not belong to the cluster of this snapshot; copy that of one of its servers`,
+		);
 	// The authority may have been replaced after the identity file or the snapshot was written.
 	const signer = content?.signer !== undefined && isOpen(content.signer, access) ? content.signer : own;
 	const { sealKey } = authorityKeyOf(signer, access);
@@ -61,7 +78,19 @@ export async function formerCluster(file: string, { records }: SnapshotContent):
 		signer: { ...signer, sealKey },
 		authorities: signer === own ? identity.authorities : (content?.authorities ?? identity.authorities),
 		join: [...new Set([...identity.join, ...nodes])].slice(0, joinMax),
+		servers: [...new Set([...savedServers(snapshot).map(({ Address }) => Address), ...identity.servers])],
+		incarnation: Math.max(Math.floor(nodeClock.nowMs()), (identity.incarnation ?? 0) + 1),
 	};
+}
+
+/** Fails with `SERVERS_ALIVE` if a server of the former cluster can be reached, because its agents would then see two clusters. */
+export async function requireLostServers({ servers }: FormerCluster): Promise<void> {
+	const [first] = await reachableServers(servers, nodeNetwork);
+	if (first === undefined) return;
+	throw new DiscoError(
+		"SERVERS_ALIVE",
+		`the server at ${first} can be reached, so the cluster of this snapshot still runs. To try the backup, run disco snapshot verify FILE, or leave out -restore-identity. To replace the cluster, stop its servers first. If another program answers there, use -force`,
+	);
 }
 
 function isOpen(signer: Signer, access: Parameters<typeof sealKeyOf>[1]): boolean {

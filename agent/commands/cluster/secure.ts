@@ -37,7 +37,11 @@ that leads. Later calls print the present stage, and which agents are not ready 
 	flags: {
 		next: { kind: "bool", usage: "Begin the next stage, if all agents are ready for it" },
 		back: { kind: "bool", usage: "Go back to the stage before" },
-		force: { kind: "bool", usage: "Begin the next stage although agents are not ready, or programs would be refused" },
+		force: {
+			kind: "bool",
+			usage:
+				"Begin the next stage although agents are not ready, programs would be refused, or the counting has just begun",
+		},
 		...formatFlags,
 		...clientFlags,
 		"ca-file": {
@@ -141,5 +145,6 @@ function reportText({ Stage: stage, Agents: agents }: ClusterStageReport): strin
 		const rows = unready.map(({ Node: node, Lacks: lacks }) => [node, lacks]);
 		return `${head}\nNot ready for the next stage:\n${columns([["Node", "Reason"], ...rows])}`;
 	}
+	if (stage === "counted") return `${head}Let it count for at least 6 minutes, then run: disco cluster secure -next\n`;
 	return stage === "enforced" ? head : `${head}All agents are ready: disco cluster secure -next\n`;
 }

@@ -1,0 +1,58 @@
+/**
+ * A cluster that is restored with the keys of a former one is a new incarnation of it. Agents of both understand each other, although the servers
+ * have different data. An incarnation is the time of its restore in milliseconds; a cluster that was never restored has 0.
+ */
+
+/** The gossip tag with the incarnation that an agent belongs to. It is absent for 0. */
+export const incarnationTag = "disco_inc";
+
+/** The parts of a member of a gossip pool that matter here. */
+export interface TaggedMember {
+	readonly name: string;
+	readonly status: string;
+	readonly tags: Readonly<Record<string, string>>;
+}
+
+export function incarnationOf(tags: TaggedMember["tags"]): number {
+	const text = tags[incarnationTag];
+	return text !== undefined && /^\d{1,15}$/.test(text) ? Number(text) : 0;
+}
+
+export function incarnationTags(incarnation = 0): TaggedMember["tags"] {
+	return incarnation === 0 ? {} : { [incarnationTag]: String(incarnation) };
+}
+
+/** Returns a phrase that names an incarnation in messages. */
+export function incarnationName(incarnation: number): string {
+	if (incarnation === 0) return "the original cluster";
+	return `the cluster restored at ${new Date(incarnation).toISOString().slice(0, 19)}Z`;
+}
+
+function isServer({ tags }: TaggedMember): boolean {
+	return tags["role"] === "consul";
+}
+
+/** Returns the names of the servers that are alive, by incarnation. */
+export function aliveIncarnations(members: readonly TaggedMember[]): ReadonlyMap<number, readonly string[]> {
+	const servers = members.filter((member) => member.status === "alive" && isServer(member));
+	const found = new Map<number, readonly string[]>();
+	for (const { name, tags } of servers)
+		found.set(incarnationOf(tags), [...(found.get(incarnationOf(tags)) ?? []), name]);
+	return found;
+}
+
+/**
+ * Returns the members without the servers that this agent must not use. The first member is the agent itself. In its own datacenter it uses only
+ * its own incarnation, and in each other one only the newest that has not left.
+ */
+export function withoutOtherIncarnations<Member extends TaggedMember>(members: readonly Member[]): readonly Member[] {
+	const [self] = members;
+	if (self === undefined || !members.some(({ tags }) => tags[incarnationTag] !== undefined)) return members;
+	const used = new Map<string | undefined, number>();
+	for (const { tags } of members.filter((member) => member.status !== "left" && isServer(member)))
+		used.set(tags["dc"], Math.max(used.get(tags["dc"]) ?? 0, incarnationOf(tags)));
+	used.set(self.tags["dc"], incarnationOf(self.tags));
+	return members.filter(
+		(member) => !isServer(member) || incarnationOf(member.tags) === (used.get(member.tags["dc"]) ?? 0),
+	);
+}

@@ -1,0 +1,83 @@
+import { createHash } from "node:crypto";
+import { createReadStream } from "node:fs";
+import { open } from "node:fs/promises";
+import { pipeline } from "node:stream";
+import { createGunzip } from "node:zlib";
+import { DiscoError, errorMessage } from "../../lib/errors.ts";
+import { decodeSnapshot } from "../fsm/index.ts";
+import { type ArchiveHead, encodeStreamedArchive, stateOffsetOf } from "./archive.ts";
+
+/** Size of the pieces that are read from files. Decoding one takes a few milliseconds. */
+const pieceBytes = 256 * 1024;
+
+/**
+ * Writes a snapshot file, and reads it back. The state passes through the file `scratch`, because an archive has the size before the content, and
+ * a server may have no memory for a second copy of its state. `reserve` is called with the size of each piece before it is written. The caller
+ * removes both files after a failure. Fails with the errors of the disk and of `reserve`, and with `SNAPSHOT_INVALID`.
+ */
+export async function writeBackupFile(
+	{ path, scratch }: { readonly path: string; readonly scratch: string },
+	{ head, state }: { readonly head: ArchiveHead; readonly state: Iterable<Uint8Array> },
+	reserve: (sizeBytes: number) => Promise<void>,
+): Promise<void> {
+	const sum = await writePieces(scratch, state, { reserve, isSynced: false });
+	const archive = encodeStreamedArchive(head, {
+		...sum,
+		pieces: createReadStream(scratch, { highWaterMark: pieceBytes }),
+	});
+	await writePieces(path, archive, { reserve, isSynced: true });
+	await readBackupFile(path, head, sum);
+}
+
+interface Sum {
+	readonly sizeBytes: number;
+	readonly sha256: string;
+}
+
+async function writePieces(
+	path: string,
+	pieces: Iterable<Uint8Array> | AsyncIterable<Uint8Array>,
+	{ reserve, isSynced }: { readonly reserve: (sizeBytes: number) => Promise<void>; readonly isSynced: boolean },
+): Promise<Sum> {
+	const file = await open(path, "wx", 0o600);
+	const hash = createHash("sha256");
+	let sizeBytes = 0;
+	try {
+		for await (const piece of pieces) {
+			await reserve(piece.length);
+			hash.update(piece);
+			sizeBytes += piece.length;
+			await file.writeFile(piece);
+		}
+		if (isSynced) await file.sync();
+	} finally {
+		await file.close();
+	}
+	return { sizeBytes, sha256: hash.digest("hex") };
+}
+
+/** Unpacks a file, decodes every record, and compares the state with the one that was written. Fails with `SNAPSHOT_INVALID`. */
+export async function readBackupFile(path: string, head: ArchiveHead, { sizeBytes, sha256 }: Sum): Promise<void> {
+	const hash = createHash("sha256");
+	const from = stateOffsetOf(head, sizeBytes);
+
+	async function* state(): AsyncGenerator<Uint8Array> {
+		// An error of either stream also ends the loop below.
+		const unpacked = pipeline(createReadStream(path), createGunzip({ chunkSize: pieceBytes }), () => {});
+		let at = 0;
+		for await (const piece of unpacked as AsyncIterable<Uint8Array>) {
+			const part = piece.subarray(Math.max(0, from - at), Math.max(0, from + sizeBytes - at));
+			at += piece.length;
+			hash.update(part);
+			yield part;
+		}
+	}
+
+	try {
+		await decodeSnapshot(state(), { add() {}, finish() {} });
+	} catch (error) {
+		throw new DiscoError("SNAPSHOT_INVALID", `${path} cannot be read back: ${errorMessage(error)}`, { cause: error });
+	}
+	if (hash.digest("hex") !== sha256)
+		throw new DiscoError("SNAPSHOT_INVALID", `${path} does not contain what was written; check the disk`);
+}

@@ -1,0 +1,112 @@
+import { rm, stat, statfs } from "node:fs/promises";
+import { join } from "node:path";
+import { DiscoError } from "../../lib/errors.ts";
+import { nodeDisk } from "../../lib/node/index.ts";
+import type { ArchiveHead } from "./archive.ts";
+import { writeBackupFile } from "./backup-file.ts";
+
+/** Backups leave a tenth of the disk free, or this much of a large one. */
+const freeBytesMax = 1024 ** 3;
+/** The free space is measured again after this many bytes, because other programs write, too. */
+const measuredBytes = 4 * 1024 ** 2;
+
+/** A backup that was read back. */
+export interface Backup {
+	readonly path: string;
+	readonly timeMs: number;
+}
+
+export interface DiskSpace {
+	readonly freeBytes: number;
+	readonly sizeBytes: number;
+}
+
+/** The backups of one server. Other files in the folder are never touched, so several servers can share it. */
+export interface BackupFolder {
+	/** Returns the backups, the oldest first. */
+	list(): Promise<readonly Backup[]>;
+	/**
+	 * Adds a backup, and then removes the oldest ones above `retain`. If space is short, it removes old ones earlier, but never the newest. Fails
+	 * with `BACKUP_NO_SPACE`, `SNAPSHOT_INVALID` and the errors of the disk.
+	 */
+	add(snapshot: { readonly head: ArchiveHead; readonly state: Iterable<Uint8Array> }, retain: number): Promise<Backup>;
+}
+
+/** `owner` is the beginning of the files' names. */
+export function backupFolder(folder: string, owner: string, spaceOf = diskSpace): BackupFolder {
+	const prefix = `${owner.replaceAll(/[^\w.-]/g, "_")}-`;
+
+	async function list(): Promise<readonly Backup[]> {
+		return (await nodeDisk.list(folder)).flatMap((name) => {
+			const timeMs = name.startsWith(prefix) ? timeOf(name.slice(prefix.length)) : Number.NaN;
+			return Number.isNaN(timeMs) ? [] : [{ path: join(folder, name), timeMs }];
+		});
+	}
+
+	/** Fails with `BACKUP_NO_SPACE` unless the disk has room for these bytes and the part that stays free. */
+	async function makeRoom(wantedBytes: number): Promise<void> {
+		const { freeBytes, sizeBytes } = await spaceOf(folder);
+		const keptBytes = Math.min(sizeBytes / 10, freeBytesMax);
+		let lackingBytes = wantedBytes + keptBytes - freeBytes;
+		const expendable: string[] = [];
+		for (const { path } of lackingBytes > 0 ? (await list()).slice(0, -1) : []) {
+			if (lackingBytes <= 0) break;
+			expendable.push(path);
+			lackingBytes -= (await stat(path)).size;
+		}
+		if (lackingBytes > 0)
+			throw new DiscoError(
+				"BACKUP_NO_SPACE",
+				`the disk of ${folder} is nearly full, and backups leave ${Math.ceil(keptBytes / 1024 ** 2)} MiB free; make room, or set backup.path`,
+			);
+		for (const path of expendable) await nodeDisk.remove(path);
+	}
+
+	/** Returns a function that makes room for each piece of one backup. */
+	function reserving(): (sizeBytes: number) => Promise<void> {
+		let leftBytes = 0;
+		let writtenBytes = 0;
+		return async (sizeBytes) => {
+			if (sizeBytes > leftBytes) {
+				leftBytes = Math.max(sizeBytes, Math.min(writtenBytes, measuredBytes));
+				await makeRoom(leftBytes);
+			}
+			leftBytes -= sizeBytes;
+			writtenBytes += sizeBytes;
+		};
+	}
+
+	return {
+		list,
+		async add(snapshot, retain) {
+			const timeMs = Math.floor(snapshot.head.nowMs / 1000) * 1000;
+			const path = join(folder, `${prefix}${new Date(timeMs).toISOString().replaceAll(/[-:]|\.000/g, "")}.snap`);
+			const partial = { path: join(folder, `.${prefix}partial`), scratch: join(folder, `.${prefix}scratch`) };
+			const clear = () => Promise.all(Object.values(partial).map((each) => rm(each, { force: true })));
+			await nodeDisk.makeFolder(folder);
+			// A server that was killed may have left them.
+			await clear();
+			try {
+				await writeBackupFile(partial, snapshot, reserving());
+				await nodeDisk.rename(partial.path, path);
+			} finally {
+				await clear();
+			}
+			// The new one is not the last by its name if the clock was set back.
+			const others = (await list()).filter((each) => each.path !== path);
+			for (const old of others.slice(0, Math.max(0, others.length + 1 - retain))) await nodeDisk.remove(old.path);
+			return { path, timeMs };
+		},
+	};
+}
+
+/** Returns the time in the end of a name such as `20260102T030405Z.snap`, or NaN. */
+function timeOf(end: string): number {
+	const pattern = /^(\d{4})(\d\d)(\d\d)T(\d\d)(\d\d)(\d\d)Z\.snap$/;
+	return pattern.test(end) ? Date.parse(end.replace(pattern, "$1-$2-$3T$4:$5:$6Z")) : Number.NaN;
+}
+
+async function diskSpace(folder: string): Promise<DiskSpace> {
+	const { bavail, blocks, bsize } = await statfs(folder);
+	return { freeBytes: bavail * bsize, sizeBytes: blocks * bsize };
+}
