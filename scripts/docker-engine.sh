@@ -17,6 +17,9 @@ start() {
 	local folder=$1 index=${2:-0}
 	mkdir -p "$folder"
 	folder=$(cd "$folder" && pwd)
+	# Docker waits for the disk several times for each container and layer, and nothing here has to survive a crash.
+	mkdir -p "$folder/data"
+	mount -t tmpfs -o size=4g,mode=0710 disco-engine "$folder/data"
 	local namespace="disco-engine-$index-$$"
 	ip netns add "$namespace"
 	printf '%s\n' "$namespace" >"$folder/netns"
