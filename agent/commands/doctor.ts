@@ -1,6 +1,6 @@
 import { requireArguments, simpleCommand } from "./command.ts";
 import { gatherFacts } from "./doctor/gather.ts";
-import { findingsJson, findingsText, findingWithoutFacts } from "./doctor/report.ts";
+import { findingsJson, findingsText, findingWithoutFacts, uncheckedText } from "./doctor/report.ts";
 import { findings } from "./doctor/rules.ts";
 import { clientFlags, withClient } from "./input/client-flags.ts";
 import { formatFlags, jsonText, wantsJson } from "./output/format.ts";
@@ -43,8 +43,13 @@ same between versions, and the safe next step. The exit code is 0 when nothing i
 			}),
 		);
 		const found = "code" in facts ? [findingWithoutFacts(facts)] : findings(facts, Date.now());
-		if (json) io.stdout(jsonText(findingsJson(found)));
-		else io.stdout(found.length === 0 ? "Nothing is wrong.\n" : findingsText(found, outputWidth(io)));
+		const width = outputWidth(io);
+		const unchecked = uncheckedText("code" in facts ? [] : facts.unchecked, width);
+		if (json) {
+			io.stdout(jsonText(findingsJson(found)));
+			if (unchecked !== "") io.stderr(unchecked);
+		} else if (unchecked === "") io.stdout(found.length === 0 ? "Nothing is wrong.\n" : findingsText(found, width));
+		else io.stdout(`${found.length === 0 ? "No problem was found.\n" : findingsText(found, width)}\n${unchecked}`);
 		return found.length === 0 ? 0 : exitCodeFaults;
 	},
 });

@@ -30,6 +30,34 @@ groups:
         annotations:
           summary: '{{ $value }} servers failed and were removed with their services'
           runbook_url: docs/alerts.md#discoserverlost
+      - alert: DiscoCannotWrite
+        expr: 'consul_raft_can_write == 0'
+        for: 1m
+        labels: { severity: critical }
+        annotations:
+          summary: 'the server {{ $labels.instance }} cannot write'
+          runbook_url: docs/alerts.md#discocannotwrite
+      - alert: DiscoDiskLow
+        expr: 'consul_raft_disk_free_bytes < 256 * 1024 * 1024'
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: 'the disk of {{ $labels.instance }} has less than 256 MiB left'
+          runbook_url: docs/alerts.md#discodisklow
+      - alert: DiscoStateLarge
+        expr: 'max(consul_state_size_bytes / consul_state_quota_bytes) >= 0.7 < 0.95'
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: 'the state uses {{ $value | humanizePercentage }} of its quota'
+          runbook_url: docs/alerts.md#discostatelarge
+      - alert: DiscoStateFull
+        expr: 'max(consul_state_size_bytes / consul_state_quota_bytes) >= 0.95'
+        for: 0m
+        labels: { severity: critical }
+        annotations:
+          summary: 'the state has reached its quota, so writes that grow it are refused'
+          runbook_url: docs/alerts.md#discostatefull
       - alert: DiscoNoReserve
         expr: 'max(consul_autopilot_failure_tolerance) == 0 and max(consul_raft_peers) > 1'
         for: 10m

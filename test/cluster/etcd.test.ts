@@ -51,7 +51,7 @@ describe("three servers without disks whose log is in etcd", () => {
 		const removed = await disco("operator", "raft", "remove-peer", http, `-address=${leader.serverAddress}`);
 		expect(removed).toMatchObject({ exitCode: 1, text: expect.stringContaining("servers do not vote") });
 		const status = await disco("status", `-http-addr=${leader.host}:8500`);
-		expect(status).toMatchObject({ exitCode: 0, text: expect.stringMatching(/2 may fail.*Engine +etcd 3\./s) });
+		expect(status).toMatchObject({ exitCode: 0, text: expect.stringMatching(/2 may fail.*Engine: +etcd 3\./s) });
 	});
 
 	it("take over the state of a server with Raft, and give it back", async () => {

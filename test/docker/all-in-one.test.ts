@@ -55,7 +55,7 @@ describe("disco-all", () => {
 		await eventually("shop.localhost answers", async () => (await instance("shop.localhost")) !== "");
 		await eventually("the finding is gone", async () => {
 			const { stdout } = await status();
-			return stdout.includes("Services") && !stdout.includes("network connect");
+			return stdout.includes("Healthy:") && !stdout.includes("network connect");
 		});
 	});
 

@@ -49,6 +49,16 @@ const faults: Readonly<Record<string, readonly (readonly [series: string, value:
 	DiscoNoLeader: [['consul_raft_known_leader{instance="a"}', "0"]],
 	DiscoServerUnhealthy: [["consul_autopilot_healthy", "0"]],
 	DiscoServerLost: [["consul_autopilot_lost_servers", "1"]],
+	DiscoCannotWrite: [["consul_raft_can_write", "0"]],
+	DiscoDiskLow: [["consul_raft_disk_free_bytes", "1000000"]],
+	DiscoStateLarge: [
+		["consul_state_size_bytes", "75"],
+		["consul_state_quota_bytes", "100"],
+	],
+	DiscoStateFull: [
+		["consul_state_size_bytes", "99"],
+		["consul_state_quota_bytes", "100"],
+	],
 	DiscoNoReserve: [
 		["consul_autopilot_failure_tolerance", "0"],
 		["consul_raft_peers", "3"],

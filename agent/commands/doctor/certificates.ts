@@ -29,7 +29,7 @@ const tlsMark = 3;
 
 /**
  * Reads the certificate of a TLS port. `isServerPort` is true for the RPC port, where a first byte precedes the handshake. Returns
- * undefined if the port does not use TLS; other rules report the reason.
+ * undefined if the port cannot be reached or does not use TLS.
  */
 export function servedCertificate(
 	host: string,

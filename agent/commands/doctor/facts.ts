@@ -1,4 +1,12 @@
-import type { AgentCheck, AgentMember, AgentService, HealthCheck, LostServer } from "../../../lib/api/index.ts";
+import type {
+	AgentCheck,
+	AgentMember,
+	AgentService,
+	BriefServiceSummary,
+	HealthCheck,
+	LostServer,
+} from "../../../lib/api/index.ts";
+import type { MergedRoute } from "../../../lib/routes/index.ts";
 import type { DnsAnswer } from "./ask-dns.ts";
 import type { CertificateFact } from "./certificates.ts";
 import type { DiskFact } from "./disk.ts";
@@ -62,6 +70,13 @@ export interface ClockFact {
 	readonly aheadMs: number;
 }
 
+/** A request that failed, with the code of its finding. */
+export interface Unanswered {
+	readonly code: string;
+	readonly subject: string;
+	readonly error: string;
+}
+
 /** Everything that the rules check, read once. `disco status` leaves out what takes long in a large datacenter. */
 export interface Facts {
 	readonly address: string;
@@ -98,7 +113,7 @@ export interface Facts {
 	readonly servers: readonly ServerFact[];
 	/** The reason why `servers` is empty, if the request for them failed. */
 	readonly serversError?: string | undefined;
-	/** Failed servers that autopilot removed, or the reason why the leader did not list them. Empty without a leader. */
+	/** Failed servers that autopilot removed, or the reason why the leader did not list them. */
 	readonly lostServers: readonly LostServer[] | { readonly error: string };
 	/** Whether the servers keep their log in etcd (`-engine`). Then they do not vote, and each of them can lead. */
 	readonly isOnEtcd: boolean;
@@ -118,8 +133,15 @@ export interface Facts {
 	readonly checks: readonly AgentCheck[];
 	/** Checks of the whole datacenter that do not pass. If the catalog cannot be read, only those of the queried agent. */
 	readonly unhealthy: readonly (HealthCheck | AgentCheck)[];
-	/** Number of service names in the datacenter; undefined if the catalog cannot be read. */
-	readonly serviceCount: number | undefined;
+	/** The services of the datacenter; undefined if the catalog cannot be read. */
+	readonly summaries: readonly BriefServiceSummary[] | undefined;
+	/** The routes of the balancers whose agents the token may read. */
+	readonly routes: readonly MergedRoute[];
+	/** Whether access control has hidden nodes or services. */
+	readonly isFiltered: boolean;
+	readonly unanswered: readonly Unanswered[];
+	/** The things that cannot be checked from this machine or with this token, although nothing has failed. */
+	readonly unchecked: readonly string[];
 	/** IDs of services of the queried agent whose address refuses connections. */
 	readonly closedPorts: readonly string[];
 	readonly nodes: readonly NodeFact[];

@@ -6,6 +6,8 @@ export interface Finding {
 	readonly text: string;
 	/** May have several lines. */
 	readonly advice: string;
+	/** The name of the service, if the finding is about one of its instances. */
+	readonly service?: string;
 }
 
 export function critical(code: string, text: string, advice: string): Finding {

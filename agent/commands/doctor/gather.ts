@@ -1,11 +1,12 @@
 import { isIPv6 } from "node:net";
 import { networkInterfaces } from "node:os";
 import { type AgentSelf, type Client, HttpStatusError, isHttpStatus } from "../../../client/index.ts";
-import type { AgentCheck, AgentMember, AgentService, HealthCheck } from "../../../lib/api/index.ts";
+import type { AgentMember, AgentService } from "../../../lib/api/index.ts";
 import { DiscoError, errorCode, errorMessage } from "../../../lib/errors.ts";
 import { hostPort } from "../../../lib/ip-address.ts";
 import { ifUnanswered } from "../unanswered.ts";
 import { askDns } from "./ask-dns.ts";
+import { Gaps, readCatalog } from "./catalog.ts";
 import { type CertificateFact, readCertificate, servedCertificate } from "./certificates.ts";
 import { clockAhead, serverClocks } from "./clocks.ts";
 import { diskOf } from "./disk.ts";
@@ -72,15 +73,23 @@ async function gather(client: Client, options: GatherOptions): Promise<Facts> {
 	const domain = String(debug["DNSDomain"] ?? "consul.");
 	const read = { ...limit, ...(leader === "" ? { consistency: "stale" as const } : {}) };
 	const isEncrypted = self.Stats?.["serf_lan"]?.["encrypted"] === "true";
-	const [servers, lostServers, unhealthy, serviceCount, clocks, certificates, keyrings] = await Promise.all([
+	const gaps = new Gaps();
+	const [servers, lostServers, catalog, clocks, certificates, keyrings] = await Promise.all([
 		readServers(client, members, { hasLeader: leader !== "", ...limit }).catch(failureOf),
-		leader === "" ? [] : readLostServers(client, limit).catch(failureOf),
-		unhealthyChecks(client, checks, read),
-		countServices(client, read),
+		leader === "" ? { error: "no server leads" } : readLostServers(client, limit).catch(failureOf),
+		readCatalog(client, { own: checks, read, gaps }),
 		options.isThorough ? serverClocks(client, members, self, options.nowMs) : [],
-		servedCertificates(client, self, members),
-		options.isThorough && isEncrypted && leader !== "" ? gatherKeyrings(client, limit) : [],
+		servedCertificates(client, self, members, gaps),
+		options.isThorough && isEncrypted && leader !== "" ? keyringsIfAllowed(client, gaps) : [],
 	]);
+	const nodes =
+		leader === "" || !options.isThorough
+			? []
+			: await nodesOf(client, limit).catch(gaps.note("NODES_UNKNOWN", "the nodes of the catalog", []));
+	if (options.isThorough)
+		gaps.unchecked.push(
+			...uncheckedHere(self, { members, clocks, isHere: dataFolder === "" || runningHere !== undefined }),
+		);
 	const stats = self.Stats ?? {};
 	return {
 		address: client.address,
@@ -116,14 +125,47 @@ async function gather(client: Client, options: GatherOptions): Promise<Facts> {
 		keyrings,
 		services,
 		checks,
-		unhealthy,
-		serviceCount,
+		...catalog,
+		// Answers to requests without a token do not say that entries are missing, but every catalog has the servers' own service.
+		isFiltered:
+			catalog.isFiltered ||
+			!members.some(({ Name }) => Name === self.Member.Name) ||
+			(stats["consul"]?.["acl"] === "enabled" &&
+				leader !== "" &&
+				catalog.summaries?.some(({ Name }) => Name === "consul") === false),
+		unanswered: gaps.unanswered,
+		unchecked: gaps.unchecked,
 		closedPorts: options.isThorough ? await closedPorts(services, self.Member.Addr) : [],
-		nodes: leader === "" || !options.isThorough ? [] : await nodesOf(client, limit),
+		nodes,
 		disk: dataFolder === "" ? undefined : diskOf(dataFolder),
 		process: runningHere,
 		certificates: [...certificates, ...options.certificates.map(readCertificate)],
 	};
+}
+
+/** Reads the gossip keys. The tokens of a machine that has joined may not. */
+function keyringsIfAllowed(client: Client, gaps: Gaps): Promise<Facts["keyrings"]> {
+	return gatherKeyrings(client, { timeoutMs: answerMsMax }).catch((error: unknown) => {
+		if (!isHttpStatus(error, 403)) return gaps.note("GOSSIP_KEYS_UNKNOWN", "the gossip keys of the members", [])(error);
+		gaps.unchecked.push("the gossip keys, which need a token with keyring:read");
+		return [];
+	});
+}
+
+/** Returns the things that `disco doctor` can check only on other machines. */
+function uncheckedHere(
+	self: AgentSelf,
+	{ members, clocks, isHere }: Pick<Facts, "members" | "clocks"> & { readonly isHere: boolean },
+): readonly string[] {
+	const read = new Set([self.Member.Name, ...clocks.map(({ name }) => name)]);
+	const unread = members
+		.filter(({ Name, Tags, Status }) => Tags["role"] === "consul" && Status === 1 && !read.has(Name))
+		.map(({ Name }) => Name);
+	return [
+		...(isHere ? [] : ["the agent's data folder and open files; run disco doctor on its machine, as its user"]),
+		...(unread.length === 0 ? [] : [`the clocks of ${unread.join(", ")}; run disco doctor there`]),
+		...(self.Config.Server ? [] : ["how often the leader changes; run disco doctor on a server"]),
+	];
 }
 
 /** Returns the reason why a request failed. Throws all other errors. */
@@ -188,37 +230,12 @@ function hostOf(httpAddress: string): string {
 	return /^(?:https?:\/\/)?(\[[^\]]+\]|[^:/]+)/.exec(httpAddress)?.[1] ?? "127.0.0.1";
 }
 
-/** Returns the checks of the datacenter that do not pass, or those of the queried agent if the catalog cannot be read. */
-async function unhealthyChecks(
-	client: Client,
-	own: readonly AgentCheck[],
-	read: { readonly timeoutMs: number; readonly consistency?: "stale" },
-): Promise<readonly (HealthCheck | AgentCheck)[]> {
-	try {
-		const [failing, warning] = await Promise.all([
-			client.health.state("critical", read),
-			client.health.state("warning", read),
-		]);
-		return [...failing.value, ...warning.value];
-	} catch (error) {
-		if (isHttpStatus(error, 403)) throw error;
-		return own.filter(({ Status }) => Status !== "passing");
-	}
-}
-
-async function countServices(
-	client: Client,
-	read: { readonly timeoutMs: number; readonly consistency?: "stale" },
-): Promise<number | undefined> {
-	const services = await client.catalog.services(read).catch(ifUnanswered(undefined));
-	return services === undefined ? undefined : Object.keys(services.value).length;
-}
-
 /** Reads the certificates that the agent presents to HTTPS clients, and those that the servers present to other agents. */
 async function servedCertificates(
 	client: Client,
 	self: AgentSelf,
 	members: readonly AgentMember[],
+	gaps: Gaps,
 ): Promise<readonly CertificateFact[]> {
 	const https = texts(self.DebugConfig?.["HTTPSAddrs"]).flatMap((address) => {
 		const [, host, port] = /^tcp:\/\/(.+):(\d+)$/.exec(reachableUrl(address, client.address)) ?? [];
@@ -227,22 +244,30 @@ async function servedCertificates(
 	const rpc = members
 		.filter(({ Tags, Status }) => Tags["role"] === "consul" && Tags["use_tls"] === "1" && Status === 1)
 		.map(({ Addr, Tags }) => ({ host: Addr, port: Number(Tags["port"]), isServerPort: true }));
-	const found = await inTurns([...https, ...rpc], ({ host, port, isServerPort }) => {
-		const place = hostPort(host, port);
-		return servedCertificate(host, port, { source: `the certificate at ${place}`, isServerPort });
+	const found = await inTurns([...https, ...rpc], async ({ host, port, isServerPort }) => {
+		const source = `the certificate at ${hostPort(host, port)}`;
+		const certificate = await servedCertificate(host, port, { source, isServerPort });
+		if (certificate === undefined) gaps.unchecked.push(source);
+		return certificate;
 	});
 	// No port of a client agent shows the certificate with which it connects to the servers.
-	const shown = self.Config.Server ? [] : await ownCertificates(client, self.Config.NodeName);
+	const shown = self.Config.Server
+		? []
+		: await ownCertificates(client, self.Config.NodeName, rpc.length > 0 ? gaps : undefined);
 	return [...found.filter((each) => each !== undefined), ...shown];
 }
 
-/** Reads the certificate that an agent shows to servers. Consul's agents and tokens without `agent:read` return none. */
-async function ownCertificates(client: Client, node: string): Promise<readonly CertificateFact[]> {
-	const certificates = await client.agent.certificates({ timeoutMs: answerMsMax }).catch(ifUnanswered([]));
+/** Reads the certificate that an agent shows to servers. Consul's agents do not report it, which is noted in `gaps` if the servers use TLS. */
+async function ownCertificates(client: Client, node: string, gaps?: Gaps): Promise<readonly CertificateFact[]> {
+	const source = `the certificate that ${node} shows to servers`;
+	const certificates = await client.agent.certificates({ timeoutMs: answerMsMax }).catch((error: unknown) => {
+		gaps?.unchecked.push(source);
+		return ifUnanswered([])(error);
+	});
 	return certificates
 		.filter(({ subtype }) => subtype === "server")
 		.map(({ not_after: end }) => ({
-			source: `the certificate that ${node} shows to servers`,
+			source,
 			notBeforeMs: 0,
 			notAfterMs: Date.parse(end),
 		}));

@@ -46,6 +46,12 @@ export function findingsText(found: readonly Finding[], width: number): string {
 	return text;
 }
 
+/** Returns the list of the things that could not be checked from here; empty if there are none. */
+export function uncheckedText(unchecked: readonly string[], width: number): string {
+	if (unchecked.length === 0) return "";
+	return `Unknown, because it cannot be checked from here:\n${unchecked.map((text) => wrapped(text, { indent: "    ", width })).join("")}`;
+}
+
 /** Returns the findings for `-format=json`. */
 export function findingsJson(found: readonly Finding[]): readonly object[] {
 	return found.map(({ code, severity, text, advice }) => ({

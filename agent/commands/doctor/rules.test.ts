@@ -1,5 +1,6 @@
 import { expect, it } from "vitest";
 import type { AgentMember, HealthCheck } from "../../../lib/api/index.ts";
+import { statusText } from "../status/text.ts";
 import type { Facts, ServerFact } from "./facts.ts";
 import { findingsText } from "./report.ts";
 import { findings } from "./rules.ts";
@@ -73,7 +74,11 @@ const well: Facts = {
 	services: [],
 	checks: [],
 	unhealthy: [],
-	serviceCount: 1,
+	summaries: [],
+	routes: [],
+	isFiltered: false,
+	unanswered: [],
+	unchecked: [],
 	closedPorts: [],
 	nodes: [{ node: "n1", address: "10.0.0.1", isExternal: false, hasAgentCheck: true, services: [] }],
 	disk: { folder: "/data", freeBytes: 1e12, freeFiles: 1e6, isWritable: true, mode: 0o700 },
@@ -92,6 +97,7 @@ const etcd = {
 const disk = (change: Partial<NonNullable<Facts["disk"]>>) => ({
 	disk: { folder: "/data", freeBytes: 1e12, freeFiles: 1e6, isWritable: true, mode: 0o700, ...change },
 });
+const announced = (tags: Record<string, string>) => ({ members: [serverMember("n1", 1, tags)] });
 const certificate = (notBeforeMs: number, notAfterMs: number) => ({
 	certificates: [{ source: "a.pem", notBeforeMs, notAfterMs }],
 });
@@ -173,6 +179,25 @@ it.each<[string, Partial<Facts>]>([
 		{ leader: "", isServer: false, joinFailure: { code: "JOIN_UNREACHABLE", text: "refused", advice: "look" } },
 	],
 	["NODE_ID_DOUBLE", { leader: "", joinFailure: { code: "NODE_ID_DOUBLE", text: "taken", advice: "stop it" } }],
+	["DISK_FULL", announced({ disco_fault: "disk-full" })],
+	["DISK_FULL", { ...announced({ disco_fault: "disk-low" }), ...disk({ freeBytes: 1_000 }) }],
+	["SERVER_STOPPED", announced({ disco_fault: "log-failed" })],
+	["ETCD_NO_SPACE", announced({ disco_fault: "etcd-full" })],
+	["ETCD_UNREACHABLE", announced({ disco_fault: "etcd-unreachable" })],
+	["STATE_LARGE", announced({ disco_state: "70", disco_quota: "4194304" })],
+	["STATE_FULL", announced({ disco_state: "100" })],
+	["SERVERS_UNKNOWN", { servers: [server("n1", { isHealthy: undefined })] }],
+	["SERVICES_UNKNOWN", { unanswered: [{ code: "SERVICES_UNKNOWN", subject: "the services", error: "time-out" }] }],
+	["TOKEN_LIMITED", { isFiltered: true }],
+	["MEMBER_FAILED", check({ CheckID: "serfHealth", Node: "gone", ServiceID: "" })],
+	[
+		"ROUTE_PROBLEM",
+		{
+			routes: [
+				{ State: "degraded", Ready: 1, Total: 1, Address: "a", Service: "a", Problems: ["no certificate"] },
+			] as never,
+		},
+	],
 	["LEADER_CHANGES_OFTEN", { leaderChanges: 9 }],
 	["NO_SPARE_SERVER", cluster(["n1", "n2"])],
 	["SERVERS_EVEN", cluster(["n1", "n2", "n3", "n4"])],
@@ -319,4 +344,57 @@ it.each<[string, Partial<Facts>]>([
 	expect(advice).toContain("install disco 0.3.0 on it and start it with its data folder");
 	const [own] = findings({ ...well, members, servers, leader: "", nodeId: "n3", isLogStopped: true }, nowMs);
 	expect(own).toMatchObject({ code: "NO_LEADER", advice: expect.stringContaining("install disco 0.3.0 on it") });
+});
+
+const textOf = (change: Partial<Facts>) => {
+	const facts = { ...well, ...change };
+	return statusText({ facts, found: findings(facts, nowMs) }, { width: 80, nowMs });
+};
+
+it("prints the verdict first, and one line for each service that is not healthy", () => {
+	const summary = (Name: string, InstanceCount: number, InstancesCritical: number, Reason: string) => {
+		const ChangedAt = new Date(nowMs - 720_000).toISOString();
+		return {
+			Name,
+			Status: "",
+			InstanceCount,
+			InstancesCritical,
+			InstancesWarning: 0,
+			InstancesMaintenance: 0,
+			Reason,
+			ChangedAt,
+		};
+	};
+	const Removed = new Date(nowMs - 240_000).toISOString();
+	const text = textOf({
+		...check({}),
+		lostServers: [{ ID: "3", Name: "s3", Address: "", Removed, Services: ["scheduler"], Instances: 1 }],
+		summaries: [
+			summary("api", 8, 3, 'Get "http://u:SECRET@h/": dial tcp 10.0.0.1:80: connect: connection refused'),
+			summary("docs", 1, 0, ""),
+			summary("web", 2, 2, `HTTP GET http://h/health: 500 Internal Server Error Output: ${"long ".repeat(30)}`),
+		] as never,
+	});
+	expect(text).toMatch(/^CRITICAL {2}A server is lost, and 2 services are down.\n\nSERVER_LOST: server s3/);
+	expect(text).toContain(
+		[
+			"STATE     SERVICE    SERVING  SINCE   CAUSE",
+			"DOWN      scheduler  0        4 min   lost with s3",
+			"DOWN      web        0/2      12 min  500 Internal Server Error long long long …",
+			"degraded  api        5/8      12 min  connection refused",
+			"",
+			"Healthy: 1/2 servers, 1/2 nodes, 1/4 services",
+		].join("\n"),
+	);
+	expect(text).not.toContain("SERVICE_CRITICAL");
+	expect(Math.max(...text.split("\n").map((line) => line.length))).toBe(80);
+});
+
+it("says that everything is all right only if everything is known", () => {
+	expect(textOf({})).toMatch(/^OK {2}Everything is all right/);
+	expect(textOf({ unchecked: ["routes"] })).toMatch(/^OK {2}No problem was found, but.*Unknown: routes/s);
+	const unanswered = [{ code: "SERVICES_UNKNOWN", subject: "the services", error: "time-out" }];
+	expect(textOf({ summaries: undefined, unanswered })).toMatch(
+		/^WARNING {2}The health is partly unknown.*Unknown: services/s,
+	);
 });

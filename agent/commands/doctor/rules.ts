@@ -1,16 +1,20 @@
 import type { Facts } from "./facts.ts";
 import type { Finding } from "./finding.ts";
 import { accessRules } from "./rules/access-rules.ts";
+import { conditionRules } from "./rules/condition-rules.ts";
 import { etcdRules } from "./rules/etcd-rules.ts";
 import { machineRules } from "./rules/machine-rules.ts";
 import { memberRules } from "./rules/member-rules.ts";
 import { networkRules } from "./rules/network-rules.ts";
 import { serverRules } from "./rules/server-rules.ts";
 import { serviceRules } from "./rules/service-rules.ts";
+import { unknownRules } from "./rules/unknown-rules.ts";
 
 /** Every rule. A rule is a function that returns findings for the facts, and none for a healthy datacenter. */
 const rules = [
 	...serverRules,
+	...conditionRules,
+	...unknownRules,
 	...etcdRules,
 	...memberRules,
 	...serviceRules,

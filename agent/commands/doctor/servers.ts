@@ -58,12 +58,12 @@ export function isOnEtcd(members: readonly AgentMember[]): boolean {
 	return members.some(({ Tags, Status }) => Status === alive && Tags["disco_engine"] === "etcd");
 }
 
-/** Reads how many members have each gossip key. Returns an empty list if the members cannot be queried. */
+/** Reads how many members have each gossip key. Fails if the members cannot be queried. */
 export async function gatherKeyrings(
 	client: Client,
 	limit: { readonly timeoutMs: number },
 ): Promise<readonly KeyringFact[]> {
-	const rings = await client.operator.keyrings(limit).catch(ifUnanswered([]));
+	const rings = await client.operator.keyrings(limit);
 	return rings.map(({ WAN, Datacenter, Keys, PrimaryKeys, NumNodes }) => ({
 		pool: WAN ? "WAN" : Datacenter,
 		memberCount: NumNodes,

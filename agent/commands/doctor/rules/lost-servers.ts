@@ -6,17 +6,25 @@ import { critical, type Finding, joinHint, warning } from "../finding.ts";
 const namesMax = 10;
 const unknownAdvice = "try again; with access control, use a token with operator:read";
 
-/** Reports a failed request for the servers, because all other rules then see none. Without a leader, `NO_LEADER` is the cause. */
-export function unknownServers({ serversError, leader }: Facts): readonly Finding[] {
-	if (serversError === undefined || leader === "") return [];
+/** Reports a failed request for the servers or their health, because all other rules then see none. Without a leader, `NO_LEADER` is the cause. */
+export function unknownServers({ serversError, servers, lostServers: lost, leader }: Facts): readonly Finding[] {
+	if (leader === "") return [];
+	if (serversError === undefined) {
+		const unknown = servers
+			.filter(({ isAlive, isHealthy }) => isAlive && isHealthy === undefined)
+			.map(({ name }) => name);
+		// `lostServers` has the same advice.
+		if (unknown.length === 0 || "error" in lost) return [];
+		return [warning("SERVERS_UNKNOWN", `the leader did not report the health of ${unknown.join(", ")}`, unknownAdvice)];
+	}
 	return [warning("SERVERS_UNKNOWN", `failed to read the list of servers: ${serversError}`, unknownAdvice)];
 }
 
 /** Reports the failed servers that autopilot removed. All other facts look as if these servers and their services had never existed. */
-export function lostServers({ lostServers: all, isOnEtcd, serversError }: Facts): readonly Finding[] {
+export function lostServers({ lostServers: all, isOnEtcd, serversError, leader }: Facts): readonly Finding[] {
 	if ("error" in all) {
-		// `unknownServers` has the same advice.
-		if (serversError !== undefined) return [];
+		// `unknownServers` has the same advice, and without a leader, `NO_LEADER` is the cause.
+		if (serversError !== undefined || leader === "") return [];
 		const text = `failed to ask the leader whether servers were lost: ${all.error}`;
 		return [warning("SERVERS_UNKNOWN", text, unknownAdvice)];
 	}

@@ -1,8 +1,9 @@
+import { freeBytesMin } from "../../../../lib/api/index.ts";
 import { shellWord } from "../../output/shell-word.ts";
 import type { Facts } from "../facts.ts";
 import { critical, type Finding, warning } from "../finding.ts";
+import { announcesFullDisk, diskAdvice } from "./condition-rules.ts";
 
-const freeBytesMin = 256 * 1024 * 1024;
 const freeFilesMin = 1_000;
 /** Smallest limit for open files that causes no warning. A few hundred clients with blocking queries would exhaust a lower one. */
 const openFilesMin = 4_096;
@@ -52,7 +53,7 @@ export const machineRules: readonly ((facts: Facts, nowMs: number) => readonly F
 						`forward ${domain} to the agent's DNS port: a server line of dnsmasq, a stub-zone of unbound, or Domains of systemd-resolved`,
 					),
 				],
-	({ disk }) => {
+	({ disk, members, node }) => {
 		if (disk === undefined) return [];
 		const { folder, freeBytes, freeFiles, isWritable, mode } = disk;
 		const room =
@@ -62,15 +63,9 @@ export const machineRules: readonly ((facts: Facts, nowMs: number) => readonly F
 					? `room for ${freeFiles} files`
 					: undefined;
 		return [
-			...(room === undefined
+			...(room === undefined || announcesFullDisk({ members }, node)
 				? []
-				: [
-						critical(
-							"DISK_FULL",
-							`${folder} has ${room} left; an agent that cannot write stops`,
-							"remove other files (old logs, images) or enlarge the disk. Do not remove files of the data folder",
-						),
-					]),
+				: [critical("DISK_FULL", `${folder} has ${room} left; an agent that cannot write stops`, diskAdvice)]),
 			...(isWritable
 				? []
 				: [

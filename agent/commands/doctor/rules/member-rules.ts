@@ -14,6 +14,11 @@ const clockDifferenceMsMax = 2_000;
 /** Rules about the pool of agents. */
 export const memberRules: readonly ((facts: Facts) => readonly Finding[])[] = [
 	failedMembers,
+	// An agent that joined later, or was restarted, does not know the members that had failed before.
+	({ unhealthy, members }) =>
+		unhealthy
+			.filter(({ CheckID, Node }) => CheckID === "serfHealth" && !members.some(({ Name }) => Name === Node))
+			.map(({ Node }) => failedAgent(Node)),
 	(facts) => {
 		const cause = joinCause(facts);
 		if (cause === undefined) return [];
@@ -98,6 +103,11 @@ function lastReason(text: string): string {
 	);
 }
 
+function failedAgent(name: string): Finding {
+	const advice = `start it again. If it is permanently gone: disco force-leave ${shellWord(name)}`;
+	return critical("MEMBER_FAILED", `agent ${name} does not answer the others`, advice);
+}
+
 function failedMembers(facts: Facts): readonly Finding[] {
 	const { members, leader, servers, isOnEtcd } = facts;
 	const voters = servers.filter(({ isVoter }) => isVoter);
@@ -105,15 +115,7 @@ function failedMembers(facts: Facts): readonly Finding[] {
 	return members
 		.filter(({ Status }) => Status === failed)
 		.flatMap(({ Name, Tags }) => {
-			if (Tags["role"] !== "consul") {
-				return [
-					critical(
-						"MEMBER_FAILED",
-						`agent ${Name} does not answer the others`,
-						`start it again. If it is permanently gone: disco force-leave ${shellWord(Name)}`,
-					),
-				];
-			}
+			if (Tags["role"] !== "consul") return [failedAgent(Name)];
 			// Without a majority, NO_LEADER names the lost servers and the next step. Removing them would make it worse.
 			if (!hasMajority) return [];
 			return [

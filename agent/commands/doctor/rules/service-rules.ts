@@ -1,4 +1,5 @@
 import { isMaintenanceCheck } from "../../../../lib/api/index.ts";
+import { showInvisible } from "../../../../lib/text/index.ts";
 import { hideSecrets } from "../../output/hide-secrets.ts";
 import { shellWord } from "../../output/shell-word.ts";
 import type { Facts } from "../facts.ts";
@@ -8,7 +9,21 @@ type Check = Facts["unhealthy"][number];
 
 /** Rules about checks, services and nodes of the catalog. */
 export const serviceRules: readonly ((facts: Facts) => readonly Finding[])[] = [
-	({ unhealthy }) => unhealthy.flatMap(checkFindings),
+	({ unhealthy }) =>
+		unhealthy.flatMap((check) =>
+			checkFindings(check).map((found) => (check.ServiceID === "" ? found : { ...found, service: check.ServiceName })),
+		),
+	({ routes }) =>
+		routes
+			// The findings about checks name the instances of the other routes.
+			.filter(({ State, Ready, Total }) => State === "refused" || (State !== "ok" && Ready === Total))
+			.map(({ Address, Service, Problems }) =>
+				warning(
+					"ROUTE_PROBLEM",
+					showInvisible(`route ${Address} of service ${Service} has a problem: ${Problems[0] ?? "it does not work"}`),
+					"disco routes lists all routes with their problems",
+				),
+			),
 	({ services, closedPorts, checks }) =>
 		services
 			// If the service has a check, its result is more reliable than one attempt from here.

@@ -1,0 +1,190 @@
+import { conditionTags } from "../../../lib/api/index.ts";
+import { showInvisible } from "../../../lib/text/index.ts";
+import type { EtcdFact, Facts } from "../doctor/facts.ts";
+import type { Finding } from "../doctor/finding.ts";
+import { findingsText } from "../doctor/report.ts";
+import { columns } from "../output/columns.ts";
+import { wrapped } from "../output/wrap.ts";
+import { failureTolerance, membersIn } from "./figures.ts";
+import { type ServiceRow, serviceRows } from "./service-rows.ts";
+
+const rowsMax = 30;
+const nameLengthMax = 24;
+const labelLength = "Healthy: ".length;
+
+export interface Look {
+	/** Undefined if the agent cannot be queried. */
+	readonly facts: Facts | undefined;
+	readonly found: readonly Finding[];
+}
+
+/** Returns the text of `disco status`: the verdict, the findings, a line for each service that is not healthy, and the totals. */
+export function statusText(
+	{ facts, found }: Look,
+	{ width, nowMs }: { readonly width: number; readonly nowMs: number },
+): string {
+	const rows = facts === undefined ? undefined : serviceRows(facts);
+	const failing = rows?.filter(({ state }) => state !== "healthy") ?? [];
+	const inTable = new Set(failing.map(({ name }) => name));
+	const others = found.filter(({ service }) => service === undefined || !inTable.has(service));
+	const blocks = [
+		verdictText({ facts, found }, { failing, others, width }),
+		findingsText(others, width),
+		tableText(failing, { width, nowMs }),
+		facts === undefined ? "" : totalsText(facts, { rows, hasFindings: found.length > 0, width }),
+	];
+	return blocks.filter((block) => block !== "").join("\n");
+}
+
+/** The words for findings in the verdict, worst first: for one finding, and for several if that differs. */
+const verdicts: readonly (readonly [codes: readonly string[], one: string, several?: string])[] = [
+	[["AGENT_UNREACHABLE", "AGENT_SILENT", "NOT_AN_AGENT", "TOKEN_REFUSED", "PORT_TAKEN"], "the agent cannot be queried"],
+	[["NO_LEADER"], "no server leads"],
+	[["DISK_FULL"], "a disk is full", "disks are full"],
+	[["SERVER_STOPPED"], "a server cannot write", "servers cannot write"],
+	[["STATE_FULL"], "the state is full"],
+	[["SERVER_LOST"], "a server is lost", "servers are lost"],
+	[["SERVER_FAILED"], "a server has failed", "servers have failed"],
+	[["MEMBER_FAILED"], "an agent has failed", "agents have failed"],
+];
+
+function verdictText(
+	{ facts, found }: Look,
+	{
+		failing,
+		others,
+		width,
+	}: { readonly failing: readonly ServiceRow[]; readonly others: readonly Finding[]; readonly width: number },
+): string {
+	if (found.length === 0 && failing.length === 0)
+		return facts?.unchecked.length === 0
+			? "OK  Everything is all right.\n"
+			: "OK  No problem was found, but not everything could be checked.\n";
+	const phrase = (count: number, one: string, several?: string) =>
+		count === 0 ? [] : [count === 1 || several === undefined ? one : `${count} ${several}`];
+	const inState = (wanted: ServiceRow["state"], words: string) =>
+		phrase(failing.filter(({ state }) => state === wanted).length, `a service is ${words}`, `services are ${words}`);
+	const unknown = others.filter(({ code }) => code.endsWith("S_UNKNOWN") || code === "TOKEN_LIMITED");
+	const rest = others.filter(
+		(each) => !unknown.includes(each) && !verdicts.some(([codes]) => codes.includes(each.code)),
+	);
+	const ofSeverity = (wanted: Finding["severity"]) => rest.filter(({ severity }) => severity === wanted).length;
+	const parts = [
+		...verdicts.flatMap(([codes, one, several]) =>
+			phrase(found.filter(({ code }) => codes.includes(code)).length, one, several),
+		),
+		...inState("DOWN", "down"),
+		...phrase(ofSeverity("critical"), "a problem needs attention", "problems need attention"),
+		...inState("degraded", "degraded"),
+		...phrase(unknown.length, "the health is partly unknown"),
+		...phrase(ofSeverity("warning"), "there is a warning", "warnings need attention"),
+		...inState("maint", "in maintenance"),
+	];
+	const sentence = parts.slice(0, 2).join(", and ");
+	const word = found.some(({ severity }) => severity === "critical") ? "CRITICAL" : "WARNING";
+	return labelled(`${word}  `, `${sentence.charAt(0).toUpperCase()}${sentence.slice(1)}.`, width);
+}
+
+function tableText(
+	rows: readonly ServiceRow[],
+	{ width, nowMs }: { readonly width: number; readonly nowMs: number },
+): string {
+	if (rows.length === 0) return "";
+	const cells = rows
+		.slice(0, rowsMax)
+		.map(({ state, name, serving, changedMs, cause }) => [
+			state,
+			shortName(showInvisible(name)),
+			serving,
+			ageText(nowMs - changedMs),
+			showInvisible(cause),
+		]);
+	const lines = columns([["STATE", "SERVICE", "SERVING", "SINCE", "CAUSE"], ...cells])
+		.trimEnd()
+		.split("\n")
+		.map((line) => (line.length > width ? `${line.slice(0, width - 1)}…\n` : `${line}\n`));
+	const more = rows.length > rowsMax ? `and ${rows.length - rowsMax} more; -format=json lists all\n` : "";
+	return `${lines.join("")}${more}`;
+}
+
+/** Names lose their beginning, because they usually differ at the end. */
+function shortName(name: string): string {
+	return name.length > nameLengthMax ? `…${name.slice(1 - nameLengthMax)}` : name;
+}
+
+function ageText(ms: number): string {
+	if (Number.isNaN(ms)) return "-";
+	const minutes = Math.floor(ms / 60_000);
+	if (minutes < 1) return `${Math.max(0, Math.floor(ms / 1_000))} s`;
+	if (minutes < 120) return `${minutes} min`;
+	return minutes < 48 * 60 ? `${Math.floor(minutes / 60)} h` : `${Math.floor(minutes / (24 * 60))} days`;
+}
+
+function totalsText(
+	facts: Facts,
+	{
+		rows,
+		hasFindings,
+		width,
+	}: { readonly rows: readonly ServiceRow[] | undefined; readonly hasFindings: boolean; readonly width: number },
+): string {
+	const { routes, etcd, certificates, leader, servers, unchecked } = facts;
+	const lost = "error" in facts.lostServers ? [] : facts.lostServers.map(({ Name }) => Name);
+	const alive = membersIn(facts, "alive");
+	const nodeCount = new Set([...alive, ...membersIn(facts, "failed"), ...lost]).size;
+	const canWrite = (name: string) =>
+		facts.members.every(({ Name, Tags }) => Name !== name || Tags[conditionTags.fault] === undefined);
+	const working = servers.filter(({ name, isAlive, isHealthy }) => isAlive && isHealthy !== false && canWrite(name));
+	const share = (count: number, total: number, what: string) => (total === 0 ? [] : [`${count}/${total} ${what}`]);
+	const healthy = [
+		...share(working.length, servers.length === 0 ? 0 : servers.length + lost.length, "servers"),
+		...share(alive.length, nodeCount, "nodes"),
+		...(rows === undefined
+			? []
+			: [`${rows.filter(({ state }) => state === "healthy").length}/${rows.length} services`]),
+		...share(routes.filter(({ State }) => State === "ok").length, routes.length, "routes"),
+	];
+	const unknown = [
+		...(servers.length === 0 ? ["servers"] : []),
+		...(rows === undefined ? ["services"] : []),
+		...unchecked,
+	];
+	const tolerance = servers.length === 0 ? "" : `; ${toleranceText(failureTolerance(facts))}`;
+	const earliestMs = Math.min(...certificates.map(({ notAfterMs }) => notAfterMs));
+	const lines = {
+		Healthy: healthy.join(", "),
+		Unknown: unknown.join("; "),
+		Leader: leader === "" ? "none" : `${servers.find(({ address }) => address === leader)?.name || leader}${tolerance}`,
+		Engine: etcd === undefined ? "" : etcdText(etcd),
+		TLS:
+			certificates.length === 0
+				? ""
+				: `certificates are valid until ${new Date(earliestMs).toISOString().slice(0, 10)}`,
+		Agent: `${facts.node} (${facts.datacenter}), ${versionText(facts)}`,
+		Next: hasFindings ? "disco doctor" : "",
+	};
+	return Object.entries(lines)
+		.filter(([, text]) => text !== "")
+		.map(([label, text]) => labelled(`${label}:`.padEnd(labelLength), showInvisible(text), width))
+		.join("");
+}
+
+function toleranceText(count: number): string {
+	return count === 0 ? "no server may fail" : `${count} may fail`;
+}
+
+/** Returns a text after its label. Further lines are indented as far as the first. */
+function labelled(label: string, text: string, width: number): string {
+	return `${label}${wrapped(text, { indent: " ".repeat(label.length), width }).trimStart()}`;
+}
+
+function etcdText({ endpoint, version, isReachable, isRefused, databaseBytes, hasNoSpace }: EtcdFact): string {
+	if (!isReachable) return isRefused ? "etcd refuses this server" : "etcd does not answer";
+	const size = databaseBytes === 0 ? "" : `, database ${Math.ceil(databaseBytes / 1024 ** 2)} MiB`;
+	return `etcd ${version} at ${endpoint}${size}${hasNoSpace ? ", out of space" : ""}`;
+}
+
+function versionText({ revision, apiVersion }: Facts): string {
+	const own = /^disco-(.+)$/.exec(revision)?.[1];
+	return own === undefined ? `Consul ${apiVersion}` : `disco ${own} (API of Consul ${apiVersion})`;
+}
