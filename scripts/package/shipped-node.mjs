@@ -20,13 +20,18 @@ export function fetchNode(architecture, folder) {
 	const packed = join(folder, `${name}-${version}.tgz`);
 	const program = join(folder, "bin/node");
 	mkdirSync(folder, { recursive: true });
-	execFileSync("npm", ["pack", "--silent", `${name}@${version}`], { cwd: folder, stdio: ["ignore", "ignore", "inherit"] });
+	execFileSync("npm", ["pack", "--silent", `${name}@${version}`], {
+		cwd: folder,
+		stdio: ["ignore", "ignore", "inherit"],
+	});
 	execFileSync("tar", ["-xzf", packed, "-C", folder, "--strip-components=1", "package/bin/node", "package/LICENSE"]);
 	rmSync(packed);
 	const checksum = createHash("sha256").update(readFileSync(program)).digest("hex");
 	if (checksum === checksums[architecture]) return;
 	rmSync(program);
-	throw new Error(`the program in ${name}@${version} has the checksum ${checksum} instead of ${checksums[architecture]}`);
+	throw new Error(
+		`the program in ${name}@${version} has the checksum ${checksum} instead of ${checksums[architecture]}`,
+	);
 }
 
 if (process.argv[1] === fileURLToPath(import.meta.url)) fetchNode(process.arch, process.argv[2]);
