@@ -1,6 +1,7 @@
 import { statSync } from "node:fs";
 import { dirname, resolve } from "node:path";
-import { DiscoError } from "../../lib/errors.ts";
+import { isProviderText, parseProviderSettings } from "../../lib/cloud/index.ts";
+import { DiscoError, errorMessage } from "../../lib/errors.ts";
 import type { Fragment } from "./keys.ts";
 
 const portMax = 65_535;
@@ -66,10 +67,12 @@ function checkDefinitions(given: Fragment, warn: (text: string) => void): void {
 }
 
 function checkJoinAddress(key: string, text: string, warn: (text: string) => void): void {
-	if (/^provider=/.test(text)) {
-		warn(
-			`${key}: "${text.split(/\s/)[0]}" finds no agents, because disco does not query cloud providers; write addresses or a DNS name`,
-		);
+	if (isProviderText(text)) {
+		try {
+			parseProviderSettings(text);
+		} catch (error) {
+			warn(`${key}: ${errorMessage(error)}`);
+		}
 		return;
 	}
 	const port = /^(?:\[[^\]]*\]|[^:]*):(\d+)$/.exec(text)?.[1];

@@ -1,4 +1,4 @@
-const joinAdvice = "disco does not query cloud providers; write addresses or a DNS name in retry_join";
+const joinAdvice = "disco does not query this cloud provider; write addresses or a DNS name in retry_join";
 
 /** Maps keys that Consul 1.14 no longer accepts to advice on what to write now. Keys that 1.14 still accepts are in `older-keys.ts`. */
 const removed: Readonly<Record<string, string>> = {
@@ -11,7 +11,7 @@ const removed: Readonly<Record<string, string>> = {
 	reap: "it was removed without a successor; delete it",
 	recursor: 'write recursors, a list such as ["10.0.0.2"]',
 	retry_join_azure: joinAdvice,
-	retry_join_ec2: joinAdvice,
+	retry_join_ec2: 'write retry_join = ["provider=aws tag_key=KEY tag_value=VALUE"]',
 	retry_join_gce: joinAdvice,
 	serf_lan_bind: "write serf_lan",
 	serf_wan_bind: "write serf_wan",

@@ -1,3 +1,4 @@
+import { isProviderText } from "../../lib/cloud/index.ts";
 import type { Fragment } from "./keys.ts";
 
 const addressLists = ["recursors", "retry_join", "retry_join_wan", "start_join", "start_join_wan"] as const;
@@ -10,7 +11,7 @@ export function withShortFormsExpanded(given: Fragment): Fragment {
 	const lists = addressLists.flatMap((key) => {
 		const texts = given[key]
 			// The settings of a cloud provider stay one text.
-			?.flatMap((text) => (text.includes("provider=") ? [text] : text.split(",")))
+			?.flatMap((text) => (isProviderText(text) ? [text] : text.split(",")))
 			.map((text) => text.trim().replace(/^(?=:\d+$)/, "127.0.0.1"));
 		return texts === undefined ? [] : [[key, texts.filter((text) => text !== "")] as const];
 	});

@@ -10,6 +10,12 @@ export interface JoinFailure {
 
 const causes: readonly (readonly [RegExp, string, (match: RegExpExecArray) => string])[] = [
 	[
+		/^failed to discover agents/,
+		"DISCOVERY_FAILED",
+		() =>
+			"check the provider's settings in retry_join, and for AWS that the credentials allow ec2:DescribeInstances (docs/cluster.md)",
+	],
+	[
 		/part of wrong datacenter '([^']*)'/,
 		"DATACENTER_DIFFERS",
 		([, datacenter]) =>

@@ -1,4 +1,5 @@
 import { BoundedMap } from "../../../lib/bounded-map.ts";
+import { discoverAddresses } from "../../../lib/cloud/index.ts";
 import { errorCode, errorMessage } from "../../../lib/errors.ts";
 import type { Logger } from "../../../lib/log/index.ts";
 import type { GossipConfig, RuntimeConfig } from "../../config/index.ts";
@@ -130,7 +131,7 @@ export async function openLanPool(parts: LanPoolParts): Promise<LanPool> {
 	let failure: JoinFailure | undefined;
 	async function joinAny(addresses: readonly string[]): Promise<void> {
 		try {
-			await pool.joinAny(addresses);
+			await pool.joinAny(await discoverAddresses(addresses, { variables: process.env, logger }));
 			failure = undefined;
 		} catch (error) {
 			failure = joinFailure(error);

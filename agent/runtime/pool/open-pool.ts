@@ -1,3 +1,4 @@
+import { discoverAddresses } from "../../../lib/cloud/index.ts";
 import { DiscoError, errorCode, errorMessage } from "../../../lib/errors.ts";
 import type { JoinConfig, RuntimeConfig } from "../../config/index.ts";
 import { type LanPool, type LanPoolParts, openLanPool } from "./lan-pool.ts";
@@ -56,9 +57,14 @@ export async function startJoining(
 		);
 	if (!config.server && isWanted(config.joinWan))
 		logger.warn("retry_join_wan and start_join_wan have no effect here, because only servers join other datacenters");
+	// The API also joins the WAN pool, and its callers must not make this agent ask a cloud provider.
+	const configuredWan = wan && {
+		joinAny: async (texts: readonly string[]) =>
+			wan.joinAny(await discoverAddresses(texts, { variables: process.env, logger })),
+	};
 	const both = [
 		{ pool, ...config.join, of: "" },
-		{ pool: wan, ...config.joinWan, of: " (WAN)" },
+		{ pool: configuredWan, ...config.joinWan, of: " (WAN)" },
 	];
 	if (config.compat) for (const { pool: joined, start } of both) if (start.length > 0) await joined?.joinAny(start);
 	const retrying: RetryJoin[] = [];

@@ -1,5 +1,6 @@
 import { createPrivateKey, X509Certificate } from "node:crypto";
 import { createSecureContext } from "node:tls";
+import { discoverAddresses } from "../../../lib/cloud/index.ts";
 import type { Clock, Random } from "../../../lib/env/index.ts";
 import { DiscoError, errorMessage } from "../../../lib/errors.ts";
 import type { Logger } from "../../../lib/log/index.ts";
@@ -44,7 +45,7 @@ export function startAutoEncrypt(
 	/** Resolves with the time until the next request. */
 	async function renew(): Promise<number> {
 		const { privateKey } = createKeyPair();
-		const { certificate, authorities, verifyServerHostname } = await askServers(config, privateKey, token(), clock);
+		const { certificate, authorities, verifyServerHostname } = await askServers(config, privateKey, token(), parts);
 		present = { texts: { ca: authorities, cert: certificate, key: privateKey }, verifyServerHostname };
 		const { validTo } = new X509Certificate(certificate);
 		onChange();
@@ -84,7 +85,12 @@ export function startAutoEncrypt(
 	};
 }
 
-async function askServers(config: RuntimeConfig, privateKey: string, token: string, clock: Clock) {
+async function askServers(
+	config: RuntimeConfig,
+	privateKey: string,
+	token: string,
+	{ clock, logger }: { readonly clock: Clock; readonly logger: Logger },
+) {
 	const { datacenter, nodeName, autoEncrypt, join, ports } = config;
 	const names = {
 		uris: [`spiffe://unknown/agent/client/dc/${datacenter}/id/${encodeURIComponent(nodeName)}`],
@@ -93,7 +99,7 @@ async function askServers(config: RuntimeConfig, privateKey: string, token: stri
 	};
 	const csr = createSigningRequest(names, createPrivateKey(privateKey));
 	const faults: string[] = [];
-	for (const address of [...join.start, ...join.retry]) {
+	for (const address of await discoverAddresses([...join.start, ...join.retry], { variables: process.env, logger })) {
 		// These are the addresses of gossip; the server port is the same on all agents.
 		const host = address.replace(/^\[(.*)\](?::\d+)?$/, "$1").replace(/^([^:]*):\d+$/, "$1");
 		try {

@@ -1,0 +1,134 @@
+import { homedir } from "node:os";
+import { join } from "node:path";
+import { DiscoError, errorCode, errorMessage } from "../errors.ts";
+import { readTextFileSync } from "../node/index.ts";
+import { type CloudAnswer, jsonOf, request, type Variables } from "./request.ts";
+import type { ProviderSettings } from "./settings.ts";
+
+export interface AwsCredentials {
+	readonly accessKeyId: string;
+	readonly secretAccessKey: string;
+	readonly sessionToken?: string;
+}
+
+/** The addresses at which AWS serves the metadata of an instance and the credentials of a task. */
+const instanceMetadata = "http://169.254.169.254";
+const taskCredentials = "http://169.254.170.2";
+/** These services are on the same machine. Outside of AWS they never answer. */
+const timeoutMs = 2_000;
+const fileBytesMax = 1024 * 1024;
+
+/** Returns the region in the settings, or else that of this ECS task or EC2 instance. Error: `CLOUD_REFUSED`. */
+export async function awsRegion(settings: ProviderSettings, variables: Variables): Promise<string> {
+	try {
+		const region = settings.get("region") || (await ownRegion(variables));
+		if (region === undefined || !/^[a-z\d-]+$/.test(region)) throw new Error("it is not a name such as eu-west-1");
+		return region;
+	} catch (error) {
+		throw new DiscoError("CLOUD_REFUSED", `AWS's region is unknown (${errorMessage(error)}); write region=NAME`);
+	}
+}
+
+async function ownRegion(variables: Variables): Promise<string | undefined> {
+	const task = variables["ECS_CONTAINER_METADATA_URI_V4"];
+	if (task) return jsonOf<{ TaskARN: string }>(await get(`${task}/task`), "the task's metadata").TaskARN?.split(":")[3];
+	const read = await openInstanceMetadata(variables);
+	return jsonOf<{ region: string }>(await read("dynamic/instance-identity/document"), "the instance's metadata").region;
+}
+
+/** Returns the first credentials in Consul's order: settings, variables, the shared file, the role of the task or instance. Error: `CLOUD_REFUSED`. */
+export async function awsCredentials(settings: ProviderSettings, variables: Variables): Promise<AwsCredentials> {
+	try {
+		const found =
+			credentialsOf(settings.get("access_key_id"), settings.get("secret_access_key"), settings.get("session_token")) ??
+			credentialsOf(
+				variables["AWS_ACCESS_KEY_ID"] || variables["AWS_ACCESS_KEY"],
+				variables["AWS_SECRET_ACCESS_KEY"] || variables["AWS_SECRET_KEY"],
+				variables["AWS_SESSION_TOKEN"],
+			) ??
+			sharedCredentials(variables) ??
+			(await roleCredentials(variables));
+		if (found === undefined) throw new Error("the role has no keys");
+		return found;
+	} catch (error) {
+		const advice = "give this machine an IAM role, or set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY";
+		throw new DiscoError("CLOUD_REFUSED", `found no credentials for AWS (${errorMessage(error)}); ${advice}`);
+	}
+}
+
+function credentialsOf(
+	accessKeyId?: string,
+	secretAccessKey?: string,
+	sessionToken?: string,
+): AwsCredentials | undefined {
+	if (!accessKeyId || !secretAccessKey) return undefined;
+	return { accessKeyId, secretAccessKey, ...(sessionToken ? { sessionToken } : {}) };
+}
+
+function sharedCredentials(variables: Variables): AwsCredentials | undefined {
+	const path = variables["AWS_SHARED_CREDENTIALS_FILE"] || join(variables["HOME"] || homedir(), ".aws/credentials");
+	const wanted = variables["AWS_PROFILE"] || "default";
+	const values = new Map<string, string>();
+	let profile: string | undefined;
+	for (const line of optionalText(path).split("\n")) {
+		profile = /^\s*\[(.*)\]/.exec(line)?.[1]?.trim() ?? profile;
+		const [, key, value = ""] = /^\s*(\w+)\s*[=:]\s*"?([^\s"]+)/.exec(line) ?? [];
+		if (profile === wanted && key !== undefined) values.set(key.toLowerCase(), value);
+	}
+	return credentialsOf(
+		values.get("aws_access_key_id"),
+		values.get("aws_secret_access_key"),
+		values.get("aws_session_token"),
+	);
+}
+
+/** A service often has a home folder that it may not read, and must then use its role. */
+function optionalText(path: string): string {
+	try {
+		return readTextFileSync(path, { maxBytes: fileBytesMax });
+	} catch (error) {
+		if (["ENOENT", "ENOTDIR", "EACCES"].includes(errorCode(error) ?? "")) return "";
+		throw error;
+	}
+}
+
+async function roleCredentials(variables: Variables): Promise<AwsCredentials | undefined> {
+	const relative = variables["AWS_CONTAINER_CREDENTIALS_RELATIVE_URI"];
+	const container = variables["AWS_CONTAINER_CREDENTIALS_FULL_URI"] || (relative && `${taskCredentials}${relative}`);
+	const answer = container ? await get(container, containerHeaders(variables)) : await instanceRole(variables);
+	const keys = jsonOf<{ AccessKeyId: string; SecretAccessKey: string; Token: string }>(answer, "the role");
+	return credentialsOf(keys.AccessKeyId, keys.SecretAccessKey, keys.Token);
+}
+
+function containerHeaders(variables: Variables): Readonly<Record<string, string>> {
+	const file = variables["AWS_CONTAINER_AUTHORIZATION_TOKEN_FILE"];
+	const token = file
+		? readTextFileSync(file, { maxBytes: fileBytesMax }).trim()
+		: variables["AWS_CONTAINER_AUTHORIZATION_TOKEN"];
+	return token ? { authorization: token } : {};
+}
+
+async function instanceRole(variables: Variables): Promise<CloudAnswer> {
+	const read = await openInstanceMetadata(variables);
+	const [role = ""] = (await read("meta-data/iam/security-credentials/")).text.split("\n");
+	return read(`meta-data/iam/security-credentials/${role.trim()}`);
+}
+
+/** Returns a function that reads a path of the instance's metadata, with a session (IMDSv2) if one can be opened. */
+async function openInstanceMetadata(variables: Variables): Promise<(path: string) => Promise<CloudAnswer>> {
+	if (variables["AWS_EC2_METADATA_DISABLED"]?.toLowerCase() === "true")
+		throw new Error("AWS_EC2_METADATA_DISABLED is set");
+	const base = `${(variables["AWS_EC2_METADATA_SERVICE_ENDPOINT"] || instanceMetadata).replace(/\/$/, "")}/latest`;
+	const options = { method: "PUT", headers: { "x-aws-ec2-metadata-token-ttl-seconds": "60" }, timeoutMs };
+	// With AWS's default hop limit, this answer does not reach a container. The next request then works or reports the fault.
+	const session = await request(new URL(`${base}/api/token`), options).catch(() => undefined);
+	const headers = session?.status === 200 ? { "x-aws-ec2-metadata-token": session.text.trim() } : {};
+	return (path) => get(`${base}/${path}`, headers);
+}
+
+async function get(address: string, headers: Readonly<Record<string, string | undefined>> = {}): Promise<CloudAnswer> {
+	const url = new URL(address);
+	const answer = await request(url, { headers, timeoutMs });
+	if (answer.status !== 200) throw new Error(`${url.host} answered with status ${answer.status}`);
+	return answer;
+}

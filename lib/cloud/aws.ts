@@ -1,0 +1,172 @@
+import { isIP } from "node:net";
+import aws4 from "aws4";
+import { DiscoError } from "../errors.ts";
+import { quoteShort } from "../text/index.ts";
+import { awsCredentials, awsRegion } from "./aws-identity.ts";
+import { type CloudAnswer, jsonOf, request, type Variables } from "./request.ts";
+import { endpointUrl, type ProviderSettings } from "./settings.ts";
+
+const timeoutMs = 10_000;
+/** Number of items in one request. ECS allows no more. */
+const pageSize = 100;
+const pagesMax = 100;
+
+/** Sends a signed request to one service of AWS, and returns its successful answer. */
+type Call = (headers: Readonly<Record<string, string>>, body: string) => Promise<CloudAnswer>;
+
+/**
+ * Returns the addresses of the running EC2 instances or ECS tasks that have a tag. The settings are those of Consul's `provider=aws`.
+ * Errors: `CLOUD_UNREACHABLE`, `CLOUD_REFUSED`, and `CLOUD_EMPTY` if nothing has the tag.
+ */
+export async function awsAddresses(settings: ProviderSettings, variables: Variables): Promise<readonly string[]> {
+	const service = settings.get("service") === "ecs" ? "ecs" : "ec2";
+	const region = await awsRegion(settings, variables);
+	const credentials = await awsCredentials(settings, variables);
+	const domain = region.startsWith("cn-") ? "amazonaws.com.cn" : "amazonaws.com";
+	const url = new URL(endpointUrl(settings.get("endpoint") || `${service}.${region}.${domain}`));
+	const call: Call = async (headers, body) => {
+		const unsigned = {
+			method: "POST",
+			host: url.host,
+			path: url.pathname,
+			service,
+			region,
+			headers: { ...headers },
+			body,
+		};
+		const signed = aws4.sign(unsigned, credentials).headers as Readonly<Record<string, string>>;
+		const answer = await request(url, { method: "POST", headers: signed, body, timeoutMs, variables });
+		if (answer.status !== 200) throw refusal(url, answer);
+		return answer;
+	};
+	const found = await (service === "ecs" ? taskAddresses : instanceAddresses)(settings, call);
+	const addresses = found.filter((address) => isIP(address) !== 0);
+	if (addresses.length > 0) return addresses;
+	const tag = `${settings.get("tag_key")}=${settings.get("tag_value")}`;
+	const kind = service === "ecs" ? "task" : "instance";
+	throw new DiscoError(
+		"CLOUD_EMPTY",
+		`no running ${kind} in ${region} has the tag ${tag} and an address of the wanted type`,
+	);
+}
+
+/** Only the code of a refusal is shown, because the message about a wrong signature repeats the request with its session token. */
+function refusal(url: URL, { status, text }: CloudAnswer): DiscoError {
+	const code = /(?:<Code>|"__type"\s*:\s*")([^<"]+)/.exec(text)?.[1];
+	return new DiscoError(
+		"CLOUD_REFUSED",
+		`${url.host} answered with status ${status}${code === undefined ? "" : ` and ${quoteShort(code)}`}`,
+	);
+}
+
+/** Collects the items of all pages. `read` gets the token of a page, which is undefined for the first one. */
+async function allPages(
+	read: (
+		token: string | undefined,
+	) => Promise<{ readonly items: readonly string[]; readonly next: string | undefined }>,
+): Promise<readonly string[]> {
+	const all: string[] = [];
+	let token: string | undefined;
+	for (let page = 0; page < pagesMax; page++) {
+		const { items, next } = await read(token);
+		all.push(...items);
+		if (!next) break;
+		token = next;
+	}
+	return all;
+}
+
+const instance = "DescribeInstancesResponse/reservationSet/item/instancesSet/item";
+const addressPaths: ReadonlyMap<string | undefined, string> = new Map([
+	["public_v4", `${instance}/ipAddress`],
+	["public_v6", `${instance}/networkInterfaceSet/item/ipv6AddressesSet/item/ipv6Address`],
+]);
+
+function instanceAddresses(settings: ProviderSettings, call: Call): Promise<readonly string[]> {
+	const path = addressPaths.get(settings.get("addr_type")) ?? `${instance}/privateIpAddress`;
+	return allPages(async (token) => {
+		const form = new URLSearchParams({
+			Action: "DescribeInstances",
+			Version: "2016-11-15",
+			"Filter.1.Name": `tag:${settings.get("tag_key")}`,
+			"Filter.1.Value.1": settings.get("tag_value") ?? "",
+			"Filter.2.Name": "instance-state-name",
+			"Filter.2.Value.1": "running",
+			MaxResults: String(pageSize),
+			...(token === undefined ? {} : { NextToken: token }),
+		});
+		const { text } = await call(
+			{ "Content-Type": "application/x-www-form-urlencoded; charset=utf-8" },
+			form.toString(),
+		);
+		return { items: textsAt(text, path), next: textsAt(text, "DescribeInstancesResponse/nextToken")[0] };
+	});
+}
+
+/** Returns the texts of the elements at a path. EC2's XML has no comments or CDATA, and addresses and tokens have no entities. */
+function textsAt(xml: string, path: string): readonly string[] {
+	const texts: string[] = [];
+	const open: string[] = [];
+	const last = path.slice(path.lastIndexOf("/") + 1);
+	for (const [, slash, name = "", attributes = "", text = ""] of xml.matchAll(/<(\/?)(\w+)\b([^<>]*)>([^<]*)/g)) {
+		if (slash === "/") open.pop();
+		else if (!attributes.endsWith("/")) {
+			open.push(name);
+			if (name === last && open.join("/") === path) texts.push(text.trim());
+		}
+	}
+	return texts;
+}
+
+/** The fields of ECS's answers that we use. */
+interface EcsAnswer {
+	readonly clusterArns: readonly string[];
+	readonly taskArns: readonly string[];
+	readonly nextToken: string;
+	readonly tasks: readonly {
+		readonly desiredStatus?: string;
+		readonly tags?: readonly { readonly key: string; readonly value: string }[];
+		readonly attachments?: readonly {
+			readonly details?: readonly { readonly name: string; readonly value: string }[];
+		}[];
+	}[];
+}
+
+async function taskAddresses(settings: ProviderSettings, call: Call): Promise<readonly string[]> {
+	const ask = async (action: string, body: object) => {
+		const headers = {
+			"Content-Type": "application/x-amz-json-1.1",
+			"X-Amz-Target": `AmazonEC2ContainerServiceV20141113.${action}`,
+		};
+		return jsonOf<EcsAnswer>(await call(headers, JSON.stringify(body)), "ECS");
+	};
+	const list = (action: string, field: "clusterArns" | "taskArns", body: object) =>
+		allPages(async (nextToken) => {
+			const answer = await ask(action, { ...body, nextToken });
+			return { items: answer[field] ?? [], next: answer.nextToken };
+		});
+	const named = settings.get("ecs_cluster");
+	const family = settings.get("ecs_family") || undefined;
+	const addresses: string[] = [];
+	for (const cluster of named ? [named] : await list("ListClusters", "clusterArns", {})) {
+		const names = await list("ListTasks", "taskArns", { cluster, family, desiredStatus: "RUNNING" });
+		for (let at = 0; at < names.length; at += pageSize) {
+			const { tasks = [] } = await ask("DescribeTasks", {
+				cluster,
+				include: ["TAGS"],
+				tasks: names.slice(at, at + pageSize),
+			});
+			addresses.push(...tasks.flatMap((task) => addressOfTask(task, settings) ?? []));
+		}
+	}
+	return addresses;
+}
+
+function addressOfTask(
+	{ desiredStatus, tags = [], attachments = [] }: EcsAnswer["tasks"][number],
+	settings: ProviderSettings,
+) {
+	const hasTag = tags.some(({ key, value }) => key === settings.get("tag_key") && value === settings.get("tag_value"));
+	if (!hasTag || desiredStatus !== "RUNNING") return undefined;
+	return attachments.flatMap(({ details = [] }) => details).find(({ name }) => name === "privateIPv4Address")?.value;
+}

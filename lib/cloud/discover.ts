@@ -1,0 +1,31 @@
+import { DiscoError, errorMessage } from "../errors.ts";
+import type { Logger } from "../log/index.ts";
+import type { Variables } from "./request.ts";
+import { isProviderText, parseProviderSettings } from "./settings.ts";
+
+/**
+ * Replaces the settings of cloud providers in a list of addresses by the addresses that they find. A provider that fails is only logged
+ * if other addresses remain. Otherwise this fails with `DISCOVERY_FAILED`.
+ */
+export async function discoverAddresses(
+	texts: readonly string[],
+	{ variables, logger }: { readonly variables: Variables; readonly logger: Logger },
+): Promise<readonly string[]> {
+	const addresses = new Set(texts.filter((text) => !isProviderText(text)));
+	const faults: string[] = [];
+	for (const text of texts.filter(isProviderText)) {
+		try {
+			const settings = parseProviderSettings(text);
+			const found = await (await import("./aws.ts")).awsAddresses(settings, variables);
+			logger.info("discovered agents", { provider: "aws", addresses: found.join(" ") });
+			for (const address of found) addresses.add(address);
+		} catch (error) {
+			faults.push(errorMessage(error));
+		}
+	}
+	if (faults.length === 0) return [...addresses];
+	const message = `failed to discover agents: ${faults.join("; ")}`;
+	if (addresses.size === 0) throw new DiscoError("DISCOVERY_FAILED", message, { retryable: true });
+	logger.warn(message);
+	return [...addresses];
+}

@@ -1,0 +1,25 @@
+import { expect, it } from "vitest";
+import { parseProviderSettings } from "./settings.ts";
+
+it("reads plain and quoted values in any order", () => {
+	const text = ' tag_key=aws:role  provider=aws tag_value = "a \\"b\\"=c" secret_access_key=x/y+z ';
+	expect(Object.fromEntries(parseProviderSettings(text))).toEqual({
+		provider: "aws",
+		tag_key: "aws:role",
+		tag_value: 'a "b"=c',
+		secret_access_key: "x/y+z",
+	});
+});
+
+it.each([
+	["provider=azure secret_access_key=hush", "only provider=aws; write the servers' addresses, or a DNS name"],
+	['provider=k8s label_selector="app=hush"', "a headless service"],
+	["provider=aws secret_access_key=hush", "needs tag_key and tag_value"],
+	["provider=aws session_token=hush==", "in double quotes"],
+	["provider=aws hush", "KEY=VALUE"],
+	["provider=aws region=hush region=b", "region is given twice"],
+	["provider=aws tag_key=a tag_value=b endpoint=http://[hush", "not a URL"],
+])("refuses %s without showing its values", (text, message) => {
+	expect(() => parseProviderSettings(text)).toThrow(message);
+	expect(() => parseProviderSettings(text)).not.toThrow("hush");
+});
