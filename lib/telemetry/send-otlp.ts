@@ -4,6 +4,7 @@ import type { Clock } from "../env/index.ts";
 import { DiscoError } from "../errors.ts";
 import type { Logger } from "../log/index.ts";
 import type { OtlpDestination } from "../telemetry-destinations.ts";
+import { clientTls } from "../tls/index.ts";
 import { explanationOf, partialSuccessOf, retryAfterMs } from "./otlp-answer.ts";
 import { metricsRequest, tracesRequest } from "./otlp-messages.ts";
 import { encodeMessage } from "./protobuf.ts";
@@ -64,7 +65,7 @@ function post(
 	url: URL,
 	{ headers, bytes, signal }: { readonly headers: object; readonly bytes: Buffer; readonly signal: AbortSignal },
 ): Promise<IncomingMessage> {
-	const send = url.protocol === "https:" ? requestHttps : requestHttp;
+	const isTls = url.protocol === "https:";
 	return new Promise((resolve, reject) => {
 		const options = {
 			method: "POST",
@@ -72,7 +73,9 @@ function post(
 			timeout: timeoutMs,
 			signal,
 		};
-		const request = send(url, options, resolve);
+		const request = isTls
+			? requestHttps(url, { ...options, ...clientTls() }, resolve)
+			: requestHttp(url, options, resolve);
 		request.once("timeout", () =>
 			request.destroy(new Error(`${url.host} did not answer within ${timeoutMs / 1000} s`)),
 		);
