@@ -1,10 +1,9 @@
 import { hostname } from "node:os";
 import { errorCode, errorMessage } from "../../lib/errors.ts";
-import { parseFlags } from "../../lib/flags.ts";
 import { createLogger, type Logger } from "../../lib/log/index.ts";
 import { openSyslog } from "../../lib/log/syslog.ts";
 import { nodeClock, tellSystemdReady } from "../../lib/node/index.ts";
-import { agentFlags, loadAgentConfig, loadAgentConfigAside, type RuntimeConfig } from "../config/index.ts";
+import { agentFlags, configPaths, loadAgentConfig, loadAgentConfigAside, type RuntimeConfig } from "../config/index.ts";
 import { banner, catchSignals, type RunningAgent, startAgent, untilEnded } from "../runtime/index.ts";
 import { watchConfig } from "./agent/config-watch.ts";
 import { openLogFile } from "./agent/log-file.ts";
@@ -32,7 +31,7 @@ export async function runAgent(
 	onReady: (running: RunningAgent) => Promise<void> = async () => {},
 ): Promise<number> {
 	const host = { hostName: hostname(), env: io.env };
-	const watched = watchConfig(configPaths(args));
+	const watched = watchConfig(configPaths(args, io.env));
 	const config = loadAgentConfig(args, host);
 	if (config === undefined) {
 		io.stdout(helpText(`${path} [options]`, { about, examples, flags: agentFlags }, outputWidth(io)));
@@ -94,11 +93,6 @@ export async function runAgent(
 	syslog?.close();
 	// Closing has a time limit; whatever still hangs must not keep the process alive.
 	process.exit(exitCode);
-}
-
-function configPaths(args: readonly string[]): readonly string[] {
-	const { values } = parseFlags(args, agentFlags);
-	return [...(values["config-file"] ?? []), ...(values["config-dir"] ?? [])];
 }
 
 function agentLogger(config: RuntimeConfig, write: (line: string) => void): Logger {

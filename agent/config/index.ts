@@ -10,7 +10,7 @@ export type { CheckDefinition, Fragment, ServiceDefinition } from "./keys.ts";
 export { defaultHistoryRules } from "./kv-history.ts";
 export { loadAgentConfigAside } from "./load-aside.ts";
 export type { HostFacts } from "./load-config.ts";
-export { loadAgentConfig, validateFragments } from "./load-config.ts";
+export { configPaths, loadAgentConfig, validateFragments } from "./load-config.ts";
 export type { AuditFileConfig, JoinConfig, ListenConfig, RuntimeConfig, TelemetryConfig } from "./runtime-config.ts";
 export { createConfigReader, readFragments } from "./sources.ts";
 export type { TlsConfig } from "./tls.ts";

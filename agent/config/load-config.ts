@@ -17,6 +17,7 @@ import { agentFlags, flagsFragment } from "./flags.ts";
 import { checkGossipKey, gossipConfig } from "./gossip.ts";
 import { httpSettings } from "./http.ts";
 import { aclWithIdentity, apiWithIdentity, configuredIdentity, tlsWithIdentity, withIdentity } from "./identity.ts";
+import { configSources, type ImageHost, imageFragment } from "./image.ts";
 import { joinConfig } from "./join.ts";
 import type { Fragment } from "./keys.ts";
 import { historyRules } from "./kv-history.ts";
@@ -38,7 +39,7 @@ import { socketRights } from "./unix-sockets.ts";
 import { unusedKeyWarnings } from "./unused-keys.ts";
 
 /** Facts about the machine. They are arguments, so that tests do not depend on the machine. */
-export interface HostFacts {
+export interface HostFacts extends Pick<ImageHost, "folderFacts"> {
 	readonly hostName: string;
 	readonly env: Readonly<Record<string, string | undefined>>;
 	/** IPv4 addresses of the machine's interfaces, private ones first. */
@@ -49,7 +50,7 @@ export interface HostFacts {
 
 /**
  * Combines flags, files and defaults into one frozen configuration. Later sources override earlier ones: defaults, the defaults of `-dev`,
- * `-config-file` and `-config-dir` in the order of the command line, other flags, `-hcl`.
+ * `-config-file` and `-config-dir` in the order of the command line, the conventions of the image, other flags, `-hcl`.
  *
  * Fails with `FLAG_*` (lib/flags), `CONFIG_SYNTAX`, `CONFIG_KEY_UNKNOWN`, `CONFIG_VALUE_INVALID`, `CONFIG_UNREADABLE` or `CONFIG_INVALID`.
  * Each message says where the fault is, what is wrong, and what would be right. Returns undefined if the arguments ask for help.
@@ -69,15 +70,16 @@ export function loadAgentConfig(args: readonly string[], host: HostFacts): Runti
 	const warnings: string[] = [];
 	const warn = (text: string) => warnings.push(text);
 	const compat = parsed.values.compat ?? host.env["DISCO_COMPAT"] === "1";
-	const reader = createConfigReader({ format, compat, warn });
-	const layers: Fragment[] = [];
-	for (const { name, text } of parsed.inOrder) {
-		if (name === "config-file" || name === "config-dir") layers.push(...reader.readPath(text));
-	}
-	layers.push(flagsFragment(parsed.values));
-	for (const text of parsed.values.hcl ?? []) layers.push(reader.readText(text, "-hcl"));
+	const { paths, local } = configSources(namedPaths(parsed.inOrder), host.env);
+	const reader = createConfigReader({ format, compat, warn, local });
+	const files = paths.flatMap((path) => reader.readPath(path));
+	const flags = [
+		flagsFragment(parsed.values),
+		...(parsed.values.hcl ?? []).map((text) => reader.readText(text, "-hcl")),
+	];
 	reader.finish();
 	const dev = parsed.values.dev ?? false;
+	const layers = [...files, imageFragment({ files, flags, dev }, host, warn), ...flags];
 	const modern = layers.map((layer) => withoutOlderKeys(layer, warn));
 	const merged = modern.reduce(mergeFragments, dev ? { ...devDefaults, ui_config: { enabled: true } } : {});
 	const identity = configuredIdentity(merged, dev);
@@ -89,6 +91,15 @@ export function loadAgentConfig(args: readonly string[], host: HostFacts): Runti
 		identity,
 		ownAcl: merged.acl,
 	});
+}
+
+/** Returns the files and folders that `loadAgentConfig` reads. */
+export function configPaths(args: readonly string[], env: HostFacts["env"]): readonly string[] {
+	return configSources(namedPaths(parseFlags(args, agentFlags).inOrder), env).paths;
+}
+
+function namedPaths(options: readonly { readonly name: string; readonly text: string }[]): readonly string[] {
+	return options.filter(({ name }) => name === "config-file" || name === "config-dir").map(({ text }) => text);
 }
 
 /**

@@ -1,5 +1,5 @@
 import { readdirSync, readlinkSync, statSync } from "node:fs";
-import { join } from "node:path";
+import { dirname, join, resolve } from "node:path";
 import { DiscoError, errorCode, errorMessage } from "../../lib/errors.ts";
 import { type ConfigObject, decodeObject, isConfigError, parseConfig, parseJsonConfig } from "../../lib/hcl/index.ts";
 import { readTextFileSync } from "../../lib/node/index.ts";
@@ -17,6 +17,8 @@ export interface ReaderOptions {
 	/** Whether to skip files that were named explicitly if their names end in neither `.hcl` nor `.json`, as Consul 1.14 does. */
 	readonly compat: boolean;
 	readonly warn: (text: string) => void;
+	/** A text that is read as if it was the file at this absolute path (`CONSUL_LOCAL_CONFIG`). */
+	readonly local?: { readonly path: string; readonly text: string } | undefined;
 }
 
 /** Reads all sources of one configuration. */
@@ -29,7 +31,7 @@ export interface ConfigReader {
 	finish(): void;
 }
 
-export function createConfigReader({ format, compat, warn }: ReaderOptions): ConfigReader {
+export function createConfigReader({ format, compat, warn, local }: ReaderOptions): ConfigReader {
 	const problems: DiscoError[] = [];
 	const report = (text: string) => problems.push(new DiscoError("CONFIG_KEY_UNKNOWN", text));
 
@@ -51,7 +53,8 @@ export function createConfigReader({ format, compat, warn }: ReaderOptions): Con
 					"a path of the configuration is empty; check -config-file and -config-dir",
 				);
 			}
-			return filesOf(path, { format, compat, warn }).map((file) => {
+			return filesOf(path, { format, compat, warn, local }).map((file) => {
+				if (file === local?.path) return read(() => parseText(local.text, undefined, "CONSUL_LOCAL_CONFIG"));
 				const text = readText(file);
 				return read(() => parseText(text, format, file));
 			});
@@ -85,7 +88,10 @@ function parseText(text: string, format: Format | undefined, source: string): Co
 	return format === "json" ? parseJsonConfig(text, source) : parseConfig(text, source);
 }
 
-function filesOf(path: string, { format, compat, warn }: ReaderOptions): string[] {
+function filesOf(path: string, { format, compat, warn, local }: ReaderOptions): string[] {
+	if (local !== undefined && resolve(path) === local.path) return [local.path];
+	if (local !== undefined && resolve(path) === dirname(local.path))
+		return [...new Set([...filesOf(dirname(local.path), { format, compat, warn }), local.path])].sort();
 	try {
 		if (!statSync(path).isDirectory()) {
 			if (!compat || format !== undefined || hasKnownEnding(path)) return [path];

@@ -1,0 +1,111 @@
+import { accessSync, constants, existsSync, statSync } from "node:fs";
+import { dirname, join, resolve } from "node:path";
+import { addressText, type InterfaceAddress, interfaceAddresses } from "../../lib/address-templates/index.ts";
+import { DiscoError } from "../../lib/errors.ts";
+import type { Fragment } from "./keys.ts";
+
+// The conventions of Consul's official image. They apply only if scripts/image/ has set DISCO_IMAGE_COMMAND to the first word of the
+// container's command: `agent` or `consul`.
+
+type Variables = Readonly<Record<string, string | undefined>>;
+
+/** The files and folders of a configuration, in the order in which they are read. */
+interface ConfigSources {
+	readonly paths: readonly string[];
+	/** The text of `CONSUL_LOCAL_CONFIG`, and the file to which Consul's image writes it. We write nothing, because the folder is often read-only. */
+	readonly local?: { readonly path: string; readonly text: string };
+}
+
+/** Returns the sources of a configuration. `named` has the paths of `-config-file` and `-config-dir`. */
+export function configSources(named: readonly string[], env: Variables): ConfigSources {
+	const command = env["DISCO_IMAGE_COMMAND"];
+	if (!command) return { paths: named };
+	const folder = resolve(env["CONSUL_CONFIG_DIR"] || "/consul/config");
+	const text = env["CONSUL_LOCAL_CONFIG"];
+	const local = text ? { local: { path: join(folder, "local.json"), text } } : {};
+	// Consul's image does not read the folder for `consul agent`, so such a command may choose one of several files in it.
+	if (command === "consul" && named.length > 0) return { paths: named, ...local };
+	const own = existsSync(folder) ? folder : local.local?.path;
+	return { paths: own === undefined ? named : [own, ...named.filter((path) => resolve(path) !== own)], ...local };
+}
+
+/** What the conventions need to know about the machine. */
+export interface ImageHost {
+	readonly env: Variables;
+	readonly interfaceAddresses?: readonly InterfaceAddress[];
+	/** Returns whether the agent can create its files in a folder, and whether they outlast the container. */
+	readonly folderFacts?: (path: string) => { readonly isWritable: boolean; readonly isInVolume: boolean };
+}
+
+/**
+ * Returns the settings that Consul's image passes as flags. `files` are the configuration's files, which they override, and `flags` the
+ * settings of the command line, which override them. Error: `CONFIG_INVALID`.
+ */
+export function imageFragment(
+	{
+		files,
+		flags,
+		dev,
+	}: { readonly files: readonly Fragment[]; readonly flags: readonly Fragment[]; readonly dev: boolean },
+	host: ImageHost,
+	warn: (text: string) => void,
+): Fragment {
+	if (!host.env["DISCO_IMAGE_COMMAND"]) return {};
+	const bind = interfaceAddress("CONSUL_BIND_INTERFACE", host);
+	const client = interfaceAddress("CONSUL_CLIENT_INTERFACE", host);
+	const needsFolder = !dev && !flags.some((fragment) => fragment.data_dir);
+	const configured = files.findLast((fragment) => fragment.data_dir)?.data_dir;
+	return {
+		...(bind === undefined ? {} : { bind_addr: bind }),
+		...(client === undefined ? {} : { client_addr: client }),
+		...(needsFolder ? { data_dir: dataFolder(configured, host, warn) } : {}),
+	};
+}
+
+function interfaceAddress(variable: string, host: ImageHost): string | undefined {
+	const wanted = host.env[variable];
+	if (!wanted) return undefined;
+	const all = (host.interfaceAddresses ?? interfaceAddresses()).filter(({ version }) => version === 4);
+	const found = all.find(({ name }) => name === wanted);
+	if (found !== undefined) return addressText(found);
+	const names = [...new Set(all.map(({ name }) => name))].join(", ");
+	throw new DiscoError(
+		"CONFIG_INVALID",
+		`${variable}: no interface "${wanted}" has an IPv4 address; write one of ${names}`,
+	);
+}
+
+/** Consul's image ignores `data_dir` in files, so they often name a folder that cannot work. One in a volume may have disco's state. */
+function dataFolder(
+	configured: string | undefined,
+	{ env, folderFacts = factsOf }: ImageHost,
+	warn: (text: string) => void,
+): string {
+	const chosen = env["CONSUL_DATA_DIR"];
+	if (!chosen && configured !== undefined) {
+		const { isWritable, isInVolume } = folderFacts(configured);
+		if (isWritable && isInVolume) return configured;
+	}
+	const folder = chosen || "/consul/data";
+	if (!folderFacts(folder).isWritable) {
+		const advice = `give the mounted folder to the container's user with chown -R ${process.getuid?.()}, or use a named volume`;
+		throw new DiscoError("CONFIG_INVALID", `cannot write to the data folder ${folder}; ${advice}`);
+	}
+	if (configured !== undefined && resolve(configured) !== resolve(folder))
+		warn(
+			`data_dir: ${folder} is used instead of ${configured}, as in Consul's image; choose another folder with -data-dir`,
+		);
+	return folder;
+}
+
+function factsOf(path: string) {
+	let existing = resolve(path);
+	while (!existsSync(existing)) existing = dirname(existing);
+	const isInVolume = statSync(existing).dev !== statSync("/").dev;
+	try {
+		accessSync(existing, constants.W_OK);
+		return { isWritable: true, isInVolume };
+	} catch {
+		return { isWritable: false, isInVolume };
+	}
+}
