@@ -1,6 +1,6 @@
 import { once } from "node:events";
 import { type AddressInfo, connect, createServer, type Socket } from "node:net";
-import { expect, it } from "vitest";
+import { expect, it, onTestFinished } from "vitest";
 import { acceptFaster } from "../../agent/http/server/accept-faster.ts";
 
 const count = 200;
@@ -47,3 +47,19 @@ it("does no harm if the server closes immediately", async () => {
 	// An error would arrive in one of the next turns, and end the process.
 	for (let turn = 0; turn < 20; turn++) await new Promise((resolve) => setImmediate(resolve));
 });
+
+it.each([undefined, () => ({}), () => expect.unreachable()])(
+	"accepts connections if Node changes process.binding to %s",
+	async (binding) => {
+		const { binding: original } = process as { binding?: unknown };
+		Object.assign(process, { binding });
+		onTestFinished(() => void Object.assign(process, { binding: original }));
+		const server = createServer((socket) => socket.end("hello")).listen(0, "127.0.0.1");
+		await once(server, "listening");
+		const close = acceptFaster(server, count);
+		const [greeting] = await once(connect((server.address() as AddressInfo).port, "127.0.0.1"), "data");
+		server.close();
+		close();
+		expect(String(greeting)).toBe("hello");
+	},
+);
