@@ -35,24 +35,14 @@ export default defineConfig({
 		projects: [
 			{
 				extends: true,
+				// Bundling takes longer than the short forms of the simulations gain from it.
+				plugins: isLong ? [bundled(/\.sim\.ts$/)] : [],
 				test: {
 					name: "unit",
 					pool: "threads",
 					// Files share the modules of their thread, because loading them again for each file takes longer than the tests.
 					isolate: false,
-					include: [`${sources}/**/*.test.ts`, "test/fuzz/**/*.test.ts"],
-					setupFiles: [propertySeed],
-				},
-			},
-			{
-				extends: true,
-				// Bundling takes longer than the short forms of the simulations gain from it.
-				plugins: isLong ? [bundled(/\.sim\.ts$/)] : [],
-				test: {
-					name: "sim",
-					pool: "threads",
-					isolate: false,
-					include: [`${sources}/**/*.sim.ts`],
+					include: [`${sources}/**/*.{test,sim}.ts`, "test/fuzz/**/*.test.ts"],
 					setupFiles: [propertySeed],
 				},
 			},

@@ -1,7 +1,6 @@
 #!/usr/bin/env bash
 # Runs all checks that read the sources without running them. Each check counts as one test; the last line is
 # `N passed, N failed`.
-# knip runs before a build, because it would otherwise follow the declarations in dist.
 set -uo pipefail
 cd "$(dirname "$0")/.."
 bin=node_modules/.bin

@@ -10,7 +10,7 @@ rounds=${ROUNDS:-4}
 for round in $(seq "$rounds"); do
 	export PROPERTY_SEED=$(($(date +%s) + round))
 	echo "round $round of $rounds, PROPERTY_SEED=$PROPERTY_SEED"
-	npx vitest run --project unit --project sim
+	npx vitest run --project unit
 done
 
 # Look for inputs that break a parser, with other random inputs each time.

@@ -91,7 +91,8 @@ describe("the fast path", () => {
 
 	it("cuts thousands of instances as the general path does", async () => {
 		for (const type of [recordType.A, recordType.SRV]) {
-			for (const longNames of [false, true]) {
+			// The long suite tries both kinds of names with both types.
+			for (const longNames of process.env["DISCO_LONG"] === undefined ? [type === recordType.SRV] : [false, true]) {
 				const question: Question = {
 					name: "web.service.consul",
 					type,

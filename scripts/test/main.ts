@@ -1,6 +1,6 @@
 // Runs a suite of test/suites.json: main.ts SUITE [PART...]. With parts, it runs only the files whose paths contain one of them, and no lint.
 // The last line is `N passed, N failed`.
-import { existsSync, mkdtempSync, readFileSync, rmSync } from "node:fs";
+import { existsSync, mkdtempSync, readFileSync } from "node:fs";
 import { cpus, tmpdir } from "node:os";
 import { isAbsolute, join } from "node:path";
 import { findProgram, toolsFolder, toolsPath } from "../../test/support/tools.ts";
@@ -144,14 +144,13 @@ function summarize(time: string): void {
 
 const total = stopwatch();
 if (checkNeeds(suite.stages.flat())) {
-	if (name === "quick" && parts.length === 0) {
-		// knip would follow the declarations in dist.
-		rmSync("dist", { recursive: true, force: true });
-		await runStep("lint", ["bash", "scripts/lint.sh"]);
-	}
 	// .ci/run sets this variable after `npm test` has built dist/.
-	const isBuilt = process.env["DISCO_BUILT"] === "1";
-	if (!isInterrupted && (isBuilt || (await runStep("build", [process.execPath, "scripts/build.mjs"]))))
-		for (const lanes of suite.stages) if (!isInterrupted) await runStage(lanes);
+	const isBuilt =
+		process.env["DISCO_BUILT"] === "1" || (await runStep("build", [process.execPath, "scripts/build.mjs"]));
+	// Lint runs next to the unit tests, which often wait. The later stages have time limits, so they run without it.
+	const hasLint = name === "quick" && parts.length === 0 && !isInterrupted;
+	const lint = hasLint ? runStep("lint", ["bash", "scripts/lint.sh"]) : undefined;
+	for (const lanes of isBuilt ? suite.stages : []) if (!isInterrupted) await Promise.all([runStage(lanes), lint]);
+	await lint;
 }
 summarize(total());

@@ -50,7 +50,7 @@ it("one server grows to five and shrinks to one under faults, and nothing is los
 			beginnerCount: 1,
 			alongside: (world, ends) => growAndShrink(world, sizes, ends),
 		});
-		expect(result.breach, `seed ${seed}; SIM_SEED=${seed} npx vitest run --project sim growth`).toBeUndefined();
+		expect(result.breach, `seed ${seed}; SIM_SEED=${seed} npx vitest run --project unit growth`).toBeUndefined();
 		sums.seeds++;
 		sums.elections += result.elections;
 		sums.acknowledgedWrites += result.acknowledgedWrites;
