@@ -5,6 +5,7 @@ import { type CommandIo, requireArguments, simpleCommand } from "./command.ts";
 import type { Facts } from "./doctor/facts.ts";
 import { gatherFacts } from "./doctor/gather.ts";
 import { findingsJson, findingWithoutFacts } from "./doctor/report.ts";
+import { backupJson } from "./doctor/rules/backup-rules.ts";
 import { findings } from "./doctor/rules.ts";
 import { clientFlags, withClient } from "./input/client-flags.ts";
 import { formatFlags, jsonText, wantsJson } from "./output/format.ts";
@@ -130,6 +131,7 @@ function summaryJson(facts: Facts): object {
 			Left: membersIn(facts, "left"),
 		},
 		Unchecked: facts.unchecked,
+		Backup: backupJson(facts, Date.now()),
 		Certificates: facts.certificates.map(({ source, notAfterMs }) => ({
 			Source: source,
 			ValidUntil: new Date(notAfterMs).toISOString(),

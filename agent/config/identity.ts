@@ -35,6 +35,7 @@ export function withIdentity(given: Fragment, identity: Identity | undefined, wa
 		...(stage === undefined || given.encrypt !== undefined ? {} : gossipIn(stage)),
 		// The web UI is served only where the API is, and shows only what the user's token may read.
 		...(stage === undefined ? { ui_config: { enabled: true } } : {}),
+		...(stage === undefined ? { backup: { enabled: true } } : {}),
 		retry_join: [...addresses],
 		...(primary === undefined ? {} : { primary_datacenter: primary.datacenter }),
 		...(primary === undefined || kind !== "server" ? {} : { retry_join_wan: [...primary.join] }),

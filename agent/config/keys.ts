@@ -279,6 +279,7 @@ export const keys = {
 		server_stabilization_time: durationMs,
 		upgrade_version_tag: text,
 	}),
+	backup: block({ command: text, enabled: bool, interval: durationMs, path: text, retain: int }),
 	bind_addr: text,
 	bootstrap: bool,
 	bootstrap_expect: int,

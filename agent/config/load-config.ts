@@ -7,6 +7,7 @@ import { aclConfig } from "./acl.ts";
 import { hostAddresses, singleAddress } from "./addresses.ts";
 import { advertisedAddresses } from "./advertise.ts";
 import { auditConfig } from "./audit.ts";
+import { backupConfig } from "./backup.ts";
 import { acceptScriptTexts, checkSettings } from "./checks.ts";
 import { clusterConfig } from "./cluster.ts";
 import { checkContradictions, checkListening } from "./contradictions.ts";
@@ -194,6 +195,7 @@ function buildConfig(merged: Fragment, options: BuildOptions): RuntimeConfig {
 		...checkSettings(given),
 		log: logConfig(given),
 		audit: auditConfig(given),
+		backup: backupConfig(given, role.server),
 		protect: given.protect ?? 0,
 		autoReload: given.auto_reload_config ?? false,
 		pidFile: given.pid_file ?? "",

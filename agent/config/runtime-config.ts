@@ -3,6 +3,7 @@ import type { SocketRights } from "../../lib/node/index.ts";
 import type { Destination } from "../../lib/telemetry-destinations.ts";
 import type { Identity } from "../identity/index.ts";
 import type { AclConfig } from "./acl.ts";
+import type { BackupConfig } from "./backup.ts";
 import type { ClusterConfig } from "./cluster.ts";
 import type { DnsConfig } from "./dns.ts";
 import type { EtcdEngineConfig } from "./engine.ts";
@@ -135,6 +136,8 @@ export interface RuntimeConfig {
 	};
 	/** The file that records all writes over HTTP (`audit`). Undefined if there is none. */
 	readonly audit: AuditFileConfig | undefined;
+	/** Undefined on client agents, and if backups are off. */
+	readonly backup: BackupConfig | undefined;
 	/**
 	 * The smallest healthy part of a service's instances. If most fail at the same time, the last healthy ones stay in answers of servers. 0
 	 * switches this off.

@@ -2,6 +2,7 @@ import { apiVersion, version as programVersion } from "../../lib/version.ts";
 import type { RuntimeConfig } from "../config/index.ts";
 import type { CheckContent, ServiceContent } from "../endpoints/index.ts";
 import { dataFormat } from "../fsm/index.ts";
+import { incarnationTags } from "../identity/index.ts";
 import type { AgentMemberRecord, NodeIdentity } from "../local/index.ts";
 import { emptyCheck } from "../structs/index.ts";
 
@@ -81,6 +82,7 @@ export function ownMember(config: RuntimeConfig, nodeId: string): AgentMemberRec
 		// Consul's clients read only the part before the first colon. disco's servers recognise each other by the last part.
 		build: `${apiVersion}:${programVersion}:disco`,
 		dc: config.datacenter,
+		...incarnationTags(config.identity?.incarnation),
 		id: nodeId,
 		segment: "",
 		vsn: "2",

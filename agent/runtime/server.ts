@@ -20,7 +20,8 @@ import { applyHistoryRules } from "./history-rules.ts";
 import { type LocalEndpoints, openLocalEndpoints } from "./local-endpoints.ts";
 import { requireLog } from "./lost-log.ts";
 import { registerServerGauges, traceChanges } from "./metrics/index.ts";
-import { addManagementToken, followAuthority, foundCluster, refuseRemoved } from "./security/index.ts";
+import type { LanPool } from "./pool/index.ts";
+import { addManagementToken, followAuthority, followRemovals, foundCluster } from "./security/index.ts";
 import { leaveLeadership } from "./security/stages/leave-leadership.ts";
 import type { ServerCore, ServerParts } from "./server-parts.ts";
 import { openServerPort } from "./server-port.ts";
@@ -45,6 +46,8 @@ export interface RunningServer extends ServerCore {
 	addManagementToken(secretId: string): Promise<void>;
 	/** Applies `kv_history`. If the server has a replicated log, only the leader does this. */
 	keepHistory(): Promise<void>;
+	/** Starts what needs the gossip pool. */
+	poolOpened(pool: LanPool): void;
 	/** Sets the function that explains requests for client agents. Until then, they get an error. */
 	explainWith(explain: Explain): void;
 	/** Keeps answering for a while, until the other agents know that this server leaves. */
@@ -61,6 +64,7 @@ export async function startServer(parts: ServerParts): Promise<RunningServer> {
 	const core = openCore(parts, { self, engine, endpoints: () => local.current() });
 	const { cluster } = core;
 	followIdentities(parts, core);
+	const poolOpened = await followRemovals(parts, engine.store);
 	const common = openCommonClock(parts, cluster);
 	const local: LocalEndpoints = openLocalEndpoints(parts, core, common);
 	const { consumers, kv } = local.current();
@@ -111,6 +115,7 @@ export async function startServer(parts: ServerParts): Promise<RunningServer> {
 		},
 		...core,
 		keepHistory,
+		poolOpened,
 		explainWith: (given) => {
 			explain = given;
 		},
@@ -181,7 +186,7 @@ function openCore(
 	return { engine, cluster, datacenters, capacity };
 }
 
-/** Refuses removed agents, accepts the certificates of the cluster's authority, and leaves the leadership to servers that can sign. */
+/** Accepts the certificates of the cluster's authority, and leaves the leadership to servers that can sign. */
 function followIdentities(parts: ServerParts, { engine, cluster }: ServerCore): void {
 	const { config, clock, logger, opened } = parts;
 	const { leadership } = engine;
@@ -197,8 +202,6 @@ function followIdentities(parts: ServerParts, { engine, cluster }: ServerCore): 
 		});
 		opened.push(stop);
 	}
-	const closeRefused = parts.rpcTls.judge(refuseRemoved(engine.store));
-	engine.store.observe({ enrollmentChanged: closeRefused, restored: closeRefused });
 	if (config.givesCertificates) {
 		opened.push(followAuthority({ store: engine.store, clock }, parts.rpcTls.acceptClientsOf));
 	}

@@ -6,11 +6,13 @@ import type { RuntimeConfig } from "../config/index.ts";
 import { ConsumerLog } from "../datacenter/index.ts";
 import { createDnsServer, type DnsServer } from "../dns/index.ts";
 import type { HttpListenAddress } from "../http/index.ts";
+import { withoutOtherIncarnations } from "../identity/index.ts";
 import type { AgentTokens, LocalAgent, RunningLocalAgent } from "../local/index.ts";
 import { type ActiveConfig, createActiveConfig } from "./active-config.ts";
 import { createActionRunner } from "./agent-actions.ts";
 import type { AgentContext } from "./agent-context.ts";
 import { createAgentEnd } from "./agent-end.ts";
+import { startBackups } from "./backups/index.ts";
 import { type Closer, closeAll } from "./closers.ts";
 import { aliveServers, serversOf } from "./cluster/index.ts";
 import { type DataFolder, openDataFolder } from "./data-folder.ts";
@@ -31,6 +33,7 @@ import {
 	type AutoEncrypt,
 	gossipAddresses,
 	keepIdentity,
+	keepIncarnation,
 	openAgentTokens,
 	openTokensFile,
 	renewalByServers,
@@ -145,6 +148,7 @@ async function start(config: RuntimeConfig, parts: AgentParts, opened: Closer[])
 	const http = await openHttp(context, { datacenter, local, dns, rpcTls, end, devStatus: parts.devStatus });
 	active.allowReloads();
 	startIdentity(context, datacenter, rpcTls);
+	startTaggedParts(context, datacenter);
 	startCertificateWatch(context, rpcTls);
 	startCoordinates(context, datacenter);
 	startConsumerReports(context, datacenter);
@@ -188,7 +192,8 @@ function startIdentity(
 		stop();
 		stop = keepIdentity(present, {
 			servers: () => aliveServers(serversOf(datacenter.members(), config.datacenter), config.nodeName),
-			join: () => gossipAddresses(datacenter.members().filter(({ name }) => name !== config.nodeName)),
+			join: () =>
+				gossipAddresses(withoutOtherIncarnations(datacenter.members()).filter(({ name }) => name !== config.nodeName)),
 			store: datacenter.server?.engine.store,
 			enrollment: () => datacenter.endpoints.enrollment,
 			token: tokens.forAgent,
@@ -202,6 +207,16 @@ function startIdentity(
 	};
 	keep(config);
 	active.onReload((next) => () => keep(next.config));
+}
+
+/** Starts the parts that announce their state in the agent's gossip tags: incarnation, removed agents and backups. */
+function startTaggedParts(context: AgentContext, { server, pool, members }: OwnDatacenter): void {
+	if (pool !== undefined) {
+		keepIncarnation(context, pool);
+		server?.poolOpened(pool);
+	}
+	if (server !== undefined)
+		startBackups(context, { engine: server.engine, members, setTag: (name, value) => pool?.setTag(name, value) });
 }
 
 /** Warns when certificates of this agent expire. */

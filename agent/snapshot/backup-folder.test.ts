@@ -50,7 +50,7 @@ it("keeps the newest backups, which can be restored and only their owner can rea
 
 it("removes old backups when space is short, but never the newest, and then fails without leaving a file", async () => {
 	const at = await snapshots();
-	let sizeBytes = 6 * valueBytes;
+	let sizeBytes = 10 * valueBytes;
 	const backups = backupFolder(
 		folder,
 		"s1",

@@ -5,7 +5,7 @@ import { nodeDisk } from "../../lib/node/index.ts";
 import type { ArchiveHead } from "./archive.ts";
 import { writeBackupFile } from "./backup-file.ts";
 
-/** Backups leave a tenth of the disk free, or this much of a large one. */
+/** Backups leave this much of the disk free, or half of a small one. */
 const freeBytesMax = 1024 ** 3;
 /** The free space is measured again after this many bytes, because other programs write, too. */
 const measuredBytes = 4 * 1024 ** 2;
@@ -46,7 +46,7 @@ export function backupFolder(folder: string, owner: string, spaceOf = diskSpace)
 	/** Fails with `BACKUP_NO_SPACE` unless the disk has room for these bytes and the part that stays free. */
 	async function makeRoom(wantedBytes: number): Promise<void> {
 		const { freeBytes, sizeBytes } = await spaceOf(folder);
-		const keptBytes = Math.min(sizeBytes / 10, freeBytesMax);
+		const keptBytes = Math.min(sizeBytes / 2, freeBytesMax);
 		let lackingBytes = wantedBytes + keptBytes - freeBytes;
 		const expendable: string[] = [];
 		for (const { path } of lackingBytes > 0 ? (await list()).slice(0, -1) : []) {

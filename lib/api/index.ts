@@ -25,6 +25,7 @@ export type {
 	AclToken,
 	AclTokenUses,
 } from "./acl.ts";
+export { type BackupState, backupStateOf, backupTag, backupTagOf, isFromFuture } from "./backup-tag.ts";
 export type {
 	AgentCheck,
 	AgentMember,

@@ -103,14 +103,20 @@ describe("disco migrate", () => {
 	/** Starts programs that write without a pause, and note which writes were acknowledged. */
 	function startWriters(group: string): void {
 		let isOver = false;
+		let pauseMs = 0;
 		const write = async (writer: number) => {
+			let writtenMs = performance.now();
 			for (let number = 0; !isOver; number++) {
 				const name = `written/${group}/${writer}/${number}`;
-				const isWritten = await user.kv.put(name, "1", { timeoutMs: 5_000 }).then(
+				const isWritten = await user.kv.put(name, "1", { timeoutMs: 15_000 }).then(
 					() => true,
 					() => false,
 				);
-				if (isWritten) written.add(name);
+				if (isWritten) {
+					written.add(name);
+					pauseMs = Math.max(pauseMs, performance.now() - writtenMs);
+					writtenMs = performance.now();
+				}
 				await new Promise((done) => setTimeout(done, 5));
 			}
 		};
@@ -119,6 +125,7 @@ describe("disco migrate", () => {
 			stop: async () => {
 				isOver = true;
 				await ended;
+				console.log(`The writers waited for at most ${(pauseMs / 1000).toFixed(1)} s.`);
 			},
 		};
 	}

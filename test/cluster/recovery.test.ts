@@ -14,6 +14,7 @@ const hosts = {
 	s3: `${network}.3`,
 	c1: `${network}.4`,
 	s4: `${network}.5`,
+	s5: `${network}.6`,
 } as const;
 type Name = keyof typeof hosts;
 
@@ -145,5 +146,41 @@ describe("a cluster that has lost its servers", () => {
 			(await client.agent.members()).some(({ Name: name, Status: status }) => name === "s1" && status === 1),
 		);
 		expect(await disco("cluster", "status")).toMatch(/^c1 +client +alive/m);
+	}, 240_000);
+
+	it("saves backups by itself, restores none next to the running cluster, and does not mix the two when the old server returns", async () => {
+		const status = async (name: Name) =>
+			(await outcome(process.execPath, [program, "status"], { env: env(name) })).stdout;
+		const backups = join(folder, "s1", "backups");
+		const file = await eventually("a backup", async () =>
+			(await readdir(backups)).find((name) => name.endsWith(".snap")),
+		);
+		const identity = join(folder, "s1", "cluster", "identity.json");
+		expect(await disco("snapshot", "verify", `-identity=${identity}`, join(backups, file))).toMatch(/^Keys +2$/m);
+		expect(await status("s1")).toMatch(/^Backup: +\d+ (seconds|minutes) old, on s1$/m);
+		const restore = ["init", `-restore=${join(backups, file)}`, `-restore-identity=${identity}`];
+		const early = await outcome(process.execPath, line("s5", ...restore), { env: env() });
+		expect(early.stderr).toContain(`the server at ${hosts.s1}:8300 can be reached`);
+
+		const original = await clientOf("s1");
+		await stop("s1");
+		await rm(join(folder, ".config"), { recursive: true });
+		start("s5", ...restore);
+		const client = await eventually("the new management token", () => clientOf("c1"));
+		await eventually("c1 uses the restored server", () => client.kv.put("after", "1"));
+		start("s1", "join", "disco-join-1-used");
+		await eventually("the old server leads again", () => original.kv.put("old", "1"));
+		await eventually("c1 sees both servers", async () => {
+			const alive = (await client.agent.members()).filter(({ Status }) => Status === 1).map(({ Name }) => Name);
+			return alive.includes("s1") && alive.includes("s5");
+		});
+		expect(await status("s5")).toContain("TWO_INCARNATIONS");
+		expect((await client.agent.self()).Stats?.["consul"]?.["known_servers"]).toBe("1");
+		const restored = await clientOf("s5");
+		expect([await textOf(restored, "after"), await textOf(original, "after"), await textOf(client, "old")]).toEqual([
+			"1",
+			"",
+			"",
+		]);
 	}, 240_000);
 });

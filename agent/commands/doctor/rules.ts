@@ -1,6 +1,7 @@
 import type { Facts } from "./facts.ts";
 import type { Finding } from "./finding.ts";
 import { accessRules } from "./rules/access-rules.ts";
+import { backupRules } from "./rules/backup-rules.ts";
 import { conditionRules } from "./rules/condition-rules.ts";
 import { etcdRules } from "./rules/etcd-rules.ts";
 import { machineRules } from "./rules/machine-rules.ts";
@@ -12,6 +13,7 @@ import { unknownRules } from "./rules/unknown-rules.ts";
 
 /** Every rule. A rule is a function that returns findings for the facts, and none for a healthy datacenter. */
 const rules = [
+	...backupRules,
 	...serverRules,
 	...conditionRules,
 	...unknownRules,

@@ -3,6 +3,7 @@ import { showInvisible } from "../../../lib/text/index.ts";
 import type { EtcdFact, Facts } from "../doctor/facts.ts";
 import type { Finding } from "../doctor/finding.ts";
 import { findingsText } from "../doctor/report.ts";
+import { backupText } from "../doctor/rules/backup-rules.ts";
 import { columns } from "../output/columns.ts";
 import { wrapped } from "../output/wrap.ts";
 import { failureTolerance, membersIn } from "./figures.ts";
@@ -31,7 +32,7 @@ export function statusText(
 		verdictText({ facts, found }, { failing, others, width }),
 		findingsText(others, width),
 		tableText(failing, { width, nowMs }),
-		facts === undefined ? "" : totalsText(facts, { rows, hasFindings: found.length > 0, width }),
+		facts === undefined ? "" : totalsText(facts, { rows, hasFindings: found.length > 0, width, nowMs }),
 	];
 	return blocks.filter((block) => block !== "").join("\n");
 }
@@ -39,6 +40,7 @@ export function statusText(
 /** The words for findings in the verdict, worst first: for one finding, and for several if that differs. */
 const verdicts: readonly (readonly [codes: readonly string[], one: string, several?: string])[] = [
 	[["AGENT_UNREACHABLE", "AGENT_SILENT", "NOT_AN_AGENT", "TOKEN_REFUSED", "PORT_TAKEN"], "the agent cannot be queried"],
+	[["TWO_INCARNATIONS"], "servers of two incarnations run"],
 	[["NO_LEADER"], "no server leads"],
 	[["DISK_FULL"], "a disk is full", "disks are full"],
 	[["SERVER_STOPPED"], "a server cannot write", "servers cannot write"],
@@ -126,7 +128,13 @@ function totalsText(
 		rows,
 		hasFindings,
 		width,
-	}: { readonly rows: readonly ServiceRow[] | undefined; readonly hasFindings: boolean; readonly width: number },
+		nowMs,
+	}: {
+		readonly rows: readonly ServiceRow[] | undefined;
+		readonly hasFindings: boolean;
+		readonly width: number;
+		readonly nowMs: number;
+	},
 ): string {
 	const { routes, etcd, certificates, leader, servers, unchecked } = facts;
 	const lost = "error" in facts.lostServers ? [] : facts.lostServers.map(({ Name }) => Name);
@@ -160,6 +168,7 @@ function totalsText(
 			certificates.length === 0
 				? ""
 				: `certificates are valid until ${new Date(earliestMs).toISOString().slice(0, 10)}`,
+		Backup: backupText(facts, nowMs),
 		Agent: `${facts.node} (${facts.datacenter}), ${versionText(facts)}`,
 		Next: hasFindings ? "disco doctor" : "",
 	};

@@ -35,6 +35,8 @@ export interface ServedOptions {
 	readonly logState?: () => LogState;
 	/** Returns the IDs of the servers in this server's Raft configuration. */
 	readonly raftServers?: () => readonly string[];
+	/** Returns the IDs of the agents that this datacenter has removed, for the servers of other datacenters. */
+	readonly removedAgents?: () => readonly string[];
 	/** Returns the time of this server's own clock, with which others compare theirs. */
 	readonly nowMs?: () => number;
 	/** Explains requests for client agents. It has to check the token. */

@@ -178,6 +178,7 @@ export const methods = {
 	keepKvHistory: method("Disco.KeepKVHistory", structs.keepHistoryRequest, empty),
 	transferLeadership: method("Disco.TransferLeadership", structs.transferRequest, empty),
 	raftServers: method("Disco.RaftServers", empty, list(string)),
+	removedAgents: method("Disco.RemovedAgents", empty, list(string)),
 	clock: method("Disco.Clock", empty, structs.clock),
 
 	sessionLocks: method("Disco.SessionLocks", dcSpecificRequest, structs.indexedLocks),

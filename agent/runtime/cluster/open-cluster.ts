@@ -3,6 +3,7 @@ import type { Logger } from "../../../lib/log/index.ts";
 import type { RuntimeConfig } from "../../config/index.ts";
 import type { AutopilotContent, Endpoints } from "../../endpoints/index.ts";
 import type { CommandResult } from "../../fsm/index.ts";
+import { incarnationOf, withoutOtherIncarnations } from "../../identity/index.ts";
 import type { AgentMemberRecord } from "../../local/index.ts";
 import type { Peer, ReplicatedLog } from "../../raft/index.ts";
 import { alone } from "./alone.ts";
@@ -49,7 +50,8 @@ export function openCluster(parts: {
 	readonly network: Network;
 	readonly logger: Logger;
 }): Cluster {
-	const { config, self, engine, members, endpoints, clock, network, logger } = parts;
+	const { config, self, engine, endpoints, clock, network, logger } = parts;
+	const members = () => withoutOtherIncarnations(parts.members());
 	const servers = () => serversOf(members(), config.datacenter);
 	const role = roleOf();
 
@@ -94,6 +96,8 @@ export function openCluster(parts: {
 			});
 		},
 		memberChanged(member) {
+			if (member.tags["role"] === "consul" && incarnationOf(member.tags) !== (config.identity?.incarnation ?? 0))
+				return;
 			role.look();
 			duties?.changed(member);
 		},

@@ -1,4 +1,5 @@
 import { hostPort } from "../../../lib/ip-address.ts";
+import { withoutOtherIncarnations } from "../../identity/index.ts";
 import type { AgentMemberRecord } from "../../local/index.ts";
 
 /** A server as a member of the gossip pool. */
@@ -66,14 +67,16 @@ function integerOf(text: string | undefined): number | undefined {
 	return text !== undefined && /^\d{1,9}$/.test(text) ? Number(text) : undefined;
 }
 
-/** Returns the servers of one datacenter. */
+/** Returns the servers of one datacenter, like `allServersOf`. */
 export function serversOf(members: readonly AgentMemberRecord[], datacenter: string): DatacenterServer[] {
 	return allServersOf(members).filter((server) => server.datacenter === datacenter);
 }
 
-/** Returns the servers of all datacenters. */
+/** Returns the servers of all datacenters, except those of other incarnations. The first member must be this agent. */
 export function allServersOf(members: readonly AgentMemberRecord[]): DatacenterServer[] {
-	return members.map(serverMember).filter((server) => server !== undefined);
+	return withoutOtherIncarnations(members)
+		.map(serverMember)
+		.filter((server) => server !== undefined);
 }
 
 /** Returns the addresses of the servers that are alive, except the one named `selfName`. */

@@ -15,6 +15,7 @@ import {
 	swimSettings,
 } from "./gossip-pool.ts";
 import { type JoinFailure, joinFailure } from "./join-failure.ts";
+import { ownTags } from "./own-tags.ts";
 import { decodeUserEvent, encodeUserEvent, userEventPrefix } from "./user-event.ts";
 import { openWanPool, type RunningWanPool } from "./wan-pool.ts";
 
@@ -56,8 +57,12 @@ export interface LanPool extends MemberPool {
 	 * while it was off. Fails like `joinAny`.
 	 */
 	rejoin(key: string, addresses: readonly string[]): Promise<void>;
-	/** Replaces this agent's tags in both pools. */
+	/** Replaces this agent's tags in both pools, except those from `setTag`. */
 	setTags(tags: AgentMemberRecord["tags"]): void;
+	/** Sets one further tag in both pools; undefined removes it. */
+	setTag(name: string, value: string | undefined): void;
+	/** Calls `listener` when a server of either pool has changed. */
+	onServers(listener: () => void): void;
 	/** Applies the encryption of a new configuration to this agent's part of both pools (see `GossipPool.encrypt`). */
 	encrypt(config: GossipConfig): Promise<void>;
 	/** See `GossipPool`. */
@@ -91,6 +96,10 @@ export async function openLanPool(parts: LanPoolParts): Promise<LanPool> {
 	const isOutside = outsideOf(config.gossip.allowedNetworks, "serf_lan_allowed_cidrs");
 	const ownEvents = new BoundedMap<string, true>({ entriesMax: ownEventsMax });
 	let wan: RunningWanPool | undefined;
+	const serverListeners: (() => void)[] = [];
+	const serversChanged = () => {
+		for (const listener of serverListeners) listener();
+	};
 	const pool = await openGossipPool(parts, {
 		self,
 		bindHost: config.gossip.bindAddress,
@@ -105,7 +114,11 @@ export async function openLanPool(parts: LanPoolParts): Promise<LanPool> {
 	});
 	const { serf } = pool;
 	try {
-		const wanParts = { ...parts, logger: parts.wanLogger, lanMembers: () => pool.members() };
+		const onWanChange = () => {
+			parts.onWanChange();
+			serversChanged();
+		};
+		const wanParts = { ...parts, onWanChange, logger: parts.wanLogger, lanMembers: () => pool.members() };
 		if (parts.joinsWan) wan = await openWanPool(wanParts);
 	} catch (error) {
 		// With `-dev` this is not an error, because users try out several agents on one address.
@@ -121,6 +134,7 @@ export async function openLanPool(parts: LanPoolParts): Promise<LanPool> {
 			const record = memberRecord(event.member);
 			parts.onMember(event.kind === "reap" ? { ...record, status: "left" } : record);
 			wan?.lanChanged();
+			if (record.tags["role"] === "consul") serversChanged();
 		} else if (event.kind === "user") {
 			const decoded = decodeUserEvent(event.name, event.payload, event.lamportTime);
 			if (decoded === undefined) logger.debug("ignored a user event of another program", { name: event.name });
@@ -128,6 +142,10 @@ export async function openLanPool(parts: LanPoolParts): Promise<LanPool> {
 		} else if (event.name === actionsQuery) parts.onActions();
 	}
 
+	const tags = ownTags(self.tags, (all) => {
+		serf.setTags(new Map(Object.entries(all)));
+		wan?.setTags(all);
+	});
 	let failure: JoinFailure | undefined;
 	async function joinAny(addresses: readonly string[]): Promise<void> {
 		try {
@@ -156,10 +174,9 @@ export async function openLanPool(parts: LanPoolParts): Promise<LanPool> {
 			await wan?.replaceKeys(key);
 			await pool.joinAny(addresses);
 		},
-		setTags: (tags) => {
-			serf.setTags(new Map(Object.entries(tags)));
-			wan?.setTags(tags);
-		},
+		setTags: tags.configure,
+		setTag: tags.set,
+		onServers: (listener) => void serverListeners.push(listener),
 		encrypt: async (config) => {
 			await pool.encrypt(config);
 			await wan?.encrypt(config);

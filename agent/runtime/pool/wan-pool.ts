@@ -2,6 +2,7 @@ import type { Timer } from "../../../lib/env/index.ts";
 import { errorMessage } from "../../../lib/errors.ts";
 import type { GossipConfig } from "../../config/index.ts";
 import { type Coordinate, decodeTags, type RemoteNode } from "../../gossip/index.ts";
+import { withoutOtherIncarnations } from "../../identity/index.ts";
 import type { AgentMemberRecord, WanPool } from "../../local/index.ts";
 import { serverMember } from "../cluster/index.ts";
 import { openGossipPool, outsideOf, type PoolSurroundings, swimSettings } from "./gossip-pool.ts";
@@ -70,7 +71,7 @@ export async function openWanPool(
 	async function flood(): Promise<void> {
 		if (flooding || closed) return;
 		flooding = true;
-		for (const member of lanMembers()) {
+		for (const member of withoutOtherIncarnations(lanMembers())) {
 			const port = Number(member.tags["wan_join_port"] ?? 0);
 			if (member.tags["role"] !== "consul" || member.status !== "alive" || port === 0) continue;
 			if (pool.serf.member(nameOf(member.name))?.status === "alive") continue;

@@ -3,7 +3,7 @@ import { DiscoError } from "../../../lib/errors.ts";
 import { hostPort } from "../../../lib/ip-address.ts";
 import type { RuntimeConfig } from "../../config/index.ts";
 import type { EnrollmentEndpoints, OperatorEndpoints } from "../../endpoints/index.ts";
-import { askToRenew, readIdentity, sealKeyOf, signerAccess } from "../../identity/index.ts";
+import { askToRenew, readIdentity, sealKeyOf, signerAccess, withoutOtherIncarnations } from "../../identity/index.ts";
 import type { AgentMemberRecord } from "../../local/index.ts";
 import type { EnrollmentElsewhere, EnrollmentSettings, PoolAgent, WanAddresses } from "../../secure/index.ts";
 import type { StateStore } from "../../state/index.ts";
@@ -35,8 +35,9 @@ export function enrollmentSettings(
 		// The file changes when the authority is replaced.
 		signerAccess: () => signerAccess(readIdentity(dataFolder) ?? identity),
 		routesKey: identity.routesKey,
+		incarnation: identity.incarnation,
 		servers: parts.servers,
-		joinAddresses: () => gossipAddresses(parts.members()),
+		joinAddresses: () => gossipAddresses(withoutOtherIncarnations(parts.members())),
 		elsewhere: enrollmentElsewhere(config, parts),
 		async gossipKey() {
 			const question = { operation: "list-keys", relayFactor: 0, localOnly: true, isForwarded: false } as const;
@@ -107,10 +108,10 @@ function enrollmentElsewhere(
 
 /** Returns the addresses of some servers of a datacenter that are alive in the WAN pool. */
 function wanAddresses(members: readonly AgentMemberRecord[], datacenter: string): WanAddresses {
-	const inDatacenter = members.filter(({ tags }) => tags["dc"] === datacenter);
+	const inDatacenter = withoutOtherIncarnations(members).filter(({ tags }) => tags["dc"] === datacenter);
 	return {
 		join: gossipAddresses(inDatacenter),
-		servers: aliveServers(serversOf(inDatacenter, datacenter), "").slice(0, addressesMax),
+		servers: aliveServers(serversOf(members, datacenter), "").slice(0, addressesMax),
 	};
 }
 

@@ -1,6 +1,6 @@
 import { createPrivateKey, X509Certificate } from "node:crypto";
 import type { Clock, Random } from "../../../lib/env/index.ts";
-import { errorCode, errorMessage } from "../../../lib/errors.ts";
+import { DiscoError, errorCode, errorMessage } from "../../../lib/errors.ts";
 import { hostPort } from "../../../lib/ip-address.ts";
 import type { Logger } from "../../../lib/log/index.ts";
 import { publicKeyOf } from "../../../lib/x509/index.ts";
@@ -174,6 +174,12 @@ async function renewedParts(
 	const applicant = { node, nodeId, privateKey: createPrivateKey(identity.privateKey) };
 	try {
 		const admission = await askToRenew(identity, servers, applicant, tokens.agent);
+		// Its gossip key and addresses would separate this agent from its own servers.
+		if ((admission.incarnation ?? 0) < (identity.incarnation ?? 0))
+			throw new DiscoError(
+				"INCARNATION_FORMER",
+				"a server answered that has the data from before this cluster was restored; stop it",
+			);
 		const { authorities, certificate, gossipKey, join, stage } = admission;
 		return {
 			authorities,

@@ -1,6 +1,8 @@
+import { incarnationOf } from "../../../identity/index.ts";
 import { shellWord } from "../../output/shell-word.ts";
 import type { Facts, ServerFact } from "../facts.ts";
 import { critical, type Finding, joinHint, warning } from "../finding.ts";
+import { ownIncarnation } from "./backup-rules.ts";
 import { noLeaderOnEtcd } from "./etcd-rules.ts";
 import { lostServers, unknownServers } from "./lost-servers.ts";
 import { upgradeAdvice } from "./versions.ts";
@@ -192,10 +194,13 @@ function unhealthyServers({ servers, members, leader }: Facts): readonly Finding
 }
 
 /** Finds servers that are in the gossip pool but not in the replicated log. Usually, two servers were both started with `-bootstrap`. */
-function separateServers({ servers, members, leader }: Facts): readonly Finding[] {
+function separateServers({ servers, members, leader, node }: Facts): readonly Finding[] {
 	if (leader === "" || servers.length === 0) return [];
 	const known = new Set(servers.map(({ id }) => id));
+	// Servers of another incarnation have a finding of their own.
+	const own = ownIncarnation({ members, node });
 	return members
+		.filter(({ Tags }) => incarnationOf(Tags) === own)
 		.filter(({ Tags, Status }) => Tags["role"] === "consul" && Status === 1 && !known.has(Tags["id"] ?? ""))
 		.map(({ Name, Tags }) =>
 			critical(

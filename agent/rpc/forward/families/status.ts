@@ -25,10 +25,12 @@ export function statusServed(
 	{
 		logState,
 		raftServers,
+		removedAgents,
 		nowMs,
 	}: {
 		readonly logState?: () => LogState;
 		readonly raftServers?: () => readonly string[];
+		readonly removedAgents?: () => readonly string[];
 		readonly nowMs?: () => number;
 	},
 ): ServedMethod[] {
@@ -42,6 +44,7 @@ export function statusServed(
 		}),
 		served(methods.peers, async ({ Datacenter }) => status.peers(Datacenter)),
 		served(methods.raftServers, async () => raftServers?.() ?? []),
+		served(methods.removedAgents, async () => removedAgents?.() ?? []),
 		served(methods.clock, async () => {
 			if (nowMs === undefined) throw new DiscoError("CLOCK_MISSING", "this server does not report its time");
 			return { NowMs: nowMs() };

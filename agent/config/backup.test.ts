@@ -1,0 +1,26 @@
+import { expect, it } from "vitest";
+import { loadAgentConfig } from "./index.ts";
+
+const host = { hostName: "machine", env: {}, addresses: ["10.1.2.3"] };
+const load = (hcl: string, ...flags: readonly string[]) => loadAgentConfig([...flags, "-hcl", hcl], host)?.backup;
+const server = ["-server", "-data-dir=/data"];
+
+it("turns backups on with any setting, and only on servers", () => {
+	expect(load("backup { retain = 3 }", ...server)).toEqual({
+		folder: "/data/backups",
+		intervalMs: 3_600_000,
+		retain: 3,
+		command: "",
+	});
+	expect(load("", ...server)).toBeUndefined();
+	expect(load("backup { enabled = false retain = 3 }", ...server)).toBeUndefined();
+	expect(load("backup { enabled = true }", "-data-dir=/data")).toBeUndefined();
+});
+
+it.each([
+	['backup { interval = "1s" }', "backup.interval is below 5s"],
+	["backup { retain = 0 }", "backup.retain: 0 is not from 1 to 10000"],
+	["backup { enabled = true }", "backup.path is missing"],
+])("refuses %s", (hcl, text) => {
+	expect(() => load(hcl, "-dev")).toThrow(text);
+});

@@ -1,0 +1,55 @@
+import { backupStateOf, backupTag, backupTagOf } from "../../../lib/api/index.ts";
+import { runCommand } from "../../../lib/process/run-command.ts";
+import type { BackupConfig } from "../../config/index.ts";
+import { stateMachine } from "../../fsm/index.ts";
+import { withoutOtherIncarnations } from "../../identity/index.ts";
+import type { AgentMemberRecord } from "../../local/index.ts";
+import { backupFolder } from "../../snapshot/index.ts";
+import type { AgentContext } from "../agent-context.ts";
+import type { StateEngine } from "../state-engine.ts";
+import { scheduleBackups } from "./schedule.ts";
+
+/** Limits how long `backup.command` runs. */
+const commandMsMax = 600_000;
+
+/** Starts the scheduled backups of a server, and their metrics. */
+export function startBackups(
+	{ config, active, clock, logger, opened }: AgentContext,
+	parts: {
+		readonly engine: StateEngine;
+		/** Returns the members of the pool, this agent first. */
+		readonly members: () => readonly AgentMemberRecord[];
+		readonly setTag: (name: string, value: string | undefined) => void;
+	},
+): void {
+	const { store, log, leadership } = parts.engine;
+	const folderOf = ({ folder }: BackupConfig) => backupFolder(folder, `${config.datacenter}-${config.nodeName}`);
+	const elsewhereMs = () =>
+		withoutOtherIncarnations(parts.members())
+			.slice(1)
+			.flatMap(({ status, tags }) => (status === "alive" ? (backupStateOf(tags)?.newestMs ?? []) : []));
+
+	opened.push(
+		scheduleBackups({
+			config: () => active.current().config.backup,
+			leads: () => leadership?.leads() !== false,
+			elsewhereMs,
+			list: (settings) => folderOf(settings).list(),
+			async save(settings) {
+				await store.settled();
+				const { appliedIndex, term } = log.state();
+				const head = { index: Math.max(1, appliedIndex), term, nowMs: clock.nowMs() };
+				return folderOf(settings).add({ head, state: stateMachine(store).snapshot() }, settings.retain);
+			},
+			send({ path }, command) {
+				const environment = { ...(process.env as Record<string, string>), DISCO_BACKUP_FILE: path };
+				return runCommand({ argv: ["sh", "-c", command] }, { environment, timeoutMs: commandMsMax, capture: true });
+			},
+			onState(state) {
+				parts.setTag(backupTag, state && backupTagOf(state));
+			},
+			clock,
+			logger: logger.named("agent.backup"),
+		}),
+	);
+}

@@ -1,0 +1,91 @@
+import { type BackupState, isFromFuture } from "../../../lib/api/index.ts";
+import type { Clock } from "../../../lib/env/index.ts";
+import { errorMessage } from "../../../lib/errors.ts";
+import type { Logger } from "../../../lib/log/index.ts";
+import type { BackupConfig } from "../../config/index.ts";
+import type { Backup } from "../../snapshot/index.ts";
+
+/** How often a server looks whether a backup is due. */
+const lookMs = 5_000;
+/** A failed step is repeated after this time, or after the interval if that is shorter. */
+const retryMs = 60_000;
+
+export interface ScheduleParts {
+	/** Returns the active settings; undefined while backups are off. */
+	readonly config: () => BackupConfig | undefined;
+	readonly leads: () => boolean;
+	/** Returns the time of the newest backup of each other server that is alive. */
+	readonly elsewhereMs: () => readonly number[];
+	readonly list: (config: BackupConfig) => Promise<readonly Backup[]>;
+	readonly save: (config: BackupConfig) => Promise<Backup>;
+	/** Runs the user's command. */
+	readonly send: (backup: Backup, command: string) => Promise<void>;
+	/** Called with the state after each look; with undefined while backups are off. */
+	readonly onState: (state: BackupState | undefined) => void;
+	readonly clock: Clock;
+	readonly logger: Logger;
+}
+
+/**
+ * Saves a backup whenever this server leads and the newest one of all servers is older than the interval, so that neither restarts nor elections
+ * add or skip backups. Returns a function that stops this.
+ */
+export function scheduleBackups(parts: ScheduleParts): () => void {
+	const { leads, clock, logger } = parts;
+	let newestMs = 0;
+	let failed: BackupState["failed"] = "";
+	/** The backup that the command has not sent yet. */
+	let unsent: Backup | undefined;
+	let notBeforeMs = 0;
+	let isStopped = false;
+
+	async function look(config: BackupConfig): Promise<void> {
+		const nowMs = clock.nowMs();
+		const newestOf = (times: readonly number[]) => Math.max(0, ...times.filter((each) => !isFromFuture(each, nowMs)));
+		// The folder is read each time, because a backup that was deleted must not count. If it cannot be read, saving fails with the reason.
+		newestMs = newestOf((await parts.list(config).catch(() => [])).map(({ timeMs }) => timeMs));
+		if (!leads()) {
+			[failed, unsent, notBeforeMs] = ["", undefined, 0];
+			return;
+		}
+		const isDue = nowMs - newestOf([newestMs, ...parts.elsewhereMs()]) >= config.intervalMs;
+		if (clock.monotonicMs() < notBeforeMs) return;
+		let step: BackupState["failed"] = "save";
+		try {
+			if (isDue) {
+				unsent = await parts.save(config);
+				newestMs = unsent.timeMs;
+				logger.info("saved a backup", { file: unsent.path });
+				publish();
+			}
+			step = "command";
+			if (unsent !== undefined && config.command !== "") await parts.send(unsent, config.command);
+			[failed, unsent] = ["", undefined];
+		} catch (error) {
+			failed = step;
+			notBeforeMs = clock.monotonicMs() + Math.min(retryMs, config.intervalMs);
+			const text = step === "save" ? "failed to save a backup" : "backup.command failed";
+			if (!isStopped) logger.error(`${text}; trying again`, { error: errorMessage(error) });
+		}
+	}
+
+	function publish(): void {
+		const config = parts.config();
+		if (!isStopped) parts.onState(config && { intervalMs: config.intervalMs, newestMs, failed });
+	}
+
+	async function run(): Promise<void> {
+		const config = parts.config();
+		if (config !== undefined) await look(config);
+		publish();
+		if (!isStopped) timer = clock.after(lookMs, () => void run());
+	}
+
+	publish();
+	// The first look waits, too, until gossip has brought the backups of the other servers.
+	let timer = clock.after(lookMs, () => void run());
+	return () => {
+		isStopped = true;
+		timer.cancel();
+	};
+}

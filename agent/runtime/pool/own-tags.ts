@@ -1,0 +1,30 @@
+import type { AgentMemberRecord } from "../../local/index.ts";
+
+type Tags = AgentMemberRecord["tags"];
+
+/** The gossip tags of this agent, which several of its parts change. */
+export interface OwnTags {
+	/** Replaces the tags that follow from the configuration. */
+	configure(tags: Tags): void;
+	/** Sets one further tag; undefined removes it. */
+	set(name: string, value: string | undefined): void;
+}
+
+/** `announce` is called with all tags after each change. */
+export function ownTags(first: Tags, announce: (tags: Tags) => void): OwnTags {
+	let configured = first;
+	const further = new Map<string, string>();
+	const current = () => ({ ...configured, ...Object.fromEntries(further) });
+	return {
+		configure(tags) {
+			configured = tags;
+			announce(current());
+		},
+		set(name, value) {
+			if (further.get(name) === value) return;
+			if (value === undefined) further.delete(name);
+			else further.set(name, value);
+			announce(current());
+		},
+	};
+}

@@ -1,0 +1,47 @@
+import { join } from "node:path";
+import { nodeDisk } from "../../../lib/node/index.ts";
+import { callServer, methods } from "../../rpc/index.ts";
+import type { StateStore } from "../../state/index.ts";
+import type { LanPool } from "../pool/index.ts";
+import type { ServerParts } from "../server-parts.ts";
+import { refuseRemoved } from "./enrollment.ts";
+import { openRemovedElsewhere, removedIds, removedTag, removedTagOf } from "./removed-elsewhere.ts";
+
+const askMsMax = 5_000;
+
+/**
+ * Makes the server port refuse agents that this datacenter or another one has removed, and closes their connections. Returns a function to call
+ * when the gossip pool is open.
+ */
+export async function followRemovals(parts: ServerParts, store: StateStore): Promise<(pool: LanPool) => void> {
+	const { config, rpcTls, clock, opened } = parts;
+	const isSecure = () => parts.active.current().config.identity !== undefined;
+	const elsewhere = await openRemovedElsewhere({
+		path: config.dataFolder === "" ? undefined : join(config.dataFolder, "cluster", "removed-elsewhere.json"),
+		datacenter: config.datacenter,
+		primaryDatacenter: config.primaryDatacenter,
+		members: () => (isSecure() ? (parts.pool()?.wan?.members() ?? []) : []),
+		ask: async (datacenter, address) => {
+			const question = { method: methods.removedAgents, timeoutMs: askMsMax };
+			return (await callServer({ network: rpcTls.networkTo(datacenter), clock }, address, question)) ?? [];
+		},
+		onChanged: () => closeRefused(),
+		disk: nodeDisk,
+		clock,
+		logger: parts.logger.named("agent.server"),
+	});
+	opened.push(elsewhere.close);
+	const refuseOwn = refuseRemoved(store);
+	const closeRefused = rpcTls.judge((certificate) => refuseOwn(certificate) ?? elsewhere.refusalOf(certificate));
+	const announce = () => parts.pool()?.setTag(removedTag, removedTagOf(removedIds(store)));
+	const changed = () => {
+		closeRefused();
+		announce();
+	};
+	store.observe({ enrollmentChanged: changed, restored: changed });
+	return (pool) => {
+		pool.onServers(elsewhere.look);
+		elsewhere.look();
+		announce();
+	};
+}
