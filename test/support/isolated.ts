@@ -1,0 +1,11 @@
+import type { Checker } from "./checks.ts";
+
+/**
+ * Returns a checker that runs in a network with only loopback, and without this machine's variables, so that it can reach neither a
+ * proxy nor a cloud's metadata. All its processes end with it. Needs root.
+ */
+export function isolated(...command: readonly string[]): Checker {
+	const namespaces = ["unshare", "--net", "--pid", "--fork", "--kill-child", "--mount-proc"];
+	const variables = ["env", "-i", `PATH=${process.env["PATH"]}`, "LANG=C.UTF-8"];
+	return { command: [...namespaces, ...variables, "sh", "-c", 'ip link set lo up && "$@"', "sh", ...command] };
+}
