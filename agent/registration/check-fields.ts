@@ -61,9 +61,7 @@ const durations: ReadonlySet<string> = new Set(
 
 /** Returns whether all fields are absent or have Go's zero value, such as a TTL of 0s. Such a `Check` counts as no check. */
 export function isNoCheck(check: CheckFields): boolean {
-	return Object.values(check).every(
-		(value) => !value || (typeof value === "object" && Object.keys(value).length === 0),
-	);
+	return Object.values(check).every((value) => !value);
 }
 
 /** Returns the options as the API writes them: durations are text. Leaves out the token. */
