@@ -1,8 +1,7 @@
-import { spawn } from "node:child_process";
-import type { Readable } from "node:stream";
 import { formatDuration } from "../../lib/duration.ts";
 import { errorCode, errorMessage } from "../../lib/errors.ts";
 import { signalGroup } from "../../lib/process/group.ts";
+import { startScript } from "../../lib/process/start-script.ts";
 import { processTurns } from "../../lib/process/turns.ts";
 import { type Outcome, outputSizeBytesDefault, type Probe, type ProbePlan } from "./plan.ts";
 import { capturedText, createTailBuffer } from "./tail-buffer.ts";
@@ -13,6 +12,12 @@ const scriptTimeoutMsDefault = 30_000;
 /** After this much output, we read only about 10 MB/s, so that a script that writes without end does not keep the agent busy. */
 const unhurriedBytes = 1024 * 1024;
 const floodPauseMs = 5;
+
+const reasons: Readonly<Record<string, string>> = {
+	ENOENT: "no such file or directory",
+	// Node's own message would show the argument, which may be a secret.
+	ERR_INVALID_ARG_VALUE: "invalid argument: a word of Args contains a NUL byte",
+};
 
 /**
  * Runs a command without a shell. Exit code 0 is passing, 1 is warning, anything else is critical. The command runs in its own process
@@ -26,20 +31,23 @@ export const scriptCheck: Probe = async (plan, signal) => {
 	try {
 		return signal.aborted ? { status: "critical", output: "" } : await runScript(plan, command, args, signal);
 	} catch (error) {
-		// Node's own message would show the argument, which may be a secret.
-		const hasNul = errorCode(error) === "ERR_INVALID_ARG_VALUE";
-		const reason = hasNul ? "invalid argument: a word of Args contains a NUL byte" : errorMessage(error);
+		const reason = reasons[errorCode(error) ?? ""] ?? errorMessage(error);
 		return { status: "critical", output: `fork/exec ${command}: ${reason}` };
 	} finally {
 		release();
 	}
 };
 
-function runScript(plan: ProbePlan, command: string, args: readonly string[], signal: AbortSignal): Promise<Outcome> {
+async function runScript(
+	plan: ProbePlan,
+	command: string,
+	args: readonly string[],
+	signal: AbortSignal,
+): Promise<Outcome> {
 	const timeoutMs = plan.timeoutMs || scriptTimeoutMsDefault;
 	const output = createTailBuffer(plan.outputSizeBytesMax || outputSizeBytesDefault);
+	const { child, outputs, closed } = await startScript(command, args);
 	return new Promise((resolve) => {
-		const child = spawn(command, args, { detached: true, stdio: ["ignore", "pipe", "pipe"] });
 		const killGroup = () => {
 			if (child.pid !== undefined) signalGroup(child.pid, "SIGKILL");
 		};
@@ -59,10 +67,8 @@ function runScript(plan: ProbePlan, command: string, args: readonly string[], si
 			end({ status: "critical", output: "" });
 		};
 		signal.addEventListener("abort", abort, { once: true });
-		// If no file descriptor is free, the child has no streams. The "error" event then reports the reason.
-		for (const stream of [child.stdout, child.stderr] as readonly (Readable | undefined)[]) {
-			if (stream === undefined) continue;
-			stream.on("error", () => {});
+		if (signal.aborted) abort();
+		for (const stream of outputs) {
 			stream.on("data", (chunk: Buffer) => {
 				output.write(chunk);
 				if (output.writtenBytes <= unhurriedBytes) return;
@@ -70,11 +76,7 @@ function runScript(plan: ProbePlan, command: string, args: readonly string[], si
 				setTimeout(() => stream.resume(), floodPauseMs);
 			});
 		}
-		child.on("error", (error) => {
-			const reason = errorCode(error) === "ENOENT" ? "no such file or directory" : error.message;
-			end({ status: "critical", output: `fork/exec ${command}: ${reason}` });
-		});
-		child.on("close", (code) => {
+		void closed.then(({ code }) => {
 			const status = code === 0 ? "passing" : code === 1 ? "warning" : "critical";
 			end({ status, output: capturedText(output) });
 		});

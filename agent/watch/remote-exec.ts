@@ -1,4 +1,3 @@
-import { type ChildProcess, spawn } from "node:child_process";
 import { mkdtemp, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -6,6 +5,7 @@ import { type Client, type ClientTls, createClient, kvBytes } from "../../client
 import { errorMessage } from "../../lib/errors.ts";
 import type { Logger } from "../../lib/log/index.ts";
 import { signalGroup } from "../../lib/process/group.ts";
+import { startScript } from "../../lib/process/start-script.ts";
 
 /** Name of the event that announces a job. */
 export const execEvent = "_rexec";
@@ -137,41 +137,27 @@ async function runCommand(
 		const [program = "", ...args] = words;
 		// The agent may have begun to stop while the job was read.
 		if (signal.aborted) return exitCodeNotStarted;
-		const child = startChild(program, args, env);
-		if (child === undefined) return exitCodeNotStarted;
+		// The sender learns only the exit code, so the reason is not needed.
+		const started = await startScript(program, args, { env }).catch(() => undefined);
+		if (started === undefined) return exitCodeNotStarted;
+		const { child, outputs, ended } = started;
 		const end = () => {
 			if (child.pid !== undefined) signalGroup(child.pid, "SIGKILL");
 		};
 		signal.addEventListener("abort", end, { once: true });
-		const ended = new Promise<number>((resolve) => {
-			child.on("error", () => resolve(exitCodeNotStarted));
-			child.on("exit", (code) => resolve(code ?? exitCodeNotStarted));
-		});
+		if (signal.aborted) end();
 		// Reads the output no faster than it can be written to the KV store.
 		await Promise.all(
-			[child.stdout, child.stderr].map(async (stream) => {
-				for await (const chunk of stream ?? []) {
+			outputs.map(async (stream) => {
+				for await (const chunk of stream as AsyncIterable<Buffer>) {
 					for (let at = 0; at < chunk.length; at += pieceBytes) await onOutput(chunk.subarray(at, at + pieceBytes));
 				}
 			}),
 		);
-		const exitCode = await ended;
+		const { code } = await ended;
 		signal.removeEventListener("abort", end);
-		return exitCode;
+		return code ?? exitCodeNotStarted;
 	} finally {
 		if (folder !== undefined) await rm(folder, { recursive: true, force: true });
-	}
-}
-
-/** Returns undefined if Node refuses the arguments, for example one with a NUL byte. */
-function startChild(
-	program: string,
-	args: readonly string[],
-	env: Readonly<Record<string, string | undefined>>,
-): ChildProcess | undefined {
-	try {
-		return spawn(program, args, { env: { ...env }, detached: true, stdio: ["ignore", "pipe", "pipe"] });
-	} catch {
-		return undefined;
 	}
 }

@@ -1,6 +1,5 @@
-import { spawn } from "node:child_process";
-import { once } from "node:events";
 import { DiscoError, errorCode, errorMessage } from "../../lib/errors.ts";
+import { startScript } from "../../lib/process/start-script.ts";
 import { processTurns } from "../../lib/process/turns.ts";
 import { endWithSignal } from "./end-child.ts";
 
@@ -41,26 +40,17 @@ export async function runHandlerCommand(options: {
 	if (program === "") throw failed("the handler has no command: its first word is empty");
 	const release = await processTurns.next();
 	if (signal.aborted) return release();
-	const output = options.onOutput === undefined ? "inherit" : "pipe";
 	const index = String(options.index);
 	let ended: (() => void) | undefined;
 	try {
-		const child = spawn(program, args, {
+		const script = await startScript(program, args, {
 			env: { ...options.env, CONSUL_INDEX: index, DISCO_INDEX: index },
-			// The handler leads its own process group, so that it can be ended together with all processes that it started.
-			detached: true,
-			stdio: ["pipe", output, output],
+			input: `${options.json}\n`,
+			sharesOutput: options.onOutput === undefined,
 		});
-		ended = endWithSignal(child, signal, { group: true });
-		child.on("error", () => {});
-		// A handler may exit without reading its input.
-		child.stdin?.on("error", () => {});
-		child.stdin?.end(`${options.json}\n`);
-		for (const stream of [child.stdout, child.stderr]) {
-			stream?.on("error", () => {});
-			stream?.on("data", (chunk: Buffer) => options.onOutput?.(chunk));
-		}
-		const [code, name] = (await once(child, "exit")) as [number | null, NodeJS.Signals | null];
+		ended = endWithSignal(script.child, signal, { group: true });
+		for (const stream of script.outputs) stream.on("data", (chunk: Buffer) => options.onOutput?.(chunk));
+		const { code, signal: name } = await script.ended;
 		if (signal.aborted || code === 0) return;
 		throw failed(`handler ${program} ended with ${code === null ? `signal ${name}` : `exit code ${code}`}`);
 	} catch (error) {

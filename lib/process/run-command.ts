@@ -1,10 +1,13 @@
+import { closeSync } from "node:fs";
 import { formatDuration } from "../duration.ts";
 import { DiscoError } from "../errors.ts";
 import { type Command, invocationOf } from "./command.ts";
 import { signalGroup } from "./group.ts";
+import { openPipe, type Pipe } from "./pipes.ts";
 
 /** Maximum length of the captured output in a message, which contains its end. */
 const shownOutputLength = 600;
+const capturedLengthMax = 1_000_000;
 
 /**
  * Runs a command and waits for its end. It uses the program's own input and output, unless `capture` adds its output to the
@@ -21,9 +24,12 @@ export async function runCommand(
 ): Promise<void> {
 	const { file, args, shown } = invocationOf(command);
 	const { execa } = await import("execa");
+	const pipe = options.capture === true ? await openPipe("output") : undefined;
+	const target = pipe?.childEnd ?? "pipe";
 	const child = execa(file, args, {
 		...(options.capture === true
-			? { stdin: "ignore", stdout: "pipe", stderr: "pipe", all: true, maxBuffer: 1_000_000 }
+			? // The types of execa know only the descriptors up to 9.
+				{ stdin: "ignore", stdout: target as "pipe", stderr: target as "pipe", all: true, maxBuffer: capturedLengthMax }
 			: { stdio: "inherit" }),
 		env: options.environment,
 		extendEnv: false,
@@ -40,9 +46,9 @@ export async function runCommand(
 					if (child.pid !== undefined) signalGroup(child.pid, "SIGKILL");
 				}, options.timeoutMs)
 			: undefined;
-	const result = await child;
+	const [result, piped] = await Promise.all([child, pipe && readToEnd(pipe)]);
 	clearTimeout(timer);
-	const output = options.capture === true ? endOf(String(result.all ?? "")) : "";
+	const output = options.capture === true ? endOf(piped ?? String(result.all ?? "")) : "";
 	if (late) {
 		const limit = formatDuration(options.timeoutMs);
 		throw new DiscoError(
@@ -62,6 +68,14 @@ export async function runCommand(
 	}
 	const reason = result.code === "ENOENT" ? "no such program" : (result.originalMessage ?? "cannot be started");
 	throw new DiscoError("COMMAND_UNKNOWN", `command "${shown}": ${reason}`);
+}
+
+/** Returns the end of what a started command writes to a pipe. */
+async function readToEnd({ childEnd, ownEnd }: Pipe): Promise<string> {
+	closeSync(childEnd);
+	let text = "";
+	for await (const piece of ownEnd.setEncoding("utf8")) text = (text + piece).slice(-capturedLengthMax);
+	return text;
 }
 
 /** Returns `: TEXT` on one line; an empty text if there is no output. */

@@ -1,0 +1,59 @@
+import { type ChildProcess, spawn } from "node:child_process";
+import { once } from "node:events";
+import { closeSync } from "node:fs";
+import type { Readable } from "node:stream";
+import type { ChildEnd } from "./child.ts";
+import { openPipe } from "./pipes.ts";
+
+/** A running program of a user, which leads its own process group. */
+export interface Script {
+	readonly child: ChildProcess;
+	/** The streams of its standard output and standard error. With real pipes this is one stream, which keeps the order of the two. */
+	readonly outputs: readonly Readable[];
+	/** Resolves when the process has ended. Its output may continue. */
+	readonly ended: Promise<ChildEnd>;
+	/** Resolves when, in addition, its output was read to the end. */
+	readonly closed: Promise<ChildEnd>;
+}
+
+/** Starts a program whose standard streams are real pipes where possible (see `openPipe`). Fails with Node's error. */
+export async function startScript(
+	file: string,
+	args: readonly string[],
+	options: {
+		readonly env?: Readonly<Record<string, string | undefined>>;
+		/** The text on its standard input (default: none). */
+		readonly input?: string;
+		/** Whether it writes to this program's own output instead of `outputs`. */
+		readonly sharesOutput?: boolean;
+	} = {},
+): Promise<Script> {
+	const { env = process.env, input, sharesOutput = false } = options;
+	const inPipe = input === undefined ? undefined : await openPipe("input");
+	const outPipe = sharesOutput ? undefined : await openPipe("output");
+	const pipes = [inPipe, outPipe].filter((pipe) => pipe !== undefined);
+	const stdin = input === undefined ? "ignore" : (inPipe?.childEnd ?? "pipe");
+	const output = sharesOutput ? "inherit" : (outPipe?.childEnd ?? "pipe");
+	let child: ChildProcess;
+	try {
+		child = spawn(file, args, { env: { ...env }, detached: true, stdio: [stdin, output, output] });
+		// This listener stays, because later errors would otherwise end the program. They have no other effect.
+		await once(child.on("error", ignore), "spawn");
+	} catch (error) {
+		for (const { ownEnd } of pipes) ownEnd.destroy();
+		throw error;
+	} finally {
+		for (const { childEnd } of pipes) closeSync(childEnd);
+	}
+	const writer = inPipe?.ownEnd ?? child.stdin;
+	// A script may exit without reading its input.
+	writer?.on("error", ignore).write(input ?? "", () => writer.destroy());
+	child.once("exit", () => writer?.destroy());
+	const outputs =
+		outPipe === undefined ? [child.stdout, child.stderr].filter((each) => each !== null) : [outPipe.ownEnd];
+	const ended = new Promise<ChildEnd>((resolve) => child.once("exit", (code, signal) => resolve({ code, signal })));
+	const read = outputs.map((stream) => new Promise((resolve) => stream.on("error", ignore).once("close", resolve)));
+	return { child, outputs, ended, closed: Promise.all(read).then(() => ended) };
+}
+
+function ignore(): void {}
