@@ -68,9 +68,18 @@ function isExcepted(host: string, port: number, entry: string): boolean {
 /** Opens a TCP connection to a server through a proxy (CONNECT). The caller starts TLS on it. Error: `PROXY_FAILED`. */
 export async function tunnel(proxy: HttpProxy, target: ProxyTarget, timeoutMs: number): Promise<Socket> {
 	const start = proxy.protocol === "https" ? (await import("node:https")).request : request;
+	const tls = proxy.protocol === "https" ? (await import("./tls/client.ts")).clientTls() : {};
 	const path = hostPort(target.host, target.port);
 	const headers = { ...proxy.headers, host: path };
-	const outgoing = start({ host: proxy.host, port: proxy.port, method: "CONNECT", path, headers, agent: false });
+	const outgoing = start({
+		...tls,
+		host: proxy.host,
+		port: proxy.port,
+		method: "CONNECT",
+		path,
+		headers,
+		agent: false,
+	});
 	return new Promise((resolve, reject) => {
 		const late = setTimeout(() => outgoing.destroy(new Error(`no answer within ${timeoutMs} ms`)), timeoutMs);
 		const fail = (reason: string) => {

@@ -1,5 +1,6 @@
 import type { Clock } from "../lib/env/index.ts";
 import { DiscoError, errorMessage } from "../lib/errors.ts";
+import { fetchDocument } from "../lib/node/fetch-document.ts";
 
 const documentMsMax = 10_000;
 const documentBytesMax = 1024 * 1024;
@@ -10,16 +11,7 @@ const documentBytesMax = 1024 * 1024;
  */
 export async function httpDocument(url: string): Promise<Uint8Array> {
 	try {
-		const answer = await fetch(url, { signal: AbortSignal.timeout(documentMsMax) });
-		if (!answer.ok) throw new Error(`status ${answer.status}`);
-		const pieces: Uint8Array[] = [];
-		let sizeBytes = 0;
-		for await (const piece of answer.body ?? []) {
-			sizeBytes += piece.length;
-			if (sizeBytes > documentBytesMax) throw new Error(`more than ${documentBytesMax} bytes`);
-			pieces.push(piece);
-		}
-		return Buffer.concat(pieces);
+		return await fetchDocument(url, { timeoutMs: documentMsMax, bytesMax: documentBytesMax });
 	} catch (error) {
 		throw new DiscoError("TAGS_DOCUMENT_FAILED", `-tags: httpGet ${url}: ${errorMessage(error)}`, { cause: error });
 	}

@@ -34,6 +34,7 @@ export function aclSettings(
 		downPolicy,
 		initialManagement: tokens.initialManagement || identity?.founding?.managementToken || "",
 		hasReadOnlyPolicy: !config.compat,
+		allowsAnyAudience: config.compat,
 		resetFile: resetFile(config.dataFolder, nodeDisk, logger),
 		selectorFilter,
 		...(primary === datacenter

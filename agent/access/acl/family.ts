@@ -13,6 +13,8 @@ export interface AclSettings {
 	readonly initialManagement: string;
 	/** Whether the leader creates the policy `builtin/global-read-only`, which Consul 1.14 does not have. */
 	readonly hasReadOnlyPolicy: boolean;
+	/** Whether a method with `OIDCDiscoveryURL` and without `BoundAudiences` accepts tokens for any audience, as in Consul. */
+	readonly allowsAnyAudience?: boolean;
 	/** The file in which an operator confirms another bootstrap. */
 	readonly resetFile: ResetFile;
 	readonly selectorFilter: SelectorFilter;

@@ -1,5 +1,6 @@
 import { createPublicKey, type KeyObject } from "node:crypto";
 import { tryParseDurationMs } from "../../../../lib/duration.ts";
+import { isZero } from "../../../../lib/json/index.ts";
 import { aclInvalid } from "../errors.ts";
 
 /** The settings of an auth method of type `jwt`. */
@@ -49,10 +50,7 @@ const algorithms = ["RS256", "RS384", "RS512", "ES256", "ES384", "ES512", "PS256
 
 /** Reads the settings of an auth method. Fails with `ACL_INVALID` and Consul's texts. */
 export function jwtConfig(config: Readonly<Record<string, unknown>>): JwtConfig {
-	const names: readonly string[] = fields;
-	const unknown = Object.keys(config).filter((name) => !names.includes(name));
-	if (unknown.length > 0) throw undecodable(`'' has invalid keys: ${unknown.sort().join(", ")}`);
-	const given: Given = config;
+	const given = givenIn(config);
 	const supported = textsOf(given, "JWTSupportedAlgs");
 	const source = sourceOf(given);
 	const wrong = supported.find((each) => !algorithms.includes(each));
@@ -68,6 +66,19 @@ export function jwtConfig(config: Readonly<Record<string, unknown>>): JwtConfig 
 		notBeforeLeewayMs: leewayOf(given, "NotBeforeLeeway", claimLeewayMsDefault),
 		clockSkewMs: leewayOf(given, "ClockSkewLeeway", clockSkewMsDefault),
 	};
+}
+
+/** Finds the fields in any letter case. If a field has several spellings, all but one are refused, as in Consul. */
+function givenIn(config: Readonly<Record<string, unknown>>): Given {
+	const unused = new Set(Object.keys(config));
+	const given = fields.flatMap((field) => {
+		const name = unused.has(field) ? field : [...unused].find((each) => each.toLowerCase() === field.toLowerCase());
+		if (name === undefined) return [];
+		unused.delete(name);
+		return [[field, config[name]] as const];
+	});
+	if (unused.size > 0) throw undecodable(`'' has invalid keys: ${[...unused].sort().join(", ")}`);
+	return Object.fromEntries(given);
 }
 
 function invalid(text: string) {
@@ -118,10 +129,14 @@ function textOf(given: Given, name: keyof Given): string {
 	return value;
 }
 
-/** Returns a list of texts. A single text counts as a list with one element. */
+/** Returns a list of texts. A single text counts as a list with one element, and null in a list as an empty text. */
 function textsOf(given: Given, name: keyof Given): readonly string[] {
 	const value = given[name] ?? [];
-	const list: readonly unknown[] = Array.isArray(value) ? value : value === "" ? [] : [value];
+	const list: readonly unknown[] = Array.isArray(value)
+		? value.map((each) => each ?? "")
+		: isZero(value)
+			? []
+			: [value];
 	if (!list.every((each) => typeof each === "string")) {
 		throw undecodable(`'${name}' expected a list of strings, got another type`);
 	}
@@ -130,7 +145,10 @@ function textsOf(given: Given, name: keyof Given): readonly string[] {
 
 function mappingsOf(given: Given, name: keyof Given): ReadonlyMap<string, string> {
 	const value = given[name] ?? {};
-	const mappings = typeof value === "object" ? Object.entries(value as Readonly<Record<string, unknown>>) : undefined;
+	const mappings =
+		typeof value === "object"
+			? Object.entries(value).map(([claim, key]): [string, unknown] => [claim, key ?? ""])
+			: undefined;
 	if (mappings === undefined || !mappings.every((each): each is [string, string] => typeof each[1] === "string")) {
 		throw undecodable(`'${name}' expected a map of strings, got another type`);
 	}

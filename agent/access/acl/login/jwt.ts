@@ -83,7 +83,11 @@ function isSignedByShortKey({ algorithm, signed, signature }: ParsedJwt, key: Ke
 /** Fails with `ACL_INVALID` if the token is for others, or not valid at this moment. `issuer` is empty for any. */
 export function requireValidClaims(
 	claims: JwtClaims,
-	{ issuer, nowMs, ...config }: JwtConfig & { readonly issuer: string; readonly nowMs: number },
+	{
+		issuer,
+		nowMs,
+		...config
+	}: JwtConfig & { readonly issuer: string; readonly nowMs: number; readonly allowsAnyAudience: boolean },
 ): void {
 	// OpenID Connect requires `exp` (Core 1.0, section 2).
 	if (config.source.kind === "discovery" && !claims["exp"]) throw wrongClaims("token has no expiration time (exp)");
@@ -93,6 +97,7 @@ export function requireValidClaims(
 	if (nowMs + skew < times.notBeforeMs) throw wrongClaims("token not valid yet (nbf)");
 	if (nowMs - skew > times.expiresMs) throw wrongClaims("token is expired (exp)");
 	if (nowMs + skew < times.issuedMs) throw wrongClaims("token issued in the future (iat)");
+	if (config.allowsAnyAudience && config.boundAudiences.length === 0) return;
 	requireAudience(claims["aud"], config.boundAudiences);
 }
 

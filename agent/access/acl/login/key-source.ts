@@ -9,22 +9,25 @@ import type { JwtConfig } from "./jwt-config.ts";
 export interface KeySource {
 	/** Returns whether one of the keys signed the token. Fails if the keys cannot be fetched. */
 	verifies(token: ParsedJwt): Promise<boolean>;
-	/** Returns the issuer that the keys belong to, or an empty string if it is not known. */
-	issuer(): Promise<string>;
+	/** The issuer that the keys belong to, or an empty string if it is not known. */
+	readonly issuer: string;
 	/** Fetches the keys, so that a wrong address is noticed when the method is created. */
 	check(): Promise<void>;
 }
 
 interface FetchedKeys {
 	readonly keys: readonly { readonly id: string; readonly key: KeyObject }[];
-	readonly issuer: string;
 	readonly atMs: number;
 }
 
 /** Keys are fetched again after this time, so that withdrawn ones lose their effect. */
 const keptMs = 5 * 60_000;
-/** For an unknown key they are fetched earlier, but not for every wrong token. */
+/** The pause after each fetch, so that wrong tokens and outages do not cause a request for each login. */
 const refetchMs = 10_000;
+/** While the provider is unavailable, the last keys are used up to this age. */
+const outageMsMax = 24 * 3_600_000;
+/** A login waits this long for newer keys before it uses the last ones. Nomad gives up after 5 s. */
+const refreshWaitMs = 2_000;
 const keysMax = 100;
 
 export function keySource(source: JwtConfig["source"], clock: Clock): KeySource {
@@ -32,47 +35,91 @@ export function keySource(source: JwtConfig["source"], clock: Clock): KeySource 
 		const { keys } = source;
 		return {
 			verifies: (token) => isSignedByAny(token, keys),
-			issuer: async () => "",
+			issuer: "",
 			check: async () => undefined,
 		};
 	}
-	let cached: Promise<FetchedKeys> | undefined;
-
-	async function keys(ageMsMax: number): Promise<FetchedKeys> {
-		const present = await cached?.catch(() => undefined);
-		if (present !== undefined && clock.monotonicMs() - present.atMs < ageMsMax) return present;
-		cached = fetchKeys(source as Remote, clock);
-		return cached;
-	}
-
+	const remote = new RemoteKeys(() => fetchKeys(source, clock), clock);
 	return {
 		async verifies(token) {
-			const matches = async (ageMsMax: number) => {
-				const named = (await keys(ageMsMax)).keys.filter(({ id }) => token.keyId === "" || id === token.keyId);
-				const candidates = named.map(({ key }) => key);
-				return isSignedByAny(token, candidates);
+			const isSignedBy = ({ keys }: FetchedKeys) => {
+				const named = keys.filter(({ id }) => token.keyId === "" || id === token.keyId);
+				return isSignedByAny(
+					token,
+					named.map(({ key }) => key),
+				);
 			};
-			return (await matches(keptMs)) || matches(refetchMs);
+			const usual = await remote.usual();
+			if (await isSignedBy(usual)) return true;
+			const newest = await remote.newest();
+			return newest !== usual && isSignedBy(newest);
 		},
-		issuer: async () => (await keys(keptMs)).issuer,
-		check: async () => void (await keys(keptMs)),
+		// The document of the provider must name this issuer.
+		issuer: source.kind === "discovery" ? source.url : "",
+		check: async () => void (await remote.newest()),
 	};
+}
+
+/** The keys of a provider. All logins share one fetch, and the last keys stay valid during an outage. */
+class RemoteKeys {
+	readonly #fetch: () => Promise<FetchedKeys>;
+	readonly #clock: Clock;
+	#good: FetchedKeys | undefined;
+	/** The latest fetch, which may have failed. `endMs` is undefined while it runs. */
+	#latest: { readonly keys: Promise<FetchedKeys>; readonly endMs?: number } | undefined;
+
+	constructor(fetch: () => Promise<FetchedKeys>, clock: Clock) {
+		this.#fetch = fetch;
+		this.#clock = clock;
+	}
+
+	/** Returns the keys for a login. Fails only if the provider is unavailable and no keys are left. */
+	async usual(): Promise<FetchedKeys> {
+		const good = this.#good;
+		const ageMs = this.#clock.monotonicMs() - (good?.atMs ?? 0);
+		if (good === undefined || ageMs >= outageMsMax) return this.newest();
+		if (ageMs < keptMs) return good;
+		return new Promise((resolve) => {
+			const timer = this.#clock.after(refreshWaitMs, () => resolve(good));
+			// Tokens of other keys get the error.
+			void this.newest()
+				.catch(() => good)
+				.then(resolve)
+				.finally(() => timer.cancel());
+		});
+	}
+
+	/** Returns the result of a new fetch, or that of one that is running or has just ended. */
+	newest(): Promise<FetchedKeys> {
+		const nowMs = this.#clock.monotonicMs();
+		if (this.#latest !== undefined && nowMs - (this.#latest.endMs ?? nowMs) < refetchMs) return this.#latest.keys;
+		const keys = this.#fetch()
+			.then((fetched) => {
+				this.#good = fetched;
+				return fetched;
+			})
+			.finally(() => {
+				this.#latest = { keys, endMs: this.#clock.monotonicMs() };
+			});
+		this.#latest = { keys };
+		return keys;
+	}
 }
 
 type Remote = Exclude<JwtConfig["source"], { kind: "configured" }>;
 
 async function fetchKeys({ kind, url, caCertificate }: Remote, clock: Clock): Promise<FetchedKeys> {
 	const atMs = clock.monotonicMs();
-	if (kind === "jwks") return { keys: keysIn(await fetchJson(url, caCertificate)), issuer: "", atMs };
+	if (kind === "jwks") return { keys: keysIn(await fetchJson(url, caCertificate)), atMs };
 	const document = await fetchJson(`${url.replace(/\/$/, "")}/.well-known/openid-configuration`, caCertificate);
-	const { issuer, jwks_uri: keysUrl } = document as { readonly issuer?: unknown; readonly jwks_uri?: unknown };
+	const { issuer, jwks_uri: keysUrl } = (document ?? {}) as { readonly issuer?: unknown; readonly jwks_uri?: unknown };
 	if (issuer !== url || typeof keysUrl !== "string") {
 		throw new DiscoError(
 			"KEYS_INVALID",
 			`the issuer did not match the issuer returned by the provider, or it has no keys`,
 		);
 	}
-	return { keys: keysIn(await fetchJson(keysUrl, caCertificate)), issuer: url, atMs };
+	return { keys: keysIn(await fetchJson(keysUrl, caCertificate)), atMs };
 }
 
 function keysIn(document: unknown): FetchedKeys["keys"] {

@@ -4,6 +4,7 @@ import type { AddressInfo } from "node:net";
 import { afterEach, describe, expect, it } from "vitest";
 import { read, write } from "../../../datacenter/testing/test-server.ts";
 import type { AclAuthMethodContent, AclBindingRuleContent } from "../../../state/index.ts";
+import type { AclSettings } from "../index.ts";
 import { initialManagement, policy, role, startAclServer } from "../testing/acl-server.ts";
 import type { Claims } from "./claims.ts";
 
@@ -46,12 +47,16 @@ function rule(fields: Partial<AclBindingRuleContent> = {}): AclBindingRuleConten
 }
 
 /** Starts a server with an auth method, and returns a function that logs in with claims. */
-async function startLogins(given = method(), rules: readonly AclBindingRuleContent[] = [rule()]) {
+async function startLogins(
+	given = method(),
+	rules: readonly AclBindingRuleContent[] = [rule()],
+	settings: Partial<AclSettings> = {},
+) {
 	const selectorFilter =
 		(selector: string) =>
 		({ values }: Claims) =>
 			values.get("user") === selector;
-	const server = await startAclServer({ selectorFilter });
+	const server = await startAclServer({ selectorFilter, ...settings });
 	const { acl, clock } = server;
 	const seconds = Math.floor(clock.nowMs() / 1000);
 	await acl.setAuthMethod(given, write);
@@ -108,6 +113,21 @@ describe("a login", () => {
 	])("with the claims %o is refused", async (claims, text) => {
 		const { login } = await startLogins();
 		await expect(login(claims)).rejects.toMatchObject({ code: "ACL_INVALID", message: text });
+	});
+
+	it("reads the settings in any letter case, and returns them as they were given", async () => {
+		const config = {
+			JWTValidationPubkeys: [pem(publicKey)],
+			boundaudiences: ["aud", null],
+			CLAIMMAPPINGS: { sub: "user" },
+		};
+		const { acl, login } = await startLogins(method({ config }));
+		await expect(login({})).resolves.toMatchObject({ serviceIdentities: [{ service: "bob" }] });
+		await expect(login({ aud: "other" })).rejects.toThrow("does not match any bound audience");
+		expect((await acl.authMethod("ci", read)).value?.config).toEqual(config);
+		await expect(acl.setAuthMethod(method({}, { boundissuer: "x" }), write)).rejects.toThrow(
+			"invalid keys: boundissuer",
+		);
 	});
 
 	it("accepts clocks that differ a little, and several audiences", async () => {
@@ -208,6 +228,45 @@ describe("keys of another server", () => {
 		await expect(login({ iss: url })).resolves.toBeDefined();
 		await expect(login({ iss: "other" })).rejects.toThrow("invalid issuer claim");
 		await expect(login({ iss: url, exp: undefined })).rejects.toThrow("token has no expiration time");
+	});
+
+	it.each([false, true])("of OpenID Connect accept any audience only with -compat (%s)", async (allowsAnyAudience) => {
+		const url = await publish((issuer) => ({
+			"/.well-known/openid-configuration": { issuer, jwks_uri: `${issuer}/keys` },
+			"/keys": keysOf(publicKey),
+		}));
+		const config = { JWTValidationPubKeys: undefined, BoundIssuer: "", BoundAudiences: [], OIDCDiscoveryURL: url };
+		const { login } = await startLogins(method({}, config), [rule()], { allowsAnyAudience });
+		const result = await login({ iss: url }).then(() => "accepted", String);
+		expect(result).toContain(allowsAnyAudience ? "accepted" : "no audiences are bound");
+	});
+
+	it("stay valid for a day while the provider is down, which is asked once in ten seconds", async () => {
+		let isDown = false;
+		let requests = 0;
+		const url = await publish(() => {
+			requests++;
+			return isDown ? {} : { "/keys": keysOf(publicKey) };
+		});
+		const { valid, loginWith, clock } = await startLogins(
+			method({}, { JWTValidationPubKeys: undefined, JWKSURL: `${url}/keys` }),
+		);
+		const login = (kid: string) => loginWith(jwt({ ...valid, exp: 9e9 }, privateKey, { alg: "RS256", kid }));
+		const outcomes = async (...kids: string[]) =>
+			(await Promise.allSettled(kids.map(login))).map(({ status }) => status);
+		expect(await outcomes("k0", "k0", "k0")).toEqual(["fulfilled", "fulfilled", "fulfilled"]);
+		// The other request came when the method was created.
+		expect(requests).toBe(2);
+		isDown = true;
+		clock.advance(600_000);
+		expect(await outcomes("new", "k0", "new")).toEqual(["rejected", "fulfilled", "rejected"]);
+		expect(await outcomes("new", "k0")).toEqual(["rejected", "fulfilled"]);
+		expect(requests).toBe(3);
+		clock.advance(24 * 3_600_000);
+		await expect(login("k0")).rejects.toThrow("fetching keys");
+		isDown = false;
+		clock.advance(10_000);
+		expect(await outcomes("k0")).toEqual(["fulfilled"]);
 	});
 
 	it("must be reachable when the method is created", async () => {

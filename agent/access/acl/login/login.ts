@@ -22,14 +22,14 @@ export function loginEndpoints(
 	validatorOf: (method: AclAuthMethodRecord) => Validator,
 	writer: TokenWriter,
 ): Pick<AclEndpoints, "login" | "logout"> {
-	const { tables, change, clock } = family;
+	const { tables, change } = family;
 
 	return {
 		async login({ authMethod: name, bearerToken, meta }, options) {
 			const method = tables().authMethods.get(name).value;
 			if (method === undefined) throw aclNotFound(`: auth method ${JSON.stringify(name)} not found`);
 			const validator = validatorOf(method);
-			const claims = await verifiedClaims(bearerToken, validator, clock.nowMs());
+			const claims = await verifiedClaims(bearerToken, validator, family);
 			const grants = bindingsOf(family, method, withEmptyValues(claims, validator));
 			if (Object.values(grants).every((each) => each.length === 0)) {
 				throw new DiscoError("PERMISSION_DENIED", "Permission denied");
@@ -57,14 +57,23 @@ export function loginEndpoints(
 }
 
 /** Verifies a JSON Web Token, and returns the claims that the method's mappings name. */
-async function verifiedClaims(token: string, { config, keys }: Validator, nowMs: number): Promise<Claims> {
+async function verifiedClaims(
+	token: string,
+	{ config, keys }: Validator,
+	{ clock, settings }: AclFamily,
+): Promise<Claims> {
 	const parsed = parseJwt(token);
 	const isKnown = config.algorithms.length === 0 || config.algorithms.includes(parsed.algorithm);
 	const isVerified = await keys.verifies(parsed).catch((error: unknown) => {
 		throw aclInvalid(`error verifying token: fetching keys ${errorMessage(error)}`);
 	});
 	if (!isKnown || !isVerified) throw aclInvalid("no known key successfully validated the token signature");
-	requireValidClaims(parsed.claims, { ...config, issuer: (await keys.issuer()) || config.boundIssuer, nowMs });
+	requireValidClaims(parsed.claims, {
+		...config,
+		issuer: keys.issuer || config.boundIssuer,
+		nowMs: clock.nowMs(),
+		allowsAnyAudience: settings.allowsAnyAudience === true && config.source.kind === "discovery",
+	});
 	return mappedClaims(parsed.claims, config);
 }
 
