@@ -185,7 +185,9 @@ function assertQuery(query: Omit<PreparedQueryContent, "id">): void {
 	if (name === "" && session === "" && template.type === "") throw invalidQuery("Must be bound to a session");
 	if (service.service === "") throw invalidQuery("Must provide a Service name to query");
 	if (service.failover.nearestN < 0) throw invalidQuery(`Bad NearestN '${service.failover.nearestN}', must be >= 0`);
-	if (service.failover.targets !== null && (service.failover.nearestN !== 0 || service.failover.datacenters !== null))
+	const { targets, nearestN, datacenters } = service.failover;
+	// Terraform sends the lists that it does not use as empty ones.
+	if ((targets ?? []).length > 0 && (nearestN !== 0 || (datacenters ?? []).length > 0))
 		throw invalidQuery("Targets cannot be populated with NearestN or Datacenters");
 	assertMeta(service.nodeMeta);
 	if (query.token === hiddenToken) {

@@ -89,7 +89,7 @@ export function checkPlan(check: CheckFields, place: CheckPlace): CheckPlan {
 }
 
 function scriptArguments(check: CheckFields, allowScriptText: boolean): readonly string[] | undefined {
-	const args = check.Args ?? check.ScriptArgs;
+	const args = check.Args?.length ? check.Args : check.ScriptArgs;
 	if (args !== undefined && args.length > 0) return args;
 	if (check.Script === undefined || check.Script === "") return undefined;
 	if (!allowScriptText) throw new DiscoError("JSON_FIELD_INVALID", 'json: unknown field "Script"; use Args');

@@ -110,10 +110,28 @@ export const durationMs: Decoder<number> = withSchema(
 	},
 );
 
+const zeros: Readonly<Record<string, Json>> = {
+	string: "",
+	integer: 0,
+	number: 0,
+	boolean: false,
+	array: [],
+	object: new Map(),
+};
+
+/** Returns the value that `null` means in a list or a map: the zero value of the elements' type, as in Go. */
+function zeroOf(item: Decoder<unknown>): Json {
+	const { type, anyOf } = schemaOf(item);
+	const [first = ""] = [type ?? anyOf?.[0]?.type ?? []].flat();
+	return zeros[first] ?? null;
+}
+
+/** Returns a decoder for a list. */
 export function listOf<Item>(item: Decoder<Item>): Decoder<readonly Item[]> {
+	const zero = zeroOf(item);
 	return withSchema({ type: "array", items: schemaOf(item) }, (value, field) => {
 		if (!isList(value)) throw wrongType(value, field, "a list");
-		return value.map((element, position) => item(element, `${field}[${position}]`));
+		return value.map((element, position) => item(element ?? zero, `${field}[${position}]`));
 	});
 }
 
@@ -127,11 +145,12 @@ export function oneOrMany<Item>(item: Decoder<Item>): Decoder<readonly Item[]> {
 
 /** Returns a decoder for an object with arbitrary names, whose case is kept. */
 export function mapOf<Item>(item: Decoder<Item>): Decoder<Readonly<Record<string, Item>>> {
+	const zero = zeroOf(item);
 	return withSchema({ type: "object", additionalProperties: schemaOf(item) }, (value, field) => {
 		if (!isObject(value)) throw wrongType(value, field, "an object");
 		const decoded: Record<string, Item> = {};
 		for (const [name, member] of value) {
-			const each = item(member, `${field}.${name}`);
+			const each = item(member ?? zero, `${field}.${name}`);
 			// An assignment is faster, but with this name it would set the prototype.
 			if (name !== "__proto__") decoded[name] = each;
 			else Object.defineProperty(decoded, name, { value: each, enumerable: true, configurable: true, writable: true });

@@ -91,6 +91,13 @@ describe("objectOf", () => {
 	);
 	const read = (body: string) => decode(parseFirstJson(body), "");
 
+	it("reads null in lists and maps as the zero value of the elements, like Go", () => {
+		expect(read('{"tags":["a",null],"meta":{"A":null}}')).toEqual({ Tags: ["a", ""], Meta: { A: "" } });
+		expect(listOf(integer)([null], "")).toEqual([0]);
+		expect(listOf(objectOf({ A: text }))([null], "")).toEqual([{}]);
+		expect(mapOf(listOf(text))(new Map([["a", null]]), "")).toEqual({ a: [] });
+	});
+
 	it("matches names without regard to case, takes aliases, drops null, keeps the case of map keys", () => {
 		expect(read('{"NAME":"n","pOrt":1,"enable_it":true,"tags":null,"meta":{"A":"b"},"wait":"1m"}')).toEqual({
 			Name: "n",
