@@ -330,6 +330,12 @@ describe("watches", () => {
 			not: "a/c",
 		},
 		{
+			name: "prefix without keys, which follows the nearest branch",
+			read: (s: StateStore, w: WatchSet) => withoutPause(s.kvList("config/application/", w)),
+			wakes: "config/shop/color",
+			not: "configs",
+		},
+		{
 			name: "root",
 			read: (s: StateStore, w: WatchSet) => withoutPause(s.kvKeys("", "/", w)),
 			wakes: "x",
@@ -337,6 +343,7 @@ describe("watches", () => {
 		},
 	])("$name", ({ read, wakes, not }) => {
 		const { store, runSlices } = newStore();
+		for (const key of ["a/b1", "config/shop/size"]) store.kvWrite(1, set(key));
 		const waiter = watched((watchSet) => read(store, watchSet));
 		if (not !== undefined) store.kvWrite(1, set(not));
 		runSlices();

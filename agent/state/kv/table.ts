@@ -104,13 +104,13 @@ export class KvTable {
 	}
 
 	list(prefix: string, watchSet: WatchSet | undefined): Steps<QueryResult<readonly KvRecord[]>> {
-		watchSet?.addPrefix(this.#watches, prefix);
+		watchSet?.addPrefix(this.#watches, this.#nearestBranch(prefix));
 		followAll(watchSet);
 		return this.#views.list(prefix, this.#records);
 	}
 
 	keys(prefix: string, separator: string, watchSet: WatchSet | undefined): Steps<QueryResult<readonly string[]>> {
-		watchSet?.addPrefix(this.#watches, prefix);
+		watchSet?.addPrefix(this.#watches, this.#nearestBranch(prefix));
 		followAll(watchSet);
 		return this.#views.keys(prefix, separator, this.#records);
 	}
@@ -216,6 +216,23 @@ export class KvTable {
 	loadIndexes(index: number, floor: number, tombstones: readonly Tombstone[]): void {
 		this.#index = index;
 		this.#tombstones.restore(floor, tombstones);
+	}
+
+	/**
+	 * Returns the longest beginning of a prefix that some key has. Readers of a prefix without keys wait for changes there, as in Consul's radix
+	 * tree. Spring Cloud depends on this, because it waits for one folder after the other, also for empty ones.
+	 */
+	#nearestBranch(prefix: string): string {
+		const orderKey = byteOrderKey(prefix);
+		const hasKeys = (length: number) => this.#records.firstPrefixed(orderKey.slice(0, length)) !== undefined;
+		if (hasKeys(prefix.length)) return prefix;
+		let [longest, tooLong] = [0, prefix.length];
+		while (tooLong - longest > 1) {
+			const middle = (longest + tooLong) >> 1;
+			if (hasKeys(middle)) longest = middle;
+			else tooLong = middle;
+		}
+		return prefix.slice(0, longest);
 	}
 
 	#compareAndSet(index: number, write: KvWrite & { operation: "cas" }): boolean {
