@@ -65,6 +65,11 @@ describe("log and metrics", () => {
 			(await fetch(`${base}/v1/agent/metrics?format=openmetrics`)).headers.get("content-type");
 		expect(await read({ base })).toMatch(/^application\/openmetrics-text/);
 		expect(await read(await agent({ compat: true }, { metrics: options }))).toBe("application/json");
+		const typeFor = async (accept: string) =>
+			(await fetch(`${base}/v1/agent/metrics`, { headers: { accept } })).headers.get("content-type");
+		for (const accept of ["application/openmetrics-text;version=1.0.0,*/*;q=0.1", "text/plain; version=0.0.4"])
+			expect(await typeFor(accept)).toMatch(/^text\/plain; version=0.0.4/);
+		expect(await typeFor("application/json, text/plain, */*")).toBe("application/json");
 		const off = await agent();
 		expect((await fetch(`${off.base}/v1/agent/metrics?format=prometheus`)).status).toBe(415);
 	});

@@ -14,3 +14,4 @@ export { createGrpcService, type GrpcService } from "./grpc/index.ts";
 export { registerRequest } from "./wire/catalog-structs.ts";
 export { type AdmittedConnection, firstBytes, listenOnServerPort, nativeProtocols } from "./wire/first-byte.ts";
 export { methods } from "./wire/methods.ts";
+export type { ServedMethod } from "./wire/rpc.ts";

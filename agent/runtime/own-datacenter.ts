@@ -9,7 +9,7 @@ import type { AgentMemberRecord, LocalAgent } from "../local/index.ts";
 import { observesUses } from "./access.ts";
 import type { AgentContext } from "./agent-context.ts";
 import { type ClientConnection, clientEndpoints } from "./client-endpoints.ts";
-import { countMemberEvents } from "./metrics/index.ts";
+import { countClientCalls, countMemberEvents } from "./metrics/index.ts";
 import { ownMember } from "./node-entry.ts";
 import { type LanPool, openPool } from "./pool/index.ts";
 import type { RpcTls } from "./rpc-tls.ts";
@@ -52,7 +52,7 @@ export async function openOwnDatacenter(
 ): Promise<OwnDatacenter> {
 	const { config, active, nodeId, tokens, clock, random, metrics, logger, opened } = context;
 	const { rpcTls } = parts;
-	const countMember = countMemberEvents(metrics);
+	const countMember = countMemberEvents(metrics, clock);
 	const eventListeners = new Set<(event: UserEvent) => void>();
 	let pool: LanPool | undefined;
 	let actionsListener = () => {};
@@ -96,7 +96,7 @@ export async function openOwnDatacenter(
 			})
 		: undefined;
 	const connection = server ?? openClient(common, context);
-	const { endpoints } = connection;
+	const endpoints = server?.endpoints ?? countClientCalls(connection.endpoints, metrics);
 	const tagsOf = (present: RuntimeConfig) => ({ ...ownMember(present, nodeId).tags, ...server?.capacity.tags() });
 	const self = { ...ownMember(config, nodeId), tags: tagsOf(config) };
 	pool = await openPool({

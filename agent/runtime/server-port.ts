@@ -4,6 +4,7 @@ import type { Explain, GuardedEndpoints } from "../endpoints/index.ts";
 import { answerFilters } from "../http/index.ts";
 import { createServedMethods, type GrpcService, listenOnServerPort, serveSnapshots } from "../rpc/index.ts";
 import type { Access } from "./access.ts";
+import { countServedCalls } from "./metrics/index.ts";
 import { currentSealKey, serveJoin } from "./security/index.ts";
 import type { ServerCore, ServerParts } from "./server-parts.ts";
 
@@ -16,7 +17,7 @@ interface Served {
 
 /** Opens the server port. Returns undefined if the port is off and not needed, or if another agent uses it in dev mode. */
 export async function openServerPort(
-	{ config, active, pool, network, rpcTls, queue, clock, logger }: ServerParts,
+	{ config, active, pool, network, rpcTls, queue, metrics, clock, logger }: ServerParts,
 	{ engine, cluster, datacenters }: ServerCore,
 	{ endpoints, grpc, access, explain }: Served,
 ): Promise<Listener | undefined> {
@@ -36,22 +37,25 @@ export async function openServerPort(
 			port,
 			...config.cluster.serverPort,
 			queue,
-			methods: createServedMethods(endpoints, {
-				datacenter: config.datacenter,
-				filters: answerFilters,
-				logState: () => engine.log.state(),
-				raftServers: () => engine.raft?.serverIds() ?? [],
-				nowMs: () => clock.nowMs(),
-				explain,
-				autoEncrypt: () => (active.current().config.givesCertificates ? rpcTls.verification() : undefined),
-				fireEvent: async (datacenter, event) => {
-					if (datacenter !== "" && datacenter !== config.datacenter) {
-						return datacenters.spreadEvent(datacenter, event);
-					}
-					await access.requireEvent(event.token, event.name);
-					pool()?.spread(event.name, event.payload);
-				},
-			}),
+			methods: countServedCalls(
+				createServedMethods(endpoints, {
+					datacenter: config.datacenter,
+					filters: answerFilters,
+					logState: () => engine.log.state(),
+					raftServers: () => engine.raft?.serverIds() ?? [],
+					nowMs: () => clock.nowMs(),
+					explain,
+					autoEncrypt: () => (active.current().config.givesCertificates ? rpcTls.verification() : undefined),
+					fireEvent: async (datacenter, event) => {
+						if (datacenter !== "" && datacenter !== config.datacenter) {
+							return datacenters.spreadEvent(datacenter, event);
+						}
+						await access.requireEvent(event.token, event.name);
+						pool()?.spread(event.name, event.payload);
+					},
+				}),
+				metrics,
+			),
 			onRaft: async (connection) => engine.raft?.serve(connection),
 			onSnapshot: serveSnapshots(endpoints),
 			...rpcTls,

@@ -8,7 +8,6 @@ scrape_configs:
   #   authorization: { credentials_file: /etc/prometheus/disco-token }
   - job_name: disco
     metrics_path: /v1/agent/metrics
-    params: { format: [prometheus] }
     static_configs: [{ targets: ["HOST:8500"] }]
   # The other programs need `-http ADDRESS`.
   - job_name: disco-registrator

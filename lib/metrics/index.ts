@@ -10,6 +10,6 @@ export type {
 } from "./family.ts";
 export { familiesOf, histogramLimits } from "./family.ts";
 export type { Aggregate, Gauge, Metrics, MetricsReport } from "./metrics.ts";
-export { createMetrics, familiesOfReport, prometheusName } from "./metrics.ts";
+export { createMetrics, familiesOfReport, prometheusName, unusedFamilies } from "./metrics.ts";
 export { processMetrics, processReadings } from "./process-metrics.ts";
 export { contentTypes, formatOfQuery, metricsText, type TextFormat } from "./text-formats.ts";

@@ -234,6 +234,26 @@ export function familiesOfReport(report: MetricsReport, prefix: string): readonl
 	return [...families].map(([name, { description, path, points }]) => ({ ...description, name, path, points }));
 }
 
+/**
+ * Returns the counters and summaries of a report's table that have no value yet, as zero. Prometheus computes a rate only from two values, so
+ * an alert would miss the first event of a counter that appears with it.
+ */
+export function unusedFamilies({ table, gauges, totals }: MetricsReport, prefix: string): readonly MetricFamily[] {
+	const used = new Set([...gauges, ...totals.counters, ...totals.samples].map(({ name }) => name));
+	return Object.entries(table).flatMap(([name, description]) => {
+		if (used.has(name) || (description.type !== "counter" && description.type !== "summary")) return [];
+		const value = description.type === "counter" ? 0 : { count: 0, sum: 0, recent: [] };
+		return [
+			{
+				...description,
+				name: prometheusName(prefix, name),
+				path: `${prefix}.${name}`,
+				points: [{ labels: none, value }],
+			},
+		];
+	});
+}
+
 /** Returns the name that Prometheus uses for a metric of the agent. */
 export function prometheusName(prefix: string, name: string): string {
 	return (name.startsWith("disco_") ? name : `${prefix}_${name}`).replace(/[^a-zA-Z0-9_:]/g, "_");

@@ -53,7 +53,7 @@ function pointLines(name: string, { labels, value }: MetricPoint): readonly stri
 function quantileLines(name: string, labels: Labels, recent: readonly number[]): readonly string[] {
 	const sorted = [...recent].sort((a, b) => a - b);
 	return quantiles.map((quantile) => {
-		const value = sorted[Math.min(sorted.length - 1, Math.floor(sorted.length * quantile))] ?? 0;
+		const value = sorted[Math.min(sorted.length - 1, Math.floor(sorted.length * quantile))] ?? Number.NaN;
 		return `${name}${labelText({ ...labels, quantile: String(quantile) })} ${value}`;
 	});
 }

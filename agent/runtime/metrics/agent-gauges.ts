@@ -69,8 +69,18 @@ function observeEventLoop(metrics: Metrics<AgentMetricName>, clock: Clock): void
 	};
 	metrics.gauge("runtime.event_loop_delay_max_ms", recentPeak(takeMaxMs, clock));
 	const pause = metrics.sampler("runtime.gc_pause_ms");
+	const pauseNs = metrics.sampler("runtime.gc_pause_ns");
+	const total = { runs: 0, ns: 0 };
+	metrics.gauge("runtime.total_gc_runs", () => total.runs);
+	metrics.gauge("runtime.total_gc_pause_ns", () => total.ns);
 	new PerformanceObserver((list) => {
-		for (const entry of list.getEntries()) pause(entry.duration);
+		for (const { duration } of list.getEntries()) {
+			const ns = Math.round(duration * 1e6);
+			pause(duration);
+			pauseNs(ns);
+			total.runs++;
+			total.ns += ns;
+		}
 	}).observe({ entryTypes: ["gc"] });
 }
 

@@ -1,9 +1,11 @@
 import { X509Certificate } from "node:crypto";
+import { performance } from "node:perf_hooks";
 import type { Clock } from "../../../lib/env/index.ts";
 import type { Metrics } from "../../../lib/metrics/index.ts";
 import { withoutPause } from "../../../lib/steps.ts";
 import type { Cluster } from "../cluster/index.ts";
 import type { StateEngine } from "../state-engine.ts";
+import { type RaftSources, watchRaft } from "./raft-events.ts";
 import type { AgentMetricName } from "./table.ts";
 
 const dayMs = 86_400_000;
@@ -11,7 +13,7 @@ const dayMs = 86_400_000;
 const expiringMax = 10_000;
 
 interface ServerSources {
-	readonly engine: Pick<StateEngine, "store" | "log" | "etcd">;
+	readonly engine: Pick<StateEngine, "store" | "log" | "etcd" | "raft">;
 	readonly cluster: Pick<Cluster, "serverPool" | "leaderChangeCount">;
 	readonly clock: Clock;
 }
@@ -49,6 +51,28 @@ export function registerServerGauges(metrics: Metrics<AgentMetricName>, sources:
 		metrics.gauge("etcd.no_space", () => Number(etcd.log.figures().hasNoSpace));
 	}
 	registerExpiryGauges(metrics, sources);
+}
+
+/** Records the elections and the load of a server. Returns a function that stops it. */
+export function watchServer(
+	metrics: Metrics<AgentMetricName>,
+	{ log, raft }: ServerSources["engine"],
+	clock: Clock,
+): () => void {
+	let before = performance.eventLoopUtilization();
+	const sources: RaftSources = {
+		state: () => log.state(),
+		// Consul's leader contacts idle followers much more often than ours, and the limits of its alerts assume that.
+		overdueMs: () =>
+			raft?.log.cluster().followers.map(({ silentMs }) => Math.max(0, silentMs - raft.heartbeatPauseMs)) ?? [],
+		busyPart() {
+			const now = performance.eventLoopUtilization();
+			const { utilization } = performance.eventLoopUtilization(now, before);
+			before = now;
+			return utilization;
+		},
+	};
+	return watchRaft(metrics, sources, clock);
 }
 
 function registerCatalogGauges(metrics: Metrics<AgentMetricName>, { engine: { store } }: ServerSources): void {

@@ -10,6 +10,7 @@ import {
 	processMetrics,
 	processReadings,
 	type TextFormat,
+	unusedFamilies,
 } from "../../../../lib/metrics/index.ts";
 import type { MetricsOptions } from "../../handler/options.ts";
 import { json, plainText, type Reply } from "../../handler/reply.ts";
@@ -32,13 +33,19 @@ export function agentMetricsRoutes(options: MetricsOptions): readonly Route[] {
 					handle: (request, { config }) => {
 						const format = request.query.first("format");
 						// Consul ignores all other formats.
-						const isText = format === "prometheus" || (format === "openmetrics" && !config.compat);
-						return isText ? asText(options, format) : shown(options);
+						if (format === "prometheus" || (format === "openmetrics" && !config.compat)) return asText(options, format);
+						// Prometheus gets its older format, as from Consul, because the names of counters are different in OpenMetrics.
+						return acceptsText(request.headers.accept ?? "") ? asText(options, "prometheus") : shown(options);
 					},
 				},
 			},
 		},
 	];
+}
+
+/** Returns whether an `Accept` header asks for a format of Prometheus. Plain `text/plain` does not, because many HTTP clients send it. */
+function acceptsText(accept: string): boolean {
+	return /application\/openmetrics-text|text\/plain[^,]*;\s*version=/i.test(accept);
 }
 
 /** Returns the metrics without those that the configuration hides. */
@@ -59,7 +66,9 @@ function reportOf({ metrics, prefix, isShown }: MetricsOptions): MetricsReport {
 function asText(options: MetricsOptions, format: TextFormat): Reply {
 	const { prefix, prometheus: isOn } = options;
 	if (!isOn) return plainText(415, "Prometheus is not enabled since its retention time is not positive");
-	const families = [...familiesOfReport(reportOf(options), prefix), ...familiesOf(processMetrics, processReadings())];
+	const report = reportOf(options);
+	const unused = unusedFamilies(report, prefix).filter(({ path = "" }) => options.isShown?.(path) ?? true);
+	const families = [...familiesOfReport(report, prefix), ...unused, ...familiesOf(processMetrics, processReadings())];
 	const text = metricsText(families, format);
 	return {
 		status: 200,

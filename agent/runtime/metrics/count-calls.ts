@@ -1,0 +1,35 @@
+import { errorCode } from "../../../lib/errors.ts";
+import type { Metrics } from "../../../lib/metrics/index.ts";
+import { type Endpoints, wrapMethods } from "../../endpoints/index.ts";
+import type { ServedMethod } from "../../rpc/index.ts";
+import type { AgentMetricName } from "./table.ts";
+
+/** Returns the endpoints of a client agent, which count their calls to the servers and those that fail. */
+export function countClientCalls<Given extends Endpoints>(endpoints: Given, metrics: Metrics<AgentMetricName>): Given {
+	const failed = (error: unknown) => {
+		const code = errorCode(error);
+		if (code !== "WAIT_ABORTED")
+			metrics.count(code === "SERVER_OVERLOADED" ? "client.rpc.exceeded" : "client.rpc.failed");
+		throw error;
+	};
+	return wrapMethods(endpoints, (method) => (...parameters) => {
+		metrics.count("client.rpc");
+		const result = method(...parameters);
+		return result instanceof Promise ? result.catch(failed) : result;
+	});
+}
+
+/** Returns the methods of the server port, which count their calls. */
+export function countServedCalls(
+	methods: ReadonlyMap<string, ServedMethod>,
+	metrics: Metrics<AgentMetricName>,
+): ReadonlyMap<string, ServedMethod> {
+	const counted = (method: ServedMethod): ServedMethod => ({
+		...method,
+		answer(argument, call) {
+			metrics.count("rpc.request");
+			return method.answer(argument, call);
+		},
+	});
+	return new Map([...methods].map(([name, method]) => [name, counted(method)]));
+}

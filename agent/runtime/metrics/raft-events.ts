@@ -1,0 +1,37 @@
+import type { Clock } from "../../../lib/env/index.ts";
+import type { Metrics } from "../../../lib/metrics/index.ts";
+import type { LogState } from "../../raft/index.ts";
+import type { AgentMetricName } from "./table.ts";
+
+const lookMs = 500;
+
+export interface RaftSources {
+	readonly state: () => Pick<LogState, "role" | "term">;
+	/** Returns for each follower how long its answer to the leader is overdue, in milliseconds. Called only on the leader. */
+	readonly overdueMs: () => readonly number[];
+	/** Returns the part of the time since the last call in which the main thread was busy, from 0 to 1. */
+	readonly busyPart: () => number;
+}
+
+/** Records the metrics that Consul's alerts use for elections and for the load of a server. Returns a function that stops it. */
+export function watchRaft(metrics: Metrics<AgentMetricName>, sources: RaftSources, clock: Clock): () => void {
+	let last: ReturnType<RaftSources["state"]> = { role: "stopped", term: 0 };
+	let timer = clock.after(0, look);
+
+	function look(): void {
+		timer = clock.after(lookMs, look);
+		const { role, term } = sources.state();
+		// A follower that learns of a new term stays a follower.
+		const isNew = role !== last.role || (role === "leader" && term !== last.term);
+		// Most elections end between two looks.
+		if (isNew && role === "leader" && last.role !== "candidate") metrics.count("raft.state.candidate");
+		if (isNew && role !== "stopped" && role !== "failed") metrics.count(`raft.state.${role}`);
+		last = { role, term };
+		if (role === "leader") for (const ms of sources.overdueMs()) metrics.sample("raft.leader.lastContact", ms);
+		const busy = sources.busyPart();
+		metrics.sample("raft.thread.main.saturation", busy);
+		metrics.sample("raft.thread.fsm.saturation", busy);
+	}
+
+	return () => timer.cancel();
+}
