@@ -79,7 +79,7 @@ describe("commands of newer versions of Consul", () => {
 			const { exitCode, stdout } = await run(["snapshot", "decode", "consul.snap"]);
 			expect(exitCode).toBe(0);
 			expect(stdout).toMatch(/^\{"Type":"KVS","Data":\{.*"Key":"c\/d".*"Value":"dGV4dA=="/m);
-			expect((await run(["snapshot", "inspect", "consul.snap"])).stdout).toMatch(/KVS +1 /);
+			expect((await run(["snapshot", "inspect", "-kvdetails", "consul.snap"])).stdout).toMatch(/KVS +1 .*c\/d +1 /s);
 		} finally {
 			consul.kill("SIGKILL");
 		}

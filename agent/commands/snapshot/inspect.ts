@@ -29,18 +29,28 @@ export const snapshotInspect = simpleCommand({
 		const types = new Map<string, Sum>();
 		const keys = new Map<string, Sum>();
 		const depth = values.kvdepth ?? kvDepthDefault;
-		if (!isDiscoState(state)) for (const { name, sizeBytes } of consulRecords(state)) add(types, name, sizeBytes);
-		for (const { name, sizeBytes, content } of isDiscoState(state) ? stateRecords(state) : []) {
+		for (const { name, sizeBytes, key } of recordsOf(state, values.kvdetails === true)) {
 			add(types, name, sizeBytes);
-			if (values.kvdetails !== true || name !== "kv") continue;
-			const key = keyOf(content);
-			if (key.startsWith(values.kvfilter ?? "")) add(keys, key.split("/").slice(0, depth).join("/"), sizeBytes);
+			if (key?.startsWith(values.kvfilter ?? "")) add(keys, key.split("/").slice(0, depth).join("/"), sizeBytes);
 		}
 		const details = values.kvdetails === true ? sorted(keys) : undefined;
 		io.stdout(asJson ? json(meta, sorted(types), details) : pretty(meta, sorted(types), details));
 		return 0;
 	},
 });
+
+/** Returns the records of disco's or Consul's state. With `withKeys`, those of the key-value store have their key. */
+function* recordsOf(state: Uint8Array, withKeys: boolean) {
+	if (isDiscoState(state)) {
+		for (const { name, sizeBytes, content } of stateRecords(state))
+			yield { name, sizeBytes, key: withKeys && name === "kv" ? keyOf(content) : undefined };
+		return;
+	}
+	for (const { name, sizeBytes, value } of consulRecords(state)) {
+		const key = withKeys && name === "KVS" ? (value as { readonly Key?: unknown }).Key : undefined;
+		yield { name, sizeBytes, key: typeof key === "string" ? key : undefined };
+	}
+}
 
 function add(sums: Map<string, Sum>, name: string, sizeBytes: number): void {
 	const sum = sums.get(name) ?? { Name: name, Sum: 0, Count: 0 };
