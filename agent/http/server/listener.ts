@@ -94,9 +94,11 @@ function answersOf(options: HttpServerOptions, dispatcher: Dispatcher): PathTabl
 		answers.add(route.path, (path, search, exchange) =>
 			dispatch({ route, item: path.slice(route.path.length) }, { exchange, path, search }, dispatcher),
 		);
-		// A prefix without its slash redirects to the prefix, as in Go's ServeMux.
+		// A prefix without its slash redirects to the prefix, as in Go's ServeMux. That of the UI is relative, like the redirect of `/` below.
 		const bare = route.path.slice(0, -1);
-		if (route.path.endsWith("/") && bare !== "" && !exact.has(bare)) answers.add(bare, redirect(route.path, 307));
+		if (!route.path.endsWith("/") || bare === "" || exact.has(bare)) continue;
+		const isRelative = route.path === options.ui?.contentPath && !options.config.compat;
+		answers.add(bare, redirect(isRelative ? `.${route.path.slice(bare.lastIndexOf("/"))}` : route.path, 307));
 	}
 	const uiPath = options.ui?.contentPath ?? "/";
 	// A relative redirect also works behind a reverse proxy that adds a prefix. It is for `/` alone, not for the paths below.

@@ -62,6 +62,13 @@ describe("the web UI", () => {
 		expect(await location((await start("/tools/disco/")).base)).toBe("tools/disco/");
 	});
 
+	it("redirects its path without the slash relatively, so that the prefix of a proxy stays", async () => {
+		const location = async (url: string) => (await fetch(url, { redirect: "manual" })).headers.get("location");
+		expect(await location(`${(await start()).base}/ui?a=b`)).toBe("./ui/?a=b");
+		expect(await location(`${(await start("/tools/disco/")).base}/tools/disco`)).toBe("./disco/");
+		expect(await location(`${(await start("/ui/", true)).base}/ui`)).toBe("/ui/");
+	});
+
 	it("can be at the root", async () => {
 		const { base } = await start("/");
 		expect(await (await fetch(`${base}/dc1/nodes`)).text()).toContain('<base href="../">');
