@@ -62,11 +62,19 @@ const handshakeTimeoutMsDefault = 5_000;
 const waitDefaultMsDefault = 300_000;
 const waitMaxMsDefault = 600_000;
 const valueBytesMaxDefault = 512 * 1024;
+/** Size of the largest entry in the replicated log. */
+const storedBytesMax = 2 * 1024 * 1024;
 
 /** Returns the settings of the HTTP API. A limit below 0 means no limit, as in Consul. Fails with `CONFIG_INVALID`. */
 export function httpSettings(given: Fragment, warn: (text: string) => void): HttpSettings {
 	const { http_config: http = {}, limits = {}, telemetry: { certificate = {} } = {} } = given;
 	const { max_header_bytes: headerBytes = 0 } = http;
+	for (const key of ["kv_max_value_size", "txn_max_req_len"] as const) {
+		if ((limits[key] ?? 0) <= storedBytesMax) continue;
+		warn(
+			`limits.${key}: ${limits[key]} has no full effect, because disco stores at most ${storedBytesMax} bytes (2 MiB) in one write and answers 413 to larger ones; compress or split larger values`,
+		);
+	}
 	const headers = responseHeaders(http.response_headers ?? {}, warn);
 	return {
 		responseHeaders: headers,

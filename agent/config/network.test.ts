@@ -118,6 +118,17 @@ it("reads which metrics are shown", () => {
 	expect(warnings).toContainEqual(expect.stringMatching(/prefix_filter: "c" is ignored/));
 });
 
+it("warns of limits that allow more than the log stores, and of HTTPS without a certificate", () => {
+	expect(load("limits { kv_max_value_size = 2097152 }").warnings).toEqual([]);
+	expect(load("limits { kv_max_value_size = 5242880 }").warnings).toEqual([
+		expect.stringMatching(/^limits.kv_max_value_size: .* 2097152 bytes/),
+	]);
+	expect(load("ports { https = 8501 }").warnings).toEqual([expect.stringContaining("has no certificate")]);
+	const auto =
+		'server = false ports { https = 8501 } auto_encrypt { tls = true } tls { defaults { ca_file = "ca.pem" verify_incoming = true } }';
+	expect(load(auto).warnings).toEqual([]);
+});
+
 it("tells HTTP what http_config and limits say", () => {
 	const hcl = `http_config { block_endpoints = ["/v1/x"] allow_write_http_from = ["10.0.0.0/8"] max_header_bytes = 100 use_cache = false }
 		limits { http_max_conns_per_client = 5 https_handshake_timeout = "1s" txn_max_req_len = 7 } default_query_time = "1s" max_query_time = "2s"`;

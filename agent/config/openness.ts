@@ -3,10 +3,12 @@ import type { RuntimeConfig } from "./runtime-config.ts";
 /** Returns a warning for each protection that the configuration seems to ask for, but that is off because another setting is missing. */
 export function opennessWarnings({
 	acl,
+	autoEncrypt,
+	https,
 	identity,
 	server,
 	tls,
-}: Pick<RuntimeConfig, "acl" | "identity" | "server" | "tls">): readonly string[] {
+}: Pick<RuntimeConfig, "acl" | "autoEncrypt" | "https" | "identity" | "server" | "tls">): readonly string[] {
 	const warnings: string[] = [];
 	if (!acl.enabled && acl.defaultPolicy === "deny")
 		warnings.push(
@@ -16,6 +18,10 @@ export function opennessWarnings({
 	if (isSecure && server && !tls.internalRpc.verifyIncoming)
 		warnings.push(
 			"tls.internal_rpc: these settings replace the cluster's, and the server port accepts everyone; set verify_incoming = true, or move them to tls.https",
+		);
+	if (https.port >= 0 && tls.https.certFile === "" && tls.https.texts === undefined && autoEncrypt === undefined)
+		warnings.push(
+			"ports.https: every HTTPS connection fails, because the agent has no certificate; set cert_file and key_file in tls.https",
 		);
 	return warnings;
 }

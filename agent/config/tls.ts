@@ -59,6 +59,8 @@ export function tlsConfig(given: Fragment, warn: (text: string) => void): TlsCon
 	// In `tls.defaults`, this key applies to connections between agents, the only ones with such names (since Consul 1.17).
 	const verifyServerHostname = internalRpc.verify_server_hostname ?? defaults.verify_server_hostname ?? false;
 	const rpc = interfaceTls("internal_rpc", internalRpc, defaults);
+	// With `auto_encrypt`, the agent gets its certificate from the servers.
+	const checked = (name: string, tls: InterfaceTls) => requireFiles(name, tls, given.auto_encrypt?.tls === true);
 	return {
 		https: checked("https", interfaceTls("https", https, defaults)),
 		grpc: checked("grpc", { ...interfaceTls("grpc", grpc, defaults), verifyOutgoing: false }),
@@ -136,7 +138,7 @@ function curveOf(given: string): string | undefined {
 	}
 }
 
-function checked(name: string, tls: InterfaceTls): InterfaceTls {
+function requireFiles(name: string, tls: InterfaceTls, getsCertificate: boolean): InterfaceTls {
 	const hasAuthority = tls.caFile !== "" || tls.caFolder !== "";
 	for (const [key, isOn] of [
 		["verify_incoming", tls.verifyIncoming],
@@ -146,7 +148,7 @@ function checked(name: string, tls: InterfaceTls): InterfaceTls {
 			throw invalid(`tls.${name}.${key}: certificates cannot be verified without an authority; set ca_file or ca_path`);
 		}
 	}
-	if (tls.verifyIncoming && (tls.certFile === "" || tls.keyFile === "")) {
+	if (tls.verifyIncoming && !getsCertificate && (tls.certFile === "" || tls.keyFile === "")) {
 		throw invalid(`tls.${name}.verify_incoming: the agent needs a certificate; set cert_file and key_file`);
 	}
 	return tls;

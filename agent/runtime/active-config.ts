@@ -28,6 +28,10 @@ export interface ActiveConfig {
 	 * changed in the order in which they were added.
 	 */
 	onReload(prepare: PrepareReload): void;
+	/** Calls `changed` whenever the HTTPS addresses have to use other certificates. */
+	onHttpTls(changed: (tls: HttpTls) => void): void;
+	/** Sets the function that adds the certificate from `auto_encrypt` to a configuration. Called with each new certificate. */
+	certify(withCertificate: (config: RuntimeConfig) => RuntimeConfig): void;
 	/** Allows reloads. Called when all parts were added; earlier reloads wait for it. */
 	allowReloads(): void;
 	/** Reads the configuration again and resolves when it is active. Fails if it is invalid; the old one then stays active. */
@@ -44,9 +48,16 @@ export function createActiveConfig(
 	readAgain: (() => Promise<RuntimeConfig>) | undefined,
 	logger: Logger,
 ): ActiveConfig {
+	let certified = (config: RuntimeConfig) => config;
+	let certificateCount = 0;
+	const tlsListeners: ((tls: HttpTls) => void)[] = [];
 	// A reload does not switch on commands in checks.
 	function* load(config: RuntimeConfig): Steps<LoadedConfig> {
-		return { config, definitions: yield* parseDefinitions(config, first.scriptChecks.file), httpTls: httpTls(config) };
+		return {
+			config,
+			definitions: yield* parseDefinitions(config, first.scriptChecks.file),
+			httpTls: httpTls(certified(config)),
+		};
 	}
 	let current = withoutPause(load(first));
 	warn(current, logger);
@@ -58,12 +69,18 @@ export function createActiveConfig(
 		allowReloads = resolve;
 	});
 	void reloads.run(() => allowed);
+	function activate(next: LoadedConfig): void {
+		current = next;
+		for (const changed of tlsListeners) changed(next.httpTls);
+	}
 	async function reloadNow(): Promise<void> {
 		if (readAgain === undefined) return;
 		const next = await inSlices(load(await readAgain()), nodeClock);
+		const certifiedBefore = certificateCount;
 		const changes = parts.map((prepare) => prepare(next));
 		for (const change of changes) await change();
-		current = next;
+		// A new certificate may have arrived meanwhile.
+		activate(certificateCount === certifiedBefore ? next : { ...next, httpTls: httpTls(certified(next.config)) });
 		logger.setLevel(next.config.log.level, next.config.log.ofModules);
 		warn(next, logger);
 		logger.info("configuration reloaded");
@@ -71,6 +88,12 @@ export function createActiveConfig(
 	return {
 		current: () => current,
 		onReload: (prepare) => void parts.push(prepare),
+		onHttpTls: (changed) => void tlsListeners.push(changed),
+		certify(withCertificate) {
+			certified = withCertificate;
+			certificateCount++;
+			activate({ ...current, httpTls: httpTls(certified(current.config)) });
+		},
 		allowReloads,
 		reload: () => reloads.run(reloadNow),
 	};

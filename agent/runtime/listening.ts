@@ -22,10 +22,11 @@ export function dnsAddresses(config: RuntimeConfig): readonly { readonly host: s
 		.map((host) => ({ host, port: config.dnsListen.port }));
 }
 
-/** Reads the TLS files for the HTTPS addresses. Fails with `TLS_FILE_INVALID`. */
-export function httpTls({ tls, httpSettings }: RuntimeConfig): HttpTls {
+/** Reads the TLS files for the HTTPS addresses. Without `cert_file`, they use the certificate from `auto_encrypt`. Fails with `TLS_FILE_INVALID`. */
+export function httpTls({ tls, httpSettings, autoEncrypt }: RuntimeConfig): HttpTls {
+	const texts = autoEncrypt !== undefined && tls.https.certFile === "" ? tls.internalRpc.texts : undefined;
 	return {
-		files: readTlsFiles(tls.https),
+		files: readTlsFiles(texts === undefined ? tls.https : { ...tls.https, texts }),
 		verifyIncoming: tls.https.verifyIncoming,
 		handshakeTimeoutMs: httpSettings.handshakeTimeoutMs,
 	};

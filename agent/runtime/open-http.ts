@@ -79,11 +79,7 @@ export async function openHttp(context: AgentContext, parts: HttpParts): Promise
 	});
 	opened.push(() => server.close());
 	parts.datacenter.server?.explainWith(server.explain);
-	active.onReload(
-		({ httpTls }) =>
-			() =>
-				server.replaceTls(httpTls),
-	);
+	active.onHttpTls((tls) => server.replaceTls(tls));
 	// Write the file before the first answer, because programs may look for it as soon as the agent answers.
 	if (config.pidFile !== "") {
 		await writeFileAtomic(config.pidFile, `${process.pid}\n`, { mode: 0o644 });

@@ -20,7 +20,7 @@ import { derivedNodeId } from "./derived-node-id.ts";
 import { guardFolder } from "./guard-folder.ts";
 import { dnsAddresses } from "./listening.ts";
 import { lostNodeId } from "./lost-node-id.ts";
-import { agentMetrics, dumpOnSignal, registerGauges, secondsLeft } from "./metrics/index.ts";
+import { agentMetrics, dumpOnSignal, registerGauges, secondsLeft, watchServer } from "./metrics/index.ts";
 import { type HttpParts, openHttp } from "./open-http.ts";
 import { openLocalAgent } from "./open-local-agent.ts";
 import { type OwnDatacenter, openOwnDatacenter } from "./own-datacenter.ts";
@@ -171,7 +171,10 @@ function ownCertificate(
 		clock,
 		random,
 		logger: logger.named("agent.tls"),
-		onChange: () => void rpcTls.prepare(auto.apply(active.current().config))(),
+		onChange() {
+			rpcTls.prepare(auto.apply(active.current().config))();
+			active.certify(auto.apply);
+		},
 	});
 	opened.push(auto.stop);
 	return auto.apply;
@@ -315,7 +318,7 @@ async function openDns(context: AgentContext, { endpoints }: OwnDatacenter): Pro
 }
 
 function registerMetrics(
-	{ metrics, active, clock }: AgentContext,
+	{ metrics, active, clock, opened }: AgentContext,
 	parts: Pick<HttpParts, "datacenter" | "local" | "dns" | "rpcTls">,
 ): void {
 	const { datacenter, local, dns, rpcTls } = parts;
@@ -327,6 +330,7 @@ function registerMetrics(
 		secondsLeft(() => active.current().httpTls.files.cert, clock),
 	);
 	registerGauges(metrics, { local, pool: datacenter.pool, clock });
+	if (datacenter.server !== undefined) opened.push(watchServer(metrics, datacenter.server.engine, clock));
 }
 
 /** Reports the programs that use this agent to the leader. */

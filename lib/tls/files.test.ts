@@ -1,4 +1,5 @@
-import { chmodSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { generateKeyPairSync } from "node:crypto";
+import { chmodSync, mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, expect, it } from "vitest";
@@ -46,4 +47,23 @@ it("refuses authorities without a certificate, instead of trusting the public on
 	const caFile = join(folder, "ca.pem");
 	writeFileSync(caFile, testAuthority("ours").cert);
 	expect(readTlsFiles({ ...of(""), caFile, caFolder }).ca).toHaveLength(1);
+});
+
+it("reads the authorities in subfolders once, and skips other files and broken links", () => {
+	const caFolder = join(folder, "nested");
+	const { cert } = testAuthority("deep");
+	mkdirSync(join(caFolder, "company/2026"), { recursive: true });
+	writeFileSync(join(caFolder, "company/2026/ca.pem"), cert);
+	writeFileSync(join(caFolder, "README"), "The company's authorities");
+	symlinkSync("company/2026/ca.pem", join(caFolder, "link.pem"));
+	symlinkSync("..", join(caFolder, "company/circle"));
+	symlinkSync("none", join(caFolder, "broken.pem"));
+	expect(readTlsFiles({ ...of(""), caFolder }).ca).toEqual([cert]);
+});
+
+it("refuses a key of another type than the certificate's, which OpenSSL accepts", () => {
+	const [certFile, otherKey] = [join(folder, "cert.pem"), join(folder, "other.pem")];
+	writeFileSync(certFile, testAuthority("ours").cert);
+	writeFileSync(otherKey, generateKeyPairSync("ed25519").privateKey.export({ type: "pkcs8", format: "pem" }));
+	expect(() => readTlsFiles({ ...of(otherKey), certFile })).toThrow(`key_file ${otherKey} is not the private key of`);
 });

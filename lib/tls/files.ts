@@ -34,8 +34,14 @@ export function readTlsFiles(tls: InterfaceTls): TlsFiles {
 		...(tls.caFile === "" ? [] : [readCertificates(tls.caFile)]),
 		...(tls.caFolder === "" ? [] : readFolder(tls.caFolder)),
 	];
-	if (texts !== undefined)
-		return { minVersion: tls.versionMin, ca: [...texts.ca, ...ca], cert: texts.cert, key: texts.key };
+	const ciphers = ciphersOf(tls);
+	const { curves = [] } = tls;
+	const settings = {
+		minVersion: tls.versionMin,
+		...(ciphers === undefined ? {} : { ciphers }),
+		...(curves.length === 0 ? {} : { ecdhCurve: curves.join(":") }),
+	};
+	if (texts !== undefined) return { ...settings, ca: [...texts.ca, ...ca], cert: texts.cert, key: texts.key };
 	// Without this, the system's authorities would be trusted instead.
 	if (ca.length === 0 && tls.caFolder !== "")
 		throw invalid(`ca_path ${tls.caFolder} has no certificate; put the authority's PEM file there, or set ca_file`);
@@ -49,12 +55,8 @@ export function readTlsFiles(tls: InterfaceTls): TlsFiles {
 		const fault = keyFault({ path: tls.keyFile, text: key }, { path: tls.certFile, text: cert });
 		if (fault !== undefined) throw invalid(`key_file ${fault}`);
 	}
-	const ciphers = ciphersOf(tls);
-	const { curves = [] } = tls;
 	const files: TlsFiles = {
-		minVersion: tls.versionMin,
-		...(ciphers === undefined ? {} : { ciphers }),
-		...(curves.length === 0 ? {} : { ecdhCurve: curves.join(":") }),
+		...settings,
 		...(ca.length === 0 ? {} : { ca }),
 		...(cert === undefined || key === undefined ? {} : { cert, key }),
 	};

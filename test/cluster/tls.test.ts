@@ -176,9 +176,19 @@ describe("agents that verify everything", () => {
 		await serves(theirs, (servers[1] as ClusterAgent).client, "k1");
 	});
 
-	it("give a client its certificate", async () => {
-		const client = ours("c2", 11, askingHcl(), [joinFirst]);
+	it("give a client its certificate, with which it also serves HTTPS", async () => {
+		const client = ours("c2", 11, `${askingHcl()} ports { https = 8501 }`, [joinFirst]);
 		await serves(client.client, (servers[1] as ClusterAgent).client, "c2");
+		const roots = await fetch(`http://${prefix}.11:8500/v1/connect/ca/roots`);
+		const caFile = join(folder, "roots.pem");
+		writeFileSync(
+			caFile,
+			((await roots.json()) as { readonly Roots: { readonly RootCert: string }[] }).Roots.map(
+				({ RootCert }) => RootCert,
+			).join(""),
+		);
+		const options = [`-http-addr=https://${prefix}.11:8501`, `-ca-file=${caFile}`, "-tls-server-name=localhost"];
+		expect(await disco("catalog", "datacenters", ...options)).toBe("dc1\n");
 	});
 
 	it("give a client of the real Consul its certificate", async () => {
