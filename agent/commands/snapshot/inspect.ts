@@ -48,7 +48,12 @@ function* recordsOf(state: Uint8Array, withKeys: boolean) {
 	}
 	for (const { name, sizeBytes, value } of consulRecords(state)) {
 		const key = withKeys && name === "KVS" ? (value as { readonly Key?: unknown }).Key : undefined;
-		yield { name, sizeBytes, key: typeof key === "string" ? key : undefined };
+		// Consul writes texts like bytes.
+		yield {
+			name,
+			sizeBytes,
+			key: key instanceof Uint8Array || typeof key === "string" ? Buffer.from(key).toString() : undefined,
+		};
 	}
 }
 
