@@ -23,6 +23,8 @@ echo '# mine' >>/etc/disco/agent.d/agent.hcl
 check "a newer version is installed over the running one" install ./new.deb
 check "the agent was restarted" bash -c "[ $(main_process) != $before ] && systemctl is-active disco"
 check "it serves the web UI" has_ui
+check "only root reads the options" is "$(stat -c %U:%a /etc/default/disco)" root:600
+check "the package depends on the program for reloads" bash -c 'dpkg-deb -f new.deb Depends | grep -w "$(dpkg -S /bin/kill | cut -d: -f1)" && systemctl reload disco'
 check "keys are kept" is "$(disco kv get kept 2>&1)" yes
 check "changed configuration is kept" grep -q mine /etc/disco/agent.d/agent.hcl
 # This Debian has no network.
@@ -42,12 +44,26 @@ template {
   destination = "/srv/api.txt"
 }
 END
-systemctl start disco-registrator disco-template
+systemctl start disco-registrator
+systemctl --quiet enable --now disco-template
 check "the units of the tools use their tokens" within grep -q 10.0.0.5 /srv/api.txt
 check "the package is removed" apt-get remove -y disco
 check "the agent is stopped, its state is kept" bash -c '! pidof node && [ -d /var/lib/disco/raft ]'
+check "the package is installed again" install ./new.deb
+check "the enabled units run again, and no others" is "$(systemctl is-active disco disco-template disco-registrator | xargs)" "active active inactive"
+systemctl stop disco-template disco
+check "an upgrade starts no stopped unit" bash -c 'dpkg -i new.deb && ! systemctl is-active disco'
 check "everything is purged" apt-get purge -y disco
-check "state, configuration and user are gone" is "$(ls -d /var/lib/disco /etc/disco /usr/lib/disco 2>/dev/null; getent passwd disco)" ""
+check "state, configuration and user are gone" is "$(ls -d /var/lib/disco /etc/disco /usr/lib/disco /etc/systemd/system/*/disco* 2>/dev/null; getent passwd disco)" ""
+printf '#!/bin/sh\nexit 101\n' >/usr/sbin/policy-rc.d
+chmod +x /usr/sbin/policy-rc.d
+check "policy-rc.d can forbid the start" bash -c 'dpkg -i new.deb && systemctl is-enabled disco && ! systemctl is-active disco'
+rm /usr/sbin/policy-rc.d
+dpkg --purge disco >/dev/null
+systemd-run --quiet --unit=other --socket-property=ListenStream=127.0.0.1:8500 sleep 60
+check "the installation succeeds with advice if a port is in use" bash -o pipefail -c 'dpkg -i new.deb 2>&1 | grep "Consul still uses" && ! systemctl is-enabled disco'
+systemctl stop other.socket other.service 2>/dev/null
+dpkg --purge disco >/dev/null
 check "the new package is installed on a clean machine" install ./new.deb
 check "its agent serves the web UI" has_ui
 echo "$passed passed, $failed failed"

@@ -125,7 +125,7 @@ function makeDeb(architecture, runtime) {
 	// A file of its own, because dpkg stops an upgrade with a question if both the user and the package have changed agent.hcl.
 	put("00-ui.hcl", "etc/disco/agent.d/00-ui.hcl");
 	mkdirSync(join(folder, "etc/disco/template.d"));
-	put("default", "etc/default/disco");
+	put("default", "etc/default/disco", 0o600);
 	const documents = join(folder, "usr/share/doc/disco");
 	mkdirSync(documents, { recursive: true });
 	for (const file of ["README.md", "CHANGELOG.md", "docs"])
@@ -134,7 +134,7 @@ function makeDeb(architecture, runtime) {
 		join(documents, "copyright"),
 		`disco: ${license}, see /usr/lib/disco/LICENSE\nNode.js: see /usr/lib/disco/LICENSE.node\n`,
 	);
-	for (const script of ["postinst", "prerm", "postrm"]) put(script, `DEBIAN/${script}`, 0o755);
+	for (const script of ["preinst", "postinst", "prerm", "postrm"]) put(script, `DEBIAN/${script}`, 0o755);
 	const settings = ["/etc/disco/agent.d/00-ui.hcl", "/etc/disco/agent.d/agent.hcl", "/etc/default/disco"];
 	writeFileSync(join(folder, "DEBIAN/conffiles"), `${settings.join("\n")}\n`);
 	writeFileSync(join(folder, "DEBIAN/control"), control(architecture, folder));
@@ -153,7 +153,7 @@ function control(architecture, folder) {
 		Architecture: architectures[architecture],
 		Maintainer: "disco",
 		"Installed-Size": size,
-		Depends: "libc6 (>= 2.28), libstdc++6, passwd",
+		Depends: "libc6 (>= 2.28), libstdc++6, passwd, procps, init-system-helpers",
 		Recommends: "ca-certificates",
 		Suggests: "haproxy, docker.io | docker-ce",
 		Section: "net",
