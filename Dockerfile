@@ -1,7 +1,7 @@
 # Images of the four programs. `docker build -t disco-all .` builds the last one, and `--target NAME` another one. Only Docker is needed.
 # The base images are ordinary public tags and can be replaced with --build-arg.
-ARG NODE_IMAGE=node:22-bookworm-slim
-ARG HAPROXY_IMAGE=haproxy:2.6-bookworm
+ARG NODE_IMAGE=node:24-trixie-slim
+ARG HAPROXY_IMAGE=haproxy:3.2-trixie
 
 FROM ${NODE_IMAGE} AS node
 
@@ -28,14 +28,20 @@ RUN ln -s /opt/disco/disco.js /usr/local/bin/disco \
 # `disco cluster init` and `join` keep everything in the volume: the agent's data by the links above, and the management token in this folder.
 ENV NODE_ENV=production XDG_CONFIG_HOME=/data/config
 
+# Follows the conventions of Consul's official image, so that its definitions work with the image name replaced (docs/install.md).
 FROM programs AS disco
+COPY scripts/image/ /usr/local/bin/
+RUN chmod 755 /usr/local/bin/consul /usr/local/bin/docker-entrypoint.sh \
+	&& mkdir -p /consul/config /consul/data && chown -R 1000:1000 /consul
 USER node
-VOLUME /data
+VOLUME /data /consul/data
 EXPOSE 8500 8600 8600/udp
-# With access control, `disco info` needs a token; the list of datacenters never does.
-HEALTHCHECK --interval=10s --timeout=5s --start-period=20s CMD disco info || disco catalog datacenters
-ENTRYPOINT ["disco"]
-CMD ["agent", "-server", "-bootstrap", "-data-dir=/data", "-bind=0.0.0.0", "-client=0.0.0.0", "-ui"]
+# With access control, `disco info` needs a token; the list of datacenters never does. With CONSUL_CLIENT_INTERFACE, the API is not
+# on loopback.
+HEALTHCHECK --interval=10s --timeout=5s --start-period=20s CMD disco info || disco catalog datacenters \
+	|| disco catalog datacenters -http-addr="$(node -p 'os.networkInterfaces()[process.env.CONSUL_CLIENT_INTERFACE]?.[0].address ?? os.hostname()'):8500"
+ENTRYPOINT ["docker-entrypoint.sh"]
+CMD ["agent", "-server", "-bootstrap", "-data-dir=/data", "-client=0.0.0.0", "-ui"]
 
 # Takes the arguments of gliderlabs/registrator, so its published `docker run` lines work with the image name replaced.
 # It runs as root because Docker's socket belongs to root.

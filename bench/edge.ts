@@ -74,7 +74,7 @@ try {
 async function create(service: string, host: string, route = `http://${host}`): Promise<Docker.Container> {
 	created++;
 	return docker.createContainer({
-		Image: "haproxy:2.6-bookworm",
+		Image: "haproxy:3.2-trixie",
 		Cmd: ["haproxy", "-db", "-f", "/app.cfg"],
 		Env: [`SERVICE_8000_NAME=${service}`, `SERVICE_8000_ROUTE=${route}`],
 		StopSignal: "SIGUSR1",

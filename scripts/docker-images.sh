@@ -1,11 +1,11 @@
 #!/usr/bin/env bash
 # Creates the public base images of the Dockerfile from files of this machine, for an engine that cannot reach a registry:
 #
-#   node:22-bookworm-slim   this machine's Node (whatever its version is) and npm, the packages of package-lock.json in npm's cache, busybox
-#   haproxy:2.6-bookworm    Debian's HAProxy, busybox, and the libraries that Node needs (as in the real image)
+#   node:24-trixie-slim     this machine's Node (whatever its version is) and npm, the packages of package-lock.json in npm's cache, busybox
+#   haproxy:3.2-trixie      HAProxy 3.2 of `npm run tools`, busybox, and the libraries that Node needs (as in the real image)
 #   busybox:static
 #
-# Uses DOCKER_HOST, and does not change images that exist. Needs busybox-static and haproxy from apt.
+# Uses DOCKER_HOST, and does not change images that exist. Needs the programs of `npm run tools`.
 set -euo pipefail
 cd "$(dirname "$0")/.."
 
@@ -24,8 +24,13 @@ closure() {
 }
 
 libraries() {
-	local root=$1 file=$2 library
-	{ ldd "$file" 2>/dev/null || true; } | { grep -oE '/[^ )]+' || true; } | sort -u | while read -r library; do
+	{ ldd "$2" 2>/dev/null || true; } | copy_listed "$1"
+}
+
+# copy_listed ROOT: copies the files that its input names.
+copy_listed() {
+	local root=$1 library
+	{ grep -oE '/[^ )]+' || true; } | sort -u | while read -r library; do
 		mkdir -p "$root$(dirname "$library")"
 		[ -e "$root$library" ] || cp -aL "$library" "$root$library"
 	done
@@ -55,7 +60,7 @@ import() {
 
 node_program=$(readlink -f "$(command -v node)")
 
-if missing node:22-bookworm-slim; then
+if missing node:24-trixie-slim; then
 	root=$work/node
 	base "$root"
 	cp -L "$node_program" "$root/usr/local/bin/node"
@@ -70,19 +75,22 @@ if missing node:22-bookworm-slim; then
 	# npm chooses between the packages for glibc and for musl by this file.
 	if [ -f /usr/bin/ldd ]; then cp -L /usr/bin/ldd "$root/usr/bin/"; fi
 	printf 'offline=true\nupdate-notifier=false\nregistry=%s\n' "$(npm config get registry)" >"$root/root/.npmrc"
-	import "$root" node:22-bookworm-slim -c 'CMD ["node"]'
-	echo "node:22-bookworm-slim holds node $(node -v)"
+	import "$root" node:24-trixie-slim -c 'CMD ["node"]'
+	echo "node:24-trixie-slim holds node $(node -v)"
 fi
 
-if missing haproxy:2.6-bookworm; then
+if missing haproxy:3.2-trixie; then
 	root=$work/haproxy
 	base "$root"
-	closure "$root" /usr/sbin/haproxy
+	haproxy=${DISCO_TOOLS:-$HOME/.cache/disco-tools}/bin/haproxy-3.2
+	cp -L "$haproxy" "$root/usr/sbin/haproxy"
+	# It has its own C library, whose loader must list the libraries instead of ldd.
+	LD_TRACE_LOADED_OBJECTS=1 "$haproxy" | copy_listed "$root"
 	libraries "$root" "$node_program"
 	mkdir -p "$root"/usr/local/{sbin,etc/haproxy} "$root/var/lib/haproxy"
 	ln -s /usr/sbin/haproxy "$root/usr/local/sbin/haproxy"
 	chown 99:99 "$root/var/lib/haproxy"
-	import "$root" haproxy:2.6-bookworm -c 'USER haproxy' -c 'CMD ["haproxy","-W","-db","-f","/usr/local/etc/haproxy/haproxy.cfg"]'
+	import "$root" haproxy:3.2-trixie -c 'USER haproxy' -c 'CMD ["haproxy","-W","-db","-f","/usr/local/etc/haproxy/haproxy.cfg"]'
 fi
 
 if missing busybox:static; then

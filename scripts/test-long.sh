@@ -3,8 +3,14 @@
 set -euo pipefail
 cd "$(dirname "$0")/.."
 
+shipped=${DISCO_TOOLS:-$HOME/.cache/disco-tools}/node/bin
+[ -x "$shipped/node" ] || { echo "the long suite needs its tools: npm run tools -- long"; exit 1; }
+
 export DISCO_LONG=1
 for suite in long quick programs containers; do node --import tsx scripts/test/main.ts $suite; done
+
+# Run the tests of `npm test` again on the Node that the packages contain.
+env -u DISCO_LONG PATH="$shipped:$PATH" node --import tsx scripts/test/main.ts quick
 
 rounds=${ROUNDS:-4}
 for round in $(seq "$rounds"); do

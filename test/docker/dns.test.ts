@@ -42,7 +42,7 @@ describe("DNS for containers", () => {
 			"--dns-search",
 			"service.consul",
 			...options,
-			"node:22-bookworm-slim",
+			"node:24-trixie-slim",
 			"node",
 			"-e",
 			`require("node:dns").lookup(${JSON.stringify(name)}, (error, address) => console.log(error?.code ?? address))`,

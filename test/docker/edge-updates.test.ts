@@ -65,7 +65,7 @@ const start = () =>
 beforeAll(async () => {
 	writeFileSync(join(folder, "application.cjs"), application);
 	writeFileSync(join(folder, "compose.yaml"), composeFile);
-	for (const tag of [1, 2]) await machine.docker("tag", "node:22-bookworm-slim", `edge-app:${tag}`);
+	for (const tag of [1, 2]) await machine.docker("tag", "node:24-trixie-slim", `edge-app:${tag}`);
 	await new Promise<void>((resolve) => proxy.listen(0, "127.0.0.1", resolve));
 	await start();
 	for (const project of ["shop", "blog"]) await compose(project, 1, "up", "-d");
