@@ -170,6 +170,7 @@ export class RaftLog<Result> implements ReplicatedLog<Result> {
 		return {
 			role: raft.role === "pre-candidate" ? "candidate" : raft.role,
 			knownLeader: raft.leader !== undefined,
+			isLeaseOver: raft.isLeaseOver,
 			lastContactMs: leading ? 0 : clock.monotonicMs() - (raft.lastContactMs ?? this.#startedMs),
 			term: raft.term,
 			lastIndex: raft.lastIndex + indexOffset,

@@ -71,6 +71,9 @@ const appendBytesMax = 512 * 1024;
  */
 const inFlightMax = 2;
 
+/** A timer that is later than this shows that the process was stalled. */
+const stallMs = 50;
+
 const nobodyWaits: Waiting = { resolve: () => undefined, reject: () => undefined };
 
 /** A request of another server that waits for its answer. */
@@ -109,6 +112,9 @@ export class RaftLoop<Result> {
 	#receiving = false;
 	#installing = false;
 	#rewriteDue = false;
+	/** When the last timer was due, and when the core last got the time. */
+	#dueMs = Number.POSITIVE_INFINITY;
+	#tickedMs = 0;
 	#timer: { readonly timer: Timer; readonly dueMs: number } | undefined;
 
 	private constructor(
@@ -170,7 +176,7 @@ export class RaftLoop<Result> {
 
 	/** Updates the core's time, calls `act`, and schedules a step for its outputs. Throws what `act` throws. */
 	with<Value>(act: (raft: Raft) => Value): Value {
-		this.raft.tick(this.#options.clock.monotonicMs());
+		this.#tick();
 		this.poke();
 		return act(this.raft);
 	}
@@ -178,7 +184,7 @@ export class RaftLoop<Result> {
 	/** Appends an entry to the log and returns its index. Throws the errors of `Raft.propose`. */
 	propose(type: "command" | "barrier" | "restore", data: Uint8Array): number {
 		const { raft } = this;
-		raft.tick(this.#options.clock.monotonicMs());
+		this.#tick();
 		// Under load, this saves a step for each entry.
 		if (!this.#isWriting || !raft.leadsAlone) this.poke();
 		return raft.propose(type, data);
@@ -186,7 +192,7 @@ export class RaftLoop<Result> {
 
 	handle(request: Request, state: AsyncIterable<Uint8Array> | undefined, answer: (response: Response) => void): void {
 		this.#guarded(() => {
-			this.raft.tick(this.#options.clock.monotonicMs());
+			this.#tick();
 			const { term, lastIndex } = this.raft;
 			// The log must not change while a snapshot replaces the state. The leader tries again.
 			if (this.#installing && request.kind === "append" && request.entries.length > 0)
@@ -231,8 +237,17 @@ export class RaftLoop<Result> {
 		await this.#store.close();
 	}
 
+	/** Passes the time to the core, and whether its timer is overdue. */
+	#tick(): void {
+		const nowMs = this.#options.clock.monotonicMs();
+		const dueMs = Math.max(this.#dueMs, this.#tickedMs);
+		this.#tickedMs = nowMs;
+		if (nowMs - dueMs > stallMs) this.raft.stalled(nowMs);
+		this.raft.tick(nowMs);
+	}
+
 	#step(): void {
-		this.raft.tick(this.#options.clock.monotonicMs());
+		this.#tick();
 		this.#act(this.raft.takeOutputs());
 		if (!this.#installing) this.applier.applyCommitted();
 		this.#onStep(undefined);
@@ -359,7 +374,7 @@ export class RaftLoop<Result> {
 		} catch {}
 		if (!this.#running) return;
 		this.#guarded(() => {
-			this.raft.tick(this.#options.clock.monotonicMs());
+			this.#tick();
 			if (response === undefined) this.raft.callFailed(call.id);
 			else this.raft.answered(call.id, response);
 		});
@@ -435,6 +450,7 @@ export class RaftLoop<Result> {
 			this.poke();
 		});
 		this.#timer = { timer, dueMs };
+		this.#dueMs = dueMs;
 	}
 
 	#guarded(act: () => void): void {

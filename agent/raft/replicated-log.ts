@@ -50,6 +50,8 @@ export interface LogState {
 	readonly role: "leader" | "follower" | "candidate" | "stopped" | "failed";
 	/** Whether a leader is known: this server or another. */
 	readonly knownLeader: boolean;
+	/** Set on a leader that was stalled for so long that another one may exist. Reads that need the leader must call `verifyLeader` first. */
+	readonly isLeaseOver?: boolean;
 	/** Time since the last message from the leader. 0 on the leader. */
 	readonly lastContactMs: number;
 	readonly term: number;

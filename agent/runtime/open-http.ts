@@ -111,7 +111,10 @@ function cacheOptions({ server }: OwnDatacenter): HttpServerOptions["cache"] {
 	const { store, log, leadership } = server.engine;
 	return {
 		store,
-		mayAnswer: () => log.state().knownLeader && leadership?.leads() !== false,
+		mayAnswer() {
+			const { knownLeader, isLeaseOver = false } = log.state();
+			return knownLeader && !isLeaseOver && leadership?.leads() !== false;
+		},
 		onLeadership(changed) {
 			leadership?.observe(changed);
 			server.onAccess(changed);

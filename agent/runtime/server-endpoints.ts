@@ -129,8 +129,9 @@ export function createServerEndpoints(options: ServerEndpointsOptions): Endpoint
 		},
 		readNow({ datacenter: wanted, consistency }, query) {
 			if (consistency === "consistent" || (wanted !== "" && wanted !== datacenter)) return undefined;
-			const { knownLeader, lastContactMs } = log.state();
-			if (consistency !== "stale" && (!knownLeader || options.leadership?.leads() === false)) return undefined;
+			const { knownLeader, lastContactMs, isLeaseOver = false } = log.state();
+			if (consistency !== "stale" && (!knownLeader || isLeaseOver || options.leadership?.leads() === false))
+				return undefined;
 			const result = query(undefined);
 			return result instanceof Promise
 				? undefined
@@ -275,11 +276,12 @@ async function requireConsistency(
 	{ log, leadership }: Pick<ServerEndpointsOptions, "log" | "leadership">,
 ): Promise<void> {
 	if (consistency === "stale") return;
-	if (!log.state().knownLeader) {
+	const { knownLeader, isLeaseOver = false } = log.state();
+	if (!knownLeader) {
 		throw new DiscoError("NO_LEADER", "the cluster has no leader at the moment; try again, or read with ?stale", {
 			retryable: true,
 		});
 	}
 	requireLeads(leadership);
-	if (consistency === "consistent") await log.verifyLeader();
+	if (consistency === "consistent" || isLeaseOver) await log.verifyLeader();
 }

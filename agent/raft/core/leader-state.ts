@@ -48,6 +48,8 @@ export interface LeaderState {
 	/** Index of the first entry of this leadership. */
 	readonly firstIndex: number;
 	readonly sinceMs: number;
+	/** Whether this server still leads only because it was stalled. Another leader may exist then. */
+	isLeaseOver: boolean;
 	questions: Question[];
 	round: number;
 	transfer: Transfer | undefined;

@@ -29,6 +29,7 @@ export function becomeLeader(state: RaftState): void {
 		progress: new Map(),
 		firstIndex: state.entries.lastIndex + 1,
 		sinceMs: state.nowMs,
+		isLeaseOver: false,
 		questions: [],
 		round: 0,
 		transfer: undefined,
@@ -83,13 +84,30 @@ function majorityContactMs(state: RaftState): number {
 	);
 }
 
-export function leaseEndMs(state: RaftState): number {
+function leaseEndMs(state: RaftState): number {
 	return majorityContactMs(state) + state.options.timings.leaderLeaseTimeoutMs;
+}
+
+/**
+ * Returns when a leader without a majority steps down. A leader that was stalled itself could neither call its followers nor read their answers,
+ * so it gets more time: an election would only add to the load.
+ */
+function stepDownMs(state: RaftState, endMs: number): number {
+	const { leaderLeaseTimeoutMs: leaseMs } = state.options.timings;
+	return Math.max(endMs, Math.min(state.stalledAtMs + 2 * leaseMs, endMs + 6 * leaseMs));
+}
+
+/** Returns when `checkLease` has to be called next. */
+export function leaseDueMs(state: RaftState): number {
+	const endMs = leaseEndMs(state);
+	return (state.nowMs > endMs ? stepDownMs(state, endMs) : endMs) + 1;
 }
 
 /** Makes a leader step down if it cannot reach a majority, so that clients look for another leader (thesis §6.2). */
 export function checkLease(state: RaftState): void {
-	if (state.nowMs > leaseEndMs(state)) becomeFollower(state, state.term);
+	const endMs = leaseEndMs(state);
+	if (state.leading !== undefined) state.leading.isLeaseOver = state.nowMs > endMs;
+	if (state.nowMs > stepDownMs(state, endMs)) becomeFollower(state, state.term);
 }
 
 /** Commits the entries that a majority has stored (Raft §5.3 and §5.4.2). */

@@ -24,7 +24,7 @@ import {
 	leaderAnswered,
 	leaderCallFailed,
 	leaderStep,
-	leaseEndMs,
+	leaseDueMs,
 } from "./leader.ts";
 import {
 	answer,
@@ -180,12 +180,29 @@ export class Raft {
 		else if (nowMs >= state.electionDueMs) electionTimeout(state);
 	}
 
+	/**
+	 * Called before `tick` if this process got no processor time for a while. Messages that arrived in the meantime are not read yet, so a follower
+	 * waits once more before it asks for votes, and a leader before it steps down.
+	 */
+	stalled(nowMs: number): void {
+		const state = this.#state;
+		state.stalledAtMs = nowMs;
+		if (state.leading !== undefined || state.isElectionPostponed || state.leader === undefined) return;
+		state.isElectionPostponed = true;
+		state.electionDueMs = Math.max(state.electionDueMs, nowMs + state.options.timings.heartbeatTimeoutMs / 2);
+	}
+
+	/** Whether this server leads, but may have been replaced. Reads then have to ask the followers first. */
+	get isLeaseOver(): boolean {
+		return this.#state.leading?.isLeaseOver === true;
+	}
+
 	/** Returns the time at which `tick` must be called next. */
 	nextDueMs(): number {
 		const state = this.#state;
 		const { leading } = state;
 		if (leading === undefined) return state.electionDueMs;
-		let dueMs = Math.min(leaseEndMs(state) + 1, leading.transfer?.dueMs ?? Number.POSITIVE_INFINITY);
+		let dueMs = Math.min(leaseDueMs(state), leading.transfer?.dueMs ?? Number.POSITIVE_INFINITY);
 		for (const server of otherServers(state)) {
 			const progress = leading.progress.get(server.id);
 			if (progress === undefined) continue;

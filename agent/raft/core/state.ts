@@ -83,6 +83,10 @@ export interface RaftState {
 	 */
 	configurations: IndexedConfiguration[];
 	electionDueMs: number;
+	/** Whether a stall has already postponed `electionDueMs`. */
+	isElectionPostponed: boolean;
+	/** When this server last continued after a stall. */
+	stalledAtMs: number;
 	/** Ids of the servers that granted a vote or pre-vote in the current election. */
 	votes: Set<string>;
 	/** Ids of the voters at whose addresses another server, which is no voter, granted a vote or pre-vote in the current election. */
@@ -124,6 +128,8 @@ export function createState(options: RaftOptions, restored: Restored): RaftState
 		commitIndex: snapshot?.index ?? 0,
 		configurations: [{ index: snapshot?.configurationIndex ?? 0, configuration: snapshot?.configuration ?? noServers }],
 		electionDueMs: 0,
+		isElectionPostponed: false,
+		stalledAtMs: Number.NEGATIVE_INFINITY,
 		votes: new Set(),
 		votesInPlace: new Set(),
 		leading: undefined,
@@ -226,6 +232,7 @@ export function hardStateChanged(state: RaftState): void {
  * together (Raft §5.2).
  */
 export function startElectionTimer(state: RaftState, timeoutMs: number): void {
+	state.isElectionPostponed = false;
 	state.electionDueMs = state.nowMs + timeoutMs * (1 + state.options.random.next());
 }
 

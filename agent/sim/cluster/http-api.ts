@@ -135,7 +135,7 @@ function optionsOf({ endpoints, rights, store, clock, leadership, log, server }:
 		leave: async () => undefined,
 		cache: {
 			store,
-			mayAnswer: () => log.state().knownLeader && leadership.leads(),
+			mayAnswer: () => log.state().knownLeader && log.state().isLeaseOver !== true && leadership.leads(),
 			onLeadership: (changed) => leadership.observe(changed),
 			hasLastingRights: (token) => rights === undefined || isLasting(rights, token),
 		},
