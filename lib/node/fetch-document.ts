@@ -26,8 +26,7 @@ export async function fetchDocument(address: string, options: DocumentOptions): 
 			const { statusCode: status = 0, headers } = response;
 			if (status >= 200 && status < 300) return await readBody(response, options.bytesMax);
 			response.destroy();
-			if (!redirectStatuses.includes(status) || headers.location === undefined)
-				throw new Error(`unexpected status ${status}`);
+			if (!redirectStatuses.includes(status) || headers.location === undefined) throw new Error(`status ${status}`);
 			const next = new URL(headers.location, url);
 			if (url.protocol === "https:" && next.protocol !== "https:") throw new Error("it redirects from HTTPS to HTTP");
 			url = next;
@@ -75,7 +74,7 @@ async function readBody(response: IncomingMessage, bytesMax: number): Promise<Bu
 	let sizeBytes = 0;
 	for await (const piece of response as AsyncIterable<Buffer>) {
 		sizeBytes += piece.length;
-		if (sizeBytes > bytesMax) throw new Error(`the answer has more than ${bytesMax} bytes`);
+		if (sizeBytes > bytesMax) throw new Error(`more than ${bytesMax} bytes`);
 		pieces.push(piece);
 	}
 	return Buffer.concat(pieces);
