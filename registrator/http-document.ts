@@ -1,6 +1,6 @@
 import type { Clock } from "../lib/env/index.ts";
 import { DiscoError, errorMessage } from "../lib/errors.ts";
-import { fetchDocument } from "../lib/node/fetch-document.ts";
+import { fetchDocument } from "../lib/fetch/fetch-document.ts";
 
 const documentMsMax = 10_000;
 const documentBytesMax = 1024 * 1024;

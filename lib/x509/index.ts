@@ -9,6 +9,5 @@ export {
 	signCertificate,
 } from "./authority.ts";
 export { createCertificate, keyId, type NamePart } from "./certificate.ts";
-export { subjectOf } from "./issuer.ts";
 export { renewalId } from "./renewal-id.ts";
 export { createSigningRequest, readSigningRequest, type SigningRequest } from "./signing-request.ts";

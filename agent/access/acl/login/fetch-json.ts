@@ -1,5 +1,5 @@
 import { DiscoError, errorMessage } from "../../../../lib/errors.ts";
-import { fetchDocument } from "../../../../lib/node/fetch-document.ts";
+import { fetchDocument } from "../../../../lib/fetch/fetch-document.ts";
 
 const limits = { timeoutMs: 10_000, bytesMax: 1024 * 1024 };
 
