@@ -5,7 +5,7 @@ import { answerFilters } from "../http/index.ts";
 import { createServedMethods, type GrpcService, listenOnServerPort, serveSnapshots } from "../rpc/index.ts";
 import type { Access } from "./access.ts";
 import { countServedCalls } from "./metrics/index.ts";
-import { currentSealKey, serveJoin } from "./security/index.ts";
+import { currentSealKey, removedIds, serveJoin } from "./security/index.ts";
 import type { ServerCore, ServerParts } from "./server-parts.ts";
 
 interface Served {
@@ -43,6 +43,7 @@ export async function openServerPort(
 					filters: answerFilters,
 					logState: () => engine.log.state(),
 					raftServers: () => engine.raft?.serverIds() ?? [],
+					removedAgents: () => removedIds(engine.store),
 					nowMs: () => clock.nowMs(),
 					explain,
 					autoEncrypt: () => (active.current().config.givesCertificates ? rpcTls.verification() : undefined),

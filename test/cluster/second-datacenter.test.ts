@@ -9,7 +9,7 @@ import { type Background, background, eventually, outcome, succeed } from "../su
 
 const network = newNetwork();
 
-const hosts = { s1: `${network}.1`, s2: `${network}.2`, c2: `${network}.3` } as const;
+const hosts = { s1: `${network}.1`, s2: `${network}.2`, c2: `${network}.3`, gone: `${network}.4` } as const;
 type Name = keyof typeof hosts;
 
 let folder: string;
@@ -47,7 +47,7 @@ describe("a second datacenter from disco cluster token create datacenter", () =>
 		const path = join(folder, ".config", "disco", "profile.json");
 		({ token } = await eventually("the profile", async () => JSON.parse(await readFile(path, "utf8"))));
 		const clientOf = (name: Name) => createClient({ address: `${hosts[name]}:8500`, token });
-		clients = { s1: clientOf("s1"), s2: clientOf("s2"), c2: clientOf("c2") };
+		clients = { s1: clientOf("s1"), s2: clientOf("s2"), c2: clientOf("c2"), gone: clientOf("gone") };
 		await add("s2", "s1", "datacenter", "dc2");
 		await eventually("dc2 accepts the token of dc1", async () => (await clients.s2.membership.agents()).length === 1);
 	});
@@ -72,6 +72,20 @@ describe("a second datacenter from disco cluster token create datacenter", () =>
 		const resolver = new Resolver();
 		resolver.setServers([`${hosts.s2}:8600`]);
 		expect(await resolver.resolve4("consul.service.dc1.consul")).toEqual([hosts.s1]);
+	});
+
+	it("refuses a server that the first datacenter has removed", async () => {
+		await add("gone", "s1", "server");
+		const write = () => clients.gone.kv.put("gone", "1", { datacenter: "dc2", timeoutMs: 1_000 });
+		await eventually("the new server reaches dc2", write);
+		await disco("s1", "cluster", "remove", "-force", "-keep-gossip-key", "gone");
+		await eventually("dc2 knows the removed server", () =>
+			readFile(join(folder, "s2", "cluster", "removed-elsewhere.json")),
+		);
+		await clients.s2.kv.put("gone", "2");
+		await expect(write()).rejects.toThrow();
+		expect(await valueAt("s2", "gone")).toBe("2");
+		await running.get("gone")?.stop("SIGKILL");
 	});
 
 	it("works without the first datacenter, also for new agents", async () => {
