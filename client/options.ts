@@ -16,6 +16,8 @@ export interface ReadRetries {
 export interface ClientTls {
 	/** Trusted authorities (default: the system's). */
 	readonly caFile?: string;
+	/** Certificates (PEM) of trusted authorities, as text. */
+	readonly caText?: string;
 	/** A folder with trusted authorities. */
 	readonly caFolder?: string;
 	/** Certificates (PEM) of authorities to trust in addition to the system's. They have no effect with `caFile` or `caFolder`. */

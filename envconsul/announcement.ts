@@ -46,6 +46,8 @@ export function nameOf(source: Source): string {
 	switch (source.kind) {
 		case "prefix":
 			return `keys below ${source.prefix}`;
+		case "secret":
+			return `secret ${source.request.path}`;
 		case "key":
 			return `key ${source.key}`;
 		case "service":
@@ -56,7 +58,7 @@ export function nameOf(source: Source): string {
 
 /** Returns what a source reads, if it is in the agent's own datacenter. */
 function useOf(source: Source): Use | undefined {
-	if (source.datacenter !== undefined) return undefined;
+	if (source.kind === "secret" || source.datacenter !== undefined) return undefined;
 	switch (source.kind) {
 		case "prefix":
 			return { Kind: "prefix", Name: source.prefix };

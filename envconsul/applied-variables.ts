@@ -41,6 +41,11 @@ export class AppliedVariables {
 		this.#refused = undefined;
 	}
 
+	/** Lets variables that were refused be applied after all. */
+	reconsider(): void {
+		this.#refused = undefined;
+	}
+
 	/** Keeps the old variables until there are others than these. */
 	refuse(next: Wanted): void {
 		this.#refused = next;

@@ -1,6 +1,7 @@
 import { parseBasicAuth } from "../client/index.ts";
 import { DiscoError } from "../lib/errors.ts";
 import { type FlagSpecs, flagsHelp, type ParsedFlags, parseFlags } from "../lib/flags.ts";
+import { vaultFlags, vaultLayerOf } from "../lib/secrets/flags.ts";
 import { type Layer, parseWait } from "./config-schema.ts";
 import { parseSignal } from "./signal-name.ts";
 
@@ -14,6 +15,11 @@ const specs = {
 		kind: "list",
 		placeholder: "path",
 		usage: "Like -prefix, but the path counts as empty while it cannot be read",
+	},
+	secret: {
+		kind: "list",
+		placeholder: "path",
+		usage: "Read a secret from Vault. May be repeated; later ones win, and secrets win over keys",
 	},
 	map: {
 		kind: "list",
@@ -35,6 +41,7 @@ const specs = {
 		placeholder: "file",
 		usage: "Keep the last variables in this file, and start with them if the agent does not answer",
 	},
+	"cache-secrets": { kind: "bool", usage: "Keep the variables from Vault in the -cache file, too" },
 	file: {
 		kind: "string",
 		placeholder: "file",
@@ -69,7 +76,10 @@ const specs = {
 		usage: "Replace slashes in names by this text, such as __ (default: slashes stay)",
 	},
 	"keep-existing": { kind: "bool", usage: "Keep the value of variables that are already set" },
-	"no-prefix": { kind: "bool", usage: "Leave the path out of the names (default: true)" },
+	"no-prefix": {
+		kind: "bool",
+		usage: "Leave the path out of the names (default: true for -prefix, false for -secret)",
+	},
 	"service-query": {
 		kind: "list",
 		placeholder: "query",
@@ -178,9 +188,11 @@ const specs = {
 	"consul-transport-dial-timeout": { kind: "duration", usage: "Time to connect to the agent (default: 10s)" },
 	"consul-transport-disable-keep-alives": { kind: "bool", usage: "Open a new connection for each request" },
 	"consul-transport-idle-conn-timeout": { kind: "duration", usage: "", hidden: true },
+	"consul-transport-max-conns-per-host": { kind: "int", usage: "", hidden: true },
 	"consul-transport-max-idle-conns": { kind: "int", usage: "", hidden: true },
 	"consul-transport-max-idle-conns-per-host": { kind: "int", usage: "", hidden: true },
 	"consul-transport-tls-handshake-timeout": { kind: "duration", usage: "", hidden: true },
+	...vaultFlags,
 	"max-stale": {
 		kind: "duration",
 		usage: "Accept answers of servers that are up to this far behind the leader (default: 2s)",
@@ -201,8 +213,9 @@ const specs = {
 		placeholder: "address",
 		usage: "Serve /health, /ready and /metrics (Prometheus) on this port: PORT or HOST:PORT (default host: 127.0.0.1)",
 	},
-	syslog: { kind: "bool", usage: "", hidden: true },
-	"syslog-facility": { kind: "string", usage: "", hidden: true },
+	syslog: { kind: "bool", usage: "Log to syslog as well" },
+	"syslog-facility": { kind: "string", placeholder: "name", usage: "Facility in syslog (default: LOCAL0)" },
+	"syslog-name": { kind: "string", placeholder: "name", usage: "Name in syslog (default: disco-env)" },
 	compat: {
 		kind: "bool",
 		usage: "Behave exactly like envconsul 0.13; also DISCO_COMPAT=1",
@@ -218,25 +231,16 @@ export interface CommandLine {
 	readonly configPaths: readonly string[];
 	/** Settings from the options, which override those of the files. */
 	readonly layer: Layer;
-	/** Warnings for the user, one line each. */
-	readonly warnings: readonly string[];
 }
 
 /**
  * Reads the program's arguments; `compatByDefault` comes from `DISCO_COMPAT`. The words after the options are the command. They
  * are passed on exactly, or with `-compat` joined by spaces and passed to a shell.
  *
- * Errors: those of `parseFlags`, `FLAG_VALUE_INVALID`, `FLAG_UNSUPPORTED`.
+ * Errors: those of `parseFlags`, `FLAG_VALUE_INVALID`.
  */
 export function parseCommandLine(args: readonly string[], compatByDefault: boolean): CommandLine {
-	const outside = args.find((word) => /^--?(?:vault-|secret\b|no-prefix-secret)/.test(word));
-	let flags: ParsedFlags<typeof specs>;
-	try {
-		flags = parseFlags(args, specs);
-	} catch (error) {
-		if (outside === undefined) throw error;
-		throw new DiscoError("FLAG_UNSUPPORTED", `option ${outside.split("=")[0]}: Vault is not supported; leave it out`);
-	}
+	const flags = parseFlags(args, specs);
 	const { values } = flags;
 	const compat = values.compat ?? compatByDefault;
 	return {
@@ -245,7 +249,6 @@ export function parseCommandLine(args: readonly string[], compatByDefault: boole
 		compat,
 		configPaths: values.config ?? [],
 		layer: layerOf(flags, compat),
-		warnings: values.syslog === true ? ["-syslog is not supported: log lines go to stderr"] : [],
 	};
 }
 
@@ -253,7 +256,20 @@ function layerOf(flags: ParsedFlags<typeof specs>, compat: boolean): Layer {
 	const { values } = flags;
 	const words = commandWords(flags, compat);
 	const basicAuth = parseBasicAuth(values["consul-auth"]);
+	const noPrefix = values["no-prefix"];
+	const syslog = compact<NonNullable<Layer["syslog"]>>({
+		enabled: values.syslog,
+		facility: values["syslog-facility"],
+		name: values["syslog-name"],
+	});
 	return compact<Layer>({
+		secret: values.secret?.map((path) => ({
+			path: path.replace(/^\//, ""),
+			...(noPrefix === undefined ? {} : { no_prefix: noPrefix }),
+		})),
+		vault: vaultLayerOf(values),
+		cache_secrets: values["cache-secrets"],
+		syslog: Object.keys(syslog).length === 0 ? undefined : syslog,
 		prefix: prefixesOf(flags),
 		service: servicesOf(flags),
 		service_links: values.service,
@@ -382,8 +398,8 @@ export function usage(): string {
 	return [
 		"Usage: disco-env [options] command [argument...]",
 		"",
-		"Runs a command with KV keys and addresses of services as environment variables, and restarts it when",
-		"one of them changes. Signals and the exit code are passed on.",
+		"Runs a command with KV keys, secrets and addresses of services as environment variables, and restarts it",
+		"when one of them changes. Signals and the exit code are passed on.",
 		"",
 		"  disco-env -prefix service/api/prod flask run --host=0.0.0.0",
 		"  disco-env -prefix app -file /run/app.env -on-change signal=HUP nginx",

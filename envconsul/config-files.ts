@@ -12,7 +12,7 @@ const fileBytesMax = 16 * 1024 * 1024;
 /**
  * Reads files and folders in the given order. In a folder, all files below it are read in alphabetical order.
  *
- * Errors: `CONFIG_UNREADABLE`, `CONFIG_SYNTAX`, `CONFIG_KEY_UNKNOWN`, `CONFIG_KEY_UNSUPPORTED`, `CONFIG_VALUE_INVALID`.
+ * Errors: `CONFIG_UNREADABLE`, `CONFIG_SYNTAX`, `CONFIG_KEY_UNKNOWN`, `CONFIG_VALUE_INVALID`.
  */
 export function readConfigFiles(paths: readonly string[]): Layer[] {
 	const layers: Layer[] = [];

@@ -1,6 +1,7 @@
 import { parseBasicAuth } from "../client/index.ts";
 import { DiscoError } from "../lib/errors.ts";
-import { type ConfigNode, type Decoded, type Field, field, invalidValue } from "../lib/hcl/index.ts";
+import { type Decoded, field, invalidValue } from "../lib/hcl/index.ts";
+import { autoAuthBlock, retryBlock, sslBlock, transportBlock, vaultBlock } from "../lib/secrets/blocks.ts";
 import { tryParseWait } from "../lib/wait.ts";
 
 /** A command as a list of words. A single word that contains spaces is a command line for the shell. */
@@ -12,31 +13,6 @@ const command = field.custom<readonly string[]>((node, path) => {
 	throw invalidValue(node, path, 'a text or a list of texts, as in ["flask", "run"]');
 });
 
-/** Returns a field for a part of envconsul that disco-env does not support. */
-function outside(what: string): Field<never> {
-	return field.custom((node: ConfigNode, path: string) => {
-		throw new DiscoError(
-			"CONFIG_KEY_UNSUPPORTED",
-			`${node.at.file}:${node.at.line}:${node.at.column}: ${path}: ${what} is not supported; remove the block`,
-		);
-	});
-}
-
-const retry = field.object({
-	enabled: field.bool,
-	attempts: field.int,
-	backoff: field.durationMs,
-	max_backoff: field.durationMs,
-});
-const ssl = field.object({
-	enabled: field.bool,
-	verify: field.bool,
-	cert: field.text,
-	key: field.text,
-	ca_cert: field.text,
-	ca_path: field.text,
-	server_name: field.text,
-});
 const auth = field.textOr(
 	(text) => ({ enabled: true, ...parseBasicAuth(text) }),
 	field.object({ enabled: field.bool, username: field.text, password: field.text }),
@@ -55,17 +31,18 @@ const consulBlock = field.object({
 	token: field.text,
 	token_file: field.text,
 	auth,
-	retry,
-	ssl,
-	transport: field.object({
-		dial_keep_alive: field.durationMs,
-		dial_timeout: field.durationMs,
-		disable_keep_alives: field.bool,
-		idle_conn_timeout: field.durationMs,
-		max_idle_conns: field.int,
-		max_idle_conns_per_host: field.int,
-		tls_handshake_timeout: field.durationMs,
-	}),
+	retry: retryBlock,
+	ssl: sslBlock,
+	transport: transportBlock,
+});
+
+/** The blocks `prefix` and `secret`. As in envconsul, `key` blocks have an effect only in the second. */
+const paths = field.blocks({
+	path: field.text,
+	format: field.text,
+	no_prefix: field.bool,
+	optional: field.bool,
+	key: field.blocks({ name: field.text, format: field.text }),
 });
 
 /** All keys of a configuration file, with the names that they have in envconsul. */
@@ -94,7 +71,7 @@ export const configSchema = {
 	log_level: field.text,
 	max_stale: field.durationMs,
 	pid_file: field.text,
-	prefix: field.blocks({ path: field.text, format: field.text, no_prefix: field.bool, optional: field.bool }),
+	prefix: paths,
 	service: field.blocks({
 		query: field.text,
 		format_id: field.text,
@@ -111,6 +88,7 @@ export const configSchema = {
 	separator: field.text,
 	keep_existing: field.bool,
 	cache: field.text,
+	cache_secrets: field.bool,
 	file: field.text,
 	format: field.text,
 	on_change: field.text,
@@ -124,14 +102,15 @@ export const configSchema = {
 	pristine: field.bool,
 	sanitize: field.bool,
 	upcase: field.bool,
-	syslog: field.object({ enabled: field.bool, facility: field.text }),
+	syslog: field.object({ enabled: field.bool, facility: field.text, name: field.text }),
 	wait: field.textOr(parseWait, field.object({ min: field.durationMs, max: field.durationMs })),
-	secret: outside("Vault"),
-	vault: outside("Vault"),
+	secret: paths,
+	vault: vaultBlock,
+	auto_auth: autoAuthBlock,
 	// Old names of envconsul's keys, which are still accepted.
 	token: field.text,
 	auth,
-	ssl,
+	ssl: sslBlock,
 	retry: field.durationMs,
 	splay: field.durationMs,
 	timeout: field.durationMs,

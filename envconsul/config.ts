@@ -1,7 +1,9 @@
 import { type ClientOptions, parseBasicAuth } from "../client/index.ts";
 import { DiscoError } from "../lib/errors.ts";
 import { type LogFormat, type LogLevel, logLevels, parseLogFormat, parseLogLevel } from "../lib/log/index.ts";
+import { type SyslogConfig, syslogConfig } from "../lib/log/syslog.ts";
 import type { EnvironmentFilter } from "../lib/process/environment.ts";
+import type { VaultConfig } from "../lib/secrets/settings.ts";
 import type { Layer } from "./config-schema.ts";
 import type { NameOptions, Variables } from "./environment.ts";
 import { type VariableFormat, variableFormats } from "./format.ts";
@@ -9,7 +11,7 @@ import { type OnChange, parseOnChange } from "./on-change.ts";
 import { parseReadyProbe } from "./ready.ts";
 import type { RollingConfig } from "./rolling.ts";
 import { parseSignal } from "./signal-name.ts";
-import { parseMapping, parsePrefix, parseServiceLinks, parseServiceQuery, type Source } from "./source.ts";
+import { parseMapping, parsePrefix, parseSecret, parseServiceLinks, parseServiceQuery, type Source } from "./source.ts";
 
 /** The command to run. */
 export interface Command {
@@ -25,6 +27,7 @@ export interface Command {
 /** The complete configuration of the program. */
 export interface Config {
 	readonly client: ClientOptions;
+	readonly secrets: VaultConfig;
 	readonly sources: readonly Source[];
 	readonly names: NameOptions;
 	/** Variables in disco-env's own environment are not replaced by those of the sources. */
@@ -39,6 +42,8 @@ export interface Config {
 	readonly file: { readonly path: string; readonly format: VariableFormat } | undefined;
 	/** File in which the variables are saved, so that the program can start without the agent. */
 	readonly cachePath: string | undefined;
+	/** The cache also has the variables from Vault. */
+	readonly cachesSecrets: boolean;
 	/** Variables that are used if neither a source nor the program's own environment contains them. */
 	readonly defaults: Variables;
 	readonly rolling: RollingConfig | undefined;
@@ -57,6 +62,7 @@ export interface Config {
 	readonly maxStaleMs: number;
 	readonly logLevel: LogLevel;
 	readonly logFormat: LogFormat;
+	readonly syslog: SyslogConfig | undefined;
 	readonly pidFile: string | undefined;
 	/** Address of the status server; undefined if there is none. */
 	readonly http: string | undefined;
@@ -65,7 +71,7 @@ export interface Config {
 }
 
 /** Lists to which each layer adds its elements. For all other settings, the value of a later layer replaces the earlier one. */
-const appended: ReadonlySet<string> = new Set(["prefix", "service", "service_links", "map", "default"]);
+const appended: ReadonlySet<string> = new Set(["prefix", "secret", "service", "service_links", "map", "default"]);
 
 /** Merges layers key by key; later ones override earlier ones, and lists of sources are concatenated. */
 export function mergeLayers(layers: readonly Layer[]): Layer {
@@ -118,17 +124,26 @@ export function configFrom(
 	if (sources.length === 0 && !compat) {
 		throw new DiscoError(
 			"CONFIG_SOURCES_MISSING",
-			"nothing to read: give -prefix PATH, -service NAME, -service-query NAME or -map NAME=KEY",
+			"nothing to read: give -prefix PATH, -secret PATH, -service NAME, -service-query NAME or -map NAME=KEY",
 		);
 	}
 	return {
 		client: clientOptions(layer, options.client),
+		secrets: {
+			vault: layer.vault ?? {},
+			autoAuth: layer.auto_auth,
+			once,
+			lasts: !once || command !== undefined,
+			dry: false,
+			compat,
+		},
 		sources,
 		names: {
 			sanitize: layer.sanitize ?? false,
 			upcase: layer.upcase ?? false,
 			separator: layer.separator,
 			folders: compat,
+			textsOnly: compat,
 		},
 		keepExisting: layer.keep_existing ?? false,
 		pristine: layer.pristine ?? false,
@@ -142,6 +157,7 @@ export function configFrom(
 		onChange,
 		file,
 		cachePath: layer.cache || undefined,
+		cachesSecrets: layer.cache_secrets ?? false,
 		defaults: defaultsOf(layer.default ?? []),
 		rolling: rollingOf(layer.restart),
 		once,
@@ -159,6 +175,7 @@ export function configFrom(
 			layer.log_level ?? environment["CT_LOG"] ?? environment["ENVCONSUL"] ?? (once || compat ? "WARN" : "INFO"),
 		),
 		logFormat: parseLogFormat(layer.log_format ?? "text", "log_format"),
+		syslog: syslogConfig(layer.syslog, compat ? "envconsul" : "disco-env"),
 		pidFile: layer.pid_file || undefined,
 		http: layer.http || undefined,
 		compat,
@@ -200,7 +217,9 @@ function sourcesOf(
 	// If a source is given twice, it is used once, at its last position and with its last options.
 	const links = (layer.service_links ?? []).map(parseServiceLinks);
 	const keys = (layer.map ?? []).map(parseMapping);
-	const sources = [...prefixes, ...services, ...links, ...keys];
+	// Secrets come last and win, because more people can write keys.
+	const secrets = (layer.secret ?? []).map((block) => parseSecret(block, environment));
+	const sources = [...prefixes, ...services, ...links, ...keys, ...secrets];
 	return sources.filter((source, index) => sources.findLastIndex(({ id }) => id === source.id) === index);
 }
 
@@ -319,6 +338,7 @@ function clientOptions(layer: Layer, { token, tokenFile, ...environment }: Clien
 			...(ssl?.cert ? { certFile: ssl.cert } : {}),
 			...(ssl?.key ? { keyFile: ssl.key } : {}),
 			...(ssl?.ca_cert ? { caFile: ssl.ca_cert } : {}),
+			...(ssl?.ca_cert_bytes ? { caText: ssl.ca_cert_bytes } : {}),
 			...(ssl?.ca_path ? { caFolder: ssl.ca_path } : {}),
 			...(ssl?.server_name ? { serverName: ssl.server_name } : {}),
 		},

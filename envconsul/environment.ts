@@ -1,6 +1,8 @@
 import type { CatalogServiceEntry } from "../lib/api/index.ts";
+import { exactJson } from "../lib/secrets/exact-json.ts";
+import { type Secret, versionedData } from "../lib/secrets/request.ts";
 import { type Instance, serviceLinks } from "./service-links.ts";
-import type { KeySource, LinksSource, PrefixSource, ServiceSource, Source } from "./source.ts";
+import type { KeySource, LinksSource, PrefixSource, SecretSource, ServiceSource, Source } from "./source.ts";
 import { fillTemplate } from "./template-text.ts";
 
 /** A variable's value: a string, or bytes if they are not valid UTF-8. */
@@ -21,7 +23,17 @@ export type SourceAnswer =
 	| { readonly kind: "prefix"; readonly source: PrefixSource; readonly pairs: readonly Pair[] }
 	| { readonly kind: "service"; readonly source: ServiceSource; readonly instances: readonly CatalogServiceEntry[] }
 	| { readonly kind: "key"; readonly source: KeySource; readonly pair: Pair | undefined }
-	| { readonly kind: "links"; readonly source: LinksSource; readonly instance: Instance };
+	| { readonly kind: "links"; readonly source: LinksSource; readonly instance: Instance }
+	| SecretAnswer;
+
+export interface SecretAnswer {
+	readonly kind: "secret";
+	readonly source: SecretSource;
+	/** Null if an optional secret does not exist. */
+	readonly secret: Secret | null;
+	/** Identifies the change without containing a value, as far as Vault allows. */
+	readonly version: string;
+}
 
 export interface NameOptions {
 	/** Replaces each character outside of `[A-Za-z0-9_]` by `_`. */
@@ -31,6 +43,8 @@ export interface NameOptions {
 	readonly separator?: string | undefined;
 	/** Also create variables for keys that end in a slash, as envconsul does. User interfaces create such keys for folders. */
 	readonly folders?: boolean;
+	/** Leave out the values of secrets that are not strings, as envconsul does. */
+	readonly textsOnly?: boolean;
 }
 
 /**
@@ -55,6 +69,8 @@ export function environmentFrom(answers: readonly SourceAnswer[], options: NameO
 			}
 		} else if (answer.kind === "links") {
 			for (const [name, value] of serviceLinks(answer.source.name, answer.instance)) variables.set(name, value);
+		} else if (answer.kind === "secret") {
+			for (const [name, value] of secretVariables(answer, options)) variables.set(name, value);
 		} else if (answer.pair !== undefined) {
 			variables.set(answer.source.name, textOrBytes(answer.pair.value));
 		}
@@ -78,6 +94,8 @@ function partsOf(answer: SourceAnswer): readonly string[] {
 			return answer.instances.map(({ ServiceID, ModifyIndex }) => `${ServiceID} ${ModifyIndex}`);
 		case "key":
 			return [`${answer.source.key} ${answer.pair?.modifyIndex ?? 0}`];
+		case "secret":
+			return [answer.version];
 		case "links":
 			return [`${answer.instance.host} ${answer.instance.port}`];
 	}
@@ -90,14 +108,32 @@ function partsOf(answer: SourceAnswer): readonly string[] {
 function prefixName(source: PrefixSource, key: string, options: NameOptions): string | undefined {
 	const bare = (key.startsWith(source.prefix) ? key.slice(source.prefix.length) : key).replace(/^\/+/, "");
 	if (bare.trim() === "" || (bare.endsWith("/") && options.folders !== true)) return undefined;
-	let name = source.namePrefix + bare;
-	if (source.format !== undefined) {
-		name = fillTemplate(source.format, {
-			key: name,
-			replaceKey: (from = "", to = "", piped = "") => (piped === from ? to : piped),
-		});
-	}
-	name = separated(name, options);
+	return variableName(source, bare, options);
+}
+
+/** Returns the variables of a secret. Values that are not strings become their JSON text. */
+function secretVariables(
+	{ source, secret }: SecretAnswer,
+	options: NameOptions,
+): readonly (readonly [string, string])[] {
+	const data = secret === null ? {} : (versionedData(secret)?.data ?? secret.Data ?? {});
+	return Object.entries(data).flatMap(([key, value]) => {
+		const isText = typeof value === "string";
+		if (key.trim() === "" || value === null || (!isText && options.textsOnly === true)) return [];
+		const blocks = source.keys?.filter(({ name }) => name === key);
+		if (blocks?.length === 0) return [];
+		const renamed = (blocks ?? []).flatMap(({ format }) => (format ? formatted(format, key) : []));
+		const names = (renamed.length === 0 ? [key] : renamed).map((name) => variableName(source, name, options));
+		return names.map((name) => [name, isText ? value : exactJson(value)] as const);
+	});
+}
+
+function formatted(format: string, key: string): string {
+	return fillTemplate(format, { key, replaceKey: (from = "", to = "", piped = "") => (piped === from ? to : piped) });
+}
+
+function variableName({ namePrefix, format }: PrefixSource | SecretSource, key: string, options: NameOptions): string {
+	let name = separated(format === undefined ? namePrefix + key : formatted(format, namePrefix + key), options);
 	if (options.sanitize) name = sanitized(name);
 	return options.upcase ? upcased(name) : name;
 }

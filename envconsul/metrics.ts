@@ -5,6 +5,7 @@ import {
 	processMetrics,
 	processReadings,
 } from "../lib/metrics/index.ts";
+import type { Expiry } from "../lib/secrets/vault.ts";
 
 /** All metrics of disco-env except those of its own process. */
 export const envMetrics = {
@@ -18,6 +19,11 @@ export const envMetrics = {
 		type: "counter",
 		help: "Changes that were not applied, because files could not be written.",
 	},
+	disco_env_secret_expiry_seconds: {
+		type: "gauge",
+		unit: "seconds",
+		help: "Unix time at which the Vault token or a lease ends.",
+	},
 	disco_env_starts_total: { type: "counter", help: "Starts of the command, including restarts after changes." },
 } as const satisfies MetricTable;
 
@@ -25,16 +31,21 @@ export const envMetrics = {
 export interface EnvStatus {
 	readonly isReady: boolean;
 	readonly isRunning: boolean;
+	readonly expiries: readonly Expiry[];
 	readonly counts: { readonly starts: number; readonly notifications: number; readonly refused: number };
 }
 
-export function envFamilies({ isReady, isRunning, counts }: EnvStatus): readonly MetricFamily[] {
+export function envFamilies({ isReady, isRunning, expiries, counts }: EnvStatus): readonly MetricFamily[] {
 	return [
 		...familiesOf(envMetrics, {
 			disco_env_command_running: Number(isRunning),
 			disco_env_notifications_total: counts.notifications,
 			disco_env_ready: Number(isReady),
 			disco_env_refused_total: counts.refused,
+			disco_env_secret_expiry_seconds: expiries.map(({ Name, Kind, EndsAt }) => ({
+				labels: { secret: Name, kind: Kind },
+				value: Date.parse(EndsAt) / 1000,
+			})),
 			disco_env_starts_total: counts.starts,
 		}),
 		...familiesOf(processMetrics, processReadings()),

@@ -4,7 +4,7 @@ import { writeCache } from "./cache.ts";
 import type { Config } from "./config.ts";
 import { sameVariables, type Variables } from "./environment.ts";
 import { formatVariables } from "./format.ts";
-import type { Wanted } from "./wanted.ts";
+import { isCached, type Wanted } from "./wanted.ts";
 
 /** Writes the file and the cache if their content has changed since it was last written. */
 export interface Outputs {
@@ -19,7 +19,9 @@ export function createOutputs(logger: Logger, print: (bytes: Uint8Array) => void
 	let inFile: Variables | undefined;
 	let inCache: Variables | undefined;
 	return {
-		async write({ given, sources }, { file, cachePath, sources: from }) {
+		async write({ given, sources }, config) {
+			const { file, cachePath } = config;
+			const from = config.sources.filter((source) => isCached(source, config));
 			if (file !== undefined && (inFile === undefined || !sameVariables(inFile, given))) {
 				const content = formatVariables(given, file.format);
 				if (file.path === "-") print(content);

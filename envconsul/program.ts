@@ -3,7 +3,9 @@ import { clientOptionsFromEnvironment, withToolAccess } from "../client/index.ts
 import { DiscoError, errorMessage } from "../lib/errors.ts";
 import { parseBool } from "../lib/flags.ts";
 import { createLogger, type Logger } from "../lib/log/index.ts";
+import { openSyslog } from "../lib/log/syslog.ts";
 import { nodeClock } from "../lib/node/clock.ts";
+import { ProcessSecrets } from "../lib/secrets/process-secrets.ts";
 import { type CommandLine, parseCommandLine, usage } from "./command-line.ts";
 import { type Config, configFrom, mergeLayers } from "./config.ts";
 import { exitCode, exitCodeOfError } from "./exit-code.ts";
@@ -33,14 +35,20 @@ export async function program(args: readonly string[]): Promise<number> {
 
 async function runUntilEnd(commandLine: CommandLine): Promise<number> {
 	const config = await readConfig(commandLine);
-	const logger = createLogger({
+	const syslog = config.syslog && openSyslog(config.syslog.facility, sayError, config.syslog.name);
+	const lines = createLogger({
 		level: config.logLevel,
 		format: config.logFormat,
 		clock: nodeClock,
-		write: (line) => process.stderr.write(line),
+		write(line) {
+			process.stderr.write(line);
+			syslog?.write(line);
+		},
 		module: "disco-env",
 	});
-	for (const warning of commandLine.warnings) logger.warn(warning);
+	const random = { next: Math.random };
+	const secrets = new ProcessSecrets(config.secrets, { clock: nodeClock, random, log: lines, variables: process.env });
+	const logger = secrets.log;
 	if (process.pid === 1) {
 		const advice = "start the container with docker run --init, or use Node 22.15 or newer and an image with a shell";
 		logger.warn(`orphaned processes in this container are not removed when they end; ${advice}`);
@@ -52,10 +60,15 @@ async function runUntilEnd(commandLine: CommandLine): Promise<number> {
 			own: ownVariables(),
 			path: process.env["PATH"],
 			clock: nodeClock,
-			random: { next: Math.random },
+			random,
+			secrets,
 			logger,
 			print: (bytes) => writeSync(1, bytes),
-			onError: sayError,
+			onError(message) {
+				const safe = secrets.redactor.redact(message);
+				sayError(safe);
+				syslog?.write(`${new Date().toISOString()} [ERROR] ${safe.replaceAll("\n", " ")}\n`);
+			},
 		});
 		listenToSignals(runner, config, async () => {
 			try {
@@ -70,6 +83,7 @@ async function runUntilEnd(commandLine: CommandLine): Promise<number> {
 		return await runner.finished;
 	} finally {
 		await stopReports();
+		await secrets.close();
 		closePidFile();
 	}
 }

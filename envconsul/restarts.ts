@@ -17,8 +17,8 @@ export interface RestartTurn {
 
 /** Coordinates restarts with other programs, if this is configured. */
 export interface Restarts {
-	/** Waits for this program's turn; without a lock it returns immediately. */
-	turn(config: Config): Promise<RestartTurn>;
+	/** Waits for this program's turn; without a lock it returns immediately. It stops waiting when `due` is aborted. */
+	turn(config: Config, due: AbortSignal): Promise<RestartTurn>;
 	/** Resolves when the result of a restart in progress was recorded for the other programs. */
 	settling(): Promise<void>;
 	/** Stops waiting and gives up the turn; takes at most `closeMs`. Can be called several times. */
@@ -33,13 +33,28 @@ export function createRestarts(clock: Clock, logger: Logger): Restarts {
 	let current: Promise<void> = Promise.resolve();
 	let settled: Promise<void> = Promise.resolve();
 
-	const rollingTurn = async (config: Config, rolling: NonNullable<Config["rolling"]>): Promise<RestartTurn> => {
+	const rollingTurn = async (
+		config: Config,
+		rolling: NonNullable<Config["rolling"]>,
+		due: AbortSignal,
+	): Promise<RestartTurn> => {
 		let over: () => void = () => {};
 		current = new Promise((resolve) => {
 			over = resolve;
 		});
 		const client = createClient({ ...config.client, timeoutMs: 10_000 });
-		const turn = await takeTurn({ client, config: rolling, clock, logger, signal: closing.signal });
+		const waiting = new AbortController();
+		const stopWaiting = () => waiting.abort();
+		for (const signal of [closing.signal, due]) {
+			if (signal.aborted) stopWaiting();
+			signal.addEventListener("abort", stopWaiting);
+		}
+		const turn = await takeTurn({ client, config: rolling, clock, logger, signal: waiting.signal });
+		due.removeEventListener("abort", stopWaiting);
+		closing.signal.removeEventListener("abort", stopWaiting);
+		if (turn === undefined && due.aborted) {
+			logger.warn(`restart-lock ${rolling.lock}: restarting without the lock, because a secret is about to end`);
+		}
 		const wait = async (version: string, child: Child) => {
 			const probe = rolling.ready;
 			if (turn === undefined || probe === undefined) return;
@@ -82,8 +97,8 @@ export function createRestarts(clock: Clock, logger: Logger): Restarts {
 	};
 
 	return {
-		turn: async ({ rolling, ...config }) =>
-			rolling === undefined ? always : rollingTurn({ ...config, rolling }, rolling),
+		turn: async ({ rolling, ...config }, due) =>
+			rolling === undefined ? always : rollingTurn({ ...config, rolling }, rolling, due),
 		settling: () => settled,
 		async close() {
 			closing.abort();

@@ -1,12 +1,14 @@
 import { type Clock, pause, type Random } from "../lib/env/index.ts";
 import { errorMessage } from "../lib/errors.ts";
 import type { Logger } from "../lib/log/index.ts";
+import type { ProcessSecrets } from "../lib/secrets/process-secrets.ts";
 import { AppliedVariables } from "./applied-variables.ts";
 import { type ChangeCommand, createChangeCommand } from "./change-command.ts";
 import { type Child, startChild } from "./child.ts";
 import type { Command, Config } from "./config.ts";
 import type { Variables } from "./environment.ts";
 import { exitCode, exitCodeOfChild, exitCodeOfError } from "./exit-code.ts";
+import { LeaseDeadline } from "./lease-deadline.ts";
 import type { EnvStatus } from "./metrics.ts";
 import { createOutputs, type Outputs } from "./outputs.ts";
 import { createRestarts, type Restarts } from "./restarts.ts";
@@ -24,6 +26,7 @@ export interface RunnerOptions {
 	readonly clock: Clock;
 	readonly random: Pick<Random, "next">;
 	readonly logger: Logger;
+	readonly secrets: ProcessSecrets;
 	/** Writes to standard output, for a file called `-`. */
 	readonly print: (bytes: Uint8Array) => void;
 	/** Called with the one line that says why the program ends. */
@@ -55,6 +58,7 @@ class ChildRunner implements Runner {
 	readonly #outputs: Outputs;
 	readonly #restarts: Restarts;
 	readonly #changeCommand: ChangeCommand;
+	readonly #deadline: LeaseDeadline;
 	readonly #variables = new AppliedVariables();
 	readonly #counts = { starts: 0, notifications: 0, refused: 0 };
 	#config: Config;
@@ -76,6 +80,10 @@ class ChildRunner implements Runner {
 		this.#outputs = createOutputs(logger, options.print);
 		this.#restarts = createRestarts(clock, logger);
 		this.#changeCommand = createChangeCommand(options);
+		this.#deadline = new LeaseDeadline(clock, () => {
+			this.#variables.reconsider();
+			void this.#update();
+		});
 		this.finished = new Promise((resolve) => {
 			this.#resolveFinished = resolve;
 		});
@@ -84,8 +92,11 @@ class ChildRunner implements Runner {
 
 	/** Follows the sources of a configuration instead of those of the last one. */
 	#follow(config: Config): void {
-		const { clock, random, logger } = this.#options;
+		const { clock, random, logger, secrets } = this.#options;
+		secrets.keepToken();
 		const session = openSession({
+			secrets,
+			onReplaced: (endMs) => this.#deadline.endsAt(endMs),
 			config,
 			clock,
 			random,
@@ -118,6 +129,7 @@ class ChildRunner implements Runner {
 				const child = this.#child;
 				if (!(await (child === undefined ? this.#begin() : this.#change(child)))) break;
 			}
+			if (this.#deadline.signal.aborted) this.#deadline.clear();
 		} catch (error) {
 			this.#fail(error);
 		} finally {
@@ -139,6 +151,7 @@ class ChildRunner implements Runner {
 		if (isFirst) await this.#outputs.write(next, config);
 		else if (!(await this.#rewrite(next))) return true;
 		this.#variables.apply(next);
+		this.#deadline.clear();
 		if (this.#endCode !== undefined) return false;
 		if (config.command !== undefined) await this.#start(config.command, next.child);
 		else if (config.once) this.#finish(0);
@@ -167,12 +180,13 @@ class ChildRunner implements Runner {
 	/** Applies changed variables to a running child. Returns false if there is nothing more to do. */
 	async #change(child: Child): Promise<boolean> {
 		const variables = this.#variables;
-		const turn = await this.#restarts.turn(this.#config);
+		const due = this.#deadline.signal;
+		const turn = await this.#restarts.turn(this.#config, due);
 		try {
 			const next = this.#wanted();
 			// The change was reverted while other programs had their turn, or the child has ended. Other code handles both.
 			if (!variables.differFrom(next) || child.gone || this.#endCode !== undefined) return this.#endCode === undefined;
-			if (!variables.isForced && (await turn.stopped(next.version))) {
+			if (!variables.isForced && (await turn.stopped(next.version)) && !due.aborted) {
 				variables.refuse(next);
 				this.#options.logger.error(
 					"not restarted, because other programs did not become ready with these variables; waiting for the next change",
@@ -186,6 +200,7 @@ class ChildRunner implements Runner {
 				await this.#begin();
 			} else {
 				variables.apply(next);
+				this.#deadline.clear();
 				await this.#notify(child, next.child, reason);
 			}
 			const running = this.#child;
@@ -255,13 +270,19 @@ class ChildRunner implements Runner {
 
 	reload(config: Config): void {
 		if (this.#endCode !== undefined) return;
+		this.#options.secrets.configure(config.secrets);
 		this.#follow(config);
 		this.#variables.force(true);
 	}
 
 	status(): EnvStatus {
 		const isRunning = this.#child !== undefined && !this.#child.gone;
-		return { isReady: this.#session?.answers() !== undefined, isRunning, counts: this.#counts };
+		return {
+			isReady: this.#session?.answers() !== undefined,
+			isRunning,
+			expiries: this.#options.secrets.expiries(),
+			counts: this.#counts,
+		};
 	}
 
 	killChild(): void {
@@ -301,6 +322,7 @@ class ChildRunner implements Runner {
 		this.#endCode ??= code;
 		this.#session?.close();
 		this.#changeCommand.kill();
+		this.#deadline.clear();
 		// Release the lock first, because other programs wait for it.
 		void this.#restarts.close().then(() => this.#resolveFinished(code));
 	}

@@ -2,9 +2,11 @@ import { type Client, createClient, refuseHiddenReads } from "../client/index.ts
 import { type Clock, createQuiescence, type Random } from "../lib/env/index.ts";
 import { hiddenEntriesLog } from "../lib/hidden-entries.ts";
 import type { Logger } from "../lib/log/index.ts";
+import type { ProcessSecrets } from "../lib/secrets/process-secrets.ts";
 import { announcedState, nameOf } from "./announcement.ts";
 import type { Config } from "./config.ts";
 import { answeredSources, type SourceAnswer } from "./environment.ts";
+import { watchSecrets } from "./watch-secrets.ts";
 import { type SourceWatcher, watchSources } from "./watch-sources.ts";
 
 /** Follows the sources of one configuration and stores their last answers. */
@@ -19,6 +21,8 @@ export interface Session {
 	 * used.
 	 */
 	troubled(): boolean;
+	/** Returns the answers of Vault; undefined until it has answered for every secret. */
+	secretAnswers(): readonly SourceAnswer[] | undefined;
 	close(): void;
 }
 
@@ -31,6 +35,9 @@ export function openSession(options: {
 	readonly clock: Clock;
 	readonly random: Pick<Random, "next">;
 	readonly logger: Logger;
+	readonly secrets: ProcessSecrets;
+	/** Called when a secret was replaced, with the monotonic time at which the previous one stops working. */
+	readonly onReplaced: (formerEndMs: number) => void;
 	readonly matters: () => boolean;
 	readonly onChange: () => void;
 	readonly onFailure: (error: unknown) => void;
@@ -73,28 +80,46 @@ export function openSession(options: {
 	};
 	const quiescence = createQuiescence(config.once ? undefined : config.wait, options.clock, options.onChange);
 	const hasToken = Boolean(config.client.token ?? config.client.tokenFile);
+	const onAnswer = (id: string, answer: SourceAnswer) => {
+		answers.set(id, answer);
+		latest = { atMs: options.clock.nowMs(), cause: nameOf(answer.source) };
+		touchIfItMatters();
+	};
+	const onTrouble = () => {
+		if (trouble || answered() !== undefined) return;
+		trouble = true;
+		touchIfItMatters();
+	};
+	const secretSources = config.sources.filter(({ kind }) => kind === "secret");
+	const secretWatcher = watchSecrets({
+		config,
+		secrets: options.secrets,
+		onAnswer(answer, formerEndMs) {
+			if (formerEndMs !== undefined) options.onReplaced(formerEndMs);
+			onAnswer(answer.source.id, answer);
+		},
+		onTrouble,
+		onFailure,
+	});
 	const watcher: SourceWatcher = watchSources({
 		client: config.compat ? client : refuseHiddenReads(client, { hasToken, clock: options.clock }),
 		config,
 		clock: options.clock,
 		random: options.random,
 		logger: options.logger,
-		onAnswer(id, answer) {
-			answers.set(id, answer);
-			latest = { atMs: options.clock.nowMs(), cause: nameOf(answer.source) };
-			touchIfItMatters();
-		},
-		onTrouble() {
-			if (trouble || answered() !== undefined) return;
-			trouble = true;
-			touchIfItMatters();
-		},
+		onAnswer,
+		onTrouble,
 		onFailure,
 	});
 	return {
 		answers: answered,
 		troubled: () => trouble && answered() === undefined,
+		secretAnswers() {
+			const all = answeredSources(secretSources, answers);
+			return all.length === secretSources.length ? all : undefined;
+		},
 		close() {
+			secretWatcher.close();
 			quiescence.cancel();
 			watcher.close();
 			client.close();

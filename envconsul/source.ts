@@ -1,4 +1,5 @@
 import { DiscoError } from "../lib/errors.ts";
+import { readRequest, type SecretRequest } from "../lib/secrets/request.ts";
 import { fillTemplate } from "./template-text.ts";
 
 /** A KV tree whose keys become variables. */
@@ -54,7 +55,53 @@ export interface ServiceSource {
 	};
 }
 
-export type Source = PrefixSource | ServiceSource | KeySource | LinksSource;
+/** A secret in Vault whose values become variables. */
+export interface SecretSource {
+	readonly kind: "secret";
+	readonly id: string;
+	readonly request: SecretRequest;
+	/** Text before each variable's name: empty, or the path with `_`. */
+	readonly namePrefix: string;
+	readonly format?: string | undefined;
+	/** The keys to use, each with a template for its name; undefined: all keys. */
+	readonly keys?: readonly { readonly name?: string; readonly format?: string }[] | undefined;
+}
+
+/** A source that the agent has. */
+export type AgentSource = PrefixSource | ServiceSource | KeySource | LinksSource;
+export type Source = AgentSource | SecretSource;
+
+/** Reads a `secret` block. `{{ env "NAME" }}` in its path is replaced. Errors: `PREFIX_VARIABLE_MISSING`, `TEMPLATE_INVALID`, `DEPENDENCY_FORMAT`. */
+export function parseSecret(
+	block: {
+		readonly path?: string;
+		readonly format?: string;
+		readonly no_prefix?: boolean;
+		readonly optional?: boolean;
+		readonly key?: SecretSource["keys"];
+	},
+	env: Readonly<Record<string, string | undefined>>,
+): SecretSource {
+	const path = fillTemplate(block.path ?? "", {
+		env: (name = "") => {
+			const value = env[name];
+			if (value !== undefined) return value;
+			throw new DiscoError(
+				"PREFIX_VARIABLE_MISSING",
+				`secret "${block.path}": the environment variable ${name} is not set`,
+			);
+		},
+	});
+	const request = readRequest(path, block.optional ?? false);
+	return {
+		kind: "secret",
+		id: request.id,
+		request,
+		namePrefix: block.no_prefix === true ? "" : `${path.replace(/[^A-Za-z0-9_]/gu, "_")}_`,
+		format: block.format || undefined,
+		keys: block.format ? undefined : block.key,
+	};
+}
 
 /**
  * Reads `PATH[@DATACENTER]`, in which `{{ env "NAME" }}` is replaced. The path `app` means the keys below `app/`, not `app2`.

@@ -16,7 +16,7 @@ function sessionWith(keys: readonly string[], compat: boolean): Session {
 	if (source?.kind !== "prefix") throw new Error("no prefix");
 	const pairs = keys.map((key) => ({ key: `app/${key}`, value: Buffer.from("v"), modifyIndex: 1 }));
 	const answers: readonly SourceAnswer[] = [{ kind: "prefix", source, pairs }];
-	return { answers: () => answers, troubled: () => false, close() {} };
+	return { answers: () => answers, secretAnswers: () => [], troubled: () => false, close() {} };
 }
 
 test("a key with an equals sign does not become another variable, and is logged once", () => {

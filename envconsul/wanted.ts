@@ -5,6 +5,7 @@ import { readCache } from "./cache.ts";
 import type { Config } from "./config.ts";
 import { environmentFrom, type Variables, versionOf } from "./environment.ts";
 import type { Session } from "./session.ts";
+import type { Source } from "./source.ts";
 
 /** The variables that the command and the file should currently have. */
 export interface Wanted {
@@ -12,7 +13,7 @@ export interface Wanted {
 	readonly child: Variables;
 	/** The variables without the program's own environment, for the file. */
 	readonly given: Variables;
-	/** The variables of the sources; undefined if the agent has not answered, so that the cache or the defaults are used. */
+	/** The variables for the cache; undefined if a source has not answered, so that the cache or the defaults are used. */
 	readonly sources: Variables | undefined;
 	/** Identifies the sources' answers (`versionOf`). */
 	readonly version: string;
@@ -28,9 +29,13 @@ export type WantedSource = (session: Session | undefined, config: Config) => Wan
 export function wantedFrom(own: Variables, logger: Logger): WantedSource {
 	/** The cache, which is read only if it is needed, and once for each configuration. */
 	let cached: { readonly config: Config; readonly variables: Variables | undefined } | undefined;
-	const fallback = (config: Config): Variables | undefined => {
+	const fallback = (session: Session, config: Config): Variables | undefined => {
 		if (cached?.config !== config) cached = { config, variables: cachedVariables(config, logger) };
-		return cached.variables ?? (config.defaults.size > 0 ? new Map() : undefined);
+		const secrets = session.secretAnswers();
+		// Defaults never replace a secret.
+		if (secrets === undefined) return config.cachesSecrets ? cached.variables : undefined;
+		if (cached.variables === undefined && config.defaults.size === 0) return undefined;
+		return new Map([...(cached.variables ?? []), ...environmentFrom(secrets, config.names)]);
 	};
 	/** Names that were already logged. */
 	const refused = new Set<string>();
@@ -51,7 +56,7 @@ export function wantedFrom(own: Variables, logger: Logger): WantedSource {
 	return (session, config) => {
 		const answers = session?.answers();
 		const sources = answers && environmentFrom(answers, config.names);
-		const read = sources ?? (session?.troubled() === true ? fallback(config) : undefined);
+		const read = sources ?? (session?.troubled() === true ? fallback(session, config) : undefined);
 		if (read === undefined) return undefined;
 		const { pristine, filter } = config;
 		// Programs read a file in addition to their environment, so variables that must be kept must not be in the file either.
@@ -62,24 +67,40 @@ export function wantedFrom(own: Variables, logger: Logger): WantedSource {
 		return {
 			child: config.compat ? child : withoutEquals(child),
 			given: withDefaults(config.defaults),
-			sources,
+			sources:
+				answers && config.cachePath !== undefined
+					? environmentFrom(
+							answers.filter(({ source }) => isCached(source, config)),
+							config.names,
+						)
+					: sources,
 			version: answers === undefined ? "" : versionOf(answers),
 		};
 	};
+}
+
+/** Returns whether the cache stores the variables of a source. */
+export function isCached({ kind }: Source, { cachesSecrets }: Config): boolean {
+	return kind !== "secret" || cachesSecrets;
 }
 
 function without(variables: Variables, names: Variables): Variables {
 	return new Map([...variables].filter(([name]) => !names.has(name)));
 }
 
-function cachedVariables({ cachePath, sources }: Config, logger: Logger): Variables | undefined {
+function cachedVariables(config: Config, logger: Logger): Variables | undefined {
+	const { cachePath } = config;
+	const sources = config.sources.filter((source) => isCached(source, config));
 	if (cachePath === undefined) return undefined;
 	try {
 		const variables = readCache(
 			cachePath,
 			sources.map(({ id }) => id),
 		);
-		if (variables !== undefined) logger.warn(`the agent does not answer: using the variables in ${cachePath}`);
+		if (variables !== undefined)
+			logger.warn(
+				`${config.cachesSecrets ? "the agent or Vault" : "the agent"} does not answer: using the variables in ${cachePath}`,
+			);
 		return variables;
 	} catch (error) {
 		logger.warn(errorMessage(error));

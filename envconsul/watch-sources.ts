@@ -7,7 +7,7 @@ import { createRefusals } from "../lib/refusals.ts";
 import type { Config } from "./config.ts";
 import type { Pair, SourceAnswer } from "./environment.ts";
 import { chooseInstance, type Instance } from "./service-links.ts";
-import type { KeySource, LinksSource, PrefixSource, ServiceSource, Source } from "./source.ts";
+import type { AgentSource, KeySource, LinksSource, PrefixSource, ServiceSource } from "./source.ts";
 
 export interface SourceWatcher {
 	/** Stops the reads in progress. Can be called several times. */
@@ -15,7 +15,7 @@ export interface SourceWatcher {
 }
 
 /**
- * Follows every source with blocking queries. `onAnswer` is called with each source's first answer, and then with each answer
+ * Follows every source of the agent with blocking queries. `onAnswer` is called with each source's first answer, and then with each answer
  * that has a new index.
  *
  * A daemon retries forever, whatever the error is, and the child keeps its variables. With `once` each source is read once, and
@@ -35,7 +35,7 @@ export function watchSources(options: {
 	const { config, logger, clock, random } = options;
 	const closing = new AbortController();
 	const refusals = createRefusals();
-	const follow = async (source: Source) => {
+	const follow = async (source: AgentSource) => {
 		let answered = false;
 		let wasEmpty = false;
 		let instance: Instance | undefined;
@@ -88,6 +88,7 @@ export function watchSources(options: {
 		}
 	};
 	for (const source of config.sources) {
+		if (source.kind === "secret") continue;
 		follow(source).catch((error: DiscoError) => {
 			// This source was already treated as empty in `onError`.
 			if (!(isOptional(source) && !error.retryable)) options.onFailure(error);
@@ -96,7 +97,7 @@ export function watchSources(options: {
 	return { close: () => closing.abort() };
 }
 
-function isOptional(source: Source): source is PrefixSource & { readonly optional: true } {
+function isOptional(source: AgentSource): source is PrefixSource & { readonly optional: true } {
 	return source.kind === "prefix" && source.optional === true;
 }
 
@@ -111,7 +112,7 @@ function emptyPrefixText({ prefix, datacenter }: PrefixSource): string {
  */
 async function readSource(
 	client: Client,
-	source: Source,
+	source: AgentSource,
 	query: { readonly index: number; readonly waitMs: number; readonly signal: AbortSignal },
 	maxStaleMs: number,
 ): Promise<ReadResult<SourceAnswer | Entries>> {

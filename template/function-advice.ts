@@ -2,11 +2,6 @@ import { nearest } from "../lib/nearest.ts";
 import { functionNames } from "./functions/index.ts";
 
 const notSupported: Readonly<Record<string, string>> = {
-	...named("disco-template does not read from Vault", ["secret", "secrets", "pkiCert"]),
-	...named("disco-template does not read from Nomad", [
-		...["nomadServices", "nomadService", "nomadVar", "nomadVarList", "nomadVarListSafe", "nomadVarExists"],
-	]),
-	...named("the service mesh is not supported", ["caLeaf", "caRoots"]),
 	...named("partitions and peers are not supported", ["partitions", "exportedServices", "importedServices"]),
 };
 

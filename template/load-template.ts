@@ -2,10 +2,12 @@ import { DiscoError, errorCode, errorMessage } from "../lib/errors.ts";
 import { showInvisible } from "../lib/text/index.ts";
 import type { TemplateConfig } from "./config/index.ts";
 import { withFunctionAdvice } from "./function-advice.ts";
+import { preloadFunctions } from "./functions/index.ts";
 import { forEachTemplate } from "./render/for-each.ts";
 import { loadGoTemplate } from "./render/go-template.ts";
 import type { RenderingWorld } from "./render/recorder.ts";
 import type { Renderer } from "./render/renderer.ts";
+import { redactError } from "./render/secret-errors.ts";
 import { readExactSourceText, readSourceText } from "./render/source-text.ts";
 import type { Template } from "./runner/index.ts";
 import { withoutValueMarks } from "./value-marks.ts";
@@ -21,7 +23,10 @@ export async function loadTemplate(config: TemplateConfig, world: RenderingWorld
 			...template,
 			execute: async (lookup, pacer) => {
 				const rendering = await template.execute(lookup, pacer);
-				if ("failed" in rendering.result) showInvisibleIn(rendering.result.failed);
+				if ("failed" in rendering.result) {
+					redactError(rendering.result.failed, rendering, lookup);
+					showInvisibleIn(rendering.result.failed);
+				}
 				return world.compat ? rendering : withoutValueMarks(rendering, lookup);
 			},
 		};
@@ -43,6 +48,7 @@ function showInvisibleIn(error: Error): void {
 }
 
 async function parsedTemplate(config: TemplateConfig, world: RenderingWorld): Promise<Template> {
+	if (config.forEach !== undefined) await preloadFunctions(`${config.forEach} ${config.destination}`);
 	const renderer = await loadRenderer(config, world);
 	if (config.forEach !== undefined) return forEachTemplate(renderer, config, config.forEach, world.log);
 	const { name, text, recorder, render } = renderer;

@@ -2,19 +2,22 @@ import { appendFileSync, readdirSync, rmSync, statSync } from "node:fs";
 import { basename, dirname, extname, join } from "node:path";
 import { errorMessage } from "../lib/errors.ts";
 import { createLogger, type Logger } from "../lib/log/index.ts";
+import { openSyslog } from "../lib/log/syslog.ts";
 import { nodeClock } from "../lib/node/index.ts";
 import type { LogFileConfig, RuntimeConfig } from "./config/index.ts";
 
-/** Creates the program's log, which writes to standard error and to the log file, if there is one. */
+/** Creates the program's log, which writes to standard error, and to the log file and syslog if they are configured. */
 export function createProgramLog(config: RuntimeConfig): Logger {
 	const options = { level: config.logLevel, format: config.logFormat, clock: nodeClock };
 	const withoutFile = createLogger({ ...options, write: (line) => void process.stderr.write(line) });
 	const file = config.logFile === undefined ? undefined : createLogFile(config.logFile, withoutFile);
+	const syslog = config.syslog && openSyslog(config.syslog.facility, withoutFile.warn, config.syslog.name);
 	return createLogger({
 		...options,
 		write: (line) => {
 			process.stderr.write(line);
 			file?.(line);
+			syslog?.write(line);
 		},
 	});
 }

@@ -1,8 +1,8 @@
 import { rmSync, writeFileSync } from "node:fs";
 import { setFlagsFromString } from "node:v8";
 import { DiscoError, errorMessage } from "../lib/errors.ts";
-import type { Logger } from "../lib/log/index.ts";
 import { nodeClock } from "../lib/node/index.ts";
+import type { ProcessSecrets } from "../lib/secrets/process-secrets.ts";
 import { startTelemetry } from "../lib/start-telemetry.ts";
 import {
 	type CommandLine,
@@ -13,6 +13,7 @@ import {
 	type RuntimeConfig,
 } from "./config/index.ts";
 import { createProgramLog } from "./logging.ts";
+import { createSecrets } from "./process-secrets.ts";
 import { exitCodes, prepareSession, type Session } from "./session.ts";
 
 /** The format is Consul's, so that scripts can find the version number: `disco-template v0.1.0`. */
@@ -41,9 +42,9 @@ const commands: Readonly<Record<(typeof commandNames)[number], (args: readonly s
 	},
 	plan: (args) => render(["-dry", "-diff", ...args]),
 	record: (args) =>
-		configured(["-once", "-dry", ...args], async (_commandLine, config, log) => {
+		configured(["-once", "-dry", ...args], async (_commandLine, config, secrets) => {
 			const { record } = await import("./report/record-command.ts");
-			return record(config, log, print);
+			return record(config, secrets, print);
 		}),
 	test: async (args) => (await import("./spec/index.ts")).testCommand(args, print),
 	status: async (args) => (await import("./report/status-command.ts")).statusCommand(args, print),
@@ -81,7 +82,7 @@ function render(args: readonly string[]): Promise<number> {
 
 async function configured(
 	args: readonly string[],
-	run: (commandLine: CommandLine, config: RuntimeConfig, log: Logger) => Promise<number>,
+	run: (commandLine: CommandLine, config: RuntimeConfig, secrets: ProcessSecrets) => Promise<number>,
 ): Promise<number> {
 	let commandLine: CommandLine;
 	try {
@@ -101,14 +102,16 @@ async function configured(
 		process.stderr.write(`disco-template: ${errorMessage(error)}\n`);
 		return exitCodes.configuration;
 	}
-	return run(commandLine, config, createProgramLog(config));
+	const secrets = createSecrets(config, createProgramLog(config));
+	return run(commandLine, config, secrets).finally(() => secrets.close());
 }
 
 /**
  * Runs sessions one after the other until one ends by itself or the kill signal arrives. SIGTERM also ends the program.
  * consul-template ignores it if it has no child, so that containers are only ended by SIGKILL.
  */
-async function supervise(commandLine: CommandLine, first: RuntimeConfig, log: Logger): Promise<number> {
+async function supervise(commandLine: CommandLine, first: RuntimeConfig, secrets: ProcessSecrets): Promise<number> {
+	const { log } = secrets;
 	let config = first;
 	let session: Session | undefined;
 	let server: { close(): Promise<void> } | undefined;
@@ -116,7 +119,7 @@ async function supervise(commandLine: CommandLine, first: RuntimeConfig, log: Lo
 	const signals = createSignals();
 	try {
 		writePidFile(config);
-		session = await prepareSession(config, log, { strict: config.compat });
+		session = await prepareSession(config, log, { strict: config.compat, secrets });
 		// V8 refuses stored functions of parts that are loaded after a change of its flags. By now, the usual ones are loaded.
 		for (const flag of config.once ? onceFlags : daemonFlags) setFlagsFromString(flag);
 		const { http } = config;
@@ -134,6 +137,7 @@ async function supervise(commandLine: CommandLine, first: RuntimeConfig, log: Lo
 			logger: log,
 		});
 		for (;;) {
+			secrets.keepToken();
 			const running = session.run();
 			let next: { readonly config: RuntimeConfig; readonly session: Session } | undefined;
 			while (next === undefined) {
@@ -146,7 +150,7 @@ async function supervise(commandLine: CommandLine, first: RuntimeConfig, log: Lo
 					await running;
 					return exitCodes.interrupted;
 				}
-				if (event === config.reloadSignal) next = await reloaded(commandLine, config, log);
+				if (event === config.reloadSignal) next = await reloaded(commandLine, config, secrets);
 				else session.forward(event);
 				// A child that ignores SIGTERM must not keep a container running until it is killed from outside.
 				if (terminated) nodeClock.after(config.exec?.killTimeoutMs ?? 0, () => session?.forward("SIGKILL"));
@@ -155,6 +159,7 @@ async function supervise(commandLine: CommandLine, first: RuntimeConfig, log: Lo
 			await session.stop();
 			await running;
 			({ config, session } = next);
+			secrets.configure(config.secrets);
 		}
 	} catch (error) {
 		log.error(errorMessage(error));
@@ -171,10 +176,11 @@ async function supervise(commandLine: CommandLine, first: RuntimeConfig, log: Lo
  * Returns the new configuration with a prepared session. If the configuration is invalid, returns undefined, and the running one
  * stays active (consul-template exits with 15).
  */
-async function reloaded(commandLine: CommandLine, old: RuntimeConfig, log: Logger) {
+async function reloaded(commandLine: CommandLine, old: RuntimeConfig, secrets: ProcessSecrets) {
+	const { log } = secrets;
 	try {
 		const config = loadConfig(commandLine, process.env);
-		return { config, session: await prepareSession(config, log, { strict: true }) };
+		return { config, session: await prepareSession(config, log, { strict: true, secrets }) };
 	} catch (error) {
 		if (old.compat) throw new DiscoError("RELOAD_FAILED", errorMessage(error), { cause: error });
 		log.error(`failed to reload: ${errorMessage(error)}; the old configuration stays active`);

@@ -8,18 +8,22 @@ import { nodeClock, nodeRandom, tellSystemdReady } from "../lib/node/index.ts";
 import { childEnvironment, type EnvironmentFilter, everyVariable } from "../lib/process/environment.ts";
 import { runCommand } from "../lib/process/run-command.ts";
 import { createRefusals } from "../lib/refusals.ts";
+import type { SecretListener } from "../lib/secrets/kept-secret.ts";
+import type { ProcessSecrets } from "../lib/secrets/process-secrets.ts";
 import { ChangeTimes } from "./change-times.ts";
 import type { RuntimeConfig, TemplateConfig } from "./config/index.ts";
+import type { Dependency, NomadRead } from "./dependencies/index.ts";
 import { createHaproxy, type Haproxy, isApplied } from "./haproxy/index.ts";
 import { loadTemplate } from "./load-template.ts";
 import { type LoadedUnits, loadUnits } from "./load-units.ts";
 import { createSupervisor, type Supervisor } from "./process/supervisor.ts";
+import { vaultVariables } from "./process-secrets.ts";
 import { createLeftovers } from "./publish/leftovers.ts";
 import { keySnapshot } from "./render/key-snapshot.ts";
 import type { RenderingWorld } from "./render/recorder.ts";
 import { announcedState } from "./report/announcement.ts";
 import type { Reason } from "./report/reasons.ts";
-import { type Status, templateStatus } from "./report/status.ts";
+import { redactedStatus, type Status, templateStatus } from "./report/status.ts";
 import { createWatchHealth, type WatchHealth } from "./report/watch-health.ts";
 import type { Balancer } from "./routes/index.ts";
 import {
@@ -34,6 +38,7 @@ import {
 import { openSource, type Source } from "./sources/agent-client.ts";
 import { joinKeyReads } from "./sources/joined-key-reads.ts";
 import { joinServiceReads } from "./sources/joined-service-reads.ts";
+import { withSecrets } from "./sources/secret-watches.ts";
 import { createSharing, type Sharing } from "./sources/sharing.ts";
 import { runnerTemplate, type Unit, type UnitWorld } from "./unit.ts";
 
@@ -57,10 +62,11 @@ export interface Session {
 export interface SessionOptions {
 	/** Fail if a template cannot be loaded. */
 	readonly strict: boolean;
+	readonly secrets: ProcessSecrets;
 	/** Receives the output of `-dry`; if absent, it goes to standard output. */
 	readonly print?: (text: string) => void;
 	/** Called with all data that arrives. */
-	readonly onData?: (id: string, value: unknown) => void;
+	readonly onData?: (dependency: Dependency, value: unknown) => void;
 }
 
 /** How long `-once` waits until HAProxy has the servers of the catalog. */
@@ -80,6 +86,7 @@ interface Surroundings {
 	readonly config: RuntimeConfig;
 	readonly log: Logger;
 	readonly client: Client;
+	readonly secrets: ProcessSecrets;
 	readonly checked: Source["checked"];
 	/** Undefined if the configuration has no `haproxy` blocks. */
 	readonly haproxy: Haproxy | undefined;
@@ -107,6 +114,7 @@ interface Parts extends Surroundings, LoadedUnits {
  * `openSource`.
  */
 export async function prepareSession(config: RuntimeConfig, log: Logger, options: SessionOptions): Promise<Session> {
+	const { secrets } = options;
 	let parts: Parts | undefined;
 	const times = isAnnounced(config) && config.etcdAddress === undefined ? new ChangeTimes(nodeClock) : undefined;
 	const tool: AnnouncedTool = {
@@ -117,19 +125,20 @@ export async function prepareSession(config: RuntimeConfig, log: Logger, options
 			parts === undefined
 				? { Ready: false, Summary: "starting", Files: [] }
 				: {
-						...announcedState(statusOf(parts), parts.runner.report(), config.announce === "changes"),
+						...announcedState(statusOf(parts), announcedReports(parts), config.announce === "changes"),
 						...(times === undefined ? {} : { Changes: times.log.changes }),
 					},
 	};
 	const source = await openSource(config, hiddenEntriesLog(log), isAnnounced(config) ? tool : undefined);
-	const { client, checked, variables: agent } = source;
+	const { client, checked } = source;
+	const agent = { ...source.variables, ...vaultVariables(config) };
 	const variablesFor: VariablesFor = (filter) => {
 		const variables = Object.entries(process.env as Record<string, string>);
 		return Object.fromEntries(childEnvironment({ variables, added: Object.entries(agent), filter, globs: "shell" }));
 	};
 	const haproxy = haproxyOf({ config, log, client, checked, times }, variablesFor);
 	const balancer = await balancerOf(config, checked(client), log);
-	const surroundings: Surroundings = { config, log, client, checked, haproxy, balancer, times };
+	const surroundings: Surroundings = { config, log, client, secrets, checked, haproxy, balancer, times };
 	const world: RenderingWorld = {
 		environment: { ...process.env, ...agent },
 		nowMs: nodeClock.nowMs,
@@ -166,7 +175,7 @@ function isAnnounced({ announce, compat, once, dry, parseOnly }: RuntimeConfig):
 }
 
 function haproxyOf(
-	{ config, client, checked, log, times }: Omit<Surroundings, "haproxy" | "balancer">,
+	{ config, client, checked, log, times }: Omit<Surroundings, "haproxy" | "balancer" | "secrets">,
 	variablesFor: VariablesFor,
 ): Haproxy | undefined {
 	// For routes, it only decides whether a new file needs a reload.
@@ -216,6 +225,8 @@ function unitWorldOf(
 		variablesFor,
 		dry: config.dry,
 		diff: config.diff,
+		showsSecrets: config.showSecrets,
+		warnsOfOpenSecrets: !config.compat,
 		noCommands: config.noCommands,
 		print: print ?? ((text) => process.stdout.write(text)),
 		leftovers: createLeftovers((path) =>
@@ -272,7 +283,7 @@ function follow(
 
 /** Creates the watches, which log their failures and pass their data to the runner. */
 function watchesOf(
-	{ config, log, client, checked, times }: Surroundings,
+	{ config, log, client, secrets, checked, times }: Surroundings,
 	health: WatchHealth,
 	options: SessionOptions,
 	runner: () => Runner,
@@ -289,25 +300,51 @@ function watchesOf(
 	// With -compat, the agent gets exactly the requests of consul-template.
 	const joinsReads = !config.compat && config.etcdAddress === undefined;
 	const joined = checked(joinsReads ? withJoinedReads(client) : client);
+	let reading: Promise<NomadRead> | undefined;
+	const nomad: NomadRead = async (...query) => {
+		reading ??= import("./sources/nomad-client.ts").then(({ nomadReader }) =>
+			nomadReader(config.nomad, process.env, config.compat),
+		);
+		return (await reading)(...query);
+	};
+	const receive = (dependency: Dependency, value: unknown) => {
+		const { id } = dependency;
+		health.received(id);
+		options.onData?.(dependency, value);
+		log.trace(`received ${id}`);
+		runner().received(id, value);
+	};
+	const listenerOf = (dependency: Dependency): SecretListener => ({
+		onValue(value) {
+			health.answered(dependency.id);
+			runner().confirmed(dependency.id, true);
+			receive(dependency, value);
+		},
+		onTrouble(error) {
+			health.failed(dependency.id, error);
+			runner().confirmed(dependency.id, false);
+		},
+		onFailure: (error) => runner().watchFailed(dependency, error),
+	});
 	const watches = createWatches({
 		clock: nodeClock,
 		random: config.compat ? exactly : nodeRandom,
-		fetch: (dependency, query) => dependency.fetch({ client: joined, clock: nodeClock }, query),
+		fetch: (dependency, query) => dependency.fetch({ client: joined, clock: nodeClock, nomad }, query),
 		joinsKeys: joinsReads,
 		waitMs: config.blockQueryWaitMs,
 		maxStaleMs: config.maxStaleMs,
 		retry: config.consul.retry,
+		nomadRetry: config.nomadRetry,
 		honourNoRetry: config.compat || config.once,
 		firstValueOnly: config.once,
 		waitsForRights: !config.once || config.timeoutMs !== undefined,
 		errOnFailedLookup: config.errOnFailedLookup && config.once,
 		onAbsent: ({ id }) => health.absent(id),
-		onValue({ id }, value, index) {
-			times?.received(id, index);
-			health.received(id);
-			options.onData?.(id, value);
-			log.trace(`received ${id}`);
-			runner().received(id, value);
+		onValue(dependency, value, index) {
+			const { id, secret, server } = dependency;
+			if (server === undefined) times?.received(id, index);
+			if (secret !== undefined) secrets.redactor.add(id, value, secret);
+			receive(dependency, value);
 		},
 		onAnswer({ id }) {
 			health.answered(id);
@@ -330,7 +367,7 @@ function watchesOf(
 		},
 		onFailed: (dependency, error) => runner().watchFailed(dependency, error),
 	});
-	return watches;
+	return withSecrets(watches, secrets, listenerOf);
 }
 
 function withJoinedReads(client: Client): Client {
@@ -428,11 +465,16 @@ async function codeOf(end: RunnerEnd, { config, log, runner, program, health, ha
 	return end.kind === "done" && program.started() ? program.ended : 0;
 }
 
-function statusOf({ client, haproxy, balancer, health, runner, units, watches }: Parts): Status {
+function announcedReports({ runner, secrets }: Parts) {
+	return runner.report().map((report) => ({ ...report, cause: report.cause && secrets.redactor.redact(report.cause) }));
+}
+
+function statusOf({ client, secrets, haproxy, balancer, health, runner, units, watches }: Parts): Status {
 	const reports = runner.report();
 	const blocks = haproxy?.status();
 	const routes = balancer?.status();
-	return {
+	const expiries = secrets.expiries();
+	const status: Status = {
 		Ready: reports.every(({ state }) => state === "rendered") && isApplied(blocks ?? []) && routes?.Ready !== false,
 		Agent: client.address,
 		Watches: watches.size(),
@@ -442,8 +484,10 @@ function statusOf({ client, haproxy, balancer, health, runner, units, watches }:
 			templateStatus(report, destinationOf(units[position] as Unit), (id) => reasonFor(id, health, haproxy)),
 		),
 		...(blocks === undefined ? {} : { Haproxy: blocks }),
+		...(expiries.length === 0 ? {} : { Expiries: expiries }),
 		Balancer: routes,
 	};
+	return redactedStatus(status, (text) => secrets.redactor.redact(text));
 }
 
 function destinationOf({ group, members }: Unit): string {

@@ -11,6 +11,7 @@ import { changeExcerpt, unifiedDiff } from "./publish/diff.ts";
 import type { Leftovers } from "./publish/leftovers.ts";
 import { publicChange } from "./publish/public-change.ts";
 import { type FileCache, type Publication, type PublishedFile, publishFiles } from "./publish/publish.ts";
+import { SecretFiles } from "./publish/secret-files.ts";
 import { differs, type PreparedFile } from "./publish/write-file.ts";
 import { type BundledFile, bundleText, filesOfBundle } from "./render/bundle.ts";
 import { checkLimits } from "./render/limits.ts";
@@ -44,6 +45,10 @@ export interface UnitWorld {
 	/** Write and run nothing: print the texts, or with `diff` the changes. */
 	readonly dry: boolean;
 	readonly diff: boolean;
+	/** Diffs also show files that use secrets. */
+	readonly showsSecrets: boolean;
+	/** Warn if all users can read a file with secrets and its permissions are not configured. */
+	readonly warnsOfOpenSecrets: boolean;
 	/** Write files, but run neither commands nor `verify`. */
 	readonly noCommands: boolean;
 	readonly print: (text: string) => void;
@@ -55,7 +60,12 @@ export interface UnitWorld {
 }
 
 /** Returns the unit in the form that the runner needs. */
-export function runnerTemplate(unit: Unit, world: UnitWorld): RunnerTemplate {
+export function runnerTemplate(given: Unit, world: UnitWorld): RunnerTemplate {
+	const secretFiles = new SecretFiles(given.members.map(({ template }) => template));
+	const unit = {
+		...given,
+		members: given.members.map((member, at) => ({ ...member, template: secretFiles.observed(at) })),
+	};
 	const { actions, wait } = unit;
 	const { command, verify } = actions;
 	const several = unit.group !== undefined || unit.members.some(({ config }) => config.forEach !== undefined);
@@ -72,16 +82,20 @@ export function runnerTemplate(unit: Unit, world: UnitWorld): RunnerTemplate {
 	}
 
 	function published({ member, destination, text }: BundledFile): PublishedFile {
-		return { settings: { ...(unit.members[member] as Member).config, destination }, text };
+		return {
+			settings: { ...(unit.members[member] as Member).config, destination },
+			text,
+			isSecret: secretFiles.has(member),
+		};
 	}
 
-	async function check(file: PreparedFile, { settings, text }: PublishedFile): Promise<void> {
+	async function check(file: PreparedFile, { settings, text, isSecret }: PublishedFile): Promise<void> {
 		const { destination, temporary } = file;
 		const candidate = { destination, temporary, text };
 		try {
 			await checkLimits(candidate, settings.limits, variables());
 		} catch (error) {
-			reportRefused(file, text, world.log);
+			if (isSecret !== true) reportRefused(file, text, world.log);
 			throw error;
 		}
 	}
@@ -119,7 +133,7 @@ export function runnerTemplate(unit: Unit, world: UnitWorld): RunnerTemplate {
 			const destinations = destinationsByMember(files, unit.members.length);
 			try {
 				if (!world.dry) for (const { destination } of files) await world.leftovers.remove(destination);
-				if (world.dry) return { changed: await show(files.map(published), destinations, owners, world) };
+				if (world.dry) return { changed: await show(files.map(published), destinations, owners, secretFiles, world) };
 				await claim(owners, destinations);
 				const loaded = await compare(files);
 				const publication = await publishFiles(files.map(published), check, fileCache);
@@ -127,6 +141,14 @@ export function runnerTemplate(unit: Unit, world: UnitWorld): RunnerTemplate {
 					world.log,
 					publication.changed.map(({ destination }) => destination),
 				);
+				const secret = new Map(
+					files.filter(({ member }) => secretFiles.has(member)).map((file) => [file.destination, file.member]),
+				);
+				for (const { destination, worldReadable } of publication.changed) {
+					const member = secret.get(destination);
+					const isOpen = member !== undefined && worldReadable && unit.members[member]?.config.mode === undefined;
+					if (isOpen && world.warnsOfOpenSecrets) secretFiles.warnOnce(member, destination, world.log);
+				}
 				const pruned = await prune(owners, destinations);
 				for (const path of pruned) world.log.info(`removed ${path}`);
 				latest = { publication, files: files.map(({ destination }) => destination) };
@@ -136,7 +158,10 @@ export function runnerTemplate(unit: Unit, world: UnitWorld): RunnerTemplate {
 				return {
 					changed: publication.changed.length > 0 || pruned.length > 0 || unloaded,
 					silent: others.length === 0 && pruned.length === 0 && !unloaded,
-					change: publicChange(publication.changed, files),
+					change: publicChange(
+						publication.changed.filter(({ destination }) => !secret.has(destination)),
+						files,
+					),
 				};
 			} catch (error) {
 				const code = error instanceof DiscoError ? error.code : "DESTINATION_UNWRITABLE";
@@ -249,20 +274,27 @@ async function show(
 	files: readonly PublishedFile[],
 	destinations: Destinations,
 	owners: readonly (Ownership | undefined)[],
+	secretFiles: SecretFiles,
 	world: UnitWorld,
 ): Promise<boolean> {
 	let changed = false;
-	for (const { settings, text } of files) {
+	const diff = async (path: string, text: string | undefined, isSecret: boolean) => {
+		const name = path || "(no destination)";
+		if (!isSecret || world.showsSecrets) return unifiedDiff(name, await currentText(path), text);
+		// The old file has secrets that this process does not know, so no line can be shown.
+		return `--- ${name}\n+++ ${text === undefined ? "/dev/null" : name}\n[redacted] The file uses secrets; -show-secrets prints its changes.\n`;
+	};
+	for (const { settings, text, isSecret = false } of files) {
 		if (!(await differs(settings, bytesOfText(text)))) continue;
 		changed = true;
 		const { destination } = settings;
-		if (world.diff) world.print(unifiedDiff(destination || "(no destination)", await currentText(destination), text));
+		if (world.diff) world.print(await diff(destination, text, isSecret));
 		else world.print(`> ${destination}\n${text}`);
 	}
 	for (const [member, owner] of owners.entries()) {
 		for (const path of (await owner?.surplus(destinations[member] ?? [])) ?? []) {
 			changed = true;
-			world.print(world.diff ? unifiedDiff(path, await currentText(path), undefined) : `> ${path} is removed\n`);
+			world.print(world.diff ? await diff(path, undefined, secretFiles.has(member)) : `> ${path} is removed\n`);
 		}
 	}
 	return changed;

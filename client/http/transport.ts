@@ -68,10 +68,12 @@ export function createTransport(address: AgentAddress, options: ClientOptions): 
 	};
 	let secure: Promise<{ agent: HttpsAgent; request: typeof httpRequest }> | undefined;
 	const loadSecure = () => {
-		secure ??= Promise.all([import("node:https"), import("./tls-files.ts")]).then(([https, { tlsOptions }]) => ({
-			agent: new https.Agent({ ...pool, ...tlsOptions(options.tls ?? {}) }),
-			request: https.request,
-		}));
+		secure ??= Promise.all([import("node:https"), import("../../lib/tls/client-files.ts")]).then(
+			([https, { tlsOptions }]) => ({
+				agent: new https.Agent({ ...pool, ...tlsOptions(options.tls ?? {}) }),
+				request: https.request,
+			}),
+		);
 		return secure;
 	};
 	/** Counts the calls of `close`, because the requests that it ends must not be repeated. */

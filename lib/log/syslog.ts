@@ -29,6 +29,28 @@ const severities: Readonly<Record<string, number>> = { ERROR: 3, WARN: 4, INFO: 
 /** Limits the bytes that wait for syslog. Further lines are dropped, so that a slow syslog does not delay the program. */
 const waitingBytesMax = 1024 * 1024;
 
+function facilityNumber(facility: string, key: string): number {
+	const number = facilities[facility.toUpperCase()];
+	if (number !== undefined) return number;
+	throw new DiscoError("CONFIG_INVALID", `${key}: "${facility}" is not one of ${Object.keys(facilities).join(", ")}`);
+}
+
+export interface SyslogConfig {
+	readonly facility: string;
+	readonly name: string;
+}
+
+/** Returns the settings of a tool's `syslog` block, which a facility or a name turns on; undefined if it is off. Error: `CONFIG_INVALID`. */
+export function syslogConfig(
+	block: { readonly enabled?: boolean; readonly facility?: string; readonly name?: string } | undefined,
+	program: string,
+): SyslogConfig | undefined {
+	if (!(block?.enabled ?? Boolean(block?.facility || block?.name))) return undefined;
+	const facility = block?.facility || "LOCAL0";
+	facilityNumber(facility, "syslog.facility");
+	return { facility, name: block?.name || program };
+}
+
 export interface Syslog {
 	write(line: string): void;
 	close(): void;
@@ -39,13 +61,7 @@ export interface Syslog {
  * system's `logger` writes all lines. Fails with `CONFIG_INVALID` for an unknown facility. Later problems are reported once to `onProblem`.
  */
 export function openSyslog(facility: string, onProblem: (text: string) => void, name = "disco"): Syslog {
-	const number = facilities[facility.toUpperCase()];
-	if (number === undefined) {
-		throw new DiscoError(
-			"CONFIG_INVALID",
-			`syslog_facility: "${facility}" is not one of ${Object.keys(facilities).join(", ")}`,
-		);
-	}
+	const number = facilityNumber(facility, "syslog_facility");
 	const child = spawn("logger", ["--tag", name, "--prio-prefix"], { stdio: ["pipe", "ignore", "ignore"] });
 	let isOver = false;
 	const over = (reason: string) => {

@@ -1,6 +1,7 @@
 import { DiscoError } from "../../lib/errors.ts";
 import { type ConfigObject, decodeObject, type Field, field, invalidValue, readConfig } from "../../lib/hcl/index.ts";
 import type { Command } from "../../lib/process/command.ts";
+import { autoAuthBlock, nomadBlock, vaultBlock } from "../../lib/secrets/blocks.ts";
 import { withoutPause } from "../../lib/steps.ts";
 import { haproxyBlocks } from "./haproxy.ts";
 import type {
@@ -201,6 +202,9 @@ const top: Rows<ConfigLayer> = {
 		"consul",
 		textOr((address) => ({ address }), consulBlock),
 	),
+	vault: to("vault", vaultBlock),
+	auto_auth: to("autoAuth", autoAuthBlock),
+	nomad: to("nomad", nomadBlock),
 	deduplicate: to("dedup", block(dedup)),
 	default_delimiters: to(
 		"delimiters",
@@ -239,8 +243,6 @@ const top: Rows<ConfigLayer> = {
 
 /** Top-level keys from other programs or older versions, and what to do instead. */
 const elsewhere: Readonly<Record<string, string>> = {
-	vault: "is not supported: disco-template reads only from Consul's API. Remove it",
-	nomad: "is not supported: disco-template reads only from Consul's API. Remove it",
 	token: "belongs into the block consul { }",
 	auth: "belongs into the block consul { }",
 	retry: "belongs into the block consul { }",

@@ -1,5 +1,6 @@
 import { DiscoError } from "../../lib/errors.ts";
 import { parseLogFormat, parseLogLevel } from "../../lib/log/index.ts";
+import { syslogConfig } from "../../lib/log/syslog.ts";
 import type { Command } from "../../lib/process/command.ts";
 import type { EnvironmentFilter } from "../../lib/process/environment.ts";
 import { namesSource } from "./commands.ts";
@@ -36,7 +37,10 @@ import type {
 import { parseListenAddress, parseSignal, waitConfig } from "./values.ts";
 
 /** Settings that exist only on the command line: how the program runs. */
-type Mode = Pick<CommandLine, "once" | "dry" | "diff" | "noCommands" | "timeoutMs" | "parseOnly" | "compat">;
+type Mode = Pick<
+	CommandLine,
+	"once" | "dry" | "diff" | "showSecrets" | "noCommands" | "timeoutMs" | "parseOnly" | "compat"
+>;
 
 /**
  * Returns the merged layers with all defaults (RUNNER.md "Flags", "Configuration"). Errors: `LOG_LEVEL_UNKNOWN`,
@@ -49,9 +53,6 @@ export function finalizeConfig(layer: ConfigLayer, mode: Mode): RuntimeConfig {
 			"LOG_LEVEL_UNKNOWN",
 			`unknown log level "${layer.logLevel}"; use trace, debug, info, warn or err`,
 		);
-	}
-	if (layer.syslog !== undefined && layer.syslog.enabled !== false) {
-		throw new DiscoError("CONFIG_UNSUPPORTED", "syslog is not supported; use standard error or log_file");
 	}
 	const killSignal = parseSignal(layer.killSignal ?? "SIGINT", "kill_signal");
 	const reloadSignal = parseSignal(layer.reloadSignal ?? "SIGHUP", "reload_signal");
@@ -72,6 +73,18 @@ export function finalizeConfig(layer: ConfigLayer, mode: Mode): RuntimeConfig {
 	const haproxy = haproxyConfigs(layer.haproxy ?? []);
 	return Object.freeze({
 		consul: consulConfig(layer.consul ?? {}, mode),
+		secrets: {
+			vault: layer.vault ?? {},
+			autoAuth: layer.autoAuth,
+			once: mode.once,
+			lasts: !mode.parseOnly && (!mode.once || (exec !== undefined && !mode.dry)),
+			dry: mode.dry,
+			compat: mode.compat,
+		},
+		nomad: layer.nomad ?? {},
+		nomadRetry: retryConfig(nomadRetryLayer(layer), mode),
+		showSecrets: mode.showSecrets ?? false,
+		syslog: syslogConfig(layer.syslog, mode.compat ? "consul-template" : "disco-template"),
 		...optional("etcdAddress", etcdAddress),
 		templates: withReloads(
 			(layer.templates ?? []).map((template) => templateConfig(template, layer, mode)),
@@ -156,13 +169,12 @@ function retryConfig(layer: RetryLayer | undefined, mode: Mode): RetryConfig | u
 	};
 }
 
+function nomadRetryLayer({ nomad }: ConfigLayer): RetryLayer {
+	const { backoff, max_backoff, ...rest } = nomad?.retry ?? {};
+	return { ...rest, ...optional("backoffMs", backoff), ...optional("maxBackoffMs", max_backoff) };
+}
+
 function tlsConfig(layer: SslLayer = {}): TlsConfig {
-	if (layer.caCertBytes !== undefined) {
-		throw new DiscoError(
-			"CONFIG_UNSUPPORTED",
-			"consul.ssl.ca_cert_bytes is not supported; write the certificate to a file and set ca_cert",
-		);
-	}
 	const { enabled, verify, ...rest } = layer;
 	return {
 		enabled: enabled ?? (verify === true || Object.values(rest).some((value) => value !== "")),
@@ -170,6 +182,7 @@ function tlsConfig(layer: SslLayer = {}): TlsConfig {
 		...optional("cert", rest.cert),
 		...optional("key", rest.key),
 		...optional("caCert", rest.caCert),
+		...optional("caCertBytes", rest.caCertBytes || undefined),
 		...optional("caPath", rest.caPath),
 		...optional("serverName", rest.serverName),
 	};

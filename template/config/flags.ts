@@ -1,6 +1,7 @@
 import { DiscoError } from "../../lib/errors.ts";
 import { type FlagSpecs, flagsHelp, parseFlags } from "../../lib/flags.ts";
 import { nearest } from "../../lib/nearest.ts";
+import { vaultFlags, vaultLayerOf } from "../../lib/secrets/flags.ts";
 import { parseAuth } from "./file-schema.ts";
 import type { ConfigLayer, ConsulLayer, EnvironmentLayer, ExecLayer, SslLayer, TemplateLayer } from "./layer.ts";
 import { parseTemplateFlag } from "./template-flag.ts";
@@ -25,6 +26,7 @@ export const optionSpecs = {
 	timeout: duration("With -once: exit with 3 if data is still missing after this time"),
 	dry: bool("Print files to standard output instead of writing them; run no commands"),
 	diff: bool("With -dry: print the changes as a diff, and exit with 2 if there are any"),
+	"show-secrets": bool("With -diff, plan or record: print secrets instead of hiding them"),
 	"no-commands": bool("Write files, but run neither commands nor -verify"),
 	"parse-only": bool("Execute the templates once without waiting for data, then exit"),
 	wait: string("Wait for this long without changes before rendering again, but at most MAX", "MIN[:MAX]"),
@@ -69,9 +71,11 @@ export const optionSpecs = {
 	"consul-transport-dial-keep-alive": { ...duration("Accepted for compatibility; has no effect"), hidden: true },
 	"consul-transport-dial-timeout": { ...duration("Accepted for compatibility; has no effect"), hidden: true },
 	"consul-transport-disable-keep-alives": { ...bool("Accepted for compatibility; has no effect"), hidden: true },
+	"consul-transport-max-conns-per-host": { ...int("Accepted for compatibility; has no effect"), hidden: true },
 	"consul-transport-max-idle-conns-per-host": { ...int("Accepted for compatibility; has no effect"), hidden: true },
 	"consul-transport-tls-handshake-timeout": { ...duration("Accepted for compatibility; has no effect"), hidden: true },
 	retry: { ...duration("Old name of -consul-retry-backoff"), hidden: true },
+	...vaultFlags,
 	"max-stale": duration("Accept answers of followers that are up to this old; 0 asks the leader (default: 2s)"),
 	dedup: bool("Share the data of equal templates with other running disco-templates"),
 	"default-left-delimiter": string("Left delimiter of Go templates (default: {{)", "text"),
@@ -86,9 +90,9 @@ export const optionSpecs = {
 	"log-rotate-bytes": int("Start a new log file at this size (default: 0, no limit)"),
 	"log-rotate-duration": duration("Start a new log file after this time (default: 24h)"),
 	"log-rotate-max-files": int("Number of old log files to keep (default: 0, all)"),
-	syslog: { ...bool("Not supported"), hidden: true },
-	"syslog-facility": { ...string("Not supported"), hidden: true },
-	"syslog-name": { ...string("Not supported"), hidden: true },
+	syslog: bool("Log to syslog as well"),
+	"syslog-facility": string("Facility in syslog (default: LOCAL0)", "name"),
+	"syslog-name": string("Name in syslog (default: disco-template)", "name"),
 	compat: bool("Behave like consul-template where disco has another default ($DISCO_COMPAT=1)"),
 	v: bool("Print the version"),
 	version: { ...bool("Print the version"), hidden: true },
@@ -104,6 +108,7 @@ export interface CommandLine {
 	readonly once: boolean;
 	readonly dry: boolean;
 	readonly diff: boolean;
+	readonly showSecrets?: boolean;
 	readonly noCommands: boolean;
 	readonly timeoutMs?: number;
 	readonly parseOnly: boolean;
@@ -114,18 +119,9 @@ export interface CommandLine {
 
 /**
  * Reads the command line. Errors (all with exit code 13): those of `lib/flags`, `ARGUMENT_UNEXPECTED`, `SIGNAL_UNKNOWN`,
- * `WAIT_INVALID`, `TEMPLATE_FLAG_EMPTY`, `FLAG_UNSUPPORTED` (Vault and Nomad).
+ * `WAIT_INVALID`, `TEMPLATE_FLAG_EMPTY`.
  */
 export function parseCommandLine(args: readonly string[]): CommandLine {
-	for (const word of args) {
-		if (/^--?(?:vault|nomad)-/.test(word)) {
-			const name = word.replace(/^-+/, "").replace(/=.*/s, "");
-			throw new DiscoError(
-				"FLAG_UNSUPPORTED",
-				`option -${name} is not supported: disco-template does not read from Vault or Nomad`,
-			);
-		}
-	}
 	const { values, inOrder, rest, help } = parseFlags(args, optionSpecs);
 	if (rest.length > 0) {
 		const meant = rest[0] === args[0] ? nearest(rest[0] ?? "", commandNames) : undefined;
@@ -176,6 +172,7 @@ export function parseCommandLine(args: readonly string[]): CommandLine {
 	});
 	const layer: ConfigLayer = defined({
 		consul: nonEmpty(consul),
+		vault: vaultLayerOf(values),
 		exec: nonEmpty(exec),
 		templates: values.template === undefined ? undefined : templateLayers(inOrder),
 		source: values.source,
@@ -224,6 +221,7 @@ export function parseCommandLine(args: readonly string[]): CommandLine {
 		once: values.once ?? values.diff ?? false,
 		dry: values.dry ?? false,
 		diff: values.diff ?? false,
+		...(values["show-secrets"] === true ? { showSecrets: true } : {}),
 		noCommands: values["no-commands"] ?? false,
 		...(values.timeout === undefined ? {} : { timeoutMs: values.timeout }),
 		parseOnly: values["parse-only"] ?? false,
@@ -253,7 +251,7 @@ export function helpText(): string {
 	return [
 		"Usage: disco-template [options]",
 		"",
-		"  Render configuration files from services and keys, and run a command when a file changes. Templates are Go templates, or",
+		"  Render configuration files from services, keys and secrets, and run a command when a file changes. Templates are Go templates, or",
 		'  Handlebars if their names end in ".hbs" or ".handlebars".',
 		"",
 		"  disco-template -template 'haproxy.ctmpl:/etc/haproxy/haproxy.cfg:systemctl reload haproxy'",

@@ -1,4 +1,5 @@
 import type { Command } from "../../lib/process/command.ts";
+import type { AutoAuth, NomadLayer, ServerLayer, VaultLayer } from "../../lib/secrets/blocks.ts";
 
 /**
  * The settings from one source (the flags, a file, or the environment); settings that it does not contain are absent. Layers are
@@ -6,6 +7,9 @@ import type { Command } from "../../lib/process/command.ts";
  */
 export interface ConfigLayer {
 	readonly consul?: ConsulLayer;
+	readonly vault?: VaultLayer;
+	readonly autoAuth?: AutoAuth;
+	readonly nomad?: NomadLayer;
 	readonly templates?: readonly TemplateLayer[];
 	readonly groups?: readonly GroupLayer[];
 	/** `etcd=ADDRESS` */
@@ -202,6 +206,8 @@ export function mergeLayers(earlier: ConfigLayer, later: ConfigLayer): ConfigLay
 		...earlier,
 		...later,
 		...merged("consul", earlier.consul, later.consul, mergeConsul),
+		...merged("vault", earlier.vault, later.vault, mergeServer),
+		...merged("nomad", earlier.nomad, later.nomad, mergeServer),
 		...merged("exec", earlier.exec, later.exec, mergeExec),
 		...merged("wait", earlier.wait, later.wait, spread),
 		...merged("dedup", earlier.dedup, later.dedup, spread),
@@ -223,6 +229,16 @@ function mergeConsul(earlier: ConsulLayer, later: ConsulLayer): ConsulLayer {
 		...merged("auth", earlier.auth, later.auth, spread),
 		...merged("retry", earlier.retry, later.retry, spread),
 		...merged("ssl", earlier.ssl, later.ssl, spread),
+	};
+}
+
+function mergeServer<T extends ServerLayer>(earlier: T, later: T): T {
+	return {
+		...earlier,
+		...later,
+		...merged("retry", earlier.retry, later.retry, spread),
+		...merged("ssl", earlier.ssl, later.ssl, spread),
+		...merged("transport", earlier.transport, later.transport, spread),
 	};
 }
 

@@ -1,5 +1,8 @@
+import type { SyslogConfig } from "../../lib/log/syslog.ts";
 import type { Command } from "../../lib/process/command.ts";
 import type { EnvironmentFilter } from "../../lib/process/environment.ts";
+import type { NomadLayer } from "../../lib/secrets/blocks.ts";
+import type { VaultConfig } from "../../lib/secrets/settings.ts";
 import type { CertificateSettings } from "../certificates/index.ts";
 
 /** How long to wait until no more changes come before a template is rendered again. */
@@ -121,6 +124,7 @@ export interface TlsConfig {
 	readonly cert?: string;
 	readonly key?: string;
 	readonly caCert?: string;
+	readonly caCertBytes?: string;
 	readonly caPath?: string;
 	readonly serverName?: string;
 }
@@ -220,6 +224,12 @@ export interface RoutesConfig extends Pick<CertificateSettings, "dataFolder" | "
 /** The complete configuration, parsed once. The rest of the program never reads flags, files or variables. */
 export interface RuntimeConfig {
 	readonly consul: ConsulConfig;
+	readonly secrets: VaultConfig;
+	readonly nomad: NomadLayer;
+	readonly nomadRetry: RetryConfig | undefined;
+	/** Diffs and recordings may contain secrets. */
+	readonly showSecrets: boolean;
+	readonly syslog: SyslogConfig | undefined;
 	/** Address of an etcd from which keys are read instead of the agent. */
 	readonly etcdAddress?: string;
 	readonly templates: readonly TemplateConfig[];

@@ -1,10 +1,19 @@
 import type { Client } from "../../client/index.ts";
 import type { Clock } from "../../lib/env/index.ts";
+import type { SecretRequest } from "../../lib/secrets/request.ts";
+
+/** Sends a blocking query to Nomad. The value is undefined if a variable does not exist. */
+export type NomadRead = (
+	path: string,
+	parameters: Readonly<Record<string, string | undefined>>,
+	options: FetchOptions,
+) => Promise<Fetched>;
 
 /** The environment of a read. */
 export interface FetchContext {
 	readonly client: Client;
 	readonly clock: Clock;
+	readonly nomad?: NomadRead;
 }
 
 /** Options for one read of a dependency, which the watch sets. */
@@ -37,10 +46,16 @@ export interface Dependency {
 	readonly id: string;
 	/** Set if a failed read is not repeated, for example because a missing file does not come back by itself (RUNNER.md "Retries"). */
 	readonly noRetry?: true;
-	/** Set if the data does not come from the agent. Programs that share their data still read it themselves. */
+	/** Set if the data must not be shared, because it is secret or belongs to this machine. Each program reads it itself. */
 	readonly local?: true;
 	/** Set if this is a single key in the agent's own datacenter, which can be read together with others in one transaction. */
 	readonly key?: string;
+	/** The members of the value that must never be shown, such as `Auth.ClientToken`. */
+	readonly secret?: readonly string[];
+	/** Set if the data comes from Vault. The process then follows it, and `fetch` is not called. */
+	readonly vault?: SecretRequest;
+	/** Set if the data comes from Nomad, which has its own settings for retries. */
+	readonly server?: "nomad";
 	fetch(context: FetchContext, options: FetchOptions): Promise<Fetched>;
 }
 

@@ -17,6 +17,8 @@ export interface FunctionContext {
 	readonly haproxyServers?: ((backend: string) => Dependency) | undefined;
 	/** Provides routes, certificates and settings; absent if the configuration has no `routes` block. */
 	readonly routes?: Dependency | undefined;
+	/** The text of the template with its partials, and the file that it fills. */
+	readonly template?: { readonly text: string; readonly destination: string } | undefined;
 	/** Returns the wall-clock time. */
 	readonly nowMs: () => number;
 	/** Returns the store of `scratch`, which is empty at the start of a pass. */

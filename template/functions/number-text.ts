@@ -1,3 +1,5 @@
+import { type GoValue, goFloat, goMethod, integer, namedType, stringType, Typed } from "../gotmpl/index.ts";
+
 /**
  * Formats a float like Go's `strconv.FormatFloat(value, 'g', -1, 64)`, with an exponent below 1e-4 and from 10 to the power of
  * `exponentFrom` on (21 in Go).
@@ -27,4 +29,26 @@ export function plainDecimal(value: number): string {
 	return point >= digits.length
 		? sign + digits.padEnd(point, "0")
 		: `${sign}${digits.slice(0, point)}.${digits.slice(point)}`;
+}
+
+function wholeNumber(text: string): number | bigint | undefined {
+	return /^-?\d+$/.test(text) && BigInt.asIntN(64, BigInt(text)) === BigInt(text) ? integer(BigInt(text)) : undefined;
+}
+
+/** The type of numbers in secrets, which keep their text. */
+export const jsonNumberType = namedType("json.Number", stringType, {
+	String: goMethod("func() string", (text: string) => text),
+	MarshalJSON: goMethod("func() string", (text: string) => text),
+	Float64: goMethod("func() (float64, error)", Number),
+	Int64: goMethod("func() (int64, error)", (text: string) => {
+		const number = wholeNumber(text);
+		if (number === undefined) throw new Error(`strconv.ParseInt: parsing "${text}": invalid syntax`);
+		return number;
+	}),
+});
+
+/** Returns a `json.Number` as an int or a float64, as YAML and TOML write it. Other values stay as they are. */
+export function withoutJsonNumber(value: GoValue): GoValue {
+	if (!(value instanceof Typed) || value.type !== jsonNumberType) return value;
+	return wholeNumber(value.raw as string) ?? goFloat(Number(value.raw));
 }

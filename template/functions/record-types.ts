@@ -22,7 +22,7 @@ import {
 const textsToTexts = mapOf(stringType, stringType);
 
 /** A list of tags with the method `Contains`. */
-const serviceTagsType = namedType("dependency.ServiceTags", sliceOf(stringType), {
+export const serviceTagsType = namedType("dependency.ServiceTags", sliceOf(stringType), {
 	Contains: goMethod("func(string) bool", (tags: readonly string[], tag: string) => (tags ?? []).includes(tag)),
 });
 

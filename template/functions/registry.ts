@@ -60,9 +60,21 @@ const bound: readonly ((context: FunctionContext) => FunctionFamily)[] = [
 	timeFunctions,
 ];
 
+/** The functions for Vault, Nomad and certificates of services. Their code is loaded only for templates that name one. */
+const secretNames = [
+	...["secret", "secretExists", "secrets", "pkiCert", "caLeaf", "caRoots"],
+	...["nomadService", "nomadServices", "nomadVar", "nomadVarExists", "nomadVarList", "nomadVarListSafe"],
+];
+let secretFunctions: ((context: FunctionContext) => FunctionFamily) | undefined;
+
+async function loadSecretFunctions(): Promise<void> {
+	({ secretFunctions } = await import("./secrets.ts"));
+}
+
 /** Packages that some functions need, with an expression that matches templates that may use these functions. */
 const packages: readonly { readonly usedBy: RegExp; readonly load: () => Promise<void> }[] = [
 	{ usedBy: /regex/i, load: loadRegex },
+	{ usedBy: new RegExp(`\\b(?:${secretNames.join("|")})\\b`), load: loadSecretFunctions },
 	{ usedBy: /parseYAML/, load: loadYaml },
 	{ usedBy: /bcrypt|htpasswd/, load: loadBcrypt },
 ];
@@ -86,6 +98,7 @@ let impure: ReadonlySet<string> | undefined;
 export function isPure(name: string): boolean {
 	impure ??= new Set([
 		...impureNames,
+		...secretNames,
 		// Only the names are used; none of these functions is called.
 		...impureFamilies.flatMap((make) => Object.keys(make({} as FunctionContext))),
 	]);
@@ -95,13 +108,13 @@ export function isPure(name: string): boolean {
 /** Returns the names of all functions. */
 export function functionNames(): readonly string[] {
 	// None of these functions is called, so the context can be empty.
-	return [...pure, ...bound.map((make) => make({} as FunctionContext))].flatMap(Object.keys);
+	return [...pure, ...bound.map((make) => make({} as FunctionContext))].flatMap(Object.keys).concat(secretNames);
 }
 
 /** Returns all functions for one template. Functions that match a glob in `denylist` fail when they are called. */
 export function createFunctions(context: FunctionContext, denylist: readonly string[]): Map<string, GoFunction> {
 	const functions = new Map<string, GoFunction>();
-	for (const family of [...pure, ...bound.map((make) => make(context))]) {
+	for (const family of [...pure, ...bound.map((make) => make(context)), secretFunctions?.(context) ?? {}]) {
 		for (const [name, call] of Object.entries(family)) functions.set(name, call);
 	}
 	const patterns = denylist.map((glob) => globExpression(glob, "shell"));

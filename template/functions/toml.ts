@@ -1,7 +1,7 @@
 import { compareUtf8 } from "../../lib/json/index.ts";
 import { type GoValue, goFunc, kindOf, Typed } from "../gotmpl/index.ts";
 import type { FunctionFamily } from "./context.ts";
-import { plainDecimal } from "./number-text.ts";
+import { plainDecimal, withoutJsonNumber } from "./number-text.ts";
 import { elementsOf, entriesOf, fieldOf, numberOf, structTypeOf, textOf } from "./values.ts";
 
 /** The function `toTOML`, which writes the same text as consul-template's TOML library. */
@@ -63,7 +63,8 @@ function isTableList(value: GoValue): boolean {
 	return elements !== undefined && elements.length > 0 && elements.every(isTable);
 }
 
-function inline(value: GoValue): string {
+function inline(given: GoValue): string {
+	const value = withoutJsonNumber(given);
 	const text = textOf(value);
 	if (text !== undefined) return quoted(text);
 	const number = numberOf(value);

@@ -17,7 +17,7 @@ import {
 	wellFormed,
 } from "../gotmpl/index.ts";
 import type { FunctionFamily } from "./context.ts";
-import { floatText } from "./number-text.ts";
+import { floatText, withoutJsonNumber } from "./number-text.ts";
 import { elementsOf, entriesOf, fieldOf, numberOf, structTypeOf, textOf } from "./values.ts";
 
 /** The YAML reader, after `loadYaml` has loaded it. */
@@ -59,7 +59,7 @@ function outputOf(value: GoValue): YamlOutput {
 		return new Map([...struct.fields.keys()].map((name) => [name.toLowerCase(), outputOf(fieldOf(value, name))]));
 	}
 	const entries = entriesOf(value);
-	if (entries === undefined) return scalarOf(value);
+	if (entries === undefined) return scalarOf(withoutJsonNumber(value));
 	return new Map(entries.sort(([a], [b]) => compareKeys(a, b)).map(([key, item]) => [scalarOf(key), outputOf(item)]));
 }
 

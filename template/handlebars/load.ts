@@ -37,9 +37,11 @@ export async function loadHandlebarsTemplate(
 	}
 	const engine = Handlebars.create();
 	const partials = namedPartials(name, text, config);
-	await preloadFunctions([text, ...Object.values(partials)].join("\n"));
+	const wholeText = [text, ...Object.values(partials)].join("\n");
+	await preloadFunctions(wholeText);
 	const recorder = createRecorder(world, {
 		text,
+		template: { text: wholeText, destination: config.destination },
 		sandboxPath: config.sandboxPath,
 		executeNamed: (template) => {
 			throw new Error(`executeTemplate ${JSON.stringify(template)}: use {{> ${template}}} in Handlebars`);

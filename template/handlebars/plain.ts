@@ -35,6 +35,8 @@ export function plainOf(value: GoValue): unknown {
 	const struct = structTypeOf(value);
 	if (struct !== undefined) {
 		if ((value as Typed).raw === undefined) return null;
+		// Handlebars has no methods, so it could not print such an item.
+		if (struct.text === "dependency.NomadVarItem") return fieldOf(value, "Value");
 		const plain = plainObject(struct.fields.keys(), (name) => fieldOf(value, name));
 		return withOrigin(plain, value);
 	}

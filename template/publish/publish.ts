@@ -8,6 +8,8 @@ import { type Existing, type PreparedFile, prepareFile } from "./write-file.ts";
 export interface PublishedFile {
 	readonly settings: TemplateConfig;
 	readonly text: string;
+	/** Its template has used a secret, so the text must not be shown. */
+	readonly isSecret?: boolean;
 }
 
 /** The result of writing files. */

@@ -3,7 +3,6 @@ import { DiscoError, errorMessage } from "../../lib/errors.ts";
 import type { Logger } from "../../lib/log/index.ts";
 import { quoteShort } from "../../lib/text/index.ts";
 import type { TemplateConfig } from "../config/index.ts";
-import { preloadFunctions } from "../functions/index.ts";
 import { type Template as GoTemplate, type GoValue, goFunc, parse } from "../gotmpl/index.ts";
 import type { Template } from "../runner/index.ts";
 import { type BundledFile, bundleText } from "./bundle.ts";
@@ -41,7 +40,6 @@ export async function forEachTemplate(
 	log: Logger,
 ): Promise<Template> {
 	const { name, recorder } = renderer;
-	await preloadFunctions(`${pipeline} ${config.destination}`);
 	let elements: GoValue[] = [];
 	const functions = new Map(renderer.functions).set(
 		collector,

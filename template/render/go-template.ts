@@ -22,6 +22,7 @@ export async function loadGoTemplate(
 	let budget: Budget = newBudget();
 	const recorder = createRecorder(world, {
 		text,
+		template: { text: texts.join("\n"), destination: config.destination },
 		sandboxPath: config.sandboxPath,
 		executeNamed(template, data) {
 			if (!parsed.templates.includes(template)) {

@@ -53,6 +53,7 @@ export function createRecorder(
 	options: {
 		/** The text of the template, to convert offsets to positions. */
 		readonly text: string;
+		readonly template?: FunctionContext["template"];
 		readonly sandboxPath: string | undefined;
 		readonly executeNamed: FunctionContext["execute"];
 	},
@@ -87,6 +88,7 @@ export function createRecorder(
 			nowMs: world.nowMs,
 			haproxyServers: world.haproxyServers,
 			routes: world.routes,
+			template: options.template,
 			sandboxPath: options.sandboxPath,
 			sandboxesEffects: !world.compat,
 			compat: world.compat,

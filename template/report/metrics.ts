@@ -48,6 +48,11 @@ export const templateMetrics = {
 	disco_template_refused_total: { type: "counter", help: "New files refused by limits or check." },
 	disco_template_rendered_total: { type: "counter", help: "Times the files of a template changed." },
 	disco_template_rolled_back_total: { type: "counter", help: "Files restored after a failed command or verify." },
+	disco_template_secret_expiry_seconds: {
+		type: "gauge",
+		unit: "seconds",
+		help: "Unix time at which the Vault token, a lease or a certificate ends.",
+	},
 	disco_template_stale: { type: "gauge", help: "1 when a template's data is older than its max_age." },
 	disco_template_waits: { type: "gauge", help: "Missing data of a template." },
 	disco_template_watch_restarts_total: { type: "counter", help: "Watches restarted because they got no answer." },
@@ -74,6 +79,9 @@ export function templateFamilies(status: Status): readonly MetricFamily[] {
 			disco_template_refused_total: each(({ Refused }) => Refused),
 			disco_template_rendered_total: each(({ Rendered }) => Rendered),
 			disco_template_rolled_back_total: each(({ RolledBack }) => RolledBack),
+			disco_template_secret_expiry_seconds: (status.Expiries ?? []).map(({ Name, Kind, EndsAt }) =>
+				point({ secret: Name, kind: Kind }, Date.parse(EndsAt) / 1000),
+			),
 			disco_template_stale: each(({ State }) => Number(State === "stale")),
 			disco_template_waits: each(({ WaitsFor }) => WaitsFor.length),
 			disco_template_watch_restarts_total: WatchRestarts,

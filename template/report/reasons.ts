@@ -14,6 +14,9 @@ export const asked: Reason = { code: "asked", text: "no answer yet" };
 /** Returns the reason for a failed read. */
 export function reasonOf(error: Error & { readonly code?: string }): Reason {
 	if (error.code === "READ_DENIED") return { code: "denied", text: error.message };
+	if (error.code === "VAULT_SECRET_MISSING") return { code: "absent", text: error.message };
+	if (error.code === "VAULT_STATUS" && "status" in error && error.status === 403)
+		return { code: "denied", text: error.message };
 	if (error instanceof HttpStatusError) {
 		if (error.status === 403) return { code: "denied", text: `the token has no permission: ${error.body}` };
 		if (/no path to datacenter/i.test(error.body)) {

@@ -1,3 +1,4 @@
+import type { Expiry } from "../../lib/secrets/vault.ts";
 import { type HaproxyStatus, haproxyText } from "../haproxy/index.ts";
 import type { BalancerStatus } from "../routes/index.ts";
 import type { TemplateReport } from "../runner/index.ts";
@@ -39,6 +40,8 @@ export interface Status {
 	/** Watches whose last read has failed; templates keep using the last data. */
 	readonly Failing: readonly FailingWatch[];
 	readonly Templates: readonly TemplateStatus[];
+	/** When the token, the leases and the certificates from Vault end; absent if there are none. */
+	readonly Expiries?: readonly Expiry[];
 	/** Absent if the configuration has no `haproxy` blocks. */
 	readonly Haproxy?: readonly HaproxyStatus[];
 	/** Absent if the configuration has no `routes` block. */
@@ -69,13 +72,30 @@ export function templateStatus(
 	};
 }
 
+/** Returns the status without secrets. Errors may quote one, and the name of a dependency may be made from one. */
+export function redactedStatus(status: Status, redact: (text: string) => string): Status {
+	const safe = <T extends FailingWatch | WaitStatus>(one: T): T => ({
+		...one,
+		Dependency: redact(one.Dependency),
+		Text: redact(one.Text),
+	});
+	const Templates = status.Templates.map((template) => ({
+		...template,
+		WaitsFor: template.WaitsFor.map(safe),
+		Dependencies: template.Dependencies.map(redact),
+		Error: template.Error === null ? null : redact(template.Error),
+	}));
+	return { ...status, Templates, Failing: status.Failing.map(safe) };
+}
+
 /** Returns a line about missing data: `t.ctmpl:3:5 waits for kv.block(a): does not exist`. */
 function waitLine({ At, Dependency, Text }: WaitStatus): string {
 	return `${At} waits for ${Dependency}: ${Text}`;
 }
 
 /** Returns the status as text for a terminal. */
-export function statusText({ Ready, Agent, Watches, Failing, Templates, Haproxy = [], Balancer }: Status): string {
+export function statusText(status: Status): string {
+	const { Ready, Agent, Watches, Failing, Templates, Expiries = [], Haproxy = [], Balancer } = status;
 	const lines = [`${Ready ? "ready" : "not ready"}: ${Templates.length} templates, ${Watches} watches, agent ${Agent}`];
 	for (const template of Templates) {
 		const name = template.Destination === "" ? template.Name : `${template.Name} -> ${template.Destination}`;
@@ -91,6 +111,7 @@ export function statusText({ Ready, Agent, Watches, Failing, Templates, Haproxy 
 		if (template.Error !== null) lines.push(`          ${template.Error}`);
 	}
 	for (const { Dependency, Since, Text } of Failing) lines.push(`failing   ${Dependency} since ${Since}: ${Text}`);
+	for (const { Name, Kind, EndsAt } of Expiries) lines.push(`ends      ${Name} at ${EndsAt}  (${Kind})`);
 	for (const problem of Balancer?.Problems ?? []) lines.push(`balancer  ${problem}`);
 	for (const { State, Address, Service, Ready, Total, Problems } of Balancer?.Routes ?? []) {
 		lines.push(`${State.padEnd(8)}  ${Address} -> ${Service}  (${Ready} of ${Total} instances)`);

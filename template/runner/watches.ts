@@ -37,6 +37,8 @@ export interface WatchSettings {
 	readonly maxStaleMs: number;
 	/** Retries after failures. Undefined: none; `attempts` 0: no limit. */
 	readonly retry?: { readonly attempts: number; readonly backoffMs: number; readonly maxBackoffMs: number } | undefined;
+	/** The same for Nomad. */
+	readonly nomadRetry?: WatchSettings["retry"];
 	/** Whether dependencies with `noRetry` are given up after their first failure. */
 	readonly honourNoRetry: boolean;
 	/** Stop after the first value (`-once`). */
@@ -155,7 +157,8 @@ async function follow(
 	signal: AbortSignal,
 	pulse: Pulse,
 ): Promise<void> {
-	const { clock, retry } = settings;
+	const { clock } = settings;
+	const retry = dependency.server === "nomad" ? settings.nomadRetry : settings.retry;
 	const noRetry = settings.honourNoRetry && dependency.noRetry === true;
 	let retries = 0;
 	let isFirst = true;

@@ -65,6 +65,7 @@ function tlsOptions({ tls }: ConsulConfig): Pick<ClientOptions, "tlsEnabled" | "
 		tls: {
 			verify: tls.verify,
 			...(tls.caCert === undefined ? {} : { caFile: tls.caCert }),
+			...(tls.caCertBytes === undefined ? {} : { caText: tls.caCertBytes }),
 			...(tls.caPath === undefined ? {} : { caFolder: tls.caPath }),
 			...(tls.cert === undefined ? {} : { certFile: tls.cert }),
 			...(tls.key === undefined ? {} : { keyFile: tls.key }),

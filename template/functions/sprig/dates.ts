@@ -10,7 +10,7 @@ interface Time {
 	readonly ms: number;
 }
 
-const timeType = structType(
+export const timeType = structType(
 	"time.Time",
 	{},
 	{

@@ -1,14 +1,31 @@
 import type { AgentOptions } from "node:https";
-import { DiscoError, errorMessage } from "../../lib/errors.ts";
-import { clientTls } from "../../lib/tls/client.ts";
-import { keyFault, type PemFile } from "../../lib/tls/key-fault.ts";
-import { certificatesBelow, certificatesIn, readPemText } from "../../lib/tls/pem.ts";
-import { systemAuthorities } from "../../lib/tls/system-authorities.ts";
-import type { ClientTls } from "../options.ts";
+import { DiscoError, errorMessage } from "../errors.ts";
+import { clientTls } from "./client.ts";
+import { keyFault, type PemFile } from "./key-fault.ts";
+import { certificatesBelow, certificatesIn, readPemText } from "./pem.ts";
+import { systemAuthorities } from "./system-authorities.ts";
+
+/** The TLS settings of a client, as users give them. */
+export interface ClientFiles {
+	readonly caFile?: string | undefined;
+	/** The certificates (PEM) themselves, instead of `caFile`. */
+	readonly caText?: string | undefined;
+	readonly caFolder?: string | undefined;
+	/** Authorities to trust in addition to the system's, if no others are given. */
+	readonly moreAuthorities?: readonly string[] | undefined;
+	readonly certFile?: string | undefined;
+	readonly keyFile?: string | undefined;
+	readonly serverName?: string | undefined;
+	readonly verify?: boolean | undefined;
+}
 
 /** Reads the files that a client needs for TLS. Error: `TLS_FILE_UNREADABLE`, which names the file and the problem. */
-export function tlsOptions(given: ClientTls): AgentOptions {
+export function tlsOptions(given: ClientFiles): AgentOptions {
+	if (given.caText?.includes("-----BEGIN CERTIFICATE-----") === false) {
+		throw unusable("ca_cert_bytes", "the setting", "has no certificate", "the text of a PEM file");
+	}
 	const authorities = [
+		...(given.caText === undefined ? [] : [given.caText.replace(/^[ \t]+/gm, "")]),
 		...(given.caFile === undefined ? [] : [certificates(given.caFile, "CA file")]),
 		...(given.caFolder === undefined ? [] : certificatesOfFolder(given.caFolder)),
 	];

@@ -3,8 +3,8 @@ import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, expect, test } from "vitest";
-import { testAuthority } from "../../lib/x509/testing/test-authority.ts";
-import { tlsOptions } from "./tls-files.ts";
+import { testAuthority } from "../x509/testing/test-authority.ts";
+import { tlsOptions } from "./client-files.ts";
 
 const folder = mkdtempSync(join(tmpdir(), "tls-files-"));
 afterAll(() => rmSync(folder, { recursive: true }));

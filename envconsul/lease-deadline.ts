@@ -1,0 +1,39 @@
+import type { Clock, Timer } from "../lib/env/index.ts";
+
+/** Says when a restart can no longer wait for other programs, because a secret of the running child is about to end. */
+export class LeaseDeadline {
+	readonly #clock: Clock;
+	readonly #onDue: () => void;
+	#due = new AbortController();
+	#planned: { readonly atMs: number; readonly timer: Timer } | undefined;
+
+	constructor(clock: Clock, onDue: () => void) {
+		this.#clock = clock;
+		this.#onDue = onDue;
+	}
+
+	/** Is aborted when half of the secret's remaining time has passed. The other half is for the restart. */
+	get signal(): AbortSignal {
+		return this.#due.signal;
+	}
+
+	/** Records that a replaced secret ends at this monotonic time. */
+	endsAt(endMs: number): void {
+		const nowMs = this.#clock.monotonicMs();
+		const delayMs = Math.max(0, (endMs - nowMs) / 2);
+		if (this.#planned !== undefined && this.#planned.atMs <= nowMs + delayMs) return;
+		this.#planned?.timer.cancel();
+		const timer = this.#clock.after(delayMs, () => {
+			this.#due.abort();
+			this.#onDue();
+		});
+		this.#planned = { atMs: nowMs + delayMs, timer };
+	}
+
+	/** Records that the child has the present secrets. */
+	clear(): void {
+		this.#planned?.timer.cancel();
+		this.#planned = undefined;
+		if (this.#due.signal.aborted) this.#due = new AbortController();
+	}
+}

@@ -1,0 +1,52 @@
+import { isDeepStrictEqual } from "node:util";
+import type { DiscoError } from "../lib/errors.ts";
+import type { ProcessSecrets } from "../lib/secrets/process-secrets.ts";
+import { type Secret, versionedData } from "../lib/secrets/request.ts";
+import type { Config } from "./config.ts";
+import type { SecretAnswer } from "./environment.ts";
+import type { SecretSource } from "./source.ts";
+import type { SourceWatcher } from "./watch-sources.ts";
+
+interface Options {
+	readonly config: Pick<Config, "sources" | "cachesSecrets">;
+	readonly secrets: Pick<ProcessSecrets, "follow">;
+	/** `formerEndMs` is the monotonic time at which the previous secret stops working, if it does. */
+	readonly onAnswer: (answer: SecretAnswer, formerEndMs: number | undefined) => void;
+	/** Called when Vault does not answer and the cache may have the secrets. */
+	readonly onTrouble: () => void;
+	readonly onFailure: (error: DiscoError) => void;
+}
+
+/** Follows the sources in Vault. */
+export function watchSecrets(options: Options): SourceWatcher {
+	const stops = options.config.sources.flatMap((source) => (source.kind === "secret" ? follow(source, options) : []));
+	return {
+		close() {
+			for (const stop of stops) stop.abort("closed");
+		},
+	};
+}
+
+function follow(source: SecretSource, { config, secrets, onAnswer, onTrouble, onFailure }: Options): AbortController {
+	const stop = new AbortController();
+	let last: Secret | null | undefined;
+	let changes = 0;
+	// The cache is for a Vault that does not answer, not for a missing right or secret.
+	const troubled = (error: DiscoError) => {
+		if (config.cachesSecrets && error.retryable) onTrouble();
+	};
+	const onValue = (value: unknown, formerEndMs: number | undefined) => {
+		const secret = value as Secret | null;
+		// Each program has its own leases, so only the changes of static secrets are the same for all of them.
+		if (last !== undefined && formerEndMs === undefined && !isDeepStrictEqual(last?.Data, secret?.Data)) changes++;
+		last = secret;
+		const version = (secret && versionedData(secret)?.version) ?? changes;
+		onAnswer({ kind: "secret", source, secret, version: JSON.stringify(version) }, formerEndMs);
+	};
+	const failed = (error: DiscoError) => {
+		troubled(error);
+		onFailure(error);
+	};
+	secrets.follow(source.request, { onValue, onTrouble: troubled, onFailure: failed }, stop.signal);
+	return stop;
+}

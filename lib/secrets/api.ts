@@ -1,0 +1,114 @@
+import { DiscoError } from "../errors.ts";
+import { type Connection, encodePath } from "./connection.ts";
+import { parseExactJson } from "./exact-json.ts";
+import type { VaultSettings } from "./settings.ts";
+
+export type Data = Readonly<Record<string, unknown>>;
+
+/** The body of Vault's answers. */
+export interface VaultAnswer {
+	readonly request_id?: string;
+	readonly lease_id?: string;
+	readonly lease_duration?: number;
+	readonly renewable?: boolean;
+	readonly data?: Data | null;
+	readonly warnings?: readonly string[] | null;
+	readonly errors?: readonly string[];
+	readonly auth?: {
+		readonly client_token: string;
+		readonly accessor?: string;
+		readonly policies?: readonly string[];
+		readonly metadata?: Readonly<Record<string, string>> | null;
+		readonly lease_duration: number;
+		readonly renewable: boolean;
+	} | null;
+	readonly wrap_info?: {
+		readonly token: string;
+		readonly ttl: number;
+		readonly creation_time: string;
+		readonly wrapped_accessor?: string;
+	} | null;
+}
+
+/** Vault has answered with an error. Code `VAULT_STATUS`. */
+export class VaultError extends DiscoError {
+	readonly status: number;
+	/** Vault's own words. */
+	readonly reason: string;
+
+	constructor(status: number, reason: string, what: string) {
+		super("VAULT_STATUS", `Vault answered ${status} to ${what}: ${reason}`, {
+			retryable: status >= 500 || status === 429 || status === 412,
+		});
+		this.status = status;
+		this.reason = reason;
+	}
+}
+
+/** Returns whether an error is an answer with one of these statuses. */
+export function hasStatus(error: unknown, ...statuses: readonly number[]): error is VaultError {
+	return error instanceof VaultError && statuses.includes(error.status);
+}
+
+export interface Call {
+	readonly token: string;
+	/** With data, the call writes. */
+	readonly data?: Data | undefined;
+	readonly query?: string | undefined;
+	readonly namespace?: string | undefined;
+	readonly timeoutMs?: number | undefined;
+}
+
+/** Sends one request to Vault. Returns undefined for an answer without content. Errors: `VaultError`, and those of the connection. */
+export type Api = (path: string, call: Call) => Promise<VaultAnswer | undefined>;
+
+export const requestMsMax = 60_000;
+
+export function vaultApi(connection: Connection, settings: VaultSettings): Api {
+	return async (path, { token, data, query, namespace = settings.namespace, timeoutMs = requestMsMax }) => {
+		const method = data === undefined ? "GET" : "PUT";
+		const { status, text } = await connection.send({
+			method,
+			target: `/v1/${encodePath(path)}${query ? `?${query}` : ""}`,
+			headers: {
+				"User-Agent": settings.userAgent,
+				"X-Vault-Request": "true",
+				...(token === "" ? {} : { "X-Vault-Token": token }),
+				...(namespace === "" ? {} : { "X-Vault-Namespace": namespace }),
+				...(data === undefined ? {} : { "Content-Type": "application/json" }),
+			},
+			body: data === undefined ? undefined : JSON.stringify(data),
+			timeoutMs,
+		});
+		const answer = answerOf(text);
+		if (status >= 200 && status < 300 && (answer !== undefined || text === "")) return answer;
+		const reason = reasonOf(answer, status, text);
+		const advice = status === 403 && token === "" ? "; no token is set: set VAULT_TOKEN or configure a login" : "";
+		throw new VaultError(status, reason + advice, `${method} ${path}`);
+	};
+}
+
+function answerOf(text: string): VaultAnswer | undefined {
+	try {
+		const answer = parseExactJson(text);
+		return typeof answer === "object" && answer !== null ? answer : undefined;
+	} catch {
+		// The parser's error may quote a secret, so the caller reports only that the answer is not JSON.
+		return undefined;
+	}
+}
+
+function reasonOf(answer: VaultAnswer | undefined, status: number, text: string): string {
+	if (text.startsWith("Client sent an HTTP request to an HTTPS server")) return "it expects HTTPS; use https://";
+	if (answer === undefined) return status < 300 ? "the answer is not JSON; check the address" : "no reason given";
+	const words = [answer.errors, answer.warnings].flat().filter((each) => typeof each === "string");
+	// Several errors come as a list with a heading.
+	const reason = words.join("; ").replace(/^\d+ errors? occurred:\s+\* /, "");
+	return (
+		reason
+			.trim()
+			.replace(/\s+\* /g, "; ")
+			.replace(/\s+/g, " ")
+			.slice(0, 1000) || "no reason given"
+	);
+}

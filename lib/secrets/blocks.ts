@@ -1,0 +1,140 @@
+/** The blocks `vault`, `auto_auth` and `nomad` of configuration files. Every start loads this file, so it imports no client. */
+import { type Decoded, type Field, field, invalidValue } from "../hcl/index.ts";
+
+const { bool, durationMs, int, object, text } = field;
+
+export const retryBlock = object({ enabled: bool, attempts: int, backoff: durationMs, max_backoff: durationMs });
+
+export const sslBlock = object({
+	enabled: bool,
+	verify: bool,
+	cert: text,
+	key: text,
+	ca_cert: text,
+	ca_cert_bytes: text,
+	ca_path: text,
+	server_name: text,
+});
+
+export const transportBlock = object({
+	dial_keep_alive: durationMs,
+	dial_timeout: durationMs,
+	disable_keep_alives: bool,
+	idle_conn_timeout: durationMs,
+	max_conns_per_host: int,
+	max_idle_conns: int,
+	max_idle_conns_per_host: int,
+	tls_handshake_timeout: durationMs,
+});
+
+const server = {
+	address: text,
+	enabled: bool,
+	namespace: text,
+	token: text,
+	retry: retryBlock,
+	ssl: sslBlock,
+	transport: transportBlock,
+};
+
+const threshold = field.parsed((given) => {
+	const share = Number(given);
+	return share > 0 && share <= 1 ? share : undefined;
+}, "a number above 0 and up to 1, such as 0.9");
+
+const vault = {
+	...server,
+	vault_agent_token_file: text,
+	renew_token: bool,
+	unwrap_token: bool,
+	client_user_agent: text,
+	default_lease_duration: durationMs,
+	lease_renewal_threshold: threshold,
+	k8s_auth_role_name: text,
+	k8s_service_account_token: text,
+	k8s_service_account_token_path: text,
+	k8s_service_mount_path: text,
+	revoke_on_exit: bool,
+	/** Old versions of consul-template had this key, and copied files still contain it. It has no effect. */
+	grace: durationMs,
+};
+const nomad = { ...server, auth_username: text, auth_password: text };
+
+export const vaultBlock = object(vault);
+export const nomadBlock = object(nomad);
+export type ServerLayer = Decoded<typeof server>;
+export type VaultLayer = Decoded<typeof vault>;
+export type NomadLayer = Decoded<typeof nomad>;
+
+/** Reads blocks that name their type as a label (`method "jwt" { }`) or with the key `type`, as Vault Agent does. */
+function typed<T extends { readonly type?: string }>(block: Field<T>): Field<readonly T[]> {
+	return {
+		decode: (entries, path) =>
+			entries
+				.flatMap(({ value }) => (value.kind === "list" ? value.items : [value]))
+				.map((value) => {
+					const [label, more] = value.kind === "object" ? value.entries : [];
+					const isLabelled = label !== undefined && more === undefined && !/^(?:type|config)$/.test(label.key);
+					if (isLabelled) return { ...block.decode([label], path), type: label.key };
+					return block.decode([{ key: "", at: value.at, value }], path);
+				}),
+	};
+}
+
+const method = {
+	type: text,
+	mount_path: text,
+	namespace: text,
+	config: object({
+		role: text,
+		role_id_file_path: text,
+		secret_id_file_path: text,
+		secret_id_response_wrapping_path: text,
+		remove_secret_id_file_after_reading: bool,
+		token_path: text,
+		path: text,
+		remove_jwt_after_reading: bool,
+		name: text,
+		ca_cert: text,
+		client_cert: text,
+		client_key: text,
+		token_file_path: text,
+	}),
+};
+export type AuthMethod = Decoded<typeof method>;
+
+/** The keys of `config` that each method needs. */
+const requiredKeys = new Map<string, readonly (keyof NonNullable<AuthMethod["config"]>)[]>([
+	["approle", ["role_id_file_path"]],
+	["kubernetes", ["role"]],
+	["jwt", ["path"]],
+	["cert", []],
+	["token_file", ["token_file_path"]],
+]);
+
+const autoAuth = object({
+	method: typed(object(method)),
+	sink: typed(object({ type: text, config: object({ path: text, mode: int }) })),
+});
+
+/** Vault Agent's block `auto_auth`: how to log in, and which files get the token. */
+export interface AutoAuth {
+	readonly method: AuthMethod;
+	readonly sinks: readonly { readonly path: string; readonly mode: number }[];
+}
+
+export const autoAuthBlock = field.custom((node, path): AutoAuth => {
+	const { method: [first, second] = [], sink = [] } = autoAuth.decode([{ key: "", at: node.at, value: node }], path);
+	const required = requiredKeys.get(first?.type ?? "");
+	if (first === undefined || second !== undefined || required === undefined) {
+		throw invalidValue(node, path, `a block with one method of ${[...requiredKeys.keys()].join(", ")}`);
+	}
+	const missing = required.find((key) => !first.config?.[key]);
+	if (missing !== undefined) throw invalidValue(node, path, `complete: method ${first.type} needs config.${missing}`);
+	const sinks = sink.map(({ type, config }) => {
+		if (type !== "file" || !config?.path)
+			throw invalidValue(node, path, 'complete: write sink "file" with config.path');
+		return { path: config.path, mode: config.mode ?? 0o640 };
+	});
+	return { method: first, sinks };
+});

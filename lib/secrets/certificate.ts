@@ -1,0 +1,99 @@
+import { createPrivateKey, X509Certificate } from "node:crypto";
+import { DiscoError } from "../errors.ts";
+import { formatIpAddress, parseIpAddress } from "../ip-address.ts";
+import { readTextFileSync } from "../node/read-text.ts";
+import type { Data } from "./api.ts";
+import type { SecretRequest } from "./request.ts";
+
+/** The value of `pkiCert`, and when the certificate is valid (wall clock). */
+export interface Certificate {
+	readonly value: { readonly Cert: string; readonly Key: string; readonly CA: string; readonly CAChain: string[] };
+	readonly fromMs: number;
+	readonly untilMs: number;
+}
+
+/** Returns the certificates and keys in a text, which may be indented. Damaged certificates are left out. */
+function blocksIn(text: string): { readonly certificates: X509Certificate[]; readonly keys: string[] } {
+	const blocks = [...text.matchAll(/-----BEGIN ([A-Z ]+)-----([\sA-Za-z\d+/=]+)-----END \1-----/g)].map(
+		([, type = "", body = ""]) => {
+			const lines = body.replace(/\s/g, "").replace(/.{1,64}/g, "$&\n");
+			return { type, pem: `-----BEGIN ${type}-----\n${lines}-----END ${type}-----\n` };
+		},
+	);
+	const pems = (ending: string) => [
+		...new Set(blocks.filter(({ type }) => type.endsWith(ending)).map(({ pem }) => pem)),
+	];
+	return {
+		certificates: pems("CERTIFICATE").flatMap((pem) => ifValid(() => new X509Certificate(pem)) ?? []),
+		keys: pems("PRIVATE KEY"),
+	};
+}
+
+/** Returns undefined for a file or a block that cannot be read, because a new certificate then replaces it. */
+function ifValid<T>(read: () => T): T | undefined {
+	try {
+		return read();
+	} catch {
+		return undefined;
+	}
+}
+
+function certificateOf(leaf: X509Certificate, key: string | undefined, chain: readonly X509Certificate[]): Certificate {
+	const CAChain = chain.map(String);
+	return {
+		value: { Cert: String(leaf), Key: key ?? "", CA: CAChain[0] ?? "", CAChain },
+		fromMs: Date.parse(leaf.validFrom),
+		untilMs: Date.parse(leaf.validTo),
+	};
+}
+
+/** Returns the certificate in Vault's answer. Error: `VAULT_ANSWER_INVALID`. */
+export function issuedCertificate(data: Data, path: string): Certificate {
+	const members = ["certificate", "private_key", "issuing_ca", "ca_chain"].flatMap((name) => data[name]);
+	const { certificates, keys } = blocksIn(members.filter((member) => typeof member === "string").join("\n"));
+	const [leaf, ...chain] = certificates;
+	if (leaf !== undefined) return certificateOf(leaf, keys[0], chain);
+	throw new DiscoError("VAULT_ANSWER_INVALID", `the answer of ${path} has no certificate in PEM format`);
+}
+
+/** Returns the certificates in the request's files that have its names and all parts that the templates need. */
+export function storedCertificates({ files = [], data = {} }: SecretRequest): readonly Certificate[] {
+	const { certificates, keys } = blocksIn(files.map(({ path }) => ifValid(() => readTextFileSync(path))).join("\n"));
+	const authorities = certificates.filter(({ ca }) => ca);
+	return certificates.flatMap((leaf) => {
+		if (leaf.ca || !hasNames(leaf, data)) return [];
+		const key = keys.find((pem) => ifValid(() => leaf.checkPrivateKey(createPrivateKey(pem))));
+		const chain = [leaf];
+		for (const child of chain) {
+			chain.push(
+				...authorities.filter((one) => !chain.includes(one) && child.checkIssued(one) && child.verify(one.publicKey)),
+			);
+		}
+		const lacksKey = key === undefined && data["csr"] === undefined && files.some(({ needsKey }) => needsKey);
+		const lacksAuthority = chain.length === 1 && files.some(({ needsAuthority }) => needsAuthority);
+		return lacksKey || lacksAuthority ? [] : [certificateOf(leaf, key, chain.slice(1))];
+	});
+}
+
+/** Returns whether a certificate has exactly the requested names, or else the key of the signing request. */
+function hasNames(leaf: X509Certificate, data: Readonly<Record<string, string>>): boolean {
+	const { csr, common_name: commonName = "" } = data;
+	if (csr !== undefined) {
+		const request = Buffer.from(csr.replace(/-----[A-Z ]+-----/g, ""), "base64");
+		if (!request.includes(leaf.publicKey.export({ type: "spki", format: "der" }))) return false;
+	}
+	const subject = plainName(/^CN=(.*)$/m.exec(leaf.subject ?? "")?.[1]?.replace(/\\(.)/g, "$1") ?? "");
+	if (commonName !== "" && plainName(commonName) !== subject) return false;
+	const wanted = ["alt_names", "ip_sans", "uri_sans"].flatMap((name) => data[name]?.split(",") ?? []).map(plainName);
+	const found = (leaf.subjectAltName ?? "")
+		.split(", ")
+		.flatMap((entry) => /^(?:DNS|IP Address|URI|email):(.*)/.exec(entry)?.[1] ?? [])
+		.map(plainName);
+	if (!wanted.every((name) => name === "" || name === subject || found.includes(name))) return false;
+	return csr !== undefined || found.every((name) => name === subject || wanted.includes(name));
+}
+
+function plainName(name: string): string {
+	const address = parseIpAddress(name.trim());
+	return address === undefined ? name.trim().toLowerCase() : formatIpAddress(address);
+}

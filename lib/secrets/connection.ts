@@ -1,0 +1,212 @@
+import http, { type IncomingHttpHeaders, type IncomingMessage } from "node:http";
+import { DiscoError, errorCode, errorMessage } from "../errors.ts";
+import { type HttpProxy, type ProxyTarget, proxyFor, tunnel } from "../http-proxy.ts";
+import type { ClientFiles } from "../tls/client-files.ts";
+
+export type Variables = Readonly<Record<string, string | undefined>>;
+
+export interface ConnectionSettings {
+	/** The server's name in messages. */
+	readonly name: string;
+	/** `http://...`, `https://...` or `unix://PATH`. */
+	readonly address: string;
+	readonly tls: ClientFiles;
+	readonly connectMs: number;
+	/** How long an unused connection stays open; 0 opens one for each request. */
+	readonly idleMs: number;
+	readonly connectionsMax: number;
+	/** The environment, which may name a proxy. */
+	readonly variables: Variables;
+}
+
+export interface Request {
+	readonly method: "GET" | "PUT";
+	/** The encoded path with its query. */
+	readonly target: string;
+	readonly headers: Readonly<Record<string, string>>;
+	readonly body?: string | undefined;
+	readonly timeoutMs: number;
+	readonly signal?: AbortSignal | undefined;
+}
+
+export interface Answer {
+	readonly status: number;
+	readonly headers: IncomingHttpHeaders;
+	readonly text: string;
+}
+
+/** HTTP to Vault or Nomad. */
+export interface Connection {
+	/** Errors: `SERVER_UNREACHABLE`, `ADDRESS_INVALID`, `TLS_FILE_UNREADABLE`, `PROXY_INVALID`. */
+	send(request: Request): Promise<Answer>;
+	/** Closes the connections that are not in use. Requests in progress may create a lease, so they continue. */
+	close(): void;
+}
+
+/** Vault's own limit for requests, and so for secrets. */
+const answerBytesMax = 32 * 1024 * 1024;
+
+/** The way to one server. */
+interface Route {
+	readonly start: typeof http.request;
+	readonly options: http.RequestOptions & { readonly agent: http.Agent };
+	/** The text before each target. */
+	readonly prefix: string;
+	readonly headers: Readonly<Record<string, string>>;
+}
+
+export function openConnection(settings: ConnectionSettings): Connection {
+	const routes = new Map<string, Promise<Route>>();
+	const sendTo = async (address: string, request: Request): Promise<Answer> => {
+		const opening = routes.get(address) ?? openRoute(address, settings);
+		routes.set(address, opening);
+		const route = await opening.catch((error: unknown) => {
+			routes.delete(address);
+			throw error;
+		});
+		return exchange(route, request, settings).catch((error: unknown) => {
+			const isTls = /^ERR_(?:TLS|SSL)|CERT|^UNABLE_TO|^EPROTO$/.test(errorCode(error) ?? "");
+			// The next attempt reads the certificates again, because they may have been replaced.
+			if (isTls) routes.delete(address);
+			const reason = reasons[errorCode(error) ?? ""] ?? errorMessage(error).split("\n")[0];
+			const advice = isTls ? "; check the scheme, the CA file and the server name" : "";
+			const message = `cannot reach ${settings.name} at ${address}: ${reason}${advice}`;
+			throw new DiscoError("SERVER_UNREACHABLE", message, { retryable: true });
+		});
+	};
+	return {
+		async send(request) {
+			const answer = await sendTo(settings.address, request);
+			const active = activeServer(settings.address, request, answer);
+			return active === undefined ? answer : sendTo(active, request);
+		},
+		close() {
+			for (const opening of routes.values()) opening.then(closeIdle, () => undefined);
+			routes.clear();
+		},
+	};
+}
+
+const reasons: Readonly<Record<string, string>> = {
+	ECONNREFUSED: "connection refused; is it running?",
+	ENOTFOUND: "no such host; check the address",
+	ECONNRESET: "the connection was closed before the answer was complete",
+};
+
+function closeIdle({ options }: Route): void {
+	for (const socket of Object.values(options.agent.freeSockets).flat()) socket?.destroy();
+}
+
+/** Returns the address to which a standby redirects. The request has the token, so it never goes from HTTPS to HTTP. */
+function activeServer(address: string, { target }: Request, { status, headers }: Answer): string | undefined {
+	const location = headers.location ?? "";
+	if (![301, 302, 307, 308].includes(status) || !URL.canParse(location)) return undefined;
+	const { protocol, origin, pathname } = new URL(location);
+	if (protocol !== "https:" && (protocol !== "http:" || address.startsWith("https:"))) return undefined;
+	const [path = ""] = target.split("?");
+	const at = decodeURIComponent(pathname).lastIndexOf(decodeURIComponent(path).replace(/\/$/, ""));
+	return at < 0 ? undefined : origin + pathname.slice(0, at);
+}
+
+async function openRoute(address: string, settings: ConnectionSettings): Promise<Route> {
+	const { idleMs, connectionsMax, connectMs } = settings;
+	const pool = { keepAlive: idleMs > 0, timeout: idleMs, maxSockets: connectionsMax };
+	const plain = { start: http.request, prefix: "", headers: {} };
+	if (address.startsWith("unix://")) {
+		return { ...plain, options: { agent: new http.Agent(pool), socketPath: address.slice("unix://".length) } };
+	}
+	const url = URL.canParse(address) ? new URL(address) : undefined;
+	if (url === undefined || !/^https?:$/.test(url.protocol) || url.username !== "") {
+		const wanted = "write https://HOST:PORT, http://HOST:PORT or unix://PATH, without a user";
+		throw new DiscoError("ADDRESS_INVALID", `the address of ${settings.name} is invalid; ${wanted}`);
+	}
+	const protocol = url.protocol === "https:" ? "https" : "http";
+	const host = url.hostname.replace(/^\[|\]$/g, "");
+	const port = Number(url.port || (protocol === "https" ? 443 : 80));
+	const target: ProxyTarget = { protocol, host, port };
+	const prefix = url.pathname.replace(/\/+$/, "");
+	const proxy = proxyFor(target, settings.variables);
+	if (protocol === "https") {
+		const [https, { tlsOptions }] = await Promise.all([import("node:https"), import("../tls/client-files.ts")]);
+		const agent = new https.Agent({ ...pool, ...tlsOptions(settings.tls) });
+		if (proxy !== undefined) connectThrough(agent, proxy, target, connectMs);
+		return { ...plain, start: https.request, prefix, options: { agent, host, port } };
+	}
+	if (proxy === undefined) return { ...plain, prefix, options: { agent: new http.Agent(pool), host, port } };
+	const { Agent, request } = proxy.protocol === "https" ? await import("node:https") : http;
+	return {
+		start: request,
+		options: { agent: new Agent(pool), host: proxy.host, port: proxy.port },
+		prefix: url.origin + prefix,
+		headers: { ...proxy.headers, host: url.host },
+	};
+}
+
+/** Makes an HTTPS agent start TLS inside a tunnel. */
+function connectThrough(agent: http.Agent, proxy: HttpProxy, target: ProxyTarget, connectMs: number): void {
+	type Connect = (options: object, done?: (error: unknown, socket?: unknown) => void) => unknown;
+	const connecting = agent as unknown as { createConnection: Connect };
+	const startTls = connecting.createConnection.bind(agent);
+	connecting.createConnection = (options, done) => {
+		void tunnel(proxy, target, connectMs).then((socket) => done?.(null, startTls({ ...options, socket })), done);
+	};
+}
+
+async function exchange(route: Route, request: Request, settings: ConnectionSettings): Promise<Answer> {
+	const { method, target, body, timeoutMs, signal } = request;
+	const outgoing = route.start({
+		...route.options,
+		method,
+		path: route.prefix + target,
+		headers: { ...route.headers, ...request.headers },
+		...(signal === undefined ? {} : { signal }),
+	});
+	const timers: NodeJS.Timeout[] = [];
+	let late: Error | undefined;
+	const limit = (ms: number, what: string) => {
+		const end = () => {
+			late = new Error(`no ${what} in time`);
+			outgoing.destroy(late);
+		};
+		const timer = setTimeout(end, ms);
+		timers.push(timer);
+		return timer;
+	};
+	// The time in the queue for a free connection does not count.
+	outgoing.once("socket", (socket) => {
+		limit(timeoutMs, "answer");
+		const connecting = socket.connecting ? limit(settings.connectMs, "connection") : undefined;
+		if (connecting !== undefined) socket.once("connect", () => clearTimeout(connecting));
+	});
+	try {
+		return await new Promise<Answer>((resolve, reject) => {
+			outgoing.on("error", reject).once("response", (incoming) => readAnswer(incoming, resolve, reject));
+			outgoing.end(body);
+		});
+	} catch (error) {
+		// The server may close a kept connection just when it is used again.
+		const isStale = late === undefined && outgoing.reusedSocket && errorCode(error) === "ECONNRESET";
+		if (isStale && method === "GET") return exchange(route, request, settings);
+		throw late ?? error;
+	} finally {
+		for (const timer of timers) clearTimeout(timer);
+	}
+}
+
+function readAnswer(incoming: IncomingMessage, resolve: (answer: Answer) => void, reject: (error: Error) => void) {
+	const chunks: Buffer[] = [];
+	let bytes = 0;
+	incoming.on("error", reject).on("data", (chunk: Buffer) => {
+		chunks.push(chunk);
+		bytes += chunk.length;
+		if (bytes > answerBytesMax) incoming.destroy(new Error(`the answer has more than ${answerBytesMax} bytes`));
+	});
+	incoming.once("end", () => {
+		resolve({ status: incoming.statusCode ?? 0, headers: incoming.headers, text: Buffer.concat(chunks).toString() });
+	});
+}
+
+/** Encodes the parts of a path, and keeps its slashes. */
+export function encodePath(path: string): string {
+	return path.split("/").map(encodeURIComponent).join("/");
+}

@@ -1,0 +1,171 @@
+import type { Clock, Random } from "../env/index.ts";
+import { DiscoError } from "../errors.ts";
+import { type Api, type Data, hasStatus, type VaultAnswer, VaultError } from "./api.ts";
+import type { Certificate } from "./certificate.ts";
+import { type Lease, leaseOf } from "./lease.ts";
+import { enginePath, type Mount, type Mounts } from "./mounts.ts";
+import { Redactor } from "./redactor.ts";
+import type { Secret, SecretRequest } from "./request.ts";
+import type { VaultSettings } from "./settings.ts";
+
+/** The answer to a request, and how long it lasts. */
+export interface Fetched {
+	/** A `Secret`, the names of a list, a certificate, or null. */
+	readonly value: unknown;
+	/** When to renew or replace it; undefined: never. */
+	readonly lease: Lease | undefined;
+	/** `static` secrets do not end: their `lease` only says when to read them again. */
+	readonly kind: "static" | "lease" | "certificate";
+	/** The lease or the token that Vault has created. Vault revokes it together with the token of the request. */
+	readonly created?: { readonly leaseId: string } | { readonly token: string } | undefined;
+	readonly warnings?: readonly string[] | null | undefined;
+}
+
+export interface FetchWorld {
+	readonly settings: VaultSettings;
+	readonly api: Api;
+	readonly mounts: Mounts;
+	readonly clock: Clock;
+	readonly random: Pick<Random, "next">;
+}
+
+/** Asks Vault for a secret. Errors: `VAULT_SECRET_MISSING`, `VAULT_ANSWER_INVALID`, and those of the API. */
+export async function fetchSecret(request: SecretRequest, token: string, world: FetchWorld): Promise<Fetched> {
+	const { api, mounts, clock, settings } = world;
+	const { kind, data } = request;
+	const mount = kind === "certificate" ? undefined : await mounts.of(request.path, token);
+	const path = enginePath(request.path, mount, kind === "list" ? "metadata" : "data");
+	const askedAtMs = clock.monotonicMs();
+	const polled = (value: unknown): Fetched => ({
+		value,
+		kind: "static",
+		lease: leaseOf({ seconds: settings.defaultLeaseMs / 1000, renewable: false }, askedAtMs, shareOf(world)),
+	});
+	let answer: VaultAnswer | undefined;
+	try {
+		const query = kind === "list" ? "list=true" : request.query;
+		answer = await api(path, { token, query, data: data && mount?.kv === 2 ? { data } : data });
+	} catch (error) {
+		if (hasStatus(error, 403, 404)) mounts.doubt(mount);
+		if (data !== undefined) throw withoutArguments(error, request);
+		// An upgraded engine answers 404, too, although the secret exists.
+		if (!hasStatus(error, 404) || /versioned K\/V/.test(error.reason)) throw error;
+	}
+	if (kind === "list") return polled(namesIn(answer));
+	if (answer === undefined && kind === "read") {
+		if (request.optional === true) return polled(null);
+		throw new DiscoError("VAULT_SECRET_MISSING", `no secret exists at ${path}`);
+	}
+	const shared = { created: createdBy(answer), warnings: answer?.warnings };
+	if (kind === "certificate") {
+		const { issuedCertificate } = await import("./certificate.ts");
+		return { ...fetchedCertificate(issuedCertificate(answer?.data ?? {}, path), world, true), ...shared };
+	}
+	const value = answer === undefined ? null : secretOf(answer);
+	if (kind === "write" && mount?.kv && !settings.compat) return { value, kind: "static", lease: undefined };
+	return { ...polled(value), ...shared, ...lifetimeOf(answer ?? {}, mount, askedAtMs, world) };
+}
+
+/** Returns the share of a lifetime after which a secret is replaced. The jitter keeps programs from asking at the same time. */
+function shareOf({ settings: { threshold }, random }: FetchWorld): number {
+	const share = threshold + (random.next() - 0.5) / 10;
+	return share > 0 && share < 1 ? share : threshold;
+}
+
+/** Returns how long an answer lasts; undefined if it does not say. */
+function lifetimeOf(
+	answer: VaultAnswer,
+	mount: Mount | undefined,
+	askedAtMs: number,
+	world: FetchWorld,
+): Pick<Fetched, "kind" | "lease"> | undefined {
+	const { settings, clock } = world;
+	const { lease_duration: seconds = 0, renewable = false } = answer.auth ?? answer;
+	const lasting = (kind: Fetched["kind"], lifetime: number, share = shareOf(world)) =>
+		lifetime > 0 ? { kind, lease: leaseOf({ seconds: lifetime, renewable: false }, askedAtMs, share) } : undefined;
+	if (createdBy(answer) !== undefined) {
+		// A token without a duration never ends.
+		if (seconds <= 0) return answer.auth ? { kind: "lease", lease: undefined } : undefined;
+		return { kind: "lease", lease: leaseOf({ seconds, renewable }, askedAtMs, shareOf(world)) };
+	}
+	// The names in a KV secret are the user's, so they mean nothing here.
+	const data: Data = (mount?.kv ? undefined : answer.data) ?? {};
+	if ("rotation_period" in data || "rotation_schedule" in data) {
+		if (data["ttl"] === 0) throw new DiscoError("VAULT_ANSWER_INVALID", "Vault is rotating the secret (its ttl is 0)");
+		if (typeof data["ttl"] === "number") return lasting("static", data["ttl"] + 1, 1);
+	}
+	if ("certificate" in data && typeof data["expiration"] === "number") {
+		return lasting("certificate", data["expiration"] - clock.nowMs() / 1000);
+	}
+	if ("secret_id" in data && typeof data["secret_id_ttl"] === "number") return lasting("lease", data["secret_id_ttl"]);
+	const isLimited = !settings.compat && mount?.kv !== 0;
+	return lasting("static", isLimited ? Math.min(seconds, settings.defaultLeaseMs / 1000) : seconds);
+}
+
+/** Plans the replacement of a certificate. Vault backdates certificates, so a new one is kept for at least half of its remaining time. */
+export function fetchedCertificate(
+	{ value, fromMs, untilMs }: Certificate,
+	world: FetchWorld,
+	isNew: boolean,
+): Fetched {
+	const { clock, settings } = world;
+	const leftMs = Math.max(untilMs - clock.nowMs(), 1);
+	const share = 1 - ((untilMs - fromMs) * (1 - settings.threshold)) / leftMs;
+	const grant = { seconds: leftMs / 1000, renewable: false };
+	return {
+		value,
+		kind: "certificate",
+		lease: leaseOf(grant, clock.monotonicMs(), isNew ? Math.max(share, 0.5) : share),
+	};
+}
+
+function createdBy(answer: VaultAnswer | undefined): Fetched["created"] {
+	if (answer?.auth?.client_token) return { token: answer.auth.client_token };
+	return answer?.lease_id ? { leaseId: answer.lease_id } : undefined;
+}
+
+function namesIn(answer: VaultAnswer | undefined): readonly string[] {
+	const keys = answer?.data?.["keys"];
+	return Array.isArray(keys) ? keys.map(String).sort((a, b) => Buffer.compare(Buffer.from(a), Buffer.from(b))) : [];
+}
+
+/** Removes the arguments of a write from Vault's error, except those that a certificate makes public. */
+function withoutArguments(error: unknown, { data = {}, path }: SecretRequest): unknown {
+	if (!(error instanceof VaultError)) return error;
+	const redactor = new Redactor();
+	const hidden = Object.entries(data).filter(
+		([name]) => !/^(?:common_name|alt_names|ip_sans|uri_sans|ttl)$/.test(name),
+	);
+	redactor.add(path, Object.fromEntries(hidden));
+	return new VaultError(error.status, redactor.redact(error.reason), `PUT ${path}`);
+}
+
+function secretOf(answer: VaultAnswer): Secret {
+	const { auth, wrap_info: wrap } = answer;
+	return {
+		RequestID: answer.request_id ?? "",
+		LeaseID: answer.lease_id ?? "",
+		LeaseDuration: answer.lease_duration ?? 0,
+		Renewable: answer.renewable ?? false,
+		Data: answer.data ?? null,
+		Warnings: answer.warnings ?? null,
+		Auth: auth
+			? {
+					ClientToken: auth.client_token,
+					Accessor: auth.accessor,
+					Policies: auth.policies,
+					Metadata: auth.metadata,
+					LeaseDuration: auth.lease_duration,
+					Renewable: auth.renewable,
+				}
+			: null,
+		WrapInfo: wrap
+			? {
+					Token: wrap.token,
+					TTL: wrap.ttl,
+					CreationTime: { ms: Date.parse(wrap.creation_time) },
+					WrappedAccessor: wrap.wrapped_accessor,
+				}
+			: null,
+	};
+}

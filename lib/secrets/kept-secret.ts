@@ -1,0 +1,230 @@
+import type { Timer } from "../env/index.ts";
+import { DiscoError, errorCode, errorMessage } from "../errors.ts";
+import type { Logger } from "../log/index.ts";
+import type { Causes } from "./causes.ts";
+import { type Fetched, type FetchWorld, fetchSecret } from "./fetch.ts";
+import { type Grant, type Lease, LeaseKeeper } from "./lease.ts";
+import type { SecretRequest } from "./request.ts";
+import type { TokenKeeper } from "./token.ts";
+
+/** Receives the values of a secret. */
+export interface SecretListener {
+	/** `formerEndMs` is the monotonic time at which the previous value stops working, if it does. */
+	onValue(value: unknown, formerEndMs: number | undefined): void;
+	/** Called after a failure that is retried. It has already been logged. */
+	onTrouble(error: DiscoError): void;
+	/** Called when the secret is given up. */
+	onFailure(error: DiscoError): void;
+}
+
+export interface SecretWorld extends FetchWorld {
+	readonly token: TokenKeeper;
+	readonly causes: Causes;
+	readonly log: Logger;
+}
+
+/** Errors that only another configuration can mend. */
+const hopeless: ReadonlySet<string> = new Set(["ADDRESS_INVALID", "PROXY_INVALID"]);
+/** Errors after which `-once` does not retry. */
+const refusedLogins: ReadonlySet<string> = new Set([
+	"VAULT_LOGIN_REFUSED",
+	"VAULT_TOKEN_INVALID",
+	"TLS_FILE_UNREADABLE",
+]);
+/** The shortest time between two answers, whatever lifetime Vault reports. */
+const fetchGapMs = 500;
+
+/** One secret: fetches it, renews its lease, and replaces it in time. Without listeners it is only renewed. */
+export class KeptSecret {
+	readonly request: SecretRequest;
+	readonly listeners = new Set<SecretListener>();
+	readonly #world: SecretWorld;
+	readonly #onFetched: (fetched: Fetched) => void;
+	/** The listeners that have a value. */
+	readonly #served = new WeakSet<SecretListener>();
+	#fetched: Fetched | undefined;
+	#fetchedAtMs = Number.NEGATIVE_INFINITY;
+	#lease: LeaseKeeper | undefined;
+	/** The end of the token that has created the lease, once another token has replaced it. */
+	#tokenEndMs: number | undefined;
+	#isDue = true;
+	#loading: Promise<void> | undefined;
+	#failures = 0;
+	#timer: Timer | undefined;
+	#isClosed = false;
+
+	/** `onFetched` is called with each answer before the listeners. */
+	constructor(request: SecretRequest, world: SecretWorld, onFetched: (fetched: Fetched) => void) {
+		this.request = request;
+		this.#world = world;
+		this.#onFetched = onFetched;
+	}
+
+	get fetched(): Fetched | undefined {
+		return this.#fetched;
+	}
+
+	/** The monotonic time at which the secret stops working; undefined if it does not. */
+	get endMs(): number | undefined {
+		return this.#fetched?.kind === "static" ? undefined : (this.#lease?.endMs ?? this.#fetched?.lease?.endMs);
+	}
+
+	listen(listener: SecretListener): void {
+		this.listeners.add(listener);
+		if (this.#isDue) this.#load();
+		else this.#serve(listener, undefined);
+	}
+
+	#serve(listener: SecretListener, formerEndMs: number | undefined): void {
+		this.#served.add(listener);
+		listener.onValue(this.#fetched?.value, formerEndMs);
+	}
+
+	/** Makes the next listener wait for a new answer, if reading again creates nothing. */
+	outdate(): void {
+		const { kind } = this.request;
+		if (this.#fetched?.kind === "static" && (kind === "read" || kind === "list")) this.#isDue = true;
+	}
+
+	/** Fetches the secret again if it ends with the previous token, or if that token could not read it. */
+	tokenChanged(formerEndMs: number | undefined): void {
+		if (this.#fetched?.created !== undefined && !this.#world.settings.once) {
+			this.#tokenEndMs ??= formerEndMs;
+			this.#isDue = true;
+		}
+		if (this.#isDue) this.#load();
+	}
+
+	/** Stops all timers, and resolves when no request is in progress. */
+	async close(): Promise<void> {
+		this.#isClosed = true;
+		this.#timer?.cancel();
+		this.#lease?.stop();
+		this.#world.causes.forget(this.request.id);
+		await this.#loading;
+	}
+
+	/** Uses an answer. */
+	accept(fetched: Fetched): void {
+		const { clock, settings, causes, log } = this.#world;
+		const { id } = this.request;
+		const ends = [this.endMs, this.#tokenEndMs].filter((end) => end !== undefined);
+		const isFirst = this.#fetched === undefined;
+		this.#lease?.stop();
+		this.#lease = undefined;
+		this.#tokenEndMs = undefined;
+		this.#fetched = fetched;
+		this.#fetchedAtMs = clock.monotonicMs();
+		this.#isDue = false;
+		this.#failures = 0;
+		this.#onFetched(fetched);
+		if (this.#isClosed) return;
+		causes.succeeded(id);
+		for (const warning of fetched.warnings ?? []) log[isFirst ? "warn" : "debug"](`${id}: Vault warns: ${warning}`);
+		if (fetched.lease !== undefined && settings.lasts) this.#keep(fetched, fetched.lease);
+		for (const listener of this.listeners) this.#serve(listener, ends.length > 0 ? Math.min(...ends) : undefined);
+	}
+
+	#keep({ created, kind }: Fetched, lease: Lease): void {
+		const { clock, settings, causes, log } = this.#world;
+		const { id } = this.request;
+		this.#lease = new LeaseKeeper(lease, {
+			clock,
+			canReplace: !settings.once,
+			renew: ({ fullMs }, timeoutMs) => this.#renew(created, Math.round(fullMs / 1000), timeoutMs),
+			onRenewal(error) {
+				if (error === undefined) causes.succeeded(id);
+				else causes.failed(id, error, "the lease was not renewed");
+			},
+			onEnding: () => {
+				if (settings.once) {
+					if (kind !== "static") log.warn(`${id}: the secret ends soon, and -once does not replace it`);
+					return;
+				}
+				this.#isDue = true;
+				this.#later(this.#fetchedAtMs + fetchGapMs - clock.monotonicMs());
+			},
+		});
+	}
+
+	async #renew(created: Fetched["created"], increment: number, timeoutMs: number): Promise<Grant> {
+		const { api, token } = this.#world;
+		const answer =
+			created !== undefined && "token" in created
+				? (await api("auth/token/renew-self", { token: created.token, data: { increment }, timeoutMs }))?.auth
+				: await api("sys/leases/renew", {
+						token: await token.current(),
+						data: { lease_id: created?.leaseId, increment },
+						timeoutMs,
+					});
+		return { seconds: answer?.lease_duration ?? 0, renewable: answer?.renewable ?? false };
+	}
+
+	#later(delayMs: number): void {
+		this.#timer?.cancel();
+		this.#timer = this.#world.clock.after(Math.max(0, delayMs), () => this.#load());
+	}
+
+	#load(): void {
+		if (this.#loading !== undefined || this.listeners.size === 0 || this.#isClosed || !this.#isDue) return;
+		this.#timer?.cancel();
+		this.#loading = this.#fetch();
+	}
+
+	async #fetch(): Promise<void> {
+		const keeper = this.#world.token;
+		let token: string | undefined;
+		let fetched: Fetched;
+		try {
+			token = await keeper.current();
+			fetched = await fetchSecret(this.request, token, this.#world);
+		} catch (error) {
+			this.#loading = undefined;
+			if (this.#isClosed) return;
+			if (token !== undefined) keeper.refused(token, error);
+			const hasNewToken = token !== undefined && keeper.known !== undefined && keeper.known !== token;
+			if (hasNewToken) this.#load();
+			else this.#failed(error instanceof DiscoError ? error : new DiscoError("VAULT_FAILED", errorMessage(error)));
+			return;
+		}
+		this.#loading = undefined;
+		this.accept(fetched);
+		if (keeper.known !== token) this.tokenChanged(undefined);
+	}
+
+	#failed(error: DiscoError): void {
+		const { settings, causes, random, clock } = this.#world;
+		const { id } = this.request;
+		const { retriesMax, firstMs, maxMs } = settings.retry;
+		const retries = this.#failures++;
+		// After the first value the program has files or a child that must outlast any outage.
+		const mayGiveUp = this.#fetched === undefined || settings.compat;
+		if (mayGiveUp && (retries >= retriesMax || this.#isHopeless(error))) {
+			const suffix = retries > 0 ? ` (exceeded maximum retries: ${retries})` : "";
+			const failure = new DiscoError(error.code, `${id}: ${error.message}${suffix}`, { retryable: error.retryable });
+			this.#failures = 0;
+			for (const listener of this.listeners) listener.onFailure(failure);
+			this.listeners.clear();
+			return;
+		}
+		causes.failed(id, error, "retrying");
+		const leftMs = (this.endMs ?? 0) - clock.monotonicMs();
+		const limitMs = leftMs > 0 ? Math.min(maxMs, Math.max(firstMs, leftMs / 2)) : maxMs;
+		this.#later(Math.min(limitMs, firstMs * 2 ** Math.min(retries, 30)) * (1 - random.next() / 4));
+		for (const listener of this.listeners) {
+			// A listener that came with a reload has no value yet.
+			if (this.#fetched !== undefined && !this.#served.has(listener)) this.#serve(listener, undefined);
+			listener.onTrouble(error);
+		}
+	}
+
+	#isHopeless(error: DiscoError): boolean {
+		const { once, source } = this.#world.settings;
+		const code = errorCode(error) ?? "";
+		return (
+			hopeless.has(code) ||
+			(once && refusedLogins.has(code)) ||
+			(code === "VAULT_TOKEN_INVALID" && source.kind === "text")
+		);
+	}
+}

@@ -1,0 +1,125 @@
+import { rmSync } from "node:fs";
+import { DiscoError, errorCode, errorMessage } from "../errors.ts";
+import { readTextFileSync } from "../node/read-text.ts";
+import { type Api, type Data, hasStatus, type VaultAnswer } from "./api.ts";
+import type { AuthMethod } from "./blocks.ts";
+
+export type Auth = NonNullable<VaultAnswer["auth"]>;
+
+const serviceAccountPath = "/var/run/secrets/kubernetes.io/serviceaccount/token";
+
+/** Returns the text of a file with a token or another credential. Error: `CREDENTIAL_UNREADABLE`, also for an empty file. */
+export function readCredential(path: string): string {
+	let reason = "it is empty";
+	try {
+		const text = readTextFileSync(path, { maxBytes: 64 * 1024 }).trim();
+		if (text !== "") return text;
+	} catch (error) {
+		reason = errorCode(error) === "ENOENT" ? "it does not exist" : errorMessage(error);
+	}
+	throw new DiscoError("CREDENTIAL_UNREADABLE", `cannot read ${path} to authenticate with Vault: ${reason}`);
+}
+
+/** Returns the token in a text, which may also be Vault's JSON description of a wrapped token. Error: `VAULT_TOKEN_INVALID`. */
+export function tokenIn(text: string): string {
+	const token = (text.trimStart().startsWith("{") ? /"token"\s*:\s*"([^"]+)"/.exec(text)?.[1] : text)?.trim();
+	if (token !== undefined && /^[\x21-\x7e]*$/.test(token)) return token;
+	throw new DiscoError("VAULT_TOKEN_INVALID", "the Vault token is invalid; give only the token, or JSON with `token`");
+}
+
+/** Exchanges a wrapping token for its content, which works only once. Error: `VAULT_TOKEN_INVALID` if Vault refuses. */
+export async function unwrap(api: Api, token: string): Promise<VaultAnswer | undefined> {
+	return api("sys/wrapping/unwrap", { token, data: {} }).catch((error: unknown) => {
+		if (!hasStatus(error, 400, 403)) throw error;
+		const advice = "a wrapped token works only once, so create a new one";
+		throw new DiscoError("VAULT_TOKEN_INVALID", `failed to unwrap the Vault token: ${error.reason}; ${advice}`);
+	});
+}
+
+/** Logs in with one method, as often as necessary. Each login reads the files again, because their credentials are replaced. */
+export class Login {
+	readonly #method: AuthMethod;
+	readonly #jwt: string | undefined;
+	readonly #removesFiles: boolean;
+	/** The last text of a file that is removed after the login, and the credential that it stands for. */
+	#kept: { readonly text: string; readonly credential: string } | undefined;
+
+	constructor(method: AuthMethod, jwt: string | undefined, removesFiles: boolean) {
+		this.#method = method;
+		this.#jwt = jwt;
+		this.#removesFiles = removesFiles;
+	}
+
+	/** Errors: `VAULT_LOGIN_REFUSED`, `CREDENTIAL_UNREADABLE`, and those of the API. */
+	async logIn(api: Api): Promise<Auth> {
+		const { type = "", mount_path, namespace, config = {} } = this.#method;
+		const path = `auth/${(mount_path || type).replace(/^\/?auth\/|^\/|\/$/g, "")}/login`;
+		const { data, used } = await this.#credentials(api);
+		const refused = (reason: string) => {
+			const role = config.role === undefined ? "" : ` with the role "${config.role}"`;
+			return new DiscoError("VAULT_LOGIN_REFUSED", `failed to log in to Vault at ${path}${role}: ${reason}`);
+		};
+		const answer = await api(path, { token: "", data, namespace }).catch((error: unknown) => {
+			throw hasStatus(error, 400, 403, 404) ? refused(error.reason) : error;
+		});
+		if (!answer?.auth?.client_token) throw refused("the answer has no token");
+		if (used !== undefined && this.#removesFiles) removeIfAllowed(used);
+		return answer.auth;
+	}
+
+	/** Returns the body of the login, and the file that Vault Agent would remove after it. */
+	async #credentials(api: Api): Promise<{ readonly data: Data; readonly used?: string | undefined }> {
+		const { type, config = {} } = this.#method;
+		const { role, path = "", secret_id_file_path: secretPath } = config;
+		if (type === "cert") return { data: { name: config.name } };
+		if (type === "kubernetes") {
+			return { data: { role, jwt: this.#jwt ?? readCredential(config.token_path || serviceAccountPath) } };
+		}
+		if (type === "jwt") {
+			const jwt = await this.#keep(path, async (text) => text);
+			return { data: { role, jwt }, used: config.remove_jwt_after_reading === false ? undefined : path };
+		}
+		const role_id = readCredential(config.role_id_file_path ?? "");
+		if (!secretPath) return { data: { role_id } };
+		const secret_id = await this.#keep(secretPath, (text) =>
+			secretId(api, text, config.secret_id_response_wrapping_path),
+		);
+		const used = config.remove_secret_id_file_after_reading === false ? undefined : secretPath;
+		return { data: { role_id, secret_id }, used };
+	}
+
+	async #keep(path: string, convert: (text: string) => Promise<string>): Promise<string> {
+		let text: string;
+		try {
+			text = readCredential(path);
+		} catch (error) {
+			if (this.#kept === undefined) throw error;
+			return this.#kept.credential;
+		}
+		if (this.#kept?.text !== text) this.#kept = { text, credential: await convert(text) };
+		return this.#kept.credential;
+	}
+}
+
+/** Returns the secret ID in a text. A wrapped one is accepted only from the expected path, because anybody can wrap any data. */
+async function secretId(api: Api, text: string, wrappingPath: string | undefined): Promise<string> {
+	if (!wrappingPath) return text;
+	const token = tokenIn(text);
+	const found = (await api("sys/wrapping/lookup", { token, data: { token } }))?.data?.["creation_path"];
+	if (found !== wrappingPath) {
+		throw new DiscoError(
+			"VAULT_LOGIN_REFUSED",
+			`the secret ID was wrapped at ${String(found)}, not at ${wrappingPath}`,
+		);
+	}
+	return String((await unwrap(api, token))?.data?.["secret_id"]);
+}
+
+function removeIfAllowed(path: string): void {
+	try {
+		rmSync(path, { force: true });
+	} catch (error) {
+		// Containers get such files on read-only mounts.
+		if (!["EROFS", "EACCES", "EPERM", "EBUSY"].includes(errorCode(error) ?? "")) throw error;
+	}
+}

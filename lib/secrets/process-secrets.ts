@@ -1,0 +1,82 @@
+import type { Clock, Random } from "../env/index.ts";
+import { DiscoError, errorMessage } from "../errors.ts";
+import type { Logger } from "../log/index.ts";
+import type { Variables } from "./connection.ts";
+import type { SecretListener } from "./kept-secret.ts";
+import { Redactor } from "./redactor.ts";
+import type { SecretRequest } from "./request.ts";
+import type { VaultConfig } from "./settings.ts";
+import type { Expiry, Vault } from "./vault.ts";
+
+interface Options {
+	readonly clock: Clock;
+	readonly random: Pick<Random, "next">;
+	readonly log: Logger;
+	readonly variables: Variables;
+}
+
+/** The secrets of a process. The code for Vault is loaded when the first secret is needed. */
+export class ProcessSecrets {
+	readonly redactor = new Redactor();
+	/** The program's log, which never shows a secret. */
+	readonly log: Logger;
+	readonly #options: Options;
+	#config: VaultConfig;
+	/** The Vault for `#config`, once something needs it. */
+	#opening: Promise<Vault> | undefined;
+	/** The Vault of each token so far; the last one is in use. */
+	readonly #vaults: Vault[] = [];
+
+	constructor(config: VaultConfig, options: Options) {
+		this.#config = config;
+		this.#options = options;
+		this.log = this.redactor.guard(options.log);
+	}
+
+	/** Uses the configuration of a reload. The token and the leases stay, unless it names another Vault or token. */
+	configure(config: VaultConfig): void {
+		this.#config = config;
+		this.#opening = undefined;
+	}
+
+	/** Starts to renew the token if the configuration itself names a Vault or a login. Variables alone do not start anything. */
+	keepToken(): void {
+		const { vault, autoAuth, lasts, dry } = this.#config;
+		const isNamed = autoAuth !== undefined || (vault.renew_token ?? Boolean(vault.address || vault.token));
+		if (!isNamed || !lasts || dry || vault.enabled === false) return;
+		this.#open()
+			.then((opened) => opened.keepToken())
+			.catch((error: unknown) => this.log.warn(`vault.token: ${errorMessage(error)}`));
+	}
+
+	/** Passes the values of a secret to the listener until the signal is aborted. The listener is never called immediately. */
+	follow(request: SecretRequest, listener: SecretListener, signal: AbortSignal): void {
+		this.#open()
+			.then((vault) => vault.follow(request, listener, signal))
+			.catch((error: unknown) =>
+				listener.onFailure(new DiscoError("VAULT_FAILED", `${request.id}: ${errorMessage(error)}`)),
+			);
+	}
+
+	expiries(): readonly Expiry[] {
+		return (this.#vaults.at(-1)?.expiries() ?? []).map((one) => ({ ...one, Name: this.redactor.redact(one.Name) }));
+	}
+
+	/** Stops the renewals, and revokes the leases if that is configured. Call it after the child has ended. */
+	async close(): Promise<void> {
+		await Promise.all(this.#vaults.splice(0).map((vault) => vault.close()));
+	}
+
+	#open(): Promise<Vault> {
+		this.#opening ??= import("./index.ts").then(({ Vault, vaultSettings }) => {
+			const settings = vaultSettings(this.#config, this.#options.variables);
+			const last = this.#vaults.at(-1);
+			if (last?.reconfigure(settings) === true) return last;
+			void last?.stop();
+			const vault = new Vault(settings, { ...this.#options, log: this.log, redactor: this.redactor });
+			this.#vaults.push(vault);
+			return vault;
+		});
+		return this.#opening;
+	}
+}

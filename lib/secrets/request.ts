@@ -1,0 +1,70 @@
+import { DiscoError } from "../errors.ts";
+import type { Data } from "./api.ts";
+
+/** A file that gets parts of a certificate, and the parts that its template needs. */
+export interface CertificateFile {
+	readonly path: string;
+	readonly needsKey: boolean;
+	readonly needsAuthority: boolean;
+}
+
+/** A request for a secret. Requests with the same `id` share one answer. */
+export interface SecretRequest {
+	/** The name in logs, which contains the arguments only as a hash. */
+	readonly id: string;
+	readonly kind: "read" | "list" | "write" | "certificate";
+	readonly path: string;
+	readonly query?: string;
+	readonly data?: Readonly<Record<string, string>>;
+	/** A missing secret has the value null, and is not an error. */
+	readonly optional?: boolean;
+	/** Files that may already have the certificate. */
+	readonly files?: readonly CertificateFile[];
+}
+
+/** The value of a read or a write, with consul-template's names. */
+export interface Secret {
+	readonly RequestID: string;
+	readonly LeaseID: string;
+	readonly LeaseDuration: number;
+	readonly Renewable: boolean;
+	readonly Data: Data | null;
+	readonly Warnings: readonly string[] | null;
+	readonly Auth: Data | null;
+	readonly WrapInfo: Data | null;
+}
+
+/** The members of a `Secret` that must not be shown. */
+export const secretMembers = ["Data", "Auth.ClientToken", "WrapInfo.Token"] as const;
+
+/** Returns a path without slashes at its ends. Error: `DEPENDENCY_FORMAT`. */
+export function secretPath(text: string, kind: string): string {
+	const parts = text
+		.trim()
+		.split("/")
+		.filter((part) => part !== "");
+	if (parts.length === 0 || parts.includes("..")) {
+		throw new DiscoError("DEPENDENCY_FORMAT", `${kind}: invalid format: ${JSON.stringify(text)}`);
+	}
+	return parts.join("/");
+}
+
+/** Parses `PATH[?QUERY]`, which may contain percent-encoded characters. Error: `DEPENDENCY_FORMAT`. */
+export function readRequest(text: string, optional: boolean): SecretRequest {
+	const [, written = "", query = ""] = /^([^?]*)\??(.*)$/s.exec(text.trim()) ?? [];
+	const decoded = written.replace(/(?:%[\da-f]{2})+/gi, (run) =>
+		Buffer.from(run.replaceAll("%", ""), "hex").toString(),
+	);
+	const path = secretPath(decoded, "vault.read");
+	const encoded = new URLSearchParams(query).toString();
+	const suffix = encoded === "" ? "" : /^version=\d+$/.test(encoded) ? `.v${encoded.slice(8)}` : `?${encoded}`;
+	return { id: `vault.${optional ? "get" : "read"}(${path}${suffix})`, kind: "read", path, query: encoded, optional };
+}
+
+/** Returns the values of a secret of a KV engine of version 2; undefined for other secrets. */
+export function versionedData({ Data }: Secret): { readonly data: Data; readonly version: unknown } | undefined {
+	const version = (Data?.["metadata"] as Data | null | undefined)?.["version"];
+	const data = Data?.["data"];
+	if (version === undefined || typeof data !== "object") return undefined;
+	return { data: (data ?? {}) as Data, version };
+}

@@ -1,0 +1,209 @@
+import { formatDuration } from "../duration.ts";
+import type { Clock, Timer } from "../env/index.ts";
+import { DiscoError, errorCode } from "../errors.ts";
+import type { Logger } from "../log/index.ts";
+import { type Api, hasStatus } from "./api.ts";
+import type { Causes } from "./causes.ts";
+import { type Grant, isGone, LeaseKeeper, leaseOf } from "./lease.ts";
+import { type Auth, Login, readCredential, tokenIn, unwrap } from "./login.ts";
+import type { VaultSettings } from "./settings.ts";
+
+const subject = "vault.token";
+/** How often to look at the token file. */
+const filePollMs = 1_000;
+const retryMsFirst = 250;
+const retryMsMax = 15_000;
+
+export interface TokenOptions {
+	readonly settings: VaultSettings;
+	readonly api: Api;
+	/** The API for logins, which may use another client certificate. */
+	readonly loginApi: Api;
+	readonly clock: Clock;
+	readonly log: Logger;
+	readonly causes: Causes;
+	/** Called with each new token, and with the end of the previous one if that is known. */
+	readonly onChange: (token: string, formerEndMs: number | undefined) => void;
+}
+
+/** Gets the token from its source, renews it, and replaces it if the source has another one. */
+export class TokenKeeper {
+	readonly #options: TokenOptions;
+	readonly #login: Login | undefined;
+	#token: string | undefined;
+	/** The last text of the source, which may be a wrapper, and why it is useless if it is. */
+	#given: { readonly text: string; readonly error?: unknown } | undefined;
+	#acquiring: Promise<string> | undefined;
+	#lease: LeaseKeeper | undefined;
+	#retry: Timer | undefined;
+	#poll: Timer | undefined;
+	#isClosed = false;
+
+	constructor(options: TokenOptions) {
+		this.#options = options;
+		const { source, dry, lasts } = options.settings;
+		if (source.kind === "login") this.#login = new Login(source.method, source.jwt, !dry);
+		if (source.kind === "file" && lasts) this.#pollFile();
+	}
+
+	/** The monotonic time at which the token ends; undefined if it never does or that is not known. */
+	get endMs(): number | undefined {
+		return this.#lease?.endMs;
+	}
+
+	/** The token if this program has created it. */
+	get own(): string | undefined {
+		return this.#login === undefined ? undefined : this.#token;
+	}
+
+	/** The token as far as it is known now. */
+	get known(): string | undefined {
+		return this.#token;
+	}
+
+	async current(): Promise<string> {
+		return this.#token ?? this.#acquire();
+	}
+
+	/** Reports a failed request. If Vault no longer knows the token, another one is fetched. */
+	refused(token: string, error: unknown): void {
+		if (token !== this.#token || !hasStatus(error, 403)) return;
+		if (this.#options.settings.source.kind === "file") this.#acquire().catch(() => undefined);
+		else if (this.#login !== undefined && isGone(error)) this.#token = undefined;
+	}
+
+	close(): void {
+		this.#isClosed = true;
+		this.#lease?.stop();
+		this.#retry?.cancel();
+		this.#poll?.cancel();
+	}
+
+	#pollFile(): void {
+		const { clock, causes } = this.#options;
+		this.#poll = clock.after(filePollMs, () => {
+			this.#pollFile();
+			this.#acquire().then(
+				() => causes.forget("vault.token-file"),
+				(error: unknown) => causes.failed("vault.token-file", error, "waiting for a new token in it"),
+			);
+		});
+	}
+
+	#acquire(): Promise<string> {
+		this.#acquiring ??= this.#fromSource().finally(() => {
+			this.#acquiring = undefined;
+		});
+		return this.#acquiring;
+	}
+
+	async #fromSource(): Promise<string> {
+		const { settings, api, loginApi, clock } = this.#options;
+		const { source } = settings;
+		const askedAtMs = clock.monotonicMs();
+		if (source.kind === "login") {
+			const auth = await (this.#login as Login).logIn(loginApi);
+			return this.#use(auth.client_token, { auth, askedAtMs });
+		}
+		const text = source.kind === "file" ? readCredential(source.path) : source.text;
+		if (text === this.#given?.text) {
+			if (this.#given.error !== undefined) throw this.#given.error;
+			return this.#token ?? "";
+		}
+		try {
+			const given = tokenIn(text);
+			const token = settings.unwraps && given !== "" ? (await unwrap(api, given))?.auth?.client_token : given;
+			if (token === undefined)
+				throw new DiscoError("VAULT_TOKEN_INVALID", "the wrapped Vault token has no token in it");
+			this.#given = { text };
+			return token === this.#token ? token : this.#use(token);
+		} catch (error) {
+			if (errorCode(error) === "VAULT_TOKEN_INVALID") this.#given = { text, error };
+			throw error;
+		}
+	}
+
+	#use(token: string, login?: { readonly auth: Auth; readonly askedAtMs: number }): string {
+		const { settings, onChange } = this.#options;
+		const formerEndMs = this.endMs;
+		this.#lease?.stop();
+		this.#lease = undefined;
+		this.#retry?.cancel();
+		this.#token = token;
+		if (settings.lasts && token !== "" && !this.#isClosed) {
+			const { renewsToken, compat, source } = settings;
+			if (login !== undefined) {
+				const { lease_duration: seconds, renewable } = login.auth;
+				this.#keep(token, { seconds, renewable: renewable && renewsToken }, login.askedAtMs);
+			} else if (renewsToken || (source.kind === "text" && !compat)) this.#persist(() => this.#examine(token));
+		}
+		onChange(token, formerEndMs);
+		return token;
+	}
+
+	/** Repeats a task until it succeeds or the token is replaced. */
+	#persist(task: () => Promise<unknown>, pauseMs = retryMsFirst): void {
+		const { clock, causes } = this.#options;
+		const token = this.#token;
+		task().then(
+			() => causes.succeeded(subject),
+			(error: unknown) => {
+				if (this.#isClosed || this.#token !== token) return;
+				causes.failed(subject, error, "retrying");
+				this.#retry = clock.after(pauseMs, () => this.#persist(task, Math.min(2 * pauseMs, retryMsMax)));
+			},
+		);
+	}
+
+	/** Finds out how long a token lasts that was given to us. */
+	async #examine(token: string): Promise<void> {
+		const { clock, settings, log } = this.#options;
+		const askedAtMs = clock.monotonicMs();
+		try {
+			const grant = await this.#renew(token);
+			if (token === this.#token && !this.#isClosed) this.#keep(token, grant, askedAtMs);
+		} catch (error) {
+			if (!hasStatus(error, 400, 403, 404)) throw error;
+			log[settings.renewsToken ? "warn" : "debug"](`${subject}: ${error.message}; the token is not renewed`);
+		}
+	}
+
+	/** Renews the token. If that is not wanted or not possible, returns how long it lasts, because another program may renew it. */
+	async #renew(token: string, timeoutMs?: number): Promise<Grant> {
+		const { api, settings } = this.#options;
+		if (settings.renewsToken) {
+			const answer = await api("auth/token/renew-self", { token, data: {}, timeoutMs }).catch((error: unknown) => {
+				// Root tokens, batch tokens and others that cannot be renewed get this status.
+				if (!hasStatus(error, 400)) throw error;
+			});
+			if (answer?.auth) return { seconds: answer.auth.lease_duration, renewable: answer.auth.renewable };
+		}
+		const { ttl = 0, renewable } = (await api("auth/token/lookup-self", { token, timeoutMs }))?.data ?? {};
+		return { seconds: Number(ttl), renewable: renewable === true };
+	}
+
+	#keep(token: string, grant: Grant, askedAtMs: number): void {
+		const { clock, causes, log, settings } = this.#options;
+		if (!(grant.seconds > 0)) return;
+		this.#lease = new LeaseKeeper(leaseOf(grant, askedAtMs, 0.8), {
+			clock,
+			canReplace: this.#login !== undefined,
+			renew: (_lease, timeoutMs) => this.#renew(token, timeoutMs),
+			onRenewal: (error) =>
+				error === undefined ? causes.succeeded(subject) : causes.failed(subject, error, "retrying"),
+			onEnding: () => {
+				if (this.#login !== undefined) {
+					this.#persist(() => this.#acquire());
+					return;
+				}
+				const leftMs = Math.round(((this.endMs ?? 0) - clock.monotonicMs()) / 1000) * 1000;
+				const end = leftMs > 0 ? `ends in ${formatDuration(leftMs)}, together with its leases` : "has ended";
+				const advice =
+					settings.source.kind === "file"
+						? "write a new one into its file"
+						: "restart with a new one, or use auto_auth";
+				log.warn(`${subject}: the Vault token ${end}, and it cannot be extended; ${advice}`);
+			},
+		});
+	}
+}

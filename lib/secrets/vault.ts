@@ -1,0 +1,222 @@
+import type { Clock, Random, Timer } from "../env/index.ts";
+import { errorMessage } from "../errors.ts";
+import type { Logger } from "../log/index.ts";
+import { type Api, hasStatus, vaultApi } from "./api.ts";
+import { Causes } from "./causes.ts";
+import { type Connection, type ConnectionSettings, openConnection } from "./connection.ts";
+import { type Fetched, fetchedCertificate } from "./fetch.ts";
+import { KeptSecret, type SecretListener, type SecretWorld } from "./kept-secret.ts";
+import { isGone } from "./lease.ts";
+import { Mounts } from "./mounts.ts";
+import type { Redactor } from "./redactor.ts";
+import { type SecretRequest, secretMembers } from "./request.ts";
+import type { VaultSettings } from "./settings.ts";
+import { TokenKeeper } from "./token.ts";
+
+/** When a token, a lease or a certificate ends. */
+export interface Expiry {
+	readonly Name: string;
+	readonly Kind: "token" | "lease" | "certificate";
+	/** The time in RFC 3339 format. */
+	readonly EndsAt: string;
+}
+
+export interface VaultOptions {
+	readonly clock: Clock;
+	readonly random: Pick<Random, "next">;
+	readonly log: Logger;
+	readonly redactor: Redactor;
+	readonly connect?: (settings: ConnectionSettings) => Connection;
+}
+
+/** How long a secret is kept and renewed after its last use, so that it outlasts a reload. */
+const unusedMsMax = 300_000;
+/** Time-out of each request at the exit. */
+const revokeMs = 5_000;
+/** Maximum number of leases that are remembered for their revocation; older ones have been replaced long ago. */
+const createdMax = 10_000;
+
+/** The token and the secrets of a process. They outlast reloads of its configuration. */
+export class Vault {
+	readonly #options: VaultOptions;
+	readonly #world: { -readonly [Name in keyof SecretWorld]: SecretWorld[Name] };
+	readonly #secrets = new Map<string, { readonly secret: KeptSecret; unused?: Timer | undefined }>();
+	readonly #created: NonNullable<Fetched["created"]>[] = [];
+	#connection: Connection;
+	#sinking: Promise<void> = Promise.resolve();
+
+	constructor(settings: VaultSettings, options: VaultOptions) {
+		const { clock, random, log } = options;
+		this.#options = options;
+		this.#connection = this.#connect(settings.connection);
+		const api: Api = (path, call) => vaultApi(this.#connection, this.#world.settings)(path, call);
+		const causes = new Causes(log);
+		const token = new TokenKeeper({
+			settings,
+			api,
+			loginApi: (path, call) => this.#withLoginCertificate((login) => login(path, call)),
+			clock,
+			log,
+			causes,
+			onChange: (next, formerEndMs) => this.#tokenChanged(next, formerEndMs),
+		});
+		this.#world = { settings, api, mounts: new Mounts(api), clock, random, log, causes, token };
+	}
+
+	/** Uses the settings of a reload, and returns true, unless they need another token. Static secrets are then read again. */
+	reconfigure(settings: VaultSettings): boolean {
+		const identity = ({ connection, namespace, source, unwraps, renewsToken }: VaultSettings) =>
+			JSON.stringify([connection.address, namespace, source, unwraps, renewsToken]);
+		if (identity(settings) !== identity(this.#world.settings)) return false;
+		this.#world.settings = settings;
+		this.#connection.close();
+		this.#connection = this.#connect(settings.connection);
+		for (const { secret } of this.#secrets.values()) secret.outdate();
+		return true;
+	}
+
+	/** Renews a token from the configuration although no secret needs it, because commands may use it. */
+	async keepToken(): Promise<void> {
+		const { settings, token, log } = this.#world;
+		if (settings.source.kind === "text" && !settings.renewsToken) return;
+		await token.current().catch((error: unknown) => log.debug(`vault.token: ${errorMessage(error)}`));
+	}
+
+	/** Passes the values of a secret to the listener until the signal is aborted. */
+	async follow(request: SecretRequest, listener: SecretListener, signal: AbortSignal): Promise<void> {
+		const certificates = request.kind === "certificate" ? await import("./certificate.ts") : undefined;
+		if (signal.aborted) return;
+		const { id } = request;
+		const { clock, settings } = this.#world;
+		const kept = this.#secrets.get(id) ?? {
+			secret: new KeptSecret(request, this.#world, (one) => this.#note(id, one)),
+		};
+		const { secret } = kept;
+		this.#secrets.set(id, kept);
+		kept.unused?.cancel();
+		if (certificates !== undefined && secret.fetched === undefined) {
+			const stored = certificates.storedCertificates(request).map((one) => fetchedCertificate(one, this.#world, false));
+			const fresh = stored.find((one) => (one.lease?.share ?? 0) > 0 && !this.#isTaken(one));
+			if (fresh !== undefined) secret.accept(fresh);
+		}
+		signal.addEventListener("abort", () => {
+			secret.listeners.delete(listener);
+			// With -once, the child uses the secret until it ends.
+			if (secret.listeners.size > 0 || settings.once) return;
+			kept.unused?.cancel();
+			kept.unused = clock.after(unusedMsMax, () => {
+				this.#secrets.delete(id);
+				this.#options.redactor.remove(id);
+				void secret.close();
+			});
+		});
+		secret.listen(listener);
+	}
+
+	expiries(): readonly Expiry[] {
+		const { clock, token } = this.#world;
+		const expiry = (Name: string, Kind: Expiry["Kind"], endMs: number | undefined): Expiry[] =>
+			endMs === undefined
+				? []
+				: [{ Name, Kind, EndsAt: new Date(clock.nowMs() + endMs - clock.monotonicMs()).toISOString() }];
+		const secrets = [...this.#secrets].flatMap(([id, { secret }]) =>
+			expiry(id, secret.fetched?.kind === "certificate" ? "certificate" : "lease", secret.endMs),
+		);
+		return [...expiry("vault.token", "token", token.endMs), ...secrets];
+	}
+
+	/** Stops all renewals, and resolves when no read is in progress. */
+	async stop(): Promise<void> {
+		this.#world.token.close();
+		const all = [...this.#secrets.values()];
+		for (const { unused } of all) unused?.cancel();
+		await Promise.all(all.map(({ secret }) => secret.close()));
+	}
+
+	/** Stops, and revokes the leases if the settings say so. Failures are logged. */
+	async close(): Promise<void> {
+		const { settings, token, clock, log } = this.#world;
+		const stopped = this.stop();
+		if (settings.revokes) {
+			// A read in progress may still create a lease.
+			await new Promise<void>((resolve) => {
+				const timer = clock.after(revokeMs, resolve);
+				void stopped.then(() => timer.cancel()).then(resolve);
+			});
+			// Vault revokes the leases of a token together with it. Other programs use the token in a sink.
+			const own = settings.sinks.length === 0 ? token.own : undefined;
+			const isDone = own !== undefined && (await this.#revoke({ token: own })) === undefined;
+			const results = isDone ? [] : await Promise.all(this.#created.map((created) => this.#revoke(created)));
+			const failures = results.filter((failure) => failure !== undefined);
+			if (failures.length > 0)
+				log.warn(`failed to revoke ${failures.length} of ${results.length} leases: ${failures[0]}`);
+		}
+		await this.#sinking;
+		this.#connection.close();
+	}
+
+	/** Returns why a lease was not revoked; undefined if it was. */
+	async #revoke(created: NonNullable<Fetched["created"]>): Promise<string | undefined> {
+		const { api, token } = this.#world;
+		const call = { token: "token" in created ? created.token : (token.known ?? ""), data: {}, timeoutMs: revokeMs };
+		try {
+			if ("token" in created) await api("auth/token/revoke-self", call);
+			else {
+				// Policies allow one of the two forms.
+				await api(`sys/leases/revoke/${created.leaseId}`, call).catch((error: unknown) => {
+					if (!hasStatus(error, 403)) throw error;
+					return api("sys/leases/revoke", { ...call, data: { lease_id: created.leaseId } });
+				});
+			}
+			return undefined;
+		} catch (error) {
+			return isGone(error) ? undefined : errorMessage(error);
+		}
+	}
+
+	#connect(settings: ConnectionSettings): Connection {
+		return (this.#options.connect ?? openConnection)(settings);
+	}
+
+	/** Runs a login on a connection of its own, which reads the client certificate again. */
+	async #withLoginCertificate<T>(run: (api: Api) => Promise<T>): Promise<T> {
+		const { settings } = this.#world;
+		const { ca_cert, client_cert, client_key } =
+			(settings.source.kind === "login" && settings.source.method.config) || {};
+		const tls = {
+			...settings.connection.tls,
+			...(ca_cert ? { caFile: ca_cert } : {}),
+			...(client_cert ? { certFile: client_cert, keyFile: client_key || client_cert } : {}),
+		};
+		const connection = this.#connect({ ...settings.connection, tls, idleMs: 0 });
+		// Vault renews the token of a certificate only for a client that shows the same certificate.
+		if (client_cert) {
+			this.#connection.close();
+			this.#connection = this.#connect({ ...settings.connection, tls });
+		}
+		return run(vaultApi(connection, settings)).finally(() => connection.close());
+	}
+
+	#note(id: string, { value, kind, created }: Fetched): void {
+		if (!Array.isArray(value))
+			this.#options.redactor.add(id, value, kind === "certificate" ? [...secretMembers, "Key"] : secretMembers);
+		if (created !== undefined && this.#created.push(created) > createdMax) this.#created.shift();
+	}
+
+	/** Returns whether another call already has this certificate, such as one for the same names with another kind of key. */
+	#isTaken({ value }: Fetched): boolean {
+		const textOf = (one: unknown) => (one as { readonly Cert?: string } | null | undefined)?.Cert;
+		return [...this.#secrets.values()].some(({ secret }) => textOf(secret.fetched?.value) === textOf(value));
+	}
+
+	#tokenChanged(token: string, formerEndMs: number | undefined): void {
+		const { settings, log } = this.#world;
+		this.#options.redactor.add("vault.token", token);
+		for (const { secret } of this.#secrets.values()) secret.tokenChanged(formerEndMs);
+		for (const { path, mode } of settings.sinks) {
+			this.#sinking = this.#sinking
+				.then(async () => (await import("../node/atomic-file.ts")).writeFileAtomic(path, token, { mode }))
+				.catch((error: unknown) => log.error(`failed to write the Vault token to ${path}: ${errorMessage(error)}`));
+		}
+	}
+}

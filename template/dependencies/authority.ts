@@ -1,0 +1,26 @@
+import { answered, type Dependency } from "./dependency.ts";
+
+/** Reads the certificates of the datacenter's authority. */
+export const rootsDependency: Dependency = {
+	id: "connect.caroots",
+	local: true,
+	async fetch({ client }, options) {
+		const answer = await client.authority.roots(options);
+		const roots = answer.value.Roots.map((root) => ({ ...root, RootCertPEM: root.RootCert }));
+		return answered(answer, roots);
+	},
+};
+
+/** Reads the certificate and the key of a service, which the agent renews. */
+export function leafDependency(service: string): Dependency {
+	return {
+		id: `connect.caleaf(${service})`,
+		local: true,
+		secret: ["PrivateKeyPEM"],
+		async fetch({ client }, options) {
+			// The agent itself has the certificate, so the consistency of servers does not apply.
+			const answer = await client.authority.serviceCertificate(service, { ...options, consistency: "default" });
+			return answered(answer, answer.value);
+		},
+	};
+}

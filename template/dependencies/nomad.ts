@@ -1,0 +1,110 @@
+import { encodePath } from "../../lib/secrets/connection.ts";
+import type { Dependency } from "./dependency.ts";
+import { sortedTexts } from "./order.ts";
+import { dependencyId, grammarOf, marked, matchArgument, pieces } from "./query-text.ts";
+
+const place = String.raw`(?:@(?<namespace>[\w-]+|\*)(?:\.(?<region>[\w-]+))?)?`;
+const variableGrammar = grammarOf("/?(?<path>[^@]+)", place);
+const listGrammar = grammarOf("/?(?<path>[^@]*)", place);
+/** A region is written like a datacenter. */
+const servicesGrammar = grammarOf(pieces.datacenter);
+const serviceGrammar = grammarOf(pieces.tag, pieces.serviceName, pieces.datacenter);
+
+/** The members that a variable has in lists, too. Times are nanoseconds. */
+export interface VariableMeta {
+	readonly Namespace: string;
+	readonly Path: string;
+	readonly CreateIndex: number;
+	readonly ModifyIndex: number;
+	readonly CreateTime: number;
+	readonly ModifyTime: number;
+}
+
+export interface Variable extends VariableMeta {
+	readonly Items: Readonly<Record<string, string>>;
+}
+
+interface Registration {
+	readonly ID: string;
+	readonly ServiceName: string;
+	readonly NodeID: string;
+	readonly Address: string;
+	readonly Port: number;
+	readonly Datacenter: string;
+	readonly Tags: readonly string[] | null;
+	readonly JobID: string;
+	readonly AllocID: string;
+}
+
+/** Returns a dependency on a blocking query. `convert` gets undefined if Nomad has nothing at the path. */
+function query<Body>(
+	id: string,
+	path: string,
+	parameters: Readonly<Record<string, string | undefined>>,
+	convert: (body: Body | undefined) => unknown,
+): Dependency {
+	return {
+		id,
+		server: "nomad",
+		async fetch({ nomad }, options) {
+			if (nomad === undefined) throw new Error("Nomad is not available here");
+			const answer = await nomad(`/v1/${encodePath(path)}`, parameters, options);
+			return { ...answer, value: convert((answer.value ?? undefined) as Body | undefined) };
+		},
+	};
+}
+
+function variableQuery(kind: string, text: string, convert: (variable: Variable | undefined) => unknown): Dependency {
+	const { path = "", namespace, region } = matchArgument(variableGrammar, text.trim().replace(/^\/+|\/+$/g, ""), kind);
+	const id = dependencyId(kind, path, marked("@", namespace), marked(".", region));
+	return { ...query(id, `var/${path}`, { namespace, region }, convert), local: true };
+}
+
+/** Reads `PATH[@NAMESPACE[.REGION]]`. It has no value while the variable is missing. Error: `DEPENDENCY_FORMAT`. */
+export function variableDependency(text: string): Dependency {
+	return { ...variableQuery("nomad.var.block", text, (variable) => variable), secret: ["Items"] };
+}
+
+/** Reads whether a variable exists. Error: `DEPENDENCY_FORMAT`. */
+export function variableExistsDependency(text: string): Dependency {
+	return variableQuery("nomad.var.get", text, (variable) => variable !== undefined);
+}
+
+/** Lists the variables with a prefix. If it `waits`, it has no value while the list is empty. Error: `DEPENDENCY_FORMAT`. */
+export function variableListDependency(text: string, waits: boolean): Dependency {
+	const { path = "", namespace, region } = matchArgument(listGrammar, text, "nomad.var.list");
+	const prefix = /^\/*$/.test(path) ? "" : path;
+	const id = dependencyId(
+		waits ? "nomad.var.safelist" : "nomad.var.list",
+		prefix,
+		marked("@", namespace),
+		marked(".", region),
+	);
+	const convert = (list: readonly VariableMeta[] = []) => (waits && list.length === 0 ? undefined : list);
+	return { ...query(id, "vars", { prefix, namespace, region }, convert), local: true };
+}
+
+/** Lists the names and tags of all services: `[@REGION]`. Error: `DEPENDENCY_FORMAT`. */
+export function nomadServicesDependency(text: string): Dependency {
+	const { datacenter: region } = matchArgument(servicesGrammar, text, "nomad.services");
+	type Body = readonly { readonly Services: readonly Registration[] | null }[];
+	return query<Body>(dependencyId("nomad.services", marked("@", region)), "services", { region }, (namespaces) =>
+		(namespaces?.[0]?.Services ?? [])
+			.map(({ ServiceName, Tags }) => ({ Name: ServiceName, Tags: sortedTexts(Tags ?? []) }))
+			.sort((a, b) => (a.Name < b.Name ? -1 : 1)),
+	);
+}
+
+/** Reads the instances of `[TAG.]NAME[@REGION]`. With `choose` (`COUNT|KEY`), Nomad selects some. Error: `DEPENDENCY_FORMAT`. */
+export function nomadServiceDependency(text: string, choose: string | undefined): Dependency {
+	const { tag, name, datacenter: region } = matchArgument(serviceGrammar, text, "nomad.service");
+	const id = dependencyId("nomad.service", text, marked(":", choose));
+	return query<readonly Registration[]>(id, `service/${name}`, { region, choose }, (entries = []) =>
+		entries
+			.filter(({ Tags }) => tag === undefined || Tags?.includes(tag))
+			.map(({ ID, ServiceName: Name, NodeID: Node, Address, Port, Datacenter, Tags, JobID, AllocID }) => ({
+				...{ ID, Name, Node, Address, Port, Datacenter, JobID, AllocID },
+				Tags: sortedTexts(Tags ?? []),
+			})),
+	);
+}

@@ -1,0 +1,56 @@
+import { createHash } from "node:crypto";
+import { assert } from "../../lib/errors.ts";
+import {
+	type CertificateFile,
+	readRequest,
+	type SecretRequest,
+	secretMembers,
+	secretPath,
+} from "../../lib/secrets/request.ts";
+import type { Dependency } from "./dependency.ts";
+
+function dependencyOf(request: SecretRequest, secret?: readonly string[]): Dependency {
+	return {
+		id: request.id,
+		local: true,
+		vault: request,
+		...(secret === undefined ? {} : { secret }),
+		fetch: async () => assert(false, "the process follows secrets, not a watch") as never,
+	};
+}
+
+/** Reads a secret. If it is `optional`, a missing one has the value null. Error: `DEPENDENCY_FORMAT`. */
+export function secretDependency(text: string, optional: boolean): Dependency {
+	return dependencyOf(readRequest(text, optional), secretMembers);
+}
+
+/** Lists the names in a folder. Error: `DEPENDENCY_FORMAT`. */
+export function secretListDependency(text: string): Dependency {
+	const path = secretPath(text, "vault.list");
+	return dependencyOf({ id: `vault.list(${path})`, kind: "list", path });
+}
+
+/** Writes `NAME=VALUE` arguments to a path. Error: `DEPENDENCY_FORMAT`. */
+export function secretWriteDependency(text: string, args: readonly string[]): Dependency {
+	return dependencyOf({ ...writeOf("vault.write", text, args), kind: "write" }, secretMembers);
+}
+
+/** Issues a certificate, unless `file` or another file of the same call has a fresh one. Error: `DEPENDENCY_FORMAT`. */
+export function certificateDependency(text: string, args: readonly string[], file: CertificateFile): Dependency {
+	const request = writeOf("vault.pki", text.split("?")[0] ?? "", args);
+	return dependencyOf({ ...request, kind: "certificate", files: [file] }, ["Key"]);
+}
+
+function writeOf(kind: string, text: string, args: readonly string[]): Pick<SecretRequest, "id" | "path" | "data"> {
+	const path = secretPath(text, kind);
+	const pairs = args.flatMap((argument, position) => {
+		if (argument === "") return [];
+		const equals = argument.indexOf("=");
+		// The argument is not quoted, because it may be a password.
+		if (equals < 0) throw new Error(`not k=v pair: argument ${position + 2} has no equals sign`);
+		return [[argument.slice(0, equals).trim(), argument.slice(equals + 1).trim()] as const];
+	});
+	const sorted = [...new Map(pairs)].sort(([a], [b]) => (a < b ? -1 : 1));
+	const hash = createHash("sha256").update(JSON.stringify(sorted)).digest("hex").slice(0, 16);
+	return { id: `${kind}(${path} -> ${hash})`, path, data: Object.fromEntries(sorted) };
+}

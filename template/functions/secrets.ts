@@ -1,0 +1,155 @@
+import { ExactNumber } from "../../lib/secrets/exact-json.ts";
+import { type Secret, versionedData } from "../../lib/secrets/request.ts";
+import { leafDependency, rootsDependency } from "../dependencies/authority.ts";
+import {
+	certificateDependency,
+	secretDependency,
+	secretListDependency,
+	secretWriteDependency,
+} from "../dependencies/vault.ts";
+import {
+	anyType,
+	boolType,
+	type GoValue,
+	goFunc,
+	goMethod,
+	goPointer,
+	goStruct,
+	goValue,
+	intType,
+	mapOf,
+	pointerTo,
+	sliceOf,
+	stringType,
+	structType,
+	uint64Type,
+} from "../gotmpl/index.ts";
+import type { FunctionContext, FunctionFamily } from "./context.ts";
+import { nomadFunctions } from "./nomad.ts";
+import { jsonNumberType } from "./number-text.ts";
+import { timeType } from "./sprig/dates.ts";
+
+const texts = sliceOf(stringType);
+
+const authType = structType("dependency.SecretAuth", {
+	ClientToken: stringType,
+	Accessor: stringType,
+	Policies: texts,
+	Metadata: mapOf(stringType, stringType),
+	LeaseDuration: intType,
+	Renewable: boolType,
+});
+
+const wrapType = structType("dependency.SecretWrapInfo", {
+	Token: stringType,
+	TTL: intType,
+	CreationTime: timeType,
+	WrappedAccessor: stringType,
+});
+
+const secretType = structType("dependency.Secret", {
+	RequestID: stringType,
+	LeaseID: stringType,
+	LeaseDuration: intType,
+	Renewable: boolType,
+	Data: mapOf(stringType, anyType),
+	Warnings: texts,
+	Auth: pointerTo(authType),
+	WrapInfo: pointerTo(wrapType),
+});
+
+const pemType = structType(
+	"dependency.PemEncoded",
+	{ Cert: stringType, Key: stringType, CA: stringType, CAChain: texts },
+	{ Data: goMethod("func() any", (pems: Record<string, unknown>): GoValue => goStruct(pemType, pems)) },
+);
+
+const indexes = { CreateIndex: uint64Type, ModifyIndex: uint64Type };
+
+const rootType = structType("api.CARoot", {
+	ID: stringType,
+	Name: stringType,
+	RootCertPEM: stringType,
+	Active: boolType,
+	...indexes,
+});
+
+const leafType = structType("api.LeafCert", {
+	SerialNumber: stringType,
+	CertPEM: stringType,
+	PrivateKeyPEM: stringType,
+	Service: stringType,
+	ServiceURI: stringType,
+	ValidAfter: timeType,
+	ValidBefore: timeType,
+	...indexes,
+});
+
+/** Returns the functions for Vault, for Nomad, and for the certificates of services. */
+export function secretFunctions(context: FunctionContext): FunctionFamily {
+	return {
+		...nomadFunctions(context),
+		secret: goFunc("func(...string) (any, error)", (path?: string, ...args: string[]) => {
+			if (path === undefined) return null;
+			const dependency = args.length === 0 ? secretDependency(path, false) : secretWriteDependency(path, args);
+			const secret = context.data(dependency) as Secret | null | undefined;
+			if (secret === undefined) return null;
+			return goPointer(secretType, secret && { ...secret, Data: dataOf(secret, dependency.id, context) });
+		}),
+		secretExists: goFunc("func(string) (bool, error)", (path: string) =>
+			Boolean(path !== "" && context.data(secretDependency(path, true))),
+		),
+		secrets: goFunc("func(string) ([]string, error)", (path: string) => {
+			const names = path === "" ? undefined : (context.data(secretListDependency(path)) as string[] | undefined);
+			// consul-template's empty list is nil, which `toJSON` shows.
+			return names?.length === 0 ? undefined : names;
+		}),
+		pkiCert: goFunc("func(...string) (any, error)", (path?: string, ...args: string[]) => {
+			if (path === undefined) return null;
+			const pems = context.data(certificateDependency(path, args, fileOf(context)));
+			return pems === undefined ? null : goValue(pemType, pems);
+		}),
+		caRoots: goFunc("func(...string) ([]*api.CARoot, error)", () => context.data(rootsDependency), {
+			"api.CARoot": rootType,
+		}),
+		caLeaf: goFunc("func(...string) (any, error)", (service = "") => {
+			const leaf = service === "" ? undefined : (context.data(leafDependency(service)) as Record<string, string>);
+			if (leaf === undefined) return null;
+			const time = (name: string) => ({ [name]: { ms: Date.parse(leaf[name] ?? "") } });
+			return goPointer(leafType, { ...leaf, ...time("ValidAfter"), ...time("ValidBefore") });
+		}),
+	};
+}
+
+/** Returns the destination, and the parts that a stored certificate must have. Parts for `writeToFile` are in other files. */
+function fileOf({ template }: FunctionContext) {
+	const { text = "", destination = "" } = template ?? {};
+	const needs = (member: RegExp) => member.test(text) && !text.includes("writeToFile");
+	return { path: destination, needsKey: needs(/[.{ ]Key\b/), needsAuthority: needs(/[.{ ]CA(?:Chain)?\b/) };
+}
+
+/** Returns the `Data` of a secret. That of a versioned secret warns about templates that forget its second `data`. */
+function dataOf(secret: Secret, id: string, context: FunctionContext): GoValue {
+	const data = templateValue(secret.Data);
+	const inner = versionedData(secret)?.data;
+	if (!(data instanceof Map) || inner === undefined || context.compat) return data;
+	const has = data.has.bind(data);
+	const warning = (name: string) => {
+		if (!has(name) && Object.hasOwn(inner, name)) {
+			const right = /^\w+$/.test(name) ? `.Data.data.${name}` : `index .Data.data ${JSON.stringify(name)}`;
+			context.warnOnce(
+				`${id}: .Data has no ${name}, because the secret is in a KV engine of version 2; write ${right}`,
+			);
+		}
+		return has(name);
+	};
+	return Object.assign(data, { has: warning });
+}
+
+function templateValue(value: unknown): GoValue {
+	if (typeof value === "number") return goValue(jsonNumberType, String(value));
+	if (value instanceof ExactNumber) return goValue(jsonNumberType, value.text);
+	if (Array.isArray(value)) return value.map(templateValue);
+	if (typeof value !== "object" || value === null) return value as GoValue;
+	return new Map(Object.entries(value).map(([name, member]) => [name, templateValue(member)]));
+}

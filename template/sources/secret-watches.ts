@@ -1,0 +1,54 @@
+import type { SecretListener } from "../../lib/secrets/kept-secret.ts";
+import type { ProcessSecrets } from "../../lib/secrets/process-secrets.ts";
+import type { CertificateFile, SecretRequest } from "../../lib/secrets/request.ts";
+import type { Dependency } from "../dependencies/index.ts";
+import type { Watches } from "../runner/index.ts";
+
+/** Returns watches that pass dependencies on Vault to the process's secrets, which renew and retry by themselves. */
+export function withSecrets(
+	watches: Watches,
+	secrets: Pick<ProcessSecrets, "follow">,
+	listenerOf: (dependency: Dependency) => SecretListener,
+): Watches {
+	const running = new Map<string, AbortController>();
+	/** The secrets that this pass has used first. They start after it, when all files of a certificate are known. */
+	const wanted = new Map<string, { dependency: Dependency; request: SecretRequest; files: CertificateFile[] }>();
+	let isClosed = false;
+	return {
+		isBusy: watches.isBusy,
+		size: () => watches.size() + running.size,
+		has: (id) => running.has(id) || watches.has(id),
+		ensure(dependency) {
+			const { id, vault: request } = dependency;
+			if (request === undefined) watches.ensure(dependency);
+			else if (!running.has(id)) {
+				const files = [...(wanted.get(id)?.files ?? []), ...(request.files ?? [])];
+				wanted.set(id, { dependency, request, files });
+			}
+		},
+		release(used) {
+			for (const [id, { dependency, request, files }] of wanted) {
+				if (isClosed || !used.has(id)) continue;
+				const abort = new AbortController();
+				running.set(id, abort);
+				secrets.follow({ ...request, files }, listenerOf(dependency), abort.signal);
+			}
+			wanted.clear();
+			const dropped = [...running.keys()].filter((id) => !used.has(id));
+			for (const id of dropped) {
+				running.get(id)?.abort(ended);
+				running.delete(id);
+			}
+			return [...watches.release(used), ...dropped];
+		},
+		close() {
+			isClosed = true;
+			for (const abort of running.values()) abort.abort(ended);
+			running.clear();
+			return watches.close();
+		},
+	};
+}
+
+/** Without a reason, Node would create an error with a stack for each secret. */
+const ended = "the watch has ended";
