@@ -70,8 +70,6 @@ test.each<[string[], string, string]>([
 		"FLAG_VALUE_INVALID",
 		'option -exec-kill-timeout: "5" is not a duration such as 10s or 1m30s',
 	],
-	[["-secret", "x"], "FLAG_UNSUPPORTED", "option -secret: Vault is not supported; leave it out"],
-	[["-vault-addr=x"], "FLAG_UNSUPPORTED", "option -vault-addr: Vault is not supported; leave it out"],
 ])("%j is refused", (args, code, message) => {
 	expect(() => parse(...args)).toThrow(expect.objectContaining({ code, message }));
 });
@@ -85,7 +83,7 @@ test.each<[string[], string, string]>([
 	[
 		["env"],
 		"CONFIG_SOURCES_MISSING",
-		"nothing to read: give -prefix PATH, -service NAME, -service-query NAME or -map NAME=KEY",
+		"nothing to read: give -prefix PATH, -secret PATH, -service NAME, -service-query NAME or -map NAME=KEY",
 	],
 	[
 		["-log-level", "loud", "-prefix", "x", "env"],
@@ -98,7 +96,7 @@ test.each<[string[], string, string]>([
 
 test("the help names every option that is not hidden", () => {
 	expect(usage()).toContain("-service-format-port <format>");
-	expect(usage()).not.toContain("syslog");
+	expect(usage()).not.toContain("keep-alive <");
 	expect(parse("-h").action).toBe("help");
 	expect(parse("-version").action).toBe("version");
 });

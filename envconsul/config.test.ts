@@ -133,7 +133,7 @@ test("with -compat a configuration without sources is valid", () => {
 test.each<[string, string, string]>([
 	["bogus = 1", "CONFIG_KEY_UNKNOWN", 'unknown key "bogus"'],
 	["upcase = = 1", "CONFIG_SYNTAX", 'expected a value, found "="'],
-	["vault { address = 1 }", "CONFIG_KEY_UNSUPPORTED", "vault: Vault is not supported; remove the block"],
+	["vault { lease_renewal_threshold = 90 }", "CONFIG_VALUE_INVALID", "90 is not a number above 0 and up to 1"],
 	["exec { command = [1] }", "CONFIG_VALUE_INVALID", "exec.command: a list is not a text or a list of texts"],
 	["wait { min = 5 }", "CONFIG_VALUE_INVALID", "wait.min: 5 is not a duration"],
 ])("%s is an error that names its place", (text, code, message) => {

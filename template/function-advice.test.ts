@@ -5,7 +5,8 @@ it.each([
 	["key_or_default", "; did you mean keyOrDefault?"],
 	["toString", "; did you mean sprig_toString?"],
 	["servce", "; did you mean service?"],
-	["secret", ": disco-template does not read from Vault"],
+	["secrte", "; did you mean secret?"],
+	["partitions", ": partitions and peers are not supported"],
 	["exposePortHAProxy", ""],
 ])("%s%s", (name, advice) => {
 	const message = `t.ctmpl: parse: template: :1: function "${name}" not defined`;

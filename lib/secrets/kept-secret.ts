@@ -168,7 +168,8 @@ export class KeptSecret {
 	#load(): void {
 		if (this.#loading !== undefined || this.listeners.size === 0 || this.#isClosed || !this.#isDue) return;
 		this.#timer?.cancel();
-		this.#loading = this.#fetch();
+		// The first token calls `tokenChanged` immediately, which must find this read in progress.
+		this.#loading = Promise.resolve().then(() => this.#fetch());
 	}
 
 	async #fetch(): Promise<void> {

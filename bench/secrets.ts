@@ -1,0 +1,52 @@
+/**
+ * Compares disco-template with consul-template on a real Vault, in turns: the requests for 20 secrets, and the time of `-once` with
+ * 200 secrets and without any. Needs root.
+ *
+ *   node --import tsx bench/secrets.ts [ROUNDS]
+ */
+import { readFileSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { privateNetwork, rootToken, startVault } from "../test/secrets/servers.ts";
+import { succeed } from "../test/support/programs.ts";
+import { programPath } from "../test/support/tools.ts";
+import { formatSpread, spread } from "./statistics.ts";
+
+const rounds = Number(process.argv[2] ?? 15);
+const programs = [[process.execPath, "dist/disco-template.js"], [programPath("consul-template")]] as const;
+const network = await privateNetwork();
+try {
+	const vault = await startVault(network);
+	const [source, destination] = [join(network.folder, "in"), join(network.folder, "out")];
+	const names = Array.from({ length: 200 }, (_, at) => `s${at}`);
+	for (const name of names) await vault.call(`secret/data/${name}`, { data: { name } });
+	const args = ["-once", "-vault-renew-token=false", "-template", `${source}:${destination}`];
+	const use = (count: number) => {
+		const used = names.slice(0, count);
+		writeFileSync(source, used.map((name) => `{{ with secret "secret/${name}" }}{{ .Data.data.name }}{{ end }}`).join());
+		return used.join();
+	};
+	use(20);
+	for (const [program, ...before] of programs) {
+		vault.traffic.requests.length = 0;
+		await succeed(program, [...before, ...args], { env: { VAULT_ADDR: vault.address, VAULT_TOKEN: rootToken } });
+		console.log(`20 secrets, ${before[0] ?? "consul-template"}: ${vault.traffic.requests.length} requests`);
+	}
+	for (const count of [200, 0]) {
+		const expected = use(count);
+		const times = programs.map((): number[] => []);
+		for (let round = 0; round < rounds; round++) {
+			for (const [at, words] of programs.entries()) {
+				writeFileSync(destination, "old");
+				const beganMs = performance.now();
+				const { stderr } = await network.run([...words, ...args], { VAULT_ADDR: "http://127.0.0.1:8200", VAULT_TOKEN: rootToken });
+				times[at]?.push(performance.now() - beganMs);
+				if (readFileSync(destination, "utf8") !== expected) throw new Error(`${words.join(" ")} failed: ${stderr}`);
+			}
+		}
+		const [ours, theirs] = [spread(times[0] ?? []), spread(times[1] ?? [])];
+		const ratio = (ours.median / theirs.median).toFixed(2);
+		console.log(`${count} secrets: disco ${formatSpread(ours, " ms")}, consul-template ${formatSpread(theirs, " ms")}, ratio ${ratio}`);
+	}
+} finally {
+	await network.close();
+}
