@@ -22,7 +22,10 @@ try {
 	const args = ["-once", "-vault-renew-token=false", "-template", `${source}:${destination}`];
 	const use = (count: number) => {
 		const used = names.slice(0, count);
-		writeFileSync(source, used.map((name) => `{{ with secret "secret/${name}" }}{{ .Data.data.name }}{{ end }}`).join());
+		writeFileSync(
+			source,
+			used.map((name) => `{{ with secret "secret/${name}" }}{{ .Data.data.name }}{{ end }}`).join(),
+		);
 		return used.join();
 	};
 	use(20);
@@ -38,14 +41,19 @@ try {
 			for (const [at, words] of programs.entries()) {
 				writeFileSync(destination, "old");
 				const beganMs = performance.now();
-				const { stderr } = await network.run([...words, ...args], { VAULT_ADDR: "http://127.0.0.1:8200", VAULT_TOKEN: rootToken });
+				const { stderr } = await network.run([...words, ...args], {
+					VAULT_ADDR: "http://127.0.0.1:8200",
+					VAULT_TOKEN: rootToken,
+				});
 				times[at]?.push(performance.now() - beganMs);
 				if (readFileSync(destination, "utf8") !== expected) throw new Error(`${words.join(" ")} failed: ${stderr}`);
 			}
 		}
 		const [ours, theirs] = [spread(times[0] ?? []), spread(times[1] ?? [])];
 		const ratio = (ours.median / theirs.median).toFixed(2);
-		console.log(`${count} secrets: disco ${formatSpread(ours, " ms")}, consul-template ${formatSpread(theirs, " ms")}, ratio ${ratio}`);
+		console.log(
+			`${count} secrets: disco ${formatSpread(ours, " ms")}, consul-template ${formatSpread(theirs, " ms")}, ratio ${ratio}`,
+		);
 	}
 } finally {
 	await network.close();

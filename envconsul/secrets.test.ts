@@ -22,8 +22,16 @@ test("values that are not strings become their JSON text, except with -compat", 
 test("key blocks select and rename before the path is added, unless the block has a format", () => {
 	const json = '{"data":{"a":"1","b":"2","c":"3"},"metadata":{"version":1}}';
 	const key = [{ name: "a", format: "x{{ key }}" }, { name: "a", format: "y" }, { name: "b" }];
-	expect(variables({ path: 'kv/{{ env "STAGE" }}', key }, json)).toEqual({ kv_prod_xa: "1", kv_prod_y: "1", kv_prod_b: "2" });
-	expect(variables({ path: "kv/p", key, format: "f{{ key }}" }, json)).toEqual({ fkv_p_a: "1", fkv_p_b: "2", fkv_p_c: "3" });
+	expect(variables({ path: 'kv/{{ env "STAGE" }}', key }, json)).toEqual({
+		kv_prod_xa: "1",
+		kv_prod_y: "1",
+		kv_prod_b: "2",
+	});
+	expect(variables({ path: "kv/p", key, format: "f{{ key }}" }, json)).toEqual({
+		fkv_p_a: "1",
+		fkv_p_b: "2",
+		fkv_p_c: "3",
+	});
 });
 
 test("a restart is due after half of the time that the first of the old secrets has left", () => {

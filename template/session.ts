@@ -154,7 +154,7 @@ export async function prepareSession(config: RuntimeConfig, log: Logger, options
 		return times?.measured(template, destinationOf(unit)) ?? template;
 	});
 	const program = createSupervisor(config.exec, { variablesFor, log, explainsEnd: !config.once && !config.compat });
-	const following = follow(surroundings, templates, program, options);
+	const following = follow(surroundings, loaded.units, templates, program, options);
 	const prepared: Parts = { ...surroundings, ...loaded, ...following, world, program };
 	parts = prepared;
 	return {
@@ -240,6 +240,7 @@ function unitWorldOf(
 /** Creates the runner and what delivers data to it: the watches, or other programs with the same templates (`sharing`). */
 function follow(
 	surroundings: Surroundings,
+	units: readonly Unit[],
 	templates: readonly RunnerTemplate[],
 	program: Supervisor,
 	options: SessionOptions,
@@ -247,7 +248,7 @@ function follow(
 	const { config, log, haproxy, balancer } = surroundings;
 	const health = createWatchHealth(nodeClock.nowMs);
 	// Watches and runner call each other, but not before the runner exists.
-	const watches = watchesOf(surroundings, health, options, () => runner);
+	const watches = watchesOf(surroundings, health, options, certificatePathsOf(units), () => runner);
 	const sharing = sharingOf(surroundings, templates, () => runner);
 	let toldReady = false;
 	const runner = createRunner({
@@ -281,11 +282,19 @@ function follow(
 	return { health, watches, sharing, runner };
 }
 
+function certificatePathsOf(units: readonly Unit[]): readonly string[] {
+	return units
+		.flatMap(({ members }) => members)
+		.filter(({ template, config }) => config.forEach === undefined && template.text.includes("pkiCert"))
+		.map(({ config }) => config.destination);
+}
+
 /** Creates the watches, which log their failures and pass their data to the runner. */
 function watchesOf(
 	{ config, log, client, secrets, checked, times }: Surroundings,
 	health: WatchHealth,
 	options: SessionOptions,
+	certificatePaths: readonly string[],
 	runner: () => Runner,
 ): Watches {
 	let hinted = false;
@@ -367,7 +376,7 @@ function watchesOf(
 		},
 		onFailed: (dependency, error) => runner().watchFailed(dependency, error),
 	});
-	return withSecrets(watches, secrets, listenerOf);
+	return withSecrets(watches, secrets, listenerOf, certificatePaths);
 }
 
 function withJoinedReads(client: Client): Client {

@@ -57,9 +57,14 @@ export function issuedCertificate(data: Data, path: string): Certificate {
 }
 
 /** Returns the certificates in the request's files that have its names and all parts that the templates need. */
-export function storedCertificates({ files = [], data = {} }: SecretRequest): readonly Certificate[] {
-	const { certificates, keys } = blocksIn(files.map(({ path }) => ifValid(() => readTextFileSync(path))).join("\n"));
-	const authorities = certificates.filter(({ ca }) => ca);
+export function storedCertificates({ files = [], otherPaths = [], data = {} }: SecretRequest): readonly Certificate[] {
+	const paths = new Set([...files.map(({ path }) => path), ...otherPaths]);
+	const texts = new Map([...paths].map((path) => [path, ifValid(() => readTextFileSync(path))]));
+	const { certificates } = blocksIn(files.map(({ path }) => texts.get(path)).join("\n"));
+	const { keys, certificates: all } = blocksIn([...texts.values()].join("\n"));
+	const authorities = all.filter(({ ca }) => ca);
+	// A file that is missing may be the one for the key.
+	const needsKey = data["csr"] === undefined && (files.some((file) => file.needsKey) || [...texts.values()].includes(undefined));
 	return certificates.flatMap((leaf) => {
 		if (leaf.ca || !hasNames(leaf, data)) return [];
 		const key = keys.find((pem) => ifValid(() => leaf.checkPrivateKey(createPrivateKey(pem))));
@@ -69,7 +74,7 @@ export function storedCertificates({ files = [], data = {} }: SecretRequest): re
 				...authorities.filter((one) => !chain.includes(one) && child.checkIssued(one) && child.verify(one.publicKey)),
 			);
 		}
-		const lacksKey = key === undefined && data["csr"] === undefined && files.some(({ needsKey }) => needsKey);
+		const lacksKey = key === undefined && needsKey;
 		const lacksAuthority = chain.length === 1 && files.some(({ needsAuthority }) => needsAuthority);
 		return lacksKey || lacksAuthority ? [] : [certificateOf(leaf, key, chain.slice(1))];
 	});

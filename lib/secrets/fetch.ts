@@ -46,10 +46,12 @@ export async function fetchSecret(request: SecretRequest, token: string, world: 
 		const query = kind === "list" ? "list=true" : request.query;
 		answer = await api(path, { token, query, data: data && mount?.kv === 2 ? { data } : data });
 	} catch (error) {
-		if (hasStatus(error, 403, 404)) mounts.doubt(mount);
-		if (data !== undefined) throw withoutArguments(error, request);
 		// An upgraded engine answers 404, too, although the secret exists.
-		if (!hasStatus(error, 404) || /versioned K\/V/.test(error.reason)) throw error;
+		const isAbsent = hasStatus(error, 404) && !/versioned K\/V/.test(error.reason);
+		const isExpected = isAbsent && (kind === "list" || request.optional === true);
+		if (hasStatus(error, 403, 404) && !isExpected) mounts.doubt(mount);
+		if (data !== undefined) throw withoutArguments(error, request);
+		if (!isAbsent) throw error;
 	}
 	if (kind === "list") return polled(namesIn(answer));
 	if (answer === undefined && kind === "read") {

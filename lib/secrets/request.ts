@@ -20,6 +20,8 @@ export interface SecretRequest {
 	readonly optional?: boolean;
 	/** Files that may already have the certificate. */
 	readonly files?: readonly CertificateFile[];
+	/** The files of all templates with certificates. One that has not reached this call yet may have the key or the authority. */
+	readonly otherPaths?: readonly string[];
 }
 
 /** The value of a read or a write, with consul-template's names. */

@@ -66,5 +66,8 @@ it("hides secrets at every depth and in their usual encodings", () => {
 	expect(redactor.redact(`pass"word pass\\"word ${btoa('pass"word')} 4711 147110 visible`)).toBe(
 		"[redacted] [redacted] [redacted] [redacted] 147110 visible",
 	);
-	expect(withoutMembers(secret, ["Data"])).toEqual({ Data: { deep: [{ word: "[redacted]", pin: 0 }] }, Public: "visible" });
+	expect(withoutMembers(secret, ["Data"])).toEqual({
+		Data: { deep: [{ word: "[redacted]", pin: 0 }] },
+		Public: "visible",
+	});
 });

@@ -11,6 +11,7 @@ import type { VaultSettings } from "./settings.ts";
 const subject = "vault.token";
 /** How often to look at the token file. */
 const filePollMs = 1_000;
+const examineAfterMs = 1_000;
 const retryMsFirst = 250;
 const retryMsMax = 15_000;
 
@@ -135,7 +136,12 @@ export class TokenKeeper {
 			if (login !== undefined) {
 				const { lease_duration: seconds, renewable } = login.auth;
 				this.#keep(token, { seconds, renewable: renewable && renewsToken }, login.askedAtMs);
-			} else if (renewsToken || (source.kind === "text" && !compat)) this.#persist(() => this.#examine(token));
+			} else if (renewsToken || (source.kind === "text" && !compat)) {
+const examine = () => this.#persist(() => this.#examine(token));
+// A command that ends immediately needs no renewal, and the secrets come first.
+if (renewsToken && !settings.once) examine();
+else this.#retry = this.#options.clock.after(examineAfterMs, examine);
+}
 		}
 		onChange(token, formerEndMs);
 		return token;

@@ -36,7 +36,8 @@ describe("a lease", () => {
 
 	it("stays while failed renewals are repeated, and is replaced when a fifth is left", async () => {
 		const { values } = await server.follow(server.open(), leased);
-		const failing = (path: string) => (path === "sys/leases/renew" ? ([500, { errors: ["no database"] }] as const) : undefined);
+		const failing = (path: string) =>
+			path === "sys/leases/renew" ? ([500, { errors: ["no database"] }] as const) : undefined;
 		server.override = failing;
 		await server.clock.advanceAsync(45 * minuteMs);
 		server.override = () => undefined;
@@ -96,7 +97,8 @@ describe("a Vault that fails", () => {
 	});
 
 	it("gets the path as written while it refuses to name the mount", async () => {
-		server.override = (path) => (path.startsWith("sys/internal") ? [403, { errors: ["permission denied"] }] : undefined);
+		server.override = (path) =>
+			path.startsWith("sys/internal") ? [403, { errors: ["permission denied"] }] : undefined;
 		server.data.set("secret/data/a", { data: {} });
 		const { values } = await server.follow(server.open(), read("secret/a"));
 		server.override = () => undefined;
@@ -167,7 +169,11 @@ describe("the token", () => {
 		file("changing", '{"token":"two"}');
 		await server.clock.advanceAsync(1_000);
 		const reads = server.requests.filter(({ path }) => !path.startsWith("sys/"));
-		expect(reads.map(({ path, token }) => `${path} ${token}`)).toEqual(["db/creds/app one", "old/a one", "db/creds/app two"]);
+		expect(reads.map(({ path, token }) => `${path} ${token}`)).toEqual([
+			"db/creds/app one",
+			"old/a one",
+			"db/creds/app two",
+		]);
 	});
 
 	it("causes a warning in advance if nothing can replace it", async () => {
@@ -209,7 +215,9 @@ describe("a secret without a lease", () => {
 		await server.clock.advanceAsync(24 * hourMs);
 		vault.reconfigure(server.settings());
 		await server.follow(vault, request);
-		expect(server.requests.filter(({ path }) => path === "secret/data/a")).toMatchObject([{ body: { data: { v: "1" } } }]);
+		expect(server.requests.filter(({ path }) => path === "secret/data/a")).toMatchObject([
+			{ body: { data: { v: "1" } } },
+		]);
 	});
 });
 
@@ -219,7 +227,7 @@ describe("a certificate", () => {
 		id: name,
 		kind: "certificate",
 		path: "pki/issue/web",
-		data: { common_name: name },
+		data: { common_name: name, ip_sans: "127.0.0.1" },
 		files: paths.map((path) => ({ path, needsKey: true, needsAuthority: false })),
 	});
 	beforeEach(() => {
@@ -234,11 +242,22 @@ describe("a certificate", () => {
 		const [a, b] = [authority.issue(["a.test"]), authority.issue(["b.test"])];
 		const paths = [file("certs", a.cert + b.cert), file("keys", b.key + a.key)];
 		const vault = server.open();
-		expect((await server.follow(vault, request("b.test", ...paths))).values).toMatchObject([{ Cert: b.cert, Key: b.key }]);
-		expect((await server.follow(vault, request("a.test", ...paths))).values).toMatchObject([{ Cert: a.cert, Key: a.key }]);
+		expect((await server.follow(vault, request("b.test", ...paths))).values).toMatchObject([
+			{ Cert: b.cert, Key: b.key },
+		]);
+		expect((await server.follow(vault, request("a.test", ...paths))).values).toMatchObject([
+			{ Cert: a.cert, Key: a.key },
+		]);
 		expect(server.count("pki/")).toBe(0);
 		await server.clock.advanceAsync(45 * hourMs);
 		expect(server.count("pki/")).toBeGreaterThan(0);
+	});
+
+	it("gets its key from a template that has not reached the call yet", async () => {
+		const { cert, key } = authority.issue(["a.test"]);
+		const files = [{ path: file("only-cert", cert), needsKey: false, needsAuthority: false }];
+		const { values } = await server.follow(server.open(), { ...request("a.test"), files, otherPaths: [file("late-key", key)] });
+		expect(values).toMatchObject([{ Cert: cert, Key: key }]);
 	});
 
 	it.each([

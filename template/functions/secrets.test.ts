@@ -6,7 +6,8 @@ import { loadConfigText, type TemplateConfig } from "../config/index.ts";
 import { loadTemplate } from "../load-template.ts";
 import { createPacer } from "../runner/index.ts";
 
-const versioned = '{"data":{"password":"Tr0ub4dor","pin":"x1","port":5432,"id":123456789012345678},"metadata":{"version":1}}';
+const versioned =
+	'{"data":{"password":"Tr0ub4dor","pin":"x1","port":5432,"id":123456789012345678},"metadata":{"version":1}}';
 const data: Readonly<Record<string, unknown>> = {
 	"vault.read(kv/a)": { Data: parseExactJson(versioned) },
 	"nomad.var.block(shop)": { Path: "shop", Items: { user: "u", key: "Tr0ub4dor" } },
@@ -16,7 +17,12 @@ async function render(contents: string, engine = "go") {
 	const lines: string[] = [];
 	const log = createLogger({ level: "warn", clock: nodeClock, write: (line) => lines.push(line) });
 	const [config] = loadConfigText(JSON.stringify({ template: { contents, engine } }), "c.json").templates;
-	const template = await loadTemplate(config as TemplateConfig, { environment: {}, nowMs: Date.now, log, compat: false });
+	const template = await loadTemplate(config as TemplateConfig, {
+		environment: {},
+		nowMs: Date.now,
+		log,
+		compat: false,
+	});
 	const lookup = ({ id }: { id: string }) => (id in data ? { value: data[id] } : undefined);
 	const { result, used } = await template.execute(lookup, createPacer(nodeClock));
 	return { text: "text" in result ? result.text : result.failed.message, ids: used.map(({ id }) => id), lines };
@@ -49,11 +55,14 @@ it.each([
 });
 
 it("identifies a write by its path and arguments, which appear only as a hash", async () => {
-	const { ids } = await render('{{ secret "p" "a=Tr0ub4dor" "b=2" }}{{ secret "/p" " b = 2" "a=Tr0ub4dor" }}{{ secret "p" "" }}');
+	const { ids } = await render(
+		'{{ secret "p" "a=Tr0ub4dor" "b=2" }}{{ secret "/p" " b = 2" "a=Tr0ub4dor" }}{{ secret "p" "" }}',
+	);
 	expect(ids).toEqual(Array(2).fill(expect.stringMatching(/^vault\.write\(p -> [\da-f]{16}\)$/)));
 });
 
 it("works in Handlebars", async () => {
-	const template = '{{#secret "kv/a"}}{{Data.data.password}}:{{Data.data.id}}{{/secret}} {{#nomadVar "shop"}}{{toUpper user}}{{/nomadVar}}';
+	const template =
+		'{{#secret "kv/a"}}{{Data.data.password}}:{{Data.data.id}}{{/secret}} {{#nomadVar "shop"}}{{toUpper user}}{{/nomadVar}}';
 	expect((await render(template, "handlebars")).text).toBe("Tr0ub4dor:123456789012345678 U");
 });

@@ -4,11 +4,15 @@ import type { CertificateFile, SecretRequest } from "../../lib/secrets/request.t
 import type { Dependency } from "../dependencies/index.ts";
 import type { Watches } from "../runner/index.ts";
 
-/** Returns watches that pass dependencies on Vault to the process's secrets, which renew and retry by themselves. */
+/**
+ * Returns watches that pass dependencies on Vault to the process's secrets, which renew and retry by themselves. `otherPaths` are the
+ * destinations of all templates with certificates.
+ */
 export function withSecrets(
 	watches: Watches,
 	secrets: Pick<ProcessSecrets, "follow">,
 	listenerOf: (dependency: Dependency) => SecretListener,
+	otherPaths: readonly string[],
 ): Watches {
 	const running = new Map<string, AbortController>();
 	/** The secrets that this pass has used first. They start after it, when all files of a certificate are known. */
@@ -31,7 +35,7 @@ export function withSecrets(
 				if (isClosed || !used.has(id)) continue;
 				const abort = new AbortController();
 				running.set(id, abort);
-				secrets.follow({ ...request, files }, listenerOf(dependency), abort.signal);
+				secrets.follow({ ...request, files, otherPaths }, listenerOf(dependency), abort.signal);
 			}
 			wanted.clear();
 			const dropped = [...running.keys()].filter((id) => !used.has(id));

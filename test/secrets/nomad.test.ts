@@ -15,10 +15,19 @@ beforeAll(async () => {
 }, 120_000);
 afterAll(() => network.close());
 
-const template = (...args: string[]) => [process.execPath, "dist/disco-template.js", ...args, "-template", `${path("in")}:${path("out")}`];
+const template = (...args: string[]) => [
+	process.execPath,
+	"dist/disco-template.js",
+	...args,
+	"-template",
+	`${path("in")}:${path("out")}`,
+];
 
 it("waits for a variable, and follows it and the lists", async () => {
-	file("in", '{{ (nomadVar "app").color }} {{ nomadVarListSafe "app" }} {{ nomadVarExists "db" }} {{ (nomadVar "db@shop").Keys }} {{ len nomadServices }} {{ len (nomadService 1 "key" "web") }}');
+	file(
+		"in",
+		'{{ (nomadVar "app").color }} {{ nomadVarListSafe "app" }} {{ nomadVarExists "db" }} {{ (nomadVar "db@shop").Keys }} {{ len nomadServices }} {{ len (nomadService 1 "key" "web") }}',
+	);
 	const program = network.start(template("-log-level=trace"));
 	await whileRunning([program], "the other data", () => program.output().includes("received nomad.var.block(db@shop)"));
 	expect(content("out")).toBeUndefined();

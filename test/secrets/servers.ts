@@ -53,7 +53,12 @@ export async function startVault(network: PrivateNetwork) {
 	const server = network.start([programPath("vault"), ...args]);
 	/** Sends a request with the root token, and fails if Vault refuses. With a body it writes. */
 	const call = async (path: string, body?: object) => {
-		const outgoing = request({ socketPath, path: `/v1/${path}`, method: body ? "PUT" : "GET", headers: { "x-vault-token": rootToken } });
+		const outgoing = request({
+			socketPath,
+			path: `/v1/${path}`,
+			method: body ? "PUT" : "GET",
+			headers: { "x-vault-token": rootToken },
+		});
 		const [incoming] = await once(outgoing.end(JSON.stringify(body)), "response");
 		const answer = await text(incoming);
 		if (incoming.statusCode >= 300) throw new Error(`${path}: ${incoming.statusCode} ${answer}`);
@@ -66,7 +71,9 @@ export async function startVault(network: PrivateNetwork) {
 		traffic.requests.push(path);
 		if (traffic.refuses(path)) response.writeHead(503).end('{"errors":["Vault is sealed"]}');
 		else {
-			const outgoing = request({ socketPath, path, method, headers }, (answer) => answer.pipe(response.writeHead(answer.statusCode ?? 502, answer.headers)));
+			const outgoing = request({ socketPath, path, method, headers }, (answer) =>
+				answer.pipe(response.writeHead(answer.statusCode ?? 502, answer.headers)),
+			);
 			incoming.pipe(outgoing.on("error", () => response.destroy()));
 		}
 	});
@@ -99,6 +106,11 @@ export async function startNomad(network: PrivateNetwork) {
 	return (path: string, body: object) => {
 		const words = ["curl", "-fsX", "PUT", "-d", JSON.stringify(body), `127.0.0.1:4646/v1/${path}`];
 		// A new server refuses writes until it has created its keys.
-		return whileRunning([server], `Nomad accepts ${path}`, async () => (await network.run(words)).exitCode === 0, 90_000);
+		return whileRunning(
+			[server],
+			`Nomad accepts ${path}`,
+			async () => (await network.run(words)).exitCode === 0,
+			90_000,
+		);
 	};
 }

@@ -52,7 +52,8 @@ it("reads twenty secrets with 21 requests and without an agent", async () => {
 
 it("keeps a certificate and its key in two files together, until its names change", async () => {
 	const render = async (name: string) => {
-		for (const part of ["Cert", "Key"]) file(`${part}.in`, `{{ (pkiCert "pki/issue/web" "common_name=${name}").${part} }}`);
+		for (const part of ["Cert", "Key"])
+			file(`${part}.in`, `{{ (pkiCert "pki/issue/web" "common_name=${name}").${part} }}`);
 		const templates = ["Cert", "Key"].flatMap((part) => ["-template", `${path(`${part}.in`)}:${path(part)}`]);
 		expect(await run(...access, "-once", ...templates)).toMatchObject({ exitCode: 0 });
 		const certificate = new X509Certificate(content("Cert") ?? "");
@@ -65,7 +66,10 @@ it("keeps a certificate and its key in two files together, until its names chang
 
 it("keeps leases across a reload, shows their end, and revokes them at the exit and after -dry", async () => {
 	await vault.call("secret/data/reload", { data: { v: "one" } });
-	file("in", '{{ (secret "secret/reload").Data.data.v }} {{ (secret "pki/issue/leased" "common_name=a.test").LeaseID }}');
+	file(
+		"in",
+		'{{ (secret "secret/reload").Data.data.v }} {{ (secret "pki/issue/leased" "common_name=a.test").LeaseID }}',
+	);
 	const port = await freePort("127.0.0.1");
 	const template = ["-template", `${path("in")}:${path("out")}`];
 	const program = daemon(...access, "-vault-revoke-on-exit", "-http", String(port), ...template);
@@ -77,7 +81,8 @@ it("keeps leases across a reload, shows their end, and revokes them at the exit 
 	await vault.call("sys/leases/lookup", { lease_id: lease });
 	await program.stop("SIGINT");
 	const dryLease = /pki\/issue\S+/.exec((await run(...access, "-once", "-dry", ...template)).stdout)?.[0];
-	for (const lease_id of [lease, dryLease]) await expect(vault.call("sys/leases/lookup", { lease_id })).rejects.toThrow("invalid lease");
+	for (const lease_id of [lease, dryLease])
+		await expect(vault.call("sys/leases/lookup", { lease_id })).rejects.toThrow("invalid lease");
 });
 
 it("logs in with auto_auth, and keeps its child while Vault is sealed", async () => {
@@ -110,15 +115,38 @@ it("logs in with auto_auth, and keeps its child while Vault is sealed", async ()
 });
 
 it("restarts without the lock of a rolling restart when the child's secret is about to end", async () => {
-	const held = await acquireLock({ client: agent.client, prefix: "restart", holders: 1, name: "another program", monitorRetries: 3, signal: new AbortController().signal, tell() {} });
+	const held = await acquireLock({
+		client: agent.client,
+		prefix: "restart",
+		holders: 1,
+		name: "another program",
+		monitorRetries: 3,
+		signal: new AbortController().signal,
+		tell() {},
+	});
 	onTestFinished(() => held?.release());
 	await vault.call("sys/mounts/short", { type: "consul" });
 	await vault.call("short/config/access", { address: "127.0.0.1:8500", token: "unused" });
-	const issuing = network.start([...discoWords, "agent", "-dev", "-hcl", 'acl { enabled = true, tokens { initial_management = "unused" } }']);
+	const issuing = network.start([
+		...discoWords,
+		"agent",
+		"-dev",
+		"-hcl",
+		'acl { enabled = true, tokens { initial_management = "unused" } }',
+	]);
 	await vault.call("short/roles/app", { service_identities: ["app"], ttl: "3s", max_ttl: "3s" });
 	await whileRunning([issuing], "the agent that issues tokens", () => vault.call("short/creds/app"));
 	const lock = ["-consul-addr", agent.address, "-restart-lock", "restart"];
-	const program = envDaemon(...access, ...lock, "-no-prefix", "-secret", "short/creds/app", "sh", "-c", `echo $token >> ${path("starts")}; exec sleep 600`);
+	const program = envDaemon(
+		...access,
+		...lock,
+		"-no-prefix",
+		"-secret",
+		"short/creds/app",
+		"sh",
+		"-c",
+		`echo $token >> ${path("starts")}; exec sleep 600`,
+	);
 	await whileRunning([program], "a second secret", () => new Set(content("starts")?.trim().split("\n")).size > 1);
 	expect(program.output()).toContain("restarting without the lock");
 	await issuing.stop("SIGKILL");
@@ -129,15 +157,28 @@ it("lets no secret leave by another way than its file and its child", async () =
 	await vault.call("secret/data/marked", { data: { deep: { word: `${marker}-old` }, word: `${marker}-old` } });
 	await agent.client.kv.put("marked/color", "blue");
 	const word = '(secret "secret/marked").Data.data.deep.word';
-	file("good.in", `{{ key "marked/color" }} {{ ${word} }} {{ len (caLeaf "web").PrivateKeyPEM | lt 0 }} {{ len caRoots }}`);
+	file(
+		"good.in",
+		`{{ key "marked/color" }} {{ ${word} }} {{ len (caLeaf "web").PrivateKeyPEM | lt 0 }} {{ len caRoots }}`,
+	);
 	file("bad.in", `{{ ${word} | parseInt }}`);
-	file("write.in", `{{ secret "pki/issue/web" "common_name=a.test" (print "format=" ${word}) (print "ttl2=" ${word}) }}`);
+	file(
+		"write.in",
+		`{{ secret "pki/issue/web" "common_name=a.test" (print "format=" ${word}) (print "ttl2=" ${word}) }}`,
+	);
 	file("log.hbs", '{{#secret "secret/marked"}}{{log Data.data.word}}{{/secret}}');
 	// This program replaces the system's `logger`, and keeps its input.
 	file("logger", `#!/bin/sh\nexec cat >> ${path("syslog")}\n`);
 	chmodSync(path("logger"), 0o755);
 	const env = { PATH: `${path("")}:${process.env["PATH"]}` };
-	const shared = [...access, "-consul-addr", agent.address, "-log-level=trace", "-syslog", "-vault-default-lease-duration=1s"];
+	const shared = [
+		...access,
+		"-consul-addr",
+		agent.address,
+		"-log-level=trace",
+		"-syslog",
+		"-vault-default-lease-duration=1s",
+	];
 	const good = ["-template", `${path("good.in")}:${path("good")}`];
 	const [port, envPort] = [await freePort("127.0.0.1"), await freePort("127.0.0.1")];
 	const templateArgs = [
@@ -145,22 +186,40 @@ it("lets no secret leave by another way than its file and its child", async () =
 		...["bad.in", "write.in", "log.hbs"].flatMap((name) => ["-template", `${path(name)}:${path(`${name}.out`)}`]),
 		...["-template", `${path("good.in")}:${path("refused")}`, "-check", "cat {{.Src}}; false"],
 	];
-	const envArgs = ["-prefix=marked", "-secret=secret/marked", "-cache", path("cache"), "-http", String(envPort), "-file", path("env")];
+	const envArgs = [
+		"-prefix=marked",
+		"-secret=secret/marked",
+		"-cache",
+		path("cache"),
+		"-http",
+		String(envPort),
+		"-file",
+		path("env"),
+	];
 	const programs = [
 		background(process.execPath, ["dist/disco-template.js", ...shared, ...templateArgs], { env }),
 		background(process.execPath, [envProgram, ...shared, ...envArgs], { env }),
 	];
 	onTestFinished(async () => void (await Promise.all(programs.map((one) => one.stop("SIGKILL")))));
-	await whileRunning(programs, "the first secret", () => content("good") === `blue ${marker}-old true 1` && content("env")?.includes("-old"));
+	await whileRunning(
+		programs,
+		"the first secret",
+		() => content("good") === `blue ${marker}-old true 1` && content("env")?.includes("-old"),
+	);
 	await vault.call("secret/data/marked", { data: { deep: { word: `${marker}-new` }, word: `${marker}-new` } });
-	await whileRunning(programs, "the second secret", () => content("good")?.includes("-new") && content("env")?.includes("-new"));
+	await whileRunning(
+		programs,
+		"the second secret",
+		() => content("good")?.includes("-new") && content("env")?.includes("-new"),
+	);
 	const tools = await eventually("the announcement of the change", async () => {
 		const announced = JSON.stringify(await agent.client.consumers.tools());
 		return announced.includes('"Cause":"vault.read') && announced;
 	});
 	const shares = (await agent.client.kv.list("consul-template/")).value.map(kvBytes).filter(({ length }) => length > 0);
-	file("good", `blue ${marker}-old`);
-	const plan = await run("plan", ...access, "-consul-addr", agent.address, ...good);
+	file("planned", `blue ${marker}-old`);
+	const planned = ["-consul-addr", agent.address, "-template", `${path("good.in")}:${path("planned")}`];
+	const plan = await run("plan", ...access, ...planned);
 	const outputs = {
 		templateLog: programs[0]?.output(),
 		envLog: programs[1]?.output(),
@@ -172,7 +231,7 @@ it("lets no secret leave by another way than its file and its child", async () =
 		keys: shares.map((bytes) => inflateSync(bytes).toString()).join(),
 		cache: content("cache"),
 		plan: plan.stdout + plan.stderr,
-		record: (await run("record", ...access, "-consul-addr", agent.address, ...good)).stdout,
+		record: (await run("record", ...access, ...planned)).stdout,
 	};
 	for (const [name, text] of Object.entries(outputs)) {
 		expect(text, name).toMatch(/\w/);
@@ -180,14 +239,30 @@ it("lets no secret leave by another way than its file and its child", async () =
 	}
 	expect(outputs.templateLog?.match(/good has secrets, and all users can read it/g)).toHaveLength(1);
 	expect([outputs.keys, outputs.cache]).toEqual([expect.stringContaining("blue"), expect.stringContaining("blue")]);
-	expect((await run("plan", "-show-secrets", ...access, "-consul-addr", agent.address, ...good)).stdout).toContain(`+blue ${marker}-new`);
+	expect((await run("plan", "-show-secrets", ...access, ...planned)).stdout).toContain(
+		`+blue ${marker}-new`,
+	);
 });
 
 it("starts from the cache without Vault only if the secrets were to be cached", async () => {
 	await vault.call("secret/data/cached", { data: { v: "kept" } });
 	const start = (...more: string[]) =>
-		outcome(process.execPath, [envProgram, ...access, "-vault-retry=false", "-once", "-cache", path(`cache${more.length}`), ...more, "-secret=secret/cached", "printenv", "secret_cached_v"]);
+		outcome(process.execPath, [
+			envProgram,
+			...access,
+			"-vault-retry=false",
+			"-once",
+			"-cache",
+			path(`cache${more.length}`),
+			...more,
+			"-secret=secret/cached",
+			"printenv",
+			"secret_cached_v",
+		]);
 	await Promise.all([start(), start("-cache-secrets")]);
 	vault.traffic.refuses = () => true;
-	expect(await Promise.all([start(), start("-cache-secrets")])).toMatchObject([{ exitCode: 14, stdout: "" }, { exitCode: 0, stdout: "kept\n" }]);
+	expect(await Promise.all([start(), start("-cache-secrets")])).toMatchObject([
+		{ exitCode: 14, stdout: "" },
+		{ exitCode: 0, stdout: "kept\n" },
+	]);
 });

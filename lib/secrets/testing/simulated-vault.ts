@@ -34,12 +34,23 @@ export class SimulatedVault {
 		const { clock } = this;
 		const log = createLogger({ level: "info", clock, write: (line) => this.lines.push(line.slice(25).trim()) });
 		const connect = () => ({ send: async (request: Request) => this.#answer(request), close() {} });
-		return new Vault(this.settings(config), { clock, random: { next: () => 0.5 }, log, redactor: new Redactor(), connect });
+		return new Vault(this.settings(config), {
+			clock,
+			random: { next: () => 0.5 },
+			log,
+			redactor: new Redactor(),
+			connect,
+		});
 	}
 
 	/** Follows a secret, and returns its values and final errors as they arrive. */
 	async follow(vault: Vault, request: SecretRequest) {
-		const values: { readonly Data: Record<string, unknown>; readonly LeaseID: string; readonly Cert: string; readonly Key: string }[] = [];
+		const values: {
+			readonly Data: Record<string, unknown>;
+			readonly LeaseID: string;
+			readonly Cert: string;
+			readonly Key: string;
+		}[] = [];
 		const failures: string[] = [];
 		const stop = new AbortController();
 		const listener = {
@@ -78,20 +89,29 @@ export class SimulatedVault {
 		if (path.endsWith("/login")) return [200, { auth: this.#auth(this.#create("login")) }];
 		if (isLogin && !this.isValid(token)) return [403, { errors: ["permission denied", "invalid token"] }];
 		if (path === "auth/token/lookup-self") return [200, { data: { ttl: 0 } }];
-		if (path === "auth/token/renew-self") return isLogin ? [200, { auth: this.#auth(token) }] : [400, { errors: ["invalid lease ID"] }];
+		if (path === "auth/token/renew-self")
+			return isLogin ? [200, { auth: this.#auth(token) }] : [400, { errors: ["invalid lease ID"] }];
 		if (path.startsWith("sys/internal/ui/mounts/")) {
 			const mount = path.split("/")[4];
 			const options = { version: mount === "secret" ? "2" : "1" };
-			return [200, { data: { path: `${mount}/`, type: mount === "secret" || mount === "old" ? "kv" : "other", options } }];
+			return [
+				200,
+				{ data: { path: `${mount}/`, type: mount === "secret" || mount === "old" ? "kv" : "other", options } },
+			];
 		}
 		const lease = path === "db/creds/app" ? this.#create("lease") : body?.["lease_id"];
 		if (lease !== undefined) {
 			if (!this.isValid(lease)) return [400, { errors: ["lease not found"] }];
-			return [200, { lease_id: lease, renewable: true, lease_duration: this.#extend(lease), data: { password: lease } }];
+			return [
+				200,
+				{ lease_id: lease, renewable: true, lease_duration: this.#extend(lease), data: { password: lease } },
+			];
 		}
 		if (body !== undefined) return [200, { data: { version: 1 } }];
 		const data = this.data.get(path);
-		return data === undefined ? [404, { errors: [] }] : [200, { data, lease_duration: path.startsWith("old/") ? 2_764_800 : 0 }];
+		return data === undefined
+			? [404, { errors: [] }]
+			: [200, { data, lease_duration: path.startsWith("old/") ? 2_764_800 : 0 }];
 	}
 
 	#create(kind: string): string {
