@@ -31,6 +31,8 @@ export interface FunctionContext {
 	readonly warnOnce: (text: string) => void;
 	/** Returns the data of a dependency that this pass has already used; undefined for others. */
 	readonly dataInUse: (dependency: Dependency) => unknown;
+	/** Returns whether this pass has read data that has not arrived, so that arguments made from it are incomplete. */
+	readonly lacksReads?: () => boolean;
 	/** Returns whether the template contains this text in quotes, so that it comes from the author and not from data. */
 	readonly isWritten: (text: string) => boolean;
 	/** Make functions behave like consul-template's where our default is better. */

@@ -61,6 +61,11 @@ it("identifies a write by its path and arguments, which appear only as a hash", 
 	expect(ids).toEqual(Array(2).fill(expect.stringMatching(/^vault\.write\(p -> [\da-f]{16}\)$/)));
 });
 
+it("does not write before the data in its arguments has arrived", async () => {
+	const { ids } = await render('{{ secret "p" (print "a=" (key "k")) }}{{ pkiCert "p" (print "common_name=" (key "k")) }}');
+	expect(ids).toEqual(["kv.block(k)"]);
+});
+
 it("works in Handlebars", async () => {
 	const template =
 		'{{#secret "kv/a"}}{{Data.data.password}}:{{Data.data.id}}{{/secret}} {{#nomadVar "shop"}}{{toUpper user}}{{/nomadVar}}';

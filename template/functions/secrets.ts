@@ -87,10 +87,12 @@ const leafType = structType("api.LeafCert", {
 
 /** Returns the functions for Vault, for Nomad, and for the certificates of services. */
 export function secretFunctions(context: FunctionContext): FunctionFamily {
+	/** A write waits for the reads before it, because it would otherwise send their empty placeholders. */
+	const isEarly = () => !context.compat && context.lacksReads?.() === true;
 	return {
 		...nomadFunctions(context),
 		secret: goFunc("func(...string) (any, error)", (path?: string, ...args: string[]) => {
-			if (path === undefined) return null;
+			if (path === undefined || (args.length > 0 && isEarly())) return null;
 			const dependency = args.length === 0 ? secretDependency(path, false) : secretWriteDependency(path, args);
 			const secret = context.data(dependency) as Secret | null | undefined;
 			if (secret === undefined) return null;
@@ -105,7 +107,7 @@ export function secretFunctions(context: FunctionContext): FunctionFamily {
 			return names?.length === 0 ? undefined : names;
 		}),
 		pkiCert: goFunc("func(...string) (any, error)", (path?: string, ...args: string[]) => {
-			if (path === undefined) return null;
+			if (path === undefined || isEarly()) return null;
 			const pems = context.data(certificateDependency(path, args, fileOf(context)));
 			return pems === undefined ? null : goValue(pemType, pems);
 		}),

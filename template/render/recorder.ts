@@ -98,6 +98,7 @@ export function createRecorder(
 				world.log.warn(text);
 			},
 			dataInUse: (dependency) => (used.has(dependency.id) ? data(dependency) : undefined),
+			lacksReads: () => [...missing.values()].some(({ vault }) => vault?.data === undefined),
 			isWritten: (text) => options.text.includes(`"${text}"`) || options.text.includes(`\`${text}\``),
 			execute: options.executeNamed,
 			scratch: () => scratch,
