@@ -64,7 +64,8 @@ export function storedCertificates({ files = [], otherPaths = [], data = {} }: S
 	const { keys, certificates: all } = blocksIn([...texts.values()].join("\n"));
 	const authorities = all.filter(({ ca }) => ca);
 	// A file that is missing may be the one for the key.
-	const needsKey = data["csr"] === undefined && (files.some((file) => file.needsKey) || [...texts.values()].includes(undefined));
+	const needsKey =
+		data["csr"] === undefined && (files.some((file) => file.needsKey) || [...texts.values()].includes(undefined));
 	return certificates.flatMap((leaf) => {
 		if (leaf.ca || !hasNames(leaf, data)) return [];
 		const key = keys.find((pem) => ifValid(() => leaf.checkPrivateKey(createPrivateKey(pem))));

@@ -8,9 +8,12 @@ import { openConnection, type Variables } from "./connection.ts";
 import { connectionSettings } from "./settings.ts";
 
 const authority = testAuthority("root");
-const echo: RequestListener = ({ url, headers }, response) => response.end(`${url} ${String(headers["x-vault-token"])}`);
+const echo: RequestListener = ({ url, headers }, response) =>
+	response.end(`${url} ${String(headers["x-vault-token"])}`);
 
-async function listening(server: Pick<Server, "listen" | "address" | "closeAllConnections" | "close">): Promise<number> {
+async function listening(
+	server: Pick<Server, "listen" | "address" | "closeAllConnections" | "close">,
+): Promise<number> {
 	await once(server.listen(0, "127.0.0.1"), "listening");
 	onTestFinished(() => {
 		server.closeAllConnections();
@@ -35,18 +38,23 @@ it("goes through the proxy for its protocol, and checks the server's name in the
 	});
 	const address = `127.0.0.1:${await listening(proxy)}`;
 	expect((await send("https://vault.test/prefix", { HTTPS_PROXY: address })).text).toBe("/prefix/v1/a?b=1 t");
-	expect((await send("http://vault.test:8200", { HTTP_PROXY: address })).text).toBe("http://vault.test:8200/v1/a?b=1 t");
+	expect((await send("http://vault.test:8200", { HTTP_PROXY: address })).text).toBe(
+		"http://vault.test:8200/v1/a?b=1 t",
+	);
 	await expect(send("https://other.test", { HTTPS_PROXY: address })).rejects.toThrow("check the scheme, the CA file");
 });
 
 it("follows a standby to the active server, but not from HTTPS to HTTP", async () => {
 	const active = await listening(createServer(echo));
-	const standby: RequestListener = ({ url }, response) => response.writeHead(307, { location: `http://127.0.0.1:${active}${url}` }).end();
+	const standby: RequestListener = ({ url }, response) =>
+		response.writeHead(307, { location: `http://127.0.0.1:${active}${url}` }).end();
 	expect((await send(`http://127.0.0.1:${await listening(createServer(standby))}`)).text).toBe("/v1/a?b=1 t");
 	const secure = await listening(createTlsServer(authority.issue(["vault.test"]), standby));
 	expect((await send(`https://127.0.0.1:${secure}`)).status).toBe(307);
 });
 
 it("gives up a server that does not answer", async () => {
-	await expect(send(`http://127.0.0.1:${await listening(createServer())}`, {}, 10)).rejects.toThrow("no answer in time");
+	await expect(send(`http://127.0.0.1:${await listening(createServer())}`, {}, 10)).rejects.toThrow(
+		"no answer in time",
+	);
 });

@@ -137,11 +137,11 @@ export class TokenKeeper {
 				const { lease_duration: seconds, renewable } = login.auth;
 				this.#keep(token, { seconds, renewable: renewable && renewsToken }, login.askedAtMs);
 			} else if (renewsToken || (source.kind === "text" && !compat)) {
-const examine = () => this.#persist(() => this.#examine(token));
-// A command that ends immediately needs no renewal, and the secrets come first.
-if (renewsToken && !settings.once) examine();
-else this.#retry = this.#options.clock.after(examineAfterMs, examine);
-}
+				const examine = () => this.#persist(() => this.#examine(token));
+				// A command that ends immediately needs no renewal, and the secrets come first.
+				if (renewsToken && !settings.once) examine();
+				else this.#retry = this.#options.clock.after(examineAfterMs, examine);
+			}
 		}
 		onChange(token, formerEndMs);
 		return token;

@@ -256,7 +256,11 @@ describe("a certificate", () => {
 	it("gets its key from a template that has not reached the call yet", async () => {
 		const { cert, key } = authority.issue(["a.test"]);
 		const files = [{ path: file("only-cert", cert), needsKey: false, needsAuthority: false }];
-		const { values } = await server.follow(server.open(), { ...request("a.test"), files, otherPaths: [file("late-key", key)] });
+		const { values } = await server.follow(server.open(), {
+			...request("a.test"),
+			files,
+			otherPaths: [file("late-key", key)],
+		});
 		expect(values).toMatchObject([{ Cert: cert, Key: key }]);
 	});
 

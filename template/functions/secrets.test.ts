@@ -62,7 +62,9 @@ it("identifies a write by its path and arguments, which appear only as a hash", 
 });
 
 it("does not write before the data in its arguments has arrived", async () => {
-	const { ids } = await render('{{ secret "p" (print "a=" (key "k")) }}{{ pkiCert "p" (print "common_name=" (key "k")) }}');
+	const { ids } = await render(
+		'{{ secret "p" (print "a=" (key "k")) }}{{ pkiCert "p" (print "common_name=" (key "k")) }}',
+	);
 	expect(ids).toEqual(["kv.block(k)"]);
 });
 

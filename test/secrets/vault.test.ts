@@ -239,9 +239,7 @@ it("lets no secret leave by another way than its file and its child", async () =
 	}
 	expect(outputs.templateLog?.match(/good has secrets, and all users can read it/g)).toHaveLength(1);
 	expect([outputs.keys, outputs.cache]).toEqual([expect.stringContaining("blue"), expect.stringContaining("blue")]);
-	expect((await run("plan", "-show-secrets", ...access, ...planned)).stdout).toContain(
-		`+blue ${marker}-new`,
-	);
+	expect((await run("plan", "-show-secrets", ...access, ...planned)).stdout).toContain(`+blue ${marker}-new`);
 });
 
 it("starts from the cache without Vault only if the secrets were to be cached", async () => {
