@@ -1,7 +1,6 @@
 import { DiscoError } from "../errors.ts";
 import { type Connection, encodePath } from "./connection.ts";
 import { parseExactJson } from "./exact-json.ts";
-import type { VaultSettings } from "./settings.ts";
 
 export type Data = Readonly<Record<string, unknown>>;
 
@@ -64,7 +63,10 @@ export type Api = (path: string, call: Call) => Promise<VaultAnswer | undefined>
 
 export const requestMsMax = 60_000;
 
-export function vaultApi(connection: Connection, settings: VaultSettings): Api {
+export function vaultApi(
+	connection: Connection,
+	settings: { readonly namespace: string; readonly userAgent: string },
+): Api {
 	return async (path, { token, data, query, namespace = settings.namespace, timeoutMs = requestMsMax }) => {
 		const method = data === undefined ? "GET" : "PUT";
 		const { status, text } = await connection.send({
