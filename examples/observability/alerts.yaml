@@ -65,6 +65,20 @@ groups:
         annotations:
           summary: 'the next server that fails stops all writes'
           runbook_url: docs/alerts.md#disconoreserve
+      - alert: DiscoBackupOld
+        expr: 'min(consul_backup_age) > 2 * max(consul_backup_interval)'
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: 'the newest backup is {{ $value | humanizeDuration }} old'
+          runbook_url: docs/alerts.md#discobackupold
+      - alert: DiscoBackupFailing
+        expr: 'max(consul_backup_failing) > 0'
+        for: 10m
+        labels: { severity: warning }
+        annotations:
+          summary: 'the leader cannot save or send its backups'
+          runbook_url: docs/alerts.md#discobackupfailing
       - alert: DiscoAgentFailed
         expr: 'max(consul_members_failed) > 0'
         for: 5m

@@ -63,6 +63,11 @@ const faults: Readonly<Record<string, readonly (readonly [series: string, value:
 		["consul_autopilot_failure_tolerance", "0"],
 		["consul_raft_peers", "3"],
 	],
+	DiscoBackupOld: [
+		["consul_backup_age", "8000"],
+		["consul_backup_interval", "3600"],
+	],
+	DiscoBackupFailing: [["consul_backup_failing", "1"]],
 	DiscoAgentFailed: [["consul_members_failed", "2"]],
 	DiscoCertificateExpires: [
 		['consul_agent_tls_cert_expiry{instance="a"}', "9000000"],

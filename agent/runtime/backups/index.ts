@@ -1,4 +1,4 @@
-import { backupStateOf, backupTag, backupTagOf } from "../../../lib/api/index.ts";
+import { type BackupState, backupStateOf, backupTag, backupTagOf, isFromFuture } from "../../../lib/api/index.ts";
 import { runCommand } from "../../../lib/process/run-command.ts";
 import type { BackupConfig } from "../../config/index.ts";
 import { stateMachine } from "../../fsm/index.ts";
@@ -14,7 +14,7 @@ const commandMsMax = 600_000;
 
 /** Starts the scheduled backups of a server, and their metrics. */
 export function startBackups(
-	{ config, active, clock, logger, opened }: AgentContext,
+	{ config, active, metrics, clock, logger, opened }: AgentContext,
 	parts: {
 		readonly engine: StateEngine;
 		/** Returns the members of the pool, this agent first. */
@@ -24,6 +24,8 @@ export function startBackups(
 ): void {
 	const { store, log, leadership } = parts.engine;
 	const folderOf = ({ folder }: BackupConfig) => backupFolder(folder, `${config.datacenter}-${config.nodeName}`);
+	const startMs = clock.nowMs();
+	let own: BackupState | undefined;
 	const elsewhereMs = () =>
 		withoutOtherIncarnations(parts.members())
 			.slice(1)
@@ -46,10 +48,21 @@ export function startBackups(
 				return runCommand({ argv: ["sh", "-c", command] }, { environment, timeoutMs: commandMsMax, capture: true });
 			},
 			onState(state) {
+				own = state;
 				parts.setTag(backupTag, state && backupTagOf(state));
 			},
 			clock,
 			logger: logger.named("agent.backup"),
 		}),
 	);
+
+	// Values that are not a number are left out.
+	metrics.gauge("backup.age", () => {
+		if (own === undefined) return Number.NaN;
+		const nowMs = clock.nowMs();
+		const newestMs = Math.max(0, ...[own.newestMs, ...elsewhereMs()].filter((each) => !isFromFuture(each, nowMs)));
+		return Math.max(0, Math.round((nowMs - (newestMs || startMs)) / 1000));
+	});
+	metrics.gauge("backup.interval", () => (own === undefined ? Number.NaN : own.intervalMs / 1000));
+	metrics.gauge("backup.failing", () => (own === undefined ? Number.NaN : Number(own.failed !== "")));
 }

@@ -46,6 +46,16 @@ export const agentMetrics = {
 		type: "gauge",
 		help: "Failed servers that autopilot removed, and that have neither returned nor been forgotten (servers).",
 	},
+	"backup.age": {
+		type: "gauge",
+		unit: "seconds",
+		help: "Age of the newest good backup on any server that is alive; without one, the time since this server started (servers with backups).",
+	},
+	"backup.failing": {
+		type: "gauge",
+		help: "1 if this server leads, and failed to save its last backup or to run backup.command.",
+	},
+	"backup.interval": { type: "gauge", unit: "seconds", help: "Time between two backups (servers with backups)." },
 	"catalog.deregister": {
 		type: "summary",
 		unit: "milliseconds",
