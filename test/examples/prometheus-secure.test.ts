@@ -18,7 +18,7 @@ afterAll(async () => {
 function block(language: string): string {
 	const [, recipe = ""] = readFileSync("docs/metrics.md", "utf8").split("## Scrape a secure cluster");
 	const [, text = ""] = new RegExp(`\`\`\`${language}\n(.*?)\`\`\``, "s").exec(recipe) ?? [];
-	return text.replaceAll("/etc/prometheus", folder);
+	return text.replace(/^ {3}/gm, "").replaceAll("/etc/prometheus", folder);
 }
 
 it("Prometheus scrapes a secure cluster with the documented recipe", { timeout: 90_000 }, async () => {
