@@ -33,7 +33,7 @@ it("Prometheus scrapes a secure cluster with the documented recipe", { timeout: 
 	running.push(server);
 	await eventually("the cluster", () => server.output().includes("is ready: TLS"));
 	await succeed("sh", ["-ec", block("sh")], { env, cwd: folder });
-	const config = block("yaml").replace(/targets: \[.*\]/, `targets: ["${host}:8501"]`);
+	const config = block("yaml").replace(/targets: \[.*?\]/, `targets: ["${host}:8501"]`);
 	writeFileSync(join(folder, "prometheus.yaml"), `global: { scrape_interval: 1s }\n${config}`);
 	const files = [`--config.file=${folder}/prometheus.yaml`, `--storage.tsdb.path=${folder}/series`];
 	running.push(background("prometheus", [...files, `--web.listen-address=${host}:9090`]));
