@@ -69,7 +69,7 @@ function textsIn(value: unknown): readonly string[] {
 function formsOf(text: string): readonly string[] {
 	const lines = text.split("\n").map((line) => line.trim());
 	const encoded = text.length < lengthMin ? [] : [Buffer.from(text).toString("base64")];
-	const inUrl = new URLSearchParams({ "": text }).toString().slice(1);
+	const inUrl = /^[\w.-]*$/.test(text) ? text : new URLSearchParams({ "": text }).toString().slice(1);
 	return [
 		text,
 		JSON.stringify(text).slice(1, -1),

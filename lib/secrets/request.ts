@@ -58,7 +58,7 @@ export function readRequest(text: string, optional: boolean): SecretRequest {
 		Buffer.from(run.replaceAll("%", ""), "hex").toString(),
 	);
 	const path = secretPath(decoded, "vault.read");
-	const encoded = new URLSearchParams(query).toString();
+	const encoded = query && new URLSearchParams(query).toString();
 	const suffix = encoded === "" ? "" : /^version=\d+$/.test(encoded) ? `.v${encoded.slice(8)}` : `?${encoded}`;
 	return { id: `vault.${optional ? "get" : "read"}(${path}${suffix})`, kind: "read", path, query: encoded, optional };
 }

@@ -10,6 +10,9 @@ export const programs: readonly string[] = ["disco", "disco-template", "disco-en
 export function runsOf(address: string, folder: string): Readonly<Record<string, readonly (readonly string[])[]>> {
 	const source = join(folder, "a.ctmpl");
 	writeFileSync(source, template);
+	const secrets = join(folder, "secrets.ctmpl");
+	writeFileSync(secrets, '{{ with secret "secret/a" }}{{ .Data.data.a }}{{ end }}');
+	const vault = ["-vault-addr", `http://${address}`, "-vault-token=sample", "-vault-retry=false"];
 	const agent = `-http-addr=${address}`;
 	return {
 		disco: [
@@ -17,7 +20,10 @@ export function runsOf(address: string, folder: string): Readonly<Record<string,
 			["catalog", "services", agent],
 			["validate", folder],
 		],
-		"disco-template": [["-once", "-consul-addr", address, "-template", `${source}:${join(folder, "a")}`]],
+		"disco-template": [
+			["-once", "-consul-addr", address, "-template", `${source}:${join(folder, "a")}`],
+			["-once", ...vault, "-template", `${secrets}:${join(folder, "b")}`],
+		],
 		"disco-env": [["-once", "-consul-addr", address, "-prefix", "a", "true"]],
 		"disco-registrator": [["-h"]],
 	};
@@ -35,11 +41,13 @@ const service = {
 	Weights: { Passing: 1, Warning: 1 },
 };
 
-/** Answers like an agent with one key and one service. */
+/** Answers like an agent with one key and one service, and like a Vault with one secret. */
 export function answerTo(target: string): { readonly status: number; readonly text: string } {
 	const [path = ""] = target.split("?");
 	const answers: Readonly<Record<string, unknown>> = {
 		kv: [entry],
+		"sys/internal/ui/mounts": { data: { path: "secret/", type: "kv", options: { version: "2" } } },
+		"secret/data": { data: { data: { a: "a" }, metadata: { version: 1 } } },
 		txn: { Results: [{ KV: entry }], Errors: null },
 		"catalog/services": { a: [] },
 		"health/service": [{ Node: node, Service: service, Checks: [] }],

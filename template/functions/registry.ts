@@ -75,6 +75,11 @@ async function loadSecretFunctions(): Promise<void> {
 const packages: readonly { readonly usedBy: RegExp; readonly load: () => Promise<void> }[] = [
 	{ usedBy: /regex/i, load: loadRegex },
 	{ usedBy: new RegExp(`\\b(?:${secretNames.join("|")})\\b`), load: loadSecretFunctions },
+	// The client is loaded now, because V8 refuses the stored functions of parts that are loaded after the templates.
+	{
+		usedBy: /\b(?:secrets?|secretExists|pkiCert)\b/,
+		load: async () => void (await import("../../lib/secrets/index.ts")),
+	},
 	{ usedBy: /parseYAML/, load: loadYaml },
 	{ usedBy: /bcrypt|htpasswd/, load: loadBcrypt },
 ];

@@ -1,3 +1,4 @@
+import type { DiscoError } from "../../lib/errors.ts";
 import type { SecretListener } from "../../lib/secrets/kept-secret.ts";
 import type { ProcessSecrets } from "../../lib/secrets/process-secrets.ts";
 import type { CertificateFile, SecretRequest } from "../../lib/secrets/request.ts";
@@ -17,9 +18,11 @@ export function withSecrets(
 	const running = new Map<string, AbortController>();
 	/** The secrets that this pass has used first. They start after it, when all files of a certificate are known. */
 	const wanted = new Map<string, { dependency: Dependency; request: SecretRequest; files: CertificateFile[] }>();
+	/** The secrets whose first read has not ended. */
+	const unanswered = new Set<string>();
 	let isClosed = false;
 	return {
-		isBusy: watches.isBusy,
+		isBusy: () => unanswered.size > busyAbove || watches.isBusy(),
 		size: () => watches.size() + running.size,
 		has: (id) => running.has(id) || watches.has(id),
 		ensure(dependency) {
@@ -35,13 +38,16 @@ export function withSecrets(
 				if (isClosed || !used.has(id)) continue;
 				const abort = new AbortController();
 				running.set(id, abort);
-				secrets.follow({ ...request, files, otherPaths }, listenerOf(dependency), abort.signal);
+				unanswered.add(id);
+				const listener = noting(listenerOf(dependency), () => unanswered.delete(id));
+				secrets.follow({ ...request, files, otherPaths }, listener, abort.signal);
 			}
 			wanted.clear();
 			const dropped = [...running.keys()].filter((id) => !used.has(id));
 			for (const id of dropped) {
 				running.get(id)?.abort(ended);
 				running.delete(id);
+				unanswered.delete(id);
 			}
 			return [...watches.release(used), ...dropped];
 		},
@@ -53,6 +59,24 @@ export function withSecrets(
 		},
 	};
 }
+
+/** Returns a listener that also calls `note` after each read. */
+function noting(listener: SecretListener, note: () => void): SecretListener {
+	const noted =
+		<Args extends unknown[]>(call: (...args: Args) => void) =>
+		(...args: Args) => {
+			note();
+			call(...args);
+		};
+	return {
+		onValue: noted((value: unknown, endMs: number | undefined) => listener.onValue(value, endMs)),
+		onTrouble: noted((error: DiscoError) => listener.onTrouble(error)),
+		onFailure: noted((error: DiscoError) => listener.onFailure(error)),
+	};
+}
+
+/** While more first reads than this are in progress, executing a template with a part of its data only wastes time. */
+const busyAbove = 4;
 
 /** Without a reason, Node would create an error with a stack for each secret. */
 const ended = "the watch has ended";
