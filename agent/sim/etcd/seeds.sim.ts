@@ -17,7 +17,10 @@ it("servers with their log in etcd lose nothing, apply nothing twice and agree",
 		if (seed % 1_000 === 0) process.stdout.write(`seed ${seed}\n`);
 		const guests = guestsOnEtcd(seed);
 		const result = await runOnEtcd({ seed, guests });
-		expect(result.breach, `seed ${seed}; SIM_SEED=${seed} npx vitest run --project unit agent/sim/etcd`).toBeUndefined();
+		expect(
+			result.breach,
+			`seed ${seed}; SIM_SEED=${seed} npx vitest run --project unit agent/sim/etcd`,
+		).toBeUndefined();
 		if (seed === seeds[0]) expect(await runOnEtcd({ seed, guests })).toEqual(result);
 		for (const name of ["elections", "acknowledgedWrites", "lockGrants", "entries"] as const)
 			sums[name] += result[name];
