@@ -1,5 +1,5 @@
 import { readFileSync } from "node:fs";
-import { join } from "node:path";
+import { sep } from "node:path";
 import { pathToFileURL } from "node:url";
 import { Script } from "node:vm";
 import { keepDebuggerClosed } from "./debugger.ts";
@@ -30,6 +30,7 @@ export function runParts(
 	onCompiled?: (part: string, script: Script) => void,
 ): void {
 	keepDebuggerClosed();
+	const folderUrl = pathToFileURL(folder).href;
 	const loaded = new Map<string, { exports: object }>();
 	const load: Require = (name) => {
 		if (!name.startsWith("./")) return nodeRequire(name);
@@ -38,10 +39,10 @@ export function runParts(
 		if (known !== undefined) return known.exports;
 		const module = { exports: {} };
 		loaded.set(part, module);
-		const path = join(folder, part);
+		const path = folder + sep + part;
 		const script = compile(folder, part);
 		onCompiled?.(part, script);
-		(script.runInThisContext() as Part)(module.exports, load, module, path, folder, pathToFileURL(path).href);
+		(script.runInThisContext() as Part)(module.exports, load, module, path, folder, `${folderUrl}/${part}`);
 		return module.exports;
 	};
 	load(`./${main}`);
@@ -49,12 +50,12 @@ export function runParts(
 
 /** Returns a part with its compiled functions, if they are stored and fit. V8 ignores them if Node runs with other options. */
 export function compile(folder: string, part: string): Script {
-	const filename = join(folder, part);
+	const filename = folder + sep + part;
 	// esbuild writes only ASCII characters.
 	const source = readFileSync(filename, "latin1");
 	let cachedData: Buffer | undefined;
 	try {
-		cachedData = compiledOf(readFileSync(join(folder, compiledName(part))));
+		cachedData = compiledOf(readFileSync(compiledName(filename)));
 	} catch {
 		// Optional: without this file, V8 compiles each function when it is first called.
 	}
