@@ -116,7 +116,7 @@ it("completes the delete within the next write or snapshot that does not wait", 
 	expect([...store.snapshot().records]).toEqual([...third.snapshot().records]);
 });
 
-it("wakes those who wait for a deleted key or for a prefix of one, and nobody else", () => {
+it("wakes those who wait for a deleted key or for a prefix at or next to one, and nobody else", () => {
 	const { store, slices } = filled();
 	const woken: string[] = [];
 	const wait = (name: string, read: (watchSet: WatchSet) => unknown) => {
@@ -129,5 +129,6 @@ it("wakes those who wait for a deleted key or for a prefix of one, and nobody el
 		wait(`prefix ${prefix}`, (watchSet) => withoutPause(store.kvList(prefix, watchSet)));
 	store.kvWrite(9_000, { operation: "delete-tree", prefix: "app/" });
 	while (slices.length > 0) slices.shift()?.();
-	expect(woken.sort()).toEqual(["key app/12", "prefix ", "prefix app", "prefix app/12"]);
+	// A prefix without keys follows the keys next to it, as in Consul.
+	expect(woken.sort()).toEqual(["key app/12", "prefix ", "prefix app", "prefix app/12", "prefix app/none"]);
 });

@@ -544,7 +544,10 @@ function compare(
 	else expect(index, name).toBeGreaterThanOrEqual(Math.max(1, follower.changedAt));
 
 	if (changed) expect(follower.woken, `${name}: woken`).toBe(true);
-	if (!changed && index === follower.index) expect(follower.woken, `${name}: left asleep`).toBe(false);
+	// A prefix without keys follows the keys next to it, as in Consul.
+	const followsOthers = asked.name.includes(" below ") && asked.missing === "kv" && isMissing(expected);
+	if (!changed && index === follower.index && !followsOthers)
+		expect(follower.woken, `${name}: left asleep`).toBe(false);
 	if (!changed && index === follower.index && typeof value === "object")
 		expect(value, `${name}: the same object`).toBe(follower.value);
 	Object.assign(follower, { model: followed, index, value });
