@@ -9,7 +9,7 @@ import { nodes, services } from "./differential/words.ts";
 // and the texts of refusals must be equal, and so must the state after each write.
 
 const long = process.env["DISCO_LONG"] !== undefined;
-const sequences = long ? 100 : 2;
+const sequences = long ? 100 : 1;
 const requests = 60;
 const firstSeed = Number(process.env["PROPERTY_SEED"] ?? 1);
 

@@ -8,7 +8,7 @@ import { compareSequence, forget } from "./differential/sequence.ts";
 // of the other.
 
 const long = process.env["DISCO_LONG"] !== undefined;
-const sequences = long ? 200 : 3;
+const sequences = long ? 200 : 2;
 const requests = 40;
 const firstSeed = Number(process.env["PROPERTY_SEED"] ?? 1);
 

@@ -4,6 +4,7 @@ import { afterEach, describe, expect, it } from "vitest";
 import { program, temporaryFolder } from "../agent/support.ts";
 import { newNetwork } from "../support/addresses.ts";
 import { consulProgram } from "../support/dev-agents.ts";
+import { onlyLong } from "../support/long.ts";
 import { type Background, background, eventually, outcome, succeed } from "../support/programs.ts";
 
 // The agents' own tokens, each with the least rights, and the secrets of all tokens: none may appear anywhere.
@@ -167,8 +168,7 @@ async function expectActions(
 
 const pairs: readonly (readonly [Maker, Maker, string])[] = [
 	["disco", "disco", newNetwork()],
-	["consul", "disco", newNetwork()],
-	["disco", "consul", newNetwork()],
+	...onlyLong(["consul", "disco", newNetwork()], ["disco", "consul", newNetwork()]),
 ];
 
 describe("a client agent with ACLs", () => {

@@ -3,6 +3,7 @@ import { afterEach, describe, expect, it } from "vitest";
 import { temporaryFolder } from "../agent/support.ts";
 import { newNetwork } from "../support/addresses.ts";
 import { consulProgram } from "../support/dev-agents.ts";
+import { onlyLong } from "../support/long.ts";
 import { background, eventually } from "../support/programs.ts";
 import { ClusterAgent } from "./cluster.ts";
 
@@ -161,8 +162,7 @@ describe("tokens and their rights", () => {
 
 	it.each([
 		["disco", "disco", newNetwork()],
-		["disco", "consul", newNetwork()],
-		["consul", "disco", newNetwork()],
+		...onlyLong(["disco", "consul", newNetwork()], ["consul", "disco", newNetwork()]),
 	] as const)("of a primary datacenter of %s are copied to one of %s", async (primary, secondary, prefix) => {
 		const [near, far] = [`${prefix}.1`, `${prefix}.2`];
 		startAgent(primary, near, ["-server", "-bootstrap-expect=1", "-datacenter=dc1"]);
@@ -187,37 +187,37 @@ describe("tokens and their rights", () => {
 		await eventually("the token is deleted", async () => !(await isKnown()));
 	});
 
-	it.each([
-		["disco", newNetwork()],
-		["consul", newNetwork()],
-	] as const)("of a primary datacenter of %s are looked up there if they are not copied", async (primary, prefix) => {
-		const [near, far, client] = [`${prefix}.1`, `${prefix}.2`, `${prefix}.3`];
-		startAgent(primary, near, ["-server", "-bootstrap-expect=1", "-datacenter=dc1"], false);
-		await isReady(near);
-		const joining = [`-retry-join-wan=${near}`, "-retry-interval-wan=500ms"];
-		startAgent("disco", far, ["-server", "-bootstrap-expect=1", "-datacenter=dc2", ...joining], false);
-		startAgent("disco", client, ["-datacenter=dc2", `-retry-join=${far}`], false);
-		for (const host of [far, client]) await isReady(host);
-		const token = await createToken(near);
-		const unknown = "0f6a6bd5-6a39-4d2b-8c88-3b3d5b0f5d52";
-		for (const host of [far, client]) {
-			await expectRights(host, token);
-			expect(await send(host, "GET", "/v1/kv/a", undefined, unknown)).toEqual({ status: 403, body: "ACL not found" });
-		}
-		const seen = async (secret: string) => (await send(far, "GET", "/v1/health/service/web", undefined, secret)).body;
-		await eventually("web is in the catalog", async () => (await seen(token.SecretID)).includes('"Service":"web"'));
-		expect(await seen("")).toBe("[]");
-		expect(await send(far, "GET", `/v1/acl/token/${token.AccessorID}`)).toMatchObject({ status: 200 });
-		// A changed policy counts as soon as it is copied.
-		const { ID } = JSON.parse((await send(near, "GET", "/v1/acl/policy/name/web")).body) as Created;
-		await create(near, `/v1/acl/policy/${ID}`, { Name: "web", Rules: 'service "db" { policy = "write" }' });
-		await eventually("the policy is copied", async () => {
-			const registered = await send(far, "PUT", "/v1/agent/service/register", { Name: "db" }, token.SecretID);
-			return registered.status === 200;
-		});
-		await send(near, "DELETE", `/v1/acl/token/${token.AccessorID}`);
-		await eventually("the token is unknown", async () => {
-			return (await send(far, "GET", "/v1/agent/services", undefined, token.SecretID)).status === 403;
-		});
-	});
+	it.each([["disco", newNetwork()], ...onlyLong(["consul", newNetwork()])] as const)(
+		"of a primary datacenter of %s are looked up there if they are not copied",
+		async (primary, prefix) => {
+			const [near, far, client] = [`${prefix}.1`, `${prefix}.2`, `${prefix}.3`];
+			startAgent(primary, near, ["-server", "-bootstrap-expect=1", "-datacenter=dc1"], false);
+			await isReady(near);
+			const joining = [`-retry-join-wan=${near}`, "-retry-interval-wan=500ms"];
+			startAgent("disco", far, ["-server", "-bootstrap-expect=1", "-datacenter=dc2", ...joining], false);
+			startAgent("disco", client, ["-datacenter=dc2", `-retry-join=${far}`], false);
+			for (const host of [far, client]) await isReady(host);
+			const token = await createToken(near);
+			const unknown = "0f6a6bd5-6a39-4d2b-8c88-3b3d5b0f5d52";
+			for (const host of [far, client]) {
+				await expectRights(host, token);
+				expect(await send(host, "GET", "/v1/kv/a", undefined, unknown)).toEqual({ status: 403, body: "ACL not found" });
+			}
+			const seen = async (secret: string) => (await send(far, "GET", "/v1/health/service/web", undefined, secret)).body;
+			await eventually("web is in the catalog", async () => (await seen(token.SecretID)).includes('"Service":"web"'));
+			expect(await seen("")).toBe("[]");
+			expect(await send(far, "GET", `/v1/acl/token/${token.AccessorID}`)).toMatchObject({ status: 200 });
+			// A changed policy counts as soon as it is copied.
+			const { ID } = JSON.parse((await send(near, "GET", "/v1/acl/policy/name/web")).body) as Created;
+			await create(near, `/v1/acl/policy/${ID}`, { Name: "web", Rules: 'service "db" { policy = "write" }' });
+			await eventually("the policy is copied", async () => {
+				const registered = await send(far, "PUT", "/v1/agent/service/register", { Name: "db" }, token.SecretID);
+				return registered.status === 200;
+			});
+			await send(near, "DELETE", `/v1/acl/token/${token.AccessorID}`);
+			await eventually("the token is unknown", async () => {
+				return (await send(far, "GET", "/v1/agent/services", undefined, token.SecretID)).status === 403;
+			});
+		},
+	);
 });

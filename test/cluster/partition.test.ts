@@ -1,4 +1,5 @@
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
+import { isLong } from "../support/long.ts";
 import { eventually } from "../support/programs.ts";
 import { type ClusterAgent, startCluster, type TestCluster } from "./cluster.ts";
 import { Contenders } from "./contenders.ts";
@@ -11,7 +12,6 @@ import { SeparateNetworks } from "./separate-networks.ts";
 // process can always reach all four, so that agents without a connection to the others are tested, too.
 
 /** The long suite repeats everything several times and makes each step longer. */
-const isLong = process.env["DISCO_LONG"] !== undefined;
 const [rounds, acknowledgedMin] = isLong ? [5, 100] : [1, 20];
 const clientNumber = 4;
 /** The agent answered with an error; a time-out of this client would be another error. */
@@ -118,7 +118,7 @@ describe("servers whose network falls apart", () => {
 			});
 		});
 
-		it("a follower loses all others", async () => {
+		it.runIf(isLong)("a follower loses all others", async () => {
 			await underLoad(async ({ load, leader, followers: [cut, other], number }) => {
 				const rest = [leader, other as ClusterAgent];
 				await networks.split([number(cut as ClusterAgent)], [...rest.map(number), clientNumber]);
@@ -146,7 +146,7 @@ describe("servers whose network falls apart", () => {
 			});
 		});
 
-		it("no server reaches another one", async () => {
+		it.runIf(isLong)("no server reaches another one", async () => {
 			await underLoad(async ({ load, leader, followers }) => {
 				await networks.split([1], [2], [3]);
 				let acknowledged = 0;

@@ -2,6 +2,7 @@ import { readdirSync, readFileSync } from "node:fs";
 import { resolve } from "node:path";
 import { expect, test } from "vitest";
 import { newHost } from "../support/addresses.ts";
+import { isLong } from "../support/long.ts";
 import { outcome } from "../support/programs.ts";
 
 /** A runnable example: its script, and the output that readers must see. */
@@ -11,11 +12,13 @@ export interface Example {
 	readonly shows: readonly (string | RegExp)[];
 	/** A command that runs the script and needs root. */
 	readonly wrapper?: readonly string[];
+	/** Only the long suite runs it, because other tests cover what it shows. */
+	readonly isSlow?: true;
 }
 
 /** Runs the examples like a reader would. Each must succeed, print what its page promises, and leave no process behind. */
 export function testExamples(list: readonly Example[]): void {
-	for (const { script, shows, wrapper = [] } of list) {
+	for (const { script, shows, wrapper = [] } of list.filter(({ isSlow }) => isLong || !isSlow)) {
 		test(script, async () => {
 			const host = newHost();
 			const [program = "sh", ...args] = [...wrapper, "sh", resolve("examples", script)];

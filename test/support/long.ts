@@ -1,0 +1,5 @@
+/** Whether the tests run in their long form, as `npm run test:long` runs them. */
+export const isLong = process.env["DISCO_LONG"] !== undefined;
+
+/** Returns the cases in the long form, and none in the short one. */
+export const onlyLong = <const Case>(...cases: readonly Case[]): readonly Case[] => (isLong ? cases : []);
