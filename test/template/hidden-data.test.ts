@@ -74,8 +74,9 @@ describe("without a token", () => {
 		const refused = await env("-prefix", "app", "-default", "color=red");
 		expect(refused).toMatchObject({ exitCode: 14, stdout: "" });
 		expect(refused.stderr).toContain(`'key:read' on "app/"`);
-		expect(await env("-optional-prefix", "app")).toEqual({ exitCode: 0, stdout: "started\n", stderr: "" });
-		expect(await env("-prefix", "app", "-compat")).toEqual({ exitCode: 0, stdout: "started\n", stderr: "" });
+		const warned = { exitCode: 0, stdout: "started\n", stderr: expect.stringContaining("this program has no token") };
+		expect(await env("-optional-prefix", "app")).toEqual(warned);
+		expect(await env("-prefix", "app", "-compat")).toEqual(warned);
 	});
 });
 
