@@ -23,6 +23,7 @@ echo '# mine' >>/etc/disco/agent.d/agent.hcl
 check "a newer version is installed over the running one" install ./new.deb
 check "the agent was restarted" bash -c "[ $(main_process) != $before ] && systemctl is-active disco"
 check "it serves the web UI" has_ui
+check "it saves a backup" within compgen -G '/var/lib/disco/backups/*.snap'
 check "only root reads the options" is "$(stat -c %U:%a /etc/default/disco)" root:600
 check "the package depends on the program for reloads" bash -c 'dpkg-deb -f new.deb Depends | grep -w "$(dpkg -S /bin/kill | cut -d: -f1)" && systemctl reload disco'
 check "keys are kept" is "$(disco kv get kept 2>&1)" yes

@@ -122,8 +122,9 @@ function makeDeb(architecture, runtime) {
 	for (const unit of ["disco", "disco-registrator", "disco-template"])
 		put(`${unit}.service`, `lib/systemd/system/${unit}.service`);
 	put("agent.hcl", "etc/disco/agent.d/agent.hcl");
-	// A file of its own, because dpkg stops an upgrade with a question if both the user and the package have changed agent.hcl.
-	put("00-ui.hcl", "etc/disco/agent.d/00-ui.hcl");
+	// Files of their own, because dpkg stops an upgrade with a question if both the user and the package have changed agent.hcl.
+	const addedSettings = ["00-backup.hcl", "00-ui.hcl"];
+	for (const name of addedSettings) put(name, `etc/disco/agent.d/${name}`);
 	mkdirSync(join(folder, "etc/disco/template.d"));
 	put("default", "etc/default/disco", 0o600);
 	const documents = join(folder, "usr/share/doc/disco");
@@ -135,7 +136,10 @@ function makeDeb(architecture, runtime) {
 		`disco: ${license}, see /usr/lib/disco/LICENSE\nNode.js: see /usr/lib/disco/LICENSE.node\n`,
 	);
 	for (const script of ["preinst", "postinst", "prerm", "postrm"]) put(script, `DEBIAN/${script}`, 0o755);
-	const settings = ["/etc/disco/agent.d/00-ui.hcl", "/etc/disco/agent.d/agent.hcl", "/etc/default/disco"];
+	const settings = [
+		...[...addedSettings, "agent.hcl"].map((name) => `/etc/disco/agent.d/${name}`),
+		"/etc/default/disco",
+	];
 	writeFileSync(join(folder, "DEBIAN/conffiles"), `${settings.join("\n")}\n`);
 	writeFileSync(join(folder, "DEBIAN/control"), control(architecture, folder));
 	const file = join(output, `disco_${version}_${architectures[architecture]}.deb`);

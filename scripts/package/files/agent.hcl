@@ -7,11 +7,6 @@ data_dir = "/var/lib/disco"
 server    = true
 bootstrap = true
 
-# The server saves a backup to /var/lib/disco/backups every hour, and keeps 24. `command` sends each one elsewhere (docs/operations.md).
-backup {
-  enabled = true
-}
-
 # Only programs on this machine reach the agent. For a cluster, use this machine's address in the private network.
 bind_addr   = "127.0.0.1"
 client_addr = "127.0.0.1"
