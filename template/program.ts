@@ -16,8 +16,10 @@ import { createProgramLog } from "./logging.ts";
 import { createSecrets } from "./process-secrets.ts";
 import { exitCodes, prepareSession, type Session } from "./session.ts";
 
-/** The format is Consul's, so that scripts can find the version number: `disco-template v0.1.0`. */
-const version = "disco-template v0.1.0";
+/** Returns the version in consul-template's format, so that scripts can find the number. */
+async function versionLine(): Promise<string> {
+	return `disco-template v${(await import("../lib/version.ts")).version}\n`;
+}
 
 /**
  * Signals that are passed on to the supervised program. Node does not support SIGPROF and similar signals; SIGCHLD and SIGURG are
@@ -92,7 +94,7 @@ async function configured(
 		return exitCodes.usage;
 	}
 	if (commandLine.version || commandLine.help) {
-		process.stdout.write(commandLine.version ? `${version}\n` : helpText());
+		process.stdout.write(commandLine.version ? await versionLine() : helpText());
 		return 0;
 	}
 	let config: RuntimeConfig;
