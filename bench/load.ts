@@ -30,11 +30,16 @@ export async function getsPerSecond(
  * wrk, because a client in Node needs as much processor time as the servers. Fails if an answer is not 2xx.
  */
 export async function putsPerSecond(host: string, clients: number, durationS: number): Promise<number> {
-	const { stdout } = await withFile(putScript, (script) =>
-		run("wrk", ["-t1", `-c${clients}`, `-d${durationS}s`, "-s", script, `http://${host}:8500/`]),
-	);
+	const stdout = await runScript(host, putScript, clients, durationS);
 	if (/Non-2xx/.test(stdout)) throw new Error(`PUT ${host}: ${/Non-2xx.*/.exec(stdout)?.[0]}`);
 	return Number(/Requests\/sec:\s+([\d.]+)/.exec(stdout)?.[1] ?? Number.NaN);
+}
+
+/** Runs wrk with a Lua script that makes the requests, and returns its output. */
+export async function runScript(host: string, lua: string, connections: number, durationS: number): Promise<string> {
+	const load = ["-t1", `-c${connections}`, `-d${durationS}s`, "--timeout=10s"];
+	const { stdout } = await withFile(lua, (script) => run("wrk", [...load, "-s", script, `http://${host}:8500/`]));
+	return stdout;
 }
 
 const putScript = `

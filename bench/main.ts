@@ -1,21 +1,22 @@
 /**
- * Compares disco with Consul and consul-template, and prints one table in Markdown. Both programs run on this machine and are measured in turns,
+ * Compares disco with Consul and consul-template, and prints three tables in Markdown. Both programs run on this machine and are measured in turns,
  * so that changes of the machine's speed affect both equally. A run ends after about 8 minutes and keeps its figures. The next run continues
  * with the rows that are missing. Nothing fails because of a time.
  *
- *   npm run bench                     measure what is missing, and print the table
+ *   npm run bench                     measure what is missing, and print the tables
+ *   npm run bench -- server client    measure the first table again: different requests at a server and through a client agent
  *   npm run bench -- kv-get dns-a     measure these rows again; `kv-get` stands for `kv-get-1`, `kv-get-16` and `kv-get-64`
  *   npm run bench -- new              forget all figures and begin again
- *   npm run bench -- write            replace the table in docs/benchmarks.md
+ *   npm run bench -- write            replace each table in docs/benchmarks.md of which every row is measured
  *
- * Three measurements are not part of the table:
+ * Three measurements are not part of the tables:
  *
  *   npm run bench -- scaling          only disco, with 1,000,000 keys and 100,000 instances
  *   npm run bench -- dns-details      DNS compared with an empty UDP echo, 5,000 instances, TCP, under HTTP load
  *   npm run bench -- docker-path      from docker start to the replaced haproxy.cfg, step by step (needs root and dockerd)
  *
  * BENCH_ROUNDS (3) and BENCH_SECONDS (2) change the length, BENCH_MINUTES (8) the end of a run, BENCH_CORES (1,2 and all) the numbers of cores,
- * and BENCH_RESULTS (.disco/bench-table.json) the file with the figures.
+ * BENCH_SCALE (1) the amount of data for the first table, and BENCH_RESULTS (.disco/bench-table.json) the file with the figures.
  */
 import { errorMessage } from "../lib/errors.ts";
 import { toolsFolder } from "./agents.ts";
@@ -25,21 +26,28 @@ import { scaling } from "./scaling.ts";
 import { answers } from "./table/answers.ts";
 import { allowedCores, type Cores, coreSettings, moveTo } from "./table/cores.ts";
 import { lists } from "./table/lists.ts";
-import { markdownTable, writeTable } from "./table/markdown.ts";
+import { latencyTable, markdownTable, writeTable } from "./table/markdown.ts";
 import { memory } from "./table/memory.ts";
 import { openResults } from "./table/results.ts";
 import type { Row, Run, Stage } from "./table/rows.ts";
 import { template } from "./table/template.ts";
+import { workload } from "./table/workload.ts";
 
 process.env["PATH"] = `${toolsFolder}:${process.env["PATH"] ?? ""}`;
 const endMs = performance.now() + Number(process.env["BENCH_MINUTES"] ?? 8) * 60_000;
 const rounds = Number(process.env["BENCH_ROUNDS"] ?? 3);
 const seconds = Number(process.env["BENCH_SECONDS"] ?? 2);
 const results = openResults(process.env["BENCH_RESULTS"] ?? ".disco/bench-table.json");
-const stages: readonly Stage[] = [answers, memory, lists, template];
-const rows = stages.flatMap((stage) => stage.rows);
+const tables = [
+	{ name: "Different requests", stages: workload, format: withLatency },
+	{ name: "Repeated requests", stages: [answers], format: byCores },
+	{ name: "Memory, long lists and templates", stages: [memory, lists, template], format: byCores },
+];
+const stages = tables.flatMap((table) => table.stages);
+const rows = rowsOf(stages);
 const chosenCores = process.env["BENCH_CORES"]?.split(",").map(Number);
 const settings = coreSettings(allowedCores()).filter(({ count }) => chosenCores?.includes(count) ?? true);
+const coreCounts = settings.map(({ count }) => count);
 
 /** Measurements that print their own tables. */
 const apart: Readonly<Record<string, () => Promise<void>>> = {
@@ -66,18 +74,33 @@ const chosen = rows.filter((row) => words.some((word) => word === "new" || isNam
 results.forget(chosen);
 if (words.length === 0 || chosen.length > 0) {
 	const left = await measureAll();
-	console.log(table(chosen.length > 0 ? chosen : rows));
+	for (const { name, stages: own, format } of tables) {
+		const shown = rowsOf(own).filter((row) => chosen.length === 0 || chosen.includes(row));
+		if (shown.length > 0) console.log(`${name}\n\n${format(shown)}`);
+	}
 	if (left > 0) console.log(`${left} measurements are missing; run \`npm run bench\` to continue.`);
 }
-if (words.includes("write")) writeTable("docs/benchmarks.md", table(rows));
+if (words.includes("write")) writeTables();
 process.exit();
 
-function table(shown: readonly Row[]): string {
-	return markdownTable(
-		shown,
-		settings.map(({ count }) => count),
-		results.find,
-	);
+function rowsOf(some: readonly Stage[]): readonly Row[] {
+	return some.flatMap((stage) => stage.rows);
+}
+
+function withLatency(shown: readonly Row[]): string {
+	return latencyTable(shown, Math.max(...coreCounts), results.find);
+}
+
+function byCores(shown: readonly Row[]): string {
+	return markdownTable(shown, coreCounts, results.find);
+}
+
+function writeTables(): void {
+	for (const { name, stages: own, format } of tables) {
+		const missing = rowsOf(own).filter((row) => results.find(row, Math.max(...coreCounts)) === undefined);
+		if (missing.length === 0) writeTable("docs/benchmarks.md", name, format(rowsOf(own)));
+		else console.error(`"${name}" is not written; measure ${missing.map((row) => row.name).join(" ")} first`);
+	}
 }
 
 function isNamed({ name }: Row, word: string): boolean {

@@ -24,6 +24,22 @@ export function markdownTable(rows: readonly Row[], coreCounts: readonly number[
 		return [[row.label, ...values, ...ratios]];
 	});
 	const head = ["", "disco", "Consul or consul-template", ...titles];
+	return tableText(head, lines);
+}
+
+/** Returns a table of rates with this number of cores, which also has the 99th percentile of both programs. */
+export function latencyTable(rows: readonly Row[], cores: number, find: Find): string {
+	const p99 = (samples: readonly Sample[]) => rounded(spread(samples.map(({ p99Ms }) => p99Ms ?? Number.NaN)).median);
+	const lines = rows.flatMap((row) => {
+		const figures = find(row, cores);
+		if (figures === undefined) return [];
+		const { disco, peer } = figures;
+		return [[row.label, median(disco, row), median(peer, row), ...ratioCells(row, figures), p99(disco), p99(peer)]];
+	});
+	return tableText(["", "disco", "Consul", "ratio", "per processor second", "p99 disco, ms", "p99 Consul, ms"], lines);
+}
+
+function tableText(head: readonly string[], lines: readonly (readonly string[])[]): string {
 	return [head, head.map(() => "---"), ...lines].map((cells) => `| ${cells.join(" | ")} |\n`).join("");
 }
 
@@ -43,17 +59,19 @@ function advantage(unit: Unit, ours: number, theirs: number): number {
 }
 
 function median(samples: readonly Sample[], { unit }: Row): string {
-	const { median: value } = spread(samples.map((sample) => sample.value));
-	const rounded = value >= 100 ? Math.round(value).toLocaleString("en-US") : value.toPrecision(3);
-	return unit === "per second" ? `${rounded}/s` : `${rounded} ${unit}`;
+	const value = rounded(spread(samples.map((sample) => sample.value)).median);
+	return unit === "per second" ? `${value}/s` : `${value} ${unit}`;
 }
 
-const [begin, end] = ["<!-- npm run bench: begin -->\n", "<!-- npm run bench: end -->"];
+function rounded(value: number): string {
+	return value >= 100 ? Math.round(value).toLocaleString("en-US") : value.toPrecision(3);
+}
 
-/** Replaces what is between the two marks in a file. Fails if they are missing. */
-export function writeTable(path: string, table: string): void {
+/** Replaces what is between the two marks with this name in a file. Fails if they are missing. */
+export function writeTable(path: string, name: string, table: string): void {
+	const [begin, end] = [`<!-- ${name}: begin -->\n`, `<!-- ${name}: end -->`];
 	const text = readFileSync(path, "utf8");
 	const [from, to] = [text.indexOf(begin), text.indexOf(end)];
-	if (from < 0 || to < from) throw new Error(`${path} has no marks for the table`);
+	if (from < 0 || to < from) throw new Error(`${path} has no marks for the table "${name}"`);
 	writeFileSync(path, `${text.slice(0, from)}${begin}\n${table}\n${text.slice(to)}`);
 }

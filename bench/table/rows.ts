@@ -19,6 +19,8 @@ export interface Sample {
 	readonly value: number;
 	/** Processor time of the measured program for one answer or one run; missing for memory. */
 	readonly processorMs?: number;
+	/** The 99th percentile of the time until an answer, where it is measured. */
+	readonly p99Ms?: number;
 }
 
 /** The samples of one row, round by round. */

@@ -1,6 +1,6 @@
 import { expect, it } from "vitest";
 import { coreSettings, coresOfList } from "./cores.ts";
-import { markdownTable } from "./markdown.ts";
+import { latencyTable, markdownTable } from "./markdown.ts";
 import type { Figures, Row } from "./rows.ts";
 
 it("measures on 1 core, 2 cores and all cores, with the load on the others", () => {
@@ -27,4 +27,15 @@ it("prints ratios above 1 where disco is better, and leaves out rows without fig
 		"| memory | 50.0 MB | 100 MB | 2.00 (2.00-2.00) |  |  |  |",
 		"",
 	]);
+});
+
+it("prints the 99th percentile of both programs, also where disco is behind", () => {
+	const row: Row = { name: "gets", label: "gets", unit: "per second", durationS: 1 };
+	const figures: Figures = {
+		disco: [{ value: 900, processorMs: 1, p99Ms: 120.4 }],
+		peer: [{ value: 1_000, processorMs: 2, p99Ms: 3 }],
+	};
+	expect(latencyTable([row], 2, () => figures).split("\n")[2]).toBe(
+		"| gets | 900/s | 1,000/s | 0.900 (0.900-0.900) | 2.00 (2.00-2.00) | 120 | 3.00 |",
+	);
 });

@@ -1,0 +1,123 @@
+import { Agent, request } from "node:http";
+import { exchange } from "../agents.ts";
+import { putAll } from "../fill.ts";
+import type { SetUp } from "./set-ups.ts";
+
+const scale = Number(process.env["BENCH_SCALE"] ?? 1);
+export const keyCount = 50_000 * scale;
+export const serviceCount = 2_000 * scale;
+export const nodeCount = 200 * scale;
+export const instancesPerService = 5;
+const changesPerSecond = 50;
+
+/** The policy of an application: it may write its own keys and services, and read all other services. */
+const rules = `
+key_prefix "app/" { policy = "write" }
+key_prefix "app/secrets/" { policy = "deny" }
+service_prefix "" { policy = "read" }
+service_prefix "svc-" { policy = "write" }
+node_prefix "" { policy = "read" }
+node_prefix "node-" { policy = "write" }
+`;
+
+/** An agent whose datacenter has the data, and the token of the measured requests. */
+export interface Target {
+	readonly host: string;
+	readonly token: string;
+}
+
+/** Writes the keys and services, and creates the token. Fails if a request without a token can read a key. */
+export async function fill({ host, serverHost, managementToken }: SetUp): Promise<Target> {
+	const admin = { host: serverHost, token: managementToken };
+	await call(admin, "PUT", "/v1/acl/policy", { Name: "application", Rules: rules });
+	const created = await call<{ SecretID: string }>(admin, "PUT", "/v1/acl/token", {
+		Policies: [{ Name: "application" }],
+	});
+	const token = created.SecretID;
+	const Value = Buffer.alloc(100, "x").toString("base64");
+	await putAll(serverHost, keyCount / 50, (number) => ({
+		path: `/v1/txn?token=${token}`,
+		body: JSON.stringify(
+			Array.from({ length: 50 }, (_, at) => ({ KV: { Verb: "set", Key: keyName(number * 50 + at), Value } })),
+		),
+	}));
+	await putAll(serverHost, serviceCount * instancesPerService, (number) => ({
+		path: `/v1/catalog/register?token=${token}`,
+		body: registration(number % serviceCount, Math.floor(number / serviceCount), 1_024),
+	}));
+	const { status } = await exchange(host, "GET", `/v1/kv/${keyName(0)}`);
+	if (status !== 403) throw new Error(`${host} answered a request without a token with ${status} instead of 403`);
+	return { host, token };
+}
+
+export function keyName(number: number): string {
+	return `app/${number % 1_000}/key-${number}`;
+}
+
+/** The body that registers an instance with a check. Both this file and wrk's script replace each `$name` in it. */
+export const registrationTemplate = JSON.stringify({
+	Node: "node-$node",
+	Address: "10.0.$high.$low",
+	Service: {
+		ID: "svc-$service-$instance",
+		Service: "svc-$service",
+		Port: "$port",
+		Tags: ["http", "v1"],
+		Meta: { zone: "zone-$instance" },
+	},
+	Check: {
+		CheckID: "service:svc-$service-$instance",
+		Name: "HTTP",
+		Status: "passing",
+		ServiceID: "svc-$service-$instance",
+	},
+}).replace('"$port"', "$port");
+
+function registration(service: number, instance: number, port: number): string {
+	const node = (service * instancesPerService + instance) % nodeCount;
+	const values: Record<string, number> = { service, instance, port, node, high: node >> 8, low: node & 255 };
+	return registrationTemplate.replaceAll(/\$(\w+)/g, (_, name: string) => String(values[name]));
+}
+
+/** Counts the changes of all measurements, so that each one sets a new port. */
+let changes = 0;
+
+/** Changes the port of the last instance of another service 50 times a second while `work` runs. Fails if a change fails. */
+export async function whileCatalogChanges<Result>(target: Target, work: () => Promise<Result>): Promise<Result> {
+	const startMs = performance.now();
+	const failures: unknown[] = [];
+	const sent: Promise<unknown>[] = [];
+	const timer = setInterval(() => {
+		// A timer is late on a busy machine, so the clock decides how many changes are due.
+		while (sent.length < ((performance.now() - startMs) * changesPerSecond) / 1_000) {
+			const number = changes++;
+			const body = registration((number * 37) % serviceCount, instancesPerService - 1, 2_000 + (number % 60_000));
+			sent.push(call(target, "PUT", "/v1/catalog/register", body).catch((error: unknown) => failures.push(error)));
+		}
+	}, 1_000 / changesPerSecond);
+	const result = await work().finally(() => clearInterval(timer));
+	await Promise.all(sent);
+	if (failures.length > 0) throw failures[0];
+	return result;
+}
+
+const connections = new Agent({ keepAlive: true, timeout: 10_000 });
+
+/** Sends a request on a kept connection, and returns the parsed answer. Fails if the status is not 200. */
+export function call<Answer>({ host, token }: Target, method: string, path: string, body?: unknown): Promise<Answer> {
+	return new Promise((resolve, reject) => {
+		const options = { host, port: 8500, method, path, agent: connections, headers: { "X-Consul-Token": token } };
+		const outgoing = request(options, (response) => {
+			let text = "";
+			response.setEncoding("utf8").on("data", (chunk: string) => {
+				text += chunk;
+			});
+			response.on("error", reject).on("end", () => {
+				if (response.statusCode === 200) resolve(JSON.parse(text) as Answer);
+				else reject(new Error(`${method} ${host}${path}: ${response.statusCode} ${text}`));
+			});
+		});
+		outgoing.on("timeout", () => outgoing.destroy(new Error(`${method} ${host}${path}: no answer in time`)));
+		outgoing.on("error", reject).end(typeof body === "object" ? JSON.stringify(body) : body);
+	});
+}
