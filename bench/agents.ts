@@ -57,7 +57,7 @@ export async function startAgent(
 						"-node",
 						"bench",
 						"-hcl",
-						"performance { raft_multiplier = 1 } limits { http_max_conns_per_client = 10000 }",
+						"disable_update_check = true performance { raft_multiplier = 1 } limits { http_max_conns_per_client = 10000 }",
 					],
 				];
 	const log = openSync(join(folder, "log"), "w");

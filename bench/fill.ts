@@ -35,6 +35,8 @@ export async function putAll(host: string, count: number, put: (number: number) 
 				const headEnd = answer.indexOf("\r\n\r\n");
 				const length = Number(/^content-length: (\d+)/im.exec(answer)?.[1] ?? 0);
 				if (headEnd < 0 || answer.length < headEnd + 4 + length) return;
+				// Consul sends longer answers in chunks.
+				if (/^transfer-encoding: chunked/im.test(answer) && !answer.endsWith("\r\n0\r\n\r\n")) return;
 				if (!answer.startsWith("HTTP/1.1 200")) reject(new Error(`${host}: ${answer}`));
 				answer = "";
 				go();

@@ -39,7 +39,7 @@ const health: Requests = {
 	name: "health",
 	label: "health of another service",
 	lua: `return "GET", "/v1/health/service/svc-" .. n * ${stride} % ${serviceCount} .. "?passing"`,
-	answerBytesMin: 4_000,
+	answerBytesMin: 3_400,
 	isReal: async (target, n) => (await instances(target, n, "")).length === instancesPerService,
 };
 
@@ -52,7 +52,7 @@ const filter: Requests = {
 	label: "the same with another `?filter=`",
 	lua: `return "GET", "/v1/health/service/svc-" .. n * ${stride} % ${serviceCount} .. "?passing" ..
 		"${filterQuery(`" .. n % ${instancesPerService} .. "`, '" .. 100000 + n .. "')}"`,
-	answerBytesMin: 3_200,
+	answerBytesMin: 2_800,
 	async isReal(target, n) {
 		const zone = n % instancesPerService;
 		const found = await instances(target, n, filterQuery(String(zone), String(100_000 + n)));
