@@ -1,4 +1,3 @@
-import { isDeepStrictEqual } from "node:util";
 import { DiscoError } from "../../../lib/errors.ts";
 import { andThen, inSlices } from "../../../lib/in-slices.ts";
 import { nodeClock } from "../../../lib/node/index.ts";
@@ -12,6 +11,7 @@ import type {
 	ServiceRecord,
 	TaggedService,
 } from "../../state/index.ts";
+import { sameContent } from "../../state/index.ts";
 import { nodeRead, nodeWrite, type Requester, serviceRead, serviceWrite } from "./requester.ts";
 import type { FamilyRules } from "./rule.ts";
 import { mayReadInstance, mayReadNode, shownList, withView } from "./shown.ts";
@@ -99,12 +99,12 @@ function hidesInstances(by: Requester, services: readonly TaggedService[], { fil
 function requireRegistration(by: Requester, registration: Registration): void {
 	const { node, service, checks } = registration;
 	if (service !== undefined) by.require(serviceWrite, service.service);
-	const present = by.parts.state.nodeServices(node).value;
-	if (present === undefined || changesNode(registration, present.node)) by.require(nodeWrite, node);
+	const present = by.parts.state.catalogRecords.node(node);
+	if (present === undefined || changesNode(registration, present)) by.require(nodeWrite, node);
 	if (service !== undefined) {
-		const replaced = present?.services.find(({ id }) => id === service.id);
+		const replaced = serviceNamed(by, node, service.id);
 		// Consul does not name this permission.
-		if (replaced !== undefined && !by.may(serviceWrite, replaced.service)) {
+		if (replaced !== undefined && !by.may(serviceWrite, replaced)) {
 			throw new DiscoError("PERMISSION_DENIED", "Permission denied");
 		}
 	}
@@ -127,8 +127,8 @@ function changesNode(registration: Registration, present: NodeRecord): boolean {
 		id !== present.id ||
 		address !== present.address ||
 		datacenter !== present.datacenter ||
-		!isDeepStrictEqual({ ...taggedAddresses }, { ...present.taggedAddresses }) ||
-		!isDeepStrictEqual({ ...meta }, { ...present.meta })
+		!sameContent(taggedAddresses ?? {}, present.taggedAddresses ?? {}) ||
+		!sameContent(meta ?? {}, present.meta ?? {})
 	);
 }
 
@@ -147,7 +147,9 @@ function presentService(by: Requester, node: string, serviceId: string): string 
 
 /** Returns the name of the service with this ID. */
 export function serviceNamed(by: Requester, node: string, serviceId: string): string | undefined {
-	return by.parts.state.nodeServices(node).value?.services.find(({ id }) => id === serviceId)?.service;
+	const service = by.parts.state.catalogRecords.service(node, serviceId);
+	// The catalog ignores the case of an ID, but Consul's permissions do not.
+	return service?.id === serviceId ? service.service : undefined;
 }
 
 /** Consul reports an unknown ID instead of a missing permission. */
