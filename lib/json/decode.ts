@@ -28,6 +28,8 @@ export function objectOf<Fields extends Shape>(
 ): Decoder<Decoded<Fields>> {
 	const names = new Map<string, string>(Object.keys(fields).map((name) => [name.toLowerCase(), name]));
 	for (const [alias, name] of Object.entries(options.aliases ?? {})) names.set(alias, name);
+	// Most clients spell the names as they are documented, which saves folding them.
+	for (const name of Object.keys(fields)) names.set(name, names.get(name.toLowerCase()) ?? name);
 	const schema: JsonSchema = {
 		type: "object",
 		properties: Object.fromEntries(Object.entries(fields).map(([name, decode]) => [name, schemaOf(decode)])),
@@ -37,7 +39,7 @@ export function objectOf<Fields extends Shape>(
 		if (!isObject(value)) throw wrongType(value, field, "an object");
 		const decoded: Record<string, unknown> = {};
 		for (const [given, member] of value) {
-			const name = names.get(foldedName(given));
+			const name = names.get(given) ?? names.get(foldedName(given));
 			const decode = name === undefined ? undefined : fields[name];
 			if (name === undefined || decode === undefined) {
 				if (options.ignoreUnknown === true) continue;

@@ -32,16 +32,16 @@ export function encodeJson(value: Encodable, pretty = false, level = 0): string 
 			level,
 		);
 	}
-	const fields = isMap(value) ? [...value].sort(([a], [b]) => compareUtf8(a, b)) : Object.entries(value);
+	const inner = pretty ? `\n${indentText.repeat(level + 1)}` : "";
 	const separator = pretty ? ": " : ":";
-	const members: string[] = [];
-	for (const [name, field] of fields) {
+	let text = "";
+	for (const name of isMap(value) ? [...value.keys()].sort(compareUtf8) : Object.keys(value)) {
+		const field = isMap(value) ? value.get(name) : value[name];
 		if (field === undefined) continue;
-		members.push(
-			`${plainName.test(name) ? `"${name}"` : encodeString(name)}${separator}${encodeJson(field, pretty, level + 1)}`,
-		);
+		text += `${text === "" ? "{" : ","}${inner}${encodeString(name)}${separator}${encodeJson(field, pretty, level + 1)}`;
 	}
-	return joined("{", "}", members, pretty, level);
+	if (text === "") return "{}";
+	return pretty ? `${text}\n${indentText.repeat(level)}}` : `${text}}`;
 }
 
 /** Joins the elements of a list or object, in the layout of `encodeJson`. */
@@ -82,11 +82,12 @@ function encodeNumber(value: number): string {
 	return Number.isFinite(value) ? String(value) : "0";
 }
 
-/** Nearly all names of fields need no escaping. */
-const plainName = /^\w+$/;
+/** Matches all characters that may need escaping. Nearly all texts have none. */
+const unusualCharacter = /[^ !#-%'-;=?-[\]-~]/;
 const htmlCharacters = /[<>&\u2028\u2029]/;
 
 function encodeString(value: string): string {
+	if (!unusualCharacter.test(value)) return `"${value}"`;
 	const text = JSON.stringify(value);
 	return htmlCharacters.test(text) ? text.replace(/[<>&\u2028\u2029]/g, escapedUnit) : text;
 }

@@ -35,6 +35,14 @@ describe("encodeJson", () => {
 		expect(encodeJson(value)).toBe(expected);
 	});
 
+	it("escapes every character like JSON.stringify, except those of HTML", () => {
+		for (let code = 0; code < 0x180; code++) {
+			const character = String.fromCharCode(code);
+			const escaped = "<>&".includes(character) ? `"\\u00${code.toString(16)}"` : JSON.stringify(character);
+			expect(encodeJson({ [character]: character })).toBe(`{${escaped}:${escaped}}`);
+		}
+	});
+
 	it("indents with four spaces, empty lists and objects in one piece", () => {
 		expect(encodeJson([{ a: [1, 2], b: {}, c: [] }], true)).toBe(
 			'[\n    {\n        "a": [\n            1,\n            2\n        ],\n        "b": {},\n        "c": []\n    }\n]',

@@ -59,7 +59,7 @@ export function* readJson(reader: Position, limits = noLimits): Steps<Json> {
 			pauseAt = reader.at + stepLength;
 			yield;
 		}
-		const inner = open.at(-1);
+		const inner = open.length === 0 ? undefined : open[open.length - 1];
 		if (inner?.values instanceof Map) {
 			expectName(reader, inner.values.size, limits.membersMax);
 			inner.name = readString(reader) ?? (yield* readLongString(reader));
@@ -131,7 +131,7 @@ function begin(reader: Position, open: Open[]): Json | undefined {
 function add(reader: Position, open: Open[], complete: Json): Json | undefined {
 	let value = complete;
 	for (; open.length > 0; open.pop()) {
-		const { values, name } = open.at(-1) as Open;
+		const { values, name } = open[open.length - 1] as Open;
 		const isList = Array.isArray(values);
 		if (isList) values.push(value);
 		else values.set(name, value);

@@ -12,11 +12,29 @@ const escapeLengthMax = 6;
 
 /** Reads the string at the position. Returns undefined, and does not move, if it is so long that `readLongString` has to read it. */
 export function readString(reader: Position): string | undefined {
+	const { text } = reader;
 	const start = reader.at + 1;
-	const end = pieceEnd(reader, start);
-	if (reader.text.charCodeAt(end) !== quote) return undefined;
+	const plain = plainEnd(text, start);
+	const end = text.charCodeAt(plain) === quote ? plain : pieceEnd(reader, start);
+	if (text.charCodeAt(end) !== quote) return undefined;
 	reader.at = end + 1;
-	return unescaped(reader.text.slice(start, end));
+	// Longer slices would keep the whole text in memory.
+	if (end - start < copiedLengthMax && plain === end) return text.slice(start, end);
+	return unescaped(text.slice(start - 1, end + 1));
+}
+
+/** Matches characters that mean themselves, up to `stepLength`. It is several times as fast as a loop, but only for long runs. */
+const plainRun = new RegExp(`[ !#-[\\]-\\uffff]{0,${stepLength - copiedLengthMax}}`, "y");
+
+/** Returns the position of the next quote, backslash or control character, but at most `start + stepLength`. */
+function plainEnd(text: string, start: number): number {
+	for (let end = start; end < start + copiedLengthMax; end++) {
+		const code = text.charCodeAt(end);
+		if (code === quote || code === backslash || !(code >= 0x20)) return end;
+	}
+	plainRun.lastIndex = start + copiedLengthMax;
+	plainRun.test(text);
+	return plainRun.lastIndex;
 }
 
 /** Reads the string at the position in pieces. */
@@ -25,7 +43,7 @@ export function* readLongString(reader: Position): Steps<string> {
 	for (let start = reader.at + 1; ; ) {
 		const end = pieceEnd(reader, start);
 		reader.at = end + 1;
-		pieces.push(unescaped(reader.text.slice(start, end)));
+		pieces.push(unescaped(`"${reader.text.slice(start, end)}"`));
 		if (reader.text.charCodeAt(end) === quote) return pieces.join("");
 		start = end;
 		yield;
@@ -36,7 +54,7 @@ export function* readLongString(reader: Position): Steps<string> {
 function pieceEnd(reader: Position, start: number): number {
 	const { text } = reader;
 	let limit = start + stepLength;
-	for (let end = start; ; end++) {
+	for (let end = plainEnd(text, start); ; end++) {
 		const code = text.charCodeAt(end);
 		if (Number.isNaN(code)) throw cutOff();
 		if (code === quote) return end;
@@ -49,10 +67,8 @@ function pieceEnd(reader: Position, start: number): number {
 	}
 }
 
-function unescaped(written: string): string {
-	// Longer slices would keep the whole text in memory.
-	if (written.length < copiedLengthMax && !written.includes("\\")) return written;
-	const literal = `"${written}"`;
+/** Returns the content of a string with its quotes, as a copy. */
+function unescaped(literal: string): string {
 	try {
 		const parsed: unknown = JSON.parse(literal);
 		return String(parsed);
