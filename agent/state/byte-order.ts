@@ -5,6 +5,7 @@
  */
 
 const needsMapping = /[\ud800-\uffff]/;
+const needsEscaping = /[\0\ud800-\uffff]/;
 
 /**
  * Returns a key that sorts like the UTF-8 bytes of `text`. UTF-8 sorts by code point, and so do UTF-16 units, except that surrogates
@@ -26,7 +27,10 @@ export function byteOrderKey(text: string): string {
  * is NUL NUL, and a NUL inside a part is followed by U+0001.
  */
 export function compositeKey(...parts: readonly string[]): string {
-	return parts.map((part) => `${byteOrderKey(part).replaceAll("\0", "\0\u0001")}\0\0`).join("");
+	let key = "";
+	for (const part of parts)
+		key += `${needsEscaping.test(part) ? byteOrderKey(part).replaceAll("\0", "\0\u0001") : part}\0\0`;
+	return key;
 }
 
 /** Folds the case of a name or ID. Names and IDs of nodes, services and checks are compared without regard to case, as in Consul. */

@@ -1,18 +1,26 @@
 /** Freezes plain data recursively and returns it. Byte arrays cannot be frozen; no code writes to them. */
 export function deepFreeze<Value>(value: Value): Value {
 	if (typeof value !== "object" || value === null || ArrayBuffer.isView(value) || Object.isFrozen(value)) return value;
-	for (const part of Object.values(value)) deepFreeze(part);
+	if (Array.isArray(value)) for (const item of value) deepFreeze(item);
+	else for (const field in value) deepFreeze(value[field]);
 	return Object.freeze(value);
 }
 
-/** Returns whether two plain values have the same content, in any order of fields. An absent field equals an undefined one. */
-export function sameContent(a: unknown, b: unknown): boolean {
+/**
+ * Returns whether two plain values have the same content, in any order of fields. An absent field equals an undefined one. The fields in
+ * `ignored` do not count at the top level.
+ */
+export function sameContent(a: unknown, b: unknown, ignored?: ReadonlySet<string>): boolean {
 	if (Object.is(a, b)) return true;
 	if (typeof a !== "object" || typeof b !== "object" || a === null || b === null) return false;
-	if (Array.isArray(a) !== Array.isArray(b)) return false;
+	if (Array.isArray(a) || Array.isArray(b))
+		return (
+			Array.isArray(a) && Array.isArray(b) && a.length === b.length && a.every((item, at) => sameContent(item, b[at]))
+		);
 	const left = a as Record<string, unknown>;
 	const right = b as Record<string, unknown>;
-	const fields = new Set([...Object.keys(left), ...Object.keys(right)]);
-	for (const field of fields) if (!sameContent(left[field], right[field])) return false;
+	for (const field in left) if (!sameContent(left[field], right[field]) && ignored?.has(field) !== true) return false;
+	for (const field in right)
+		if (right[field] !== undefined && !Object.hasOwn(left, field) && ignored?.has(field) !== true) return false;
 	return true;
 }

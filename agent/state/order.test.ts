@@ -42,6 +42,20 @@ it("an ordered map's clone keeps what it had", () => {
 	);
 });
 
+it("an ordered map with several levels finds and overwrites its entries, but not those of its clones", () => {
+	const keys = Array.from({ length: 3_000 }, (_, number) => String(number * 7)).sort(order);
+	const map = new OrderedMap<number>(undefined, (value) => value);
+	const clones = [1, 2, 3].map((round) => {
+		for (const key of keys) map.set(key, 10);
+		for (const key of keys) map.set(key, round);
+		return map.clone();
+	});
+	for (const [at, clone] of clones.entries()) expect(keys.filter((key) => clone.get(key) !== at + 1)).toEqual([]);
+	expect(["", "1", "a"].map((key) => map.get(key))).toEqual([undefined, undefined, undefined]);
+	expect(map.sizeBytes).toBe(3 * keys.length);
+	map.check();
+});
+
 it("an ordered map gives away the entries below a prefix, and keeps the others", () => {
 	// Many short keys, so that the trees have several levels.
 	const digits = fc.integer({ min: 0, max: 99_999 }).map(String);

@@ -1,7 +1,7 @@
 import sortedBtree from "sorted-btree";
 import { assert } from "../../lib/errors.ts";
-import { cutPrefixed } from "./cut-tree.ts";
 import type { Journal } from "./journal.ts";
+import { cutPrefixed, swapValue, valueIn } from "./tree-nodes.ts";
 
 // The package is CommonJS: Node and esbuild import `module.exports`, but Vitest imports its `default`.
 const BTree: typeof sortedBtree.default = "default" in sortedBtree ? sortedBtree.default : sortedBtree;
@@ -42,7 +42,7 @@ export class OrderedMap<Value> {
 	}
 
 	get(key: string): Value | undefined {
-		return this.#tree.get(key);
+		return valueIn(this.#tree, key);
 	}
 
 	has(key: string): boolean {
@@ -50,14 +50,11 @@ export class OrderedMap<Value> {
 	}
 
 	set(key: string, value: Value): void {
-		if (this.#journal?.recording === true) this.#noteInverse(this.#journal, key);
-		this.#count(key, value);
-		this.#tree.set(key, value);
+		this.#changed(key, swapValue(this.#tree, key, value), value);
 	}
 
 	delete(key: string): boolean {
-		if (this.#journal?.recording === true) this.#noteInverse(this.#journal, key);
-		this.#count(key, undefined);
+		if (this.#sizeOf !== undefined || this.#journal?.recording === true) this.#changed(key, this.get(key), undefined);
 		return this.#tree.delete(key);
 	}
 
@@ -149,20 +146,18 @@ export class OrderedMap<Value> {
 		return copy;
 	}
 
-	/** Counts the value that a key is about to get instead of its present one. */
-	#count(key: string, next: Value | undefined): void {
+	/** Counts the new value of a key instead of the former one, and notes how to undo the change. */
+	#changed(key: string, before: Value | undefined, after: Value | undefined): void {
 		const sizeOf = this.#sizeOf;
-		if (sizeOf === undefined) return;
-		const before = this.#tree.get(key);
-		this.#sizeBytes += (next === undefined ? 0 : sizeOf(next)) - (before === undefined ? 0 : sizeOf(before));
+		if (sizeOf !== undefined)
+			this.#sizeBytes += (after === undefined ? 0 : sizeOf(after)) - (before === undefined ? 0 : sizeOf(before));
+		if (this.#journal?.recording === true) this.#noteInverse(this.#journal, key, before);
 	}
 
-	#noteInverse(journal: Journal, key: string): void {
-		const before = this.#tree.get(key);
+	#noteInverse(journal: Journal, key: string, before: Value | undefined): void {
 		journal.note(() => {
-			this.#count(key, before);
-			if (before === undefined) this.#tree.delete(key);
-			else this.#tree.set(key, before);
+			if (before === undefined) this.delete(key);
+			else this.set(key, before);
 		});
 	}
 }

@@ -24,12 +24,19 @@ export function recordBytes(record: unknown): number {
 
 /** Returns the size of a service. The keys of several indexes have copies of its names. */
 export function serviceBytes(service: ServiceContent & { readonly node: string }): number {
-	return recordBytes(service) + 3 * textBytes(service.node + service.id + service.service + service.address);
+	return recordBytes(service) + 3 * namesBytes(service.node, service.id, service.service, service.address);
 }
 
 /** Like `serviceBytes`, for a check. */
 export function checkBytes(check: CheckContent & { readonly node: string }): number {
-	return recordBytes(check) + 3 * textBytes(check.node + check.checkId + check.serviceId);
+	return recordBytes(check) + 3 * namesBytes(check.node, check.checkId, check.serviceId);
+}
+
+/** Returns the size of one text that consists of these names. */
+function namesBytes(...names: readonly string[]): number {
+	let length = 0;
+	for (const name of names) length += name.length;
+	return names.some((name) => wideCharacter.test(name)) ? 2 * length : length;
 }
 
 function valueBytes(value: unknown): number {
@@ -37,6 +44,6 @@ function valueBytes(value: unknown): number {
 	if (typeof value !== "object" || value === null) return 0;
 	let sum = 40;
 	if (Array.isArray(value)) for (const item of value) sum += 8 + valueBytes(item);
-	else for (const [name, item] of Object.entries(value)) sum += 8 + name.length + valueBytes(item);
+	else for (const name in value) sum += 8 + name.length + valueBytes((value as Record<string, unknown>)[name]);
 	return sum;
 }

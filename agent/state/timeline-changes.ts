@@ -27,12 +27,13 @@ export function checkChange(before: CheckRecord | undefined, after: CheckRecord 
 /** Returns the change of an instance, or undefined if its address and tags stay the same. */
 export function serviceChange(before: ServiceRecord | undefined, after: ServiceRecord | undefined): Change | undefined {
 	const service = after ?? before;
-	const texts = {
-		...(before === undefined ? {} : { before: describeService(before) }),
-		...(after === undefined ? {} : { after: describeService(after) }),
-	};
-	if (service === undefined || texts.before === texts.after) return undefined;
-	return { kind: "service", node: service.node, serviceName: service.service, serviceId: service.id, ...texts };
+	const was = before && describeService(before);
+	const is = after && describeService(after);
+	if (service === undefined || was === is) return undefined;
+	const { node, service: serviceName, id: serviceId } = service;
+	if (was === undefined) return { kind: "service", node, serviceName, serviceId, after: is };
+	if (is === undefined) return { kind: "service", node, serviceName, serviceId, before: was };
+	return { kind: "service", node, serviceName, serviceId, before: was, after: is };
 }
 
 /** Returns the change of a node, or undefined if its address stays the same. */

@@ -33,7 +33,7 @@ export function executeTxn(run: TxnRun, operations: readonly TxnOperation[]): Tx
 	const errors: TxnError[] = [];
 	operations.forEach((operation, position) => {
 		try {
-			results.push(...execute(run, operation));
+			for (const result of execute(run, operation)) results.push(result);
 		} catch (error) {
 			if (!(error instanceof DiscoError)) throw error;
 			errors.push({ operation: position, what: error.message });
@@ -60,20 +60,20 @@ function execute(run: TxnRun, operation: TxnOperation): readonly TxnResult[] {
 function executeKv(run: TxnRun, operation: Operation<"kv">): readonly TxnResult[] {
 	const { tables } = run;
 	const { verb, key } = operation;
-	const record = tables.kv.get(key, undefined).value;
+	const find = () => tables.kv.get(key, undefined).value;
 	switch (verb) {
 		case "get":
-			return [kvResult(record ?? fail(`key ${quoted(key)} doesn't exist`), true)];
+			return [kvResult(find() ?? fail(`key ${quoted(key)} doesn't exist`), true)];
 		case "get-or-empty":
-			return [kvResult(record ?? emptyKey(operation), true)];
+			return [kvResult(find() ?? emptyKey(operation), true)];
 		case "get-tree":
 			return tables.kv.scan(key).map((each) => kvResult(each, true));
 		case "check-index":
-			return [kvResult(requireIndex(operation, record), false)];
+			return [kvResult(requireIndex(operation, find()), false)];
 		case "check-session":
-			return [kvResult(requireSession(operation, record), false)];
+			return [kvResult(requireSession(operation, find()), false)];
 		case "check-not-exists":
-			return record === undefined ? [] : fail(`key ${quoted(key)} exists`);
+			return find() === undefined ? [] : fail(`key ${quoted(key)} exists`);
 		case "set":
 		case "cas":
 		case "lock":

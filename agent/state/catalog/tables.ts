@@ -244,7 +244,9 @@ export class CatalogTables {
 
 	putService(index: number, record: ServiceRecord): void {
 		const existing = this.service(record.node, record.id);
-		if (existing !== undefined) this.#unindexService(existing);
+		// Entries whose keys stay the same are overwritten.
+		if (existing !== undefined && (existing.service !== record.service || existing.address !== record.address))
+			this.#unindexService(existing);
 		this.#indexService(deepFreeze(record));
 		this.#noteService(existing, record);
 		if (existing !== undefined && foldCase(existing.service) !== foldCase(record.service))
@@ -333,7 +335,8 @@ export class CatalogTables {
 		const change = this.#timeline.isRecording ? serviceChange(before, after) : undefined;
 		if (change === undefined) return;
 		this.#timeline.add(change);
-		for (const { service } of [before, after].filter((each) => each !== undefined)) this.#touchService(service);
+		if (before !== undefined && before.service !== after?.service) this.#touchService(before.service);
+		if (after !== undefined) this.#timeline.touch("service", after.service, true);
 	}
 
 	#noteCheck(before: CheckRecord | undefined, after: CheckRecord | undefined): void {
@@ -390,16 +393,20 @@ export class CatalogTables {
 	}
 
 	#tableChanged(index: number, table: TableName & keyof CatalogIndexes): void {
-		this.#moveIndexes({ [table]: index });
+		this.#moveIndex(table, index);
 		this.#watches.changed("table", table);
 	}
 
-	#moveIndexes(moved: Partial<CatalogIndexes>): void {
+	#moveIndex(name: keyof CatalogIndexes, index: number): void {
 		const before = this.#indexes;
+		if (before[name] === index) return;
 		this.#journal.note(() => {
 			this.#indexes = before;
 		});
-		this.#indexes = Object.freeze({ ...before, ...moved });
+		const { nodes, services, checks, extinction, namedChecks } = before;
+		const moved = { nodes, services, checks, extinction, namedChecks };
+		moved[name] = index;
+		this.#indexes = Object.freeze(moved);
 	}
 
 	#nodeServicesChanged(index: number, node: string): void {
@@ -414,7 +421,7 @@ export class CatalogTables {
 		if (check.serviceId === "") {
 			this.#servicesOfNodeChanged(index, check.node);
 			if (!isNamed(check)) return;
-			this.#moveIndexes({ namedChecks: index });
+			this.#moveIndex("namedChecks", index);
 			this.#watches.changed("named-checks", foldCase(check.serviceName));
 			return;
 		}
@@ -424,8 +431,10 @@ export class CatalogTables {
 
 	#moveNodeIndexes(node: string, moved: Partial<NodeIndexes>): void {
 		const name = foldCase(node);
-		const before = this.#nodeIndexes.get(compositeKey(name)) ?? { node: name, services: 0, checks: 0 };
-		this.#nodeIndexes.set(compositeKey(name), Object.freeze({ ...before, ...moved }));
+		const key = compositeKey(name);
+		const before = this.#nodeIndexes.get(key) ?? { node: name, services: 0, checks: 0 };
+		const { services = before.services, checks = before.checks } = moved;
+		this.#nodeIndexes.set(key, Object.freeze({ node: name, services, checks }));
 	}
 
 	/** Marks all services of a node as changed, because answers about a service include the node's fields and checks. */
@@ -448,7 +457,7 @@ export class CatalogTables {
 		}
 		this.#serviceIndexes.delete(compositeKey(service));
 		this.serviceChanges.add(service);
-		this.#moveIndexes({ extinction: index });
+		this.#moveIndex("extinction", index);
 		this.#watches.changed("service", service);
 	}
 }

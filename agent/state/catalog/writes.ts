@@ -3,7 +3,6 @@ import { foldCase } from "../byte-order.ts";
 import { sameContent } from "../freeze.ts";
 import type {
 	CheckContent,
-	CheckRecord,
 	Deregistration,
 	NodeRecord,
 	Registration,
@@ -14,6 +13,14 @@ import type { CatalogTables } from "./tables.ts";
 
 /** The check that shows whether gossip considers a node's agent alive. */
 const aliveCheckId = "serfHealth";
+
+/** The fields that a record has in addition to its content. */
+const addedToService: ReadonlySet<string> = new Set(["node", "createIndex", "modifyIndex"]);
+/** Also has the fields that say how a check runs, because a change of only these is ignored, as in Consul (measured). */
+const ignoredInCheck: ReadonlySet<string> = new Set([
+	...addedToService,
+	...["serviceName", "serviceTags", "type", "interval", "timeout", "exposedPort"],
+]);
 
 /**
  * Writes a node, a service and checks in one step: either everything is written, or an error is thrown and nothing changes. Content that
@@ -121,9 +128,9 @@ function renameNode(tables: CatalogTables, index: number, former: NodeRecord, re
 /** Writes a service of an existing node. Does nothing if the same content is stored. */
 export function ensureService(tables: CatalogTables, index: number, node: string, content: ServiceContent): void {
 	const existing = tables.service(node, content.id);
-	const record = { ...content, node, createIndex: existing?.createIndex ?? index, modifyIndex: index };
-	if (existing !== undefined && sameContent({ ...record, modifyIndex: existing.modifyIndex }, existing)) return;
-	putService(tables, index, record);
+	if (existing?.node === node && sameContent(content, existing, addedToService)) return;
+	const added = { node, createIndex: existing?.createIndex ?? index, modifyIndex: index };
+	putService(tables, index, Object.assign({}, content, added));
 }
 
 /** Writes a service. If its ID now belongs to another service name, its checks get that name. */
@@ -143,22 +150,17 @@ function putService(tables: CatalogTables, index: number, record: ServiceRecord)
 export function ensureCheck(tables: CatalogTables, index: number, node: string, content: CheckContent): void {
 	const service = content.serviceId === "" ? undefined : tables.service(node, content.serviceId);
 	const existing = tables.check(node, content.checkId);
-	const record = {
-		...content,
-		node,
-		serviceName: service?.service ?? content.serviceName,
-		serviceTags: service === undefined ? content.serviceTags : service.tags,
-		createIndex: existing?.createIndex ?? index,
-		modifyIndex: index,
-	};
-	if (existing !== undefined && sameCheck(record, existing)) return;
-	tables.putCheck(index, record);
-}
-
-/** Compares two checks without the fields that say how the check runs: a change of only these is ignored, as in Consul (measured). */
-function sameCheck(record: CheckRecord, existing: CheckRecord): boolean {
-	const { modifyIndex, type, interval, timeout, exposedPort } = existing;
-	return sameContent({ ...record, modifyIndex, type, interval, timeout, exposedPort }, existing);
+	const serviceName = service?.service ?? content.serviceName;
+	const serviceTags = service === undefined ? content.serviceTags : service.tags;
+	if (
+		existing?.node === node &&
+		existing.serviceName === serviceName &&
+		sameContent(serviceTags, existing.serviceTags) &&
+		sameContent(content, existing, ignoredInCheck)
+	)
+		return;
+	const added = { node, serviceName, serviceTags, createIndex: existing?.createIndex ?? index, modifyIndex: index };
+	tables.putCheck(index, Object.assign({}, content, added));
 }
 
 function removeNode(tables: CatalogTables, index: number, name: string): void {

@@ -29,11 +29,13 @@ export class KvHistory {
 	/** Number of revisions in all lists, and the size of their values and notes. */
 	#count = 0;
 	#sizeBytes = 0;
+	/** The memory of the revisions without their values and notes. */
+	#overheadBytes = 0;
 	#rules = new PrefixMap<KvHistoryRule>();
 
 	constructor(journal: Journal) {
 		this.#journal = journal;
-		this.#revisions = new OrderedMap(journal, overheadOf);
+		this.#revisions = new OrderedMap(journal);
 		this.#ages = new RevisionAges(journal);
 	}
 
@@ -43,7 +45,7 @@ export class KvHistory {
 
 	/** The memory of all revisions. Values count even if a key still has them. */
 	get memoryBytes(): number {
-		return this.#sizeBytes + this.#revisions.sizeBytes;
+		return this.#sizeBytes + this.#overheadBytes;
 	}
 
 	/** Forgets the oldest revisions until at most `countMax` are left. */
@@ -94,12 +96,13 @@ export class KvHistory {
 	 * write replaces.
 	 */
 	add(revision: KvRevision, before?: KvRecord): void {
-		if (this.revisionsMaxOf(revision.key) === 0) return;
+		const most = this.revisionsMaxOf(revision.key);
+		if (most === 0) return;
 		const { recording } = this.#journal;
 		// A transaction must not undo what it did not do.
 		if (this.#waiting.isFull && !recording) this.catchUp();
 		if (this.#waiting.isEmpty) {
-			this.#add(revision, before);
+			this.#add(revision, before, most);
 			return;
 		}
 		this.#waiting.add({ revision, before });
@@ -129,8 +132,7 @@ export class KvHistory {
 		if (!this.#waiting.isEmpty) this.#waiting.take(countMax, ({ revision, before }) => this.#add(revision, before));
 	}
 
-	#add(revision: KvRevision, before: KvRecord | undefined): void {
-		const most = this.revisionsMaxOf(revision.key);
+	#add(revision: KvRevision, before: KvRecord | undefined, most = this.revisionsMaxOf(revision.key)): void {
 		if (most === 0) return;
 		const orderKey = byteOrderKey(revision.key);
 		const known = this.#revisions.get(orderKey) ?? nothing;
@@ -143,7 +145,7 @@ export class KvHistory {
 			addedBytes -= sizeOf(each);
 			this.#ages.forget(each);
 		}
-		this.#resize(kept.length - known.length, addedBytes);
+		this.#resize(revision.key, kept.length - known.length, addedBytes);
 		this.#forgetOldest();
 		this.#ages.compact();
 	}
@@ -174,7 +176,7 @@ export class KvHistory {
 	load(revision: KvRevision): void {
 		this.#revisions.set(byteOrderKey(revision.key), [...this.of(revision.key), Object.freeze(revision)]);
 		this.#ages.load(revision);
-		this.#resize(1, sizeOf(revision));
+		this.#resize(revision.key, 1, sizeOf(revision));
 	}
 
 	/** Sets the rules in a new, empty history. */
@@ -198,10 +200,12 @@ export class KvHistory {
 	/** Removes the oldest revisions from the list of a key. */
 	#shorten(key: string, count: number): void {
 		const revisions = this.#known(key);
-		const forgotten = revisions.slice(0, count);
+		const forgottenCount = Math.min(count, revisions.length);
+		let forgottenBytes = 0;
+		for (let at = 0; at < forgottenCount; at++) forgottenBytes += sizeOf(revisions[at] as KvRevision);
 		if (count >= revisions.length) this.#revisions.delete(byteOrderKey(key));
 		else this.#revisions.set(byteOrderKey(key), revisions.slice(count));
-		this.#resize(-forgotten.length, -forgotten.reduce((sum, revision) => sum + sizeOf(revision), 0));
+		this.#resize(key, -forgottenCount, -forgottenBytes);
 	}
 
 	#forgetOldest(countMax = historyRevisionsMax): void {
@@ -212,20 +216,16 @@ export class KvHistory {
 		}
 	}
 
-	#resize(addedCount: number, addedBytes: number): void {
-		const [count, sizeBytes] = [this.#count, this.#sizeBytes];
-		if (this.#journal.recording) {
-			this.#journal.note(() => {
-				this.#count = count;
-				this.#sizeBytes = sizeBytes;
-			});
-		}
-		this.#count = count + addedCount;
-		this.#sizeBytes = sizeBytes + addedBytes;
+	/** Counts added or removed revisions of a key. Each has a copy of the key. */
+	#resize(key: string, addedCount: number, addedBytes: number): void {
+		if (this.#journal.recording) this.#journal.note(() => this.#resize(key, -addedCount, -addedBytes));
+		this.#count += addedCount;
+		this.#sizeBytes += addedBytes;
+		this.#overheadBytes += addedCount * (200 + textBytes(key));
 	}
 }
 
-const nothing: readonly KvRevision[] = Object.freeze([]);
+const nothing: readonly KvRevision[] = [];
 
 /** Adds a revision to those of a key, of which `most` are kept. */
 function extended(
@@ -243,10 +243,17 @@ function extended(
 	const end = known.at(-1)?.index === revision.index ? known.length - 1 : known.length;
 	const start = Math.max(0, end + 1 - most);
 	Object.freeze(revision);
-	// `push` would reserve room for 16 more, in an array for each key.
-	const kept = former === undefined ? known.slice(start, end).concat(revision) : [former, revision];
+	const kept = former === undefined ? appended(known, start, end, revision) : [former, revision];
 	const isWhole = start === 0 && end === known.length;
-	return { kept, former, forgotten: isWhole ? nothing : [...known.slice(0, start), ...known.slice(end)] };
+	return { kept, former, forgotten: isWhole ? nothing : known.filter((_, at) => at < start || at >= end) };
+}
+
+/** Returns a part of a list and one more revision. `push` would reserve room for 16 more, and `concat` takes several times as long. */
+function appended(known: readonly KvRevision[], start: number, end: number, last: KvRevision): readonly KvRevision[] {
+	const list = new Array<KvRevision>(end - start + 1);
+	for (let at = start; at < end; at++) list[at - start] = known[at] as KvRevision;
+	list[end - start] = last;
+	return list;
 }
 
 function formerState({ key, modifyIndex, value, flags }: KvRecord, replacedAt: number): KvRevision {
@@ -255,11 +262,6 @@ function formerState({ key, modifyIndex, value, flags }: KvRecord, replacedAt: n
 
 function* eachOf(lists: Iterable<readonly KvRevision[]>): Generator<KvRevision> {
 	for (const list of lists) yield* list;
-}
-
-/** Returns the memory of a key's revisions without their values. Each has a copy of the key. */
-function overheadOf(revisions: readonly KvRevision[]): number {
-	return revisions.length * (200 + textBytes(revisions[0]?.key ?? ""));
 }
 
 function sizeOf({ value, note }: KvRevision): number {

@@ -327,29 +327,25 @@ export class KvTable {
 		content: Omit<KvRecord, "createIndex" | "modifyIndex" | "session"> & { readonly session: string | undefined },
 	): void {
 		const { key, value, flags, session, lockIndex } = content;
-		if (
-			existing !== undefined &&
-			existing.lockIndex === lockIndex &&
-			existing.flags === flags &&
-			existing.session === session &&
-			sameBytes(existing.value, value)
-		)
-			return;
-		const indexes = { createIndex: existing?.createIndex ?? index, modifyIndex: index };
-		const record = { key, value, flags, lockIndex, ...indexes, ...(session === undefined ? {} : { session }) };
-		this.#records.set(byteOrderKey(key), Object.freeze(record));
+		const hasSameValue = existing !== undefined && existing.flags === flags && sameBytes(existing.value, value);
+		if (hasSameValue && existing.lockIndex === lockIndex && existing.session === session) return;
+		const createIndex = existing?.createIndex ?? index;
+		const record = { key, value, flags, lockIndex, createIndex, modifyIndex: index };
+		this.#records.set(byteOrderKey(key), Object.freeze(session === undefined ? record : { ...record, session }));
 		if (existing?.session !== session) {
 			this.#letGo(existing?.session, key);
 			this.#hold(session, key);
 			if (this.#timeline.isRecording) this.#timeline.add(lockChange(key, existing?.session, session));
 		}
 		if (existing === undefined) this.#tombstones.remove(key);
-		if (existing === undefined || existing.flags !== flags || !sameBytes(existing.value, value)) {
+		if (!hasSameValue) {
 			const { timeMs, author, note } = this.#origin;
 			// Objects that are made with a spread need more memory.
 			const revision = { key, index, value, flags, timeMs, author };
 			this.#history.add(note === undefined ? revision : { ...revision, note }, existing);
-			this.#timeline.add({ kind: "key", key, ...(existing === undefined ? {} : { before: null }), after: null });
+			this.#timeline.add(
+				existing === undefined ? { kind: "key", key, after: null } : { kind: "key", key, before: null, after: null },
+			);
 		}
 		this.#changed(index, key);
 	}
@@ -365,9 +361,11 @@ export class KvTable {
 	#changed(index: number, key: string): void {
 		assert(index >= this.#index, () => `log index ${index} is not below the key-value table's ${this.#index}`);
 		const before = this.#index;
-		this.#journal.note(() => {
-			this.#index = before;
-		});
+		if (before !== index) {
+			this.#journal.note(() => {
+				this.#index = before;
+			});
+		}
 		this.#index = index;
 		this.#watches.whenHappened(() => this.#views.keyChanged(key));
 		this.#watches.keyChanged(key);
