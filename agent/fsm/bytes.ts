@@ -6,6 +6,8 @@ const decoder = new TextDecoder("utf-8", { ignoreBOM: true });
 
 /** Up to this length, texts of ASCII characters are converted here, because the encoder and the decoder take longer to begin. */
 const shortTextMax = 48;
+/** Room for the characters of a short text that is being read. */
+const codesByLength = Array.from({ length: shortTextMax + 1 }, (_, length) => Array.from({ length }, () => 0));
 /** `ByteWriter.take` copies up to this size to shared memory. Allocating memory for each command takes as long as encoding it. */
 const sharedBytesMax = 1024;
 const blockBytes = 16 * 1024;
@@ -23,6 +25,10 @@ export class ByteWriter {
 
 	get length(): number {
 		return this.#length;
+	}
+
+	get capacityBytes(): number {
+		return this.#bytes.length;
 	}
 
 	byte(value: number): void {
@@ -46,7 +52,7 @@ export class ByteWriter {
 		this.#grow(8);
 		const end = this.#length + 8;
 		// Most keys have no flags.
-		if (value === 0n) this.#bytes.fill(0, this.#length, end);
+		if (value === 0n) for (let at = this.#length; at < end; at++) this.#bytes[at] = 0;
 		else new DataView(this.#bytes.buffer).setBigUint64(this.#length, value);
 		this.#length = end;
 	}
@@ -58,12 +64,11 @@ export class ByteWriter {
 		// Most texts are shorter than 128 bytes, so that their length fits into one byte. Leave room for it and encode in place.
 		const at = this.#length;
 		const { written } = encoder.encodeInto(value, this.#bytes.subarray(at + 1));
-		if (written < 0x80) {
-			this.#bytes[at] = written;
-			this.#length = at + 1 + written;
-			return;
-		}
-		this.bytes(encoder.encode(value));
+		let lengthBytes = 1;
+		for (let left = written; left >= 0x80; left = Math.floor(left / 0x80)) lengthBytes++;
+		if (lengthBytes > 1) this.#bytes.copyWithin(at + lengthBytes, at + 1, at + 1 + written);
+		this.number(written);
+		this.#length += written;
 	}
 
 	/** Returns false if the text has other characters than ASCII. */
@@ -164,7 +169,19 @@ export class ByteReader {
 		const length = this.number();
 		if (length === 0) return "";
 		const from = this.#advance(length);
-		return decoder.decode(this.#bytes.subarray(from, from + length));
+		return this.#shortText(from, length) ?? decoder.decode(this.#bytes.subarray(from, from + length));
+	}
+
+	/** Returns undefined if the text is long or has other characters than ASCII. */
+	#shortText(from: number, length: number): string | undefined {
+		const codes = codesByLength[length];
+		if (codes === undefined) return undefined;
+		for (let at = 0; at < length; at++) {
+			const code = this.#bytes[from + at] as number;
+			if (code >= 0x80) return undefined;
+			codes[at] = code;
+		}
+		return String.fromCharCode(...codes);
 	}
 
 	/** Returns a copy, so that the buffer that is read from can be freed. (A Buffer's `slice` would not copy.) */

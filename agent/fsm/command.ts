@@ -140,6 +140,7 @@ export function encodeCommand(command: Command): Uint8Array {
 			writer.text(JSON.stringify(command.change));
 			break;
 	}
+	if (sharedWriter.capacityBytes > sharedBytesMax) sharedWriter = new ByteWriter();
 	return writer.take();
 }
 
@@ -205,26 +206,19 @@ function decodeOrigin(reader: ByteReader): { readonly origin?: WriteOrigin } {
 	if (reader.leftBytes === 0) return {};
 	const timeMs = reader.number();
 	const author = reader.text();
-	return { origin: { timeMs, author, ...(reader.leftBytes === 0 ? {} : { note: reader.text() }) } };
+	return { origin: reader.leftBytes === 0 ? { timeMs, author } : { timeMs, author, note: reader.text() } };
 }
 
-/** Used for all small writes of keys, because a new buffer for each would cost as much as filling it. */
-const smallWriter = new ByteWriter(4 * 1024);
-const smallBytesMax = 2 * 1024;
+/** Commands share one writer, because a new buffer for each would cost as much as filling it. It is replaced if it has become large. */
+let sharedWriter = new ByteWriter();
+const sharedBytesMax = 64 * 1024;
 
 /** Returns an empty writer, whose memory usually is large enough. */
 function writerFor(command: Command): ByteWriter {
-	if (command.kind !== "kv") return new ByteWriter(1024);
-	const sizeBytes = sizeOf(command.write);
-	if (sizeBytes > smallBytesMax) return new ByteWriter(64 + sizeBytes);
-	smallWriter.reset();
-	return smallWriter;
-}
-
-/** Returns the approximate size of a write. */
-function sizeOf(write: KvWrite): number {
-	const { length } = "key" in write ? write.key : write.prefix;
-	return length + ("value" in write ? write.value.length : 0);
+	const valueBytes = command.kind === "kv" && "value" in command.write ? command.write.value.length : 0;
+	if (valueBytes > sharedBytesMax / 2) return new ByteWriter(valueBytes + 4 * 1024);
+	sharedWriter.reset();
+	return sharedWriter;
 }
 
 function encodeKvWrite(writer: ByteWriter, write: KvWrite): void {

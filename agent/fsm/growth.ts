@@ -17,8 +17,24 @@ import { decodeSnapshot } from "./snapshot-form.ts";
 /** The result of an existing check does not count as growth up to this length: the default limit for outputs, and the note that one was cut. */
 const freeOutputMax = 4_096 + 256;
 
+const verbsThatStore = new Set(["set", "cas", "lock", "unlock"]);
+
+type Stored = Pick<StateStore, "catalogRecords" | "storedKey" | "storedQuery">;
+
+const missing = () => undefined;
+const nothingStored: Stored = {
+	catalogRecords: { node: missing, service: missing, check: missing },
+	storedKey: missing,
+	storedQuery: missing,
+};
+
+/** Returns the growth of a command that replaces no record. It is at least `growthOf`, and needs no look-ups. */
+export function growthAtMost(command: Command): number {
+	return growthOf(nothingStored, command);
+}
+
 /** Returns by how many bytes a command can grow `StateStore.sizeBytes`; 0 if it does not. The estimate assumes that its conditions hold. */
-export function growthOf(store: StateStore, command: Command): number {
+export function growthOf(store: Stored, command: Command): number {
 	switch (command.kind) {
 		case "kv":
 			return "value" in command.write ? keyGrowth(store, command.write) : 0;
@@ -96,8 +112,8 @@ function snapshotRecordBytes(record: SnapshotRecord): number {
 	}
 }
 
-function operationGrowth(store: StateStore, operation: TxnOperation): number {
-	if (!["set", "cas", "lock", "unlock"].includes(operation.verb)) return 0;
+function operationGrowth(store: Stored, operation: TxnOperation): number {
+	if (!verbsThatStore.has(operation.verb)) return 0;
 	switch (operation.kind) {
 		case "kv":
 			return keyGrowth(store, operation);
@@ -112,7 +128,7 @@ function operationGrowth(store: StateStore, operation: TxnOperation): number {
 	}
 }
 
-function registrationGrowth(store: StateStore, registration: Registration): number {
+function registrationGrowth(store: Stored, registration: Registration): number {
 	const { skipNodeUpdate, service, checks, ...node } = registration;
 	const isNodeKept = skipNodeUpdate && store.catalogRecords.node(node.node) !== undefined;
 	return (
@@ -122,20 +138,20 @@ function registrationGrowth(store: StateStore, registration: Registration): numb
 	);
 }
 
-function keyGrowth(store: StateStore, write: { readonly key: string; readonly value: Uint8Array }): number {
+function keyGrowth(store: Stored, write: { readonly key: string; readonly value: Uint8Array }): number {
 	const existing = store.storedKey(write.key);
 	return Math.max(0, keyBytes(write) - (existing === undefined ? 0 : keyBytes(existing)));
 }
 
-function nodeGrowth(store: StateStore, node: NodeContent): number {
+function nodeGrowth(store: Stored, node: NodeContent): number {
 	return growth(store.catalogRecords.node(node.node), node, recordBytes);
 }
 
-function serviceGrowth(store: StateStore, node: string, service: ServiceContent): number {
+function serviceGrowth(store: Stored, node: string, service: ServiceContent): number {
 	return growth(store.catalogRecords.service(node, service.id), { ...service, node }, serviceBytes);
 }
 
-function checkGrowth(store: StateStore, node: string, check: CheckContent): number {
+function checkGrowth(store: Stored, node: string, check: CheckContent): number {
 	const existing = store.catalogRecords.check(node, check.checkId);
 	if (existing === undefined) return checkBytes({ ...check, node });
 	const { status, serviceName, serviceTags } = existing;

@@ -1,7 +1,7 @@
 import { DiscoError } from "../../lib/errors.ts";
 import type { StateStore } from "../state/index.ts";
 import type { Command } from "./command.ts";
-import { growthOf, isUpkeep, sizeOfSnapshot } from "./growth.ts";
+import { growthAtMost, growthOf, isUpkeep, sizeOfSnapshot } from "./growth.ts";
 
 /** The commands that the cluster needs to manage itself may exceed the quota by this share. */
 const reserveShare = 0.1;
@@ -11,6 +11,8 @@ const pastShare = 0.25;
 const forgottenRevisionsMax = 4_096;
 /** A refusal above this share of the quota means that the state is full. Below it, the write was unusually large. */
 const fullShare = 0.9;
+/** Up to this share of the quota, a write reserves room as if it replaced nothing, which saves looking up its records. */
+const roughShare = 0.5;
 
 export interface QuotaParts {
 	readonly store: StateStore;
@@ -69,7 +71,9 @@ export class StateQuota {
 	/** Reserves room for a command and returns its size, or undefined if there is not enough. */
 	#reserve(command: Command): number | undefined {
 		const { store, bytesMax } = this.#parts;
-		const growthBytes = growthOf(store, command);
+		const mostBytes = growthAtMost(command);
+		const isFarBelow = store.sizeBytes + this.#pendingBytes + mostBytes <= bytesMax() * roughShare;
+		const growthBytes = isFarBelow ? mostBytes : growthOf(store, command);
 		if (growthBytes === 0) return 0;
 		const neededBytes = store.sizeBytes + this.#pendingBytes + growthBytes;
 		if (neededBytes > bytesMax() * (isUpkeep(command) ? 1 + reserveShare : 1)) return undefined;
