@@ -68,10 +68,12 @@ function refusals(
 	lockDelays: LockDelays,
 	denied: ReadonlyMap<number, string> = new Map(),
 ): TxnError[] {
-	return operations.flatMap((operation, position) => {
+	const errors: TxnError[] = [];
+	operations.forEach((operation, position) => {
 		const what = contentRefusal(operation) ?? denied.get(position) ?? lockRefusal(operation, lockDelays);
-		return what === undefined ? [] : [{ operation: position, what }];
+		if (what !== undefined) errors.push({ operation: position, what });
 	});
+	return errors;
 }
 
 function lockRefusal(operation: TxnOperation, lockDelays: LockDelays): string | undefined {

@@ -13,15 +13,22 @@ export interface ReceivedRegistration extends Omit<Registration, "checks"> {
  * Checks a registration for the catalog, and fills in what follows from its other fields. Requests over HTTP and from other agents pass it.
  * Fails with `CATALOG_INVALID` and Consul's texts.
  */
-export function completeRegistration({ service, checks, ...given }: ReceivedRegistration): Registration {
-	const { node, id, address, skipNodeUpdate } = given;
+export function completeRegistration(given: ReceivedRegistration): Registration {
+	const { node, id, address, datacenter, taggedAddresses, meta, locality, skipNodeUpdate, service, checks } = given;
 	if (node === "") throw invalid("Must provide node");
 	if (address === "" && !skipNodeUpdate) throw invalid("Must provide address if SkipNodeUpdate is not set");
 	if (id !== "" && !/^[0-9a-f]{8}(?:-[0-9a-f]{4}){3}-[0-9a-f]{12}$/i.test(id)) {
 		throw invalid(`Bad node ID: ${JSON.stringify(id)} is not a UUID`);
 	}
 	return {
-		...given,
+		node,
+		id,
+		address,
+		datacenter,
+		taggedAddresses,
+		meta,
+		...(locality === undefined ? {} : { locality }),
+		skipNodeUpdate,
 		...(service === undefined ? {} : { service: registeredService(service) }),
 		checks: checks.map((check) => registeredCheck(check, node)),
 	};

@@ -28,11 +28,13 @@ import { elementOfRecord, instanceKey } from "../handler/shapes.ts";
 export const catalogRoutes: readonly Route[] = [
 	{
 		path: "/v1/catalog/register",
+		isQuick: true,
 		about: { PUT: { summary: "Register a node, with a service and checks" } },
 		methods: { PUT: { permission: "guarded", asks: ["catalog.register"], handle: register, body: registrationObject } },
 	},
 	{
 		path: "/v1/catalog/deregister",
+		isQuick: true,
 		about: { PUT: { summary: "Remove a node, a service or a check" } },
 		methods: {
 			PUT: { permission: "guarded", asks: ["catalog.deregister"], handle: deregister, body: deregistrationObject },

@@ -28,7 +28,9 @@ import { badRequest } from "../../handler/failures.ts";
 
 /** Decodes base64 (RFC 4648 section 4) like Go: padding is required, and line breaks are ignored. */
 const bytes: Decoder<Uint8Array> = withSchema({ type: "string", description: "base64" }, (value, field) => {
-	const encoded = text(value, field).replace(/[\r\n]/g, "");
+	const given = text(value, field);
+	if (given.length % 4 === 0 && /^[A-Za-z0-9+/]*={0,2}$/.test(given)) return Buffer.from(given, "base64");
+	const encoded = given.replace(/[\r\n]/g, "");
 	const bad = encoded.search(/[^A-Za-z0-9+/=]/);
 	const at = bad >= 0 ? bad : /^[^=]*={0,2}$/.test(encoded) && encoded.length % 4 === 0 ? -1 : encoded.length;
 	if (at >= 0) {
@@ -89,37 +91,37 @@ export const operationList = listOf(operationObject);
 export function parseTxn(body: JsonBody, datacenter: string): readonly TxnOperation[] {
 	// `null` is a transaction without operations, as in Go.
 	if (/^\s*null/.test(textOfBody(body))) return [];
-	return decodeBodyOr("Failed to parse body", body, operationList).flatMap((fields) => operationOf(fields, datacenter));
+	return decodeBodyOr("Failed to parse body", body, operationList)
+		.map((fields) => operationOf(fields, datacenter))
+		.filter((operation) => operation !== undefined);
 }
 
-/** Returns the operation, or nothing if it names none, as in Consul. */
+/** Returns the operation, or undefined if it names none, as in Consul. */
 function operationOf(
 	{ KV: kv, Node: node, Service: service, Check: check }: ReturnType<typeof operationObject>,
 	datacenter: string,
-): readonly TxnOperation[] {
-	if (kv !== undefined) return [kvOperation(kv)];
+): TxnOperation | undefined {
+	if (kv !== undefined) return kvOperation(kv);
 	if (node !== undefined) {
 		const { Node: fields = {}, Verb: verb = "" } = node;
-		return [{ kind: "node", verb, node: nodeContent(fields, datacenter), index: Number(fields.ModifyIndex ?? 0n) }];
+		return { kind: "node", verb, node: nodeContent(fields, datacenter), index: Number(fields.ModifyIndex ?? 0n) };
 	}
 	if (service !== undefined) {
 		const { fields, index } = service.Service ?? { fields: {}, index: 0 };
-		return [
-			{
-				kind: "service",
-				verb: service.Verb ?? "",
-				node: service.Node ?? "",
-				service: completeService(catalogService(fields, badRequest)),
-				index,
-			},
-		];
+		return {
+			kind: "service",
+			verb: service.Verb ?? "",
+			node: service.Node ?? "",
+			service: completeService(catalogService(fields, badRequest)),
+			index,
+		};
 	}
 	if (check !== undefined) {
 		const { fields, index } = check.Check ?? { fields: { ...emptyCheck, node: "" }, index: 0 };
 		const { node, ...content } = fields;
-		return [{ kind: "check", verb: check.Verb ?? "", node, check: completeCheck(content), index }];
+		return { kind: "check", verb: check.Verb ?? "", node, check: completeCheck(content), index };
 	}
-	return [];
+	return undefined;
 }
 
 function kvOperation(fields: Decoded<typeof kvShape>): TxnOperation {
@@ -129,7 +131,7 @@ function kvOperation(fields: Decoded<typeof kvShape>): TxnOperation {
 		key: fields.Key ?? "",
 		value: fields.Value ?? new Uint8Array(),
 		flags: fields.Flags ?? 0n,
-		index: Number(fields.Index ?? 0n),
+		index: fields.Index === undefined ? 0 : Number(fields.Index),
 		session: fields.Session ?? "",
 	};
 }

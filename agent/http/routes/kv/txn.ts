@@ -28,6 +28,7 @@ export function txnRoutes(bodyBytesMax: number): readonly Route[] {
 			path: "/v1/txn",
 			about: { PUT: { summary: "Run up to 128 operations, all or none", query: ["modes"] } },
 			bodyBytesMax,
+			isQuick: true,
 			methods: { PUT: { permission: "guarded", asks: ["txn.run"], handle: run, body: operationList } },
 		},
 	];
@@ -65,7 +66,7 @@ function readHeaders({ knownLeader, lastContactMs }: TxnAnswer): Readonly<Record
 function resultJson(result: TxnResult): Encodable {
 	switch (result.kind) {
 		case "kv":
-			return { KV: { ...keyJson.shape(result.record), ...(result.withValue ? {} : { Value: null }) } };
+			return { KV: keyJson.shape(result.withValue ? result.record : { ...result.record, value: null }) };
 		case "node":
 			return { Node: nodeJson.shape(result.record) };
 		case "service":
