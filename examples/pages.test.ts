@@ -1,8 +1,8 @@
 import { existsSync, readdirSync, readFileSync } from "node:fs";
-import { dirname, join } from "node:path";
+import { join } from "node:path";
 import { describe, expect, it } from "vitest";
 
-/** Checks the pages of the examples: each folder has one that fits on a screen, its links work, and a test runs each script. */
+/** Checks the pages of the examples: each folder has one that fits on a screen, the index lists it, and a test runs each script. */
 const folders = readdirSync("examples", { withFileTypes: true })
 	.filter((entry) => entry.isDirectory())
 	.map(({ name }) => name);
@@ -12,28 +12,19 @@ const tests = ["test/examples", "test/docker", "test/template"]
 	.map((path) => readFileSync(path, "utf8"))
 	.join("\n");
 
-function brokenLinks(page: string): readonly string[] {
-	const links = [...readFileSync(page, "utf8").matchAll(/\]\((?!https?:)([^)#]+)[^)]*\)/g)].map(
-		([, path = ""]) => path,
-	);
-	return links.filter((path) => !existsSync(join(dirname(page), path)));
-}
-
 describe("every example", () => {
-	it.each(folders)("%s has a page that fits on a screen, and its links work", (name) => {
+	it.each(folders)("%s has a page that fits on a screen", (name) => {
 		const page = join("examples", name, "README.md");
 		expect(existsSync(page), page).toBe(true);
 		expect(readFileSync(page, "utf8").trim().split("\n").length).toBeLessThanOrEqual(50);
-		expect(brokenLinks(page)).toEqual([]);
 	});
 
 	it.each(folders.filter((name) => existsSync(join("examples", name, "run.sh"))))("%s is run by a test", (name) => {
 		expect(tests).toContain(`${name}/run.sh`);
 	});
 
-	it("is in the table of docs/concepts.md", () => {
-		const map = readFileSync("docs/concepts.md", "utf8");
-		expect(folders.filter((name) => name !== "common" && !map.includes(`(../examples/${name}/`))).toEqual([]);
-		expect(brokenLinks("docs/concepts.md")).toEqual([]);
+	it("is in the index", () => {
+		const index = readFileSync("examples/README.md", "utf8");
+		expect(folders.filter((name) => name !== "common" && !index.includes(`(${name}/README.md)`))).toEqual([]);
 	});
 });

@@ -1,11 +1,10 @@
 /**
- * Writes the reference part of docs/client.md from the declarations and comments of what `disco/client` exports.
+ * Writes the list of calls in docs/client.md from what `disco/client` exports. Their parameters and comments are in the package's types.
  *
  *   node --import tsx scripts/client-document.ts           writes it
  *   node --import tsx scripts/client-document.ts --check   fails if the document is not up to date (npm run lint)
  */
 import { readFileSync, writeFileSync } from "node:fs";
-import { basename } from "node:path";
 import ts from "typescript";
 
 const document = "docs/client.md";
@@ -20,120 +19,34 @@ const program = ts.createProgram(["client/index.ts"], {
 });
 const checker = program.getTypeChecker();
 
-interface Exported {
-	readonly name: string;
-	readonly declaration: ts.Declaration;
-	readonly about: string;
+/** Returns the names of a type's methods as code. */
+function methodsOf(type: ts.Type): string {
+	const methods = type
+		.getProperties()
+		.filter((symbol) => checker.getTypeOfSymbol(symbol).getCallSignatures().length > 0);
+	return methods.flatMap(({ name }) => (name.startsWith("__") ? [] : [`\`${name}\``])).join(", ");
 }
-
-function exported(): readonly Exported[] {
-	const face = program.getSourceFile("client/index.ts");
-	const module = face && checker.getSymbolAtLocation(face);
-	if (module === undefined) throw new Error("client/index.ts exports nothing");
-	return checker.getExportsOfModule(module).map((alias) => {
-		const symbol = alias.flags & ts.SymbolFlags.Alias ? checker.getAliasedSymbol(alias) : alias;
-		const [declaration] = symbol.declarations ?? [];
-		if (declaration === undefined) throw new Error(`${alias.name} has no declaration`);
-		return { name: alias.name, declaration, about: comment(symbol) };
-	});
-}
-
-/** Returns a declaration's comment as running text. */
-function comment(symbol: ts.Symbol): string {
-	const tags = symbol.getJsDocTags(checker).map(({ name, text }) => `@${name} ${ts.displayPartsToString(text)}`);
-	return [ts.displayPartsToString(symbol.getDocumentationComment(checker)), ...tags]
-		.join("\n")
-		.replaceAll("\n\n", "\n")
-		.replaceAll("\n", " ")
-		.trim();
-}
-
-/** Returns a declaration on one line, without its comments and `readonly`. */
-function oneLine(node: ts.Node): string {
-	return node
-		.getText()
-		.replaceAll(/\/\*\*[\s\S]*?\*\/|\/\/.*$/gm, "")
-		.replaceAll(/\breadonly /g, "")
-		.replaceAll(/\s+/g, " ")
-		.replaceAll(/\( | \)|,(?= [)\]}])/g, (text) => text.trim().replace(",", ""))
-		.replace(/[;,]$/, "")
-		.trim();
-}
-
-const isFace = (declaration: ts.Declaration): declaration is ts.InterfaceDeclaration =>
-	ts.isInterfaceDeclaration(declaration) &&
-	declaration.members.some((member) => ts.isMethodSignature(member) || familyOf(member) !== undefined);
-
-/** Returns the family of methods to which a field of `Client` belongs. */
-function familyOf(member: ts.TypeElement): string | undefined {
-	if (!ts.isPropertySignature(member) || member.type === undefined) return undefined;
-	const name = member.type.getText();
-	return /Client$|^Changes$/.test(name) ? name : undefined;
-}
-
-function faceText({ name, declaration, about }: Exported): string {
-	if (!ts.isInterfaceDeclaration(declaration)) throw new Error(`${name} is no interface`);
-	const above = declaration.heritageClauses?.flatMap(({ types }) => types.map((type) => `\`${type.getText()}\``)) ?? [];
-	const lines = declaration.members.map((member) => {
-		const symbol = member.name && checker.getSymbolAtLocation(member.name);
-		const text = symbol === undefined ? "" : comment(symbol);
-		return `- \`${oneLine(member)}\`${text === "" ? "" : `<br>${text}`}`;
-	});
-	const extended = above.length === 0 ? "" : ` Also everything of ${above.join(" and ")}.`;
-	return [`### ${name}`, "", `${about}${extended}`.trim(), "", ...lines, ""].join("\n");
-}
-
-function functionText({ name, declaration, about }: Exported): string {
-	const text = oneLine(declaration);
-	const head = ts.isFunctionDeclaration(declaration)
-		? text.slice(0, text.indexOf(oneLine(declaration.body ?? declaration))).trim()
-		: `${name}: ${text}`;
-	return `- \`${head.replace(/^export (async )?(function\*? )?/, "")}\`<br>${about}`;
-}
-
-/** Returns the declaration as the source contains it. */
-function shapeText({ declaration }: Exported): string {
-	const node = ts.isVariableDeclaration(declaration) ? declaration.parent.parent : declaration;
-	return node
-		.getFullText()
-		.replaceAll(/\breadonly /g, "")
-		.replaceAll(/^export /gm, "")
-		.trim();
-}
-
-/** Files whose types are printed, because every call uses them. */
-const shownFiles = ["options", "request", "read", "errors", "exchange"];
 
 function reference(): string {
-	const all = exported();
-	const faces = all.filter(({ declaration }) => isFace(declaration));
-	const client = faces.find(({ name }) => name === "Client");
-	const families = client?.declaration as ts.InterfaceDeclaration;
-	const order = ["Client", ...families.members.flatMap((member) => familyOf(member) ?? []), "Locks"];
-	const place = (name: string) => (order.includes(name) ? order.indexOf(name) : order.length);
-	const functions = all.filter(({ declaration }) => ts.isFunctionDeclaration(declaration));
-	const rest = all.filter((each) => !faces.includes(each) && !functions.includes(each));
-	const files = new Map<string, Exported[]>();
-	for (const each of rest.filter((each) => shownFiles.includes(fileOf(each))))
-		files.set(fileOf(each), [...(files.get(fileOf(each)) ?? []), each]);
+	const index = program.getSourceFile("client/index.ts");
+	const module = index && checker.getSymbolAtLocation(index);
+	const exported = module === undefined ? [] : checker.getExportsOfModule(module);
+	const alias = exported.find(({ name }) => name === "Client");
+	if (alias === undefined) throw new Error("client/index.ts does not export Client");
+	const client = checker.getDeclaredTypeOfSymbol(checker.getAliasedSymbol(alias));
+	const families = client.getProperties().flatMap((symbol) => {
+		const type = checker.getTypeOfSymbol(symbol);
+		const isFamily = type.isIntersection() || type.isClassOrInterface();
+		return isFamily ? [`| \`client.${symbol.name}\` | ${methodsOf(type)} |`] : [];
+	});
+	const functions = exported.filter((symbol) => checker.getAliasedSymbol(symbol).flags & ts.SymbolFlags.Function);
 	return [
-		"## Reference",
-		"",
-		"All fields are `readonly`. Your editor shows the types that are not listed here.",
-		"",
-		"### Functions",
-		"",
-		...functions.map(functionText),
-		"",
-		...[...faces].sort((a, b) => place(a.name) - place(b.name)).map(faceText),
-		"## Options, answers and errors",
-		"",
-		...[...files].flatMap(([file, each]) => [`### ${file}`, "", "```ts", each.map(shapeText).join("\n\n"), "```", ""]),
+		"| object | calls |",
+		"|---|---|",
+		`| \`client\` | ${methodsOf(client)} |`,
+		...families,
+		`| the module | ${functions.map(({ name }) => `\`${name}\``).join(", ")} |`,
 	].join("\n");
-}
-
-function fileOf({ declaration }: Exported): string {
-	return basename(declaration.getSourceFile().fileName, ".ts");
 }
 
 const before = readFileSync(document, "utf8");

@@ -1,26 +1,59 @@
 import { existsSync, readFileSync } from "node:fs";
-import { basename } from "node:path";
+import { basename, dirname, join } from "node:path";
 import { expect, it } from "vitest";
+import { blocksOf, commandOf } from "../test/documents/pages.ts";
 import { projectFiles } from "./test/suites.ts";
 
-// Documents become outdated unless a test connects them with the code: every path in them must exist.
-it.each(["README.md", "ARCHITECTURE.md", "CONTRIBUTING.md", "docs/internals/conformance.md", "docs/differences.md"])(
-	"%s names files that exist",
-	(document) => {
-		const text = readFileSync(document, "utf8");
-		const files = [
-			...text.matchAll(
-				/`((?:agent|registrator|template|envconsul|client|lib|scripts|test|bench|examples)\/[\w./-]+\.\w+)`/g,
-			),
-		];
-		const links = [...text.matchAll(/\]\(((?!https?:)[^)#]+)\)/g)].map(([, path = ""]) => {
-			const folder = document.includes("/") ? "docs/" : "";
-			return `${folder}${path}`;
-		});
-		const named = [...files.map(([, path = ""]) => path), ...links];
-		expect(named.filter((path) => !existsSync(path))).toEqual([]);
-	},
-);
+// Documents become outdated unless a test connects them with the code: every path and anchor in them must exist.
+
+const pages = projectFiles().filter((path) => path.endsWith(".md") && !path.startsWith("test/conformance/"));
+const textOf = (page: string) => readFileSync(page, "utf8").replaceAll(/^ *```[\s\S]*?^ *```$/gm, "");
+
+/** Returns whether a file exists, and has a heading for which GitHub makes the anchor. */
+function exists(target: string): boolean {
+	const [path = "", anchor] = target.split("#");
+	if (anchor === undefined || !existsSync(path)) return existsSync(path);
+	return [...textOf(path).matchAll(/^#+ (.*)/gm)].some(
+		([, title = ""]) =>
+			title
+				.toLowerCase()
+				.replaceAll(/[^\w -]/g, "")
+				.replaceAll(" ", "-") === anchor,
+	);
+}
+
+it("pages link to files and headings that exist", () => {
+	const broken = pages.flatMap((page) =>
+		[...textOf(page).matchAll(/\]\((?!https?:)([^)\s]+)\)/g)]
+			.map(([, link = ""]) => (link.startsWith("#") ? page + link : join(dirname(page), link)))
+			.flatMap((target) => (exists(target) ? [] : [`${page} links to ${target}`])),
+	);
+	expect(broken).toEqual([]);
+});
+
+it("pages name source files that exist", () => {
+	const source = /`((?:agent|registrator|template|envconsul|client|lib|scripts|test|bench|examples)\/[\w./-]+\.\w+)`/g;
+	const missing = pages.flatMap((page) =>
+		[...textOf(page).matchAll(source)].flatMap(([, path = ""]) => (exists(path) ? [] : [`${page} names ${path}`])),
+	);
+	expect(missing).toEqual([]);
+});
+
+it("the manual's index lists every page", () => {
+	const index = textOf("docs/README.md");
+	const manual = pages.filter((page) => dirname(page) === "docs").map((page) => basename(page));
+	expect(manual.filter((name) => name !== "README.md" && !index.includes(`(${name})`))).toEqual([]);
+});
+
+// The tests with Docker run the commands of docs/domains.md.
+it("the README and the guides start disco-edge like docs/domains.md", () => {
+	const guide = "docs/domains.md";
+	const run = commandOf(guide, "docker run");
+	expect(blocksOf("README.md", "yaml")).toEqual(blocksOf(guide, "yaml"));
+	expect(blocksOf("README.md", "sh")).toContain(blocksOf(guide, "bash")[0]);
+	expect(commandOf("docs/three-machines.md", "docker run")).toBe(`${run} init`);
+	expect(commandOf("docs/move.md", "docker run").replace(/ -e DISCO_LABELS=\S+/, "")).toBe(run);
+});
 
 it("comments refer only to documents in the repository", () => {
 	const files = projectFiles();
@@ -30,8 +63,10 @@ it("comments refer only to documents in the repository", () => {
 		readFileSync(path, "utf8")
 			.split("\n")
 			.flatMap((line, at) => {
-				const named = [...line.matchAll(/(?:^|[\s"'`(])([\w./-]*\w\.md)\b/g)].map(([, name = ""]) => name);
-				const missing = named.filter((name) => (name.includes("/") ? !existsSync(name) : !documents.has(name)));
+				const named = [...line.matchAll(/(?:^|[\s"'`(])([\w./-]*\w\.md\b(?:#[\w-]+)?)/g)].map(([, name = ""]) => name);
+				const missing = named.filter((name) =>
+					name.includes("/") ? !exists(name) : !documents.has(name.replace(/#.*/, "")),
+				);
 				const numbered = /^\s*(\/?\*|\/\/|#).*\bdecisions? \d/.test(line) ? ["a numbered decision"] : [];
 				return [...missing, ...numbered].map((name) => `${path}:${at + 1} names ${name}`);
 			}),

@@ -17,9 +17,15 @@ const marker = "<!-- What follows is written by scripts/metrics-document.ts. -->
 
 function section(title: string, table: MetricTable, nameOf = (name: string) => name): string {
 	const rows = Object.entries(table)
-		.map(([name, { type, unit = "", help }]) => `| \`${nameOf(name)}\` | ${type} | ${unit} | ${help} |`)
+		.map(([key, { type, unit = "", help }]) => {
+			const name = nameOf(key);
+			const isInName = name.includes(`_${unit === "milliseconds" ? "ms" : unit}`);
+			const isUsual = type === (name.endsWith("_total") ? "counter" : "gauge");
+			const notes = [...(isUsual ? [] : [type]), ...(unit === "" || isInName ? [] : [unit])];
+			return `| \`${name}\`${notes.length === 0 ? "" : ` (${notes.join(", ")})`} | ${help} |`;
+		})
 		.sort((a, b) => (a < b ? -1 : 1));
-	return [`## ${title}`, "", "| metric | type | unit | meaning |", "|---|---|---|---|", ...rows, ""].join("\n");
+	return [`## ${title}`, "", "| metric | meaning |", "|---|---|", ...rows, ""].join("\n");
 }
 
 const written = readFileSync(document, "utf8");

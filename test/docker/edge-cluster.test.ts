@@ -5,7 +5,7 @@ import { type DockerEngine, startEngine } from "../support/docker-engine.ts";
 import { eventually, outcome, succeed } from "../support/programs.ts";
 import { type EdgeMachine, edgeMachine } from "./edge-machine.ts";
 
-// Tests "Three machines" of docs/domains.md with three engines. Their containers get the same addresses, as on real machines.
+// Follows docs/three-machines.md with three engines. Their containers get the same addresses, as on real machines.
 
 const engines: DockerEngine[] = [];
 const machines: EdgeMachine[] = [];

@@ -1,6 +1,7 @@
 import { mkdtempSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { commandOf } from "../documents/pages.ts";
 import { eventually, outcome, succeed } from "../support/programs.ts";
 
 /** A Docker host that runs disco-edge. */
@@ -36,21 +37,15 @@ export function edgeMachine(
 		docker,
 		disco,
 		get,
-		/** Runs the line of docs/domains.md. */
-		start: (words: readonly string[] = [], options = ["-v", `${socket}:/var/run/docker.sock`]) =>
-			docker(
-				"run",
-				"-d",
-				"--name",
-				"disco",
-				"--network",
-				"host",
-				"-v",
-				"disco:/data",
-				...options,
-				"disco-edge",
-				...words,
-			),
+		/** Runs the line of docs/domains.md. `options` replace its socket and its address for ACME. */
+		start(words: readonly string[] = [], options = ["-v", `${socket}:/var/run/docker.sock`]) {
+			const line = commandOf("docs/domains.md", "docker run").replace(
+				/ -v \S+docker.sock| -e DISCO_ACME_EMAIL=\S+/g,
+				"",
+			);
+			const [, ...run] = line.split(" ");
+			return docker(...run.toSpliced(-1, 0, ...options), ...words);
+		},
 		/** Starts the demo's service, and returns the name with which it answers. */
 		run: async (name: string, ...options: readonly string[]) =>
 			(await docker("run", "-d", "--name", name, ...options, "disco-demo-api")).slice(0, 12),

@@ -2,11 +2,12 @@ import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "nod
 import { tmpdir } from "node:os";
 import { delimiter, join } from "node:path";
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from "vitest";
+import { commandOf } from "../documents/pages.ts";
 import { newHost } from "../support/addresses.ts";
 import { type Background, background, eventually, outcome, succeed } from "../support/programs.ts";
 import { answeringExactly, composeEnvironment, curl, installComposePlugin } from "./compose-project.ts";
 
-// Runs the lines of the README word for word in `git archive` of the commit, with a real engine, HAProxy and Flask. The programs come
+// Runs the lines of the README and of docs/try.md word for word in `git archive` of the commit, with a real engine, HAProxy and Flask. The programs come
 // from the image that these lines build, so changes that are not committed are not tested here.
 
 const folder = mkdtempSync(join(tmpdir(), "disco-front-page-"));
@@ -24,13 +25,9 @@ const env = {
 const docker = (...words: string[]) => succeed("docker", words);
 const shell = (line: string) => succeed("sh", ["-c", line], { cwd: clone, env, timeoutMs: 280_000 });
 
-/** Returns the README's command that begins with these words, with the socket of the test's engine. */
-function readmeLine(beginning: string): string {
-	const lines = readFileSync(join(clone, "README.md"), "utf8").replaceAll("\\\n", "").split("\n");
-	const line = lines.find((each) => each.startsWith(beginning));
-	if (line === undefined) throw new Error(`the README has no line that begins with "${beginning}"`);
-	return line.replace("-v /var/run/docker.sock:", `-v ${socket}:`);
-}
+/** Returns the guide's command that begins with these words, with the socket of the test's engine. */
+const guideLine = (beginning: string) =>
+	commandOf(join(clone, "docs/try.md"), beginning).replace("-v /var/run/docker.sock:", `-v ${socket}:`);
 
 /** Runs a line in the background until the test ends. */
 function keepRunning(line: string, more: Readonly<Record<string, string>> = {}, cwd = clone): Background {
@@ -66,7 +63,7 @@ afterAll(async () => {
 
 it("docker compose up demo", async () => {
 	onTestFinished(async () => void (await shell("docker compose down -v -t 1")));
-	const demo = keepRunning(readmeLine("docker compose up demo").replace(/ +#.*/, ""));
+	const demo = keepRunning(guideLine("docker compose up demo"));
 	await eventually("the tour", () => demo.output().includes("Following api") || demo.child.exitCode !== null, 280_000);
 	expect(demo.output()).toContain("Following api");
 	expect(demo.output()).not.toMatch(/Pulling/);
@@ -85,13 +82,13 @@ describe("one container for everything", () => {
 		containers.push(id);
 		return id;
 	};
-	const startApi = () => run(readmeLine("docker run -d -e SERVICE_5000_NAME=api"));
+	const startApi = () => run(guideLine("docker run -d -e SERVICE_5000_NAME=api"));
 	const apis: string[] = [];
 
 	beforeAll(async () => {
-		await shell(readmeLine("docker build -t disco-all ."));
-		await shell(readmeLine("docker build -t disco-demo-api"));
-		await run(readmeLine("docker run -d --name disco --restart"));
+		await shell(guideLine("docker build -t disco-all ."));
+		await shell(guideLine("docker build -t disco-demo-api"));
+		await run(guideLine("docker run -d --name disco --restart"));
 		await docker("cp", "disco:/opt/disco", join(folder, "dist"));
 		await shell(
 			'mkdir ../bin && for name in disco disco-template disco-env; do ln -s "../dist/$name.js" "../bin/$name"; done',
@@ -105,7 +102,7 @@ describe("one container for everything", () => {
 	it("docker run -e SERVICE_5000_NAME=api", async () => {
 		apis.push(await startApi());
 		await answeredBy("http://api.localhost", apis);
-		expect(await shell(readmeLine("curl http://api.localhost"))).toContain('"service":"api"');
+		expect(await shell(guideLine("curl http://api.localhost"))).toContain('"service":"api"');
 		apis.push(await startApi());
 		await answeredBy("http://api.localhost", apis);
 		expect(await curl("-f", "http://127.0.0.1:8500/ui/")).toContain("<html");

@@ -35,11 +35,13 @@ export interface Elsewhere extends Omit<Row, "run" | "differs" | "waits"> {
 
 export type Outcome = "works" | `differs: ${string}` | `FAILS: ${string}`;
 
-/** Returns the matrix as a Markdown table, in the order of the rows. */
+/** Returns the matrix as a Markdown table, with one line for each pair of programs and outcome, in the order of the rows. */
 export function table(rows: readonly { readonly row: Row | Elsewhere; readonly outcome: Outcome }[]): string {
-	const lines = rows.map(({ row, outcome }) => {
-		const where = "file" in row ? `\`${row.file}\`` : "`test/matrix`";
-		return `| ${row.ours} | ${row.theirs} | ${row.what.replaceAll("|", "\\|")} | ${outcome} | ${where} |`;
-	});
-	return ["| disco | other program | together | outcome | test |", "|---|---|---|---|---|", ...lines].join("\n");
+	const groups = new Map<string, string[]>();
+	for (const { row, outcome } of rows) {
+		const start = `| ${row.ours} | ${row.theirs} | ${outcome} |`;
+		groups.set(start, [...(groups.get(start) ?? []), row.what.replaceAll("|", "\\|")]);
+	}
+	const lines = [...groups].map(([start, functions]) => `${start} ${functions.join("<br>")} |`);
+	return ["| disco | other program | outcome | together |", "|---|---|---|---|", ...lines].join("\n");
 }
