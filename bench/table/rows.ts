@@ -24,9 +24,9 @@ export interface Sample {
 }
 
 /** The samples of one row, round by round. */
-export interface Figures {
-	readonly disco: readonly Sample[];
-	readonly peer: readonly Sample[];
+export interface Figures<Result = Sample> {
+	readonly disco: readonly Result[];
+	readonly peer: readonly Result[];
 }
 
 /** Rows that need the same agents and the same data. */
@@ -49,12 +49,12 @@ export interface Run {
 }
 
 /** Measures a row in turns, so that changes of the machine's speed affect both programs equally. */
-export async function inTurns<Side>(
+export async function inTurns<Side, Result = Sample>(
 	rounds: number,
 	sides: { readonly disco: Side; readonly peer: Side },
-	measure: (side: Side) => Promise<Sample>,
-): Promise<Figures> {
-	const figures: { disco: Sample[]; peer: Sample[] } = { disco: [], peer: [] };
+	measure: (side: Side) => Promise<Result>,
+): Promise<Figures<Result>> {
+	const figures: { disco: Result[]; peer: Result[] } = { disco: [], peer: [] };
 	for (let round = 0; round < rounds; round++) {
 		figures.disco.push(await measure(sides.disco));
 		figures.peer.push(await measure(sides.peer));

@@ -1,23 +1,20 @@
 import { spawn } from "node:child_process";
-import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { existsSync, mkdtempSync, readFileSync, rmSync, watch, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
-import { join } from "node:path";
-import { onCores } from "../agents.ts";
-import {
-	dist,
-	end,
-	inParallel,
-	quiet,
-	residentMb,
-	type SourceAgent,
-	startSource,
-	tool,
-	until,
-} from "../template-agents.ts";
-import { inTurns, type Row, type Sample, type Stage } from "./rows.ts";
+import { basename, dirname, join } from "node:path";
+import { setTimeout as sleep } from "node:timers/promises";
+import { type Agent, exchange, onCores, startAgent } from "../agents.ts";
+import { putAll } from "../fill.ts";
+import { spread } from "../statistics.ts";
+import { cpuMs, dist, end, quiet, residentMb, tool, until } from "../template-agents.ts";
+import { type Figures, inTurns, type Row, type Run, type Sample, type Stage } from "./rows.ts";
 
 const watches = 1_000;
 const instances = 10;
+/** Two changes a second. */
+const changeGapMs = 500;
+/** A round has this many changes for each second of `BENCH_SECONDS`, so that it includes collections of the whole heap. */
+const changesPerSecond = 10;
 
 interface Program {
 	readonly program: string;
@@ -42,90 +39,116 @@ const sources = {
 	},
 } as const;
 
-interface TemplateRow extends Row {
-	readonly agent: "consul" | "disco";
-	readonly source: keyof typeof sources;
-	readonly measure: (command: Program, agent: SourceAgent, files: Files, cores: string) => Promise<Sample>;
-}
-
 interface Files {
 	readonly source: string;
 	readonly destination: string;
 	readonly lines: number;
 }
 
-function onceRow(agent: TemplateRow["agent"], source: TemplateRow["source"]): TemplateRow {
-	const label = `\`disco-template -once\`, ${watches.toLocaleString("en-US")} ${source}, ${agent === "disco" ? "disco" : "Consul"} agent`;
-	return { ...{ name: `template-${source}-${agent}`, label, unit: "ms", durationS: 15 }, agent, source, measure: once };
+/** The results of one run of a program, by the name of the figure. */
+type Samples = Readonly<Record<string, Sample>>;
+
+/** One way to run both programs. Its rows show different figures of the same runs. */
+interface Trial {
+	readonly agent: Agent["name"];
+	readonly source: keyof typeof sources;
+	readonly measure: (command: Program, agent: Agent, files: Files, run: Run) => Promise<Samples>;
+	readonly rows: readonly (Row & { readonly figure: string })[];
 }
 
-const rows: readonly TemplateRow[] = [
-	onceRow("consul", "services"),
-	onceRow("disco", "services"),
-	onceRow("consul", "keys"),
-	onceRow("disco", "keys"),
-	{
-		name: "template-memory",
-		label: "resident memory of `disco-template` with 1,000 services",
-		...{ unit: "MB", durationS: 30, agent: "consul", source: "services", measure: memoryOf },
-	},
+function onceTrial(agent: Trial["agent"], source: Trial["source"]): Trial {
+	const label = `\`disco-template -once\`, 1,000 ${source}, ${agent === "disco" ? "disco" : "Consul"} agent`;
+	const rows = [{ name: `template-${source}-${agent}`, label, unit: "ms", durationS: 15, figure: "time" }] as const;
+	return { agent, source, measure: once, rows };
+}
+
+const changesTrial: Trial = {
+	agent: "consul",
+	source: "services",
+	measure: changes,
+	rows: (
+		[
+			[
+				"processor",
+				"ms",
+				"`disco-template`, processor time per change among 10,000 instances, two a second, Consul agent",
+			],
+			["time", "ms", "the same, from the change to the file"],
+			["memory", "MB", "the same, resident memory afterwards"],
+		] as const
+	).map(([figure, unit, label]) => ({ name: `template-change-${figure}`, label, unit, durationS: 90, figure })),
+};
+
+const trials: readonly Trial[] = [
+	changesTrial,
+	onceTrial("consul", "services"),
+	onceTrial("disco", "services"),
+	onceTrial("consul", "keys"),
+	onceTrial("disco", "keys"),
 ];
 
-/** disco-template next to consul-template. Both read from the same agent. */
+/** disco-template next to consul-template. Both read from the same agent, which is a server with a data folder. */
 export const template: Stage = {
-	rows,
+	rows: trials.flatMap((trial) => trial.rows),
 	pinned: true,
 	async measure(wanted, run) {
-		const folder = mkdtempSync(join(tmpdir(), "bench-template-"));
-		try {
-			for (const kind of ["consul", "disco"] as const) {
-				const chosen = rows.filter((row) => row.agent === kind && wanted.includes(row) && run.hasTime(row));
-				if (chosen.length === 0) continue;
-				const agent = await startSource(kind, "127.31.3.1");
-				try {
-					await fill(agent);
-					for (const row of chosen) {
-						if (!run.hasTime(row)) continue;
-						const { text, lines } = sources[row.source];
-						const files = { source: join(folder, "t.ctmpl"), destination: join(folder, "out"), lines };
-						writeFileSync(files.source, text);
-						const measure = (command: Program) => {
-							rmSync(files.destination, { force: true });
-							return row.measure(command, agent, files, run.cores.measured);
-						};
-						await run.measure(row, () => inTurns(run.rounds, programs, measure));
-					}
-				} finally {
-					agent.close();
-				}
+		const isDue = (trial: Trial) => trial.rows.some((row) => wanted.includes(row) && run.hasTime(row));
+		for (const kind of ["consul", "disco"] as const) {
+			const chosen = trials.filter((trial) => trial.agent === kind && isDue(trial));
+			if (chosen.length === 0) continue;
+			const agent = await startAgent(kind, "127.31.3.1");
+			try {
+				await putAll(agent.host, watches * instances, (each) => instancePut(each, 1_000));
+				await putAll(agent.host, watches, (number) => ({ path: `/v1/kv/bench/${number}`, body: "x".repeat(100) }));
+				for (const trial of chosen) if (isDue(trial)) await measureTrial(trial, wanted, agent, run);
+			} finally {
+				await agent.close();
 			}
-		} finally {
-			rmSync(folder, { recursive: true, force: true });
 		}
 	},
 };
 
-async function fill({ client }: SourceAgent): Promise<void> {
-	await inParallel(watches * instances, 64, (each) => {
-		const [service, instance] = [Math.floor(each / instances), each % instances];
-		return client.catalog.register({
-			Node: `n${instance}`,
-			Address: `10.0.${instance}.1`,
-			Service: { ID: `s${service}`, Service: `s${service}`, Port: 1_000 },
-		});
-	});
-	await inParallel(watches, 64, (number) => client.kv.put(`bench/${number}`, "x".repeat(100)));
+async function measureTrial(trial: Trial, wanted: readonly Row[], agent: Agent, run: Run): Promise<void> {
+	const folder = mkdtempSync(join(tmpdir(), "bench-template-"));
+	try {
+		const { text, lines } = sources[trial.source];
+		const files = { source: join(folder, "t.ctmpl"), destination: join(folder, "out"), lines };
+		writeFileSync(files.source, text);
+		let measured: Promise<Figures<Samples>> | undefined;
+		for (const row of trial.rows.filter((each) => wanted.includes(each))) {
+			await run.measure(row, async () => {
+				measured ??= inTurns(run.rounds, programs, (command) => {
+					rmSync(files.destination, { force: true });
+					return trial.measure(command, agent, files, run);
+				});
+				const { disco, peer } = await measured;
+				const figureOf = (samples: Samples) => samples[row.figure] as Sample;
+				return { disco: disco.map(figureOf), peer: peer.map(figureOf) };
+			});
+		}
+	} finally {
+		rmSync(folder, { recursive: true, force: true });
+	}
 }
 
-function commandLine({ program, words }: Program, { host }: SourceAgent, files: Files): readonly string[] {
+function instancePut(number: number, port: number) {
+	const [service, node] = [`s${Math.floor(number / instances)}`, number % instances];
+	const Service = { ID: service, Service: service, Port: port };
+	return {
+		path: "/v1/catalog/register",
+		body: JSON.stringify({ Node: `n${node}`, Address: `10.0.${node}.1`, Service }),
+	};
+}
+
+function commandLine({ program, words }: Program, { host }: Agent, files: Files): readonly string[] {
 	const options = ["-consul-addr", `${host}:8500`, "-template", `${files.source}:${files.destination}`];
 	return [program, ...words, ...options, "-log-level", "err"];
 }
 
 /** Runs the program with `-once`. Bash reports its processor time, because Node does not know that of an ended child. */
-async function once(command: Program, agent: SourceAgent, files: Files, cores: string): Promise<Sample> {
+async function once(command: Program, agent: Agent, files: Files, run: Run): Promise<Samples> {
 	const line = ["-c", 'TIMEFORMAT="%3U %3S"; time "$@"', "bash", ...commandLine(command, agent, files), "-once"];
-	const child = spawn(...onCores(cores, "bash", line), { stdio: ["ignore", "ignore", "pipe"] });
+	const child = spawn(...onCores(run.cores.measured, "bash", line), { stdio: ["ignore", "ignore", "pipe"] });
 	const beganMs = performance.now();
 	let errors = "";
 	child.stderr?.on("data", (chunk: Buffer) => {
@@ -138,18 +161,50 @@ async function once(command: Program, agent: SourceAgent, files: Files, cores: s
 	const value = performance.now() - beganMs;
 	if (code !== 0 || !isComplete(files)) throw new Error(`${command.program} -once: exit status ${code}\n${errors}`);
 	const [userS = Number.NaN, systemS = Number.NaN] = (errors.trim().split("\n").at(-1) ?? "").split(" ").map(Number);
-	return { value, processorMs: (userS + systemS) * 1_000 };
+	return { time: { value, processorMs: (userS + systemS) * 1_000 } };
 }
 
-/** Returns the memory of the program after it has written the file and has nothing more to do. */
-async function memoryOf(command: Program, agent: SourceAgent, files: Files, cores: string): Promise<Sample> {
+/** Each change has a port that no instance has had. */
+let lastPort = 2_000;
+
+/**
+ * Starts the program, and changes one instance twice a second. Returns all its processor time during these seconds divided by the number of
+ * changes, the median time from sending a change until the file is replaced, and the memory at the end.
+ */
+async function changes(command: Program, agent: Agent, files: Files, run: Run): Promise<Samples> {
 	const [program = "", ...words] = commandLine(command, agent, files);
-	const child = spawn(...onCores(cores, program, words), { stdio: ["ignore", "ignore", "inherit"] });
+	const child = spawn(...onCores(run.cores.measured, program, words), { stdio: ["ignore", "ignore", "inherit"] });
+	let replacedMs: number | undefined;
+	const watcher = watch(dirname(files.destination), (_event, name) => {
+		if (name === basename(files.destination)) replacedMs ??= performance.now();
+	});
 	try {
 		await until(`${program}: the first file`, () => isComplete(files));
 		await quiet(child);
-		return { value: residentMb(child) };
+		const count = Math.ceil(run.seconds * changesPerSecond);
+		const timesMs: number[] = [];
+		const processorBeforeMs = cpuMs(child);
+		for (let turn = 0; turn < count; turn++) {
+			const port = ++lastPort;
+			const { path, body } = instancePut((port * 71) % (watches * instances), port);
+			replacedMs = undefined;
+			const sentMs = performance.now();
+			const { status, text } = await exchange(agent.host, "PUT", path, body);
+			if (status !== 200) throw new Error(`failed to change an instance: ${status} ${text}`);
+			await sleep(Math.max(0, sentMs + changeGapMs - performance.now()));
+			await until(`${program}: change ${turn}`, () => replacedMs !== undefined);
+			if (!readFileSync(files.destination, "utf8").includes(`:${port}\n`)) {
+				throw new Error(`${program}: the file lacks change ${turn}`);
+			}
+			timesMs.push((replacedMs ?? Number.NaN) - sentMs);
+		}
+		return {
+			processor: { value: (cpuMs(child) - processorBeforeMs) / count },
+			time: { value: spread(timesMs).median },
+			memory: { value: residentMb(child) },
+		};
 	} finally {
+		watcher.close();
 		await end(child);
 	}
 }
