@@ -81,7 +81,7 @@ const small = { write: false, bundle: true, platform: "node", format: "cjs", tar
 
 /** Modules of Node that need up to 4 ms each, and that many runs never use. */
 const lazyModules =
-	/var (import_node_\w+)=require\("(node:(?:child_process|crypto|dns\/promises|http|os|readline|tls|zlib))"\);/g;
+	/var\s(import_\w+)=\s?require\(\s?"(node:(?:child_process|crypto|dns\/promises|http|os|readline|tls|worker_threads|zlib))"\);/g;
 
 const only = process.argv.slice(2);
 mkdirSync("dist", { recursive: true });
@@ -166,7 +166,12 @@ async function buildThreads(name) {
  * Converts an ES module to a script with a function, because only scripts can be loaded with compiled functions. lib/start/parts.ts runs it.
  */
 async function asPart(code) {
-	const { code: converted } = await transform(code, {
+	// A CommonJS package that is a part of its own has only a default export, which esbuild converts.
+	const statement = /^export \{[^}]*\};$/m.exec(code)?.[0];
+	const source = statement === undefined ? code : `${code.replace(statement, "")}\n${exportsObject(statement, code)}`;
+	const end =
+		statement === undefined ? "" : 'module.exports=Object.defineProperty(__partExports,"__esModule",{value:true})';
+	const { code: converted } = await transform(source, {
 		format: "cjs",
 		platform: "node",
 		target: "node20",
@@ -177,15 +182,28 @@ async function asPart(code) {
 		lineLimit: 160,
 	});
 	const body = withLazyModules(converted.replace(/^#!.*\n/, ""));
-	return `(function (exports, require, module, __filename, __dirname, __importMetaUrl) {"use strict";${body}\n})`;
+	return `(function (exports, require, module, __filename, __dirname, __importMetaUrl) {"use strict";${body}\n${end}})`;
 }
 
-/** Loads these modules when one of their functions is first used. esbuild writes each use as `import_node_NAME.FUNCTION`. */
+/**
+ * Returns the object `__partExports`, which replaces the export statement of a bundled module. esbuild would put two getters in front of each
+ * export, through which every call from another part would go. Only variables keep a getter, because they may change.
+ */
+function exportsObject(statement, code) {
+	const list = statement.slice(statement.indexOf("{"));
+	const functions = new Set([...code.matchAll(/^(?:async )?function\*? ([\w$]+)\(/gm)].map(([, name]) => name));
+	const members = [...list.matchAll(/([\w$]+)(?: as ([\w$]+))?/g)].map(([, local, exported = local]) =>
+		functions.has(local) ? `${exported}: ${local}` : `get ${exported}() { return ${local}; }`,
+	);
+	return `var __partExports = { ${members.join(", ")} };`;
+}
+
+/** Loads these modules when one of their functions is first used. esbuild writes each use as `import_NAME.FUNCTION`. */
 function withLazyModules(code) {
 	const modules = new Map([...code.matchAll(lazyModules)].map(([, variable, name]) => [variable, name]));
 	return code
 		.replace(lazyModules, (_, variable) => `var ${variable};`)
-		.replace(/\bimport_node_\w+(?=\.)/g, (variable) =>
+		.replace(/\bimport_\w+(?=\.)/g, (variable) =>
 			modules.has(variable) ? `(${variable}??=require("${modules.get(variable)}"))` : variable,
 		);
 }

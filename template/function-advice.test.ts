@@ -8,7 +8,7 @@ it.each([
 	["secrte", "; did you mean secret?"],
 	["partitions", ": partitions and peers are not supported"],
 	["exposePortHAProxy", ""],
-])("%s%s", (name, advice) => {
+])("%s%s", async (name, advice) => {
 	const message = `t.ctmpl: parse: template: :1: function "${name}" not defined`;
-	expect(withFunctionAdvice(message)).toBe(message + advice);
+	expect(await withFunctionAdvice(message)).toBe(message + advice);
 });

@@ -32,7 +32,7 @@ export async function loadTemplate(config: TemplateConfig, world: RenderingWorld
 		};
 	} catch (error) {
 		if (error instanceof Error) {
-			if (!world.compat) error.message = withFunctionAdvice(error.message);
+			if (!world.compat) error.message = await withFunctionAdvice(error.message);
 			showInvisibleIn(error);
 		}
 		throw error;

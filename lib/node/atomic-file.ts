@@ -1,4 +1,3 @@
-import { randomBytes } from "node:crypto";
 import { renameSync } from "node:fs";
 import { open, rename, unlink } from "node:fs/promises";
 import { basename, dirname, join } from "node:path";
@@ -27,10 +26,12 @@ export interface AtomicWriteOptions {
 
 /**
  * Returns a name such as `.NAME.HEX.tmp`. The first eight digits are the writer's process ID, so that the files of a killed
- * process can be recognized.
+ * process can be recognized. The others need not be secret, because an existing file is never opened, and loading `node:crypto` for them would
+ * add 15 ms to a short run.
  */
 function temporaryName(name: string): string {
-	return `.${name}.${process.pid.toString(16).padStart(8, "0")}${randomBytes(6).toString("hex")}.tmp`;
+	const hex = (number: number, digits: number) => number.toString(16).padStart(digits, "0");
+	return `.${name}.${hex(process.pid, 8)}${hex(Math.floor(Math.random() * 2 ** 48), 12)}.tmp`;
 }
 
 /** Returns the name of the destination if `file` is a temporary file whose writer no longer runs; otherwise undefined. */

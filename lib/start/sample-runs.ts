@@ -11,7 +11,7 @@ export function runsOf(address: string, folder: string): Readonly<Record<string,
 	const source = join(folder, "a.ctmpl");
 	writeFileSync(source, template);
 	const secrets = join(folder, "secrets.ctmpl");
-	writeFileSync(secrets, '{{ with secret "secret/a" }}{{ .Data.data.a }}{{ end }}');
+	writeFileSync(secrets, '{{ with secret "secret/a" }}{{ .Data.data.a | sprig_quote }}{{ end }}');
 	const vault = ["-vault-addr", `http://${address}`, "-vault-token=sample", "-vault-retry=false"];
 	const agent = `-http-addr=${address}`;
 	return {

@@ -1,5 +1,5 @@
 import { readFileSync } from "node:fs";
-import { beforeAll, describe, expect, it } from "vitest";
+import { describe, expect, it } from "vitest";
 import { type GoValue, parse } from "../gotmpl/index.ts";
 import type { FunctionContext } from "./context.ts";
 import { createFunctions, preloadFunctions } from "./index.ts";
@@ -62,10 +62,10 @@ const context = {
 	scratch: () => new Map<string, GoValue>(),
 } as unknown as FunctionContext;
 
+await preloadFunctions("regex parseYAML sprig_");
+
 describe("calls recorded from consul-template", () => {
 	const functions = createFunctions(context, []);
-
-	beforeAll(() => preloadFunctions("regex parseYAML"));
 
 	it.each(cases)("%s", (text, wanted) => {
 		const template = parse({ name: "", text: variables + text, functions });

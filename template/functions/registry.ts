@@ -20,7 +20,6 @@ import { routeFunctions } from "./routes.ts";
 import { scratchFunctions } from "./scratch.ts";
 import { sockaddrFunctions } from "./sockaddr.ts";
 import { spewFunctions } from "./spew.ts";
-import { loadBcrypt, sprigFunctions } from "./sprig/index.ts";
 import { entryFunctions, quoteFunctions } from "./targets/index.ts";
 import { textFunctions } from "./text.ts";
 import { timeFunctions } from "./time.ts";
@@ -56,7 +55,6 @@ const bound: readonly ((context: FunctionContext) => FunctionFamily)[] = [
 	pluginFunctions,
 	routeFunctions,
 	scratchFunctions,
-	sprigFunctions,
 	timeFunctions,
 ];
 
@@ -71,24 +69,34 @@ async function loadSecretFunctions(): Promise<void> {
 	({ secretFunctions } = await import("./secrets.ts"));
 }
 
+/** The functions with the prefix `sprig_`. Their code is also loaded only for templates that name one. */
+let sprigFunctions: ((context: FunctionContext) => FunctionFamily) | undefined;
+
+async function loadSprig() {
+	const sprig = await import("./sprig/index.ts");
+	({ sprigFunctions } = sprig);
+	return sprig;
+}
+
 /** Packages that some functions need, with an expression that matches templates that may use these functions. */
-const packages: readonly { readonly usedBy: RegExp; readonly load: () => Promise<void> }[] = [
+const packages: readonly { readonly usedBy: RegExp; readonly load: () => Promise<unknown> }[] = [
 	{ usedBy: /regex/i, load: loadRegex },
 	{ usedBy: new RegExp(`\\b(?:${secretNames.join("|")})\\b`), load: loadSecretFunctions },
 	// The client is loaded now, because V8 refuses the stored functions of parts that are loaded after the templates.
 	{
 		usedBy: /\b(?:secrets?|secretExists|pkiCert)\b/,
-		load: async () => void (await import("../../lib/secrets/index.ts")),
+		load: () => import("../../lib/secrets/index.ts"),
 	},
 	{ usedBy: /parseYAML/, load: loadYaml },
-	{ usedBy: /bcrypt|htpasswd/, load: loadBcrypt },
+	{ usedBy: /sprig_/, load: loadSprig },
+	{ usedBy: /sprig_(?:bcrypt|htpasswd)/, load: async () => (await loadSprig()).loadBcrypt() },
 ];
 
 /**
- * Groups with a context whose functions are not pure. In the other two groups with a context, most functions depend only on their
+ * Groups with a context whose functions are not pure. In sprig and in the group for the environment, most functions depend only on their
  * arguments.
  */
-const impureFamilies = bound.filter((make) => make !== sprigFunctions && make !== environmentFunctions);
+const impureFamilies = bound.filter((make) => make !== environmentFunctions);
 
 /** Functions in the other groups that have side effects, depend on more than their arguments, or change an argument. */
 const impureNames = [
@@ -111,15 +119,17 @@ export function isPure(name: string): boolean {
 }
 
 /** Returns the names of all functions. */
-export function functionNames(): readonly string[] {
+export async function functionNames(): Promise<readonly string[]> {
+	const makers = [...bound, (await loadSprig()).sprigFunctions];
 	// None of these functions is called, so the context can be empty.
-	return [...pure, ...bound.map((make) => make({} as FunctionContext))].flatMap(Object.keys).concat(secretNames);
+	return [...pure, ...makers.map((make) => make({} as FunctionContext))].flatMap(Object.keys).concat(secretNames);
 }
 
-/** Returns all functions for one template. Functions that match a glob in `denylist` fail when they are called. */
+/** Returns the functions for one template; call `preloadFunctions` first. Functions that match a glob in `denylist` fail when they are called. */
 export function createFunctions(context: FunctionContext, denylist: readonly string[]): Map<string, GoFunction> {
 	const functions = new Map<string, GoFunction>();
-	for (const family of [...pure, ...bound.map((make) => make(context)), secretFunctions?.(context) ?? {}]) {
+	const loaded = [...bound, sprigFunctions, secretFunctions].map((make) => make?.(context) ?? {});
+	for (const family of [...pure, ...loaded]) {
 		for (const [name, call] of Object.entries(family)) functions.set(name, call);
 	}
 	const patterns = denylist.map((glob) => globExpression(glob, "shell"));

@@ -1,17 +1,16 @@
 import { X509Certificate } from "node:crypto";
 import { compareSync } from "bcryptjs";
-import { beforeAll, describe, expect, it } from "vitest";
+import { describe, expect, it } from "vitest";
 import { type GoValue, parse } from "../../gotmpl/index.ts";
 import type { FunctionContext } from "../context.ts";
 import { createFunctions, preloadFunctions } from "../index.ts";
 
+await preloadFunctions("sprig_bcrypt");
 const functions = createFunctions(
 	{ nowMs: () => Date.UTC(2026, 0, 1), environment: {}, scratch: () => new Map<string, GoValue>() } as FunctionContext,
 	[],
 );
 const render = (text: string) => parse({ name: "", text, functions }).execute({ functions });
-
-beforeAll(() => preloadFunctions("bcrypt"));
 
 describe("passwords", () => {
 	it.each([
