@@ -12,12 +12,17 @@ interface Received {
 	readonly atMs: number;
 }
 
+interface Answers {
+	readonly newest: Received;
+	readonly former: Received | undefined;
+}
+
 /** Measures the time from an answer of the agent until the files with it are written and their command has ended. The agent shows it in `disco trace`. */
 export class ChangeTimes {
 	readonly #clock: Clock;
 	readonly log: ChangeLog;
-	/** The last two answers for each dependency that is a service, newest first. */
-	readonly #received = new BoundedMap<string, readonly (Received | undefined)[]>({ entriesMax: dependenciesMax });
+	/** The last two answers for each dependency that is a service. */
+	readonly #received = new BoundedMap<string, Answers>({ entriesMax: dependenciesMax });
 
 	constructor(clock: Clock) {
 		this.#clock = clock;
@@ -26,8 +31,8 @@ export class ChangeTimes {
 
 	received(id: string, index: number): void {
 		if (useOf(id)?.Kind !== "service") return;
-		const [former] = this.#received.get(id) ?? [];
-		this.#received.set(id, [{ index, atMs: this.#clock.monotonicMs() }, former]);
+		const former = this.#received.peek(id)?.newest;
+		this.#received.set(id, { newest: { index, atMs: this.#clock.monotonicMs() }, former });
 	}
 
 	/** Records that the HAProxies have the servers of a backend. Times are by the clock's `monotonicMs`. */
@@ -71,9 +76,11 @@ export class ChangeTimes {
 				commands = [];
 				for (const { id } of used) {
 					// An answer that arrived during the execution is in the next one.
-					const answer = this.#received.get(id)?.find((each) => each !== undefined && each.atMs <= startedMs);
-					if (answer === undefined) continue;
-					const since = written.get(id);
+					const answers = this.#received.peek(id);
+					const answer = answers !== undefined && answers.newest.atMs <= startedMs ? answers.newest : answers?.former;
+					if (answer === undefined || answer.atMs > startedMs) continue;
+					const since = written.peek(id);
+					if (since === answer.index) continue;
 					written.set(id, answer.index);
 					if (result.changed && since !== undefined && answer.index > since)
 						commands.push(...this.#rendered(id, target, { since, ...answer }));

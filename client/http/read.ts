@@ -68,13 +68,8 @@ export async function readAnswer(
 	query: Readonly<Record<string, QueryValue>> = {},
 	alsoStatus?: number,
 ): Promise<Answer> {
-	const request = {
-		path,
-		// For events, the caller passes the exact index, which a number cannot represent.
-		query: { ...query, ...queryOf(options), ...(query["index"] === undefined ? {} : { index: query["index"] }) },
-		...callOptions(options),
-		...timeoutOf(options),
-	};
+	const { token, datacenter, signal } = options;
+	const request = { path, query: queryOf(query, options), token, datacenter, signal, timeoutMs: timeoutOf(options) };
 	if (alsoStatus === undefined) return requester.call(request);
 	const answer = await requester.request(request);
 	if (answer.status === alsoStatus || (answer.status >= 200 && answer.status < 300)) return answer;
@@ -125,10 +120,11 @@ function number(text: string | undefined): number {
 	return text !== undefined && /^\d+$/.test(text) ? Number(text) : 0;
 }
 
-function queryOf(options: ReadOptions): Record<string, QueryValue> {
+function queryOf(own: Readonly<Record<string, QueryValue>>, options: ReadOptions): Record<string, QueryValue> {
 	const blocking = options.index !== undefined && options.index > 0;
-	return {
-		index: blocking ? options.index : undefined,
+	return Object.assign({}, own, {
+		// For events, the caller passes the exact index, which a number cannot represent.
+		index: own["index"] ?? (blocking ? options.index : undefined),
 		wait: options.waitMs === undefined ? undefined : `${Math.round(options.waitMs)}ms`,
 		consistent: options.consistency === "consistent",
 		stale: options.consistency === "stale",
@@ -138,13 +134,13 @@ function queryOf(options: ReadOptions): Record<string, QueryValue> {
 				? undefined
 				: Object.entries(options.nodeMeta).map(([key, value]) => `${key}:${value}`),
 		filter: options.filter,
-	};
+	});
 }
 
-function timeoutOf(options: ReadOptions): { readonly timeoutMs?: number } {
-	if (options.timeoutMs !== undefined) return { timeoutMs: options.timeoutMs };
-	if (options.index === undefined || options.index <= 0) return {};
+function timeoutOf(options: ReadOptions): number | undefined {
+	if (options.timeoutMs !== undefined) return options.timeoutMs;
+	if (options.index === undefined || options.index <= 0) return undefined;
 	const waitMs = options.waitMs ?? waitMsDefault;
 	// The agent adds up to one sixteenth to the wait, so that not all callers return at the same time.
-	return { timeoutMs: waitMs + waitMs / 16 + graceMs };
+	return waitMs + waitMs / 16 + graceMs;
 }

@@ -169,7 +169,8 @@ function headersOf(request: RequestOptions, options: ClientOptions, ownToken: ()
 
 function queryText(query: Readonly<Record<string, QueryValue>>): string {
 	const parts: string[] = [];
-	for (const [name, value] of Object.entries(query)) {
+	for (const name of Object.keys(query)) {
+		const value = query[name];
 		if (value === undefined || value === false) continue;
 		if (value === true) parts.push(encodeURIComponent(name));
 		else {

@@ -1,8 +1,13 @@
 import { compareUtf8 } from "../../lib/json/index.ts";
 
-/** Returns a sorted copy. */
+/** Returns the texts in order, without changing the list. */
 export function sortedTexts(texts: readonly string[] | null | undefined): readonly string[] {
-	return [...(texts ?? [])].sort(compareUtf8);
+	const list = texts ?? [];
+	// Most lists are short and already in order, and `sort` has a high cost for each call.
+	for (let at = 1; at < list.length; at++) {
+		if (compareUtf8(list[at - 1] as string, list[at] as string) > 0) return [...list].sort(compareUtf8);
+	}
+	return list;
 }
 
 /** Returns a function that compares records by the first of `keys` in which they differ. */

@@ -1,8 +1,9 @@
 import { isMaintenanceCheck, type ServiceEntry } from "../../lib/api/index.ts";
 import { DiscoError } from "../../lib/errors.ts";
+import { compareUtf8 } from "../../lib/json/index.ts";
 import { checkRecord } from "./check.ts";
 import { answered, type Dependency, withDatacenter } from "./dependency.ts";
-import { byFields, sortedTexts } from "./order.ts";
+import { sortedTexts } from "./order.ts";
 import { dependencyId, grammarOf, marked, matchArgument, pieces } from "./query-text.ts";
 import type { ServiceInstanceRecord, ServiceStatus } from "./records.ts";
 
@@ -70,11 +71,11 @@ function queryDependency(kind: "service" | "connect", query: ServiceQuery): Depe
 		id: dependencyId(`health.${kind}`, queryText(query)),
 		async fetch({ client }, options) {
 			const how = {
+				// The API can apply only this filter, because it treats maintenance as critical.
+				passing: query.wanted.length === 1 && query.wanted[0] === "passing",
 				...withDatacenter(options, query.datacenter),
 				...(query.tag === undefined ? {} : { tags: [query.tag] }),
 				...(query.near === undefined ? {} : { near: query.near }),
-				// The API can apply only this filter, because it treats maintenance as critical.
-				passing: query.wanted.join() === "passing",
 			};
 			const answer = await (kind === "service"
 				? client.health.service(query.name, how)
@@ -119,16 +120,13 @@ function queryText({ tag, name, datacenter, near, wanted }: ServiceQuery): strin
 
 /** Converts the API's entries to records, filtered and sorted. Pure. */
 function instancesOf(entries: readonly ServiceEntry[], query: Pick<ServiceQuery, "near" | "wanted">) {
-	const records = entries
-		.map(instanceRecord)
-		.filter(({ Status }) => query.wanted.includes("any") || query.wanted.includes(Status));
-	if (query.near !== undefined) return records;
-	return records.sort(
-		byFields(
-			({ Node }) => Node,
-			({ ID }) => ID,
-		),
-	);
+	const all = entries.map(instanceRecord);
+	const records = query.wanted.includes("any") ? all : all.filter(({ Status }) => query.wanted.includes(Status));
+	return query.near === undefined ? records.sort(byNodeAndId) : records;
+}
+
+function byNodeAndId(a: ServiceInstanceRecord, b: ServiceInstanceRecord): number {
+	return compareUtf8(a.Node, b.Node) || compareUtf8(a.ID, b.ID);
 }
 
 function instanceRecord({ Node: node, Service: service, Checks: checks }: ServiceEntry): ServiceInstanceRecord {
@@ -153,11 +151,10 @@ function instanceRecord({ Node: node, Service: service, Checks: checks }: Servic
 
 /** Returns the worst status, in the order maintenance, critical, warning, passing. A service without checks is passing. */
 export function worstStatus(checks: readonly { readonly CheckID: string; readonly Status: string }[]): ServiceStatus {
-	if (checks.some(({ CheckID }) => isMaintenanceCheck(CheckID))) {
-		return "maintenance";
+	let worst: ServiceStatus = "passing";
+	for (const { CheckID, Status } of checks) {
+		if (isMaintenanceCheck(CheckID)) return "maintenance";
+		if (Status === "critical" || (Status === "warning" && worst === "passing")) worst = Status;
 	}
-	for (const status of ["critical", "warning"] as const) {
-		if (checks.some(({ Status }) => Status === status)) return status;
-	}
-	return "passing";
+	return worst;
 }

@@ -17,27 +17,27 @@ export function servicesDependency(text: string): Dependency {
 		id: dependencyId("catalog.services", marked("@", datacenter)),
 		async fetch({ client }, options) {
 			const answer = await client.catalog.services(withDatacenter(options, datacenter));
-			const records: ServiceNameRecord[] = Object.entries(answer.value).map(([Name, tags]) => ({
-				Name,
-				Tags: sortedTexts(tags),
-			}));
-			former = asBefore(former, records.sort(byFields(({ Name }) => Name)));
+			former = serviceRecords(answer.value, former);
 			return answered(answer, former);
 		},
 	};
 }
 
-/** Returns `now` with the objects of `before` for equal records, or `before` itself if all are equal. */
-export function asBefore(
+/** Returns the sorted records of an answer. It reuses the records of `before` that are still right, or `before` itself if nothing has changed. */
+export function serviceRecords(
+	services: Readonly<Record<string, readonly string[]>>,
 	before: readonly ServiceNameRecord[],
-	now: readonly ServiceNameRecord[],
 ): readonly ServiceNameRecord[] {
-	const known = new Map(before.map((record) => [record.Name, record]));
-	const merged = now.map((record) => {
-		const former = known.get(record.Name);
-		return former !== undefined && sameTags(former.Tags, record.Tags) ? former : record;
-	});
-	return merged.length === before.length && merged.every((record, at) => record === before[at]) ? before : merged;
+	const kept = before.filter(
+		({ Name, Tags }) => Object.hasOwn(services, Name) && sameTags(Tags, sortedTexts(services[Name])),
+	);
+	const names = Object.keys(services);
+	if (kept.length === before.length && kept.length === names.length) return before;
+	const keptNames = new Set(kept.map(({ Name }) => Name));
+	const added = names
+		.filter((name) => !keptNames.has(name))
+		.map((Name) => ({ Name, Tags: sortedTexts(services[Name]) }));
+	return [...kept, ...added].sort(byFields(({ Name }) => Name));
 }
 
 function sameTags(left: readonly string[], right: readonly string[]): boolean {

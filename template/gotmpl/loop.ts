@@ -27,9 +27,9 @@ export function startLoop(state: State, { pipe }: Branch, value: GoValue): Loop 
 	const type = typeOf(value);
 	if (type === undefined) return undefined;
 	const inner = state.bindings.length;
-	const common = { pipe, inner, index: undefined, element: undefined };
+	const common = { pipe, inner };
 	if (type.kind === "slice") return sliceLoop(common, value);
-	if (type.kind === "map") return { ...pairLoop(common, entriesOf(value)), seenAs: interfaceElement(value) };
+	if (type.kind === "map") return pairLoop(common, entriesOf(value), interfaceElement(value));
 	if (type.kind === "chan") return isNilValue(value) ? undefined : pairLoop(common, received(value, type.elem));
 	if (type.kind === "func" && type.yields !== 0) {
 		if (type.yields === 1) refusePair(state, pipe, value, "");
@@ -42,19 +42,22 @@ export function startLoop(state: State, { pipe }: Branch, value: GoValue): Loop 
 	return fail(state, `range can't iterate over ${plainText(value)}`);
 }
 
-type Common = Pick<Loop, "pipe" | "inner" | "index" | "element">;
+type Common = Pick<Loop, "pipe" | "inner">;
 
 function interfaceElement(value: GoValue): GoType | undefined {
 	const elem = elementType(value);
 	return elem.kind === "interface" ? elem : undefined;
 }
 
-function sliceLoop(common: Common, value: GoValue): Loop {
+function sliceLoop({ pipe, inner }: Common, value: GoValue): Loop {
 	const items = itemsOf(value);
 	const elem = elementType(value);
 	let at = 0;
 	const loop: Loop = {
-		...common,
+		pipe,
+		inner,
+		index: undefined,
+		element: undefined,
 		seenAs: interfaceElement(value),
 		next() {
 			if (at >= items.length) return false;
@@ -66,11 +69,14 @@ function sliceLoop(common: Common, value: GoValue): Loop {
 	return loop;
 }
 
-function pairLoop(common: Common, pairs: Iterable<Pair>): Loop {
+function pairLoop({ pipe, inner }: Common, pairs: Iterable<Pair>, seenAs?: GoType): Loop {
 	const source = pairs[Symbol.iterator]();
 	return {
-		...common,
-		seenAs: undefined,
+		pipe,
+		inner,
+		index: undefined,
+		element: undefined,
+		seenAs,
 		next() {
 			const { done, value } = source.next();
 			if (done === true) return false;

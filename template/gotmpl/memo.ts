@@ -71,19 +71,21 @@ export function newMemo(
 		const allowed = (inner: Branch) => captures(inner) !== undefined;
 		return capturedBy(loop, definitions, (name) => isPure(name) || reads.isRead(name), allowed);
 	});
-	/** Keyed by list, so that the texts are freed together with the data. */
-	const byList = new WeakMap<object, Map<Branch, CachedLoop>>();
+	/** The inner maps are keyed by list, so that the texts are freed together with the data. */
+	const byLoop = new Map<Branch, WeakMap<object, CachedLoop>>();
 	return {
 		captures,
 		turnCaptures,
 		reads,
 		recall(loop, over, captured) {
-			const cached = byList.get(over)?.get(loop);
-			return cached?.captured.every((value, position) => value === captured[position]) === true ? cached : undefined;
+			const cached = byLoop.get(loop)?.get(over);
+			if (cached === undefined) return undefined;
+			for (let at = 0; at < captured.length; at++) if (cached.captured[at] !== captured[at]) return undefined;
+			return cached;
 		},
 		keep(loop, over, cached) {
-			const loops = byList.get(over) ?? new Map<Branch, CachedLoop>();
-			byList.set(over, loops.set(loop, cached));
+			const byList = byLoop.get(loop) ?? new WeakMap<object, CachedLoop>();
+			byLoop.set(loop, byList.set(over, cached));
 		},
 	};
 }

@@ -59,19 +59,26 @@ export function createRecorder(
 	},
 ): Recorder {
 	let lookup: Lookup = () => undefined;
-	let used = new Map<string, Dependency>();
+	/** The dependencies of this execution and of the one before, by id. The map is kept, because most executions use the same ones again. */
+	const uses = new Map<string, Use>();
+	let execution = 0;
+	let used: Dependency[] = [];
 	let missing = new Map<string, Dependency>();
 	let scratch = new Map<string, GoValue>();
-	let places = new Map<string, AnyPlace>();
 	let lastCall: AnyPlace = 0;
 	let noted: Noted[] | undefined;
 	const warned = new BoundedMap<string, true>({ entriesMax: warnedMax });
 
 	function data(dependency: Dependency): unknown {
 		const { id } = dependency;
-		if (!used.has(id)) {
-			used.set(id, dependency);
-			places.set(id, lastCall);
+		const use = uses.get(id);
+		if (use?.execution !== execution) {
+			used.push(dependency);
+			if (use === undefined) uses.set(id, { execution, place: lastCall });
+			else {
+				use.execution = execution;
+				use.place = lastCall;
+			}
 		}
 		const received = lookup(dependency);
 		if (received === undefined) missing.set(id, dependency);
@@ -97,7 +104,7 @@ export function createRecorder(
 				warned.set(text, true);
 				world.log.warn(text);
 			},
-			dataInUse: (dependency) => (used.has(dependency.id) ? data(dependency) : undefined),
+			dataInUse: (dependency) => (uses.get(dependency.id)?.execution === execution ? data(dependency) : undefined),
 			lacksReads: () => [...missing.values()].some(({ vault }) => vault?.data === undefined),
 			isWritten: (text) => options.text.includes(`"${text}"`) || options.text.includes(`\`${text}\``),
 			execute: options.executeNamed,
@@ -123,29 +130,35 @@ export function createRecorder(
 		},
 		async render(received, execute) {
 			lookup = received;
-			used = new Map();
+			execution++;
+			used = [];
 			missing = new Map();
 			scratch = new Map();
-			places = new Map();
 			noted = undefined;
 			const result = await attempt(execute);
-			const found = places;
+			if (uses.size > used.length) for (const [id, use] of uses) if (use.execution !== execution) uses.delete(id);
 			return {
-				used: [...used.values()],
+				used,
 				missing: [...missing.values()],
 				result,
 				placeOf(id) {
-					const place = found.get(id);
+					const place = uses.get(id)?.place;
 					if (typeof place === "number") return placeAt(options.text, place);
 					return place !== undefined && "source" in place ? placeAt(place.source.text, place.offset) : place;
 				},
 				sourceOf(id) {
-					const place = found.get(id);
+					const place = uses.get(id)?.place;
 					return typeof place === "object" && "source" in place ? place.source.path : undefined;
 				},
 			};
 		},
 	};
+}
+
+/** The last execution that used a dependency, and where it did so first. */
+interface Use {
+	execution: number;
+	place: AnyPlace;
 }
 
 /** One read of a dependency. */

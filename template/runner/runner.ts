@@ -33,6 +33,8 @@ class PassRunner implements Runner {
 	#isDue = true;
 	#wake: (() => void) | undefined;
 	#end: RunnerEnd | undefined;
+	/** The dependencies of each template when unused watches were last released. */
+	#watchedIds: readonly ReadonlySet<string>[] = [];
 	#waitingNotice: Timer | undefined;
 	/**
 	 * The first error of a command that did not end the runner. With `once`, the runner ends with this error after everything
@@ -188,6 +190,11 @@ class PassRunner implements Runner {
 
 	#releaseUnused(): void {
 		const alive = this.#states.filter(({ dead }) => dead === undefined);
+		const before = this.#watchedIds;
+		this.#watchedIds = alive.map(({ usedIds }) => usedIds);
+		const isSame = before.length === alive.length && before.every((ids, at) => ids === this.#watchedIds[at]);
+		// With `sharing`, the watched part of the dependencies also changes with the leader.
+		if (isSame && this.#settings.sharing === undefined) return;
 		const used = new Set(alive.flatMap((state) => this.#watchedBy(state).map(({ id }) => id)));
 		for (const id of this.#settings.watches.release(used)) this.#data.forget(id);
 	}

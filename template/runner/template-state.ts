@@ -96,6 +96,11 @@ export class TemplateState {
 		return this.#staleness?.stale() === true;
 	}
 
+	/** The ids of `used`. This stays the same object while executions use the same dependencies. */
+	get usedIds(): ReadonlySet<string> {
+		return this.#usedIds;
+	}
+
 	uses(id: string): boolean {
 		return this.#usedIds.has(id);
 	}
@@ -116,8 +121,8 @@ export class TemplateState {
 		const rendering = await template.execute((dependency) => data.get(dependency.id), pacer);
 		this.#executedAtMs = clock.monotonicMs();
 		this.#executionMs = this.#executedAtMs - beganAtMs;
+		if (!haveSameIds(this.#used, rendering.used)) this.#usedIds = new Set(rendering.used.map(({ id }) => id));
 		this.#used = rendering.used;
-		this.#usedIds = new Set(rendering.used.map(({ id }) => id));
 		this.#rendering = rendering;
 		this.#pending = new Set(rendering.missing.map(({ id }) => id));
 		// Only now is it known which of the new data this template uses.
@@ -263,6 +268,10 @@ export class TemplateState {
 		this.#partial?.cancel();
 		this.#partial = undefined;
 	}
+}
+
+function haveSameIds(left: readonly Dependency[], right: readonly Dependency[]): boolean {
+	return left.length === right.length && left.every(({ id }, at) => id === right[at]?.id);
 }
 
 function placeOf(template: Template, rendering: Rendering, id: string): string {

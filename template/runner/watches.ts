@@ -86,6 +86,7 @@ export function createWatches(settings: WatchSettings): Watches {
 		const abort = new AbortController();
 		const pulse: Pulse = {
 			dueMs: Number.POSITIVE_INFINITY,
+			hasEnded: false,
 			beat(pauseMs = 0) {
 				pulse.dueMs = settings.clock.monotonicMs() + pauseMs + longestReadMs;
 			},
@@ -99,7 +100,7 @@ export function createWatches(settings: WatchSettings): Watches {
 		look = settings.clock.after(lookEveryMs, lookForHanging);
 		const nowMs = settings.clock.monotonicMs();
 		for (const { dependency, abort, pulse } of [...running.values()]) {
-			if (nowMs < pulse.dueMs) continue;
+			if (pulse.hasEnded || nowMs < pulse.dueMs) continue;
 			abort.abort(stopped);
 			begin(dependency);
 			settings.onHang(dependency);
@@ -128,7 +129,7 @@ export function createWatches(settings: WatchSettings): Watches {
 			look?.cancel();
 			const all = [...running.values()];
 			running.clear();
-			for (const { abort } of all) abort.abort(stopped);
+			for (const { abort, pulse } of all) if (!pulse.hasEnded) abort.abort(stopped);
 			order.close();
 			await Promise.all(all.map(({ ended }) => ended));
 		},
@@ -146,6 +147,7 @@ interface Running {
 interface Pulse {
 	/** The watch hangs if `beat` is not called before this time. */
 	dueMs: number;
+	hasEnded: boolean;
 	/** Called when a read begins now, or after the given pause. */
 	beat(pauseMs?: number): void;
 }
@@ -209,8 +211,7 @@ async function follow(
 		const suffix = retries > 0 ? ` (exceeded maximum retries: ${retries})` : "";
 		settings.onFailed(dependency, new DiscoError(error.code, `${dependency.id}: ${error.message}${suffix}`));
 	} finally {
-		// A watch that has ended does not hang.
-		pulse.dueMs = Number.POSITIVE_INFINITY;
+		pulse.hasEnded = true;
 	}
 }
 
@@ -222,13 +223,14 @@ interface Query {
 
 async function read(dependency: Dependency, settings: WatchSettings, query: Query, pulse: Pulse) {
 	const stale = settings.maxStaleMs > 0;
-	let fetched = await settings.fetch(dependency, { ...query, consistency: stale ? "stale" : "default" });
+	const { index, waitMs, signal } = query;
+	let fetched = await settings.fetch(dependency, { index, waitMs, signal, consistency: stale ? "stale" : "default" });
 	if (stale && fetched.lastContactMs > settings.maxStaleMs) {
 		pulse.beat();
-		fetched = await settings.fetch(dependency, { ...query, consistency: "default" });
+		fetched = await settings.fetch(dependency, { index, waitMs, signal, consistency: "default" });
 	}
 	if (fetched.value === undefined && settings.errOnFailedLookup && query.index > 0) {
 		throw new DiscoError("LOOKUP_FAILED", "does not exist");
 	}
-	return { ...fetched, knownLeader: true };
+	return { knownLeader: true, ...fetched };
 }
