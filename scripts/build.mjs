@@ -65,7 +65,6 @@ const fastifyExtras = {
 
 const common = {
 	outdir: "dist",
-	metafile: true,
 	write: false,
 	bundle: true,
 	platform: "node",
@@ -83,6 +82,8 @@ const small = { write: false, bundle: true, platform: "node", format: "cjs", tar
 const lazyModules =
 	/var\s(import_\w+)=\s?require\(\s?"(node:(?:child_process|crypto|dns\/promises|http|os|readline|tls|worker_threads|zlib))"\);/g;
 
+// With Go's default, esbuild spends much of its time on garbage collection.
+process.env.GOGC ??= "400";
 const only = process.argv.slice(2);
 mkdirSync("dist", { recursive: true });
 write("package.json", `${JSON.stringify({ type: "commonjs" })}\n`);
@@ -103,9 +104,9 @@ if (only.length === 0 && existsSync("client/index.ts")) {
 		mkdirSync(`dist/${folder}`, { recursive: true });
 		write(`${folder}/package.json`, `${JSON.stringify({ type: "module" })}\n`);
 	}
-	execFileSync(process.execPath, ["node_modules/typescript/bin/tsc", "-p", "tsconfig.build.json"], {
-		stdio: "inherit",
-	});
+	// Lint checks the types. The run is so short that optimizing the compiler would cost more than it saves.
+	const compiler = ["--max-opt=1", "node_modules/typescript/bin/tsc", "-p", "tsconfig.build.json", "--noCheck"];
+	execFileSync(process.execPath, compiler, { stdio: "inherit" });
 }
 if (only.length === 0 || only.includes("ui")) await buildUi();
 if (process.stderr.isTTY) console.error(`built dist/ in ${Date.now() - started} ms`);
