@@ -131,7 +131,7 @@ function curveOf(given: string): string | undefined {
 	const name = Object.hasOwn(curves, key) ? curves[key] : undefined;
 	if (name === undefined) return undefined;
 	try {
-		createSecureContext({ ecdhCurve: name });
+		createSecureContext({ ca: [], ecdhCurve: name });
 		return name;
 	} catch {
 		return undefined;

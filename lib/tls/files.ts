@@ -61,7 +61,8 @@ export function readTlsFiles(tls: InterfaceTls): TlsFiles {
 		...(cert === undefined || key === undefined ? {} : { cert, key }),
 	};
 	try {
-		createSecureContext(files);
+		// Without `ca`, Node would parse its own list of authorities, which takes a tenth of an agent's start.
+		createSecureContext({ ca: [], ...files });
 	} catch (error) {
 		throw invalid(
 			`${tls.certFile} and ${tls.keyFile} cannot be used together: ${errorMessage(error)}; create another certificate and key`,
