@@ -1,6 +1,6 @@
+import { resolve } from "node:path";
 import { defineConfig } from "vitest/config";
 import { ListedOrder } from "./scripts/test/sequencer.ts";
-import { bundled } from "./test/support/bundled.ts";
 import { toolsPath } from "./test/support/tools.ts";
 
 // A project says how its files are loaded. test/suites.json says which command runs them.
@@ -20,6 +20,10 @@ export default defineConfig({
 	test: {
 		// scripts/test/lane.ts sets the variable, because projects ignore --maxWorkers.
 		maxWorkers: Number(process.env["DISCO_TEST_WORKERS"] ?? 2),
+		pool: "forks",
+		// Node imports the files itself. Vite's runner would make each use of an import a call of a getter. `vi.mock` does not work this way.
+		experimental: { viteModuleRunner: false, nodeLoader: false },
+		execArgv: ["--enable-source-maps", "--import", resolve("test/support/load-typescript.mjs")],
 		testTimeout: timeoutMs,
 		hookTimeout: timeoutMs,
 		// Consul would ask its makers for a newer version.
@@ -35,12 +39,9 @@ export default defineConfig({
 		projects: [
 			{
 				extends: true,
-				// Bundling takes longer than the short forms of the simulations gain from it.
-				plugins: isLong ? [bundled(/\.sim\.ts$/)] : [],
 				test: {
 					name: "unit",
-					pool: "threads",
-					// Files share the modules of their thread, because loading them again for each file takes longer than the tests.
+					// Files share the modules of their process, because loading them again for each file takes longer than the tests.
 					isolate: false,
 					include: [`${sources}/**/*.{test,sim}.ts`, "test/fuzz/**/*.test.ts"],
 					setupFiles: [propertySeed],
@@ -50,7 +51,6 @@ export default defineConfig({
 				extends: true,
 				test: {
 					name: "e2e",
-					pool: "forks",
 					// Files share the modules of their process, and with them the counter of test/support/addresses.ts.
 					isolate: false,
 					include: ["test/**/*.test.ts"],
@@ -61,7 +61,6 @@ export default defineConfig({
 				extends: true,
 				test: {
 					name: "docker",
-					pool: "forks",
 					include: ["test/docker/**/*.test.ts"],
 					testTimeout: Math.max(timeoutMs, 300_000),
 					hookTimeout: Math.max(timeoutMs, 300_000),

@@ -1,30 +1,27 @@
 import { spawnSync } from "node:child_process";
-import { mkdirSync, mkdtempSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
+import fs, { mkdirSync, mkdtempSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
+import { syncBuiltinESMExports } from "node:module";
 import { hostname, tmpdir } from "node:os";
 import { join } from "node:path";
-import { afterAll, describe, expect, it, vi } from "vitest";
+import { describe, expect, it, onTestFinished } from "vitest";
 import { silentLogger } from "../../lib/log/index.ts";
+import { openDataFolder } from "./data-folder.ts";
 
-const hidden = vi.hoisted(() => ({ proc: false }));
-vi.mock("node:fs", async (original) => {
-	const fs = await original<typeof import("node:fs")>();
-	const isHidden = (path: unknown) => hidden.proc && String(path).startsWith("/proc/");
-	return {
-		...fs,
-		existsSync: (path: string) => !isHidden(path) && fs.existsSync(path),
-		readFileSync: (path: string, ...rest: []) => {
-			if (isHidden(path)) throw Object.assign(new Error("no such file"), { code: "ENOENT" });
-			return fs.readFileSync(path, ...rest);
-		},
-	};
-});
-
-// Test files share the modules of their thread. These are loaded again with the changed `node:fs`, and forgotten at the end.
-vi.resetModules();
-afterAll(() => {
-	vi.resetModules();
-});
-const { openDataFolder } = await import("./data-folder.ts");
+/** Hides /proc, which a Mac does not have, until the end of the test. */
+function hideProc(): void {
+	const { existsSync, readFileSync } = fs;
+	const isHidden = (path: unknown) => String(path).startsWith("/proc/");
+	fs.existsSync = (path) => !isHidden(path) && existsSync(path);
+	fs.readFileSync = ((path: string, ...rest: []) => {
+		if (isHidden(path)) throw Object.assign(new Error("no such file"), { code: "ENOENT" });
+		return readFileSync(path, ...rest);
+	}) as typeof readFileSync;
+	syncBuiltinESMExports();
+	onTestFinished(() => {
+		Object.assign(fs, { existsSync, readFileSync });
+		syncBuiltinESMExports();
+	});
+}
 
 const open = (folder: string) => openDataFolder(folder, "", async () => undefined, silentLogger);
 
@@ -39,7 +36,7 @@ describe("the lock of a data folder", () => {
 		["that has ended, on this machine", { host: hostname(), pid: endedPid() }, false, false],
 		["that has ended, on a Mac whose name has changed", { host: "other", pid: endedPid() }, true, false],
 	])("held by a process %s", async (_, holder, isMac, refuses) => {
-		hidden.proc = isMac;
+		if (isMac) hideProc();
 		const folder = mkdtempSync(join(tmpdir(), "disco-lock-"));
 		writeFileSync(join(folder, "lock"), JSON.stringify({ pid: process.ppid, started: "", ...holder }));
 		const opened = open(folder);
@@ -71,7 +68,6 @@ it.each([
 	["null", "null"],
 	["empty", ""],
 ])("takes over a lock file that is %s", async (_, text) => {
-	hidden.proc = false;
 	const folder = mkdtempSync(join(tmpdir(), "disco-lock-"));
 	writeFileSync(join(folder, "lock"), text);
 	(await open(folder)).release();
