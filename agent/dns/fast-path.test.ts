@@ -83,7 +83,7 @@ describe("the fast path", () => {
 				answered++;
 				expect(ours.toString("hex")).toBe(theirs?.toString("hex"));
 			}),
-			{ numRuns: 300 },
+			{ numRuns: process.env["DISCO_LONG"] === undefined ? 120 : 300 },
 		);
 		// The general path answers the others, mostly names without records of the type.
 		expect(answered / asked).toBeGreaterThan(0.4);

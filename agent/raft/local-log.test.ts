@@ -255,8 +255,9 @@ describe("the local log", () => {
 });
 
 describe("crashes at random moments", () => {
-	it("lose no acknowledged entry and apply nothing that was not proposed, over 1,000 seeds", async () => {
-		for (let seed = 0; seed < 1000; seed++) await crashRounds(seed);
+	it("lose no acknowledged entry and apply nothing that was not proposed", async () => {
+		const seedCount = process.env["DISCO_LONG"] === undefined ? 250 : 1_000;
+		for (let seed = 0; seed < seedCount; seed++) await crashRounds(seed);
 	});
 });
 

@@ -91,11 +91,12 @@ async function runSeed(seed: number): Promise<{ readonly hash: string; readonly 
 
 it("two nodes deliver every parcel through loss, partitions and crashes; the same seed is the same run", async () => {
 	const hashes = new Set<string>();
-	for (let seed = 1; seed <= 20; seed++) {
+	const seedCount = process.env["DISCO_LONG"] === undefined ? 5 : 20;
+	for (let seed = 1; seed <= seedCount; seed++) {
 		const first = await runSeed(seed);
 		expect(first.events).toBeGreaterThan(100);
 		expect(await runSeed(seed)).toEqual(first);
 		hashes.add(first.hash);
 	}
-	expect(hashes.size).toBe(20);
+	expect(hashes.size).toBe(seedCount);
 });

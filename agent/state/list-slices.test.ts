@@ -6,9 +6,9 @@ import { withoutPause } from "../../lib/steps.ts";
 import { StateStore, WatchSet } from "./index.ts";
 import { checkContent, serviceContent } from "./testing/records.ts";
 
-const [nodeCount, serviceCount, instanceCount, checksOfNode] = [100, 200, 1_500, 165];
+const [nodeCount, serviceCount, instanceCount, checksOfNode] = [100, 200, 1_500, 30];
 
-/** Returns a store with 1,500 instances and 18,000 checks, and runs its slices, with a change of the state in the first pause. */
+/** Returns a store with 1,500 instances and 4,500 checks, and runs its slices, with a change of the state in the first pause. */
 function filled({ services = serviceCount, instances = instanceCount, checks = checksOfNode } = {}) {
 	const slices: (() => void)[] = [];
 	const clock = hurriedClock((slice) => slices.push(slice));

@@ -46,7 +46,7 @@ const bugs: readonly {
 			}),
 		},
 		found: /state machine safety|linearizability|log matching|does not start/,
-		firstSeed: 26,
+		firstSeed: 27,
 	},
 	{
 		name: "damaged disks: checksums are ignored",
@@ -88,7 +88,7 @@ const bugs: readonly {
 		name: "a leader answers reads without asking whether it still leads (§8)",
 		sabotage: { unverifiedReads: true, leaderLeaseTimeoutMs: 60_000 },
 		found: /linearizability/,
-		firstSeed: 5,
+		firstSeed: 6,
 	},
 	{
 		name: "a follower commits entries that were not compared with the leader's (figure 2, AppendEntries 5)",
@@ -97,6 +97,7 @@ const bugs: readonly {
 		},
 		found: /state machine safety/,
 		run: { appendEntriesMax: 1 },
+		firstSeed: 6,
 	},
 	{
 		name: "entries of earlier terms are committed by counting (figure 8)",

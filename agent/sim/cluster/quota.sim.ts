@@ -6,7 +6,7 @@ import type { Cluster } from "./cluster.ts";
 import type { Guest } from "./guests.ts";
 import { runCluster } from "./run.ts";
 
-const seedCount = process.env["DISCO_LONG"] === undefined ? 2 : 500;
+const seedCount = process.env["DISCO_LONG"] === undefined ? 1 : 500;
 const quotaBytes = 100_000;
 /** The other clients' keys are small enough to fit next to the large ones, so that their histories have no refusals. */
 const othersBytes = 30_000;

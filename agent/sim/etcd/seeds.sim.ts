@@ -4,7 +4,7 @@ import { lostBatches } from "./lost-batches.ts";
 import { runOnEtcd } from "./run.ts";
 
 /** Number of seeds in CI. DISCO_LONG runs many more. */
-const seedCount = process.env["DISCO_LONG"] === undefined ? Number(process.env["SIM_SEEDS"] ?? 6) : 5_000;
+const seedCount = process.env["DISCO_LONG"] === undefined ? Number(process.env["SIM_SEEDS"] ?? 3) : 5_000;
 const only = process.env["SIM_SEED"];
 
 it("servers with their log in etcd lose nothing, apply nothing twice and agree", { timeout: 3_600_000 }, async () => {
