@@ -5,10 +5,13 @@
 #   haproxy:3.2-trixie      HAProxy 3.2 of `npm run tools`, busybox, and the libraries that Node needs (as in the real image)
 #   busybox:static
 #
+# With `--run-only`, it leaves out what only a build of our images needs: npm, its cache and HAProxy.
 # Uses DOCKER_HOST, and does not change images that exist. Needs the programs of `npm run tools`.
 set -euo pipefail
 cd "$(dirname "$0")/.."
 
+builds() { [ "$purpose" != --run-only ]; }
+purpose=${1:-}
 work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT
 
@@ -49,6 +52,19 @@ base() {
 	printf 'root:x:0:\nnode:x:1000:\nhaproxy:x:99:\n' >"$root/etc/group"
 }
 
+# add_npm ROOT: adds npm, which installs from its cache.
+add_npm() {
+	local root=$1 npm_folder
+	npm_folder=$(dirname "$(dirname "$(readlink -f "$(command -v npm)")")")
+	mkdir -p "$root/usr/local/lib/node_modules"
+	cp -aL "$npm_folder" "$root/usr/local/lib/node_modules/npm"
+	ln -s ../lib/node_modules/npm/bin/npm-cli.js "$root/usr/local/bin/npm"
+	node scripts/docker-npm-cache.mjs "$npm_folder" "$root/root/.npm"
+	# npm chooses between the packages for glibc and for musl by this file.
+	if [ -f /usr/bin/ldd ]; then cp -L /usr/bin/ldd "$root/usr/bin/"; fi
+	printf 'offline=true\nupdate-notifier=false\nregistry=%s\n' "$(npm config get registry)" >"$root/root/.npmrc"
+}
+
 missing() { ! docker image inspect "$1" >/dev/null 2>&1; }
 
 import() {
@@ -67,19 +83,12 @@ if missing node:24-trixie-slim; then
 	libraries "$root" "$node_program"
 	mkdir -p "$root/home/node"
 	chown 1000:1000 "$root/home/node"
-	npm_folder=$(dirname "$(dirname "$(readlink -f "$(command -v npm)")")")
-	mkdir -p "$root/usr/local/lib/node_modules"
-	cp -aL "$npm_folder" "$root/usr/local/lib/node_modules/npm"
-	ln -s ../lib/node_modules/npm/bin/npm-cli.js "$root/usr/local/bin/npm"
-	node scripts/docker-npm-cache.mjs "$npm_folder" "$root/root/.npm"
-	# npm chooses between the packages for glibc and for musl by this file.
-	if [ -f /usr/bin/ldd ]; then cp -L /usr/bin/ldd "$root/usr/bin/"; fi
-	printf 'offline=true\nupdate-notifier=false\nregistry=%s\n' "$(npm config get registry)" >"$root/root/.npmrc"
+	if builds; then add_npm "$root"; fi
 	import "$root" node:24-trixie-slim -c 'CMD ["node"]'
 	echo "node:24-trixie-slim holds node $(node -v)"
 fi
 
-if missing haproxy:3.2-trixie; then
+if builds && missing haproxy:3.2-trixie; then
 	root=$work/haproxy
 	base "$root"
 	haproxy=${DISCO_TOOLS:-$HOME/.cache/disco-tools}/bin/haproxy-3.2

@@ -29,7 +29,8 @@ others=$(mktemp -d)
 } >"$others/output" 2>&1 &
 
 # The types of the agent, the web UI and its tests are checked with the compiler options of each (tsconfig.json).
-check "types, promises, switches, deterministic core (oxlint)" "$bin/oxlint" --type-aware --type-check --deny-warnings .
+# The type checker is a Go program, which is faster if it collects its garbage less often.
+check "types, promises, switches, deterministic core (oxlint)" env GOGC=400 "$bin/oxlint" --type-aware --type-check --deny-warnings .
 check "format and general lint (biome)" "$bin/biome" ci --colors=off --error-on-warnings .
 wait
 cat "$others/output"

@@ -45,10 +45,13 @@ async function runInEngine(
 ): Promise<number> {
 	const engine = await startEngine();
 	const variables = { ...environment, DISCO_ENGINE: engine.folder, DOCKER_BUILDKIT: "0" };
-	const scripts = ["scripts/docker-images.sh", ...(images === "images" ? ["scripts/image.sh"] : [])];
+	const scripts =
+		images === "images"
+			? [["scripts/docker-images.sh"], ["scripts/image.sh"]]
+			: [["scripts/docker-images.sh", "--run-only"]];
 	try {
 		for (const script of scripts) {
-			const exitCode = await run([...engine.inside, "bash", script], log, variables);
+			const exitCode = await run([...engine.inside, "bash", ...script], log, variables);
 			if (exitCode !== 0) return exitCode;
 		}
 		return await run([...engine.inside, ...command], log, variables);
