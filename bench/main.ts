@@ -15,7 +15,7 @@
  *   npm run bench -- dns-details      DNS compared with an empty UDP echo, 5,000 instances, TCP, under HTTP load
  *   npm run bench -- docker-path      from docker start to the replaced haproxy.cfg, step by step (needs root and dockerd)
  *
- * BENCH_ROUNDS (3) and BENCH_SECONDS (2) change the length, BENCH_MINUTES (8) the end of a run, BENCH_CORES (1,2 and all) the numbers of cores,
+ * BENCH_ROUNDS (3) and BENCH_SECONDS (2) change the length, BENCH_MINUTES (8) the end of a run, BENCH_CORES (all; also 1 and 2) the numbers of cores,
  * BENCH_SCALE (1) the amount of data for the first table, and BENCH_RESULTS (.disco/bench-table.json) the file with the figures.
  */
 import { errorMessage } from "../lib/errors.ts";
@@ -46,7 +46,8 @@ const tables = [
 const stages = tables.flatMap((table) => table.stages);
 const rows = rowsOf(stages);
 const chosenCores = process.env["BENCH_CORES"]?.split(",").map(Number);
-const settings = coreSettings(allowedCores()).filter(({ count }) => chosenCores?.includes(count) ?? true);
+const allowed = allowedCores();
+const settings = coreSettings(allowed).filter(({ count }) => (chosenCores ?? [allowed.length]).includes(count));
 const coreCounts = settings.map(({ count }) => count);
 
 /** Measurements that print their own tables. */
