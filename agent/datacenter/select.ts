@@ -18,7 +18,7 @@ export function instanceSelector(selections: Selections, criteria: InstanceCrite
 	const nodeMeta = Object.entries(criteria.nodeMeta ?? {});
 	const passing = criteria.passing ?? false;
 	if (tags.length === 0 && nodeMeta.length === 0 && !passing) return (result) => result;
-	const question = JSON.stringify([tags, nodeMeta, passing]);
+	const question = tags.length === 0 && nodeMeta.length === 0 ? "passing" : JSON.stringify([tags, nodeMeta, passing]);
 	const keep = ({ node, service, checks }: InstanceRecord) =>
 		hasTags(service.tags ?? [], tags) &&
 		nodeMeta.every(([name, value]) => node.meta?.[name] === value) &&

@@ -36,12 +36,12 @@ export interface ReadOptions extends WriteOptions {
 	/** The longest time to wait. It is already within the allowed range; the endpoint adds jitter. */
 	readonly maxWaitMs: number;
 	/** Aborted when the client has gone, so that the wait ends and uses no more memory. */
-	readonly signal?: EndSignal;
+	readonly signal?: EndSignal | undefined;
 	/**
 	 * The expression of `?filter=`. The caller applies it to the answer; the server needs it only to say whether the caller's token hides
 	 * entries that would have passed (`Answer.filteredByAcls`).
 	 */
-	readonly filter?: string;
+	readonly filter?: string | undefined;
 	/** Collects what the answer depends on, if it is read from this server's state without a wait. */
 	readonly notes?: WatchSet | undefined;
 }

@@ -37,13 +37,20 @@ export function mapJson(map: StringMap | null): Encodable {
 export function mapForm<Value>(element: Form<Value>): Form<Readonly<Record<string, Value>> | null> {
 	const { type = "", convert } = element.protobuf ?? {};
 	return {
-		json: (value) =>
-			value === null ? null : new Map(Object.entries(value).map(([name, each]) => [name, element.json(each)])),
+		json(value) {
+			if (value === null) return null;
+			const map = new Map<string, Encodable>();
+			for (const name of Object.keys(value)) map.set(name, element.json(value[name] as Value));
+			return map;
+		},
 		text(value) {
 			if (value === null) return "null";
-			const entries = Object.entries(value);
-			if (entries.length > 1) entries.sort(([a], [b]) => compareUtf8(a, b));
-			return `{${entries.map(([name, each]) => `${encodeJson(name)}:${element.text(each)}`).join(",")}}`;
+			const names = Object.keys(value);
+			if (names.length > 1) names.sort(compareUtf8);
+			let members = "";
+			for (const name of names)
+				members += `${members === "" ? "" : ","}${encodeJson(name)}:${element.text(value[name] as Value)}`;
+			return `{${members}}`;
 		},
 		decode: element.decode && decoders.mapOf(element.decode),
 		msgpack: recordOf(element.msgpack),

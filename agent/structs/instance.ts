@@ -24,14 +24,30 @@ export const healthEntryJson: RecordJson<InstanceRecord> = {
 		Service: serviceJson.shape(service),
 		Checks: checks.map(checkJson.shape),
 	}),
-	view: ({ node, service, checks }) => ({
-		Node: nodeJson.view(node),
-		Service: serviceJson.view(service),
-		Checks: checks.map(checkJson.view),
-	}),
+	view: (instance) => new HealthEntryView(instance) as unknown as Struct,
 	text: ({ node, service, checks }) =>
 		`{"Node":${nodeJson.text(node)},"Service":${serviceJson.text(service)},"Checks":[${checks.map(checkJson.text).join()}]}`,
 };
+
+class HealthEntryView {
+	readonly #instance: InstanceRecord;
+
+	constructor(instance: InstanceRecord) {
+		this.#instance = instance;
+	}
+
+	get Node(): Struct {
+		return nodeJson.view(this.#instance.node);
+	}
+
+	get Service(): Struct {
+		return serviceJson.view(this.#instance.service);
+	}
+
+	get Checks(): readonly Struct[] {
+		return this.#instance.checks.map(checkJson.view);
+	}
+}
 
 // The rest is about elements of `/v1/catalog/service/NAME`, which have the fields of both the node and the service.
 

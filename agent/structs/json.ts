@@ -25,6 +25,8 @@ interface Column {
 	readonly name: string;
 	/** The text of the name, with its colon. */
 	readonly prefix: string;
+	/** The same after a comma. */
+	readonly nextPrefix: string;
 	readonly form: Form<unknown>;
 	readonly omits: ((value: unknown) => boolean) | undefined;
 	readonly absentAs: unknown;
@@ -61,7 +63,7 @@ export function joinedJson<Item>(
 				for (const column of columns) {
 					const value = shownValue(record, column);
 					if (value === undefined) continue;
-					text += text === "" ? column.prefix + column.form.text(value) : `,${column.prefix}${column.form.text(value)}`;
+					text += (text === "" ? column.prefix : column.nextPrefix) + column.form.text(value);
 				}
 			}
 			return `{${text}}`;
@@ -102,6 +104,6 @@ function columnsOf(fields: Fields): readonly Column[] {
 	return Object.entries(fields).flatMap(([property, { name, form, omits, absentAs, kind }]) =>
 		kind === "unused" && absentAs === undefined
 			? []
-			: [{ property, name, prefix: `${JSON.stringify(name)}:`, form, omits, absentAs }],
+			: [{ property, name, prefix: `"${name}":`, nextPrefix: `,"${name}":`, form, omits, absentAs }],
 	);
 }

@@ -5,7 +5,8 @@ import type { QuickRequest } from "../quick/quick-request.ts";
 import type { EncodedBody } from "../wire/encode-body.ts";
 import type { CacheParts } from "./parts.ts";
 import { minIndexOf, notesFor } from "./questions.ts";
-import { hashOf, type Stamp } from "./versions.ts";
+import { RecentUrls } from "./recent-urls.ts";
+import type { Stamp } from "./versions.ts";
 
 const answersMax = 10_000;
 const bytesMax = 32 * 1024 * 1024;
@@ -13,8 +14,6 @@ const bytesMax = 32 * 1024 * 1024;
 const overheadBytes = 1024;
 /** Answers that were not used for this long are evicted, so that an idle agent needs no memory for them. */
 const unusedMs = 10_000;
-/** Number of places for the hashes of requested URLs: a power of 2. Several URLs can share a place. */
-const askedMax = 16_384;
 
 interface CachedAnswer {
 	readonly stamp: Stamp;
@@ -32,8 +31,7 @@ interface CachedAnswer {
 export class Answers {
 	readonly #parts: CacheParts;
 	readonly #cached = new BoundedMap<string, CachedAnswer>({ entriesMax: answersMax, weightMax: bytesMax });
-	/** The hashes of URLs that were requested. */
-	readonly #asked = new Int32Array(askedMax);
+	readonly #asked = new RecentUrls();
 	#timer: Timer | undefined;
 
 	constructor(parts: CacheParts) {
@@ -56,7 +54,7 @@ export class Answers {
 	watch(request: QuickRequest, exchange: QuickExchange): void {
 		const { question } = exchange;
 		// Blocking queries wait, also for the same answer.
-		if (question === undefined || minIndexOf(request.search) > 0 || !this.#wasAsked(request.url)) return;
+		if (question === undefined || minIndexOf(request.search) > 0 || !this.#asked.add(request.url)) return;
 		const { mayShare, versions, timerOf, clock } = this.#parts;
 		if (!mayShare()) return;
 		const notes = notesFor(request);
@@ -88,13 +86,4 @@ export class Answers {
 		}
 		this.#timer = this.#cached.size === 0 ? undefined : this.#parts.clock.after(unusedMs, this.#evictUnused);
 	};
-
-	/** Records the URL, and returns whether it was requested before. */
-	#wasAsked(url: string): boolean {
-		const hash = hashOf(url);
-		const place = (hash ^ (hash >>> 16)) & (askedMax - 1);
-		if (this.#asked[place] === hash) return true;
-		this.#asked[place] = hash;
-		return false;
-	}
 }

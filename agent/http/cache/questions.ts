@@ -23,7 +23,7 @@ export function notesFor({ search }: QuickRequest): WatchSet | undefined {
 
 /** Returns the index above which a blocking query waits for the answer's, or 0 for other queries. */
 export function minIndexOf(search: string): number {
-	if (search === "") return 0;
+	if (!search.includes("index")) return 0;
 	const text = parameterOf(search, "index") ?? "";
 	return /^\d+$/.test(text) ? Number(text) : 0;
 }
@@ -40,7 +40,7 @@ export function withWait(search: string, wait: string): string {
 	return `wait=${wait}&${search}`;
 }
 
-/** Returns the first value of a parameter. Quick connections have no queries with escapes. */
+/** Returns the first value of a parameter. Quick connections have no escapes in names, `index` or `wait`. */
 function parameterOf(search: string, name: string): string | undefined {
 	for (const pair of search.split("&")) {
 		if (pair === name) return "";

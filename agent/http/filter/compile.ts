@@ -40,8 +40,8 @@ function compile(expression: Expression, fields: Selectors, limits: Limits): Pre
 		case "match": {
 			const type = typeAt({ fields }, expression.selector);
 			if (type === undefined) throw invalid(`Selector "${expression.selector.join(".")}" is not valid`);
-			const visitor: Visitor = { test: compileMatch(expression, type, limits), work: limits.work };
-			return (value) => holds(expression, { value, type: { fields } }, 0, visitor);
+			const test = compileMatch(expression, type, limits);
+			return follow({ fields }, 0, { match: expression, test, work: limits.work });
 		}
 	}
 }
@@ -52,37 +52,43 @@ const testWork = 16;
 /** The work of starting to match a regular expression. */
 const startWork = 32;
 
-interface Visitor {
-	/** Gets the field that a selector leads to. */
+interface Selection {
+	readonly match: Match;
+	/** Gets the field that the selector leads to. */
 	readonly test: FieldTest;
 	readonly work: FilterWork;
 }
 
 /**
- * Follows the selector from position `at`. A list passes if one of its elements does, also for `!=`. A key that a map does not have counts
- * as different from every value and as empty, and it passes every regular expression (measured).
+ * Returns a test that follows the selector from position `at`. A list passes if one of its elements does, also for `!=`. A key that a map
+ * does not have counts as different from every value and as empty, and it passes every regular expression (measured).
  */
-function holds(match: Match, { value, type }: Typed, at: number, visitor: Visitor): boolean {
-	visitor.work.spend(testWork);
+function follow(type: SelectorType, at: number, selection: Selection): FieldTest {
+	const { match, test, work } = selection;
 	const name = match.selector[at];
-	if (name === undefined || typeof type !== "object") return visitor.test(value);
+	if (name === undefined || typeof type !== "object") {
+		return (value) => {
+			work.spend(testWork * (at + 1));
+			return test(value);
+		};
+	}
 	if ("list" in type) {
-		const element = type.list;
-		if (element === "string" || !Array.isArray(value)) return false;
-		return value.some((each: Encodable) => holds(match, { value: each, type: element }, at, visitor));
+		const passes = follow(type.list, at, selection);
+		return (value) => {
+			work.spend(testWork);
+			return Array.isArray(value) && value.some(passes);
+		};
 	}
 	if ("fields" in type) {
-		return holds(match, { value: memberOf(value, name), type: type.fields[name] ?? "string" }, at + 1, visitor);
+		const passes = follow(type.fields[name] ?? "string", at + 1, selection);
+		return (value) => passes(memberOf(value, name));
 	}
-	if (value instanceof Map && value.has(name)) {
-		return holds(match, { value: value.get(name), type: type.map }, at + 1, visitor);
-	}
-	return match.operator === "matches" || (match.operator === "empty") !== match.negated;
-}
-
-interface Typed {
-	readonly value: Encodable | undefined;
-	readonly type: SelectorType;
+	const passes = follow(type.map, at + 1, selection);
+	const whenAbsent = match.operator === "matches" || (match.operator === "empty") !== match.negated;
+	return (value) => {
+		work.spend(testWork);
+		return value instanceof Map && value.has(name) ? passes(value.get(name)) : whenAbsent;
+	};
 }
 
 function memberOf(value: Encodable | undefined, name: string): Encodable | undefined {
@@ -96,7 +102,7 @@ type FieldTest = (field: Encodable | undefined) => boolean;
 function compileMatch(match: Match, type: SelectorType, { budget, work }: Limits): FieldTest {
 	const { operator, negated, value = "" } = match;
 	if (operator !== "matches") {
-		const test = comparison({ ...match, operator }, type, value);
+		const test = comparison(match, operator, type);
 		return (field) => {
 			if (operator === "in") work.spend(searchWork(field));
 			return test(field) !== negated;
@@ -115,12 +121,9 @@ function searchWork(field: Encodable | undefined): number {
 	return typeof field === "string" || Array.isArray(field) ? field.length / 4 : 0;
 }
 
-function comparison(
-	match: Match & { readonly operator: Exclude<Match["operator"], "matches"> },
-	type: SelectorType,
-	value: string,
-): FieldTest {
-	switch (match.operator) {
+function comparison(match: Match, operator: Exclude<Match["operator"], "matches">, type: SelectorType): FieldTest {
+	const { value = "" } = match;
+	switch (operator) {
 		case "equal":
 			return equalTest(match, type, value);
 		case "in":
@@ -137,26 +140,21 @@ function comparison(
 }
 
 function equalTest(match: Match, type: SelectorType, value: string): FieldTest {
-	const selector = match.selector.join(".");
+	const notCoerced = (what: string) =>
+		invalid(
+			`Failed to coerce value ${JSON.stringify(value)} for selector "${match.selector.join(".")}": it is ${what}`,
+		);
 	switch (type) {
 		case "string":
 			return (field) => textOf(field) === value;
 		case "int": {
 			const wanted = wholeNumber(value);
-			if (wanted === undefined) {
-				throw invalid(
-					`Failed to coerce value ${JSON.stringify(value)} for selector "${selector}": it is a whole number`,
-				);
-			}
+			if (wanted === undefined) throw notCoerced("a whole number");
 			// Some answers omit a port of 0.
-			return (field) => BigInt(Number(field ?? 0)) === wanted;
+			return (field) => Number(field ?? 0) === wanted;
 		}
 		case "bool": {
-			if (!/^(?:1|t|T|TRUE|true|True|0|f|F|FALSE|false|False)$/.test(value)) {
-				throw invalid(
-					`Failed to coerce value ${JSON.stringify(value)} for selector "${selector}": it is true or false`,
-				);
-			}
+			if (!/^(?:1|t|T|TRUE|true|True|0|f|F|FALSE|false|False)$/.test(value)) throw notCoerced("true or false");
 			const wanted = /^[1tT]/.test(value);
 			return (field) => (field ?? false) === wanted;
 		}
@@ -173,13 +171,13 @@ function regularExpression(pattern: string, budget: Re2Budget): RE2JS {
 	}
 }
 
-function typeAt(type: SelectorType, selector: readonly string[]): SelectorType | undefined {
-	const [name, ...rest] = selector;
+function typeAt(type: SelectorType, selector: readonly string[], at = 0): SelectorType | undefined {
+	const name = selector[at];
 	if (name === undefined) return type;
 	if (typeof type !== "object") return undefined;
-	if ("list" in type) return type.list === "string" ? undefined : typeAt(type.list, selector);
+	if ("list" in type) return type.list === "string" ? undefined : typeAt(type.list, selector, at);
 	const next = "map" in type ? type.map : Object.hasOwn(type.fields, name) ? type.fields[name] : undefined;
-	return next === undefined ? undefined : typeAt(next, rest);
+	return next === undefined ? undefined : typeAt(next, selector, at + 1);
 }
 
 /** Returns a field's text. Answers may omit an empty one. */
@@ -189,14 +187,16 @@ function textOf(field: Encodable | undefined): string {
 
 /**
  * Parses a whole number like Go, which accepts several bases. Returns undefined for other texts and for numbers that need more than 64
- * bits.
+ * bits, and NaN for those that no field can be equal to, because a `number` cannot hold them.
  */
-function wholeNumber(text: string): bigint | undefined {
+function wholeNumber(text: string): number | undefined {
+	if (/^[1-9]\d{0,14}$/.test(text)) return Number(text);
 	const [, sign = "", digits = ""] = /^([+-]?)(0[xX][0-9a-fA-F]+|0[bB][01]+|0[oO]?[0-7]+|0|[1-9]\d*)$/.exec(text) ?? [];
 	if (digits === "") return undefined;
 	const value = BigInt(digits.replace(/^0[oO]?(?=[0-7])/, "0o"));
 	const signed = sign === "-" ? -value : value;
-	return BigInt.asIntN(64, signed) === signed ? signed : undefined;
+	if (BigInt.asIntN(64, signed) !== signed) return undefined;
+	return BigInt(Number(signed)) === signed ? Number(signed) : Number.NaN;
 }
 
 function sizeOf(field: Encodable | undefined): number {

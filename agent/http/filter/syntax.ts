@@ -55,9 +55,9 @@ function readNot(parser: Parser): Expression {
 	if (++parser.depth > depthMax) throw new DiscoError("FILTER_INVALID", `filter nests deeper than ${depthMax}`);
 	try {
 		if (takeWord(parser, "not")) return { kind: "not", operand: readNot(parser) };
-		if (take(parser, /\(/y) === undefined) return readMatch(parser);
+		if (!takeText(parser, "(")) return readMatch(parser);
 		const inner = readOr(parser);
-		if (take(parser, /\)/y) === undefined) throw expected(parser, '")"');
+		if (!takeText(parser, ")")) throw expected(parser, '")"');
 		return inner;
 	} finally {
 		parser.depth--;
@@ -68,43 +68,42 @@ function readNot(parser: Parser): Expression {
 function readMatch(parser: Parser): Match {
 	const start = parser.at;
 	const value = readValue(parser);
-	const membership = takeMembership(parser);
-	if (membership !== undefined)
-		return { kind: "match", operator: "in", ...membership, selector: readSelector(parser), value };
+	const negated = takeWord(parser, "not");
+	if (takeWord(parser, "in")) return { kind: "match", operator: "in", negated, selector: readSelector(parser), value };
 	parser.at = start;
-	const selector = readSelector(parser);
-	return { kind: "match", selector, ...readOperation(parser) };
+	return readOperation(parser, readSelector(parser));
 }
 
-function takeMembership(parser: Parser): { readonly negated: boolean } | undefined {
-	if (takeWord(parser, "in")) return { negated: false };
-	const start = parser.at;
-	if (takeWord(parser, "not") && takeWord(parser, "in")) return { negated: true };
-	parser.at = start;
-	return undefined;
-}
-
-function readOperation(parser: Parser): Pick<Match, "operator" | "negated" | "value"> {
-	if (take(parser, /==/y) !== undefined) return { operator: "equal", negated: false, value: readValue(parser) };
-	if (take(parser, /!=/y) !== undefined) return { operator: "equal", negated: true, value: readValue(parser) };
+function readOperation(parser: Parser, selector: readonly string[]): Match {
+	const match = (operator: MatchOperator, negated: boolean): Match => {
+		return { kind: "match", operator, negated, selector, value: readValue(parser) };
+	};
+	if (takeText(parser, "==")) return match("equal", false);
+	if (takeText(parser, "!=")) return match("equal", true);
 	if (takeWord(parser, "is")) {
 		const negated = takeWord(parser, "not");
-		if (!takeWord(parser, "empty")) throw expected(parser, '"empty" or "not empty"');
-		return { operator: "empty", negated };
+		if (!takeText(parser, "empty", /(?![a-zA-Z0-9_/.])/y)) throw expected(parser, '"empty" or "not empty"');
+		return { kind: "match", operator: "empty", negated, selector };
 	}
 	const negated = takeWord(parser, "not");
-	if (takeWord(parser, "contains")) return { operator: "in", negated, value: readValue(parser) };
-	if (takeWord(parser, "matches")) return { operator: "matches", negated, value: readValue(parser) };
+	if (takeWord(parser, "contains")) return match("in", negated);
+	if (takeWord(parser, "matches")) return match("matches", negated);
 	throw expected(parser, '"!=", "==", "contains", "in", "is", "matches" or "not"');
 }
 
 function readSelector(parser: Parser): readonly string[] {
-	const first = take(parser, /[a-zA-Z][a-zA-Z0-9_/]*/y);
+	skipSpace(parser);
+	const first = takeHere(parser, /[a-zA-Z][a-zA-Z0-9_/]*/y);
 	if (first === undefined) throw expected(parser, "a field's name");
 	const selector = [first];
 	for (;;) {
 		const next =
-			takeHere(parser, /\.([a-zA-Z0-9][a-zA-Z0-9_/]*)/y) ?? takeHere(parser, /\[\s*(?:"([^"]*)"|`([^`]*)`)\s*\]/y);
+			parser.text[parser.at] === "["
+				? takeHere(parser, /\[\s*(?:"[^"]*"|`[^`]*`)\s*\]/y)
+						?.slice(1, -1)
+						.trim()
+						.slice(1, -1)
+				: takeHere(parser, /\.[a-zA-Z0-9][a-zA-Z0-9_/]*/y)?.slice(1);
 		if (next === undefined) return selector;
 		selector.push(next);
 	}
@@ -115,7 +114,7 @@ function readValue(parser: Parser): string {
 	skipSpace(parser);
 	const quote = parser.text[parser.at];
 	if (quote === '"' || quote === "`") return readQuoted(parser, quote);
-	const bare = takeHere(parser, /([a-zA-Z][a-zA-Z0-9_/]*(?:\.[a-zA-Z0-9][a-zA-Z0-9_/]*)*|-?\d+(?:\.\d+)?(?=[\s)]|$))/y);
+	const bare = takeHere(parser, /[a-zA-Z][a-zA-Z0-9_/]*(?:\.[a-zA-Z0-9][a-zA-Z0-9_/]*)*|-?\d+(?:\.\d+)?(?=[\s)]|$)/y);
 	if (bare === undefined) throw expected(parser, "a value: a word, a number, or text in quotes");
 	return bare;
 }
@@ -123,13 +122,11 @@ function readValue(parser: Parser): string {
 function readQuoted(parser: Parser, quote: string): string {
 	// A double quote ends the text even after a backslash, and the escape is then invalid (measured). Text with double quotes has to be in
 	// backticks.
-	const pattern = quote === '"' ? /"([^"]*)"/y : /`([^`]*)`/y;
 	const start = parser.at;
-	const inner = takeHere(parser, pattern);
-	if (inner === undefined) {
-		parser.at = start;
-		throw new DiscoError("FILTER_INVALID", `${position(parser)}: unterminated text, expected ${quote}`);
-	}
+	const end = parser.text.indexOf(quote, start + 1);
+	if (end < 0) throw new DiscoError("FILTER_INVALID", `${position(parser)}: unterminated text, expected ${quote}`);
+	const inner = parser.text.slice(start + 1, end);
+	parser.at = end + 1;
 	if (quote === "`") return inner;
 	const text = unescaped(inner);
 	if (text !== undefined) return text;
@@ -146,6 +143,7 @@ const controls: Readonly<Record<string, string>> = {
 /** Decodes escapes as Go writes them. Returns undefined if one does not exist. */
 function unescaped(text: string): string | undefined {
 	if (/[\n\r]/.test(text)) return undefined;
+	if (!text.includes("\\")) return text;
 	let good = true;
 	const plain = text.replaceAll(
 		escapeForm,
@@ -161,33 +159,46 @@ function unescaped(text: string): string | undefined {
 	return good ? plain : undefined;
 }
 
+/** White space must follow a keyword, even before a parenthesis (measured). */
 function takeWord(parser: Parser, word: string): boolean {
-	// White space must follow a keyword, even before a parenthesis (measured). Only `empty` can end the expression.
-	const end = word === "empty" ? "(?![a-zA-Z0-9_/.])" : "(?=[ \\t\\r\\n])";
-	return take(parser, new RegExp(`${word}${end}`, "y")) !== undefined;
+	return takeText(parser, word, /[ \t\r\n]/y);
 }
 
-/**
- * Skips white space and takes the text that the pattern matches. Returns the first group if the pattern has one, otherwise the whole text.
- */
-function take(parser: Parser, pattern: RegExp): string | undefined {
-	const start = parser.at;
-	skipSpace(parser);
-	const taken = takeHere(parser, pattern);
-	if (taken === undefined) parser.at = start;
-	return taken;
+/** Skips white space and takes the text, if it is there and `follows` matches after it. */
+function takeText(parser: Parser, wanted: string, follows?: RegExp): boolean {
+	const start = afterSpace(parser);
+	if (!parser.text.startsWith(wanted, start)) return false;
+	const end = start + wanted.length;
+	if (follows !== undefined && !matchesAt(parser.text, end, follows)) return false;
+	parser.at = end;
+	return true;
 }
 
+/** Takes the text that a sticky pattern matches. */
 function takeHere(parser: Parser, pattern: RegExp): string | undefined {
-	pattern.lastIndex = parser.at;
-	const match = pattern.exec(parser.text);
-	if (match === null) return undefined;
+	const { text, at } = parser;
+	if (!matchesAt(text, at, pattern)) return undefined;
 	parser.at = pattern.lastIndex;
-	return match.slice(1).find((group) => group !== undefined) ?? match[0];
+	return text.slice(at, parser.at);
+}
+
+function matchesAt(text: string, at: number, pattern: RegExp): boolean {
+	pattern.lastIndex = at;
+	return pattern.test(text);
 }
 
 function skipSpace(parser: Parser): void {
-	while (/[ \t\r\n]/.test(parser.text[parser.at] ?? "")) parser.at++;
+	parser.at = afterSpace(parser);
+}
+
+function afterSpace({ text, at }: Parser): number {
+	let end = at;
+	while (end < text.length && isSpace(text.charCodeAt(end))) end++;
+	return end;
+}
+
+function isSpace(code: number): boolean {
+	return code === 0x20 || code === 0x09 || code === 0x0d || code === 0x0a;
 }
 
 function expected(parser: Parser, what: string): DiscoError {

@@ -5,14 +5,14 @@ import type { ApiRequest, Context } from "./route.ts";
 type Headers = Readonly<Record<string, string>>;
 
 /** Returns the index and leader headers of every read through the servers. */
-export function indexHeaders(answer: Answer<unknown>): Headers {
-	return {
-		...filteredHeader(answer),
+export function indexHeaders(answer: Answer<unknown>): Record<string, string> {
+	const headers = {
 		"X-Consul-Index": String(Math.max(1, answer.index)),
 		"X-Consul-Knownleader": String(answer.knownLeader),
 		"X-Consul-Lastcontact": String(Math.round(answer.lastContactMs)),
 		"X-Consul-Query-Backend": "blocking-query",
 	};
+	return answer.filteredByAcls === true ? { ...filteredHeader(answer), ...headers } : headers;
 }
 
 /** Returns the header that says that the token may not read a part of the answer. */
@@ -49,12 +49,10 @@ export function catalogHeaders(
 	request: ApiRequest,
 	context: Context,
 	options: { readonly hasCache: boolean },
-): Headers {
-	return {
-		...indexHeaders(answer),
-		"X-Consul-Effective-Consistency": read.effective,
-		...(options.hasCache && read.cached ? cacheHeaders(request, context) : {}),
-	};
+): Record<string, string> {
+	const headers = indexHeaders(answer);
+	headers["X-Consul-Effective-Consistency"] = read.effective;
+	return options.hasCache && read.cached ? Object.assign(headers, cacheHeaders(request, context)) : headers;
 }
 
 /** Returns the headers that say whether the agent was asked the same with this token before, and how old the answer is. */

@@ -55,6 +55,8 @@ const percent = 0x25;
 function resolved(text: string): string | undefined {
 	const spaced = text.includes("+") ? text.replaceAll("+", " ") : text;
 	if (!spaced.includes("%")) return spaced;
+	// Escapes of ASCII characters are always valid.
+	if (!/%(?![0-7][0-9a-f])/i.test(spaced)) return decodeURIComponent(spaced);
 	if (/%(?![0-9a-f]{2})/i.test(spaced)) return undefined;
 	const bytes = Buffer.from(spaced);
 	let length = 0;

@@ -29,30 +29,38 @@ export interface ReadRequest extends ReadOptions {
  * values and for modes that exclude each other.
  */
 export function readOptions(request: ApiRequest): ReadRequest {
-	const { query, notes } = request;
-	const cacheControl = request.headers["cache-control"];
-	if (query.isEmpty && cacheControl === undefined) {
-		if (notes !== undefined) return { ...plainRead, token: request.token, notes };
-		return request.token === "" ? plainRead : { ...plainRead, token: request.token };
-	}
-	const minIndex = parseIndex(query.first("index"));
-	const maxWaitMs = parseWait(query.first("wait"), request.readLimits);
-	const filter = query.first("filter") ?? "";
+	const { query, token, notes } = request;
+	const isPlain = query.isEmpty && request.headers["cache-control"] === undefined;
+	const minIndex = isPlain ? 0 : parseIndex(query.first("index"));
+	const maxWaitMs = isPlain ? waitDefaultMs : parseWait(query.first("wait"), request.readLimits);
+	const { consistency, effective, maxStaleMs, cached } = isPlain ? defaultConsistency : consistencyOf(request);
+	// All requests get the same fields in one literal, because spreading objects into it takes ten times as long.
 	return {
-		...writeOptions(request),
-		...consistencyOf(request),
+		datacenter: query.first("dc") ?? "",
+		token,
+		consistency,
+		effective,
+		maxStaleMs,
+		cached,
 		minIndex,
 		maxWaitMs,
-		...(minIndex > 0 ? { signal: request.signal() } : {}),
-		...(filter === "" ? {} : { filter }),
+		signal: minIndex > 0 ? request.signal() : undefined,
+		filter: query.first("filter") || undefined,
 		notes,
 	};
 }
 
+type Consistency = Pick<ReadRequest, "consistency" | "effective" | "maxStaleMs" | "cached">;
+
+const defaultConsistency: Consistency = {
+	consistency: "default",
+	effective: "leader",
+	maxStaleMs: undefined,
+	cached: false,
+};
+
 /** Reads the part of `readOptions` that says how current the answer has to be. Fails like `readOptions`. */
-export function consistencyOf(
-	request: ApiRequest,
-): Pick<ReadRequest, "consistency" | "effective" | "maxStaleMs" | "cached"> {
+export function consistencyOf(request: ApiRequest): Consistency {
 	const { query } = request;
 	checkCacheControl(request.headers["cache-control"]);
 	const maxStaleMs = parseMaxStale(query.first("max_stale"));
@@ -68,17 +76,6 @@ export function consistencyOf(
 		cached,
 	};
 }
-
-/** The options of a request without parameters, as most requests are. */
-const plainRead: ReadRequest = Object.freeze({
-	datacenter: "",
-	token: "",
-	consistency: "default",
-	effective: "leader",
-	minIndex: 0,
-	maxWaitMs: waitDefaultMs,
-	cached: false,
-});
 
 /** Returns `dc` and the token. */
 export function writeOptions(request: ApiRequest): WriteOptions {
@@ -106,7 +103,8 @@ function parseMaxStale(text: string | undefined): number | undefined {
 
 /** Refuses invalid numbers, although the header has a meaning only together with `?cached`. */
 function checkCacheControl(header: string | undefined): void {
-	for (const part of (header ?? "").split(",")) {
+	if (header === undefined) return;
+	for (const part of header.split(",")) {
 		const [, seconds] = /^(?:max-age|stale-if-error)=(.*)$/.exec(part.trim().toLowerCase()) ?? [];
 		if (seconds !== undefined && !/^\d+$/.test(seconds)) throw badRequest("Invalid Cache-Control header.");
 	}

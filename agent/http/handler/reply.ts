@@ -34,6 +34,8 @@ export interface JsonPieces {
 	readonly keyOf?: ((item: unknown) => string) | undefined;
 	/** The object that the pieces were made from, and a name for how. Absent if the answer is for this reader only. */
 	readonly shared?: { readonly source: object; readonly view: string } | undefined;
+	/** Whether the items were selected or sorted for this reader from records that other answers have, too. */
+	readonly isSelection?: boolean | undefined;
 }
 
 type Headers = Readonly<Record<string, string>>;
@@ -58,6 +60,7 @@ export function json(value: Encodable, headers: Headers = {}, status = 200): Rep
 interface PiecesOptions<Item> {
 	readonly headers: Headers;
 	readonly shared?: { readonly source: object; readonly view: string } | undefined;
+	readonly isSelection?: boolean;
 	readonly keyOf?: (item: Item) => string;
 }
 
@@ -83,13 +86,14 @@ function pieces<Item>(
 	open: JsonPieces["open"],
 	items: readonly Item[],
 	encode: (item: Item, pretty: boolean) => string,
-	{ headers, shared, keyOf }: PiecesOptions<Item>,
+	{ headers, shared, isSelection, keyOf }: PiecesOptions<Item>,
 ): Reply {
 	const made: JsonPieces = {
 		open,
 		items,
 		encode: encode as JsonPieces["encode"],
 		shared,
+		isSelection,
 		keyOf: keyOf as JsonPieces["keyOf"],
 	};
 	return { status: 200, headers, body: { kind: "json-pieces", pieces: made } };

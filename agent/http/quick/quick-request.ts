@@ -27,6 +27,8 @@ export interface QuickHead {
 /** Maximum size of the request line and headers together. Longer ones count as unusual. */
 const headBytesMax = 16 * 1024;
 
+const noBody = new Uint8Array();
+
 const requestLine = /^(GET|PUT|DELETE) (\/v1\/[^\s?#]*)(?:\?([!-"$-~]*))? HTTP\/1\.1$/;
 const headerLine = /^([A-Za-z][A-Za-z0-9-]*):([\t -~]*)$/;
 
@@ -72,7 +74,7 @@ export function parseQuickRequest(
 		path,
 		search: search ?? "",
 		head,
-		body: chunk.subarray(bodyFrom, sizeBytes),
+		body: sizeBytes === bodyFrom ? noBody : chunk.subarray(bodyFrom, sizeBytes),
 		hasBody: contentLength !== undefined && contentLength > 0,
 		sizeBytes,
 	};

@@ -19,7 +19,7 @@ export function createQuickRoutes<Route extends QuickRoute>(
 	return (request) => {
 		const { url, path, search, method, head } = request;
 		if (url.length + head.lines.length > headerBytesMax) return undefined;
-		if (mayStream(search) && !isQuickStream(request)) return undefined;
+		if (search !== "" && unusualQuery.test(search) && !isQuickStream(request)) return undefined;
 		const route = exact.get(path) ?? prefixes.find((each) => path.startsWith(each.path));
 		return route !== undefined && Object.hasOwn(route.methods, method) ? route : undefined;
 	};
@@ -35,7 +35,5 @@ export function isQuickStream({ method, search }: Pick<QuickRequest, "method" | 
 	return names.includes("stream") && names.every((name) => ofQuickStreams.has(name));
 }
 
-/** Returns whether the query may contain `stream`, which could also be written with percent escapes. */
-function mayStream(search: string): boolean {
-	return search !== "" && (search.includes("stream") || search.includes("%"));
-}
+/** Matches a query with `stream`, or with percent escapes where the cache reads it without decoding: in a name, in `index` or in `wait`. */
+const unusualQuery = /(?:^|&)(?:stream(?:[=&]|$)|[^=&%]*%|(?:index|wait)=[^&%]*%)/;

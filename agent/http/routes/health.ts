@@ -91,24 +91,21 @@ async function service(request: ApiRequest, context: Context): Promise<Reply> {
 	const read = readOptions(request);
 	if (request.item === "") throw badRequest("Missing service name");
 	const filter = filterOf(request, "health-service");
-	const tags = request.query.all("tag");
-	const answer = await context.endpoints.health.service(request.item, {
-		...read,
-		...nodeMetaOf(request),
-		...(tags.length === 0 ? {} : { tags }),
-		passing: passingOf(request),
-	});
-	const headers = {
-		...catalogHeaders(answer, read, request, context, { hasCache: true }),
-		...(context.config.compat ? streamingHeaders(read, request) : {}),
-		...(hasProtected(answer.value) ? { "X-Disco-Protected": "true" } : {}),
-	};
+	const criteria = { tags: request.query.all("tag"), passing: passingOf(request) };
+	const answer = await context.endpoints.health.service(
+		request.item,
+		Object.assign(read, criteria, nodeMetaOf(request)),
+	);
+	const headers = catalogHeaders(answer, read, request, context, { hasCache: true });
+	if (context.config.compat) Object.assign(headers, streamingHeaders(read, request));
+	if (hasProtected(answer.value)) headers["X-Disco-Protected"] = "true";
 	const near = await nearestFirst(request, context, answer.value, ({ node }) => node.node);
 	const shown = await applyFilter(filter, near, healthEntryJson.view);
 	const isBrief = request.query.has("brief");
 	return jsonList(shown, isBrief ? encodeBriefEntry : encodeEntry, {
 		headers,
 		keyOf: instanceKey,
+		isSelection: shown !== answer.value,
 		...sharedIf(shown, answer, isBrief ? "brief-health-service" : "health-service"),
 	});
 }

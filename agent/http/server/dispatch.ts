@@ -13,7 +13,6 @@ import type { Restrictions } from "../handler/restrictions.ts";
 import type { ApiRequest, Context, Method, Operation, ReadLimits, Route } from "../handler/route.ts";
 import { recordWatch } from "../handler/watched.ts";
 import { refuseNamespaces } from "../routes/enterprise.ts";
-import type { EncodedElements } from "../wire/delta.ts";
 import type { EncodedAnswers } from "../wire/encode-body.ts";
 import { eventStream } from "../wire/event-stream.ts";
 import type { Exchange } from "../wire/exchange.ts";
@@ -33,8 +32,6 @@ export interface Dispatcher {
 	readonly options: HttpServerOptions;
 	readonly context: Context;
 	readonly encoded: EncodedAnswers;
-	/** Used by `?stream&delta`. */
-	readonly encodedElements: EncodedElements;
 	readonly open: OpenRequests;
 	/** Used for the answers of long polls. */
 	readonly turns: Turns;

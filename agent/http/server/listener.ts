@@ -134,7 +134,6 @@ export function createDispatcher(
 		options,
 		context: contextOf(options, ownCertificates),
 		encoded: new WeakMap(),
-		encodedElements: new WeakMap(),
 		open,
 		turns: createTurns(),
 		recent: createRecentAnswers(),

@@ -1,5 +1,6 @@
 import { encodeJson, joined } from "../../../lib/json/index.ts";
 import type { JsonPieces } from "../handler/reply.ts";
+import { elementText } from "./element-text.ts";
 
 /** An answer whose elements have keys. */
 export interface Elements {
@@ -14,9 +15,6 @@ export interface Elements {
 
 export const noElements: Elements = { items: [], textOf: () => "", byKey: () => new Map() };
 
-/** The JSON of elements that were sent before, so that an unchanged record is encoded once for all streams. */
-export type EncodedElements = WeakMap<JsonPieces["encode"], WeakMap<object, string>>;
-
 /** The key of an element, and the element as JSON. */
 type Element = readonly [string, string];
 
@@ -26,19 +24,19 @@ const sharedElements = new WeakMap<object, Map<string, Elements>>();
  * Returns the elements of an answer, or undefined if they have no keys. Such an answer is always sent as a whole. All streams with the same
  * answer get the same object.
  */
-export function elementsOf(pieces: JsonPieces, encoded: EncodedElements): Elements | undefined {
+export function elementsOf(pieces: JsonPieces): Elements | undefined {
 	const { shared } = pieces;
-	if (shared === undefined) return makeElements(pieces, encoded);
+	if (shared === undefined) return makeElements(pieces);
 	const byView = sharedElements.get(shared.source) ?? new Map<string, Elements>();
 	sharedElements.set(shared.source, byView);
-	const elements = byView.get(shared.view) ?? makeElements(pieces, encoded);
+	const elements = byView.get(shared.view) ?? makeElements(pieces);
 	if (elements !== undefined) byView.set(shared.view, elements);
 	return elements;
 }
 
-function makeElements({ items, encode, open, keyOf }: JsonPieces, encoded: EncodedElements): Elements | undefined {
+function makeElements({ items, encode, open, keyOf }: JsonPieces): Elements | undefined {
 	if (open === "[" && keyOf === undefined) return items.length === 0 ? noElements : undefined;
-	const textOfItem = (item: unknown) => textOf(item, encode, encoded);
+	const textOfItem = (item: unknown) => elementText(item, encode);
 	let texts: ReadonlyMap<string, string> | undefined;
 	const byKey = () => {
 		// The key of a member is its name.
@@ -48,21 +46,6 @@ function makeElements({ items, encode, open, keyOf }: JsonPieces, encoded: Encod
 		return texts;
 	};
 	return { items, keyOf: open === "{" ? undefined : keyOf, textOf: textOfItem, byKey };
-}
-
-function textOf(item: unknown, encode: JsonPieces["encode"], encoded: EncodedElements): string {
-	if (typeof item !== "object" || item === null) return encode(item, false);
-	let texts = encoded.get(encode);
-	if (texts === undefined) {
-		texts = new WeakMap();
-		encoded.set(encode, texts);
-	}
-	let text = texts.get(item);
-	if (text === undefined) {
-		text = encode(item, false);
-		texts.set(item, text);
-	}
-	return text;
 }
 
 /** Splits `"name":value` into name and value. */

@@ -3,6 +3,7 @@ import { constants, gzip } from "node:zlib";
 import type { Clock } from "../../../lib/env/index.ts";
 import { encodeJson, joined } from "../../../lib/json/index.ts";
 import type { JsonPieces } from "../handler/reply.ts";
+import { elementText } from "./element-text.ts";
 import { type Block, BlockCache, nextBlock } from "./encoded-blocks.ts";
 import { EncodingTurns } from "./encoding-turns.ts";
 import { gzipPieces } from "./gzip-pieces.ts";
@@ -105,12 +106,12 @@ function made(
 }
 
 /** Returns undefined if there is much text. */
-function encodeShort({ items, encode }: JsonPieces, pretty: boolean): readonly string[] | undefined {
+function encodeShort({ items, encode, isSelection }: JsonPieces, pretty: boolean): readonly string[] | undefined {
 	const texts: string[] = [];
 	let characters = 0;
 	for (const item of items) {
 		if (characters >= shortList.characters) return undefined;
-		const text = encode(item, pretty);
+		const text = isSelection === true && !pretty ? elementText(item, encode) : encode(item, pretty);
 		characters += text.length;
 		texts.push(text);
 	}

@@ -5,7 +5,7 @@ import { badRequest } from "../handler/failures.ts";
 import type { Query } from "../handler/query-string.ts";
 import { type Reply, stream } from "../handler/reply.ts";
 import type { ApiRequest, Context, Operation } from "../handler/route.ts";
-import { deltaJson, type Elements, type EncodedElements, elementsOf, noElements, snapshotJson } from "./delta.ts";
+import { deltaJson, type Elements, elementsOf, noElements, snapshotJson } from "./delta.ts";
 import { type EncodedAnswers, encodePieces, piecesOf } from "./encode-body.ts";
 import { errorEvent, eventEnd, eventStart, frame } from "./event-frames.ts";
 import type { RecentAnswers } from "./recent-answers.ts";
@@ -25,7 +25,6 @@ const beatMs = 250;
 
 interface StreamParts {
 	readonly encoded: EncodedAnswers;
-	readonly encodedElements: EncodedElements;
 	readonly turns: Turns;
 	readonly recent: RecentAnswers;
 }
@@ -59,7 +58,7 @@ export async function eventStream(
 		delta: request.query.has("delta"),
 		before: (id) => {
 			const pieces = parts.recent.find(request, id);
-			return pieces && elementsOf(pieces, parts.encodedElements);
+			return pieces && elementsOf(pieces);
 		},
 		isPaced: request.query.has("brief"),
 		context,
@@ -86,10 +85,10 @@ async function* eventsOf(first: Reply, seen: string, source: Source): AsyncGener
 	let reply = first;
 	let index = indexOf(first) ?? "1";
 	let known: Elements | undefined;
-	if (index === seen) known = source.delta ? keyed(reply, parts) : undefined;
+	if (index === seen) known = source.delta ? keyed(reply) : undefined;
 	else {
 		const before = source.delta ? source.before(seen) : undefined;
-		known = before && keyed(reply, parts);
+		known = before && keyed(reply);
 		if (before !== undefined && known !== undefined) yield difference(index, before, known);
 		else {
 			const opening = await snapshot(reply, index, source);
@@ -116,7 +115,7 @@ async function* eventsOf(first: Reply, seen: string, source: Source): AsyncGener
 			continue;
 		}
 		index = now;
-		const elements = source.delta ? keyed(reply, parts) : undefined;
+		const elements = source.delta ? keyed(reply) : undefined;
 		if (known === undefined || elements === undefined) {
 			const whole = await snapshot(reply, index, source);
 			known = whole.elements;
@@ -142,7 +141,7 @@ async function snapshot(
 	index: string,
 	{ delta, context, parts }: Source,
 ): Promise<{ readonly elements: Elements | undefined; readonly pieces: readonly (Uint8Array | string)[] }> {
-	const elements = delta ? keyed(reply, parts) : undefined;
+	const elements = delta ? keyed(reply) : undefined;
 	if (elements !== undefined) return { elements, pieces: [frame("snapshot", index, snapshotJson(elements))] };
 	const data = await wholeBody(reply, context, parts);
 	return { elements: undefined, pieces: [eventStart("snapshot", index), ...data, eventEnd] };
@@ -169,9 +168,9 @@ async function wholeBody(
 }
 
 /** Returns the answer's elements by key: none for a key or prefix that does not exist, and undefined if the elements have no keys. */
-function keyed({ body }: Reply, { encodedElements }: StreamParts): Elements | undefined {
+function keyed({ body }: Reply): Elements | undefined {
 	if (body.kind === "empty") return noElements;
-	return body.kind === "json-pieces" ? elementsOf(body.pieces, encodedElements) : undefined;
+	return body.kind === "json-pieces" ? elementsOf(body.pieces) : undefined;
 }
 
 function indexOf({ headers }: Reply): string | undefined {

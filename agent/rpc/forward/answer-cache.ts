@@ -2,15 +2,17 @@ import { BoundedMap } from "../../../lib/bounded-map.ts";
 import type { Steps } from "../../../lib/steps.ts";
 
 /** Limits the number of requests whose last answer is cached, and the bytes of all answers. */
-const questionsMax = 512;
+const questionsMax = 4_096;
 const bytesMax = 32 * 1024 * 1024;
+
+type Decode<Answer> = (encoded: Uint8Array) => Steps<Answer>;
 
 /**
  * Caches the last answer to each request, as bytes and as the decoded object. If the same bytes arrive again, the result is the
  * same object: nothing is decoded, and everything made from the object (serialized answers) is shared, as on a server.
  */
 export interface AnswerCache {
-	answerTo<Answer>(question: string, encoded: Uint8Array, decode: Steps<Answer>): Steps<Answer>;
+	answerTo<Answer>(question: string, encoded: Uint8Array, decode: Decode<Answer>): Steps<Answer>;
 }
 
 export function createAnswerCache(): AnswerCache {
@@ -19,13 +21,18 @@ export function createAnswerCache(): AnswerCache {
 		weightMax: bytesMax,
 	});
 	return {
-		*answerTo<Answer>(question: string, encoded: Uint8Array, decode: Steps<Answer>): Steps<Answer> {
+		*answerTo<Answer>(question: string, encoded: Uint8Array, decode: Decode<Answer>): Steps<Answer> {
 			const cached = cache.get(question);
 			// The stored answer to the same question was decoded in the same way, so it has the same type.
 			if (cached !== undefined && Buffer.compare(cached.encoded, encoded) === 0) return cached.answer as Answer;
-			const answer = yield* decode;
-			if (encoded.length > bytesMax / 2) cache.delete(question);
-			else cache.set(question, { encoded: encoded.slice(), answer }, encoded.length);
+			if (encoded.length > bytesMax / 2) {
+				cache.delete(question);
+				return yield* decode(encoded);
+			}
+			// The bytes and the values of keys in them would keep everything in memory that was received together with them.
+			const own = new Uint8Array(encoded);
+			const answer = yield* decode(own);
+			cache.set(question, { encoded: own, answer }, own.length);
 			return answer;
 		},
 	};

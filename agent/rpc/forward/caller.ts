@@ -13,6 +13,8 @@ import type { AnswerCache } from "./answer-cache.ts";
 const waitDefaultMs = 300_000;
 const waitMaxMs = 600_000;
 const nanosecondsPerMs = 1e6;
+/** A reply up to this size is a short list. */
+const shortBytesMax = 64 * 1024;
 
 export interface CallKind {
 	/** A read may be repeated after its connection was lost. */
@@ -83,12 +85,14 @@ async function askOnce<Argument extends ReadArgument, Reply extends QueryMeta, V
 	if (cacheKey === undefined || cache === undefined)
 		return inSlices(answerOf(asked, await askRaw(caller, method, fields, options)), nodeClock);
 	// Tokens with different rights get different answers. If they shared a place, each would replace the other's.
-	const question = JSON.stringify([method.name, cacheKey, fields, options.token, options.filter]);
+	const question = JSON.stringify([method.name, cacheKey, fields, options.token]);
+	// Servers leave short lists unfiltered, so all filters share a place for them.
+	const placeOf = ({ length }: Uint8Array) => (length > shortBytesMax ? question + (options.filter ?? "") : question);
 	function* decoded(encoded: Uint8Array): Steps<Answer<Value>> {
 		return yield* answerOf(asked, yield* readReply(method.reply, encoded));
 	}
-	const reply = { readEncoded: (encoded: Uint8Array) => cache.answerTo(question, encoded, decoded(encoded)) };
-	return askRaw(caller, { ...method, reply }, fields, options);
+	const reply = { readEncoded: (encoded: Uint8Array) => cache.answerTo(placeOf(encoded), encoded, decoded) };
+	return askRaw(caller, { name: method.name, argument: method.argument, reply }, fields, options);
 }
 
 function* answerOf<Argument, Reply extends QueryMeta, Value>(
@@ -154,11 +158,14 @@ export function servedRead<Argument extends ReadArgument, Reply extends QueryMet
 ): ServedMethod<Argument> {
 	const encodedLists = new WeakMap<object, EncodedList>();
 
+	/** The metadata and the other fields are the complete reply. */
+	const replyOf = (answer: Answer<Value>) => Object.assign(metaOf(answer), fieldsOf(answer.value)) as unknown as Reply;
+	const partsOf = (reply: Reply) => inSlices(allParts(encodeInParts(method.reply, reply)), nodeClock);
+
 	/** Encodes an answer. A list that is the same object as before is not encoded again. */
-	function encoded(answer: Answer<Value>): EncodedList["parts"] {
-		const { value, index, knownLeader, lastContactMs, filteredByAcls } = answer;
-		const list = Array.isArray(value) || value instanceof Map ? value : undefined;
-		const cached = list === undefined ? undefined : encodedLists.get(list);
+	function encodedList(answer: Answer<Value>, list: object): EncodedList["parts"] {
+		const { index, knownLeader, lastContactMs, filteredByAcls } = answer;
+		const cached = encodedLists.get(list);
 		if (
 			cached?.index === index &&
 			cached.knownLeader === knownLeader &&
@@ -166,10 +173,7 @@ export function servedRead<Argument extends ReadArgument, Reply extends QueryMet
 			cached.filteredByAcls === filteredByAcls
 		)
 			return cached.parts;
-		// The metadata and the other fields are the complete reply.
-		const reply = { ...metaOf(answer), ...fieldsOf(value) } as unknown as Reply;
-		const parts = inSlices(allParts(encodeInParts(method.reply, reply)), nodeClock);
-		if (list === undefined) return parts;
+		const parts = partsOf(replyOf(answer));
 		encodedLists.set(list, { index, knownLeader, lastContactMs, filteredByAcls, parts });
 		if (parts instanceof Promise) parts.catch(() => encodedLists.delete(list));
 		return parts;
@@ -180,7 +184,14 @@ export function servedRead<Argument extends ReadArgument, Reply extends QueryMet
 		isRead: true,
 		argument: method.argument,
 		async answer(argument, call) {
-			const parts = await encoded(await act(argument, readOptionsOf(argument, call)));
+			const answer = await act(argument, readOptionsOf(argument, call));
+			const { value } = answer;
+			if (!Array.isArray(value) && !(value instanceof Map)) {
+				const reply = replyOf(answer);
+				if (method.reply.long?.is(reply) === true) return partsOf(reply);
+				return (writer) => method.reply.write(writer, reply);
+			}
+			const parts = await encodedList(answer, value);
 			const [only] = parts;
 			// The header and a short reply are sent together.
 			return only !== undefined && parts.length === 1 ? (writer) => writer.append(only) : parts;
@@ -232,11 +243,11 @@ export function readOptionsOf(argument: ReadArgument, { signal }: ServedCall): R
 		datacenter: Datacenter,
 		token: Token,
 		consistency: RequireConsistent ? "consistent" : AllowStale ? "stale" : "default",
-		...(AllowStale && MaxStaleDuration > 0 ? { maxStaleMs: MaxStaleDuration / nanosecondsPerMs } : {}),
+		maxStaleMs: AllowStale && MaxStaleDuration > 0 ? MaxStaleDuration / nanosecondsPerMs : undefined,
 		minIndex: MinQueryIndex,
 		maxWaitMs: waitMs <= 0 ? waitDefaultMs : Math.min(waitMs, waitMaxMs),
 		signal,
-		...(Filter === "" ? {} : { filter: Filter }),
+		filter: Filter === "" ? undefined : Filter,
 	};
 }
 

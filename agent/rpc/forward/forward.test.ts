@@ -356,14 +356,14 @@ describe("the same answer", () => {
 			yield;
 			return {};
 		}
-		const answerTo = (question: string, encoded: Uint8Array) => withoutPause(cache.answerTo(question, encoded, make()));
+		const answerTo = (question: string, encoded: Uint8Array) => withoutPause(cache.answerTo(question, encoded, make));
 		const small = answerTo("small", bytesOf(10, 1));
 		expect(answerTo("small", bytesOf(10, 1))).toBe(small);
 		const changed = answerTo("small", bytesOf(10, 2));
 		expect(changed).not.toBe(small);
-		for (let at = 0; at < 511; at++) answerTo(`other ${at}`, bytesOf(1, 1));
+		for (let at = 0; at < 4_095; at++) answerTo(`other ${at}`, bytesOf(1, 1));
 		expect(answerTo("small", bytesOf(10, 2))).toBe(changed);
-		for (let at = 0; at < 512; at++) answerTo(`another ${at}`, bytesOf(1, 1));
+		for (let at = 0; at < 4_096; at++) answerTo(`another ${at}`, bytesOf(1, 1));
 		const again = answerTo("small", bytesOf(10, 2));
 		expect(again).not.toBe(changed);
 		const mib = 1024 * 1024;

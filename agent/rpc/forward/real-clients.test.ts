@@ -47,7 +47,7 @@ const filters = {
 	check: all,
 	nodeInfo: all,
 	catalogService: all,
-	instance: all,
+	instance: withTag,
 	listedService: withTag,
 };
 
@@ -144,4 +144,19 @@ describe("Catalog.ListServices", () => {
 		expect(await services("c")).toEqual([["web", ["c"]]]);
 		await expect(services("?")).rejects.toThrow("that is no tag");
 	});
+});
+
+it("filters the instances of a service, unless they are few and the caller filters them itself", async () => {
+	const { call, endpoints } = await start();
+	const add = (number: number) =>
+		endpoints.catalog.register(
+			registration(`n${number}`, { service: { ...serviceContent("web"), tags: [`tag-${number}`] } }),
+			write,
+		);
+	const count = async (CallerFilters: boolean) =>
+		(await call(methods.healthServiceNodes, { ServiceName: "web", Filter: "tag-1", CallerFilters })).Nodes?.length;
+	for (let number = 0; number < 32; number++) await add(number);
+	expect([await count(false), await count(true)]).toEqual([1, 32]);
+	await add(32);
+	expect(await count(true)).toBe(1);
 });

@@ -5,6 +5,7 @@ import {
 	list,
 	membersOf,
 	nullable,
+	omitEmpty,
 	recordOf,
 	string,
 	struct,
@@ -87,6 +88,8 @@ export const serviceSpecificRequest = struct({
 	Ingress: bool,
 	MergeCentralConfig: bool,
 	...queryOptions,
+	/** Only disco knows this field. The caller applies `Filter` to the reply, so the server does not have to. */
+	CallerFilters: omitEmpty(bool),
 });
 export const nodeSpecificRequest = struct({
 	Datacenter: string,

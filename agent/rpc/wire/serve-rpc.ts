@@ -223,7 +223,7 @@ async function outcome(header: Header, running: Promise<EncodedReply>): Promise<
 		return [encodeError(header, referenceText(error), error)];
 	}
 	const first = message((writer) => {
-		responseHeader.write(writer, { ...header, Error: "" });
+		responseHeader.write(writer, { ServiceMethod: header.ServiceMethod, Seq: header.Seq, Error: "" });
 		if (typeof reply === "function") reply(writer);
 	});
 	return typeof reply === "function" ? [first] : [first, ...reply];

@@ -18,25 +18,34 @@ export interface FrameHeader {
 	readonly length: number;
 }
 
+/** Uses no DataView, because V8 would move the small array out of its heap for one, which takes longer than the rest of the frame. */
 export function encodeFrame({ type, flags: set, stream, length }: FrameHeader): Uint8Array {
 	const bytes = new Uint8Array(frameHeaderBytes);
-	const view = new DataView(bytes.buffer);
-	bytes[1] = frameTypes.indexOf(type);
-	view.setUint16(2, set);
-	view.setUint32(4, stream);
-	view.setUint32(8, length);
+	writeUint32(bytes, 0, (frameTypes.indexOf(type) << 16) | set);
+	writeUint32(bytes, 4, stream);
+	writeUint32(bytes, 8, length);
 	return bytes;
 }
 
 /** Reads the header that begins at `offset`. Fails with `YAMUX_INVALID`. */
 export function decodeFrame(bytes: Uint8Array, offset = 0): FrameHeader {
-	const view = new DataView(bytes.buffer, bytes.byteOffset + offset, frameHeaderBytes);
-	const version = view.getUint8(0);
-	const type = frameTypes[view.getUint8(1)];
+	const first = readUint32(bytes, offset);
+	const [version, typeNumber] = [first >>> 24, (first >>> 16) & 0xff];
+	const type = frameTypes[typeNumber];
 	if (version !== 0 || type === undefined)
 		throw new DiscoError(
 			"YAMUX_INVALID",
-			`a frame of version ${version} and type ${view.getUint8(1)}, which yamux does not know`,
+			`a frame of version ${version} and type ${typeNumber}, which yamux does not know`,
 		);
-	return { type, flags: view.getUint16(2), stream: view.getUint32(4), length: view.getUint32(8) };
+	return { type, flags: first & 0xffff, stream: readUint32(bytes, offset + 4), length: readUint32(bytes, offset + 8) };
+}
+
+function writeUint32(bytes: Uint8Array, offset: number, value: number): void {
+	for (let at = 0; at < 4; at++) bytes[offset + at] = value >>> (24 - 8 * at);
+}
+
+function readUint32(bytes: Uint8Array, offset: number): number {
+	let value = 0;
+	for (let at = 0; at < 4; at++) value = value * 256 + (bytes[offset + at] as number);
+	return value;
 }

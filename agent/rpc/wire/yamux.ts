@@ -149,10 +149,15 @@ export class YamuxSession {
 	}
 
 	async #run(): Promise<void> {
+		// A stream gets the body of a frame in one piece, because each attempt to parse an incomplete message costs an exception.
+		const body: Uint8Array[] = [];
 		const frames = new FrameReader({
 			onHeader: (header) => this.#begun(header),
-			onBody: ({ stream }, part) => this.#streams.get(stream)?.received(part),
-			onEnd: (header) => this.#received(header),
+			onBody: (_, part) => void body.push(part),
+			onEnd: (header) => {
+				if (body.length > 0) this.#streams.get(header.stream)?.received(joined(body.splice(0)));
+				this.#received(header);
+			},
 		});
 		try {
 			const chunks = this.#connection.incoming[Symbol.asyncIterator]();

@@ -23,7 +23,7 @@ export function healthClient(caller: Caller): HealthEndpoints {
 		service: (name, options) =>
 			ask(caller, methods.healthServiceNodes, {
 				cacheKey: options.passing === true ? "passing" : "",
-				fields: serviceFields(name, options),
+				fields: Object.assign(serviceFields(name, options), { CallerFilters: options.filter !== undefined }),
 				options,
 				*takeInSteps({ Nodes }) {
 					const all = yield* flatMapInSteps(Nodes ?? [], instanceRecord);
@@ -54,6 +54,9 @@ function isPassing({ checks }: InstanceRecord): boolean {
 function checksOf({ HealthChecks }: { readonly HealthChecks: readonly CheckRecord[] | null }): readonly CheckRecord[] {
 	return HealthChecks ?? [];
 }
+
+/** Callers that filter themselves get up to this many instances unfiltered, because both agents then have the whole list in their caches. */
+const unfilteredMax = 32;
 
 export function healthServed(endpoints: Endpoints, { filters }: { readonly filters?: AnswerFilters }): ServedMethod[] {
 	const { health } = endpoints;
@@ -87,8 +90,12 @@ export function healthServed(endpoints: Endpoints, { filters }: { readonly filte
 			methods.healthServiceNodes,
 			async (argument, options) => {
 				const { ServiceName, NodeMetaFilters } = argument;
-				const asked = { ...options, ...metaOfFilter(NodeMetaFilters), ...tagsOf(argument) };
-				const answer = await filtered(health.service(ServiceName, asked), argument, filters?.instance);
+				const asked = health.service(
+					ServiceName,
+					Object.assign(options, metaOfFilter(NodeMetaFilters), tagsOf(argument)),
+				);
+				const isWhole = argument.CallerFilters && (await asked).value.length <= unfilteredMax;
+				const answer = await (isWhole ? asked : filtered(asked, argument, filters?.instance));
 				return nearestFirst(endpoints, argument, answer, ({ node }) => node.node);
 			},
 			(instances) => ({ Nodes: instances.map(wireInstance) }),

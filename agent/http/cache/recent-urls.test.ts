@@ -1,0 +1,18 @@
+import { expect, it } from "vitest";
+import { RecentUrls } from "./recent-urls.ts";
+
+/** Requests this many URLs in turns, and returns how many of them are recognised in the second round. */
+function recognised(count: number): number {
+	const recent = new RecentUrls();
+	const urls = Array.from({ length: count }, (_, number) => `/v1/health/service/svc-${number}?passing`);
+	expect(urls.filter((url) => recent.add(url))).toEqual([]);
+	return urls.filter((url) => recent.add(url)).length;
+}
+
+it("recognises nearly all of 2,000 URLs that are requested in turns", () => {
+	expect(recognised(2_000)).toBeGreaterThan(1_980);
+});
+
+it("recognises few of more URLs than the cache can hold", () => {
+	expect(recognised(50_000)).toBeLessThan(500);
+});

@@ -1,0 +1,22 @@
+import { hashOf } from "./versions.ts";
+
+/** Number of groups of hashes: a power of 2. */
+const groupCount = 4_096;
+/** With one hash in a group, two URLs that are requested in turns would always replace each other. */
+const groupSize = 4;
+
+/** Remembers the hashes of about 16,000 URLs. */
+export class RecentUrls {
+	readonly #hashes = new Int32Array(groupCount * groupSize);
+
+	/** Records the URL, and returns whether it was recorded before. */
+	add(url: string): boolean {
+		const hashes = this.#hashes;
+		const hash = hashOf(url);
+		const first = ((hash ^ (hash >>> 16)) & (groupCount - 1)) * groupSize;
+		for (let at = first; at < first + groupSize; at++) if (hashes[at] === hash) return true;
+		for (let at = first + groupSize - 1; at > first; at--) hashes[at] = hashes[at - 1] as number;
+		hashes[first] = hash;
+		return false;
+	}
+}
