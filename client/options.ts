@@ -56,6 +56,8 @@ export interface ClientOptions {
 	readonly onAllHidden?: (path: string, why: { readonly lacksToken: boolean }) => void;
 	/** A long-running program that announces its state to disco's agents. They show it in the web UI. */
 	readonly tool?: AnnouncedTool;
+	/** The `User-Agent` of the requests. The web UI shows it under "Used by". */
+	readonly userAgent?: string;
 	readonly basicAuth?: { readonly username: string; readonly password: string };
 	/** The datacenter for calls without their own (default: the agent's). */
 	readonly datacenter?: string;

@@ -1,5 +1,5 @@
 import { spawn } from "node:child_process";
-import { acquireLock } from "../../client/index.ts";
+import { acquireLock, type Client } from "../../client/index.ts";
 import { formatDuration } from "../../lib/duration.ts";
 import { DiscoError } from "../../lib/errors.ts";
 import { createLimit } from "../../lib/limit.ts";
@@ -44,7 +44,7 @@ if the lock is lost. Its environment contains CONSUL_LOCK_HELD=true.
 		const tell = (text: string) => {
 			if (values.verbose === true) io.stdout(`${text}\n`);
 		};
-		return withClient(values, io, async (client) => {
+		const run = async (client: Client) => {
 			const signals = untilSignals();
 			const patience = values.timeout || undefined;
 			const limit = patience === undefined ? undefined : createLimit(signals.signal, patience);
@@ -84,7 +84,8 @@ if the lock is lost. Its environment contains CONSUL_LOCK_HELD=true.
 			} finally {
 				signals.release();
 			}
-		});
+		};
+		return withClient(values, io, run, { userAgent: "disco lock" });
 	},
 });
 

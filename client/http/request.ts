@@ -163,6 +163,7 @@ function headersOf(request: RequestOptions, options: ClientOptions, ownToken: ()
 			? {}
 			: { authorization: `Basic ${Buffer.from(`${auth.username}:${auth.password}`).toString("base64")}` }),
 		...(request.json === undefined ? {} : { "content-type": "application/json" }),
+		...(options.userAgent === undefined ? {} : { "user-agent": options.userAgent }),
 		...request.headers,
 	};
 }

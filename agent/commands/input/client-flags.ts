@@ -32,7 +32,7 @@ export async function withClient<Result>(
 	values: ClientFlagValues,
 	io: CommandIo,
 	use: (client: Client, read: { readonly consistency?: "stale" }) => Promise<Result>,
-	more: Pick<ClientOptions, "onAllHidden"> = {},
+	more: Pick<ClientOptions, "onAllHidden" | "userAgent"> = {},
 ): Promise<Result> {
 	const connection = connectionOf(values, io);
 	const tls = Object.fromEntries(
