@@ -12,6 +12,35 @@ const folder = "dist/ui";
 const firstBytesMax = 47_000;
 const totalBytesMax = 150_000;
 
+/**
+ * Replaces CodeMirror's packages for parsers by what they return for a text without a language. The editor has its own colours and never
+ * loads a parser, and these packages are a twelfth of the whole UI.
+ */
+const withoutParsers = {
+	name: "without-parsers",
+	setup(bundle) {
+		const contents = `
+			import { countColumn, Facet } from "@codemirror/state";
+			const nothing = () => null;
+			export { nothing as getIndentation, nothing as matchBrackets, nothing as highlightingFor, nothing as highlightTree };
+			export const NodeProp = {};
+			export const language = Facet.define({ combine: nothing });
+			export const indentUnit = Facet.define({ combine: () => "  " });
+			export const getIndentUnit = () => 2;
+			export const indentString = (state, columns) => " ".repeat(columns);
+			export const syntaxTree = () => ({ resolveInner: () => ({ childBefore: nothing, childAfter: nothing }) });
+			export class IndentContext {
+				constructor(state) { this.state = state; }
+				lineIndent(at) { return countColumn(/^\\s*/.exec(this.state.doc.lineAt(at).text)[0], this.state.tabSize); }
+			}`;
+		bundle.onResolve({ filter: /^(@codemirror\/language|@lezer\/)/ }, () => ({
+			path: "parsers",
+			namespace: "left-out",
+		}));
+		bundle.onLoad({ filter: /./, namespace: "left-out" }, () => ({ contents, resolveDir: "." }));
+	},
+};
+
 /** Fails if the files are too large, or with a hint if a package is missing. */
 export async function buildUi() {
 	if (!existsSync("node_modules/preact")) {
@@ -25,6 +54,7 @@ export async function buildUi() {
 		chunkNames: "[name]-[hash]",
 		write: false,
 		bundle: true,
+		plugins: [withoutParsers],
 		splitting: true,
 		minify: true,
 		platform: "browser",

@@ -1,6 +1,6 @@
 import { describe, expect, it } from "vitest";
-import { countStates, type HealthState, stateOfService } from "../../lib/api/index.ts";
-import { describeCounts, stateOfInstance } from "./health.ts";
+import { countStates, type HealthState } from "../../lib/api/index.ts";
+import { describeCounts, stateOfCounts, stateOfInstance } from "./health.ts";
 
 const check = (Status: "passing" | "warning" | "critical", CheckID = "c", ServiceID = "s") => ({
 	CheckID,
@@ -33,14 +33,15 @@ describe("a service", () => {
 		]);
 
 	it.each([
-		[states(2, 10), "warning", "2 of 12 down"],
-		[states(5, 1), "critical", "5 of 6 down"],
-		[states(1, 0, ["maintenance"]), "critical", "1 of 2 down, 1 in maintenance"],
-		[states(0, 8, ["maintenance"]), "passing", "8 passing, 1 in maintenance"],
-		[states(0, 8, ["none"]), "passing", "9 passing"],
-		[states(0, 0, ["none"]), "none", "1 instance, no checks"],
+		[states(2, 10), "warning", "10 of 12 healthy"],
+		[states(5, 1), "warning", "1 of 6 healthy"],
+		[states(1, 0, ["maintenance"]), "critical", "0 of 2 healthy"],
+		[states(0, 8, ["maintenance"]), "maintenance", "8 of 9 healthy"],
+		[states(0, 2, ["warning"]), "warning", "1 of 3 warns"],
+		[states(0, 8, ["none"]), "passing", "9 of 9 healthy"],
+		[states(0, 0, ["none"]), "none", "1 without checks"],
 	])("%j is %s: %s", (counts, state, text) => {
-		expect(stateOfService(counts)).toBe(state);
+		expect(stateOfCounts(counts)).toBe(state);
 		expect(describeCounts(counts)).toBe(text);
 	});
 });

@@ -27,16 +27,20 @@ export function stateOfInstance(checks: readonly Check[]): State {
 	);
 }
 
-/** Returns the health of a service in words: `2 of 12 down`, `8 passing, 1 in maintenance`. */
+/**
+ * Returns the state of a service. It is down only if no instance gets clients, as in `disco status`. `hasLost` means that it lost instances with
+ * a server.
+ */
+export function stateOfCounts({ critical, warning, passing, maintenance, none }: HealthCounts, hasLost = false): State {
+	if (critical > 0 && warning + passing + none === 0) return "critical";
+	if (critical + warning > 0 || hasLost) return "warning";
+	return maintenance > 0 ? "maintenance" : passing > 0 ? "passing" : "none";
+}
+
+/** Returns the health of a service in words: `10 of 12 healthy`, `1 of 3 warns`. */
 export function describeCounts({ critical, warning, passing, maintenance, none }: HealthCounts): string {
 	const total = critical + warning + passing + maintenance + none;
-	if (total === 0) return "no instances";
-	if (none === total) return `${total} ${total === 1 ? "instance" : "instances"}, no checks`;
-	const parts = [
-		critical > 0 ? `${critical} of ${total} down` : "",
-		warning > 0 ? `${warning} with warnings` : "",
-		passing + none > 0 && critical === 0 ? `${passing + none} passing` : "",
-		maintenance > 0 ? `${maintenance} in maintenance` : "",
-	];
-	return parts.filter((part) => part !== "").join(", ");
+	if (none === total) return `${total} without checks`;
+	if (critical === 0 && warning > 0) return `${warning} of ${total} ${warning === 1 ? "warns" : "warn"}`;
+	return `${passing + none} of ${total} healthy`;
 }

@@ -1,29 +1,48 @@
+import { computed } from "@preact/signals";
 import { render } from "preact";
-import { followLogin } from "./api/login.ts";
+import { followLogin, loginWish } from "./api/login.ts";
 import { followVersion } from "./api/newer.ts";
-import { session } from "./api/token.ts";
-import { Frame } from "./parts/frame.tsx";
-import { listenToKeys } from "./parts/keyboard.tsx";
-import { LazyPage, loadSectionsWhenIdle } from "./parts/lazy-page.tsx";
-import { notify } from "./parts/notices.tsx";
+import { liveServices, Situation } from "./api/situation.ts";
+import { isAnonymous, session } from "./api/token.ts";
+import { Frame } from "./frame/frame.tsx";
+import { listenToKeys } from "./frame/keyboard.tsx";
+import { LazyPage, loadSectionsWhenIdle } from "./frame/lazy-page.tsx";
+import { LoginPage } from "./frame/login-page.tsx";
+import { OpenDialog } from "./parts/dialog.tsx";
+import { Notices, notify } from "./parts/notices.tsx";
 import { Title } from "./parts/page.tsx";
 import { followLinks, linkTo, place } from "./router.ts";
 import { sections } from "./sections.ts";
 
+/** The login replaces the pages for a visitor who may read no service. Otherwise at least the servers' own service is visible. */
+const screen = computed(() => {
+	if (loginWish.value === "asked") return "login";
+	if (!isAnonymous() || loginWish.value === "declined") return "pages";
+	const { value, failure } = liveServices.value;
+	if (value === undefined && failure === undefined) return "nothing";
+	return value?.length === 0 || failure?.status === 403 ? "login" : "pages";
+});
+
 function App() {
 	const { datacenter, section: wanted, path } = place.value;
 	const section = wanted === "" ? sections[0] : sections.find((each) => each.path === wanted);
+	const view = `${session.value}/${datacenter}`;
 	return (
-		<Frame>
-			{section === undefined ? (
-				<NoPage />
-			) : (
-				<LazyPage
-					key={[session.value, datacenter, section.path, ...(section.isOnePage ? [] : path)].join("/")}
-					section={section}
-				/>
+		<>
+			<Situation key={view} />
+			{screen.value === "login" && <LoginPage />}
+			{screen.value === "pages" && (
+				<Frame>
+					{section === undefined ? (
+						<NoPage />
+					) : (
+						<LazyPage key={[view, section.path, ...(section.isOnePage ? [] : path)].join("/")} section={section} />
+					)}
+				</Frame>
 			)}
-		</Frame>
+			<Notices />
+			<OpenDialog />
+		</>
 	);
 }
 

@@ -1,10 +1,12 @@
 import type { FunctionComponent } from "preact";
+import type { IconName } from "./parts/icon.tsx";
 import { settings } from "./settings.ts";
 
 /** A page of the navigation, with the pages of its single objects: `services` and `services/web`. */
 export interface Section {
-	/** First part of the path after the datacenter. */
-	readonly path: string;
+	/** First part of the path after the datacenter, and the name of the icon. */
+	readonly path: IconName;
+	readonly group: "" | "Traffic" | "Data" | "System" | "More";
 	readonly label: string;
 	/** The key that opens the section after `g`. */
 	readonly key: string;
@@ -14,52 +16,22 @@ export interface Section {
 	readonly isOnePage?: boolean;
 }
 
-const access: Section = {
-	path: "acls",
-	label: "Access",
-	key: "a",
-	load: async () => (await import("./pages/all.ts")).AccessSection,
-};
+const page = (name: keyof typeof import("./pages/all.ts")) => async () => (await import("./pages/all.ts"))[name];
+
+const all: readonly Section[] = [
+	{ path: "overview", label: "Overview", key: "o", group: "", load: page("OverviewPage") },
+	{ path: "changes", label: "Changes", key: "c", group: "", load: page("ChangesSection") },
+	{ path: "routes", label: "Routes", key: "r", group: "Traffic", load: page("RoutesPage") },
+	{ path: "services", label: "Services", key: "s", group: "Traffic", load: page("ServicesSection") },
+	{ path: "kv", label: "Keys", key: "k", group: "Data", load: page("KeysSection"), isOnePage: true },
+	{ path: "locks", label: "Locks", key: "l", group: "Data", load: page("LocksPage") },
+	{ path: "nodes", label: "Nodes", key: "n", group: "System", load: page("NodesSection") },
+	{ path: "cluster", label: "Cluster", key: "u", group: "System", load: page("ClusterSection") },
+	{ path: "acls", label: "Access", key: "a", group: "System", load: page("AccessSection") },
+	{ path: "tools", label: "Tools", key: "t", group: "More", load: page("ToolsPage") },
+	{ path: "events", label: "Events", key: "e", group: "More", load: page("EventsPage") },
+	{ path: "queries", label: "Queries", key: "q", group: "More", load: page("QueriesSection"), isOnePage: true },
+];
 
 /** The sections in the order of the navigation. `/` shows the first one. */
-export const sections: readonly Section[] = [
-	{ path: "overview", label: "Overview", key: "o", load: async () => (await import("./pages/all.ts")).OverviewPage },
-	{ path: "routes", label: "Routes", key: "r", load: async () => (await import("./pages/all.ts")).RoutesPage },
-	{
-		path: "services",
-		label: "Services",
-		key: "s",
-		load: async () => (await import("./pages/all.ts")).ServicesSection,
-	},
-	{ path: "nodes", label: "Nodes", key: "n", load: async () => (await import("./pages/all.ts")).NodesSection },
-	{
-		path: "kv",
-		label: "Keys",
-		key: "k",
-		load: async () => (await import("./pages/all.ts")).KeysSection,
-		isOnePage: true,
-	},
-	{
-		path: "changes",
-		label: "Changes",
-		key: "c",
-		load: async () => (await import("./pages/all.ts")).ChangesSection,
-	},
-	{ path: "locks", label: "Locks", key: "l", load: async () => (await import("./pages/all.ts")).LocksPage },
-	{ path: "events", label: "Events", key: "e", load: async () => (await import("./pages/all.ts")).EventsPage },
-	{
-		path: "queries",
-		label: "Queries",
-		key: "q",
-		load: async () => (await import("./pages/all.ts")).QueriesSection,
-		isOnePage: true,
-	},
-	{ path: "tools", label: "Tools", key: "t", load: async () => (await import("./pages/all.ts")).ToolsPage },
-	{
-		path: "cluster",
-		label: "Cluster",
-		key: "u",
-		load: async () => (await import("./pages/all.ts")).ClusterSection,
-	},
-	...(settings.acls ? [access] : []),
-];
+export const sections = all.filter(({ path }) => path !== "acls" || settings.acls);

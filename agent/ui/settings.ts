@@ -3,7 +3,11 @@ interface Settings {
 	/** Path of the pages, with a slash at both ends: `/ui/`. */
 	readonly contentPath: string;
 	readonly datacenter: string;
+	/** The agent's node and version. Both are empty with access control. */
 	readonly node: string;
+	readonly version: string;
+	/** The DNS domain, without a dot at its end. */
+	readonly domain: string;
 	/** Whether access control is on, so that a token may show more. */
 	readonly acls: boolean;
 	/** Why the pages must not write, or an empty text if they may. */

@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 import type { TimelineEntry } from "../../lib/api/index.ts";
-import { spansOf } from "./spans.ts";
+import { cellsOf, spansOf } from "./spans.ts";
 
 const minute = 60_000;
 const time = (at: number) => new Date(at * minute).toISOString();
@@ -52,4 +52,11 @@ test("a bar begins when the instance was registered, and shows flapping as a war
 		"warning 30-50 it changed 30 times",
 		"critical 50-60 HTTP 503",
 	]);
+});
+
+test("a cell shows its worst state, however short it was", () => {
+	const states = [undefined, "passing", "critical", "passing"] as const;
+	const limits = [0, 10, 25, 26, 40];
+	const spans = states.map((state, at) => ({ state, reason: "", fromMs: limits[at] ?? 0, toMs: limits[at + 1] ?? 0 }));
+	expect(cellsOf(spans, { fromMs: 0, toMs: 40 }, 4).map((span) => span?.state)).toEqual(states);
 });

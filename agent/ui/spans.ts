@@ -96,3 +96,14 @@ function worstOf(spans: readonly Span[]): Pick<Span, "state" | "reason"> {
 	const { state, reason } = maintenance ?? worst ?? { state: undefined, reason: "" };
 	return { state, reason: state === "passing" ? "" : reason };
 }
+
+/** Divides a range into cells, and returns the span with the worst state in each. A cell without a known state is undefined. */
+export function cellsOf(spans: readonly Span[], { fromMs, toMs }: Range, count: number): readonly (Span | undefined)[] {
+	const cellMs = (toMs - fromMs) / count;
+	const known = spans
+		.filter(({ state }) => state !== undefined)
+		.sort((a, b) => severity[a.state ?? "none"] - severity[b.state ?? "none"]);
+	return Array.from({ length: count }, (_, at) =>
+		known.find((span) => span.fromMs < fromMs + (at + 1) * cellMs && span.toMs > fromMs + at * cellMs),
+	);
+}

@@ -3,22 +3,26 @@ import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { createClient } from "../../client/index.ts";
 import { newHost } from "../support/addresses.ts";
 import { type DevAgent, discoWords, startDevAgent } from "../support/dev-agents.ts";
-import { expectAccessible, inEachView, openBrowser, savePicture, type UiBrowser } from "./browser.ts";
+import {
+	expectAccessible,
+	expectAccessibleIfLong,
+	inEachView,
+	openBrowser,
+	savePicture,
+	type UiBrowser,
+} from "./browser.ts";
 
 const host = newHost();
-const options = 'acl { enabled = true default_policy = "allow" tokens { initial_management = "root" } }';
+const options =
+	'acl { enabled = true default_policy = "deny" tokens { initial_management = "root" agent = "root" dns = "root" } }';
 
 let agent: DevAgent;
 let ui: UiBrowser;
 const client = createClient({ address: `${host}:8500`, token: "root" });
 
 const logIn = async (page: Page, secret: string) => {
-	await page
-		.getByRole("main")
-		.getByRole("button", { name: /^Log in/ })
-		.click();
-	await page.getByRole("dialog").getByLabel("Token").fill(secret);
-	await page.getByRole("dialog").getByRole("button", { name: "Log in" }).click();
+	await page.getByLabel("Token", { exact: true }).fill(secret);
+	await page.getByRole("button", { name: "Log in", exact: true }).click();
 };
 
 describe("events, queries and access in Chromium", () => {
@@ -52,16 +56,36 @@ describe("events, queries and access in Chromium", () => {
 		await client.acl.deleteToken(id);
 		await page.reload();
 		await page.getByText("The token is not valid any more. Log in again.").waitFor();
-		await page.getByRole("banner").getByRole("button", { name: "Log in" }).waitFor();
-		await page.context().close();
-		ui.problems.splice(0, Infinity, ...ui.problems.filter((text) => !text.includes("403")));
-		expect(ui.problems.splice(0)).toEqual([]);
+		await page.getByRole("heading", { name: "Log in to disco" }).waitFor();
+		await ui.leave("403");
+	});
+
+	it("shows a login instead of an all-clear to a visitor without a token", async () => {
+		const page = await ui.open("");
+		await page.getByRole("heading", { name: "Where do I get a token?" }).waitFor();
+		expect(await page.title()).toBe("Log in · disco");
+		await page.getByLabel("Token", { exact: true }).fill("f9e8d7c6-0000-4000-8000-000000000002");
+		await page.keyboard.press("Enter");
+		await page.getByRole("alert").getByText("The servers do not know this token.").waitFor();
+		await expectAccessible(page);
+		await page.getByRole("button", { name: "Continue without a token" }).click();
+		await page.getByRole("heading", { name: "Log in to see the whole state" }).waitFor();
+		await page.getByRole("main").getByRole("button", { name: "Log in" }).click();
+		await logIn(page, "f9e8d7c6-0000-4000-8000-000000000001");
+		await page.getByRole("heading", { name: "This token sees only a part of the state" }).waitFor();
+		await page.getByRole("link", { name: "Cluster" }).click();
+		await page.getByRole("alert").getByText("You need a token with operator:read to see this.").waitFor();
+		await page.getByRole("button", { name: "Log in with another token" }).click();
+		await logIn(page, "root");
+		await page.getByRole("link", { name: "Overview" }).click();
+		await page.getByRole("heading", { name: "Everything is healthy" }).waitFor();
+		await ui.leave("403");
 	});
 
 	inEachView(
 		"shows events with their payload, and fires one",
 		() => ui,
-		"dc1/events",
+		"dc1/events#token=root",
 		async (page, { name }) => {
 			await page
 				.getByRole("row", { name: /deploy version 7/ })
@@ -81,7 +105,7 @@ describe("events, queries and access in Chromium", () => {
 	inEachView(
 		"creates a prepared query, and shows what it returns over HTTP and DNS",
 		() => ui,
-		"dc1/queries",
+		"dc1/queries#token=root",
 		async (page, { name }) => {
 			const query = `db-${name.replaceAll(/\W+/g, "-")}`;
 			await page.getByRole("link", { name: "New query" }).click();
@@ -100,7 +124,7 @@ describe("events, queries and access in Chromium", () => {
 
 	it("changes and deletes a query, and takes the deletion back", async () => {
 		const id = await client.preparedQuery.create({ Name: "old", Service: { Service: "db" } });
-		const page = await ui.open(`dc1/queries/${id}`);
+		const page = await ui.open(`dc1/queries/${id}#token=root`);
 		await page.getByLabel("Service", { exact: true }).fill("web");
 		await page.getByLabel("DNS TTL").fill("soon");
 		await page.getByRole("button", { name: "Save" }).click();
@@ -116,17 +140,16 @@ describe("events, queries and access in Chromium", () => {
 		await page.getByRole("dialog").getByRole("button", { name: "Delete" }).click();
 		await page.getByRole("button", { name: "Undo" }).click();
 		await page.getByRole("row", { name: /^old web/ }).waitFor();
-		await page.context().close();
 		// The refused definition.
 		expect(ui.problems.splice(0)).toHaveLength(1);
+		await ui.leave();
 	});
 
 	inEachView(
 		"explains why a token may not write a key",
 		() => ui,
-		"dc1/acls",
+		"dc1/acls#token=root",
 		async (page) => {
-			await logIn(page, "root");
 			await page.getByRole("link", { name: "Tokens" }).click();
 			await page.getByRole("link", { name: "web deploy" }).click();
 			await page.getByLabel("Request or permission").fill("PUT /v1/kv/app/color");
@@ -137,28 +160,21 @@ describe("events, queries and access in Chromium", () => {
 		},
 	);
 
-	it("says what one server means, what does not exist, and which permission is missing", async () => {
-		const page = await ui.open("dc1/cluster");
+	it("says what one server means, and what does not exist", async () => {
+		const page = await ui.open("dc1/cluster#token=root");
 		await page.getByText("If this server fails, the cluster is down.").waitFor();
 		await page.getByRole("button", { name: "Show the keys in use" }).click();
 		await page.getByText("Gossip is not encrypted.").waitFor();
-		await expectAccessible(page);
+		await expectAccessibleIfLong(page);
 		await savePicture(page, "cluster with one server");
 		await page.goto(`${ui.root}ui/dc1/queries/none`);
 		await page.getByText("This query does not exist.").waitFor();
-		await client.acl.createPolicy({ Name: "no-operator", Rules: 'operator = "deny"' });
-		const { SecretID: secret } = await client.acl.createToken({ Policies: [{ Name: "no-operator" }] });
-		await page.goto(`${ui.root}ui/dc1/acls`);
-		await logIn(page, secret);
-		await page.getByRole("link", { name: "Cluster" }).click();
-		await page.getByRole("alert").getByText("lacks permission 'operator:read'").waitFor();
-		await page.context().close();
-		ui.problems.splice(0);
+		// Like Consul, the agent answers with 500 if gossip has no keys.
+		await ui.leave("500");
 	});
 
 	it("shows a secret only on request, and never sends it to lists", async () => {
-		const page = await ui.open("dc1/acls");
-		await logIn(page, "root");
+		const page = await ui.open("dc1/acls#token=root");
 		await page.getByRole("link", { name: "Tokens" }).click();
 		await page.getByRole("link", { name: "web deploy" }).click();
 		const secret = page.getByText("f9e8d7c6-0000-4000-8000-000000000001");
@@ -166,12 +182,11 @@ describe("events, queries and access in Chromium", () => {
 		await secret.waitFor();
 		await page.getByRole("button", { name: "Hide" }).click();
 		expect(await secret.count()).toBe(0);
-		await page.context().close();
+		await ui.leave();
 	});
 
 	it("creates and changes policies with the server's validation", async () => {
 		const page = await ui.open("dc1/acls/policies/new");
-		await page.getByText("lacks permission 'acl:read'").waitFor();
 		await logIn(page, "root");
 		await page.getByLabel("Name").fill("deploy");
 		await page.getByLabel("Rules").fill('key "a" { policy = "wrte" }');
@@ -184,14 +199,12 @@ describe("events, queries and access in Chromium", () => {
 		await page.getByRole("heading", { name: "deploy" }).waitFor();
 		const policies = (await client.acl.policies()).value;
 		expect(policies.map(({ Name: name }) => name)).toContain("deploy");
-		await page.context().close();
-		ui.problems.splice(0);
+		await ui.leave("Failed to load resource");
 	});
 
 	it("creates a role and a token that has it", async () => {
 		await client.acl.createPolicy({ Name: "base", Rules: 'node_prefix "" { policy = "read" }' });
-		const page = await ui.open("dc1/acls/roles/new");
-		await logIn(page, "root");
+		const page = await ui.open("dc1/acls/roles/new#token=root");
 		await page.getByLabel("Name").fill("readers");
 		await page.getByLabel("base", { exact: true }).check();
 		await page.getByRole("button", { name: "Create" }).click();
@@ -206,6 +219,6 @@ describe("events, queries and access in Chromium", () => {
 		await page.getByRole("heading", { name: "ci" }).waitFor();
 		const { value } = await client.acl.tokens();
 		expect(value.find(({ Description: text }) => text === "ci")).toMatchObject({ Roles: [{ Name: "readers" }] });
-		await page.context().close();
+		await ui.leave();
 	});
 });

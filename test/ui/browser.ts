@@ -1,14 +1,17 @@
-import { mkdirSync } from "node:fs";
+import { mkdirSync, readFileSync } from "node:fs";
 import { createServer, request } from "node:http";
+import { createRequire } from "node:module";
 import type { AddressInfo } from "node:net";
 import { join } from "node:path";
 import { pipeline } from "node:stream";
-import { source as axe } from "axe-core";
-import { type Browser, chromium, type Page } from "playwright-core";
+import { chromium, type Page } from "playwright-core";
 import { expect, it } from "vitest";
 
 // Opens the web UI in a real browser, through a reverse proxy with one rule. Tests find elements by role and name only, as a screen reader
 // finds them.
+
+const require = createRequire(import.meta.url);
+const axe = readFileSync(require.resolve("axe-core/axe.min.js"), "utf8");
 
 const prefix = "/tools/disco";
 /** Tells the proxy which address to use. */
@@ -23,21 +26,23 @@ const allViews = [
 
 const isLong = process.env["DISCO_LONG"] !== undefined;
 /** The colours and widths of the tests. The long suite also does the other combinations. */
-export const views = isLong ? allViews : allViews.slice(0, 2);
+const views = isLong ? allViews : allViews.slice(0, 2);
 
 export type View = (typeof allViews)[number];
 
 export interface UiBrowser {
 	/** URL of the agent behind the proxy, with a slash at the end. */
 	readonly root: string;
-	readonly browser: Browser;
+	readonly page: Page;
 	/** Errors in the console, violations of the content security policy, and requests outside of the prefix. */
 	readonly problems: string[];
 	/**
-	 * Opens a page at a path below the pages, such as `dc1/services/web`. `from` is a loopback address from which the page's requests reach
+	 * Opens a path below the pages, such as `dc1/services/web`. All tests of a file share one tab, because a new one needs a new process. `from` is a loopback address from which the page's requests reach
 	 * the agent.
 	 */
 	open(path: string, view?: View, from?: string): Promise<Page>;
+	/** Ends a test: empties the tab, and fails if it had problems. The browser reports failed requests, so name the `expected` ones. */
+	leave(...expected: readonly string[]): Promise<void>;
 	close(): Promise<void>;
 }
 
@@ -45,6 +50,7 @@ export interface UiBrowser {
 export async function openBrowser(host: string): Promise<UiBrowser> {
 	const problems: string[] = [];
 	const proxy = createServer((incoming, answer) => {
+		if (incoming.url === "/empty") return void answer.setHeader("Content-Type", "text/html").end();
 		const path = incoming.url?.startsWith(`${prefix}/`) ? incoming.url.slice(prefix.length) : undefined;
 		if (path === undefined) problems.push(`${incoming.url} is outside of the prefix`);
 		const { method } = incoming;
@@ -62,26 +68,34 @@ export async function openBrowser(host: string): Promise<UiBrowser> {
 	await new Promise<void>((resolve) => proxy.listen(0, host, resolve));
 	const root = `http://${host}:${(proxy.address() as AddressInfo).port}${prefix}/`;
 	const browser = await chromium.launch({ executablePath: "/usr/bin/chromium-headless-shell", args: ["--no-sandbox"] });
+	const page = await browser.newPage({ reducedMotion: "reduce" });
+	// Against hanging: a missing element fails with its name instead of the test's time-out.
+	page.setDefaultTimeout(30_000);
+	page.on("console", (message) => {
+		if (message.type() === "error") problems.push(message.text());
+	});
+	page.on("pageerror", ({ message }) => problems.push(message));
+	const empty = async () => {
+		await page.unrouteAll({ behavior: "ignoreErrors" });
+		await page.goto(new URL("/empty", root).href);
+		await page.evaluate("sessionStorage.clear(), localStorage.clear()");
+		return problems.splice(0);
+	};
 	return {
 		root,
-		browser,
+		page,
 		problems,
 		async open(path, view = allViews[0], from = "127.0.0.1") {
-			const context = await browser.newContext({
-				viewport: { width: view.width, height: 800 },
-				colorScheme: view.scheme,
-				reducedMotion: "reduce",
-				extraHTTPHeaders: { [fromHeader]: from },
-			});
-			const page = await context.newPage();
-			// Against hanging: a missing element fails with its name instead of the test's time-out.
-			page.setDefaultTimeout(30_000);
-			page.on("console", (message) => {
-				if (message.type() === "error") problems.push(message.text());
-			});
-			page.on("pageerror", ({ message }) => problems.push(message));
+			// A test that failed has not left its page.
+			if (page.url().startsWith(root)) await empty();
+			await page.setViewportSize({ width: view.width, height: 800 });
+			await page.emulateMedia({ colorScheme: view.scheme });
+			await page.setExtraHTTPHeaders({ [fromHeader]: from });
 			await page.goto(`${root}ui/${path}`);
 			return page;
+		},
+		async leave(...expected) {
+			expect((await empty()).filter((problem) => !expected.some((text) => problem.includes(text)))).toEqual([]);
 		},
 		async close() {
 			await browser.close();
@@ -104,14 +118,10 @@ export function inEachView(
 	const chosen = isLong ? views : views.slice(task.length % views.length).slice(0, 1);
 	it.each(chosen)(`${task} ($name)`, async (view) => {
 		const page = await ui().open(path, view);
-		try {
-			await run(page, view);
-			await expectAccessible(page);
-			await savePicture(page, `${task} ${view.name}`);
-		} finally {
-			await page.context().close();
-		}
-		expect(ui().problems.splice(0)).toEqual([]);
+		await run(page, view);
+		await expectAccessible(page);
+		await savePicture(page, `${task} ${view.name}`);
+		await ui().leave();
 	});
 }
 
@@ -123,7 +133,7 @@ interface Violation {
 
 /** Fails if axe finds a violation of WCAG 2.2 AA on the page in its present state, or if the page can be scrolled sideways. */
 export async function expectAccessible(page: Page): Promise<void> {
-	await page.evaluate(axe);
+	if (!(await page.evaluate("'axe' in window"))) await page.evaluate(axe);
 	const violations = (await page.evaluate(`axe.run({ resultTypes: ["violations"], runOnly: [
 		"wcag2a", "wcag2aa", "wcag21a", "wcag21aa", "wcag22aa", "best-practice",
 	] }).then(({ violations }) => violations)`)) as readonly Violation[];
@@ -131,6 +141,11 @@ export async function expectAccessible(page: Page): Promise<void> {
 		[],
 	);
 	expect(await page.evaluate("document.documentElement.scrollWidth - innerWidth")).toBeLessThanOrEqual(0);
+}
+
+/** Checks a further state of a page in the long suite. The short one checks each page once, because axe needs most of a test's time. */
+export async function expectAccessibleIfLong(page: Page): Promise<void> {
+	if (isLong) await expectAccessible(page);
 }
 
 /** With DISCO_SCREENSHOTS=FOLDER, saves a picture of the page there. */

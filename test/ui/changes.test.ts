@@ -3,7 +3,7 @@ import { kvText } from "../../client/index.ts";
 import { newHost } from "../support/addresses.ts";
 import { type DevAgent, discoWords, startDevAgent } from "../support/dev-agents.ts";
 import { eventually } from "../support/programs.ts";
-import { expectAccessible, inEachView, openBrowser, savePicture, type UiBrowser, views } from "./browser.ts";
+import { expectAccessibleIfLong, inEachView, openBrowser, type UiBrowser } from "./browser.ts";
 
 const host = newHost();
 
@@ -30,6 +30,7 @@ describe("what changed, in Chromium", () => {
 		await client.kv.put("app/port", "9090");
 		await client.agent.registerService({ Name: "api", Port: 9000 });
 		await client.agent.serviceMaintenance("api", true, { reason: "kernel update" });
+		for (const value of ["hunter1", "hunter2"]) await client.kv.put("app/DB_PASSWORD", value);
 		await eventually("the maintenance in the timeline", async () => {
 			return (await client.timeline.changes({ search: "kernel update" })).value.Entries.length === 1;
 		});
@@ -46,12 +47,15 @@ describe("what changed, in Chromium", () => {
 		"dc1/changes",
 		async (page) => {
 			const rows = page.getByRole("table", { name: "Changes" }).getByRole("row");
-			await rows.filter({ hasText: "maintenance started" }).waitFor();
+			await rows.filter({ hasText: "Maintenance started" }).waitFor();
+			expect(await page.content()).not.toMatch(/>9090</);
+			await rows.filter({ hasText: "Changed" }).getByRole("button", { name: "Show values of app/port" }).click();
+			await rows.getByText("9090").waitFor();
 			const texts = (await rows.allInnerTexts()).map((text) => text.replaceAll(/\s+/g, " "));
 			const found = [
-				/api.*maintenance started.*kernel update/,
+				/api.*Maintenance started.*kernel update/,
 				/app\/port.*8080 → 9090/,
-				/web-3.*passing → critical.*503 <img/,
+				/web.*Healthy → down.*503 <img/,
 			];
 			const places = found.map((each) => texts.findIndex((text) => each.test(text)));
 			expect(places.every((place) => place >= 0)).toBe(true);
@@ -64,10 +68,17 @@ describe("what changed, in Chromium", () => {
 		() => ui,
 		"",
 		async (page) => {
-			const problems = page.getByRole("table", { name: "Services and nodes that need attention" });
-			await problems.getByRole("row", { name: /Warning web 1 of 3 down/ }).waitFor();
-			await problems.getByRole("row", { name: /api .*in maintenance/ }).waitFor();
-			await page.getByRole("definition").filter({ hasText: "1 of 1" }).waitFor();
+			await page.getByRole("heading", { level: 1, name: "A service is degraded" }).waitFor();
+			await expect.poll(() => page.title()).toBe("1 degraded · Overview · disco");
+			const problems = page.getByRole("table", { name: "Problems, worst first" });
+			await problems.getByRole("row", { name: /Warning web .*2 of 3 healthy 503/ }).waitFor();
+			await problems.getByRole("row", { name: /In maintenance api .*kernel update/ }).waitFor();
+			const change = page.getByRole("row", { name: /DB_PASSWORD/ }).first();
+			await change.waitFor();
+			expect(await page.content()).not.toMatch(/hunter\d|Undo|Serf|>consul</);
+			await change.getByRole("button", { name: "Show values" }).click();
+			await change.getByText("hunter2").waitFor();
+			await change.getByRole("button", { name: "Undo" }).waitFor();
 		},
 	);
 
@@ -77,9 +88,9 @@ describe("what changed, in Chromium", () => {
 		"dc1/services/web",
 		async (page) => {
 			// Only screen readers get the list of spans.
-			const span = page.getByRole("listitem").filter({ hasText: /^Critical from .* until now: 503/ });
+			const span = page.getByRole("listitem").filter({ hasText: /^Down from .* until now: 503/ });
 			await span.first().waitFor({ state: "attached" });
-			await page.getByRole("combobox", { name: "Time" }).selectOption("Last 24 hours");
+			await page.getByRole("button", { name: "24 hours" }).click();
 			await span.first().waitFor({ state: "attached" });
 			expect(new URL(page.url()).searchParams.get("time")).toBe("24h");
 		},
@@ -89,20 +100,24 @@ describe("what changed, in Chromium", () => {
 		const page = await ui.open("dc1/changes");
 		const row = (name: RegExp) => page.getByRole("row", { name });
 		await agent.client.kv.put("app/color", "red\nblue\n".repeat(20));
-		await row(/app\/color created/).waitFor();
+		await row(/app\/color Created/).waitFor();
 		await page.getByRole("searchbox").fill("app/port");
 		await row(/web-3/).first().waitFor({ state: "detached" });
+		await row(/app\/port Changed/)
+			.first()
+			.getByRole("button", { name: "Show values" })
+			.click();
 		await row(/8080 → 9090/)
 			.getByRole("button", { name: "Undo the change of app/port" })
 			.click();
-		await row(/9090 → 8080/).waitFor();
+		await page.getByRole("dialog").getByRole("button", { name: "Undo" }).click();
+		await page.getByText("The change of app/port was undone.").waitFor();
 		const { value } = await agent.client.kv.get("app/port");
 		expect(value && kvText(value)).toBe("8080");
 		await page.getByRole("searchbox").fill("nothing like this");
 		await page.getByRole("button", { name: "Clear filter" }).click();
 		await row(/web-3/).first().waitFor();
-		await page.context().close();
-		expect(ui.problems.splice(0)).toEqual([]);
+		await ui.leave();
 	});
 
 	it("says why changes cannot be read, and shows them when they can", async () => {
@@ -111,20 +126,17 @@ describe("what changed, in Chromium", () => {
 		await page.route(/disco\/timeline/, (route) => route.fulfill({ status: 403, body: reason }));
 		await page.getByRole("link", { name: "Changes", exact: true }).click();
 		await page.getByRole("alert").filter({ hasText: reason }).waitFor();
-		await expectAccessible(page);
+		await expectAccessibleIfLong(page);
 		await page.unrouteAll();
 		await page.getByRole("row", { name: /web-3/ }).first().waitFor();
 		await page.getByRole("alert").waitFor({ state: "detached" });
-		await page.context().close();
-		expect(ui.problems.splice(0).filter((problem) => !problem.includes("403"))).toEqual([]);
+		await ui.leave("403");
 	});
 
-	it.each(views)("says that nothing changed ($name)", async (view) => {
-		const page = await ui.open("dc1/changes?kind=leader", view);
-		await page.getByText("Nothing that matches the filter changed in the last hour.").waitFor();
-		await expectAccessible(page);
-		await savePicture(page, `changes empty ${view.name}`);
-		await page.context().close();
-		expect(ui.problems.splice(0)).toEqual([]);
-	});
+	inEachView(
+		"says that nothing changed",
+		() => ui,
+		"dc1/changes?kind=leader",
+		(page) => page.getByText("Nothing that matches the filter changed in the last hour.").waitFor(),
+	);
 });

@@ -61,8 +61,15 @@ describe("the page of a cluster in Chromium", () => {
 		() => ui,
 		"",
 		async (page, { width }) => {
+			await page.getByRole("heading", { level: 1, name: "A server is lost" }).waitFor();
+			await page
+				.getByRole("list", { name: "Servers" })
+				.getByRole("link", { name: new RegExp(`${stopped.name}.*Lost at`) })
+				.waitFor();
 			if (width < 720) await page.getByRole("button", { name: "Menu" }).click();
 			await page.getByRole("link", { name: "Cluster" }).click();
+			await page.getByRole("status").getByText(`Server ${stopped.name} is lost.`).waitFor();
+			await expect.poll(() => page.title()).toBe("Server lost · Cluster · disco");
 			await page.getByText(`Leader: ${alive[0]?.name}`).waitFor();
 			await page.getByText("Failure tolerance: none").waitFor();
 			await page.getByText(`Start ${stopped.name} again`).waitFor();
@@ -73,15 +80,14 @@ describe("the page of a cluster in Chromium", () => {
 	it("checks which members answer, and shows a gossip key only on request", async () => {
 		const page = await ui.open("dc1/cluster");
 		await page.getByRole("button", { name: "Check reachability" }).click();
-		await page.getByRole("row", { name: new RegExp(`${stopped.name}.*Failed.*no answer`) }).waitFor();
+		await page.getByRole("row", { name: new RegExp(`${stopped.name}.*Failed.*disco \\d.*No answer`) }).waitFor();
 		await page.getByRole("row", { name: new RegExp(`${alive[1]?.name}.*Alive.*after .* ms`) }).waitFor();
 		await page.getByRole("button", { name: "Show the keys in use" }).click();
 		await page.getByRole("button", { name: "Show the gossip key" }).waitFor();
 		expect(await page.getByText("ZGlzY28gdGVzdCBrZXkgMQ==").count()).toBe(0);
 		await page.getByRole("button", { name: "Show the gossip key" }).click();
 		await page.getByText("ZGlzY28gdGVzdCBrZXkgMQ==").waitFor();
-		await page.context().close();
-		expect(ui.problems.splice(0)).toEqual([]);
+		await ui.leave();
 	});
 
 	it("transfers the leadership, and removes the dead server", async () => {
@@ -97,7 +103,8 @@ describe("the page of a cluster in Chromium", () => {
 			.waitFor();
 		await page.getByRole("dialog").getByRole("button", { name: "Remove" }).click();
 		await page.getByText(`${stopped.name} was removed from the servers.`).waitFor();
-		await page.context().close();
+		await page.getByText(`Server ${stopped.name} is lost.`).waitFor({ state: "detached" });
+		await ui.leave("Failed to load resource");
 		expect((await health()).Servers.map(({ Name: name }) => name).toSorted()).toEqual(
 			alive.map(({ name }) => name).toSorted(),
 		);

@@ -7,7 +7,7 @@ import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { newHost } from "../support/addresses.ts";
 import { type DevAgent, discoWords, startDevAgent } from "../support/dev-agents.ts";
 import { background, eventually } from "../support/programs.ts";
-import { expectAccessible, inEachView, openBrowser, type UiBrowser } from "./browser.ts";
+import { expectAccessibleIfLong, inEachView, openBrowser, type UiBrowser } from "./browser.ts";
 
 const host = newHost();
 
@@ -69,11 +69,14 @@ describe("programs that depend on something, in Chromium", () => {
 		async (page) => {
 			const users = page.getByRole("list", { name: "Used by" }).getByRole("listitem");
 			const node = (await agent.client.agent.self()).Config.NodeName;
-			await users.filter({ hasText: "haproxy.cfg" }).filter({ hasText: "disco-template on" }).waitFor();
+			await users
+				.filter({ hasText: /haproxy.cfg.*nginx.cfg/ })
+				.filter({ hasText: "disco-template on" })
+				.waitFor();
 			await users.filter({ hasText: `deploy-script/1 on ${node}` }).waitFor();
-			await users.filter({ hasText: `DNS on ${node}` }).waitFor();
-			// The page itself is not a user.
-			expect(await users.count()).toBe(4);
+			await users.filter({ hasText: `DNS client on ${node}` }).waitFor();
+			// Both templates share a row, and the page itself is not a user.
+			expect(await users.count()).toBe(3);
 		},
 	);
 
@@ -98,20 +101,17 @@ describe("programs that depend on something, in Chromium", () => {
 		],
 		["the tools are secret", "dc1/tools", "tools", { status: 403, body: "Permission denied" }, "Permission denied"],
 	])("says that %s", async (_, path, endpoint, answer, text) => {
-		const page = await ui.open("dc1/nodes");
-		await page.route(new RegExp(`/v1/disco/${endpoint}`), (route) => route.fulfill(answer));
-		await page.goto(`${ui.root}ui/${path}`);
+		await ui.page.route(new RegExp(`/v1/disco/${endpoint}`), (route) => route.fulfill(answer));
+		const page = await ui.open(path);
 		await page.getByText(text).first().waitFor();
-		await expectAccessible(page);
-		await page.context().close();
-		// The browser reports refused requests.
-		expect(ui.problems.splice(0).filter((problem) => !problem.includes("403"))).toEqual([]);
+		await expectAccessibleIfLong(page);
+		await ui.leave("403");
 	});
 
 	inEachView(
 		"explains a route's problem, with its balancers and instances",
 		() => ui,
-		"dc1/nodes",
+		"dc1/routes",
 		async (page) => {
 			const Traffic = { Requests: 90, Errors: 0, RequestsPerSecond: 30, ErrorsPerSecond: 0 };
 			const Instances = [
@@ -148,12 +148,29 @@ describe("programs that depend on something, in Chromium", () => {
 			};
 			await agent.client.consumers.announce({ ...tool, Routes: [shop, blog] });
 			await eventually("a report", async () => (await agent.client.consumers.tools()).some(({ Routes }) => Routes));
-			await page.goto(`${ui.root}ui/dc1/routes`);
 			await page.getByRole("row").filter({ hasText: "blog.example.com" }).filter({ hasText: problem }).waitFor();
 			await page.getByRole("button", { name: "shop.example.com" }).click();
-			await page.getByText("10.0.0.7:8080, ready, 30 requests").waitFor();
+			await page
+				.getByRole("listitem")
+				.filter({ hasText: /web-1 on node-1 30 0%/ })
+				.waitFor();
+			expect(await page.getByRole("link", { name: "shop.example.com" }).getAttribute("href")).toBe(
+				"https://shop.example.com",
+			);
+			await page.getByRole("link", { name: "web-1" }).click();
+			await page.getByRole("definition").getByRole("link", { name: "shop.example.com" }).waitFor();
+			await page.goBack();
+			await page.getByRole("button", { name: "shop.example.com" }).click();
 		},
 	);
+
+	it("names disco lock while it holds a lock", async () => {
+		const command = ["-shell=false", "locks/job", "sleep", "60"];
+		templates.push(background(process.execPath, ["dist/disco.js", "lock", `-http-addr=${agent.address}`, ...command]));
+		await eventually("its name", async () =>
+			(await agent.client.consumers.of({ prefix: "locks/" })).some(({ Client }) => Client === "disco lock"),
+		);
+	});
 
 	it("names the templates that read a key", async () => {
 		const readers = await agent.client.consumers.of({ key: "app/web.json" });

@@ -1,7 +1,7 @@
 import { readFileSync } from "node:fs";
 import { describe, expect, it } from "vitest";
 
-const css = readFileSync(new URL("../../agent/ui/style/main.css", import.meta.url), "utf8");
+const css = readFileSync(new URL("../../agent/ui/style/colours.css", import.meta.url), "utf8");
 const variables = new Map(
 	[...css.matchAll(/--([\w-]+): light-dark\((#\w{6}), (#\w{6})\)/g)].map(([, name = "", light = "", dark = ""]) => [
 		name,
@@ -16,19 +16,17 @@ const ofShapes = 3;
 const states = ["passing", "warning", "critical", "maintenance"];
 const pairs: readonly (readonly [front: string, back: string, ratio: number])[] = [
 	...["text", "quiet", "accent"].flatMap((front) =>
-		["page", "card", "raised"].map((back) => [front, back, ofText] as const),
+		["page", "card", "raised", "sunken", "accent-back"].map((back) => [front, back, ofText] as const),
 	),
 	["on-accent", "accent", ofText],
-	["text", "selected", ofText],
-	["quiet", "selected", ofText],
-	["accent", "selected", ofText],
 	["text", "added", ofText],
 	["text", "removed", ofText],
 	["border", "card", ofShapes],
 	["border", "page", ofShapes],
 	...states.map((state) => [state, `${state}-back`, ofText] as const),
+	...states.map((state) => [state, "accent-back", ofText] as const),
 	...states.map((state) => [state, "card", ofText] as const),
-	...[...states, "none"].map((state) => [`${state}-bar`, "card", ofShapes] as const),
+	...states.map((state) => [`${state}-bar`, "card", ofShapes] as const),
 ];
 
 /** Relative luminance, as WCAG defines it. */

@@ -2,7 +2,14 @@ import type { Page } from "playwright-core";
 import { afterAll, beforeAll, beforeEach, describe, expect, it } from "vitest";
 import { newHost } from "../support/addresses.ts";
 import { type DevAgent, discoWords, startDevAgent } from "../support/dev-agents.ts";
-import { expectAccessible, inEachView, openBrowser, savePicture, type UiBrowser } from "./browser.ts";
+import {
+	expectAccessible,
+	expectAccessibleIfLong,
+	inEachView,
+	openBrowser,
+	savePicture,
+	type UiBrowser,
+} from "./browser.ts";
 
 const host = newHost();
 const options = 'acl { enabled = true default_policy = "allow" tokens { initial_management = "root" } }';
@@ -27,13 +34,6 @@ async function choose(page: Page, action: string): Promise<void> {
 async function submit(page: Page, title: string, verb: string): Promise<void> {
 	await dialog(page, title).getByRole("button", { name: verb, exact: true }).click();
 	await dialog(page, title).waitFor({ state: "detached" });
-}
-
-/** Ends a test. The browser reports each answer with one of these statuses as a problem. */
-async function close(page: Page, ...expected: readonly string[]): Promise<void> {
-	await page.context().close();
-	const problems = ui.problems.splice(0).filter((each) => !expected.some((status) => each.includes(status)));
-	expect(problems).toEqual([]);
 }
 
 describe("actions for keys in Chromium", () => {
@@ -61,7 +61,7 @@ describe("actions for keys in Chromium", () => {
 			await page.keyboard.press("Control+f");
 			await page.keyboard.type("workers");
 			await page.keyboard.press("Enter");
-			await expectAccessible(page);
+			await expectAccessibleIfLong(page);
 			await savePicture(page, `found in the editor ${view}`);
 			await page.keyboard.press("Escape");
 			await page.keyboard.type("staff");
@@ -89,7 +89,39 @@ describe("actions for keys in Chromium", () => {
 		await button(page, "Undo").click();
 		await page.getByText("This key was deleted. Its last value was:").waitFor();
 		expect([await textOf("archive/web.json"), await textOf("app/web.json")]).toEqual([undefined, original]);
-		await close(page, "404");
+		await ui.leave("404");
+	});
+
+	it("keeps values out of the page until the user asks for them", async () => {
+		const page = await ui.open("dc1/kv/app/");
+		const row = page.getByRole("row", { name: /worker.yaml/ });
+		await row.waitFor();
+		expect(await page.content()).not.toContain("queue");
+		await row.getByRole("button", { name: "Show value" }).click();
+		await row.getByText("queue: mail").waitFor();
+		await page
+			.getByRole("row", { name: /web.json/ })
+			.getByText(/bytes$/)
+			.click();
+		await page.getByRole("region", { name: "History" }).getByRole("listitem").first().waitFor();
+		expect(await page.content()).not.toMatch(/Workers|revision/);
+		await page.keyboard.press("v");
+		await page.getByText('"Workers"').waitFor();
+		await ui.leave();
+	});
+
+	it("keeps the indentation of a line in the editor", async () => {
+		const page = await ui.open("dc1/kv/app/worker.yaml");
+		await button(page, "Edit").click();
+		await editor(page).waitFor();
+		await page.keyboard.press("Control+End");
+		await page.keyboard.type("  a: {}");
+		for (const key of ["ArrowLeft", "Enter", "b", "Enter", "Backspace", "c", "Control+s"])
+			await page.keyboard.press(key);
+		await dialog(page, "Save app/worker.yaml").getByRole("button", { name: /^Save/ }).click();
+		await page.getByText("app/worker.yaml is saved.").waitFor();
+		expect(await textOf("app/worker.yaml")).toBe("queue: mail\n  a: {\n  b\nc\n  }");
+		await ui.leave();
 	});
 
 	it("moves a folder", async () => {
@@ -101,7 +133,7 @@ describe("actions for keys in Chromium", () => {
 		await page.getByRole("row", { name: /worker.yaml/ }).waitFor();
 		expect((await agent.client.kv.keys("")).value).toEqual(["old/app/web.json", "old/app/worker.yaml"]);
 		expect(await flagsOf("old/app/web.json")).toBe(flags);
-		await close(page);
+		await ui.leave();
 	});
 
 	it("replaces a value with a file", async () => {
@@ -115,10 +147,11 @@ describe("actions for keys in Chromium", () => {
 		await upload("logo.jpg", logo);
 		await dialog(page, "Upload logo.jpg").getByText("Writes 5 bytes to app/web.json.").waitFor();
 		await submit(page, "Upload logo.jpg", "Save");
+		await button(page, "Show value").click();
 		await page.getByText("This value is not text (UTF-8). It has 5 bytes.").waitFor();
 		expect((await agent.client.kv.raw("app/web.json")).value).toEqual(logo);
 		expect(await flagsOf("app/web.json")).toBe(flags);
-		await close(page);
+		await ui.leave();
 	});
 
 	it("restores a value of the history", async () => {
@@ -127,18 +160,18 @@ describe("actions for keys in Chromium", () => {
 		const history = page.getByRole("region", { name: /^History/ });
 		await history.getByRole("listitem").nth(1).getByRole("button").click();
 		await button(page, "Restore this value…").click();
-		const title = await dialog(page, /^Restore revision/)
+		const title = await dialog(page, /^Restore an earlier/)
 			.getByRole("heading")
 			.textContent();
-		await dialog(page, /^Restore revision/)
+		await dialog(page, /^Restore an earlier/)
 			.getByLabel("Note")
 			.fill("it was right");
 		await submit(page, title ?? "", "Restore");
-		await page.getByRole("heading", { name: /^Revision/ }).waitFor({ state: "detached" });
-		await page.getByText(/^app\/web.json has the value of revision \d+ again\.$/).waitFor();
+		await page.getByRole("heading", { name: /^Change of/ }).waitFor({ state: "detached" });
+		await page.getByText(/^app\/web.json has its earlier value again\.$/).waitFor();
 		expect([await textOf("app/web.json"), await flagsOf("app/web.json")]).toEqual([original, flags]);
 		expect((await agent.client.kv.history("app/web.json")).value.at(-1)?.Note).toBe("it was right");
-		await close(page);
+		await ui.leave();
 	});
 
 	it("undoes the last change of one key, but not of others that were written with it", async () => {
@@ -156,7 +189,7 @@ describe("actions for keys in Chromium", () => {
 		await submit(page, "Undo the last change of app/new", "Undo");
 		await page.getByText("This key was deleted. Its last value was:").waitFor();
 		expect([await textOf("app/web.json"), await textOf("app/new")]).toEqual([original, undefined]);
-		await close(page, "404");
+		await ui.leave("404");
 	});
 
 	it("keeps the later names of a long folder current", async () => {
@@ -173,7 +206,7 @@ describe("actions for keys in Chromium", () => {
 		await agent.client.kv.delete(`long/${name(1_200)}`);
 		await last.waitFor({ state: "detached" });
 		await page.getByRole("row", { name: new RegExp(name(1_199)) }).waitFor();
-		await close(page);
+		await ui.leave();
 	});
 
 	it("says before it deletes a folder that is too large to restore", async () => {
@@ -188,7 +221,7 @@ describe("actions for keys in Chromium", () => {
 		await submit(page, "Delete large/", "Delete");
 		await page.getByText("4,200 keys deleted.").waitFor();
 		expect(await button(page, "Undo").count()).toBe(0);
-		await close(page);
+		await ui.leave();
 	});
 
 	it("saves a text although somebody locked the key meanwhile", async () => {
@@ -198,13 +231,13 @@ describe("actions for keys in Chromium", () => {
 		await page.keyboard.type("# ");
 		const session = await agent.client.session.create({ Name: "deploy" });
 		expect(await agent.client.kv.put("app/worker.yaml", "queue: mail\n", { acquire: session })).toBe(true);
-		await page.getByText(/locked by/).waitFor();
+		await page.getByText("Locked by").waitFor();
 		await button(page, "Save…").click();
 		await submit(page, "Save app/worker.yaml", "Save");
 		await page.getByText("app/worker.yaml is saved.").waitFor();
 		expect(await textOf("app/worker.yaml")).toBe("# queue: mail\n");
 		expect((await agent.client.kv.get("app/worker.yaml")).value?.Session).toBe(session);
-		await close(page);
+		await ui.leave();
 	});
 
 	it("shows everything to a token that may only read, and says why it cannot write", async () => {
@@ -231,6 +264,6 @@ describe("actions for keys in Chromium", () => {
 		await refused("New key").waitFor();
 		await page.getByRole("checkbox", { name: "Select app/web.json" }).click();
 		await refused("Delete…").first().waitFor();
-		await close(page, "403");
+		await ui.leave("403");
 	});
 });

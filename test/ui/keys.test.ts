@@ -2,7 +2,14 @@ import type { Page } from "playwright-core";
 import { afterAll, beforeAll, beforeEach, describe, expect, it } from "vitest";
 import { newHost } from "../support/addresses.ts";
 import { type DevAgent, discoWords, startDevAgent } from "../support/dev-agents.ts";
-import { expectAccessible, inEachView, openBrowser, savePicture, type UiBrowser } from "./browser.ts";
+import {
+	expectAccessible,
+	expectAccessibleIfLong,
+	inEachView,
+	openBrowser,
+	savePicture,
+	type UiBrowser,
+} from "./browser.ts";
 
 const host = newHost();
 
@@ -89,7 +96,7 @@ describe("keys in Chromium", () => {
 			expect(await index("app/web.json")).toBeGreaterThan(written);
 			expect((await agent.client.kv.get("app/web.json")).value?.Flags).toBe(flags);
 			await page.getByRole("listitem").filter({ hasText: note }).getByRole("button").click();
-			await page.getByRole("heading", { name: /^Revision/ }).waitFor();
+			await page.getByRole("heading", { name: /^Change of/ }).waitFor();
 		},
 	);
 
@@ -108,7 +115,7 @@ describe("keys in Chromium", () => {
 				.getByText(/^Line [23], column \d+: /)
 				.waitFor();
 			expect((await agent.client.kv.get("app/new.yaml")).value).toBeUndefined();
-			await expectAccessible(page);
+			await expectAccessibleIfLong(page);
 			await savePicture(page, "mistake in a dialog");
 			await submit(page, "Save app/new.yaml", "Save anyway");
 			await page.getByText("app/new.yaml is saved.").waitFor();
@@ -163,8 +170,7 @@ describe("keys in Chromium", () => {
 			await button(page, "More").click();
 			await button(page, "Delete…").click();
 			const question = dialog(page, "Delete app/web.json");
-			await question.getByText("disco-template on haproxy-host").waitFor();
-			await question.getByText("disco-template on nginx-host").waitFor();
+			await question.getByText("disco-template on haproxy-host and nginx-host").waitFor();
 			ended.abort();
 		},
 	);
@@ -191,8 +197,7 @@ describe("keys in Chromium", () => {
 		await press("Enter");
 		await page.getByText("app/web.json is saved.").waitFor();
 		expect(await textOf("app/web.json")).toBe(original.replace("80", "8080"));
-		await page.context().close();
-		expect(ui.problems.splice(0)).toEqual([]);
+		await ui.leave();
 	});
 
 	it("exports, deletes and imports the selected keys, and undoes it", async () => {
@@ -201,7 +206,7 @@ describe("keys in Chromium", () => {
 		await page.getByRole("checkbox", { name: "Select test/key-2" }).click();
 		const [download] = await Promise.all([page.waitForEvent("download"), button(page, "Export").first().click()]);
 		const file = await download.path();
-		await page.getByRole("status").getByRole("button", { name: "Delete…" }).click();
+		await page.getByRole("group", { name: "Selection" }).getByRole("button", { name: "Delete…" }).click();
 		await submit(page, "Delete 2 entries", "Delete");
 		await page.getByText("2 keys deleted.").waitFor();
 		await page.getByText("This folder is empty.").waitFor();
@@ -222,8 +227,7 @@ describe("keys in Chromium", () => {
 		await button(page, "Undo").click();
 		await page.getByText("This folder is empty.").waitFor();
 		expect(await listOf("test/")).toEqual([]);
-		await page.context().close();
-		expect(ui.problems.splice(0)).toEqual([]);
+		await ui.leave();
 	});
 
 	it("lets the user decide if both changed the same text", async () => {
@@ -231,7 +235,7 @@ describe("keys in Chromium", () => {
 		await button(page, "Edit").click();
 		await replaceWord(page, "80", "8080");
 		await agent.client.kv.put("app/web.json", original.replace("80", "90").replace("4", "5"), { flags });
-		await page.getByText(/^Somebody saved revision/).waitFor();
+		await page.getByText(/^Somebody saved this change/).waitFor();
 		await savePicture(page, "conflict");
 		await button(page, "Merge both").click();
 		await page.getByText(/^Both of you changed the same text/).waitFor();
@@ -240,8 +244,7 @@ describe("keys in Chromium", () => {
 		await button(page, "Save…").click();
 		await submit(page, "Save app/web.json", "Save");
 		expect(await textOf("app/web.json")).toBe(original.replace("80", "8080"));
-		await page.context().close();
-		expect(ui.problems.splice(0)).toEqual([]);
+		await ui.leave();
 	});
 
 	it("says that a folder is empty, and keeps the value of a deleted key", async () => {
@@ -251,14 +254,14 @@ describe("keys in Chromium", () => {
 		await button(page, "Edit").waitFor();
 		await agent.client.kv.delete("app/web.json");
 		await page.getByText("This key was deleted. Its last value was:").waitFor();
+		await button(page, "Show value").click();
 		await page.getByText('"workers"').waitFor();
-		await page.context().close();
-		ignoreMissing();
-		expect(ui.problems.splice(0)).toEqual([]);
+		await ui.leave("404");
 	});
 
 	it("opens keys that are not text or do not fit into a path", async () => {
 		const page = await ui.open("dc1/kv/logo");
+		await button(page, "Show value").click();
 		await page.getByText("000000  ff d8 41").waitFor();
 		expect(await button(page, "Edit").count()).toBe(0);
 		await page.getByRole("link", { name: "Keys", exact: true }).last().click();
@@ -269,9 +272,9 @@ describe("keys in Chromium", () => {
 			.click();
 		await page.getByRole("row", { name: /name/ }).getByRole("link").click();
 		await page.getByRole("heading", { name: "name" }).waitFor();
+		await button(page, "Show value").click();
 		await page.getByText("an odd name").waitFor();
-		await page.context().close();
-		expect(ui.problems.splice(0)).toEqual([]);
+		await ui.leave();
 	});
 });
 

@@ -2,7 +2,7 @@ import type { Page } from "playwright-core";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { newHost } from "../support/addresses.ts";
 import { type DevAgent, discoWords, startDevAgent } from "../support/dev-agents.ts";
-import { expectAccessible, inEachView, openBrowser, savePicture, type UiBrowser } from "./browser.ts";
+import { expectAccessibleIfLong, inEachView, openBrowser, savePicture, type UiBrowser } from "./browser.ts";
 
 const host = newHost();
 
@@ -15,7 +15,7 @@ const register = (id: string, status: "passing" | "critical", output: string, se
 		Node: `node-${id}`,
 		Address: "10.0.0.7",
 		NodeMeta: { rack: `r-${id}` },
-		Service: { ID: id, Service: service, Port: 8080, Tags: [`tag-${service}`] },
+		Service: { ID: id, Service: service, Port: 8080, Tags: [`tag-${service}`], Meta: { team: `of-${service}` } },
 		Checks: [{ CheckID: `http-${id}`, Name: "GET /health", ServiceID: id, Status: status, Output: output }],
 	});
 
@@ -54,13 +54,18 @@ describe("services and nodes in Chromium", () => {
 		() => ui,
 		"dc1/services",
 		async (page) => {
-			await row(page, /web .*2 of 12 down/)
+			await row(page, /web .*10 of 12 healthy/)
 				.getByRole("link", { name: "web" })
 				.click();
 			await page.getByRole("heading", { name: "web" }).waitFor();
-			await page.getByRole("listitem").filter({ hasText: "the database is locked" }).waitFor();
-			await page.getByRole("listitem").filter({ hasText: "<img src=x onerror=alert(1)>" }).waitFor();
-			expect(await page.getByRole("img", { name: "Critical" }).count()).toBeGreaterThan(0);
+			await page.getByText("the database is locked").waitFor();
+			await page.getByText("<img src=x onerror=alert(1)>").waitFor();
+			expect(await page.getByRole("img", { name: "Down" }).count()).toBe(2);
+			const heights = await Promise.all(
+				(await page.getByRole("row").all()).map(async (each) => (await each.boundingBox())?.height ?? 0),
+			);
+			// An open instance leaves room for the others.
+			expect(Math.max(...heights)).toBeLessThan(200);
 		},
 	);
 
@@ -83,55 +88,90 @@ describe("services and nodes in Chromium", () => {
 		"dc1/nodes/node-web-12/health-checks",
 		async (page) => {
 			await page.getByRole("heading", { name: "node-web-12" }).waitFor();
-			await page.getByRole("link", { name: "web-12" }).waitFor();
+			await page.getByRole("link", { name: "web-12", exact: true }).waitFor();
 			await page.getByText("r-web-12").waitFor();
 		},
 	);
 
 	it("opens the instance of one of Consul's URLs below the prefix, and follows changes", async () => {
 		const page = await ui.open("dc1/services/web/instances/node-web-3/web-3/health-checks");
-		const instance = page.getByRole("button", { name: "Passing web-3" });
-		await instance.and(page.getByRole("button", { expanded: true })).waitFor();
+		await page.getByRole("button", { name: "Details of web-3", expanded: true }).waitFor();
 		await register("web-3", "critical", "gone\nfor good");
-		await page.getByRole("button", { name: "Critical web-3" }).waitFor();
+		await row(page, /^Down web-3/).waitFor();
 		await page.getByText("for good").waitFor();
 		await register("web-3", "passing", "200 OK");
-		await page.getByRole("button", { name: "Passing web-3" }).waitFor();
-		await page.context().close();
+		await row(page, /^Healthy web-3/).waitFor();
+		// The whole row opens, also at its address.
+		await row(page, /^Healthy web-4/)
+			.getByText("10.0.0.7:8080")
+			.click();
+		await page.getByRole("button", { name: "Deregister web-4" }).waitFor();
+		await ui.leave();
 	});
 
-	it("finds services by tag and node, and says when nothing matches", async () => {
+	it("finds services by tag, node and metadata, and says when nothing matches", async () => {
 		const page = await ui.open("dc1/services?tag=tag-db");
 		await row(page, /^Select db/).waitFor();
 		expect(await row(page, /web/).count()).toBe(0);
+		await page.getByRole("button", { name: "More filters" }).click();
 		await page.getByRole("combobox", { name: "Tag" }).selectOption("Any");
+		await page.keyboard.press("Escape");
 		await filter(page).fill("node-web-12");
 		await row(page, /^Select db/).waitFor({ state: "detached" });
 		await row(page, /^Select web/).waitFor();
+		await filter(page).fill("team=of-db");
+		await row(page, /^Select web/).waitFor({ state: "detached" });
+		await row(page, /^Select db/).waitFor();
 		await filter(page).fill("nothing");
-		await expectAccessible(page);
+		await page.getByText("Nothing matches the filter.").waitFor();
+		await expectAccessibleIfLong(page);
 		await page.getByRole("button", { name: "Clear filter" }).click();
 		await row(page, /^Select db/).waitFor();
-		await page.context().close();
+		await ui.leave();
 	});
 
 	it("keeps what was removed, and says what does not exist", async () => {
 		await register("old-1", "passing", "fine", "old");
 		const page = await ui.open("dc1/services/old/instances");
-		await page.getByRole("button", { name: "Passing old-1" }).waitFor();
+		await row(page, /^Healthy old-1/).waitFor();
 		await agent.client.catalog.deregister({ Node: "node-old-1" });
 		await page.getByText("The last instance left at").waitFor();
 		await page.getByRole("button", { name: "old-1" }).waitFor();
-		await expectAccessible(page);
+		await expectAccessibleIfLong(page);
 		await savePicture(page, "removed service");
-		await page.context().close();
+		await ui.leave();
 		const missing = await ui.open("dc1/nodes/none");
 		await missing.getByText("This node does not exist").waitFor();
-		await expectAccessible(missing);
+		await expectAccessibleIfLong(missing);
 		await register("none", "passing", "");
 		await agent.client.catalog.register({ Node: "none", Address: "10.0.0.9" });
 		await missing.getByText("10.0.0.9").waitFor();
-		await missing.context().close();
+		await ui.leave("404");
+	});
+
+	it("shows a server that autopilot removed, and its services, on every page", async () => {
+		const Removed = new Date().toISOString();
+		const LostServers = [
+			{ ID: "3", Name: "fra-3", Address: "10.0.0.13:8300", Removed, Services: ["cron", "db"], Instances: 2 },
+		];
+		await ui.page.route(/autopilot\/state/, async (route) => {
+			await route.fulfill({ json: { ...(await agent.client.operator.autopilotState()), LostServers } });
+		});
+		const page = await ui.open("");
+		await page.getByRole("heading", { name: "A server is lost, and a service is down" }).waitFor();
+		await row(page, /fra-3 server Lost No answer at 10.0.0.13, which also degrades db/).waitFor();
+		await row(page, /cron service No instance Lost with fra-3/)
+			.getByRole("link")
+			.click();
+		await page.getByText("Server fra-3 is lost.").waitFor();
+		await row(page, /Lost instances fra-3/).waitFor();
+		await page.getByRole("link", { name: "Nodes" }).click();
+		await row(page, /server Healthy .* 0 disco \d/).waitFor();
+		await row(page, /fra-3 server Lost/)
+			.getByRole("link")
+			.click();
+		await page.getByRole("button", { name: "Forget fra-3" }).waitFor();
+		await ui.leave("404");
 	});
 
 	it("can be used with the keyboard only", async () => {
@@ -149,9 +189,7 @@ describe("services and nodes in Chromium", () => {
 		await page.keyboard.press("Enter");
 		await page.getByRole("heading", { name: "node-web-2" }).waitFor();
 		await page.getByRole("link", { name: "web", exact: true }).waitFor();
-		await page.context().close();
-		// The browser reports answers with an error status, such as 404 for the missing node.
-		expect(ui.problems.filter((problem) => !problem.includes("404"))).toEqual([]);
+		await ui.leave("404");
 	});
 
 	it("task 19: find payments among 5,000 services while they change", async () => {
@@ -178,11 +216,12 @@ describe("services and nodes in Chromium", () => {
 		changing.abort();
 		await changed;
 		await filter(page).fill("");
+		await page.getByRole("button", { name: "More filters" }).click();
 		await page.getByRole("combobox", { name: "Sort" }).selectOption("Worst first");
-		await row(page, /many-\d+ .*1 of 2 down/)
+		await row(page, /many-\d+ .*1 of 2 healthy/)
 			.first()
 			.waitFor();
 		expect(changes).toBeGreaterThan(0);
-		await page.context().close();
+		await ui.leave();
 	});
 });

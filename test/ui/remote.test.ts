@@ -7,7 +7,14 @@ import { kvText } from "../../client/index.ts";
 import { newNetwork } from "../support/addresses.ts";
 import { type DevAgent, discoWords, startDevAgent } from "../support/dev-agents.ts";
 import { type Background, background, eventually } from "../support/programs.ts";
-import { expectAccessible, inEachView, openBrowser, savePicture, type UiBrowser } from "./browser.ts";
+import {
+	expectAccessible,
+	expectAccessibleIfLong,
+	inEachView,
+	openBrowser,
+	savePicture,
+	type UiBrowser,
+} from "./browser.ts";
 
 const network = newNetwork();
 
@@ -73,7 +80,7 @@ describe("actions for other nodes in Chromium", () => {
 		() => ui,
 		"dc1/services/web",
 		async (page, { name }) => {
-			await button(page, /web-3$/).click();
+			await button(page, "Details of web-3").click();
 			await button(page, "Maintenance of web-3").click();
 			const dialog = page.getByRole("dialog");
 			await dialog.getByText("2 of 3 instances of web remain").waitFor();
@@ -84,7 +91,7 @@ describe("actions for other nodes in Chromium", () => {
 			await eventually("web-3 to leave", async () => !(await passing()).includes("web-3"));
 			const { value: checks } = await agent.client.health.checks("web");
 			expect(checks.map(({ Notes: notes }) => notes)).toContain("kernel update");
-			await button(page, "In maintenance web-3").waitFor();
+			await page.getByRole("row", { name: /^In maintenance web-3/ }).waitFor();
 			await button(page, "End maintenance of web-3").click();
 			await eventually("web-3 to return", async () => (await passing()).includes("web-3"));
 			await button(page, "Maintenance of web-3").waitFor();
@@ -99,7 +106,7 @@ describe("actions for other nodes in Chromium", () => {
 			const node = `old-${name.replaceAll(/\W+/g, "-")}`;
 			await registerFailed(node);
 			await page.getByRole("link", { name: node }).click();
-			await page.getByRole("row", { name: /^Critical api/ }).waitFor();
+			await page.getByRole("row", { name: /^Down api/ }).waitFor();
 			await button(page, "Remove…").click();
 			await page.getByRole("dialog").getByText("with 3 services").waitFor();
 			await savePicture(page, `remove ${name}`);
@@ -113,17 +120,30 @@ describe("actions for other nodes in Chromium", () => {
 	);
 
 	it("offers to remove a node only when its agent has failed", async () => {
+		await agent.client.agent.registerService({ Name: "mail" });
+		await eventually("both instances", async () => (await agent.client.catalog.service("mail")).value.length === 2);
 		const page = await ui.open("dc1/nodes/node-9");
 		await button(page, "Maintenance…").waitFor();
 		expect(await button(page, "Remove…").count()).toBe(0);
+		await page.getByRole("row", { name: /^Healthy Agent/ }).waitFor();
+		await button(page, "Maintenance…").click();
+		const effects = page.getByRole("dialog").getByRole("listitem");
+		await effects.first().waitFor();
+		// The most affected services come first.
+		expect(await effects.allInnerTexts()).toEqual(
+			[/No instance of orders/, /No instance of search/, /1 of 2 instances of mail/].map((text) =>
+				expect.stringMatching(text),
+			),
+		);
+		await button(page, "Cancel").click();
+		await agent.client.agent.deregisterService("mail");
 		await dying.stop("SIGKILL");
 		await button(page, "Remove…").click();
 		await button(page, "Remove").click();
 		await page.getByText("node-9 was removed").waitFor();
 		const { value: services } = await agent.client.catalog.services();
 		expect(Object.keys(services).sort()).toEqual(["consul", "web"]);
-		await page.context().close();
-		expect(ui.problems.splice(0)).toEqual([]);
+		await ui.leave();
 	});
 
 	it("takes the selected nodes out of service, and takes that back", async () => {
@@ -141,8 +161,7 @@ describe("actions for other nodes in Chromium", () => {
 		await button(page, "Undo").click();
 		await page.getByText("Undone.").waitFor();
 		expect(await isMaintained()).toBe(false);
-		await page.context().close();
-		expect(ui.problems.splice(0)).toEqual([]);
+		await ui.leave();
 	});
 
 	inEachView(
@@ -156,10 +175,10 @@ describe("actions for other nodes in Chromium", () => {
 			const row = page.getByRole("row", { name: /^locks\/deploy/ });
 			await row.getByText("deploy of anna").waitFor();
 			await row.getByRole("link", { name: "node-7" }).waitFor();
-			await row.getByText("just now").waitFor();
+			await row.getByText("< 1 min").waitFor();
 			await savePicture(page, `locks ${name}`);
 			await button(page, "Release locks/deploy").click();
-			await expectAccessible(page);
+			await expectAccessibleIfLong(page);
 			await savePicture(page, `release ${name}`);
 			await button(page, "Release").click();
 			await page.getByText("locks/deploy is free").waitFor();
@@ -177,7 +196,7 @@ describe("actions for other nodes in Chromium", () => {
 		// As if a search had led here.
 		const page = await ui.open("dc1/services/web?filter=web-2");
 		expect(await page.getByRole("searchbox").inputValue()).toBe("web-2");
-		await button(page, /web-2$/).click();
+		await button(page, "Details of web-2").click();
 		await button(page, "Drain web-2").click();
 		await button(page, "Drain").click();
 		await page.getByText("web-2 gets no new clients").waitFor();
@@ -189,7 +208,6 @@ describe("actions for other nodes in Chromium", () => {
 		await page.getByText("web-2 was deregistered").waitFor();
 		const { value: instances } = await agent.client.catalog.service("web");
 		expect(instances.map(({ ServiceID: id }) => id).sort()).toEqual(["web-1", "web-3"]);
-		await page.context().close();
-		expect(ui.problems.splice(0)).toEqual([]);
+		await ui.leave();
 	});
 });

@@ -25,6 +25,7 @@ const prepare = async () => {
 		Service: { ID: "web-3", Service: "web", Port: 8080 },
 		Checks: [{ CheckID: "http", Name: "GET /health", ServiceID: "web-3", Status: "critical", Output: "503" }],
 	});
+	await agent.client.agent.registerService({ Name: "cache" });
 	await agent.client.kv.put("app/web.json", value);
 };
 
@@ -39,7 +40,7 @@ async function press(page: Page, ...keys: readonly string[]): Promise<void> {
 			page.evaluate(`(() => {
 			let element = document.activeElement;
 			while (element.shadowRoot?.activeElement) element = element.shadowRoot.activeElement;
-			const hasRing = element.matches(":focus-visible") && getComputedStyle(element).outlineStyle !== "none";
+			const hasRing = element.matches(":focus-visible") && getComputedStyle(element.closest(".field") ?? element).outlineStyle !== "none";
 			return hasRing || element.isContentEditable ? "visible" : element.outerHTML.slice(0, 200);
 		})()`);
 		// A new page gets the focus when it is drawn.
@@ -89,7 +90,7 @@ describe("the frame of the web UI in Chromium", () => {
 			await page.getByRole("row", { name: "web" }).waitFor();
 			agent = await startDevAgent(discoWords, host, options);
 			await prepare();
-			await page.getByRole("status").getByText("Live").waitFor();
+			await page.getByRole("status", { includeHidden: true }).getByText("Live from").waitFor({ state: "attached" });
 			await page.getByRole("alert").waitFor({ state: "detached" });
 			await page.getByRole("row", { name: "web" }).waitFor();
 			expect(await filter.inputValue()).toBe("we");
@@ -106,7 +107,7 @@ describe("the frame of the web UI in Chromium", () => {
 			await page.getByRole("row", { name: "web" }).waitFor();
 			await press(page, "/");
 			await page.keyboard.type("web");
-			await page.getByRole("row", { name: "consul" }).waitFor({ state: "detached" });
+			await page.getByRole("row", { name: "cache" }).waitFor({ state: "detached" });
 			await press(page, "ArrowDown", "Enter");
 			await page.getByRole("heading", { name: "web" }).waitFor();
 			await page.getByText("503").filter({ visible: true }).first().waitFor();
@@ -131,7 +132,7 @@ describe("the frame of the web UI in Chromium", () => {
 		const refused = `The agent accepts no changes from ${network}.92 (http_config.allow_write_http_from).`;
 		const button = (name: string) => page.getByRole("button", { name, exact: true, disabled: true }).first();
 		await button("Maintenance…").waitFor();
-		await page.getByRole("contentinfo").getByText(refused).waitFor();
+		await page.getByRole("banner").getByText(refused).waitFor({ state: "attached" });
 		await page.keyboard.press("g");
 		await page.keyboard.press("k");
 		await button("New key").waitFor();
@@ -143,14 +144,12 @@ describe("the frame of the web UI in Chromium", () => {
 	});
 
 	it("shows another datacenter, and keeps the section", async () => {
+		await ui.page.route("**/v1/catalog/datacenters", (route) => route.fulfill({ json: ["dc1", "dc2"] }));
 		const page = await ui.open("dc1/nodes/node-7");
-		await page.route("**/v1/catalog/datacenters", (route) => route.fulfill({ json: ["dc1", "dc2"] }));
-		await page.reload();
 		await page.getByRole("combobox", { name: "Datacenter" }).selectOption("dc2");
 		await page.waitForURL(/\/ui\/dc2\/nodes$/);
 		await page.getByRole("alert").getByText("No path to datacenter").waitFor();
-		await page.context().close();
-		ui.problems.splice(0);
+		await ui.leave("Failed to load resource");
 	});
 
 	it("loads newer pages once the tab is hidden", async () => {
@@ -169,8 +168,7 @@ describe("the frame of the web UI in Chromium", () => {
 		`);
 		await loaded;
 		await page.getByRole("row", { name: "web" }).waitFor();
-		await page.context().close();
-		ui.problems.splice(0);
+		await ui.leave("Failed to load resource");
 	});
 
 	it("says how old its data is if the agent cannot be reached when the tab is shown again", async () => {
@@ -181,19 +179,23 @@ describe("the frame of the web UI in Chromium", () => {
 				Object.defineProperty(document, "hidden", { value: ${isHidden}, configurable: true });
 				document.dispatchEvent(new Event("visibilitychange"));
 			`);
-		await page.clock.setFixedTime(new Date(2030, 0, 1, 1));
+		// Playwright's own clock would stay fixed for the later tests in this tab.
+		const setHour = (hour: number) =>
+			page.evaluate(
+				`globalThis.RealDate ??= Date; globalThis.Date = class extends RealDate { constructor(...given) { super(...(given.length > 0 ? given : [2030, 0, 1, ${hour}])); } }; undefined`,
+			);
+		await setHour(1);
 		const closed = page.waitForEvent("requestfailed");
 		await hide(true);
 		await closed;
 		await page.route("**/v1/**", (route) => route.abort());
-		await page.clock.setFixedTime(new Date(2030, 0, 1, 5));
+		await setHour(5);
 		await hide(false);
 		await page
 			.getByRole("alert")
-			.filter({ hasText: /since 5:00:00.*as of 1:00:00/ })
+			.filter({ hasText: /since 05:00.*as of 01:00/ })
 			.waitFor();
-		await page.context().close();
-		ui.problems.splice(0);
+		await ui.leave("Failed to load resource");
 	});
 
 	it("loads a deep page again behind a proxy", async () => {
@@ -201,9 +203,9 @@ describe("the frame of the web UI in Chromium", () => {
 		await page.getByRole("heading", { name: "web.json" }).waitFor();
 		await page.reload();
 		await page.getByRole("heading", { name: "web.json" }).waitFor();
+		await page.getByRole("button", { name: "Show value" }).click();
 		await page.getByText('"port"').waitFor();
-		await page.context().close();
-		expect(ui.problems.splice(0)).toEqual([]);
+		await ui.leave();
 	});
 
 	it("opens the first match even if Enter was pressed before the answer", async () => {
@@ -213,6 +215,6 @@ describe("the frame of the web UI in Chromium", () => {
 		await page.keyboard.type("web");
 		await page.keyboard.press("Enter");
 		await page.getByRole("heading", { name: "web" }).waitFor();
-		await page.context().close();
+		await ui.leave();
 	});
 });

@@ -1,16 +1,7 @@
-import { type ReadonlySignal, useSignal } from "@preact/signals";
-import { useEffect } from "preact/hooks";
-import type {
-	BriefNodeSummary,
-	BriefServiceSummary,
-	HealthCheck,
-	HealthCounts,
-	NodeSummary,
-	ServiceEntry,
-	ServiceSummary,
-} from "../../../lib/api/index.ts";
+import type { ReadonlySignal } from "@preact/signals";
+import type { BriefNodeSummary, HealthCheck, NodeSummary, ServiceEntry } from "../../../lib/api/index.ts";
 import { readEvents } from "./events.ts";
-import { type Live, useFollowed } from "./live.ts";
+import { type Live, useFollowed, useRead } from "./live.ts";
 import { useLiveList } from "./live-list.ts";
 import { ask, StatusError } from "./request.ts";
 
@@ -25,10 +16,6 @@ export interface BriefNode extends Omit<NodeSummary, "Checks"> {
 	readonly Checks: readonly BriefCheck[];
 }
 
-export function useServices(): ReadonlySignal<Live<readonly BriefServiceSummary[]>> {
-	return useLiveList<BriefServiceSummary>("v1/internal/ui/services?brief", ({ Name }) => Name);
-}
-
 export function useNodes(): ReadonlySignal<Live<readonly BriefNodeSummary[]>> {
 	return useLiveList<BriefNodeSummary>("v1/internal/ui/nodes?brief", ({ Node }) => Node);
 }
@@ -40,17 +27,6 @@ export function useInstances(service: string): ReadonlySignal<Live<readonly Brie
 /** Returns the key of an instance, as the agent has it in `?stream&delta`. */
 export function instanceKey({ Node: node, Service: service }: BriefEntry): string {
 	return `${node.Node}\t${service.ID}`;
-}
-
-/** Returns how many instances of a service are in each state. */
-export function countsOf(service: BriefServiceSummary): HealthCounts {
-	return {
-		critical: service.InstancesCritical,
-		warning: service.InstancesWarning,
-		passing: service.InstancesPassing,
-		maintenance: service.InstancesMaintenance,
-		none: service.InstancesUnchecked,
-	};
 }
 
 /** Follows a node with its services and checks. The value is null if the node does not exist. */
@@ -79,21 +55,13 @@ export function useWholeChecks(
 	serviceId: string,
 	brief: readonly BriefCheck[],
 ): readonly (BriefCheck & Partial<HealthCheck>)[] {
-	const whole = useSignal<readonly HealthCheck[] | undefined>(undefined);
 	const version = Math.max(0, ...brief.map(({ ModifyIndex: index }) => index));
-	useEffect(() => {
-		const ended = new AbortController();
-		const filter = new URLSearchParams({ filter: `ServiceID == "" or ServiceID == ${JSON.stringify(serviceId)}` });
-		ask<readonly HealthCheck[]>(`v1/health/node/${encodeURIComponent(node)}?${filter}`, ended.signal).then(
-			({ value }) => {
-				whole.value = value;
-			},
-			// The short form stays. The page says if the agent cannot be reached.
-			() => {},
-		);
-		return () => ended.abort();
-	}, [node, serviceId, version, brief.length]);
-	const known = new Map(whole.value?.map((check) => [check.CheckID, check]));
+	const filter = new URLSearchParams({ filter: `ServiceID == "" or ServiceID == ${JSON.stringify(serviceId)}` });
+	const whole = useRead(
+		(signal) => ask<readonly HealthCheck[]>(`v1/health/node/${encodeURIComponent(node)}?${filter}`, signal),
+		[node, serviceId, version, brief.length],
+	);
+	const known = new Map(whole?.value.map((check) => [check.CheckID, check]));
 	return brief.map((check) => ({ ...known.get(check.CheckID), ...check, ...outputOf(known.get(check.CheckID)) }));
 }
 
@@ -102,22 +70,22 @@ function outputOf(check: HealthCheck | undefined): Partial<HealthCheck> {
 }
 
 /**
- * Returns the names of each service's nodes in lower case. They are read when they are first needed, because they are most of the data of a
- * large catalog.
+ * Returns the nodes and metadata of each service as one text in lower case. They are read when the filter first needs them, because they are
+ * most of the data of a large catalog.
  */
-export function useNodesOfServices(isNeeded: boolean): ReadonlyMap<string, string> {
-	const nodes = useSignal<ReadonlyMap<string, string>>(new Map());
-	useEffect(() => {
-		if (!isNeeded) return;
-		const ended = new AbortController();
-		ask<readonly ServiceSummary[]>("v1/internal/ui/services", ended.signal).then(
-			({ value }) => {
-				nodes.value = new Map(value.map(({ Name, Nodes }) => [Name, Nodes.join("\n").toLowerCase()]));
-			},
-			// The filter still finds names and tags.
-			() => {},
-		);
-		return () => ended.abort();
-	}, [isNeeded]);
-	return nodes.value;
+export function useServiceTexts(isNeeded: boolean): ReadonlyMap<string, string> | undefined {
+	return useRead(
+		async (signal) => {
+			if (!isNeeded) return undefined;
+			const texts = new Map<string, string>();
+			for (const { Node, Services } of (await ask<readonly NodeSummary[]>("v1/internal/ui/nodes", signal)).value) {
+				for (const { Service, Meta } of Services) {
+					const own = [Node, ...Object.entries(Meta ?? {}).map((pair) => pair.join("="))];
+					texts.set(Service, `${texts.get(Service) ?? ""}\n${own.join("\n").toLowerCase()}`);
+				}
+			}
+			return texts;
+		},
+		[isNeeded],
+	);
 }

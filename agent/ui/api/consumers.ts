@@ -1,8 +1,8 @@
 import { useSignal } from "@preact/signals";
 import { useEffect } from "preact/hooks";
-import type { Consumer, Tool } from "../../../lib/api/index.ts";
-import { isVisible, type Live, type Page, pause } from "./live.ts";
-import { type Answer, ask, StatusError } from "./request.ts";
+import type { Consumer } from "../../../lib/api/index.ts";
+import { failureOf, isVisible, type Live, pause, unread } from "./live.ts";
+import { type Answer, ask } from "./request.ts";
 
 /** What clients may depend on. `prefix` means all keys that begin with it. */
 export type Subject =
@@ -12,20 +12,17 @@ export type Subject =
 	| { readonly prefix: string };
 
 /** Time between two reads, because these lists are not streamed: agents report them every few seconds. */
-const pollMs = 5_000;
+const pollMs = 3_000;
+/** Permissions rarely change, and the agent logs each refusal. */
+const refusedPollMs = 60_000;
 
 export function readConsumers(subject: Subject, signal: AbortSignal): Promise<Answer<readonly Consumer[]>> {
 	return ask(`v1/disco/consumers?${new URLSearchParams({ ...subject })}`, signal);
 }
 
-export async function readTools(signal: AbortSignal): Promise<Page<readonly Tool[]>> {
-	const { value, isPartial } = await ask<readonly Tool[]>("v1/disco/tools", signal);
-	return { value, isPartial };
-}
-
 /** Reads data every few seconds while the tab is visible. Give the component a `key` if `read` depends on its properties. */
 export function usePolled<T>(read: (signal: AbortSignal) => Promise<Answer<T>>): Live<T> {
-	const state = useSignal<Live<T>>({ value: undefined, isPartial: false, failure: undefined, readAt: undefined });
+	const state = useSignal<Live<T>>(unread);
 	const visible = isVisible.value;
 	useEffect(() => {
 		if (!visible) return;
@@ -37,12 +34,10 @@ export function usePolled<T>(read: (signal: AbortSignal) => Promise<Answer<T>>):
 					state.value = { value, isPartial, failure: undefined, readAt: new Date() };
 				} catch (error) {
 					if (ended.signal.aborted) return;
-					const status = error instanceof StatusError ? error.status : 0;
-					const message = error instanceof StatusError ? error.message : "No connection to the agent";
 					const since = state.peek().failure?.since ?? new Date();
-					state.value = { ...state.peek(), failure: { message, status, since } };
+					state.value = { ...state.peek(), failure: failureOf(error, since) };
 				}
-				await pause(pollMs);
+				await pause(state.peek().failure?.status === 403 ? refusedPollMs : pollMs);
 			}
 		};
 		void poll();

@@ -13,6 +13,9 @@ export interface Live<T> {
 	readonly readAt: Date | undefined;
 }
 
+/** The state before the first answer. */
+export const unread: Live<never> = { value: undefined, isPartial: false, failure: undefined, readAt: undefined };
+
 export interface Failure {
 	readonly message: string;
 	/** The status of the answer, or 0 without an answer. */
@@ -44,7 +47,7 @@ document.addEventListener("visibilitychange", () => {
 	isVisible.value = !document.hidden;
 });
 
-/** Why the page is not live, or undefined if it is. */
+/** Why the pages are not live, or undefined if they are. */
 export const interruption = signal<Failure | undefined>(undefined);
 
 /** Shows data of the page. */
@@ -63,7 +66,7 @@ export function useLive<T>(read: Read<T>): ReadonlySignal<Live<T>> {
 
 /** Keeps data current while the tab is visible. `follow` is another function in each call, but does the same. */
 export function useFollowed<T>(follow: Follow<T>): ReadonlySignal<Live<T>> {
-	const state = useSignal<Live<T>>({ value: undefined, isPartial: false, failure: undefined, readAt: undefined });
+	const state = useSignal<Live<T>>(unread);
 	const visible = isVisible.value;
 	useEffect(() => {
 		if (!visible) return;
@@ -73,25 +76,40 @@ export function useFollowed<T>(follow: Follow<T>): ReadonlySignal<Live<T>> {
 		const show: Show<T> = ({ value, isPartial }) => {
 			isCurrent = true;
 			state.value = { value, isPartial, failure: undefined, readAt: new Date() };
-			interruption.value = undefined;
 		};
 		const fail = (error: unknown) => {
 			const failure = failureOf(error, state.peek().failure?.since ?? new Date());
 			const readAt = isCurrent ? failure.since : state.peek().readAt;
 			isCurrent = false;
 			state.value = { ...state.peek(), failure, readAt };
-			interruption.value = failure;
 		};
 		void keepFollowing(follow, { show, fail }, ended.signal);
 		return () => {
 			ended.abort();
 			// A hidden tab hears of no changes, so its data is as old as this moment.
 			if (isCurrent) state.value = { ...state.peek(), readAt: new Date() };
-			// A refused request concerns only the page that sent it. Without a connection, the next page fails, too.
-			if (interruption.peek()?.status) interruption.value = undefined;
 		};
 	}, [visible]);
 	return useComputed(() => state.value);
+}
+
+/**
+ * Reads additional data once, and again when an input changes. After a failure the old value stays, because the page around it reports that
+ * the agent cannot be reached.
+ */
+export function useRead<T>(read: (signal: AbortSignal) => Promise<T>, inputs: readonly unknown[]): T | undefined {
+	const state = useSignal<T | undefined>(undefined);
+	useEffect(() => {
+		const ended = new AbortController();
+		read(ended.signal).then(
+			(value) => {
+				if (!ended.signal.aborted) state.value = value;
+			},
+			() => {},
+		);
+		return () => ended.abort();
+	}, inputs);
+	return state.value;
 }
 
 interface Display<T> {
@@ -129,7 +147,7 @@ export function pause(ms: number): Promise<void> {
 	return new Promise((resolve) => setTimeout(resolve, ms));
 }
 
-function failureOf(error: unknown, since: Date): Failure {
+export function failureOf(error: unknown, since: Date): Failure {
 	if (error instanceof StatusError) return { message: error.message, status: error.status, since };
 	return { message: "No connection to the agent", status: 0, since };
 }

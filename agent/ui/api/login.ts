@@ -6,6 +6,13 @@ import { logOut, token } from "./token.ts";
 /** The name of the token that is in use: its description, or the start of its ID. */
 export const tokenName = signal("");
 
+/** Whether the user asked for the login page, or left it without logging in. */
+export const loginWish = signal<"asked" | "declined" | undefined>(undefined);
+
+export function openLogin(): void {
+	loginWish.value = "asked";
+}
+
 /** Returns the token that belongs to a secret. Fails if it does not exist. */
 export async function readToken(secret: string): Promise<AclToken> {
 	const answer = await request("v1/acl/token/self", AbortSignal.timeout(10_000), { "X-Consul-Token": secret });

@@ -10,9 +10,9 @@ type TimelineParameter = "service" | "node" | "key" | "session" | "kind" | "sear
 
 /** The time ranges that people can choose, by their value in the URL. The agent keeps changes for a day. */
 export const ranges = [
-	{ value: "", label: "Last hour", minutes: 60 },
-	{ value: "6h", label: "Last 6 hours", minutes: 360 },
-	{ value: "24h", label: "Last 24 hours", minutes: 1440 },
+	{ value: "", label: "1 hour", minutes: 60 },
+	{ value: "6h", label: "6 hours", minutes: 360 },
+	{ value: "24h", label: "24 hours", minutes: 1440 },
 ] as const;
 
 /** Returns the chosen time range, which is in the URL. */

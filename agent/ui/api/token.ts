@@ -1,4 +1,5 @@
 import { signal } from "@preact/signals";
+import { settings } from "../settings.ts";
 
 const name = "disco-token";
 
@@ -30,3 +31,8 @@ export const session = signal(0);
 token.subscribe(() => {
 	session.value = session.peek() + 1;
 });
+
+/** Returns whether a login may show more. The agent does not tell requests without a token whether entries are missing. */
+export function isAnonymous(): boolean {
+	return settings.acls && token.value === "";
+}

@@ -4,12 +4,13 @@ import { useLive } from "../api/live.ts";
 import { refusalOf } from "../api/rights.ts";
 import { fireEvent, readUserEvents } from "../api/user-events.ts";
 import { Button } from "../parts/button.tsx";
+import { SearchField } from "../parts/choices.tsx";
 import type { Field } from "../parts/fields.ts";
-import { NoMatches } from "../parts/filter.tsx";
+import { matchesFilter, NoMatches } from "../parts/filter.tsx";
 import { Form } from "../parts/form.tsx";
 import { notify } from "../parts/notices.tsx";
 import { Loaded, Title } from "../parts/page.tsx";
-import { matchesFilter, SearchField } from "../parts/search-field.tsx";
+import { Name, Table } from "../parts/table.tsx";
 import { place } from "../router.ts";
 import { settings } from "../settings.ts";
 
@@ -32,8 +33,8 @@ export function EventsPage() {
 	const { datacenter } = place.value;
 	return (
 		<>
-			<Title text="Events">
-				{live.value !== undefined && <span class="quiet">{live.value.length}</span>}
+			<Title text="Events" about="This agent keeps the latest 256 events until it ends.">
+				<SearchField label="Filter by name or payload" />
 				<Button shortcut="n" refusal={refusalOf({ Resource: "event", Access: "write" }).value} onClick={toggle}>
 					Fire an event…
 				</Button>
@@ -51,8 +52,10 @@ export function EventsPage() {
 						<List events={events} />
 					) : (
 						<p class="empty">
-							No events have arrived at this agent. An event is a short message to all agents, on which{" "}
-							<code>disco watch -type=event</code> can run a command.
+							<span>
+								No events have arrived at this agent. An event is a short message to all agents, on which{" "}
+								<code>disco watch -type=event</code> can run a command.
+							</span>
 						</p>
 					)
 				}
@@ -88,39 +91,27 @@ function List({ events }: { readonly events: readonly UserEvent[] }) {
 	const rows = events
 		.map((event) => ({ event, payload: payloadOf(event) }))
 		.filter(({ event, payload }) => matchesFilter(event.Name, payload));
+	if (rows.length === 0) return <NoMatches />;
 	return (
-		<>
-			<SearchField label="Filter by name or payload" />
-			{rows.length === 0 ? (
-				<NoMatches />
-			) : (
-				<table class="list">
-					<thead>
-						<tr>
-							<th scope="col">Event</th>
-							<th scope="col">Payload</th>
-							<th scope="col">Only for</th>
-							<th scope="col">ID</th>
-						</tr>
-					</thead>
-					<tbody>
-						{rows.map(({ event, payload }) => (
-							<tr key={event.ID}>
-								<th scope="row">{event.Name}</th>
-								<td>
-									<code class="output">{payload}</code>
-								</td>
-								<td>{filtersOf(event)}</td>
-								<td>
-									<code class="quiet">{event.ID}</code>
-								</td>
-							</tr>
-						))}
-					</tbody>
-				</table>
+		<Table
+			label="Events, newest first"
+			rows={rows}
+			keyOf={({ event }) => event.ID}
+			nameOf={({ event }) => event.Name}
+			details={({ event, payload }) => (
+				<div class="check">
+					{payload !== "" && <pre>{payload}</pre>}
+					<p class="quiet">
+						Its ID is <code>{event.ID}</code>.
+					</p>
+				</div>
 			)}
-			<p class="quiet">Newest first. This agent keeps the latest 256 events, and forgets them when it ends.</p>
-		</>
+			columns={[
+				{ label: "Event", width: "25%", cell: ({ event }) => <Name icon="events" text={event.Name} /> },
+				{ label: "Payload", class: "below", cell: ({ payload }) => <code>{payload}</code> },
+				{ label: "Only for", width: "25%", class: "beside quiet", cell: ({ event }) => filtersOf(event) },
+			]}
+		/>
 	);
 }
 

@@ -3,15 +3,19 @@ import type { SessionLocks } from "../../../lib/api/index.ts";
 import { useLive } from "../api/live.ts";
 import { readLocks, releaseLock, returnLock } from "../api/locks.ts";
 import { refusalOf } from "../api/rights.ts";
+import { isAnonymous } from "../api/token.ts";
 import { askFor } from "../parts/action.tsx";
-import { Ago } from "../parts/ago.tsx";
 import { Button } from "../parts/button.tsx";
+import { SearchField } from "../parts/choices.tsx";
+import { Command } from "../parts/copy.tsx";
 import { DestroySession, titleOf } from "../parts/destroy-session.tsx";
-import { NoMatches, useFirstRows } from "../parts/filter.tsx";
+import { matchesFilter, NoMatches } from "../parts/filter.tsx";
 import { notify } from "../parts/notices.tsx";
-import { isAnonymous, Loaded, Title } from "../parts/page.tsx";
+import { Loaded, Section, Title } from "../parts/page.tsx";
+import { type Column, Name, Table } from "../parts/table.tsx";
+import { clock, Time } from "../parts/time.tsx";
 import { UsedBy } from "../parts/used-by.tsx";
-import { linkTo, parameter, setParameter } from "../router.ts";
+import { linkTo, parameter } from "../router.ts";
 import { linkToKey } from "./keys/link.ts";
 
 /** A few locks show their details from the start. */
@@ -23,16 +27,9 @@ export function LocksPage() {
 	const live = useLive(readLocks).value;
 	return (
 		<>
-			<Title text="Locks" />
-			<search class="filter">
-				<input
-					type="search"
-					aria-label="Filter by key, session or node"
-					placeholder="Filter by key, session or node  ( / )"
-					value={parameter("filter")}
-					onInput={({ currentTarget }) => setParameter("filter", currentTarget.value)}
-				/>
-			</search>
+			<Title text="Locks" about="A session holds a lock until it releases it or ends.">
+				<SearchField label="Filter by key, session or node" />
+			</Title>
 			<Loaded live={live}>{(sessions) => <Sessions sessions={sessions} isPartial={live.isPartial} />}</Loaded>
 		</>
 	);
@@ -45,15 +42,12 @@ function Sessions({
 	readonly sessions: readonly SessionLocks[];
 	readonly isPartial: boolean;
 }) {
-	const words = parameter("filter").toLowerCase().split(/\s+/);
-	const matches = (texts: readonly string[]) =>
-		words.every((word) => texts.some((text) => text.toLowerCase().includes(word)));
 	const locks = sessions
 		.flatMap((session) => session.Keys.map((name) => ({ name, session })))
-		.filter(({ name, session }) => matches([name, session.Name, session.Node, session.ID]))
+		.filter(({ name, session }) => matchesFilter(name, session.Name, session.Node, session.ID))
 		.toSorted((a, b) => (a.name < b.name ? -1 : 1));
 	const idle = sessions.filter(
-		(session) => session.Keys.length === 0 && matches([session.Name, session.Node, session.ID]),
+		(session) => session.Keys.length === 0 && matchesFilter(session.Name, session.Node, session.ID),
 	);
 	const isFiltered = parameter("filter") !== "";
 	if (isFiltered && locks.length + idle.length === 0) return <NoMatches />;
@@ -62,7 +56,7 @@ function Sessions({
 			{locks.length > 0 && <Locks locks={locks} />}
 			{locks.length === 0 && !isFiltered && !isPartial && !isAnonymous() && (
 				<p class="empty">
-					No locks are held. This command holds one while a program runs: <code>{example}</code>
+					No locks are held. This command holds one while a program runs: <Command text={example} />
 				</p>
 			)}
 			{idle.length > 0 && <IdleSessions sessions={idle} />}
@@ -75,135 +69,100 @@ interface Lock {
 	readonly session: SessionLocks;
 }
 
+const keyOf = ({ name, session }: Lock) => `${session.ID} ${name}`;
+
+const times: readonly Column<Pick<Lock, "session">>[] = [
+	{ label: "Expires", width: 104, class: "quiet", cell: ({ session }) => expiryOf(session) },
+	{ label: "Since", width: 80, class: "beside end", cell: ({ session }) => <Time at={session.CreatedAt} isAge /> },
+];
+
+/** The locks. A row opens to show who waits for it. */
 function Locks({ locks }: { readonly locks: readonly Lock[] }) {
-	const { first, more } = useFirstRows(locks);
+	const open = useSignal<ReadonlySet<string>>(new Set(locks.length <= openedMax ? locks.map(keyOf) : []));
 	return (
-		<>
-			<table class="list locks" aria-label="Locks">
-				<thead>
-					<tr>
-						<th scope="col">Key</th>
-						<th scope="col">Held by</th>
-						<th scope="col">Since</th>
-						<th scope="col">Actions</th>
-					</tr>
-				</thead>
-				{first.map((lock) => (
-					<LockRow key={`${lock.session.ID} ${lock.name}`} isOpenFirst={locks.length <= openedMax} {...lock} />
-				))}
-			</table>
-			{more}
-		</>
+		<Table<Lock>
+			label="Locks"
+			rows={locks}
+			keyOf={keyOf}
+			nameOf={({ name }) => name}
+			open={open}
+			details={(lock) => <Waiting {...lock} />}
+			columns={[
+				{ label: "Key", width: "30%", cell: ({ name }) => <Name icon="locks" text={name} /> },
+				{ label: "Held by", class: "below", cell: ({ session }) => <Holder session={session} /> },
+				...times,
+				{ label: "Actions", head: "", width: 104, class: "after end", cell: (lock) => <Release {...lock} /> },
+			]}
+		/>
 	);
 }
 
-/** A lock. The row opens to show who waits for it. */
-function LockRow({ name, session, isOpenFirst }: Lock & { readonly isOpenFirst: boolean }) {
-	const isOpen = useSignal(isOpenFirst);
+function Release({ name, session }: Lock) {
 	const refusal = refusalOf({ Resource: "key", Access: "write", Segment: name }).value;
-	const toggle = () => {
-		isOpen.value = !isOpen.value;
-	};
 	return (
-		<tbody>
-			<tr>
-				<th scope="row">
-					<button type="button" class="toggle" data-row aria-expanded={isOpen.value} onClick={toggle}>
-						{name}
-					</button>
-				</th>
-				<td>
-					<Holder session={session} />
-				</td>
-				<td>
-					<Times session={session} />
-				</td>
-				<td>
-					<Button
-						isSmall
-						refusal={refusal}
-						shortcut="r"
-						label={`Release ${name}`}
-						onClick={() => askToRelease(name, session)}
-					>
-						Release…
-					</Button>
-				</td>
-			</tr>
-			{isOpen.value && (
-				<tr class="details">
-					<td colSpan={4}>
-						<p>
-							<strong>Waiting or watching</strong>{" "}
-							<span class="quiet">(the holder of a lock usually watches its key, too)</span>
-						</p>
-						<UsedBy of={{ key: name }} />
-						<p class="actions">
-							<DestroySession session={session} />
-							<a href={linkToKey(name)}>Show the key</a>
-						</p>
-					</td>
-				</tr>
-			)}
-		</tbody>
+		<Button
+			isSmall
+			refusal={refusal}
+			shortcut="r"
+			label={`Release ${name}`}
+			onClick={() => askToRelease(name, session)}
+		>
+			Release…
+		</Button>
+	);
+}
+
+function Waiting({ name, session }: Lock) {
+	return (
+		<div class="check">
+			<UsedBy of={{ key: name }} />
+			<div class="actions">
+				<p>Programs that wait for the lock watch its key. So does the holder, usually.</p>
+				<a class="button small" href={linkToKey(name)}>
+					Show the key
+				</a>
+				<DestroySession session={session} />
+			</div>
+		</div>
 	);
 }
 
 function Holder({ session: { Name: name, ID: id, Node: node } }: { readonly session: SessionLocks }) {
 	return (
-		<>
-			<strong title={id}>{name || `Session ${id.slice(0, 8)}`}</strong> on <a href={linkTo("nodes", node)}>{node}</a>
-		</>
-	);
-}
-
-function Times({ session: { CreatedAt: created, ExpiresAt: expires } }: { readonly session: SessionLocks }) {
-	return (
-		<>
-			{created !== "" && <Ago ms={Date.parse(created)} />}
-			{expires !== "" && <span class="quiet">, expires {describeExpiry(Date.parse(expires))}</span>}
-		</>
+		<span class="why" title={`${name} ${id}`}>
+			<b>{name || `Session ${id.slice(0, 8)}`}</b> on <a href={linkTo("nodes", node)}>{node}</a>
+		</span>
 	);
 }
 
 /** Renewals move the expiry, so it is exact only if it is near. */
-function describeExpiry(ms: number): string {
-	const seconds = Math.max(0, Math.round((ms - Date.now()) / 1_000));
-	return seconds < 300 ? `in ${seconds} s` : `at ${new Date(ms).toLocaleTimeString()}`;
+function expiryOf({ ExpiresAt: expires }: SessionLocks): string {
+	if (expires === "") return "Never";
+	const seconds = Math.max(0, Math.round((Date.parse(expires) - Date.now()) / 1_000));
+	return seconds < 300 ? `In ${seconds} s` : `At ${clock(expires)}`;
 }
 
+/** These programs may wait for a lock, or they use the session only to show that they are alive. */
 function IdleSessions({ sessions }: { readonly sessions: readonly SessionLocks[] }) {
-	const { first, more } = useFirstRows(sessions);
 	return (
-		<section aria-labelledby="idle">
-			<h2 id="idle">Sessions without a lock</h2>
-			<p class="quiet">These programs may wait for a lock, or they use the session only to show that they are alive.</p>
-			<table class="list locks" aria-labelledby="idle">
-				<thead>
-					<tr>
-						<th scope="col">Session</th>
-						<th scope="col">Since</th>
-						<th scope="col">Actions</th>
-					</tr>
-				</thead>
-				<tbody>
-					{first.map((session) => (
-						<tr key={session.ID}>
-							<th scope="row">
-								<Holder session={session} />
-							</th>
-							<td>
-								<Times session={session} />
-							</td>
-							<td>
-								<DestroySession session={session} />
-							</td>
-						</tr>
-					))}
-				</tbody>
-			</table>
-			{more}
-		</section>
+		<Section title="Sessions without a lock">
+			<Table<Pick<Lock, "session">>
+				label="Sessions"
+				rows={sessions.map((session) => ({ session }))}
+				keyOf={({ session }) => session.ID}
+				columns={[
+					{ label: "Session", cell: ({ session }) => <Holder session={session} /> },
+					...times,
+					{
+						label: "Actions",
+						head: "",
+						width: 148,
+						class: "after end",
+						cell: ({ session }) => <DestroySession session={session} />,
+					},
+				]}
+			/>
+		</Section>
 	);
 }
 

@@ -20,6 +20,9 @@ export interface Action {
 	readonly run: (text: string) => Promise<void>;
 }
 
+/** Matches the verbs whose button is red. */
+const destructive = /^(?:Delete|Deregister|Destroy|Remove|Forget|Force)/;
+
 let asked = 0;
 
 /** Explains an action, and runs it when the user agrees. */
@@ -53,7 +56,7 @@ function Question({ action: { title, effect, verb, typed, field, run } }: { read
 	return (
 		<Dialog title={title}>
 			<form ref={form} onSubmit={(event) => void submit(event)}>
-				<div>{effect}</div>
+				<div class="effect">{effect}</div>
 				{field !== undefined && <TextField label={field.label} text={text} />}
 				{typed !== undefined && <TextField label={`Type ${typed} to continue`} text={confirmation} />}
 				{failure.value !== "" && (
@@ -64,7 +67,7 @@ function Question({ action: { title, effect, verb, typed, field, run } }: { read
 				<p class="actions">
 					<button
 						type="submit"
-						class="primary"
+						class={destructive.test(verb) ? "primary danger" : "primary"}
 						disabled={isRunning.value || (typed !== undefined && confirmation.value !== typed)}
 					>
 						{verb}

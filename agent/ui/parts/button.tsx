@@ -15,6 +15,8 @@ interface ButtonProps {
 	/** The key that presses the button, such as `e`. The list of shortcuts shows it. */
 	readonly shortcut?: string;
 	readonly isPrimary?: boolean;
+	/** For actions that destroy something. */
+	readonly isDanger?: boolean;
 	/** For buttons in the rows of a list. */
 	readonly isSmall?: boolean;
 }
@@ -27,6 +29,7 @@ export function Button({
 	label,
 	shortcut,
 	isPrimary = false,
+	isDanger = false,
 	isSmall = false,
 }: ButtonProps) {
 	const press = (event: Event) => {
@@ -37,7 +40,7 @@ export function Button({
 	return (
 		<button
 			type={onClick === undefined ? "submit" : "button"}
-			class={isPrimary ? "primary" : isSmall ? "small" : undefined}
+			class={`${isPrimary ? "primary" : isDanger ? "plain danger" : ""} ${isSmall ? "small" : ""}`}
 			aria-disabled={refusal !== undefined}
 			aria-keyshortcuts={shortcut}
 			aria-label={label}

@@ -1,17 +1,35 @@
+import { Icon } from "./icon.tsx";
 import { notify } from "./notices.tsx";
 
 interface CopyProps {
 	readonly text: string;
 	/** What is copied, for screen readers: `Copy the address`. */
 	readonly label: string;
-	/** The text of the button (default: `Copy`). */
-	readonly children?: string;
 }
 
-export function CopyButton({ text, label, children = "Copy" }: CopyProps) {
+export function CopyButton({ text, label }: CopyProps) {
 	return (
-		<button type="button" class="small" aria-label={label} onClick={() => void copy(text)}>
-			{children}
+		<button type="button" class="plain small square" aria-label={label} title={label} onClick={() => void copy(text)}>
+			<Icon name="copy" />
+		</button>
+	);
+}
+
+/** A command for the terminal. */
+export function Command({ text }: { readonly text: string }) {
+	return (
+		<span class="command">
+			<code>{text}</code>
+			<CopyButton text={text} label="Copy the command" />
+		</span>
+	);
+}
+
+/** Copies the selected rows of a list. */
+export function CopyJson({ value }: { readonly value: () => unknown }) {
+	return (
+		<button type="button" onClick={() => void copy(JSON.stringify(value(), undefined, 2))}>
+			Copy as JSON
 		</button>
 	);
 }

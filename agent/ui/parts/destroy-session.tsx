@@ -30,6 +30,7 @@ export function DestroySession({ session }: { readonly session: Session }) {
 	return (
 		<Button
 			isSmall
+			isDanger
 			refusal={refusalOf({ Resource: "session", Access: "write", Segment: node }).value}
 			label={title}
 			onClick={ask}

@@ -30,7 +30,7 @@ export function Dialog({ title, children, isWide = false }: DialogProps) {
 		if (dialog.current?.isConnected) content.value = undefined;
 	};
 	return (
-		<dialog ref={dialog} class={isWide ? "wide" : undefined} aria-labelledby={id} onClose={forget}>
+		<dialog ref={dialog} class={isWide ? "large" : undefined} aria-labelledby={id} onClose={forget}>
 			<h2 id={id}>{title}</h2>
 			{children}
 		</dialog>

@@ -1,6 +1,8 @@
-/** Names and values, such as metadata. */
-export function Facts({ facts }: { readonly facts: Readonly<Record<string, string>> }) {
-	const entries = Object.entries(facts).filter(([, value]) => value !== "");
+import type { ComponentChildren } from "preact";
+
+/** Names with their values in one line. Empty ones are left out. */
+export function Facts({ facts }: { readonly facts: Readonly<Record<string, ComponentChildren>> }) {
+	const entries = Object.entries(facts).filter(([, value]) => value && !(Array.isArray(value) && value.length === 0));
 	if (entries.length === 0) return null;
 	return (
 		<dl class="facts">
@@ -14,14 +16,22 @@ export function Facts({ facts }: { readonly facts: Readonly<Record<string, strin
 	);
 }
 
-export function Tags({ tags }: { readonly tags: readonly string[] }) {
-	return (
-		<>
-			{tags.map((tag) => (
-				<span key={tag} class="tag">
-					{tag}
-				</span>
-			))}
-		</>
+/** Returns labels for tags. With `list`, each one links to that list with itself as the filter. */
+export function tagsOf(tags: readonly string[], list?: string) {
+	return tags.map((tag) =>
+		list === undefined ? (
+			<span key={tag} class="tag">
+				{tag}
+			</span>
+		) : (
+			<a key={tag} class="tag" href={`${list}?filter=${encodeURIComponent(tag)}`}>
+				{tag}
+			</a>
+		),
 	);
+}
+
+/** Returns metadata as `name=value`, without empty values. */
+export function pairsOf(meta: Readonly<Record<string, string>> | null | undefined): readonly string[] {
+	return Object.entries(meta ?? {}).flatMap(([name, value]) => (value === "" ? [] : `${name}=${value}`));
 }

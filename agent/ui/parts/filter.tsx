@@ -1,16 +1,17 @@
-import { useSignal } from "@preact/signals";
-import type { ComponentChildren } from "preact";
 import { severity } from "../../../lib/api/index.ts";
 import type { State } from "../health.ts";
 import { parameter, setParameter } from "../router.ts";
+import { Choice, SearchField, Segments } from "./choices.tsx";
+import { Icon } from "./icon.tsx";
+import { Menu } from "./menu.tsx";
 
 const states = [
 	["", "All"],
-	["problem", "Not passing"],
-	["critical", "Critical"],
+	["problem", "Problems"],
+	["critical", "Down"],
 	["warning", "Warning"],
 	["maintenance", "In maintenance"],
-	["passing", "Passing"],
+	["passing", "Healthy"],
 	["none", "No checks"],
 ] as const;
 
@@ -19,63 +20,52 @@ const tagsMax = 500;
 
 interface FilterBarProps {
 	readonly label: string;
-	/** Tags of the rows; without them, there is no choice of tags. */
-	readonly tags?: Iterable<string>;
+	readonly rows: readonly Pick<FilteredRow, "state" | "tags">[];
 	/** Whether the rows know when they changed. */
 	readonly hasTimes?: boolean;
-	readonly children?: ComponentChildren;
 }
 
-/** The fields above a list. Their values are in the URL, so that the view can be sent to others. */
-export function FilterBar({ label, tags, hasTimes = false, children }: FilterBarProps) {
+/** The controls of a list's filter. The rarer ones are in a menu. */
+export function FilterBar({ label, rows, hasTimes = false }: FilterBarProps) {
 	const tag = parameter("tag");
-	const known = [...new Set(tags)]
+	const known = [...new Set(rows.flatMap(({ tags = [] }) => tags))]
 		.filter((each) => each !== "")
 		.sort()
 		.slice(0, tagsMax);
-	const choices = tag === "" || tags === undefined || known.includes(tag) ? known : [tag, ...known];
+	const tags = tag === "" || known.includes(tag) ? known : [tag, ...known];
+	const problems = rows.filter(({ state }) => isProblem(state)).length;
 	return (
-		<search class="filter">
-			<input
-				type="search"
-				aria-label={label}
-				placeholder={`${label}  ( / )`}
-				value={parameter("filter")}
-				onInput={({ currentTarget }) => setParameter("filter", currentTarget.value)}
+		<>
+			<SearchField label={label} />
+			<Segments
+				name="status"
+				label="Show"
+				options={[
+					["", `All ${rows.length}`],
+					["problem", `Problems ${problems}`],
+				]}
 			/>
-			<Choice name="status" label="State" options={states} />
-			{choices.length > 0 && (
-				<Choice name="tag" label="Tag" options={[["", "Any"], ...choices.map((each) => [each, each] as const)]} />
-			)}
-			<Choice
-				name="sort"
-				label="Sort"
-				options={[["", "Worst first"], ["name", "Name"], ...(hasTimes ? [["changed", "Latest change"] as const] : [])]}
-			/>
-			{children}
-		</search>
+			<Menu text={<Icon name="queries" />} label="More filters and order" class="square">
+				<Choice name="status" label="State" options={states} />
+				{tags.length > 0 && (
+					<Choice name="tag" label="Tag" options={[["", "Any"], ...tags.map((each) => [each, each] as const)]} />
+				)}
+				<Choice
+					name="sort"
+					label="Sort"
+					options={[
+						["", "Worst first"],
+						["name", "Name"],
+						...(hasTimes ? [["changed", "Latest change"] as const] : []),
+					]}
+				/>
+			</Menu>
+		</>
 	);
 }
 
-interface ChoiceProps {
-	readonly name: string;
-	readonly label: string;
-	readonly options: readonly (readonly [string, string])[];
-}
-
-function Choice({ name, label, options }: ChoiceProps) {
-	return (
-		<label>
-			{label}{" "}
-			<select value={parameter(name)} onChange={({ currentTarget }) => setParameter(name, currentTarget.value)}>
-				{options.map(([value, text]) => (
-					<option key={value} value={value}>
-						{text}
-					</option>
-				))}
-			</select>
-		</label>
-	);
+export function isProblem(state: State): boolean {
+	return severity[state] < severity.passing;
 }
 
 export interface FilteredRow {
@@ -89,7 +79,7 @@ export interface FilteredRow {
 }
 
 /** The values of `FilterBar`. */
-export interface Filter {
+interface Filter {
 	readonly words: readonly string[];
 	readonly status: string;
 	readonly tag: string;
@@ -114,7 +104,7 @@ export function filtered<Row extends FilteredRow>(rows: readonly Row[], filter: 
 	return rows
 		.filter(
 			({ state, texts, tags = [] }) =>
-				(status === "" || state === status || (status === "problem" && severity[state] < severity.passing)) &&
+				(status === "" || state === status || (status === "problem" && isProblem(state))) &&
 				(tag === "" || tags.includes(tag)) &&
 				words.every((word) => texts.some((text) => text.includes(word))),
 		)
@@ -127,40 +117,23 @@ function order(a: FilteredRow, b: FilteredRow, sort: string): number {
 	return severity[a.state] - severity[b.state];
 }
 
+/** Returns whether the texts contain the words of the filter. */
+export function matchesFilter(...texts: readonly string[]): boolean {
+	const all = texts.join("\n").toLowerCase();
+	return currentFilter().words.every((word) => all.includes(word));
+}
+
+export function clearFilter(): void {
+	for (const name of ["filter", "status", "tag"]) setParameter(name, "");
+}
+
 export function NoMatches() {
-	const clear = () => {
-		for (const name of ["filter", "status", "tag"]) setParameter(name, "");
-	};
 	return (
 		<p class="empty">
-			Nothing matches the filter.{" "}
-			<button type="button" onClick={clear}>
+			Nothing matches the filter.
+			<button type="button" onClick={clearFilter}>
 				Clear filter
 			</button>
 		</p>
 	);
-}
-
-/** Number of rows that a list draws at first, and with each click on the button below it. */
-const rowsStep = 300;
-
-/** Returns the first rows, and a button that shows more. For rows of different heights; others are in `Rows`. */
-export function useFirstRows<T>(rows: readonly T[]): {
-	readonly first: readonly T[];
-	readonly more: ComponentChildren;
-} {
-	const count = useSignal(rowsStep);
-	if (rows.length <= count.value) return { first: rows, more: undefined };
-	const showMore = () => {
-		count.value += rowsStep;
-	};
-	const more = (
-		<p class="empty">
-			{count.value} of {rows.length} are shown.{" "}
-			<button type="button" onClick={showMore}>
-				Show more
-			</button>
-		</p>
-	);
-	return { first: rows.slice(0, count.value), more };
 }

@@ -74,7 +74,7 @@ function FormField({ name, label, kind = "text", initial = "", hint, suggestions
 		);
 	}
 	return (
-		<div class={kind === "lines" ? "wide" : undefined}>
+		<div class={kind === "lines" ? "whole" : undefined}>
 			<label for={id}>{label}</label>
 			{kind === "lines" ? (
 				<textarea id={id} {...common} rows={8} spellcheck={false} defaultValue={initial} />

@@ -1,26 +1,31 @@
 import type { ComponentChildren, TargetedKeyboardEvent, TargetedMouseEvent, TargetedToggleEvent } from "preact";
 import { useId } from "preact/hooks";
+import { Icon } from "./icon.tsx";
 
 interface MenuProps {
 	/** The text of the button that opens the menu. */
 	readonly text: ComponentChildren;
 	/** The name for screen readers, if the text alone is not clear: `Actions for web-3`. */
 	readonly label?: string;
+	/** The classes of the button. */
+	readonly class?: string;
 	/** Buttons and links. Each of them closes the menu. */
 	readonly children: ComponentChildren;
 }
 
 /** A button that opens a list of actions. The browser closes it with Escape and after a click elsewhere. */
-export function Menu({ text, label, children }: MenuProps) {
+export function Menu({ text, label, class: classes, children }: MenuProps) {
 	const id = useId();
 	return (
-		<span class="menu">
-			<button type="button" popovertarget={id} aria-label={label}>
+		<div>
+			<button type="button" class={classes} popovertarget={id} aria-label={label} title={label}>
 				{text}
+				{typeof text === "string" && <Icon name="down" />}
 			</button>
 			<fieldset
 				id={id}
 				aria-label={label}
+				class="choices"
 				popover="auto"
 				onBeforeToggle={place}
 				onToggle={focusFirst}
@@ -29,7 +34,7 @@ export function Menu({ text, label, children }: MenuProps) {
 			>
 				{children}
 			</fieldset>
-		</span>
+		</div>
 	);
 }
 
@@ -54,7 +59,7 @@ function focusFirst({ currentTarget: menu, newState }: TargetedToggleEvent<HTMLE
 
 function moveFocus(event: TargetedKeyboardEvent<HTMLElement>): void {
 	const step = { ArrowDown: 1, ArrowUp: -1 }[event.key];
-	if (step === undefined) return;
+	if (step === undefined || event.target instanceof HTMLSelectElement) return;
 	event.preventDefault();
 	const all = [...event.currentTarget.querySelectorAll<HTMLElement>(choices)];
 	all.at((all.indexOf(document.activeElement as HTMLElement) + step) % all.length)?.focus();

@@ -3,6 +3,8 @@ import { agentOf, forEach, type Instance, maintain, removeNode } from "../api/ag
 import { messageOf } from "../api/request.ts";
 import { refusalOf } from "../api/rights.ts";
 import { settings } from "../settings.ts";
+import { serversService } from "../situation.ts";
+import { count } from "../words.ts";
 import { askFor } from "./action.tsx";
 import { Button } from "./button.tsx";
 import { notify } from "./notices.tsx";
@@ -42,6 +44,7 @@ export function NodeActions({ node }: { readonly node: Node }) {
 			)}
 			{agent !== "alive" && name !== settings.node && (
 				<Button
+					isDanger
 					refusal={refusal ?? (agent === "failed" ? noForceLeave : undefined)}
 					onClick={() => askToRemove(node, agent)}
 				>
@@ -77,7 +80,7 @@ export function SelectedNodesActions({ nodes }: { readonly nodes: readonly Selec
 }
 
 function servicesOf({ Services: services }: Node): readonly string[] {
-	return [...new Set(services.map(({ Service: service }) => service))];
+	return [...new Set(services.map(({ Service: service }) => service))].filter((name) => name !== serversService);
 }
 
 function countOf(names: readonly string[]): string {
@@ -137,8 +140,4 @@ function askToRemove(node: Node, agent: "failed" | "none"): void {
 			notify(`${name} was removed.`);
 		},
 	});
-}
-
-function count(number: number, what: string): string {
-	return `${number} ${what}${number === 1 ? "" : "s"}`;
 }

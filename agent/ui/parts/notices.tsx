@@ -1,5 +1,6 @@
 import { signal } from "@preact/signals";
 import { messageOf } from "../api/request.ts";
+import { Icon } from "./icon.tsx";
 
 interface Notice {
 	readonly text: string;
@@ -47,8 +48,8 @@ export function Notices() {
 							Undo
 						</button>
 					)}
-					<button type="button" aria-label="Close this message" onClick={close}>
-						×
+					<button type="button" class="plain square" aria-label="Close this message" onClick={close}>
+						<Icon name="close" />
 					</button>
 				</p>
 			)}

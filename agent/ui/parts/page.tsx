@@ -1,43 +1,86 @@
 import type { ComponentChildren } from "preact";
-import { useEffect, useRef } from "preact/hooks";
-import type { Live } from "../api/live.ts";
-import { token } from "../api/token.ts";
+import { useEffect, useId, useRef } from "preact/hooks";
+import type { Failure, Live } from "../api/live.ts";
+import { openLogin } from "../api/login.ts";
+import { findings } from "../api/situation.ts";
+import { isAnonymous } from "../api/token.ts";
 import { visits } from "../router.ts";
 import { settings } from "../settings.ts";
-import { openLogin } from "./login.tsx";
+import { verdictOf } from "../verdict.ts";
+import { clock } from "./time.tsx";
 
-interface TitleProps {
+interface HeadingProps {
 	readonly text: string;
-	/** Shown before the text, such as a link to the list. */
-	readonly before?: ComponentChildren;
-	readonly children?: ComponentChildren;
+	/** The tab's title. By default it is the text, after the datacenter's problems if it has some. */
+	readonly tab?: string;
 }
 
 /**
- * The title of a page. It gets the focus after a navigation, so that screen readers announce the new page, but not while somebody types, as in
- * a search.
+ * The heading of a page. It gets the focus after a navigation, so that screen readers announce the new page, but not while somebody types, as
+ * in a search.
  */
-export function Title({ text, before, children }: TitleProps) {
+export function Heading({ text, tab }: HeadingProps) {
 	const heading = useRef<HTMLHeadingElement>(null);
+	const { state, short } = verdictOf(findings.value);
+	const title = tab ?? (state === "critical" || state === "warning" ? `${short} · ${text}` : text);
 	useEffect(() => {
-		document.title = `${text} - disco`;
+		document.title = `${title} · disco`;
+	}, [title]);
+	useEffect(() => {
 		const isTyping = document.activeElement instanceof HTMLInputElement;
 		if (visits.peek() > 0 && !isTyping) heading.current?.focus({ preventScroll: true });
-	}, [text]);
+	}, [tab === undefined && text]);
+	return (
+		<h1 ref={heading} tabIndex={-1}>
+			{text}
+		</h1>
+	);
+}
+
+interface TitleProps {
+	readonly text: string;
+	/** Links to the pages above this one. */
+	readonly before?: ComponentChildren;
+	readonly badge?: ComponentChildren;
+	/** A sentence below the heading. */
+	readonly about?: ComponentChildren;
+	/** The page's filters and actions. */
+	readonly children?: ComponentChildren;
+}
+
+export function Title({ text, before, badge, about, children }: TitleProps) {
 	return (
 		<div class="title">
-			{before}
-			<h1 ref={heading} tabIndex={-1}>
-				{text}
-			</h1>
-			{children}
+			<div>
+				<div class="name">
+					{before}
+					<Heading text={text} />
+					{badge}
+				</div>
+				{about && <p>{about}</p>}
+			</div>
+			{children && <div class="actions">{children}</div>}
 		</div>
 	);
 }
 
-/** Returns whether a login may show more. The agent does not tell requests without a token whether entries are missing. */
-export function isAnonymous(): boolean {
-	return settings.acls && token.value === "";
+interface SectionProps {
+	readonly title: string;
+	readonly actions?: ComponentChildren;
+	readonly children: ComponentChildren;
+}
+
+export function Section({ title, actions, children }: SectionProps) {
+	const id = useId();
+	return (
+		<section class="section" aria-labelledby={id}>
+			<div class="heading">
+				<h2 id={id}>{title}</h2>
+				{actions}
+			</div>
+			{children}
+		</section>
+	);
 }
 
 interface LoadedProps<T> {
@@ -49,24 +92,39 @@ interface LoadedProps<T> {
 export function Loaded<T>({ live: { value, failure, readAt, isPartial }, children }: LoadedProps<T>) {
 	return (
 		<>
-			{failure !== undefined && (
-				<div class="notice critical" role="alert">
-					<p>
-						{failure.message} (since {failure.since.toLocaleTimeString()}, trying again every 2 seconds).
-						{readAt !== undefined && ` The data below is as of ${readAt.toLocaleTimeString()}.`}
-					</p>
-					{failure.status === 403 && settings.acls && (
-						<button type="button" onClick={openLogin}>
-							Log in with another token
-						</button>
-					)}
-				</div>
+			{failure?.status === 403 && settings.acls ? (
+				<Refused {...failure} />
+			) : failure !== undefined ? (
+				<p class="notice critical" role="alert">
+					{failure.message} (since {clock(failure.since)}). The page keeps trying.
+					{readAt !== undefined && ` The data below is as of ${clock(readAt)}.`}
+				</p>
+			) : isAnonymous() ? (
+				<p class="notice">
+					Some entries may be hidden until you log in.
+					<button type="button" class="small" onClick={openLogin}>
+						Log in
+					</button>
+				</p>
+			) : (
+				isPartial && <p class="notice">Some entries are hidden from this token.</p>
 			)}
-			{isPartial && <p class="notice">Some entries are hidden from this token.</p>}
-			{isAnonymous() && <p class="notice">Some entries may be hidden until you log in.</p>}
 			{value !== undefined && children(value)}
 			{value === undefined && failure === undefined && <Skeleton />}
 		</>
+	);
+}
+
+/** Names the missing permission instead of repeating the server's whole text. */
+export function Refused({ message }: Pick<Failure, "message">) {
+	const right = /lacks permission '([^']+)'/.exec(message)?.[1];
+	return (
+		<p class="empty" role="alert">
+			{right === undefined ? message : `You need a token with ${right} to see this.`}
+			<button type="button" onClick={openLogin}>
+				{isAnonymous() ? "Log in" : "Log in with another token"}
+			</button>
+		</p>
 	);
 }
 

@@ -1,7 +1,8 @@
-import { useSignal } from "@preact/signals";
-import { useEffect } from "preact/hooks";
-import { type Instance, readInstances } from "../api/agents.ts";
+import { forEach, type Instance, readInstances } from "../api/agents.ts";
+import { useRead } from "../api/live.ts";
 import { messageOf } from "../api/request.ts";
+import { count } from "../words.ts";
+import { StateIcon } from "./state.tsx";
 
 interface RemainingProps {
 	readonly services: readonly string[];
@@ -9,55 +10,39 @@ interface RemainingProps {
 	readonly isAffected: (instance: Instance) => boolean;
 }
 
-/** For more services, the dialog would be too long. */
-const servicesMax = 10;
+/** Each service needs a request, and the dialog has room for few of them. */
+const countedMax = 200;
+const shownMax = 10;
 
-/** Says how many instances of each service still work after an action. */
+/** Says how many instances of each service still work after an action, the most affected service first. */
 export function Remaining({ services, isAffected }: RemainingProps) {
-	const more = services.length - servicesMax;
-	const [only] = services;
-	if (services.length === 1 && only !== undefined) {
-		return (
-			<p>
-				<OfService service={only} isAffected={isAffected} />
-			</p>
-		);
-	}
+	const counted = useRead(() => countAll({ services, isAffected }).catch(messageOf), []);
+	if (services.length === 0) return null;
+	if (counted === undefined) return <p class="quiet">Counting the instances…</p>;
+	if (typeof counted === "string") return <p>It is not known how many instances remain: {counted}</p>;
 	return (
 		<ul class="remaining">
-			{services.slice(0, servicesMax).map((service) => (
+			{counted.slice(0, shownMax).map(({ service, left, all }) => (
 				<li key={service}>
-					<OfService service={service} isAffected={isAffected} />
+					<StateIcon state={left === 0 ? "critical" : left * 2 <= all ? "warning" : "passing"} isSilent />
+					{left === 0
+						? `No instance of ${service} remains, so its clients find none.`
+						: `${left} of ${all} instances of ${service} ${left === 1 ? "remains" : "remain"}.`}
 				</li>
 			))}
-			{more > 0 && <li>and {more} more services</li>}
+			{services.length > shownMax && <li class="quiet">and {count(services.length - shownMax, "more service")}</li>}
 		</ul>
 	);
 }
 
-function OfService({ service, isAffected }: Pick<RemainingProps, "isAffected"> & { readonly service: string }) {
-	const text = useSignal(`Counting the instances of ${service}…`);
-	useEffect(() => {
-		readInstances(service).then(
-			(instances) => {
-				text.value = describeRemaining(service, instances, isAffected);
-			},
-			(error: unknown) => {
-				text.value = `It is not known how many instances of ${service} remain: ${messageOf(error)}`;
-			},
-		);
-	}, [service]);
-	return <>{text.value}</>;
-}
-
-/** Returns a sentence such as `11 of 12 instances of web remain.` Instances that are down do not remain. */
-function describeRemaining(
-	service: string,
-	instances: readonly Instance[],
-	isAffected: (instance: Instance) => boolean,
-): string {
+/** Instances that are down do not remain. */
+async function countAll({ services, isAffected }: RemainingProps) {
 	const works = ({ Checks: checks }: Instance) => checks.every(({ Status: status }) => status !== "critical");
-	const { length: remaining } = instances.filter((instance) => works(instance) && !isAffected(instance));
-	if (remaining === 0) return `No instance of ${service} remains, so its clients find none.`;
-	return `${remaining} of ${instances.length} instances of ${service} ${remaining === 1 ? "remains" : "remain"}.`;
+	const counts: { service: string; left: number; all: number }[] = [];
+	await forEach(services.slice(0, countedMax), async (service) => {
+		const instances = await readInstances(service);
+		const left = instances.filter((each) => works(each) && !isAffected(each)).length;
+		counts.push({ service, left, all: instances.length });
+	});
+	return counts.sort((a, b) => a.left * b.all - b.left * a.all || (a.service < b.service ? -1 : 1));
 }

@@ -6,7 +6,7 @@ import { partsOf, rangeOf, wholeMax } from "./visible-rows.ts";
 /** Rows above and below the window that are drawn in advance, in pixels. */
 const marginPx = 600;
 /** The height of a row until one was measured. */
-const rowPx = 36;
+const rowPx = 44;
 
 interface RowsProps<Row> {
 	readonly rows: readonly Row[];

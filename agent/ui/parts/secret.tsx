@@ -2,6 +2,7 @@ import { useSignal } from "@preact/signals";
 import { useEffect } from "preact/hooks";
 import { messageOf } from "../api/request.ts";
 import { CopyButton } from "./copy.tsx";
+import { Icon } from "./icon.tsx";
 import { notify } from "./notices.tsx";
 
 /** A secret is hidden again after this time. */
@@ -35,6 +36,7 @@ export function Secret({ text, name }: SecretProps) {
 	if (shown.value === "") {
 		return (
 			<button type="button" class="small" onClick={() => void show()}>
+				<Icon name="eye" />
 				Show the {name}
 			</button>
 		);
@@ -46,5 +48,34 @@ export function Secret({ text, name }: SecretProps) {
 				Hide
 			</button>
 		</>
+	);
+}
+
+/** Stands for a value that is not in the page. */
+export function Masked() {
+	return (
+		<span class="masked" role="img" aria-label="hidden value">
+			••••••••
+		</span>
+	);
+}
+
+interface RevealButtonProps {
+	readonly isShown: boolean;
+	/** The name for screen readers is `Show WHAT of OF`. */
+	readonly what: string;
+	readonly of: string;
+	readonly onClick: () => void;
+}
+
+export function RevealButton({ isShown, what, of, onClick }: RevealButtonProps) {
+	const verb = isShown ? "Hide" : "Show";
+	return (
+		<button type="button" class="plain small" aria-label={`${verb} ${what} of ${of}`} onClick={onClick}>
+			<Icon name="eye" />
+			<span>
+				{verb} {!isShown && <span class="wide">{what}</span>}
+			</span>
+		</button>
 	);
 }

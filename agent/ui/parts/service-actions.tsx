@@ -1,3 +1,4 @@
+import type { ComponentChildren } from "preact";
 import { nodeMaintenanceId, serviceMaintenancePrefix } from "../../../lib/api/index.ts";
 import { agentOf, deregister, drain, forEach, type Instance, maintain, readInstances } from "../api/agents.ts";
 import { messageOf } from "../api/request.ts";
@@ -117,8 +118,14 @@ async function endMaintenance(read: () => Promise<readonly Instance[]>, what: st
 	}
 }
 
-/** Actions for one instance. */
-export function InstanceActions({ instance }: { readonly instance: Instance }) {
+/** Actions for one instance. `children` come before the one that removes it. */
+export function InstanceActions({
+	instance,
+	children,
+}: {
+	readonly instance: Instance;
+	readonly children: ComponentChildren;
+}) {
 	const { Service: service, Node: node, Checks: checks } = instance;
 	const refusal = mayWrite(service.Service);
 	const name = nameOf(instance);
@@ -128,6 +135,7 @@ export function InstanceActions({ instance }: { readonly instance: Instance }) {
 		<>
 			{isInMaintenance(instance) ? (
 				<Button
+					isSmall
 					refusal={refusal}
 					label={`End maintenance of ${name}`}
 					onClick={() => void endMaintenance(async () => [instance], name)}
@@ -137,16 +145,17 @@ export function InstanceActions({ instance }: { readonly instance: Instance }) {
 			) : (
 				agent !== "failed" && (
 					<>
-						<Button refusal={refusal} label={`Maintenance of ${name}`} onClick={() => askForOne(instance)}>
+						<Button isSmall refusal={refusal} label={`Maintenance of ${name}`} onClick={() => askForOne(instance)}>
 							Maintenance…
 						</Button>
-						<Button refusal={refusal} label={`Drain ${name}`} onClick={() => askToDrain(instance)}>
+						<Button isSmall refusal={refusal} label={`Drain ${name}`} onClick={() => askToDrain(instance)}>
 							Drain…
 						</Button>
 					</>
 				)
 			)}
-			<Button refusal={refusal} label={`Deregister ${name}`} onClick={() => askToDeregister(instance)}>
+			{children}
+			<Button isSmall isDanger refusal={refusal} label={`Deregister ${name}`} onClick={() => askToDeregister(instance)}>
 				Deregister…
 			</Button>
 			{isNodeMaintained && <span class="quiet">The whole node {node.Node} is in maintenance.</span>}

@@ -1,41 +1,67 @@
+import { causeOf } from "../cause.ts";
 import type { State } from "../health.ts";
 
 /** The word for each state, which screen readers say for the icon. */
 export const stateWords: Readonly<Record<State, string>> = {
-	critical: "Critical",
+	critical: "Down",
 	warning: "Warning",
-	passing: "Passing",
+	passing: "Healthy",
 	maintenance: "In maintenance",
 	none: "No checks",
 };
 
+const circle = "M8 1a7 7 0 1 0 0 14A7 7 0 1 0 8 1z";
+
 /** Each state has its own shape, so that nobody needs to see the colours. */
-const shapes: Readonly<Record<State, { readonly outline: string; readonly mark: string }>> = {
-	critical: { outline: "M5 1h6l4 4v6l-4 4H5l-4-4V5z", mark: "M5.5 5.5l5 5m0-5l-5 5" },
-	warning: { outline: "M8 1l7 14H1z", mark: "M8 6v4m0 2v.5" },
-	passing: { outline: "M8 1a7 7 0 1 0 0 14A7 7 0 1 0 8 1z", mark: "M4.8 8.2l2.2 2.3 4.2-4.8" },
-	maintenance: {
-		outline: "M1 3a2 2 0 0 1 2-2h10a2 2 0 0 1 2 2v10a2 2 0 0 1-2 2H3a2 2 0 0 1-2-2z",
-		mark: "M6 5v6m4-6v6",
-	},
-	none: { outline: "M8 2a6 6 0 1 0 0 12A6 6 0 1 0 8 2z", mark: "" },
+const shapes: Readonly<Record<State, readonly [outline: string, mark: string]>> = {
+	critical: ["M5 .7h6L15.3 5v6L11 15.3H5L.7 11V5z", "M5.6 5.6l4.8 4.8m0-4.8l-4.8 4.8"],
+	warning: [
+		"M6.7 1.9a1.5 1.5 0 0 1 2.6 0l6.2 10.8a1.5 1.5 0 0 1-1.3 2.3H1.8a1.5 1.5 0 0 1-1.3-2.3z",
+		"M8 5.8v3.4M8 12v.1",
+	],
+	passing: [circle, "M5.1 8.2l2 2 3.8-4.2"],
+	maintenance: ["M1 4q0-3 3-3h8q3 0 3 3v8q0 3-3 3H4q-3 0-3-3z", "M6.2 5.4v5.2m3.6-5.2v5.2"],
+	none: [circle, "M5.4 8h5.2"],
 };
 
-export function StateIcon({ state }: { readonly state: State }) {
-	const { outline, mark } = shapes[state];
+/** With `isSilent`, screen readers skip it, because the text next to it has the state. */
+export function StateIcon({ state, isSilent }: { readonly state: State; readonly isSilent?: boolean }) {
+	const [outline, mark] = shapes[state];
 	return (
-		<svg class={`icon ${state}`} viewBox="0 0 16 16" role="img" aria-label={stateWords[state]}>
-			<path class="outline" d={outline} />
-			<path class="mark" d={mark} />
+		<svg class={`state ${state}`} viewBox="0 0 16 16" role="img" aria-label={stateWords[state]} aria-hidden={isSilent}>
+			<path d={outline} />
+			<path d={mark} />
 		</svg>
 	);
 }
 
+interface StateProps {
+	readonly state: State;
+	readonly text?: string;
+}
+
 /** A coloured label, with the state's word unless `text` says more. */
-export function Badge({ state, text = stateWords[state] }: { readonly state: State; readonly text?: string }) {
+export function Badge({ state, text = stateWords[state] }: StateProps) {
 	return (
 		<span class={`badge ${state}`}>
-			<StateIcon state={state} /> {text}
+			<StateIcon state={state} isSilent />
+			{text}
+		</span>
+	);
+}
+
+/** A state in words. Only problems have a colour. */
+export function Ink({ state, text = stateWords[state] }: StateProps) {
+	return <span class={state === "passing" || state === "none" ? "quiet" : `ink ${state}`}>{text}</span>;
+}
+
+/** Why something fails, with the cause first. The tooltip has the original text. */
+export function Reason({ state, text = "" }: StateProps) {
+	if (text === "") return null;
+	const { code, lead, rest } = causeOf(text);
+	return (
+		<span class="why" title={text}>
+			{code !== "" && <code class={`code ${state}`}>{code}</code>} <b>{lead}</b> {rest}
 		</span>
 	);
 }

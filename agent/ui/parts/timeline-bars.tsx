@@ -2,10 +2,13 @@ import { signal } from "@preact/signals";
 import { useEffect } from "preact/hooks";
 import type { Timeline, TimelineEntry } from "../../../lib/api/index.ts";
 import { interruption } from "../api/live.ts";
-import { chooseRange, chosenRange, ranges, readTimeline } from "../api/timeline.ts";
-import { type Range, type Span, spansOf } from "../spans.ts";
-import { now } from "./ago.tsx";
-import { stateWords } from "./state.tsx";
+import { chosenRange, ranges, readTimeline } from "../api/timeline.ts";
+import type { State } from "../health.ts";
+import { cellsOf, type Range, type Span, spansOf } from "../spans.ts";
+import { type Check, reasonOf } from "./checks.tsx";
+import { Segments } from "./choices.tsx";
+import { Reason, stateWords } from "./state.tsx";
+import { age, clock, now } from "./time.tsx";
 
 type Checks = Parameters<typeof spansOf>[0];
 
@@ -57,63 +60,82 @@ function historyOf({ HistorySince: since, Next: next, Entries: entries }: Timeli
 	return { entries, readAtMs, knownFromMs };
 }
 
-/** The state of an instance over time. `checks` are its own and its node's. */
-export function InstanceBar(props: { readonly node: string; readonly serviceId: string; readonly checks: Checks }) {
-	const { node, serviceId, checks } = props;
-	return <Bar checks={checks} isOwn={(entry) => entry.Node === node && (entry.ServiceID ?? serviceId) === serviceId} />;
+/** Returns the changes that the page has read for its bars, newest first. */
+export function shownChanges(): readonly TimelineEntry[] {
+	return shown.value?.entries ?? [];
 }
 
-/** The state of one check over time. */
-export function CheckBar({ node, check }: { readonly node: string; readonly check: Checks[number] }) {
-	return <Bar checks={[check]} isOwn={(entry) => entry.Node === node && entry.CheckID === check.CheckID} />;
-}
-
-function Bar({ checks, isOwn }: { readonly checks: Checks; readonly isOwn: (entry: TimelineEntry) => boolean }) {
+/** Returns the states of some checks over time, oldest first. `isOwn` chooses their changes. */
+export function spansOfChecks(checks: Checks, isOwn: (entry: TimelineEntry) => boolean): readonly Span[] {
 	const history = shown.value;
-	if (history === undefined || checks.length === 0) return null;
+	if (history === undefined) return [];
 	const { fromMs, toMs } = rangeOf(history);
-	const known = { fromMs: Math.max(fromMs, history.knownFromMs), toMs };
-	const spans = spansOf(checks, history.entries.filter(isOwn), known);
-	const at = (ms: number) => ((ms - fromMs) / (toMs - fromMs)) * 100;
+	return spansOf(checks, history.entries.filter(isOwn), { fromMs: Math.max(fromMs, history.knownFromMs), toMs });
+}
+
+const cellCount = 30;
+
+/** States over time. A worse state has a taller bar, so that it can be seen without colours. */
+export function Bars({ spans }: { readonly spans: readonly Span[] }) {
+	const history = shown.value;
+	if (history === undefined) return null;
+	const range = rangeOf(history);
 	return (
 		<>
-			<svg class="timeline" aria-hidden="true">
-				<rect class="axis" width="100%" height="1" y={heights.critical - 1} />
-				{spans.map((span) => (
-					<Part key={span.fromMs} span={span} x={at(span.fromMs)} width={at(span.toMs) - at(span.fromMs)} />
+			<span class="strip" aria-hidden="true">
+				{cellsOf(spans, range, cellCount).map((span, at) => (
+					<i key={at} class={span?.state ?? "none"} title={span && describe(span, range.toMs)} />
 				))}
-			</svg>
+			</span>
 			<ul class="hidden">
-				{spans.flatMap((span) => (span.state === undefined ? [] : <li key={span.fromMs}>{describe(span, toMs)}</li>))}
+				{spans.flatMap((span) =>
+					span.state === undefined ? [] : <li key={span.fromMs}>{describe(span, range.toMs)}</li>,
+				)}
 			</ul>
 		</>
 	);
 }
 
-/** A short failure must be visible, too. In percent. */
-const widthMin = 0.5;
-/** Height of each state in pixels, so that it can be seen without colours. */
-const heights = { critical: 20, warning: 13, maintenance: 13, passing: 4, none: 4 } as const;
+interface PresentProps {
+	readonly state: State;
+	readonly checks: readonly Check[];
+	readonly spans: readonly Span[];
+}
 
-function Part({ span, x, width }: { readonly span: Span; readonly x: number; readonly width: number }) {
-	const { state, toMs } = span;
-	if (state === undefined) return null;
-	const height = heights[state];
-	const size = {
-		x: `${Math.min(x, 100 - widthMin)}%`,
-		width: `${Math.max(width, widthMin)}%`,
-		y: heights.critical - height,
-		height,
-	};
+const problems = { critical: "a failure", warning: "a warning", maintenance: "maintenance" } as const;
+
+/** The present state or its cause, and since when it lasts: `Healthy for 38 min, after maintenance`. */
+export function Present({ state, checks, spans }: PresentProps) {
+	const before = spans.at(-1)?.state === state ? spans.findLast((span) => span.state !== state) : undefined;
+	const since = before === undefined ? "" : ` for ${age(before.toMs)}`;
+	if (state !== "passing" && state !== "none") {
+		return (
+			<>
+				<Reason state={state} text={reasonOf(checks)} />
+				{since}
+			</>
+		);
+	}
+	const after =
+		before?.state === undefined || before.state === "passing" || before.state === "none"
+			? ""
+			: `, after ${problems[before.state]}`;
+	return <>{stateWords[state] + since + after}</>;
+}
+
+export function Legend() {
 	return (
-		<g class={state}>
-			<title>{describe(span, toMs)}</title>
-			{state === "maintenance" ? (
-				<line x1={`${x}%`} x2={`${x + width}%`} y1={size.y + height / 2} y2={size.y + height / 2} />
-			) : (
-				<rect {...size} />
-			)}
-		</g>
+		<ul class="legend">
+			<li>Each bar shows the worst state of {chosenRange().minutes / cellCount} minutes.</li>
+			{(["passing", "warning", "critical", "maintenance", "none"] as const).map((state) => (
+				<li key={state}>
+					<span class="strip">
+						<i class={state} />
+					</span>
+					{state === "none" ? "No data" : state === "maintenance" ? "Maintenance" : stateWords[state]}
+				</li>
+			))}
+		</ul>
 	);
 }
 
@@ -134,33 +156,18 @@ function describe({ fromMs, toMs, state, reason }: Span, nowMs: number): string 
 /** The times above the bars. */
 export function TimeAxis() {
 	const history = shown.value;
-	if (history === undefined) return <>Time</>;
+	if (history === undefined) return null;
 	const { fromMs, toMs } = rangeOf(history);
 	return (
-		<span class="time-axis">
-			{[fromMs, (fromMs + toMs) / 2, toMs].map((ms) => (
-				<span key={ms}>{clock(ms)}</span>
-			))}
+		<span class="axis">
+			<span>{clock(fromMs)}</span>
+			<span>{clock((fromMs + toMs) / 2)}</span>
+			<span>{interruption.value === undefined ? "now" : clock(toMs)}</span>
 		</span>
 	);
 }
 
 /** The choice of the time range, which is in the URL. */
 export function TimeChoice() {
-	return (
-		<label>
-			Time{" "}
-			<select value={chosenRange().value} onChange={({ currentTarget }) => chooseRange(currentTarget.value)}>
-				{ranges.map(({ value, label }) => (
-					<option key={value} value={value}>
-						{label}
-					</option>
-				))}
-			</select>
-		</label>
-	);
-}
-
-function clock(ms: number): string {
-	return new Date(ms).toLocaleTimeString([], { hour: "2-digit", minute: "2-digit" });
+	return <Segments name="time" label="Time" options={ranges.map(({ value, label }) => [value, label])} />;
 }

@@ -1,68 +1,65 @@
 import type { Consumer } from "../../../lib/api/index.ts";
 import { readConsumers, type Subject, usePolled } from "../api/consumers.ts";
 import { linkTo } from "../router.ts";
+import { some } from "../words.ts";
+import { Icon } from "./icon.tsx";
 import { Skeleton } from "./page.tsx";
+import { clock, Time } from "./time.tsx";
 
-/** Lists the programs that depend on a service, node, key or folder. */
+/** Number of hosts and files that a row names. */
+const namesMax = 10;
+
+/** Lists the programs that depend on a service, node, key or folder. Each program has one row. */
 export function UsedBy({ of }: { readonly of: Subject }) {
 	return <List key={JSON.stringify(of)} of={of} />;
 }
 
 function List({ of }: { readonly of: Subject }) {
-	const { value, failure, readAt, isPartial } = usePolled((signal) => readConsumers(of, signal));
+	const { value, failure, readAt = 0, isPartial } = usePolled((signal) => readConsumers(of, signal));
 	if (value === undefined) {
-		return failure === undefined ? <Skeleton /> : <p class="quiet">Its users are not known: {failure.message}</p>;
+		return failure === undefined ? <Skeleton /> : <p class="empty">Its users are not known: {failure.message}</p>;
 	}
+	const programs = Map.groupBy(value, ({ Kind, Client, Service }) => `${Kind} ${Client} ${Service}`);
 	return (
 		<>
 			{value.length === 0 ? (
-				<p>No program is known to use it.</p>
+				<p class="empty">No program is known to use it.</p>
 			) : (
-				<ul class="consumers" aria-label="Used by">
-					{value.map((each) => (
-						<li key={[each.Kind, each.Node, each.Address, each.Client, each.ClientID, each.Request].join(" ")}>
-							<Row consumer={each} />
-						</li>
+				<ul class="box entries" aria-label="Used by">
+					{[...programs].map(([key, uses]) => (
+						<Program key={key} uses={uses} />
 					))}
 				</ul>
 			)}
-			<p class="quiet">
-				{failure !== undefined && `This list is as of ${readAt?.toLocaleTimeString()}: ${failure.message}. `}
-				{isPartial && "Some entries are hidden from this token. "}
-				Programs that asked once and remember the answer are not listed.
-			</p>
+			{failure !== undefined && <p class="quiet">{`This list is as of ${clock(readAt)}: ${failure.message}.`}</p>}
+			{isPartial && <p class="quiet">Some entries are hidden from this token.</p>}
 		</>
 	);
 }
 
-function Row({ consumer }: { readonly consumer: Consumer }) {
-	const { Service: service, Files: files, Kind: kind, Since: since, LastSeen: last, Request: request } = consumer;
+function Program({ uses }: { readonly uses: readonly Consumer[] }) {
+	const { Service: service, Kind: kind, Client: client } = uses[0] as Consumer;
+	const names = (all: readonly string[]) => some([...new Set(all)].sort(), namesMax);
+	const files = uses.flatMap(({ Files }) => Files);
+	const isDns = kind === "dns";
+	const times =
+		files.length > 0 ? files.map(({ ChangedAt }) => ChangedAt) : uses.map((use) => (isDns ? use.LastSeen : use.Since));
+	const objects =
+		files.length > 0 ? files.map(({ Destination, Name }) => Destination || Name) : uses.map(({ Request }) => Request);
 	return (
-		<>
+		<li>
 			<span>
-				{service !== "" && (
-					<>
-						<a href={linkTo("services", service)}>{service}</a>{" "}
-					</>
-				)}
-				<strong>{consumer.Client || (kind === "dns" ? "DNS" : "Unknown program")}</strong> on {consumer.Host}
+				<Icon name={isDns ? "search" : "tools"} />
+				<b>
+					{service !== "" && <a href={linkTo("services", service)}>{service}</a>}{" "}
+					{client || (service !== "" ? "" : isDns ? "DNS client" : "HTTP client")}
+				</b>{" "}
+				<span class="quiet">on {names(uses.map(({ Host }) => Host))}</span>
 			</span>
 			<span class="quiet">
-				{kind === "dns" ? `looked up ${request}, last at ${timeOf(last)}` : `watches ${request} since ${timeOf(since)}`}
+				{files.length > 0 ? "Writes" : isDns ? "Looked up" : "Watches"} <code>{names(objects)}</code>
 			</span>
-			{files.map(({ Name: name, Destination: destination, ChangedAt: changedAt }) => (
-				<span key={`${name} ${destination}`}>
-					<code>{destination || name}</code>
-					{changedAt !== "" && <span class="quiet"> changed at {timeOf(changedAt)}</span>}
-				</span>
-			))}
-		</>
+			<Time at={times.sort().at(-1)} />
+		</li>
 	);
-}
-
-/** Returns the time of day, with the date if it was on another day. */
-export function timeOf(text: string): string {
-	const time = new Date(text);
-	const isToday = time.toDateString() === new Date().toDateString();
-	return isToday ? time.toLocaleTimeString() : time.toLocaleString();
 }

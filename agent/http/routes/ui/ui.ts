@@ -2,6 +2,7 @@ import { readdir, readFile } from "node:fs/promises";
 import { extname, join } from "node:path";
 import { errorMessage } from "../../../../lib/errors.ts";
 import type { Encodable } from "../../../../lib/json/index.ts";
+import { version } from "../../../../lib/version.ts";
 import type { HttpServerOptions, UiOptions } from "../../handler/options.ts";
 import { json, plainText, type Reply } from "../../handler/reply.ts";
 import { createRestrictions } from "../../handler/restrictions.ts";
@@ -96,11 +97,12 @@ export function devRoutes(devStatus: () => unknown): readonly Route[] {
 	return [{ path: "/v1/disco/dev", methods: { GET: { permission: "open", handle } } }];
 }
 
-/** Returns the settings for agent/ui/settings.ts. With access control, the page does not reveal the name of the node. */
+/** Returns the settings for agent/ui/settings.ts. With access control, the page reveals neither the name of the node nor the version. */
 function settingsOf(contentPath: string, { config, rights, devStatus }: HttpServerOptions): object {
 	const acls = rights !== undefined;
-	const node = acls ? "" : config.nodeName;
-	return { contentPath, datacenter: config.datacenter, node, acls, dev: devStatus !== undefined };
+	const agent = acls ? { node: "", version: "" } : { node: config.nodeName, version };
+	const domain = config.dnsDomains?.[0] ?? "consul";
+	return { contentPath, datacenter: config.datacenter, domain, ...agent, acls, dev: devStatus !== undefined };
 }
 
 /**

@@ -1,5 +1,6 @@
 import type { ComponentChildren } from "preact";
 import type { Kind } from "../../api/access.ts";
+import { SearchField } from "../../parts/choices.tsx";
 import { Title } from "../../parts/page.tsx";
 import { linkTo, place } from "../../router.ts";
 import { Explain } from "./explain.tsx";
@@ -15,6 +16,12 @@ const parts: readonly (readonly [path: string, label: string, kind?: Kind])[] = 
 	["roles", "Roles", "role"],
 ];
 
+const uses: Readonly<Record<Kind, string>> = {
+	token: "A token is a secret that a program sends with its requests.",
+	policy: "A policy says what a token may read and write.",
+	role: "A role is a set of policies that several tokens share.",
+};
+
 /** What may this token do? */
 export function AccessSection() {
 	const [part = "", id] = place.value.path;
@@ -24,7 +31,17 @@ export function AccessSection() {
 	}
 	return (
 		<>
-			<Title text="Access" />
+			<Title
+				text="Access"
+				about={kind === undefined ? "A token decides what a person or program may read and write." : uses[kind]}
+			>
+				{kind !== undefined && <SearchField label="Filter by name or rights" />}
+				{kind !== undefined && (
+					<a class="button" aria-keyshortcuts="n" href={linkTo("acls", [part, "new"])}>
+						New {kind}
+					</a>
+				)}
+			</Title>
 			<Navigation current={part} />
 			{kind === undefined ? (
 				<>

@@ -1,16 +1,10 @@
 import { type AclObject, idOf, type Kind, readList } from "../../api/access.ts";
 import { useLive } from "../../api/live.ts";
-import { NoMatches, useFirstRows } from "../../parts/filter.tsx";
+import { matchesFilter, NoMatches } from "../../parts/filter.tsx";
 import { Loaded } from "../../parts/page.tsx";
-import { matchesFilter, SearchField } from "../../parts/search-field.tsx";
+import { Name, Table } from "../../parts/table.tsx";
 import { linkTo } from "../../router.ts";
 import { grantsText } from "./grants.ts";
-
-const uses: Readonly<Record<Kind, string>> = {
-	token: "A token is a secret that a program sends with its requests.",
-	policy: "A policy says what a token may read and write.",
-	role: "A role is a set of policies that several tokens share.",
-};
 
 interface ObjectListProps {
 	readonly kind: Kind;
@@ -22,23 +16,15 @@ interface ObjectListProps {
 export function ObjectList({ kind, path }: ObjectListProps) {
 	const live = useLive((signal) => readList(kind, signal)).value;
 	return (
-		<>
-			<p>
-				{uses[kind]}{" "}
-				<a class="button" aria-keyshortcuts="n" href={linkTo("acls", [path, "new"])}>
-					New {kind}
-				</a>
-			</p>
-			<Loaded live={live}>
-				{(objects) =>
-					objects.length === 0 ? (
-						<p class="empty">There are no {path}.</p>
-					) : (
-						<List objects={objects} kind={kind} path={path} />
-					)
-				}
-			</Loaded>
-		</>
+		<Loaded live={live}>
+			{(objects) =>
+				objects.length === 0 ? (
+					<p class="empty">There are no {path}.</p>
+				) : (
+					<List objects={objects} kind={kind} path={path} />
+				)
+			}
+		</Loaded>
 	);
 }
 
@@ -51,37 +37,28 @@ function List({ objects, kind, path }: ObjectListProps & { readonly objects: rea
 		})
 		.filter(({ name, about, rights }) => matchesFilter(name, about, rights))
 		.toSorted((a, b) => (a.name < b.name ? -1 : 1));
-	const { first, more } = useFirstRows(rows);
+	if (rows.length === 0) return <NoMatches />;
+	const isToken = kind === "token";
 	return (
-		<>
-			<SearchField label="Filter by name or rights" />
-			{rows.length === 0 ? (
-				<NoMatches />
-			) : (
-				<table class="list">
-					<thead>
-						<tr>
-							<th scope="col">{kind === "token" ? "Token" : "Name"}</th>
-							<th scope="col">{kind === "token" ? "Accessor ID" : "Description"}</th>
-							{kind !== "policy" && <th scope="col">Rights</th>}
-						</tr>
-					</thead>
-					<tbody>
-						{first.map(({ id, name, about, rights }) => (
-							<tr key={id}>
-								<th scope="row">
-									<a data-row href={linkTo("acls", [path, id])}>
-										{name}
-									</a>
-								</th>
-								<td>{kind === "token" ? <code>{about}</code> : about}</td>
-								{kind !== "policy" && <td>{rights}</td>}
-							</tr>
-						))}
-					</tbody>
-				</table>
-			)}
-			{more}
-		</>
+		<Table<(typeof rows)[number]>
+			label={path}
+			rows={rows}
+			keyOf={({ id }) => id}
+			columns={[
+				{
+					label: "Name",
+					width: "30%",
+					cell: ({ id, name }) => <Name icon={isToken ? "kv" : "acls"} text={name} href={linkTo("acls", [path, id])} />,
+				},
+				{
+					label: isToken ? "Accessor ID" : "Description",
+					class: kind === "policy" ? "below quiet" : "quiet",
+					cell: ({ about }) => (isToken ? <code>{about}</code> : about),
+				},
+				...(kind === "policy"
+					? []
+					: [{ label: "Rights", class: "below", cell: ({ rights }: { readonly rights: string }) => rights }]),
+			]}
+		/>
 	);
 }

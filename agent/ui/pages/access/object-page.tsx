@@ -43,7 +43,7 @@ export function ObjectPage({ kind, id, list }: ObjectPageProps) {
 				before={<a href={linkTo("acls", list)}>{list[0]?.toUpperCase() + list.slice(1)}</a>}
 			>
 				{id !== undefined && (
-					<Button refusal={refusal} onClick={() => askToDelete(kind, id, name ?? id, list)}>
+					<Button isDanger refusal={refusal} onClick={() => askToDelete(kind, id, name ?? id, list)}>
 						Delete…
 					</Button>
 				)}
@@ -66,7 +66,9 @@ function Token({ token }: { readonly token: AclObject }) {
 		<section class="card" aria-labelledby="token">
 			<h2 id="token">Token</h2>
 			<TokenFacts token={token} />
-			<Secret name="secret" text={() => readSecret(idOf(token))} />
+			<p class="actions">
+				<Secret name="secret" text={() => readSecret(idOf(token))} />
+			</p>
 		</section>
 	);
 }

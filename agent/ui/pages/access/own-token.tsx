@@ -1,7 +1,7 @@
 import { readOwnToken } from "../../api/access.ts";
 import { useLive } from "../../api/live.ts";
+import { openLogin } from "../../api/login.ts";
 import { token } from "../../api/token.ts";
-import { openLogin } from "../../parts/login.tsx";
 import { Loaded } from "../../parts/page.tsx";
 import { TokenFacts } from "./token-facts.tsx";
 
@@ -13,7 +13,7 @@ export function OwnToken() {
 			{token.value !== "" ? (
 				<LoggedIn />
 			) : (
-				<p>
+				<p class="actions">
 					You are not logged in, so you have the rights of the anonymous token.{" "}
 					<button type="button" onClick={openLogin}>
 						Log in

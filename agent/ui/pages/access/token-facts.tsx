@@ -1,15 +1,16 @@
 import type { AclObject } from "../../api/access.ts";
 import { Facts } from "../../parts/facts.tsx";
+import { clock } from "../../parts/time.tsx";
 import { grantsText } from "./grants.ts";
 
 export function TokenFacts({ token }: { readonly token: AclObject }) {
 	const { AccessorID: id = "", Description: about = "", CreateTime: created, ExpirationTime: end } = token;
 	const facts = {
 		Description: about,
-		"Accessor ID": id,
+		"Accessor ID": <code>{id}</code>,
 		Rights: grantsText(token) || "only what the default policy allows",
-		Created: created === undefined ? "" : new Date(created).toLocaleString(),
-		Ends: end === undefined ? "" : new Date(end).toLocaleString(),
+		Created: created === undefined ? "" : clock(created),
+		Ends: end === undefined ? "" : clock(end),
 		"Created by": token.AuthMethod === undefined ? "" : `a login with ${token.AuthMethod}`,
 		"Valid in": token.Local === true ? "this datacenter only" : "",
 	};

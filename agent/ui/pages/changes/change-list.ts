@@ -1,4 +1,4 @@
-import type { Timeline, TimelineEntry } from "../../../../lib/api/index.ts";
+import { isMaintenanceCheck, type Timeline, type TimelineEntry } from "../../../../lib/api/index.ts";
 
 /** The changes that the page has read, newest first. */
 export interface ChangeList {
@@ -33,8 +33,19 @@ function isNewer(a: TimelineEntry | undefined, b: TimelineEntry | undefined): bo
 
 const minuteMs = 60_000;
 
+export type Group = readonly [TimelineEntry, ...TimelineEntry[]];
+
+/** Returns whether a change is a check that comes or goes with its instance, which the Overview leaves out. */
+export function isRoutine({ Kind: kind, CheckID: id = "", Before: before, After: after }: TimelineEntry): boolean {
+	return (
+		kind === "check" &&
+		!isMaintenanceCheck(id) &&
+		(after === undefined || (before === undefined && after === "passing"))
+	);
+}
+
 /** Puts changes together that happened to several instances or nodes in the same minute. */
-export function grouped(entries: readonly TimelineEntry[]): readonly (readonly [TimelineEntry, ...TimelineEntry[]])[] {
+export function grouped(entries: readonly TimelineEntry[]): readonly Group[] {
 	const groups = new Map<string, [TimelineEntry, ...TimelineEntry[]]>();
 	for (const entry of entries) {
 		const key = groupOf(entry);

@@ -1,177 +1,162 @@
 import { useSignal } from "@preact/signals";
-import { isMaintenanceCheck, stateOfCheck, type TimelineEntry } from "../../../../lib/api/index.ts";
+import type { ComponentChildren } from "preact";
+import { stateOfCheck, type TimelineEntry } from "../../../../lib/api/index.ts";
+import { folderOf, lastPartOf } from "../../api/key-names.ts";
 import { undoChange } from "../../api/keys.ts";
-import { messageOf } from "../../api/request.ts";
 import { refusalOf } from "../../api/rights.ts";
+import { askFor } from "../../parts/action.tsx";
 import { Button } from "../../parts/button.tsx";
-import { countChanges } from "../../parts/changed-lines.ts";
 import { Diff } from "../../parts/diff.tsx";
 import { notify } from "../../parts/notices.tsx";
-import { StateIcon } from "../../parts/state.tsx";
+import { Masked, RevealButton } from "../../parts/secret.tsx";
+import { Reason } from "../../parts/state.tsx";
+import { Name, Table, toggle } from "../../parts/table.tsx";
+import { clock, Time } from "../../parts/time.tsx";
 import { linkTo } from "../../router.ts";
+import { serversService } from "../../situation.ts";
+import { count, shortId, some } from "../../words.ts";
 import { linkToKey } from "../keys/link.ts";
-import { grouped } from "./change-list.ts";
+import { type Group, grouped } from "./change-list.ts";
+import { describeChange } from "./change-words.ts";
 
-/** Number of names that a group shows. */
-const namesMax = 5;
-
-/** A table of changes, newest first. */
-export function ChangeRows({ entries }: { readonly entries: readonly TimelineEntry[] }) {
-	return (
-		<table class="list changes">
-			<caption class="hidden">Changes</caption>
-			<thead>
-				<tr>
-					<th scope="col">Time</th>
-					<th scope="col">Object</th>
-					<th scope="col">Change</th>
-					<th scope="col">Details</th>
-				</tr>
-			</thead>
-			{grouped(entries).map((group) => (
-				<ChangeRow key={group[0].ID} group={group} />
-			))}
-		</table>
-	);
+interface ChangeRowsProps {
+	readonly entries: readonly TimelineEntry[];
+	readonly rowsMax?: number;
+	/** Shown if there are no changes. */
+	readonly children: ComponentChildren;
 }
 
-function ChangeRow({ group }: { readonly group: readonly [TimelineEntry, ...TimelineEntry[]] }) {
-	const [entry] = group;
-	const isOpen = useSignal(false);
-	const { Time: time, Kind: kind, Before: before, After: after, Author: author, Note: note, Output: output } = entry;
-	const isText = kind === "key" && before !== null && after !== null && !isShort(entry);
+/** A table of changes, newest first. The values of a key, and the button that undoes its change, appear on request. */
+export function ChangeRows({ entries, rowsMax, children }: ChangeRowsProps) {
+	const revealed = useSignal<ReadonlySet<string>>(new Set());
+	const isShown = ({ ID: id }: TimelineEntry) => revealed.value.has(id);
+	const rows = grouped(entries.filter(({ ServiceName }) => ServiceName !== serversService)).slice(0, rowsMax);
+	if (rows.length === 0) return <>{children}</>;
 	return (
-		<tbody>
-			<tr>
-				<td class="time">
-					<time dateTime={time}>{clock(time)}</time>
-				</td>
-				<th scope="row">
-					<Subject group={group} />
-				</th>
-				<td>
-					{describeChange(group)}
-					{isText && (
-						<button
-							type="button"
-							class="small"
-							aria-expanded={isOpen.value}
-							onClick={() => {
-								isOpen.value = !isOpen.value;
-							}}
-						>
-							{countChanges(before ?? "", after ?? "") || "Show"}
-						</button>
-					)}
-				</td>
-				<td>
-					{[kind === "check" ? undefined : author, note === undefined ? undefined : `“${note}”`, output]
-						.filter(Boolean)
-						.join(", ")}
-					{kind === "key" && entry.FirstTime === undefined && <Undo entry={entry} />}
-				</td>
-			</tr>
-			{isOpen.value && (
-				<tr class="details">
-					<td colSpan={4}>
-						<Diff before={before ?? ""} after={after ?? ""} />
-					</td>
-				</tr>
-			)}
-		</tbody>
-	);
-}
-
-function Undo({ entry: { ID: id, Key: key = "" } }: { readonly entry: TimelineEntry }) {
-	const refusal = refusalOf({ Resource: "key", Access: "write", Segment: key.replace(/\*$/, "") }).value;
-	const undo = async () => {
-		try {
-			const { Index: index } = await undoChange(Number.parseInt(id, 10));
-			notify(`The change of ${key} was undone.`, async () => {
-				await undoChange(index);
-			});
-		} catch (error) {
-			notify(`The change was not undone: ${messageOf(error)}`);
-		}
-	};
-	return (
-		<Button refusal={refusal} label={`Undo the change of ${key}`} onClick={() => void undo()}>
-			Undo
-		</Button>
+		<Table
+			label="Changes"
+			class="compact headless changes"
+			rows={rows}
+			keyOf={([{ ID: id }]) => id}
+			open={revealed}
+			details={([entry]) =>
+				!isShort(entry) && (
+					<div class="check">
+						<Values entry={entry} />
+					</div>
+				)
+			}
+			columns={[
+				{ label: "Object", width: "32%", cell: (group) => <Subject group={group} /> },
+				{
+					label: "Change",
+					class: "below quiet",
+					cell: (group) => <Change group={group} isShown={isShown(group[0])} />,
+				},
+				{
+					label: "Actions",
+					width: 152,
+					class: "after end",
+					cell: ([entry]) =>
+						entry.Kind === "key" && (
+							<>
+								{isShown(entry) && entry.FirstTime === undefined && <Undo entry={entry} />}
+								<RevealButton
+									isShown={isShown(entry)}
+									what="values"
+									of={entry.Key ?? ""}
+									onClick={() => toggle(revealed, entry.ID)}
+								/>
+							</>
+						),
+				},
+				{
+					label: "Time",
+					width: rows.some(([{ Time: time }]) => clock(time).includes(" ")) ? 112 : 64,
+					class: "beside end",
+					cell: ([entry]) => <Time at={entry.Time} />,
+				},
+			]}
+		/>
 	);
 }
 
 /** The changed object, or the names of several. */
-function Subject({ group }: { readonly group: readonly [TimelineEntry, ...TimelineEntry[]] }) {
-	const [{ Kind: kind, Node: node = "", ServiceName: service, ServiceID: id, Key: key, CheckID: check, After: after }] =
-		group;
-	if (key !== undefined)
+function Subject({ group }: { readonly group: Group }) {
+	const [{ Kind: kind, Node: node = "", ServiceName: service, Key: key, After: after }] = group;
+	if (key !== undefined) {
+		const href = linkToKey(key.replace(/\*$/, ""));
+		return <Name icon={kind === "lock" ? "locks" : "kv"} before={folderOf(key)} text={lastPartOf(key)} href={href} />;
+	}
+	if (kind === "leader") return <Name icon="cluster" text={after ?? "No server"} href={linkTo("cluster")} />;
+	const nodes = [...new Set(group.map(({ Node = "" }) => Node))];
+	if (service === undefined) {
 		return (
-			<>
-				{kind === "lock" ? "Lock" : "Key"}{" "}
-				<a data-row href={linkToKey(key.replace(/\*$/, ""))}>
-					{key}
-				</a>
-			</>
+			<Name
+				icon={kind === "session" ? "locks" : "nodes"}
+				text={some(nodes)}
+				href={linkTo("nodes", nodes.length > 1 ? [] : node)}
+			/>
 		);
-	if (kind === "leader") return <>Leader</>;
-	if (kind === "session")
-		return (
-			<>
-				Session on <a href={linkTo("nodes", node)}>{node}</a>
-			</>
-		);
-	const names = [...new Set(group.map((entry) => entry.ServiceID ?? entry.Node ?? ""))];
-	const nodes = [...new Set(group.map((entry) => entry.Node ?? ""))];
+	}
+	const ids = [...new Set(group.map(({ ServiceID = "", Node = "" }) => shortId(ServiceID, Node)))];
+	const [only = service] = ids.length === 1 && ids[0]?.includes(service) ? ids : [];
+	const which = ids.length > 1 ? count(ids.length, "instance") : ids.filter((id) => id !== only).join("");
+	return <Name icon="services" text={only} kind={`${which} on ${some(nodes, 2)}`} href={linkTo("services", service)} />;
+}
+
+function Change({ group, isShown }: { readonly group: Group; readonly isShown: boolean }) {
+	const [entry] = group;
+	const {
+		Kind: kind,
+		CheckID: check = "",
+		Before: before,
+		After: after,
+		Author: author,
+		Note: note,
+		Output: output,
+	} = entry;
+	const state = stateOfCheck(check, after ?? "passing");
+	const origin = [kind !== "check" && author && `by ${author}`, note && `“${note}”`].filter(Boolean).join(": ");
 	return (
-		<>
-			{check !== undefined && <StateIcon state={after == null ? "none" : stateOfCheck(check, after)} />}{" "}
-			<a
-				data-row
-				href={service !== undefined ? linkTo("services", service) : linkTo("nodes", names.length > 1 ? [] : node)}
-			>
-				{some(names)}
-			</a>
-			{id !== undefined && <span class="quiet"> on {some(nodes)}</span>}
-		</>
+		<span title={origin || undefined}>
+			<span class={isShown ? "wide" : undefined}>{describeChange(group)}</span>{" "}
+			{kind === "key" && !isShown && <Masked />}
+			{isShown && isShort(entry) && (
+				<>
+					{before !== undefined && <del>{before || "empty"}</del>}
+					{before !== undefined && after !== undefined && " → "}
+					{after !== undefined && <ins>{after || "empty"}</ins>}
+				</>
+			)}
+			{state !== "passing" && <Reason state={state} text={output ?? ""} />} {origin}
+		</span>
 	);
 }
 
-function some(names: readonly string[]): string {
-	const rest = names.length - namesMax;
-	return rest <= 0 ? names.join(", ") : `${names.slice(0, namesMax).join(", ")} and ${rest} more`;
-}
-
+/** Returns whether the values fit into the row. */
 function isShort({ Before: before, After: after }: TimelineEntry): boolean {
-	return [before, after].every((text) => text === undefined || (text !== null && /^[^\n]{0,40}\n?$/.test(text)));
+	return [before, after].every((text) => text === undefined || (text !== null && /^[^\n]{0,20}\n?$/.test(text)));
 }
 
-/** Says what happened: `passing → critical`, `maintenance started`, `created`. */
-function describeChange(group: readonly [TimelineEntry, ...TimelineEntry[]]): string {
-	const [entry] = group;
-	const { Kind: kind, CheckID: check, CheckName: name, Before: before, After: after, Changes: changes } = entry;
-	if (entry.FirstTime !== undefined)
-		return `changed ${changes} times since ${clock(entry.FirstTime)}, now ${after ?? "gone"}`;
-	if (check !== undefined && isMaintenanceCheck(check))
-		return after === undefined ? "maintenance ended" : "maintenance started";
-	if (kind === "leader" && before === undefined) return String(after);
-	if (before !== undefined && after !== undefined) {
-		if (kind === "key" && !isShort(entry)) return changes === undefined ? "changed " : `${changes} keys changed`;
-		return `${before || "empty"} → ${after || "empty"}`;
-	}
-	const many = changes === undefined ? "" : `${changes} keys `;
-	if (kind === "check") return after === undefined ? `check ${name} removed` : `new check ${name}: ${after}`;
-	if (kind === "lock") return after === undefined ? "released" : "acquired";
-	if (kind === "key") return `${many}${after === undefined ? "deleted" : "created"} `;
-	if (kind === "session") return after === undefined ? `${before} ended` : `${after} began`;
-	const isSame = group.every((each) => each.After === after);
-	return after === undefined ? "deregistered" : `registered ${isSame ? after : ""}`.trim();
+function Values({ entry: { Before: before = "", After: after = "" } }: { readonly entry: TimelineEntry }) {
+	if (before !== null && after !== null) return <Diff before={before} after={after} />;
+	return <p class="quiet">This list has only texts of at most 1 KiB. The history of a key has its other values.</p>;
 }
 
-/** Returns the time of day, with the date unless it is today. */
-export function clock(time: string): string {
-	const date = new Date(time);
-	const isToday = date.toDateString() === new Date().toDateString();
-	const day = isToday ? {} : ({ month: "short", day: "numeric" } as const);
-	return date.toLocaleString([], { ...day, hour: "2-digit", minute: "2-digit", second: "2-digit" });
+function Undo({ entry: { ID: id, Key: key = "" } }: { readonly entry: TimelineEntry }) {
+	const refusal = refusalOf({ Resource: "key", Access: "write", Segment: key.replace(/\*$/, "") }).value;
+	const title = `Undo the change of ${key}`;
+	const run = async () => {
+		const { Index: index } = await undoChange(Number.parseInt(id, 10));
+		notify(`The change of ${key} was undone.`, async () => {
+			await undoChange(index);
+		});
+	};
+	const effect = "Takes back everything that this write changed. It fails if one of its keys was changed since.";
+	return (
+		<Button isSmall refusal={refusal} label={title} onClick={() => askFor({ title, effect, verb: "Undo", run })}>
+			Undo…
+		</Button>
+	);
 }

@@ -3,11 +3,13 @@ import { useEffect, useRef } from "preact/hooks";
 import { useLive } from "../../api/live.ts";
 import { messageOf } from "../../api/request.ts";
 import { chooseRange, chosenRange, readTimeline, type TimelineQuestion } from "../../api/timeline.ts";
+import { Choice, SearchField } from "../../parts/choices.tsx";
 import { Loaded, Title } from "../../parts/page.tsx";
+import { clock } from "../../parts/time.tsx";
 import { TimeChoice } from "../../parts/timeline-bars.tsx";
 import { parameter, setParameter } from "../../router.ts";
 import { type ChangeList, withNewest, withOlder } from "./change-list.ts";
-import { ChangeRows, clock } from "./change-rows.tsx";
+import { ChangeRows } from "./change-rows.tsx";
 
 const kinds = [
 	["", "All"],
@@ -35,8 +37,9 @@ export function ChangesSection() {
 	const since = list.value?.since;
 	return (
 		<>
-			<Title text="Changes">{since !== undefined && <span class="quiet">History since {clock(since)}</span>}</Title>
-			<Filters />
+			<Title text="Changes" about={since !== undefined && `The history begins at ${clock(since)}.`}>
+				<Filters />
+			</Title>
 			<Changes key={JSON.stringify(question)} question={question} list={list} />
 		</>
 	);
@@ -51,26 +54,11 @@ function Filters() {
 		timer.current = setTimeout(() => setParameter("filter", text), typingMs);
 	};
 	return (
-		<search class="filter">
-			<input
-				type="search"
-				aria-label="Filter by service, node, key or person"
-				placeholder="Service, node, key or person  ( / )"
-				value={parameter("filter")}
-				onInput={({ currentTarget }) => search(currentTarget.value)}
-			/>
-			<label>
-				Kind{" "}
-				<select value={parameter("kind")} onChange={({ currentTarget }) => setParameter("kind", currentTarget.value)}>
-					{kinds.map(([value, text]) => (
-						<option key={value} value={value}>
-							{text}
-						</option>
-					))}
-				</select>
-			</label>
+		<>
+			<SearchField label="Filter by service, node, key or person" onInput={search} />
+			<Choice name="kind" label="Kind" options={kinds} />
 			<TimeChoice />
-		</search>
+		</>
 	);
 }
 
@@ -95,10 +83,9 @@ function Changes({ question, list }: ChangesProps) {
 		<Loaded live={live}>
 			{() => {
 				const { entries = [], next } = list.value ?? {};
-				if (entries.length === 0 && next === undefined) return <NoChanges />;
 				return (
 					<>
-						<ChangeRows entries={entries} />
+						<ChangeRows entries={entries}>{next === undefined && <NoChanges />}</ChangeRows>
 						{next !== undefined && <Older key={next} after={next} question={question} list={list} />}
 					</>
 				);
@@ -138,13 +125,14 @@ function Older({ question, list, after }: ChangesProps & { readonly after: strin
 
 function NoChanges() {
 	const names = ["filter", "kind", "service", "node", "key"].filter((name) => parameter(name) !== "");
-	const { label } = chosenRange();
+	const { label, minutes } = chosenRange();
 	const clear = () => {
 		for (const name of names) setParameter(name, "");
 	};
 	return (
 		<p class="empty">
-			Nothing {names.length === 0 ? "changed" : "that matches the filter changed"} in the {label.toLowerCase()}.{" "}
+			Nothing {names.length === 0 ? "changed" : "that matches the filter changed"} in the last{" "}
+			{minutes === 60 ? "hour" : label}.{" "}
 			{names.length > 0 && (
 				<button type="button" onClick={clear}>
 					Clear filter

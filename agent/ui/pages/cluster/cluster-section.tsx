@@ -1,13 +1,14 @@
 import type { AutopilotState } from "../../../../lib/api/index.ts";
 import { type Cluster, readCluster, type Unknown } from "../../api/cluster.ts";
 import { useLive } from "../../api/live.ts";
-import { CopyButton } from "../../parts/copy.tsx";
-import { Loaded, Title } from "../../parts/page.tsx";
+import { lost } from "../../api/situation.ts";
+import { Command } from "../../parts/copy.tsx";
+import { Loaded, Refused, Section, Title } from "../../parts/page.tsx";
 import { Badge } from "../../parts/state.tsx";
 import { linkTo, place } from "../../router.ts";
 import { settings } from "../../settings.ts";
 import { GossipKeys } from "./gossip-keys.tsx";
-import { LostServers } from "./lost-servers.tsx";
+import { LostServerCard } from "./lost-servers.tsx";
 import { Members } from "./members.tsx";
 import { Servers } from "./servers.tsx";
 import { advice, toleranceText } from "./tolerance.ts";
@@ -17,10 +18,13 @@ const joinCommand = "disco agent -server -data-dir=/var/lib/disco -retry-join=AD
 /** Who is the leader, and can we lose a server? */
 export function ClusterSection() {
 	const live = useLive(readCluster).value;
-	const servers = live.value?.servers;
+	const servers = live.value !== undefined && "Leader" in live.value.servers ? live.value.servers : undefined;
 	return (
 		<>
-			<Title text="Cluster">{servers !== undefined && "Leader" in servers && <Verdict state={servers} />}</Title>
+			<Title text="Cluster" badge={servers && <Verdict state={servers} />} about={servers && advice(servers)} />
+			{lost.value.map((server) => (
+				<LostServerCard key={server.name} server={server} />
+			))}
 			<Loaded live={live}>{(cluster) => <Details {...cluster} />}</Loaded>
 		</>
 	);
@@ -41,13 +45,14 @@ function Details({ servers, members, datacenters }: Cluster) {
 	return (
 		<>
 			{"Leader" in servers ? (
-				<>
-					<p>
-						{advice(servers)} {servers.Voters.length === 1 && <JoinCommand />}
-					</p>
-					<LostServers servers={servers.LostServers ?? []} />
-					<Servers state={servers} />
-				</>
+				<Section title="Servers">
+					<Servers state={servers} members={members} />
+					{servers.Voters.length === 1 && (
+						<p class="empty">
+							To add two servers, run this on each, with the address of this server: <Command text={joinCommand} />
+						</p>
+					)}
+				</Section>
 			) : (
 				<NoServers {...servers} />
 			)}
@@ -59,42 +64,31 @@ function Details({ servers, members, datacenters }: Cluster) {
 	);
 }
 
-function JoinCommand() {
-	return (
-		<>
-			Run this on both, with the address of this server: <code>{joinCommand}</code>{" "}
-			<CopyButton text={joinCommand} label="Copy the command" />
-		</>
-	);
-}
-
 function NoServers({ status, reason }: Unknown) {
+	if (status === 403) return <Refused message={reason} />;
 	return (
-		<div class="notice critical" role="alert">
-			<p>{reason}</p>
-			{status !== 403 && (
-				<p>
-					Without a leader, nothing can be changed. More than half of the servers must be alive: start the failed ones
-					below again.
-				</p>
-			)}
-		</div>
+		<p class="notice critical" role="alert">
+			{reason}. Without a leader, nothing can be changed. More than half of the servers must be alive: start the failed
+			ones below again.
+		</p>
 	);
 }
 
 function Datacenters({ names }: { readonly names: readonly string[] }) {
 	return (
-		<section aria-labelledby="datacenters">
-			<h2 id="datacenters">Datacenters</h2>
-			<ul>
+		<Section title="Datacenters">
+			<div class="actions">
 				{names.map((name) => (
-					<li key={name}>
-						<a href={linkTo("cluster", [], name)} aria-current={name === place.value.datacenter ? "true" : undefined}>
-							{name}
-						</a>
-					</li>
+					<a
+						key={name}
+						class="button"
+						href={linkTo("cluster", [], name)}
+						aria-current={name === place.value.datacenter ? "true" : undefined}
+					>
+						{name}
+					</a>
 				))}
-			</ul>
-		</section>
+			</div>
+		</Section>
 	);
 }

@@ -6,7 +6,9 @@ import { refusalOf } from "../../api/rights.ts";
 import { askFor } from "../../parts/action.tsx";
 import { Button } from "../../parts/button.tsx";
 import { notify } from "../../parts/notices.tsx";
+import { Section } from "../../parts/page.tsx";
 import { Secret } from "../../parts/secret.tsx";
+import { Table } from "../../parts/table.tsx";
 
 const keyBytes = 32;
 
@@ -22,21 +24,25 @@ export function GossipKeys() {
 	};
 	const { value } = keyring;
 	return (
-		<section aria-labelledby="gossip-keys">
-			<h2 id="gossip-keys">Gossip encryption</h2>
+		<Section title="Gossip encryption">
 			{value === undefined ? (
-				<Button refusal={refusalOf({ Resource: "keyring", Access: "read" }).value} onClick={() => void read()}>
-					Show the keys in use
-				</Button>
+				<p class="empty">
+					The members are asked for their keys only on request.
+					<Button refusal={refusalOf({ Resource: "keyring", Access: "read" }).value} onClick={() => void read()}>
+						Show the keys in use
+					</Button>
+				</p>
 			) : value === "off" ? (
-				<p>
-					Gossip is not encrypted. Set <code>encrypt</code> in the configuration of every agent to a key of{" "}
-					<code>disco keygen</code>.
+				<p class="empty">
+					<span>
+						Gossip is not encrypted. Set <code>encrypt</code> in the configuration of every agent to a key of{" "}
+						<code>disco keygen</code>.
+					</span>
 				</p>
 			) : (
 				<Keys keyring={value} read={read} />
 			)}
-		</section>
+		</Section>
 	);
 }
 
@@ -54,41 +60,36 @@ function Keys({ keyring, read }: { readonly keyring: Keyring; readonly read: () 
 	const { Keys: keys, PrimaryKeys: primaryKeys, NumNodes: count } = keyring;
 	return (
 		<>
-			<table class="list">
-				<thead>
-					<tr>
-						<th scope="col">Key</th>
-						<th scope="col">Members that have it</th>
-						<th scope="col">Members that encrypt with it</th>
-						<th scope="col">Actions</th>
-					</tr>
-				</thead>
-				<tbody>
-					{Object.entries(keys ?? {}).map(([key, owners]) => (
-						<tr key={key}>
-							<th scope="row">
-								<Secret text={key} name="gossip key" />
-							</th>
-							<td>
-								{owners} of {count}
-							</td>
-							<td>{primaryKeys?.[key] ?? 0}</td>
-							<td>
-								{primaryKeys?.[key] === undefined && (
-									<>
-										<Button refusal={refusal} onClick={change("PUT", key, use)}>
-											Use…
-										</Button>{" "}
-										<Button refusal={refusal} onClick={change("DELETE", key, remove)}>
-											Remove…
-										</Button>
-									</>
-								)}
-							</td>
-						</tr>
-					))}
-				</tbody>
-			</table>
+			<Table
+				label="Gossip keys"
+				rows={Object.entries(keys ?? {})}
+				keyOf={([key]) => key}
+				columns={[
+					{ label: "Key", width: "50%", cell: ([key]) => <Secret text={key} name="gossip key" /> },
+					{
+						label: "Members",
+						class: "below quiet",
+						cell: ([key, owners]) => `${owners} of ${count} have it, and ${primaryKeys?.[key] ?? 0} encrypt with it`,
+					},
+					{
+						label: "Actions",
+						head: "",
+						width: 168,
+						class: "after end",
+						cell: ([key]) =>
+							primaryKeys?.[key] === undefined && (
+								<>
+									<Button isSmall refusal={refusal} onClick={change("PUT", key, use)}>
+										Use…
+									</Button>
+									<Button isSmall isDanger refusal={refusal} onClick={change("DELETE", key, remove)}>
+										Remove…
+									</Button>
+								</>
+							),
+					},
+				]}
+			/>
 			<p class="actions">
 				<Button refusal={refusal} onClick={() => change("POST", newKey(), install)()}>
 					New key…

@@ -1,32 +1,69 @@
-import type { LostServer } from "../../../../lib/api/index.ts";
 import { removeServer } from "../../api/cluster.ts";
 import { refusalOf } from "../../api/rights.ts";
+import { liveServers } from "../../api/situation.ts";
 import { askFor } from "../../parts/action.tsx";
 import { Button } from "../../parts/button.tsx";
+import { Command } from "../../parts/copy.tsx";
+import { CloseButton, Dialog, showDialog } from "../../parts/dialog.tsx";
+import { tagsOf } from "../../parts/facts.tsx";
 import { notify } from "../../parts/notices.tsx";
+import { StateIcon } from "../../parts/state.tsx";
+import { clock } from "../../parts/time.tsx";
+import { linkTo } from "../../router.ts";
+import type { Lost } from "../../situation.ts";
+import { count } from "../../words.ts";
 
-/** Shows the failed servers that autopilot removed, with the services that ran on them. */
-export function LostServers({ servers }: { readonly servers: readonly LostServer[] }) {
+/** Says what was lost with a server, and what an operator can do. */
+export function LostServerCard({ server: { name, address, sinceMs, services, instances } }: { readonly server: Lost }) {
 	const refusal = refusalOf({ Resource: "operator", Access: "write" }).value;
+	const removed = liveServers.value.value?.LostServers?.find(({ Name }) => Name === name);
 	return (
-		<>
-			{servers.map((server) => (
-				<div class="notice critical" role="alert" key={server.ID}>
-					<p>
-						The server {server.Name} failed, and was removed on {new Date(server.Removed).toLocaleString()}.{" "}
-						{server.Services.length > 0 && `These services ran on it: ${server.Services.join(", ")}. `}
-						Start it again, or forget it if it will not return.
-					</p>
-					<Button refusal={refusal} label={`Forget ${server.Name}`} onClick={() => askToForget(server)}>
-						Forget
+		<div class="verdict critical">
+			<div class="words">
+				<StateIcon state="critical" isSilent />
+				<h2>
+					{name} stopped answering at {clock(sinceMs)}
+				</h2>
+				<p>
+					Its address was {address}. {instances > 0 && `It ran ${count(instances, "instance")}. `}
+					Start it again, or replace it.
+				</p>
+				{services.length > 0 && <div class="actions">{tagsOf(services, linkTo("services"))}</div>}
+			</div>
+			<div class="actions">
+				<ReplaceButton name={name} />
+				{removed !== undefined && (
+					<Button isDanger refusal={refusal} label={`Forget ${name}`} onClick={() => askToForget(removed.ID, name)}>
+						Forget…
 					</Button>
-				</div>
-			))}
-		</>
+				)}
+			</div>
+		</div>
 	);
 }
 
-function askToForget({ ID: id, Name: name }: LostServer): void {
+export function ReplaceButton({ name }: { readonly name: string }) {
+	const explain = () =>
+		showDialog(
+			<Dialog title={`Replace ${name}`}>
+				<p>Run this on a server. It prints the command that makes a new machine a server:</p>
+				<Command text="disco cluster token create server" />
+				<p>
+					If the cluster was not created with <code>disco cluster init</code>, start the new server with the others’
+					configuration instead.
+				</p>
+				<p>
+					Start the lost services elsewhere. Then remove or forget {name} on the Cluster page, which ends the alarm.
+				</p>
+				<p class="actions">
+					<CloseButton>Close</CloseButton>
+				</p>
+			</Dialog>,
+		);
+	return <Button onClick={explain}>Replace the server…</Button>;
+}
+
+function askToForget(id: string, name: string): void {
 	askFor({
 		title: `Forget ${name}`,
 		effect: `The cluster stops reporting ${name} and the services that ran on it. The server can still return.`,

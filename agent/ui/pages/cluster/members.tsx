@@ -1,14 +1,17 @@
 import { useSignal } from "@preact/signals";
 import type { AgentMember } from "../../../../lib/api/index.ts";
 import { forceLeave, measureReachability } from "../../api/cluster.ts";
+import { isServer, programOf } from "../../api/members.ts";
 import { messageOf } from "../../api/request.ts";
 import { refusalOf } from "../../api/rights.ts";
+import { lost } from "../../api/situation.ts";
 import type { State } from "../../health.ts";
 import { askFor } from "../../parts/action.tsx";
 import { Button } from "../../parts/button.tsx";
-import { useFirstRows } from "../../parts/filter.tsx";
 import { notify } from "../../parts/notices.tsx";
-import { Badge } from "../../parts/state.tsx";
+import { Section } from "../../parts/page.tsx";
+import { Ink } from "../../parts/state.tsx";
+import { Name, Table } from "../../parts/table.tsx";
 import { linkTo } from "../../router.ts";
 
 /** The states of members by their number in the API. */
@@ -24,7 +27,6 @@ const failed = 4;
 export function Members({ members }: { readonly members: readonly AgentMember[] }) {
 	const answers = useSignal<ReadonlyMap<string, number | null> | undefined>(undefined);
 	const sorted = members.toSorted((a, b) => b.Status - a.Status || (a.Name < b.Name ? -1 : 1));
-	const { first, more } = useFirstRows(sorted);
 	const check = async () => {
 		try {
 			answers.value = await measureReachability();
@@ -34,79 +36,76 @@ export function Members({ members }: { readonly members: readonly AgentMember[] 
 			notify(`The members could not be asked: ${messageOf(error)}`);
 		}
 	};
+	const answerOf = ({ Name: name }: AgentMember) => {
+		const ms = answers.value?.get(name);
+		return answers.value && (typeof ms === "number" ? `Answered after ${ms.toFixed(1)} ms` : "No answer");
+	};
+	const refusal = refusalOf({ Resource: "operator", Access: "read" }).value;
 	return (
-		<section aria-labelledby="members">
-			<div class="title">
-				<h2 id="members">Members</h2>
-				<span class="quiet">{members.length}</span>
-				<Button
-					refusal={refusalOf({ Resource: "operator", Access: "read" }).value}
-					shortcut="r"
-					onClick={() => void check()}
-				>
+		<Section
+			title="Members"
+			actions={
+				<Button isSmall refusal={refusal} shortcut="r" onClick={() => void check()}>
 					Check reachability
 				</Button>
-			</div>
-			<table class="list">
-				<thead>
-					<tr>
-						<th scope="col">Agent</th>
-						<th scope="col">State</th>
-						<th scope="col">Role</th>
-						<th scope="col">Address</th>
-						<th scope="col">Version</th>
-						{answers.value !== undefined && <th scope="col">Answer</th>}
-						<th scope="col">Actions</th>
-					</tr>
-				</thead>
-				<tbody>
-					{first.map((member) => (
-						<Member key={member.Name} member={member} answers={answers.value} />
-					))}
-				</tbody>
-			</table>
-			{more}
-		</section>
+			}
+		>
+			<Table
+				label="Members"
+				rows={sorted}
+				keyOf={({ Name: name }) => name}
+				columns={[
+					{
+						label: "Agent",
+						width: "20%",
+						cell: (member) => (
+							<Name
+								text={member.Name}
+								state={stateOf(member)[0]}
+								kind={isServer(member) ? "server" : ""}
+								href={linkTo("nodes", member.Name)}
+							/>
+						),
+					},
+					{
+						label: "State",
+						width: 104,
+						class: "beside",
+						cell: (member) => <Ink state={stateOf(member)[0]} text={stateOf(member)[1]} />,
+					},
+					{
+						label: "Address",
+						width: 168,
+						class: answers.value ? "quiet" : "below quiet",
+						cell: ({ Addr, Port }) => <code>{Addr.includes(":") ? `[${Addr}]:${Port}` : `${Addr}:${Port}`}</code>,
+					},
+					{ label: "Version", width: 112, class: "quiet", cell: programOf },
+					{ label: "Answer", head: "", class: answers.value ? "below quiet" : "", cell: answerOf },
+					{
+						label: "Actions",
+						head: "",
+						width: 144,
+						class: "after end",
+						cell: ({ Name: name, Status }) => Status === failed && <ForceLeave name={name} />,
+					},
+				]}
+			/>
+		</Section>
 	);
 }
 
-interface MemberProps {
-	readonly member: AgentMember;
-	readonly answers: ReadonlyMap<string, number | null> | undefined;
+function stateOf({ Name: name, Status: status }: AgentMember): readonly [State, string] {
+	// Autopilot marks a failed server as left when it removes it.
+	if (status !== failed && lost.value.some((server) => server.name === name)) return ["critical", "Lost"];
+	return states[status] ?? ["none", "Unknown"];
 }
 
-function Member({ member, answers }: MemberProps) {
-	const { Name: name, Status: status, Addr: address, Port: port, Tags: tags } = member;
-	const [state, text] = states[status] ?? ["none", "Unknown"];
-	const answer = answers?.get(name);
+function ForceLeave({ name }: { readonly name: string }) {
+	const refusal = refusalOf({ Resource: "operator", Access: "write" }).value;
 	return (
-		<tr>
-			<th scope="row">
-				<a data-row href={linkTo("nodes", name)}>
-					{name}
-				</a>
-			</th>
-			<td>
-				<Badge state={state} text={text} />
-			</td>
-			<td>{tags["role"] === "consul" ? "Server" : "Client"}</td>
-			<td>
-				<code>{address.includes(":") ? `[${address}]:${port}` : `${address}:${port}`}</code>
-			</td>
-			<td>{tags["build"]?.split(":", 1)[0]}</td>
-			{answers !== undefined && <td>{typeof answer === "number" ? `after ${answer.toFixed(1)} ms` : "no answer"}</td>}
-			<td>
-				{status === failed && (
-					<Button
-						refusal={refusalOf({ Resource: "operator", Access: "write" }).value}
-						label={`Force to leave: ${name}`}
-						onClick={() => askForLeave(name)}
-					>
-						Force to leave
-					</Button>
-				)}
-			</td>
-		</tr>
+		<Button isSmall isDanger refusal={refusal} label={`Force to leave: ${name}`} onClick={() => askForLeave(name)}>
+			Force to leave…
+		</Button>
 	);
 }
 

@@ -1,59 +1,64 @@
-import type { AutopilotState } from "../../../../lib/api/index.ts";
+import type { AgentMember, AutopilotState } from "../../../../lib/api/index.ts";
 import { removeServer, type Server, transferLeadership } from "../../api/cluster.ts";
+import { programOf } from "../../api/members.ts";
 import { refusalOf } from "../../api/rights.ts";
 import { askFor } from "../../parts/action.tsx";
 import { Button } from "../../parts/button.tsx";
 import { notify } from "../../parts/notices.tsx";
-import { StateIcon } from "../../parts/state.tsx";
+import { Name, Table } from "../../parts/table.tsx";
 import { linkTo } from "../../router.ts";
 import { lagOf } from "./tolerance.ts";
 
 const roles: Readonly<Record<string, string>> = { leader: "Leader", voter: "Follower", "non-voter": "No vote yet" };
 
-export function Servers({ state }: { readonly state: AutopilotState }) {
+export function roleOf({ ReadReplica: isReplica, Status: status }: Server): string {
+	return isReplica ? "Read replica" : (roles[status] ?? status);
+}
+
+export function Servers({
+	state,
+	members,
+}: {
+	readonly state: AutopilotState;
+	readonly members: readonly AgentMember[];
+}) {
 	const leaderIndex = state.Servers[state.Leader]?.LastIndex ?? 0;
-	const servers = Object.values(state.Servers).toSorted((a, b) => (a.Name < b.Name ? -1 : 1));
 	return (
-		<table class="list">
-			<caption class="hidden">Servers</caption>
-			<thead>
-				<tr>
-					<th scope="col">Server</th>
-					<th scope="col">Role</th>
-					<th scope="col">Log</th>
-					<th scope="col">Last contact</th>
-					<th scope="col" class="number">
-						Term
-					</th>
-					<th scope="col">Address</th>
-					<th scope="col">Version</th>
-					<th scope="col">Actions</th>
-				</tr>
-			</thead>
-			<tbody>
-				{servers.map((server) => (
-					<tr key={server.ID}>
-						<th scope="row">
-							<StateIcon state={server.Healthy ? "passing" : "critical"} />{" "}
-							<a data-row href={linkTo("nodes", server.Name)}>
-								{server.Name}
-							</a>
-						</th>
-						<td>{server.ReadReplica ? "Read replica" : (roles[server.Status] ?? server.Status)}</td>
-						<td>{lagOf(server.LastIndex, leaderIndex)}</td>
-						<td>{contactOf(server)}</td>
-						<td class="number">{server.LastTerm}</td>
-						<td>
-							<code>{server.Address}</code>
-						</td>
-						<td>{server.Version}</td>
-						<td>
-							<ServerActions server={server} state={state} />
-						</td>
-					</tr>
-				))}
-			</tbody>
-		</table>
+		<Table
+			label="Servers"
+			rows={Object.values(state.Servers).toSorted((a, b) => (a.Name < b.Name ? -1 : 1))}
+			keyOf={({ ID }) => ID}
+			columns={[
+				{
+					label: "Server",
+					width: "20%",
+					cell: ({ Name: name, Healthy }) => (
+						<Name text={name} state={Healthy ? "passing" : "critical"} href={linkTo("nodes", name)} />
+					),
+				},
+				{ label: "Role", width: 104, class: "beside", cell: roleOf },
+				{ label: "Address", width: 168, class: "quiet", cell: ({ Address }) => <code>{Address}</code> },
+				{
+					label: "Version",
+					width: 112,
+					class: "quiet",
+					cell: (server) => programOf(members.find(({ Name: name }) => name === server.Name)),
+				},
+				{
+					label: "Log",
+					class: "quiet",
+					cell: ({ LastIndex, LastTerm }) => <span title={`Term ${LastTerm}`}>{lagOf(LastIndex, leaderIndex)}</span>,
+				},
+				{ label: "Last contact", width: 112, class: "below quiet", cell: contactOf },
+				{
+					label: "Actions",
+					head: "",
+					width: 128,
+					class: "after end",
+					cell: (server) => <ServerActions server={server} state={state} />,
+				},
+			]}
+		/>
 	);
 }
 
@@ -67,15 +72,15 @@ function ServerActions({ server, state }: { readonly server: Server; readonly st
 	const { Name: name, ID: id, Healthy: isHealthy, Status: status, NodeStatus: nodeStatus } = server;
 	if (status === "voter" && isHealthy) {
 		return (
-			<Button refusal={refusal} label={`Make leader: ${name}`} onClick={() => askForTransfer(id, name)}>
-				Make leader
+			<Button isSmall refusal={refusal} label={`Make leader: ${name}`} onClick={() => askForTransfer(id, name)}>
+				Make leader…
 			</Button>
 		);
 	}
 	if (nodeStatus === "alive" || status === "leader") return null;
 	return (
-		<Button refusal={refusal} label={`Remove ${name}`} onClick={() => askForRemoval(id, name, state)}>
-			Remove
+		<Button isSmall isDanger refusal={refusal} label={`Remove ${name}`} onClick={() => askForRemoval(id, name, state)}>
+			Remove…
 		</Button>
 	);
 }

@@ -10,6 +10,7 @@ import { Button } from "../../parts/button.tsx";
 import { Menu } from "../../parts/menu.tsx";
 import { notify } from "../../parts/notices.tsx";
 import { Loaded } from "../../parts/page.tsx";
+import { count } from "../../words.ts";
 import { withActions } from "./actions.ts";
 import { KeyTable } from "./key-table.tsx";
 import { KeyTitle } from "./key-title.tsx";
@@ -31,10 +32,9 @@ export function FolderPage({ name, isNew }: FolderPageProps) {
 	}, []);
 	return (
 		<>
-			<KeyTitle name={name}>
-				{live.value !== undefined && <span class="quiet">{live.value.Total.toLocaleString()} keys</span>}
+			<KeyTitle name={name} badge={live.value && <span class="tag">{count(live.value.Total, "key")}</span>}>
+				<FolderActions name={name} create={create} />
 			</KeyTitle>
-			<FolderActions name={name} create={create} />
 			<Loaded live={live}>
 				{(page) =>
 					page.Entries.length === 0 ? (
@@ -53,8 +53,8 @@ export function FolderPage({ name, isNew }: FolderPageProps) {
 function FolderActions({ name, create }: { readonly name: string; readonly create: () => void }) {
 	const refusal = refusalOf({ Resource: "key", Access: "write", Segment: name }).value;
 	return (
-		<div class="toolbar">
-			<Button shortcut="n" refusal={refusal} onClick={create}>
+		<>
+			<Button isPrimary shortcut="n" refusal={refusal} onClick={create}>
 				New key
 			</Button>
 			<Menu text="More">
@@ -64,7 +64,7 @@ function FolderActions({ name, create }: { readonly name: string; readonly creat
 				</Button>
 				<Button onClick={withActions(({ downloadKeys }) => downloadKeys([name]))}>Export</Button>
 			</Menu>
-		</div>
+		</>
 	);
 }
 
@@ -129,9 +129,9 @@ function More({ count, show }: { readonly count: number; readonly show: () => vo
 		return () => observer.disconnect();
 	}, []);
 	return (
-		<p ref={end} class="empty">
+		<p ref={end} class="foot">
 			The first {count.toLocaleString()} names are shown.{" "}
-			<button type="button" onClick={show}>
+			<button type="button" class="small" onClick={show}>
 				Show more
 			</button>
 		</p>

@@ -5,6 +5,9 @@ import { refusalOf } from "../../api/rights.ts";
 import { Button } from "../../parts/button.tsx";
 import { countChanges } from "../../parts/changed-lines.ts";
 import { Diff } from "../../parts/diff.tsx";
+import { Icon } from "../../parts/icon.tsx";
+import { Section } from "../../parts/page.tsx";
+import { clock } from "../../parts/time.tsx";
 import { withActions } from "./actions.ts";
 import { shownText } from "./text.ts";
 
@@ -38,50 +41,53 @@ export function History({ revisions, shown }: HistoryProps) {
 		shown.value = shown.value === index ? undefined : index;
 	};
 	return (
-		<section class="history" aria-labelledby="history-title">
-			<h2 id="history-title">
-				History <span class="quiet">{revisions.length}</span>
-			</h2>
+		<Section title="History">
 			{revisions.length === 0 && (
-				<p class="quiet">
-					No changes are stored for this key. <code>kv_history</code> in the agent’s configuration keeps them.
+				<p class="empty">
+					<span>
+						No changes are stored for this key. <code>kv_history</code> in the agent’s configuration keeps them.
+					</span>
 				</p>
 			)}
-			<ol>
-				{revisions.map((revision, number) => (
-					<li key={revision.Index}>
-						<button
-							type="button"
-							class="toggle"
-							aria-keyshortcuts={number === 0 ? "h" : undefined}
-							aria-pressed={shown.value === revision.Index}
-							onClick={toggle(revision.Index)}
-						>
-							{timeOf(revision)} {revision.Author}
-						</button>{" "}
-						<span class="quiet">{summaryOf(revision, revisions[number + 1])}</span>
-						{revision.Note && <p>“{revision.Note}”</p>}
-					</li>
-				))}
-			</ol>
-		</section>
+			{revisions.length > 0 && (
+				<ol class="box entries history">
+					{revisions.map((revision, number) => (
+						<li key={revision.Index}>
+							<span>
+								<b>{timeOf(revision)}</b> <span class="quiet">{revision.Author}</span>
+							</span>
+							<span class="quiet">
+								{summaryOf(revision, revisions[number + 1])} {revision.Note && <b>“{revision.Note}”</b>}
+							</span>
+							<button
+								type="button"
+								class="plain small"
+								aria-label={`Show change of ${timeOf(revision)}`}
+								aria-keyshortcuts={number === 0 ? "h" : undefined}
+								aria-pressed={shown.value === revision.Index}
+								onClick={toggle(revision.Index)}
+							>
+								<Icon name="eye" />
+								Show change
+							</button>
+						</li>
+					))}
+				</ol>
+			)}
+		</Section>
 	);
 }
 
 function timeOf({ Time: time }: Revision): string {
-	const date = new Date(time);
-	if (date.getUTCFullYear() === 1970) return "Unknown time";
-	const isToday = date.toDateString() === new Date().toDateString();
-	return isToday
-		? date.toLocaleTimeString()
-		: date.toLocaleString(undefined, { dateStyle: "medium", timeStyle: "short" });
+	return Date.parse(time) > 0 ? clock(time) : "an unknown time";
 }
 
 function summaryOf(revision: Revision, before: Revision | undefined): string {
-	if (revision.Deleted) return "deleted";
-	if (before?.Deleted) return "created again";
-	if (before === undefined) return "first stored value";
-	return countChanges(shownText(before.bytes), shownText(revision.bytes)) || "same value";
+	if (revision.Deleted) return "Deleted";
+	if (before?.Deleted) return "Created again";
+	if (before === undefined) return "First stored value";
+	const lines = countChanges(shownText(before.bytes), shownText(revision.bytes));
+	return lines === "" ? "Same value" : `Lines ${lines}`;
 }
 
 interface ComparisonProps {
@@ -107,23 +113,19 @@ interface ShownRevisionProps extends Omit<ComparisonProps, "revisions"> {
 function ShownRevision({ revision, before, shown, current }: ShownRevisionProps) {
 	const refusal = refusalOf({ Resource: "key", Access: "write", Segment: revision.Key }).value;
 	const heading = useRef<HTMLHeadingElement>(null);
-	// On small screens it is above the list from which it was chosen.
+	// It is above the list from which it was chosen.
 	useEffect(() => heading.current?.focus(), []);
 	const close = () => {
 		shown.value = undefined;
 	};
 	return (
-		<section aria-labelledby="revision-title">
+		<section class="section" aria-labelledby="revision-title">
 			<h2 ref={heading} id="revision-title" tabIndex={-1}>
-				Revision {revision.Index}
-			</h2>
-			<p class="quiet">
-				{revision.Deleted ? "Deleted" : "Written"} {timeOf(revision)}
+				Change of {timeOf(revision)}
 				{revision.Author && ` by ${revision.Author}`}
-				{before !== undefined && `, compared with revision ${before.Index}`}
-			</p>
+			</h2>
 			<Diff before={shownText(before?.bytes ?? new Uint8Array())} after={shownText(revision.bytes)} />
-			<p class="toolbar">
+			<p class="actions">
 				{!revision.Deleted && revision.Index !== current?.index && (
 					<Button refusal={refusal} onClick={withActions(({ askToRestore }) => askToRestore(revision, current, close))}>
 						Restore this value…

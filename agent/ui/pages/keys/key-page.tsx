@@ -1,15 +1,20 @@
 import { useSignal } from "@preact/signals";
 import type { FunctionComponent } from "preact";
 import { useRef } from "preact/hooks";
-import { type KeyValue, readKey } from "../../api/keys.ts";
+import { type KeyValue, type Revision, readKey } from "../../api/keys.ts";
 import { useLive } from "../../api/live.ts";
 import { refusalOf } from "../../api/rights.ts";
 import { Button } from "../../parts/button.tsx";
+import { Facts } from "../../parts/facts.tsx";
+import { Icon } from "../../parts/icon.tsx";
 import { Menu } from "../../parts/menu.tsx";
 import { notify } from "../../parts/notices.tsx";
-import { Loaded } from "../../parts/page.tsx";
+import { Loaded, Section } from "../../parts/page.tsx";
+import { Masked } from "../../parts/secret.tsx";
+import { Time } from "../../parts/time.tsx";
 import { UsedBy } from "../../parts/used-by.tsx";
 import { linkTo } from "../../router.ts";
+import { count } from "../../words.ts";
 import { withActions } from "./actions.ts";
 import type { EditKeyProps } from "./editor/editor.tsx";
 import { Comparison, History, useHistory } from "./history.tsx";
@@ -32,6 +37,10 @@ export function KeyPage({ name }: { readonly name: string }) {
 	const shown = useSignal<number | undefined>(undefined);
 	const url = linkToKey(name);
 	const isEditing = useSignal(edited.has(url));
+	const isRevealed = useSignal(false);
+	const reveal = () => {
+		isRevealed.value = !isRevealed.value;
+	};
 	const last = useRef<KeyValue | null>(null);
 	const current = live.value ?? null;
 	if (current !== null) last.current = current;
@@ -39,6 +48,7 @@ export function KeyPage({ name }: { readonly name: string }) {
 		try {
 			Editor ??= (await import("./editor/editor.tsx")).EditKey;
 			edited.add(url);
+			isRevealed.value = true;
 			isEditing.value = true;
 		} catch {
 			notify("The editor could not be loaded. Try again when the agent can be reached.");
@@ -50,68 +60,92 @@ export function KeyPage({ name }: { readonly name: string }) {
 	};
 	return (
 		<>
-			<KeyTitle name={name}>{current !== null && <Facts value={current} />}</KeyTitle>
-			{!isEditing.value && live.value !== undefined && (
-				<KeyActions name={name} value={current} canUndo={revisions.length > 0} edit={() => void edit()} />
-			)}
+			<KeyTitle name={name}>
+				{!isEditing.value && live.value !== undefined && (
+					<KeyActions name={name} value={current} canUndo={revisions.length > 0} edit={() => void edit()} />
+				)}
+			</KeyTitle>
 			<Loaded live={live}>
 				{() => (
-					<div class="columns">
-						<div>
-							{isEditing.value && Editor !== undefined ? (
+					<>
+						{current !== null && <KeyFacts value={current} latest={revisions[0]} />}
+						{isEditing.value && Editor !== undefined ? (
+							<Section title="Value">
 								<Editor name={name} current={current} close={close} />
-							) : shown.value !== undefined ? (
-								<Comparison revisions={revisions} shown={shown} current={current} />
-							) : (
-								<CurrentValue name={name} current={current} last={last.current} />
-							)}
-						</div>
-						<aside>
-							<History revisions={revisions} shown={shown} />
-							<h2>Used by</h2>
+							</Section>
+						) : shown.value !== undefined ? (
+							<Comparison revisions={revisions} shown={shown} current={current} />
+						) : (
+							<CurrentValue
+								value={last.current}
+								isDeleted={current === null}
+								isRevealed={isRevealed.value}
+								reveal={reveal}
+							/>
+						)}
+						<History revisions={revisions} shown={shown} />
+						<Section title="Used by">
 							<UsedBy of={{ key: name }} />
-						</aside>
-					</div>
+						</Section>
+					</>
 				)}
 			</Loaded>
 		</>
 	);
 }
 
-function Facts({ value: { index, flags, session } }: { readonly value: KeyValue }) {
+function KeyFacts({
+	value: { bytes, flags, session },
+	latest,
+}: {
+	readonly value: KeyValue;
+	readonly latest: Revision | undefined;
+}) {
 	return (
-		<span class="quiet">
-			revision {index}
-			{flags !== "0" && `, flags ${flags}`}
-			{session !== undefined && (
-				<>
-					, locked by <a href={linkTo("locks")}>session {session}</a>
-				</>
-			)}
-		</span>
+		<Facts
+			facts={{
+				Size: count(bytes.length, "byte"),
+				Changed: latest && Date.parse(latest.Time) > 0 && <Time at={latest.Time} />,
+				By: latest?.Author,
+				Flags: flags !== "0" && flags,
+				"Locked by": session && (
+					<a class="address" href={`${linkTo("locks")}?filter=${session}`}>
+						Session {session.slice(0, 8)}
+					</a>
+				),
+			}}
+		/>
 	);
 }
 
 interface CurrentValueProps {
-	readonly name: string;
-	readonly current: KeyValue | null;
 	/** The last value that the page had, which stays when the key is deleted. */
-	readonly last: KeyValue | null;
+	readonly value: KeyValue | null;
+	readonly isDeleted: boolean;
+	readonly isRevealed: boolean;
+	readonly reveal: () => void;
 }
 
-function CurrentValue({ name, current, last }: CurrentValueProps) {
-	const value = current ?? last;
+/** Any value may be a secret, so it is not in the page until the user asks for it. */
+function CurrentValue({ value, isDeleted, isRevealed, reveal }: CurrentValueProps) {
+	if (value === null) return <p class="empty">This key does not exist. “Create” opens the editor.</p>;
+	const button = (
+		<Button isSmall shortcut="v" onClick={reveal}>
+			<Icon name="eye" />
+			{isRevealed ? "Hide value" : "Show value"}
+		</Button>
+	);
 	return (
-		<>
-			{current === null && (
-				<p class={value === null ? "empty" : "notice"}>
-					{value === null
-						? "This key does not exist. “Create” opens the editor."
-						: "This key was deleted. Its last value was:"}
+		<Section title="Value" actions={button}>
+			{isDeleted && <p class="notice">This key was deleted. Its last value was:</p>}
+			{isRevealed ? (
+				<Value name={value.key} bytes={value.bytes} />
+			) : (
+				<p class="empty">
+					<Masked />
 				</p>
 			)}
-			{value !== null && <Value name={name} bytes={value.bytes} />}
-		</>
+		</Section>
 	);
 }
 
@@ -126,7 +160,7 @@ function KeyActions({ name, value, canUndo, edit }: KeyActionsProps) {
 	const refusal = refusalOf({ Resource: "key", Access: "write", Segment: name }).value;
 	const isText = value === null || textOf(value.bytes) !== undefined;
 	return (
-		<div class="toolbar">
+		<>
 			{isText && (
 				<Button isPrimary shortcut="e" refusal={refusal} onClick={edit}>
 					{value === null ? "Create" : "Edit"}
@@ -144,6 +178,6 @@ function KeyActions({ name, value, canUndo, edit }: KeyActionsProps) {
 				</Button>
 				{value !== null && <Button onClick={withActions(({ downloadValue }) => downloadValue(value))}>Download</Button>}
 			</Menu>
-		</div>
+		</>
 	);
 }

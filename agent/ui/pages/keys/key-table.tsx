@@ -1,12 +1,18 @@
-import { type Signal, useSignal } from "@preact/signals";
+import { useSignal } from "@preact/signals";
 import type { ComponentChildren } from "preact";
 import type { KvPageEntry } from "../../../../lib/api/index.ts";
 import { isFolder } from "../../api/key-names.ts";
+import { readKey } from "../../api/keys.ts";
+import { useRead } from "../../api/live.ts";
+import { messageOf } from "../../api/request.ts";
 import { refusalOf } from "../../api/rights.ts";
 import { Button } from "../../parts/button.tsx";
-import { type RowAttributes, Rows } from "../../parts/rows.tsx";
+import { Masked, RevealButton } from "../../parts/secret.tsx";
+import { Name, Table, toggle } from "../../parts/table.tsx";
+import { count } from "../../words.ts";
 import { withActions } from "./actions.ts";
 import { linkToKey } from "./link.ts";
+import { textOf } from "./text.ts";
 
 interface KeyTableProps {
 	readonly entries: readonly KvPageEntry[];
@@ -16,77 +22,98 @@ interface KeyTableProps {
 	readonly more: ComponentChildren;
 }
 
-/** Keys and folders that can be selected. */
+/** Keys and folders that can be selected. A value is read only when the user asks for it. */
 export function KeyTable({ entries, label, more }: KeyTableProps) {
-	const selected = useSignal<ReadonlySet<string>>(new Set());
-	const names = entries.map(({ Name: name }) => name).filter((name) => selected.value.has(name));
+	const revealed = useSignal<ReadonlySet<string>>(new Set());
+	const keys = entries.map(({ Name: name }) => name).filter((name) => !isFolder(name));
+	const toggleAll = () => {
+		revealed.value = new Set(revealed.value.size === 0 ? keys : []);
+	};
 	return (
-		<>
-			{names.length > 0 && <Selection names={names} />}
-			<table class="list" aria-rowcount={entries.length + 1}>
-				<thead>
-					<tr>
-						<th scope="col">Name</th>
-						<th scope="col">Content</th>
-					</tr>
-				</thead>
-				<Rows rows={entries} keyOf={({ Name: name }) => name}>
-					{(entry, attributes) => (
-						<Row entry={entry} label={label(entry.Name)} selected={selected} attributes={attributes} />
-					)}
-				</Rows>
-			</table>
+		<Table
+			label="Keys"
+			class="compact"
+			rows={entries}
+			keyOf={({ Name: name }) => name}
+			actions={(selected) => <Selection names={selected.map(({ Name: name }) => name)} />}
+			columns={[
+				{
+					label: "Name",
+					width: "38%",
+					cell: ({ Name: name, Session: session }) => (
+						<Name
+							text={label(name)}
+							icon={isFolder(name) ? "folder" : session ? "locks" : "kv"}
+							kind={session ? "locked" : ""}
+							href={linkToKey(name)}
+						/>
+					),
+				},
+				{
+					label: "Value",
+					class: "below",
+					cell: ({ Name: name, Line: line, ModifyIndex: index }) =>
+						isFolder(name) ? undefined : revealed.value.has(name) ? (
+							<ValueLine name={name} index={index} />
+						) : line === undefined ? (
+							<Masked />
+						) : (
+							<code>{line}</code>
+						),
+				},
+				{
+					label: "Actions",
+					head: keys.length > 0 && (
+						<RevealButton isShown={revealed.value.size > 0} what="values" of="all keys" onClick={toggleAll} />
+					),
+					width: 128,
+					class: "after end",
+					cell: ({ Name: name }) =>
+						!isFolder(name) && (
+							<RevealButton
+								isShown={revealed.value.has(name)}
+								what="value"
+								of={name}
+								onClick={() => toggle(revealed, name)}
+							/>
+						),
+				},
+				{
+					label: "Size",
+					width: 112,
+					class: "beside end",
+					cell: ({ Name: name, Count = 0, Size = 0 }) => (isFolder(name) ? count(Count, "key") : count(Size, "byte")),
+				},
+			]}
+		>
 			{more}
-		</>
+		</Table>
 	);
+}
+
+/** Number of characters of a value that a row gets. */
+const lengthMax = 200;
+
+function ValueLine({ name, index }: { readonly name: string; readonly index: number | undefined }) {
+	const shown = useRead(
+		(signal) =>
+			readKey(name, signal).then(({ value }) => {
+				const text = value === null ? "" : textOf(value.bytes);
+				return text ? <code>{text.slice(0, lengthMax)}</code> : text === "" ? "Empty" : "Not text";
+			}, messageOf),
+		[index],
+	);
+	return <>{shown}</>;
 }
 
 function Selection({ names }: { readonly names: readonly string[] }) {
 	const refusal = refusalOf({ Resource: "key", Access: "write", Segment: names[0] ?? "" }).value;
 	return (
-		<p class="notice toolbar" role="status">
-			{names.length} selected
-			<Button refusal={refusal} onClick={withActions(({ askToDelete }) => askToDelete(names))}>
+		<>
+			<Button onClick={withActions(({ downloadKeys }) => downloadKeys(names))}>Export</Button>
+			<Button isDanger refusal={refusal} onClick={withActions(({ askToDelete }) => askToDelete(names))}>
 				Delete…
 			</Button>
-			<Button onClick={withActions(({ downloadKeys }) => downloadKeys(names))}>Export</Button>
-		</p>
+		</>
 	);
-}
-
-interface RowProps {
-	readonly entry: KvPageEntry;
-	readonly label: string;
-	readonly selected: Signal<ReadonlySet<string>>;
-	readonly attributes: RowAttributes;
-}
-
-function Row({ entry, label, selected, attributes }: RowProps) {
-	const { Name: name, Session: session, Line: line } = entry;
-	const toggle = () => {
-		const next = new Set(selected.value);
-		if (!next.delete(name)) next.add(name);
-		selected.value = next;
-	};
-	return (
-		<tr {...attributes}>
-			<th scope="row">
-				<label class="select">
-					<input type="checkbox" aria-label={`Select ${name}`} checked={selected.value.has(name)} onChange={toggle} />
-				</label>
-				<a data-row href={linkToKey(name)}>
-					{label}
-				</a>
-			</th>
-			<td>
-				{session !== undefined && <span class="badge maintenance">Locked</span>} {contentOf(entry)}{" "}
-				{line !== undefined && <code>{line}</code>}
-			</td>
-		</tr>
-	);
-}
-
-function contentOf({ Name: name, Count: count = 0, Size: size = 0 }: KvPageEntry): string {
-	if (isFolder(name)) return count === 1 ? "1 key" : `${count.toLocaleString()} keys`;
-	return size === 1 ? "1 byte" : `${size.toLocaleString()} bytes`;
 }

@@ -4,11 +4,20 @@ import { Title } from "../../parts/page.tsx";
 import { linkToKey } from "./link.ts";
 
 /** The last part of a name as the title, after links to the folders above. */
-export function KeyTitle({ name, children }: { readonly name: string; readonly children?: ComponentChildren }) {
+export function KeyTitle({
+	name,
+	badge,
+	children,
+}: {
+	readonly name: string;
+	readonly badge?: ComponentChildren;
+	readonly children?: ComponentChildren;
+}) {
 	const above = name === "" ? [] : ["", ...foldersAbove(name)];
 	return (
 		<Title
 			text={lastPartOf(name) || "Keys"}
+			badge={badge}
 			before={above.map((folder) => (
 				<a key={folder} href={linkToKey(folder)}>
 					{lastPartOf(folder).replace(/\/$/, "") || "Keys"}

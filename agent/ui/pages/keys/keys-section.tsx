@@ -3,7 +3,7 @@ import { parameter, place } from "../../router.ts";
 import { FolderPage } from "./folder-page.tsx";
 import { KeyPage } from "./key-page.tsx";
 import { keyPlaceOf } from "./key-place.ts";
-import { SearchField, SearchResults } from "./search.tsx";
+import { KeySearch, SearchResults } from "./search.tsx";
 import { Tree } from "./tree.tsx";
 
 /** What is configured, and what was it before? The tree and the search stay while the rest of the page changes. */
@@ -13,10 +13,10 @@ export function KeysSection() {
 	return (
 		<div class="keys">
 			<div>
-				<SearchField />
+				<KeySearch />
 				<Tree current={name} />
 			</div>
-			<div>
+			<div class="stack">
 				{words !== "" ? (
 					<SearchResults words={words} isInValues={parameter("values") !== ""} />
 				) : isFolder(name) ? (

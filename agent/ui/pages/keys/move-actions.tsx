@@ -21,7 +21,7 @@ export function MoveActions({ name, refusal }: MoveActionsProps) {
 			<Button refusal={refusal} onClick={withActions(({ askForCopy }) => askForCopy(name, true))}>
 				Move to…
 			</Button>
-			<Button refusal={refusal} onClick={withActions(({ askToDelete }) => askToDelete([name]))}>
+			<Button isDanger refusal={refusal} onClick={withActions(({ askToDelete }) => askToDelete([name]))}>
 				Delete…
 			</Button>
 		</>

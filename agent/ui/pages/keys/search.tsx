@@ -3,6 +3,7 @@ import { useEffect } from "preact/hooks";
 import type { KvPageEntry } from "../../../../lib/api/index.ts";
 import { searchKeys } from "../../api/keys.ts";
 import { messageOf } from "../../api/request.ts";
+import { SearchField } from "../../parts/choices.tsx";
 import { Skeleton, Title } from "../../parts/page.tsx";
 import { parameter, setParameter } from "../../router.ts";
 import { KeyTable } from "./key-table.tsx";
@@ -14,23 +15,17 @@ const typingMs = 100;
 const matchesStep = 100;
 
 /** The field for a search in all keys. Its text is in the URL. */
-export function SearchField() {
+export function KeySearch() {
 	return (
-		<search class="filter">
-			<input
-				type="search"
-				aria-label="Search all keys"
-				placeholder="Search all keys  ( / )"
-				value={parameter("search")}
-				onInput={({ currentTarget }) => setParameter("search", currentTarget.value)}
-			/>
+		<search>
+			<SearchField name="search" label="Search all keys" placeholder="Search all keys" />
 			<label class="choice">
 				<input
 					type="checkbox"
 					checked={parameter("values") !== ""}
 					onChange={({ currentTarget }) => setParameter("values", currentTarget.checked ? "1" : "")}
 				/>{" "}
-				also in values
+				Also in values
 			</label>
 		</search>
 	);
@@ -84,9 +79,9 @@ export function SearchResults({ words, isInValues }: SearchResultsProps) {
 		wanted.value = entries.length + matchesStep;
 	};
 	const more = next !== null && !isSearching && (
-		<p class="empty">
+		<p class="foot">
 			The first {entries.length} matches are shown.{" "}
-			<button type="button" onClick={showMore}>
+			<button type="button" class="small" onClick={showMore}>
 				Show more
 			</button>
 		</p>

@@ -3,6 +3,7 @@ import { useEffect } from "preact/hooks";
 import type { KvPage } from "../../../../lib/api/index.ts";
 import { isFolder, lastPartOf } from "../../api/key-names.ts";
 import { readFolder } from "../../api/keys.ts";
+import { Icon } from "../../parts/icon.tsx";
 import { linkToKey } from "./link.ts";
 
 /** Names that the tree shows of each folder. The folder's page shows all. */
@@ -83,8 +84,14 @@ function Folder({ name, count, current }: FolderProps) {
 	};
 	return (
 		<li>
-			<button type="button" class="toggle" aria-label={`Contents of ${name}`} aria-expanded={isOpen} onClick={toggle}>
-				{isOpen ? "▾" : "▸"}
+			<button
+				type="button"
+				class="plain small square"
+				aria-label={`Contents of ${name}`}
+				aria-expanded={isOpen}
+				onClick={toggle}
+			>
+				<Icon name="right" />
 			</button>
 			<TreeLink name={name} current={current} /> <span class="quiet">{count?.toLocaleString()}</span>
 			{isOpen && <Branch folder={name} current={current} />}

@@ -1,9 +1,11 @@
 import type { PreparedQuery } from "../../../../lib/api/index.ts";
 import { useLive } from "../../api/live.ts";
 import { readQueries } from "../../api/queries.ts";
-import { NoMatches, useFirstRows } from "../../parts/filter.tsx";
-import { isAnonymous, Loaded, Title } from "../../parts/page.tsx";
-import { matchesFilter, SearchField } from "../../parts/search-field.tsx";
+import { isAnonymous } from "../../api/token.ts";
+import { SearchField } from "../../parts/choices.tsx";
+import { matchesFilter, NoMatches } from "../../parts/filter.tsx";
+import { Loaded, Title } from "../../parts/page.tsx";
+import { Name, Table } from "../../parts/table.tsx";
 import { linkTo, place } from "../../router.ts";
 import { QueryPage } from "./query-page.tsx";
 
@@ -21,7 +23,11 @@ export function QueriesSection() {
 	}
 	return (
 		<>
-			<Title text={name === "" ? "Prepared queries" : "Prepared query"}>
+			<Title
+				text={name === "" ? "Prepared queries" : "Prepared query"}
+				about="A prepared query is a name in DNS that finds a service by rules."
+			>
+				{name === "" && <SearchField label="Filter by name or service" />}
 				<a class="button" aria-keyshortcuts="n" href={linkTo("queries", newPath)}>
 					New query
 				</a>
@@ -36,8 +42,8 @@ export function QueriesSection() {
 						<List queries={queries} />
 					) : live.isPartial || isAnonymous() ? undefined : (
 						<p class="empty">
-							There are no prepared queries. A prepared query is a name in DNS that finds a service by rules: the
-							nearest instances, only those with a tag, or those of another datacenter if this one has none.
+							No query exists yet. One can find the nearest instances, only those with a tag, or those of another
+							datacenter if this one has none.
 						</p>
 					)
 				}
@@ -48,39 +54,29 @@ export function QueriesSection() {
 
 function List({ queries }: { readonly queries: readonly PreparedQuery[] }) {
 	const rows = queries.filter(({ Name: name = "", Service: { Service: service } }) => matchesFilter(name, service));
-	const { first, more } = useFirstRows(rows);
+	if (rows.length === 0) return <NoMatches />;
 	return (
-		<>
-			<SearchField label="Filter by name or service" />
-			{rows.length === 0 ? (
-				<NoMatches />
-			) : (
-				<table class="list">
-					<thead>
-						<tr>
-							<th scope="col">Query</th>
-							<th scope="col">Finds</th>
-							<th scope="col">If there is none here</th>
-						</tr>
-					</thead>
-					<tbody>
-						{first.map((query) => (
-							<tr key={query.ID}>
-								<th scope="row">
-									<a data-row href={linkTo("queries", query.ID)}>
-										{query.Name || query.ID}
-									</a>
-									{query.Template?.Type && <span class="tag">template</span>}
-								</th>
-								<td>{ruleOf(query)}</td>
-								<td>{failoverOf(query)}</td>
-							</tr>
-						))}
-					</tbody>
-				</table>
-			)}
-			{more}
-		</>
+		<Table
+			label="Prepared queries"
+			rows={rows}
+			keyOf={({ ID = "" }) => ID}
+			columns={[
+				{
+					label: "Query",
+					width: "30%",
+					cell: ({ ID = "", Name: name, Template }) => (
+						<Name
+							icon="queries"
+							text={name || ID}
+							kind={Template?.Type ? "template" : ""}
+							href={linkTo("queries", ID)}
+						/>
+					),
+				},
+				{ label: "Finds", class: "below", cell: ruleOf },
+				{ label: "If there is none here", class: "quiet", cell: failoverOf },
+			]}
+		/>
 	);
 }
 

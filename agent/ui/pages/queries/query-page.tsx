@@ -18,10 +18,10 @@ export function QueryPage({ query }: { readonly query: PreparedQuery | undefined
 		<>
 			<Title
 				text={query === undefined ? "New query" : name || "Query without a name"}
-				before={<a href={linkTo("queries")}>Prepared queries</a>}
+				before={<a href={linkTo("queries")}>Queries</a>}
 			>
 				{query !== undefined && (
-					<Button refusal={refusal} onClick={() => askToDelete(query)}>
+					<Button isDanger refusal={refusal} onClick={() => askToDelete(query)}>
 						Delete…
 					</Button>
 				)}

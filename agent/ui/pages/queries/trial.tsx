@@ -53,13 +53,15 @@ function Instances({
 				{nodes.length === 1 ? "1 instance" : `${nodes.length} instances`} of {service}
 				{where}
 			</h3>
-			<ol>
+			<ol class="box entries">
 				{nodes.slice(0, shownMax).map(({ Node: node, Service: { ID: id, Address: address, Port: port } }) => (
 					<li key={`${node.Node}/${id}`}>
 						<code>
 							{address || node.Address}:{port}
 						</code>{" "}
-						{id} on <a href={linkTo("nodes", node.Node, datacenter)}>{node.Node}</a>
+						<span class="quiet">
+							{id} on <a href={linkTo("nodes", node.Node, datacenter)}>{node.Node}</a>
+						</span>
 					</li>
 				))}
 			</ol>
@@ -75,7 +77,7 @@ function Dns({ Name: name, Code: code, Answers: answers, Additional: additional,
 	return (
 		<>
 			<h3>DNS: {name} SRV</h3>
-			<pre>{lines.length === 0 ? code : lines.slice(0, 2 * shownMax).join("\n")}</pre>
+			<pre>{lines.length === 0 ? code : [...new Set(lines)].slice(0, 2 * shownMax).join("\n")}</pre>
 			{answers.length > limit && (
 				<p class="quiet">Clients that ask over UDP without EDNS get {limit} of these answers, chosen at random.</p>
 			)}

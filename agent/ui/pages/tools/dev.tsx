@@ -2,7 +2,9 @@ import { useSignal } from "@preact/signals";
 import { useEffect } from "preact/hooks";
 import { pause } from "../../api/live.ts";
 import { ask } from "../../api/request.ts";
+import { Section } from "../../parts/page.tsx";
 import { Badge } from "../../parts/state.tsx";
+import { Time } from "../../parts/time.tsx";
 
 /** The body of `/v1/disco/dev`. */
 interface DevStatus {
@@ -39,16 +41,16 @@ export function Dev() {
 	return (
 		<>
 			{proxy !== null && <ProxySection {...proxy} />}
-			<section aria-labelledby="events">
-				<h2 id="events">Recent events</h2>
-				<ol class="events">
+			<Section title="Recent events">
+				<ol class="box entries">
 					{latest.map(({ Time: time, Text: text }, position) => (
 						<li key={`${time} ${latest.length - position} ${text}`}>
-							<time dateTime={time}>{new Date(time).toLocaleTimeString()}</time> {text}
+							<span>{text}</span>
+							<Time at={time} />
 						</li>
 					))}
 				</ol>
-			</section>
+			</Section>
 		</>
 	);
 }
@@ -56,9 +58,8 @@ export function Dev() {
 function ProxySection(proxy: ProxyStatus) {
 	const url = proxy.Address.startsWith("http") ? proxy.Address : `http://${proxy.Address}/`;
 	return (
-		<section aria-labelledby="proxy">
-			<h2 id="proxy">HAProxy</h2>
-			<p>
+		<Section title="HAProxy">
+			<p class="actions">
 				<ProxyBadge {...proxy} />{" "}
 				{proxy.Running && /^http:\/\/[\w.:[\]-]+\/?$/.test(url) && (
 					<a href={url} rel="noreferrer">
@@ -70,7 +71,7 @@ function ProxySection(proxy: ProxyStatus) {
 			{proxy.Problem !== "" && <p>{proxy.Problem}</p>}
 			<h3>{proxy.File || "Configuration"}</h3>
 			<pre>{proxy.Config || "Not rendered yet"}</pre>
-		</section>
+		</Section>
 	);
 }
 

@@ -1,11 +1,13 @@
+import { useSignal } from "@preact/signals";
 import type { Tool, ToolFile } from "../../../../lib/api/index.ts";
-import { readTools } from "../../api/consumers.ts";
-import { useLive } from "../../api/live.ts";
+import { liveTools } from "../../api/situation.ts";
 import type { State } from "../../health.ts";
-import { useFirstRows } from "../../parts/filter.tsx";
+import { Command } from "../../parts/copy.tsx";
 import { Loaded, Title } from "../../parts/page.tsx";
-import { Badge } from "../../parts/state.tsx";
-import { timeOf } from "../../parts/used-by.tsx";
+import { Badge, Ink } from "../../parts/state.tsx";
+import { Name, Table } from "../../parts/table.tsx";
+import { showText } from "../../parts/text-dialog.tsx";
+import { clock, Time } from "../../parts/time.tsx";
 import { settings } from "../../settings.ts";
 import { Dev } from "./dev.tsx";
 
@@ -20,10 +22,10 @@ const states: Readonly<Record<ToolFile["State"], readonly [State, string]>> = {
 
 /** Are the files that disco's tools write up to date? */
 export function ToolsPage() {
-	const live = useLive(readTools).value;
+	const live = liveTools.value;
 	return (
 		<>
-			<Title text="Tools" />
+			<Title text="Tools" about="These programs turn services and keys into files, settings and routes." />
 			<Loaded live={live}>
 				{(tools) =>
 					tools.length > 0 ? (
@@ -31,7 +33,7 @@ export function ToolsPage() {
 					) : live.isPartial ? undefined : (
 						<p class="empty">
 							No tool is running. disco-template, disco-registrator and disco-env appear here when they use an agent of
-							this datacenter: <code>{example}</code>
+							this datacenter: <Command text={example} />
 						</p>
 					)
 				}
@@ -41,16 +43,55 @@ export function ToolsPage() {
 	);
 }
 
+/** Number of tools whose files are shown from the start. */
+const openedMax = 5;
+
 /** The tools, those with a problem first. */
 function Tools({ tools }: { readonly tools: readonly Tool[] }) {
-	const { first, more } = useFirstRows(tools.toSorted((a, b) => Number(isFine(a)) - Number(isFine(b))));
+	const rows = tools.toSorted((a, b) => Number(isFine(a)) - Number(isFine(b)));
+	const open = useSignal<ReadonlySet<string>>(
+		new Set(
+			rows
+				.filter(({ Files }) => Files.length > 0)
+				.slice(0, openedMax)
+				.map(idOf),
+		),
+	);
 	return (
-		<>
-			{first.map((tool) => (
-				<ToolSection key={idOf(tool)} tool={tool} />
-			))}
-			{more}
-		</>
+		<Table
+			label="Tools"
+			rows={rows}
+			keyOf={idOf}
+			nameOf={(tool) => `${tool.Name} on ${tool.Host}`}
+			open={open}
+			details={(tool) => <Files tool={tool} />}
+			columns={[
+				{
+					label: "Tool",
+					width: "33%",
+					cell: (tool) => (
+						<Name text={tool.Name} kind={`on ${tool.Host}`} state={isFine(tool) ? "passing" : "warning"} />
+					),
+				},
+				{
+					label: "State",
+					width: 112,
+					class: "beside",
+					cell: ({ Ready }) => <Ink state={Ready ? "passing" : "warning"} text={Ready ? "Ready" : "Not ready"} />,
+				},
+				{
+					label: "Summary",
+					class: "below quiet",
+					cell: ({ Summary, Host }) => (
+						<span title={Summary}>
+							<span class="narrow">On {Host}: </span>
+							{Summary}
+						</span>
+					),
+				},
+				{ label: "Running", width: 88, class: "end", cell: ({ StartedAt }) => <Time at={StartedAt} isAge /> },
+			]}
+		/>
 	);
 }
 
@@ -62,26 +103,19 @@ function idOf({ Name, Host, ID }: Tool): string {
 	return `${Name}-${Host}-${ID}`;
 }
 
-function ToolSection({ tool }: { readonly tool: Tool }) {
-	const { Name: name, Host: host, ID: id, Ready: isReady, Files: files } = tool;
+function Files({ tool: { Name: name, Host: host, ID: id, Node: node, Files: files } }: { readonly tool: Tool }) {
 	return (
-		<div>
-			<h2>
-				{name} on {host} <Badge state={isReady ? "passing" : "warning"} text={isReady ? "Ready" : "Not ready"} />
-			</h2>
-			<p class="quiet">
-				{tool.Summary}. Process {id}
-				{tool.StartedAt !== "" && `, started at ${timeOf(tool.StartedAt)}`}, uses the agent of {tool.Node}.
-			</p>
+		<div class="check">
 			{files.length > 0 && (
-				<ul class="consumers" aria-label={`Files of ${name} on ${host}, process ${id}`}>
+				<ul class="box entries" aria-label={`Files of ${name} on ${host}, process ${id}`}>
 					{files.map((file) => (
-						<li key={`${file.Name} ${file.Destination}`}>
-							<File file={file} />
-						</li>
+						<File key={`${file.Name} ${file.Destination}`} file={file} />
 					))}
 				</ul>
 			)}
+			<p class="quiet">
+				Process {id} on {host} uses the agent of {node}.
+			</p>
 		</div>
 	);
 }
@@ -89,34 +123,26 @@ function ToolSection({ tool }: { readonly tool: Tool }) {
 function File({ file }: { readonly file: ToolFile }) {
 	const { Name: name, Destination: destination, ChangedAt: changedAt, Cause: cause, Diff: diff } = file;
 	const [state, text] = states[file.State];
+	const sentences = [
+		file.Error,
+		...file.WaitsFor.map((missing) => `Waits for ${missing}`),
+		changedAt && `Changed at ${clock(changedAt)}${cause && ` because of ${cause}`}`,
+		destination && `Made from ${name}`,
+	];
 	return (
-		<>
-			<Badge state={state} text={text} />
+		<li>
 			<code>{destination || name}</code>
-			{destination !== "" && <span class="quiet">from {name}</span>}
-			{changedAt !== "" && (
-				<span>
-					changed at {timeOf(changedAt)}
-					{cause !== "" && (
-						<>
-							{" "}
-							because of <code>{cause}</code>
-						</>
-					)}
-				</span>
-			)}
-			{file.WaitsFor.map((missing) => (
-				<span key={missing}>
-					waits for <code>{missing}</code>
-				</span>
-			))}
-			{file.Error !== "" && <span>{file.Error}</span>}
+			<span class="quiet">{sentences.filter(Boolean).join(". ")}</span>
 			{diff !== "" && (
-				<details>
-					<summary>Last change</summary>
-					<pre>{diff}</pre>
-				</details>
+				<button
+					type="button"
+					class="plain small"
+					onClick={() => showText(`Last change of ${destination || name}`, diff)}
+				>
+					Show the change
+				</button>
 			)}
-		</>
+			<Badge state={state} text={text} />
+		</li>
 	);
 }

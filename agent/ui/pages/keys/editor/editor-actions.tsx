@@ -211,10 +211,10 @@ export async function askToDelete(names: readonly string[]): Promise<void> {
 }
 
 export function askToRestore(revision: Revision, current: KeyValue | null, restored: () => void): void {
-	const { Key: key, Index: index, bytes, flags } = revision;
+	const { Key: key, bytes, flags } = revision;
 	const value = { key, bytes, flags, index: current?.index ?? 0 };
 	askFor({
-		title: `Restore revision ${index}`,
+		title: `Restore an earlier value of ${key}`,
 		effect: (
 			<>
 				<Diff before={shownText(current?.bytes ?? new Uint8Array())} after={shownText(bytes)} />
@@ -226,7 +226,7 @@ export function askToRestore(revision: Revision, current: KeyValue | null, resto
 		run: async (reason) => {
 			await replace(value, reason);
 			restored();
-			await reportWrite(`${key} has the value of revision ${index} again.`, value);
+			await reportWrite(`${key} has its earlier value again.`, value);
 		},
 	});
 }
@@ -237,7 +237,7 @@ export async function askToUndo({ key, index, createdAt, bytes }: KeyValue): Pro
 	if (last === undefined || (before === undefined && createdAt !== last.Index))
 		throw new Error("The value before the last change is not stored.");
 	const wasMissing = before === undefined || before.Deleted;
-	const reason = `Undo of revision ${last.Index}`;
+	const reason = "Undo of the last change";
 	askFor({
 		title: `Undo the last change of ${key}`,
 		effect: wasMissing ? (

@@ -113,16 +113,16 @@ export function EditKey({ name, current, close }: EditKeyProps) {
 					{hint.value}
 				</p>
 			)}
-			<div ref={holder} class="editor" />
-			<div class="toolbar">
+			<div ref={holder} />
+			<div class="actions">
 				<button type="button" class="primary" aria-keyshortcuts="Control+S" disabled={isNewer} onClick={save}>
 					Save…
 				</button>
 				<button type="button" onClick={end}>
 					Discard
 				</button>
-				<label>
-					Language{" "}
+				<label class="select">
+					Language
 					<select
 						value={language.value}
 						onChange={({ currentTarget }) => {
@@ -149,7 +149,7 @@ export function EditKey({ name, current, close }: EditKeyProps) {
 						onKeyDown={leaveSearch}
 					/>
 				</form>
-				<span class="quiet">Escape, then Tab leaves the editor</span>
+				<small class="quiet">Escape, then Tab leaves the editor</small>
 			</div>
 		</>
 	);
@@ -189,10 +189,10 @@ function Newer({ base, current, mine, rebase }: NewerProps) {
 			<p>
 				{current === null
 					? "Somebody deleted this key while you were editing."
-					: `Somebody saved revision ${current.index} while you were editing:`}
+					: "Somebody saved this change while you were editing:"}
 			</p>
 			{current !== null && <Diff before={decoded(base)} after={theirs} />}
-			<p class="toolbar">
+			<p class="actions">
 				{isText && (
 					<>
 						<button type="button" class="primary" onClick={mergeBoth}>

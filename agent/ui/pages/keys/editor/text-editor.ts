@@ -176,11 +176,17 @@ function* linesBetween(
 
 /** The page's variables apply inside the shadow root, but its classes do not. */
 const theme = EditorView.theme({
-	"&": { color: "var(--text)", backgroundColor: "var(--card)", border: "1px solid var(--border)", borderRadius: "6px" },
-	"&.cm-focused": { outline: "3px solid var(--accent)", outlineOffset: "2px" },
-	".cm-scroller": { font: "13px / 20px ui-monospace, SFMono-Regular, Menlo, Consolas, monospace", maxHeight: "70vh" },
-	".cm-content": { caretColor: "var(--text)", minHeight: "160px" },
-	".cm-gutters": { color: "var(--quiet)", backgroundColor: "var(--raised)", border: "0" },
+	"&": {
+		color: "var(--text)",
+		backgroundColor: "var(--card)",
+		border: "1px solid var(--border)",
+		borderRadius: "10px",
+		overflow: "hidden",
+	},
+	"&.cm-focused": { outline: "2px solid var(--accent)", outlineOffset: "-1px" },
+	".cm-scroller": { font: "12px / 20px var(--mono)", maxHeight: "70vh" },
+	".cm-content": { caretColor: "var(--text)", minHeight: "160px", padding: "8px 4px" },
+	".cm-gutters": { color: "var(--quiet)", backgroundColor: "var(--sunken)", border: "0", paddingLeft: "8px" },
 	".cm-changedLine, .cm-insertedLine": { backgroundColor: "var(--added)" },
 	".cm-deletedChunk": { backgroundColor: "var(--removed)" },
 	".cm-deletedChunk button": {
@@ -190,7 +196,7 @@ const theme = EditorView.theme({
 		border: "1px solid var(--border)",
 		minHeight: "24px",
 	},
-	".found": { backgroundColor: "var(--selected)", outline: "2px solid var(--accent)" },
+	".found": { backgroundColor: "var(--accent-back)", outline: "2px solid var(--accent)" },
 	".key": { color: "var(--accent)" },
 	".string": { color: "var(--passing)" },
 	".number, .word": { color: "var(--warning)" },

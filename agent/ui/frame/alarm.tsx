@@ -1,0 +1,25 @@
+import { liveServers, lost } from "../api/situation.ts";
+import { StateIcon } from "../parts/state.tsx";
+import { age } from "../parts/time.tsx";
+import { linkTo, place } from "../router.ts";
+import { some } from "../words.ts";
+
+/** Names the lost servers above every page. The Overview has them in its verdict. */
+export function Alarm() {
+	const [first, second] = lost.value;
+	if (first === undefined || ["", "overview"].includes(place.value.section)) return null;
+	const names = some(lost.value.map(({ name }) => name));
+	return (
+		<div class="alarm critical" role="status">
+			<StateIcon state="critical" isSilent />
+			<span>
+				<b>{second === undefined ? `Server ${names} is lost.` : `Servers ${names} are lost.`}</b>{" "}
+				<span class="wide">
+					{second === undefined && first.sinceMs > 0 && `It stopped answering ${age(first.sinceMs)} ago. `}
+					{liveServers.value.value?.FailureTolerance === 0 && "The cluster cannot lose another server."}
+				</span>
+			</span>
+			<a href={linkTo("overview")}>See what to do</a>
+		</div>
+	);
+}

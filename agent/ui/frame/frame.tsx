@@ -1,0 +1,56 @@
+import type { ComponentChildren } from "preact";
+import { isOutdated } from "../api/newer.ts";
+import { Icon, Logo } from "../parts/icon.tsx";
+import { linkTo } from "../router.ts";
+import { Alarm } from "./alarm.tsx";
+import { Datacenter } from "./datacenter.tsx";
+import { Navigation } from "./navigation.tsx";
+import { openSearch } from "./search.tsx";
+
+/** The side bar and the alarm around every page. */
+export function Frame({ children }: { readonly children: ComponentChildren }) {
+	const skip = (event: Event) => {
+		event.preventDefault();
+		document.querySelector<HTMLElement>("main")?.focus();
+	};
+	return (
+		<div class="app">
+			<header class="side">
+				<a class="skip button" href={location.href} onClick={skip}>
+					Skip to content
+				</a>
+				<div class="brand">
+					<a href={linkTo("")}>
+						<Logo />
+						disco
+					</a>
+					<Datacenter />
+				</div>
+				<button type="button" class="search" onClick={openSearch}>
+					<Icon name="search" />
+					<span>Search</span>
+					<kbd>Ctrl K</kbd>
+				</button>
+				<button type="button" class="menu" popovertarget="pages">
+					<Icon name="menu" />
+					Menu
+				</button>
+				<Navigation />
+			</header>
+			<main tabIndex={-1}>
+				<Alarm />
+				<div class="content">
+					{isOutdated.value && (
+						<p class="notice">
+							The agent was updated. This page is reloaded when you switch to another tab.
+							<button type="button" class="small" onClick={() => location.reload()}>
+								Reload now
+							</button>
+						</p>
+					)}
+					{children}
+				</div>
+			</main>
+		</div>
+	);
+}

@@ -1,0 +1,127 @@
+import { signal } from "@preact/signals";
+import { CloseButton, Dialog, showDialog } from "../parts/dialog.tsx";
+import { linkTo, open } from "../router.ts";
+import { sections } from "../sections.ts";
+import { type PageAction, pageActions } from "./page-actions.ts";
+import { openSearch } from "./search.tsx";
+
+/** Time in which the second key of `g s` must follow. */
+const secondKeyMs = 1_500;
+
+const name = "disco-shortcuts";
+
+/** Whether shortcuts of one character work. People who control the browser by voice can turn them off (WCAG 2.1.4). */
+const hasLetters = signal(localStorage.getItem(name) !== "off");
+
+/** Handles the shortcuts. They have no effect while a field or a dialog is in use. */
+export function listenToKeys(): void {
+	let isGoingUntil = 0;
+	document.addEventListener("keydown", (event) => {
+		if ((event.ctrlKey || event.metaKey) && event.key === "k") {
+			event.preventDefault();
+			openSearch();
+		}
+		if (event.ctrlKey || event.metaKey || event.altKey || event.defaultPrevented || isTyping(event)) return;
+		if (event.key.length === 1 && !hasLetters.value) return;
+		const isGoing = event.timeStamp < isGoingUntil;
+		isGoingUntil = event.key === "g" ? event.timeStamp + secondKeyMs : 0;
+		if (act(event.key, isGoing)) event.preventDefault();
+	});
+}
+
+function act(key: string, isGoing: boolean): boolean {
+	const section = isGoing ? sections.find((each) => each.key === key) : undefined;
+	if (section !== undefined) open(linkTo(section.path));
+	else if (key === "/") document.querySelector<HTMLInputElement>("main input[type=search]")?.focus();
+	else if (key === "?") openShortcuts();
+	else if (key === "j" || key === "ArrowDown") return moveFocus(1);
+	else if (key === "k" || key === "ArrowUp") return moveFocus(-1);
+	else if (key === "x") return selectRow();
+	else return clickShortcut(key);
+	return true;
+}
+
+/**
+ * Clicks the control of the page that has the key as its `aria-keyshortcuts`. If several rows have such a control, it is the one that has the
+ * focus, or else the next one after the focus.
+ */
+function clickShortcut(key: string): boolean {
+	const controls = [...document.querySelectorAll<HTMLElement>(`[aria-keyshortcuts=${CSS.escape(key)}]:not(:disabled)`)];
+	const { activeElement: current } = document;
+	const isNext = (control: HTMLElement) =>
+		control === current ||
+		(current !== null && (current.compareDocumentPosition(control) & Node.DOCUMENT_POSITION_FOLLOWING) !== 0);
+	const control = controls.find(isNext) ?? controls[0];
+	control?.click();
+	return control !== undefined;
+}
+
+/** Selects the row with the focus, or clears its selection. */
+function selectRow(): boolean {
+	const box = document.activeElement?.closest("tr")?.querySelector<HTMLElement>("input[type=checkbox]");
+	box?.click();
+	return box !== null && box !== undefined;
+}
+
+/** Moves the focus to the link or button of the next row. Returns false if the page should scroll instead. */
+function moveFocus(step: number): boolean {
+	const rows = [...document.querySelectorAll<HTMLElement>("[data-row]")];
+	const current = rows.indexOf(document.activeElement as HTMLElement);
+	if (current < 0 && step < 0) return false;
+	const next = rows[current + step];
+	next?.focus();
+	return next !== undefined;
+}
+
+/** Returns whether a field or a dialog has the focus. The editor for values is in a shadow root, which hides the event's real target. */
+function isTyping(event: KeyboardEvent): boolean {
+	const [target] = event.composedPath();
+	if (!(target instanceof HTMLElement)) return false;
+	// The arrow leads from the filter to its first row.
+	if (event.key === "ArrowDown" && target.matches("main input[type=search]")) return false;
+	return (
+		target.isContentEditable || target.closest("input:not([type=checkbox]), select, textarea, dialog, pre") !== null
+	);
+}
+
+export function openShortcuts(): void {
+	showDialog(<ShortcutsDialog actions={pageActions()} />);
+}
+
+function ShortcutsDialog({ actions }: { readonly actions: readonly PageAction[] }) {
+	const choose = ({ currentTarget }: { readonly currentTarget: HTMLInputElement }) => {
+		hasLetters.value = currentTarget.checked;
+		localStorage.setItem(name, currentTarget.checked ? "on" : "off");
+	};
+	const shortcuts: readonly (readonly [string, string])[] = [
+		...actions.map(({ keys, label }) => [keys, label] as const),
+		["Ctrl K", "Search, or choose an action"],
+		["/", "Filter the list"],
+		["j or ↓, k or ↑", "Next row, previous row"],
+		["Enter", "Open the row"],
+		["x", "Select the row"],
+		...sections.map(({ key, label }) => [`g ${key}`, label] as const),
+		["?", "Show these shortcuts"],
+	];
+	return (
+		<Dialog title="Keyboard shortcuts" isWide>
+			<dl class="shortcuts">
+				{shortcuts.map(([keys, effect]) => (
+					<div key={keys}>
+						<dt>
+							<kbd>{keys}</kbd>
+						</dt>
+						<dd>{effect}</dd>
+					</div>
+				))}
+			</dl>
+			<label class="choice">
+				<input type="checkbox" checked={hasLetters.value} onChange={choose} />
+				Use shortcuts that are a single character
+			</label>
+			<p class="actions">
+				<CloseButton>Close</CloseButton>
+			</p>
+		</Dialog>
+	);
+}

@@ -1,0 +1,55 @@
+import { useSignal } from "@preact/signals";
+import type { FunctionComponent } from "preact";
+import { useEffect } from "preact/hooks";
+import { retryMs } from "../api/live.ts";
+import { Skeleton, Title } from "../parts/page.tsx";
+import { type Section, sections } from "../sections.ts";
+
+const loaded = new Map<string, FunctionComponent>();
+
+async function load({ path, load: read }: Section): Promise<FunctionComponent> {
+	const page = loaded.get(path) ?? (await read());
+	loaded.set(path, page);
+	return page;
+}
+
+/** Loads the other sections while the browser is idle, so that they can be opened while the agent is away. */
+export function loadSectionsWhenIdle(): void {
+	const start = () => {
+		// A section that cannot be loaded now is loaded again when it is opened.
+		for (const section of sections) load(section).catch(() => {});
+	};
+	if ("requestIdleCallback" in globalThis) requestIdleCallback(start);
+	else setTimeout(start, retryMs);
+}
+
+/** Shows a section, and tries again until its files are there. */
+export function LazyPage({ section }: { readonly section: Section }) {
+	const page = useSignal<FunctionComponent | undefined>(loaded.get(section.path));
+	const attempt = useSignal(0);
+	useEffect(() => {
+		if (page.value !== undefined) return;
+		let retry: ReturnType<typeof setTimeout>;
+		load(section).then(
+			(found) => {
+				// A signal that holds a function must not call it.
+				page.value = found;
+			},
+			() => {
+				retry = setTimeout(() => {
+					attempt.value += 1;
+				}, retryMs);
+			},
+		);
+		return () => clearTimeout(retry);
+	}, [attempt.value]);
+	const Page = page.value;
+	if (Page !== undefined) return <Page />;
+	return (
+		<>
+			<Title text={section.label} />
+			{attempt.value > 0 && <p class="notice">The agent cannot be reached. The page opens when it is back.</p>}
+			<Skeleton />
+		</>
+	);
+}

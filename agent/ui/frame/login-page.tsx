@@ -1,0 +1,106 @@
+import { useSignal } from "@preact/signals";
+import { useEffect, useRef } from "preact/hooks";
+import { loginWish, readToken } from "../api/login.ts";
+import { messageOf, StatusError } from "../api/request.ts";
+import { isAnonymous, logIn } from "../api/token.ts";
+import { Command } from "../parts/copy.tsx";
+import { Icon, Logo } from "../parts/icon.tsx";
+import { Heading } from "../parts/page.tsx";
+import { place } from "../router.ts";
+
+/** Asks for a token, and says where to get one. */
+export function LoginPage() {
+	const decline = () => {
+		loginWish.value = "declined";
+	};
+	return (
+		<main class="login">
+			<header>
+				<Logo />
+				<Heading text="Log in to disco" tab="Log in" />
+				<p class="quiet">You need a token to see the state of {place.value.datacenter}.</p>
+			</header>
+			<div class="box">
+				<TokenForm />
+				<section>
+					<h2>Where do I get a token?</h2>
+					<p>On the machine that created the cluster, this command opens the page and logs you in.</p>
+					<Command text="disco ui" />
+					<p>
+						You can also paste the management token that <code>disco cluster init</code> printed, or ask an operator for
+						one.
+					</p>
+				</section>
+			</div>
+			<footer>
+				<p>Your browser sends the token only to this agent.</p>
+				<button type="button" class="plain small" onClick={decline}>
+					{isAnonymous() ? "Continue without a token" : "Keep the present token"}
+				</button>
+			</footer>
+		</main>
+	);
+}
+
+/** The token is sent as a header, and is never part of a URL. */
+function TokenForm() {
+	const secret = useRef<HTMLInputElement>(null);
+	const forever = useRef<HTMLInputElement>(null);
+	const isShown = useSignal(false);
+	const failure = useSignal("");
+	useEffect(() => secret.current?.focus(), []);
+	const submit = async (event: Event) => {
+		event.preventDefault();
+		const typed = secret.current?.value.trim() ?? "";
+		try {
+			await readToken(typed);
+			logIn(typed, forever.current?.checked === true);
+			loginWish.value = undefined;
+		} catch (error) {
+			// A token that was deleted or never existed is refused like one without the permission.
+			const isUnknown = error instanceof StatusError && error.status === 403;
+			failure.value = isUnknown ? "The servers do not know this token. It may have expired." : messageOf(error);
+		}
+	};
+	const show = () => {
+		isShown.value = !isShown.value;
+	};
+	return (
+		<form onSubmit={(event) => void submit(event)}>
+			<label for="token">
+				<b>Token</b>
+			</label>
+			<div class="field">
+				<Icon name="kv" />
+				<input
+					ref={secret}
+					id="token"
+					{...(isShown.value ? {} : ({ type: "password" } as const))}
+					autocomplete="off"
+					required
+				/>
+				<button
+					type="button"
+					class="plain square"
+					aria-label="Show the token"
+					aria-pressed={isShown.value}
+					onClick={show}
+				>
+					<Icon name="eye" />
+				</button>
+			</div>
+			{failure.value !== "" && (
+				<p class="notice critical" role="alert">
+					{failure.value}
+				</p>
+			)}
+			<label class="choice">
+				<input ref={forever} type="checkbox" />
+				Stay logged in after this tab is closed
+			</label>
+			<button type="submit" class="primary">
+				Log in
+			</button>
+		</form>
+	);
+}

@@ -1,0 +1,99 @@
+import type { TargetedMouseEvent } from "preact";
+import { interruption } from "../api/live.ts";
+import { openLogin, tokenName } from "../api/login.ts";
+import { lost, routes, services } from "../api/situation.ts";
+import { isAnonymous, logOut } from "../api/token.ts";
+import { Icon } from "../parts/icon.tsx";
+import { Menu } from "../parts/menu.tsx";
+import { StateIcon } from "../parts/state.tsx";
+import { linkTo, place } from "../router.ts";
+import { type Section, sections } from "../sections.ts";
+import { settings } from "../settings.ts";
+import { countOf } from "../situation.ts";
+import { openShortcuts } from "./keyboard.tsx";
+import { ThemeChoice } from "./theme.tsx";
+
+/** The pages in groups. In narrow windows it is a menu. */
+export function Navigation() {
+	const current = place.value.section || "overview";
+	const links = (group: Section["group"]) => (
+		<ul aria-label={group || undefined}>
+			{sections
+				.filter((each) => each.group === group)
+				.map(({ path, label }) => (
+					<li key={path}>
+						<a href={linkTo(path)} aria-current={path === current ? "page" : undefined} onClick={closeMenu}>
+							<Icon name={path} />
+							{label}
+							<Count path={path} />
+						</a>
+					</li>
+				))}
+		</ul>
+	);
+	return (
+		<nav class="pages" id="pages" popover="auto" aria-label="Pages">
+			{links("")}
+			{(["Traffic", "Data", "System"] as const).map((group) => (
+				<div key={group}>
+					<p class="group">{group}</p>
+					{links(group)}
+				</div>
+			))}
+			<details open={sections.some(({ path, group }) => path === current && group === "More")}>
+				<summary>
+					<Icon name="right" />
+					More
+				</summary>
+				{links("More")}
+			</details>
+			{settings.readOnly !== "" && <p class="group">{settings.readOnly}</p>}
+			<Agent />
+		</nav>
+	);
+}
+
+function closeMenu({ currentTarget }: TargetedMouseEvent<HTMLElement>): void {
+	currentTarget.closest("nav")?.togglePopover(false);
+}
+
+/** The number of a page's entries that are down. */
+function Count({ path }: { readonly path: string }) {
+	const rows = path === "routes" ? routes.value : path === "services" ? services.value : [];
+	const number = path === "cluster" ? lost.value.length : countOf(rows, "critical");
+	if (number === 0) return null;
+	return (
+		<span class="count critical">
+			<StateIcon state="critical" isSilent /> {number}
+			<span class="hidden"> down</span>
+		</span>
+	);
+}
+
+/** The connection, who is logged in, and the settings. */
+function Agent() {
+	const failure = interruption.value;
+	const live = settings.node === "" ? "Live" : `Live from ${settings.node}`;
+	return (
+		<div class="agent">
+			<StateIcon state={failure === undefined ? "passing" : "critical"} isSilent />
+			<p role="status">
+				<b>{failure === undefined ? live : failure.status === 0 ? "Not connected" : "Not live"}</b>
+				<span class="quiet">
+					{!settings.acls ? `disco ${settings.version}` : isAnonymous() ? "Not logged in" : tokenName.value}
+				</span>
+			</p>
+			<Menu text={<Icon name="settings" />} label="Settings" class="plain square">
+				<ThemeChoice />
+				<button type="button" onClick={openShortcuts}>
+					Keyboard shortcuts
+				</button>
+				{settings.acls && (
+					<button type="button" onClick={isAnonymous() ? openLogin : logOut}>
+						{isAnonymous() ? "Log in" : "Log out"}
+					</button>
+				)}
+			</Menu>
+		</div>
+	);
+}

@@ -1,0 +1,175 @@
+import { useSignal } from "@preact/signals";
+import { useEffect, useRef } from "preact/hooks";
+import type { SearchResults } from "../../../lib/api/index.ts";
+import { messageOf } from "../api/request.ts";
+import { search } from "../api/search.ts";
+import { Dialog, showDialog } from "../parts/dialog.tsx";
+import { linkTo, open } from "../router.ts";
+import { sections } from "../sections.ts";
+import { type PageAction, pageActions } from "./page-actions.ts";
+
+interface Match {
+	readonly kind: string;
+	readonly text: string;
+	readonly detail?: string;
+	/** The URL to open, or what else to do. */
+	readonly target: string | (() => void);
+}
+
+/** Time without typing after which the agent is asked. */
+const typingMs = 100;
+
+export function openSearch(): void {
+	// Text in another dialog must not be lost.
+	if (document.querySelector("dialog[open]") === null) showDialog(<SearchDialog actions={pageActions()} />);
+}
+
+/** Finds objects of all kinds, pages, and the actions of the current page. It follows the ARIA pattern of a combobox. */
+function SearchDialog({ actions }: { readonly actions: readonly PageAction[] }) {
+	const text = useSignal("");
+	const found = useSignal<{ readonly text: string; readonly matches: readonly Match[]; readonly failure?: string }>({
+		text: "",
+		matches: [],
+	});
+	const position = useSignal(0);
+	/** Enter was pressed before the answer was there. */
+	const opensFirst = useRef(false);
+	const input = useRef<HTMLInputElement>(null);
+	const wanted = text.value.trim();
+	const isCurrent = wanted === found.value.text;
+	const matches = [...found.value.matches, ...ownMatches(wanted, actions)];
+
+	const choose = (match: Match | undefined) => {
+		if (match === undefined) return;
+		input.current?.closest("dialog")?.close();
+		if (typeof match.target === "string") open(match.target);
+		else match.target();
+	};
+	useEffect(() => {
+		if (wanted === "") {
+			found.value = { text: "", matches: [] };
+			return;
+		}
+		const ended = new AbortController();
+		const timer = setTimeout(async () => {
+			try {
+				found.value = { text: wanted, matches: matchesOf(await search(wanted, ended.signal)) };
+			} catch (error) {
+				if (ended.signal.aborted) return;
+				found.value = { text: wanted, matches: [], failure: messageOf(error) };
+			}
+			if (opensFirst.current) choose([...found.value.matches, ...ownMatches(wanted, actions)][0]);
+			opensFirst.current = false;
+		}, typingMs);
+		return () => {
+			clearTimeout(timer);
+			ended.abort();
+		};
+	}, [wanted]);
+
+	const press = (event: KeyboardEvent) => {
+		const step = { ArrowDown: 1, ArrowUp: -1 }[event.key];
+		if (step !== undefined) position.value = (position.value + step + matches.length) % (matches.length || 1);
+		else if (event.key !== "Enter") return;
+		else if (isCurrent) choose(matches[position.value]);
+		else opensFirst.current = true;
+		event.preventDefault();
+	};
+	return (
+		<Dialog title="Search" isWide>
+			<input
+				ref={input}
+				role="combobox"
+				aria-label="Service, node, key, address or action"
+				placeholder="Service, node, key, address or action"
+				aria-expanded={matches.length > 0}
+				aria-controls="matches"
+				aria-activedescendant={matches.length > 0 ? `match-${position.value}` : undefined}
+				autocomplete="off"
+				spellcheck={false}
+				value={text.value}
+				onInput={({ currentTarget }) => {
+					text.value = currentTarget.value;
+					position.value = 0;
+				}}
+				onKeyDown={press}
+			/>
+			<MatchList matches={matches} position={position.value} choose={choose} />
+			<p class="quiet" role="status">
+				{isCurrent && (found.value.failure ?? (matches.length === 0 && "Nothing matches."))}
+			</p>
+		</Dialog>
+	);
+}
+
+interface MatchListProps {
+	readonly matches: readonly Match[];
+	readonly position: number;
+	readonly choose: (match: Match) => void;
+}
+
+function MatchList({ matches, position, choose }: MatchListProps) {
+	const list = useRef<HTMLDivElement>(null);
+	useEffect(() => {
+		list.current?.querySelector("[aria-selected=true]")?.scrollIntoView({ block: "nearest" });
+	}, [position]);
+	return (
+		<div ref={list} id="matches" role="listbox" aria-label="Matches" class="matches">
+			{matches.map((match, number) => (
+				// The field keeps the focus, and its keys choose a match. Clicks are for the mouse.
+				// biome-ignore lint/a11y/useFocusableInteractive lint/a11y/useKeyWithClickEvents: see above
+				<div
+					key={`${match.kind}/${match.text}/${match.detail}`}
+					id={`match-${number}`}
+					role="option"
+					aria-selected={number === position}
+					onClick={() => choose(match)}
+				>
+					<span class="quiet">{match.kind}</span> <span>{match.text}</span> <span class="quiet">{match.detail}</span>
+				</div>
+			))}
+		</div>
+	);
+}
+
+/** Returns the pages and actions whose names contain the text. */
+function ownMatches(text: string, actions: readonly PageAction[]): readonly Match[] {
+	const all: readonly Match[] = [
+		...actions.map(({ keys, label, control }) => ({
+			kind: "Action",
+			text: label,
+			detail: keys,
+			target: () => control.click(),
+		})),
+		...sections.map(({ path, label, key }) => ({
+			kind: "Page",
+			text: label,
+			detail: `g ${key}`,
+			target: linkTo(path),
+		})),
+	];
+	return all.filter((match) => match.text.toLowerCase().includes(text.toLowerCase()));
+}
+
+function matchesOf(results: SearchResults): readonly Match[] {
+	const { Services, Nodes, Instances, Keys, Sessions, Queries } = results;
+	const all: readonly (Match & { readonly section: string })[] = [
+		...Services.map(({ Name }) => matchOf("Service", Name, "", "services", Name)),
+		...Nodes.map(({ Node, Address }) => matchOf("Node", Node, Address, "nodes", Node)),
+		...Instances.map(({ ID, Service, Node, Address }) => ({
+			...matchOf("Instance", ID, `${Address} on ${Node}`, "services", Service),
+			target: `${linkTo("services", Service)}?filter=${encodeURIComponent(ID)}`,
+		})),
+		...Keys.map((key) => matchOf("Key", key, "", "kv", key.split("/"))),
+		...Queries.map(({ ID, Name }) => matchOf("Query", Name || ID, "", "queries", ID)),
+		...Sessions.map(({ ID, Name, Node }) => ({
+			...matchOf("Session", Name || ID, `${ID.slice(0, 8)} on ${Node}`, "locks", []),
+			target: `${linkTo("locks")}?filter=${encodeURIComponent(ID)}`,
+		})),
+	];
+	return all.filter(({ section }) => sections.some(({ path }) => path === section));
+}
+
+function matchOf(kind: string, text: string, detail: string, section: string, path: string | readonly string[]) {
+	return { kind, text, detail, section, target: linkTo(section, path) };
+}

@@ -1,0 +1,54 @@
+import { isMaintenanceCheck, type TimelineEntry } from "../../../../lib/api/index.ts";
+import { lost } from "../../api/situation.ts";
+import { nameOfCheck } from "../../parts/checks.tsx";
+import { clock } from "../../parts/time.tsx";
+import { isRemovalOf } from "../../situation.ts";
+import { count } from "../../words.ts";
+import type { Group } from "./change-list.ts";
+
+const statusWords: Readonly<Record<string, string>> = { passing: "Healthy", warning: "Warning", critical: "Down" };
+
+const wordOf = (status: TimelineEntry["After"]) => statusWords[status ?? ""] ?? status;
+
+const isLoss = (entry: TimelineEntry) => lost.value.some((server) => isRemovalOf(server, entry));
+
+/** Says what happened, without the values of keys: `Healthy → down`, `Maintenance started`, `Created`. */
+export function describeChange(group: Group): string {
+	const [entry] = group;
+	const {
+		Kind: kind,
+		CheckID: check = "",
+		CheckName: name = "",
+		Before: before,
+		After: after,
+		Changes: changes,
+	} = entry;
+	const [isNew, isGone] = [before === undefined, after === undefined];
+	if (entry.FirstTime !== undefined) {
+		const present = isGone ? ", now gone" : kind === "check" ? `, now ${wordOf(after)?.toLowerCase()}` : "";
+		return `Changed ${changes} times since ${clock(entry.FirstTime)}${present}`;
+	}
+	switch (kind) {
+		case "key":
+			return `${isGone ? "Deleted" : isNew ? "Created" : "Changed"}${changes === undefined ? "" : ` ${count(changes, "key")}`}`;
+		case "lock":
+			return isGone ? "Released" : "Acquired";
+		case "session":
+			return isGone ? `Session ${before} ended` : `Session ${after} began`;
+		case "leader":
+			return isNew ? "Became the leader" : `Became the leader after ${before}`;
+		case "check": {
+			if (isMaintenanceCheck(check)) return isGone ? "Maintenance ended" : "Maintenance started";
+			const title = `Check “${nameOfCheck({ CheckID: check, Name: name })}”`;
+			if (isGone) return `${title} removed`;
+			return `${isNew ? `${title} added:` : `${wordOf(before)} →`} ${wordOf(after)?.toLowerCase()}`;
+		}
+		case "service":
+		case "node":
+			if (isGone && isLoss(entry))
+				return kind === "node" ? "Stopped answering, and was removed" : `Lost with ${entry.Node}`;
+			if (isGone) return kind === "node" ? "Left the catalog" : "Deregistered";
+			if (!isNew) return group.length === 1 ? `${before} → ${after}` : "Registered again with changes";
+			return group.length === 1 ? `Registered at ${after}` : "Registered";
+	}
+}

@@ -1,0 +1,27 @@
+import { type DashboardSubject, dashboardUrl } from "../dashboards.ts";
+import { Icon } from "../parts/icon.tsx";
+import { place } from "../router.ts";
+import { settings } from "../settings.ts";
+
+interface DashboardLinkProps extends Omit<DashboardSubject, "Datacenter"> {
+	readonly kind: keyof typeof settings.dashboards;
+}
+
+/** A link to the user's dashboard, if the agent's configuration has one for this kind of object. */
+export function DashboardLink({ kind, ...subject }: DashboardLinkProps) {
+	const url = dashboardUrl(settings.dashboards[kind], { Datacenter: place.value.datacenter, ...subject });
+	if (url === undefined) return null;
+	const isInRow = kind === "instance";
+	return (
+		<a
+			class={isInRow ? "button small" : "button"}
+			href={url}
+			target="_blank"
+			rel="noreferrer"
+			aria-keyshortcuts={isInRow ? undefined : "o"}
+		>
+			Dashboard
+			<Icon name="out" />
+		</a>
+	);
+}

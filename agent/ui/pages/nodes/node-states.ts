@@ -1,0 +1,36 @@
+import type { BriefNodeSummary } from "../../../../lib/api/index.ts";
+import type { State } from "../../health.ts";
+import type { Lost } from "../../situation.ts";
+
+export interface NodeState {
+	readonly name: string;
+	readonly address: string;
+	readonly state: State;
+	readonly reason: string;
+	readonly changedAt: number | undefined;
+	readonly isLost: boolean;
+	/** Undefined for a lost server that has left the catalog. */
+	readonly summary?: BriefNodeSummary;
+}
+
+/** Returns the nodes of the catalog and the lost servers. */
+export function nodesOf(summaries: readonly BriefNodeSummary[], lost: readonly Lost[]): readonly NodeState[] {
+	const present = summaries.map((summary): NodeState => {
+		const { Node: name, Address: address, Status: state, Reason: reason, ChangedAt: changed } = summary;
+		const changedAt = changed === undefined ? undefined : Date.parse(changed);
+		return { name, address, state, reason, changedAt, summary, isLost: lost.some((server) => server.name === name) };
+	});
+	const removed = lost
+		.filter((server) => !present.some(({ name }) => name === server.name))
+		.map(
+			({ name, address, sinceMs }): NodeState => ({
+				name,
+				address: address.replace(/:\d+$/, ""),
+				state: "critical",
+				reason: "Stopped answering",
+				changedAt: sinceMs,
+				isLost: true,
+			}),
+		);
+	return [...present, ...removed];
+}

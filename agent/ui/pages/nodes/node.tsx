@@ -1,0 +1,178 @@
+import { useRef } from "preact/hooks";
+import { severity } from "../../../../lib/api/index.ts";
+import { type BriefNode, useNode, useWholeChecks } from "../../api/catalog.ts";
+import { isServer, programOf, useMembers } from "../../api/members.ts";
+import { lost } from "../../api/situation.ts";
+import { stateOfCheck, stateOfInstance, stateOfNode } from "../../health.ts";
+import { type Check, nameOfCheck, Outputs, reasonOf, worstFirst } from "../../parts/checks.tsx";
+import { Facts, pairsOf, tagsOf } from "../../parts/facts.tsx";
+import { NodeActions } from "../../parts/node-actions.tsx";
+import { Loaded, Section, Title } from "../../parts/page.tsx";
+import { Badge, Reason, stateWords } from "../../parts/state.tsx";
+import { Name, Table } from "../../parts/table.tsx";
+import { JsonButton } from "../../parts/text-dialog.tsx";
+import { clock } from "../../parts/time.tsx";
+import { Bars, Legend, Present, spansOfChecks, TimeAxis, TimeChoice, useBars } from "../../parts/timeline-bars.tsx";
+import { UsedBy } from "../../parts/used-by.tsx";
+import { linkTo } from "../../router.ts";
+import { serversService } from "../../situation.ts";
+import { shortId } from "../../words.ts";
+import { LostServerCard } from "../cluster/lost-servers.tsx";
+import { DashboardLink } from "../dashboard-link.tsx";
+import { useRoundTrips } from "./round-trips.ts";
+import { Sessions } from "./sessions.tsx";
+
+/** What runs on the node, and can it be reached? */
+export function NodePage({ name }: { readonly name: string }) {
+	const live = useNode(name).value;
+	const { value: node } = live;
+	const last = useRef<{ readonly node: BriefNode; readonly removedAt?: Date } | undefined>(undefined);
+	if (node) last.current = { node };
+	else if (node === null && last.current !== undefined) last.current = { removedAt: new Date(), ...last.current };
+	const { node: shown, removedAt } = last.current ?? {};
+	const server = lost.value.find((each) => each.name === name);
+	const badge = server ? (
+		<Badge state="critical" text="Lost" />
+	) : (
+		node && <Badge state={stateOfNode(checksOf(node, ""))} />
+	);
+	return (
+		<>
+			<Title text={name} before={<a href={linkTo("nodes")}>Nodes</a>} badge={badge}>
+				{shown && <JsonButton name={name} value={{ ...shown, Services: undefined, Checks: checksOf(shown, "") }} />}
+				{shown && <DashboardLink kind="node" Node={{ Name: name, Meta: shown.Meta }} />}
+				{node && <NodeActions node={node} />}
+			</Title>
+			{server && <LostServerCard server={server} />}
+			<Loaded live={live}>
+				{() => (
+					<>
+						{removedAt !== undefined && (
+							<p class="notice">
+								This node left the catalog at {clock(removedAt)}. The page shows what was here before.
+							</p>
+						)}
+						{shown ? (
+							<Details node={shown} />
+						) : (
+							!server && <p class="empty">This node does not exist. It appears here when it joins.</p>
+						)}
+					</>
+				)}
+			</Loaded>
+		</>
+	);
+}
+
+function Details({ node }: { readonly node: BriefNode }) {
+	const { Node: name } = node;
+	useBars("node", name, node.Checks);
+	const checks = worstFirst(useWholeChecks(name, "", checksOf(node, "")));
+	const member = useMembers(name)?.get(name);
+	// Agents add the version of Consul's API, which is not their own.
+	const meta = pairsOf(node.Meta).filter((pair) => !pair.startsWith("consul-version="));
+	return (
+		<>
+			<Facts
+				facts={{
+					Address: <code>{node.Address}</code>,
+					Role: member && (isServer(member) ? "Server" : "Client"),
+					Version: programOf(member),
+					"Round trip": useRoundTrips(name),
+					Metadata: tagsOf(meta, linkTo("nodes")),
+				}}
+			/>
+			<Section title="Checks" actions={<TimeChoice />}>
+				{checks.length === 0 ? (
+					<p class="empty">This node has no checks of its own.</p>
+				) : (
+					<Checks node={name} checks={checks} />
+				)}
+			</Section>
+			<Section title="Instances">
+				<Instances node={node} />
+			</Section>
+			<Section title="Used by">
+				<UsedBy of={{ node: name }} />
+			</Section>
+			<Sessions node={name} />
+		</>
+	);
+}
+
+const history = { label: "History", head: <TimeAxis />, width: 253, class: "beside" };
+
+function Checks({ node, checks }: { readonly node: string; readonly checks: readonly Check[] }) {
+	const spans = (check: Check) =>
+		spansOfChecks([check], ({ Node, CheckID }) => Node === node && CheckID === check.CheckID);
+	return (
+		<Table
+			label="Checks"
+			class="compact"
+			rows={checks}
+			keyOf={({ CheckID: id }) => id}
+			nameOf={nameOfCheck}
+			details={(check) => (
+				<div class="check">
+					<Outputs checks={[check]} />
+				</div>
+			)}
+			columns={[
+				{ label: "Check", width: 340, cell: (check) => <Name text={nameOfCheck(check)} state={stateOfCheck(check)} /> },
+				{ ...history, cell: (check) => <Bars spans={spans(check)} /> },
+				{
+					label: "State",
+					class: "below apart quiet",
+					cell: (check) => <Present state={stateOfCheck(check)} checks={[check]} spans={spans(check)} />,
+				},
+			]}
+		>
+			<Legend />
+		</Table>
+	);
+}
+
+function Instances({ node }: { readonly node: BriefNode }) {
+	const { Node: name } = node;
+	const rows = node.Services.filter(({ Service }) => Service !== serversService)
+		.map((service) => {
+			const checks = checksOf(node, "", service.ID);
+			return { ...service, checks, state: stateOfInstance(checks) };
+		})
+		.sort((a, b) => severity[a.state] - severity[b.state]);
+	if (rows.length === 0) return <p class="empty">No services run on this node.</p>;
+	return (
+		<Table
+			label={`Instances on ${name}`}
+			class="compact"
+			rows={rows}
+			keyOf={({ ID }) => ID}
+			columns={[
+				{
+					label: "Instance",
+					width: 170,
+					cell: ({ ID, Service, state }) => (
+						<Name text={shortId(ID, name)} state={state} href={linkTo("services", [Service, "instances", name, ID])} />
+					),
+				},
+				{ label: "Service", width: 110, cell: ({ Service }) => <a href={linkTo("services", Service)}>{Service}</a> },
+				{ label: "Port", width: 60, class: "quiet", cell: ({ Port }) => <code>{Port || ""}</code> },
+				{
+					...history,
+					cell: ({ ID, checks }) => <Bars spans={spansOfChecks(checks, ({ ServiceID = ID }) => ServiceID === ID)} />,
+				},
+				{
+					label: "State",
+					class: "below apart quiet",
+					cell: ({ state, checks }) =>
+						reasonOf(checks) === "" ? stateWords[state] : <Reason state={state} text={reasonOf(checks)} />,
+				},
+			]}
+		/>
+	);
+}
+
+/** Returns the checks of the instances with these IDs. An empty ID stands for the node's own checks, which concern all its instances. */
+function checksOf({ Checks: checks }: BriefNode, ...serviceIds: readonly string[]) {
+	return checks.filter(({ ServiceID: id }) => serviceIds.includes(id));
+}

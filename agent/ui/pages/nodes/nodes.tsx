@@ -1,0 +1,89 @@
+import { useNodes } from "../../api/catalog.ts";
+import { isServer, programOf, useMembers } from "../../api/members.ts";
+import { lost } from "../../api/situation.ts";
+import { CopyJson } from "../../parts/copy.tsx";
+import { pairsOf } from "../../parts/facts.tsx";
+import { FilterBar } from "../../parts/filter.tsx";
+import { List } from "../../parts/list.tsx";
+import { SelectedNodesActions } from "../../parts/node-actions.tsx";
+import { Loaded, Title } from "../../parts/page.tsx";
+import { Ink, Reason, stateWords } from "../../parts/state.tsx";
+import { Name } from "../../parts/table.tsx";
+import { Time } from "../../parts/time.tsx";
+import { linkTo } from "../../router.ts";
+import { summaryOf } from "../summary.ts";
+import { type NodeState, nodesOf } from "./node-states.ts";
+
+/** Which machines exist, and can they be reached? */
+export function NodesPage() {
+	const live = useNodes().value;
+	const nodes = nodesOf(live.value ?? [], lost.value);
+	return (
+		<>
+			<Title text="Nodes" about={live.value && summaryOf(nodes, "node")}>
+				<FilterBar label="Filter by name, address or metadata" rows={nodes} hasTimes />
+			</Title>
+			<Loaded live={live}>{() => nodes.length > 0 && <Nodes nodes={nodes} />}</Loaded>
+		</>
+	);
+}
+
+function Nodes({ nodes }: { readonly nodes: readonly NodeState[] }) {
+	const members = useMembers(nodes.length);
+	const rows = nodes.map((node) => {
+		const { name, address, summary, isLost } = node;
+		const member = members?.get(name);
+		const texts = [[name, address, ...pairsOf(summary?.Meta)].join("\n").toLowerCase()];
+		// The servers' own service does not count.
+		const services = summary && Math.max(0, summary.ServiceCount - Number(isServer(member)));
+		return { ...node, texts, services, program: programOf(member), kind: isLost || isServer(member) ? "server" : "" };
+	});
+	return (
+		<List
+			label="Nodes"
+			rows={rows}
+			keyOf={({ name }) => name}
+			actions={(selected) => {
+				const summaries = selected.flatMap(({ summary }) => summary ?? []);
+				return (
+					<>
+						<SelectedNodesActions nodes={summaries} />
+						<CopyJson value={() => summaries} />
+					</>
+				);
+			}}
+			columns={[
+				{
+					label: "Node",
+					width: "20%",
+					cell: ({ name, state, kind }) => <Name text={name} state={state} kind={kind} href={linkTo("nodes", name)} />,
+				},
+				{
+					label: "State",
+					width: 124,
+					class: "beside",
+					cell: ({ state, isLost }) => <Ink state={state} text={isLost ? "Lost" : stateWords[state]} />,
+				},
+				{
+					label: "Cause",
+					class: "below",
+					cell: ({ state, reason, address }) =>
+						reason === "" ? <code class="narrow quiet">{address}</code> : <Reason state={state} text={reason} />,
+				},
+				{ label: "Address", width: 136, class: "quiet", cell: ({ address }) => <code title={address}>{address}</code> },
+				{
+					label: "Instances",
+					width: 112,
+					cell: ({ services = 0, summary }) =>
+						summary?.ServicesCritical ? (
+							<Ink state="critical" text={`${Math.min(summary.ServicesCritical, services)} of ${services} down`} />
+						) : (
+							summary && services
+						),
+				},
+				{ label: "Version", width: 112, class: "quiet", cell: ({ program }) => program },
+				{ label: "Since", width: 80, class: "end", cell: ({ changedAt }) => <Time at={changedAt} isAge /> },
+			]}
+		/>
+	);
+}

@@ -1,0 +1,33 @@
+import { type NodeCoordinate, roundTripSeconds } from "../../../../lib/api/index.ts";
+import { useRead } from "../../api/live.ts";
+import { ask } from "../../api/request.ts";
+
+interface RoundTrip {
+	readonly node: string;
+	readonly ms: number;
+}
+
+/** Returns the estimated round-trip times from a node to the others, in words. Agents measure them a few minutes after they have joined. */
+export function useRoundTrips(node: string): string {
+	const read = useRead((signal) => ask<readonly NodeCoordinate[]>("v1/coordinate/nodes", signal), [node]);
+	const all = roundTripsFrom(node, read?.value ?? []);
+	const ends = all.length > 2 ? all.toSpliced(1, all.length - 2) : all;
+	const texts = ends.map((each) => `${written(each.ms)} to ${each.node}`);
+	const median = all[Math.floor(all.length / 2)];
+	return [...texts, ...(median && all.length > 2 ? [`median ${written(median.ms)}`] : [])].join(", ");
+}
+
+function written(ms: number): string {
+	return `${ms.toFixed(ms < 10 ? 2 : 0)} ms`;
+}
+
+/** Returns the other nodes with comparable coordinates, nearest first. */
+function roundTripsFrom(name: string, coordinates: readonly NodeCoordinate[]): readonly RoundTrip[] {
+	const own = coordinates.filter(({ Node }) => Node === name);
+	return coordinates
+		.flatMap(({ Node: node, Segment: segment, Coord: place }) => {
+			const from = own.find((each) => each.Segment === segment);
+			return from === undefined || node === name ? [] : [{ node, ms: roundTripSeconds(from.Coord, place) * 1000 }];
+		})
+		.sort((a, b) => a.ms - b.ms);
+}

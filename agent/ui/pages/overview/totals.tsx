@@ -1,0 +1,85 @@
+import { balancers, rates, routes, services, trafficOf } from "../../api/situation.ts";
+import type { State } from "../../health.ts";
+import { StateIcon } from "../../parts/state.tsx";
+import { linkTo } from "../../router.ts";
+import { countOf } from "../../situation.ts";
+import { count } from "../../words.ts";
+import { errorShare, rate } from "../routes/traffic.ts";
+
+type States = readonly { readonly state: State }[];
+
+/** Large numbers. Routes and traffic appear only if a balancer reports them. */
+export function Totals({ nodes }: { readonly nodes: States }) {
+	const instances = services.value.reduce((sum, { summary }) => sum + (summary?.InstanceCount ?? 0), 0);
+	const hasBalancers = balancers.value.length > 0;
+	return (
+		<div class="box totals">
+			<Total label="Services" rows={services.value} note={count(instances, "instance")} />
+			{hasBalancers && <Total label="Routes" rows={routes.value} note={count(balancers.value.length, "balancer")} />}
+			<Total label="Nodes" rows={nodes} note="None is down" />
+			{hasBalancers && <Traffic />}
+		</div>
+	);
+}
+
+const problemWords = [
+	["critical", "down"],
+	["warning", "degraded"],
+	["maintenance", "in maintenance"],
+] as const;
+
+/** `note` is shown if no row has a problem. */
+function Total({ label, rows, note }: { readonly label: string; readonly rows: States; readonly note: string }) {
+	const problems = problemWords
+		.map(([state, word]) => ({ state, word, number: countOf(rows, state) }))
+		.filter(({ number }) => number > 0);
+	const healthy = problems.reduce((rest, { number }) => rest - number, rows.length);
+	return (
+		<a href={linkTo(label.toLowerCase())}>
+			<b>{label}</b>
+			<span class="figure">
+				<b>{healthy.toLocaleString("en")}</b> of {rows.length.toLocaleString("en")} healthy
+			</span>
+			<span class="meter">
+				{[...problems, { state: "passing", number: healthy }].map(
+					({ state, number }) => number > 0 && <i key={state} class={state} style={{ flexGrow: number }} />,
+				)}
+			</span>
+			<span class="parts">
+				{problems.length === 0 && (rows.length > 0 ? note : "None is known")}
+				{problems.map(({ state, word, number }) => (
+					<span key={state}>
+						<StateIcon state={state} isSilent />
+						{number} {word}
+					</span>
+				))}
+			</span>
+		</a>
+	);
+}
+
+/** The curve has the readings since the tab was opened, because the balancers report only the present rate. */
+function Traffic() {
+	const traffic = trafficOf(routes.value);
+	const samples = rates.value.length < 2 ? [traffic.RequestsPerSecond, traffic.RequestsPerSecond] : rates.value;
+	const top = Math.max(1, ...samples);
+	const points = samples.map((each, at) => `${(100 * at) / (samples.length - 1)} ${19 - (15 * each) / top}`).join("L");
+	return (
+		<a href={linkTo("routes")}>
+			<b>Traffic</b>
+			<span class="figure">
+				<b>{rate(traffic)}</b> req/s
+			</span>
+			<svg class="spark" viewBox="0 0 100 20" preserveAspectRatio="none" aria-hidden="true">
+				<path d={`M0 20L${points}L100 20z`} />
+				<path d={`M${points}`} />
+			</svg>
+			<span class="parts">
+				<span>
+					{traffic.ErrorsPerSecond > 0 && <StateIcon state="warning" isSilent />}
+					{errorShare(traffic)} fail
+				</span>
+			</span>
+		</a>
+	);
+}

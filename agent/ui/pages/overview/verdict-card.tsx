@@ -1,0 +1,104 @@
+import { findings, liveServers, lost, routes, services } from "../../api/situation.ts";
+import { Icon } from "../../parts/icon.tsx";
+import { Heading } from "../../parts/page.tsx";
+import { StateIcon } from "../../parts/state.tsx";
+import { age, clock } from "../../parts/time.tsx";
+import { linkTo } from "../../router.ts";
+import type { Lost } from "../../situation.ts";
+import type { Verdict } from "../../verdict.ts";
+import { count, some } from "../../words.ts";
+import { ReplaceButton } from "../cluster/lost-servers.tsx";
+import { roleOf } from "../cluster/servers.tsx";
+
+/** The heading of the Overview, what it means, and the servers. */
+export function VerdictCard({ verdict: { state, heading, short } }: { readonly verdict: Verdict }) {
+	const [first] = lost.value;
+	const { hasNoLeader } = findings.value;
+	return (
+		<div class={`verdict ${state}`}>
+			<div class="words">
+				<StateIcon state={state} isSilent />
+				<Heading text={heading} tab={`${short} · Overview`} />
+				{hasNoLeader ? (
+					<p>Nothing can be changed until more than half of the servers are alive. Start the failed ones again.</p>
+				) : first !== undefined ? (
+					<Loss first={first} />
+				) : (
+					<p>{explanationOf(state)}</p>
+				)}
+			</div>
+			{liveServers.value.failure === undefined && <ServerTiles />}
+		</div>
+	);
+}
+
+function explanationOf(state: Verdict["state"]): string {
+	if (state === "none") return "No problem was found in what this page could read, but the rest may have some.";
+	const tolerance = liveServers.value.value?.FailureTolerance;
+	const servers =
+		tolerance === undefined
+			? ""
+			: tolerance === 0
+				? "The cluster stops if a server fails."
+				: `${count(tolerance, "server")} may fail without harm.`;
+	if (state !== "passing") return `The list below names the causes, worst first. ${servers}`;
+	if (services.value.length === 0) return `No service is registered yet. ${servers}`;
+	const routeCount = routes.value.length === 0 ? "" : ` and ${count(routes.value.length, "route")}`;
+	return `Nothing fails among ${count(services.value.length, "service")}${routeCount}. ${servers}`;
+}
+
+function Loss({ first: { name, sinceMs } }: { readonly first: Lost }) {
+	const instances = lost.value.reduce((sum, server) => sum + server.instances, 0);
+	const them = lost.value.length === 1 ? "it" : "them";
+	return (
+		<>
+			<p>
+				<b>{some(lost.value.map((server) => server.name))}</b> stopped answering{sinceMs > 0 && ` ${age(sinceMs)} ago`}
+				{instances > 0 && `, with ${count(instances, "instance")} on ${them}`}. The cluster still works
+				{liveServers.value.value?.FailureTolerance === 0 && (
+					<>
+						, but <b>it stops if another server fails</b>
+					</>
+				)}
+				. Start {them} again, or replace {them}.
+			</p>
+			<div class="actions">
+				<a class="button primary" href={linkTo("nodes", name)}>
+					Open {name}
+				</a>
+				<ReplaceButton name={name} />
+			</div>
+		</>
+	);
+}
+
+function ServerTiles() {
+	const present = Object.values(liveServers.value.value?.Servers ?? {})
+		.filter(({ Name }) => !lost.value.some(({ name }) => name === Name))
+		.map(
+			(server) => ({ name: server.Name, text: roleOf(server), state: server.Healthy ? "passing" : "warning" }) as const,
+		);
+	const missing = lost.value.map(
+		({ name, sinceMs }) => ({ name, text: `Lost at ${clock(sinceMs)}`, state: "critical" }) as const,
+	);
+	return (
+		<ul class="servers" aria-label="Servers">
+			{[...present, ...missing]
+				.sort((a, b) => (a.name < b.name ? -1 : 1))
+				.map(({ name, text, state }) => (
+					<li key={name} class={state}>
+						<a href={linkTo("nodes", name)} title={name}>
+							<Icon name={state === "critical" ? "lost" : "nodes"} />
+							<b class="tail">
+								<bdi dir="ltr">{name}</bdi>
+							</b>
+							<span>
+								<StateIcon state={state} />
+								{text}
+							</span>
+						</a>
+					</li>
+				))}
+		</ul>
+	);
+}

@@ -1,0 +1,149 @@
+import type { ComponentChildren } from "preact";
+import type { RouteInstanceReport } from "../../../../lib/api/index.ts";
+import { certificateText, type MergedRoute } from "../../../../lib/routes/merge.ts";
+import { causeOf } from "../../cause.ts";
+import { Icon, type IconName } from "../../parts/icon.tsx";
+import { StateIcon } from "../../parts/state.tsx";
+import { linkTo } from "../../router.ts";
+import { routeStates } from "../../situation.ts";
+import { capitalized, count, shortId } from "../../words.ts";
+import { errorShare, rate } from "./traffic.ts";
+
+const instancesMax = 12;
+/** The height of an instance and the gap below it, as in the style sheet, so that the lines need no measuring. */
+const [targetPx, gapPx] = [32, 4];
+
+const sources = { file: "File", local: "Local CA", acme: "ACME", "": "" } as const;
+
+const serves = ({ State, Reachable }: RouteInstanceReport) => State === "ready" && Reachable !== false;
+
+/** The way of a request: from the domain through the balancers to the instances. `reason` is why a check of the service fails. */
+export function Path({ route, reason }: { readonly route: MergedRoute; readonly reason: string }) {
+	const { Address, Service, Certificate, Options, Balancers, Instances, Problems, Traffic } = route;
+	const hidden = Instances.toSorted((a, b) => Number(serves(b)) - Number(serves(a)) || (a.ID < b.ID ? -1 : 1));
+	// Failing instances are last, and are always shown.
+	const shown = hidden.splice(-instancesMax);
+	const height = Math.max(0, shown.length * (targetPx + gapPx) - gapPx);
+	// With several failing instances, it is not known to which one the reason belongs.
+	const { code, lead } = causeOf(Instances.filter(({ State }) => State === "critical").length === 1 ? reason : "");
+	const failure = `${code} ${lead.replace(/[:,]$/, "")}`.trim() || "Check fails";
+	const validity = certificateText(route, Date.now());
+	const others = Problems.filter((problem) => !shown.some(({ ID }) => problem.startsWith(`${ID}: its check`)));
+	return (
+		<div class="path">
+			<Stop title="Domain" icon="routes" name={Address || "No address"}>
+				<Line name="Certificate">
+					{Certificate?.Source ? `${sources[Certificate.Source]}, ${validity}` : capitalized(validity) || "Not needed"}
+				</Line>
+				{Options.map((option) => (
+					<Line key={option} name="Option">
+						{option}
+					</Line>
+				))}
+			</Stop>
+			<div class="wire">
+				<span>{rate(Traffic)}/s</span>
+			</div>
+			<Stop title="Balancers" icon="balancer" name={count(Balancers.length, "balancer")}>
+				{Balancers.map(({ Host, State, Traffic: own }) => (
+					<Line
+						key={Host}
+						name={
+							<>
+								<StateIcon state={routeStates[State]} /> {Host}
+							</>
+						}
+					>
+						{rate(own)} req/s
+					</Line>
+				))}
+				<Line name="Errors">{errorShare(Traffic)}</Line>
+			</Stop>
+			<svg class="fan" width="88" height={height} aria-hidden="true">
+				{shown.map((instance, at) => {
+					const y = at * (targetPx + gapPx) + targetPx / 2;
+					return (
+						<path
+							key={at}
+							class={serves(instance) ? "" : "out"}
+							d={`M0 ${height / 2}C48 ${height / 2} 36 ${y} 88 ${y}`}
+						/>
+					);
+				})}
+			</svg>
+			<div>
+				<h2>
+					{hidden.length > 0 ? `${shown.length} of ${Instances.length} instances` : "Instances"} of {Service}
+					<span class="columns">
+						<span>Req/s</span> <span>Errors</span>
+					</span>
+				</h2>
+				<ul class="targets">
+					{shown.map((instance) => (
+						<Target key={`${instance.Node} ${instance.ID}`} instance={instance} service={Service} failure={failure} />
+					))}
+				</ul>
+			</div>
+			{others.length > 0 && <pre>{others.join("\n")}</pre>}
+		</div>
+	);
+}
+
+interface StopProps {
+	readonly title: string;
+	readonly icon: IconName;
+	readonly name: string;
+	readonly children: ComponentChildren;
+}
+
+function Stop({ title, icon, name, children }: StopProps) {
+	return (
+		<div>
+			<h2>{title}</h2>
+			<div class="stop">
+				<b>
+					<Icon name={icon} />
+					{name}
+				</b>
+				<dl>{children}</dl>
+			</div>
+		</div>
+	);
+}
+
+function Line({ name, children }: { readonly name: ComponentChildren; readonly children: ComponentChildren }) {
+	return (
+		<div>
+			<dt>{name}</dt>
+			<dd>{children}</dd>
+		</div>
+	);
+}
+
+interface TargetProps {
+	readonly instance: RouteInstanceReport;
+	readonly service: string;
+	/** Shown if its check fails. */
+	readonly failure: string;
+}
+
+function Target({ instance, service, failure }: TargetProps) {
+	const { ID, Node, Address, State, Problem, Traffic } = instance;
+	const state = serves(instance) ? "passing" : State === "draining" ? "maintenance" : "critical";
+	return (
+		<li class={state === "passing" ? "" : `out ${state}`} title={`${Address} ${Problem}`}>
+			<StateIcon state={state} />
+			<a class="tail" href={linkTo("services", [service, "instances", Node, ID])}>
+				<bdi dir="ltr">{shortId(ID, Node)}</bdi>
+			</a>{" "}
+			<span class="quiet">on {Node}</span>{" "}
+			{state === "passing" ? (
+				<>
+					<span class="number">{rate(Traffic)}</span> <span class="number quiet">{errorShare(Traffic)}</span>
+				</>
+			) : (
+				<span class="ink">{State === "critical" ? failure : causeOf(Problem).lead || "Draining"}</span>
+			)}
+		</li>
+	);
+}

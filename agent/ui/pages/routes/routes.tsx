@@ -1,0 +1,117 @@
+import { certificateText, type MergedRoute } from "../../../../lib/routes/merge.ts";
+import { balancers, liveTools, routes } from "../../api/situation.ts";
+import { Command } from "../../parts/copy.tsx";
+import { CloseButton, Dialog, showDialog } from "../../parts/dialog.tsx";
+import { FilterBar } from "../../parts/filter.tsx";
+import { Icon } from "../../parts/icon.tsx";
+import { List } from "../../parts/list.tsx";
+import { Loaded, Title } from "../../parts/page.tsx";
+import { Ink, Reason, StateIcon } from "../../parts/state.tsx";
+import { linkTo } from "../../router.ts";
+import { capitalized } from "../../words.ts";
+import { summaryOf } from "../summary.ts";
+import { Path } from "./path.tsx";
+import { RouteLink } from "./route-link.tsx";
+import { rate } from "./traffic.ts";
+
+const example = "docker run -d -e SERVICE_80_ROUTE=shop.example.com IMAGE";
+
+/** Which addresses do the balancers serve, and what is wrong with them? */
+export function RoutesPage() {
+	return (
+		<>
+			<Title text="Routes" about={summaryOf(routes.value, "route")}>
+				{routes.value.length > 0 && <FilterBar label="Filter by address or service" rows={routes.value} />}
+				<button type="button" class="wide" onClick={explain}>
+					How to add a route
+				</button>
+			</Title>
+			{balancers.value.map(({ Host, Node, Ready, Summary, RoutesLeftOut = 0 }) =>
+				Ready && RoutesLeftOut === 0 ? undefined : (
+					<p key={`${Node} ${Host}`} class="notice">
+						The balancer on {Host} {Ready ? `has ${RoutesLeftOut} more routes.` : `is not ready: ${Summary}`}
+					</p>
+				),
+			)}
+			<Loaded live={liveTools.value}>
+				{() =>
+					routes.value.length > 0 ? (
+						<Routes />
+					) : balancers.value.length === 0 ? (
+						<p class="empty">
+							No balancer has reported. This command starts one: <Command text="disco-template balancer" />
+						</p>
+					) : (
+						<p class="empty">
+							No route exists yet. This command adds one: <Command text={example} />
+						</p>
+					)
+				}
+			</Loaded>
+		</>
+	);
+}
+
+function explain(): void {
+	showDialog(
+		<Dialog title="How to add a route" isWide>
+			<p>Give a container its port and its domain. The registrator registers it, and every balancer then serves it.</p>
+			<Command text={example} />
+			<p class="actions">
+				<CloseButton>Close</CloseButton>
+			</p>
+		</Dialog>,
+	);
+}
+
+function Routes() {
+	return (
+		<List
+			label="Routes"
+			rows={routes.value.map((row) => ({ ...row, texts: [row.name.toLowerCase(), row.route.Service.toLowerCase()] }))}
+			keyOf={({ route }) => `${route.Address} ${route.Service} ${route.State === "refused"}`}
+			nameOf={({ name }) => name}
+			details={({ route, reason, followsService }) => <Path route={route} reason={followsService ? reason : ""} />}
+			columns={[
+				{
+					label: "Address",
+					width: "23%",
+					cell: ({ state, route }) => (
+						<>
+							<StateIcon state={state} /> <RouteLink address={route.Address} />
+						</>
+					),
+				},
+				{
+					label: "Service",
+					width: "10%",
+					cell: ({ route }) => <a href={linkTo("services", route.Service)}>{route.Service}</a>,
+				},
+				{ label: "Instances", width: 84, class: "beside", cell: ({ route }) => <Instances {...route} /> },
+				{ label: "Certificate", width: 112, cell: ({ route }) => <Certificate route={route} /> },
+				{ label: "Req/s", width: 64, class: "end", cell: ({ route }) => rate(route.Traffic) },
+				{
+					label: "Problem",
+					class: "below apart",
+					cell: ({ state, reason, route }) =>
+						reason === "" ? <span class="narrow quiet">{route.Service}</span> : <Reason state={state} text={reason} />,
+				},
+			]}
+		/>
+	);
+}
+
+function Instances({ State, Ready, Total }: MergedRoute) {
+	const text = State === "refused" ? "Refused" : `${Ready} of ${Total}`;
+	return Ready > 0 && Ready === Total ? text : <Ink state={Ready === 0 ? "critical" : "warning"} text={text} />;
+}
+
+function Certificate({ route }: { readonly route: MergedRoute }) {
+	const text = certificateText(route, Date.now());
+	const isMissing = text === "waiting" || text === "expired";
+	return (
+		<span class={isMissing ? "ink warning" : "quiet"}>
+			{text !== "" && <Icon name={isMissing ? "changes" : "locks"} />} {capitalized(text) || "Not needed"}
+		</span>
+	);
+}

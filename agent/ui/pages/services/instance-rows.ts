@@ -1,0 +1,46 @@
+import type { TimelineEntry } from "../../../../lib/api/index.ts";
+import { type BriefEntry, instanceKey } from "../../api/catalog.ts";
+import { type State, stateOfInstance } from "../../health.ts";
+import { pairsOf } from "../../parts/facts.tsx";
+import { isRemovalOf, type Lost } from "../../situation.ts";
+import { shortId } from "../../words.ts";
+
+export interface InstanceRow {
+	readonly key: string;
+	readonly id: string;
+	readonly name: string;
+	readonly node: string;
+	readonly address: string;
+	readonly state: State;
+	readonly texts: readonly string[];
+	/** An instance is either in the catalog, or was lost with a server. */
+	readonly entry?: BriefEntry;
+	readonly server?: Lost;
+}
+
+export function rowOf(entry: BriefEntry): InstanceRow {
+	const { ID: id, Tags: tags, Meta: meta } = entry.Service;
+	const [node, address] = [entry.Node.Node, addressOf(entry)];
+	const texts = [[id, address, node, ...tags, ...pairsOf(meta)].join("\n").toLowerCase()];
+	const state = stateOfInstance(entry.Checks);
+	return { key: instanceKey(entry), id, name: shortId(id, node), node, address, state, texts, entry };
+}
+
+/** Returns the instances of a lost server. Only the changes have their IDs, so that one row stands for all if the loss is older. */
+export function lostRowsOf(server: Lost, changes: readonly TimelineEntry[]): readonly InstanceRow[] {
+	const { name: node } = server;
+	const removed = changes.filter((change) => change.Kind === "service" && isRemovalOf(server, change));
+	const known = new Map(removed.map(({ ServiceID: id = "", Before: before }) => [id, before?.split(" ", 1)[0] ?? ""]));
+	return [...(known.size > 0 ? known : [["", ""] as const])].map(([id, address]) => {
+		const name = shortId(id, node) || "Lost instances";
+		const texts = [`${id} ${node} ${address}`.toLowerCase()];
+		return { key: `${node}\t${id}\tlost`, id, name, node, address, state: "critical", texts, server };
+	});
+}
+
+export function addressOf({ Node: node, Service: service }: BriefEntry): string {
+	if (service.SocketPath) return service.SocketPath;
+	const host = service.Address || node.Address;
+	if (service.Port === 0) return host;
+	return host.includes(":") ? `[${host}]:${service.Port}` : `${host}:${service.Port}`;
+}

@@ -1,0 +1,166 @@
+import { useSignal } from "@preact/signals";
+import { useEffect, useRef } from "preact/hooks";
+import { severity } from "../../../../lib/api/index.ts";
+import { type BriefEntry, useWholeChecks } from "../../api/catalog.ts";
+import { lost } from "../../api/situation.ts";
+import { Outputs, worstFirst } from "../../parts/checks.tsx";
+import { CopyButton } from "../../parts/copy.tsx";
+import { currentFilter, FilterBar, filtered } from "../../parts/filter.tsx";
+import { List } from "../../parts/list.tsx";
+import { Section } from "../../parts/page.tsx";
+import { InstanceActions } from "../../parts/service-actions.tsx";
+import { Name } from "../../parts/table.tsx";
+import { JsonButton } from "../../parts/text-dialog.tsx";
+import { age } from "../../parts/time.tsx";
+import {
+	Bars,
+	Legend,
+	Present,
+	shownChanges,
+	spansOfChecks,
+	TimeAxis,
+	TimeChoice,
+	useBars,
+} from "../../parts/timeline-bars.tsx";
+import { linkTo } from "../../router.ts";
+import type { Span } from "../../spans.ts";
+import { count } from "../../words.ts";
+import { DashboardLink } from "../dashboard-link.tsx";
+import { addressOf, type InstanceRow, lostRowsOf, rowOf } from "./instance-rows.ts";
+
+/** Number of unhealthy instances that are open from the start. */
+const openedMax = 3;
+/** Services with more instances have a filter. */
+const unfilteredMax = 8;
+
+interface InstancesProps {
+	readonly service: string;
+	readonly instances: readonly BriefEntry[];
+	/** Key of an instance that is open from the start, or an empty text. */
+	readonly opened: string;
+}
+
+/** The instances of a service, worst first. Rows open to show the output of checks and the actions. */
+export function Instances({ service, instances, opened }: InstancesProps) {
+	const servers = lost.value.filter(({ services }) => services.includes(service));
+	const all = [...instances.map(rowOf), ...servers.flatMap((server) => lostRowsOf(server, shownChanges()))];
+	const matching = filtered(all, currentFilter());
+	// A search leads here with a filter, which must be visible. It stays when it is cleared, because it has the focus then.
+	const hasFilter = useRef(false);
+	hasFilter.current ||= instances.length > unfilteredMax || matching.length < all.length;
+	const open = useSignal<ReadonlySet<string>>(openedFirst(matching, opened));
+	useBars(
+		"service",
+		service,
+		instances.flatMap(({ Checks: checks }) => checks),
+	);
+	useEffect(() => {
+		if (opened === "") return;
+		const row = document.querySelector<HTMLElement>(`[data-key=${CSS.escape(opened)}] [data-row]`);
+		row?.scrollIntoView({ block: "center" });
+		row?.focus({ preventScroll: true });
+	}, [opened]);
+	return (
+		<Section
+			title="Instances"
+			actions={
+				<div class="actions">
+					{hasFilter.current && <FilterBar label="Filter by instance, address, node or metadata" rows={all} />}
+					<TimeChoice />
+				</div>
+			}
+		>
+			<List
+				label={`Instances of ${service}`}
+				class="compact"
+				rows={all}
+				keyOf={({ key }) => key}
+				nameOf={({ name }) => name}
+				open={open}
+				details={({ entry, node }) =>
+					entry === undefined ? (
+						<p class="check quiet">It returns when {node} starts again.</p>
+					) : (
+						<Details entry={entry} />
+					)
+				}
+				columns={[
+					{ label: "Instance", width: "16%", cell: ({ name, state }) => <Name text={name} state={state} /> },
+					{ label: "Node", width: "10%", cell: ({ node }) => <a href={linkTo("nodes", node)}>{node}</a> },
+					{
+						label: "Address",
+						width: 156,
+						class: "quiet",
+						cell: ({ address }) => <code title={address}>{address}</code>,
+					},
+					{
+						label: "History",
+						head: <TimeAxis />,
+						width: 253,
+						class: "beside",
+						cell: (row) => <Bars spans={spansOfRow(row)} />,
+					},
+					{ label: "State", class: "below apart quiet", cell: (row) => <StateOf row={row} /> },
+				]}
+			>
+				<Legend />
+			</List>
+		</Section>
+	);
+}
+
+function spansOfRow({ entry, node, id, server }: InstanceRow): readonly Span[] {
+	const spans = spansOfChecks(entry?.Checks ?? [], (change) => change.Node === node && (change.ServiceID ?? id) === id);
+	if (server === undefined) return spans;
+	const loss = {
+		fromMs: server.sinceMs,
+		toMs: spans.at(-1)?.toMs ?? 0,
+		state: "critical",
+		reason: `lost with ${node}`,
+	} as const;
+	return [...spans, loss];
+}
+
+function StateOf({ row }: { readonly row: InstanceRow }) {
+	const { state, entry, server } = row;
+	if (server === undefined) return <Present state={state} checks={entry?.Checks ?? []} spans={spansOfRow(row)} />;
+	return (
+		<span class="why">
+			<b>Lost with {server.name}</b> {age(server.sinceMs)} ago
+		</span>
+	);
+}
+
+function openedFirst(rows: readonly InstanceRow[], opened: string): ReadonlySet<string> {
+	if (opened !== "") return new Set([opened]);
+	const unhealthy = rows.filter(({ state, entry }) => entry !== undefined && severity[state] <= severity.warning);
+	return new Set(unhealthy.slice(0, openedMax).map(({ key }) => key));
+}
+
+function Details({ entry }: { readonly entry: BriefEntry }) {
+	const { Node: node, Service: service } = entry;
+	const checks = worstFirst(useWholeChecks(node.Node, service.ID, entry.Checks));
+	const own = checks.filter(({ ServiceID: id }) => id !== "");
+	const failing = checks.filter(({ Status: status }) => status !== "passing");
+	const address = addressOf(entry);
+	return (
+		<div class="check">
+			<Outputs checks={failing.length > 0 ? failing : own} />
+			<div class="actions">
+				<p>
+					<code>{service.ID}</code> on <a href={linkTo("nodes", node.Node)}>{node.Node}</a> passes{" "}
+					{checks.length - failing.length} of {count(checks.length, "check")}. <code class="narrow">{address}</code>
+					<CopyButton text={address} label="Copy the address" />
+				</p>
+				<DashboardLink
+					kind="instance"
+					Service={{ Name: service.Service, Meta: service.Meta }}
+					Node={{ Name: node.Node, Meta: node.Meta }}
+				/>
+				<InstanceActions instance={entry}>
+					<JsonButton isSmall name={service.ID} value={{ ...service, Checks: own }} />
+				</InstanceActions>
+			</div>
+		</div>
+	);
+}

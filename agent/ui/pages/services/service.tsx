@@ -1,0 +1,117 @@
+import { useRef } from "preact/hooks";
+import { countStates } from "../../../../lib/api/index.ts";
+import { type BriefEntry, useInstances } from "../../api/catalog.ts";
+import { lost, routes, trafficOf } from "../../api/situation.ts";
+import { describeCounts, stateOfCounts, stateOfInstance } from "../../health.ts";
+import { CopyButton, copy } from "../../parts/copy.tsx";
+import { Facts, pairsOf, tagsOf } from "../../parts/facts.tsx";
+import { Icon } from "../../parts/icon.tsx";
+import { Loaded, Section, Title } from "../../parts/page.tsx";
+import { ServiceActions } from "../../parts/service-actions.tsx";
+import { Badge } from "../../parts/state.tsx";
+import { clock } from "../../parts/time.tsx";
+import { UsedBy } from "../../parts/used-by.tsx";
+import { linkTo, place } from "../../router.ts";
+import { settings } from "../../settings.ts";
+import { DashboardLink } from "../dashboard-link.tsx";
+import { RouteLink } from "../routes/route-link.tsx";
+import { errorShare, rate } from "../routes/traffic.ts";
+import { addressOf } from "./instance-rows.ts";
+import { Instances } from "./instances.tsx";
+
+interface ServicePageProps {
+	readonly name: string;
+	/** Key of an instance that is open from the start, or an empty text. */
+	readonly instance: string;
+}
+
+/** Why is the service unhealthy, and who uses it? */
+export function ServicePage({ name, instance }: ServicePageProps) {
+	const live = useInstances(name).value;
+	const { value: instances = [] } = live;
+	const hasLost = lost.value.some(({ services }) => services.includes(name));
+	const last = useRef<{ readonly instances: readonly BriefEntry[]; readonly removedAt?: Date }>({ instances: [] });
+	if (instances.length > 0 || hasLost) last.current = { instances };
+	else if (live.value !== undefined) last.current = { removedAt: new Date(), ...last.current };
+	const { instances: shown, removedAt } = last.current;
+	const counts = countStates(instances.map(({ Checks: checks }) => stateOfInstance(checks)));
+	const badge =
+		instances.length > 0 ? (
+			<Badge
+				state={stateOfCounts(counts, hasLost)}
+				text={`${describeCounts(counts)}${hasLost ? ", others lost" : ""}`}
+			/>
+		) : (
+			hasLost && live.value !== undefined && <Badge state="critical" text="No instance" />
+		);
+	return (
+		<>
+			<Title text={name} before={<a href={linkTo("services")}>Services</a>} badge={badge}>
+				{shown.length > 0 && (
+					<DashboardLink kind="service" Service={{ Name: name, Meta: shown[0]?.Service.Meta ?? null }} />
+				)}
+				{instances.length > 0 && <CopyAddresses instances={instances} />}
+				{instances.length > 0 && <ServiceActions name={name} instances={instances} />}
+			</Title>
+			<Loaded live={live}>
+				{() =>
+					shown.length === 0 && !hasLost ? (
+						<p class="empty">This service has no instances. It appears here when one is registered.</p>
+					) : (
+						<>
+							{removedAt !== undefined && (
+								<p class="notice">The last instance left at {clock(removedAt)}. The page shows what was here before.</p>
+							)}
+							<ServiceFacts name={name} instances={shown} />
+							<Instances service={name} instances={shown} opened={instance} />
+						</>
+					)
+				}
+			</Loaded>
+			<Section title="Used by">
+				<UsedBy of={{ service: name }} />
+			</Section>
+		</>
+	);
+}
+
+/** Number of tags that the page shows above the instances. Each instance has all of its own. */
+const tagsMax = 12;
+
+function ServiceFacts({ name, instances }: { readonly name: string; readonly instances: readonly BriefEntry[] }) {
+	const own = routes.value.filter(({ route }) => route.Service === name && route.State !== "refused");
+	const traffic = trafficOf(own);
+	const { datacenter } = place.value;
+	const dnsName = `${name}.service.${datacenter === settings.datacenter ? "" : `${datacenter}.`}${settings.domain}`;
+	const tags = [...new Set(instances.flatMap(({ Service }) => Service.Tags))].slice(0, tagsMax);
+	const common = Object.entries(instances[0]?.Service.Meta ?? {}).filter(([key, value]) =>
+		instances.every(({ Service }) => Service.Meta?.[key] === value),
+	);
+	return (
+		<Facts
+			facts={{
+				Route: own.map(({ route }) => <RouteLink key={route.Address} address={route.Address} />),
+				"DNS name": (
+					<>
+						<code>{dnsName}</code>
+						<CopyButton text={dnsName} label="Copy the DNS name" />
+					</>
+				),
+				Traffic: own.length > 0 && `${rate(traffic)} req/s, ${errorShare(traffic)} fail`,
+				Tags: tagsOf(tags),
+				Metadata: tagsOf(pairsOf(Object.fromEntries(common)).slice(0, tagsMax), linkTo("services")),
+			}}
+		/>
+	);
+}
+
+/** Copies the addresses of the instances that work, one on each line. */
+function CopyAddresses({ instances }: { readonly instances: readonly BriefEntry[] }) {
+	const working = instances.filter(({ Checks: checks }) => checks.every(({ Status: status }) => status !== "critical"));
+	return (
+		<button type="button" disabled={working.length === 0} onClick={() => void copy(working.map(addressOf).join("\n"))}>
+			<Icon name="copy" />
+			Copy {working.length === 1 ? "address" : "addresses"}
+		</button>
+	);
+}

@@ -1,0 +1,99 @@
+import { useServiceTexts } from "../../api/catalog.ts";
+import { liveServices, routes, services } from "../../api/situation.ts";
+import { isAnonymous } from "../../api/token.ts";
+import { Command, CopyJson } from "../../parts/copy.tsx";
+import { tagsOf } from "../../parts/facts.tsx";
+import { FilterBar } from "../../parts/filter.tsx";
+import { List } from "../../parts/list.tsx";
+import { Loaded, Title } from "../../parts/page.tsx";
+import { SelectedServicesActions } from "../../parts/service-actions.tsx";
+import { Ink, Reason } from "../../parts/state.tsx";
+import { Name } from "../../parts/table.tsx";
+import { Time } from "../../parts/time.tsx";
+import { linkTo, parameter } from "../../router.ts";
+import type { ServiceState } from "../../situation.ts";
+import { RouteLink } from "../routes/route-link.tsx";
+import { summaryOf } from "../summary.ts";
+
+interface Row extends ServiceState {
+	readonly tags: readonly string[];
+	/** The address of its first route. */
+	readonly address: string | undefined;
+	readonly texts: readonly string[];
+}
+
+/** Which services exist, and are they healthy? */
+export function ServicesPage() {
+	const live = liveServices.value;
+	const isFiltered = parameter("filter") !== "";
+	const details = useServiceTexts(isFiltered);
+	const served = routes.value.filter(({ route }) => route.State !== "refused").reverse();
+	const addresses = new Map(served.map(({ route }) => [route.Service, route.Address]));
+	const rows = services.value.map(({ name, state, health, reason, changedAt, summary }): Row => {
+		const [tags, address] = [summary?.Tags ?? [], addresses.get(name)];
+		const texts = isFiltered ? [[name, address, ...tags].join("\n").toLowerCase(), details?.get(name) ?? ""] : [];
+		return { name, state, health, reason, changedAt, summary, tags, address, texts };
+	});
+	return (
+		<>
+			<Title text="Services" about={summaryOf(rows, "service")}>
+				<FilterBar label="Filter by name, tag, node or metadata" rows={rows} hasTimes />
+			</Title>
+			<Loaded live={live}>
+				{() =>
+					rows.length > 0 ? (
+						<Services rows={rows} hasRoutes={addresses.size > 0} />
+					) : live.isPartial || isAnonymous() ? undefined : (
+						<p class="empty">
+							No services are registered. This command registers one:
+							<Command text="disco services register -name=web -port=8080" />
+						</p>
+					)
+				}
+			</Loaded>
+		</>
+	);
+}
+
+function Services({ rows, hasRoutes }: { readonly rows: readonly Row[]; readonly hasRoutes: boolean }) {
+	const route = {
+		label: "Route",
+		width: "19%",
+		cell: ({ address }: Row) => address && <RouteLink address={address} />,
+	};
+	return (
+		<List
+			label="Services"
+			rows={rows}
+			keyOf={({ name }) => name}
+			actions={(selected) => (
+				<>
+					<SelectedServicesActions names={selected.map(({ name }) => name)} />
+					<CopyJson value={() => selected.flatMap(({ summary }) => summary ?? [])} />
+				</>
+			)}
+			columns={[
+				{
+					label: "Service",
+					width: "17%",
+					cell: ({ name, state }) => <Name text={name} state={state} href={linkTo("services", name)} />,
+				},
+				{
+					label: "State",
+					width: 136,
+					class: "beside",
+					cell: ({ state, health }) => <Ink state={state} text={health} />,
+				},
+				{
+					label: "Cause",
+					class: "below",
+					cell: ({ state, reason, tags }) =>
+						reason === "" ? <span class="narrow">{tagsOf(tags)}</span> : <Reason state={state} text={reason} />,
+				},
+				...(hasRoutes ? [route] : []),
+				{ label: "Tags", width: hasRoutes ? "13%" : "24%", cell: ({ tags }) => tagsOf(tags) },
+				{ label: "Since", width: 80, class: "end", cell: ({ changedAt }) => <Time at={changedAt} isAge /> },
+			]}
+		/>
+	);
+}

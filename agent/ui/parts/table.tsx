@@ -1,0 +1,199 @@
+import { type Signal, useSignal } from "@preact/signals";
+import type { ComponentChildren, TargetedMouseEvent } from "preact";
+import type { State } from "../health.ts";
+import { Icon, type IconName } from "./icon.tsx";
+import { Rows } from "./rows.tsx";
+import { StateIcon } from "./state.tsx";
+
+export interface Column<Row> {
+	readonly label: string;
+	/** Shown instead of the label, which screen readers still say. */
+	readonly head?: ComponentChildren;
+	/** In pixels or as a percentage. Columns without a width share the rest. */
+	readonly width?: number | string;
+	/**
+	 * Classes of the cells. On a phone, a cell is `beside` the name, `below` it, `after` that one, or else left out. `end` aligns it to the
+	 * right.
+	 */
+	readonly class?: string;
+	readonly cell: (row: Row) => ComponentChildren;
+}
+
+type Keys = Signal<ReadonlySet<string>>;
+
+export interface TableProps<Row> {
+	readonly label: string;
+	readonly rows: readonly Row[];
+	readonly keyOf: (row: Row) => string;
+	/** The first column has the names. */
+	readonly columns: readonly Column<Row>[];
+	/** `compact` has lower rows, and `headless` no visible heading. */
+	readonly class?: string;
+	/** Returns the content below an open row. */
+	readonly details?: (row: Row) => ComponentChildren;
+	/** The keys of the open rows, if the caller chooses them. */
+	readonly open?: Keys;
+	/** Names a row for the button that opens it. Without it, rows have no such button. */
+	readonly nameOf?: (row: Row) => string;
+	/** Returns the actions for the selected rows. Without it, rows cannot be selected. */
+	readonly actions?: (rows: readonly Row[]) => ComponentChildren;
+	/** Shown below the rows. */
+	readonly children?: ComponentChildren;
+}
+
+export function toggle(keys: Keys, key: string): void {
+	const next = new Set(keys.value);
+	if (!next.delete(key)) next.add(key);
+	keys.value = next;
+}
+
+/** A list of any length whose closed rows have the same height. */
+export function Table<Row>(props: TableProps<Row>) {
+	const { label, rows, keyOf, columns, details, nameOf, actions, children } = props;
+	const ownOpen = useSignal<ReadonlySet<string>>(new Set());
+	const open = props.open ?? ownOpen;
+	const selection = useSignal<ReadonlySet<string>>(new Set());
+	const selected = selection.value.size === 0 ? [] : rows.filter((row) => selection.value.has(keyOf(row)));
+	const select = (all: readonly Row[]) => {
+		selection.value = new Set(all.map(keyOf));
+	};
+	return (
+		<div class="box">
+			<table class={`rows ${props.class ?? ""}`} aria-label={label} aria-rowcount={rows.length + 1}>
+				<thead>
+					<tr aria-rowindex={1}>
+						{actions && (
+							<td class="pick">
+								<input
+									type="checkbox"
+									aria-label="Select all"
+									checked={selected.length === rows.length}
+									onChange={() => select(selected.length < rows.length ? rows : [])}
+								/>
+							</td>
+						)}
+						{columns.map(({ label: text, head, width, class: classes }) => (
+							<th
+								key={text}
+								scope="col"
+								class={classes}
+								style={{ width: typeof width === "number" ? `${width}px` : width }}
+							>
+								<span class={head === undefined ? undefined : "hidden"}>{text}</span>
+								{head}
+							</th>
+						))}
+						{nameOf && <td class="opener" />}
+					</tr>
+				</thead>
+				<Rows rows={rows} keyOf={keyOf} isOpen={(row) => open.value.size > 0 && open.value.has(keyOf(row))}>
+					{(row, attributes) => {
+						const key = keyOf(row);
+						const below = open.value.has(key) ? details?.(row) : undefined;
+						const isSelected = selection.value.has(key);
+						return (
+							<>
+								<tr {...attributes} class={isSelected ? "selected" : below ? "open" : undefined} onClick={openRow}>
+									{actions && (
+										<td class="pick">
+											<input
+												type="checkbox"
+												aria-label={`Select ${key}`}
+												checked={isSelected}
+												onChange={() => toggle(selection, key)}
+											/>
+										</td>
+									)}
+									{columns.map(({ label: text, class: classes, cell }, at) =>
+										at === 0 ? (
+											<th key={text} scope="row">
+												{cell(row)}
+											</th>
+										) : (
+											<td key={text} class={classes}>
+												{cell(row)}
+											</td>
+										),
+									)}
+									{nameOf && (
+										<td class="opener">
+											<button
+												type="button"
+												class="plain small square"
+												data-row
+												aria-expanded={open.value.has(key)}
+												aria-label={`Details of ${nameOf(row)}`}
+												onClick={() => toggle(open, key)}
+											>
+												<Icon name="right" />
+											</button>
+										</td>
+									)}
+								</tr>
+								{below && (
+									<tr class="details">
+										<td colSpan={columns.length + (actions ? 1 : 0) + (nameOf ? 1 : 0)}>{below}</td>
+									</tr>
+								)}
+							</>
+						);
+					}}
+				</Rows>
+			</table>
+			{children}
+			{selected.length > 0 && (
+				<fieldset class="selection" aria-label="Selection">
+					<b>{selected.length} selected</b>
+					{actions?.(selected)}
+					<button type="button" class="plain" onClick={() => select([])}>
+						Clear selection
+					</button>
+				</fieldset>
+			)}
+		</div>
+	);
+}
+
+/** Makes the whole row act like its main link or button, unless the click was for another control or selected a text. */
+function openRow({ target, currentTarget }: TargetedMouseEvent<HTMLElement>): void {
+	if ((target as Element).closest("a, button, .pick") !== null || getSelection()?.type === "Range") return;
+	currentTarget.querySelector<HTMLElement>("[data-row]")?.click();
+}
+
+interface NameProps {
+	readonly text: string;
+	readonly state?: State;
+	readonly icon?: IconName;
+	/** The page that the row opens. */
+	readonly href?: string;
+	/** A quiet beginning, such as a key's folder. */
+	readonly before?: string;
+	/** A quiet addition, which phones leave out. */
+	readonly kind?: string;
+}
+
+/** The first cell of a row. A long name loses its beginning, because names usually differ at their end. */
+export function Name({ text, state, icon, href, before = "", kind }: NameProps) {
+	const name = (
+		<bdi dir="ltr">
+			{before !== "" && <span class="quiet">{before}</span>}
+			{text}
+		</bdi>
+	);
+	return (
+		<span class="lead">
+			{state && <StateIcon state={state} />}
+			{icon && <Icon name={icon} />}{" "}
+			{href === undefined ? (
+				<span class="tail" title={before + text}>
+					{name}
+				</span>
+			) : (
+				<a class="tail" data-row href={href} title={before + text}>
+					{name}
+				</a>
+			)}{" "}
+			{kind && <span class="quiet wide">{kind}</span>}
+		</span>
+	);
+}

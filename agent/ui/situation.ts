@@ -1,0 +1,133 @@
+import type { AutopilotState, BriefServiceSummary, HealthCounts, TimelineEntry } from "../../lib/api/index.ts";
+import type { MergedRoute } from "../../lib/routes/merge.ts";
+import { describeCounts, type State, stateOfCounts } from "./health.ts";
+
+// Turns the agent's answers into the states that all pages show, so that the navigation, the verdict and the lists agree.
+
+/** Every server is an instance of this service, through which Consul's tools find them. The pages show the servers themselves instead. */
+export const serversService = "consul";
+
+/** A server that stopped answering, before or after autopilot removed it. */
+export interface Lost {
+	readonly name: string;
+	readonly address: string;
+	readonly sinceMs: number;
+	/** The services and the number of instances that were removed with it. Until then they are in the catalog, and fail. */
+	readonly services: readonly string[];
+	readonly instances: number;
+}
+
+export function lostOf(state: AutopilotState | undefined): readonly Lost[] {
+	const removed = (state?.LostServers ?? []).map(({ Name, Address, Removed, Services, Instances }) => ({
+		name: Name,
+		address: Address,
+		sinceMs: Date.parse(Removed),
+		services: Services,
+		instances: Instances,
+	}));
+	const failed = Object.values(state?.Servers ?? {})
+		.filter(({ NodeStatus, Name }) => NodeStatus === "failed" && !removed.some(({ name }) => name === Name))
+		.map(({ Name, Address, StableSince }) => ({
+			name: Name,
+			address: Address,
+			sinceMs: Date.parse(StableSince),
+			services: [],
+			instances: 0,
+		}));
+	return [...removed, ...failed];
+}
+
+/** The removal of a node and the record of its loss are two writes, between which the leader may change. */
+const removalMs = 5 * 60_000;
+
+/** Returns whether a change removed the lost server, or something on it. */
+export function isRemovalOf({ name, sinceMs }: Lost, { Node, After, Time }: TimelineEntry): boolean {
+	return Node === name && After === undefined && Math.abs(Date.parse(Time) - sinceMs) < removalMs;
+}
+
+export interface ServiceState {
+	readonly name: string;
+	readonly state: State;
+	/** The instances in words: `5 of 8 healthy`. */
+	readonly health: string;
+	readonly reason: string;
+	readonly changedAt: number | undefined;
+	/** Undefined if all instances were lost with a server. */
+	readonly summary: BriefServiceSummary | undefined;
+}
+
+/** Returns all services, including those that were lost with a server. */
+export function servicesOf(summaries: readonly BriefServiceSummary[], lost: readonly Lost[]): readonly ServiceState[] {
+	const losses = new Map(lost.flatMap((server) => server.services.map((name) => [name, server] as const)));
+	const present = summaries.map((summary): ServiceState => {
+		const { Name: name, Reason: reason, ChangedAt: changed } = summary;
+		const counts = countsOf(summary);
+		const server = losses.get(name);
+		losses.delete(name);
+		return {
+			name,
+			summary,
+			state: stateOfCounts(counts, server !== undefined),
+			health: server !== undefined && reason === "" ? `Only ${summary.InstanceCount} left` : describeCounts(counts),
+			reason: reason || (server === undefined ? "" : `Lost instances with ${server.name}`),
+			changedAt: changed === undefined ? undefined : Date.parse(changed),
+		};
+	});
+	const gone = [...losses].map(
+		([name, server]): ServiceState => ({
+			name,
+			summary: undefined,
+			state: "critical",
+			health: "No instance",
+			reason: `Lost with ${server.name}, which ran all its instances`,
+			changedAt: server.sinceMs,
+		}),
+	);
+	return [...present, ...gone].filter(({ name }) => name !== serversService);
+}
+
+function countsOf(service: BriefServiceSummary): HealthCounts {
+	return {
+		critical: service.InstancesCritical,
+		warning: service.InstancesWarning,
+		passing: service.InstancesPassing,
+		maintenance: service.InstancesMaintenance,
+		none: service.InstancesUnchecked,
+	};
+}
+
+export interface RouteState {
+	readonly name: string;
+	readonly state: State;
+	readonly reason: string;
+	/** Whether the route fails only because the checks of its service do. */
+	readonly followsService: boolean;
+	readonly route: MergedRoute;
+}
+
+export const routeStates: Readonly<Record<MergedRoute["State"], State>> = {
+	down: "critical",
+	refused: "critical",
+	degraded: "warning",
+	ok: "passing",
+};
+
+/** Returns the routes. A balancer knows only the name of a failing check, so the cause comes from the service. */
+export function routesOf(routes: readonly MergedRoute[], services: readonly ServiceState[]): readonly RouteState[] {
+	const reasons = new Map(services.filter(({ reason }) => reason !== "").map(({ name, reason }) => [name, reason]));
+	return routes.map((route) => {
+		const [problem = ""] = route.Problems;
+		const ofService = /its check ".*" fails|^no instance has/.test(problem) ? reasons.get(route.Service) : undefined;
+		return {
+			route,
+			name: route.Address || "No address",
+			state: routeStates[route.State],
+			reason: ofService ?? problem,
+			followsService: ofService !== undefined,
+		};
+	});
+}
+
+export function countOf(rows: readonly { readonly state: State }[], wanted: State): number {
+	return rows.reduce((sum, { state }) => sum + Number(state === wanted), 0);
+}

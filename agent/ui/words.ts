@@ -1,0 +1,21 @@
+/** Returns a number with its noun: `1 service`, `1,200 services`. */
+export function count(number: number, noun: string): string {
+	return `${number.toLocaleString("en")} ${noun}${number === 1 ? "" : "s"}`;
+}
+
+/** Returns the first names, and the number of the others. */
+export function some(names: readonly string[], max = 3): string {
+	const rest = names.length - max;
+	return rest <= 0
+		? names.join(", ").replace(/, (?!.*, )/, " and ")
+		: `${names.slice(0, max).join(", ")} and ${rest} more`;
+}
+
+export function capitalized(text: string): string {
+	return text.charAt(0).toUpperCase() + text.slice(1);
+}
+
+/** Returns an instance's ID without the name of its node, which the registrator puts first. */
+export function shortId(id: string, node: string): string {
+	return id.startsWith(`${node}:`) ? id.slice(node.length + 1) : id;
+}
