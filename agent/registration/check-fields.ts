@@ -1,15 +1,20 @@
 import { type CheckOptions, checkOptions } from "../../lib/api/check-options.ts";
 import { formatDuration } from "../../lib/duration.ts";
+import { DiscoError } from "../../lib/errors.ts";
 import {
 	anything,
 	boolean,
 	type Decoder,
 	durationMs,
+	foldedName,
 	integer,
+	isObject,
 	listOf,
 	mapOf,
 	objectOf,
+	schemaOf,
 	text,
+	withSchema,
 } from "../../lib/json/index.ts";
 
 type OptionName = keyof CheckOptions;
@@ -63,6 +68,26 @@ const durations: ReadonlySet<string> = new Set(
 export function isNoCheck(check: CheckFields): boolean {
 	return Object.values(check).every((value) => !value);
 }
+
+/**
+ * Decodes the field `Check` of a service. If it would count as no check although it has an empty duration, such as `{"TTL": ""}` from an
+ * unset variable, it is refused as in Consul, because the service would be healthy without the check that was meant.
+ */
+export const singleCheckFields: Decoder<CheckFields> = withSchema(schemaOf(checkFields), (value, field) => {
+	const check = checkFields(value, field);
+	if (!isNoCheck(check) || !isObject(value)) return check;
+	for (const [given, member] of value) {
+		const folded = foldedName(given);
+		const name = [...durations].find((each) => each.toLowerCase() === folded || each === aliases[folded]);
+		if (name !== undefined && member === "") {
+			throw new DiscoError(
+				"JSON_FIELD_INVALID",
+				`time: invalid duration "" in ${field}.${name}; write it like 10s, or leave out ${field}`,
+			);
+		}
+	}
+	return check;
+});
 
 /** Returns the options as the API writes them: durations are text. Leaves out the token. */
 export function writtenCheck({ Token: _, ...check }: CheckFields): CheckOptions {

@@ -12,7 +12,7 @@ import {
 	text,
 } from "../../lib/json/index.ts";
 import type { MeshFields } from "../state/index.ts";
-import { checkFields, writtenCheck } from "./check-fields.ts";
+import { checkFields, singleCheckFields, writtenCheck } from "./check-fields.ts";
 import { localityField } from "./locality.ts";
 import { connectField, proxyField } from "./mesh-fields.ts";
 import { portsField } from "./service-ports.ts";
@@ -52,7 +52,7 @@ export const aliases = { enable_tag_override: "EnableTagOverride", tagged_addres
 const serviceShape = {
 	...commonFields,
 	Name: text,
-	Check: checkFields,
+	Check: singleCheckFields,
 	Checks: listOf(checkFields),
 	Token: text,
 } as const;

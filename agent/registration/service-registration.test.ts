@@ -50,6 +50,19 @@ describe("parseServiceRegistration", () => {
 		expect(ids({ Check: {}, Checks: [{ TTL: "1s" }] })).toEqual(["service:w1"]);
 	});
 
+	it("refuses a check that an empty duration would turn into no check", () => {
+		for (const Check of [
+			{ TTL: "" },
+			{ ttl: "" },
+			{ HTTP: "", Interval: "" },
+			{ deregister_critical_service_after: "" },
+		]) {
+			for (const lenient of [true, false])
+				expect(() => parse({ Name: "web", Check }, { lenient })).toThrow('time: invalid duration "" in Check.');
+		}
+		expect(parse({ Name: "web", Check: { TCP: "h:1", Interval: "1s", TTL: "" } }).checks).toHaveLength(1);
+	});
+
 	it.each([
 		[{ HTTP: "http://x", Interval: "1s" }, "http"],
 		[{ HTTP: "http://x", Args: ["true"], Interval: "1s" }, "http"],
