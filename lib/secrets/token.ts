@@ -69,7 +69,7 @@ export class TokenKeeper {
 	/** Reports a failed request. If Vault no longer knows the token, another one is fetched. */
 	refused(token: string, error: unknown): void {
 		if (token !== this.#token || !hasStatus(error, 403)) return;
-		if (this.#options.settings.source.kind === "file") this.#acquire().catch(() => undefined);
+		if (this.#options.settings.source.kind === "file") this.#readFileAgain();
 		else if (this.#login !== undefined && isGone(error)) this.#token = undefined;
 	}
 
@@ -81,14 +81,18 @@ export class TokenKeeper {
 	}
 
 	#pollFile(): void {
-		const { clock, causes } = this.#options;
-		this.#poll = clock.after(filePollMs, () => {
+		this.#poll = this.#options.clock.after(filePollMs, () => {
 			this.#pollFile();
-			this.#acquire().then(
-				() => causes.forget("vault.token-file"),
-				(error: unknown) => causes.failed("vault.token-file", error, "waiting for a new token in it"),
-			);
+			this.#readFileAgain();
 		});
+	}
+
+	#readFileAgain(): void {
+		const { causes } = this.#options;
+		this.#acquire().then(
+			() => causes.forget("vault.token-file"),
+			(error: unknown) => causes.failed("vault.token-file", error, "waiting for a new token in it"),
+		);
 	}
 
 	#acquire(): Promise<string> {

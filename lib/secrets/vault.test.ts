@@ -162,6 +162,17 @@ describe("the token", () => {
 		expect(values).toHaveLength(1);
 	});
 
+	it("is read again after a refusal, and a failure of that is logged, also if the file is not watched", async () => {
+		const path = file("vanishing", "one");
+		const vault = server.open({ vault: { vault_agent_token_file: path }, once: true, lasts: false });
+		server.override = () => {
+			rmSync(path, { force: true });
+			return [403, { errors: ["permission denied"] }];
+		};
+		await server.follow(vault, leased);
+		expect(warnings()).toContainEqual(expect.stringMatching(/vault.token-file: cannot read .* it does not exist/));
+	});
+
 	it("takes the leased secrets with it when it changes, but not the static ones", async () => {
 		server.data.set("old/a", { v: 1 });
 		const vault = server.open({ vault: { vault_agent_token_file: file("changing", "one") } });
