@@ -45,19 +45,19 @@ export type PrivateNetwork = Awaited<ReturnType<typeof privateNetwork>>;
  * Starts a Vault in memory, with a KV engine of version 2 at `secret/`. Programs outside the network reach it at `address`, a proxy that
  * lists the requests and can refuse some.
  */
-export async function startVault(network: PrivateNetwork) {
+export async function startVault(network: PrivateNetwork, moreConfig = "") {
 	const socketPath = join(network.folder, "vault.sock");
 	const config = join(network.folder, "vault.hcl");
-	writeFileSync(config, `listener "unix" { address = "${socketPath}" }`);
+	writeFileSync(config, `listener "unix" { address = "${socketPath}" }\n${moreConfig}`);
 	const args = ["server", "-dev", "-dev-no-store-token", `-dev-root-token-id=${rootToken}`, `-config=${config}`];
 	const server = network.start([programPath("vault"), ...args]);
 	/** Sends a request with the root token, and fails if Vault refuses. With a body it writes. */
-	const call = async (path: string, body?: object) => {
+	const call = async (path: string, body?: object, headers: Record<string, string> = {}) => {
 		const outgoing = request({
 			socketPath,
 			path: `/v1/${path}`,
 			method: body ? "PUT" : "GET",
-			headers: { "x-vault-token": rootToken },
+			headers: { "x-vault-token": rootToken, ...headers },
 		});
 		const [incoming] = await once(outgoing.end(JSON.stringify(body)), "response");
 		const answer = await text(incoming);
