@@ -34,25 +34,31 @@ export interface ParsedFlags<Specs extends FlagSpecs> {
 	readonly values: { readonly [Name in keyof Specs]?: FlagValue<Specs[Name]> };
 	/** Every option in the given order, for the few whose effect depends on the options before them. */
 	readonly inOrder: readonly { readonly name: keyof Specs & string; readonly text: string }[];
-	/** The remaining arguments, from the first one that is not an option (or that follows `--`). */
+	/** The words that are not options or their values. */
 	readonly rest: readonly string[];
 	/** Whether `-h`, `-help` or `--help` was given, unless `specs` defines them. */
 	readonly help: boolean;
 }
 
 /**
- * Reads options up to the first argument that is not one, as Go's `flag.Parse` does.
+ * Reads options up to the first argument that is not one, as Go's `flag.Parse` does. With `anywhere`, it also reads options between and
+ * after the arguments, up to `--`. Negative numbers are then arguments.
  *
  * Errors: `FLAG_UNKNOWN`, `FLAG_VALUE_MISSING`, `FLAG_VALUE_INVALID`. Each message names the option, the value and what would be
  * right.
  */
-export function parseFlags<const Specs extends FlagSpecs>(args: readonly string[], specs: Specs): ParsedFlags<Specs> {
+export function parseFlags<const Specs extends FlagSpecs>(
+	args: readonly string[],
+	specs: Specs,
+	{ anywhere = false }: { readonly anywhere?: boolean } = {},
+): ParsedFlags<Specs> {
 	const names = new Map<string, string>();
 	for (const [name, spec] of Object.entries(specs)) {
 		for (const spelling of [name, ...(spec.aliases ?? [])]) names.set(spelling, name);
 	}
 	const values: Record<string, unknown> = {};
 	const inOrder: { name: string; text: string }[] = [];
+	const passed: string[] = [];
 	let position = 0;
 	let help = false;
 	while (position < args.length) {
@@ -62,8 +68,12 @@ export function parseFlags<const Specs extends FlagSpecs>(args: readonly string[
 			break;
 		}
 		const match = /^--?([^-=][^=]*)(?:=([\s\S]*))?$/.exec(word);
-		if (match === null) break;
+		if (match === null && !anywhere) break;
 		position++;
+		if (match === null || (anywhere && /^-\.?\d/.test(word))) {
+			passed.push(word);
+			continue;
+		}
 		const spelling = match[1] ?? "";
 		const name = names.get(spelling);
 		if (name === undefined) {
@@ -89,7 +99,7 @@ export function parseFlags<const Specs extends FlagSpecs>(args: readonly string[
 		if (spec.kind === "list") values[name] = [...((values[name] as string[] | undefined) ?? []), value];
 		else values[name] = value;
 	}
-	return { values: values as ParsedFlags<Specs>["values"], inOrder, rest: args.slice(position), help };
+	return { values: values as ParsedFlags<Specs>["values"], inOrder, rest: [...passed, ...args.slice(position)], help };
 }
 
 /** Reads a boolean in the forms that Go's `strconv.ParseBool` accepts; returns undefined for anything else. */

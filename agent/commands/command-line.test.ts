@@ -18,6 +18,8 @@ async function run(args: readonly string[], env: Record<string, string> = {}) {
 	return { exitCode, stdout, stderr };
 }
 
+const allCommands = async () => (await run(["complete", "--", ""])).stdout.trim().split("\n").sort();
+
 describe("command line", () => {
 	it.each([
 		[[], 127, "", /Usage: disco COMMAND/],
@@ -42,7 +44,19 @@ describe("command line", () => {
 		[["kv", "frob"], 1, "", /unknown command "disco kv frob"/],
 		[["kv", "get", "-h"], 0, /-separator/, /^$/],
 		[["kv", "get"], 1, "", /one KEY/],
-		[["kv", "get", "a", "-detailed"], 1, "", /too many arguments: "-detailed"/],
+		[["kv", "get", "a", "-http-addr=127.13.0.1:3"], 1, "", /127\.13\.0\.1:3/],
+		[["kv", "get", "a", "-h"], 0, /-separator/, /^$/],
+		[["kv", "get", "a", "--", "-detailed"], 1, "", /too many arguments: "-detailed"/],
+		[["kv", "put", "a", "-5"], 1, "", /cannot reach the agent/],
+		[["kv", "put", "a", "b", "-acquire"], 1, "", /-session/],
+		[["lock", "a", "ls", "-n=0"], 1, "", /127\.13\.0\.1:1/],
+		[["exec", "ls", "-l"], 1, "", /cannot reach the agent/],
+		[["event", "payload", "-name=x", "-tag=v"], 1, "", /-tag needs -service/],
+		[["services", "help"], 0, /services \[options\] \[NAME\].*deregister/s, /^$/],
+		[["services", "regster", "-name=x"], 1, "", /did you mean "disco services register"\?/],
+		[["services", "-stale", "list"], 1, "", /"disco services -- list" for a service with this name/],
+		[["services", "--", "list"], 1, "", /cannot reach the agent/],
+		[["services", "register", "-check-tcp=1", "f.hcl"], 1, "", /not both/],
 		[["kv", "get", "-nope", "a"], 1, "", /unknown option -nope/],
 		[["kv", "put", "-acquire", "a"], 1, "", /-session/],
 		[["kv", "put", "-base64", "a", "***"], 1, "", /not base64; nothing was written/],
@@ -96,11 +110,29 @@ describe("command line", () => {
 				.split("\n")
 				.filter((line) => line.length > 80 && !line.startsWith("  disco") && !line.startsWith("Usage"));
 			expect({ path, tooLong }).toEqual({ path, tooLong: [] });
-			if (!/^Usage: disco.* COMMAND \[options\]/.test(stdout)) return;
-			const names = stdout.split("\n").flatMap((line) => /^ {2}([a-z-]+) {2,}/.exec(line)?.[1] ?? []);
+			if (!/^Usage: disco(?:.* COMMAND \[options\]| services \[)/.test(stdout)) return;
+			const names = stdout.split("\n").flatMap((line) => /^ {2}([a-z][a-z-]*) {2,}/.exec(line)?.[1] ?? []);
 			for (const name of names) await visit([...path, name]);
 		};
-		await visit([]);
+		for (const name of await allCommands()) await visit([name]);
+	});
+
+	it("lists the main commands in groups, and every command once with -all", async () => {
+		const names = (text: string) => text.split("\n").flatMap((line) => /^ {2}([a-z-]+) {2,}\w/.exec(line)?.[1] ?? []);
+		const short = (await run(["help"])).stdout;
+		expect(short).toMatch(
+			/^Usage: disco COMMAND \[OPTIONS\]\n\nStart here\n {2}dev {12}Try disco with sample services\n/,
+		);
+		expect(names(short)).toHaveLength(16);
+		const all = (await run(["help", "-all"])).stdout;
+		expect(names(all).sort()).toEqual(await allCommands());
+		expect(all.split("\n").filter((line) => line.length > 80)).toEqual([]);
+	});
+
+	it("keeps Consul's rules with DISCO_COMPAT", async () => {
+		const env = { DISCO_COMPAT: "1" };
+		expect((await run(["kv", "get", "a", "-detailed"], env)).stderr).toContain('too many arguments: "-detailed"');
+		expect(await run(["services"], env)).toMatchObject({ exitCode: 1, stderr: expect.stringContaining("Usage:") });
 	});
 
 	it.each([
@@ -112,6 +144,11 @@ describe("command line", () => {
 		[["complete", "--", "kv", "get", "--rec"], "-recurse\n"],
 		[["complete", "--", "kv", "get", "-recurse", ""], ""],
 		[["complete", "--", "frob", ""], ""],
+		[["complete", "--", "help", "kv", "g"], "get\n"],
+		[["complete", "--", "routes", "-form"], "-format\n"],
+		// No agent answers.
+		[["complete", "-names", "--", "kv", "get", ""], ""],
+		[["complete", "-names", "--", "services", "re"], "register\n"],
 		[["complete", "--", "agent", "-data"], "-data-dir\n-datacenter\n"],
 	])("%j", async (args, stdout) => {
 		expect(await run(args)).toEqual({ exitCode: 0, stdout, stderr: "" });

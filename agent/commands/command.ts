@@ -1,6 +1,7 @@
 import { DiscoError } from "../../lib/errors.ts";
 import { type FlagSpecs, flagsHelp, type ParsedFlags, parseFlags } from "../../lib/flags.ts";
 import { clientFlags } from "./input/connection-flags.ts";
+import { type LiteralArguments, parseCommandLine } from "./input/late-options.ts";
 import { adviceFor } from "./output/error-advice.ts";
 import { hidePasswords } from "./output/hide-secrets.ts";
 import { meantCommand } from "./output/meant-command.ts";
@@ -48,12 +49,16 @@ export function simpleCommand<const Specs extends FlagSpecs>(definition: {
 	/** Command lines that the help shows. */
 	readonly examples?: readonly string[];
 	readonly flags: Specs;
+	/** Needed if an argument other than the first may begin with a dash, so that it is not read as an option. */
+	readonly literal?: LiteralArguments;
 	readonly run: (parsed: ParsedFlags<Specs>, io: CommandIo) => Promise<number>;
 }): Command {
 	return {
 		flags: definition.flags,
 		async run(args, io, path) {
-			const parsed = parseFlags(args, definition.flags);
+			const parsed = isCompatible(io)
+				? parseFlags(args, definition.flags)
+				: parseCommandLine(args, definition, (text) => io.stderr(`Warning: ${text}\n`));
 			if (parsed.help) {
 				io.stdout(helpText(`${path} ${definition.usage}`, definition, outputWidth(io)));
 				return 0;
@@ -153,7 +158,8 @@ export function unknownCommand(
 	const meant = meantCommand(path, name, known);
 	const typed = path === "disco" ? name : `${path} ${name}`;
 	if (meant === undefined) return undefined;
-	return `Error: unknown command "${typed}"; ${meant}${meant.endsWith("?") ? "" : "."} ${path} -h lists all commands\n`;
+	const listing = path === "disco" ? "disco help -all" : `${path} -h`;
+	return `Error: unknown command "${typed}"; ${meant}${meant.endsWith("?") ? "" : "."} ${listing} lists all commands\n`;
 }
 
 /** Returns names and summaries in two columns. */
@@ -166,10 +172,8 @@ export function commandList(commands: Readonly<Record<string, CommandEntry>>): s
 /** Fails with `ARGUMENT_INVALID` unless there are `min` to `max` words; `what` says what they are. */
 export function requireArguments(rest: readonly string[], min: number, max: number, what: string): void {
 	if (rest.length > max) {
-		throw new DiscoError(
-			"ARGUMENT_INVALID",
-			`too many arguments: "${rest[max]}" is not expected; give ${what} (options come before the arguments)`,
-		);
+		const hint = rest[max]?.startsWith("-") === true ? " (options come before the arguments)" : "";
+		throw new DiscoError("ARGUMENT_INVALID", `too many arguments: "${rest[max]}" is not expected; give ${what}${hint}`);
 	}
 	if (rest.length < min) throw new DiscoError("ARGUMENT_INVALID", `an argument is missing; give ${what}`);
 }

@@ -8,6 +8,8 @@ import { requireArguments, simpleCommand } from "./command.ts";
 import { clientFlags, withClient } from "./input/client-flags.ts";
 import { columns } from "./output/columns.ts";
 import { hideSecrets } from "./output/hide-secrets.ts";
+import { missingService } from "./output/unknown-service.ts";
+import { ifUnanswered } from "./unanswered.ts";
 
 /** Queries the agent's DNS as a client does, and prints for each instance why it is in the answer or not. */
 export const dns = simpleCommand({
@@ -188,7 +190,10 @@ async function explanation(client: Client, name: string, reply: Reply, config: D
 	}
 	const read = asked.datacenter === "" ? {} : { datacenter: asked.datacenter };
 	const entries = (await client.health.service(asked.service, read)).value;
-	if (entries.length === 0) return `\nno service "${asked.service}" is registered; disco catalog services lists them\n`;
+	if (entries.length === 0) {
+		const missing = await missingService(client, asked.service, { read }).catch(ifUnanswered(undefined));
+		return `\n${missing ?? `no instance of "${asked.service}" is visible`}\n`;
+	}
 	const total = entries.filter((entry) => hindrance(entry, asked.tag, config) === undefined).length;
 	const shown = (reply.answers ?? []).filter(({ type }) => type !== "TXT").length;
 	const rows = entries.map((entry) => [

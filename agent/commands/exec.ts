@@ -31,6 +31,7 @@ script on standard input. The exit code is 2 if the command failed on any agent.
 		...serverFlags,
 		...clientFlags,
 	},
+	literal: "command",
 	async run({ values, rest }, io) {
 		requireArguments(rest, 1, Number.POSITIVE_INFINITY, "the COMMAND, or - for a script on standard input");
 		const { node, service, tag } = values;

@@ -1,34 +1,30 @@
 import { DiscoError } from "../../lib/errors.ts";
-import {
-	type Command,
-	type CommandEntry,
-	type CommandIo,
-	commandList,
-	errorLine,
-	isHelp,
-	unknownCommand,
-} from "./command.ts";
+import { type CommandEntry, type CommandIo, errorLine, isCompatible, isHelp, unknownCommand } from "./command.ts";
 import { processIo } from "./process-io.ts";
 
 /** All commands. Each has a file of its own, which is loaded only when the command runs. */
 const commands: Readonly<Record<string, CommandEntry>> = {
 	acl: {
-		summary: "Manage access control: tokens, policies and roles",
+		summary: "Manage tokens and policies",
 		load: async () => (await import("./acl.ts")).acl,
 	},
 	agent: { summary: "Run an agent", load: async () => (await import("./agent.ts")).agent },
 	catalog: {
-		summary: "Print datacenters, nodes and services",
+		summary: "List datacenters, nodes and services",
 		load: async () => (await import("./catalog.ts")).catalog,
 	},
 	cluster: {
 		summary: "Create a secure cluster, and add agents to it",
 		load: async () => (await import("./cluster.ts")).cluster,
 	},
-	complete: { summary: "Print completions for a shell", hidden: true, load: async () => complete },
+	complete: {
+		summary: "Print completions for a shell",
+		hidden: true,
+		load: async () => (await import("./complete/complete.ts")).completeFor(commands),
+	},
 	completion: {
 		summary: "Print the completion script for a shell",
-		load: async () => (await import("./completion.ts")).completion,
+		load: async () => (await import("./complete/scripts.ts")).completion,
 	},
 	connect: {
 		summary: "Forward local TCP ports to services",
@@ -39,12 +35,12 @@ const commands: Readonly<Record<string, CommandEntry>> = {
 		load: async () => (await import("./debug.ts")).debug,
 	},
 	dev: {
-		summary: "Run an agent with sample services and HAProxy, to try disco",
+		summary: "Try disco with sample services",
 		load: async () => (await import("./dev.ts")).dev,
 	},
-	dns: { summary: "Query the agent's DNS and explain the answer", load: async () => (await import("./dns.ts")).dns },
+	dns: { summary: "Explain a DNS answer", load: async () => (await import("./dns.ts")).dns },
 	doctor: {
-		summary: "Look for faults and print the safe next step",
+		summary: "Check ports, DNS and clocks",
 		load: async () => (await import("./doctor.ts")).doctor,
 	},
 	event: { summary: "Send an event to the agents", load: async () => (await import("./event.ts")).event },
@@ -63,12 +59,12 @@ const commands: Readonly<Record<string, CommandEntry>> = {
 		summary: "Manage the keys of gossip encryption",
 		load: async () => (await import("./pool/keyring.ts")).keyring,
 	},
-	kv: { summary: "Read and write the key-value store", load: async () => (await import("./kv.ts")).kv },
+	kv: { summary: "Read, write and restore keys", load: async () => (await import("./kv.ts")).kv },
 	leave: {
 		summary: "Make the agent leave its pool and stop",
 		load: async () => (await import("./pool/leave.ts")).leave,
 	},
-	lock: { summary: "Run a command while holding a lock", load: async () => (await import("./lock.ts")).lock },
+	lock: { summary: "Run a command under a lock", load: async () => (await import("./lock.ts")).lock },
 	"log-level": {
 		summary: "Print or change the levels of the agent's log",
 		load: async () => (await import("./log-level.ts")).logLevel,
@@ -79,16 +75,16 @@ const commands: Readonly<Record<string, CommandEntry>> = {
 	},
 	logout: { summary: "Delete the token of a login", load: async () => (await import("./logout.ts")).logout },
 	maint: {
-		summary: "Take a node or service out of service for maintenance",
+		summary: "Start or end maintenance",
 		load: async () => (await import("./maint.ts")).maint,
 	},
-	members: { summary: "Print the agents of the pool", load: async () => (await import("./pool/members.ts")).members },
+	members: { summary: "List the agents", load: async () => (await import("./pool/members.ts")).members },
 	migrate: {
 		summary: "Move a datacenter from Consul's servers to disco's, or back",
 		load: async () => (await import("./migrate.ts")).migrate,
 	},
 	monitor: {
-		summary: "Follow the log of the agent",
+		summary: "Follow the agent's log",
 		load: async () => (await import("./monitor.ts")).monitor,
 	},
 	operator: {
@@ -104,47 +100,37 @@ const commands: Readonly<Record<string, CommandEntry>> = {
 		load: async () => (await import("./reload.ts")).reload,
 	},
 	routes: {
-		summary: "Print the domains of services with their certificates",
+		summary: "List domains and their certificates",
 		load: async () => (await import("./routes.ts")).routes,
 	},
 	rtt: { summary: "Estimate the round trip time between nodes", load: async () => (await import("./pool/rtt.ts")).rtt },
 	services: {
-		summary: "Print, register and deregister services",
+		summary: "List, register and deregister services",
 		load: async () => (await import("./services.ts")).services,
 	},
 	snapshot: {
-		summary: "Save and restore the state",
+		summary: "Save or restore the state",
 		load: async () => (await import("./snapshot.ts")).snapshot,
 	},
 	status: {
-		summary: "Show whether everything is healthy, and what to do if not",
+		summary: "Show what needs attention",
 		load: async () => (await import("./status.ts")).status,
 	},
 	tls: { summary: "Create certificates", load: async () => (await import("./tls.ts")).tls },
 	trace: {
-		summary: "Print the last changes of a service with the time of each step",
+		summary: "Follow a service's last changes",
 		load: async () => (await import("./trace.ts")).trace,
 	},
 	troubleshoot: {
 		summary: "Test the ports of an agent",
 		load: async () => (await import("./troubleshoot.ts")).troubleshoot,
 	},
-	ui: { summary: "Open the web UI in a browser", load: async () => (await import("./ui.ts")).ui },
+	ui: { summary: "Open the web UI", load: async () => (await import("./ui.ts")).ui },
 	validate: { summary: "Check configuration files", load: async () => (await import("./validate.ts")).validate },
 	version: { summary: "Print the versions", load: async () => (await import("./version.ts")).version },
 	watch: {
 		summary: "Run a command after each change of keys, services or checks",
 		load: async () => (await import("./watch.ts")).watch,
-	},
-};
-
-/** Prints the words that the last word may become, one on each line. Shells run it as `disco complete -- WORDS`. */
-const complete: Command = {
-	async run(args, io) {
-		const { candidates } = await import("./complete.ts");
-		const found = await candidates(args[0] === "--" ? args.slice(1) : args, commands);
-		io.stdout(found.map((each) => `${each}\n`).join(""));
-		return 0;
 	},
 };
 
@@ -155,16 +141,18 @@ const exitCodeUnknown = 127;
 export async function runCommandLine(args: readonly string[], io: CommandIo = processIo): Promise<number> {
 	const [given, ...rest] = args;
 	const name = given === "-v" || given === "-version" || given === "--version" ? "version" : given;
-	const help = `Usage: disco COMMAND [options] [arguments]\n\n${commandList(commands)}\n\ndisco COMMAND -h prints its options and examples.\n`;
+	const help = async (all = false) =>
+		(await import("./output/overview.ts")).overviewText(commands, all || isCompatible(io));
+	const wantsAll = /^(?:--?)?all$/.test(rest[0] ?? "");
 	// `disco help kv get` is `disco kv get -h`.
-	if (name === "help" && rest.length > 0) return runCommandLine([...rest, "-h"], io);
+	if (name === "help" && rest.length > 0 && !wantsAll) return runCommandLine([...rest, "-h"], io);
 	if (name !== undefined && isHelp(name)) {
-		io.stdout(help);
+		io.stdout(await help(wantsAll));
 		return 0;
 	}
 	if (name?.startsWith("-") === true) {
 		io.stderr(
-			`Error: option ${name} is in front of the command; write disco COMMAND ${name}. disco -h lists all commands\n`,
+			`Error: option ${name} is in front of the command; write disco COMMAND ${name}. disco help -all lists all commands\n`,
 		);
 		return exitCodeUnknown;
 	}
@@ -172,8 +160,8 @@ export async function runCommandLine(args: readonly string[], io: CommandIo = pr
 	if (entry === undefined) {
 		io.stderr(
 			name === undefined
-				? help
-				: (unknownCommand("disco", name, commands) ?? `Error: unknown command "${name}"\n\n${help}`),
+				? await help()
+				: (unknownCommand("disco", name, commands) ?? `Error: unknown command "${name}"\n\n${await help()}`),
 		);
 		return exitCodeUnknown;
 	}

@@ -30,6 +30,7 @@ if the lock is lost. Its environment contains CONSUL_LOCK_HELD=true.
 		...serverFlags,
 		...clientFlags,
 	},
+	literal: "command",
 	async run({ values, rest }, io) {
 		const [prefix, ...words] = rest;
 		if (prefix === undefined || words.length === 0) {

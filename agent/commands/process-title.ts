@@ -9,8 +9,9 @@ export function titleWithoutSecrets(words: readonly string[]): string | undefine
 		word.replace(/(disco-join-\d+-)[\w-]+/, "$1<hidden>"),
 	);
 	const at = words.indexOf("set-agent-token");
-	// Its last argument is a secret without an option.
-	const shown = at < 0 || words.length < at + 3 ? hidden : [...hidden.slice(0, -1), secretless(hidden.at(-1) ?? "")];
+	// Its second argument is a secret without an option. Options may surround it, so all words after the first argument are hidden.
+	const typeAt = words.findIndex((word, position) => position > at && !word.startsWith("-"));
+	const shown = hidden.map((word, position) => (at >= 0 && typeAt >= 0 && position > typeAt ? secretless(word) : word));
 	return shown.every((word, position) => word === words[position]) ? undefined : shown.join(" ");
 }
 

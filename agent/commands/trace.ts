@@ -3,6 +3,8 @@ import { requireArguments, simpleCommand } from "./command.ts";
 import { clientFlags, serverFlags, withClient } from "./input/client-flags.ts";
 import { columns } from "./output/columns.ts";
 import { formatFlags, jsonText, wantsJson } from "./output/format.ts";
+import { missingService } from "./output/unknown-service.ts";
+import { ifUnanswered } from "./unanswered.ts";
 
 const stepTexts: Readonly<Record<TraceStepName, string>> = {
 	event: "inspected the container",
@@ -33,6 +35,10 @@ export const trace = simpleCommand({
 			if (json) io.stdout(jsonText(traces));
 			else if (traces.length === 0) io.stdout(`No changes of ${service} in the last 24 hours\n`);
 			else io.stdout(traces.map(textOf).join("\n"));
+			// A service that is gone may still have changes, so the name is doubted only if there are none.
+			const missing =
+				traces.length === 0 ? await missingService(client, service).catch(ifUnanswered(undefined)) : undefined;
+			if (missing !== undefined) io.stderr(`Warning: ${missing}\n`);
 			return 0;
 		});
 	},

@@ -35,6 +35,7 @@ result on standard input and the index in CONSUL_INDEX. If the command fails, th
 		...serverFlags,
 		...clientFlags,
 	},
+	literal: "command",
 	async run({ values, rest }, io) {
 		const definition = parseWatch({ ...values, tags: values.tag, passingOnly: values.passingonly });
 		return withClient(values, io, async (client, read) => {

@@ -1,8 +1,19 @@
-import { chmodSync, writeFileSync } from "node:fs";
+import { chmodSync, existsSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { describe, expect, it } from "vitest";
-import { succeed } from "../support/programs.ts";
-import { program, temporaryFolder } from "./support.ts";
+import { afterAll, beforeAll, describe, expect, it } from "vitest";
+import { newHost } from "../support/addresses.ts";
+import { eventually, outcome, succeed } from "../support/programs.ts";
+import { program, startAgent, type TestAgent, temporaryFolder } from "./support.ts";
+
+/** A shell would create the file `ran` if it evaluated this key. */
+const awkward = "app/a b:c;$(touch ran)`touch ran`'*";
+let agent: TestAgent;
+beforeAll(async () => {
+	agent = await startAgent(newHost());
+	await agent.client.kv.put(awkward, "the value");
+	await agent.client.agent.registerService({ Name: "payments" });
+});
+afterAll(() => agent.kill("SIGKILL"));
 
 /** Creates a folder with `disco` for the PATH and the completion of one shell, under the name by which this shell finds it. */
 async function prepared(shell: string, name: string) {
@@ -10,46 +21,80 @@ async function prepared(shell: string, name: string) {
 	writeFileSync(join(folder, "disco"), `#!/bin/sh\nexec ${process.execPath} ${program} "$@"\n`);
 	chmodSync(join(folder, "disco"), 0o755);
 	writeFileSync(join(folder, name), await succeed(process.execPath, [program, "completion", shell]));
-	const env = { PATH: `${folder}:${process.env["PATH"]}`, HOME: folder, XDG_CONFIG_HOME: folder };
-	return { folder, run: (script: string) => succeed(shell, ["-c", script], { env, cwd: folder }) };
+	const env = {
+		PATH: `${folder}:${process.env["PATH"]}`,
+		HOME: folder,
+		XDG_CONFIG_HOME: folder,
+		CONSUL_HTTP_ADDR: agent.httpAddress,
+	};
+	return { folder, run: (script: string, by = shell) => succeed(by, ["-c", script], { env, cwd: folder }) };
 }
 
 describe("completion", () => {
-	it("bash", async () => {
-		const { run } = await prepared("bash", "disco.bash");
-		const script = (...words: string[]) =>
-			`source ./disco.bash; COMP_WORDS=(${words.join(" ")}); COMP_CWORD=${words.length - 1}; _disco; echo "\${COMPREPLY[@]}"`;
-		expect(await run(script("disco", "kv", "g"))).toBe("get\n");
-		expect(await run(script("disco", "kv", "get", "-b"))).toBe("-base64\n");
-		// A key is expected here: disco suggests nothing, and bash continues with files.
-		expect(await run(script("disco", "kv", "get", "x"))).toBe("\n");
-	});
-
 	it("fish", async () => {
 		const { run } = await prepared("fish", "disco.fish");
-		expect(await run('source disco.fish; complete -C "disco kv g"')).toBe("get\n");
-		expect(await run('source disco.fish; complete -C "disco kv get -b"')).toBe("-base64\n");
+		const lines = ["kv g", "kv get -b", "trace pa", String.raw`kv get app/a\ `, "validate disco.f"];
+		const output = await run(`source disco.fish; ${lines.map((line) => `complete -C 'disco ${line}'`).join("; ")}`);
+		expect(output.split("\n").map((line) => line.split("\t")[0])).toEqual([
+			"get",
+			"-base64",
+			"payments",
+			awkward,
+			"disco.fish",
+			"",
+		]);
 	});
 
-	// Runs the shell in a terminal and presses the TAB key.
+	// Runs the shell in a terminal, presses the TAB key for a subcommand, a folder and a key, and runs the line.
 	it.each([
-		["found in fpath", "fpath=($PWD $fpath); autoload -Uz compinit; compinit -u -D"],
-		["read by source", "autoload -Uz compinit; compinit -u -D; source ./_disco"],
-	])("zsh, %s", async (_, start) => {
-		const { run } = await prepared("zsh", "_disco");
-		const output = await run(`
+		["bash", "disco.bash", "--norc", "source ./disco.bash"],
+		["zsh", "_disco", "-f", "fpath=($PWD $fpath); autoload -Uz compinit; compinit -u -D"],
+		["zsh", "_disco", "-f", "autoload -Uz compinit; compinit -u -D; source ./_disco"],
+	])("%s, %s %s after %s", async (shell, name, option, start) => {
+		const { folder, run } = await prepared(shell, name);
+		const script = `
 zmodload zsh/zpty
-zpty -b terminal "zsh -f -i"
+zpty -b terminal "${shell} ${option} -i"
 read_until() {
 	local all="" piece=""
 	while [[ $all != *$1* ]]; do zpty -r terminal piece && all+=$piece || sleep 0.1; done
 	print -r -- "$all"
 }
-zpty -w terminal '${start}; PS1=""; print READ""Y'
+zpty -w terminal '${start}; PS1=""; echo READ""Y'
 read_until READY
-zpty -n -w terminal $'disco kv ge\\t'
-read_until 'kv get'
-zpty -d terminal`);
-		expect(output).toContain("disco kv get");
+zpty -n -w terminal $'disco kv ge\\tap\\ta\\\\ b:\\t; echo EN""DED\\n'
+read_until ENDED
+zpty -d terminal`;
+		expect(await run(script, "zsh")).toContain("the value");
+		expect(existsSync(join(folder, "ran"))).toBe(false);
+	});
+
+	it("gives no names to the script of 0.2.0, which would evaluate them", async () => {
+		expect((await disco("complete", "--", "kv", "get", "app/")).stdout).toBe("");
+	});
+});
+
+const disco = (...words: string[]) =>
+	outcome(process.execPath, [program, ...words], { env: { CONSUL_HTTP_ADDR: agent.httpAddress } });
+
+describe("names of services", () => {
+	it("status leads to the instances of a service whose check fails, even if it is named like a subcommand", async () => {
+		await disco("services", "register", "-name=list", "-port=1", "-check-http=/health", "-check-interval=1s");
+		await eventually("the check's result", async () => (await agent.client.health.checks("list")).value[0]?.Output);
+		expect((await disco("status")).stdout).toMatch(/\nNext: +disco services -- list\n$/);
+		expect((await disco("services", "--", "list")).stdout).toMatch(/^list is DOWN.*\n {4}connection refused/s);
+		expect(JSON.parse((await disco("services", "-format=json")).stdout)).toMatchObject([
+			{ Name: "list", State: "DOWN", Serving: 0, Total: 1 },
+			{ Name: "payments", State: "healthy" },
+		]);
+	});
+
+	it.each([
+		["services", 1],
+		["trace", 0],
+		["dns", 1],
+	])("%s suggests a name for a mistyped one", async (command, expected) => {
+		const { exitCode, stdout, stderr } = await disco(command, "paymnets");
+		expect([exitCode, stdout + stderr]).toEqual([expected, expect.stringContaining('did you mean "payments"?')]);
 	});
 });

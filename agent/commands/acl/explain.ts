@@ -7,7 +7,7 @@ import { formatFlags, jsonText, wantsJson } from "../output/format.ts";
 import { outputWidth } from "../output/wrap.ts";
 import { explanationText } from "./explained.ts";
 import { accessorId } from "./find.ts";
-import { parseNeeds } from "./needs.ts";
+import { hasDashesOnlyInNames, parseNeeds } from "./needs.ts";
 import { givenPolicies, policyFlags } from "./policies.ts";
 
 const exitCodeDenied = 2;
@@ -44,6 +44,7 @@ code is 0 if everything is allowed and 2 if something is denied.`,
 		...formatFlags,
 		...clientFlags,
 	},
+	literal: hasDashesOnlyInNames,
 	async run({ values, rest }, io) {
 		const json = wantsJson(values.format);
 		const defaultPolicy = defaultPolicyOf(values["default-policy"]);

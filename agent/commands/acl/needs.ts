@@ -24,6 +24,14 @@ export function parseNeeds(words: readonly string[]): readonly NamedNeed[] {
 	return asked;
 }
 
+/** Returns whether each word that begins with a dash is the name after a permission, and therefore not an option. */
+export function hasDashesOnlyInNames(words: readonly string[]): boolean {
+	return words.every((word, at) => {
+		const before = permissionNames.get(words[at - 1] ?? "");
+		return !word.startsWith("-") || (before !== undefined && hasName(before));
+	});
+}
+
 function unknownPermission(word: string, before: NamedNeed | undefined): DiscoError {
 	if (word.startsWith("-")) {
 		return new DiscoError("ARGUMENT_INVALID", `"${word}" comes too late: options come before the permissions`);

@@ -21,6 +21,7 @@ TYPE is default (requests without a token), agent (its own entry in the catalog)
 recovery (its API while no server can be reached) or replication. An empty TOKEN ("") removes the token.`,
 	examples: ["disco acl set-agent-token agent @agent.token"],
 	flags: clientFlags,
+	literal: (words) => words.length <= 2,
 	async run({ values, rest }, io) {
 		requireArguments(rest, 2, 2, "a TYPE and a TOKEN");
 		const [type = "", given = ""] = rest;

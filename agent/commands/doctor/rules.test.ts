@@ -368,22 +368,35 @@ it("prints the verdict first, and one line for each service that is not healthy"
 	const Removed = new Date(nowMs - 240_000).toISOString();
 	const text = textOf({
 		...check({}),
-		lostServers: [{ ID: "3", Name: "s3", Address: "", Removed, Services: ["scheduler"], Instances: 1 }],
+		lostServers: [
+			{ ID: "3", Name: "s3", Address: "", Removed, Services: ["api", "mailer", "scheduler"], Instances: 3 },
+		],
+		routes: [{ Address: "blog.test", State: "degraded", Ready: 1, Total: 1, Problems: ["no certificate"] }] as never,
 		summaries: [
 			summary("api", 8, 3, 'Get "http://u:SECRET@h/": dial tcp 10.0.0.1:80: connect: connection refused'),
 			summary("docs", 1, 0, ""),
+			summary("mailer", 1, 0, ""),
+			{ ...summary("cart", 3, 0, "429 Too Many Requests"), InstancesWarning: 1 },
 			summary("web", 2, 2, `HTTP GET http://h/health: 500 Internal Server Error Output: ${"long ".repeat(30)}`),
 		] as never,
 	});
-	expect(text).toMatch(/^CRITICAL {2}A server is lost, and 2 services are down.\n\nSERVER_LOST: server s3/);
+	expect(text).toMatch(/^CRITICAL {2}A server is lost, and 2 services are down.\n\nLOST {2}s3 {2}failed/);
+	expect(text).toContain(
+		"4 min ago, with 3 instances on it.\n      The cluster stops if another server fails. Start s3",
+	);
+	expect(text).toMatch(/\nNext: {4}disco services scheduler\n$/);
 	expect(text).toContain(
 		[
 			"STATE     SERVICE    SERVING  SINCE   CAUSE",
 			"DOWN      scheduler  0        4 min   lost with s3",
 			"DOWN      web        0/2      12 min  500 Internal Server Error long long long …",
-			"degraded  api        5/8      12 min  connection refused",
+			"degraded  api        5/8      12 min  connection refused; some lost with s3",
+			"degraded  cart       3/3      12 min  1 warns: 429 Too Many Requests",
+			"s3 also degrades mailer.",
 			"",
-			"Healthy: 1/2 servers, 1/2 nodes, 1/4 services",
+			"blog.test: no certificate",
+			"",
+			"Healthy: 1/2 servers, 1/2 nodes, 1/6 services, 0/1 routes",
 		].join("\n"),
 	);
 	expect(text).not.toContain("SERVICE_CRITICAL");

@@ -28,6 +28,7 @@ function copyCommand(name: string, about: string, move: boolean): Command {
 		about: `${about} An existing key is overwritten only with -force.`,
 		examples: [`disco kv ${name} app/old app/new`, `disco kv ${name} -recurse staging/ production/`],
 		flags,
+		literal: (words) => words.length <= 2,
 		async run({ values, rest }, io) {
 			requireArguments(rest, 2, 2, "FROM and TO");
 			const [from = "", to = ""] = rest.map(cleanKey);

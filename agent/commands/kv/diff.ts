@@ -28,6 +28,7 @@ The exit code is 0 when they are equal and 1 when not. Lines begin with - (only 
 		...serverFlags,
 		...clientFlags,
 	},
+	literal: (words) => words.length <= 2,
 	async run({ values, rest }, io) {
 		requireArguments(rest, 2, 2, "FROM and TO");
 		const json = wantsJson(values.format);

@@ -24,6 +24,7 @@ export const kvPut = simpleCommand({
 		...serverFlags,
 		...clientFlags,
 	},
+	literal: (words) => words.length <= 2,
 	async run({ values, rest }, io) {
 		requireArguments(rest, 1, 2, "KEY and at most one VALUE");
 		const [key = "", valueText = ""] = rest;

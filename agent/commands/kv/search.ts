@@ -19,6 +19,7 @@ printed. Upper and lower case are the same. The exit code is 1 if no key was fou
 		...serverFlags,
 		...clientFlags,
 	},
+	literal: () => true,
 	async run({ values, rest }, io) {
 		requireArguments(rest, 1, 100, "at least one WORD");
 		const json = wantsJson(values.format);

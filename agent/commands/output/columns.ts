@@ -44,8 +44,33 @@ export function fittedColumns(
 			);
 }
 
+/** A column that may be shortened down to `min` characters. Names keep their end, because that is where they usually differ. */
+interface Clip {
+	readonly title: string;
+	readonly min: number;
+	readonly keeps: "beginning" | "end";
+}
+
+/** Returns the lines of a table with one line for each row. The columns in `clips` are shortened, in this order, until it fits. */
+export function clippedLines(
+	given: readonly (readonly string[])[],
+	{ width, clips }: { readonly width: number; readonly clips: readonly Clip[] },
+): readonly string[] {
+	let rows = given.map((row) => row.map(oneLine));
+	const titles = given[0] ?? [];
+	for (const { title, min, keeps } of clips) {
+		const widths = titles.map((_, at) => rows.reduce((most, row) => Math.max(most, row[at]?.length ?? 0), 0));
+		const excess = widths.reduce((sum, each) => sum + each + 2, -2) - width;
+		const at = titles.indexOf(title);
+		const max = Math.max(min, (widths[at] ?? 0) - excess);
+		const clip = (cell: string) => (keeps === "end" ? `…${cell.slice(1 - max)}` : `${cell.slice(0, max - 1)}…`);
+		rows = rows.map((row) => row.map((cell, index) => (index === at && cell.length > max ? clip(cell) : cell)));
+	}
+	return columns(rows).split(/(?<=\n)/);
+}
+
 /** Escapes line breaks and control characters, because other people choose the names, and a name must not forge a row or control the terminal. */
-function oneLine(cell: string): string {
+export function oneLine(cell: string): string {
 	return showInvisible(cell).replaceAll("\n", "\\n").replaceAll("\t", "\\t");
 }
 

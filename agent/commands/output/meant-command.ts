@@ -11,10 +11,10 @@ const synonyms: Readonly<Record<string, string>> = {
 	"disco health": "disco status",
 	"disco import": "disco kv import",
 	"disco keys": "disco kv get -keys",
-	"disco list": "disco catalog services",
+	"disco list": "disco services",
 	"disco log": "disco monitor",
 	"disco logs": "disco monitor",
-	"disco ls": "disco catalog services",
+	"disco ls": "disco services",
 	"disco node": "disco catalog nodes",
 	"disco nodes": "disco catalog nodes",
 	"disco ps": "disco services list",
@@ -30,7 +30,7 @@ const synonyms: Readonly<Record<string, string>> = {
 	"disco set": "disco kv put",
 	"disco start": "disco agent",
 	"disco template": "disco-template",
-	"disco catalog instances": "disco services list",
+	"disco catalog instances": "disco services NAME",
 	"disco catalog service": "disco catalog services",
 	"disco kv copy": "disco kv cp",
 	"disco kv del": "disco kv delete",
@@ -57,8 +57,6 @@ const mesh = "disco has no service mesh";
 const absent: Readonly<Record<string, string>> = {
 	"disco intention": mesh,
 	"disco peering": `${mesh}; datacenters are connected with disco join -wan`,
-	"disco login": "disco has no login methods; give a token with -token",
-	"disco logout": "disco has no login methods",
 };
 
 /** Returns the suggestion for an unknown command, or undefined if no command has a similar name. */

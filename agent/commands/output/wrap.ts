@@ -27,3 +27,8 @@ export function wrapped(text: string, { indent, width }: { readonly indent: stri
 	}
 	return lines.map((line) => `${`${indent}${line}`.trimEnd()}\n`).join("");
 }
+
+/** Returns a text after its label. Further lines are indented as far as the first. */
+export function labelled(label: string, text: string, width: number): string {
+	return `${label}${wrapped(text, { indent: " ".repeat(label.length), width }).trimStart()}`;
+}

@@ -11,6 +11,7 @@ export const routesReserve = simpleCommand({
 		"Limit a host or wildcard, with all its paths, to these services. It takes effect immediately, so it also switches between blue and green.",
 	examples: ["disco routes reserve shop.example.com shop-green", "disco routes reserve '*.example.com' shop api"],
 	flags,
+	literal: () => true,
 	async run({ values, rest }, io) {
 		requireArguments(rest, 2, Number.POSITIVE_INFINITY, "a HOST and at least one SERVICE");
 		const [given = "", ...services] = rest;

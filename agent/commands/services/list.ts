@@ -10,8 +10,8 @@ const states = ["passing", "warning", "critical"];
 
 export const servicesList = simpleCommand({
 	usage: "[options]",
-	about: `Print the services that are registered at the agent, with their IDs, addresses and health. "disco catalog services" prints the names of all
-services in the datacenter.`,
+	about: `Print the services that are registered at the agent, with their IDs, addresses and health. "disco services" lists those of the whole
+datacenter.`,
 	examples: ["disco services list", "disco services list -format=json | jq -r '.[].ID'"],
 	flags: { ...formatFlags, ...clientFlags },
 	async run({ values, rest }, io) {

@@ -1,14 +1,22 @@
+import { type Client, isHttpStatus } from "../../../client/index.ts";
 import type { AgentServiceRegistration, ServiceAddress } from "../../../lib/api/index.ts";
 import { DiscoError } from "../../../lib/errors.ts";
 import { isCompatible, simpleCommand } from "../command.ts";
 import { clientFlags, withClient } from "../input/client-flags.ts";
 import { keyValues } from "../input/node-meta.ts";
+import { hidePasswords } from "../output/hide-secrets.ts";
+import { checkFlags, checkOf } from "./check-flags.ts";
 import { type FileService, requireFiles, servicesFromFiles } from "./files.ts";
 
 export const servicesRegister = simpleCommand({
 	usage: "[options] [FILE or FOLDER ...]",
 	about: "Register a service from options, or the services in files, at the local agent.",
-	examples: ["disco services register -name api -port 8080 -tag v1", "disco services register api.hcl"],
+	examples: [
+		"disco services register -name api -port 8080 -tag v1",
+		"disco services register -name api -port 8080 -check-http /health",
+		"disco services register -name db -port 5432 -check-tcp 5432",
+		"disco services register api.hcl",
+	],
 	flags: {
 		address: { kind: "string", usage: "Address of the service (default: the node's)", placeholder: "address" },
 		id: { kind: "string", usage: "ID of the service (default: its name)", placeholder: "id" },
@@ -19,12 +27,13 @@ export const servicesRegister = simpleCommand({
 		socket: { kind: "string", usage: "Unix socket of the service", placeholder: "path" },
 		tag: { kind: "list", usage: "Tag; may be repeated", placeholder: "tag" },
 		"tagged-address": { kind: "list", usage: "Further address; may be repeated", placeholder: "name=address:port" },
+		...checkFlags,
 		...clientFlags,
 	},
 	async run({ values, rest }, io) {
 		const { address, id, kind, meta, name, port, socket, tag } = values;
 		const tagged = values["tagged-address"];
-		const fromOptions = [address, id, kind, meta, name, port, socket, tag, tagged].some((value) => value !== undefined);
+		const fromOptions = Object.keys(values).some((each) => !Object.hasOwn(clientFlags, each));
 		if (fromOptions && rest.length > 0) {
 			throw new DiscoError("ARGUMENT_INVALID", "give either options of one service or files, not both");
 		}
@@ -47,19 +56,37 @@ export const servicesRegister = simpleCommand({
 			...(socket === undefined ? {} : { SocketPath: socket }),
 			...(tagged === undefined ? {} : { TaggedAddresses: taggedAddresses(tagged) }),
 		};
-		const services: readonly FileService[] = fromOptions
-			? [{ registration, token: "" }]
-			: servicesFromFiles(rest, (text) => io.stderr(`Warning: ${text}\n`));
-		if (services.length === 0) io.stderr(`Nothing is registered: no service is in ${rest.join(", ")}\n`);
+		const inFiles = servicesFromFiles(rest, (text) => io.stderr(`Warning: ${text}\n`));
+		if (!fromOptions && inFiles.length === 0) io.stderr(`Nothing is registered: no service is in ${rest.join(", ")}\n`);
 		return withClient(values, io, async (client) => {
+			const check = await checkOf(values, async () => address?.trim() || (await nodeAddress(client)));
+			const services: readonly FileService[] = fromOptions
+				? [{ registration: { ...registration, ...(check === undefined ? {} : { Check: check }) }, token: "" }]
+				: inFiles;
 			for (const service of services) {
 				await client.agent.registerService(service.registration, service.token === "" ? {} : { token: service.token });
 				io.stdout(`Registered: ${service.registration.Name}\n`);
 			}
+			if (check !== undefined)
+				io.stdout(`Check: ${hidePasswords(check.HTTP ?? check.TCP ?? "")} every ${check.Interval}\n`);
 			return 0;
 		});
 	},
 });
+
+/** Returns the address that clients get for a service without one of its own. */
+async function nodeAddress(client: Client): Promise<string> {
+	try {
+		return (await client.agent.self()).Member.Addr;
+	} catch (error) {
+		if (!isHttpStatus(error, 403)) throw error;
+		throw new DiscoError(
+			"ARGUMENT_INVALID",
+			"the check needs the node's address, which this token may not read; give -address",
+			{ cause: error },
+		);
+	}
+}
 
 function requireReachable(address: string | undefined, port: number | undefined): void {
 	if (port !== undefined && (port < 0 || port > 65_535))

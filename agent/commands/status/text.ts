@@ -4,12 +4,17 @@ import type { EtcdFact, Facts } from "../doctor/facts.ts";
 import type { Finding } from "../doctor/finding.ts";
 import { findingsText } from "../doctor/report.ts";
 import { backupText } from "../doctor/rules/backup-rules.ts";
-import { columns } from "../output/columns.ts";
-import { wrapped } from "../output/wrap.ts";
+import { routesWithProblems } from "../doctor/rules/service-rules.ts";
+import { columns, oneLine } from "../output/columns.ts";
+import { labelled, wrapped } from "../output/wrap.ts";
+import { servicesCommand } from "../services/names.ts";
+import { ageText } from "./age.ts";
 import { failureTolerance, membersIn } from "./figures.ts";
-import { type ServiceRow, serviceRows } from "./service-rows.ts";
+import { lostText, reducedText } from "./lost-text.ts";
+import { type ServiceRow, serviceRows, servingText } from "./service-rows.ts";
 
 const rowsMax = 30;
+const routesMax = 5;
 const nameLengthMax = 24;
 const labelLength = "Healthy: ".length;
 
@@ -28,11 +33,21 @@ export function statusText(
 	const failing = rows?.filter(({ state }) => state !== "healthy") ?? [];
 	const inTable = new Set(failing.map(({ name }) => name));
 	const others = found.filter(({ service }) => service === undefined || !inTable.has(service));
+	const lost = facts === undefined || "error" in facts.lostServers ? [] : facts.lostServers;
+	// These findings have blocks of their own.
+	const inBlocks = ["ROUTE_PROBLEM", ...(lost.length === 0 ? [] : ["SERVER_LOST", "NO_SPARE_SERVER"])];
+	const hasNoSpare = facts !== undefined && facts.servers.length > 0 && failureTolerance(facts) === 0;
+	const listed = failing.filter(({ isOnlyReduced }) => !isOnlyReduced);
 	const blocks = [
 		verdictText({ facts, found }, { failing, others, width }),
-		findingsText(others, width),
-		tableText(failing, { width, nowMs }),
-		facts === undefined ? "" : totalsText(facts, { rows, hasFindings: found.length > 0, width, nowMs }),
+		lostText(lost, { hasNoSpare, width, nowMs }),
+		findingsText(
+			others.filter(({ code }) => !inBlocks.includes(code)),
+			width,
+		),
+		tableText(listed, { width, nowMs }) + reducedText(lost, failing, width),
+		routesText(facts?.routes ?? [], width),
+		facts === undefined ? "" : totalsText(facts, { rows, next: nextCommand(facts, rows, found), width, nowMs }),
 	];
 	return blocks.filter((block) => block !== "").join("\n");
 }
@@ -94,19 +109,40 @@ function tableText(
 	if (rows.length === 0) return "";
 	const cells = rows
 		.slice(0, rowsMax)
-		.map(({ state, name, serving, changedMs, cause }) => [
-			state,
-			shortName(showInvisible(name)),
-			serving,
-			ageText(nowMs - changedMs),
-			showInvisible(cause),
+		.map((row) => [
+			row.state,
+			shortName(showInvisible(row.name)),
+			servingText(row),
+			ageText(nowMs - row.changedMs),
+			showInvisible(row.cause),
 		]);
 	const lines = columns([["STATE", "SERVICE", "SERVING", "SINCE", "CAUSE"], ...cells])
 		.trimEnd()
 		.split("\n")
 		.map((line) => (line.length > width ? `${line.slice(0, width - 1)}…\n` : `${line}\n`));
-	const more = rows.length > rowsMax ? `and ${rows.length - rowsMax} more; -format=json lists all\n` : "";
+	const more = rows.length > rowsMax ? `and ${rows.length - rowsMax} more; disco services lists all\n` : "";
 	return `${lines.join("")}${more}`;
+}
+
+function routesText(routes: Facts["routes"], width: number): string {
+	const all = routesWithProblems(routes);
+	const lines = all
+		.slice(0, routesMax)
+		.map(({ Address, Service, Problems }) =>
+			oneLine(`${Address || `A route of ${Service}`}: ${Problems[0] ?? "it does not work"}`),
+		);
+	if (all.length > routesMax) lines.push(`and ${all.length - routesMax} more; disco routes lists all`);
+	return lines.map((line) => wrapped(line, { indent: "    ", width }).trimStart()).join("");
+}
+
+/** Returns the command that shows more: about the worst service, or else about the other findings. */
+function nextCommand(facts: Facts, rows: readonly ServiceRow[] | undefined, found: readonly Finding[]): string {
+	const [worst] = rows ?? [];
+	// Without a leader, nothing about a service can be read or mended.
+	if (facts.leader !== "" && (worst?.state === "DOWN" || worst?.state === "degraded"))
+		return servicesCommand(worst.name);
+	if (found.length === 0) return "";
+	return found.every(({ code }) => code === "ROUTE_PROBLEM") ? "disco routes" : "disco doctor";
 }
 
 /** Names lose their beginning, because they usually differ at the end. */
@@ -114,24 +150,16 @@ function shortName(name: string): string {
 	return name.length > nameLengthMax ? `…${name.slice(1 - nameLengthMax)}` : name;
 }
 
-function ageText(ms: number): string {
-	if (Number.isNaN(ms)) return "-";
-	const minutes = Math.floor(ms / 60_000);
-	if (minutes < 1) return `${Math.max(0, Math.floor(ms / 1_000))} s`;
-	if (minutes < 120) return `${minutes} min`;
-	return minutes < 48 * 60 ? `${Math.floor(minutes / 60)} h` : `${Math.floor(minutes / (24 * 60))} days`;
-}
-
 function totalsText(
 	facts: Facts,
 	{
 		rows,
-		hasFindings,
+		next,
 		width,
 		nowMs,
 	}: {
 		readonly rows: readonly ServiceRow[] | undefined;
-		readonly hasFindings: boolean;
+		readonly next: string;
 		readonly width: number;
 		readonly nowMs: number;
 	},
@@ -170,21 +198,17 @@ function totalsText(
 				: `certificates are valid until ${new Date(earliestMs).toISOString().slice(0, 10)}`,
 		Backup: backupText(facts, nowMs),
 		Agent: `${facts.node} (${facts.datacenter}), ${versionText(facts)}`,
-		Next: hasFindings ? "disco doctor" : "",
 	};
-	return Object.entries(lines)
+	const totals = Object.entries(lines)
 		.filter(([, text]) => text !== "")
 		.map(([label, text]) => labelled(`${label}:`.padEnd(labelLength), showInvisible(text), width))
 		.join("");
+	// The command is not wrapped, so that it can be pasted.
+	return next === "" ? totals : `${totals}${"Next:".padEnd(labelLength)}${next}\n`;
 }
 
 function toleranceText(count: number): string {
 	return count === 0 ? "no server may fail" : `${count} may fail`;
-}
-
-/** Returns a text after its label. Further lines are indented as far as the first. */
-function labelled(label: string, text: string, width: number): string {
-	return `${label}${wrapped(text, { indent: " ".repeat(label.length), width }).trimStart()}`;
 }
 
 function etcdText({ endpoint, version, isReachable, isRefused, databaseBytes, hasNoSpace }: EtcdFact): string {

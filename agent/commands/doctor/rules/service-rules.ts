@@ -14,16 +14,13 @@ export const serviceRules: readonly ((facts: Facts) => readonly Finding[])[] = [
 			checkFindings(check).map((found) => (check.ServiceID === "" ? found : { ...found, service: check.ServiceName })),
 		),
 	({ routes }) =>
-		routes
-			// The findings about checks name the instances of the other routes.
-			.filter(({ State, Ready, Total }) => State === "refused" || (State !== "ok" && Ready === Total))
-			.map(({ Address, Service, Problems }) =>
-				warning(
-					"ROUTE_PROBLEM",
-					showInvisible(`route ${Address} of service ${Service} has a problem: ${Problems[0] ?? "it does not work"}`),
-					"disco routes lists all routes with their problems",
-				),
+		routesWithProblems(routes).map(({ Address, Service, Problems }) =>
+			warning(
+				"ROUTE_PROBLEM",
+				showInvisible(`route ${Address} of service ${Service} has a problem: ${Problems[0] ?? "it does not work"}`),
+				"disco routes lists all routes with their problems",
 			),
+		),
 	({ services, closedPorts, checks }) =>
 		services
 			// If the service has a check, its result is more reliable than one attempt from here.
@@ -104,6 +101,11 @@ export const serviceRules: readonly ((facts: Facts) => readonly Finding[])[] = [
 			),
 		),
 ];
+
+/** Returns the routes with a problem of their own. The findings about checks cover those whose instances fail. */
+export function routesWithProblems(routes: Facts["routes"]): Facts["routes"] {
+	return routes.filter(({ State, Ready, Total }) => State === "refused" || (State !== "ok" && Ready === Total));
+}
 
 /** Codes and advice for the output of failed checks. The first match counts. */
 const causes: readonly (readonly [RegExp, string, string])[] = [

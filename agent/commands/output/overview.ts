@@ -1,0 +1,39 @@
+/** The groups of `disco help`. Only `disco help -all` prints the commands in `more`. */
+const groups: readonly {
+	readonly title: string;
+	readonly main: readonly string[];
+	readonly more: readonly string[];
+}[] = [
+	{ title: "Start here", main: ["dev", "status", "ui", "cluster init"], more: ["completion", "version"] },
+	{ title: "Services and traffic", main: ["services", "routes", "dns", "maint"], more: ["catalog", "connect"] },
+	{ title: "Keys", main: ["kv", "lock"], more: ["watch"] },
+	{
+		title: "Find a fault",
+		main: ["doctor", "trace", "monitor"],
+		more: ["log-level", "info", "debug", "troubleshoot", "reachability", "rtt"],
+	},
+	{
+		title: "Operate",
+		main: ["agent", "members", "acl", "snapshot"],
+		more: ["cluster", "operator", "validate", "reload", "migrate"],
+	},
+	{ title: "Gossip pool", main: [], more: ["join", "leave", "force-leave", "event", "exec"] },
+	{ title: "Credentials", main: [], more: ["login", "logout", "tls", "keygen", "keyring"] },
+];
+
+const nameWidth = 15;
+
+/** Returns the text of `disco help`: the main commands in groups, or all of them. */
+export function overviewText(commands: Readonly<Record<string, { readonly summary: string }>>, all: boolean): string {
+	const known: typeof commands = { ...commands, "cluster init": { summary: "Create a secure cluster" } };
+	const blocks = groups.flatMap(({ title, main, more }) => {
+		const lines = (all ? [...main, ...more] : main).map(
+			(name) => `  ${name.padEnd(nameWidth)}${known[name]?.summary}\n`,
+		);
+		return lines.length === 0 ? [] : [`${title}\n${lines.join("")}`];
+	});
+	const last = all
+		? 'Run "disco COMMAND -h" for options and examples.\n'
+		: 'Run "disco help -all" for every command, or "disco COMMAND -h" for options.\n';
+	return ["Usage: disco COMMAND [OPTIONS]\n", ...blocks, last].join("\n");
+}

@@ -1,0 +1,65 @@
+import type { AgentServiceRegistration } from "../../../lib/api/index.ts";
+import { formatDuration } from "../../../lib/duration.ts";
+import { DiscoError } from "../../../lib/errors.ts";
+import type { FlagSpecs, ParsedFlags } from "../../../lib/flags.ts";
+import { hostPort } from "../../../lib/ip-address.ts";
+
+const intervalMsDefault = 10_000;
+
+export const checkFlags = {
+	"check-http": {
+		kind: "string",
+		usage: "Add an HTTP check of a URL, or of a path at the service's address and port",
+		placeholder: "path or URL",
+	},
+	"check-tcp": {
+		kind: "string",
+		usage: "Add a TCP check of host:port, or of a port at the service's address",
+		placeholder: "port or host:port",
+	},
+	"check-interval": { kind: "duration", usage: "Pause between two checks (default: 10s)" },
+	"check-timeout": { kind: "duration", usage: "Longest wait for an answer (default: 10s)" },
+} as const satisfies FlagSpecs;
+
+/**
+ * Returns the check that the options describe, or undefined if they describe none. `host` returns the address at which clients reach the
+ * service. An empty value is an error, because a service without its check would count as healthy.
+ */
+export async function checkOf(
+	values: ParsedFlags<typeof checkFlags>["values"] & { readonly port?: number },
+	host: () => Promise<string>,
+): Promise<AgentServiceRegistration["Check"]> {
+	const { "check-http": http, "check-tcp": tcp, "check-interval": intervalMs, "check-timeout": timeoutMs } = values;
+	if (http !== undefined && tcp !== undefined)
+		throw invalid("give either -check-http or -check-tcp; a file can have several checks");
+	for (const name of ["check-interval", "check-timeout"] as const) {
+		if (values[name] === undefined) continue;
+		if (http === undefined && tcp === undefined) throw invalid(`-${name} needs -check-http or -check-tcp`);
+		if (values[name] <= 0) throw invalid(`option -${name}: give more than 0`);
+	}
+	const times = {
+		Interval: formatDuration(intervalMs ?? intervalMsDefault),
+		...(timeoutMs === undefined ? {} : { Timeout: formatDuration(timeoutMs) }),
+	};
+	if (http !== undefined) return { HTTP: await urlOf(http, values.port, host), ...times };
+	return tcp === undefined ? undefined : { TCP: await targetOf(tcp, host), ...times };
+}
+
+async function urlOf(given: string, port: number | undefined, host: () => Promise<string>): Promise<string> {
+	if (/^https?:\/\//i.test(given) && URL.canParse(given)) return given;
+	if (!given.startsWith("/"))
+		throw invalid(`option -check-http: "${given}" is not a path such as /health, or an http:// or https:// URL`);
+	if (!port) throw invalid(`-check-http ${given} needs -port; or give a whole URL`);
+	return `http://${hostPort(await host(), port)}${given}`;
+}
+
+async function targetOf(given: string, host: () => Promise<string>): Promise<string> {
+	const [, named = "", digits] = /^(?:(\[[^\]]+\]|[^\s:/]*):)?(\d{1,5})$/.exec(given) ?? [];
+	const port = Number(digits);
+	if (!(port >= 1 && port <= 65_535)) throw invalid(`option -check-tcp: "${given}" is not a port or host:port`);
+	return named === "" ? hostPort(await host(), port) : given;
+}
+
+function invalid(text: string): DiscoError {
+	return new DiscoError("ARGUMENT_INVALID", text);
+}

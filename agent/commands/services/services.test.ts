@@ -1,0 +1,108 @@
+import { expect, it } from "vitest";
+import type { ServiceEntry } from "../../../lib/api/index.ts";
+import { rowsOf } from "../status/service-rows.ts";
+import { checkOf } from "./check-flags.ts";
+import { countsOf, instancesOf } from "./instances.ts";
+import { servicesCommand } from "./names.ts";
+import { servicesText, serviceText } from "./text.ts";
+
+function entry(ID: string, Status?: string, Output = "", Tags = ["prod"]): ServiceEntry {
+	const Checks = Status === undefined ? [] : [{ CheckID: "c", ServiceID: ID, Status, Output, Notes: "", Name: "" }];
+	return { Node: { Node: "n1", Address: "10.0.0.1" }, Service: { ID, Address: "", Port: 80, Tags }, Checks } as never;
+}
+
+const lost = [
+	{ ID: "", Name: "s3", Address: "", Removed: new Date(0).toISOString(), Services: ["api", "cron"], Instances: 2 },
+];
+const api = [
+	entry("api-1", "passing"),
+	entry("api-2"),
+	entry("api-3", "critical", "HTTP GET http://h/: 500 Internal Server Error Output: password=SECRET"),
+];
+const longest = (text: string) => Math.max(...text.split("\n").map((line) => line.length));
+
+it("lists services worst first, with those of lost servers", () => {
+	const rows = rowsOf([countsOf("docs", [entry("d", "passing", "", [])]), countsOf("api", api)], lost);
+	const services = rows.map((row) => ({ ...row, routes: row.name === "api" ? ["a.test", "b.test"] : [] }));
+	expect(servicesText(services, 80)).toBe(`SERVICE  STATE     SERVING  ROUTE      TAGS
+cron     DOWN      0        -          -
+api      degraded  2/3      a.test +1  prod
+docs     healthy   1/1      -          -
+
+3 services: 1 down, 1 degraded, 1 healthy
+`);
+});
+
+it("lists instances worst first, each with its cause", () => {
+	const services = rowsOf([countsOf("api", api)], []).map((row) => ({ ...row, routes: ["a.test"] }));
+	const texts = services.map((each) =>
+		serviceText(each, { instances: instancesOf(api), lost, width: 80, nowMs: 240_000 }),
+	);
+	expect(texts.join()).toBe(`api is degraded: 2 of 3 instances serving.
+
+LOST  s3  failed and was removed 4 min ago.
+
+INSTANCE  STATE      NODE  ADDRESS      TAGS
+api-3     DOWN       n1    10.0.0.1:80  prod
+    500 Internal Server Error password=<hidden> (check c)
+api-2     unchecked  n1    10.0.0.1:80  prod
+api-1     healthy    n1    10.0.0.1:80  prod
+
+Routes: a.test
+`);
+});
+
+it("fits long names into 80 columns, keeps their ends, and escapes line breaks", () => {
+	const name = `${"x".repeat(90)}\nend`;
+	const entries = [entry(name, "passing", "", ["t".repeat(90)])];
+	const services = rowsOf([countsOf(name, entries)], []).map((row) => ({ ...row, routes: [] }));
+	const instances = instancesOf(entries);
+	const one = services.map((each) => serviceText({ ...each, name: "a" }, { instances, lost: [], width: 80, nowMs: 0 }));
+	for (const text of [servicesText(services, 80), ...one]) {
+		expect(longest(text)).toBe(80);
+		expect(text).toMatch(/^…x+\\nend {2}healthy/m);
+	}
+});
+
+it("writes a command for every name of a service", () => {
+	expect(["api", "list", "-a", "a b"].map(servicesCommand)).toEqual([
+		"disco services api",
+		"disco services -- list",
+		"disco services -- -a",
+		"disco services 'a b'",
+	]);
+});
+
+const check = (values: Parameters<typeof checkOf>[0]) => checkOf(values, async () => "::1");
+
+it.each([
+	[{}, undefined],
+	[
+		{ "check-http": "/up", port: 80 },
+		{ HTTP: "http://[::1]:80/up", Interval: "10s" },
+	],
+	[
+		{ "check-http": "https://h/up", "check-timeout": 500 },
+		{ HTTP: "https://h/up", Interval: "10s", Timeout: "500ms" },
+	],
+	[
+		{ "check-tcp": "5432", "check-interval": 1_000 },
+		{ TCP: "[::1]:5432", Interval: "1s" },
+	],
+	[{ "check-tcp": "db:5432" }, { TCP: "db:5432", Interval: "10s" }],
+])("makes a check from %j", async (values, expected) => {
+	expect(await check(values)).toEqual(expected);
+});
+
+it.each([
+	[{ "check-http": "" }, "is not a path"],
+	[{ "check-http": "localhost:80/up" }, "is not a path"],
+	[{ "check-http": "/up" }, "needs -port"],
+	[{ "check-tcp": "" }, "is not a port"],
+	[{ "check-tcp": "h:70000" }, "is not a port"],
+	[{ "check-tcp": "1", "check-http": "/" }, "either"],
+	[{ "check-interval": 1 }, "needs -check-http"],
+	[{ "check-tcp": "1", "check-interval": 0 }, "more than 0"],
+])("refuses %j", async (values, message) => {
+	await expect(check(values)).rejects.toThrow(message);
+});
