@@ -27,6 +27,8 @@ check "it saves a backup" within compgen -G '/var/lib/disco/backups/*.snap'
 check "only root reads the options" is "$(stat -c %U:%a /etc/default/disco)" root:600
 check "the package depends on the program for reloads" bash -c 'dpkg-deb -f new.deb Depends | grep -w "$(dpkg -S /bin/kill | cut -d: -f1)" && systemctl reload disco'
 check "keys are kept" is "$(disco kv get kept 2>&1)" yes
+check "bash completes keys" is "$(bash -c 'source /usr/share/bash-completion/completions/disco; COMP_WORDS=(disco kv get ke) COMP_CWORD=3; _disco; echo "${COMPREPLY[@]}"')" kept
+check "zsh and fish have their completion" ls /usr/share/zsh/vendor-completions/_disco /usr/share/fish/vendor_completions.d/disco.fish
 check "changed configuration is kept" grep -q mine /etc/disco/agent.d/agent.hcl
 # This Debian has no network.
 echo 'DISCO_AGENT=cluster init -bind=127.0.0.1' >>/etc/default/disco

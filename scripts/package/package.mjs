@@ -95,11 +95,28 @@ function writeLaunchers(folder, library) {
 	}
 }
 
+/** Writes the completion scripts below `share`. Debian's zsh looks in another folder for those of packages than for local ones. */
+function writeCompletions(share, zshFolder) {
+	const files = {
+		bash: "bash-completion/completions/disco",
+		zsh: `zsh/${zshFolder}/_disco`,
+		fish: "fish/vendor_completions.d/disco.fish",
+	};
+	for (const [shell, file] of Object.entries(files)) {
+		mkdirSync(dirname(join(share, file)), { recursive: true });
+		writeFileSync(
+			join(share, file),
+			execFileSync(process.execPath, [join(root, "dist/disco.js"), "completion", shell]),
+		);
+	}
+}
+
 function makeArchive(architecture, runtime) {
 	const name = `disco-${version}-linux-${architecture}`;
 	const folder = join(work, name);
 	fillLibrary(join(folder, "lib/disco"), runtime, architecture);
 	writeLaunchers(join(folder, "bin"), '"$(dirname "$(readlink -f "$0")")"/../lib/disco');
+	writeCompletions(join(folder, "share"), "site-functions");
 	for (const file of ["README.md", "CHANGELOG.md", "LICENSE", "docs"])
 		cpSync(join(root, file), join(folder, file), { recursive: true });
 	cpSync(join(here, "files/install.sh"), join(folder, "install.sh"));
@@ -119,6 +136,7 @@ function makeDeb(architecture, runtime) {
 	};
 	fillLibrary(join(folder, "usr/lib/disco"), runtime, architecture);
 	writeLaunchers(join(folder, "usr/bin"), "/usr/lib/disco");
+	writeCompletions(join(folder, "usr/share"), "vendor-completions");
 	for (const unit of ["disco", "disco-registrator", "disco-template"])
 		put(`${unit}.service`, `lib/systemd/system/${unit}.service`);
 	put("agent.hcl", "etc/disco/agent.d/agent.hcl");

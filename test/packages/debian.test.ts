@@ -5,5 +5,5 @@ it("the Debian package is installed over the released one, removed, and installe
 	timeout: checksTimeoutMs,
 }, () => {
 	const env = { NODE_EXTRA_CA_CERTS: process.env["DISCO_TEST_CA_CERTS"] };
-	return expectChecks({ passed: 32 }, { command: ["bash", "scripts/package/check.sh"], env });
+	return expectChecks({ passed: 34 }, { command: ["bash", "scripts/package/check.sh"], env });
 });
