@@ -11,7 +11,7 @@ import {
 import { clientFlags, serverFlags } from "./input/client-flags.ts";
 import { formatFlags, wantsJson } from "./output/format.ts";
 import { meantCommand } from "./output/meant-command.ts";
-import { reservedWords, servicesCommand } from "./services/names.ts";
+import { reservedWords, servicesCommand } from "./output/services-command.ts";
 
 const commands: Readonly<Record<string, CommandEntry>> = {
 	deregister: {

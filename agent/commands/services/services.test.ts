@@ -1,9 +1,9 @@
 import { expect, it } from "vitest";
 import type { ServiceEntry } from "../../../lib/api/index.ts";
+import { servicesCommand } from "../output/services-command.ts";
 import { rowsOf } from "../status/service-rows.ts";
 import { checkOf } from "./check-flags.ts";
 import { countsOf, instancesOf } from "./instances.ts";
-import { servicesCommand } from "./names.ts";
 import { servicesText, serviceText } from "./text.ts";
 
 function entry(ID: string, Status?: string, Output = "", Tags = ["prod"]): ServiceEntry {

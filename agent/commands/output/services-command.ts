@@ -1,5 +1,5 @@
-import { oneLine } from "../output/columns.ts";
-import { shellWord } from "../output/shell-word.ts";
+import { oneLine } from "./columns.ts";
+import { shellWord } from "./shell-word.ts";
 
 /** The words that `disco services` does not treat as the name of a service, unless they follow `--`. */
 export const reservedWords: readonly string[] = ["deregister", "help", "list", "register"];
