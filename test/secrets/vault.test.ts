@@ -318,13 +318,14 @@ if (process.env["DISCO_LONG"] !== undefined) {
 				bound_subject: "app",
 				token_policies,
 			});
+			const nowSeconds = Math.floor(Date.now() / 1000);
 			const jwtFile = (sub: string) => {
-				const parts = [{ alg: "RS256" }, { sub, exp: Math.floor(Date.now() / 1000) + 600 }];
+				const parts = [{ alg: "RS256" }, { sub, iat: nowSeconds, exp: nowSeconds + 600 }];
 				const signed = parts.map((part) => Buffer.from(JSON.stringify(part)).toString("base64url")).join(".");
 				return saved("jwt", `${signed}.${sign("sha256", Buffer.from(signed), privateKey).toString("base64url")}\n`);
 			};
 			expect(await logIn("jwt", { role: "app", path: jwtFile("other") })).toMatch(
-				/^failed.*auth\/jwt\/login with the role "app"/s,
+				/^failed.*auth\/jwt\/login with the role "app".*subject/s,
 			);
 			const jwtPath = jwtFile("app");
 			expect([await logIn("jwt", { role: "app", path: jwtPath }), existsSync(jwtPath)]).toEqual(["read", false]);
