@@ -1,4 +1,3 @@
-import type { Clock } from "../../lib/env/index.ts";
 import { assert, DiscoError } from "../../lib/errors.ts";
 import type { Entry, Raft } from "./core/index.ts";
 import { isNewerData, leadershipLost } from "./log-errors.ts";
@@ -8,11 +7,10 @@ import type { Proposals } from "./proposals.ts";
 import type { RaftStore, SnapshotHead } from "./raft-store.ts";
 import type { StateMachine } from "./replicated-log.ts";
 import { type GatheredSnapshot, RestoreGathering } from "./restore-entries.ts";
+import { SnapshotSchedule, type SnapshotScheduleOptions } from "./snapshot-schedule.ts";
 
 /** Number of entries that are applied before other tasks get a turn. */
 const sliceEntriesMax = 512;
-const snapshotAfterEntriesDefault = 16_384;
-const snapshotAfterBytesDefault = 64 * 1024 * 1024;
 const trailingEntriesDefault = 10_240;
 /** Limits the size of the entries that are kept after a snapshot, whatever their number. */
 const trailingBytesDefault = 64 * 1024 * 1024;
@@ -26,16 +24,13 @@ export interface Waiting {
 	readonly reject: (error: DiscoError) => void;
 }
 
-interface ApplierOptions<Result> {
+interface ApplierOptions<Result> extends SnapshotScheduleOptions {
 	readonly raft: Raft;
 	readonly store: RaftStore;
 	readonly machine: StateMachine<Result>;
 	readonly proposals: Proposals<Result>;
-	readonly clock: Clock;
 	/** Head of the snapshot that the state was restored from. */
 	readonly head: SnapshotHead | undefined;
-	readonly snapshotAfterEntries?: number | undefined;
-	readonly snapshotAfterBytes?: number;
 	readonly trailingBytes?: number;
 	readonly trailingEntries?: number | undefined;
 	/** Called when more entries can be applied, after other tasks had a turn. */
@@ -50,11 +45,10 @@ export class Applier<Result> {
 	readonly #options: ApplierOptions<Result>;
 	readonly #gathering = new RestoreGathering();
 	readonly #progress: ProgressReports;
+	readonly #schedule: SnapshotSchedule;
 	#appliedIndex: number;
 	#indexOffset: number;
 	#waits: { readonly index: number; readonly waiting: Waiting }[] = [];
-	#entriesSinceSnapshot = 0;
-	#bytesSinceSnapshot = 0;
 	#snapshotting: Promise<void> | undefined;
 	#retryAtMs = Number.NEGATIVE_INFINITY;
 	/** Set while a snapshot is restored or a large command is completed. */
@@ -63,6 +57,7 @@ export class Applier<Result> {
 	constructor(options: ApplierOptions<Result>) {
 		this.#options = options;
 		this.#progress = new ProgressReports(options.clock, options.onProgress);
+		this.#schedule = new SnapshotSchedule(options);
 		this.#appliedIndex = options.head?.index ?? 0;
 		this.#indexOffset = options.head?.indexOffset ?? 0;
 	}
@@ -119,16 +114,14 @@ export class Applier<Result> {
 	installed(head: SnapshotHead): void {
 		this.#appliedIndex = head.index;
 		this.#indexOffset = head.indexOffset;
-		this.#entriesSinceSnapshot = 0;
-		this.#bytesSinceSnapshot = 0;
+		this.#schedule.began();
 		this.#gathering.abandon();
 		this.#settleWaits();
 	}
 
 	/** Returns false if the following entries must wait until this one is finished. */
 	#apply(entry: Entry): boolean {
-		this.#entriesSinceSnapshot++;
-		this.#bytesSinceSnapshot += entry.data.length;
+		this.#schedule.applied(entry.data.length);
 		if (entry.type === "restore") return this.#applyRestore(entry);
 		if (entry.type === "no-op") this.#gathering.abandon();
 		const index = entry.index + this.#indexOffset;
@@ -195,17 +188,14 @@ export class Applier<Result> {
 	}
 
 	#maybeSnapshot(): void {
-		const { raft, snapshotAfterEntries = snapshotAfterEntriesDefault } = this.#options;
-		const { snapshotAfterBytes = snapshotAfterBytesDefault } = this.#options;
-		const wanted = raft.snapshotWanted && this.#options.clock.monotonicMs() >= this.#retryAtMs;
-		const due =
-			wanted || this.#entriesSinceSnapshot >= snapshotAfterEntries || this.#bytesSinceSnapshot >= snapshotAfterBytes;
-		if (!due || this.#snapshotting !== undefined) return;
+		const { raft, clock } = this.#options;
+		const isWanted = raft.snapshotWanted && clock.monotonicMs() >= this.#retryAtMs;
+		if (!(isWanted || this.#schedule.isDue) || this.#snapshotting !== undefined) return;
 		const present = this.present();
 		if (present === undefined) return;
-		this.#entriesSinceSnapshot = 0;
-		this.#bytesSinceSnapshot = 0;
+		this.#schedule.began();
 		this.#snapshotting = this.#takeSnapshot(present.head, present.pieces).finally(() => {
+			this.#schedule.ended();
 			this.#snapshotting = undefined;
 		});
 	}

@@ -1,0 +1,51 @@
+import type { Clock } from "../../lib/env/index.ts";
+
+const afterEntriesDefault = 16_384;
+const afterBytesDefault = 64 * 1024 * 1024;
+/** The pause after a snapshot, as a multiple of the time that it took. Without it, each write would cost more the larger the state is. */
+const pauseFactor = 9;
+
+export interface SnapshotScheduleOptions {
+	readonly clock: Clock;
+	/** A number that is given applies without a pause. */
+	readonly snapshotAfterEntries?: number | undefined;
+	readonly snapshotAfterBytes?: number;
+}
+
+/** Decides when the log has grown enough for the next snapshot. */
+export class SnapshotSchedule {
+	readonly #options: SnapshotScheduleOptions;
+	#entries = 0;
+	#bytes = 0;
+	#beganMs = 0;
+	#pausedUntilMs = Number.NEGATIVE_INFINITY;
+
+	constructor(options: SnapshotScheduleOptions) {
+		this.#options = options;
+	}
+
+	get isDue(): boolean {
+		const { clock, snapshotAfterEntries, snapshotAfterBytes = afterBytesDefault } = this.#options;
+		if (this.#bytes >= snapshotAfterBytes) return true;
+		if (snapshotAfterEntries !== undefined) return this.#entries >= snapshotAfterEntries;
+		return this.#entries >= afterEntriesDefault && clock.monotonicMs() >= this.#pausedUntilMs;
+	}
+
+	applied(sizeBytes: number): void {
+		this.#entries++;
+		this.#bytes += sizeBytes;
+	}
+
+	/** Called when a snapshot has all entries that were applied. */
+	began(): void {
+		this.#entries = 0;
+		this.#bytes = 0;
+		this.#beganMs = this.#options.clock.monotonicMs();
+	}
+
+	/** Called when that snapshot is written. */
+	ended(): void {
+		const nowMs = this.#options.clock.monotonicMs();
+		this.#pausedUntilMs = nowMs + pauseFactor * (nowMs - this.#beganMs);
+	}
+}
