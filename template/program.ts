@@ -52,13 +52,21 @@ const commands: Readonly<Record<(typeof commandNames)[number], (args: readonly s
 	status: async (args) => (await import("./report/status-command.ts")).statusCommand(args, print),
 };
 
-/** Without these, V8 enlarges its young generation while the first values arrive, and keeps it. */
-const daemonFlags = ["--optimize-for-size", "--semi-space-growth-factor=1"];
+const isNode20 = process.versions.v8.startsWith("11.");
 /**
- * Lets V8 optimize functions after nine times as much executed bytecode as by default. A program that ends within a second would spend a tenth
- * of its processor time on optimizing functions that it then hardly calls. Newer versions of V8 do not have this flag, and would print an error.
+ * Lets V8 optimize functions after nine times as much executed bytecode as by default. Otherwise the program would spend up to a quarter of its
+ * processor time on optimizing functions that it then hardly calls. Newer versions of V8 do not have this flag, and would print an error.
  */
-const onceFlags = process.versions.v8.startsWith("11.") ? ["--interrupt-budget=600000"] : [];
+const commonFlags = isNode20 ? ["--interrupt-budget=600000"] : [];
+/**
+ * Keeps the heap small. In Node 20, `--optimize-for-size` collects the whole heap so often that changes cost up to half as much again. Newer
+ * versions need it to stay below the memory of consul-template.
+ */
+const daemonFlags = [
+	...commonFlags,
+	"--semi-space-growth-factor=1",
+	isNode20 ? "--heap-growing-percent=30" : "--optimize-for-size",
+];
 
 /** Runs the whole program and resolves with its exit status (RUNNER.md "Exit codes"). */
 export async function runProgram(args: readonly string[]): Promise<number> {
@@ -123,7 +131,7 @@ async function supervise(commandLine: CommandLine, first: RuntimeConfig, secrets
 		writePidFile(config);
 		session = await prepareSession(config, log, { strict: config.compat, secrets });
 		// V8 refuses stored functions of parts that are loaded after a change of its flags. By now, the usual ones are loaded.
-		for (const flag of config.once ? onceFlags : daemonFlags) setFlagsFromString(flag);
+		for (const flag of config.once ? commonFlags : daemonFlags) setFlagsFromString(flag);
 		const { http } = config;
 		if (http !== undefined) {
 			const { startStatusServer } = await import("./report/status-server.ts");
