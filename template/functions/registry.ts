@@ -73,9 +73,9 @@ async function loadSecretFunctions(): Promise<void> {
 let sprigFunctions: ((context: FunctionContext) => FunctionFamily) | undefined;
 
 async function loadSprig() {
-	const sprig = await import("./sprig/index.ts");
-	({ sprigFunctions } = sprig);
-	return sprig;
+	const { sprigFunctions: functions, loadBcrypt } = await import("./sprig/index.ts");
+	sprigFunctions = functions;
+	return { functions, loadBcrypt };
 }
 
 /** Packages that some functions need, with an expression that matches templates that may use these functions. */
@@ -120,7 +120,7 @@ export function isPure(name: string): boolean {
 
 /** Returns the names of all functions. */
 export async function functionNames(): Promise<readonly string[]> {
-	const makers = [...bound, (await loadSprig()).sprigFunctions];
+	const makers = [...bound, (await loadSprig()).functions];
 	// None of these functions is called, so the context can be empty.
 	return [...pure, ...makers.map((make) => make({} as FunctionContext))].flatMap(Object.keys).concat(secretNames);
 }
