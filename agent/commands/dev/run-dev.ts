@@ -1,5 +1,6 @@
 import { once } from "node:events";
 import { createServer } from "node:net";
+import { resolve } from "node:path";
 import { createClient } from "../../../client/index.ts";
 import { DiscoError, errorCode, errorMessage } from "../../../lib/errors.ts";
 import { createLogger } from "../../../lib/log/index.ts";
@@ -149,6 +150,8 @@ function welcome(options: DevOptions, proxy: DevProxy, instances: Instances, jou
 	const dig = `dig @${options.address} -p ${options.dnsPort}`;
 	const disco =
 		options.httpPort === 8500 && options.address === "127.0.0.1" ? "" : `DISCO_HTTP_ADDR=${host}:${options.httpPort} `;
+	// After `npm start` in a clone, the programs are not on the PATH.
+	const program = process.argv[1] === resolve("dist/disco.js") ? "node dist/disco.js" : "disco";
 	const rows = [
 		["Page", `http://${host}:${options.httpPort}/ui/`],
 		["HTTP API", `http://${host}:${options.httpPort}/v1/`],
@@ -166,7 +169,7 @@ function welcome(options: DevOptions, proxy: DevProxy, instances: Instances, jou
 		`curl http://${host}:${options.httpPort}/v1/health/service/api?passing`,
 		`${dig} api.service.consul SRV`,
 		...(proxy.installed ? [`${dig} api.haproxy.service.consul`] : []),
-		`${disco}node dist/disco.js kv put greeting hello`,
+		`${disco}${program} kv put greeting hello`,
 		`kill ${first?.PID ?? "PID"}    (stops api-1; it restarts after 10 s)`,
 	];
 	return [
