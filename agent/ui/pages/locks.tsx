@@ -72,7 +72,7 @@ interface Lock {
 const keyOf = ({ name, session }: Lock) => `${session.ID} ${name}`;
 
 const times: readonly Column<Pick<Lock, "session">>[] = [
-	{ label: "Expires", width: 104, class: "quiet", cell: ({ session }) => expiryOf(session) },
+	{ label: "Expires", width: 132, class: "quiet", cell: ({ session }) => expiryOf(session) },
 	{ label: "Since", width: 80, class: "beside end", cell: ({ session }) => <Time at={session.CreatedAt} isAge /> },
 ];
 
