@@ -5,6 +5,7 @@ import { type EncodedBody, piecesOf } from "../wire/encode-body.ts";
 import { keepAliveMs } from "../wire/exchange.ts";
 import { hasRoomFor, isLarge, writePaced } from "../wire/paced-write.ts";
 import { cachedBytes } from "./cached-bytes.ts";
+import { holdWrites } from "./held-writes.ts";
 import { headOf, ParsedExchange } from "./parsed-exchange.ts";
 import {
 	asLastRequest,
@@ -110,6 +111,8 @@ export class QuickConnection implements QueuedRequest {
 
 	/** Closes the connection immediately, even if a request is in progress. */
 	destroy(): void {
+		// Send an answer that `holdWrites` has delayed.
+		this.#socket.uncork();
 		this.#socket.destroy();
 	}
 
@@ -132,6 +135,7 @@ export class QuickConnection implements QueuedRequest {
 		}
 		const cached = body?.sent === undefined ? undefined : cachedBytes(body, body.sent, { head, end });
 		const whole = cached === undefined ? head + end : "";
+		holdWrites(socket);
 		if (cached !== undefined) socket.write(cached);
 		else if (body === undefined) socket.write(whole, "latin1");
 		else if (typeof body.content !== "string") {

@@ -9,7 +9,7 @@ import { createQuickConnections } from "./quick-connections.ts";
 
 const limits = { headersTimeoutMs: 1e6, keepAliveTimeoutMs: 1e6, idleTimeoutMs: 1e6, checkEveryMs: 1e6 };
 
-it("refuses a request that the queue refuses, and reads the next one after a pause", () => {
+it("refuses a request that the queue refuses, and reads the next one after a pause", async () => {
 	const clock = new FakeClock();
 	const queue = new FairQueue(clock);
 	queue.isFree = () => false;
@@ -49,6 +49,7 @@ it("refuses a request that the queue refuses, and reads the next one after a pau
 	expect(taken).toEqual([]);
 	entered[1]?.run();
 	expect(taken).toEqual(["/v1/session/renew/b"]);
+	await new Promise((resolve) => setImmediate(resolve));
 	expect(sent).toContain("HTTP/1.1 200 OK");
 });
 
