@@ -1,5 +1,6 @@
 import { resolve } from "node:path";
 import { defineConfig } from "vitest/config";
+import ResultsReporter from "./scripts/test/reporter.ts";
 import { ListedOrder } from "./scripts/test/sequencer.ts";
 import { toolsPath } from "./test/support/tools.ts";
 
@@ -30,6 +31,7 @@ export default defineConfig({
 		env: { PATH: toolsPath, CHECKPOINT_DISABLE: "1" },
 		// Files share their process, so no test may leave a variable behind.
 		unstubEnvs: true,
+		reporters: process.env["DISCO_TEST_RESULTS"] === undefined ? ["default"] : ["default", new ResultsReporter()],
 		sequence: { sequencer: ListedOrder },
 		coverage: {
 			provider: "v8",

@@ -23,7 +23,7 @@ export async function runLane(plan: LanePlan): Promise<LaneRun> {
 	const resultsFile = log.replace(/log$/, "jsonl");
 	const vitest = [
 		...[process.execPath, "node_modules/vitest/vitest.mjs", "run"],
-		...["--reporter=default", "--reporter=./scripts/test/reporter.ts", ...files.map((file) => resolve(file))],
+		...files.map((file) => resolve(file)),
 	];
 	const environment = {
 		DISCO_TEST_RESULTS: resultsFile,
