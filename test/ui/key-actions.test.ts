@@ -198,9 +198,11 @@ describe("actions for keys in Chromium", () => {
 		await agent.client.kv.import(entries, { prefix: "long/" });
 		const page = await ui.open("dc1/kv/long/");
 		await page.getByText("The first 1,000 names are shown.").waitFor();
-		await page.keyboard.press("End");
+		// The key End scrolls with an animation, to the end that the page had when it was last painted.
+		const scrollToEnd = () => page.evaluate("scrollTo(0, document.documentElement.scrollHeight)");
+		await scrollToEnd();
 		await page.getByText("The first 1,000 names are shown.").waitFor({ state: "detached" });
-		await page.keyboard.press("End");
+		await scrollToEnd();
 		const last = page.getByRole("row", { name: new RegExp(name(1_200)) });
 		await last.waitFor();
 		await agent.client.kv.delete(`long/${name(1_200)}`);
