@@ -84,6 +84,8 @@ describe("a pool of disco agents", () => {
 				60_000,
 			);
 			await eventually("it is ready", () => other.output().includes("ready"));
+			// The server sees it before it has the server's answer. Until then, it has no member to tell that it leaves.
+			await eventually("its join is complete", () => other.output().includes("Re-joined"));
 			other.child.kill("SIGINT");
 			expect(await other.ended).toBe(0);
 			await eventually("it is seen as left", async () => (await membersAt(server.client))["n2"] === status.left);
