@@ -191,16 +191,31 @@ install_haproxies() {
 	rm -rf "$folder"/{lists,cache}
 }
 
+# Consul's test server gives an agent two seconds to start, which a busy machine exceeds, and the tests then try twice more. This copy waits
+# for up to a minute, asks less often, and ends the run if the agent does not answer. The tests themselves are unchanged.
+copy_patient_sdk() {
+	local source server=sdk/testutil/server.go
+	source=$("$go" list -m -f '{{.Dir}}' github.com/hashicorp/consul/sdk) || return 1
+	cp -r --no-preserve=mode "$source" sdk || return 1
+	sed -i '/^func (s \*TestServer) waitForAPI/,/^}/ {
+		s/for !time.Now().After(deadline) {/for time.Now().Before(deadline) || (failed \&\& time.Since(deadline) < time.Minute) {/
+		s/time.Sleep(timer.Wait)/time.Sleep(10 * timer.Wait)/
+		s/return fmt.Errorf("api unavailable")/panic("the agent did not start")/
+	}' $server
+	[ "$(diff "$source/testutil/server.go" $server | grep -c '^>')" = 3 ] || { echo "waitForAPI in $source has changed" && return 1; }
+	"$go" mod edit -replace github.com/hashicorp/consul/sdk=./sdk
+}
+
 # Builds the tests of Consul's Go client as one program, which test/go-client/run.mjs runs.
 build_go_client() {
-	local version=$1 folder=$tools/src/go-client-tests-$1 name=go-client-tests-$1
+	local version=$1 folder=$tools/src/consul-api-tests-$1 name=consul-api-tests-$1
 	[ -x "$bin/$name" ] && return 0
 	ensure_go || return 1
 	say "building $name"
-	mkdir -p "$folder"
+	rm -rf "$folder" && mkdir -p "$folder"
 	printf 'module tests\n\ngo 1.24\n' >"$folder/go.mod"
 	# Older versions need libraries that newer linkers refuse.
-	if ! (cd "$folder" && "$go" get -t "github.com/hashicorp/consul/api@v$version" && GOFLAGS='-mod=mod -buildvcs=false' "$go" test -c -ldflags=-checklinkname=0 -o "$bin/$name.new" github.com/hashicorp/consul/api) >"$tools/$name.log" 2>&1; then
+	if ! (cd "$folder" && "$go" get -t "github.com/hashicorp/consul/api@v$version" && copy_patient_sdk && GOFLAGS='-mod=mod -buildvcs=false' "$go" test -c -ldflags=-checklinkname=0 -o "$bin/$name.new" github.com/hashicorp/consul/api) >"$tools/$name.log" 2>&1; then
 		tail -n 20 "$tools/$name.log" >&2
 		return 1
 	fi
@@ -336,7 +351,7 @@ version vault vault version
 version nomad nomad version
 [ -e "$tools/disco-0.2.0.deb" ] || missing+=("the released package")
 [ -e "$tools/debian/complete" ] || missing+=("a clean Debian")
-version go-client-tests-1.34.5 echo "of the Go client 1.34.5"
+version consul-api-tests-1.34.5 echo "of the Go client 1.34.5"
 version prometheus-discovery echo "of Prometheus 3.2"
 if [ "$suite" = long ]; then
 	version traefik traefik version

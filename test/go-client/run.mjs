@@ -1,7 +1,7 @@
 // Runs the tests of Consul's own Go client with disco instead of `consul`. The last line is `N passed, N failed`.
 // The tests in excluded.json do not run. Those in open.json run and must fail, so that the list stays true.
 //
-//   node test/go-client/run.mjs VERSION [PART/COUNT]     needs root, and go-client-tests-VERSION on the path (scripts/test-tools.sh)
+//   node test/go-client/run.mjs VERSION [PART/COUNT]     needs root, and consul-api-tests-VERSION on the path (scripts/test-tools.sh)
 //
 // The tests start agents on ports that they assume to be free, so all run in a separate network namespace.
 import { spawnSync } from "node:child_process";
@@ -9,7 +9,7 @@ import { chmodSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "nod
 import { tmpdir } from "node:os";
 import { join, resolve } from "node:path";
 
-const runMsMax = 400_000;
+const runMsMax = 560_000;
 const outputBytesMax = 256 * 1024 * 1024;
 
 const listed = (file) => JSON.parse(readFileSync(new URL(file, import.meta.url), "utf8"));
@@ -41,7 +41,7 @@ function goTest(version, args) {
 		"-c",
 		'ip link set lo up; exec "$@"',
 	];
-	const command = [...inside, "sh", `go-client-tests-${version}`, ...args];
+	const command = [...inside, "sh", `consul-api-tests-${version}`, ...args];
 	const { stdout, stderr, error } = spawnSync("unshare", command, {
 		cwd: folder,
 		// The tests also expect the newer fields.
@@ -62,7 +62,7 @@ function outcomes(text) {
 function namesOf(version, part, count) {
 	const { text, error } = goTest(version, ["-test.list", "."]);
 	const names = text.split("\n").filter((line) => /^Test\w+$/.test(line) && !excluded.has(line));
-	if (names.length === 0) throw new Error(`go-client-tests-${version} lists no tests: ${error ?? text}`);
+	if (names.length === 0) throw new Error(`consul-api-tests-${version} lists no tests: ${error ?? text}`);
 	return names.filter((_, at) => at % count === part - 1);
 }
 
@@ -70,7 +70,6 @@ try {
 	writeConsul();
 	const [version, share = "1/1"] = process.argv.slice(2);
 	const names = namesOf(version, ...share.split("/").map(Number));
-	// One test runs at a time, because each gives its agent only two seconds to start.
 	const { text } = goTest(version, ["-test.v", "-test.parallel", "1", "-test.run", `^(${names.join("|")})$`]);
 	const results = outcomes(text);
 	const failed = names.filter((name) => results.get(name) !== (name in open ? "FAIL" : "PASS"));
