@@ -23,7 +23,8 @@ tar --exclude=./node_modules --exclude=./.git --exclude=./packages -c . | tar -x
 (cd "$checkout" && DISCO_BUILT=1 DISCO_BUILD_TOOLS=$bin/.. npm pack --silent --pack-destination "$folder" >/dev/null)
 package=$(echo "$folder"/*.tgz)
 check "publint" "$bin/publint" run "$package" --strict
-check "types resolve (attw)" "$bin/attw" "$package" --profile esm-only
+# The short form relies on the user's project below.
+[ -z "${DISCO_LONG:-}" ] || check "types resolve (attw)" "$bin/attw" "$package" --profile esm-only
 check "no sources, tests or simulations are shipped" bash -c "! tar -tzf '$package' | grep -E '\.(test|sim|bench)\.[cm]?[jt]s|^package/(agent|test|scripts|bench)/'"
 
 check "the package needs no other package" bash -c "tar -xzOf '$package' package/package.json | node -e '
@@ -58,7 +59,7 @@ for types in node undici-types; do
 	[ ! -d "node_modules/@types/$types" ] || ln -sfn "$PWD/node_modules/@types/$types" "$user/node_modules/@types/$types"
 	[ ! -d "node_modules/$types" ] || ln -sfn "$PWD/node_modules/$types" "$user/node_modules/$types"
 done
-for way in node16 bundler; do
+for way in node16 ${DISCO_LONG:+bundler}; do
 	check "a user's project compiles with moduleResolution $way, our declarations too" "$bin/tsc" -p "$user/tsconfig.$way.json"
 done
 

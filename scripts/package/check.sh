@@ -7,7 +7,9 @@ tools=${DISCO_TOOLS:-$HOME/.cache/disco-tools}
 work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT
 
-DISCO_BUILT=1 DISCO_PACKAGE_COMPRESSION=none node scripts/package/package.mjs "$(node -p process.arch)"
+# The long form makes the packages as a release does.
+[ -n "${DISCO_LONG:-}" ] || export DISCO_PACKAGE_COMPRESSION=none
+DISCO_BUILT=1 node scripts/package/package.mjs "$(node -p process.arch)"
 cp "packages/disco_$(node -p 'require("./package.json").version')_$(dpkg --print-architecture).deb" "$work/new.deb"
 cp "$tools/disco-0.2.0.deb" "$work/old.deb"
 cp scripts/check.sh scripts/package/debian-test.sh "$work/"

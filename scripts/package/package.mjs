@@ -21,7 +21,7 @@ import { fetchNode } from "./shipped-node.mjs";
 const architectures = { x64: "amd64", arm64: "arm64" };
 const programs = ["disco", "disco-registrator", "disco-template", "disco-env"];
 
-/** Compressing the packages well takes a minute. Tests set this variable, because they install each package only once. */
+/** Compressing the packages takes a minute. With this variable, which tests set, only the Debian package is made, and not compressed. */
 const isQuick = process.env.DISCO_PACKAGE_COMPRESSION === "none";
 
 const here = dirname(fileURLToPath(import.meta.url));
@@ -45,7 +45,7 @@ try {
 	for (const architecture of wanted.length > 0 ? wanted : Object.keys(architectures)) {
 		const runtime = join(work, `node-${architecture}`);
 		fetchNode(architecture, runtime);
-		report(makeArchive(architecture, runtime));
+		if (!isQuick) report(makeArchive(architecture, runtime));
 		if (spawnSync("dpkg-deb", ["--version"]).status === 0) report(makeDeb(architecture, runtime));
 		else console.error("package: dpkg-deb is not installed, so no .deb was made");
 	}
@@ -122,8 +122,7 @@ function makeArchive(architecture, runtime) {
 	cpSync(join(here, "files/install.sh"), join(folder, "install.sh"));
 	chmodSync(join(folder, "install.sh"), 0o755);
 	const file = join(output, `${name}.tar.gz`);
-	const compressor = `--use-compress-program=gzip ${isQuick ? "-1" : "-6"}`;
-	execFileSync("tar", [compressor, "--owner=0", "--group=0", "-C", work, "-cf", file, name]);
+	execFileSync("tar", ["--owner=0", "--group=0", "-C", work, "-czf", file, name]);
 	return file;
 }
 

@@ -5,6 +5,7 @@ import { type Client, createClient } from "../../client/index.ts";
 import { program, temporaryFolder } from "../agent/support.ts";
 import { newNetwork } from "../support/addresses.ts";
 import { consulProgram } from "../support/dev-agents.ts";
+import { longIt } from "../support/long.ts";
 import { type Background, background, eventually, outcome, succeed } from "../support/programs.ts";
 
 const network = newNetwork();
@@ -196,20 +197,24 @@ describe("disco migrate", () => {
 		expect((await user.health.service("web")).value).toHaveLength(1);
 	}, 180_000);
 
-	it("moves it back to Consul, with what was written since", async () => {
-		const token = await user.session.create({ Name: "later", LockDelay: "0s" });
-		expect(await user.kv.put("lock-2", "held", { acquire: token })).toBe(true);
-		startServers("back");
-		const back = createClient({ address: `${hosts.back[0]}:8500` });
-		await eventually("a leader of Consul's new servers", async () => (await back.status.leader()) !== "");
-		back.close();
-		startWriters("out");
-		const own = [`-http-addr=${hosts.back[0]}:8500`, `-token=${tokens.old}`, "-run", `-stop=${stop}`];
-		const said = await moved([program, "migrate", ...own, `-file=${join(folder, "back.snap")}`], newLeader);
-		expect(said).toMatch(/^Done: the datacenter uses the new servers/m);
-		await eventually("a write", () => user.kv.put("later", "3"));
-		expect((await user.kv.get("lock-2")).value?.Session).toBe(token);
-		expect(await lostWrites()).toEqual([]);
-		expect((await user.health.service("web")).value).toHaveLength(1);
-	}, 180_000);
+	longIt(
+		"moves it back to Consul, with what was written since",
+		async () => {
+			const token = await user.session.create({ Name: "later", LockDelay: "0s" });
+			expect(await user.kv.put("lock-2", "held", { acquire: token })).toBe(true);
+			startServers("back");
+			const back = createClient({ address: `${hosts.back[0]}:8500` });
+			await eventually("a leader of Consul's new servers", async () => (await back.status.leader()) !== "");
+			back.close();
+			startWriters("out");
+			const own = [`-http-addr=${hosts.back[0]}:8500`, `-token=${tokens.old}`, "-run", `-stop=${stop}`];
+			const said = await moved([program, "migrate", ...own, `-file=${join(folder, "back.snap")}`], newLeader);
+			expect(said).toMatch(/^Done: the datacenter uses the new servers/m);
+			await eventually("a write", () => user.kv.put("later", "3"));
+			expect((await user.kv.get("lock-2")).value?.Session).toBe(token);
+			expect(await lostWrites()).toEqual([]);
+			expect((await user.health.service("web")).value).toHaveLength(1);
+		},
+		180_000,
+	);
 });

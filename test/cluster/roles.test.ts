@@ -1,14 +1,14 @@
-import { readdirSync } from "node:fs";
 import { afterAll, beforeAll, expect, it } from "vitest";
+import { recordings } from "../replays/support.ts";
 import { newHost, newNetwork } from "../support/addresses.ts";
+import { isLong } from "../support/long.ts";
 import { outcome } from "../support/programs.ts";
 import { type ClusterAgent, startCluster, type TestCluster } from "./cluster.ts";
 
-const recorded = "test/conformance/http";
-const scenarios = readdirSync(`${recorded}/scenarios`).map((name) => `${recorded}/scenarios/${name}`);
-/** For a commit only the client agent is tested, whose requests go through a server to the leader. The long suite tests all roles. */
-const roles = process.env["DISCO_LONG"] === undefined ? ["client"] : ["client", "follower", "leader"];
-const caseCount = 1038;
+/** The short form has every third group, and only the client agent, whose requests go through a server to the leader. */
+const scenarios = recordings("http/scenarios").filter((_, at) => isLong || at % 3 === 0);
+const roles = isLong ? ["client", "follower", "leader"] : ["client"];
+const caseCount = isLong ? 1038 : 361;
 
 let cluster: TestCluster;
 beforeAll(async () => {
@@ -32,7 +32,7 @@ it.each(roles)(
 	"a %s of three servers answers as recorded",
 	async (role) => {
 		const { host } = await agentOf(role);
-		const args = [`${recorded}/replay.mjs`, "--base", `http://${host}:8500`, "--role", role];
+		const args = ["test/conformance/http/replay.mjs", "--base", `http://${host}:8500`, "--role", role];
 		// Run one scenario at a time, because `block-kv-missing` fails in parallel with other writes, also with the real Consul.
 		const options = ["--no-slow", "--target-host", newHost()];
 		const { stdout, stderr } = await outcome(process.execPath, [...args, ...options, ...scenarios], {

@@ -7,6 +7,7 @@ import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { type Client, createClient } from "../../client/index.ts";
 import { program, temporaryFolder } from "../agent/support.ts";
 import { newNetwork } from "../support/addresses.ts";
+import { longIt } from "../support/long.ts";
 import { type Background, background, eventually, outcome, succeed } from "../support/programs.ts";
 
 const network = newNetwork();
@@ -151,26 +152,29 @@ describe("a cluster from disco cluster init and join", () => {
 		own.close();
 	});
 
-	it("replaces the gossip key and the authority without a failed request, and lets an agent return that was off meanwhile", async () => {
-		await running.get("c1")?.stop("SIGKILL");
-		await eventually("c1 has failed", async () => !(await aliveNames()).includes("c1"));
-		const load = startLoad();
-		await disco("cluster", "rotate", "gossip");
-		const { ID: former } = await client.membership.authority();
-		expect(await disco("cluster", "rotate", "ca")).toMatch(/^c1 +20/m);
-		start("c1", "join", "disco-join-1-used");
-		await eventually("c1 in the pool again", async () => (await aliveNames()).includes("c1"));
-		await eventually("the old authority is gone", async () => (await client.membership.authority()).Step === "none");
-		expect(await load.stop()).toEqual([]);
-		expect((await client.membership.authority()).ID).not.toBe(former);
-		for (const name of ["s1", "s2", "c1"]) {
-			const path = join(folder, name, "cluster", "identity.json");
-			await eventually(
-				`${name} trusts only the new authority`,
-				async () => JSON.parse(await readFile(path, "utf8")).authorities.length === 1,
-			);
-		}
-	});
+	longIt(
+		"replaces the gossip key and the authority without a failed request, and lets an agent return that was off meanwhile",
+		async () => {
+			await running.get("c1")?.stop("SIGKILL");
+			await eventually("c1 has failed", async () => !(await aliveNames()).includes("c1"));
+			const load = startLoad();
+			await disco("cluster", "rotate", "gossip");
+			const { ID: former } = await client.membership.authority();
+			expect(await disco("cluster", "rotate", "ca")).toMatch(/^c1 +20/m);
+			start("c1", "join", "disco-join-1-used");
+			await eventually("c1 in the pool again", async () => (await aliveNames()).includes("c1"));
+			await eventually("the old authority is gone", async () => (await client.membership.authority()).Step === "none");
+			expect(await load.stop()).toEqual([]);
+			expect((await client.membership.authority()).ID).not.toBe(former);
+			for (const name of ["s1", "s2", "c1"]) {
+				const path = join(folder, name, "cluster", "identity.json");
+				await eventually(
+					`${name} trusts only the new authority`,
+					async () => JSON.parse(await readFile(path, "utf8")).authorities.length === 1,
+				);
+			}
+		},
+	);
 
 	it("removes an agent that still runs, and does not let it have the new gossip key", async () => {
 		// An agent that is busy may answer too late.

@@ -1,6 +1,7 @@
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { program } from "../agent/support.ts";
 import { newNetwork } from "../support/addresses.ts";
+import { longIt } from "../support/long.ts";
 import { eventually } from "../support/programs.ts";
 import { type ClusterAgent, startCluster, type TestCluster } from "./cluster.ts";
 import { formerBuild } from "./former-build.ts";
@@ -77,7 +78,7 @@ describe("a cluster of the former build", () => {
 		}
 	});
 
-	it("gets its first tokens only when every server can store them", async () => {
+	longIt("gets its first tokens only when every server can store them", async () => {
 		const secret = "6e0f2c1a-2f35-4b43-9d3c-6a1f0d1c9b7e";
 		const tokens = `tokens { initial_management = "${secret}" agent = "${secret}" }`;
 		// The former build accepts this configuration, but it has no effect there.

@@ -1,4 +1,5 @@
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
+import { longIt } from "../support/long.ts";
 import { eventually, outcome, succeed } from "../support/programs.ts";
 import {
 	answering,
@@ -10,7 +11,6 @@ import {
 	healthyCount,
 	installComposePlugin,
 } from "./compose-project.ts";
-
 import { receiveTelemetry, type TelemetryReceiver } from "./telemetry-receiver.ts";
 
 // Tests `docker compose up demo` from the README with a real engine and a real HAProxy, like a user would: with curl and dig.
@@ -110,39 +110,42 @@ describe("docker compose up demo", () => {
 		await answeringExactly(3);
 	});
 
-	it("sends one trace of the container that was started by hand, and its times agree with the metrics", async () => {
-		const isComplete = (names: readonly string[]) =>
-			["event", "register", "raft", "watch"].every((name) => names.includes(name)) &&
-			(names.includes("command") || names.includes("runtime"));
-		await eventually(
-			"a trace with every step",
-			() =>
-				receiver
-					.traces()
-					.some(
-						({ instance, steps }) =>
-							instance.includes(`:${startedByHand}:`) && isComplete(steps.map(({ name }) => name)),
-					),
-			60_000,
-		);
-		// The agent sends its metrics every ten seconds, and the traces in between.
-		await eventually(
-			"metrics with the same times",
-			() => {
-				const steps = receiver.traces().flatMap((trace) => trace.steps);
-				const measured = receiver.propagation();
-				if (!measured.has("event") || !measured.has("total")) return false;
-				return [...measured].every(([step, { count, seconds }]) => {
-					// This is the time of the whole trace, and not of a step.
-					if (step === "total") return true;
-					const same = steps.filter(({ name }) => name === step);
-					const sum = same.reduce((total, each) => total + each.seconds, 0);
-					return same.length === count && Math.abs(sum - seconds) < 0.001 * count;
-				});
-			},
-			60_000,
-		);
-	});
+	longIt(
+		"sends one trace of the container that was started by hand, and its times agree with the metrics",
+		async () => {
+			const isComplete = (names: readonly string[]) =>
+				["event", "register", "raft", "watch"].every((name) => names.includes(name)) &&
+				(names.includes("command") || names.includes("runtime"));
+			await eventually(
+				"a trace with every step",
+				() =>
+					receiver
+						.traces()
+						.some(
+							({ instance, steps }) =>
+								instance.includes(`:${startedByHand}:`) && isComplete(steps.map(({ name }) => name)),
+						),
+				60_000,
+			);
+			// The agent sends its metrics every ten seconds, and the traces in between.
+			await eventually(
+				"metrics with the same times",
+				() => {
+					const steps = receiver.traces().flatMap((trace) => trace.steps);
+					const measured = receiver.propagation();
+					if (!measured.has("event") || !measured.has("total")) return false;
+					return [...measured].every(([step, { count, seconds }]) => {
+						// This is the time of the whole trace, and not of a step.
+						if (step === "total") return true;
+						const same = steps.filter(({ name }) => name === step);
+						const sum = same.reduce((total, each) => total + each.seconds, 0);
+						return same.length === count && Math.abs(sum - seconds) < 0.001 * count;
+					});
+				},
+				60_000,
+			);
+		},
+	);
 
 	it("publishes on loopback only", async () => {
 		const ports = await succeed("docker", ["ps", "--format", "{{.Ports}}"]);

@@ -7,6 +7,7 @@ import { afterAll, afterEach, beforeAll, describe, expect, test } from "vitest";
 import { newNetwork } from "../support/addresses.ts";
 import { type DevAgent, discoWords, startDevAgent } from "../support/dev-agents.ts";
 import { createGate } from "../support/gate.ts";
+import { isLong } from "../support/long.ts";
 import { type Background, background, eventually, outcome } from "../support/programs.ts";
 import { bundleDiscoEnv } from "./program.ts";
 
@@ -238,8 +239,8 @@ describe("functions that only disco-env has", () => {
 		return Math.max(0, ...these.map(({ what }) => (what === "end" ? ++down : --down)));
 	}
 
-	test("rolling: ten programs restart one after the other, and the first failure stops the other nine", async () => {
-		const count = 10;
+	test("rolling: programs restart one after the other, and the first failure stops the others", async () => {
+		const count = isLong ? 10 : 3;
 		await agent.client.kv.put("app/A", "1");
 		const fleet = await startFleet(count);
 		await agent.client.kv.put("app/A", "2");
@@ -272,7 +273,7 @@ describe("functions that only disco-env has", () => {
 	});
 
 	test("rolling: with a limit of two, at most two are restarting at the same time", async () => {
-		const count = 6;
+		const count = isLong ? 6 : 4;
 		await agent.client.kv.put("app/A", "1");
 		await startFleet(count, "-restart-limit", "2");
 		for (const round of [2, 3]) {

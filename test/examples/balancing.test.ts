@@ -8,6 +8,7 @@ testExamples([
 	},
 	{
 		script: "client-side/run.sh",
+		isSlow: true,
 		shows: [/\{"web-1":\d+,"web-2":\d+,"web-3":\d+\}\n/, /\{"web-1":\d+,"web-2":\d+\}\n$/],
 	},
 	{

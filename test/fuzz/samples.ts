@@ -35,9 +35,10 @@ export function recorded(folder: string, name: string): string[] {
 }
 
 /** Returns a text of up to `bytes` bytes: `before`, as many parts as fit, and `after`. Changes of small inputs rarely lead to a valid one of this size. */
-export function filled(bytes: number, before: string, part: (number: number) => string, after = ""): string {
-	const parts = [before];
+export function filled(bytes: number, before: string, part: string | ((number: number) => string), after = ""): string {
 	let left = bytes - Buffer.byteLength(before + after);
+	if (typeof part === "string") return before + part.repeat(Math.floor(left / Buffer.byteLength(part))) + after;
+	const parts = [before];
 	for (let number = 0; ; number++) {
 		const next = part(number);
 		left -= Buffer.byteLength(next);

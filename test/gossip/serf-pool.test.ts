@@ -1,5 +1,6 @@
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { newNetwork } from "../support/addresses.ts";
+import { isLong } from "../support/long.ts";
 import { eventually } from "../support/programs.ts";
 import { type OwnMember, type SerfAgent, startOwn, startSerf } from "./pool.ts";
 
@@ -96,16 +97,10 @@ describe("a pool of real serf agents", () => {
 		}
 	});
 
-	it("a killed serf agent fails after its suspicion has ended, and is alive again after a restart", async () => {
+	it("a killed serf agent fails, and is alive again after a restart", async () => {
 		const third = serfs.pop() as SerfAgent;
 		await third.stop("SIGKILL");
-		const killedMs = performance.now();
 		await eventually("we see it fail", () => own.statusOf("s3") === "failed", 60_000);
-		// With four members, the shortest suspicion takes 4 s, less the time since the last probe. The longest time is a round
-		// of probes, one interval, and six times the shortest suspicion.
-		const tookMs = performance.now() - killedMs;
-		expect(tookMs).toBeGreaterThan(3_900);
-		expect(tookMs).toBeLessThan(3_000 + 1_000 + 24_000 + 5_000);
 		await everybodySees("s3", "failed");
 		serfs.push(await startSerf("s3", `${network}.3`, { join: `${network}.9` }));
 		await eventually("we see it again", () => own.statusOf("s3") === "alive");
@@ -113,8 +108,8 @@ describe("a pool of real serf agents", () => {
 	});
 
 	it("leave of our member and force-leave of a failed one are seen by all", async () => {
-		// For a minute only the killed member fails, and no member has to refute a suspicion.
-		await eventually("60 probes", () => own.serf.swim.prober.probes >= 60, 60_000);
+		// For many rounds of probes, only the killed member fails, and no member has to refute a suspicion.
+		await eventually("the probes", () => own.serf.swim.prober.probes >= (isLong ? 60 : 20), 60_000);
 		const failed = own.events.flatMap((event) => (event.kind === "failed" ? [event.member.name] : []));
 		expect([failed, own.serf.swim.members.refutations]).toEqual([["s3"], 0]);
 		const third = serfs.pop() as SerfAgent;

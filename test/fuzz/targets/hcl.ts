@@ -17,7 +17,7 @@ export const target: Target = {
 		'a = <<-EOH\n  x\n  EOH\nb = [1, 0x1f, -1.5e3, "${f("x")}", true,] /* c */ # d',
 		filled(bytesMax, "", (number) => `key_prefix "${number}" { policy = "read" }\n`),
 		filled(bytesMax, '{"key": {', (number) => `"${number}": {"policy": "read"},`, "}}"),
-		filled(bytesMax, "", () => "a=1 "),
+		filled(bytesMax, "", "a=1 "),
 	],
 	run(input, nextPass) {
 		const text = input.toString();

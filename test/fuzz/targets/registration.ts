@@ -26,8 +26,8 @@ export const target: Target = {
 		const node = '{"Node": "a", "Address": "b", ';
 		yield filled(1_500_000, `${node}"TaggedAddresses": {`, (number) => `"${number}":"a",`, '"a":"b"}}');
 		yield filled(1_000_000, `${node}"Checks": [`, (number) => `{"Name":"${number}"},`, '{"Name":"a"}]}');
-		yield filled(500_000, '{"Name": "web", "Tags": [', () => '"a",', '"a"]}');
-		yield filled(500_000, '{"Name": "web", "Checks": [', () => '{"TTL":"1s"},', "{}]}");
+		yield filled(500_000, '{"Name": "web", "Tags": [', '"a",', '"a"]}');
+		yield filled(500_000, '{"Name": "web", "Checks": [', '{"TTL":"1s"},', "{}]}");
 		yield JSON.stringify({ Name: "web", Checks: Array(1024).fill({ HTTP: "http://a/", Interval: "1s" }) });
 		for (const [before, after] of [
 			['{"', '": 1}'],

@@ -36,8 +36,8 @@ export const target: Target = {
 	*samples() {
 		for (const kind of "0123") {
 			yield `${kind}{"a": [1, 2.5, true, null, "\\u00e9"], "b": {"10": {}, "9": []}}`;
-			yield filled(bytesMax, `${kind}[`, () => "1,", "1]");
-			yield filled(bytesMax, `${kind}[`, () => "{},", "1]");
+			yield filled(bytesMax, `${kind}[`, "1,", "1]");
+			yield filled(bytesMax, `${kind}[`, "{},", "1]");
 			yield filled(bytesMax, `${kind}{`, (number) => `"k${(number * 7919) % 65_521}": 1,`, '"": 1}');
 		}
 		for (const kind of "23") yield `${kind}a: &x {1: yes, 2.5: ~}\nc: {<<: *x, d: 0x1f}\ne: |\n  text\n`;

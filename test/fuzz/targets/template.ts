@@ -17,11 +17,9 @@ export const target: Target = {
 	samples: () => [
 		...recorded("template/gotext", "template").slice(0, 600),
 		...filesIn("examples", /\.ctmpl$/),
-		...[" (1.5e3)", "|print", ' "\\xff"', " $ "].map((part) => filled(bytesMax, "{{print 1", () => part, "}}")),
-		...["js", "html", "urlquery", 'printf "%q"'].map((call) =>
-			filled(bytesMax, `{{${call} "`, () => "\x03\u00ff<", '"}}'),
-		),
-		filled(bytesMax / 2, "", () => "{{$a:=1}}") + filled(bytesMax / 2, "{{print", () => " $", "}}"),
+		...[" (1.5e3)", "|print", ' "\\xff"', " $ "].map((part) => filled(bytesMax, "{{print 1", part, "}}")),
+		...["js", "html", "urlquery", 'printf "%q"'].map((call) => filled(bytesMax, `{{${call} "`, "\x03\u00ff<", '"}}')),
+		filled(bytesMax / 2, "", "{{$a:=1}}") + filled(bytesMax / 2, "{{print", " $", "}}"),
 	],
 	run(input, nextPass) {
 		const text = input.toString();
