@@ -7,6 +7,6 @@ export const isLong = process.env["DISCO_LONG"] !== undefined;
 export const onlyLong = <const Case>(...cases: readonly Case[]): readonly Case[] => (isLong ? cases : []);
 
 /** Declares a test that only the long form has. A shorter test of the same feature must remain. */
-export function longIt(name: string, test: () => Promise<void>): void {
-	if (isLong) it(name, test);
+export function longIt(name: string, test: () => Promise<void>, timeoutMs?: number): void {
+	if (isLong) it(name, test, timeoutMs);
 }
