@@ -3,6 +3,7 @@ import { DiscoError } from "../../lib/errors.ts";
 import { createConfigReader, validateFragments } from "../config/index.ts";
 import { checkDefinitions } from "../runtime/index.ts";
 import { simpleCommand } from "./command.ts";
+import { existingFiles } from "./input/late-options.ts";
 
 export const validate = simpleCommand({
 	usage: "[options] FILE or FOLDER ...",
@@ -12,6 +13,7 @@ export const validate = simpleCommand({
 		"config-format": { kind: "string", usage: "Format of files with another ending: hcl or json" },
 		quiet: { kind: "bool", usage: "Say nothing when all is well" },
 	},
+	literal: existingFiles,
 	async run({ values, rest }, io) {
 		const format = values["config-format"];
 		if (format !== undefined && format !== "hcl" && format !== "json") {

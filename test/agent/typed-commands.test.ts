@@ -16,6 +16,7 @@ describe("disco with mistyped words", () => {
 		writeFileSync(join(folder, "api.json"), '{"Name": "api", "Port": 81}');
 		writeFileSync(join(folder, "empty.json"), "{}");
 		writeFileSync(join(folder, "notepad.hcl"), '\uFEFFservice {\r\n  name = "saved"\r\n  port = 82\r\n}\r\n');
+		writeFileSync(join(folder, "-old.json"), "{}");
 		writeFileSync(join(folder, "text"), "hello");
 		mkdirSync(join(folder, "folder"));
 	});
@@ -29,6 +30,7 @@ describe("disco with mistyped words", () => {
 		["services register api.json", 1, /inside of service \{/],
 		["services register empty.json", 0, /Nothing is registered: no service is in empty\.json/],
 		["services register notepad.hcl", 0, /^Registered: saved\n$/],
+		["services register notepad.hcl -old.json", 0, /^Registered: saved\n$/],
 		["services deregister -id=web", 1, /service web is registered here as web-1/],
 		["services deregister web-1", 1, /write -id web-1/],
 		[

@@ -1,3 +1,4 @@
+import { existsSync } from "node:fs";
 import { type FlagSpecs, type ParsedFlags, parseFlags } from "../../../lib/flags.ts";
 
 /**
@@ -5,6 +6,9 @@ import { type FlagSpecs, type ParsedFlags, parseFlags } from "../../../lib/flags
  * valid as arguments. `command` means that they are the command line of another program, with options of its own.
  */
 export type LiteralArguments = "command" | ((words: readonly string[]) => boolean);
+
+/** For commands whose arguments are files. */
+export const existingFiles: LiteralArguments = (words) => words.every((path) => existsSync(path));
 
 /**
  * Reads options before and after the arguments. If the command can use all words after its first argument as arguments, they stay

@@ -2,6 +2,7 @@ import { isHttpStatus } from "../../../client/index.ts";
 import { DiscoError } from "../../../lib/errors.ts";
 import { simpleCommand } from "../command.ts";
 import { clientFlags, withClient } from "../input/client-flags.ts";
+import { existingFiles } from "../input/late-options.ts";
 import { unknownService } from "../output/unknown-service.ts";
 import { requireFiles, servicesFromFiles } from "./files.ts";
 
@@ -18,6 +19,7 @@ export const servicesDeregister = simpleCommand({
 		node: { kind: "string", usage: "Name of the service's node (default: the agent's own)", placeholder: "name" },
 		...clientFlags,
 	},
+	literal: existingFiles,
 	async run({ values, rest }, io) {
 		if (values.id !== undefined && rest.length > 0) {
 			throw new DiscoError("ARGUMENT_INVALID", "give either -id or files, not both");

@@ -3,6 +3,7 @@ import type { AgentServiceRegistration, ServiceAddress } from "../../../lib/api/
 import { DiscoError } from "../../../lib/errors.ts";
 import { isCompatible, simpleCommand } from "../command.ts";
 import { clientFlags, withClient } from "../input/client-flags.ts";
+import { existingFiles } from "../input/late-options.ts";
 import { keyValues } from "../input/node-meta.ts";
 import { hidePasswords } from "../output/hide-secrets.ts";
 import { checkFlags, checkOf } from "./check-flags.ts";
@@ -30,6 +31,7 @@ export const servicesRegister = simpleCommand({
 		...checkFlags,
 		...clientFlags,
 	},
+	literal: existingFiles,
 	async run({ values, rest }, io) {
 		const { address, id, kind, meta, name, port, socket, tag } = values;
 		const tagged = values["tagged-address"];
