@@ -208,6 +208,24 @@ describe("the frame of the web UI in Chromium", () => {
 		await ui.leave();
 	});
 
+	it("gives the search the focus before the next key arrives, also right after it was closed", async () => {
+		const page = await ui.open("dc1/services");
+		await page.getByRole("heading", { name: "Services" }).waitFor();
+		const roles = await page.evaluate(`(async () => {
+			const roles = [];
+			for (let round = 0; round < 2; round++) {
+				document.querySelector("dialog[open]")?.close();
+				document.dispatchEvent(new KeyboardEvent("keydown", { key: "k", ctrlKey: true }));
+				// The page is updated in microtasks, which all run before another event.
+				for (let step = 0; step < 10; step++) await undefined;
+				roles.push(document.querySelector("dialog[open] :focus")?.role);
+			}
+			return roles;
+		})()`);
+		expect(roles).toEqual(["combobox", "combobox"]);
+		await ui.leave();
+	});
+
 	it("opens the first match even if Enter was pressed before the answer", async () => {
 		const page = await ui.open("dc1/services");
 		await page.getByRole("heading", { name: "Services" }).waitFor();

@@ -1,5 +1,5 @@
 import { useSignal } from "@preact/signals";
-import { useEffect, useRef } from "preact/hooks";
+import { useEffect, useLayoutEffect, useRef } from "preact/hooks";
 import type { SearchResults } from "../../../lib/api/index.ts";
 import { messageOf } from "../api/request.ts";
 import { search } from "../api/search.ts";
@@ -45,7 +45,8 @@ function SearchDialog({ actions }: { readonly actions: readonly PageAction[] }) 
 		if (typeof match.target === "string") open(match.target);
 		else match.target();
 	};
-	useEffect(() => {
+	// The previous search ends with the key press, or Enter could open its first match.
+	useLayoutEffect(() => {
 		if (wanted === "") {
 			found.value = { text: "", matches: [] };
 			return;

@@ -1,12 +1,14 @@
 import { signal } from "@preact/signals";
-import type { ComponentChildren } from "preact";
-import { useEffect, useId, useRef } from "preact/hooks";
+import { type ComponentChildren, Fragment } from "preact";
+import { useId, useLayoutEffect, useRef } from "preact/hooks";
 
 const content = signal<ComponentChildren>(undefined);
+let shown = 0;
 
 /** Shows a `Dialog` above the page. It replaces the one that is open. */
 export function showDialog(dialog: ComponentChildren): void {
-	content.value = dialog;
+	// The key keeps Preact from reusing a dialog of the same kind that has just been closed.
+	content.value = <Fragment key={++shown}>{dialog}</Fragment>;
 }
 
 /** The place of the open dialog. */
@@ -24,7 +26,8 @@ interface DialogProps {
 export function Dialog({ title, children, isWide = false }: DialogProps) {
 	const id = useId();
 	const dialog = useRef<HTMLDialogElement>(null);
-	useEffect(() => dialog.current?.showModal(), []);
+	// It opens before the next frame, so that it gets the keys that are typed at once.
+	useLayoutEffect(() => dialog.current?.showModal(), []);
 	const forget = () => {
 		// Another dialog may have taken the place already.
 		if (dialog.current?.isConnected) content.value = undefined;
