@@ -1,7 +1,7 @@
 import { readdirSync, writeFileSync } from "node:fs";
 import { join, resolve } from "node:path";
 import { parseEnv } from "node:util";
-import { afterAll, beforeAll, describe, expect, test } from "vitest";
+import { afterAll, beforeAll, describe, expect, test, vi } from "vitest";
 import { parse as parseYaml } from "yaml";
 import { newHost } from "../support/addresses.ts";
 import { haproxyPrograms } from "../support/balancer.ts";
@@ -19,7 +19,6 @@ const { path, content, run, file } = useFolder();
 interface Check {
 	/** Text that the file must contain. */
 	readonly serves: string;
-	/** Programs that are needed to check the file. */
 	/** Fails if the target program would refuse the file. */
 	readonly accept: (path: string, text: string) => Promise<void> | void;
 	/** A configuration to use instead of the template alone. */
@@ -60,7 +59,7 @@ const checks: Readonly<Record<string, Check>> = {
 		serves: "10.9.9.9 . 80",
 	},
 	"layer4/iptables.ctmpl": {
-		...{ needs: ["iptables-restore", "unshare"], serves: "--to-destination 10.9.9.9:80" },
+		serves: "--to-destination 10.9.9.9:80",
 		accept: accepts("unshare", "-n", "iptables-restore", "--test", "--noflush"),
 	},
 	"f5/as3.json.ctmpl": {
@@ -68,7 +67,7 @@ const checks: Readonly<Record<string, Check>> = {
 		serves: "10.9.9.9",
 	},
 	"json/services.json.ctmpl": {
-		...{ needs: [], serves: '"service": "good"' },
+		serves: '"service": "good"',
 		accept(_path, text) {
 			const list = JSON.parse(text) as readonly { readonly service: string; readonly address: string }[];
 			expect(list.filter(({ service }) => service === "twice")).toHaveLength(2);
@@ -76,7 +75,7 @@ const checks: Readonly<Record<string, Check>> = {
 		},
 	},
 	"prometheus/targets.json.ctmpl": {
-		...{ needs: ["promtool"], serves: '"10.9.9.9:80"' },
+		serves: '"10.9.9.9:80"',
 		async accept(_path, text) {
 			const targets = path("targets.json");
 			writeFileSync(targets, text);
@@ -86,14 +85,14 @@ const checks: Readonly<Record<string, Check>> = {
 		},
 	},
 	"yaml/config.yaml.ctmpl": {
-		...{ needs: [], serves: "10.2.0.1:82" },
+		serves: "10.2.0.1:82",
 		accept(_path, text) {
 			const document = parseYaml(text) as { readonly texts: Readonly<Record<string, unknown>> };
 			expectTexts((name) => document.texts[name]);
 		},
 	},
 	"env-file/app.env.ctmpl": {
-		...{ needs: [], serves: "DATABASE_URL=" },
+		serves: "DATABASE_URL=",
 		accept(_path, text) {
 			const values = parseEnv(text);
 			expectTexts((name) => values[`TEXTS_${name.toUpperCase()}`], ["quotes", "return"]);
@@ -101,7 +100,7 @@ const checks: Readonly<Record<string, Check>> = {
 		},
 	},
 	"ini/app.ini.ctmpl": {
-		...{ needs: ["python3"], serves: "[texts]" },
+		serves: "[texts]",
 		async accept(ini) {
 			const read = `import configparser, json, sys
 c = configparser.ConfigParser(interpolation=None); c.read(sys.argv[1]); print(json.dumps({s: dict(c[s]) for s in c.sections()}))`;
@@ -131,6 +130,8 @@ describe("awkward registrations and keys", () => {
 
 	for (const [name, { accept, serves, config = "" }] of Object.entries(checks)) {
 		test(`${name} is accepted and serves the others`, async () => {
+			// app.env.ctmpl reads this variable, which build tools also set.
+			vi.stubEnv("PREFIX", "app");
 			const out = path("out");
 			file("c.hcl", config.replace("SOCKET", path("socket")).replace("OUT", out));
 			const template = `${resolve(join("examples", name))}:${out}`;
