@@ -1,0 +1,19 @@
+#!/usr/bin/env bash
+# Checks how the files fit together: dead code, imports and generated pages. Each check counts as one test.
+set -uo pipefail
+cd "$(dirname "$0")/.."
+bin=node_modules/.bin
+
+# shellcheck source=scripts/check.sh
+source scripts/check.sh
+
+# Tests may import any folder, which is no cycle. If other code imports a test, dependency-cruiser still finds it.
+mapfile -t sources < <(find agent client lib registrator template envconsul -name '*.ts' -o -name '*.tsx' |
+	grep -vE '\.(test|sim|bench)\.ts$|/testing/|^agent/sim/')
+
+check "dead code and dependencies (knip)" "$bin/knip" --no-progress
+check "imports between folders (dependency-cruiser)" "$bin/depcruise" --config .dependency-cruiser.cjs "${sources[@]}"
+check "docs/client.md is what client/ exports" node --import tsx scripts/client-document.ts --check
+check "docs/metrics.md lists all metrics" node --import tsx scripts/metrics-document.ts --check
+echo "$passed passed, $failed failed"
+[ "$failed" = 0 ]
