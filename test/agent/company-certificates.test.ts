@@ -94,12 +94,12 @@ describe("an intermediate authority in SSL_CERT_FILE", () => {
 
 	it.each([
 		["disco-template", ["-template=in.ctmpl:out"], "/v1/kv/template"],
-		["disco-env", ["-prefix=env", "true"], "/v1/kv/env"],
+		["disco-env", ["-prefix=env", "sleep", "600"], "/v1/kv/env"],
 	])("is trusted by %s", async (file, args, part) => {
 		writeFileSync(join(folder, "in.ctmpl"), '{{ key "template" }}');
 		const client = start(file, args, { ...env, CONSUL_HTTP_ADDR: `https://${address}` });
 		await asks(client, part);
-		await client.stop("SIGKILL");
+		await client.stop();
 	});
 
 	it("is trusted by the command line, and only with the variable", async () => {
