@@ -1,23 +1,32 @@
 import { expect, it } from "vitest";
 import { falseDeaths } from "./false-deaths.ts";
 import { gossipFaults, runGossipScenario } from "./gossip-scenario.ts";
+import { seedsTimeoutMs } from "./timeout.ts";
 
 const isLong = process.env["DISCO_LONG"] !== undefined;
 const base = { nodeCount: 16, duplicateRate: 0.05, delayMsMax: 40, troubleSeconds: 60 };
 
-it("nobody is taken for failed, every event arrives once and left stays left at 30 % loss, with crashes and jumping clocks", async () => {
-	for (let seed = 1; seed <= (isLong ? 500 : 1); seed++) {
-		const report = await runGossipScenario({ ...base, seed, lossRate: 0.3, faults: ["crash", "leave", "clock"] });
-		expect(report.violations).toEqual([]);
-	}
-}, 600_000);
+it(
+	"nobody is taken for failed, every event arrives once and left stays left at 30 % loss, with crashes and jumping clocks",
+	async () => {
+		for (let seed = 1; seed <= (isLong ? 500 : 1); seed++) {
+			const report = await runGossipScenario({ ...base, seed, lossRate: 0.3, faults: ["crash", "leave", "clock"] });
+			expect(report.violations).toEqual([]);
+		}
+	},
+	seedsTimeoutMs,
+);
 
-it("pools come together again after pauses, partitions, one-way loss and crashes at 20 % loss", async () => {
-	for (let seed = 1; seed <= (isLong ? 1000 : 2); seed++) {
-		const report = await runGossipScenario({ ...base, seed, lossRate: 0.2, faults: gossipFaults });
-		expect(report.violations).toEqual([]);
-	}
-}, 1_200_000);
+it(
+	"pools come together again after pauses, partitions, one-way loss and crashes at 20 % loss",
+	async () => {
+		for (let seed = 1; seed <= (isLong ? 1000 : 2); seed++) {
+			const report = await runGossipScenario({ ...base, seed, lossRate: 0.2, faults: gossipFaults });
+			expect(report.violations).toEqual([]);
+		}
+	},
+	seedsTimeoutMs,
+);
 
 it("the same seed is the same run", async () => {
 	const size = isLong ? base : { ...base, nodeCount: 8 };

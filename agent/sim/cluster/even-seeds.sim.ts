@@ -1,4 +1,5 @@
 import { it } from "vitest";
+import { seedsTimeoutMs } from "../timeout.ts";
 import { runSeeds } from "./seeds.ts";
 
-it("five servers lose nothing and agree in everything (even seeds)", { timeout: 3_600_000 }, () => runSeeds(2));
+it("five servers lose nothing and agree in everything (even seeds)", { timeout: seedsTimeoutMs }, () => runSeeds(2));

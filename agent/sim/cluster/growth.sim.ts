@@ -1,4 +1,5 @@
 import { expect, it } from "vitest";
+import { seedsTimeoutMs } from "../timeout.ts";
 import { changeAtLeader, mustStay } from "./change-members.ts";
 import type { Cluster } from "./cluster.ts";
 import { runCluster } from "./run.ts";
@@ -38,7 +39,7 @@ async function growAndShrink(world: Cluster, sizes: Set<number>, ends: () => boo
 }
 
 it("one server grows to five and shrinks to one under faults, and nothing is lost", {
-	timeout: 3_600_000,
+	timeout: seedsTimeoutMs,
 }, async () => {
 	const sums = { seeds: 0, elections: 0, acknowledgedWrites: 0, seenAlone: 0, seenFive: 0 };
 	const seeds = process.env["SIM_SEED"] === undefined ? undefined : [Number(process.env["SIM_SEED"])];

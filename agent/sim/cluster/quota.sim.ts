@@ -1,6 +1,7 @@
 import { expect, it } from "vitest";
 import { errorCode } from "../../../lib/errors.ts";
 import { encodeCommand, StateQuota, sizeOfSnapshot, stateMachine } from "../../fsm/index.ts";
+import { seedsTimeoutMs } from "../timeout.ts";
 import { Client, write } from "./clients.ts";
 import type { Cluster } from "./cluster.ts";
 import type { Guest } from "./guests.ts";
@@ -75,7 +76,7 @@ function fillingGuest(world: Cluster, counts: Counts, leaderBytes: number): Gues
 const run = (seed: number, counts: Counts, leaderBytes: number) =>
 	runCluster({ seed, serverCount: 3, faultsMs: 25_000, guests: [(world) => fillingGuest(world, counts, leaderBytes)] });
 
-it("no state exceeds the quota under faults, and deletes make room", { timeout: 3_600_000 }, async () => {
+it("no state exceeds the quota under faults, and deletes make room", { timeout: seedsTimeoutMs }, async () => {
 	const counts = { refused: 0, acceptedAfterRefusal: 0, forgotten: 0 };
 	for (let seed = 1; seed <= seedCount; seed++) {
 		await new Promise((resolve) => setImmediate(resolve));

@@ -1,4 +1,5 @@
 import { expect, it } from "vitest";
+import { seedsTimeoutMs } from "../timeout.ts";
 import { rivalChanges } from "./member-changes.ts";
 import { runCluster } from "./run.ts";
 import { crashesOnSlowDisks, damagedLastWrites, figure8, lostData, restartedVoters } from "./schedules.ts";
@@ -7,7 +8,7 @@ const seedCount = process.env["DISCO_LONG"] === undefined ? 1 : 500;
 
 it.each([crashesOnSlowDisks, damagedLastWrites, figure8, lostData, restartedVoters, rivalChanges])(
 	"nothing is lost when %o repeats",
-	{ timeout: 3_600_000 },
+	{ timeout: seedsTimeoutMs },
 	async (faults) => {
 		for (let seed = 1; seed <= seedCount; seed++) {
 			const { breach } = await runCluster({ seed, faults, appendEntriesMax: 1 });

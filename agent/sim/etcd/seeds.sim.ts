@@ -1,5 +1,6 @@
 import { expect, it } from "vitest";
 import { guestsOnEtcd } from "../cluster/guests-of-seed.ts";
+import { seedsTimeoutMs } from "../timeout.ts";
 import { lostBatches } from "./lost-batches.ts";
 import { runOnEtcd } from "./run.ts";
 
@@ -7,7 +8,9 @@ import { runOnEtcd } from "./run.ts";
 const seedCount = process.env["DISCO_LONG"] === undefined ? Number(process.env["SIM_SEEDS"] ?? 3) : 5_000;
 const only = process.env["SIM_SEED"];
 
-it("servers with their log in etcd lose nothing, apply nothing twice and agree", { timeout: 3_600_000 }, async () => {
+it("servers with their log in etcd lose nothing, apply nothing twice and agree", {
+	timeout: seedsTimeoutMs,
+}, async () => {
 	const sums = { elections: 0, acknowledgedWrites: 0, lockGrants: 0, entries: 0 };
 	const begin = process.cpuUsage();
 	const seeds = only === undefined ? Array.from({ length: seedCount }, (_, at) => at + 1) : [Number(only)];
@@ -36,7 +39,7 @@ it("servers with their log in etcd lose nothing, apply nothing twice and agree",
 });
 
 it("a server refuses to start without a batch that etcd has lost, and nothing is left out", {
-	timeout: 3_600_000,
+	timeout: seedsTimeoutMs,
 }, async () => {
 	for (let seed = 1; seed <= Math.ceil(seedCount / 10); seed++) {
 		const { breach } = await runOnEtcd({ seed, faults: lostBatches });
