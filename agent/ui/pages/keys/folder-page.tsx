@@ -124,7 +124,10 @@ function Entries({ folder, page }: { readonly folder: string; readonly page: KvP
 function More({ count, show }: { readonly count: number; readonly show: () => void }) {
 	const end = useRef<HTMLParagraphElement>(null);
 	useEffect(() => {
-		const observer = new IntersectionObserver(([entry]) => entry?.isIntersecting && show(), { rootMargin: "1000px" });
+		// A busy browser reports several frames at once.
+		const observer = new IntersectionObserver((seen) => seen.some(({ isIntersecting }) => isIntersecting) && show(), {
+			rootMargin: "1000px",
+		});
 		if (end.current !== null) observer.observe(end.current);
 		return () => observer.disconnect();
 	}, []);
