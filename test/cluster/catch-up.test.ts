@@ -17,7 +17,7 @@ const writersPerAgent = 8;
 const folder = temporaryFolder();
 let cluster: TestCluster;
 beforeAll(async () => {
-	const keeping = `raft_snapshot_threshold = ${threshold} raft_trailing_logs = ${threshold / 10}`;
+	const keeping = `raft_snapshot_threshold = ${threshold} raft_trailing_logs = ${Math.floor(threshold / 10)}`;
 	cluster = await startCluster(newNetwork(), { folder, args: ["-hcl", keeping] });
 });
 afterAll(async () => {
