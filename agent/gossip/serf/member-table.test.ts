@@ -70,6 +70,21 @@ it("a failed member that is said to have left has left; pruned, it is forgotten"
 	expect(events).toEqual(["join a", "failed a", "leave a", "reap a"]);
 });
 
+it("an older intent prunes a member that has left, but none that is back or has failed", () => {
+	for (const name of ["left", "back", "failed"]) {
+		table.onJoin(node(name));
+		leave(name, 9);
+		table.onLeave(name);
+		// An exchange of states repeats the leave with the next time.
+		leave(name, 10);
+	}
+	table.onJoin(node("back"));
+	table.onJoin(node("failed"));
+	table.onLeave("failed");
+	expect(["left", "back", "failed"].map((name) => leave(name, 10, true))).toEqual([true, false, false]);
+	expect(["left", "back", "failed"].map(statusOf)).toEqual([undefined, "alive", "failed"]);
+});
+
 it("what is said of our own leave is refuted", () => {
 	table.onJoin(node("own"));
 	expect(leave("own", 5)).toBe(false);

@@ -117,7 +117,9 @@ export class MemberTable {
 		this.#lamport.witness(LTime);
 		const number = this.#numberOf(Node);
 		if (number === undefined) return this.#remember(Node, "leave", LTime);
-		if (LTime <= (this.#statusTimes[number] as number)) return false;
+		// Each exchange of states raises the time of a member that has left, and could overtake the intent to prune it.
+		const prunesLeft = Prune && this.#statusAt(number) === "left";
+		if (LTime <= (this.#statusTimes[number] as number) && !prunesLeft) return false;
 		if (Node === this.#self && !isLeaving) {
 			this.#refuteLeave();
 			return false;
