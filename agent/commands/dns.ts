@@ -6,9 +6,10 @@ import type { ServiceEntry } from "../../lib/api/index.ts";
 import { DiscoError } from "../../lib/errors.ts";
 import { requireArguments, simpleCommand } from "./command.ts";
 import { clientFlags, withClient } from "./input/client-flags.ts";
-import { columns } from "./output/columns.ts";
-import { hideSecrets } from "./output/hide-secrets.ts";
+import { columns, oneLine } from "./output/columns.ts";
 import { missingService } from "./output/unknown-service.ts";
+import { outputWidth, wrapped } from "./output/wrap.ts";
+import { causeFirst } from "./status/service-rows.ts";
 import { ifUnanswered } from "./unanswered.ts";
 
 /** Queries the agent's DNS as a client does, and prints for each instance why it is in the answer or not. */
@@ -33,7 +34,7 @@ export const dns = simpleCommand({
 			const server = values.server === undefined ? config.server : parseServer(values.server);
 			const reply = await exchange(server, name, type, values.edns);
 			io.stdout(replyText(name, type, server, reply));
-			io.stdout(await explanation(client, name, reply, config));
+			io.stdout(await explanation(client, name, reply, { config, width: outputWidth(io) }));
 			return codeOf(reply) === "NOERROR" ? 0 : 1;
 		});
 	},
@@ -181,34 +182,57 @@ function dataText(data: unknown): string {
 }
 
 /** Explains for each instance why it is in the answer or not. Returns an empty text if the name is not that of a service. */
-async function explanation(client: Client, name: string, reply: Reply, config: DnsConfig): Promise<string> {
+async function explanation(
+	client: Client,
+	name: string,
+	reply: Reply,
+	{ config, width }: { readonly config: DnsConfig; readonly width: number },
+): Promise<string> {
+	const paragraph = (text: string) => `\n${wrapped(text, { indent: "", width })}`;
 	const asked = serviceOf(name, config.domain);
 	if (asked === undefined) {
 		return codeOf(reply) === "REFUSED"
-			? `\nthe agent answers only names below ${config.domain}; with recursors in its configuration it forwards all others\n`
+			? paragraph(
+					`the agent answers only names below ${config.domain}; with recursors in its configuration it forwards all others`,
+				)
 			: "";
 	}
 	const read = asked.datacenter === "" ? {} : { datacenter: asked.datacenter };
 	const entries = (await client.health.service(asked.service, read)).value;
 	if (entries.length === 0) {
 		const missing = await missingService(client, asked.service, { read }).catch(ifUnanswered(undefined));
-		return `\n${missing ?? `no instance of "${asked.service}" is visible`}\n`;
+		return paragraph(missing ?? `no instance of "${asked.service}" is visible`);
 	}
 	const total = entries.filter((entry) => hindrance(entry, asked.tag, config) === undefined).length;
 	const shown = (reply.answers ?? []).filter(({ type }) => type !== "TXT").length;
-	const rows = entries.map((entry) => [
+	const places = entries.map(({ Service, Node }) => [
 		"",
-		entry.Service.ID,
-		entry.Node.Node,
-		`${entry.Service.Address || entry.Node.Address}:${entry.Service.Port}`,
-		hindrance(entry, asked.tag, config) ?? "can be in the answer",
+		Service.ID,
+		Node.Node,
+		`${Service.Address || Node.Address}:${Service.Port}`,
 	]);
+	const reasons = entries.map((entry) => oneLine(hindrance(entry, asked.tag, config) ?? "can be in the answer"));
 	const cut =
 		shown > 0 && shown < total
-			? `\n${shown} of ${total}: without EDNS an answer has at most ${config.udpAnswerLimit} records (dns_config.udp_answer_limit), chosen at random; ` +
-				"equal addresses appear once\n"
+			? paragraph(
+					`${shown} of ${total}: without EDNS an answer has at most ${config.udpAnswerLimit} records (dns_config.udp_answer_limit), chosen at random; ` +
+						"equal addresses appear once",
+				)
 			: "";
-	return `\ninstances of "${asked.service}"\n${columns(rows)}${cut}`;
+	return `\ninstances of "${asked.service}"\n${withReasons(places, reasons, width)}${cut}`;
+}
+
+/** Returns a table with a reason at the end of each row, or below the row if the line would be too long. */
+function withReasons(rows: readonly (readonly string[])[], reasons: readonly string[], width: number): string {
+	const lines = columns(rows).split("\n");
+	const used = lines.reduce((most, line) => Math.max(most, line.length), 0) + 2;
+	return reasons
+		.map((reason, at) =>
+			used + reason.length <= width
+				? `${lines[at]?.padEnd(used)}${reason}\n`
+				: `${lines[at]}\n${wrapped(reason, { indent: "    ", width })}`,
+		)
+		.join("");
 }
 
 /** Parses `[tag.]service.service[.datacenter].domain` and `_service._tag...`. */
@@ -232,7 +256,7 @@ function hindrance({ Service, Checks }: ServiceEntry, tag: string, { onlyPassing
 	const bad = Checks.find(({ Status }) => Status === "critical" || (onlyPassing && Status !== "passing"));
 	if (bad !== undefined) {
 		const check = bad.ServiceID === "" ? `check "${bad.CheckID}" of its node` : `its check "${bad.CheckID}"`;
-		const output = hideSecrets(bad.Output.trim().split("\n")[0] ?? "");
+		const output = causeFirst(bad.Output.trim().split("\n")[0] ?? "");
 		return `left out: ${check} is ${bad.Status}${output === "" ? "" : ` (${output.slice(0, 100)})`}`;
 	}
 	const tags = Service.Tags ?? [];

@@ -26,7 +26,7 @@ describe("disco dns", () => {
 					Name: "alive",
 					Status: status,
 					ServiceID: id,
-					Output: "connection refused\nmore",
+					Output: `Get "http://10.3.0.${number}/": dial tcp 10.3.0.${number}:80: connect: connection refused\nmore`,
 				},
 			});
 		}
@@ -43,10 +43,13 @@ describe("disco dns", () => {
 			new RegExp(String.raw`^web\.service\.consul A @${agent.host}:\d+: NOERROR, \d+ bytes, [\d.]+ ms\n`),
 		);
 		expect(stdout).toMatch(
-			/web-2 +node-2 +10\.3\.0\.2:8002 +left out: its check "check-web-2" is critical \(connection refused\)\n/,
+			/web-2 +node-2 +10\.3\.0\.2:8002\n {4}left out: its check "check-web-2" is critical \(connection refused\)\n/,
 		);
 		expect(stdout).toMatch(/web-3 +node-3 +10\.3\.0\.3:8003 +can be in the answer\n/);
-		expect(stdout).toContain("3 of 5: without EDNS an answer has at most 3 records (dns_config.udp_answer_limit)");
+		expect(stdout.replaceAll("\n", " ")).toContain(
+			"3 of 5: without EDNS an answer has at most 3 records (dns_config.udp_answer_limit)",
+		);
+		expect(stdout.split("\n").filter((line) => line.length > 80)).toEqual([]);
 	});
 
 	test("reports a missing tag, and can ask for SRV records with EDNS", async () => {

@@ -5,7 +5,7 @@ testExamples([
 		script: "functions/dns.sh",
 		shows: [
 			/SRV\n1 1 9001 \w+\.addr\.dc1\.consul\.\n1 1 9002 /,
-			"HTTP GET http://HOST:9001/health: 503",
+			/left out: its check \S+ is critical \(503/,
 			"can be in the answer",
 		],
 	},
