@@ -403,6 +403,17 @@ it("prints the verdict first, and one line for each service that is not healthy"
 	expect(Math.max(...text.split("\n").map((line) => line.length))).toBe(80);
 });
 
+it("does not count the missing spare server as a warning of its own", () => {
+	const text = textOf({
+		members: [serverMember("n1"), serverMember("n2")],
+		servers: [server("n1"), server("n2")],
+		lostServers: [
+			{ ID: "3", Name: "n3", Address: "", Removed: new Date(nowMs).toISOString(), Services: [], Instances: 0 },
+		],
+	});
+	expect(text).toMatch(/^WARNING {2}A server is lost\.\n.*The cluster stops if another server fails/s);
+});
+
 it("says that everything is all right only if everything is known", () => {
 	expect(textOf({})).toMatch(/^OK {2}Everything is all right/);
 	expect(textOf({ unchecked: ["routes"] })).toMatch(/^OK {2}No problem was found, but.*Unknown: routes/s);

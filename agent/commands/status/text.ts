@@ -32,10 +32,13 @@ export function statusText(
 	const rows = facts === undefined ? undefined : serviceRows(facts);
 	const failing = rows?.filter(({ state }) => state !== "healthy") ?? [];
 	const inTable = new Set(failing.map(({ name }) => name));
-	const others = found.filter(({ service }) => service === undefined || !inTable.has(service));
 	const lost = facts === undefined || "error" in facts.lostServers ? [] : facts.lostServers;
+	const others = found
+		.filter(({ service }) => service === undefined || !inTable.has(service))
+		// The block about the lost servers says this, so it is no further warning.
+		.filter(({ code }) => lost.length === 0 || code !== "NO_SPARE_SERVER");
 	// These findings have blocks of their own.
-	const inBlocks = ["ROUTE_PROBLEM", ...(lost.length === 0 ? [] : ["SERVER_LOST", "NO_SPARE_SERVER"])];
+	const inBlocks = ["ROUTE_PROBLEM", ...(lost.length === 0 ? [] : ["SERVER_LOST"])];
 	const hasNoSpare = facts !== undefined && facts.servers.length > 0 && failureTolerance(facts) === 0;
 	const listed = failing.filter(({ isOnlyReduced }) => !isOnlyReduced);
 	const blocks = [
