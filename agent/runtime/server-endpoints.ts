@@ -142,6 +142,7 @@ export function createServerEndpoints(options: ServerEndpointsOptions): Endpoint
 		},
 		async apply(writeOptions, command) {
 			requireDatacenter(writeOptions, datacenter);
+			if (quota !== undefined) requireCurrentSize(options);
 			const startedMs = options.clock.monotonicMs();
 			const { index, result } = await (quota === undefined ? propose(command) : quota.admit(command, propose));
 			const elapsedMs = options.clock.monotonicMs() - startedMs;
@@ -284,4 +285,11 @@ async function requireConsistency(
 	}
 	requireLeads(leadership);
 	if (consistency === "consistent" || isLeaseOver) await log.verifyLeader();
+}
+
+/** A new leader knows the size of the state only after it has applied its predecessor's entries. A log that has ended names its own reason. */
+function requireCurrentSize({ log, leadership }: Pick<ServerEndpointsOptions, "log" | "leadership">): void {
+	if (leadership?.leads() !== false) return;
+	const { role } = log.state();
+	if (role !== "stopped" && role !== "failed") requireLeads(leadership);
 }

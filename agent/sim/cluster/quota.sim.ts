@@ -7,7 +7,8 @@ import type { Cluster } from "./cluster.ts";
 import type { Guest } from "./guests.ts";
 import { runCluster } from "./run.ts";
 
-const seedCount = process.env["DISCO_LONG"] === undefined ? 1 : 500;
+/** With the two short seeds, writes reach a new leader before it has applied the entries of its predecessor. */
+const seeds = process.env["DISCO_LONG"] === undefined ? [8, 243] : Array.from({ length: 500 }, (_, at) => at + 1);
 const quotaBytes = 100_000;
 /** The other clients' keys are small enough to fit next to the large ones, so that their histories have no refusals. */
 const othersBytes = 30_000;
@@ -78,11 +79,11 @@ const run = (seed: number, counts: Counts, leaderBytes: number) =>
 
 it("no state exceeds the quota under faults, and deletes make room", { timeout: seedsTimeoutMs }, async () => {
 	const counts = { refused: 0, acceptedAfterRefusal: 0, forgotten: 0 };
-	for (let seed = 1; seed <= seedCount; seed++) {
+	for (const seed of seeds) {
 		await new Promise((resolve) => setImmediate(resolve));
 		expect((await run(seed, counts, quotaBytes)).breach, `seed ${seed}`).toBeUndefined();
 	}
-	for (const [name, count] of Object.entries(counts)) expect(count, name).toBeGreaterThan(seedCount);
+	for (const [name, count] of Object.entries(counts)) expect(count, name).toBeGreaterThan(seeds.length);
 });
 
 it("finds a leader that admits too much", async () => {
