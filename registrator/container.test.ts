@@ -22,6 +22,11 @@ test("reads an engine's answer", () => {
 	});
 });
 
+test("Podman's default network counts once", () => {
+	const NetworkSettings = { IPAddress: "10.88.0.2", Networks: { podman: { IPAddress: "10.88.0.2" } } };
+	expect(parseContainer({ NetworkSettings }).addresses).toEqual({ podman: "10.88.0.2" });
+});
+
 test("a container that waits for its restart is not running", () => {
 	expect(parseContainer({ State: { Running: true, Restarting: true } }).running).toBe(false);
 });

@@ -96,9 +96,11 @@ function parseBinding(binding: unknown): PortBinding[] {
 
 function addresses(network: unknown): Record<string, string> {
 	const found = networkAddresses(network, "IPAddress");
-	// Engines that are older than user networks return the address in the bridge network only here.
+	// Engines that are older than user networks return the address in the bridge network only here. Podman calls that network `podman`.
 	const bridge = text(field(network, "IPAddress"));
-	return bridge === "" || found["bridge"] !== undefined ? found : { ...found, bridge };
+	return bridge === "" || found["bridge"] !== undefined || Object.values(found).includes(bridge)
+		? found
+		: { ...found, bridge };
 }
 
 function networkAddresses(network: unknown, key: string): Record<string, string> {

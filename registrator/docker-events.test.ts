@@ -1,6 +1,7 @@
 import { expect, test } from "vitest";
 import { silentLogger } from "../lib/log/index.ts";
-import { connectDocker, parseEvent } from "./docker-events.ts";
+import { balancerLabel } from "./balancers.ts";
+import { connectDocker, parseEvent, parseListing } from "./docker-events.ts";
 
 const die = {
 	status: "die",
@@ -64,4 +65,13 @@ test("names a missing socket and says what to do", async () => {
 
 test("reads Podman's event for a removed container", () => {
 	expect(parseEvent('{"Action":"remove","Actor":{"ID":"a"}}')).toMatchObject({ kind: "destroy", containerId: "a" });
+});
+
+test.each([
+	["Podman's in the host's network", { NetworkSettings: { Networks: null }, HostConfig: null }, ["host"]],
+	["Podman's in its own network", { NetworkSettings: { Networks: { podman: {} } }, HostConfig: null }, ["podman"]],
+	["Docker's without a network", { NetworkSettings: { Networks: {} }, HostConfig: { NetworkMode: "bridge" } }, []],
+])("lists the networks of a balancer: %s", (_, fields, networks) => {
+	const listed = { Id: "a", Labels: { [balancerLabel]: "true" }, ...fields };
+	expect(parseListing(listed as never).balancerNetworks).toEqual(networks);
 });

@@ -151,7 +151,7 @@ export function parseEvent(line: string): DockerEvent | undefined {
 	};
 }
 
-function parseListing(container: Dockerode.ContainerInfo): DockerListing {
+export function parseListing(container: Dockerode.ContainerInfo): DockerListing {
 	// Lists can be missing or `null` if they are empty, depending on the engine.
 	const { Id: id, State: state, Status: status = "" } = container;
 	const names = container.Names ?? [];
@@ -170,10 +170,14 @@ function parseListing(container: Dockerode.ContainerInfo): DockerListing {
 		running: state === "running" || state === "paused",
 		exitCode: exitCode === undefined ? undefined : Number(exitCode),
 		digest: JSON.stringify([name, shownPorts.sort(), addresses.sort(), health]),
-		...(container.Labels?.[balancerLabel] === "true"
-			? { balancerNetworks: Object.keys(container.NetworkSettings?.Networks ?? {}).sort() }
-			: {}),
+		...(container.Labels?.[balancerLabel] === "true" ? { balancerNetworks: listedNetworks(container) } : {}),
 	};
+}
+
+function listedNetworks({ NetworkSettings, HostConfig }: Dockerode.ContainerInfo): readonly string[] {
+	const networks = Object.keys(NetworkSettings?.Networks ?? {}).sort();
+	// Podman lists neither a network nor a mode for a container in the host's network.
+	return networks.length === 0 && HostConfig?.NetworkMode === undefined ? ["host"] : networks;
 }
 
 function dockerError(error: unknown, address: DockerAddress, callMs: number): DiscoError {
