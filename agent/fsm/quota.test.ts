@@ -1,4 +1,5 @@
 import { expect, it } from "vitest";
+import { DiscoError } from "../../lib/errors.ts";
 import { type CheckContent, type Registration, type ServiceContent, StateStore } from "../state/index.ts";
 import { type Command, decodeCommand, encodeCommand } from "./command.ts";
 import { sizeOfSnapshot } from "./growth.ts";
@@ -101,6 +102,15 @@ it("counts writes that are not applied yet", async () => {
 	const results = await Promise.allSettled(Array.from({ length: 20 }, (_, at) => write(set(`k${at}`))));
 	expect(results.filter(({ status }) => status === "fulfilled")).toHaveLength(6);
 	expect(store.sizeBytes).toBeLessThanOrEqual(10_000);
+});
+
+it("counts a write that failed on a full disk until a later one is applied", async () => {
+	const { quota, write } = open(10_000);
+	const undecided = () => Promise.reject(new DiscoError("LOG_FULL", "the write may be applied later"));
+	await expect(quota.admit(set("a", 6_000), undecided)).rejects.toMatchObject({ code: "LOG_FULL" });
+	await expect(write(set("b", 6_000))).rejects.toMatchObject(full);
+	await write(set("small"));
+	expect(await write(set("b", 6_000))).toMatchObject({ ok: true });
 });
 
 it("has the same size after a failed transaction and after a snapshot", async () => {

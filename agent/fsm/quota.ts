@@ -1,4 +1,4 @@
-import { DiscoError } from "../../lib/errors.ts";
+import { DiscoError, errorCode } from "../../lib/errors.ts";
 import type { StateStore } from "../state/index.ts";
 import type { Command } from "./command.ts";
 import { growthAtMost, growthOf, isUpkeep, sizeOfSnapshot } from "./growth.ts";
@@ -32,6 +32,8 @@ export class StateQuota {
 	readonly #parts: QuotaParts;
 	/** The growth of the commands that were admitted and are not applied yet. */
 	#pendingBytes = 0;
+	/** The growth of the commands that failed on a full disk, but may still be applied. */
+	#undecidedBytes = 0;
 	#refusedAtBytes = Number.POSITIVE_INFINITY;
 	#isForgetting = false;
 
@@ -61,7 +63,13 @@ export class StateQuota {
 			);
 		}
 		try {
-			return await propose(command);
+			const result = await propose(command);
+			// All earlier entries are applied or gone now.
+			this.#undecidedBytes = 0;
+			return result;
+		} catch (error) {
+			if (errorCode(error) === "LOG_FULL") this.#undecidedBytes += reservedBytes;
+			throw error;
 		} finally {
 			this.#pendingBytes -= reservedBytes;
 			if (!this.#isForgetting && this.#hasLongPast()) void this.#forgetPast();
@@ -72,11 +80,11 @@ export class StateQuota {
 	#reserve(command: Command): number | undefined {
 		const { store, bytesMax } = this.#parts;
 		const mostBytes = growthAtMost(command);
-		const isFarBelow = store.sizeBytes + this.#pendingBytes + mostBytes <= bytesMax() * roughShare;
+		const usedBytes = store.sizeBytes + this.#pendingBytes + this.#undecidedBytes;
+		const isFarBelow = usedBytes + mostBytes <= bytesMax() * roughShare;
 		const growthBytes = isFarBelow ? mostBytes : growthOf(store, command);
 		if (growthBytes === 0) return 0;
-		const neededBytes = store.sizeBytes + this.#pendingBytes + growthBytes;
-		if (neededBytes > bytesMax() * (isUpkeep(command) ? 1 + reserveShare : 1)) return undefined;
+		if (usedBytes + growthBytes > bytesMax() * (isUpkeep(command) ? 1 + reserveShare : 1)) return undefined;
 		this.#pendingBytes += growthBytes;
 		return growthBytes;
 	}
