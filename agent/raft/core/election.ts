@@ -96,6 +96,7 @@ export function voteAnswered(state: RaftState, { call }: CallContext, { term, su
  *
  * If a server lost its data and started again, it answers at the address of a voter (`askedId`), but has another ID. It may lack entries that
  * this voter had confirmed, so its vote counts only if all other voters grant theirs, too. Then no server that is only off has newer entries.
+ * With two voters it never counts: the other one can have removed this server and formed a larger cluster, without any witness.
  */
 function grantedBy(state: RaftState, id: string, askedId = id): void {
 	const configuration = configurationOf(state);
@@ -105,7 +106,7 @@ function grantedBy(state: RaftState, id: string, askedId = id): void {
 	const count = voterCount(state);
 	// A voter that has moved to the address of another one can be in both sets.
 	const agreeing = new Set([...state.votes, ...state.votesInPlace]);
-	if (!isMajority(state.votes.size, count) && agreeing.size < count) return;
+	if (!isMajority(state.votes.size, count) && (agreeing.size < count || count <= 2)) return;
 	if (state.role === "pre-candidate") startElection(state, false);
 	else becomeLeader(state);
 }
