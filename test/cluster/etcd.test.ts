@@ -4,7 +4,7 @@ import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { program, startAgent, temporaryFolder } from "../agent/support.ts";
 import { newNetwork } from "../support/addresses.ts";
 import { type EtcdCluster, startEtcd } from "../support/etcd.ts";
-import { outcome } from "../support/programs.ts";
+import { eventually, outcome } from "../support/programs.ts";
 import { startCluster, type TestCluster } from "./cluster.ts";
 import { Load } from "./load.ts";
 
@@ -50,8 +50,11 @@ describe("three servers without disks whose log is in etcd", () => {
 		expect(await cluster.leader()).toBe(follower);
 		const removed = await disco("operator", "raft", "remove-peer", http, `-address=${leader.serverAddress}`);
 		expect(removed).toMatchObject({ exitCode: 1, text: expect.stringContaining("servers do not vote") });
-		const status = await disco("status", `-http-addr=${leader.host}:8500`);
-		expect(status).toMatchObject({ exitCode: 0, text: expect.stringMatching(/2 may fail.*Engine: +etcd 3\./s) });
+		await eventually("the new leader has heard from every server", async () => {
+			const status = await disco("status", `-http-addr=${leader.host}:8500`);
+			expect(status).toMatchObject({ exitCode: 0, text: expect.stringMatching(/2 may fail.*Engine: +etcd 3\./s) });
+			return true;
+		});
 	});
 
 	it("take over the state of a server with Raft, and give it back", async () => {

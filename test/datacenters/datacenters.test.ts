@@ -266,7 +266,9 @@ describe.each(worlds)("with a datacenter of $other", ({ other, consul: program, 
 		}
 		server.start();
 		for (const agent of agents) {
-			const again = await eventually(`${agent.name} reads it again`, async () => agent.about("dc2").kv.raw("kept"));
+			// Consul answers other reads as soon as it leads, even before it has applied its log.
+			const read = () => agent.about("dc2").kv.raw("kept", { consistency: "consistent" });
+			const again = await eventually(`${agent.name} reads it again`, read);
 			expect(String(again.value)).toBe("1");
 		}
 	});
