@@ -6,5 +6,5 @@ it("the tests of Consul's Go client", { timeout: checksTimeoutMs }, () => {
 	const parts = ["1/3", "2/3", "3/3"].map((part) => ({
 		command: [process.execPath, "test/go-client/run.mjs", "1.34.5", part],
 	}));
-	return expectChecks({ passed: 184 }, ...parts);
+	return expectChecks({ passed: 172 }, ...parts);
 });

@@ -1,7 +1,8 @@
 // Runs the tests of Consul's own Go client with disco instead of `consul`. The last line is `N passed, N failed`.
 // The tests in excluded.json do not run. Those in open.json run and must fail, so that the list stays true.
+// Those in timed.json have time limits of a second or less, so they run separately, with `timed`.
 //
-//   node test/go-client/run.mjs VERSION [PART/COUNT]     needs root, and consul-api-tests-VERSION on the path (scripts/test-tools.sh)
+//   node test/go-client/run.mjs VERSION [PART/COUNT [timed]]     needs root, and consul-api-tests-VERSION on the path (scripts/test-tools.sh)
 //
 // The tests start agents on ports that they assume to be free, so all run in a separate network namespace.
 import { spawnSync } from "node:child_process";
@@ -15,6 +16,7 @@ const outputBytesMax = 256 * 1024 * 1024;
 const listed = (file) => JSON.parse(readFileSync(new URL(file, import.meta.url), "utf8"));
 const excluded = new Set(Object.values(listed("excluded.json")).flat());
 const open = listed("open.json");
+const timed = new Set(listed("timed.json"));
 const folder = mkdtempSync(join(tmpdir(), "disco-go-client-"));
 
 /** Creates a `consul` that reports the version of the API, by which the tests choose what they expect. */
@@ -59,17 +61,17 @@ function outcomes(text) {
 }
 
 /** Returns the names of the tests in one of `count` parts, which are numbered from 1. */
-function namesOf(version, part, count) {
+function namesOf(version, isTimed, part, count) {
 	const { text, error } = goTest(version, ["-test.list", "."]);
 	const names = text.split("\n").filter((line) => /^Test\w+$/.test(line) && !excluded.has(line));
 	if (names.length === 0) throw new Error(`consul-api-tests-${version} lists no tests: ${error ?? text}`);
-	return names.filter((_, at) => at % count === part - 1);
+	return names.filter((name) => timed.has(name) === isTimed).filter((_, at) => at % count === part - 1);
 }
 
 try {
 	writeConsul();
-	const [version, share = "1/1"] = process.argv.slice(2);
-	const names = namesOf(version, ...share.split("/").map(Number));
+	const [version, share = "1/1", kind] = process.argv.slice(2);
+	const names = namesOf(version, kind === "timed", ...share.split("/").map(Number));
 	const { text } = goTest(version, ["-test.v", "-test.parallel", "1", "-test.run", `^(${names.join("|")})$`]);
 	const results = outcomes(text);
 	const failed = names.filter((name) => results.get(name) !== (name in open ? "FAIL" : "PASS"));
