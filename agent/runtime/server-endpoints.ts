@@ -287,7 +287,7 @@ async function requireConsistency(
 	if (consistency === "consistent" || isLeaseOver) await log.verifyLeader();
 }
 
-/** A new leader knows the size of the state only after it has applied its predecessor's entries. A log that has ended names its own reason. */
+/** A new leader knows the size of the state only after it has applied its predecessor's entries. A stopped log reports its own error. */
 function requireCurrentSize({ log, leadership }: Pick<ServerEndpointsOptions, "log" | "leadership">): void {
 	if (leadership?.leads() !== false) return;
 	const { role } = log.state();

@@ -35,7 +35,7 @@ export function statusText(
 	const lost = facts === undefined || "error" in facts.lostServers ? [] : facts.lostServers;
 	const others = found
 		.filter(({ service }) => service === undefined || !inTable.has(service))
-		// The block about the lost servers says this, so it is no further warning.
+		// The block about lost servers already says that no other server may fail, so the verdict does not count that again.
 		.filter(({ code }) => lost.length === 0 || code !== "NO_SPARE_SERVER");
 	// These findings have blocks of their own.
 	const inBlocks = ["ROUTE_PROBLEM", ...(lost.length === 0 ? [] : ["SERVER_LOST"])];

@@ -96,7 +96,7 @@ export function voteAnswered(state: RaftState, { call }: CallContext, { term, su
  *
  * If a server lost its data and started again, it answers at the address of a voter (`askedId`), but has another ID. It may lack entries that
  * this voter had confirmed, so its vote counts only if all other voters grant theirs, too. Then no server that is only off has newer entries.
- * With two voters it never counts: the other one can have removed this server and formed a larger cluster, without any witness.
+ * With two voters, such a vote never counts, because the other voter may have removed this server and continued with new ones.
  */
 function grantedBy(state: RaftState, id: string, askedId = id): void {
 	const configuration = configurationOf(state);
