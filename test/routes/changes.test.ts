@@ -97,6 +97,7 @@ describe.each(variants)("routes that change, %#", ({ program, words }) => {
 		await balancer.until("https://many14.example.com/", "many");
 		expect(await load.stop()).toMatchObject({ failed: 0 });
 		expect(await eventually("a reload", async () => (await balancer.reloads()) || undefined)).toBe(1);
+		await balancer.oldWorkersEnded();
 	});
 
 	test("replacing the only instance under load fails no POST and delivers none twice", async () => {
@@ -128,6 +129,7 @@ describe.each(variants)("routes that change, %#", ({ program, words }) => {
 		const replies = await load.stop();
 		expect(replies.filter(({ status }) => status !== 200)).toEqual([]);
 		expect([...old.posts, ...next.posts].map(Number).sort((a, b) => a - b)).toEqual(replies.map((_, at) => at));
+		await balancer.oldWorkersEnded();
 	});
 
 	test("a rolling replacement that changes options fails no request", async () => {

@@ -41,6 +41,12 @@ describe.each(programs)("the rules and options of routes with %s", (program) => 
 	let c: Application;
 	const add = (...words: Parameters<typeof register> extends [unknown, ...infer Rest] ? Rest : never) =>
 		register(agent.client, ...words);
+	/** Like `until`, for a route that needs a reload. Later requests reach only the new worker. */
+	const loaded: TestBalancer["until"] = async (...words) => {
+		const reply = await balancer.until(...words);
+		await balancer.oldWorkersEnded();
+		return reply;
+	};
 	const listening = async (server: Server) => {
 		servers.push(server);
 		await once(server.listen(0, host), "listening");
@@ -116,8 +122,11 @@ describe.each(programs)("the rules and options of routes with %s", (program) => 
 		await add("root", a, { route: "one.apps.example.com" });
 		await add("api", b, { route: "one.apps.example.com/api", route_rewrite: "/" });
 		await add("v2", c, { route: "one.apps.example.com/api/v2" });
+		await loaded("https://one.apps.example.com/api", "b");
+		// Until /api is loaded, the wildcard's instance answers here, too.
 		await balancer.until("https://one.apps.example.com/api/v2", "c");
-		await balancer.until("https://one.apps.example.com/api", "b");
+		await balancer.until("https://one.apps.example.com/", "a");
+		await balancer.until("https://two.apps.example.com/", "c");
 		const seen = async (url: string) => {
 			const { echo } = await balancer.ask(`https://${url}`);
 			return `${echo?.instance} ${echo?.url}`;
@@ -137,7 +146,7 @@ describe.each(programs)("the rules and options of routes with %s", (program) => 
 		await agent.client.kv.put("disco/routes/users/staff", `\ufeff${staff}\r\n\r\n`);
 		const labels = { route: site, route_2: `${site}/admin` };
 		await add("wiki", a, { ...labels, route_2_auth: "staff" });
-		await balancer.until(`${site}/admin`, 401);
+		await loaded(`${site}/admin`, 401);
 		await balancer.until(`${site}/`, "a");
 		expect((await balancer.ask(`${site}/admin/x`, asAda)).echo?.url).toBe("/admin/x");
 		for (const path of ["//admin", "/%61dmin", "/ADMIN/", "/admin;x", "/\\admin", "/%2fadmin/x"]) {
@@ -165,7 +174,7 @@ describe.each(programs)("the rules and options of routes with %s", (program) => 
 			route_compress: "true",
 			route_use: "cors",
 		});
-		const { headers } = await balancer.until("http://text.example.com/", 200, {
+		const { headers } = await loaded("http://text.example.com/", 200, {
 			headers: { "accept-encoding": "gzip" },
 		});
 		expect(headers).toMatchObject({
@@ -187,7 +196,7 @@ describe.each(programs)("the rules and options of routes with %s", (program) => 
 			route_limit: "3/1h",
 		});
 		const url = "http://inside.example.com/";
-		await balancer.until(url, 403);
+		await loaded(url, 403);
 		const behind = { headers: { "x-forwarded-for": office, "x-forwarded-proto": "https" } };
 		expect((await balancer.ask(url, behind)).status).toBe(403);
 		const { echo } = await balancer.ask(url, { ...behind, from: proxy });
@@ -201,9 +210,13 @@ describe.each(programs)("the rules and options of routes with %s", (program) => 
 		const url = "http://canary.example.com/";
 		const labels = { route: url, route_sticky: "true" };
 		await add("canary/1", a, { ...labels, route_weight: "3" });
-		await balancer.until(url, "a");
+		await loaded(url, "a");
 		await add("canary/2", b, { ...labels, route_weight: "1" });
-		const cookie = (await balancer.until(url, "b")).headers["set-cookie"]?.[0]?.split(";")[0] ?? "";
+		// An added server gets its cookie by a later command.
+		const cookie = await eventually(
+			"the cookie",
+			async () => (await balancer.until(url, "b")).headers["set-cookie"]?.[0]?.split(";")[0],
+		);
 		const instances = async (headers: Record<string, string>) => {
 			const replies = await Promise.all(Array.from({ length: 8 }, () => balancer.ask(url, { headers })));
 			return replies
@@ -222,7 +235,7 @@ describe.each(programs)("the rules and options of routes with %s", (program) => 
 		});
 		await add("gate", await listening(gate), {});
 		await add("private", a, { route: "http://private.example.com", route_forward_auth: "gate/verify" });
-		const refused = await balancer.until("http://private.example.com/x?y", 302, { headers: { "remote-user": "eve" } });
+		const refused = await loaded("http://private.example.com/x?y", 302, { headers: { "remote-user": "eve" } });
 		expect([refused.headers.location, refused.text]).toEqual(["/verify?rd=http://private.example.com/x?y", "log in"]);
 		const headers = { cookie: "session=1", "remote-user": "eve", remote_groups: "admins" };
 		const { echo } = await balancer.ask("http://private.example.com/", { headers, method: "POST", body: "order" });
@@ -242,7 +255,7 @@ describe.each(programs)("the rules and options of routes with %s", (program) => 
 		const secure = createHttpsServer(site, (_request, response) => response.writeHead(201).end());
 		await add("secure", await listening(secure), { route: "http://secure.example.com", route_protocol: "https" });
 		await balancer.until("http://secure.example.com/", 201);
-		await balancer.until("https://grpc.example.com/", 200);
+		await loaded("https://grpc.example.com/", 200);
 		const session = connectHttp2(`https://${host}:${balancer.httpsPort}`, {
 			servername: "grpc.example.com",
 			ca: site.ca,
@@ -279,7 +292,7 @@ describe.each(programs)("the rules and options of routes with %s", (program) => 
 			"urlprefix-fabio.example.com/app strip=/app",
 			"urlprefix-fabio.example.com/app/admin auth=basic",
 		]);
-		expect((await balancer.until("http://fabio.example.com/app/x", "b")).echo?.url).toBe("/x");
+		expect((await loaded("http://fabio.example.com/app/x", "b")).echo?.url).toBe("/x");
 		expect((await balancer.ask("http://fabio.example.com/app/admin")).status).toBe(503);
 	});
 

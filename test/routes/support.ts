@@ -11,6 +11,7 @@ import type { RouteReport } from "../../lib/api/index.ts";
 import { createAuthority, createKeyPair, signCertificate } from "../../lib/x509/index.ts";
 import type { Status } from "../../template/report/status.ts";
 import { freePort } from "../agent/support.ts";
+import { childrenOf } from "../support/balancer.ts";
 import { type Background, background, whileRunning } from "../support/programs.ts";
 
 export const templateProgram = resolve("dist/disco-template.js");
@@ -125,6 +126,8 @@ export interface TestBalancer extends Background {
 	/** Waits until the report for an address and a service passes the test. */
 	report(address: string, service: string, test?: (report: RouteReport) => boolean): Promise<RouteReport>;
 	reloads(): Promise<number>;
+	/** Waits until HAProxy has only one worker. After a reload the old one accepts connections for a moment, with its old rules. */
+	oldWorkersEnded(): Promise<void>;
 }
 
 export interface BalancerOptions {
@@ -177,6 +180,10 @@ export async function startBalancer(options: BalancerOptions): Promise<TestBalan
 				throw new Error(JSON.stringify(found));
 			}),
 		reloads: async () => (await status()).Balancer?.Reloads ?? Number.NaN,
+		async oldWorkersEnded() {
+			const workers = () => childrenOf(running.child.pid).flatMap(childrenOf);
+			await whileRunning([running], "the end of the old workers", () => workers().length === 1);
+		},
 	};
 	await balancer.until("http://unknown.invalid/", 404).catch(async (error: unknown) => {
 		await running.stop();

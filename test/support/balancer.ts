@@ -58,6 +58,11 @@ export function haproxyPrograms(): readonly string[] {
 	return ["haproxy", "haproxy-2.8", "haproxy-3.0", "haproxy-3.2"].map(programPath);
 }
 
+/** Returns the processes that the main thread of a process has started, and has not collected yet. */
+export function childrenOf(pid: number | undefined): readonly number[] {
+	return (readFileSync(`/proc/${pid}/task/${pid}/children`, "utf8").match(/\d+/g) ?? []).map(Number);
+}
+
 /** A HAProxy in its own folder, with everything that a template and a reload need. */
 export interface Balancer {
 	readonly socket: string;
@@ -91,9 +96,10 @@ export function createBalancer(
 	const path = (name: string) => join(folder, name);
 	const [socket, file, pidFile, count] = [path("haproxy.sock"), path("haproxy.cfg"), path("pid"), path("reloads")];
 	writeFileSync(count, "");
+	// The pid is read before the reload is counted, because tests then start HAProxy, which must not get this signal.
 	writeFileSync(
 		path("reload.sh"),
-		`${program} -c -q -f ${file} || exit 1\necho x >> ${count}\n[ ! -s ${pidFile} ] || kill -USR2 $(cat ${pidFile})\n`,
+		`${program} -c -q -f ${file} || exit 1\npid=$(cat ${pidFile} 2>/dev/null)\necho x >> ${count}\n[ -z "$pid" ] || kill -USR2 $pid\n`,
 	);
 	let running: Background | undefined;
 
@@ -107,7 +113,9 @@ export function createBalancer(
 			asking.on("error", reject).on("end", () => resolve(text));
 		});
 	const rows = async (backend = "api") => {
-		const [, header = "", ...lines] = (await ask(`show servers state ${backend}`)).split("\n");
+		const answer = await ask(`show servers state ${backend}`);
+		if (answer === "") throw new Error("HAProxy closed the connection without an answer");
+		const [, header = "", ...lines] = answer.split("\n");
 		const columns = header.slice(2).split(" ");
 		return lines
 			.filter((line) => line !== "")
@@ -158,12 +166,12 @@ ${servers}
 		async kill() {
 			if (running === undefined) return;
 			const master = running.child.pid;
-			const workers = readFileSync(`/proc/${master}/task/${master}/children`, "utf8").trim().split(" ");
+			const workers = childrenOf(master);
 			writeFileSync(pidFile, "");
 			running.child.kill("SIGKILL");
-			for (const worker of workers.filter((one) => one !== "")) {
+			for (const worker of workers) {
 				try {
-					process.kill(Number(worker), "SIGKILL");
+					process.kill(worker, "SIGKILL");
 				} catch {
 					// The worker has ended together with its master.
 				}

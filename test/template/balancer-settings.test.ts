@@ -5,7 +5,7 @@ import type { Socket } from "node:net";
 import { afterAll, beforeAll, expect, onTestFinished, test } from "vitest";
 import { newHost, newNetwork } from "../support/addresses.ts";
 import { type DevAgent, discoWords, startDevAgent } from "../support/dev-agents.ts";
-import { background, eventually, succeed } from "../support/programs.ts";
+import { type Background, background, eventually, succeed } from "../support/programs.ts";
 import { useFolder } from "./folder.ts";
 
 // Tests that no HAProxy or nginx file in examples/ harms the applications behind it, with the real programs.
@@ -88,11 +88,10 @@ async function rendered(example: string, host: string): Promise<string> {
 }
 
 /**
- * Starts the load balancer of an example. Its time-outs for answers are shortened, so that the test can outlast them. nginx keeps using
- * servers that have failed, so that it always has a second one for a repetition.
+ * Starts the load balancer of an example. nginx keeps using servers that have failed, so that it always has a second one for a
+ * repetition.
  */
-async function startBalancer(example: string, host: string): Promise<void> {
-	const text = await rendered(example, host);
+async function startBalancer(example: string, text: string, host: string): Promise<Background> {
 	const isNginx = example.startsWith("nginx");
 	const folders = ["client_body", "proxy", "fastcgi", "uwsgi", "scgi"].map(
 		(name) => `${name}_temp_path ${path(name)};`,
@@ -100,10 +99,8 @@ async function startBalancer(example: string, host: string): Promise<void> {
 	file(
 		"running",
 		isNginx
-			? text
-					.replace("\nhttp {", `\nhttp { proxy_read_timeout 1s; ${folders.join(" ")}`)
-					.replace(/(server [\d.:]+);/g, "$1 max_fails=0;")
-			: text.replace(/timeout (client|server) \d+s/g, "timeout $1 1s"),
+			? text.replace("\nhttp {", `\nhttp { ${folders.join(" ")}`).replace(/(server [\d.:]+);/g, "$1 max_fails=0;")
+			: text,
 	);
 	const balancer = isNginx
 		? background("nginx", ["-g", "daemon off;", "-c", path("running")])
@@ -113,6 +110,14 @@ async function startBalancer(example: string, host: string): Promise<void> {
 		if (balancer.child.exitCode !== null) throw new Error(balancer.output());
 		return (await ask(host, "GET", "/")).status === 200;
 	});
+	return balancer;
+}
+
+/** Shortens the time-outs for answers, so that the test can outlast them. */
+function withShortTimeouts(text: string): string {
+	return text
+		.replace("\nhttp {", "\nhttp { proxy_read_timeout 1s;")
+		.replace(/timeout (client|server) \d+s/g, "timeout $1 1s");
 }
 
 async function ask(host: string, method: string, target: string, headers: IncomingHttpHeaders = {}) {
@@ -149,7 +154,8 @@ test.each([
 	{ example: "nginx-zone/variable.conf" },
 ])("$example", async ({ example, names }) => {
 	const host = newHost();
-	await startBalancer(example, host);
+	const text = await rendered(example, host);
+	const balancer = await startBalancer(example, text, host);
 
 	const forged = { "x-forwarded-for": "203.0.113.9", "x-forwarded-proto": "https" };
 	expect(JSON.parse((await ask(host, "GET", "/", forged)).text)).toMatchObject({
@@ -162,19 +168,23 @@ test.each([
 		expect((await ask(host, "GET", "/", { host: name })).status, name).toBe(404);
 	}
 
-	const socket = await openWebSocket(host);
-	received.length = 0;
-	// This request ends at the time-out, which the quiet WebSocket must survive.
-	expect((await ask(host, "POST", "/hang")).status).toBe(504);
-	expect(received).toEqual(["POST /hang amount=5"]);
-	socket.write("still here");
-	const [echo] = await Promise.race([once(socket, "data"), once(socket, "end")]);
-	expect(String(echo)).toBe("still here");
-
 	for (const method of ["POST", "PUT", "DELETE", "PATCH", "GET"]) {
 		received.length = 0;
 		expect((await ask(host, method, "/abort")).status).toBe(502);
 		if (method === "GET") expect(received.length).toBeGreaterThan(1);
 		else expect(received).toEqual([`${method} /abort amount=5`]);
 	}
+
+	// Only this part has short time-outs, because ordinary requests can reach them on a busy machine.
+	await balancer.stop();
+	await startBalancer(example, withShortTimeouts(text), host);
+	const socket = await openWebSocket(host);
+	received.length = 0;
+	// This request ends at the time-out, which the quiet WebSocket must survive.
+	expect((await ask(host, "POST", "/hang")).status).toBe(504);
+	await eventually("the request at a server", () => received.length > 0);
+	expect(received).toEqual(["POST /hang amount=5"]);
+	socket.write("still here");
+	const [echo] = await Promise.race([once(socket, "data"), once(socket, "end")]);
+	expect(String(echo)).toBe("still here");
 });

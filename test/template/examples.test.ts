@@ -1,10 +1,11 @@
-import { readdirSync } from "node:fs";
+import { readdirSync, readFileSync } from "node:fs";
 import { createServer, get, type Server } from "node:http";
 import { join } from "node:path";
 import { afterAll, afterEach, beforeAll, describe, expect, test, vi } from "vitest";
 import { newHost } from "../support/addresses.ts";
+import { childrenOf } from "../support/balancer.ts";
 import { consulProgram, type DevAgent, startDevAgent } from "../support/dev-agents.ts";
-import { eventually } from "../support/programs.ts";
+import { type Background, eventually } from "../support/programs.ts";
 import { useFolder } from "./folder.ts";
 
 /** Tests the ready templates: with their own tests, which need no server, and two of them with real servers. */
@@ -25,10 +26,19 @@ describe("the examples' own tests pass without a server", () => {
 });
 
 const host = newHost();
-const site = `${host}:8080`;
+
+/** A zombie has ended, too. */
+function hasEnded(pid: number): boolean {
+	try {
+		return /^State:\s+[ZX]/m.test(readFileSync(`/proc/${pid}/status`, "utf8"));
+	} catch {
+		return true;
+	}
+}
 
 describe("in front of real servers", () => {
 	let agent: DevAgent;
+	let renderer: Background | undefined;
 	const servers: Server[] = [];
 	beforeAll(async () => {
 		agent = await startDevAgent([consulProgram() ?? "consul"], newHost());
@@ -43,6 +53,8 @@ describe("in front of real servers", () => {
 		await agent.stop();
 	});
 	afterEach(async () => {
+		// Stop disco-template first, because it can start another load balancer.
+		await renderer?.stop("SIGKILL");
 		const pid = Number(content("pid"));
 		if (pid > 0) process.kill(pid, "SIGTERM");
 		await agent.client.catalog.deregister({ Node: "shops" });
@@ -54,15 +66,18 @@ describe("in front of real servers", () => {
 			Address: host,
 			Service: { ID: id, Service: "shop", Address: address, Port: port },
 		});
-	const ask = () =>
+	const askAt = (front: string) =>
 		new Promise<string>((resolve, reject) => {
-			const request = get({ host, port: 8_080, agent: false, headers: { host: "shop.localhost" } }, (response) => {
-				let text = "";
-				response.on("data", (chunk: Buffer) => {
-					text += chunk.toString();
-				});
-				response.on("end", () => resolve(text));
-			});
+			const request = get(
+				{ host: front, port: 8_080, agent: false, headers: { host: "shop.localhost" } },
+				(response) => {
+					let text = "";
+					response.on("data", (chunk: Buffer) => {
+						text += chunk.toString();
+					});
+					response.on("end", () => resolve(text));
+				},
+			);
 			request.on("error", reject);
 		});
 
@@ -86,6 +101,10 @@ describe("in front of real servers", () => {
 
 	async function inFront(name: keyof typeof commands): Promise<void> {
 		const { template, check, command } = commands[name];
+		// The load balancer of the last test may still have its address.
+		const front = newHost();
+		const site = `${front}:8080`;
+		const ask = () => askAt(front);
 		await register(host, 9_001);
 		file(
 			"c.hcl",
@@ -99,9 +118,14 @@ describe("in front of real servers", () => {
 		vi.stubEnv("NGINX_LISTEN", site);
 		vi.stubEnv("HAPROXY_BIND", site);
 		const started = daemon("-consul-addr", agent.address, "-config", path("c.hcl"));
+		renderer = started;
 		await eventually("the first backend", async () => (await ask()) === "one");
+		const pid = await eventually("the pid file", () => Number(content("pid")) || undefined);
+		const old = name === "nginx" ? childrenOf(pid) : [pid];
 		await register(host, 9_002);
 		await eventually("the second backend", async () => (await ask()) === "two");
+		// The old processes accept connections for a moment after a reload.
+		await eventually("the end of the old processes", () => old.every(hasEnded));
 		const good = content("out");
 		await register("no such; address", 9_003, "odd");
 		await eventually("the warning", () => started.output().includes('instance "odd" of service "shop"'));
