@@ -18,6 +18,8 @@ const document = readFileSync("docs/dns.md", "utf8");
 const agentHost = `${network}.5`;
 const host = `${network}.6`;
 const servers = [`${network}.7`, `${network}.8`];
+/** Time-out of a question that is not repeated. */
+const answerMs = 30_000;
 
 /** Returns the block of the document in this language, with the address of this test's agent. */
 function recipe(language: string, agentPort: number): string {
@@ -77,11 +79,11 @@ describe("recipes of docs/dns.md", () => {
 			return found.length === 2 && found.sort();
 		});
 		expect(addresses).toEqual(servers);
-		const ports = await overTcp(at, question("web.service.consul", 33));
+		const ports = await overTcp(at, question("web.service.consul", 33), answerMs);
 		expect(
 			(decode(ports ?? Buffer.alloc(0)).answers ?? []).map((each) => each.type === "SRV" && each.data.port),
 		).toEqual([9001, 9001]);
-		const nobody = await overUdp(at, question("nobody.service.consul", 1));
+		const nobody = await overUdp(at, question("nobody.service.consul", 1), answerMs);
 		expect((nobody?.readUInt16BE(2) ?? 0) & 0xf).toBe(3);
 	}
 
@@ -93,7 +95,7 @@ describe("recipes of docs/dns.md", () => {
 		writeFileSync(file, own + recipe("dnsmasq", agent.dnsPort));
 		started = background(dnsmasq ?? "", ["--keep-in-foreground", "--log-facility=-", `--conf-file=${file}`]);
 		await expectForwarded(port);
-		const reverse = await overUdp({ host, port }, question("5.10.56.127.in-addr.arpa", 12));
+		const reverse = await overUdp({ host, port }, question("5.10.56.127.in-addr.arpa", 12), answerMs);
 		expect(reverse).toBeDefined();
 	});
 

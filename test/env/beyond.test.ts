@@ -1,9 +1,8 @@
 import { chmodSync, existsSync, mkdtempSync, readFileSync, rmSync, statSync, writeFileSync } from "node:fs";
-import { createServer } from "node:http";
-import type { AddressInfo } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, afterEach, beforeAll, describe, expect, test } from "vitest";
+import { freePort } from "../agent/support.ts";
 import { newNetwork } from "../support/addresses.ts";
 import { type DevAgent, discoWords, startDevAgent } from "../support/dev-agents.ts";
 import { createGate } from "../support/gate.ts";
@@ -115,7 +114,7 @@ describe("functions that only disco-env has", () => {
 			await agent.client.kv.put("app/A", value);
 			await eventually(value, () => existsSync(out) && readFileSync(out, "utf8") === expected);
 		}
-		expect(program.output()).toMatch(/on-change command ended with 1/);
+		await eventually("the report", () => program.output().includes("on-change command ended with 1"));
 		expect(events().map((event) => [event.what, event.pid])).toEqual([["start", pid]]);
 	});
 
@@ -212,19 +211,11 @@ describe("functions that only disco-env has", () => {
 		for (const id of ["r0", "r1"]) await local.deregisterService(id);
 	});
 
-	async function freePort(): Promise<number> {
-		const server = createServer();
-		await new Promise<void>((resolve) => void server.listen(0, `${network}.3`, resolve));
-		const { port } = server.address() as AddressInfo;
-		await new Promise((resolve) => server.close(resolve));
-		return port;
-	}
-
 	/** Starts `count` programs with the options in `rolling`, each with a child that has its own port. Resolves when all have started. */
 	async function startFleet(count: number, ...rolling: string[]): Promise<readonly Background[]> {
 		const fleet: Background[] = [];
 		for (let who = 0; who < count; who++) {
-			const port = await freePort();
+			const port = await freePort(`${network}.3`);
 			const ready = ["-ready", `http://${network}.3:${port}/`, "-ready-timeout", "5s"];
 			const args = ["-prefix", "app", "-restart-lock", "svc/app", ...rolling, ...ready, ...childWords()];
 			fleet.push(start(args, { env: { WHO: String(who), PORT: String(port) } }));

@@ -36,6 +36,10 @@ function ended(client: Client, agent: DevAgent): Promise<void> {
 	return agent.stop();
 }
 
+/** Waits until a new leader has created the management token and registered its node. */
+const established = (client: Client) =>
+	eventually("the service consul", async () => (await client.health.service("consul")).value[0]);
+
 const subjects: readonly [string, () => Promise<Subject>][] = [
 	[
 		"disco",
@@ -62,6 +66,7 @@ describe.each(subjects)("the typed client in front of %s", (name, start) => {
 	beforeAll(async () => {
 		subject = await start();
 		client = subject.client;
+		await established(client);
 		node = (await client.agent.self()).Config.NodeName;
 	});
 	afterAll(() => subject?.stop());
@@ -79,7 +84,11 @@ describe.each(subjects)("the typed client in front of %s", (name, start) => {
 		expect(await agent.serviceHealth("none")).toEqual([]);
 		await agent.deregisterService("web-1");
 		expect(await agent.host()).toHaveProperty("Memory");
-		const metrics = await agent.metrics();
+		// Consul returns the last finished interval of ten seconds. The first one can end before it has a sample.
+		const metrics = await eventually("a sample", async () => {
+			const found = await agent.metrics();
+			return found.Samples.length > 0 && found;
+		});
 		expect(metrics.Gauges.every(({ Name, Value }) => Name !== "" && Number.isFinite(Value))).toBe(true);
 		expect(metrics.Samples[0]).toMatchObject({ Count: expect.any(Number), Stddev: expect.any(Number) });
 		const ending = new AbortController();
@@ -231,6 +240,7 @@ describe("permissions, of the real Consul", () => {
 		const agent = await startDevAgent([consul], `${network}.3`, ["-config-file", permissions]);
 		client = createClient({ address: agent.address, token: management });
 		subject = { client, stop: () => ended(client, agent) };
+		await established(client);
 	});
 	afterAll(() => subject?.stop());
 

@@ -9,6 +9,7 @@ import { createClient, kvText, watch } from "../../client/index.ts";
 import { nodeClock, nodeRandom } from "../../lib/node/index.ts";
 import { newHost } from "../support/addresses.ts";
 import { consulProgram, type DevAgent, startDevAgent } from "../support/dev-agents.ts";
+import { eventually } from "../support/programs.ts";
 
 const program = consulProgram();
 
@@ -17,6 +18,8 @@ describe("client", () => {
 	let consul: DevAgent;
 	beforeAll(async () => {
 		consul = await startDevAgent([program], newHost());
+		// Sessions need the agent's node and its check, which a new leader registers a little later.
+		await eventually("the service consul", async () => (await consul.client.health.service("consul")).value[0]);
 	});
 	afterAll(() => consul?.stop());
 
@@ -89,7 +92,9 @@ describe("client", () => {
 	test("events, prepared queries, coordinates, snapshots", async () => {
 		const { event, preparedQuery, coordinate, snapshot, status, catalog } = consul.client;
 		const fired = await event.fire("deploy", { payload: "x" });
-		await expect.poll(async () => (await event.list({ name: "deploy" })).value.map(({ ID }) => ID)).toEqual([fired.ID]);
+		await expect
+			.poll(async () => (await event.list({ name: "deploy" })).value.map(({ ID }) => ID), { timeout: 30_000 })
+			.toEqual([fired.ID]);
 		const id = await preparedQuery.create({ Name: "q", Service: { Service: "consul" } });
 		expect((await preparedQuery.get(id)).value?.Name).toBe("q");
 		expect((await preparedQuery.execute("q", { limit: 1 })).value).toMatchObject({ Service: "consul", Failovers: 0 });

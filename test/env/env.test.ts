@@ -144,10 +144,11 @@ describe("disco-env", () => {
 		await gate.up();
 		const first = await started(1);
 		expect(first.env).toMatchObject({ a: "1" });
+		const before = running.output().length;
 		await gate.down();
 		await consul.client.kv.put("app/a", "2");
 		await eventually("the outage to be noticed", () =>
-			/connection refused[^\n]*attempt=2/.test(running.output().slice(-400)),
+			/connection refused[^\n]*attempt=2/.test(running.output().slice(before)),
 		);
 		expect(alive(first.pid)).toBe(true);
 		await gate.up();
@@ -192,11 +193,12 @@ describe("disco-env", () => {
 	});
 
 	test("starts no new child if it was asked to end while the old one was stopping", async () => {
-		const running = start(["-prefix", "app", ...childWords("slow")]);
+		const running = start(["-prefix", "app", ...childWords("ignore")]);
 		const { pid } = await started(1);
 		await consul.client.kv.put("app/a", "1");
 		await eventually("the restart's signal", () => signals().includes("SIGINT"));
 		running.child.kill("SIGTERM");
+		process.kill(pid, "SIGKILL");
 		expect(await running.exited).toEqual({ code: 12, signal: null });
 		expect(starts()).toHaveLength(1);
 		expect(alive(pid)).toBe(false);
@@ -210,7 +212,8 @@ describe("disco-env", () => {
 		const { code } = await running.exited;
 		expect(code).toBe(143);
 		expect(signals()).toEqual(["SIGTERM", "SIGTERM"]);
-		expect(starts().filter(({ pid }) => alive(pid))).toEqual([]);
+		// A killed process closes its output just before it ends.
+		await eventually("the end of both", () => !starts().some(({ pid }) => alive(pid)));
 	});
 
 	test("SIGHUP has no effect with an invalid file, and restarts the child with a valid one", async () => {

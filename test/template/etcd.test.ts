@@ -69,8 +69,8 @@ describe("keys of etcd", () => {
 	test("changes, new keys, removals and expired leases reach the file", async () => {
 		await put("/hosts/a", "1");
 		file("t", '{{ range ls "hosts" }}{{ .Key }}={{ .Value }};{{ end }}{{ key "go" }}');
-		const waiting = await once('{{ key "go" }}', "-timeout", "1s");
-		expect(waiting).toMatchObject({ exitCode: 3, stderr: expect.stringContaining("kv.block(go): does not exist") });
+		// This runs next to the other steps, so that its time limit can be long enough for a busy machine.
+		const waiting = once('{{ key "never" }}', "-timeout", "3s");
 		daemon("-source", source, "-template", `${path("t")}:${path("out")}`);
 		await put("/go", "!");
 		await shows("out", "a=1;!");
@@ -80,11 +80,17 @@ describe("keys of etcd", () => {
 		await shows("out", "a=2;b=3;!");
 		await remove("/hosts/a");
 		await shows("out", "b=3;!");
+		// The key gets its lease after it has reached the file, because the lease could expire before that.
+		await put("/hosts/c", "4");
+		await shows("out", "b=3;c=4;!");
 		const lease = "7587";
 		await etcd("lease/grant", { ID: lease, TTL: "1" });
 		await etcd("kv/put", { key: base64("/hosts/c"), value: base64("4"), lease });
-		await shows("out", "b=3;c=4;!");
 		await shows("out", "b=3;!");
+		expect(await waiting).toMatchObject({
+			exitCode: 3,
+			stderr: expect.stringContaining("kv.block(never): does not exist"),
+		});
 	});
 
 	test("continues after a revision was compacted, and after etcd was away", async () => {

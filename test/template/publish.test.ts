@@ -77,8 +77,7 @@ describe("check, swap, verify, roll back", () => {
 		await put("bad");
 		await shows("log", "good 1\nbad\ngood 1\n");
 		await shows("out", "good 1\n");
-		expect(started.output()).toContain(reason);
-		expect(started.output()).toContain("restored the old file");
+		for (const text of [reason, "restored the old file"]) await eventually(text, () => started.output().includes(text));
 		await put("good 2");
 		await shows("log", "good 1\nbad\ngood 1\ngood 2\n");
 		expect(content("out")).toBe("good 2\n");

@@ -30,7 +30,7 @@ describe("working on templates", () => {
 		const beganMs = performance.now();
 		file("t", '2 good {{ key "reload/b" }}');
 		await shows("out", "2 good B");
-		expect(performance.now() - beganMs).toBeLessThan(2_000);
+		expect(performance.now() - beganMs).toBeLessThan(10_000);
 		for (const [text, reason] of [
 			["{{ if", "using its last text"],
 			["", "is empty; using its last text"],

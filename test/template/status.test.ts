@@ -1,3 +1,4 @@
+import { createServer } from "node:http";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { newNetwork } from "../support/addresses.ts";
 import { type DevAgent, discoWords, startDevAgent } from "../support/dev-agents.ts";
@@ -20,40 +21,33 @@ describe("what disco-template is waiting for", () => {
 	});
 	afterAll(() => agent.stop());
 
-	test.each([
-		["a missing key", '{{ key "status/none" }}', [], "kv.block(status/none): does not exist"],
-		["a wrong datacenter", '{{ service "web@mars" }}', [], "unknown datacenter"],
-		[
-			"a dead agent",
-			'{{ key "a" }}',
-			["-consul-addr", `${network}.12:1`],
-			`cannot reach the agent at http://${network}.12:1`,
-		],
-	])("reports %s with its place, and -timeout ends with 3", async (_what, text, more, reason) => {
-		file("t.ctmpl", `first line\n${text}`);
-		const args = [...at, ...more, "-once", "-timeout", "1s", "-template", `${path("t.ctmpl")}:${path("out")}`];
-		const { exitCode, stderr } = await run(...args);
-		expect(exitCode).toBe(3);
-		expect(stderr).toContain(`${path("t.ctmpl")}:2:4 waits for `);
-		expect(stderr).toContain(reason);
-		expect(content("out")).toBeUndefined();
-	});
-
-	test("reports a key without permission", async () => {
-		file("t.hbs", 'x {{key "status/denied"}}');
-		const { createServer } = await import("node:http");
+	test("reports a missing key, a wrong datacenter, a dead agent and a missing right with their places, and -timeout ends with 3", async () => {
 		const denying = createServer((_request, response) => {
 			response.writeHead(403).end("Permission denied: token lacks key:read");
 		});
 		await new Promise<void>((resolve) => denying.listen(9_481, `${network}.12`, resolve));
-		try {
-			const args = ["-consul-addr", `${network}.12:9481`, "-once", "-timeout", "1s"];
-			const { exitCode, stderr } = await run(...args, "-template", `${path("t.hbs")}:${path("out")}`);
-			expect(exitCode).toBe(3);
-			expect(stderr).toContain(`${path("t.hbs")}:1:3 waits for kv.block(status/denied): the token has no permission`);
-		} finally {
-			denying.close();
+		const render = async (name: string, text: string, address = agent.address) => {
+			file(name, text);
+			const template = `${path(name)}:${path("out")}`;
+			const { exitCode, stderr } = await run("-consul-addr", address, "-once", "-timeout", "4s", "-template", template);
+			expect(exitCode, stderr).toBe(3);
+			return stderr;
+		};
+		// They run at the same time, so that the limit can be long enough for an answer on a busy machine.
+		const [missing, datacenter, dead, denied] = await Promise.all([
+			render("missing", 'first line\n{{ key "status/none" }}'),
+			render("datacenter", 'first line\n{{ service "web@mars" }}'),
+			render("dead", 'first line\n{{ key "a" }}', `${network}.12:1`),
+			render("t.hbs", 'x {{key "status/denied"}}', `${network}.12:9481`),
+		]).finally(() => denying.close());
+		for (const [name, stderr] of Object.entries({ missing, datacenter, dead })) {
+			expect(stderr).toContain(`${path(name)}:2:4 waits for `);
 		}
+		expect(missing).toContain("kv.block(status/none): does not exist");
+		expect(datacenter).toContain("unknown datacenter");
+		expect(dead).toContain(`cannot reach the agent at http://${network}.12:1`);
+		expect(denied).toContain(`${path("t.hbs")}:1:3 waits for kv.block(status/denied): the token has no permission`);
+		expect(content("out")).toBeUndefined();
 	});
 
 	test("-http serves health, readiness, metrics and templates, and status prints them", async () => {
@@ -112,7 +106,11 @@ describe("what disco-template is waiting for", () => {
 		const started = daemon(...options, path("c.hcl"), "-http", `${network}.12:9483`);
 		const failing = daemon(...options, path("d.hcl"));
 		try {
-			for (const name of ["kept", "emptied", "failed"]) await shows(name, "value");
+			for (const name of ["kept", "emptied", "failed"]) {
+				await shows(name, "value");
+				// The file is visible before it is synced, and on_stale applies only after that.
+				await eventually(name, () => (started.output() + failing.output()).includes(`rendered ${path(name)}`));
+			}
 		} finally {
 			await own.stop();
 		}

@@ -48,6 +48,8 @@ describe.each(agentKinds)("with %s", (_name, start) => {
 	beforeAll(async () => {
 		agent = await start();
 		at = ["-consul-addr", agent.address];
+		// A new leader registers itself a little later, which would be one more change of `services`.
+		await eventually("the service consul", async () => (await agent.client.health.service("consul")).value[0]);
 	});
 	afterAll(() => agent.stop());
 
@@ -130,7 +132,9 @@ describe.each(agentKinds)("with %s", (_name, start) => {
 		);
 		await shows("good", "many");
 		expect(content("bad")).toBe("last good");
-		expect(started.output()).toContain("broken.ctmpl: parse: template: :1: missing value for if");
+		await eventually("the report", () =>
+			started.output().includes("broken.ctmpl: parse: template: :1: missing value for if"),
+		);
 		await agent.client.kv.put("e2e/number", "7");
 		await shows("bad", "7");
 		expect(content("broken")).toBeUndefined();
@@ -198,12 +202,14 @@ describe.each(agentKinds)("with %s", (_name, start) => {
 			return { name, started };
 		});
 		for (const { name } of programs) await shows(`${name}/out`, "1");
-		const leader = programs.find(({ started }) => started.output().includes("(dedup) leader"));
+		const leader = await eventually("a leader", () =>
+			programs.find(({ started }) => started.output().includes("(dedup) leader")),
+		);
 		const other = programs.find((each) => each !== leader);
-		await leader?.started.stop("SIGTERM");
+		await leader.started.stop("SIGTERM");
 		await agent.client.kv.put("e2e/shared", "2");
 		await shows(`${other?.name}/out`, "2");
-		expect(other?.started.output()).toContain("(dedup) leader");
+		await eventually("the next leader", () => other?.started.output().includes("(dedup) leader"));
 	});
 
 	test("binary values arrive unchanged", async () => {
