@@ -13,6 +13,8 @@ register() {
 }
 register 1
 register 2
+# A change while nginx is starting would end it, because it handles SIGHUP only after it has read its file.
+eventually "both are healthy" '[ "$(ask "/health/service/shop?passing" length)" = 2 ]'
 printf "\$ disco-template -template nginx.ctmpl:nginx.conf -check 'nginx -t -q -c {{.Src}}' -exec 'nginx ...' -exec-reload-signal SIGHUP\n"
 start template disco-template -wait 50ms:500ms -template "$here/nginx.ctmpl:$work/nginx.conf" -check "nginx -t -q -c {{.Src}}" \
 	-exec "exec nginx -g 'daemon off;' -c $work/nginx.conf" -exec-reload-signal SIGHUP

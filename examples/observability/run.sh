@@ -36,11 +36,20 @@ prometheus() { curl -sSf -G "http://$HOST:9090/api/v1/$1" --data-urlencode "quer
 step "Prometheus reads the metrics of all programs:"
 reads_all() { [ "$(prometheus query 'count(sum_over_time(up[1m]) >= 3)' | jq -r '.data.result[0].value[1]')" = 4 ]; }
 eventually "three answers of each program" reads_all
-prometheus query 'up == 1' | jq -r '.data.result[].metric | .job + " " + .instance' | sort
+# On a busy machine a scrape can take longer than its second, and the program counts as down until the next one.
+all_up() {
+	up=$(prometheus query 'up == 1' | jq -r '.data.result[].metric | .job + " " + .instance' | sort)
+	[ "$(echo "$up" | grep -c .)" = 4 ]
+}
+eventually "all programs are up" all_up
+echo "$up"
 step "No alert is raised:"
-alerts() { prometheus alerts | jq -r '.data.alerts[] | .labels.alertname + " " + .labels.job' | sort -u; }
-alerts | grep . || echo none
+# Lists pending alerts, too, except those about speed: one pause of a busy machine makes them pending for a minute.
+alerts() {
+	prometheus alerts | jq -r '.data.alerts[] | select(.state == "firing" or (.labels.alertname | test("Blocked|Slow") | not))
+		| .labels.alertname + " " + .labels.job' | sort -u | grep . || echo none
+}
+shows none alerts
 step "disco-template ends:"
 kill "$template"
-eventually "an alert" '[ -n "$(alerts)" ]'
-alerts
+shows "DiscoTargetDown disco-template" alerts
