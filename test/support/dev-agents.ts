@@ -13,7 +13,7 @@ export interface DevAgent {
 /** Returns the path of the real Consul. */
 export const consulProgram = () => programPath("consul");
 
-/** Starts an agent on the loopback address `host`; `words` are its program and arguments. Resolves when it has a leader. */
+/** Starts an agent on the loopback address `host`; `words` are its program and arguments. Resolves when it is ready for requests. */
 export async function startDevAgent(
 	words: readonly [string, ...string[]],
 	host: string,
@@ -24,6 +24,7 @@ export async function startDevAgent(
 	const agent = background(program, line);
 	const client = createClient({ address: `${host}:8500` });
 	await whileRunning([agent], "a leader", async () => (await client.status.leader()) !== "");
+	if (program !== process.execPath) await whileRunning([agent], "the leader's first writes", () => isSetUp(client));
 	return {
 		address: `${host}:8500`,
 		client,
@@ -32,6 +33,15 @@ export async function startDevAgent(
 			await agent.stop("SIGKILL");
 		},
 	};
+}
+
+/**
+ * Consul names its leader before that has created the first tokens, which a consistent read waits for, and before it has registered the node,
+ * which sessions need. An agent that denies by default hides the node.
+ */
+async function isSetUp(client: Client): Promise<boolean> {
+	const { body, headers } = await client.call({ path: "/v1/health/service/consul", query: { consistent: true } });
+	return body.includes("serfHealth") || headers["x-consul-default-acl-policy"] === "deny";
 }
 
 /** Returns a function that starts the real Consul at an address. */
