@@ -8,7 +8,7 @@ import { join } from "node:path";
 import { decode, encode } from "dns-packet";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { newNetwork } from "../support/addresses.ts";
-import { eventually, outcome } from "../support/programs.ts";
+import { eventually, outcome, whileRunning } from "../support/programs.ts";
 import { program, start, startAgent, type TestAgent, temporaryFolder } from "./support.ts";
 
 const network = newNetwork();
@@ -82,7 +82,8 @@ describe("disco doctor finds", () => {
 		const repair = await fault();
 		const seen = await eventually(code, async () => {
 			const each = await doctor(agent.httpAddress);
-			return each.codes.length > 0 ? each : undefined;
+			// A check without a result has another code.
+			return each.codes.includes(code) ? each : undefined;
 		});
 		await repair();
 		expect(seen).toEqual({ exitCode: 1, codes: [code] });
@@ -105,6 +106,10 @@ describe("disco doctor finds", () => {
 			Port: port,
 			Check: { TCP: `${host}:${port}`, Interval: "1s" },
 		});
+		await eventually(
+			"the check passes",
+			async () => (await agent.client.health.service("well", { passing: true })).value.length === 1,
+		);
 		await node("outside", "10.9.9.9", [{ ID: "db", Service: "db", Port: 5432 }], { "external-node": "true" });
 		expect(await doctor(agent.httpAddress, ["-certificate", certificate("long", 300)])).toEqual({
 			exitCode: 0,
@@ -285,13 +290,11 @@ describe("disco doctor finds", () => {
 		const inside = ["unshare", "--net", "sh", "-c", network, "sh"];
 		const open = start(["agent", "-dev", "-bind=192.0.2.7", "-client=0.0.0.0", "-node=n1"], { inside });
 		try {
-			const codes = await eventually("an agent in its own network", async () => {
-				const inNetwork = ["--net", "-t", String(open.child.pid), process.execPath, program];
-				const { stdout } = await outcome("nsenter", [...inNetwork, "doctor", "-format=json"]);
-				const found = (JSON.parse(stdout) as readonly { readonly Code: string }[]).map(({ Code }) => Code);
-				return found.includes("AGENT_UNREACHABLE") || found.includes("NO_LEADER") ? undefined : found;
-			});
-			expect(codes).toEqual(["API_OPEN"]);
+			// While no agent answers, disco doctor tries to open the agent's ports, and reports those that are in use.
+			await whileRunning([open], "an agent in its own network", () => /\[INFO\].* ready/.test(open.output()));
+			const inNetwork = ["--net", "-t", String(open.child.pid), process.execPath, program];
+			const { stdout } = await outcome("nsenter", [...inNetwork, "doctor", "-format=json"]);
+			expect(JSON.parse(stdout)).toMatchObject([{ Code: "API_OPEN" }]);
 		} finally {
 			open.child.kill("SIGKILL");
 			await open.ended;
