@@ -79,7 +79,7 @@ function readOr(path: string): string {
 }
 
 async function expectNothingLeft(folder: string): Promise<void> {
-	await eventually("no process is left", () => processesOf(folder).length === 0, 5_000);
+	await eventually("no process is left", () => processesOf(folder).length === 0);
 	expect(existsSync(join(folder, ".disco"))).toBe(false);
 	for (const port of [8500, 8600, 8080]) {
 		const server = createServer().listen(port, host);
@@ -122,8 +122,11 @@ describe("disco dev", () => {
 		await eventually("it is served again", async () => {
 			return [await ask("api.localhost"), await ask("api.localhost")].includes("Hello from api-1");
 		});
-		const masters = processesOf(folder).filter((pid) => readOr(`/proc/${pid}/cmdline`).startsWith("haproxy\0-W"));
-		for (const pid of masters) process.kill(Number(pid), "SIGKILL");
+		// During a reload, the master executes itself again, with other arguments before -W.
+		const isMaster = (pid: string) =>
+			readOr(`/proc/${pid}/cmdline`).startsWith("haproxy\0-W") &&
+			readOr(`/proc/${pid}/status`).includes(`\nPPid:\t${program.child.pid}\n`);
+		process.kill(Number(await eventually("HAProxy's master", () => processesOf(folder).find(isMaster))), "SIGKILL");
 		await eventually("HAProxy ended", async () => program.output().includes("restarting in 0.5 s"));
 		await eventually("HAProxy is started again", async () => (await ask("api.localhost")).startsWith("Hello from"));
 		expect((await status()).Proxy).toMatchObject({ Running: true, Problem: "" });

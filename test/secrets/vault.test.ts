@@ -150,7 +150,7 @@ it("restarts without the lock of a rolling restart when the child's secret is ab
 		`echo $token >> ${path("starts")}; exec sleep 600`,
 	);
 	await whileRunning([program], "a second secret", () => new Set(content("starts")?.trim().split("\n")).size > 1);
-	expect(program.output()).toContain("restarting without the lock");
+	await whileRunning([program], "the reason", () => program.output().includes("restarting without the lock"));
 	await issuing.stop("SIGKILL");
 });
 
