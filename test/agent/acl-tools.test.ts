@@ -5,7 +5,7 @@ import { afterAll, afterEach, beforeAll, expect, test } from "vitest";
 import { type AclToken, type Client, createClient } from "../../client/index.ts";
 import { newHost } from "../support/addresses.ts";
 import { type DevAgent, discoWords, startDevAgent } from "../support/dev-agents.ts";
-import { type Background, background, eventually, outcome } from "../support/programs.ts";
+import { type Background, background, eventually, outcome, whileRunning } from "../support/programs.ts";
 
 // Runs the tools with an agent that denies by default, each with the rights that its page documents and no others.
 
@@ -140,8 +140,10 @@ test("disco connect and disco watch need service:read and node:read, and disco e
 	await eventually("the empty list is explained", () => blind.output().includes("disco acl explain GET"));
 	const watched = await runWith(["builtin/dns"], "disco", "watch", "-type=service", "-service=web");
 	expect(watched.stdout).toContain("10.0.0.1");
-	const executed = await runWith(["disco/exec"], "disco", "exec", "-node=n1", "echo", "hello");
-	expect(`${executed.stdout}${executed.stderr}`).toContain("hello");
+	writeFileSync(tokenFile, (await createToken("disco/exec")).SecretID);
+	const exec = start("disco", "exec", "-node=n1", "-wait=1m", "echo", "hello");
+	await whileRunning([exec], "the command's output", () => exec.output().includes("n1: hello"));
+	await exec.stop();
 	expect(await runWith(["disco/metrics"], "disco", "info")).toMatchObject({ exitCode: 0 });
 });
 

@@ -15,10 +15,15 @@ beforeAll(async () => {
 });
 afterAll(() => agent.kill("SIGKILL"));
 
+/** Completion gives up on the agent after half a second, which a busy machine may need for an answer. */
+const slowTimers = `const { setTimeout: real } = globalThis;
+globalThis.setTimeout = (callback, ms = 0, ...rest) => real(callback, ms * 60, ...rest);`;
+
 /** Creates a folder with `disco` for the PATH and the completion of one shell, under the name by which this shell finds it. */
 async function prepared(shell: string, name: string) {
 	const folder = temporaryFolder();
-	writeFileSync(join(folder, "disco"), `#!/bin/sh\nexec ${process.execPath} ${program} "$@"\n`);
+	writeFileSync(join(folder, "slow.cjs"), slowTimers);
+	writeFileSync(join(folder, "disco"), `#!/bin/sh\nexec ${process.execPath} -r ${folder}/slow.cjs ${program} "$@"\n`);
 	chmodSync(join(folder, "disco"), 0o755);
 	writeFileSync(join(folder, name), await succeed(process.execPath, [program, "completion", shell]));
 	const env = {

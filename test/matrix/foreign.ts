@@ -1,7 +1,7 @@
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect } from "vitest";
-import { eventually, succeed } from "../support/programs.ts";
+import { background, eventually, succeed, whileRunning } from "../support/programs.ts";
 import type { Elsewhere, Row, World } from "./row.ts";
 
 type Json = Readonly<Record<string, unknown>>;
@@ -102,7 +102,12 @@ export const curlRows: readonly Row[] = [
 		const waiting = curl(`'ADDRESS/v1/kv/block/a?raw&index=${index}&wait=60s'`);
 		await world.disco.client.kv.put("block/a", "2");
 		expect(await waiting).toBe("2");
-		expect(await curl("-N --max-time 1 'ADDRESS/v1/kv/block/a?stream' || true")).toMatch(/^event: snapshot$/m);
+		const stream = background("curl", ["-sSN", `${world.disco.address}/v1/kv/block/a?stream`]);
+		try {
+			await whileRunning([stream], "the first event", () => /^event: snapshot$/m.test(stream.output()));
+		} finally {
+			await stream.stop();
+		}
 		await world.disco.client.kv.delete("block/a");
 	}),
 ];

@@ -16,6 +16,9 @@ import {
 	weights,
 } from "./words.ts";
 
+/** Each agent runs the first probe at a random moment of the interval, and its result would be a difference. */
+const rarely = "500h";
+
 function agentCheck(dice: Dice, withName: boolean) {
 	return {
 		...(withName && !dice.chance(12)
@@ -28,28 +31,28 @@ function agentCheck(dice: Dice, withName: boolean) {
 			{ TTL: "60s" },
 			{ TTL: "60s" },
 			{ TTL: "1h" },
-			{ HTTP: "http://127.0.0.1:1/x", Interval: "1h" },
-			{ TCP: "127.0.0.1:1", Interval: "1h", Timeout: "1s" },
+			{ HTTP: "http://127.0.0.1:1/x", Interval: rarely },
+			{ TCP: "127.0.0.1:1", Interval: rarely, Timeout: "1s" },
 			{},
 			{ TTL: "x" },
 			{ HTTP: "http://x" },
 			{ TTL: "10s", Interval: "1s" },
-			{ TTL: 1e10 },
-			{ Args: ["true"], Interval: "1h" },
+			{ TTL: 1e12 },
+			{ Args: ["true"], Interval: rarely },
 			{ TTL: "60s", DeregisterCriticalServiceAfter: "10m" },
 			{ Interval: "10s" },
-			{ HTTP: "http://127.0.0.1:1/", TCP: "127.0.0.1:1", Interval: "1h" },
+			{ HTTP: "http://127.0.0.1:1/", TCP: "127.0.0.1:1", Interval: rarely },
 			{ TTL: "60s", SuccessBeforePassing: 2 },
 			{ TTL: "-1s" },
-			{ GRPC: "127.0.0.1:1", Interval: "1h" },
-			{ UDP: "127.0.0.1:1", Interval: "1h" },
-			{ H2PING: "127.0.0.1:1", Interval: "1h" },
-			{ Script: "true", Interval: "1h" },
+			{ GRPC: "127.0.0.1:1", Interval: rarely },
+			{ UDP: "127.0.0.1:1", Interval: rarely },
+			{ H2PING: "127.0.0.1:1", Interval: rarely },
+			{ Script: "true", Interval: rarely },
 			{ TTL: "60s", OutputMaxSize: 10 },
 			{ TTL: "60s", OutputMaxSize: -1 },
 			{ TTL: "60s", check_id: "x" },
-			{ HTTP: "http://127.0.0.1:1/", Interval: "1h", FailuresBeforeCritical: 2, FailuresBeforeWarning: 3 },
-			{ HTTP: "http://127.0.0.1:1/", Interval: "1h", Header: { a: "b" } },
+			{ HTTP: "http://127.0.0.1:1/", Interval: rarely, FailuresBeforeCritical: 2, FailuresBeforeWarning: 3 },
+			{ HTTP: "http://127.0.0.1:1/", Interval: rarely, Header: { a: "b" } },
 		]),
 	};
 }

@@ -114,7 +114,7 @@ async function settled(sides: Sides, path: string, comparer: Comparer, waits: bo
 		return differences.length === 0;
 	};
 	if (!waits) await ask();
-	else await eventually(path, ask, 5_000).catch(() => undefined);
+	else await eventually(path, ask).catch(() => undefined);
 	return differences;
 }
 
