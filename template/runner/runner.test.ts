@@ -450,6 +450,21 @@ describe("data that is too old", () => {
 		expect(log.filter((line) => line === "run t")).toHaveLength(3);
 	});
 
+	it("counts if it became too old during the first write", async () => {
+		const { template, start, clock, log } = world();
+		const write = async () => {
+			await new Promise<void>((resolve) => clock.after(2_000, resolve));
+			return { changed: true };
+		};
+		const { give, runner, end } = start([template("t", (key) => key("a"), { ...aging("fail"), write })]);
+		await give(["a", "1"]);
+		runner.confirmed("a", false);
+		await clock.advanceAsync(2_500);
+		await settle();
+		expect(log).toContain("t is stale");
+		expect(end()).toMatchObject({ kind: "failed", error: { code: "TEMPLATE_STALE" } });
+	});
+
 	it("does not count if it has never arrived", async () => {
 		const { template, start, clock, log } = world();
 		const { runner, end } = start([template("t", (key) => key("a"), aging("fail"))]);

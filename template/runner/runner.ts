@@ -135,7 +135,10 @@ class PassRunner implements Runner {
 		const { template, write } = state.spec;
 		try {
 			const { changed, silent = false, change } = await write(text);
+			const isFirst = state.text === undefined;
 			state.written(text, changed, change);
+			// Data that became too old before the first write has not been reported yet.
+			if (isFirst && state.stale) this.#aged(state, true);
 			this.#settings.onDebug(`${changed ? "rendered" : "nothing changed in"} ${template.name}`);
 			return changed && !silent;
 		} catch (thrown) {
