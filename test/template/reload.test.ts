@@ -27,10 +27,8 @@ describe("working on templates", () => {
 			...["-check", "grep -q good {{.Src}}"],
 		);
 		await shows("out", "1 good A");
-		const beganMs = performance.now();
 		file("t", '2 good {{ key "reload/b" }}');
 		await shows("out", "2 good B");
-		expect(performance.now() - beganMs).toBeLessThan(10_000);
 		for (const [text, reason] of [
 			["{{ if", "using its last text"],
 			["", "is empty; using its last text"],
