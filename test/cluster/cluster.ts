@@ -119,15 +119,16 @@ export async function startCluster(prefix: string, options: ClusterOptions = {})
 
 	async function leader(among: readonly ClusterAgent[] = servers): Promise<ClusterAgent> {
 		let found: ClusterAgent | undefined;
-		const seen = eventually("a leader", async () => {
+		const isKnown = async () => {
 			for (const server of among) {
 				const address = await server.client.status.leader().catch(() => "");
 				found = servers.find((each) => each.serverAddress === address);
 				if (found !== undefined && among.includes(found)) return true;
 			}
 			return false;
-		});
-		await seen.catch((error: unknown) => {
+		};
+		// With the default times, each round of an election takes up to ten seconds.
+		await eventually("a leader", isKnown, 60_000).catch((error: unknown) => {
 			throw new Error(agents.map((each) => each.output()).join("\n"), { cause: error });
 		});
 		return found as ClusterAgent;

@@ -5,7 +5,7 @@ import { program, startAgent, temporaryFolder } from "../agent/support.ts";
 import { newNetwork } from "../support/addresses.ts";
 import { type EtcdCluster, startEtcd } from "../support/etcd.ts";
 import { eventually, outcome } from "../support/programs.ts";
-import { startCluster, type TestCluster } from "./cluster.ts";
+import { type ClusterAgent, startCluster, type TestCluster } from "./cluster.ts";
 import { Load } from "./load.ts";
 
 const prefix = newNetwork();
@@ -43,11 +43,12 @@ describe("three servers without disks whose log is in etcd", () => {
 	it("hand over the leadership, and refuse changes of votes that do not exist", async () => {
 		const leader = await cluster.leader();
 		const http = `-http-addr=${cluster.clientAgent.host}:8500`;
-		const follower = cluster.servers.find((server) => server !== leader);
+		const follower = cluster.servers.find((server) => server !== leader) as ClusterAgent;
 		const { Servers } = await leader.client.operator.raftConfiguration();
-		const id = Servers.find(({ Node }) => Node === follower?.name)?.ID ?? "";
+		const id = Servers.find(({ Node }) => Node === follower.name)?.ID ?? "";
 		expect(await disco("operator", "raft", "transfer-leader", http, `-id=${id}`)).toMatchObject({ exitCode: 0 });
-		expect(await cluster.leader()).toBe(follower);
+		// The third server may still name the former leader.
+		expect(await cluster.leader([follower])).toBe(follower);
 		const removed = await disco("operator", "raft", "remove-peer", http, `-address=${leader.serverAddress}`);
 		expect(removed).toMatchObject({ exitCode: 1, text: expect.stringContaining("servers do not vote") });
 		await eventually("the new leader has heard from every server", async () => {

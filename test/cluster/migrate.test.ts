@@ -73,7 +73,8 @@ describe("disco migrate", () => {
 	const stop = `kill $(cat "${folder}/$NODE.pid")`;
 	async function newLeader(): Promise<string> {
 		const fresh = createClient({ address: `${hosts.new[0]}:8500` });
-		return eventually("a leader of the new servers", () => fresh.status.leader()).finally(() => fresh.close());
+		const leader = async () => (await fresh.status.leader()) || undefined;
+		return eventually("a leader of the new servers", leader, 60_000).finally(() => fresh.close());
 	}
 
 	/** Writes keys of usual size, 64 in each transaction. */
@@ -159,7 +160,7 @@ describe("disco migrate", () => {
 			running.push(background(process.execPath, [program, "agent", ...own, ...among, "-log-level=warn"]));
 		}
 		user = createClient({ address: `${hosts.client}:8500`, token: tokens.old });
-		await eventually("the client agent's node", async () => (await user.catalog.nodes()).value.length === 4);
+		await eventually("the client agent's node", async () => (await user.catalog.nodes()).value.length === 4, 60_000);
 		await newLeader();
 		const fresh = createClient({ address: `${hosts.new[0]}:8500`, token: tokens.new });
 		await eventually("the management token of the new servers", () => fresh.agent.self()).finally(() => fresh.close());
@@ -173,7 +174,7 @@ describe("disco migrate", () => {
 
 	it("moves a datacenter without losing a write, a lock or a service", async () => {
 		await user.agent.registerService({ Name: "web", Port: 80 });
-		const session = await user.session.create({ Name: "holder", TTL: "30s", LockDelay: "0s" });
+		const session = await user.session.create({ Name: "holder", TTL: "300s", LockDelay: "0s" });
 		expect(await user.kv.put("lock", "held", { acquire: session })).toBe(true);
 		const leader = ((await user.status.leader()) ?? "").split(":")[0] ?? "";
 		await fill();

@@ -137,7 +137,9 @@ describe("a cluster from disco cluster init and join", () => {
 	it("shows no secret in the log or the process list", async () => {
 		const identity = await identityOf("s2");
 		const output = [...running.values()].map((each) => each.output()).join("");
-		const titles = await succeed("ps", ["-eo", "args"]);
+		// Commands of other tests show their join tokens until Node has started.
+		const pids = [...running.values()].map(({ child }) => child.pid).join();
+		const titles = await succeed("ps", ["-ww", "-o", "args", "--pid", pids, "--ppid", pids]);
 		const secrets = [identity.gossipKey, identity.tokens.agent, identity.authorityKey.sealKey];
 		for (const secret of secrets) expect(output + titles).not.toContain(secret);
 		expect(titles).not.toMatch(/disco-join-1-\w{60}/);

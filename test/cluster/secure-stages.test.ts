@@ -4,7 +4,7 @@ import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { createClient } from "../../client/index.ts";
 import { program, temporaryFolder } from "../agent/support.ts";
 import { newNetwork } from "../support/addresses.ts";
-import { outcome, succeed } from "../support/programs.ts";
+import { eventually, outcome, succeed } from "../support/programs.ts";
 import { startCluster, type TestCluster } from "./cluster.ts";
 import { PatientWriters } from "./patient-writers.ts";
 
@@ -52,6 +52,7 @@ describe("disco cluster secure", () => {
 		expect(await secure("-next")).toContain("Stage 3 of 6, used");
 		expect(await secure("-next")).toContain("Stage 4 of 6, required");
 		expect(await secure("-next")).toContain("Stage 5 of 6, counted");
+		await eventually("a counted write", async () => (await manager.acl.uses()).length > 0);
 		await writers.stop();
 		const [anonymous] = await manager.acl.uses();
 		expect(anonymous?.Uses.find(({ Permission: name }) => name === "key:write")?.Names[0]).toMatch(/^app\//);

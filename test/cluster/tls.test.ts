@@ -43,7 +43,7 @@ const common = (name: string, hcl: string) => [
 	`-data-dir=${join(folder, name)}`,
 	"-retry-interval=500ms",
 	"-hcl",
-	`${hcl} performance { raft_multiplier = 2 rpc_hold_timeout = "1s" }`,
+	`${hcl} performance { raft_multiplier = 2 }`,
 ];
 
 function ours(name: string, number: number, hcl: string, role: readonly string[] = []): ClusterAgent {
@@ -125,7 +125,8 @@ describe("agents that verify everything", () => {
 	});
 
 	it("refuse connections without TLS, and servers with a client's certificate", async () => {
-		const plain = ours("plain", 5, "", [joinFirst]);
+		// Only this agent gives up early. The others must be able to wait for an election.
+		const plain = ours("plain", 5, "", [joinFirst, "-hcl", 'performance { rpc_hold_timeout = "1s" }']);
 		const rogue = ours("rogue", 6, tlsOf("dc1-client-consul-0"), ["-server", joinFirst]);
 		const said = (agents: readonly ClusterAgent[], pattern: RegExp) =>
 			eventually(`${pattern} in a log`, () => agents.some((each) => pattern.test(each.output()))).catch(
