@@ -162,8 +162,9 @@ describe.each(worlds)("with a datacenter of $other", ({ other, consul: program, 
 
 	it("gossip keys are listed and changed in every pool, whichever agent gets the request", async () => {
 		const second = Buffer.alloc(32, other.length).toString("base64");
+		// The request fails if a busy server does not answer within 1.6 s.
 		const pools = async (agent: DatacenterAgent, key: string) =>
-			(await agent.client.operator.keyrings())
+			(await eventually("the keys of all agents", () => agent.client.operator.keyrings()))
 				.map(({ WAN, Datacenter, Keys, NumNodes }) => `${WAN ? "WAN" : Datacenter} ${Keys?.[key] ?? 0}/${NumNodes}`)
 				.sort();
 		for (const { agent } of askers()) expect(await pools(agent, gossipKey)).toEqual(["WAN 3/3", "dc1 3/3", "dc2 2/2"]);

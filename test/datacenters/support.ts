@@ -94,6 +94,9 @@ export async function startDatacenter(
 	},
 ): Promise<TestDatacenter> {
 	const folder = temporaryFolder();
+	// Our first server leads immediately, so it can have the default times, with which it stays the leader on a busy machine. Consul's waits for a time-out.
+	const raft =
+		consul === undefined ? 'autopilot { server_stabilization_time = "0s" }' : "performance { raft_multiplier = 1 }";
 	const agent = (node: string, number: number, role: readonly string[]) => {
 		const host = `${prefix}.${number}`;
 		const words: readonly [string, ...string[]] = consul === undefined ? [process.execPath, program] : [consul];
@@ -109,14 +112,14 @@ export async function startDatacenter(
 			`-retry-join=${prefix}.1`,
 			"-retry-interval=300ms",
 			"-hcl",
-			`performance { raft_multiplier = 1 } gossip_wan ${gossip}`,
+			`${raft} gossip_wan ${gossip}`,
 			...role,
 		]);
 	};
 	const servers = Array.from({ length: count }, (_, at) =>
 		agent(`${name}-s${at + 1}`, at + 1, [
 			"-server",
-			`-bootstrap-expect=${count}`,
+			...(at === 0 ? ["-bootstrap-expect=1"] : []),
 			...(wan === undefined || at > 0 ? [] : [`-retry-join-wan=${wan}`, "-retry-interval-wan=300ms"]),
 		]),
 	);
@@ -131,7 +134,8 @@ export async function startDatacenter(
 	try {
 		await eventually(`all agents of ${name} answer`, async () => {
 			for (const { client } of all) if ((await client.catalog.nodes()).value.length < all.length) return false;
-			return true;
+			const { Servers } = await clientAgent.client.operator.raftConfiguration();
+			return Servers.filter(({ Voter }) => Voter).length === count;
 		});
 	} catch (error) {
 		const outputs = all.map((each) => each.output()).join("\n");
