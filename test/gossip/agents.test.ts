@@ -68,6 +68,10 @@ describe("a pool of disco agents", () => {
 			expect(JSON.parse(readFileSync(file, "utf8"))).toEqual([second]);
 			expect(statSync(file).mode & 0o777).toBe(0o600);
 
+			// The snapshot is written twice a second.
+			await eventually("its snapshot has the server", () =>
+				readFileSync(join(folder, "serf", "local.snapshot"), "utf8").includes("alive: n1 "),
+			);
 			other.client.close();
 			other.child.kill("SIGKILL");
 			await other.ended;

@@ -51,7 +51,9 @@ export async function startSerf(
 	const agent = background("serf", args);
 	const command = (verb: string, ...rest: readonly string[]) => succeed("serf", [verb, `-rpc-addr=${rpc}`, ...rest]);
 	await whileRunning([agent], `serf ${name} answers`, () => command("members"));
-	const monitor: Background = background("serf", ["monitor", `-rpc-addr=${rpc}`, "-log-level=err"]);
+	const monitor: Background = background("serf", ["monitor", `-rpc-addr=${rpc}`, "-log-level=info"]);
+	// It subscribes to events before it prints the agent's log, and misses those that come earlier.
+	await whileRunning([agent, monitor], `the monitor of ${name} listens`, () => monitor.output().includes("[INFO]"));
 	return {
 		name,
 		host,
