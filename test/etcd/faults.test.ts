@@ -14,6 +14,8 @@ import { renewalCounts, type TestServer, type TestServerOptions, testServer } fr
 const network = newNetwork();
 
 const base64 = (text: string) => Buffer.from(text).toString("base64");
+/** By default, a call of the client fails after a second. */
+const patient = { timeoutMs: 30_000 };
 
 /** The faults of docs/etcd-engine.md with real etcd members. Those that need minutes run only with DISCO_LONG. */
 describe("a log in etcd", () => {
@@ -39,9 +41,10 @@ describe("a log in etcd", () => {
 
 	test("refuses writes while etcd is out of space, and continues when it has space again", async () => {
 		const etcd = await etcdWith({ flags: ["--quota-backend-bytes=16777216"] });
-		const first = await server(etcd);
+		const first = await server(etcd, { leaseMs: 60_000 });
 		await leads(first);
 		await first.write("a");
+		await first.client.grantLease(7, 60, patient);
 		const put = { key: base64("other"), value: Buffer.alloc(1_000_000).toString("base64") };
 		for (let isFull = false; !isFull; )
 			isFull = await etcd.post("kv/put", put).then(
@@ -54,8 +57,9 @@ describe("a log in etcd", () => {
 			message:
 				'failed to write: etcd is out of space (alarm NOSPACE); compact and defragment it, then run "etcdctl alarm disarm"',
 		});
-		expect(await first.client.status()).toMatchObject({ hasNoSpace: true });
-		// The lease can still be renewed, so reads continue.
+		expect(await first.client.status(patient)).toMatchObject({ hasNoSpace: true });
+		// Leases can still be renewed, so reads continue.
+		expect(await first.client.renewLease(7, patient)).toBeGreaterThan(0);
 		await first.log.verifyLeader();
 		const { header } = (await etcd.post("kv/range", { key: put.key })) as { header: { revision: string } };
 		await etcd.post("kv/compaction", { revision: header.revision, physical: true });
@@ -70,8 +74,8 @@ describe("a log in etcd", () => {
 		const etcd = await etcdWith();
 		const { client } = testServer(etcd);
 		ends.push(async () => client.close());
-		await client.grantLease(7, 60);
-		for (let count = 0; count < 10; count++) expect(await client.renewLease(7)).toBeGreaterThan(0);
+		await client.grantLease(7, 60, patient);
+		for (let count = 0; count < 10; count++) expect(await client.renewLease(7, patient)).toBeGreaterThan(0);
 		await eventually("ten successful renewals", async () => (await renewalCounts(etcd)).join() === "OK 10");
 	});
 
@@ -146,7 +150,7 @@ describe("a log in etcd", () => {
 			],
 		});
 		const ca = authority.certificate;
-		const first = await server(etcd, { tls: () => ({ ca, ...issue("disco") }) });
+		const first = await server(etcd, { leaseMs: 60_000, tls: () => ({ ca, ...issue("disco") }) });
 		await leads(first);
 		expect(await first.write("a")).toBe(2);
 		const stranger = createAuthority({ commonName: "stranger" }, { days: 2, nowMs }).certificate;

@@ -20,7 +20,7 @@ describe("a log in a real etcd", () => {
 	});
 
 	async function server(options: TestServerOptions = {}): Promise<TestServer> {
-		const made = testServer(etcd, { prefix, ...options });
+		const made = testServer(etcd, { prefix, leaseMs: 60_000, ...options });
 		open.push(made);
 		await made.log.start();
 		return made;
@@ -33,7 +33,7 @@ describe("a log in a real etcd", () => {
 		});
 
 	test("is applied by every server, and continues after the leader's end", async () => {
-		const first = await server({ id: "s1" });
+		const first = await server({ id: "s1", leaseMs: 2_000 });
 		await leads(first);
 		const second = await server({ id: "s2" });
 		expect(await first.write("a")).toBe(2);
@@ -81,8 +81,9 @@ describe("a log in a real etcd", () => {
 	});
 
 	test("continues after etcd has compacted the revisions that a watch needs", async () => {
-		const [first, second] = [await server({ id: "s1" }), await server({ id: "s2" })];
+		const first = await server({ id: "s1" });
 		await leads(first);
+		const second = await server({ id: "s2" });
 		second.cut();
 		for (const text of ["a", "b", "c"]) await first.write(text);
 		const { header } = (await etcd.post("kv/put", { key: "AA==" })) as {

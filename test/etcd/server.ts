@@ -24,13 +24,15 @@ export interface TestServerOptions extends Partial<Pick<EtcdClientOptions, "tls"
 	readonly id?: string;
 	readonly datacenter?: string;
 	readonly prefix?: string;
+	/** The default is 2 s. A leader loses such a lease if this process or etcd pauses for a second. */
+	readonly leaseMs?: number;
 	readonly snapshotAfterEntries?: number;
 	readonly trailingEntries?: number;
 }
 
 /** Returns a server that was not started. */
 export function testServer(etcd: Pick<EtcdCluster, "members">, options: TestServerOptions = {}): TestServer {
-	const { id = "s1", datacenter = "dc1", prefix = `disco/${datacenter}/`, tls, login, ...snapshots } = options;
+	const { id = "s1", datacenter = "dc1", prefix = `disco/${datacenter}/`, tls, login, ...settings } = options;
 	const endpoints = etcd.members.map(({ host, port }) => ({ host, port }));
 	const machine = new List();
 	const lines: string[] = [];
@@ -48,7 +50,7 @@ export function testServer(etcd: Pick<EtcdCluster, "members">, options: TestServ
 		prefix,
 		datacenter,
 		leaseMs: 2_000,
-		...snapshots,
+		...settings,
 		machine,
 		clock: nodeClock,
 		random: nodeRandom,
