@@ -6,6 +6,7 @@ import { type DevAgent, discoWords, startDevAgent } from "../support/dev-agents.
 import {
 	expectAccessible,
 	expectAccessibleIfLong,
+	expectTitle,
 	inEachView,
 	openBrowser,
 	savePicture,
@@ -63,7 +64,7 @@ describe("events, queries and access in Chromium", () => {
 	it("shows a login instead of an all-clear to a visitor without a token", async () => {
 		const page = await ui.open("");
 		await page.getByRole("heading", { name: "Where do I get a token?" }).waitFor();
-		expect(await page.title()).toBe("Log in · disco");
+		await expectTitle(page, "Log in · disco");
 		await page.getByLabel("Token", { exact: true }).fill("f9e8d7c6-0000-4000-8000-000000000002");
 		await page.keyboard.press("Enter");
 		await page.getByRole("alert").getByText("The servers do not know this token.").waitFor();

@@ -125,6 +125,16 @@ export function inEachView(
 	});
 }
 
+/** Waits for the tab's title, which a page sets only after it was painted. */
+export async function expectTitle(page: Page, title: string): Promise<void> {
+	await expect.poll(() => page.title(), { timeout: 30_000 }).toBe(title);
+}
+
+/** Presses `g` and the key of a section. The second key must follow within 1.5 s, so it does not wait until a busy page has handled the first. */
+export async function goWithKeys(page: Page, key: string): Promise<void> {
+	await Promise.all([page.keyboard.press("g"), page.keyboard.press(key)]);
+}
+
 interface Violation {
 	readonly id: string;
 	readonly help: string;

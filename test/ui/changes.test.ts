@@ -3,7 +3,7 @@ import { kvText } from "../../client/index.ts";
 import { newHost } from "../support/addresses.ts";
 import { type DevAgent, discoWords, startDevAgent } from "../support/dev-agents.ts";
 import { eventually } from "../support/programs.ts";
-import { expectAccessibleIfLong, inEachView, openBrowser, type UiBrowser } from "./browser.ts";
+import { expectAccessibleIfLong, expectTitle, inEachView, openBrowser, type UiBrowser } from "./browser.ts";
 
 const host = newHost();
 
@@ -69,7 +69,7 @@ describe("what changed, in Chromium", () => {
 		"",
 		async (page) => {
 			await page.getByRole("heading", { level: 1, name: "A service is degraded" }).waitFor();
-			await expect.poll(() => page.title()).toBe("1 degraded · Overview · disco");
+			await expectTitle(page, "1 degraded · Overview · disco");
 			const problems = page.getByRole("table", { name: "Problems, worst first" });
 			await problems.getByRole("row", { name: /Warning web .*2 of 3 healthy 503/ }).waitFor();
 			await problems.getByRole("row", { name: /In maintenance api .*kernel update/ }).waitFor();

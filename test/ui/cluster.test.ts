@@ -5,7 +5,7 @@ import { temporaryFolder } from "../agent/support.ts";
 import { ClusterAgent } from "../cluster/cluster.ts";
 import { newNetwork } from "../support/addresses.ts";
 import { eventually } from "../support/programs.ts";
-import { inEachView, openBrowser, type UiBrowser } from "./browser.ts";
+import { expectTitle, inEachView, openBrowser, type UiBrowser } from "./browser.ts";
 
 const network = newNetwork();
 
@@ -14,9 +14,11 @@ const folder = temporaryFolder();
 const servers = hosts.map((host, at) => {
 	const name = `server-${at + 1}`;
 	const options =
-		'performance { raft_multiplier = 1 } autopilot { cleanup_dead_servers = false } encrypt = "ZGlzY28gdGVzdCBrZXkgMQ=="';
+		'autopilot { cleanup_dead_servers = false server_stabilization_time = "1ms" } encrypt = "ZGlzY28gdGVzdCBrZXkgMQ=="';
 	const joined = hosts.map((each) => `-retry-join=${each}`);
-	const args = ["-server", "-bootstrap-expect=3", `-data-dir=${join(folder, name)}`, "-ui", "-retry-interval=500ms"];
+	// The first server leads immediately. With -bootstrap-expect, the first election would wait for Raft's default time-out.
+	const role = at === 0 ? ["-server", "-bootstrap"] : ["-server"];
+	const args = [...role, `-data-dir=${join(folder, name)}`, "-ui", "-retry-interval=500ms"];
 	return new ClusterAgent(name, host, [...args, ...joined, "-hcl", options]);
 });
 
@@ -69,7 +71,7 @@ describe("the page of a cluster in Chromium", () => {
 			if (width < 720) await page.getByRole("button", { name: "Menu" }).click();
 			await page.getByRole("link", { name: "Cluster" }).click();
 			await page.getByRole("status").getByText(`Server ${stopped.name} is lost.`).waitFor();
-			await expect.poll(() => page.title()).toBe("Server lost · Cluster · disco");
+			await expectTitle(page, "Server lost · Cluster · disco");
 			await page.getByText(`Leader: ${alive[0]?.name}`).waitFor();
 			await page.getByText("Failure tolerance: none").waitFor();
 			await page.getByText(`Start ${stopped.name} again`).waitFor();

@@ -248,10 +248,11 @@ describe("actions for keys in Chromium", () => {
 		const { SecretID: secret } = await agent.client.acl.createToken({ Policies: [{ Name: "read" }] }, root);
 		const page = await ui.open(`dc1/kv/app/web.json#token=${secret}`);
 		const refused = (name: string) => page.getByRole("button", { name, exact: true, disabled: true });
+		// This button moves "Edit" when the history arrives, and a forced click does not check what it hits.
+		await refused("Undo last change…").waitFor();
 		await refused("Edit").click({ force: true });
 		await page.getByText('This token needs key:write for "app/web.json".').waitFor();
 		expect(await editor(page).count()).toBe(0);
-		await refused("Undo last change…").waitFor();
 		await button(page, "More").click();
 		for (const name of ["Move to…", "Delete…", "Upload a file"]) await refused(name).waitFor();
 		await expectAccessible(page);

@@ -5,6 +5,7 @@ import { type DevAgent, discoWords, startDevAgent } from "../support/dev-agents.
 import {
 	expectAccessible,
 	expectAccessibleIfLong,
+	goWithKeys,
 	inEachView,
 	openBrowser,
 	savePicture,
@@ -181,7 +182,7 @@ describe("keys in Chromium", () => {
 			for (const key of keys) await page.keyboard.press(key);
 		};
 		await page.getByRole("link", { name: "Keys", exact: true }).waitFor();
-		await press("g", "k");
+		await goWithKeys(page, "k");
 		await page.getByRole("row", { name: /app/ }).waitFor();
 		await press("j", "Enter");
 		await page.getByRole("heading", { name: "app/" }).waitFor();

@@ -2,7 +2,8 @@ import type { Page } from "playwright-core";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { newHost } from "../support/addresses.ts";
 import { type DevAgent, discoWords, startDevAgent } from "../support/dev-agents.ts";
-import { expectAccessibleIfLong, inEachView, openBrowser, savePicture, type UiBrowser } from "./browser.ts";
+import { eventually } from "../support/programs.ts";
+import { expectAccessibleIfLong, goWithKeys, inEachView, openBrowser, savePicture, type UiBrowser } from "./browser.ts";
 
 const host = newHost();
 
@@ -177,8 +178,7 @@ describe("services and nodes in Chromium", () => {
 	it("can be used with the keyboard only", async () => {
 		const page = await ui.open("dc1/services");
 		await row(page, /^Select web /).waitFor();
-		await page.keyboard.press("g");
-		await page.keyboard.press("n");
+		await goWithKeys(page, "n");
 		await row(page, /node-web-2/).waitFor();
 		await page.keyboard.press("/");
 		await page.keyboard.type("node-web-2");
@@ -199,7 +199,8 @@ describe("services and nodes in Chromium", () => {
 		await row(page, /^Select many-1 /).waitFor();
 		expect(Number(await table.getAttribute("aria-rowcount"))).toBeGreaterThan(5_000);
 		const drawnMax = 100;
-		expect(await page.getByRole("row").count()).toBeLessThan(drawnMax);
+		// The table has 100 rows until it was painted and measured.
+		await eventually("only the rows near the window", async () => (await page.getByRole("row").count()) < drawnMax);
 		await page.evaluate("scrollTo(0, document.documentElement.scrollHeight)");
 		await row(page, /^Select web /).waitFor();
 		expect(await page.getByRole("row").count()).toBeLessThan(drawnMax);

@@ -66,6 +66,13 @@ describe("actions for other nodes in Chromium", () => {
 		const services = ["web-2", "web-3"].map((id) => ({ ID: id, Name: "web", Port: 8080 }));
 		other = await startClient("node-7", otherHost, services);
 		dying = await startClient("node-9", dyingHost, [{ Name: "orders" }, { Name: "mail" }, { Name: "search" }]);
+		// An agent accepts services before it has joined, and dialogs count the instances only once.
+		await eventually("all instances in the catalog", async () => {
+			const names = ["web", "orders", "mail", "search"];
+			const found = await Promise.all(names.map((name) => agent.client.health.service(name)));
+			const instances = found.flatMap(({ value }) => value);
+			return instances.filter(({ Checks }) => Checks.some(({ CheckID }) => CheckID === "serfHealth")).length === 6;
+		});
 		ui = await openBrowser(host);
 	});
 	afterAll(async () => {
@@ -187,6 +194,7 @@ describe("actions for other nodes in Chromium", () => {
 			expect(lock && kvText(lock)).toBe("version 7");
 			await button(page, "Destroy session deploy of anna").click();
 			await button(page, "Destroy").click();
+			await page.getByText("The session deploy of anna has ended.").waitFor();
 			await page.getByText("No locks are held").waitFor();
 			expect((await client.session.list()).value).toEqual([]);
 		},

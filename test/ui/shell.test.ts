@@ -2,7 +2,7 @@ import type { Page } from "playwright-core";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { newNetwork } from "../support/addresses.ts";
 import { type DevAgent, discoWords, startDevAgent } from "../support/dev-agents.ts";
-import { expectAccessible, inEachView, openBrowser, type UiBrowser } from "./browser.ts";
+import { expectAccessible, goWithKeys, inEachView, openBrowser, type UiBrowser } from "./browser.ts";
 
 const network = newNetwork();
 
@@ -133,8 +133,7 @@ describe("the frame of the web UI in Chromium", () => {
 		const button = (name: string) => page.getByRole("button", { name, exact: true, disabled: true }).first();
 		await button("Maintenance…").waitFor();
 		await page.getByRole("banner").getByText(refused).waitFor({ state: "attached" });
-		await page.keyboard.press("g");
-		await page.keyboard.press("k");
+		await goWithKeys(page, "k");
 		await button("New key").waitFor();
 		await page.goto(page.url().replace(/kv.*/, "kv/app/web.json"));
 		await button("Edit").waitFor();
