@@ -76,9 +76,13 @@ describe("disco-all", () => {
 			},
 			120_000,
 		);
-		const processes = await succeed("docker", ["top", "all-in-one", "-eo", "uid,pid,args"]);
-		const asRoot = processes.split("\n").filter((line) => /^\s*0\s/.test(line));
-		expect(asRoot.map((line) => /(start|disco-registrator)\.js|start\.mjs/.test(line))).toEqual([true, true]);
+		// Docker runs the HEALTHCHECK as root every ten seconds.
+		await eventually("two processes of root between two health checks", async () => {
+			const processes = await succeed("docker", ["top", "all-in-one", "-eo", "uid,pid,args"]);
+			const asRoot = processes.split("\n").filter((line) => /^\s*0\s/.test(line));
+			expect(asRoot.map((line) => /(start|disco-registrator)\.js|start\.mjs/.test(line))).toEqual([true, true]);
+			return true;
+		});
 	});
 
 	it("has the programs of the threads", async () => {

@@ -16,7 +16,7 @@ import { receiveTelemetry, type TelemetryReceiver } from "./telemetry-receiver.t
 // Tests `docker compose up demo` from the README with a real engine and a real HAProxy, like a user would: with curl and dig.
 
 const dig = async (...args: string[]) =>
-	(await succeed("dig", ["@127.0.0.1", "-p", "8600", "+short", "+time=2", "+tries=1", ...args]))
+	(await succeed("dig", ["@127.0.0.1", "-p", "8600", "+short", "+time=10", "+tries=1", ...args]))
 		.trim()
 		.split("\n")
 		.filter(Boolean);

@@ -89,6 +89,7 @@ it("a port that is not published is served nowhere, and the log says what to pub
 
 it("two machines serve old and new routes after the first one has failed, and it returns", async () => {
 	const shop = await machine(1).run("shop", ...published(1, "shop.test"));
+	for (const at of [1, 2]) await machine(at).answers("shop.test", shop, ca);
 	const voters = async () => (await machine(0).disco("operator", "raft", "list-peers")).match(/ true /g)?.length;
 	await eventually("three servers vote", async () => (await voters()) === 3, 90_000);
 	await succeed("ip", ["link", "set", "machine0", "down"]);

@@ -60,8 +60,10 @@ describe.each([
 		await backend.register({ ...service, id: "host:web:81" });
 		const refreshed = setInterval(() => void backend.register(service).catch(() => {}), 500);
 		try {
-			await eventually("only the refreshed one is left", async () => (await backend.list()).length === 1);
-			expect((await backend.list())[0]?.id).toBe("host:web:80");
+			await eventually("only the refreshed one is left", async () => {
+				expect((await backend.list()).map(({ id }) => id)).toEqual(["host:web:80"]);
+				return true;
+			});
 		} finally {
 			clearInterval(refreshed);
 		}
@@ -69,9 +71,12 @@ describe.each([
 	});
 
 	it("skydns2:// writes entries for SkyDNS and CoreDNS", async () => {
-		const skyDns = openBackend(`skydns2://${host}:2379/cluster.local`, {}, { ttlSeconds: 2, compat: false });
-		opened.push(skyDns);
+		const uri = `skydns2://${host}:2379/cluster.local`;
+		const skyDns = openBackend(uri, {}, { ttlSeconds: 600, compat: false });
+		const expiring = openBackend(uri, {}, { ttlSeconds: 2, compat: false });
+		opened.push(skyDns, expiring);
 		await skyDns.ping();
+		await expiring.ping();
 		await skyDns.register({ ...service, id: "web-1" });
 		expect(await skyDns.list()).toEqual([
 			{
@@ -81,6 +86,7 @@ describe.each([
 				fingerprint: JSON.stringify({ host: service.address, port: 80 }),
 			},
 		]);
+		await expiring.register({ ...service, id: "web-1" });
 		await eventually("it expires", async () => (await skyDns.list()).length === 0);
 		await skyDns.register(service);
 		await skyDns.deregister(skyDns.entryOf(service));

@@ -3,7 +3,7 @@ import http from "node:http";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
-import { type Background, background, eventually, succeed } from "../support/programs.ts";
+import { type Background, background, eventually, outcome, succeed } from "../support/programs.ts";
 import { agents, countOf, curl, removeContainers, run, start } from "./registrator-world.ts";
 
 // Tests that the registrator uses only the calls to Docker that docs/registrator.md lists, and that it works without root.
@@ -82,9 +82,12 @@ describe("disco-registrator behind a filtering proxy", () => {
 		const passing = async () =>
 			(JSON.parse(await curl(`http://${address}:8500/v1/health/service/rt-api?passing`)) as unknown[]).length;
 		await eventually("its HEALTHCHECK passes", async () => (await passing()) === 1);
-		await succeed("docker", ["stop", "-t", "1", "rt-one"]);
+		// The container ignores its stop signal, so it runs until the registrator has seen that signal.
+		const stopped = outcome("docker", ["stop", "-t", "50", "rt-one"]);
+		await eventually("it drains", () => registrator.output().includes("draining=true"));
+		await succeed("docker", ["kill", "rt-one"]);
+		await stopped;
 		await countOf(address, 0);
-		expect(registrator.output()).toContain("draining=true");
 		expect(refused).toEqual([]);
 		expect(asked.size).toBe(4);
 	});

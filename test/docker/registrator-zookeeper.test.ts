@@ -21,7 +21,11 @@ describe("zookeeper://", () => {
 	const open = async (path: string, compat = false) => {
 		const backend = openBackend(`zookeeper://${host}:2181${path}`, {}, { ttlSeconds: 0, compat });
 		opened.push(backend);
-		await backend.ping();
+		// A server that has just started can need longer for a session than the 3 s that one call waits.
+		await eventually("a session", async () => {
+			await backend.ping();
+			return true;
+		});
 		return backend;
 	};
 	const serve = async (sessionMsMax = 4_000) => {
