@@ -6,7 +6,6 @@ export { type Counters, countersCommand, parseCounters } from "./counters.ts";
 export { createHaproxy, type Haproxy, serversId } from "./haproxy.ts";
 export { instancesOf } from "./instances.ts";
 export { mapText, RuntimeMap } from "./map.ts";
-export { reloadMaster } from "./master.ts";
 export { ask } from "./runtime-socket.ts";
 export { otherServers, sectionText } from "./section.ts";
 export { endpointText, type Server, takesRequests } from "./server.ts";

@@ -2,6 +2,7 @@ import { readFile } from "node:fs/promises";
 import type { Clock } from "../../lib/env/index.ts";
 import { errorCode, errorMessage } from "../../lib/errors.ts";
 import type { Logger } from "../../lib/log/index.ts";
+import { reloadMaster } from "../../lib/process/haproxy-master.ts";
 import type { HostCertificate } from "../certificates/index.ts";
 import type { RoutesConfig } from "../config/index.ts";
 import {
@@ -12,7 +13,6 @@ import {
 	parseServerOptions,
 	RuntimeCertificates,
 	RuntimeMap,
-	reloadMaster,
 	type Target,
 	type TargetStatus,
 } from "../haproxy/index.ts";

@@ -8,6 +8,7 @@ import { startGuard } from "./guard.ts";
 import { routedServices } from "./proxy.ts";
 
 const folder = () => join(mkdtempSync(join(tmpdir(), "disco-dev-")), ".disco");
+const guardOf = (path: string) => startGuard({ socket: join(path, "master.sock"), removable: [path] });
 
 /** Returns the state of a process: `Z` if it has ended but its parent has not noticed, and an empty text if it does not exist. */
 function state(pid: number): string {
@@ -21,7 +22,7 @@ function state(pid: number): string {
 
 describe("children of disco dev", () => {
 	it("end even when they ignore SIGTERM, with what they started", async () => {
-		const guard = startGuard([folder()]);
+		const guard = guardOf(folder());
 		const lines: string[] = [];
 		const child = startChild({
 			command: "/bin/sh",
@@ -37,7 +38,7 @@ describe("children of disco dev", () => {
 	});
 
 	it("are reported when they cannot be started", () => {
-		const guard = startGuard([folder()]);
+		const guard = guardOf(folder());
 		const lines: string[] = [];
 		const options = { command: "/nonexistent", args: [], guard, onLine: (line: string) => void lines.push(line) };
 		expect(startChild(options)).toBeUndefined();
@@ -52,8 +53,8 @@ describe("guard", () => {
 	it("ends what it was told of and removes the files when its pipe ends", async () => {
 		const path = folder();
 		mkdirSync(path);
-		for (const name of ["haproxy.cfg", "pid"]) writeFileSync(join(path, name), "x");
-		const guard = startGuard([path]);
+		for (const name of ["haproxy.cfg", "pid", "master.sock"]) writeFileSync(join(path, name), "x");
+		const guard = guardOf(path);
 		const [one, two, kept] = [0, 1, 2].map(() => spawn("sleep", ["60"], { detached: true, stdio: "ignore" }));
 		const pids = [one, two, kept].map((child) => child?.pid ?? 0);
 		for (const pid of pids) guard.watch(pid);

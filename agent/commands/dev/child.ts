@@ -8,7 +8,6 @@ export interface Child {
 	readonly pid: number;
 	/** Resolves when it has ended, with a text such as `signal SIGKILL` or `exit code 1`. */
 	readonly ended: Promise<string>;
-	signal(signal: NodeJS.Signals): void;
 	/** Sends SIGTERM to the process group, and SIGKILL after `killAfterMs`. Resolves when the program has ended. */
 	stop(): Promise<void>;
 }
@@ -49,7 +48,6 @@ export function startChild(options: ChildOptions): Child | undefined {
 	return {
 		pid,
 		ended,
-		signal: (signal) => child.kill(signal),
 		async stop() {
 			if (child.exitCode !== null || child.signalCode !== null) return;
 			child.stdin?.end();

@@ -1,14 +1,17 @@
-import { readFileSync, rmdirSync, unlinkSync, writeFileSync } from "node:fs";
+import { mkdtempSync, readFileSync, rmdirSync, unlinkSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { DiscoError, errorCode, errorMessage } from "../../../lib/errors.ts";
 import { makeFolders } from "../../../lib/node/index.ts";
 
 /**
  * A folder that this process uses. `removable` lists the folders to remove at the end: this one and the parents that were created for it,
- * innermost first.
+ * innermost first, and that of the socket.
  */
 export interface TakenFolder {
 	readonly removable: readonly string[];
+	/** The socket of HAProxy's master. It has a private temporary folder, because the path of a socket must be short. */
+	readonly socket: string;
 	release(): void;
 }
 
@@ -37,11 +40,14 @@ export function takeFolder(folder: string): TakenFolder {
 			`folder ${folder} cannot be used: ${errorMessage(error)}; give another -folder`,
 		);
 	}
-	const removable = [folder, ...madeAbove(folder, first)];
+	const socket = join(mkdtempSync(join(tmpdir(), "disco-dev-")), "master.sock");
+	const files = [join(folder, "haproxy.cfg"), mark, socket];
+	const removable = [folder, ...madeAbove(folder, first), dirname(socket)];
 	return {
 		removable,
+		socket,
 		release() {
-			for (const name of ["haproxy.cfg", "pid"]) ignoring(() => unlinkSync(join(folder, name)));
+			for (const file of files) ignoring(() => unlinkSync(file));
 			// Remove only empty folders, because users may have put files there.
 			for (const each of removable) ignoring(() => rmdirSync(each));
 		},

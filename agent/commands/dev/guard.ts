@@ -1,5 +1,6 @@
 import { type ChildProcess, spawn } from "node:child_process";
 import { once } from "node:events";
+import type { TakenFolder } from "./folder.ts";
 
 /**
  * Ends the children if this process ends without a chance to clean up (kill -9). A shell reads the IDs of their process groups from a
@@ -30,14 +31,15 @@ if [ $left = yes ]; then
 	sleep 1
 	for group in $groups; do kill -KILL -"$group" 2>/dev/null; done
 fi
-rm -f "$1/haproxy.cfg" "$1/pid"
+rm -f "$1" "$2/haproxy.cfg" "$2/pid"
+shift
 for folder in "$@"; do rmdir "$folder" 2>/dev/null; done
 exit 0
 `;
 
-/** Starts the shell. At the end, it removes the files in the first folder, and then all of the folders that are empty. */
-export function startGuard(folders: readonly string[]): Guard {
-	const shell: ChildProcess = spawn("/bin/sh", ["-c", script, "disco-dev-guard", ...folders], {
+/** Starts the shell. At the end, it removes the socket and the files in the first folder, and then all of the folders that are empty. */
+export function startGuard({ socket, removable }: Pick<TakenFolder, "socket" | "removable">): Guard {
+	const shell: ChildProcess = spawn("/bin/sh", ["-c", script, "disco-dev-guard", socket, ...removable], {
 		// The shell gets its own process group, so that Ctrl-C in the terminal does not end it before it has cleaned up.
 		detached: true,
 		stdio: ["pipe", "ignore", "ignore"],

@@ -5,6 +5,7 @@ import type { Client } from "../../../client/index.ts";
 import { errorMessage } from "../../../lib/errors.ts";
 import { InOrder } from "../../../lib/in-order.ts";
 import { nodeClock } from "../../../lib/node/index.ts";
+import { reloadMaster } from "../../../lib/process/haproxy-master.ts";
 import { type Child, startChild } from "./child.ts";
 import type { Guard } from "./guard.ts";
 import type { Journal } from "./journal.ts";
@@ -40,20 +41,24 @@ const restartMs = 500;
 const restartMsMax = 10_000;
 
 /**
- * Runs HAProxy with the rendered file. Each new file is checked first. After a reload (SIGUSR2), the old worker finishes its connections.
+ * Runs HAProxy with the rendered file. Each new file is checked first. After a reload, the old worker finishes its connections.
  */
 export function createProxy(parts: {
 	readonly options: DevOptions;
+	/** The path for the socket of HAProxy's master. */
+	readonly socket: string;
 	readonly client: Client;
 	readonly guard: Guard;
 	readonly journal: Journal;
 }): DevProxy {
-	const { options, client, guard, journal } = parts;
+	const { options, socket, client, guard, journal } = parts;
 	const file = join(options.folder, "haproxy.cfg");
 	const version = haproxyVersion(options.haproxy);
 	let config = "";
 	let problem = version === "" ? `${options.haproxy} is not installed; the web UI shows the rendered file` : "";
 	let master: Child | undefined;
+	/** Ends the wait for a reload when the master has ended or is about to be stopped. */
+	let masterGone = new AbortController();
 	let watcher: FSWatcher | undefined;
 	let settle: NodeJS.Timeout | undefined;
 	let poll: NodeJS.Timeout | undefined;
@@ -87,17 +92,24 @@ export function createProxy(parts: {
 		}
 		problem = "";
 		if (master === undefined) startMaster();
-		else {
-			master.signal("SIGUSR2");
-			journal.tell("proxy", "HAProxy reloaded");
-		}
+		else await reload(masterGone.signal);
 		await register(services);
+	}
+
+	async function reload(signal: AbortSignal): Promise<void> {
+		try {
+			await reloadMaster(socket, nodeClock, signal);
+			if (!signal.aborted) journal.tell("proxy", "HAProxy reloaded");
+		} catch (error) {
+			problem = `${errorMessage(error)}: ${lastLine}`;
+			journal.tell("note", problem);
+		}
 	}
 
 	function startMaster(): void {
 		const child = startChild({
 			command: options.haproxy,
-			args: ["-W", "-f", file],
+			args: ["-W", "-S", socket, "-f", file],
 			guard,
 			onLine: (line) => {
 				lastLine = line;
@@ -109,10 +121,12 @@ export function createProxy(parts: {
 			return;
 		}
 		master = child;
+		masterGone = new AbortController();
 		const startedAtMs = nodeClock.monotonicMs();
 		journal.tell("proxy", `HAProxy listens on ${options.address}:${options.proxyPort}`);
 		void child.ended.then((how) => {
 			master = undefined;
+			masterGone.abort();
 			if (stopping) return;
 			problem = `HAProxy ended (${how}): ${lastLine}`;
 			if (nodeClock.monotonicMs() - startedAtMs > restartMsMax) restarts = 0;
@@ -165,6 +179,7 @@ export function createProxy(parts: {
 		}),
 		async stop() {
 			stopping = true;
+			masterGone.abort();
 			watcher?.close();
 			clearTimeout(settle);
 			clearInterval(poll);

@@ -48,7 +48,7 @@ async function start(options: DevOptions, io: CommandIo, opened: Closer[], stopp
 	const journal = createJournal(io);
 	const folder = takeFolder(options.folder);
 	opened.push(() => folder.release());
-	const guard = startGuard(folder.removable);
+	const guard = startGuard(folder);
 	opened.push(() => guard.close());
 
 	let instances: Instances | undefined;
@@ -63,7 +63,7 @@ async function start(options: DevOptions, io: CommandIo, opened: Closer[], stopp
 	const client = createClient({ address: httpAddress });
 	opened.push(() => client.close());
 
-	proxy = createProxy({ options, client, guard, journal });
+	proxy = createProxy({ options, socket: folder.socket, client, guard, journal });
 	if (proxy.installed) await requireFreePort(options);
 	instances = createInstances({ ids: ["api-1", "api-2"], options, client, guard, journal });
 	const watching = new AbortController();

@@ -1,6 +1,6 @@
 import { connect } from "node:net";
-import { type Clock, pause } from "../../lib/env/index.ts";
-import { DiscoError, errorCode } from "../../lib/errors.ts";
+import { type Clock, pause } from "../env/index.ts";
+import { DiscoError, errorCode } from "../errors.ts";
 
 /** How long HAProxy may take to start or reload. */
 const patienceMs = 60_000;
@@ -14,9 +14,8 @@ export async function reloadMaster(path: string, clock: Clock, signal: AbortSign
 	const endMs = clock.monotonicMs() + patienceMs;
 	const until = async (isReached: (reloads: number) => boolean) => {
 		while (!signal.aborted) {
-			const [, reloads, failed] = /\bmaster\s+(\d+) \[failed: (\d+)\]/.exec(await tell(path, "show proc")) ?? [];
-			if (reloads !== undefined && isReached(Number(reloads)))
-				return { reloads: Number(reloads), failed: Number(failed) };
+			const counts = reloadCounts(await tell(path, "show proc"));
+			if (counts !== undefined && isReached(counts.reloads)) return counts;
 			if (clock.monotonicMs() > endMs)
 				throw new DiscoError("HAPROXY_TIMEOUT", `HAProxy's master at ${path} does not answer`);
 			await pause(pollMs, clock, signal);
@@ -30,6 +29,12 @@ export async function reloadMaster(path: string, clock: Clock, signal: AbortSign
 	if (after !== undefined && after.failed > 0) {
 		throw new DiscoError("HAPROXY_REFUSED", "HAProxy refuses its new file and keeps the old one; its log says why");
 	}
+}
+
+/** Reads the answer to `show proc`. HAProxy 2.4 has another number before that of the reloads, and does not count failed ones. */
+export function reloadCounts(answer: string): { readonly reloads: number; readonly failed: number } | undefined {
+	const [, reloads, failed = 0] = /\bmaster +(?:\d+ +)?(\d+) +(?:\[failed: (\d+)\]|\d+d)/.exec(answer) ?? [];
+	return reloads === undefined ? undefined : { reloads: Number(reloads), failed: Number(failed) };
 }
 
 /** The master closes its socket while it reloads. */
