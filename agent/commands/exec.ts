@@ -94,10 +94,8 @@ async function gather(
 	const acknowledged = new Set<string>();
 	const exitCodes = new Map<string, string>();
 	let quietSince = performance.now();
-	for (;;) {
-		// Wait twice as long while a command still runs, because it may print nothing for some time.
-		const patienceMs = acknowledged.size > exitCodes.size ? waitMs * 2 : waitMs;
-		if (signal.aborted || performance.now() - quietSince >= patienceMs) break;
+	while (!signal.aborted) {
+		const askedAt = performance.now();
 		for (const pair of (await client.kv.list(folder)).value) {
 			if (seen.has(pair.Key)) continue;
 			seen.add(pair.Key);
@@ -115,6 +113,10 @@ async function gather(
 			seen.add(`told ${node}`);
 			io.stdout(`==> ${node}: finished with exit code ${code}\n`);
 		}
+		// Wait twice as long while a command still runs, because it may print nothing for some time.
+		const patienceMs = acknowledged.size > exitCodes.size ? waitMs * 2 : waitMs;
+		// Give up only after a read that began late enough, so that a pause of this process loses no output.
+		if (askedAt - quietSince >= patienceMs) break;
 		await sleep(lookMs);
 	}
 	io.stdout(`${exitCodes.size} / ${acknowledged.size} node(s) completed / acknowledged\n`);
