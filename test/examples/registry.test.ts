@@ -3,6 +3,8 @@ import { testExamples } from "./run-example.ts";
 testExamples([
 	{
 		script: "registration/run.sh",
+		// The published files have checks of other machines, so this network has only loopback.
+		wrapper: ["unshare", "--net", "sh", "-c", 'ip link set lo up && exec "$@"', "sh"],
 		shows: [
 			'{"ID":"api-1","Service":"api","Address":"127.0.0.1","Port":5000,"Tags":["demo"]}',
 			'{"ID":"http1","Service":"http","Address":"172.17.0.3","Port":80,"Tags":[]}',

@@ -2,11 +2,12 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join, resolve } from "node:path";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
-import { newHost } from "../support/addresses.ts";
+import { newNetwork } from "../support/addresses.ts";
 import { type Background, background, eventually, outcome, succeed } from "../support/programs.ts";
 
 /** Tests command lines from published talks without any change, if no example contains them. */
-const host = newHost();
+const network = newNetwork();
+const host = `${network}.1`;
 const api = `http://${host}:8500/v1`;
 const folder = mkdtempSync(join(tmpdir(), "disco-sources-"));
 
@@ -56,13 +57,16 @@ describe("lines of the talks", () => {
 		for (const number of [1, 2]) {
 			const file = join(folder, `http${number}_checkhttp.json`);
 			const text = readFileSync("examples/registration/http1_checkhttp.json", "utf8");
-			writeFileSync(file, text.replaceAll("http1", `http${number}`).replaceAll("172.17.0.3", `172.17.0.${number + 2}`));
+			writeFileSync(
+				file,
+				text.replaceAll("http1", `http${number}`).replaceAll("172.17.0.3", `${network}.${number + 2}`),
+			);
 			const answer = await curl("-X", "PUT", "--data-binary", `@${file}`, `${api}/agent/service/register`);
 			expect(answer).toBe("\n200");
 		}
 		expect(await json("/agent/services")).toMatchObject({
-			http1: { Address: "172.17.0.3" },
-			http2: { Address: "172.17.0.4" },
+			http1: { Address: `${network}.3` },
+			http2: { Address: `${network}.4` },
 		});
 		const checks = (await json("/health/checks/http")) as readonly Record<string, unknown>[];
 		expect(checks.map(({ CheckID, Name, ServiceID }) => ({ CheckID, Name, ServiceID }))).toEqual([

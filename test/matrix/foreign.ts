@@ -42,17 +42,17 @@ export const curlRows: readonly Row[] = [
 			await curl(`--request PUT --data @${payload} http://consul:8500/v1/agent/service/register`);
 			const mixed = {
 				Name: "service1",
-				address: "10.0.0.12",
+				address: "127.0.0.1",
 				port: 8080,
-				Check: { http: "http://10.0.0.12:8080/health", interval: "5s" },
+				Check: { http: "http://127.0.0.1:8080/health", interval: "5s" },
 			};
 			await curl(`-X PUT -d '${JSON.stringify(mixed)}' http://localhost:8500/v1/agent/service/register`);
 			const http1 = file(world, "http1_checkhttp.json", {
 				ID: "http1",
 				Name: "http",
-				Address: "172.17.0.3",
+				Address: "127.0.0.1",
 				Port: 80,
-				check: { http: "http://172.17.0.3:80", interval: "10s", timeout: "1s" },
+				check: { http: "http://127.0.0.1:80", interval: "10s", timeout: "1s" },
 			});
 			await curl(`-X PUT --data-binary @${http1} http://localhost:8500/v1/agent/service/register`);
 			const services = JSON.parse(await curl("127.0.0.1:8500/v1/agent/services")) as Json;
