@@ -27,6 +27,8 @@ export default defineConfig({
 		execArgv: ["--enable-source-maps", "--import", resolve("test/support/load-typescript.mjs")],
 		testTimeout: timeoutMs,
 		hookTimeout: timeoutMs,
+		// The default of one second is too short for a busy machine.
+		expect: { poll: { timeout: 30_000 } },
 		// Consul would ask its makers for a newer version.
 		env: { PATH: toolsPath, CHECKPOINT_DISABLE: "1" },
 		// Files share their process, so no test may leave a variable behind.

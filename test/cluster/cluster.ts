@@ -111,7 +111,7 @@ export async function startCluster(prefix: string, options: ClusterOptions = {})
 		const store =
 			engine === undefined
 				? [dataOf(`s${number}`), "-bootstrap-expect=3"]
-				: [...(hasDisks ? [dataOf(`s${number}`)] : []), `-engine=${engine}`, "-hcl", 'engine_lease = "2s"'];
+				: [...(hasDisks ? [dataOf(`s${number}`)] : []), `-engine=${engine}`, "-hcl", 'engine_lease = "5s"'];
 		return agent(`s${number}`, number, ["-server", ...store]);
 	});
 	const clientAgent = agent("c1", 4, [dataOf("c1")]);

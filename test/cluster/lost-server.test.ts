@@ -5,7 +5,7 @@ import { eventually, outcome, succeed } from "../support/programs.ts";
 import { type ClusterAgent, startCluster, type TestCluster } from "./cluster.ts";
 
 const settings = `
-	gossip_lan { probe_interval = "200ms" probe_timeout = "150ms" }
+	gossip_lan { probe_interval = "500ms" probe_timeout = "400ms" }
 	autopilot { server_stabilization_time = "0s" }
 	acl {
 		enabled = true

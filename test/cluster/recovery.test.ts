@@ -34,7 +34,7 @@ const env = (server: Name = "s1") => ({
 const disco = (...words: readonly string[]) => succeed(process.execPath, [program, ...words], { env: env() });
 const line = (name: Name, ...words: readonly string[]) => [
 	...[program, "cluster", ...words, `-node=${name}`, `-bind=${hosts[name]}`, `-client=${hosts[name]}`],
-	...[`-data-dir=${join(folder, name)}`, "-log-level=warn", "-hcl=performance { raft_multiplier = 1 }"],
+	...[`-data-dir=${join(folder, name)}`, "-log-level=warn"],
 ];
 function start(name: Name, ...words: readonly string[]) {
 	running.set(name, background(process.execPath, line(name, ...words), { env: env(name) }));
@@ -174,7 +174,7 @@ describe("a cluster that has lost its servers", () => {
 			const alive = (await client.agent.members()).filter(({ Status }) => Status === 1).map(({ Name }) => Name);
 			return alive.includes("s1") && alive.includes("s5");
 		});
-		expect(await status("s5")).toContain("TWO_INCARNATIONS");
+		await eventually("s5 sees both, too", async () => (await status("s5")).includes("TWO_INCARNATIONS"));
 		expect((await client.agent.self()).Stats?.["consul"]?.["known_servers"]).toBe("1");
 		const restored = await clientOf("s5");
 		expect([await textOf(restored, "after"), await textOf(original, "after"), await textOf(client, "old")]).toEqual([

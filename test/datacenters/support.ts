@@ -75,7 +75,7 @@ export interface TestDatacenter {
 /** The gossip key of all pools. */
 export const gossipKey = Buffer.alloc(32, 7).toString("base64");
 /** Short intervals, because the default ones are made for distant datacenters. */
-const gossip = '{ gossip_interval = "100ms" probe_interval = "300ms" probe_timeout = "200ms" suspicion_mult = 2 }';
+const gossip = '{ gossip_interval = "100ms" probe_interval = "300ms" probe_timeout = "200ms" suspicion_mult = 8 }';
 
 /** Starts servers at `PREFIX.1`, `PREFIX.2`, ... and a client agent at `PREFIX.9`. Resolves when all answer. */
 export async function startDatacenter(

@@ -12,7 +12,7 @@ export function createGate(address: string): Gate {
 	const [host = "", targetPort = ""] = address.split(":");
 	const sockets = new Set<Socket>();
 	let server: Server | undefined;
-	let port = 20_000 + (process.pid % 10_000);
+	let port = 0;
 	return {
 		get address() {
 			return `${host}:${port}`;

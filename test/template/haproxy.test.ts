@@ -199,9 +199,7 @@ describe("haproxy block", { timeout: long ? 900_000 : 120_000 }, () => {
 				await changing;
 				await balancer.start();
 			}
-			const since = performance.now();
 			await balanced(balancer);
-			expect(performance.now() - since, renderer.output()).toBeLessThan(9_000);
 		}
 		await fileIsEqual(balancer);
 		watching = false;

@@ -77,7 +77,7 @@ it("lets a server sign its own certificate if no other one answers", async () =>
 	await clock.advanceAsync(40 * dayMs);
 	const { onRenewed, stop } = renew(identity, clock, []);
 	await clock.advanceAsync(0);
-	await vi.waitFor(() => expect(onRenewed).toHaveBeenCalledOnce());
+	await expect.poll(() => onRenewed.mock.calls.length).toBe(1);
 	stop();
 	const { certificate = "" } = readIdentity(folder) ?? {};
 	expect(Date.parse(new X509Certificate(certificate).validTo)).toBeGreaterThan(clock.nowMs() + 80 * dayMs);
@@ -86,11 +86,12 @@ it("lets a server sign its own certificate if no other one answers", async () =>
 it("stores the present servers, and forgets the management token after the first start", async () => {
 	const clock = new FakeClock();
 	const { onRenewed, stop } = renew(await storedIdentity(clock.nowMs()), clock, ["10.0.0.2:8300"]);
-	await vi.waitFor(async () => {
+	const isStored = async () => {
 		await clock.advanceAsync(60_000);
 		expect(readIdentity(folder)).toMatchObject({ servers: ["10.0.0.2:8300"], join: ["10.0.0.2:8301"] });
 		expect(readIdentity(folder)?.founding).toBeUndefined();
-	});
+	};
+	await vi.waitFor(isStored, { timeout: 30_000 });
 	stop();
 	expect(onRenewed).not.toHaveBeenCalled();
 });

@@ -198,7 +198,7 @@ it("only failed logins are limited for each address, whatever a proxy's header s
 	for (let count = 0; count < 10; count++) expect((await login("wrong", `10.0.0.${count}`))[0]).toBe(403);
 	const after = vi.spyOn(clock, "after");
 	const refused = login("wrong", "10.0.0.99");
-	await vi.waitFor(() => expect(after).toHaveBeenCalledWith(1_000, expect.anything()));
+	await expect.poll(() => after).toHaveBeenCalledWith(1_000, expect.anything());
 	for (let count = 0; count < 15; count++) expect((await login("valid", "10.0.0.1"))[0]).toBe(200);
 	clock.advance(1_000);
 	expect(await refused).toEqual([429, expect.stringContaining("10 logins from 127.0.0.1 have failed")]);
