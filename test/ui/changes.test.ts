@@ -101,7 +101,13 @@ describe("what changed, in Chromium", () => {
 		const row = (name: RegExp) => page.getByRole("row", { name });
 		await agent.client.kv.put("app/color", "red\nblue\n".repeat(20));
 		await row(/app\/color Created/).waitFor();
-		await page.getByRole("searchbox").fill("app/port");
+		// Changes that arrive between the keys must not reset the field.
+		const filter = page.getByRole("searchbox");
+		for (const key of "app/port") {
+			await filter.press(key, { delay: 50 });
+			await agent.client.kv.put("typed", key);
+		}
+		expect(await filter.inputValue()).toBe("app/port");
 		await row(/web-3/).first().waitFor({ state: "detached" });
 		await row(/app\/port Changed/)
 			.first()

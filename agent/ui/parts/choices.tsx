@@ -7,11 +7,13 @@ interface SearchFieldProps {
 	readonly label: string;
 	readonly placeholder?: string;
 	readonly name?: string;
+	/** Text that is not in the URL yet. */
+	readonly typed?: string | undefined;
 	/** Replaces writing the text into the URL. */
 	readonly onInput?: (text: string) => void;
 }
 
-export function SearchField({ label, placeholder = "Filter", name = "filter", onInput }: SearchFieldProps) {
+export function SearchField({ label, placeholder = "Filter", name = "filter", typed, onInput }: SearchFieldProps) {
 	return (
 		<label class="field" title={label}>
 			<Icon name="search" />
@@ -19,7 +21,7 @@ export function SearchField({ label, placeholder = "Filter", name = "filter", on
 				type="search"
 				aria-label={label}
 				placeholder={placeholder}
-				value={parameter(name)}
+				value={typed ?? parameter(name)}
 				onInput={({ currentTarget: { value } }) => (onInput ? onInput(value) : setParameter(name, value))}
 			/>
 			<kbd class="wide">/</kbd>

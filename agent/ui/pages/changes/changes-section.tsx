@@ -47,15 +47,20 @@ export function ChangesSection() {
 
 function Filters() {
 	const timer = useRef<ReturnType<typeof setTimeout> | undefined>(undefined);
+	const typed = useSignal<string | undefined>(undefined);
 	// The parameter belongs to the URL of this page only.
 	useEffect(() => () => clearTimeout(timer.current), []);
 	const search = (text: string) => {
 		clearTimeout(timer.current);
-		timer.current = setTimeout(() => setParameter("filter", text), typingMs);
+		typed.value = text;
+		timer.current = setTimeout(() => {
+			setParameter("filter", text);
+			typed.value = undefined;
+		}, typingMs);
 	};
 	return (
 		<>
-			<SearchField label="Filter by service, node, key or person" onInput={search} />
+			<SearchField label="Filter by service, node, key or person" typed={typed.value} onInput={search} />
 			<Choice name="kind" label="Kind" options={kinds} />
 			<TimeChoice />
 		</>
