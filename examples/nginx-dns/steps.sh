@@ -29,7 +29,7 @@ start() {
 	docker run -d --name "disco-$1" "$web_image" $web_command >/dev/null
 	address=$(docker inspect -f '{{.NetworkSettings.IPAddress}}' "disco-$1")
 	curl -sSf -X PUT "$api/agent/service/register" -d "{\"ID\": \"$1\", \"Name\": \"nginx\", \"Address\": \"$address\", \"Port\": 80,
-		\"Check\": {\"TCP\": \"$address:80\", \"Interval\": \"1s\", \"Timeout\": \"500ms\"}}"
+		\"Check\": {\"TCP\": \"$address:80\", \"Interval\": \"1s\", \"Timeout\": \"3s\"}}"
 }
 
 # Prints the addresses that a container finds for the name, sorted.

@@ -28,7 +28,7 @@ const hostOf = async (container: string) =>
 	(await succeed("docker", ["inspect", "-f", "{{.Config.Hostname}}", container])).trim();
 const catalogHas = async (container: string) =>
 	(await curl("http://127.0.0.1:8500/v1/catalog/service/api")).includes(`:${container}:`);
-const drains = async () => (await compose("logs", "registrator")).match(/ drains=/g)?.length ?? 0;
+const drains = async () => (await compose("logs", "registrator")).match(/ draining=true/g)?.length ?? 0;
 const workersStarted = async () => (await compose("logs", "haproxy")).match(/New worker \(\d+\) forked/g)?.length ?? 0;
 const rolling = (environment: Readonly<Record<string, string>> = {}) =>
 	outcome("sh", ["examples/rolling/rolling.sh", "api"], {
@@ -95,6 +95,7 @@ describe("containers of the demo under load", () => {
 		expect(download.output()).toMatch(/ 60\/60\n$/);
 		await stopped;
 		await eventually("it leaves the catalog", async () => !(await catalogHas(container)));
+		expect(await drains()).toBeGreaterThan(0);
 		await succeed("docker", ["start", container]);
 	});
 
