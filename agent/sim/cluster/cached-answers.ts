@@ -43,11 +43,8 @@ class CachedAnswers implements Guest {
 	readonly #world: AskedWorld;
 	readonly #sabotage: CacheSabotage;
 	readonly #served = new WeakMap<AskedServer, Served>();
-	/** By URL: the highest index that any client has seen a while ago, and the newer ones. */
-	readonly #seen = new Map<
-		string,
-		{ settled: number; readonly recent: { readonly atMs: number; readonly index: number }[] }
-	>();
+	/** By URL: the answers that had a higher index than all before them. */
+	readonly #seen = new Map<string, { readonly atMs: number; readonly index: number }[]>();
 	/** Number of answers that came from a cache. */
 	repeated = 0;
 
@@ -105,22 +102,19 @@ class CachedAnswers implements Guest {
 		await Promise.all(answers);
 	}
 
-	/** Checks that no client has seen a newer answer of any server long before this one. */
+	/** Checks that no client has seen a newer answer of any server long before this one was requested. */
 	#judgeAge(
 		server: AskedServer,
 		url: string,
 		{ index, invokedMs }: { readonly index: number; readonly invokedMs: number },
 	): void {
 		const { clock, invariants } = this.#world;
-		const seen = this.#seen.get(url) ?? { settled: 0, recent: [] };
+		const seen = this.#seen.get(url) ?? [];
 		this.#seen.set(url, seen);
-		while (seen.recent[0] !== undefined && seen.recent[0].atMs < invokedMs - outdatedMsMax)
-			seen.settled = Math.max(seen.settled, seen.recent.shift()?.index ?? 0);
-		if (index < seen.settled)
-			invariants.broken(
-				`cached answers: ${server.id} still answers ${url} with ${index} after others had ${seen.settled}`,
-			);
-		if (index > (seen.recent.at(-1)?.index ?? seen.settled)) seen.recent.push({ atMs: clock.monotonicMs(), index });
+		const settled = seen.findLast(({ atMs }) => atMs < invokedMs - outdatedMsMax)?.index ?? 0;
+		if (index < settled)
+			invariants.broken(`cached answers: ${server.id} still answers ${url} with ${index} after others had ${settled}`);
+		if (index > (seen.at(-1)?.index ?? 0)) seen.push({ atMs: clock.monotonicMs(), index });
 	}
 
 	get #leader(): AskedServer | undefined {

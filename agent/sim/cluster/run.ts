@@ -1,6 +1,7 @@
 import { restoreConfiguration } from "./change-members.ts";
 import { Client, KeyHistories, keyClient, readKey } from "./clients.ts";
 import { Cluster } from "./cluster.ts";
+import { replaceDisk } from "./disk-faults.ts";
 import type { MakeGuest } from "./guests.ts";
 import { judgeStores } from "./judge-stores.ts";
 import { isLinearizable } from "./linearizability.ts";
@@ -85,7 +86,11 @@ export async function runCluster(options: {
 		for (const key of keys)
 			if ((await readKey(reader, histories, key, 100)) === undefined)
 				world.invariants.broken(`liveness: no answer for ${key}`);
-		while (!agreed(world)) await world.sleep(200);
+		while (!agreed(world)) {
+			// A running server can find an earlier damage at any time, and the last restart then fails.
+			for (const server of world.servers) if (server.refusesToStart) void replaceDisk(world, server);
+			await world.sleep(200);
+		}
 		await judgeStates(world);
 		for (const { judge } of world.guests) await judge?.();
 		judged = true;
