@@ -7,16 +7,15 @@ export interface Gate {
 	down(): Promise<void>;
 }
 
-/** Creates a closed gate to `address`. Its port stays the same after the gate was opened for the first time. */
+/** Creates a closed gate to `address`. */
 export function createGate(address: string): Gate {
 	const [host = "", targetPort = ""] = address.split(":");
 	const sockets = new Set<Socket>();
 	let server: Server | undefined;
-	let port = 0;
+	// Below the ports of `freePort` and those that the system chooses.
+	const port = 10_000 + (process.pid % 10_000);
 	return {
-		get address() {
-			return `${host}:${port}`;
-		},
+		address: `${host}:${port}`,
 		async up() {
 			server = createServer((incoming) => {
 				const outgoing = connect(Number(targetPort), host);
@@ -29,7 +28,6 @@ export function createGate(address: string): Gate {
 			await new Promise<void>((resolve, reject) => {
 				server?.once("error", reject).listen(port, host, resolve);
 			});
-			port = (server.address() as { port: number }).port;
 		},
 		async down() {
 			for (const socket of sockets) socket.destroy();
