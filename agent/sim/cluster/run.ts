@@ -89,6 +89,8 @@ export async function runCluster(options: {
 		while (!agreed(world)) {
 			// A running server can find an earlier damage at any time, and the last restart then fails.
 			for (const server of world.servers) if (server.refusesToStart) void replaceDisk(world, server);
+			// A removal that was requested during the faults can succeed after them.
+			if (world.leader !== undefined) await restoreConfiguration(world);
 			await world.sleep(200);
 		}
 		await judgeStates(world);
