@@ -40,7 +40,7 @@ export function takeFolder(folder: string): TakenFolder {
 			`folder ${folder} cannot be used: ${errorMessage(error)}; give another -folder`,
 		);
 	}
-	const socket = join(mkdtempSync(join(tmpdir(), "disco-dev-")), "master.sock");
+	const socket = join(socketFolder(folder), "master.sock");
 	const files = [join(folder, "haproxy.cfg"), mark, socket];
 	const removable = [folder, ...madeAbove(folder, first), dirname(socket)];
 	return {
@@ -52,6 +52,15 @@ export function takeFolder(folder: string): TakenFolder {
 			for (const each of removable) ignoring(() => rmdirSync(each));
 		},
 	};
+}
+
+/** Creates a temporary folder. Returns `fallback` if that is impossible, for example in a read-only container. */
+function socketFolder(fallback: string): string {
+	try {
+		return mkdtempSync(join(tmpdir(), "disco-dev-"));
+	} catch {
+		return fallback;
+	}
 }
 
 /** Returns the parents of the folder that were created, up to the first one. */
