@@ -54,7 +54,7 @@ export async function loseData(world: Cluster, server: SimulatedServer): Promise
 	if (!mayDamage(world)) return;
 	server.isInRepair = true;
 	const former = server.peer.id;
-	server.loseData();
+	server.replaceDisk();
 	server.boot();
 	await removeForCertain(world, former);
 	server.isInRepair = false;

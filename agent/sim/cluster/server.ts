@@ -148,18 +148,13 @@ export class SimulatedServer implements Inhabitant {
 		this.#world.trace(`${this.id} disk: ${path} is damaged`);
 	}
 
-	/** Gives the server an empty disk. */
+	/** Gives the server an empty disk. Like an agent, whose ID is in its data folder, it then has another ID at its old address. */
 	replaceDisk(): void {
 		this.crash();
 		this.#disk = this.#newDisk();
 		this.hasDamage = false;
-		this.#world.trace(`${this.id} gets an empty disk`);
-	}
-
-	/** Deletes the data. The server then has another ID at its old address. */
-	loseData(): void {
-		this.replaceDisk();
 		this.peer = { id: `${this.id}.${this.life}`, address: this.peer.address };
+		this.#world.trace(`${this.id} gets an empty disk`);
 	}
 
 	/** Leaves this much space on the disk. */
