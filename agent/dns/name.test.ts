@@ -81,6 +81,7 @@ describe("parseName", () => {
 		["q.query.dc2.dc", A, '"dc2.dc" is not a datacenter'],
 		["zzzzzzzz.addr", A, '"zzzzzzzz" is not hexadecimal'],
 		["0a0102030.addr", A, "is not hexadecimal"],
+		["é.addr", A, "is not hexadecimal"],
 		["x.0a010203.addr", A, "an address must be one part"],
 		["web.connect", A, "service mesh names (.connect)"],
 		["web.ingress", A, "service mesh names (.ingress)"],

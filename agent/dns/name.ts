@@ -146,7 +146,9 @@ function parseAddress(left: readonly string[]): NameQuery {
 	const [digits = ""] = left;
 	if (left.length !== 1)
 		return { kind: "nothing", reason: "an address must be one part of 8 or 32 hexadecimal digits" };
-	const bytesCount = Math.floor(digits.length / 2);
+	// Consul counts a byte outside of ASCII as four characters, such as \195.
+	const length = Buffer.from(digits).reduce((sum, byte) => sum + (byte > 126 ? 4 : 1), 0);
+	const bytesCount = Math.floor(length / 2);
 	if (bytesCount !== 4 && bytesCount !== 16) return { kind: "empty" };
 	if (!/^(?:[0-9a-f]{2})+$/.test(digits)) return { kind: "nothing", reason: `"${digits}" is not hexadecimal` };
 	// 32 digits are IPv6 even if they spell an IPv4-mapped address, because the length decides the family.
