@@ -77,6 +77,13 @@ export function consistencyOf(request: ApiRequest): Consistency {
 	};
 }
 
+/** Reads only `wait`, for an answer from the agent's own state. Like Consul, it also fails with 400 for an invalid `index`. */
+export function waitMsOf({ query, readLimits }: ApiRequest): number {
+	const waitMs = parseWait(query.first("wait"), readLimits);
+	parseIndex(query.first("index"));
+	return waitMs;
+}
+
 /** Returns `dc` and the token. */
 export function writeOptions(request: ApiRequest): WriteOptions {
 	return { datacenter: request.query.first("dc") ?? "", token: request.token };

@@ -31,6 +31,17 @@ describe("registration", () => {
 		expect(await list(`${base}/v1/health/checks/web`)).toHaveLength(count);
 	});
 
+	it.each([
+		["none?index=-1", 400],
+		["none?wait=x", 400],
+		["none?max_stale=x", 404],
+		["web?stale&consistent", 200],
+	])("checks only index and wait when it reads a service: %s gets %i", async (path, status) => {
+		const { base } = await agent();
+		await put(`${base}/v1/agent/service/register`, { Name: "web" });
+		expect((await fetch(`${base}/v1/agent/service/${path}`)).status).toBe(status);
+	});
+
 	it("refuses the envelope with -compat, as the reference does", async () => {
 		const { base } = await agent({ compat: true });
 		const answer = await put(`${base}/v1/agent/service/register`, published);

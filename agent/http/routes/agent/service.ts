@@ -16,7 +16,7 @@ import { authorize } from "../../handler/authorize.ts";
 import { jsonBody } from "../../handler/body.ts";
 import { badRequest } from "../../handler/failures.ts";
 import { enableOf } from "../../handler/parameters.ts";
-import { readOptions } from "../../handler/read-options.ts";
+import { waitMsOf } from "../../handler/read-options.ts";
 import { empty, json, plainText, type Reply } from "../../handler/reply.ts";
 import type { ApiRequest, Context, Route } from "../../handler/route.ts";
 import { drainReason } from "../drain-reason.ts";
@@ -149,18 +149,13 @@ function unknownService(id: string): Reply {
 	);
 }
 
-const unknownShown = ({ item }: ApiRequest): Reply => plainText(404, `unknown service ID: ${item}`);
-
 /** Returns a service. With `hash`, it waits until the content has another hash, but not longer than `wait`. */
 async function show(request: ApiRequest, context: Context): Promise<Reply> {
-	// An unknown service is reported first, as in Consul, which then ignores invalid read parameters.
-	if (context.local.services().get(request.item) === undefined) return unknownShown(request);
-	const { maxWaitMs } = readOptions(request);
 	const seen = request.query.first("hash") ?? "";
-	const deadlineMs = context.clock.monotonicMs() + maxWaitMs;
+	const deadlineMs = context.clock.monotonicMs() + waitMsOf(request);
 	for (;;) {
 		const service = context.local.services().get(request.item);
-		if (service === undefined) return unknownShown(request);
+		if (service === undefined) return plainText(404, `unknown service ID: ${request.item}`);
 		const hash = contentHash(service, context.config.datacenter);
 		const leftMs = deadlineMs - context.clock.monotonicMs();
 		if (seen === "" || hash !== seen || leftMs <= 0 || request.signal().aborted) {
