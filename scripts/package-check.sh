@@ -43,8 +43,8 @@ check_global() {
 	done
 }
 check_global "the packed file" "$package"
-# npm clones the repository and builds it, which takes longer than all other checks.
-[ -z "${DISCO_LONG:-}" ] || DISCO_BUILD_TOOLS=$PWD/node_modules check_global "a git URL" "git+file://$PWD"
+# npm clones the repository, which has no dist/, and builds it. That takes longer than all other checks.
+[ -z "${DISCO_LONG:-}" ] || DISCO_BUILT=0 DISCO_BUILD_TOOLS=$PWD/node_modules check_global "a git URL" "git+file://$PWD"
 
 mkdir "$user"
 echo '{ "name": "user", "private": true, "type": "module" }' >"$user/package.json"
