@@ -289,7 +289,11 @@ const questions: Readonly<Record<string, (to: Both) => Promise<unknown>>> = {
 	key: (to) => to.kv.get("a", read),
 	"keys below": (to) => to.kv.list("a", read),
 	names: (to) => to.kv.keys("", "/", read),
-	history: (to) => to.kv.history("a", read),
+	history: async (to) => {
+		const answer = await to.kv.history("a", read);
+		// Only the state's own pruning reads `replacedAt`, so it is not sent.
+		return { ...answer, value: answer.value.map(({ replacedAt: _, ...revision }) => revision) };
+	},
 	"a page of keys": (to) => to.kv.page({ ...allKeys, limit: 1 }, read),
 	"found keys": (to) => to.kv.page({ ...allKeys, search: "a", inValues: true }, read),
 	sessions: (to) => to.session.list(read),
