@@ -2,8 +2,8 @@ import { expect, it } from "vitest";
 import { FakeDisk, fakeRandom } from "../../lib/env/testing/index.ts";
 import type { Entry } from "./core/index.ts";
 import { RaftStore } from "./raft-store.ts";
-import { encodeBatch, encodeSegmentHeader } from "./segment-format.ts";
-import { scanSegmentInParts } from "./segment-scan.ts";
+import { encodeBatch, encodeSegmentHeader, entryHeaderBytes, segmentHeaderBytes } from "./segment-format.ts";
+import { scanSegment, scanSegmentInParts } from "./segment-scan.ts";
 
 const folder = "raft";
 const open = (disk: FakeDisk) => RaftStore.open({ disk, folder, random: fakeRandom(1) });
@@ -37,6 +37,29 @@ it.each([0, 2_000])(
 		}
 	},
 );
+
+/** Returns a segment with one entry, of which only `end` is in the second sector. */
+function crossingSegment(end: readonly number[]): Uint8Array {
+	const header = encodeSegmentHeader({ firstIndex: 1, salt: 9 });
+	const value = [...new Uint8Array(512 - header.length - entryHeaderBytes).fill(7), ...end];
+	const batch = encodeBatch([{ type: "command", term: 1, index: 1, command: Uint8Array.from(value) }], 9);
+	return Uint8Array.from([...header, ...batch]);
+}
+
+const scanned = (bytes: Uint8Array) => scanSegment(bytes, { path: "log", firstIndex: 1, last: true });
+
+it.each([1, 8])("a changed bit is found in a last entry that has only %i zeros in its last sector", (zeros) => {
+	const whole = crossingSegment(Array(zeros).fill(0));
+	expect(scanned(whole).entries).toHaveLength(1);
+	for (let at = segmentHeaderBytes; at < whole.length; at += 5) {
+		const damaged = whole.with(at, whole[at] ^ (1 << (at % 8)));
+		expect(() => scanned(damaged), `byte ${at}`).toThrow("one of the last ones, is damaged");
+	}
+});
+
+it("an entry is unfinished if its only wrong bit is in a sector that was not written", () => {
+	expect(scanned(crossingSegment([1]).with(512, 0)).entries).toEqual([]);
+});
 
 it("an unfinished write is not mistaken for damage", async () => {
 	for (let seed = 1; seed <= 100; seed++) {

@@ -17,6 +17,8 @@ const distanceMax = 2 ** 32;
 /** Amount of data whose checksums are computed between two pauses. Each attempt counts as at least `attemptBytes`. */
 const bytesPerPart = 4 * 1024 * 1024;
 const attemptBytes = 1024;
+/** Size of the largest entry in which a changed bit is searched. The time grows with its square, and the risk of a wrong match with the size. */
+const searchedBytesMax = 1024;
 
 /**
  * Returns true if an entry of a later batch follows the unreadable one. It was written after the unreadable entry was synced, so the file
@@ -70,7 +72,7 @@ export function mayBeUnfinished(bytes: Uint8Array, { offset, index, salt }: Unre
 	const header = readEntryHeader(bytes, offset);
 	if (header.index !== index || header.length > entrySizeBytesMax || hasWrongLength(bytes, offset, salt)) return false;
 	const end = headerEnd + header.length;
-	return end > bytes.length || hasEmptySector(bytes, offset, end);
+	return end > bytes.length || (hasEmptySector(bytes, offset, end) && !hasWrongBit(bytes, offset, end, salt));
 }
 
 /** Returns whether a sector between two positions is zero. Only the part of the sector after `from` counts, because the write began there. */
@@ -82,6 +84,25 @@ function hasEmptySector(bytes: Uint8Array, from: number, to: number): boolean {
 
 function nextSector(offset: number): number {
 	return (Math.floor(offset / sectorBytes) + 1) * sectorBytes;
+}
+
+/**
+ * Returns whether the entry is whole except for one bit in a sector that was written. Its empty sectors are then no gaps: many commands end with zeros,
+ * which can be all that they have in their last sector.
+ */
+function hasWrongBit(bytes: Uint8Array, offset: number, end: number, salt: number): boolean {
+	if (end - offset > searchedBytesMax) return false;
+	const copy = bytes.slice(offset, end);
+	for (const [at, byte] of copy.entries()) {
+		const sectorBegin = Math.max(offset, nextSector(offset + at) - sectorBytes);
+		if (hasEmptySector(bytes, sectorBegin, sectorBegin + 1)) continue;
+		for (let bit = 0; bit < 8; bit++) {
+			copy[at] = byte ^ (1 << bit);
+			if (decodeEntry(copy, 0, salt) !== undefined) return true;
+		}
+		copy[at] = byte;
+	}
+	return false;
 }
 
 /** Returns whether the entry is whole except for one bit of its length, which makes it look as if the file ended too early. */
