@@ -34,6 +34,8 @@ export interface AskedWorld extends World {
 	readonly servers: readonly AskedServer[];
 	/** Whether reads without `?consistent` must return the newest data, too. */
 	readonly trustsLeader?: boolean;
+	/** Until this time, they need not, because a leader may trust a lease that was revoked. */
+	readonly revokedUntilMs?: number;
 }
 
 const down = new DiscoError("NO_LEADER", "the server is down");
@@ -182,7 +184,8 @@ export async function readKey(
 		);
 		const value = record === undefined ? undefined : new TextDecoder().decode(record.value);
 		const returnedMs = world.clock.monotonicMs();
-		histories.add(key, { client: name, operation: { kind: "read", value }, invokedMs, returnedMs });
+		if (consistency === "consistent" || invokedMs >= (world.revokedUntilMs ?? 0))
+			histories.add(key, { client: name, operation: { kind: "read", value }, invokedMs, returnedMs });
 		return { value, index: record?.modifyIndex ?? 0 };
 	} catch {
 		// A read without an answer adds nothing to the history.

@@ -1,4 +1,4 @@
-import type { EtcdServer } from "./server.ts";
+import { type EtcdServer, leaseMs } from "./server.ts";
 import type { EtcdWorld } from "./world.ts";
 
 const badWeather = { delayMsMin: 1, delayMsMax: 400, lossRate: 0.1, duplicateRate: 0 };
@@ -19,7 +19,7 @@ const deeds: readonly (readonly [weight: number, deed: (world: EtcdWorld) => Pro
 	[2, (world) => fill(world)],
 	[2, (world) => world.etcd.compact()],
 	[2, (world) => world.etcd.endWatches()],
-	[2, (world) => world.etcd.endLeases()],
+	[2, (world) => revokeLeases(world)],
 	[3, (world) => slowEtcd(world)],
 	[2, (world) => loseEvents(world)],
 	[3, (world) => transfer(world)],
@@ -93,6 +93,13 @@ async function restartEtcd(world: EtcdWorld): Promise<void> {
 function startEtcd(world: EtcdWorld): void {
 	world.startEtcd?.();
 	world.startEtcd = undefined;
+}
+
+/** Revokes the leader's lease, as an operator can. A leader that does not hear of it answers reads until the lease would have ended. */
+function revokeLeases(world: EtcdWorld): void {
+	world.trace("all leases are revoked");
+	world.etcd.endLeases();
+	world.revokedUntilMs = world.clock.monotonicMs() + leaseMs;
 }
 
 async function deafen(world: EtcdWorld, servers: readonly EtcdServer[]): Promise<void> {

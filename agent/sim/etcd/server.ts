@@ -11,6 +11,7 @@ import { openEndpoints } from "../cluster/guests.ts";
 import { Machine } from "../machine.ts";
 import type { EtcdWorld } from "./world.ts";
 
+export const leaseMs = 2_000;
 /** Time after which a server that refused to start is started again. */
 const restartMs = 1_000;
 /** Delay of a message that was lost once. */
@@ -104,7 +105,7 @@ export class EtcdServer implements AskedServer {
 			client: world.sabotage(world.etcd.client(() => this.#journey(), clock)),
 			prefix: "disco/dc1/",
 			datacenter: "dc1",
-			leaseMs: 2_000,
+			leaseMs,
 			snapshotAfterEntries: 60,
 			trailingEntries: 20,
 			machine: this.#watched(stateMachine(store)),

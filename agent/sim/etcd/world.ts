@@ -10,6 +10,7 @@ export class EtcdWorld extends World implements AskedWorld {
 	readonly servers: readonly EtcdServer[];
 	readonly sabotage: (client: EtcdClient) => EtcdClient;
 	readonly trustsLeader = true;
+	revokedUntilMs = 0;
 	/** Starts etcd again. Undefined while it runs. */
 	startEtcd: (() => void) | undefined;
 	/** Whether etcd has lost a part of the log. */
