@@ -1,3 +1,4 @@
+import { setImmediate } from "node:timers/promises";
 import { createGrpcServer } from "../../../agent/rpc/grpc/grpc-server.ts";
 import { encodeSubscribeRequest } from "../../../agent/rpc/grpc/messages.ts";
 import type { Connection } from "../../../lib/env/index.ts";
@@ -26,6 +27,8 @@ export const target: Target = {
 		});
 		await server.serve(received(input));
 		server.close();
+		// The server's timers keep it in memory until they have fired, and nothing above lets the event loop run them.
+		await setImmediate();
 	},
 };
 
