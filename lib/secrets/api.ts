@@ -106,11 +106,5 @@ function reasonOf(answer: VaultAnswer | undefined, status: number, text: string)
 	const words = [answer.errors, answer.warnings].flat().filter((each) => typeof each === "string");
 	// Several errors come as a list with a heading.
 	const reason = words.join("; ").replace(/^\d+ errors? occurred:\s+\* /, "");
-	return (
-		reason
-			.trim()
-			.replace(/\s+\* /g, "; ")
-			.replace(/\s+/g, " ")
-			.slice(0, 1000) || "no reason given"
-	);
+	return reason.trim().replace(/\s+/g, " ").replaceAll(" * ", "; ").slice(0, 1000) || "no reason given";
 }

@@ -63,7 +63,7 @@ function optionsOf(name: string, settings: Settings, matches: readonly RuleMatch
 	}
 	// An empty value removes a header, which no option can do.
 	if (hasOnly(settings, /^headers\.customresponseheaders\.[a-z0-9-]+$/) && ![...settings.values()].includes("")) {
-		const keyOf = (label: string) => `header_${label.replace(/.*\./, "").replaceAll("-", "_")}`;
+		const keyOf = (label: string) => `header_${label.slice(label.lastIndexOf(".") + 1).replaceAll("-", "_")}`;
 		return Object.fromEntries([...settings].map(([label, text]) => [keyOf(label), text]));
 	}
 	return undefined;

@@ -46,7 +46,7 @@ function spend({ refillMs }: Bucket, fullAtMs: number | undefined, nowMs: number
 
 /** Guesses the registered domain without the Public Suffix List: two labels, or three for names like `example.co.uk`. */
 export function registeredDomain(host: string): string {
-	return /[^.]+\.(?:(?:com?|org?|net?|ac|edu|gov?|ltd|me)\.[a-z]{2}|[^.]+)$/.exec(host)?.[0] ?? host;
+	return /(?<![^.])[^.]+\.(?:(?:com?|org?|net?|ac|edu|gov?|ltd|me)\.[a-z]{2}|[^.]+)$/.exec(host)?.[0] ?? host;
 }
 
 function domainFullAtMs({ host, limits }: OrderState): number | undefined {
