@@ -6,6 +6,9 @@ import { type OwnMember, type SerfAgent, startOwn, startSerf } from "./pool.ts";
 
 const network = newNetwork();
 
+/** Gossip can miss a member. It then gets the events with the next exchange of the whole state, the first of which can take 60 s. */
+const exchangeMs = 120_000;
+
 const text = (payload: Uint8Array) => new TextDecoder().decode(payload);
 const bytes = (content: string) => new TextEncoder().encode(content);
 const count = (where: string, what: RegExp) => [...where.matchAll(what)].length;
@@ -55,10 +58,14 @@ describe("a pool of real serf agents", () => {
 		const names = Array.from({ length: 100 }, (_, at) => `burst-${at}`);
 		const fire = (name: string) => first.command("event", "-coalesce=false", name, "payload");
 		for (let at = 0; at < names.length; at += 10) await Promise.all(names.slice(at, at + 10).map(fire));
-		await eventually("100 events here", () => new Set(own.heard().filter((name) => names.includes(name))).size === 100);
+		await eventually(
+			"100 events here",
+			() => new Set(own.heard().filter((name) => names.includes(name))).size === 100,
+			exchangeMs,
+		);
 		expect(own.heard().filter((name) => names.includes(name))).toHaveLength(100);
 		for (let at = 0; at < 100; at++) own.serf.fire(`ours-${at}`, bytes("x"));
-		await eventually("100 events there", () => count(second.monitor(), /Name: "ours-\d+"/g) >= 100);
+		await eventually("100 events there", () => count(second.monitor(), /Name: "ours-\d+"/g) >= 100, exchangeMs);
 		expect(count(second.monitor(), /Name: "ours-\d+"/g)).toBe(100);
 	});
 
