@@ -20,6 +20,8 @@ export async function startPair(
 	{ ours = program, managementToken = "" }: { readonly ours?: string; readonly managementToken?: string } = {},
 ): Promise<Pair> {
 	const common = ["agent", "-dev", "-node=n1", "-enable-script-checks", "-log-level=warn"];
+	// Without this, Consul delays a TTL check's new output, and disco does not.
+	common.push("-hcl", 'check_update_interval = "0s"');
 	const hosts = [`${network}.1`, `${network}.2`] as const;
 	const ports = [await freePort(hosts[0]), await freePort(hosts[1])] as const;
 	const at = (side: 0 | 1) => [

@@ -8,6 +8,9 @@ const expected: readonly ((difference: Difference, step: Step) => boolean)[] = [
 	({ where }, { path }) => where === "X-Consul-Index" && /\/v1\/(?:catalog|health)\//.test(path),
 	// We remember each deleted key, but the reference remembers one prefix for a whole tree.
 	({ where }, { path }) => where === "X-Consul-Index" && /^\/v1\/kv\/.*\?.*(?:recurse|keys)/.test(path),
+	// The reference also fills its cache with blocking queries for a service's health that did not ask for it.
+	({ where, reference }, { path }) =>
+		where === "X-Cache" && reference === "HIT" && path.startsWith("/v1/health/service/"),
 	// Other messages also advance the clock of events.
 	({ where }, { path }) => where.endsWith(".LTime") && path.startsWith("/v1/event/"),
 	// We do not support the mesh, the internal endpoints, and the stream of metrics.
