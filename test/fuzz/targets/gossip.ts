@@ -35,12 +35,17 @@ export const target: Target = {
 		const reader = new StreamReader(framing);
 		const half = input.length >> 1;
 		const inParts = reader.push(input.subarray(0, half)) ?? reader.push(input.subarray(half));
-		const text = JSON.stringify(whole);
-		if (JSON.stringify(inParts) !== text) throw new Error("a stream in two parts has another message");
-		if (JSON.stringify(new StreamReader(framing).push(encodeStream(whole, framing))) !== text)
+		if (JSON.stringify(inParts) !== JSON.stringify(whole)) throw new Error("a stream in two parts has another message");
+		const sent = new StreamReader(framing).push(encodeStream(whole, framing));
+		if (JSON.stringify(sent, emptySourceAsNull) !== JSON.stringify(whole, emptySourceAsNull))
 			throw new Error("the message of a stream changes when it is sent again");
 	},
 };
+
+/** An empty `SourceAddr` is not sent, as in memberlist, and a missing one is read as null. */
+function emptySourceAsNull(key: string, value: unknown): unknown {
+	return key === "SourceAddr" && value instanceof Uint8Array && value.length === 0 ? null : value;
+}
 
 function same(a: readonly Uint8Array[], b: readonly Uint8Array[]): boolean {
 	return a.length === b.length && a.every((message, at) => Buffer.compare(message, b[at] ?? new Uint8Array()) === 0);
