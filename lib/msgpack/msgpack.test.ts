@@ -216,6 +216,15 @@ describe("integers", () => {
 	});
 });
 
+it.each(["\ufeff", "\ufeffapp/", "\ufeff\ufeffapp/", `\ufeff${"long/".repeat(20)}`])(
+	"a text keeps its leading byte-order mark, because it would name another key without it: %j",
+	(text) => {
+		const writer = new Writer(16);
+		writer.string(text);
+		expect(new Reader(writer.finish()).string()).toBe(text);
+	},
+);
+
 it("times come back", () => {
 	fc.assert(
 		fc.property(fc.bigInt({ min: -(10n ** 19n), max: 10n ** 19n }), (value) => {

@@ -1,7 +1,7 @@
 import { DiscoError } from "../errors.ts";
 import type { Steps } from "../steps.ts";
 
-const decoder = new TextDecoder();
+const decoder = new TextDecoder("utf-8", { ignoreBOM: true });
 
 /** Maximum nesting of arrays and maps; deeper values are malformed. */
 export const nestingMax = 32;
