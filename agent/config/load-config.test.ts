@@ -22,10 +22,12 @@ function load(args: readonly string[], env: Record<string, string> = {}): Runtim
 
 describe("agent configuration", () => {
 	it("has the reference's defaults", () => {
-		expect(load(["-server", "-bootstrap", "-data-dir", "/var/lib/disco"])).toMatchObject({
+		// A data folder of this machine could contain an identity, which changes the defaults.
+		const dataFolder = join(folder, "data");
+		expect(load(["-server", "-bootstrap", "-data-dir", dataFolder])).toMatchObject({
 			dev: false,
 			server: true,
-			dataFolder: "/var/lib/disco",
+			dataFolder,
 			nodeName: "machine",
 			datacenter: "dc1",
 			bindAddress: "0.0.0.0",

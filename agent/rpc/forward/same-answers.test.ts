@@ -238,6 +238,11 @@ function bareResult(result: TxnResult) {
 	return result.kind === "service" ? { ...result, record: { ...result.record, node: "" } } : result;
 }
 
+/** Removes the times of creation, because Consul's message has no such field. Only the list of locks sends them. */
+function bareSessions(answer: Awaited<ReturnType<Both["session"]["list"]>>) {
+	return { ...answer, value: answer.value.map(({ createdMs: _, ...session }) => session) };
+}
+
 const operations: readonly TxnOperation[] = [
 	{ kind: "kv", verb: "get", key: "a", value: bytes(""), flags: 0n, index: 0, session: "" },
 	{ kind: "kv", verb: "get-tree", key: "", value: bytes(""), flags: 0n, index: 0, session: "" },
@@ -296,8 +301,8 @@ const questions: Readonly<Record<string, (to: Both) => Promise<unknown>>> = {
 	},
 	"a page of keys": (to) => to.kv.page({ ...allKeys, limit: 1 }, read),
 	"found keys": (to) => to.kv.page({ ...allKeys, search: "a", inValues: true }, read),
-	sessions: (to) => to.session.list(read),
-	"a node's sessions": (to) => to.session.node("n1", read),
+	sessions: async (to) => bareSessions(await to.session.list(read)),
+	"a node's sessions": async (to) => bareSessions(await to.session.node("n1", read)),
 	"unknown session": (to) => to.session.get("nope", read),
 	"renewed unknown": (to) => to.session.renew("nope", write),
 	queries: (to) => to.query.list(read),
