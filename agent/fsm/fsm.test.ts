@@ -90,7 +90,8 @@ const aclChange: fc.Arbitrary<AclChange> = fc.oneof(
 		return { kind: "role-set" as const, role: { ...role, ...grants, description: "" } };
 	}),
 	fc.record({ kind: fc.constant("token-set" as const), token, expectedIndex: fc.constant(0) }),
-	fc.record({ kind: fc.constant("bootstrap" as const), token, resetIndex: fc.constant(0) }),
+	// The agent gives a bootstrap token a random accessor ID, which no other token has.
+	token.map((given) => ({ kind: "bootstrap" as const, token: { ...given, accessorId: "new" }, resetIndex: 0 })),
 	fc.record({ kind: fc.constantFrom("policy-delete" as const, "role-delete" as const), id: few }),
 	fc.record({ kind: fc.constant("token-delete" as const), accessorId: few }),
 );
