@@ -373,6 +373,22 @@ describe("a client's endpoints", () => {
 		);
 	});
 
+	it("list the locks with their times as the server's do", async () => {
+		const { endpoints, client, during, clock } = await startPair();
+		await during(endpoints.catalog.register(registration("n1"), write));
+		await clock.advanceAsync(5_000);
+		const wanted = { name: "s", node: "n1", ttl: "30s", behavior: "delete", lockDelayMs: 1_500 };
+		const session = await during(
+			client.session.create({ ...wanted, nodeChecks: [], serviceChecks: [], oldChecks: [] }, write),
+		);
+		await during(client.kv.write({ operation: "lock", key: "ü/x", value: bytes(""), flags: 0n, session }, write));
+		const { value: here } = await during(endpoints.session.locks(read));
+		expect(here).toMatchObject([{ ...wanted, id: session, keys: ["ü/x"] }]);
+		expect(here[0].createdMs).toBeGreaterThan(0);
+		expect(here[0].expiresMs).toBeGreaterThan(here[0].createdMs);
+		expect((await during(client.session.locks(read))).value).toEqual(here);
+	});
+
 	it("change the state as the server's do", async () => {
 		await fc.assert(
 			fc.asyncProperty(fc.array(change, { maxLength: 10 }), async (changes) => {
