@@ -151,9 +151,12 @@ export class Model {
 		for (const name of names) if (!this.services.some((row) => row.service === name)) this.extinction = index;
 		if (JSON.stringify(keys) !== JSON.stringify(this.keys)) this.kvIndex = index;
 		for (const key of new Set([...keys, ...this.keys].map((row) => row.key))) {
-			const before = keys.find((row) => row.key === key)?.value;
+			const before = keys.find((row) => row.key === key);
 			const value = this.keys.find((row) => row.key === key)?.value;
-			if (before === value) continue;
+			if (before?.value === value) continue;
+			// A key that is older than its rule begins its history with the state before this change.
+			if (before !== undefined && !this.revisions.some((row) => row.key === key))
+				this.revisions.push({ key, index: before.modifyIndex, value: before.value });
 			this.revisions = this.revisions.filter((row) => row.key !== key || row.index !== index);
 			this.revisions.push({ key, index, value });
 		}
