@@ -35,7 +35,7 @@ export interface AnnouncedTool {
 	readonly name: string;
 	readonly version: () => Promise<string>;
 	/** Returns the current state. It is sent to the agent, so it must not contain secrets. */
-	readonly state: () => Pick<Announcement, "Ready" | "Summary" | "Files" | "Changes" | "Routes">;
+	readonly state: () => Pick<Announcement, "Ready" | "Summary" | "Files" | "Problems" | "Changes" | "Routes">;
 }
 
 /** Options of a client. All have defaults. */

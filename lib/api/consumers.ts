@@ -52,6 +52,31 @@ export interface ToolFile {
 	readonly Diff: string;
 }
 
+export const toolProblemCodes = [
+	/** Another program has one of the balancer's ports. */
+	"port-in-use",
+	/** HAProxy or nginx does not run, or does not answer. */
+	"balancer-down",
+	/** HAProxy or nginx has refused the newest configuration, and continues with the former one. */
+	"reload-failed",
+	"partial-invalid",
+	/** The balancer cannot read services or keys, so its routes may be out of date. */
+	"routes-stale",
+	/** The registrator cannot reach Docker, so its services may be out of date. */
+	"docker-unreachable",
+	/** The registry refuses a service of the registrator. */
+	"registration-refused",
+] as const;
+
+/** Something that keeps a tool as a whole from doing its job. */
+export interface ToolProblem {
+	readonly Code: (typeof toolProblemCodes)[number];
+	/** What failed and why. It contains no secrets. */
+	readonly Text: string;
+	/** What to do. */
+	readonly Advice?: string;
+}
+
 /** The body of `PUT /v1/disco/announce`, with which a tool reports its state. */
 export interface Announcement {
 	readonly Name: string;
@@ -64,6 +89,8 @@ export interface Announcement {
 	/** One line about its work, such as "12 containers, 14 services". */
 	readonly Summary: string;
 	readonly Files: readonly ToolFile[];
+	/** Tools up to 0.3.0 send none, even if they are not ready. */
+	readonly Problems?: readonly ToolProblem[];
 	/** The last changes of services that the tool handled. They are shown in `/v1/disco/traces`. */
 	readonly Changes?: readonly ToolChange[];
 	/** The routes of a balancer, failing ones first. If they exceed the size of an announcement, the last ones are left out. */

@@ -43,7 +43,15 @@ export type {
 	ServiceWeights,
 } from "./catalog.ts";
 export { type ClusterStage, clusterStages, includesStage } from "./cluster-stage.ts";
-export type { Announcement, Consumer, Tool, ToolFile, Use } from "./consumers.ts";
+export {
+	type Announcement,
+	type Consumer,
+	type Tool,
+	type ToolFile,
+	type ToolProblem,
+	toolProblemCodes,
+	type Use,
+} from "./consumers.ts";
 export { type Coordinate, type NodeCoordinate, roundTripSeconds } from "./coordinate.ts";
 export type { DnsAnswer, DnsAnswerRecord, DnsQuestionType } from "./dns.ts";
 export type { UserEvent } from "./event.ts";
@@ -82,7 +90,13 @@ export type {
 	CatalogDeregistration,
 	CatalogRegistration,
 } from "./registration.ts";
-export type { RouteInstanceReport, RouteReport, RouteTraffic } from "./routes.ts";
+export {
+	type RouteCause,
+	type RouteInstanceReport,
+	type RouteReport,
+	type RouteTraffic,
+	routeCauses,
+} from "./routes.ts";
 export type { SearchResults } from "./search.ts";
 export { conditionTags, freeBytesMin, type ServerFault, stateWarningPercent } from "./server-condition.ts";
 export type {

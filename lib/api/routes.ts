@@ -10,6 +10,10 @@ export interface RouteReport {
 	readonly Total: number;
 	/** The first problem is the most important one. */
 	readonly Problems: readonly string[];
+	/** The kind of the first problem. Absent if there is no problem, and in the reports of balancers up to 0.3.0. */
+	readonly Cause?: RouteCause;
+	/** What works differently than its labels ask for, but protects nothing. Warnings do not change `State`. */
+	readonly Warnings?: readonly string[];
 	/** The options in words, such as "limit 100/10s". They contain no secrets. */
 	readonly Options: readonly string[];
 	/** Only routes with HTTPS have this. `Source` and `NotAfter` are empty while the certificate is missing. */
@@ -17,6 +21,25 @@ export interface RouteReport {
 	readonly Traffic: RouteTraffic;
 	readonly Instances: readonly RouteInstanceReport[];
 }
+
+export const routeCauses = [
+	/** A label, a partial or a list of users is wrong or missing. */
+	"invalid",
+	/** Another service has the address. */
+	"taken",
+	/** The route has no instance any more, or all of them are draining. */
+	"no-instance",
+	"check-failing",
+	/** The balancer cannot connect to an instance. */
+	"unreachable",
+	"certificate",
+	/** The service of `ROUTE_FORWARD_AUTH` has no instance. */
+	"login-service",
+	/** HAProxy does not run, or has not loaded the route's rules. */
+	"not-loaded",
+] as const;
+
+export type RouteCause = (typeof routeCauses)[number];
 
 export interface RouteInstanceReport {
 	readonly ID: string;
