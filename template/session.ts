@@ -19,6 +19,7 @@ import { type LoadedUnits, loadUnits } from "./load-units.ts";
 import { createSupervisor, type Supervisor } from "./process/supervisor.ts";
 import { vaultVariables } from "./process-secrets.ts";
 import { createLeftovers } from "./publish/leftovers.ts";
+import type { SourceWatch } from "./render/hot-reload.ts";
 import { keySnapshot } from "./render/key-snapshot.ts";
 import type { RenderingWorld } from "./render/recorder.ts";
 import { announcedState } from "./report/announcement.ts";
@@ -104,6 +105,8 @@ interface Parts extends Surroundings, LoadedUnits {
 	readonly watches: Watches;
 	readonly sharing: Sharing | undefined;
 	readonly runner: Runner;
+	/** Set while the sources of templates are watched. */
+	hotReload?: SourceWatch;
 }
 
 /**
@@ -137,7 +140,7 @@ export async function prepareSession(config: RuntimeConfig, log: Logger, options
 		return Object.fromEntries(childEnvironment({ variables, added: Object.entries(agent), filter, globs: "shell" }));
 	};
 	const haproxy = haproxyOf({ config, log, client, checked, times }, variablesFor);
-	const balancer = await balancerOf(config, checked(client), log);
+	const balancer = await balancerOf(config, checked(client), log, variablesFor, () => parts?.hotReload?.reloadAll());
 	const surroundings: Surroundings = { config, log, client, secrets, checked, haproxy, balancer, times };
 	const world: RenderingWorld = {
 		environment: { ...process.env, ...agent },
@@ -146,11 +149,12 @@ export async function prepareSession(config: RuntimeConfig, log: Logger, options
 		compat: config.compat,
 		haproxyServers: haproxy?.dependency,
 		routes: balancer?.dependency,
+		isolatesPartials: balancer !== undefined && !isPassive(config),
 	};
 	const loaded = await loadUnits(config, world, { strict: options.strict, reloads: reloadsTemplates(config) });
 	const unitWorld = unitWorldOf(surroundings, variablesFor, options.print);
 	const templates = loaded.units.map((unit) => {
-		const template = runnerTemplate(unit, unitWorld);
+		const template = runnerTemplate(balancer?.mending(unit) ?? unit, unitWorld);
 		return times?.measured(template, destinationOf(unit)) ?? template;
 	});
 	const program = createSupervisor(config.exec, { variablesFor, log, explainsEnd: !config.once && !config.compat });
@@ -196,17 +200,29 @@ function haproxyOf(
 	});
 }
 
-async function balancerOf(config: RuntimeConfig, client: Client, log: Logger): Promise<Balancer | undefined> {
+/** Returns whether a balancer only reads routes, and runs no program. */
+function isPassive({ dry, parseOnly, exec }: RuntimeConfig): boolean {
+	return dry || parseOnly || exec === undefined;
+}
+
+async function balancerOf(
+	config: RuntimeConfig,
+	client: Client,
+	log: Logger,
+	variablesFor: VariablesFor,
+	onPartials: () => void,
+): Promise<Balancer | undefined> {
 	if (config.routes === undefined) return undefined;
 	const { Balancer } = await import("./routes/index.ts");
-	const passive = config.dry || config.parseOnly || config.exec === undefined;
 	return new Balancer(config.routes, {
 		client,
 		clock: nodeClock,
 		random: nodeRandom,
 		log,
 		waitMs: config.blockQueryWaitMs,
-		passive,
+		passive: isPassive(config),
+		environment: variablesFor(config.exec?.environment ?? everyVariable),
+		onPartials,
 	});
 }
 
@@ -428,16 +444,15 @@ async function run(parts: Parts): Promise<number> {
 	sharing?.start();
 	if (!config.parseOnly) haproxy?.start();
 	const expiry = config.timeoutMs === undefined ? undefined : nodeClock.after(config.timeoutMs, () => runner.expire());
-	let hotReload: { close(): Promise<void> } | undefined;
 	try {
 		if (!config.parseOnly) await parts.balancer?.start();
 		if (reloadsTemplates(config)) {
 			const { watchSources } = await import("./render/hot-reload.ts");
 			const load = (template: TemplateConfig) => loadTemplate(template, parts.world);
-			hotReload = watchSources(parts.replaceable, load, () => runner.reloaded(), log);
+			parts.hotReload = watchSources(parts.replaceable, load, () => runner.reloaded(), log);
 		}
 		const rendered = runner.run().then((end) => codeOf(end, parts));
-		const code = await Promise.race([rendered, program.ended]);
+		const code = await Promise.race([rendered, program.ended, ...(parts.balancer ? [parts.balancer.crashed] : [])]);
 		runner.stop();
 		await rendered.catch(() => undefined);
 		return code;
@@ -450,7 +465,7 @@ async function run(parts: Parts): Promise<number> {
 		await Promise.all([
 			program.stop(),
 			sharing?.close(),
-			hotReload?.close(),
+			parts.hotReload?.close(),
 			haproxy?.close(),
 			parts.balancer?.close(),
 		]);

@@ -40,6 +40,8 @@ export interface ConfigLayer {
 
 export interface RoutesLayer {
 	readonly kind?: string;
+	readonly program?: string;
+	readonly waitsForPorts?: boolean;
 	readonly file?: string;
 	readonly dataFolder?: string;
 	readonly bind?: readonly string[];

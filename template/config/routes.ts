@@ -16,6 +16,8 @@ const tcpPortsMax = 1_000;
 
 export const routesBlock = block<RoutesLayer>({
 	kind: to("kind", text),
+	program: to("program", text),
+	wait_for_ports: to("waitsForPorts", bool),
 	config: to("file", text),
 	data_dir: to("dataFolder", text),
 	bind: to("bind", texts),
@@ -52,6 +54,8 @@ export function routesConfig(layer: RoutesLayer): RoutesConfig {
 	}
 	return {
 		kind,
+		program: layer.program ?? kind,
+		waitsForPorts: layer.waitsForPorts ?? false,
 		file,
 		dataFolder,
 		bind: (layer.bind ?? ["0.0.0.0"]).map((address) => {

@@ -205,6 +205,10 @@ export interface HaproxyBackendConfig {
 /** A balancer that puts services on the addresses in their labels (docs/routes.md). */
 export interface RoutesConfig extends Pick<CertificateSettings, "dataFolder" | "keyFile" | "acme"> {
 	readonly kind: "haproxy" | "nginx";
+	/** The program that checks a file with partials. */
+	readonly program: string;
+	/** While another program has one of the ports, report that instead of starting the balancer. */
+	readonly waitsForPorts: boolean;
 	/** The balancer's file, which one of the templates must write. */
 	readonly file: string;
 	readonly bind: readonly string[];

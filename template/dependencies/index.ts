@@ -17,6 +17,7 @@ export type {
 export {
 	type BalancerRecord,
 	type CertificateRecord,
+	failedPartialWord,
 	type HostRecord,
 	type RouteRecord,
 	type RoutesRecord,

@@ -3,6 +3,9 @@
 /** Name of the dependency that has all of them. */
 export const routesId = "routes";
 
+/** Begins the line that `tryTemplate` returns for a partial that fails. No balancer accepts it. */
+export const failedPartialWord = "failed-partial";
+
 export interface RoutesRecord {
 	readonly routes: readonly RouteRecord[];
 	/** All numbered backends in their order, also the spare ones. */
@@ -35,11 +38,14 @@ export interface RouteRecord {
 	readonly Protocol: string;
 	readonly Sticky: boolean;
 	readonly Allow: readonly string[];
+	/** Whether only the balancer's `PrivateNetworks` may use it, because it has a private name and no `Allow`. */
+	readonly Private: boolean;
 	readonly Auth: string;
 	/** The names and hashes in the list `Auth`. */
 	readonly Users: readonly NamedValue[];
 	readonly AuthBackend: string;
 	readonly AuthPath: string;
+	readonly AuthHeaders: readonly string[];
 	readonly LimitRequests: number;
 	readonly LimitSeconds: number;
 	readonly Headers: readonly NamedValue[];
@@ -86,8 +92,15 @@ export interface BalancerRecord {
 	readonly TrustedProxies: readonly string[];
 	readonly User: string;
 	readonly AccessLog: boolean;
+	/** Whether the standard output is a socket, as under systemd. nginx cannot open that as /dev/stdout. */
+	readonly OutputIsSocket: boolean;
 	/** The names of the files in the folder of partials. */
 	readonly Partials: readonly string[];
+	/** Changes with every file in that folder. */
+	readonly PartialsChecksum: string;
+	/** The last labels of private names, and the clients that may use these. */
+	readonly PrivateDomains: readonly string[];
+	readonly PrivateNetworks: readonly string[];
 	readonly ErrorPage: string;
 	readonly Folder: string;
 	readonly Jail: string;

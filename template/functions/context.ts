@@ -25,6 +25,8 @@ export interface FunctionContext {
 	readonly scratch: () => Map<string, GoValue>;
 	/** Executes a template that the text defines. */
 	readonly execute: (name: string, data: GoValue) => string;
+	/** Runs a part whose errors and missing data must not stop the pass. Absent unless a balancer replaces such parts. */
+	readonly isolated?: ((run: () => string) => { readonly text: string } | { readonly reason: string }) | undefined;
 	/** The folder below which `file` can read; undefined: everywhere. */
 	readonly sandboxPath: string | undefined;
 	/** Logs a warning, but the same text only once. */

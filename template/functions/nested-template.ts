@@ -1,14 +1,23 @@
+import { failedPartialWord } from "../dependencies/index.ts";
 import { type GoValue, goFunc } from "../gotmpl/index.ts";
 import type { FunctionContext, FunctionFamily } from "./context.ts";
 
-/** Returns `executeTemplate`. */
+const signature = "func(string, ...any) (string, error)";
+
+/** Returns `executeTemplate`, and `tryTemplate`, which in a running balancer returns a line with the reason instead of failing. */
 export function nestedTemplateFunctions(context: FunctionContext): FunctionFamily {
+	const execute = (caller: string, name: string, data: readonly GoValue[]) => {
+		if (data.length > 1) {
+			throw new Error(`${caller}: wrong number of arguments, expected 1 or 2, but got ${data.length + 1}`);
+		}
+		return context.execute(name, data[0]);
+	};
 	return {
-		executeTemplate: goFunc("func(string, ...any) (string, error)", (name: string, ...data: GoValue[]) => {
-			if (data.length > 1) {
-				throw new Error(`executeTemplate: wrong number of arguments, expected 1 or 2, but got ${data.length + 1}`);
-			}
-			return context.execute(name, data[0]);
+		executeTemplate: goFunc(signature, (name: string, ...data: GoValue[]) => execute("executeTemplate", name, data)),
+		tryTemplate: goFunc(signature, (name: string, ...data: GoValue[]) => {
+			const run = () => execute("tryTemplate", name, data);
+			const result = context.isolated?.(run) ?? { text: run() };
+			return "text" in result ? result.text : `${failedPartialWord} ${result.reason.replaceAll(/\s+/g, " ")}`;
 		}),
 	};
 }

@@ -7,7 +7,7 @@ export { createHaproxy, type Haproxy, serversId } from "./haproxy.ts";
 export { instancesOf } from "./instances.ts";
 export { mapText, RuntimeMap } from "./map.ts";
 export { ask } from "./runtime-socket.ts";
-export { otherServers, sectionText } from "./section.ts";
+export { otherServers, sectionText, structureOf } from "./section.ts";
 export { endpointText, type Server, takesRequests } from "./server.ts";
 export { parseServerOptions } from "./server-options.ts";
 export { type HaproxyStatus, haproxyText, isApplied } from "./status.ts";

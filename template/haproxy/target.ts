@@ -40,7 +40,7 @@ export interface TargetSettings {
 	/** Called when a server could not be added, with HAProxy's answer. */
 	readonly onAddRefused?: (backend: string, answer: string) => void;
 	/** Called when HAProxy cannot be reached or does not have the wanted state; `status` says why. */
-	readonly onFailed?: () => void;
+	readonly onFailed?: (error: unknown) => void;
 	/** Called in each pass before the goals are read, and after the backends have them. They may send further commands. */
 	readonly beforeServers?: () => Promise<void>;
 	readonly afterServers?: () => Promise<void>;
@@ -230,7 +230,7 @@ class PolledTarget implements Target {
 		if (this.#error !== message) log[isNotStarted ? "info" : "warn"](`haproxy at ${socket}: ${message}`);
 		this.#error = message;
 		this.#pollAtMs = Number.NEGATIVE_INFINITY;
-		onFailed?.();
+		onFailed?.(thrown);
 	}
 
 	#handoverEnded(): void {

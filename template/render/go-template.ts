@@ -16,8 +16,11 @@ export async function loadGoTemplate(
 	config: TemplateConfig,
 	world: RenderingWorld,
 ): Promise<Renderer> {
-	const partials = readPartials(config);
-	const texts = [text, ...partials.map((partial) => partial.text)];
+	/** The partials that cannot be used, with the reason. */
+	const broken = new Map<string, string>();
+	const isolates = world.isolatesPartials === true;
+	const partials = readPartials(config, isolates ? (file, reason) => broken.set(file, reason) : undefined);
+	const texts = [text, ...partials.map((partial) => partial.text), ...broken.values()];
 	await preloadFunctions(texts.join("\n"));
 	let budget: Budget = newBudget();
 	const recorder = createRecorder(world, {
@@ -25,6 +28,7 @@ export async function loadGoTemplate(
 		template: { text: texts.join("\n"), destination: config.destination },
 		sandboxPath: config.sandboxPath,
 		executeNamed(template, data) {
+			if (broken.has(template)) throw new Error(broken.get(template));
 			if (!parsed.templates.includes(template)) {
 				throw new Error(`template: no template ${JSON.stringify(template)} associated with template ""`);
 			}
@@ -35,11 +39,18 @@ export async function loadGoTemplate(
 	const missingKey = config.errorOnMissingKey ? ("error" as const) : ("zero" as const);
 
 	const { leftDelimiter, rightDelimiter } = config;
-	const parsed = located(`${name}: parse`, "TEMPLATE_PARSE", () =>
-		parse({ name: "", text, functions, shared: partials, leftDelimiter, rightDelimiter }),
-	);
-	const onCall = (offset: number, shared: Source | undefined) =>
-		recorder.called(shared === undefined ? offset : { offset, source: shared as Partial });
+	const syntax = { functions, leftDelimiter, rightDelimiter };
+	for (const partial of isolates ? partials : []) {
+		try {
+			parse({ ...syntax, name: partial.name, text: partial.text });
+		} catch (error) {
+			broken.set(partial.name, errorMessage(error));
+		}
+	}
+	const shared = partials.filter((partial) => !broken.has(partial.name));
+	const parsed = located(`${name}: parse`, "TEMPLATE_PARSE", () => parse({ ...syntax, name: "", text, shared }));
+	const onCall = (offset: number, source: Source | undefined) =>
+		recorder.called(source === undefined ? offset : { offset, source: source as Partial });
 	const options = {
 		functions,
 		missingKey,

@@ -10,6 +10,12 @@ import type { Replaceable } from "./replaceable.ts";
 /** A file that has not changed for this time is assumed to be complete. */
 const calmMs = 150;
 
+export interface SourceWatch {
+	/** Reads all sources again, for changes that cause no event, such as a replaced link to their folder. */
+	reloadAll(): void;
+	close(): Promise<void>;
+}
+
 /**
  * Reloads a template after its source or one of its partials was written (for Handlebars, any file in the same folder). If the
  * new text is empty or has a syntax error, this is logged and the old template stays active. It also stays active if its file was
@@ -20,7 +26,7 @@ export function watchSources(
 	load: (template: TemplateConfig) => Promise<Template>,
 	reloaded: () => void,
 	log: Logger,
-): { close(): Promise<void> } {
+): SourceWatch {
 	const paths = templates.flatMap(({ config }) => {
 		const source = resolve(config.source ?? "");
 		const folders = config.partials.map((glob) => dirname(resolve(glob)));
@@ -66,5 +72,10 @@ export function watchSources(
 	watcher.on("error", (error) =>
 		log.warn(`failed to watch template files: ${errorMessage(error)}; changes need SIGHUP`),
 	);
-	return { close: () => watcher.close() };
+	return {
+		reloadAll() {
+			for (const one of templates) void reload(one);
+		},
+		close: () => watcher.close(),
+	};
 }

@@ -20,14 +20,18 @@ const filesMax = 1_000;
 
 /**
  * Returns the files of a template's `partials` that are in its language, sorted by path. Error: `TEMPLATE_SOURCE`, if a file
- * cannot be read, a path without a glob does not exist, or two files have the same name.
+ * cannot be read, a path without a glob does not exist, or two files have the same name. With `onUnreadable`, a file that cannot
+ * be read is left out instead.
  */
-export function readPartials({ partials, engine }: Pick<TemplateConfig, "partials" | "engine">): readonly Partial[] {
+export function readPartials(
+	{ partials, engine }: Pick<TemplateConfig, "partials" | "engine">,
+	onUnreadable?: (name: string, reason: string) => void,
+): readonly Partial[] {
 	const paths = [...new Set(partials.flatMap(filesOf))].sort();
 	const wanted = paths.filter((path) => handlebarsEndings.has(extname(path)) === (engine === "handlebars"));
 	if (wanted.length > filesMax) fail(`${partials.join(" ")}: ${wanted.length} files match; the limit is ${filesMax}`);
 	const byName = new Map<string, string>();
-	return wanted.map((path) => {
+	return wanted.flatMap((path) => {
 		const name = basename(path);
 		const other = byName.get(name);
 		if (other !== undefined)
@@ -36,7 +40,10 @@ export function readPartials({ partials, engine }: Pick<TemplateConfig, "partial
 		try {
 			return { name, path, text: readSourceText(path) };
 		} catch (error) {
-			return fail(`${path}: cannot read the file: ${errorMessage(error)}`);
+			const reason = `cannot read the file: ${errorMessage(error)}`;
+			if (onUnreadable === undefined) fail(`${path}: ${reason}`);
+			onUnreadable(name, reason);
+			return [];
 		}
 	});
 }

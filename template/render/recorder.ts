@@ -1,4 +1,5 @@
 import { BoundedMap } from "../../lib/bounded-map.ts";
+import { errorMessage } from "../../lib/errors.ts";
 import type { Logger } from "../../lib/log/index.ts";
 import type { Dependency } from "../dependencies/index.ts";
 import type { FunctionContext } from "../functions/index.ts";
@@ -14,6 +15,8 @@ export interface RenderingWorld {
 	/** Returns the server lines of a backend; absent if the configuration has no `haproxy` blocks. */
 	readonly haproxyServers?: ((backend: string) => Dependency) | undefined;
 	readonly routes?: FunctionContext["routes"];
+	/** A balancer replaces partials that fail, so these must not fail or delay its template. */
+	readonly isolatesPartials?: boolean;
 	/** Behave like consul-template where we are stricter by default. */
 	readonly compat: boolean;
 }
@@ -86,6 +89,20 @@ export function createRecorder(
 		return received?.value;
 	}
 
+	function isolated(run: () => string): ReturnType<NonNullable<FunctionContext["isolated"]>> {
+		const outer = missing;
+		missing = new Map(outer);
+		const waiting = () => [...missing.keys()].find((id) => !outer.has(id));
+		try {
+			const text = run();
+			return waiting() === undefined ? { text } : { reason: `it waits for ${waiting()}` };
+		} catch (error) {
+			return { reason: waiting() === undefined ? errorMessage(error) : `it waits for ${waiting()}` };
+		} finally {
+			missing = outer;
+		}
+	}
+
 	return {
 		called(place) {
 			lastCall = place;
@@ -108,6 +125,7 @@ export function createRecorder(
 			lacksReads: () => [...missing.values()].some(({ vault }) => vault?.data === undefined),
 			isWritten: (text) => options.text.includes(`"${text}"`) || options.text.includes(`\`${text}\``),
 			execute: options.executeNamed,
+			isolated: world.isolatesPartials === true ? isolated : undefined,
 			scratch: () => scratch,
 			data,
 		},

@@ -33,7 +33,7 @@ export function announcedState(
 		Ready,
 		Summary: Balancer?.Problems[0] ?? `Templates up to date: ${rendered} of ${Templates.length}`,
 		Files: files.map((template, position) => fileOf(template, reports[position], changes)),
-		...(Balancer && { Routes: Balancer.Routes }),
+		...(Balancer && { Routes: Balancer.Routes, Problems: Balancer.Causes }),
 	};
 }
 

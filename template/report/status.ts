@@ -85,7 +85,15 @@ export function redactedStatus(status: Status, redact: (text: string) => string)
 		Dependencies: template.Dependencies.map(redact),
 		Error: template.Error === null ? null : redact(template.Error),
 	}));
-	return { ...status, Templates, Failing: status.Failing.map(safe) };
+	const Balancer = status.Balancer && {
+		...status.Balancer,
+		Problems: status.Balancer.Problems.map(redact),
+		Causes: status.Balancer.Causes.map((problem) => ({ ...problem, Text: redact(problem.Text) })),
+		Routes: status.Balancer.Routes.map((route) =>
+			route.Problems.length === 0 ? route : { ...route, Problems: route.Problems.map(redact) },
+		),
+	};
+	return { ...status, Templates, Failing: status.Failing.map(safe), Balancer };
 }
 
 /** Returns a line about missing data: `t.ctmpl:3:5 waits for kv.block(a): does not exist`. */
@@ -113,9 +121,10 @@ export function statusText(status: Status): string {
 	for (const { Dependency, Since, Text } of Failing) lines.push(`failing   ${Dependency} since ${Since}: ${Text}`);
 	for (const { Name, Kind, EndsAt } of Expiries) lines.push(`ends      ${Name} at ${EndsAt}  (${Kind})`);
 	for (const problem of Balancer?.Problems ?? []) lines.push(`balancer  ${problem}`);
-	for (const { State, Address, Service, Ready, Total, Problems } of Balancer?.Routes ?? []) {
+	for (const { State, Address, Service, Ready, Total, Problems, Warnings = [] } of Balancer?.Routes ?? []) {
 		lines.push(`${State.padEnd(8)}  ${Address} -> ${Service}  (${Ready} of ${Total} instances)`);
 		for (const problem of Problems) lines.push(`          ${problem}`);
+		for (const warning of Warnings) lines.push(`          warning: ${warning}`);
 	}
 	return `${[...lines, ...haproxyText(Haproxy)].join("\n")}\n`;
 }

@@ -59,12 +59,12 @@ export function formerBackend(name: string, route: Route, context: BackendContex
 
 /** Covers who may reach an instance, and how. */
 function accessChecksum({ address }: Route, options: RouteOptions, { users, authServices }: BackendContext): string {
-	const { allow, auth, forwardAuth, use, rewrite, protocol } = options;
+	const { allow, auth, forwardAuth, forwardAuthHeaders = [], use, rewrite, protocol } = options;
 	return checksum("a", [
 		address.scheme === "tcp" || address.scheme === "tls" ? address.scheme : undefined,
 		allow,
 		auth && [auth, users.get(auth)],
-		forwardAuth && [forwardAuth, authServices.get(forwardAuth.service)],
+		forwardAuth && [forwardAuth, authServices.get(forwardAuth.service), ...forwardAuthHeaders],
 		use,
 		rewrite && [address.path, rewrite],
 		protocol,

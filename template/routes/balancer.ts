@@ -1,22 +1,25 @@
 import type { Client } from "../../client/index.ts";
-import type { RouteReport } from "../../lib/api/index.ts";
-import { type Clock, pause, type Random, type Timer } from "../../lib/env/index.ts";
-import { type DiscoError, errorMessage } from "../../lib/errors.ts";
+import type { RouteReport, ToolProblem } from "../../lib/api/index.ts";
+import type { Clock, Random, Timer } from "../../lib/env/index.ts";
+import { DiscoError, errorMessage } from "../../lib/errors.ts";
 import type { Logger } from "../../lib/log/index.ts";
 import { type Certificates, createCertificates } from "../certificates/index.ts";
-import type { RoutesConfig } from "../config/index.ts";
+import type { RoutesConfig, TemplateConfig } from "../config/index.ts";
 import type { Dependency } from "../dependencies/index.ts";
+import type { Template } from "../runner/index.ts";
+import { builtIns } from "./built-in/index.ts";
 import { RouteDriver } from "./driver.ts";
+import { fileCheck } from "./file-check.ts";
 import { RouteFiles } from "./files.ts";
+import { Machine } from "./machine.ts";
 import { RouteObserver } from "./observer.ts";
-import { partialFiles, usablePartials } from "./partials.ts";
+import { mendedTemplate, PartialCheck } from "./partial-check.ts";
+import { usablePartials } from "./partials.ts";
 import { RoutePublisher } from "./publisher.ts";
+import { sharedPartialProblems } from "./report.ts";
 import { hostsOf, type Snapshot, snapshotOf } from "./snapshot.ts";
 import { RouteSources } from "./sources.ts";
 import { buildTable, numbersOf } from "./table.ts";
-
-/** How often the folder of partials is listed. */
-const partialsPollMs = 2_000;
 
 export interface BalancerWorld {
 	/** Fails instead of returning lists that are empty because of the token. */
@@ -27,6 +30,15 @@ export interface BalancerWorld {
 	readonly waitMs: number;
 	/** Only reads, and neither changes HAProxy nor orders certificates (`-dry`, or no `exec`). */
 	readonly passive: boolean;
+	/** The variables of the balancer's program. */
+	readonly environment: Readonly<Record<string, string>>;
+	/** Called when a file in the folder of partials has changed. */
+	readonly onPartials: () => void;
+}
+
+interface Member {
+	readonly template: Template;
+	readonly config: TemplateConfig;
 }
 
 /** The supervised HAProxy or nginx. */
@@ -40,6 +52,8 @@ export interface BalancerStatus {
 	readonly Ready: boolean;
 	/** What keeps the balancer as a whole from being up to date. */
 	readonly Problems: readonly string[];
+	/** The same problems with their codes. */
+	readonly Causes: readonly ToolProblem[];
 	readonly Reloads: number;
 	readonly Routes: readonly RouteReport[];
 }
@@ -55,22 +69,42 @@ export class Balancer {
 	readonly #driver: RouteDriver | undefined;
 	readonly #publisher: RoutePublisher;
 	readonly #observer: RouteObserver;
-	#partials: readonly string[];
+	readonly #machine: Machine;
+	readonly #partialCheck: PartialCheck;
+	#crash: (error: unknown) => void = () => {};
+	/** Rejects if one of the loops has failed. The program must then end, because it would serve old routes. */
+	readonly crashed = new Promise<never>((_resolve, reject) => {
+		this.#crash = (cause) =>
+			reject(
+				new DiscoError("BALANCER_FAILED", `exiting because the balancer has failed: ${errorMessage(cause)}`, { cause }),
+			);
+	});
 	#snapshot: Snapshot | undefined;
 	#isDue = false;
+	#isStarted = false;
 	#expiry: Timer | undefined;
 	#running: Promise<unknown> | undefined;
 	#reloadError: string | undefined;
+	/** A reload has waited for held requests, and now waits for a file with the newest servers. */
+	#isReloadDue = false;
 
 	/** Error: `CONFIG_UNREADABLE`. */
 	constructor(config: RoutesConfig, world: BalancerWorld) {
-		const { client, clock, random, log, waitMs, passive } = world;
+		const { client, clock, random, log, waitMs, passive, environment } = world;
 		const onChange = () => this.#changed();
 		const files = new RouteFiles(config);
 		this.#config = config;
 		this.#world = world;
 		this.#files = files;
-		this.#partials = partialFiles(config.partialsFolder);
+		this.#machine = new Machine(config, config.waitsForPorts && !passive, {
+			clock,
+			log,
+			onChange() {
+				world.onPartials();
+				onChange();
+			},
+		});
+		this.#partialCheck = new PartialCheck(fileCheck({ config, path: files.paths.check, environment, log }));
 		this.#sources = new RouteSources(config, files.paths.saved, {
 			client,
 			clock,
@@ -87,7 +121,14 @@ export class Balancer {
 		);
 		this.#driver = config.kind === "haproxy" && !passive ? new RouteDriver({ config, files, clock, log }) : undefined;
 		this.#publisher = new RoutePublisher({ config, files, clock, log, passive });
-		this.#observer = new RouteObserver({ snapshot: () => this.#snapshot, driver: this.#driver, clock, log });
+		this.#observer = new RouteObserver({
+			snapshot: () => this.#snapshot,
+			driver: this.#driver,
+			outage: () => this.#outage()?.Text,
+			partialFaults: () => this.#partialCheck.faults,
+			clock,
+			log,
+		});
 	}
 
 	/** Provides the data of `routes`, `certificates` and `balancer`. */
@@ -97,15 +138,24 @@ export class Balancer {
 
 	/** Creates the data folder, and begins to follow the agent. */
 	async start(): Promise<void> {
-		const { passive, log } = this.#world;
-		if (!passive) {
+		if (!this.#world.passive) {
 			this.#files.prepare();
 			await this.#certificates.start();
 		}
-		const loops = [this.#sources.run(), this.#observer.run(this.#ended.signal), this.#followPartials()];
-		this.#running = Promise.all(
-			loops.map((loop) => loop.catch((error: unknown) => log.error(`routes: ${errorMessage(error)}`))),
-		);
+		const { signal } = this.#ended;
+		const loops = [this.#sources.run(), this.#observer.run(signal), this.#machine.run(signal)];
+		this.#running = Promise.all(loops.map((loop) => loop.catch(this.#crash)));
+	}
+
+	/** Returns the unit such that its template for the balancer's file leaves out wrong partials. */
+	mending<Unit extends { readonly members: readonly Member[] }>(unit: Unit): Unit {
+		const mend = (text: string) => this.#publisher.fileWork.run(() => this.#partialCheck.mended(text));
+		const members = unit.members.map(({ template, config }) => ({
+			template:
+				config.destination === this.#config.file && !this.#world.passive ? mendedTemplate(template, mend) : template,
+			config,
+		}));
+		return { ...unit, members };
 	}
 
 	/**
@@ -113,17 +163,25 @@ export class Balancer {
 	 */
 	async rendered(changed: boolean, program: Program): Promise<DiscoError | undefined> {
 		const driver = this.#driver;
-		if (driver === undefined) return program.rendered(changed);
 		const { fileWork } = this.#publisher;
-		if (!program.started()) {
-			await fileWork.run(() => driver.rendered());
+		if (driver === undefined || !program.started()) {
+			await fileWork.run(async () => driver?.rendered());
 			const error = await program.rendered(changed);
-			driver.started();
+			driver?.started();
+			this.#isStarted = true;
 			return error;
 		}
+		if (changed && !this.#isReloadDue && (await driver.heldRequestsEnded())) {
+			// The file has the servers from before the wait, and other containers may have their addresses by now.
+			this.#isReloadDue = true;
+			this.#changed();
+			return undefined;
+		}
+		const reloads = changed || this.#isReloadDue;
+		this.#isReloadDue = false;
 		try {
-			await fileWork.run(() => (changed ? driver.reload() : driver.rendered()));
-			if (changed) this.#reloadError = undefined;
+			await fileWork.run(() => (reloads ? driver.reload() : driver.rendered()));
+			if (reloads) this.#reloadError = undefined;
 		} catch (error) {
 			this.#reloadError = errorMessage(error);
 			this.#world.log.error(this.#reloadError);
@@ -133,18 +191,37 @@ export class Balancer {
 
 	status(): BalancerStatus {
 		const haproxy = this.#driver?.status();
+		const outage = this.#outage();
+		const refusal = haproxy?.error && this.#driver?.refuses ? `HAProxy: ${haproxy.error}` : undefined;
+		const coded = (Code: ToolProblem["Code"], texts: readonly (string | undefined)[]) =>
+			texts.flatMap((Text) => (Text === undefined ? [] : { Code, Text }));
 		const problems = [
-			...this.#sources.problems(),
-			this.#reloadError,
-			haproxy?.error && `HAProxy: ${haproxy.error}`,
-		].filter((problem) => problem !== undefined);
-		const isServing = this.#snapshot !== undefined && (haproxy === undefined || haproxy.process !== undefined);
+			this.#machine.problem ?? [],
+			coded("routes-stale", this.#sources.problems()),
+			outage === this.#machine.problem ? [] : (outage ?? []),
+			coded("reload-failed", [this.#reloadError, refusal]),
+			sharedPartialProblems(this.#partialCheck.faults),
+		].flat();
 		return {
-			Ready: isServing && problems.length === 0,
-			Problems: problems,
+			Ready: this.#snapshot !== undefined && problems.length === 0,
+			Problems: problems.map(({ Text }) => Text),
+			Causes: problems,
 			Reloads: haproxy?.reloads ?? 0,
 			Routes: this.#observer.reports(),
 		};
+	}
+
+	/** Returns why no route is served. */
+	#outage(): ToolProblem | undefined {
+		if (this.#world.passive) return undefined;
+		if (!this.#machine.hasPorts && this.#machine.problem !== undefined) return this.#machine.problem;
+		const { title } = builtIns[this.#config.kind];
+		const haproxy = this.#driver?.status();
+		if (!this.#isStarted || (haproxy !== undefined && haproxy.process === undefined))
+			return { Code: "balancer-down", Text: `${title} has not started yet` };
+		return this.#driver?.isSilent
+			? { Code: "balancer-down", Text: `HAProxy does not answer: ${haproxy?.error}` }
+			: undefined;
 	}
 
 	async close(): Promise<void> {
@@ -160,7 +237,11 @@ export class Balancer {
 		this.#isDue = true;
 		this.#world.clock.after(0, () => {
 			this.#isDue = false;
-			if (!this.#ended.signal.aborted) this.#update();
+			try {
+				if (!this.#ended.signal.aborted) this.#update();
+			} catch (error) {
+				this.#crash(error);
+			}
 		});
 	}
 
@@ -169,18 +250,24 @@ export class Balancer {
 		const input = this.#sources.input();
 		if (input === undefined) return;
 		const { records, instancesOf } = input;
+		const { state: machine, hasPorts } = this.#machine;
 		const former = this.#snapshot;
 		const nowMs = clock.monotonicMs();
 		const table = buildTable({
 			claims: input.claims,
 			records,
-			settings: { kind: this.#config.kind, tcpPorts: this.#config.tcpPorts, partials: usablePartials(this.#partials) },
+			settings: {
+				kind: this.#config.kind,
+				tcpPorts: this.#config.tcpPorts,
+				partials: usablePartials(machine.partials.files),
+			},
 			former: former?.table.routes ?? new Map(),
 			numbers: former === undefined ? input.savedNumbers : numbersOf(former.table),
 			backendCount: former?.table.backendCount ?? input.savedBackendCount,
 			nowMs,
 		});
-		if (!passive) this.#certificates.want(hostsOf(table));
+		// An authority could not reach this balancer without its ports.
+		if (!passive && hasPorts) this.#certificates.want(hostsOf(table));
 		const snapshot = snapshotOf(
 			{ table, users: records.users, instancesOf, certificates: this.#certificates.state() },
 			former,
@@ -193,10 +280,8 @@ export class Balancer {
 			numbers: numbersOf(table),
 			backendCount: table.backendCount,
 		});
-		this.#publisher.publish(
-			{ snapshot, partials: this.#partials, saved: input.isLive ? saved : undefined },
-			this.#needsRendering(snapshot),
-		);
+		const publication = { snapshot, machine, saved: input.isLive ? saved : undefined };
+		if (hasPorts) this.#publisher.publish(publication, this.#isReloadDue || this.#needsRendering(snapshot));
 		this.#sources.decided(table, !passive);
 		this.#expiry?.cancel();
 		if (Number.isFinite(table.expiresAtMs))
@@ -208,21 +293,5 @@ export class Balancer {
 		if (driver?.status().process === undefined) return true;
 		for (const { backend } of backends.values()) if (!driver.hasBackend(backend.name)) return true;
 		return false;
-	}
-
-	async #followPartials(): Promise<void> {
-		const { partialsFolder } = this.#config;
-		const { signal } = this.#ended;
-		while (partialsFolder !== undefined && !signal.aborted) {
-			await pause(partialsPollMs, this.#world.clock, signal);
-			try {
-				const files = partialFiles(partialsFolder);
-				if (files.join("/") === this.#partials.join("/")) continue;
-				this.#partials = files;
-				this.#changed();
-			} catch (error) {
-				this.#world.log.debug(errorMessage(error));
-			}
-		}
 	}
 }

@@ -31,6 +31,7 @@ const settings = {
 	bind: option("list", "addresses", "IP addresses to listen on (default: all)"),
 	"http-port": option("int", "port", "Port for HTTP (default: 80)"),
 	"https-port": option("int", "port", "Port for HTTPS (default: 443)"),
+	"wait-for-ports": option("bool", "", "Wait while another program has one of the ports, instead of exiting"),
 	"tcp-ports": option("list", "ports", "Ports that tcp:// routes may use, such as 5432,7000-7010"),
 	"trusted-proxies": option("list", "networks", "Clients whose X-Forwarded headers are kept"),
 	user: option(
@@ -54,7 +55,7 @@ const own = {
 } as const satisfies FlagSpecs;
 
 /** Without the word "balancer", their variables could mean the agent or the container. */
-const ambiguous = new Set(["data-dir", "kind", "bind", "user", "program", "tags"]);
+const ambiguous = new Set(["data-dir", "kind", "bind", "user", "program", "tags", "wait-for-ports"]);
 
 const help = `Usage: disco-template balancer [options]
 
@@ -94,10 +95,11 @@ export async function balancerCommand(
 	const folder = values.eject === undefined ? files.paths.run : resolve(values.eject);
 	const [source, configuration] = [join(folder, `${kind}.ctmpl`), join(folder, "balancer.hcl")];
 	const file = join(files.paths.run, builtIn.file);
-	const blocks = builtIn.blocks({ program: values.program ?? programOf(kind), file, master: files.paths.master });
+	const program = values.program ?? programOf(kind);
+	const blocks = builtIn.blocks({ program, file, master: files.paths.master });
 	const partials = partialsFolder === undefined ? undefined : [join(partialsFolder, "*.tpl")];
 	const text = [
-		hclBlock("routes", { ...keys, config: file }),
+		hclBlock("routes", { ...keys, program, config: file }),
 		hclBlock("template", { source, destination: file, perms: "0600", partials, ...blocks.template }),
 		hclBlock("exec", blocks.exec),
 		partials === undefined ? "" : "watch_templates = true\n",

@@ -24,6 +24,7 @@ import type { Snapshot } from "./snapshot.ts";
 
 const pollMs = 1_000;
 const timeoutMs = 10_000;
+const silenceMs = 2_000;
 /** The server in each backend that makes requests wait. */
 const holdServer = "hold";
 /** Certificates in one pass, so that a thousand new ones do not delay changes of servers. */
@@ -62,6 +63,9 @@ export class RouteDriver {
 	#isRead = false;
 	#isReloading = false;
 	#reloads = 0;
+	#version = 0;
+	/** Why the last pass has failed, and since when HAProxy has not completed one. */
+	#failure: { readonly code: string | undefined; readonly sinceMs: number } | undefined;
 
 	constructor(options: Options) {
 		const { files, clock, log } = options;
@@ -80,6 +84,9 @@ export class RouteDriver {
 			canReload: false,
 			beforeServers: () => this.#close(),
 			afterServers: () => this.#open(),
+			onFailed: (error) => {
+				this.#failure = { code: errorCode(error), sinceMs: this.#failure?.sinceMs ?? clock.monotonicMs() };
+			},
 		});
 	}
 
@@ -110,19 +117,22 @@ export class RouteDriver {
 		this.#target.reloaded();
 	}
 
+	/** Resolves when a reload would strand no held request, with whether it had to wait. */
+	async heldRequestsEnded(): Promise<boolean> {
+		const { clock, log } = this.#options;
+		if (this.#target.status().error !== undefined || this.#current === undefined) return false;
+		const ask = (command: string) => this.ask(command);
+		return heldRequestsEnded(() => this.#current, ask, clock, this.#ended.signal).catch((error: unknown) => {
+			log.warn(`reloading although requests may be waiting: ${errorMessage(error)}`);
+			return true;
+		});
+	}
+
 	/**
 	 * Reloads HAProxy. No address is opened meanwhile, because the new process would not have it. Errors: those of `reloadMaster`.
 	 */
 	async reload(): Promise<void> {
 		const { files, clock, log } = this.#options;
-		if (this.#target.status().error === undefined && this.#current !== undefined) {
-			await heldRequestsEnded(
-				() => this.#current,
-				(command) => this.ask(command),
-				clock,
-				this.#ended.signal,
-			).catch((error: unknown) => log.warn(`reloading although requests may be waiting: ${errorMessage(error)}`));
-		}
 		this.#isReloading = true;
 		try {
 			await this.rendered();
@@ -141,6 +151,7 @@ export class RouteDriver {
 	async #found(backends: readonly string[]): Promise<ReadonlyMap<string, ReadonlySet<string>>> {
 		this.#loaded = numberedBackends(backends);
 		this.#isRead = false;
+		this.#version++;
 		this.#goals.clear();
 		const written = otherServers(await readFile(this.#options.config.file, "utf8"));
 		return new Map(backends.map((name) => [name, new Set([holdServer, ...(written.get(name) ?? [])])]));
@@ -197,6 +208,7 @@ export class RouteDriver {
 
 	/** Sends the entries that lead to instances, and the certificates. */
 	async #open(): Promise<void> {
+		this.#failure = undefined;
 		for (const name of this.#needCookies) {
 			if (this.hasBackend(name)) await this.ask(`enable dynamic-cookie backend ${name}`);
 			this.#needCookies.delete(name);
@@ -209,6 +221,7 @@ export class RouteDriver {
 			if (await this.#sendCertificates(snapshot.certificates.certificates)) this.#applied = snapshot;
 			else this.#target.wake();
 		});
+		this.#version++;
 	}
 
 	/** Returns whether all were sent. */
@@ -251,6 +264,28 @@ export class RouteDriver {
 	/** Returns whether the running process has a backend of this name. */
 	hasBackend(name: string): boolean {
 		return this.#loaded.get(numberOf(name) ?? 0) === name;
+	}
+
+	/** Returns whether the running process leads the requests of a route to a backend with instances. */
+	leadsToInstances(key: string): boolean {
+		const name = this.#map.entries.get(key) ?? "";
+		return (this.#goals.get(name)?.servers.length ?? 0) > 0;
+	}
+
+	/** Whether HAProxy runs, but has refused a command in the last pass. */
+	get refuses(): boolean {
+		return this.#failure?.code === "HAPROXY_REFUSED";
+	}
+
+	/** Whether HAProxy has not answered for longer than a reload interrupts its socket. */
+	get isSilent(): boolean {
+		const { sinceMs = Number.POSITIVE_INFINITY } = this.#failure ?? {};
+		return !this.refuses && this.#options.clock.monotonicMs() - sinceMs > silenceMs;
+	}
+
+	/** Changes whenever the answers of this driver about the running process may have changed. */
+	get version(): number {
+		return this.#version;
 	}
 
 	/** Returns why HAProxy does not have the certificate of a host. */

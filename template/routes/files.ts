@@ -1,4 +1,4 @@
-import { chmodSync, readdirSync, rmSync } from "node:fs";
+import { appendFileSync, chmodSync, readdirSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import { makeFolders, writeFileAtomic } from "../../lib/node/index.ts";
 import type { HostCertificate } from "../certificates/index.ts";
@@ -14,6 +14,8 @@ function routePaths(dataFolder: string) {
 		socket: join(run, "haproxy.sock"),
 		master: join(run, "master.sock"),
 		map: join(run, "routes.map"),
+		/** The copy of the rendered file that is being checked. */
+		check: join(run, "check.cfg"),
 		certificateList: join(run, "certificates.txt"),
 		certificates: join(run, "certificates"),
 		/** HAProxy's root folder after it has dropped its rights. It has only sockets. */
@@ -39,6 +41,8 @@ export class RouteFiles {
 		for (const folder of [run, certificates, jail]) makeFolders(folder, 0o700);
 		chmodSync(run, 0o700);
 		chmodSync(jail, 0o755);
+		// The first check of the rendered file comes before the first map.
+		appendFileSync(this.paths.map, "", privately);
 	}
 
 	/** The certificates that are on disk, by host. */

@@ -3,7 +3,7 @@ import { parseRouteAddress, type RouteAddress, routeAddressText } from "../../li
 import { showInvisible } from "../../lib/text/index.ts";
 import { fabioLabels } from "./fabio.ts";
 import type { RouteInstance } from "./instance.ts";
-import { listOf, parseOptions, type RouteLabels, type RouteOptions } from "./options.ts";
+import { isOption, listOf, parseOptions, type RouteLabels, type RouteOptions } from "./options.ts";
 
 /** The wish of an instance to serve one address. */
 export interface Claim {
@@ -15,12 +15,18 @@ export interface Claim {
 	readonly redirectTo?: RouteAddress;
 	/** Why the instance cannot serve the address. */
 	readonly problem?: string;
+	/** What the registrator could not translate, although the route works. */
+	readonly warning?: string;
 }
 
 /** Returns what the labels of an instance ask for. */
 export function claimsOf(instance: RouteInstance, readsFabioTags: boolean): readonly Claim[] {
 	const routes = [...labelsOf(instance.Meta), ...(readsFabioTags ? fabioLabels(instance.Tags) : [])];
-	const claims = routes.map((labels) => routeClaims(instance, labels));
+	const claims = routes.map((labels) => {
+		const warning = instance.Meta[`warning_${labels.prefix}`];
+		const own = routeClaims(instance, labels);
+		return warning ? own.map((claim) => ({ ...claim, warning: showInvisible(warning) })) : own;
+	});
 	// If it is unknown which address the options should protect, another route of the instance may lead there.
 	const lost = claims
 		.flatMap((own, at) => (mayProtect(routes[at] as RouteLabels) ? own : []))
@@ -31,12 +37,11 @@ export function claimsOf(instance: RouteInstance, readsFabioTags: boolean): read
 function labelsOf(meta: RouteInstance["Meta"]): readonly RouteLabels[] {
 	const routes = new Map<string, RouteLabels>();
 	for (const [key, value] of Object.entries(meta)) {
-		const match = /^(route(?:[_-]\d+)?)(?:[_-](.*))?$/.exec(key.toLowerCase());
-		if (match === null) continue;
-		const prefix = (match[1] ?? "").replace("-", "_");
-		const name = match[2]?.replaceAll("-", "_");
+		const { prefix, name, meant } = labelOf(key) ?? {};
+		if (prefix === undefined) continue;
 		const labels: RouteLabels = routes.get(prefix) ?? { prefix, addresses: undefined, options: new Map() };
 		routes.set(prefix, labels);
+		if (meant !== undefined) labels.problem ??= `${showInvisible(key.toUpperCase())} is not a label; write ${meant}`;
 		const former = name === undefined ? labels.addresses : labels.options.get(name);
 		if (former !== undefined && former !== value) labels.problem = `${key.toUpperCase()} is set twice`;
 		if (name === undefined) labels.addresses = value;
@@ -45,6 +50,24 @@ function labelsOf(meta: RouteInstance["Meta"]): readonly RouteLabels[] {
 		else labels.options.set(name, value);
 	}
 	return [...routes.values()];
+}
+
+/**
+ * Splits a key into its route and its option. A key that is almost a label, such as `route2_allow` or `route.allow`, also has the label
+ * that was probably meant. Keys such as `router` and `route53_zone` have nothing to do with routes.
+ */
+function labelOf(key: string): { prefix: string; name: string | undefined; meant?: string } | undefined {
+	const text = key.toLowerCase().replaceAll("-", "_");
+	const [, prefix, name] = /^(route(?:_\d+)?)(?:_(.*))?$/.exec(text) ?? [];
+	if (prefix !== undefined) return { prefix, name };
+	const [found, number, rest] = /^routes?[\W_]*(\d+)?[\W_]*(.+)?$/.exec(text) ?? [];
+	const option = rest?.replaceAll(/\W/g, "_");
+	if (found === undefined || number === "53") return undefined;
+	const isNear = option === undefined ? number !== undefined : isOption(option);
+	if (!isNear) return undefined;
+	const meant = ["route", number, option].filter((part) => part !== undefined).join("_");
+	// Its own prefix keeps it apart from the route with the right spelling, which it must not change in silence.
+	return { prefix: `routes${number ?? ""}`, name: option, meant: meant.toUpperCase() };
 }
 
 function routeClaims(instance: RouteInstance, labels: RouteLabels): readonly Claim[] {

@@ -24,6 +24,8 @@ export interface RouteOptions {
 	/** Name of a list of users. */
 	readonly auth?: string;
 	readonly forwardAuth?: { readonly service: string; readonly path: string };
+	/** Names of further headers that only the login service may set, in lower case. */
+	readonly forwardAuthHeaders?: readonly string[];
 	readonly limit?: { readonly requests: number; readonly seconds: number };
 	readonly headers?: readonly (readonly [name: string, value: string])[];
 	readonly compress?: true;
@@ -34,6 +36,7 @@ export interface RouteOptions {
 
 export const holdSecondsDefault = 15;
 const holdSecondsMax = 300;
+const loginHeadersMax = 50;
 const limitSecondsMax = 24 * 3600;
 
 /** Each reader gets a trimmed value, and throws what is wrong with it. */
@@ -58,8 +61,16 @@ const readers: Readonly<Record<string, (text: string) => RouteOptions>> = {
 	auth: (text) => ({ auth: nameOf(text, "the name of a list of users") }),
 	forward_auth(text) {
 		const [, service, path = "/"] = /^([\w.-]+)(\/[\w.~@:+=/?&%-]*)?$/.exec(text) ?? [];
-		if (service === undefined) throw wrong("SERVICE/PATH, such as authelia/api/verify");
+		if (service === undefined) throw wrong("SERVICE/PATH, such as authelia/api/authz/forward-auth");
 		return { forwardAuth: { service, path } };
+	},
+	forward_auth_headers(text) {
+		const names = listOf(text.toLowerCase());
+		if (names.length > loginHeadersMax) throw wrong(`a list of at most ${loginHeadersMax} headers`);
+		if (names.some((name) => !/^[a-z0-9][\w-]{0,99}$/.test(name))) throw wrong("a list of names of headers");
+		const own = names.find((name) => framingHeaders.has(name) || balancerHeaders.test(name.replaceAll("_", "-")));
+		if (own !== undefined) throw new DiscoError("ROUTE_INVALID", `the header ${own} cannot be set`);
+		return { forwardAuthHeaders: names };
 	},
 	limit(text) {
 		const [, requests = "0", period = ""] = /^(\d{1,9})\s*\/\s*(\S+)$/.exec(text) ?? [];
@@ -80,6 +91,13 @@ const readers: Readonly<Record<string, (text: string) => RouteOptions>> = {
 
 /** These say how a message is sent, so another value would break it. */
 const framingHeaders = new Set(["connection", "content-length", "transfer-encoding", "upgrade"]);
+/** The balancer sets these in each request. */
+const balancerHeaders = /^(?:host|x-real-ip|x-forwarded-(?:for|host|proto))$/;
+
+/** Returns whether a name without its prefix is that of an option. */
+export function isOption(name: string): boolean {
+	return Object.hasOwn(readers, name) || name.startsWith("header_");
+}
 
 /**
  * Reads the options of one route. Their names are in lower case and lack the prefix, which messages get from `prefix`. Error:
@@ -100,6 +118,10 @@ export function parseOptions(labels: ReadonlyMap<string, string>, prefix: string
 			const reason = error.code === "VALUE_WRONG" ? `${quoteShort(text)} is not ${error.message}` : error.message;
 			throw new DiscoError("ROUTE_INVALID", `${shown}: ${reason}`);
 		}
+	}
+	if (options.forwardAuthHeaders !== undefined && options.forwardAuth === undefined) {
+		const name = `${prefix}_forward_auth`.toUpperCase();
+		throw new DiscoError("ROUTE_INVALID", `${name}_HEADERS is set, but ${name} is missing`);
 	}
 	return options;
 }
@@ -132,6 +154,7 @@ export function optionTexts(options: RouteOptions): readonly string[] {
 		allow && `allow ${allow.join(", ")}`,
 		auth && `users ${auth}`,
 		forwardAuth && `forward authentication by ${forwardAuth.service}`,
+		options.forwardAuthHeaders && `headers of the login ${options.forwardAuthHeaders.join(", ")}`,
 		limit && `limit ${limit.requests}/${formatDuration(limit.seconds * 1000)}`,
 		use && `use ${use.join(", ")}`,
 		rewrite && `rewrite to ${rewrite}`,

@@ -6,6 +6,7 @@ import type { RoutesConfig } from "../config/index.ts";
 import { type Dependency, type RoutesRecord, routesId } from "../dependencies/index.ts";
 import { createWaiters, type Waiters } from "../haproxy/index.ts";
 import type { RouteFiles } from "./files.ts";
+import type { MachineState } from "./machine.ts";
 import { type SavedRoutes, saveRoutes } from "./saved.ts";
 import type { Snapshot } from "./snapshot.ts";
 import { TemplateData } from "./template-data.ts";
@@ -26,7 +27,7 @@ interface Options {
 /** What is published together. `saved` is undefined while the agent has not answered. */
 export interface Publication {
 	readonly snapshot: Snapshot;
-	readonly partials: readonly string[];
+	readonly machine: MachineState;
 	readonly saved: (() => SavedRoutes) | undefined;
 }
 
@@ -80,7 +81,7 @@ export class RoutePublisher {
 		this.#next = undefined;
 		try {
 			if (!passive) await files.writeCertificates(publication.snapshot.certificates.certificates);
-			this.#record = this.#data.of(publication.snapshot, publication.partials);
+			this.#record = this.#data.of(publication.snapshot, publication.machine);
 			this.#version++;
 			this.#waiters.wake();
 			if (!passive && publication.saved !== undefined) await saveRoutes(files.paths.saved, publication.saved());

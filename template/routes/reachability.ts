@@ -24,6 +24,10 @@ export class Reachability {
 		return this.#results.get(keyOf(server));
 	}
 
+	get hasFailures(): boolean {
+		return [...this.#results.values()].some((problem) => problem !== "");
+	}
+
 	async probe(servers: readonly Server[], failing: ReadonlySet<string>): Promise<void> {
 		const results = new Map<string, string>();
 		const due = new Map<string, Server>();

@@ -1,11 +1,13 @@
-import type { RouteInstanceReport, RouteReport } from "../../lib/api/index.ts";
+import type { RouteCause, RouteInstanceReport, RouteReport, ToolProblem } from "../../lib/api/index.ts";
 import { hostPort } from "../../lib/ip-address.ts";
-import { compareRoutes, routeAddressText } from "../../lib/routes/index.ts";
-import { instancesOf, type Server } from "../haproxy/index.ts";
+import { compareRoutes, routeAddressText, routeKeys } from "../../lib/routes/index.ts";
+import { endpointText, instancesOf, type Server, takesRequests } from "../haproxy/index.ts";
 import { serverSuffix } from "./backends.ts";
 import type { RouteDriver } from "./driver.ts";
 import type { Claim } from "./labels.ts";
 import { optionTexts } from "./options.ts";
+import type { PartialFault } from "./partial-check.ts";
+import { isPrivate } from "./private-names.ts";
 import type { Reachability } from "./reachability.ts";
 import type { Snapshot } from "./snapshot.ts";
 import { noTraffic, type Traffic } from "./traffic.ts";
@@ -16,8 +18,25 @@ export interface Observations {
 	readonly traffic: Pick<Traffic, "of">;
 	readonly reachability: Pick<Reachability, "of">;
 	/** Undefined with nginx. */
-	readonly driver: Pick<RouteDriver, "hasBackend" | "certificateRefusal"> | undefined;
+	readonly driver: Pick<RouteDriver, "hasBackend" | "leadsToInstances" | "certificateRefusal"> | undefined;
+	/** Why no route is served. */
+	readonly outage: string | undefined;
+	readonly partialFaults: readonly PartialFault[];
 }
+
+interface Finding {
+	readonly cause: RouteCause;
+	readonly text: string;
+	/** Whether it keeps the route from answering. */
+	readonly isFatal: boolean;
+}
+
+const instanceCauses = {
+	invalid: "invalid",
+	critical: "check-failing",
+	ready: "unreachable",
+	draining: "no-instance",
+} as const;
 
 /** Returns the routes and the refused claims, failing ones first. */
 export function routeReports(snapshot: Snapshot, seen: Observations): readonly RouteReport[] {
@@ -34,34 +53,94 @@ function routeReport(route: Route, snapshot: Snapshot, seen: Observations): Rout
 	);
 	const ready = instances.filter(({ State, Reachable }) => State === "ready" && Reachable !== false).length;
 	const { Certificate, problem: certificateProblem } = certificateOf(route, snapshot, seen);
-	const unloaded = route.isAvailable && seen.driver?.hasBackend(name) === false;
-	const asked = snapshot.backends.get(
-		snapshot.context.authServices.get(options.forwardAuth?.service ?? "") ?? 0,
-	)?.backend;
-	const lacksAuth = asked?.servers.length === 0;
-	const instanceProblems = instances.flatMap(({ ID, Problem }) => (Problem === "" ? [] : `${ID}: ${Problem}`));
-	const problems = [
-		route.vacantSinceMs === undefined ? undefined : "no instance has this address any more",
-		unloaded ? "HAProxy has not loaded the rules of this route; if this lasts, its log says why" : undefined,
-		lacksAuth ? `the service ${options.forwardAuth?.service} has no instance that can authenticate clients` : undefined,
-		...(ready === 0 ? [...instanceProblems, certificateProblem] : [certificateProblem, ...instanceProblems]),
-		ready === 0 && instances.length > 0 && instanceProblems.length === 0
-			? "all instances are draining or have the weight 0"
-			: undefined,
-	].filter((problem) => problem !== undefined);
-	const isDown = ready === 0 || lacksAuth || Certificate?.Source === "";
+	const found = [
+		finding("not-loaded", seen.outage, true),
+		partialFindings(route, name, seen.partialFaults),
+		finding(
+			"no-instance",
+			route.vacantSinceMs === undefined ? undefined : "no instance has this address any more",
+			true,
+		),
+		loginFinding(route, snapshot, seen),
+		instances.flatMap(({ ID, State, Problem }) =>
+			finding(instanceCauses[State], Problem === "" ? undefined : `${ID}: ${Problem}`, ready === 0),
+		),
+		ready === 0 && instances.length > 0 && instances.every(({ Problem }) => Problem === "")
+			? finding("no-instance", "all instances are draining or have the weight 0", true)
+			: [],
+		loadingFinding(route, name, seen),
+		finding("certificate", certificateProblem, Certificate?.Source === ""),
+		usersFinding(route, snapshot),
+	].flat();
+	const findings = [...found.filter(({ isFatal }) => isFatal), ...found.filter(({ isFatal }) => !isFatal)];
+	const [first] = findings;
+	const warnings = [...new Set(route.claims.flatMap(({ warning }) => warning ?? []))];
+	const texts = [...(isPrivate(route) ? ["private networks only"] : []), ...optionTexts(options)];
 	return {
 		Address: routeAddressText(address),
 		Service: route.service,
-		State: isDown ? "down" : problems.length > 0 ? "degraded" : "ok",
+		State: first === undefined ? "ok" : first.isFatal ? "down" : "degraded",
 		Ready: ready,
 		Total: instances.length,
-		Problems: problems,
-		Options: redirectTo === undefined ? optionTexts(options) : [`redirect to ${routeAddressText(redirectTo)}`],
+		Problems: findings.map(({ text }) => text),
+		...(first && { Cause: first.cause }),
+		...(warnings.length > 0 && { Warnings: warnings }),
+		Options: redirectTo === undefined ? texts : [`redirect to ${routeAddressText(redirectTo)}`],
 		...(Certificate && { Certificate }),
 		Traffic: seen.traffic.of(key),
 		Instances: instances,
 	};
+}
+
+function finding(cause: RouteCause, text: string | undefined, isFatal: boolean): readonly Finding[] {
+	return text === undefined ? [] : [{ cause, text, isFatal }];
+}
+
+function partialFindings(route: Route, backend: string, faults: readonly PartialFault[]): readonly Finding[] {
+	const isHttp = route.address.scheme === "http" || route.address.scheme === "https";
+	return faults.flatMap(({ name, reason, closes }) => {
+		const isClosed =
+			closes === "all" ? isHttp && (name !== "backend.tpl" || route.redirectTo === undefined) : closes.has(backend);
+		return finding("invalid", isClosed ? `the partial ${name} is wrong: ${reason}` : undefined, true);
+	});
+}
+
+/** Returns the problems of the partials that no single route uses. */
+export function sharedPartialProblems(faults: readonly PartialFault[]): readonly ToolProblem[] {
+	return faults.flatMap(({ name, reason, closes, keepsFormer }) => {
+		if (closes !== "all" && closes.size > 0) return [];
+		const effect = keepsFormer
+			? "its former text stays active until the balancer is restarted"
+			: closes === "all"
+				? "all routes with HTTP or HTTPS are closed, because it may protect them"
+				: "the balancer runs without it";
+		return { Code: "partial-invalid", Text: `the partial ${name} is wrong: ${reason}; ${effect}` };
+	});
+}
+
+function loginFinding({ options }: Route, { backends, context }: Snapshot, seen: Observations): readonly Finding[] {
+	const service = options.forwardAuth?.service;
+	const servers = backends.get(context.authServices.get(service ?? "") ?? 0)?.backend.servers.filter(takesRequests);
+	if (servers === undefined || servers.some((server) => !seen.reachability.of(server))) return [];
+	const [first] = servers;
+	const text =
+		first === undefined
+			? `the service ${service} has no instance that can authenticate clients`
+			: `the balancer cannot connect to the login service ${service} at ${endpointText(first)}: ${seen.reachability.of(first)}`;
+	return finding("login-service", text, true);
+}
+
+/** Until its new rules are loaded, a route can answer with its former ones. */
+function loadingFinding({ key, isAvailable }: Route, backend: string, { driver, outage }: Observations) {
+	if (driver === undefined || outage !== undefined || !isAvailable || driver.hasBackend(backend)) return [];
+	const text = "HAProxy has not loaded the rules of this route; if this lasts, its log says why";
+	return finding("not-loaded", text, !driver.leadsToInstances(key));
+}
+
+function usersFinding({ options: { auth = "" } }: Route, { context }: Snapshot): readonly Finding[] {
+	const list = context.users.get(auth);
+	const leftOut = list !== undefined && "users" in list ? list.leftOut : undefined;
+	return finding("invalid", leftOut && `a user in ${routeKeys.users}${auth} cannot log in: ${leftOut}`, false);
 }
 
 function certificateOf({ address }: Route, { certificates }: Snapshot, { driver }: Observations) {
@@ -131,6 +210,7 @@ function refusedReports(claims: readonly Claim[]): readonly RouteReport[] {
 		Ready: 0,
 		Total: own.length,
 		Problems: [...new Set(own.map(({ problem = "" }) => problem))],
+		Cause: address === "" ? "invalid" : "taken",
 		Options: [],
 		Traffic: noTraffic,
 		Instances: own.map((claim) => ({

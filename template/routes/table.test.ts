@@ -108,6 +108,13 @@ describe("wrong labels", () => {
 		[{ route_header_content_length: "1" }, "cannot be set"],
 		[{ route_sticky: "yes", ROUTE_STICKY: "no" }, "set twice"],
 		[{ route_2: "a.test/admin%", route_2_auth: "staff" }, "ROUTE_2:"],
+		[{ route2_allow: "10.0.0.0/8" }, "ROUTE2_ALLOW is not a label; write ROUTE_2_ALLOW"],
+		[{ "route.allow": "10.0.0.0/8" }, "write ROUTE_ALLOW"],
+		[{ routes_auth: "staff" }, "write ROUTE_AUTH"],
+		[{ RouteAuth: "staff" }, "write ROUTE_AUTH"],
+		[{ route_forward_auth_headers: "x-user" }, "ROUTE_FORWARD_AUTH is missing"],
+		[{ route_forward_auth: "login", route_forward_auth_headers: "X_Real_IP" }, "cannot be set"],
+		[{ route_forward_auth: "login", route_forward_auth_headers: "x-%[src]" }, "names of headers"],
 		[{ route_problem: "publish its port" }, "publish its port"],
 		[{ route_2_problem: "its rule is unknown" }, "its rule is unknown"],
 		[{ route_2_auth: "staff" }, "ROUTE_2 is missing"],
@@ -120,6 +127,38 @@ describe("wrong labels", () => {
 
 	test("a wrong address without protection costs only itself", () => {
 		expect(summary(tableOf([instance("web", { route: "a.test,b_.test:80" })]))).toEqual(["https://a.test/ web 1"]);
+	});
+
+	test("a number without its underscore closes that address, and other keys are no labels", () => {
+		const others = { router: "r", route53_zone: "z", route53: "true", routes: "many" };
+		const labels = { route: "a.test", route2: "a.test/admin", route2_allow: "10.0.0.0/8", ...others };
+		const table = tableOf([instance("web", labels)]);
+		expect([summary(table), table.refused]).toEqual([["https://a.test/ web 1", "https://a.test/admin/ web 503"], []]);
+	});
+
+	test("a warning of the registrator belongs to its route, and closes nothing", () => {
+		const claims = claimsOf(
+			instance("web", { route: "a.test", route_2: "b.test", warning_route_2: "no retry" }),
+			false,
+		);
+		expect(claims.map(({ warning, problem }) => [warning, problem])).toEqual([
+			[undefined, undefined],
+			["no retry", undefined],
+		]);
+	});
+
+	test.each([
+		["ada:x\nada:x", "line 2 has no SHA-512"],
+		[`bob:$2y$31$${"a".repeat(53)}`, "line 2 has a hash whose cost must be from 4 to 14"],
+		[`bob:$6$rounds=10$salt$${"a".repeat(86)}`, "rounds must be from 1000"],
+		[`jörg:$6$salt$${"a".repeat(86)}`, "other signs"],
+		[`bob:$6$one$${"a".repeat(86)}\nbob:$6$two$${"a".repeat(86)}`, "line 3 repeats a user"],
+	])("the wrong lines %j cost only their own user", (lines, reason) => {
+		const hash = `$6$salt$${"a".repeat(86)}`;
+		expect(parseUsers(`eve:${hash}\n${lines}`)).toEqual({
+			users: [["eve", hash]],
+			leftOut: expect.stringContaining(reason),
+		});
 	});
 
 	test("a list of users never quotes its lines", () => {

@@ -7,8 +7,10 @@ import { sectionText } from "../haproxy/index.ts";
 import { type RouteBackend, spareName } from "./backends.ts";
 import type { RouteFiles } from "./files.ts";
 import { hostRecords } from "./hosts.ts";
+import type { MachineState } from "./machine.ts";
 import { publicUrl } from "./map-entries.ts";
 import { holdSecondsDefault } from "./options.ts";
+import { isPrivate, privateDomains } from "./private-names.ts";
 import type { Snapshot } from "./snapshot.ts";
 import type { Route } from "./types.ts";
 
@@ -24,7 +26,7 @@ export class TemplateData {
 		this.#files = files;
 	}
 
-	of(snapshot: Snapshot, partials: readonly string[]): RoutesRecord {
+	of(snapshot: Snapshot, machine: MachineState): RoutesRecord {
 		const backends = Array.from({ length: snapshot.table.backendCount }, (_, at) => this.#backend(at + 1, snapshot));
 		const routes = backends.filter(({ Address }) => Address !== "").sort((a, b) => (a.Key < b.Key ? -1 : 1));
 		const certificates = this.#certificates(snapshot);
@@ -32,7 +34,7 @@ export class TemplateData {
 			backends,
 			routes,
 			certificates,
-			balancer: { ...this.#balancer(snapshot, partials), Hosts: hostRecords(routes, certificates) },
+			balancer: { ...this.#balancer(snapshot, machine), Hosts: hostRecords(routes, certificates) },
 		};
 	}
 
@@ -70,11 +72,13 @@ export class TemplateData {
 			Protocol: options.protocol ?? "http",
 			Sticky: options.sticky === true,
 			Allow: options.allow ?? [],
+			Private: isPrivate(route),
 			Auth: options.auth ?? "",
 			Users: list === undefined || "problem" in list ? [] : list.users.map(([Name, Value]) => ({ Name, Value })),
 			AuthBackend:
 				options.forwardAuth === undefined ? "" : spareName(context.authServices.get(options.forwardAuth.service) ?? 0),
 			AuthPath: options.forwardAuth?.path ?? "",
+			AuthHeaders: options.forwardAuthHeaders ?? [],
 			LimitRequests: options.limit?.requests ?? 0,
 			LimitSeconds: options.limit?.seconds ?? 0,
 			Headers: (options.headers ?? []).map(([Name, Value]) => ({ Name, Value })),
@@ -96,7 +100,8 @@ export class TemplateData {
 			}));
 	}
 
-	#balancer({ table, certificates }: Snapshot, partials: readonly string[]): Omit<BalancerRecord, "Hosts"> {
+	#balancer({ table, certificates }: Snapshot, machine: MachineState): Omit<BalancerRecord, "Hosts"> {
+		const { files: partials, checksum } = machine.partials;
 		const { bind, httpPort, httpsPort, tcpPorts, trustedProxies, user, accessLog, partialsFolder } = this.#config;
 		const { run, socket, map, certificateList, jail } = this.#files.paths;
 		return {
@@ -107,7 +112,11 @@ export class TemplateData {
 			TrustedProxies: trustedProxies,
 			User: user ?? "",
 			AccessLog: accessLog,
+			OutputIsSocket: machine.outputIsSocket,
 			Partials: partials,
+			PartialsChecksum: checksum,
+			PrivateDomains: privateDomains,
+			PrivateNetworks: machine.privateNetworks,
 			ErrorPage: partials.includes("503.html") ? join(partialsFolder ?? "", "503.html") : "",
 			Folder: run,
 			Jail: jail,
@@ -140,10 +149,12 @@ function plainRecord({ name, servers, serverLine }: RouteBackend): RouteRecord {
 		Protocol: "http",
 		Sticky: false,
 		Allow: [],
+		Private: false,
 		Auth: "",
 		Users: [],
 		AuthBackend: "",
 		AuthPath: "",
+		AuthHeaders: [],
 		LimitRequests: 0,
 		LimitSeconds: 0,
 		Headers: [],

@@ -3,7 +3,7 @@ import { join } from "node:path";
 import { connect } from "node:tls";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { startAgent, type TestAgent } from "../agent/support.ts";
-import { newHost } from "../support/addresses.ts";
+import { newNetwork } from "../support/addresses.ts";
 import {
 	type Application,
 	newFolder,
@@ -14,7 +14,8 @@ import {
 	writeCertificate,
 } from "./support.ts";
 
-const host = newHost();
+const network = newNetwork();
+const [host, proxy] = [`${network}.1`, `${network}.2`];
 const folder = newFolder();
 const { ca } = writeCertificate(join(folder.path, "certificates"), ["*.example.com", "*.apps.example.com"]);
 const site = "https://shop.example.com";
@@ -41,7 +42,8 @@ beforeAll(async () => {
 	await register(client, "api", b, { route: `${site}/api`, route_rewrite: "/" });
 	await register(client, "broken", b, { route: `${site}/broken`, route_header_x_note: "a;\n}" });
 	await register(client, "sticky", b, { route: `${site}/sticky`, route_sticky: "true" });
-	const args = ["-kind=nginx", `-certificates=${folder.path}/certificates`];
+	await register(client, "admin", b, { route: "http://admin.internal" });
+	const args = ["-kind=nginx", `-trusted-proxies=${proxy}`, "-access-log", `-certificates=${folder.path}/certificates`];
 	balancer = await startBalancer({ host, agent: httpAddress, dataFolder: join(folder.path, "data"), ca, args });
 	await register(client, "v2", c, { route: `${site}/api/v2,*.apps.example.com` });
 	await balancer.until(`${site}/api/v2`, "c");
@@ -69,6 +71,23 @@ test("serves HTTPS over HTTP/2, and redirects HTTP", async () => {
 		"x-forwarded-proto": "https",
 		"x-forwarded-for": host,
 	});
+});
+
+test("believes a trusted proxy about HTTPS and the client, who must be in a private network for a private name", async () => {
+	const status = async (url: string, headers: Record<string, string>) =>
+		(await balancer.ask(url, { headers, from: proxy })).status;
+	expect(await status("http://shop.example.com/", { "x-forwarded-proto": "https" })).toBe(200);
+	expect(await status("http://shop.example.com/admin", { "x-forwarded-proto": "https" })).toBe(403);
+	expect(await status("http://shop.example.com/", { "x-forwarded-proto": "http" })).toBe(308);
+	expect(await status("http://admin.internal/", { "x-forwarded-for": "198.51.100.7" })).toBe(403);
+	expect(await status("http://admin.internal/", { "x-forwarded-for": "100.64.0.7" })).toBe(200);
+});
+
+test("passes 64 KiB of headers, but no other spelling of its own", async () => {
+	const headers = { cookie: "c".repeat(64_000), x_forwarded_for: "10.9.8.7", "x.real.ip": "10.9.8.7" };
+	const { echo } = await balancer.ask(`${site}/`, { headers });
+	expect(echo?.headers.cookie).toBe(headers.cookie);
+	expect(JSON.stringify(echo?.headers)).not.toContain("10.9.8.7");
 });
 
 test("chooses the longest path, rewrites it, and matches one more label with a wildcard", async () => {

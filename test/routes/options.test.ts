@@ -9,10 +9,11 @@ import { connect as connectTls } from "node:tls";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { freePort, startAgent, type TestAgent } from "../agent/support.ts";
 import { newNetwork } from "../support/addresses.ts";
-import { haproxyPrograms } from "../support/balancer.ts";
+import { routeHaproxies } from "../support/balancer.ts";
 import { eventually, outcome } from "../support/programs.ts";
 import {
 	type Application,
+	maxHeaderSize,
 	newFolder,
 	register,
 	repeat,
@@ -25,9 +26,8 @@ import {
 /** The password is "secret". */
 const staff = "ada:$6$saltsalt$TVLlQcbpFVof5W3Yz4DTP6gRstiNuHwwTt6GLc1E5n0U0aDehy0S5knV8wiOQSpT0Y77vwPZN.Pq.H91p5hVO1";
 const asAda = { headers: { authorization: `Basic ${btoa("ada:secret")}` } };
-const programs = haproxyPrograms().slice(0, process.env["DISCO_LONG"] === undefined ? 1 : undefined);
 
-describe.each(programs)("the rules and options of routes with %s", (program) => {
+describe.each(routeHaproxies())("the rules and options of routes with %s", (program) => {
 	const network = newNetwork();
 	const [host, proxy, office] = [`${network}.1`, `${network}.2`, `${network}.3`];
 	const folder = newFolder();
@@ -77,7 +77,7 @@ describe.each(programs)("the rules and options of routes with %s", (program) => 
 				`-partials=${partials}`,
 				"-tags=fabio",
 			],
-			env: { DISCO_TCP_PORTS: String(tcpPort), DISCO_TRUSTED_PROXIES: proxy },
+			env: { DISCO_TCP_PORTS: String(tcpPort), DISCO_TRUSTED_PROXIES: proxy, DISCO_ACCESS_LOG: "true" },
 		});
 	});
 	afterAll(async () => {
@@ -115,6 +115,96 @@ describe.each(programs)("the rules and options of routes with %s", (program) => 
 		socket.destroy();
 		await expect(balancer.ask("https://other.example.com/")).rejects.toThrow();
 		expect(await balancer.reloads()).toBe(0);
+	});
+
+	test("logs each request", async () => {
+		await balancer.ask("https://shop.example.com/basket?x=1", { from: office });
+		const line = new RegExp(
+			`^${office} \\[.*\\] shop.example.com "GET /basket\\?x=1 HTTP/1.1" 200 \\d+ \\d+ms shop`,
+			"m",
+		);
+		await expect.poll(() => balancer.output()).toMatch(line);
+	});
+
+	test("passes on no other spelling of its own headers, not even from a trusted proxy", async () => {
+		const names = [
+			"X_Forwarded_For",
+			"X-Forwarded_Host",
+			"X.Forwarded.Proto",
+			"X-Forwarded-Ssl_",
+			"X_Real_IP",
+			"X-Real-IP",
+		];
+		const headers = { ...Object.fromEntries(names.map((name) => [name, "10.9.8.7"])), X_Api_Key: "kept" };
+		for (const from of [office, proxy]) {
+			const { echo } = await balancer.ask("https://shop.example.com/", { headers, from });
+			expect(echo?.headers["x_api_key"]).toBe("kept");
+			expect(JSON.stringify(echo?.headers)).not.toContain("10.9.8.7");
+		}
+	});
+
+	test("counts a request as HTTPS if it was that at a trusted proxy", async () => {
+		await add("both", b, {
+			route: "both.example.com",
+			route_2: "http://both.example.com",
+			route_2_weight: "0",
+			route_2_hold: "0s",
+		});
+		await add("plain", b, { route: "http://plain.example.com,*.apps.example.com/tunnel" });
+		await loaded("http://both.example.com/", 503);
+		await balancer.until("http://plain.example.com/", "b");
+		const status = async (name: string, proto: string, from = proxy) =>
+			(await balancer.ask(`http://${name}`, { headers: { "x-forwarded-proto": proto }, from })).status;
+		for (const name of ["shop.example.com", "both.example.com", "plain.example.com", "x.apps.example.com/tunnel"])
+			expect([name, await status(name, "https")]).toEqual([name, 200]);
+		expect(await status("shop.example.com", "http")).toBe(308);
+		expect(await status("shop.example.com", "https, http")).toBe(308);
+		expect(await status("shop.example.com", "https", office)).toBe(308);
+	});
+
+	test("admits only private networks to private names, unless they have an allow list", async () => {
+		const before = await balancer.reloads();
+		await add("admin", a, { route: "http://admin.internal,http://*.localhost,http://localhost,http://admin.test" });
+		await balancer.until("http://admin.test/", "a");
+		await balancer.until("http://localhost/", "a");
+		expect(await balancer.reloads()).toBe(before);
+		await add("open", a, { route: "http://open.internal", route_allow: "0.0.0.0/0,::/0" });
+		await loaded("http://open.internal/", "a");
+		const status = async (name: string, client: string) =>
+			(await balancer.ask(`http://${name}/`, { headers: { "x-forwarded-for": client }, from: proxy })).status;
+		for (const name of ["admin.internal", "ADMIN.internal.:80", "x.localhost", "localhost"]) {
+			for (const client of ["198.51.100.7", "2001:db8::7", "10.0.0.1, 198.51.100.7", "unknown"])
+				expect([name, client, await status(name, client)]).toEqual([name, client, 403]);
+			for (const client of ["192.168.1.2", "100.100.1.2", "fd7a:115c:a1e0::1"])
+				expect([name, client, await status(name, client)]).toEqual([name, client, 200]);
+		}
+		expect([await status("open.internal", "2001:db8::7"), await status("admin.test", "198.51.100.7")]).toEqual([
+			200, 200,
+		]);
+		expect((await balancer.report("http://admin.internal", "admin")).Options).toEqual(["private networks only"]);
+	});
+
+	test("passes 64 KiB of headers in 200 lines in both directions, with HTTP/1.1 and HTTP/2", async () => {
+		const lines = Array.from({ length: 200 }, (_, at) => [`x-${100 + at}`, "~".repeat(at === 0 ? 30_000 : 168)]);
+		const headers = Object.fromEntries(lines) as Record<string, string>;
+		const mirror = createServer({ maxHeaderSize }, (request, response) => {
+			const own = Object.entries(request.headers).filter(([name]) => name in headers);
+			response.writeHead(200, Object.fromEntries(own)).end();
+		});
+		await add("mirror", await listening(mirror), { route: "mirror.example.com" });
+		await balancer.until("https://mirror.example.com/", 200);
+		expect((await balancer.ask("https://mirror.example.com/", { headers })).headers).toMatchObject(headers);
+		const session = connectHttp2(`https://${host}:${balancer.httpsPort}`, {
+			servername: "mirror.example.com",
+			ca: site.ca,
+			maxHeaderListPairs: 300,
+			maxSendHeaderBlockLength: maxHeaderSize,
+			settings: { maxHeaderListSize: maxHeaderSize },
+		});
+		await once(session, "localSettings");
+		const stream = session.request({ ":authority": "mirror.example.com", ...headers }).resume();
+		expect((await once(stream, "response"))[0]).toMatchObject(headers);
+		session.destroy();
 	});
 
 	test("prefers an exact host to a wildcard, and then the longest path", async () => {
@@ -162,6 +252,16 @@ describe.each(programs)("the rules and options of routes with %s", (program) => 
 		expect(Problems).toEqual(["wiki: ROUTE_2_AUHT is not an option; did you mean ROUTE_2_AUTH?"]);
 		const statuses = new Set((await load.stop()).map(({ status }) => status));
 		expect([...statuses].filter((status) => ![401, 404, 503].includes(status))).toEqual([]);
+	});
+
+	test("lets the other users in if one cannot be read, and names its line", async () => {
+		const weak = "$6$rounds=10$salt$".padEnd(104, "a");
+		await agent.client.kv.put("disco/routes/users/team", `${staff}\nbob:hunter2\neve:${weak}\n`);
+		await add("team", a, { route: "http://team.example.com", route_auth: "team" });
+		await loaded("http://team.example.com/", "a", asAda);
+		const report = await balancer.report("http://team.example.com", "team", ({ Problems }) => Problems.length === 1);
+		expect(report).toMatchObject({ State: "degraded", Cause: "invalid" });
+		expect(report.Problems[0]).toMatch(/users\/team cannot log in: line 2 has no SHA-512.*2 lines are wrong/);
 	});
 
 	test("passes labels on as text, or refuses them with a reason", async () => {
@@ -226,24 +326,6 @@ describe.each(programs)("the rules and options of routes with %s", (program) => 
 		};
 		expect(await instances({})).toBe("aaaaaabb");
 		expect(await instances({ cookie })).toBe("bbbbbbbb");
-	});
-
-	test("asks an authentication service first", async () => {
-		const gate = createServer(({ headers, url }, response) => {
-			if (headers.cookie === "session=1") response.writeHead(200, { "remote-user": "ada" }).end();
-			else response.writeHead(302, { location: `${url}?rd=${headers["x-original-url"]}` }).end("log in");
-		});
-		await add("gate", await listening(gate), {});
-		await add("private", a, { route: "http://private.example.com", route_forward_auth: "gate/verify" });
-		const refused = await loaded("http://private.example.com/x?y", 302, { headers: { "remote-user": "eve" } });
-		expect([refused.headers.location, refused.text]).toEqual(["/verify?rd=http://private.example.com/x?y", "log in"]);
-		const headers = { cookie: "session=1", "remote-user": "eve", remote_groups: "admins" };
-		const { echo } = await balancer.ask("http://private.example.com/", { headers, method: "POST", body: "order" });
-		expect([echo?.headers["remote-user"], echo?.headers["remote_groups"], a.posts]).toEqual([
-			"ada",
-			undefined,
-			["order"],
-		]);
 	});
 
 	test("speaks HTTP/2 with trailers, as gRPC does, and HTTPS to instances", async () => {

@@ -16,6 +16,9 @@ import { type Background, background, whileRunning } from "../support/programs.t
 
 export const templateProgram = resolve("dist/disco-template.js");
 
+/** Above the balancer's limit, so that only it refuses large headers. */
+export const maxHeaderSize = 128 * 1024;
+
 /** Returns a new folder, and a function that removes it. */
 export function newFolder(): { readonly path: string; remove(): void } {
 	const path = mkdtempSync(join(tmpdir(), "disco-routes-"));
@@ -53,7 +56,7 @@ export interface Application {
 /** Starts a server that answers with an `Echo`, and returns what it receives after an upgrade. */
 export async function startApplication(host: string, instance: string): Promise<Application> {
 	const posts: string[] = [];
-	const server = createServer({ keepAliveTimeout: 120_000 }, (request, response) => {
+	const server = createServer({ keepAliveTimeout: 120_000, maxHeaderSize }, (request, response) => {
 		let body = "";
 		request.setEncoding("utf8").on("data", (text: string) => {
 			body += text;
@@ -141,11 +144,13 @@ export interface BalancerOptions {
 	readonly httpsPort?: number;
 	/** The default for `Question.ca`. */
 	readonly ca?: string;
+	/** The status with which a request for an unknown host shows that it has started; null if it is not expected to. */
+	readonly startsWith?: number | null;
 }
 
 /** Starts `disco-template balancer`, and waits until it answers. */
 export async function startBalancer(options: BalancerOptions): Promise<TestBalancer> {
-	const { host, agent, dataFolder, args = [], env = {} } = options;
+	const { host, agent, dataFolder, args = [], env = {}, startsWith = 404 } = options;
 	const httpPort = options.httpPort ?? (await freePort(host));
 	const httpsPort = options.httpsPort ?? (await freePort(host));
 	const http = `${host}:${await freePort(host)}`;
@@ -185,7 +190,8 @@ export async function startBalancer(options: BalancerOptions): Promise<TestBalan
 			await whileRunning([running], "the end of the old workers", () => workers().length === 1);
 		},
 	};
-	await balancer.until("http://unknown.invalid/", 404).catch(async (error: unknown) => {
+	if (startsWith === null) return balancer;
+	await balancer.until("http://unknown.invalid/", startsWith).catch(async (error: unknown) => {
 		await running.stop();
 		throw error;
 	});
@@ -199,7 +205,15 @@ async function send(
 ): Promise<Reply> {
 	const [, scheme, name = "", path = "/"] = /^(https?):\/\/([^/]*)(\/.*)?$/s.exec(url) ?? [];
 	const { method = "GET", headers, body, from, ca } = question;
-	const common = { host: at.host, path, method, headers: { host: name, ...headers }, agent: false, localAddress: from };
+	const common = {
+		host: at.host,
+		path,
+		method,
+		headers: { host: name, ...headers },
+		agent: false,
+		localAddress: from,
+		maxHeaderSize,
+	};
 	const request =
 		scheme === "http"
 			? httpRequest({ ...common, port: at.httpPort })

@@ -2,6 +2,7 @@ import { readFileSync, writeFileSync } from "node:fs";
 import { createServer, type Server } from "node:http";
 import { type AddressInfo, connect } from "node:net";
 import { join } from "node:path";
+import { isLong } from "./long.ts";
 import { type Background, background, eventually } from "./programs.ts";
 import { programPath } from "./tools.ts";
 
@@ -56,6 +57,11 @@ export function haproxyPrograms(): readonly string[] {
 	const wanted = process.env["DISCO_HAPROXY"];
 	if (wanted !== undefined) return [wanted];
 	return ["haproxy", "haproxy-2.8", "haproxy-3.0", "haproxy-3.2"].map(programPath);
+}
+
+/** Returns the oldest HAProxy that routes support and that of the images; in the long suite, all versions. */
+export function routeHaproxies(): readonly string[] {
+	return haproxyPrograms().filter((_, at, all) => isLong || at === 0 || at === all.length - 1);
 }
 
 /** Returns the processes that the main thread of a process has started, and has not collected yet. */

@@ -1,84 +1,205 @@
--- Asks a service whether a request may pass (ROUTE_FORWARD_AUTH). An answer with a status from 200 to 299 lets it pass, and the client
--- gets any other answer. If this action fails, txn.authenticated stays unset, and the template refuses the request.
+-- Asks a login service whether a request may pass (ROUTE_FORWARD_AUTH). An answer with a status from 200 to 299 lets it pass, and the
+-- client gets any other answer. If this action fails, txn.authenticated stays unset, and the template refuses the request.
 
--- The answer must fit into HAProxy's buffer.
-local body_bytes_max = 8192
 local timeout_seconds = 20
+-- A larger body may not fit into HAProxy's buffer, so the service login_answer sends it in pieces.
+local reply_bytes_max = 8192
+-- Before HAProxy 3.2, a socket can stall when its buffer is full. Larger answers are then requested again with HAProxy's HTTP client.
+local major, minor = core.get_info().Version:match("(%d+)%.(%d+)")
+local is_old = tonumber(major) * 100 + tonumber(minor) < 302
+local body_bytes_max = is_old and 512 * 1024 or 8 * 1024 * 1024
+local socket_bytes_max = is_old and 64 * 1024 or body_bytes_max
+-- The cookies must fit into the room that tune.maxrewrite keeps in the application's answer.
+local cookie_bytes_max = 24 * 1024
 
 local hop_headers = {
 	["connection"] = true, ["content-length"] = true, ["expect"] = true, ["keep-alive"] = true, ["te"] = true,
 	["transfer-encoding"] = true, ["upgrade"] = true,
 }
-local own_headers = {
-	["accept-encoding"] = true, ["x-disco-backend"] = true, ["x-forwarded-method"] = true, ["x-forwarded-uri"] = true,
-	["x-original-method"] = true, ["x-original-url"] = true,
-}
 
--- Applications trust these headers, so only the service may set them. Some read "_" as "-".
-local function is_identity(name)
-	local plain = name:gsub("_", "-")
-	return plain:find("^remote%-") or plain:find("^x%-auth%-request%-") or plain:find("^x%-authentik%-") or plain == "x-forwarded-user"
+-- Some applications read every sign in a header's name as "-".
+local function plain(name)
+	return (name:gsub("%W", "-"))
 end
 
-local function question(txn, backend, path)
+-- Applications trust these headers, so only the service may set them.
+local function is_identity(name)
+	return name:find("^remote%-") or name:find("^x%-auth%-request%-") or name:find("^x%-authentik%-") or name == "x-forwarded-user"
+end
+
+-- The service decides by these headers, so they come neither from the client nor from a proxy.
+local function is_ours(name)
+	return name == "host" or name == "forwarded" or name == "accept-encoding" or name == "x-disco-backend"
+		or name:find("^x%-forwarded%-") or name:find("^x%-original%-")
+end
+
+-- Returns the names in ROUTE_FORWARD_AUTH_HEADERS.
+local function named_headers(txn)
+	local named = {}
+	for name in (txn:get_var("txn.login_headers") or ""):gmatch("[^,]+") do
+		named[plain(name)] = true
+	end
+	return named
+end
+
+-- Returns the headers for the service as lists by name, and removes from the client's request what only the service may set.
+local function question(txn, backend, named)
 	local method, uri = txn.sf:method(), txn.sf:pathq()
-	local origin = txn.sf:req_hdr("x-forwarded-proto") .. "://" .. txn.sf:req_fhdr("host")
-	local lines = {
-		"GET " .. path .. " HTTP/1.0",
-		"x-disco-backend: " .. backend,
-		"x-forwarded-method: " .. method,
-		"x-forwarded-uri: " .. uri,
-		"x-original-method: " .. method,
-		"x-original-url: " .. origin .. uri,
+	local host = txn:get_var("txn.host") .. (txn.sf:req_fhdr("host"):match("^[^:]*(:%d+)$") or "")
+	local claimed = txn.sf:req_hdr("x-forwarded-proto", -1):lower()
+	local scheme = (claimed == "https" or claimed == "wss") and "https" or "http"
+	local url = scheme .. "://" .. host .. uri
+	local headers = {
+		["host"] = { host },
+		["x-disco-backend"] = { backend },
+		["x-forwarded-for"] = { txn.sf:src() },
+		["x-forwarded-host"] = { host },
+		["x-forwarded-proto"] = { scheme },
+		["x-forwarded-method"] = { method },
+		["x-forwarded-uri"] = { uri },
+		["x-original-method"] = { method },
+		["x-original-url"] = { url },
+		-- oauth2-proxy returns to this address after the login.
+		["x-auth-request-redirect"] = { url },
 	}
 	for name, values in pairs(txn.http:req_get_headers()) do
-		if is_identity(name) then
+		local spelling = plain(name)
+		if is_identity(spelling) or named[spelling] then
 			txn.http:req_del_header(name)
-		elseif not hop_headers[name] and not own_headers[name] then
-			for index = 0, #values do
-				lines[#lines + 1] = name .. ": " .. values[index]
-			end
+		end
+		if not (is_identity(spelling) or is_ours(spelling) or hop_headers[name]) then
+			headers[name] = { table.unpack(values, 0, #values) }
+		end
+	end
+	return headers
+end
+
+local function request_text(path, headers)
+	local lines = { "GET " .. path .. " HTTP/1.0" }
+	for name, values in pairs(headers) do
+		for _, value in ipairs(values) do
+			lines[#lines + 1] = name .. ": " .. value
 		end
 	end
 	return table.concat(lines, "\r\n") .. "\r\n\r\n"
 end
 
-core.register_action("forward_auth", { "http-req" }, function(txn, address, backend, path)
-	local socket = core.tcp()
-	socket:settimeout(timeout_seconds)
-	if not socket:connect(address) then
-		return
-	end
-	socket:send(question(txn, backend, path))
+local function is_passing(status)
+	return status >= 200 and status <= 299
+end
+
+-- Returns the status and the headers of an answer, or nothing if it is not HTTP.
+local function read_head(socket)
 	local status = tonumber((socket:receive("*l") or ""):match("^HTTP/%S+ (%d%d%d)"))
 	local headers = {}
 	while status do
 		local line = socket:receive("*l")
 		if line == "" then
-			break
+			return status, headers
 		end
 		local name, value = (line or ""):match("^([^:]+):%s*(.*)$")
 		if not name then
-			status = nil
+			return
 		elseif not hop_headers[name:lower()] then
-			headers[#headers + 1] = { name:lower(), value }
+			headers[#headers + 1] = { name = name:lower(), value = value }
 		end
 	end
-	local passes = status and status >= 200 and status <= 299
-	local body = status and not passes and socket:receive("*a") or ""
-	socket:close()
-	if passes then
-		for _, header in ipairs(headers) do
-			if is_identity(header[1]) then
-				txn.http:req_add_header(header[1], header[2])
+end
+
+-- Returns the status, headers and body of an answer that is too large for a socket.
+local function ask_again(address, path, asked)
+	local url = "http://" .. asked.host[1] .. path
+	local got = core.httpclient():get({ url = url, dst = address, headers = asked, timeout = timeout_seconds * 1000 })
+	local headers = {}
+	for name, values in pairs(got.headers or {}) do
+		for index = 0, hop_headers[name] and -1 or #values do
+			headers[#headers + 1] = { name = name, value = values[index] }
+		end
+	end
+	return got.status, headers, got.body or ""
+end
+
+local function refuse(txn, reason)
+	txn:Warning("refusing a request to " .. txn:get_var("txn.host") .. ": " .. reason)
+end
+
+local function pass(txn, headers, named)
+	local cookies, cookie_bytes = {}, 0
+	for _, header in ipairs(headers) do
+		local name, value = header.name, header.value
+		if name == "set-cookie" then
+			cookies[#cookies + 1] = value
+			cookie_bytes = cookie_bytes + #value
+		elseif is_identity(plain(name)) or named[plain(name)] then
+			-- HAProxy does not say whether the header had room.
+			local count = txn.f:req_fhdr_cnt(name)
+			txn.http:req_add_header(name, value)
+			if txn.f:req_fhdr_cnt(name) == count then
+				return refuse(txn, "the header " .. name .. " of the login service is too large")
 			end
 		end
-		txn:set_var("txn.authenticated", true)
+	end
+	if cookie_bytes > cookie_bytes_max then
+		return refuse(txn, "the cookies of the login service are too large")
+	end
+	if #cookies > 0 then
+		txn:set_priv(cookies)
+		txn:set_var("txn.login_cookies", true)
+	end
+	txn:set_var("txn.authenticated", true)
+end
+
+local function answer(txn, status, headers, body)
+	if #body > body_bytes_max then
+		return refuse(txn, "the answer of the login service is too large")
+	end
+	if #body > reply_bytes_max then
+		txn:set_priv({ status = status, headers = headers, body = body })
+		txn:set_var("txn.login_answer", true)
+		return
+	end
+	local reply = txn:reply({ status = status, body = body })
+	for _, header in ipairs(headers) do
+		reply:add_header(header.name, header.value)
+	end
+	txn:done(reply)
+end
+
+core.register_action("forward_auth", { "http-req" }, function(txn, address, backend, path)
+	local named = named_headers(txn)
+	local socket = core.tcp()
+	socket:settimeout(timeout_seconds)
+	if not socket:connect(address) then
+		return
+	end
+	local asked = question(txn, backend, named)
+	socket:send(request_text(path, asked))
+	local status, headers = read_head(socket)
+	local body = status and not is_passing(status) and socket:receive(socket_bytes_max + 1) or ""
+	socket:close()
+	if is_old and #body > socket_bytes_max then
+		status, headers, body = ask_again(address, path, asked)
+	end
+	if status and is_passing(status) then
+		pass(txn, headers, named)
 	elseif status then
-		local reply = txn:reply({ status = status, body = #body <= body_bytes_max and body or "" })
-		for _, header in ipairs(headers) do
-			reply:add_header(header[1], header[2])
-		end
-		txn:done(reply)
+		answer(txn, status, headers, body)
 	end
 end, 3)
+
+core.register_action("login_cookies", { "http-res" }, function(txn)
+	for _, cookie in ipairs(txn:get_priv()) do
+		txn.http:res_add_header("set-cookie", cookie)
+	end
+end)
+
+core.register_service("login_answer", "http", function(applet)
+	local given = applet:get_priv()
+	applet:set_status(given.status)
+	for _, header in ipairs(given.headers) do
+		applet:add_header(header.name, header.value)
+	end
+	applet:add_header("content-length", #given.body)
+	applet:start_response()
+	applet:send(given.body)
+end)
