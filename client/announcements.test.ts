@@ -96,3 +96,11 @@ it("leaves out the instances of working routes, and then the last routes", async
 	expect(Routes.length).toBeGreaterThan(1_000);
 	expect(bodies[1]?.length).toBeLessThan(256 * 1024);
 });
+
+it("also reports a problem in the fields that agents of 0.3.0 pass on", async () => {
+	const Problems = [{ Code: "docker-unreachable", Text: "no Docker" }];
+	const { client, bodies } = await start({ "X-Disco-Announce": "true" }, 200, [], { Problems });
+	await client.status.leader();
+	const body = await eventually("an announcement", () => JSON.parse(bodies[1] ?? ""));
+	expect(body).toMatchObject({ Ready: false, Summary: "no Docker", Problems });
+});

@@ -1,16 +1,24 @@
 import { hostname } from "node:os";
 import type { Announcement } from "../lib/api/index.ts";
-import { isHttpStatus } from "./errors.ts";
+import { HttpStatusError, isHttpStatus } from "./errors.ts";
 import type { Requester } from "./http/request.ts";
 import type { AnnouncedTool } from "./options.ts";
 
 /** How often the tool looks whether its state has changed. */
-const checkMs = 1_000;
-/** An unchanged state is sent again after this time, because the agent forgets it after 30 s. */
-const repeatMs = 10_000;
+const checkMs = 200;
+/** A large state is looked at less often, so that this takes at most one part in this many of the tool's time. */
+const pauseFactor = 50;
+/** An unchanged state is sent again after this time. */
+const repeatMs = 1_500;
+/** The agent treats the tool as gone after this time. */
+const validMs = 5_000;
 const timeoutMs = 5_000;
-/** Pause after a failure, so that a busy tool does not repeat a refused announcement with each answer that it gets. */
+/** Pause while the agent is away, so that it has the state again soon after its start. */
+const reconnectMs = 500;
+/** Pause after the agent has refused an announcement. */
 const retryMs = 5_000;
+/** Pause after the token was refused, because the agent logs that. */
+const deniedMs = 60_000;
 /** The agent refuses announcements above 256 KiB. */
 const bytesMax = 250_000;
 
@@ -31,7 +39,7 @@ export function withAnnouncements(requester: Requester, tool: AnnouncedTool): Re
 	let timer: NodeJS.Timeout | undefined;
 	let sent = "";
 	let sentAtMs = 0;
-	let notBeforeMs = 0;
+	let wasAccepted = false;
 	let isOver = false;
 
 	const named = <Options extends Parameters<Requester["request"]>[0]>(options: Options): Options => ({
@@ -39,33 +47,36 @@ export function withAnnouncements(requester: Requester, tool: AnnouncedTool): Re
 		headers: { "x-disco-client": header, ...options.headers },
 	});
 	const noticed = <Answer extends { readonly headers: Readonly<Record<string, unknown>> }>(answer: Answer): Answer => {
-		if (timer === undefined && !isOver && answer.headers["x-disco-announce"] !== undefined) {
-			next(Math.max(0, notBeforeMs - Date.now()));
-		}
+		if (timer === undefined && answer.headers["x-disco-announce"] !== undefined) next(0);
 		return answer;
 	};
 
 	function next(pauseMs: number): void {
-		timer = setTimeout(() => void announce(), pauseMs).unref();
+		if (!isOver) timer = setTimeout(() => void announce(), pauseMs).unref();
 	}
 
 	async function announce(): Promise<void> {
 		try {
-			const body = shortened({ ...own, Version: await tool.version(), ...tool.state() });
-			const isDue = body !== sent || Date.now() - sentAtMs >= repeatMs;
-			if (isDue) {
-				sentAtMs = Date.now();
+			const version = await tool.version();
+			const startMs = performance.now();
+			const body = shortened({ ...own, Version: version, ValidMs: validMs, ...forOlderAgents(tool.state()) });
+			const pauseMs = Math.min(Math.max(checkMs, pauseFactor * (performance.now() - startMs)), repeatMs);
+			if (body !== sent || startMs - sentAtMs >= repeatMs) {
 				// The agent needs the time to compare this clock with its own.
 				const timed = `${body.slice(0, -1)},"Clock":${Date.now()}}`;
 				await requester.call(named({ method: "PUT", path: "/v1/disco/announce", body: timed, timeoutMs }));
-				sent = body;
+				[sent, sentAtMs, wasAccepted] = [body, startMs, true];
 			}
-			if (!isOver) next(checkMs);
+			next(pauseMs);
 		} catch (error) {
-			// The tool works without the web UI. If the agent refuses, do not ask again; if it is away, wait for its next answer.
-			isOver ||= isHttpStatus(error, 403);
-			notBeforeMs = Date.now() + retryMs;
-			timer = undefined;
+			// The tool works without its announcements, and the verdict reports that they are missing.
+			sent = "";
+			// Consul may have taken the agent's place, so wait for an answer that asks for announcements.
+			if (isHttpStatus(error, 404)) timer = undefined;
+			// An agent that is starting may refuse a token that it has accepted before.
+			else if (isHttpStatus(error, 403)) next(wasAccepted ? retryMs : deniedMs);
+			else next(error instanceof HttpStatusError ? retryMs : reconnectMs);
+			wasAccepted &&= !isHttpStatus(error, 403);
 		}
 	}
 
@@ -80,6 +91,12 @@ export function withAnnouncements(requester: Requester, tool: AnnouncedTool): Re
 			requester.close();
 		},
 	};
+}
+
+/** Agents up to 0.3.0 drop `Problems`, so a tool that has one also says so in the fields that they pass on. */
+function forOlderAgents(state: ReturnType<AnnouncedTool["state"]>): typeof state {
+	const [problem] = state.Problems ?? [];
+	return problem === undefined || !state.Ready ? state : { ...state, Ready: false, Summary: problem.Text };
 }
 
 /**

@@ -12,11 +12,11 @@ export interface ConsumersClient {
 			| { readonly prefix: string },
 		options?: CallOptions,
 	): Promise<readonly Consumer[]>;
-	/** Lists the tools that have announced themselves in the last 30 seconds. */
+	/** Lists the tools whose announcements are valid, and the balancers and registrators that have recently stopped reporting. */
 	tools(options?: CallOptions): Promise<readonly Tool[]>;
 	/** Lists the last changes of a service, newest first, with the time of each step until programs used them. */
 	traces(service: string, options?: CallOptions & { readonly limit?: number }): Promise<readonly Trace[]>;
-	/** Reports the state of a tool. Repeat it at least every 30 seconds. */
+	/** Reports the state of a tool. Repeat it within its `ValidMs`, by default within 30 seconds. */
 	announce(announcement: Announcement, options?: CallOptions): Promise<void>;
 }
 

@@ -73,7 +73,7 @@ export type { PreparedQueryClient } from "./prepared-query.ts";
 export { type Profile, profilePath, readProfile, trustProfile, withProfile } from "./profile.ts";
 export type { Session, SessionClient, SessionRequest } from "./session.ts";
 export type { SnapshotClient } from "./snapshot.ts";
-export type { StatusClient } from "./status.ts";
+export type { StatusClient, VerdictOptions } from "./status.ts";
 export type { SummariesClient } from "./summaries.ts";
 export type { TimelineClient, TimelineOptions } from "./timeline.ts";
 export { readTokenFile } from "./token.ts";

@@ -180,6 +180,7 @@ function routeOf(service: string, number: number, rate: number): readonly RouteR
 		{
 			...{ Address: address, Service: service, Ready, Total: Instances.length, Problems, Instances },
 			State: Ready === 0 ? "down" : Problems.length > 0 ? "degraded" : "ok",
+			...(Problems.length > 0 && { Cause: "check-failing" as const }),
 			Options: service === "api" ? ["limit 100/10s"] : [],
 			Traffic:
 				Ready === 0

@@ -6,6 +6,7 @@ export type { AclSettings, ResetFile } from "./acl/family.ts";
 export { hashingPolicies } from "./acl/hashed-policies.ts";
 export { aclEndpoints } from "./acl/index.ts";
 export type { SelectorFilter } from "./acl/login/claims.ts";
+export { withReadableRoutes } from "./guard/consumer-rules.ts";
 export type { ServerRights } from "./guard/found-rights.ts";
 export { requireEvent } from "./guard/gossip-rules.ts";
 export { guardEndpoints, guardEvents } from "./guard/guard-endpoints.ts";

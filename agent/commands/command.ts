@@ -1,9 +1,9 @@
+import { hidePasswords } from "../../lib/api/verdict/hide-secrets.ts";
 import { DiscoError } from "../../lib/errors.ts";
 import { type FlagSpecs, flagsHelp, type ParsedFlags, parseFlags } from "../../lib/flags.ts";
 import { clientFlags } from "./input/connection-flags.ts";
 import { type LiteralArguments, parseCommandLine } from "./input/late-options.ts";
 import { adviceFor } from "./output/error-advice.ts";
-import { hidePasswords } from "./output/hide-secrets.ts";
 import { meantCommand } from "./output/meant-command.ts";
 import { outputWidth, wrapped } from "./output/wrap.ts";
 

@@ -3,16 +3,16 @@ import { setTimeout as pause } from "node:timers/promises";
 import { promisify } from "node:util";
 import { gzip } from "node:zlib";
 import type { Client } from "../../client/index.ts";
+import { hideSecretFields, hideSecrets } from "../../lib/api/verdict/hide-secrets.ts";
 import { DiscoError, errorMessage } from "../../lib/errors.ts";
 import { encodeTar } from "../../lib/tar.ts";
 import { requireArguments, simpleCommand } from "./command.ts";
-import { gatherFacts } from "./doctor/gather.ts";
-import { findingsJson, findingWithoutFacts } from "./doctor/report.ts";
-import { findings } from "./doctor/rules.ts";
+import { findingsOf } from "./doctor/finding.ts";
+import { gatherVerdict } from "./doctor/gather.ts";
+import { findingsJson } from "./doctor/report.ts";
 import { clientFlags, withClient } from "./input/client-flags.ts";
 import { fileReason } from "./output/file-reason.ts";
 import { jsonText } from "./output/format.ts";
-import { hideSecretFields, hideSecrets } from "./output/hide-secrets.ts";
 
 /** The path of the API for each file of the archive. */
 const snapshots = {
@@ -61,7 +61,7 @@ and the log at debug level. Values of keys are not in it; passwords and tokens a
 				followLog(client, durationMs),
 				readMetrics(client, durationMs, intervalMs),
 			]);
-			return { ...(await readAll(client)), "doctor.json": await findingsOf(client), "agent.log": log, ...metrics };
+			return { ...(await readAll(client)), "doctor.json": await readFindings(client), "agent.log": log, ...metrics };
 		});
 		await writeArchive(output, files);
 		io.stdout(`Saved: ${output} (${Object.keys(files).length} files)\n`);
@@ -90,10 +90,14 @@ function withoutSecrets(body: string): string {
 	}
 }
 
-async function findingsOf(client: Client): Promise<Uint8Array> {
-	const facts = await gatherFacts(client, { nowMs: Date.now, resolver: undefined, certificates: [], isThorough: true });
-	const found = "code" in facts ? [findingWithoutFacts(facts)] : findings(facts, Date.now());
-	return Buffer.from(jsonText(findingsJson(found)));
+async function readFindings(client: Client): Promise<Uint8Array> {
+	const verdict = await gatherVerdict(client, {
+		nowMs: Date.now,
+		resolver: undefined,
+		certificates: [],
+		isThorough: true,
+	});
+	return Buffer.from(jsonText(findingsJson(findingsOf(verdict))));
 }
 
 async function readAll(client: Client): Promise<Files> {

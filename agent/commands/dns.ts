@@ -3,13 +3,13 @@ import { isIP } from "node:net";
 import { type Answer, type DecodedPacket, decode, encode, type RecordType } from "dns-packet";
 import type { Client } from "../../client/index.ts";
 import type { ServiceEntry } from "../../lib/api/index.ts";
+import { causeFirst } from "../../lib/api/verdict/service-rows.ts";
 import { DiscoError } from "../../lib/errors.ts";
 import { requireArguments, simpleCommand } from "./command.ts";
 import { clientFlags, withClient } from "./input/client-flags.ts";
 import { columns, oneLine } from "./output/columns.ts";
 import { missingService } from "./output/unknown-service.ts";
 import { outputWidth, wrapped } from "./output/wrap.ts";
-import { causeFirst } from "./status/service-rows.ts";
 import { ifUnanswered } from "./unanswered.ts";
 
 /** Queries the agent's DNS as a client does, and prints for each instance why it is in the answer or not. */

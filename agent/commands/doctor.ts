@@ -1,7 +1,7 @@
 import { requireArguments, simpleCommand } from "./command.ts";
-import { gatherFacts } from "./doctor/gather.ts";
-import { findingsJson, findingsText, findingWithoutFacts, uncheckedText } from "./doctor/report.ts";
-import { findings } from "./doctor/rules.ts";
+import { findingsOf } from "./doctor/finding.ts";
+import { gatherVerdict } from "./doctor/gather.ts";
+import { findingsJson, findingsText, uncheckedText } from "./doctor/report.ts";
 import { clientFlags, withClient } from "./input/client-flags.ts";
 import { formatFlags, jsonText, wantsJson } from "./output/format.ts";
 import { outputWidth } from "./output/wrap.ts";
@@ -34,17 +34,17 @@ same between versions, and the safe next step. The exit code is 0 when nothing i
 	async run({ values, rest }, io) {
 		requireArguments(rest, 0, 0, "options only");
 		const json = wantsJson(values.format);
-		const facts = await withClient(values, io, (client) =>
-			gatherFacts(client, {
+		const verdict = await withClient(values, io, (client) =>
+			gatherVerdict(client, {
 				nowMs: Date.now,
 				resolver: values.resolver,
 				certificates: values.certificate ?? [],
 				isThorough: true,
 			}),
 		);
-		const found = "code" in facts ? [findingWithoutFacts(facts)] : findings(facts, Date.now());
+		const found = findingsOf(verdict);
 		const width = outputWidth(io);
-		const unchecked = uncheckedText("code" in facts ? [] : facts.unchecked, width);
+		const unchecked = uncheckedText(verdict.Unchecked, width);
 		if (json) {
 			io.stdout(jsonText(findingsJson(found)));
 			if (unchecked !== "") io.stderr(unchecked);

@@ -1,4 +1,4 @@
-import { hideSecretFields } from "./output/hide-secrets.ts";
+import { hideSecretFields } from "../../lib/api/verdict/hide-secrets.ts";
 
 /**
  * Returns the command line without its secrets, or undefined if it has none. The process list shows it to all users of the machine as long as

@@ -1,3 +1,4 @@
+import { reservedWords, servicesCommand } from "../../lib/api/verdict/services-command.ts";
 import { DiscoError } from "../../lib/errors.ts";
 import {
 	type Command,
@@ -11,7 +12,6 @@ import {
 import { clientFlags, serverFlags } from "./input/client-flags.ts";
 import { formatFlags, wantsJson } from "./output/format.ts";
 import { meantCommand } from "./output/meant-command.ts";
-import { reservedWords, servicesCommand } from "./output/services-command.ts";
 
 const commands: Readonly<Record<string, CommandEntry>> = {
 	deregister: {

@@ -1,29 +1,29 @@
 import { setTimeout as pause } from "node:timers/promises";
 import type { Client } from "../../client/index.ts";
-import { DiscoError } from "../../lib/errors.ts";
+import type { Verdict } from "../../lib/api/index.ts";
+import { verdictWithoutFacts } from "../../lib/api/verdict/verdict.ts";
+import { DiscoError, errorCode } from "../../lib/errors.ts";
 import { type CommandIo, requireArguments, simpleCommand } from "./command.ts";
-import type { Facts } from "./doctor/facts.ts";
-import { gatherFacts } from "./doctor/gather.ts";
-import { findingsJson, findingWithoutFacts } from "./doctor/report.ts";
-import { backupJson } from "./doctor/rules/backup-rules.ts";
-import { findings } from "./doctor/rules.ts";
+import { findingsOf } from "./doctor/finding.ts";
+import { findingsJson } from "./doctor/report.ts";
 import { clientFlags, withClient } from "./input/client-flags.ts";
 import { formatFlags, jsonText, wantsJson } from "./output/format.ts";
 import { outputWidth } from "./output/wrap.ts";
 import { untilSignals } from "./signals.ts";
-import { failureTolerance, membersIn } from "./status/figures.ts";
-import { type Look, statusText } from "./status/text.ts";
+import { readVerdict } from "./status/read-verdict.ts";
+import { statusText } from "./status/text.ts";
 
-const exitCodes = { healthy: 0, warning: 1, critical: 2 } as const;
+const exitCodes = { ok: 0, unknown: 1, warning: 1, failure: 2 } as const;
+const words = { ok: "healthy", unknown: "warning", warning: "warning", failure: "critical" } as const;
 const intervalMsDefault = 2_000;
 
 export const status = simpleCommand({
 	usage: "[options]",
-	about: `Show on one screen whether servers, agents, services and certificates are healthy, and what to do if not. "disco doctor" also checks DNS,
-ports and every node.
+	about: `Show on one screen whether servers, agents, services, routes, tools and certificates are healthy, and what to do if not. "disco doctor" also
+checks DNS, ports and every node.
 
-The exit code is 0 when everything is all right, 1 when there are only warnings, and 2 when something is critical or the agent
-cannot be asked.`,
+The exit code is 0 when everything is all right, 1 when there are only warnings or something is unknown, and 2 when something is
+critical or the agent cannot be asked.`,
 	examples: ["disco status", "disco status -watch", "disco status -format=json | jq .FailureTolerance"],
 	flags: {
 		watch: { kind: "bool", usage: "Repeat until Ctrl-C" },
@@ -40,7 +40,7 @@ cannot be asked.`,
 			if (values.watch !== true) {
 				const seen = await look(client);
 				io.stdout(shownText(seen, { json, io }));
-				return exitCodes[severityOf(seen)];
+				return exitCodes[seen.Status];
 			}
 			const signals = untilSignals();
 			try {
@@ -56,35 +56,37 @@ cannot be asked.`,
 			} finally {
 				signals.release();
 			}
-			return exitCodes.healthy;
+			return exitCodes.ok;
 		});
 	},
 });
 
-async function look(client: Client): Promise<Look> {
-	const facts = await gatherFacts(client, {
-		nowMs: Date.now,
-		resolver: undefined,
-		certificates: [],
-		isThorough: false,
-	});
-	return "code" in facts
-		? { facts: undefined, found: [findingWithoutFacts(facts)] }
-		: { facts, found: findings(facts, Date.now()) };
-}
-
-function severityOf({ found }: Look): keyof typeof exitCodes {
-	if (found.length === 0) return "healthy";
-	return found.some(({ severity }) => severity === "critical") ? "critical" : "warning";
-}
-
-function shownText(seen: Look, { json, io }: { readonly json: boolean; readonly io: CommandIo }): string {
-	const { facts, found } = seen;
-	if (json) {
-		const figures = facts === undefined ? {} : summaryJson(facts);
-		return jsonText({ Status: severityOf(seen), ...figures, Findings: findingsJson(found) });
+/** Asks the agent for its verdict. If it has none, such as Consul or an agent up to 0.3.0, the same rules judge its other answers. */
+async function look(client: Client): Promise<Verdict> {
+	try {
+		const verdict = await readVerdict(client, { compareClock: true });
+		if (verdict.Overview !== undefined) return verdict;
+	} catch (error) {
+		if (!(error instanceof DiscoError)) throw error;
+		if (errorCode(error) === "REQUEST_TIMEOUT")
+			return verdictWithoutFacts({ code: "agent-silent", text: error.message }, Date.now());
 	}
-	return statusText(seen, { width: outputWidth(io), nowMs: Date.now() });
+	// This also finds out why the agent has refused the token, or cannot be reached.
+	const { gatherVerdict } = await import("./doctor/gather.ts");
+	return gatherVerdict(client, { nowMs: Date.now, resolver: undefined, certificates: [], isThorough: false });
+}
+
+function shownText(verdict: Verdict, { json, io }: { readonly json: boolean; readonly io: CommandIo }): string {
+	if (!json) return statusText(verdict, { width: outputWidth(io), nowMs: Date.now() });
+	const { Status, Headline, Overview, Unchecked, Problems } = verdict;
+	const figures = Overview && { ...Overview, Unchecked };
+	return jsonText({
+		Status: words[Status],
+		Headline,
+		...figures,
+		Findings: findingsJson(findingsOf(verdict)),
+		Problems,
+	});
 }
 
 /** Cuts the text at the end of the screen, because its beginning would scroll away. */
@@ -94,47 +96,4 @@ function fitted(text: string, rows: number): string {
 	if (lines.length < rows) return text;
 	const shown = lines.slice(0, Math.max(1, rows - 2));
 	return `${shown.join("\n")}\n... ${lines.length - shown.length} more lines; disco status prints all\n`;
-}
-
-function summaryJson(facts: Facts): object {
-	return {
-		Node: facts.node,
-		Datacenter: facts.datacenter,
-		Revision: facts.revision,
-		Leader: facts.leader,
-		FailureTolerance: failureTolerance(facts),
-		Servers: facts.servers.map(({ id, name, address, isVoter, isAlive, behindCount }) => ({
-			ID: id,
-			Node: name,
-			Address: address,
-			Voter: isVoter,
-			Alive: isAlive,
-			Leader: address === facts.leader,
-			EntriesBehind: behindCount,
-		})),
-		LostServers: "error" in facts.lostServers ? null : facts.lostServers,
-		...(facts.etcd === undefined
-			? {}
-			: {
-					Etcd: {
-						Endpoint: facts.etcd.endpoint,
-						Version: facts.etcd.version,
-						Reachable: facts.etcd.isReachable,
-						Refused: facts.etcd.isRefused,
-						DatabaseBytes: facts.etcd.databaseBytes,
-						NoSpace: facts.etcd.hasNoSpace,
-					},
-				}),
-		Agents: {
-			Alive: membersIn(facts, "alive"),
-			Failed: membersIn(facts, "failed"),
-			Left: membersIn(facts, "left"),
-		},
-		Unchecked: facts.unchecked,
-		Backup: backupJson(facts, Date.now()),
-		Certificates: facts.certificates.map(({ source, notAfterMs }) => ({
-			Source: source,
-			ValidUntil: new Date(notAfterMs).toISOString(),
-		})),
-	};
 }

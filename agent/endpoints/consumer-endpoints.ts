@@ -3,7 +3,7 @@ import type { Answer, ReadOptions, WriteOptions } from "./options.ts";
 
 /** The programs that depend on services, nodes and keys. The leader has them in memory only; agents report theirs regularly. */
 export interface ConsumerEndpoints {
-	/** Replaces the clients and tools of one agent (`ConsumerReport` as JSON). Fails with `CONSUMERS_TOO_MANY`. */
+	/** Replaces the clients and tools of one agent (`ConsumerReport` as JSON), or only its tools. Fails with `CONSUMERS_TOO_MANY`. */
 	report(node: string, encoded: string, options: WriteOptions): Promise<void>;
 	/** Returns who depends on something, ordered by the time of the first request. */
 	list(subject: Use, options: ReadOptions): Promise<Answer<readonly Consumer[]>>;

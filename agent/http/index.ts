@@ -7,6 +7,8 @@ export type {
 	HttpServer,
 	HttpServerOptions,
 	HttpTls,
+	Judge,
 } from "./handler/options.ts";
 export type { RecordWrite } from "./handler/write-event.ts";
+export { memberStatusNumbers } from "./routes/agent/agent.ts";
 export { createHttpServer } from "./server/server.ts";

@@ -1,6 +1,7 @@
 import { createHash, createPublicKey, generateKeyPairSync, type KeyObject, sign, X509Certificate } from "node:crypto";
 import { once } from "node:events";
 import { type ConnectionOptions, connect, type DetailedPeerCertificate, type TLSSocket } from "node:tls";
+import { duration } from "../../lib/api/verdict/duration.ts";
 import { DiscoError, errorCode, errorMessage } from "../../lib/errors.ts";
 import { publicKeyOf } from "../../lib/x509/index.ts";
 import type { JoinToken } from "./join-token.ts";
@@ -227,16 +228,4 @@ export function clockHint(theirsMs: number, oursMs: number): string {
 	const differenceMs = Math.abs(theirsMs - oursMs);
 	if (theirsMs === 0 || differenceMs <= clockDifferenceMsMax) return "";
 	return ` (the clocks differ by ${duration(differenceMs)})`;
-}
-
-/** Returns a duration in the largest unit that fits. */
-export function duration(ms: number): string {
-	const [size, unit] = (
-		[
-			[86_400_000, "days"],
-			[3_600_000, "hours"],
-			[60_000, "minutes"],
-		] as const
-	).find(([each]) => ms >= 2 * each) ?? [1_000, "seconds"];
-	return `${Math.round(ms / size)} ${unit}`;
 }

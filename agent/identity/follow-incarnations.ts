@@ -1,7 +1,7 @@
+import { aliveIncarnations, incarnationName, type TaggedMember } from "../../lib/api/incarnation.ts";
 import type { Clock, Timer } from "../../lib/env/index.ts";
 import { errorMessage } from "../../lib/errors.ts";
 import type { Logger } from "../../lib/log/index.ts";
-import { aliveIncarnations, incarnationName, type TaggedMember } from "./incarnation.ts";
 
 /** A client agent moves when it has seen no server of its own incarnation for this time, because news of members arrive one by one. */
 const absentMs = 2_000;

@@ -1,4 +1,12 @@
 /** How agents get into a cluster that `disco cluster init` created, and what they know about it. */
+
+export {
+	incarnationOf,
+	incarnationTag,
+	incarnationTags,
+	type TaggedMember,
+	withoutOtherIncarnations,
+} from "../../lib/api/incarnation.ts";
 export {
 	type Applicant,
 	askToJoin,
@@ -6,7 +14,6 @@ export {
 	authorityHash,
 	clockHint,
 	createAgentKey,
-	duration,
 } from "./ask-to-join.ts";
 export { type FirstServer, firstIdentity, type GivenAuthority, givenSigner } from "./first-identity.ts";
 export { type Allegiance, followIncarnations, type IncarnationFollower } from "./follow-incarnations.ts";
@@ -26,15 +33,6 @@ export {
 	toolTokenPath,
 	writeIdentity,
 } from "./identity.ts";
-export {
-	aliveIncarnations,
-	incarnationName,
-	incarnationOf,
-	incarnationTag,
-	incarnationTags,
-	type TaggedMember,
-	withoutOtherIncarnations,
-} from "./incarnation.ts";
 export { decodeJoinToken, encodeJoinToken, type JoinToken } from "./join-token.ts";
 export { joinedIdentity } from "./joined-identity.ts";
 export {

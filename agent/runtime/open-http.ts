@@ -4,6 +4,7 @@ import { basename, dirname, join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { writeFileAtomic } from "../../lib/node/index.ts";
 import type { ServerRights } from "../access/index.ts";
+import { allowAll } from "../acl/index.ts";
 import type { RuntimeConfig } from "../config/index.ts";
 import type { DnsServer } from "../dns/index.ts";
 import { createHttpServer, type HttpListenAddress, type HttpServerOptions } from "../http/index.ts";
@@ -19,6 +20,7 @@ import type { OwnDatacenter } from "./own-datacenter.ts";
 import type { RpcTls } from "./rpc-tls.ts";
 import { clusterActions } from "./security/stages/index.ts";
 import { selfBody } from "./self.ts";
+import { countProblems, createJudge } from "./verdict/index.ts";
 
 /** The parts of the agent that the HTTP API uses. */
 export interface HttpParts {
@@ -62,6 +64,7 @@ export async function openHttp(context: AgentContext, parts: HttpParts): Promise
 		cluster: clusterActions(context, parts.datacenter),
 		ui: config.ui ? uiOptions(config) : undefined,
 		dnsLookup: parts.dns.lookUp,
+		judge: openVerdict(context, parts),
 		devStatus: parts.devStatus,
 		metrics: {
 			metrics: context.metrics,
@@ -103,6 +106,31 @@ export async function openHttp(context: AgentContext, parts: HttpParts): Promise
 				handlers.replace(definitions.watches),
 	);
 	return http;
+}
+
+/** Returns the function that makes verdicts, and starts their metrics on a server. */
+function openVerdict(context: AgentContext, parts: HttpParts): HttpServerOptions["judge"] {
+	const { config, active, consumers, metrics, clock, logger, opened } = context;
+	const { server } = parts.datacenter;
+	const judge = createJudge({
+		config,
+		self: () => self(context, parts),
+		local: parts.local,
+		consumers,
+		certificates: () => ({
+			rpc: parts.rpcTls.certificate(),
+			https: config.https.port < 0 ? undefined : active.current().httpTls.files.cert,
+		}),
+		leadership: server?.engine.leadership,
+		clock,
+	});
+	if (server === undefined) return judge;
+	const verdict = () =>
+		server.engine.leadership?.leads() === false && server.cluster.leaderAddress() !== ""
+			? undefined
+			: judge({ endpoints: server.unguarded(), token: "", rights: allowAll, mayReadAgent: true, datacenter: "" });
+	opened.push(countProblems({ verdict, metrics, clock, logger: logger.named("agent") }));
+	return judge;
 }
 
 /** Only servers have a cache, because client agents have no state to answer from. */
@@ -157,7 +185,7 @@ function uiFolder(): string {
 }
 
 /** Returns the body of `/v1/agent/self`. */
-function self({ config, active, nodeId }: AgentContext, { datacenter, local }: HttpParts): object {
+function self({ config, active, nodeId }: AgentContext, { datacenter, local }: HttpParts) {
 	const { server, pool } = datacenter;
 	const etcd = server?.engine.etcd;
 	return selfBody({

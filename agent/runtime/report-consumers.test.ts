@@ -18,8 +18,10 @@ function start(build: string, failure?: string) {
 	const clock = new FakeClock();
 	const log = new ConsumerLog(clock, "n1");
 	const sent: string[] = [];
-	const report = async (node: string) => {
+	const reports: { Clients?: unknown[]; Tools: unknown[]; ToolsValidMs: number }[] = [];
+	const report = async (node: string, encoded: string) => {
 		sent.push(node);
+		reports.push(JSON.parse(encoded));
 		if (failure !== undefined) throw new Error(failure);
 	};
 	const stop = reportConsumers({
@@ -31,7 +33,7 @@ function start(build: string, failure?: string) {
 		endpoints: { consumers: { report } } as unknown as Endpoints,
 		members: () => [{ tags: { role: "consul", build } }],
 	});
-	return { clock, log, sent, stop };
+	return { clock, log, sent, reports, stop };
 }
 
 it("reports a change after a second, and the same list every 30 seconds", async () => {
@@ -58,4 +60,22 @@ it("sends nothing to servers of Consul, and pauses after a failure", async () =>
 	expect(failing.sent.length).toBeLessThan(6);
 	consul.stop();
 	failing.stop();
+});
+
+it("does not let many clients delay a balancer's state, and repeats it for a new leader", async () => {
+	const { clock, log, reports, stop } = start("1.14.4:0.3.0:disco");
+	const balancer = { Name: "b", ID: "1", Host: "", Version: "", StartedAt: "", Ready: true, Files: [], Routes: [] };
+	for (let count = 0; count < 5_000; count++) log.watching({ ...watching, request: String(count) });
+	log.announced({ ...balancer, Summary: "first" }, "127.0.0.1");
+	await clock.advanceAsync(1_000);
+	log.announced({ ...balancer, Summary: "second" }, "127.0.0.1");
+	await clock.advanceAsync(200);
+	expect(reports).toMatchObject([
+		{ Clients: { length: 5_000 } },
+		{ Tools: [{ Summary: "second" }], ToolsValidMs: 6_000 },
+	]);
+	expect(reports[1]).not.toHaveProperty("Clients");
+	await clock.advanceAsync(4_000);
+	expect(reports).toHaveLength(4);
+	stop();
 });

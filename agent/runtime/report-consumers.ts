@@ -1,18 +1,24 @@
+import type { Tool } from "../../lib/api/index.ts";
 import type { Clock } from "../../lib/env/index.ts";
-import { errorMessage } from "../../lib/errors.ts";
+import { errorCode, errorMessage } from "../../lib/errors.ts";
 import type { Logger } from "../../lib/log/index.ts";
 import type { ConsumerLog } from "../datacenter/index.ts";
 import type { Endpoints } from "../endpoints/index.ts";
 import type { AgentMemberRecord } from "../local/index.ts";
 
 const tickMs = 1_000;
+/** The tick of an agent that has tools, whose changes people wait for. */
+const toolsTickMs = 200;
+const urgentRepeatMs = 2_000;
+/** Up to this number, the clients are part of every report. A longer list is left out while its pause lasts, so that it does not delay the tools. */
+const shortListMax = 200;
 /** An unchanged list is reported again after this time, because the leader forgets it after 90 s. */
 const repeatMs = 30_000;
 /** How often old entries are removed. */
 const pruneMs = 10_000;
 /** Time between reports of changes for each entry in the list, so that long lists do not keep the leader busy. */
 const pauseMsPerEntry = 3;
-/** Pause after another failure, such as a missing permission or leader. */
+/** Pause after another failure, such as a missing permission. */
 const retryMs = 5_000;
 /** Pause after a server did not know the request, because it runs an older disco or Consul. */
 const unsupportedMs = 10 * 60 * 1000;
@@ -23,7 +29,7 @@ function isDiscoServer({ tags }: Pick<AgentMemberRecord, "tags">): boolean {
 }
 
 /**
- * Reports the programs that use this agent to the leader: a second after a change, and every 30 s. Returns a function that ends the
+ * Reports the programs that use this agent to the leader, shortly after a change and then regularly. Returns a function that ends the
  * reports.
  */
 export function reportConsumers(parts: {
@@ -36,10 +42,11 @@ export function reportConsumers(parts: {
 	readonly logger: Logger;
 }): () => void {
 	const { log, node, endpoints, members, token, clock, logger } = parts;
-	let reported = 0;
-	let entries = 0;
-	let sentAtMs = clock.monotonicMs();
-	let prunedAtMs = sentAtMs;
+	const startMs = clock.monotonicMs();
+	/** The last report of the clients, and the last one of the tools. */
+	let clients = { version: 0, count: 0, atMs: startMs };
+	let tools = { version: 0, atMs: startMs };
+	let prunedAtMs = startMs;
 	let notBeforeMs = 0;
 	let hasEnded = false;
 	let timer = clock.after(tickMs, next);
@@ -50,25 +57,33 @@ export function reportConsumers(parts: {
 			prunedAtMs = nowMs;
 			log.prune();
 		}
-		const pauseMs = log.version === reported ? repeatMs : Math.min(entries * pauseMsPerEntry, repeatMs);
+		const present = log.tools();
+		const toolsRepeatMs = repeatMsOf(present);
+		const maySendClients = nowMs - clients.atMs >= Math.min(clients.count * pauseMsPerEntry, repeatMs);
+		const areClientsDue = maySendClients && (log.version !== clients.version || nowMs - clients.atMs >= repeatMs);
+		const areToolsDue = log.toolsVersion !== tools.version || nowMs - tools.atMs >= toolsRepeatMs;
 		const isDue =
-			log.version > 0 && nowMs >= notBeforeMs && nowMs - sentAtMs >= pauseMs && members().some(isDiscoServer);
-		void (isDue ? report(nowMs) : Promise.resolve()).finally(() => {
-			if (!hasEnded) timer = clock.after(tickMs, next);
+			log.version > 0 && nowMs >= notBeforeMs && (areClientsDue || areToolsDue) && members().some(isDiscoServer);
+		const withClients = maySendClients || clients.count <= shortListMax;
+		void (isDue ? report(nowMs, withClients, 3 * toolsRepeatMs) : Promise.resolve()).finally(() => {
+			if (!hasEnded) timer = clock.after(present.length > 0 ? toolsTickMs : tickMs, next);
 		});
 	}
 
-	async function report(nowMs: number): Promise<void> {
-		const { version } = log;
-		const list = log.report();
-		sentAtMs = nowMs;
-		entries = list.Clients.length;
+	async function report(nowMs: number, withClients: boolean, validMs: number): Promise<void> {
+		const { version, toolsVersion } = log;
+		const list = withClients ? log.report() : { Node: node, SentMs: clock.nowMs(), Tools: log.tools() };
+		if ("Clients" in list) clients = { ...clients, count: list.Clients.length, atMs: nowMs };
 		try {
-			await endpoints.consumers?.report(node, JSON.stringify(list), { datacenter: "", token: token() });
-			reported = version;
+			const encoded = JSON.stringify({ ...list, ToolsValidMs: validMs });
+			await endpoints.consumers?.report(node, encoded, { datacenter: "", token: token() });
+			if (withClients) clients = { ...clients, version };
+			tools = { version: toolsVersion, atMs: nowMs };
 		} catch (error) {
 			const message = errorMessage(error);
-			notBeforeMs = clock.monotonicMs() + (message.includes("rpc: can't find") ? unsupportedMs : retryMs);
+			const pauseMs =
+				errorCode(error) === "NO_LEADER" ? tickMs : message.includes("rpc: can't find") ? unsupportedMs : retryMs;
+			notBeforeMs = clock.monotonicMs() + pauseMs;
 			logger.debug("failed to report the programs that use this agent; trying again", { error: message });
 		}
 	}
@@ -77,4 +92,12 @@ export function reportConsumers(parts: {
 		hasEnded = true;
 		timer.cancel();
 	};
+}
+
+/** Returns the time after which unchanged tools are reported again. A new leader needs routes and problems quickly, and few agents have them. */
+function repeatMsOf(tools: readonly Tool[]): number {
+	const isUrgent = tools.some(
+		({ Routes, Ready, Problems = [] }) => Routes !== undefined || !Ready || Problems.length > 0,
+	);
+	return isUrgent ? urgentRepeatMs : repeatMs;
 }

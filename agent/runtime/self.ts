@@ -32,7 +32,7 @@ export interface SelfParts {
 }
 
 /** Returns the body of `/v1/agent/self`, which `disco info` prints, too. The names and texts are those of the API. */
-export function selfBody(parts: SelfParts): object {
+export function selfBody(parts: SelfParts) {
 	const { config, nodeId, local } = parts;
 	const [member] = local.members();
 	return {

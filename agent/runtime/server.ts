@@ -36,6 +36,8 @@ const clockTimeoutMs = 5_000;
 export interface RunningServer extends ServerCore {
 	/** Answers from this server's state where possible. */
 	readonly endpoints: GuardedEndpoints;
+	/** Returns endpoints that answer from this server's state, and check no token. */
+	unguarded(): Endpoints;
 	/** The rights of tokens; undefined while ACLs are off. */
 	readonly rights: ServerRights | undefined;
 	/** Checks requests as another configuration says, and admits agents if it has an identity. */
@@ -100,6 +102,7 @@ export async function startServer(parts: ServerParts): Promise<RunningServer> {
 	const keepHistory = applyHistoryRules(config, { engine, kv, clock, logger });
 	return {
 		endpoints,
+		unguarded: local.current,
 		get rights() {
 			return access.rights;
 		},

@@ -1,15 +1,9 @@
 import { timingSafeEqual } from "node:crypto";
+import { duration } from "../../lib/api/verdict/duration.ts";
 import { DiscoError } from "../../lib/errors.ts";
 import { isIdentityName } from "../acl/index.ts";
 import type { AclEndpoints } from "../endpoints/index.ts";
-import {
-	authorityId,
-	type BoundJoinRequest,
-	clockHint,
-	duration,
-	isSigned,
-	nodeNameInvalid,
-} from "../identity/index.ts";
+import { authorityId, type BoundJoinRequest, clockHint, isSigned, nodeNameInvalid } from "../identity/index.ts";
 import type { AdmissionRecord, EnrollmentTable, JoinTokenRecord } from "../state/index.ts";
 import { replicationTemplate } from "./datacenter.ts";
 import { hashOf } from "./join-tokens.ts";

@@ -1,8 +1,15 @@
-import type { AutopilotState, BriefServiceSummary, HealthCounts, TimelineEntry } from "../../lib/api/index.ts";
-import type { MergedRoute } from "../../lib/routes/merge.ts";
+import type {
+	AutopilotState,
+	BriefServiceSummary,
+	HealthCounts,
+	MergedRoute,
+	Problem,
+	TimelineEntry,
+} from "../../lib/api/index.ts";
+import { unknownCodes } from "../../lib/api/problems.ts";
 import { describeCounts, type State, stateOfCounts } from "./health.ts";
 
-// Turns the agent's answers into the states that all pages show, so that the navigation, the verdict and the lists agree.
+// Turns the agent's answers into the states that all pages show, so that the navigation and the lists agree. The verdict comes from the agent.
 
 /** Every server is an instance of this service, through which Consul's tools find them. The pages show the servers themselves instead. */
 export const serversService = "consul";
@@ -117,7 +124,8 @@ export function routesOf(routes: readonly MergedRoute[], services: readonly Serv
 	const reasons = new Map(services.filter(({ reason }) => reason !== "").map(({ name, reason }) => [name, reason]));
 	return routes.map((route) => {
 		const [problem = ""] = route.Problems;
-		const ofService = /its check ".*" fails|^no instance has/.test(problem) ? reasons.get(route.Service) : undefined;
+		const ofService =
+			route.Cause === "check-failing" || route.Cause === "no-instance" ? reasons.get(route.Service) : undefined;
 		return {
 			route,
 			name: route.Address || "No address",
@@ -126,6 +134,12 @@ export function routesOf(routes: readonly MergedRoute[], services: readonly Serv
 			followsService: ofService !== undefined,
 		};
 	});
+}
+
+export function stateOfProblem({ Code, Severity }: Problem): State {
+	if (Severity === "failure") return "critical";
+	if (Code === "maintenance" || Code === "service-maintenance") return "maintenance";
+	return unknownCodes.some((code) => code === Code) ? "none" : "warning";
 }
 
 export function countOf(rows: readonly { readonly state: State }[], wanted: State): number {

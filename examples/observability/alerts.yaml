@@ -10,77 +10,77 @@ groups:
           summary: '{{ $labels.job }} at {{ $labels.instance }} does not answer'
           runbook_url: docs/alerts.md#discotargetdown
       - alert: DiscoNoLeader
-        expr: 'consul_raft_known_leader == 0'
+        expr: 'consul_problems{code="no-leader"} > 0'
         for: 1m
         labels: { severity: critical }
         annotations:
           summary: 'the server {{ $labels.instance }} knows no leader, so nothing can be written'
           runbook_url: docs/alerts.md#disconoleader
       - alert: DiscoServerUnhealthy
-        expr: 'consul_autopilot_healthy == 0'
+        expr: 'max(consul_problems{code=~"server-unhealthy|server-failed"}) > 0'
         for: 2m
         labels: { severity: warning }
         annotations:
           summary: 'a server is unhealthy'
           runbook_url: docs/alerts.md#discoserverunhealthy
       - alert: DiscoServerLost
-        expr: 'max(consul_autopilot_lost_servers) > 0'
+        expr: 'max(consul_problems{code="server-lost"}) > 0'
         for: 5m
         labels: { severity: warning }
         annotations:
           summary: '{{ $value }} servers failed and were removed with their services'
           runbook_url: docs/alerts.md#discoserverlost
       - alert: DiscoCannotWrite
-        expr: 'consul_raft_can_write == 0'
+        expr: 'max by (code) (consul_problems{code=~"server-stopped|etcd-no-space|etcd-unreachable|etcd-refused"}) > 0'
         for: 1m
         labels: { severity: critical }
         annotations:
-          summary: 'the server {{ $labels.instance }} cannot write'
+          summary: 'a server cannot write ({{ $labels.code }})'
           runbook_url: docs/alerts.md#discocannotwrite
       - alert: DiscoDiskLow
-        expr: 'consul_raft_disk_free_bytes < 256 * 1024 * 1024'
-        for: 5m
-        labels: { severity: warning }
+        expr: 'max(consul_problems{code="disk-full"}) > 0'
+        for: 1m
+        labels: { severity: critical }
         annotations:
-          summary: 'the disk of {{ $labels.instance }} has less than 256 MiB left'
+          summary: 'the disk of a server is full, or has less than 256 MiB left'
           runbook_url: docs/alerts.md#discodisklow
       - alert: DiscoStateLarge
-        expr: 'max(consul_state_size_bytes / consul_state_quota_bytes) >= 0.7 < 0.95'
+        expr: 'max(consul_problems{code="state-large"}) > 0'
         for: 5m
         labels: { severity: warning }
         annotations:
-          summary: 'the state uses {{ $value | humanizePercentage }} of its quota'
+          summary: 'the state uses more than 70% of its quota'
           runbook_url: docs/alerts.md#discostatelarge
       - alert: DiscoStateFull
-        expr: 'max(consul_state_size_bytes / consul_state_quota_bytes) >= 0.95'
+        expr: 'max(consul_problems{code="state-full"}) > 0'
         for: 0m
         labels: { severity: critical }
         annotations:
           summary: 'the state has reached its quota, so writes that grow it are refused'
           runbook_url: docs/alerts.md#discostatefull
       - alert: DiscoNoReserve
-        expr: 'max(consul_autopilot_failure_tolerance) == 0 and max(consul_raft_peers) > 1'
+        expr: 'max(consul_problems{code="no-spare-server"}) > 0'
         for: 10m
         labels: { severity: warning }
         annotations:
           summary: 'the next server that fails stops all writes'
           runbook_url: docs/alerts.md#disconoreserve
       - alert: DiscoBackupOld
-        expr: 'min(consul_backup_age) > 2 * max(consul_backup_interval)'
+        expr: 'max(consul_problems{code="backup-old"}) > 0'
         for: 5m
         labels: { severity: warning }
         annotations:
-          summary: 'the newest backup is {{ $value | humanizeDuration }} old'
+          summary: 'no server has a backup from the last two intervals'
           runbook_url: docs/alerts.md#discobackupold
       - alert: DiscoBackupFailing
-        expr: 'max(consul_backup_failing) > 0'
+        expr: 'max(consul_problems{code="backup-failed"}) > 0'
         for: 10m
         labels: { severity: warning }
         annotations:
           summary: 'the leader cannot save or send its backups'
           runbook_url: docs/alerts.md#discobackupfailing
       - alert: DiscoAgentFailed
-        expr: 'max(consul_members_failed) > 0'
+        expr: 'sum(consul_problems{code=~"member-failed|server-failed"}) > 0'
         for: 5m
         labels: { severity: warning }
         annotations:
@@ -163,3 +163,38 @@ groups:
         annotations:
           summary: 'most instances of {{ $value }} services failed within a minute; answers keep the last healthy ones'
           runbook_url: docs/alerts.md#discoserviceprotected
+      - alert: DiscoRouteDown
+        expr: 'sum(consul_problems{code=~"route-down|route-refused"}) > 0'
+        for: 2m
+        labels: { severity: critical }
+        annotations:
+          summary: '{{ $value }} routes are down; disco routes names them'
+          runbook_url: docs/alerts.md#discoroutedown
+      - alert: DiscoBalancerDown
+        expr: 'max by (code) (consul_problems{code=~"balancer-missing|balancer-down|balancer-not-ready|port-in-use"}) > 0'
+        for: 1m
+        labels: { severity: critical }
+        annotations:
+          summary: 'a balancer does not work ({{ $labels.code }})'
+          runbook_url: docs/alerts.md#discobalancerdown
+      - alert: DiscoServiceDown
+        expr: 'max(consul_problems{code="service-down"}) > 0'
+        for: 2m
+        labels: { severity: critical }
+        annotations:
+          summary: '{{ $value }} services have no healthy instance; disco status names them'
+          runbook_url: docs/alerts.md#discoservicedown
+      - alert: DiscoProblem
+        expr: 'max by (code) (consul_problems{code!~"no-leader|server-unhealthy|server-failed|server-lost|server-stopped|etcd-no-space|etcd-unreachable|etcd-refused|disk-full|state-large|state-full|no-spare-server|backup-old|backup-failed|member-failed|route-down|route-refused|balancer-missing|balancer-down|balancer-not-ready|port-in-use|service-down|maintenance|service-maintenance|service-critical|service-warning"}) > 0'
+        for: 15m
+        labels: { severity: warning }
+        annotations:
+          summary: 'disco status reports {{ $labels.code }}'
+          runbook_url: docs/alerts.md#discoproblem
+      - alert: DiscoVerdictMissing
+        expr: 'count(consul_raft_known_leader) unless count(consul_verdict_ok)'
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: 'no server reports a verdict, so most alerts cannot fire'
+          runbook_url: docs/alerts.md#discoverdictmissing

@@ -99,10 +99,17 @@ export interface Announcement {
 	readonly RoutesLeftOut?: number;
 	/** The time of the announcement by the tool's clock, in milliseconds since the Unix epoch. Required with `Changes`. */
 	readonly Clock?: number;
+	/** The agent forgets the announcement after this many milliseconds: at least 1,000, and at most 30,000, which is the default. */
+	readonly ValidMs?: number;
 }
 
-/** An element of `/v1/disco/tools`: a tool that has announced itself in the last 30 seconds. */
-export interface Tool extends Omit<Announcement, "Clock"> {
+/** An announcement as an agent keeps it. Newer tools, and the agent itself, use further codes. */
+export interface ReceivedAnnouncement extends Omit<Announcement, "Problems"> {
+	readonly Problems?: readonly (Omit<ToolProblem, "Code"> & { readonly Code: string })[];
+}
+
+/** An element of `/v1/disco/tools`: a tool whose announcement is valid, or a balancer or registrator that has recently stopped reporting. */
+export interface Tool extends Omit<ReceivedAnnouncement, "Clock" | "ValidMs"> {
 	/** The node whose agent the tool uses. */
 	readonly Node: string;
 	/** IP address of the tool. */

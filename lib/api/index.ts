@@ -46,6 +46,7 @@ export { type ClusterStage, clusterStages, includesStage } from "./cluster-stage
 export {
 	type Announcement,
 	type Consumer,
+	type ReceivedAnnouncement,
 	type Tool,
 	type ToolFile,
 	type ToolProblem,
@@ -84,6 +85,15 @@ export type {
 	PreparedQueryAnswer,
 	PreparedQueryExplanation,
 } from "./prepared-query.ts";
+export {
+	balancerCodes,
+	type Problem,
+	type ProblemCode,
+	problemCodes,
+	unknownCodes,
+	type Verdict,
+	type VerdictOverview,
+} from "./problems.ts";
 export type {
 	AgentCheckRegistration,
 	AgentServiceRegistration,
@@ -91,6 +101,7 @@ export type {
 	CatalogRegistration,
 } from "./registration.ts";
 export {
+	type MergedRoute,
 	type RouteCause,
 	type RouteInstanceReport,
 	type RouteReport,

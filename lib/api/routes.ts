@@ -63,3 +63,13 @@ export interface RouteTraffic {
 	readonly RequestsPerSecond: number;
 	readonly ErrorsPerSecond: number;
 }
+
+/** A route as all balancers together serve it. It has the worst of their states, and the sum of their traffic. */
+export interface MergedRoute extends RouteReport {
+	/** The balancers that report it. */
+	readonly Balancers: readonly {
+		readonly Host: string;
+		readonly State: RouteReport["State"];
+		readonly Traffic: RouteTraffic;
+	}[];
+}

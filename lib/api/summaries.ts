@@ -57,6 +57,8 @@ export interface BriefServiceSummary
 	readonly InstancesCritical: number;
 	readonly InstancesMaintenance: number;
 	readonly InstancesUnchecked: number;
+	/** Set if an instance asks for a route in its metadata. Servers up to 0.3.0 do not report this. */
+	readonly HasRoutes?: true;
 }
 
 /** An element of `/v1/internal/ui/nodes?brief`, which only disco has. */

@@ -1,14 +1,6 @@
-import type { RouteInstanceReport, RouteReport, RouteTraffic, Tool } from "../api/index.ts";
+import type { MergedRoute, RouteInstanceReport, RouteReport, RouteTraffic, Tool } from "../api/index.ts";
 
-/** A route as all balancers together serve it. It has the worst of their states, and the sum of their traffic. */
-export interface MergedRoute extends RouteReport {
-	/** The balancers that report it. */
-	readonly Balancers: readonly {
-		readonly Host: string;
-		readonly State: RouteReport["State"];
-		readonly Traffic: RouteTraffic;
-	}[];
-}
+export type { MergedRoute };
 
 const states: readonly RouteReport["State"][] = ["down", "refused", "degraded", "ok"];
 const dayMs = 86_400_000;
@@ -50,8 +42,10 @@ function merged(reports: ReadonlyMap<Tool, RouteReport>, balancers: readonly Too
 	});
 	const lacking = balancers.filter((tool) => !reports.has(tool) && (tool.RoutesLeftOut ?? 0) === 0);
 	if (lacking.length > 0) problems.push(`the balancers disagree: ${hostsOf(lacking)} does not report this`);
+	const warnings = [...new Set(all.flatMap(({ Warnings = [] }) => Warnings))];
 	return {
 		...worst,
+		...(warnings.length > 0 && { Warnings: warnings }),
 		State: worst.State === "ok" && problems.length > 0 ? "degraded" : worst.State,
 		Problems: problems,
 		Traffic: sum(all.map(({ Traffic }) => Traffic)),

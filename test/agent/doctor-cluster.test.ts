@@ -3,10 +3,11 @@ import { writeFileSync } from "node:fs";
 import { createServer } from "node:http";
 import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
+import { type AnnouncedTool, type Client, createClient, type RouteReport } from "../../client/index.ts";
 import { ClusterAgent, startCluster, type TestCluster } from "../cluster/cluster.ts";
 import { newNetwork } from "../support/addresses.ts";
-import { eventually, outcome } from "../support/programs.ts";
-import { program, temporaryFolder } from "./support.ts";
+import { background, eventually, outcome } from "../support/programs.ts";
+import { program, startAgent, temporaryFolder } from "./support.ts";
 
 const network = newNetwork();
 
@@ -198,5 +199,165 @@ describe("disco doctor finds", () => {
 			return found.some(({ Code, Text }) => Code === "CLOCK_DIFFERS" && /s2 is (59s|1m0s) behind/.test(Text));
 		});
 		late.close();
+	});
+});
+
+describe("the verdict", () => {
+	const Traffic = { Requests: 0, Errors: 0, RequestsPerSecond: 0, ErrorsPerSecond: 0 };
+	const route: RouteReport = {
+		Address: "shop.test",
+		Service: "shop",
+		State: "ok",
+		Ready: 1,
+		Total: 1,
+		Problems: [],
+		Options: [],
+		Traffic,
+		Instances: [],
+	};
+	const shop = { Name: "shop", Port: 80, Meta: { route: "shop.test" } };
+	const disco = (address: string, ...words: readonly string[]) =>
+		outcome(process.execPath, [program, ...words], { env: { CONSUL_HTTP_ADDR: address } });
+
+	/** Announces a state as a balancer does, until the client is closed. */
+	async function announcing(address: string, state: () => Partial<ReturnType<AnnouncedTool["state"]>>) {
+		const whole = () => ({ Ready: true, Summary: "", Files: [], Routes: [route], ...state() });
+		const client = createClient({ address, tool: { name: "disco-template", version: async () => "", state: whole } });
+		await client.status.leader();
+		return client;
+	}
+
+	async function expectCodes(client: Client, codes: readonly string[]): Promise<void> {
+		const present = async () => (await client.status.verdict()).Problems.map(({ Code }) => Code);
+		await expect.poll(present, { timeout: 40_000, interval: 200 }).toEqual(codes);
+	}
+
+	it("follows a balancer from another agent, and still answers without a leader", async () => {
+		const cluster = await startCluster(newNetwork(), {
+			args: ["-hcl", 'autopilot { server_stabilization_time = "0s" }'],
+			multiplier: 2,
+		});
+		const { client, host } = cluster.clientAgent;
+		const address = `${host}:8500`;
+		const [own, ...others] = cluster.servers as [ClusterAgent, ...ClusterAgent[]];
+		let state: Parameters<typeof announcing>[1] = () => ({
+			Routes: [{ ...route, Warnings: ["a label has no effect"] }],
+		});
+		await client.agent.registerService(shop);
+		let balancer = await announcing(`${own.host}:8500`, () => state());
+		try {
+			await expectCodes(client, []);
+			for (const words of [["routes"], ["routes", "shop.test"]])
+				expect(await disco(address, ...words)).toMatchObject({
+					exitCode: 0,
+					stdout: expect.stringContaining("a label has no effect"),
+				});
+
+			state = () => ({ Routes: [{ ...route, State: "down", Ready: 0, Problems: ["no users"], Cause: "invalid" }] });
+			await expectCodes(client, ["route-down"]);
+			expect(await disco(address, "status")).toMatchObject({
+				exitCode: 2,
+				stdout: expect.stringMatching(/^CRITICAL {2}A route is down.\n\nshop.test: no users/),
+			});
+			expect((await run("status", host)).json).toMatchObject({ Findings: [{ Code: "ROUTE_PROBLEM" }] });
+			const { client: leader } = await cluster.leader();
+			await eventually("the metric", async () =>
+				(await leader.agent.metrics()).Gauges.some(
+					({ Name, Labels, Value }) => Name.endsWith(".problems") && Labels["code"] === "route-down" && Value === 1,
+				),
+			);
+
+			state = () => ({ Routes: [], Problems: [{ Code: "port-in-use", Text: "port 80 is in use" }] });
+			await expectCodes(client, ["port-in-use"]);
+			expect(await disco(address, "routes")).toMatchObject({
+				exitCode: 2,
+				stdout: "",
+				stderr: expect.stringContaining("port 80 is in use"),
+			});
+
+			balancer.close();
+			await eventually(
+				"the balancer is missed",
+				async () => (await client.status.verdict()).Counts["balancer-missing"] === 1,
+			);
+			expect(await disco(address, "routes")).toMatchObject({
+				exitCode: 2,
+				stdout: "",
+				stderr: expect.stringContaining("routes of service shop"),
+			});
+
+			balancer = await announcing(`${own.host}:8500`, () => state());
+			await Promise.all(others.map((each) => each.end("SIGKILL")));
+			await expectCodes(own.client, ["no-leader", "port-in-use"]);
+			await expectCodes(client, ["no-leader"]);
+		} finally {
+			balancer.close();
+			await cluster.close();
+		}
+	}, 180_000);
+
+	it("is unknown after a restart, gets the state of an idle tool again, and misses a registrator that was killed", async () => {
+		const [host, folder] = [`${network}.71`, temporaryFolder()];
+		let agent = await startAgent(host, { folder });
+		const { httpAddress: address } = agent;
+		const balancer = await announcing(address, () => ({}));
+		const source = ["-ip", host, "-source", `dir=${temporaryFolder()}`];
+		const registrator = background(process.execPath, ["dist/disco-registrator.js", ...source, `consul://${address}`]);
+		try {
+			await agent.client.agent.registerService(shop);
+			await eventually("both tools", async () => (await agent.client.consumers.tools()).length === 2);
+			await agent.kill("SIGKILL");
+			agent = await startAgent(host, { folder, httpPort: Number(address.split(":")[1]) });
+			const first = await agent.client.status.verdict({ routes: true });
+			expect(first.Status).toBeOneOf(first.Balancers?.length === 0 ? ["unknown"] : ["unknown", "ok"]);
+			await expectCodes(agent.client, []);
+			// A tool is missed only after it has reported for five seconds.
+			await eventually("ten seconds of the agent", async () =>
+				(await agent.client.agent.metrics()).Gauges.some(
+					({ Name, Value }) => Name.endsWith("uptime_seconds") && Value > 10,
+				),
+			);
+			await registrator.stop("SIGKILL");
+			await expectCodes(agent.client, ["registrator-silent"]);
+		} finally {
+			balancer.close();
+			await registrator.stop("SIGKILL");
+			await agent.kill("SIGKILL");
+		}
+	}, 120_000);
+
+	it("is never all right for a token that may not see everything, and names nothing hidden", async () => {
+		const acl = 'acl { enabled = true default_policy = "allow" tokens { initial_management = "root" } }';
+		const agent = await startAgent(`${network}.72`, { args: ["-hcl", acl] });
+		const root = createClient({ address: agent.httpAddress, token: "root" });
+		const down = { ...route, Address: "secret.test", Service: "secret", State: "down" } as const;
+		const balancer = await announcing(agent.httpAddress, () => ({ Routes: [down] }));
+		try {
+			await root.agent.registerService({ Name: "secret", Check: { TTL: "1h" } });
+			await expectCodes(root, ["route-down", "service-critical", "service-down"]);
+			const denied = ['service "secret"', 'service_prefix ""', 'node_prefix ""'];
+			for (const [at, rule] of denied.entries()) {
+				const Rules = `${rule} { policy = "deny" } agent_prefix "" { policy = "${at === 0 ? "read" : "deny"}" }`;
+				const Policies = [{ ID: (await root.acl.createPolicy({ Name: `p${at}`, Rules })).ID }];
+				const { SecretID: secret } = await root.acl.createToken({ Policies });
+				await root.call({
+					method: "PUT",
+					path: "/v1/acl/token/00000000-0000-0000-0000-000000000002",
+					json: { Policies },
+				});
+				for (const token of [secret, ""]) {
+					const verdict = await agent.client.status.verdict({ token, routes: true });
+					expect(verdict).toMatchObject({ Status: "unknown", Counts: { "token-limited": 1 } });
+					expect([verdict.Overview !== undefined, JSON.stringify(verdict).includes("secret")]).toEqual([
+						at === 0,
+						false,
+					]);
+				}
+			}
+			await expect(agent.client.status.verdict({ token: "invented" })).rejects.toThrow("403");
+		} finally {
+			for (const each of [balancer, root]) each.close();
+			await agent.kill("SIGKILL");
+		}
 	});
 });

@@ -24,6 +24,7 @@ const toolsFail = [
 	"DiscoCertificateExpires",
 	"DiscoHaproxyOutdated",
 	"DiscoRegistratorCutOff",
+	"DiscoServiceDown",
 	"DiscoServiceProtected",
 	"DiscoServicesPending",
 	"DiscoTemplateFailed",

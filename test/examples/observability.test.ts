@@ -4,6 +4,7 @@ import { join, resolve } from "node:path";
 import { expect, it, test } from "vitest";
 import { agentMetrics } from "../../agent/runtime/metrics/table.ts";
 import { envMetrics } from "../../envconsul/metrics.ts";
+import { type ProblemCode, problemCodes } from "../../lib/api/index.ts";
 import { prometheusName } from "../../lib/metrics/index.ts";
 import { registratorMetrics } from "../../registrator/metrics.ts";
 import { templateMetrics } from "../../template/report/metrics.ts";
@@ -43,32 +44,33 @@ it("uses only metrics that exist, and every alert has its section in docs/alerts
 	expect(rules.match(/docs\/alerts\.md#(\w+)/g)).toEqual(alerts.map((name) => `docs/alerts.md#${name.toLowerCase()}`));
 });
 
+it("uses only codes that exist", () => {
+	const used = [...rules.matchAll(/code[=!~]+"([^"]+)"/g)].flatMap(([, codes = ""]) => codes.split("|"));
+	expect(used.length).toBeGreaterThan(0);
+	expect(problemCodes).toEqual(expect.arrayContaining(used));
+});
+
+const problem = (code: ProblemCode) => [[`consul_problems{code="${code}"}`, "1"]] as const;
+
 /** Each alert with the series that a fault leads to. */
 const faults: Readonly<Record<string, readonly (readonly [series: string, value: string])[]>> = {
 	DiscoTargetDown: [['up{job="disco"}', "0"]],
-	DiscoNoLeader: [['consul_raft_known_leader{instance="a"}', "0"]],
-	DiscoServerUnhealthy: [["consul_autopilot_healthy", "0"]],
-	DiscoServerLost: [["consul_autopilot_lost_servers", "1"]],
-	DiscoCannotWrite: [["consul_raft_can_write", "0"]],
-	DiscoDiskLow: [["consul_raft_disk_free_bytes", "1000000"]],
-	DiscoStateLarge: [
-		["consul_state_size_bytes", "75"],
-		["consul_state_quota_bytes", "100"],
-	],
-	DiscoStateFull: [
-		["consul_state_size_bytes", "99"],
-		["consul_state_quota_bytes", "100"],
-	],
-	DiscoNoReserve: [
-		["consul_autopilot_failure_tolerance", "0"],
-		["consul_raft_peers", "3"],
-	],
-	DiscoBackupOld: [
-		["consul_backup_age", "8000"],
-		["consul_backup_interval", "3600"],
-	],
-	DiscoBackupFailing: [["consul_backup_failing", "1"]],
-	DiscoAgentFailed: [["consul_members_failed", "2"]],
+	DiscoNoLeader: problem("no-leader"),
+	DiscoServerUnhealthy: problem("server-unhealthy"),
+	DiscoServerLost: problem("server-lost"),
+	DiscoCannotWrite: problem("server-stopped"),
+	DiscoDiskLow: problem("disk-full"),
+	DiscoStateLarge: problem("state-large"),
+	DiscoStateFull: problem("state-full"),
+	DiscoNoReserve: problem("no-spare-server"),
+	DiscoBackupOld: problem("backup-old"),
+	DiscoBackupFailing: problem("backup-failed"),
+	DiscoAgentFailed: problem("member-failed"),
+	DiscoRouteDown: problem("route-down"),
+	DiscoBalancerDown: problem("port-in-use"),
+	DiscoServiceDown: problem("service-down"),
+	DiscoProblem: problem("docker-unreachable"),
+	DiscoVerdictMissing: [["consul_raft_known_leader", "1"]],
 	DiscoCertificateExpires: [
 		['consul_agent_tls_cert_expiry{instance="a"}', "9000000"],
 		['consul_agent_https_cert_expiry{instance="a"}', "600000"],

@@ -126,8 +126,9 @@ export function inEachView(
 }
 
 /** Waits for the tab's title, which a page sets only after it was painted. */
-export async function expectTitle(page: Page, title: string): Promise<void> {
-	await expect.poll(() => page.title(), { timeout: 30_000 }).toBe(title);
+export async function expectTitle(page: Page, title: string | RegExp): Promise<void> {
+	const expected: unknown = typeof title === "string" ? title : expect.stringMatching(title);
+	await expect.poll(() => page.title(), { timeout: 30_000 }).toEqual(expected);
 }
 
 /** Presses `g` and the key of a section. The second key must follow within 1.5 s, so it does not wait until a busy page has handled the first. */

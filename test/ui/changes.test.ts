@@ -69,7 +69,7 @@ describe("what changed, in Chromium", () => {
 		"",
 		async (page) => {
 			await page.getByRole("heading", { level: 1, name: "A service is degraded" }).waitFor();
-			await expectTitle(page, "1 degraded · Overview · disco");
+			await expectTitle(page, /^A service is degraded.* · Overview · disco$/);
 			const problems = page.getByRole("table", { name: "Problems, worst first" });
 			await problems.getByRole("row", { name: /Warning web .*2 of 3 healthy 503/ }).waitFor();
 			await problems.getByRole("row", { name: /In maintenance api .*kernel update/ }).waitFor();

@@ -63,7 +63,7 @@ describe("the page of a cluster in Chromium", () => {
 		() => ui,
 		"",
 		async (page, { width }) => {
-			await page.getByRole("heading", { level: 1, name: "A server is lost" }).waitFor();
+			await page.getByRole("heading", { level: 1, name: "A server has failed" }).waitFor();
 			await page
 				.getByRole("list", { name: "Servers" })
 				.getByRole("link", { name: new RegExp(`${stopped.name}.*Lost at`) })
@@ -71,7 +71,7 @@ describe("the page of a cluster in Chromium", () => {
 			if (width < 720) await page.getByRole("button", { name: "Menu" }).click();
 			await page.getByRole("link", { name: "Cluster" }).click();
 			await page.getByRole("status").getByText(`Server ${stopped.name} is lost.`).waitFor();
-			await expectTitle(page, "Server lost · Cluster · disco");
+			await expectTitle(page, "A server has failed, and there is a warning · Cluster · disco");
 			await page.getByText(`Leader: ${alive[0]?.name}`).waitFor();
 			await page.getByText("Failure tolerance: none").waitFor();
 			await page.getByText(`Start ${stopped.name} again`).waitFor();

@@ -124,6 +124,7 @@ describe("programs that depend on something, in Chromium", () => {
 				Ready: 1,
 				Total: 1,
 				Problems: [],
+				Warnings: ["the label traefik.x has no effect"],
 				Options: ["sticky"],
 				Traffic,
 				Instances,
@@ -149,6 +150,7 @@ describe("programs that depend on something, in Chromium", () => {
 			await agent.client.consumers.announce({ ...tool, Routes: [shop, blog] });
 			await eventually("a report", async () => (await agent.client.consumers.tools()).some(({ Routes }) => Routes));
 			await page.getByRole("row").filter({ hasText: "blog.example.com" }).filter({ hasText: problem }).waitFor();
+			await page.getByRole("row", { name: /Healthy shop.example.com.*Warning: the label traefik.x/ }).waitFor();
 			await page.getByRole("button", { name: "shop.example.com" }).click();
 			await page
 				.getByRole("listitem")
@@ -163,6 +165,25 @@ describe("programs that depend on something, in Chromium", () => {
 			await page.getByRole("button", { name: "shop.example.com" }).click();
 		},
 	);
+
+	it("shows a balancer's problem on the Overview and above the routes, and does not say that no route exists", async () => {
+		const Problems = [
+			{ Code: "port-in-use", Text: "port 80 is in use <b>", Advice: "stop the other program" },
+		] as const;
+		const tool = { Name: "disco-template", ID: "1", Host: "edge-1", Version: "", StartedAt: "", Summary: "" };
+		await agent.client.consumers.announce({ ...tool, Ready: false, Files: [], Routes: [], Problems });
+		const page = await ui.open("");
+		await page.getByRole("heading", { level: 1, name: "A balancer does not work" }).waitFor();
+		await page
+			.getByRole("row", { name: /edge-1.*Port in use.*port 80 is in use <b>/ })
+			.getByRole("button")
+			.click();
+		await page.getByText("stop the other program").waitFor();
+		await page.getByRole("navigation").getByRole("link", { name: "Routes" }).click();
+		await page.getByText("The balancer on edge-1: port 80 is in use <b>. What to do: stop").waitFor();
+		expect(await page.getByText("No route exists").count()).toBe(0);
+		await ui.leave();
+	});
 
 	it("names disco lock while it holds a lock", async () => {
 		const command = ["-shell=false", "locks/job", "sleep", "60"];

@@ -40,3 +40,21 @@ test("a balancer's routes reveal no other services and nodes", async () => {
 		value: [{ Routes: [route("shop", "n1")] }],
 	});
 });
+
+test("the token of a machine sees the state of all tools, but nothing about their files", async () => {
+	const { endpoints } = await startServer();
+	const Files = [{ Name: "secret", State: "failed", Diff: "secret", Uses: [{ Kind: "key", Name: "secret" }] }];
+	await endpoints.consumers.report("n1", JSON.stringify({ Tools: [{ Name: "disco-template", Files }] }), write);
+	const rights = compileRights([parsePolicy('node_prefix "" { policy = "read" }', "test")], "deny");
+	const state = { enrollment: { admissions: () => [{ accessorIds: ["machine"], isRemoved: false }] } };
+	const { tools } = consumerRules;
+	const seenBy = async (accessorId: string) => {
+		if (!("shows" in tools) || tools.shows === undefined) throw new Error("the rule shows a part of the answer");
+		const by = new Requester({ accessorId, rights }, true, { state } as unknown as RuleParts);
+		return tools.shows(by, await endpoints.consumers.tools(read), read);
+	};
+	const answer = await seenBy("machine");
+	expect(answer).toMatchObject({ value: [{ Files: [{ State: "failed" }] }] });
+	expect(JSON.stringify(answer)).not.toMatch(/secret|filteredByAcls/);
+	expect(await seenBy("other")).toMatchObject({ value: [], filteredByAcls: true });
+});

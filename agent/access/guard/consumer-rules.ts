@@ -1,4 +1,5 @@
 import type { Consumer, Tool, Trace, Use } from "../../../lib/api/index.ts";
+import { isOfMachine } from "./operator-rules.ts";
 import { agentRead, keyRead, nodeRead, nodeWrite, type Requester, serviceRead } from "./requester.ts";
 import type { FamilyRules } from "./rule.ts";
 import { withView } from "./shown.ts";
@@ -29,12 +30,18 @@ function shownTrace(by: Requester, trace: Trace): Trace {
 }
 
 /** Leaves out the routes whose service the caller may not read, or one of whose nodes, because their problems name instances. */
-function shownTool(by: Requester, tool: Tool): Tool {
+export function withReadableRoutes(tool: Tool, mayRead: (resource: "service" | "node", name: string) => boolean): Tool {
 	const routes = tool.Routes?.filter(
 		({ Service, Instances }) =>
-			by.may(serviceRead, Service) && Instances.every(({ Node: node }) => by.may(nodeRead, node)),
+			mayRead("service", Service) && Instances.every(({ Node: node }) => mayRead("node", node)),
 	);
 	return routes === undefined || routes.length === tool.Routes?.length ? tool : { ...tool, Routes: routes };
+}
+
+/** Leaves out everything about the files of a tool but their states, because the rest names keys and may have values. */
+function withoutFileDetails(tool: Tool): Tool {
+	const blank = { Name: "", Destination: "", WaitsFor: [], Uses: [], ChangedAt: "", Cause: "", Error: "", Diff: "" };
+	return { ...tool, Files: tool.Files.map(({ State }) => ({ ...blank, State })) };
 }
 
 export const consumerRules: FamilyRules<"consumers"> = {
@@ -64,10 +71,16 @@ export const consumerRules: FamilyRules<"consumers"> = {
 	},
 	tools: {
 		shows: (by, answer) => {
-			const readable = answer.value.filter(({ Node: node }) => by.may(agentRead, node));
-			const value = readable.map((tool) => shownTool(by, tool));
-			const isPartial = value.some((tool, position) => tool !== readable[position]);
-			return withView(by, answer, { value, isPartial: isPartial || value.length < answer.value.length });
+			const seesStates = isOfMachine(by);
+			const readable = answer.value.flatMap((tool) =>
+				by.may(agentRead, tool.Node) ? tool : seesStates ? withoutFileDetails(tool) : [],
+			);
+			const value = readable.map((tool) =>
+				withReadableRoutes(tool, (resource, name) => by.may(subjects[resource], name)),
+			);
+			const isPartial =
+				value.some((tool, position) => tool !== readable[position]) || value.length < answer.value.length;
+			return withView(by, { ...answer, value }, { value, isPartial });
 		},
 	},
 };

@@ -18,13 +18,18 @@ const writes = { needs: (by: Requester) => by.require(operatorWrite) };
 /** A snapshot contains every secret, and restoring one replaces all tokens. */
 const everything = { needs: (by: Requester) => by.require(aclWrite) };
 
-/** `disco status` needs the servers and their health on every machine of a secure cluster, so the tokens that read nodes there may see them. */
+/** Returns whether the token belongs to a machine of a secure cluster, and reads nodes. `disco status` has to work with it. */
+export function isOfMachine(by: Requester): boolean {
+	const admissions = by.parts.state.enrollment.admissions();
+	return (
+		admissions.some(({ accessorIds, isRemoved }) => !isRemoved && accessorIds.includes(by.accessorId)) &&
+		by.may(nodeRead, "")
+	);
+}
+
 const readsServers = {
 	needs(by: Requester) {
-		const isOfMachine = by.parts.state.enrollment
-			.admissions()
-			.some(({ accessorIds, isRemoved }) => !isRemoved && accessorIds.includes(by.accessorId));
-		if (!isOfMachine || !by.may(nodeRead, "")) by.require(operatorRead);
+		if (!isOfMachine(by)) by.require(operatorRead);
 	},
 };
 

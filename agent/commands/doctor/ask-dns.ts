@@ -1,8 +1,6 @@
 import { Resolver } from "node:dns/promises";
+import type { DnsAnswer } from "../../../lib/api/verdict/facts.ts";
 import { errorCode } from "../../../lib/errors.ts";
-
-/** `found`: the name has an address; `unknown`: it has none; `silent`: the server does not answer. */
-export type DnsAnswer = "found" | "unknown" | "silent";
 
 /** Queries the DNS server at `host:port` for the address of a name. */
 export async function askDns(server: string, name: string): Promise<DnsAnswer> {

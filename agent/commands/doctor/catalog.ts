@@ -1,9 +1,9 @@
 import { type Client, isHttpStatus } from "../../../client/index.ts";
-import type { AgentCheck } from "../../../lib/api/index.ts";
+import type { AgentCheck, ProblemCode, Tool } from "../../../lib/api/index.ts";
+import type { Facts, Unanswered } from "../../../lib/api/verdict/facts.ts";
 import { errorMessage } from "../../../lib/errors.ts";
 import { balancersOf, mergeRoutes } from "../../../lib/routes/index.ts";
 import { ifUnanswered } from "../unanswered.ts";
-import type { Facts, Unanswered } from "./facts.ts";
 
 /** Collects what could not be read, so that it is shown as unknown. */
 export class Gaps {
@@ -11,7 +11,7 @@ export class Gaps {
 	readonly unchecked: string[] = [];
 
 	/** Returns an error handler for a request, which notes the failure and returns `fallback`. */
-	note<Fallback>(code: string, subject: string, fallback: Fallback): (error: unknown) => Fallback {
+	note<Fallback>(code: ProblemCode, subject: string, fallback: Fallback): (error: unknown) => Fallback {
 		return (error) => {
 			const result = ifUnanswered(fallback)(error);
 			this.unanswered.push({ code, subject, error: errorMessage(error) });
@@ -29,28 +29,36 @@ interface Read {
 export async function readCatalog(
 	client: Client,
 	{ own, read, gaps }: { readonly own: readonly AgentCheck[]; readonly read: Read; readonly gaps: Gaps },
-): Promise<Pick<Facts, "unhealthy" | "summaries" | "routes" | "isFiltered">> {
-	const [checks, services, routes] = await Promise.all([
+): Promise<Pick<Facts, "unhealthy" | "summaries" | "tools" | "balancers" | "knowsAllTools" | "routes" | "isFiltered">> {
+	const [checks, services, tools] = await Promise.all([
 		Promise.all([client.health.state("critical", read), client.health.state("warning", read)]).catch(
 			(error: unknown) => {
 				if (isHttpStatus(error, 403)) throw error;
-				return gaps.note("SERVICES_UNKNOWN", "the checks of the datacenter", undefined)(error);
+				return gaps.note("services-unknown", "the checks of the datacenter", undefined)(error);
 			},
 		),
-		client.summaries.briefServices(read).catch(gaps.note("SERVICES_UNKNOWN", "the list of services", undefined)),
-		client.consumers.tools({ timeoutMs: read.timeoutMs }).then(
-			(tools) => mergeRoutes(balancersOf(tools)),
-			(error: unknown) => {
-				// Consul, and agents with `-compat`, know no balancers.
-				if (!isHttpStatus(error, 404)) gaps.unchecked.push("routes");
-				return ifUnanswered([])(error);
-			},
-		),
+		client.summaries.briefServices(read).catch(gaps.note("services-unknown", "the list of services", undefined)),
+		readTools(client, read).catch((error: unknown) => {
+			// Consul, and agents with `-compat`, know no balancers.
+			if (!isHttpStatus(error, 404)) gaps.unchecked.push("routes");
+			return ifUnanswered(undefined)(error);
+		}),
 	]);
+	if (tools?.filteredByAcls === true) gaps.unchecked.push("the tools and routes that the token may not read");
+	const balancers = balancersOf(tools?.value ?? []);
 	return {
 		unhealthy: checks?.flatMap(({ value }) => value) ?? own.filter(({ Status }) => Status !== "passing"),
 		summaries: checks === undefined ? undefined : services?.value,
-		routes,
+		tools: tools?.value ?? [],
+		balancers,
+		knowsAllTools: tools?.filteredByAcls === false,
+		routes: mergeRoutes(balancers),
 		isFiltered: [services, ...(checks ?? [])].some((answer) => answer?.filteredByAcls === true),
 	};
+}
+
+async function readTools(client: Client, { timeoutMs }: Read) {
+	const { body, headers } = await client.call({ path: "/v1/disco/tools", timeoutMs });
+	const value = JSON.parse(body.toString("utf8")) as readonly Tool[];
+	return { value, filteredByAcls: headers["x-consul-results-filtered-by-acls"] === "true" };
 }

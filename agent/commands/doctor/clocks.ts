@@ -1,6 +1,6 @@
 import { type AgentSelf, type Client, createClient } from "../../../client/index.ts";
 import type { AgentMember } from "../../../lib/api/index.ts";
-import type { ClockFact } from "./facts.ts";
+import type { ClockFact } from "../../../lib/api/verdict/facts.ts";
 import { inTurns } from "./in-turns.ts";
 
 const answerMsMax = 1_000;

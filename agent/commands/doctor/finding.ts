@@ -1,3 +1,8 @@
+import type { Problem, ProblemCode, Verdict } from "../../../lib/api/index.ts";
+
+export const routeCodes: readonly ProblemCode[] = ["route-down", "route-refused", "route-degraded"];
+export const serviceCodes: readonly ProblemCode[] = ["service-down", "service-degraded", "service-maintenance"];
+
 /** A fault: its stable code, a description, and the safe next step. */
 export interface Finding {
 	readonly code: string;
@@ -6,8 +11,6 @@ export interface Finding {
 	readonly text: string;
 	/** May have several lines. */
 	readonly advice: string;
-	/** The name of the service, if the finding is about one of its instances. */
-	readonly service?: string;
 }
 
 export function critical(code: string, text: string, advice: string): Finding {
@@ -18,6 +21,13 @@ export function warning(code: string, text: string, advice: string): Finding {
 	return { code, severity: "warning", text, advice };
 }
 
-/** Says how a server joins, for advice to add one. */
-export const joinHint =
-	"disco cluster token create server prints the line; in an open cluster, use -server -retry-join";
+/** Commands write codes in capitals, and have one code for all problems of routes, as they have always done. */
+export function findingOf({ Code, Severity, Text, Advice = "" }: Problem): Finding {
+	const code = routeCodes.includes(Code) ? "ROUTE_PROBLEM" : Code.toUpperCase().replaceAll("-", "_");
+	return (Severity === "failure" ? critical : warning)(code, Text, Advice);
+}
+
+/** Returns the problems as findings. These name each check that fails, so the problems that sum up a service are left out. */
+export function findingsOf({ Problems }: Verdict): readonly Finding[] {
+	return Problems.filter(({ Code }) => !serviceCodes.includes(Code)).map(findingOf);
+}

@@ -1,20 +1,27 @@
-import { isIPv6 } from "node:net";
-import { networkInterfaces } from "node:os";
+import { readFileSync } from "node:fs";
 import { type AgentSelf, type Client, HttpStatusError, isHttpStatus } from "../../../client/index.ts";
-import type { AgentMember, AgentService } from "../../../lib/api/index.ts";
+import type { AgentMember, AgentService, Verdict } from "../../../lib/api/index.ts";
+import { isOnEtcd, securedServers, selfFacts, texts } from "../../../lib/api/verdict/agent-facts.ts";
+import type { Facts, NodeFact, NoFacts } from "../../../lib/api/verdict/facts.ts";
+import { ownAddresses } from "../../../lib/api/verdict/machine/addresses.ts";
+import {
+	type CertificateFact,
+	certificateFact,
+	servedCertificate,
+} from "../../../lib/api/verdict/machine/certificates.ts";
+import { diskOf } from "../../../lib/api/verdict/machine/disk.ts";
+import { processOf } from "../../../lib/api/verdict/machine/process.ts";
+import { verdictOf, verdictWithoutFacts } from "../../../lib/api/verdict/verdict.ts";
 import { DiscoError, errorCode, errorMessage } from "../../../lib/errors.ts";
 import { hostPort } from "../../../lib/ip-address.ts";
+import { fileReason } from "../output/file-reason.ts";
 import { ifUnanswered } from "../unanswered.ts";
 import { askDns } from "./ask-dns.ts";
 import { Gaps, readCatalog } from "./catalog.ts";
-import { type CertificateFact, readCertificate, servedCertificate } from "./certificates.ts";
 import { clockAhead, serverClocks } from "./clocks.ts";
-import { diskOf } from "./disk.ts";
-import type { EtcdFact, Facts, NodeFact, NoFacts } from "./facts.ts";
 import { inTurns } from "./in-turns.ts";
 import { isOpen } from "./is-open.ts";
-import { processOf } from "./process.ts";
-import { gatherKeyrings, isOnEtcd, readLostServers, readServers } from "./servers.ts";
+import { gatherKeyrings, readLostServers, readServers } from "./servers.ts";
 import { takenPort } from "./taken-port.ts";
 
 export interface GatherOptions {
@@ -30,27 +37,37 @@ export interface GatherOptions {
 /** Longest wait for one answer. */
 const answerMsMax = 5_000;
 
-export async function gatherFacts(client: Client, options: GatherOptions): Promise<Facts | NoFacts> {
+/** Reads the facts through the HTTP API, which also works with Consul and older agents, and returns their verdict. */
+export async function gatherVerdict(client: Client, options: GatherOptions): Promise<Verdict> {
 	try {
-		return await gather(client, options);
+		return verdictOf(await gather(client, options), options.nowMs());
 	} catch (error) {
 		const found = noFacts(error);
 		if (found === undefined) throw error;
-		const taken = found.code === "AGENT_UNREACHABLE" ? await takenPort(client.address) : undefined;
-		return taken === undefined ? found : { code: "PORT_TAKEN", text: taken };
+		const taken = found.code === "agent-unreachable" ? await takenPort(client.address) : undefined;
+		return verdictWithoutFacts(taken === undefined ? found : { code: "port-taken", text: taken }, options.nowMs());
 	}
 }
 
 function noFacts(error: unknown): NoFacts | undefined {
 	const text = errorMessage(error);
 	if (error instanceof HttpStatusError) {
-		if (error.status === 401 || error.status === 403) return { code: "TOKEN_REFUSED", text };
-		return { code: "NOT_AN_AGENT", text };
+		if (error.status === 401 || error.status === 403) return { code: "token-refused", text };
+		return { code: "not-an-agent", text };
 	}
 	if (!(error instanceof DiscoError)) return undefined;
-	if (errorCode(error) === "AGENT_UNREACHABLE") return { code: "AGENT_UNREACHABLE", text };
-	if (errorCode(error) === "REQUEST_TIMEOUT") return { code: "AGENT_SILENT", text };
-	return errorCode(error) === "ANSWER_INVALID" ? { code: "NOT_AN_AGENT", text } : undefined;
+	if (errorCode(error) === "AGENT_UNREACHABLE") return { code: "agent-unreachable", text };
+	if (errorCode(error) === "REQUEST_TIMEOUT") return { code: "agent-silent", text };
+	return errorCode(error) === "ANSWER_INVALID" ? { code: "not-an-agent", text } : undefined;
+}
+
+/** Reads the first certificate of a PEM file. Fails with `FILE_UNREADABLE`. */
+function readCertificate(file: string): CertificateFact {
+	try {
+		return certificateFact(file, readFileSync(file));
+	} catch (error) {
+		throw new DiscoError("FILE_UNREADABLE", `-certificate ${file} cannot be read: ${fileReason(error)}`);
+	}
 }
 
 async function gather(client: Client, options: GatherOptions): Promise<Facts> {
@@ -67,10 +84,9 @@ async function gather(client: Client, options: GatherOptions): Promise<Facts> {
 		client.agent.checks(limit).then((found) => Object.values(found)),
 		client.agent.members(limit),
 	]);
-	const debug = self.DebugConfig ?? {};
-	const dataFolder = String(debug["DataDir"] ?? "");
-	const runningHere = dataFolder === "" ? undefined : processOf(dataFolder);
-	const domain = String(debug["DNSDomain"] ?? "consul.");
+	const own = selfFacts(self);
+	const { dataFolder, domain } = own;
+	const runningHere = dataFolder === "" ? undefined : await processOf(dataFolder);
 	const read = { ...limit, ...(leader === "" ? { consistency: "stale" as const } : {}) };
 	const isEncrypted = self.Stats?.["serf_lan"]?.["encrypted"] === "true";
 	const gaps = new Gaps();
@@ -85,43 +101,25 @@ async function gather(client: Client, options: GatherOptions): Promise<Facts> {
 	const nodes =
 		leader === "" || !options.isThorough
 			? []
-			: await nodesOf(client, limit).catch(gaps.note("NODES_UNKNOWN", "the nodes of the catalog", []));
+			: await nodesOf(client, limit).catch(gaps.note("nodes-unknown", "the nodes of the catalog", []));
 	if (options.isThorough)
 		gaps.unchecked.push(
 			...uncheckedHere(self, { members, clocks, isHere: dataFolder === "" || runningHere !== undefined }),
 		);
 	const stats = self.Stats ?? {};
 	return {
-		address: client.address,
-		datacenter: self.Config.Datacenter,
-		revision: self.Config.Revision,
-		apiVersion: self.Config.Version,
+		...own,
+		isRemote: false,
+		startedAgoMs: Number.POSITIVE_INFINITY,
 		clocks: [...(ownClock === undefined ? [] : [{ name: self.Config.NodeName, aheadMs: ownClock }]), ...clocks],
 		leader,
-		node: self.Config.NodeName,
-		nodeId: self.Config.NodeID,
-		isServer: self.Config.Server,
-		isDev: debug["DevMode"] === true,
-		dataFolder,
-		advertiseAddress: self.Member.Addr,
-		httpAddresses: [...texts(debug["HTTPAddrs"]), ...texts(debug["HTTPSAddrs"])],
-		remoteScripts: debug["EnableRemoteScriptChecks"] === true,
-		remoteExec: debug["DisableRemoteExec"] === false,
-		writersAllowed: texts(debug["AllowWriteHTTPFrom"]),
 		machineAddresses: [self.Member.Addr, ...(runningHere === undefined ? [] : ownAddresses())],
-		deniesByDefault: stats["consul"]?.["acl"] === "enabled" && defaultPolicyOf(debug) !== "allow",
-		domain,
 		...(await gatherDns(client, self, domain, options)),
 		members,
 		servers: "error" in servers ? [] : servers,
 		serversError: "error" in servers ? servers.error : undefined,
 		lostServers,
 		isOnEtcd: isOnEtcd(members),
-		etcd: etcdOf(stats["etcd"]),
-		nameConflicts: (stats["serf_lan"]?.["name_conflicts"] ?? "").split("; ").filter((each) => each !== ""),
-		joinFailure: joinFailureOf(stats["serf_lan"]),
-		isLogStopped: stats["raft"]?.["state"] === "Shutdown",
-		leaderChanges: numberOf(stats["consul"]?.["leader_changes"]),
 		keyrings,
 		services,
 		checks,
@@ -137,7 +135,7 @@ async function gather(client: Client, options: GatherOptions): Promise<Facts> {
 		unchecked: gaps.unchecked,
 		closedPorts: options.isThorough ? await closedPorts(services, self.Member.Addr) : [],
 		nodes,
-		disk: dataFolder === "" ? undefined : diskOf(dataFolder),
+		disk: dataFolder === "" ? undefined : await diskOf(dataFolder),
 		process: runningHere,
 		certificates: [...certificates, ...options.certificates.map(readCertificate)],
 	};
@@ -146,7 +144,7 @@ async function gather(client: Client, options: GatherOptions): Promise<Facts> {
 /** Reads the gossip keys. The tokens of a machine that has joined may not. */
 function keyringsIfAllowed(client: Client, gaps: Gaps): Promise<Facts["keyrings"]> {
 	return gatherKeyrings(client, { timeoutMs: answerMsMax }).catch((error: unknown) => {
-		if (!isHttpStatus(error, 403)) return gaps.note("GOSSIP_KEYS_UNKNOWN", "the gossip keys of the members", [])(error);
+		if (!isHttpStatus(error, 403)) return gaps.note("gossip-keys-unknown", "the gossip keys of the members", [])(error);
 		gaps.unchecked.push("the gossip keys, which need a token with keyring:read");
 		return [];
 	});
@@ -241,9 +239,7 @@ async function servedCertificates(
 		const [, host, port] = /^tcp:\/\/(.+):(\d+)$/.exec(reachableUrl(address, client.address)) ?? [];
 		return host === undefined ? [] : [{ host: bare(host), port: Number(port), isServerPort: false }];
 	});
-	const rpc = members
-		.filter(({ Tags, Status }) => Tags["role"] === "consul" && Tags["use_tls"] === "1" && Status === 1)
-		.map(({ Addr, Tags }) => ({ host: Addr, port: Number(Tags["port"]), isServerPort: true }));
+	const rpc = securedServers(members).map((server) => ({ ...server, isServerPort: true }));
 	const found = await inTurns([...https, ...rpc], async ({ host, port, isServerPort }) => {
 		const source = `the certificate at ${hostPort(host, port)}`;
 		const certificate = await servedCertificate(host, port, { source, isServerPort });
@@ -281,20 +277,6 @@ function bare(host: string): string {
 	return host.replace(/^\[(.*)\]$/, "$1");
 }
 
-function ownAddresses(): readonly string[] {
-	return Object.values(networkInterfaces()).flatMap((all) =>
-		(all ?? []).filter(({ address }) => !isIPv6(address) || !address.startsWith("fe80")).map(({ address }) => address),
-	);
-}
-
-function texts(value: unknown): readonly string[] {
-	return Array.isArray(value) ? value.map(String) : [];
-}
-
-function numberOf(text: string | undefined): number | undefined {
-	return text === undefined || !/^\d+$/.test(text) ? undefined : Number(text);
-}
-
 /**
  * Returns the IDs of services that refuse connections. Only TCP can be tested, so services with `udp` in their ID or tags are left out.
  */
@@ -328,29 +310,4 @@ async function nodesOf(client: Client, limit: { readonly timeoutMs: number }): P
 			})),
 		};
 	});
-}
-
-function joinFailureOf(stats: Readonly<Record<string, string>> = {}): Facts["joinFailure"] {
-	const { join_failure: code, join_failure_text: text = "", join_failure_advice: advice = "" } = stats;
-	return code === undefined ? undefined : { code, text, advice };
-}
-
-function etcdOf(stats: Readonly<Record<string, string>> | undefined): EtcdFact | undefined {
-	if (stats === undefined) return undefined;
-	return {
-		endpoint: stats["endpoint"] ?? "",
-		version: stats["version"] ?? "",
-		isReachable: stats["reachable"] === "true",
-		databaseBytes: Number(stats["database_bytes"] ?? 0),
-		isRefused: stats["refused"] === "true",
-		hasNoSpace: stats["no_space"] === "true",
-	};
-}
-
-/** Returns the default policy of access control. Agents that do not report it are treated as if they denied. */
-function defaultPolicyOf(debug: Readonly<Record<string, unknown>>): unknown {
-	const settings = debug["ACLResolverSettings"];
-	return typeof settings === "object" && settings !== null && "ACLDefaultPolicy" in settings
-		? settings.ACLDefaultPolicy
-		: "deny";
 }

@@ -1,21 +1,7 @@
+import { showInvisible } from "../../../lib/text/index.ts";
+import { oneLine } from "../output/columns.ts";
 import { wrapped } from "../output/wrap.ts";
-import type { NoFacts } from "./facts.ts";
-import { critical, type Finding } from "./finding.ts";
-
-/** The advice for the case that the agent cannot be queried. */
-const adviceWithoutFacts: Readonly<Record<NoFacts["code"], string>> = {
-	AGENT_UNREACHABLE:
-		"start it (disco agent), or give its address with -http-addr. If it ended by itself, the last lines of its log say why. Keep its data folder",
-	AGENT_SILENT: "it hangs, or a firewall drops the packets; look at its log and at the machine's load",
-	NOT_AN_AGENT: "another program has the port; give the agent's address with -http-addr",
-	PORT_TAKEN: "stop the other program (ss -lntup shows it), or choose another port in the agent's configuration",
-	TOKEN_REFUSED:
-		"give a token that may read agents, nodes and services with -token; in a secure cluster, copy ~/.config/disco/profile.json from the first machine",
-};
-
-export function findingWithoutFacts({ code, text }: NoFacts): Finding {
-	return critical(code, text, adviceWithoutFacts[code]);
-}
+import type { Finding } from "./finding.ts";
 
 /** Limits how many findings with the same code are printed. The others are only counted. */
 const shownPerCodeMax = 5;
@@ -31,12 +17,12 @@ export function findingsText(found: readonly Finding[], width: number): string {
 		counts.set(code, count);
 		if (count <= shownPerCodeMax) {
 			if (isNewBlock) text += "\n";
-			text += wrapped(`${code}: ${fault}`, { indent: "", width });
+			text += wrapped(`${code}: ${oneLine(fault)}`, { indent: "", width });
 			// The same advice in a row is printed once.
 			const next = found[at + 1];
 			const isRepeated = next?.code === code && next.advice === advice && count < shownPerCodeMax;
 			isNewBlock = !isRepeated;
-			if (!isRepeated) text += wrapped(advice, { indent: "    ", width });
+			if (!isRepeated) text += wrapped(advice.split("\n").map(showInvisible).join("\n"), { indent: "    ", width });
 		}
 	}
 	if ([...counts.values()].some((count) => count > shownPerCodeMax)) text += "\n";

@@ -1,90 +1,14 @@
 import { expect, it } from "vitest";
-import type { AgentMember, HealthCheck } from "../../../lib/api/index.ts";
+import type { HealthCheck } from "../../../lib/api/index.ts";
+import type { Facts } from "../../../lib/api/verdict/facts.ts";
+import { healthy, member, server, serverMember } from "../../../lib/api/verdict/testing/facts.ts";
+import { verdictOf } from "../../../lib/api/verdict/verdict.ts";
 import { statusText } from "../status/text.ts";
-import type { Facts, ServerFact } from "./facts.ts";
+import { findingsOf } from "./finding.ts";
 import { findingsText } from "./report.ts";
-import { findings } from "./rules.ts";
 
 const nowMs = Date.UTC(2026, 0, 1);
-
-function member(
-	name: string,
-	change: { status?: number; address?: string; tags?: Record<string, string> } = {},
-): AgentMember {
-	const { status = 1, address = "10.0.0.1", tags = {} } = change;
-	return {
-		Name: name,
-		Addr: address,
-		Port: 8301,
-		Tags: { build: "1.14.4", ...tags },
-		Status: status,
-	} as unknown as AgentMember;
-}
-
-/** Returns a server. With `isAlive: false`, it has failed. */
-function server(name: string, change: Partial<ServerFact> = {}): ServerFact {
-	const address = `${name}:8300`;
-	return {
-		id: name,
-		name,
-		address,
-		isVoter: true,
-		isAlive: true,
-		isReplaced: false,
-		isHealthy: true,
-		behindCount: 0,
-		...change,
-	};
-}
-const serverMember = (name: string, status = 1, tags = {}) =>
-	member(name, { status, tags: { role: "consul", id: name, ...tags } });
-
-const well: Facts = {
-	lostServers: [],
-	address: "127.0.0.1:8500",
-	datacenter: "dc1",
-	revision: "disco-1.0.0",
-	apiVersion: "1.14.4",
-	clocks: [{ name: "n1", aheadMs: 0 }],
-	leader: "n1:8300",
-	node: "n1",
-	nodeId: "n1",
-	isServer: true,
-	isDev: false,
-	dataFolder: "/data",
-	advertiseAddress: "10.0.0.1",
-	httpAddresses: ["tcp://127.0.0.1:8500"],
-	remoteScripts: true,
-	remoteExec: false,
-	writersAllowed: [],
-	machineAddresses: ["10.0.0.1"],
-	deniesByDefault: false,
-	domain: "consul.",
-	dns: "found",
-	resolver: undefined,
-	members: [serverMember("n1")],
-	servers: [server("n1")],
-	isOnEtcd: false,
-	etcd: undefined,
-	nameConflicts: [],
-	joinFailure: undefined,
-	isLogStopped: false,
-	leaderChanges: 1,
-	keyrings: [{ pool: "dc1", memberCount: 1, installed: [1], primary: [1] }],
-	services: [],
-	checks: [],
-	unhealthy: [],
-	summaries: [],
-	routes: [],
-	isFiltered: false,
-	unanswered: [],
-	unchecked: [],
-	closedPorts: [],
-	nodes: [{ node: "n1", address: "10.0.0.1", isExternal: false, hasAgentCheck: true, services: [] }],
-	disk: { folder: "/data", freeBytes: 1e12, freeFiles: 1e6, isWritable: true, mode: 0o700 },
-	process: { pid: 1, openFiles: 40, openFilesMax: 65_536 },
-	certificates: [],
-};
+const findings = (facts: Facts, atMs: number) => findingsOf(verdictOf(facts, atMs));
 
 const etcd = {
 	endpoint: "etcd:2379",
@@ -143,10 +67,10 @@ it.each<[string, Partial<Facts>]>([
 	["an API for the inner network", { httpAddresses: ["tcp://10.0.0.1:8500"], remoteScripts: false }],
 	["a service whose name has dots", { services: [{ ID: "a", Service: "shop.api", Port: 0 }] as never }],
 	["two servers on etcd", { ...cluster(["n1", "n2"]), isOnEtcd: true, etcd }],
-	["servers that are not running yet", { joinFailure: { code: "JOIN_UNREACHABLE", text: "refused", advice: "look" } }],
+	["servers that are not running yet", { joinFailure: { code: "join-unreachable", text: "refused", advice: "look" } }],
 	["a full disk quota that is not counted", disk({ freeFiles: undefined })],
 ])("finds nothing wrong with %s", (_, facts) => {
-	expect(findings({ ...well, ...facts }, nowMs)).toEqual([]);
+	expect(findings({ ...healthy, ...facts }, nowMs)).toEqual([]);
 });
 
 it.each<[string, Partial<Facts>]>([
@@ -176,9 +100,9 @@ it.each<[string, Partial<Facts>]>([
 	["NO_LEADER", { leader: "", servers: [], isLogStopped: true }],
 	[
 		"JOIN_UNREACHABLE",
-		{ leader: "", isServer: false, joinFailure: { code: "JOIN_UNREACHABLE", text: "refused", advice: "look" } },
+		{ leader: "", isServer: false, joinFailure: { code: "join-unreachable", text: "refused", advice: "look" } },
 	],
-	["NODE_ID_DOUBLE", { leader: "", joinFailure: { code: "NODE_ID_DOUBLE", text: "taken", advice: "stop it" } }],
+	["NODE_ID_DOUBLE", { leader: "", joinFailure: { code: "node-id-double", text: "taken", advice: "stop it" } }],
 	["DISK_FULL", announced({ disco_fault: "disk-full" })],
 	["DISK_FULL", { ...announced({ disco_fault: "disk-low" }), ...disk({ freeBytes: 1_000 }) }],
 	["SERVER_STOPPED", announced({ disco_fault: "log-failed" })],
@@ -187,7 +111,7 @@ it.each<[string, Partial<Facts>]>([
 	["STATE_LARGE", announced({ disco_state: "70", disco_quota: "4194304" })],
 	["STATE_FULL", announced({ disco_state: "100" })],
 	["SERVERS_UNKNOWN", { servers: [server("n1", { isHealthy: undefined })] }],
-	["SERVICES_UNKNOWN", { unanswered: [{ code: "SERVICES_UNKNOWN", subject: "the services", error: "time-out" }] }],
+	["SERVICES_UNKNOWN", { unanswered: [{ code: "services-unknown", subject: "the services", error: "time-out" }] }],
 	["TOKEN_LIMITED", { isFiltered: true }],
 	["MEMBER_FAILED", check({ CheckID: "serfHealth", Node: "gone", ServiceID: "" })],
 	[
@@ -235,7 +159,7 @@ it.each<[string, Partial<Facts>]>([
 	["TTL_EXPIRED", check({ Output: "TTL expired" })],
 	["MAINTENANCE", check({ CheckID: "_service_maintenance:web", Notes: "disk is replaced" })],
 ])("finds %s", (code, fault) => {
-	const found = findings({ ...well, ...fault }, nowMs);
+	const found = findings({ ...healthy, ...fault }, nowMs);
 	expect(found.map((each) => each.code)).toEqual([code]);
 	expect(found[0]?.advice).not.toBe("");
 });
@@ -244,7 +168,7 @@ it.each([
 	["two of three", ["n2", "n3"]],
 	["all but one of five", ["n2", "n3", "n4", "n5"]],
 ])("never advises to remove a server after the loss of %s", (_, lost) => {
-	const facts = { ...well, ...cluster(["n1", ...lost], lost) };
+	const facts = { ...healthy, ...cluster(["n1", ...lost], lost) };
 	const found = findings(facts, nowMs);
 	expect(found.map(({ code }) => code)).toEqual(["NO_LEADER"]);
 	const advice = found[0]?.advice ?? "";
@@ -258,20 +182,20 @@ it.each([
 it("names a server that started without its data", () => {
 	const { servers, ...rest } = cluster(["n1", "n2", "n3"], ["n2", "n3"]);
 	const replaced = servers?.map((server) => ({ ...server, isReplaced: server.id === "n3" }));
-	const [found] = findings({ ...well, ...rest, servers: replaced ?? [] }, nowMs);
+	const [found] = findings({ ...healthy, ...rest, servers: replaced ?? [] }, nowMs);
 	expect(found?.advice).toContain("n3 runs without its former data");
 	expect(found?.advice).toContain("disco cluster recover -force");
 });
 
 it("does not say which of two separate servers has the data", () => {
-	const [found] = findings({ ...well, members: [serverMember("n1"), serverMember("n2")] }, nowMs);
+	const [found] = findings({ ...healthy, members: [serverMember("n1"), serverMember("n2")] }, nowMs);
 	expect(found?.advice).toMatch(/^find out which data you want to keep.*\n1. Save both.*\n.*Do not delete it/);
 });
 
 it("names a server that autopilot removed, with its services", () => {
 	const lost = { ID: "3", Name: "s3", Address: "10.0.0.3:8300", Removed: "2026-01-02T03:04:05.000Z" };
 	const found = (lostServers: Facts["lostServers"]) =>
-		findings({ ...well, lostServers }, 0).filter(({ code }) => code.startsWith("SERVER"));
+		findings({ ...healthy, lostServers }, 0).filter(({ code }) => code.startsWith("SERVER"));
 	expect(found([{ ...lost, Services: ["billing"], Instances: 2 }])).toMatchObject([
 		{
 			code: "SERVER_LOST",
@@ -285,33 +209,33 @@ it("names a server that autopilot removed, with its services", () => {
 });
 
 it("reports a failed request for the servers once", () => {
-	const facts = { ...well, servers: [], serversError: "no answer", lostServers: { error: "no answer" } };
+	const facts = { ...healthy, servers: [], serversError: "no answer", lostServers: { error: "no answer" } };
 	expect(findings(facts, 0).filter(({ code }) => code.startsWith("SERVER"))).toMatchObject([
 		{ code: "SERVERS_UNKNOWN", text: "failed to read the list of servers: no answer" },
 	]);
 });
 
 it("advises to replace a lost server before it is removed", () => {
-	const found = findings({ ...well, ...cluster(["n1", "n2", "n3"], ["n3"]) }, nowMs);
+	const found = findings({ ...healthy, ...cluster(["n1", "n2", "n3"], ["n3"]) }, nowMs);
 	expect(found.map(({ code }) => code)).toEqual(["SERVER_FAILED", "NO_SPARE_SERVER"]);
 	expect(found[0]?.advice).toMatch(/start it again.*add a new server.*first.*force-leave/);
 });
 
 it("says that any server can lead on etcd", () => {
 	const lost = { ...cluster(["n1", "n2", "n3"], ["n2", "n3"]), leader: "n1:8300", isOnEtcd: true, etcd };
-	const found = findings({ ...well, ...lost }, nowMs);
+	const found = findings({ ...healthy, ...lost }, nowMs);
 	expect(found.map(({ code }) => code)).toEqual(["SERVER_FAILED", "SERVER_FAILED", "NO_SPARE_SERVER"]);
 	expect(findingsText(found, 80)).not.toContain("data folder");
 });
 
 it("hides passwords in the output of checks", () => {
-	const [found] = findings({ ...well, ...check({ Output: 'Get "http://u:SECRET@h/": refused' }) }, nowMs);
+	const [found] = findings({ ...healthy, ...check({ Output: 'Get "http://u:SECRET@h/": refused' }) }, nowMs);
 	expect(found?.text).toContain("http://u:***@h/");
 });
 
 it("counts findings of one kind instead of printing hundreds, and fits 80 columns", () => {
 	const many = Array.from({ length: 300 }, (_, at) => check({ ServiceID: `web-${at}` }).unhealthy[0] as HealthCheck);
-	const text = findingsText(findings({ ...well, unhealthy: many }, nowMs), 80);
+	const text = findingsText(findings({ ...healthy, unhealthy: many }, nowMs), 80);
 	expect(text).toContain("SERVICE_CRITICAL: 295 more; -format=json lists all");
 	expect(text.split("\n").length).toBeLessThan(30);
 	expect(Math.max(...text.split("\n").map((line) => line.length))).toBeLessThanOrEqual(80);
@@ -320,7 +244,12 @@ it("counts findings of one kind instead of printing hundreds, and fits 80 column
 it("names expired certificates as the cause if no server leads", () => {
 	const expired = { source: "n1:8300", notBeforeMs: 0, notAfterMs: nowMs - 1 };
 	const adviceFor = (isOfServer: boolean) => {
-		const facts = { ...well, ...cluster(["n1", "n2", "n3"]), leader: "", certificates: [{ ...expired, isOfServer }] };
+		const facts = {
+			...healthy,
+			...cluster(["n1", "n2", "n3"]),
+			leader: "",
+			certificates: [{ ...expired, isOfServer }],
+		};
 		return findings(facts, nowMs).find(({ code }) => code === "NO_LEADER")?.advice;
 	};
 	expect(adviceFor(true)).toContain("replace the certificates");
@@ -339,16 +268,16 @@ it.each<[string, Partial<Facts>]>([
 		serverMember("n2", 1, newer),
 		serverMember("n3", isAlive ? 1 : 4, older),
 	];
-	const found = findings({ ...well, members, servers }, nowMs);
+	const found = findings({ ...healthy, members, servers }, nowMs);
 	const { advice } = found.find(({ code }) => code === (isAlive ? "SERVER_UNHEALTHY" : "SERVER_FAILED")) ?? {};
 	expect(advice).toContain("install disco 0.3.0 on it and start it with its data folder");
-	const [own] = findings({ ...well, members, servers, leader: "", nodeId: "n3", isLogStopped: true }, nowMs);
+	const [own] = findings({ ...healthy, members, servers, leader: "", nodeId: "n3", isLogStopped: true }, nowMs);
 	expect(own).toMatchObject({ code: "NO_LEADER", advice: expect.stringContaining("install disco 0.3.0 on it") });
 });
 
 const textOf = (change: Partial<Facts>) => {
-	const facts = { ...well, ...change };
-	return statusText({ facts, found: findings(facts, nowMs) }, { width: 80, nowMs });
+	const facts = { ...healthy, ...change };
+	return statusText(verdictOf(facts, nowMs), { width: 80, nowMs });
 };
 
 it("prints the verdict first, and one line for each service that is not healthy", () => {
@@ -371,7 +300,9 @@ it("prints the verdict first, and one line for each service that is not healthy"
 		lostServers: [
 			{ ID: "3", Name: "s3", Address: "", Removed, Services: ["api", "mailer", "scheduler"], Instances: 3 },
 		],
-		routes: [{ Address: "blog.test", State: "degraded", Ready: 1, Total: 1, Problems: ["no certificate"] }] as never,
+		routes: [
+			{ Address: "blog.test", Service: "blog", State: "degraded", Ready: 1, Total: 1, Problems: ["no certificate"] },
+		] as never,
 		summaries: [
 			summary("api", 8, 3, 'Get "http://u:SECRET@h/": dial tcp 10.0.0.1:80: connect: connection refused'),
 			summary("docs", 1, 0, ""),
@@ -417,8 +348,8 @@ it("does not count the missing spare server as a warning of its own", () => {
 it("says that everything is all right only if everything is known", () => {
 	expect(textOf({})).toMatch(/^OK {2}Everything is all right/);
 	expect(textOf({ unchecked: ["routes"] })).toMatch(/^OK {2}No problem was found, but.*Unknown: routes/s);
-	const unanswered = [{ code: "SERVICES_UNKNOWN", subject: "the services", error: "time-out" }];
+	const unanswered = [{ code: "services-unknown", subject: "the services", error: "time-out" }] as const;
 	expect(textOf({ summaries: undefined, unanswered })).toMatch(
-		/^WARNING {2}The health is partly unknown.*Unknown: services/s,
+		/^UNKNOWN {2}The health is partly unknown.*Unknown: services/s,
 	);
 });

@@ -1,7 +1,7 @@
+import { shellWord } from "../../../lib/api/verdict/shell-word.ts";
 import { DiscoError } from "../../../lib/errors.ts";
 import { requireArguments, simpleCommand } from "../command.ts";
 import { clientFlags, withClient } from "../input/client-flags.ts";
-import { shellWord } from "../output/shell-word.ts";
 import { historyAdvice, kvRevisions } from "./log.ts";
 
 export const kvRollback = simpleCommand({

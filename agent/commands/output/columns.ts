@@ -1,4 +1,4 @@
-import { showInvisible } from "../../../lib/text/index.ts";
+import { oneLine } from "../../../lib/api/verdict/one-line.ts";
 import { wrapped } from "./wrap.ts";
 
 /** Returns rows as a text table. Two spaces separate the columns, and lines have no spaces at the end. */
@@ -69,10 +69,7 @@ export function clippedLines(
 	return columns(rows).split(/(?<=\n)/);
 }
 
-/** Escapes line breaks and control characters, because other people choose the names, and a name must not forge a row or control the terminal. */
-export function oneLine(cell: string): string {
-	return showInvisible(cell).replaceAll("\n", "\\n").replaceAll("\t", "\\t");
-}
+export { oneLine };
 
 function fits(text: string, width: number): boolean {
 	return text.split("\n").every((line) => line.length <= width);

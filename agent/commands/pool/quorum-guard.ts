@@ -1,10 +1,11 @@
 import { type Client, isHttpStatus } from "../../../client/index.ts";
+import { isOnEtcd } from "../../../lib/api/verdict/agent-facts.ts";
+import type { ServerFact } from "../../../lib/api/verdict/facts.ts";
+import { quorumOf, recoveryAdvice } from "../../../lib/api/verdict/rules/server-rules.ts";
 import { DiscoError, errorMessage } from "../../../lib/errors.ts";
 import type { FlagSpecs } from "../../../lib/flags.ts";
 import { type CommandIo, isCompatible } from "../command.ts";
-import type { ServerFact } from "../doctor/facts.ts";
-import { quorumOf, recoveryAdvice } from "../doctor/rules/server-rules.ts";
-import { isOnEtcd, readServers } from "../doctor/servers.ts";
+import { readServers } from "../doctor/servers.ts";
 import { ifUnanswered } from "../unanswered.ts";
 
 /** The option of commands that remove a server from the cluster. */

@@ -102,6 +102,10 @@ export function explanationText({ URL: url, Route: route, Redirected, Others }: 
 			route.Problems.map((problem) => [problem]),
 		),
 		section(
+			"Warnings:",
+			(route.Warnings ?? []).map((warning) => [warning]),
+		),
+		section(
 			"Options:",
 			route.Options.map((option) => [option]),
 		),

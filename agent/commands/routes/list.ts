@@ -1,18 +1,20 @@
-import type { Tool } from "../../../lib/api/index.ts";
+import { type Client, isHttpStatus } from "../../../client/index.ts";
+import { balancerCodes, type Problem } from "../../../lib/api/index.ts";
 import { balancersOf, certificateText, type MergedRoute, mergeRoutes } from "../../../lib/routes/index.ts";
 import { showInvisible } from "../../../lib/text/index.ts";
 import { type CommandIo, requireArguments, simpleCommand } from "../command.ts";
 import { clientFlags, serverFlags, withClient } from "../input/client-flags.ts";
-import { fittedColumns } from "../output/columns.ts";
+import { fittedColumns, oneLine } from "../output/columns.ts";
 import { formatFlags, jsonText, wantsJson } from "../output/format.ts";
+import { readVerdict } from "../status/read-verdict.ts";
 import { explanationText, matchRoutes } from "./explain.ts";
 
 const problemsCode = 2;
 
 export const routesList = simpleCommand({
 	usage: "[options] [URL]",
-	about: `Print the routes of all balancers with their certificates and problems, or explain which route answers a URL. Exits with 2 if there
-is a problem. The subcommands reserve and release decide who may use a host, and ca prints the authority for local names.`,
+	about: `Print the routes of all balancers with their certificates, problems and warnings, or explain which route answers a URL. Exits with 2
+if there is a problem. The subcommands reserve and release decide who may use a host, and ca prints the authority for local names.`,
 	examples: [
 		"disco routes",
 		"disco routes https://shop.example.com/cart",
@@ -23,39 +25,72 @@ is a problem. The subcommands reserve and release decide who may use a host, and
 	async run({ values, rest }, io) {
 		requireArguments(rest, 0, 1, "at most one URL");
 		const json = wantsJson(values.format);
-		const balancers = balancersOf(await withClient(values, io, (client) => client.consumers.tools()));
-		const routes = mergeRoutes(balancers);
-		const isFine = reportBalancers(balancers, io);
+		const { routes, problems, balancers } = await withClient(values, io, readRoutes);
+		for (const problem of problems) io.stderr(problem);
+		for (const { Host, RoutesLeftOut = 0 } of balancers) {
+			if (RoutesLeftOut > 0)
+				io.stderr(
+					`The balancer on ${oneLine(Host)} has ${RoutesLeftOut} more routes; "disco-template status" lists all.\n`,
+				);
+		}
+		if (balancers.length === 0 && problems.length === 0)
+			io.stderr('No balancer reports, or the token may not read its agent. "disco-template balancer" starts one.\n');
+		const isFine = balancers.length > 0 && problems.length === 0;
 		const [url] = rest;
 		if (url !== undefined) {
 			const match = matchRoutes(url, routes);
-			io.stdout(json ? jsonText(match) : explanationText(match, Date.now()));
+			if (json) io.stdout(jsonText(match));
+			// The route may exist although no balancer reports it.
+			else if (match.Route === null && !isFine) io.stdout(`It is unknown which route answers ${oneLine(url)}.\n`);
+			else io.stdout(explanationText(match, Date.now()));
 			return isFine && match.Route?.State === "ok" ? 0 : problemsCode;
 		}
 		if (json) io.stdout(jsonText(routes));
-		else if (routes.length > 0) io.stdout(table(routes, io));
-		else if (balancers.length > 0)
-			io.stdout("No routes yet. Add one: docker run -d -e SERVICE_80_ROUTE=shop.example.com IMAGE\n");
+		else if (routes.length > 0) io.stdout(table(routes, io) + warningsText(routes));
+		else if (isFine) io.stdout("No routes yet. Add one: docker run -d -e SERVICE_80_ROUTE=shop.example.com IMAGE\n");
 		return isFine && routes.every(({ State }) => State === "ok") ? 0 : problemsCode;
 	},
 });
 
-/** Prints what is wrong with the balancers themselves. Returns whether there are any, and all are ready. */
-function reportBalancers(balancers: readonly Tool[], io: CommandIo): boolean {
-	if (balancers.length === 0) {
-		io.stderr(
-			'No balancer has reported in the last 30 seconds, or the token may not read its agent. "disco-template balancer" starts one.\n',
-		);
+interface RoutesState {
+	readonly routes: readonly MergedRoute[];
+	readonly balancers: readonly { readonly Host: string; readonly RoutesLeftOut?: number }[];
+	/** The reasons why routes may not work or may be missing, as lines. */
+	readonly problems: readonly string[];
+}
+
+async function readRoutes(client: Client): Promise<RoutesState> {
+	try {
+		const {
+			Routes: routes = [],
+			Balancers: balancers = [],
+			Problems: all,
+		} = await readVerdict(client, { routes: true });
+		// Without a leader, only the balancers of the queried agent are known. An empty list may also be due to the token.
+		const codes = [...balancerCodes, "no-leader", ...(routes.length === 0 ? ["token-limited"] : [])];
+		return { routes, balancers, problems: all.filter(({ Code }) => codes.includes(Code)).map(problemLines) };
+	} catch (error) {
+		if (!isHttpStatus(error, 404)) throw error;
 	}
-	for (const { Host, Ready, Summary, RoutesLeftOut = 0 } of balancers) {
-		if (!Ready) io.stderr(`${showInvisible(`The balancer on ${Host} is not ready: ${Summary}`)}\n`);
-		if (RoutesLeftOut > 0) {
-			io.stderr(
-				`The balancer on ${showInvisible(Host)} has ${RoutesLeftOut} more routes; "disco-template status" lists all.\n`,
-			);
-		}
-	}
-	return balancers.length > 0 && balancers.every(({ Ready }) => Ready);
+	// Agents up to 0.3.0 have no verdict.
+	const balancers = balancersOf(await client.consumers.tools());
+	const problems = balancers
+		.filter(({ Ready }) => !Ready)
+		.map(({ Host, Summary }) => problemLines({ Text: `the balancer on ${Host} is not ready: ${Summary}` }));
+	return { routes: mergeRoutes(balancers), balancers, problems };
+}
+
+function problemLines({ Text: text, Advice: advice = "" }: Pick<Problem, "Text" | "Advice">): string {
+	const steps = advice === "" ? [] : advice.split("\n").map((line) => `    ${oneLine(line)}\n`);
+	return `${oneLine(`${text.charAt(0).toUpperCase()}${text.slice(1)}`)}\n${steps.join("")}`;
+}
+
+/** Returns a line for each warning. They are below the table, because they are long and change no state. */
+function warningsText(routes: readonly MergedRoute[]): string {
+	const lines = routes.flatMap(({ Address, Service, Warnings = [] }) =>
+		Warnings.map((warning) => `Warning: ${oneLine(`${Address || Service}: ${warning}`)}\n`),
+	);
+	return lines.length === 0 ? "" : `\n${lines.join("")}`;
 }
 
 function table(routes: readonly MergedRoute[], { columns: width }: CommandIo): string {

@@ -1,9 +1,9 @@
 import { existsSync } from "node:fs";
 import type { AgentServiceRegistration } from "../../../lib/api/index.ts";
+import { shellWord } from "../../../lib/api/verdict/shell-word.ts";
 import { DiscoError, errorMessage } from "../../../lib/errors.ts";
 import { readFragments, type ServiceDefinition, serviceFieldsOf } from "../../config/index.ts";
 import { writtenService } from "../../registration/index.ts";
-import { shellWord } from "../output/shell-word.ts";
 
 /** A service from a file, with its token. */
 export interface FileService {

@@ -7,7 +7,7 @@ import {
 	stateOfCheck,
 	worstOf,
 } from "../../../lib/api/index.ts";
-import { causeFirst, type ServiceCounts } from "../status/service-rows.ts";
+import { causeFirst, type ServiceCounts } from "../../../lib/api/verdict/service-rows.ts";
 
 /** The words for the states of instances. */
 const stateWords = {

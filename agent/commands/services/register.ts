@@ -1,11 +1,11 @@
 import { type Client, isHttpStatus } from "../../../client/index.ts";
 import type { AgentServiceRegistration, ServiceAddress } from "../../../lib/api/index.ts";
+import { hidePasswords } from "../../../lib/api/verdict/hide-secrets.ts";
 import { DiscoError } from "../../../lib/errors.ts";
 import { isCompatible, simpleCommand } from "../command.ts";
 import { clientFlags, withClient } from "../input/client-flags.ts";
 import { existingFiles } from "../input/late-options.ts";
 import { keyValues } from "../input/node-meta.ts";
-import { hidePasswords } from "../output/hide-secrets.ts";
 import { checkFlags, checkOf } from "./check-flags.ts";
 import { type FileService, requireFiles, servicesFromFiles } from "./files.ts";
 

@@ -1,7 +1,7 @@
 import { expect, it } from "vitest";
 import type { ServiceEntry } from "../../../lib/api/index.ts";
-import { servicesCommand } from "../output/services-command.ts";
-import { rowsOf } from "../status/service-rows.ts";
+import { rowsOf } from "../../../lib/api/verdict/service-rows.ts";
+import { servicesCommand } from "../../../lib/api/verdict/services-command.ts";
 import { checkOf } from "./check-flags.ts";
 import { countsOf, instancesOf } from "./instances.ts";
 import { servicesText, serviceText } from "./text.ts";

@@ -1,5 +1,12 @@
 import { type Client, isHttpStatus, type ReadOptions } from "../../../client/index.ts";
 import type { LostServer } from "../../../lib/api/index.ts";
+import {
+	hasCounts,
+	isOfUser,
+	rowsOf,
+	type ServiceCounts,
+	type ServiceRow,
+} from "../../../lib/api/verdict/service-rows.ts";
 import { DiscoError, errorMessage } from "../../../lib/errors.ts";
 import { balancersOf, mergeRoutes } from "../../../lib/routes/index.ts";
 import type { CommandIo } from "../command.ts";
@@ -9,7 +16,6 @@ import { withClient } from "../input/client-flags.ts";
 import { jsonText } from "../output/format.ts";
 import { missingService } from "../output/unknown-service.ts";
 import { labelled, outputWidth } from "../output/wrap.ts";
-import { hasCounts, isOfUser, rowsOf, type ServiceCounts, type ServiceRow } from "../status/service-rows.ts";
 import { ifUnanswered } from "../unanswered.ts";
 import { countsOf, instancesOf } from "./instances.ts";
 import { type RoutedService, servicesText, serviceText } from "./text.ts";

@@ -1,4 +1,4 @@
-import { duration } from "../../identity/index.ts";
+import { duration } from "../../../lib/api/verdict/duration.ts";
 import { summarizeSnapshot } from "../../runtime/index.ts";
 import { formerCluster, readBackup } from "../cluster/former-cluster.ts";
 import { requireArguments, simpleCommand } from "../command.ts";

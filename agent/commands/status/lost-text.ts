@@ -1,9 +1,8 @@
-import type { LostServer } from "../../../lib/api/index.ts";
+import type { LostServer, Problem } from "../../../lib/api/index.ts";
+import { shellWord } from "../../../lib/api/verdict/shell-word.ts";
 import { oneLine } from "../output/columns.ts";
-import { shellWord } from "../output/shell-word.ts";
 import { labelled, wrapped } from "../output/wrap.ts";
 import { ageText } from "./age.ts";
-import type { ServiceRow } from "./service-rows.ts";
 
 const label = "LOST  ";
 const namesMax = 10;
@@ -35,13 +34,13 @@ export function lostText(
 }
 
 /** Names the services whose other instances all work, because they need no line in the table. */
-export function reducedText(lost: readonly LostServer[], rows: readonly ServiceRow[], width: number): string {
-	const hasTable = rows.some(({ isOnlyReduced }) => !isOnlyReduced);
+export function reducedText(lost: readonly LostServer[], rows: readonly Problem[], width: number): string {
+	const hasTable = rows.some(({ IsDetail }) => !IsDetail);
 	return lost
 		.map(({ Name, Services }) => {
 			const names = rows
-				.filter(({ name, isOnlyReduced }) => isOnlyReduced && Services.includes(name))
-				.map(({ name }) => name);
+				.filter(({ Subject, IsDetail }) => IsDetail && Services.includes(Subject.Name))
+				.map(({ Subject }) => Subject.Name);
 			const text = `${Name} ${hasTable ? "also " : ""}degrades ${listText(names)}.`;
 			return names.length === 0 ? "" : wrapped(oneLine(text), { indent: "", width });
 		})

@@ -1,4 +1,4 @@
-import type { RouteInstanceReport, RouteReport, RouteTraffic } from "../../../lib/api/index.ts";
+import { type RouteInstanceReport, type RouteReport, type RouteTraffic, routeCauses } from "../../../lib/api/index.ts";
 import { boolean, integer, listOf, number, objectOf, text } from "../../../lib/json/index.ts";
 
 const lenient = { ignoreUnknown: true };
@@ -21,6 +21,8 @@ export const routeBody = objectOf(
 		Ready: integer,
 		Total: integer,
 		Problems: listOf(text),
+		Cause: text,
+		Warnings: listOf(text),
 		Options: listOf(text),
 		Certificate: objectOf({ Source: text, NotAfter: text }, lenient),
 		Traffic: traffic,
@@ -33,6 +35,7 @@ export const routeBody = objectOf(
 export function routeOf(given: ReturnType<typeof routeBody>, short: (text: string | undefined) => string): RouteReport {
 	const { Certificate: certificate } = given;
 	const source = (["file", "local", "acme"] as const).find((each) => each === certificate?.Source) ?? "";
+	const cause = routeCauses.find((each) => each === given.Cause);
 	return {
 		Address: short(given.Address),
 		Service: short(given.Service),
@@ -40,6 +43,8 @@ export function routeOf(given: ReturnType<typeof routeBody>, short: (text: strin
 		Ready: given.Ready ?? 0,
 		Total: given.Total ?? 0,
 		Problems: (given.Problems ?? []).map(short),
+		...(cause && { Cause: cause }),
+		...(given.Warnings && { Warnings: given.Warnings.map(short) }),
 		Options: (given.Options ?? []).map(short),
 		...(certificate && { Certificate: { Source: source, NotAfter: short(certificate.NotAfter) } }),
 		Traffic: trafficOf(given.Traffic),

@@ -27,7 +27,10 @@ const ownDifferenceMsMax = 5_000;
 
 interface Reported {
 	readonly report: ConsumerReport;
+	/** The length of the report, and that of the last one with clients. */
 	readonly size: number;
+	readonly fullSize: number;
+	readonly toolsValidMs: number;
 	/** Difference between this server's clock and that of the agent. */
 	readonly byMs: number;
 	readonly atMs: number;
@@ -48,7 +51,9 @@ export function consumerEndpoints(server: Server, parts: ConsumerParts): Consume
 	function current(): readonly ConsumerReport[] {
 		const nowMs = clock.monotonicMs();
 		for (const [node, { atMs }] of reports) if (nowMs - atMs > reportKeptMs) reports.delete(node);
-		return [...reports.values()].map(({ report }) => report);
+		return [...reports.values()].map(({ report, atMs, toolsValidMs }) =>
+			nowMs - atMs > toolsValidMs ? { ...report, Tools: [] } : report,
+		);
 	}
 
 	function requireRoom(node: string, encoded: string): void {
@@ -75,14 +80,22 @@ export function consumerEndpoints(server: Server, parts: ConsumerParts): Consume
 			const report = await inSlices(decodeReport(encoded), nodeClock);
 			// Other reports may have been stored meanwhile.
 			requireRoom(node, encoded);
-			const differenceMs = clockDifference(reports.get(node)?.byMs, report.SentMs, clock.nowMs());
+			const former = reports.get(node);
+			const keptSize = report.Clients === undefined ? (former?.fullSize ?? 0) : 0;
+			const differenceMs = clockDifference(former?.byMs, report.SentMs, clock.nowMs());
 			// This server's own agent has the same clock, unless most servers agree that it is wrong.
 			const byMs = node === ownNode() && Math.abs(differenceMs) <= ownDifferenceMsMax ? 0 : differenceMs;
 			const inOwnTime = (tool: Tool) =>
 				tool.Changes === undefined ? tool : { ...tool, Changes: shifted(tool.Changes, byMs) };
 			reports.set(node, {
-				report: { ...report, Tools: report.Tools.map(inOwnTime), Node: node },
-				size: encoded.length,
+				report: {
+					Clients: report.Clients ?? former?.report.Clients ?? [],
+					Tools: report.Tools.map(inOwnTime),
+					Node: node,
+				},
+				size: keptSize + encoded.length,
+				fullSize: report.Clients === undefined ? keptSize : encoded.length,
+				toolsValidMs: report.ToolsValidMs ?? reportKeptMs,
 				byMs,
 				atMs: clock.monotonicMs(),
 			});

@@ -1,7 +1,8 @@
-import type { Announcement, Tool, Use } from "../../../lib/api/index.ts";
+import type { ReceivedAnnouncement, Tool, Use } from "../../../lib/api/index.ts";
 import { BoundedMap } from "../../../lib/bounded-map.ts";
 import type { Clock } from "../../../lib/env/index.ts";
-import { type ConsumerReport, clockDifference, type SeenClient, shifted, short } from "./report.ts";
+import { type ConsumerReport, type SeenClient, short } from "./report.ts";
+import { ToolList } from "./tool-list.ts";
 
 /** Maximum number of clients that wait for changes. Further ones are not listed. */
 const watchersMax = 10_000;
@@ -13,10 +14,6 @@ const lookupPauseMs = 9_000;
 const watcherKeptMs = 60_000;
 /** A DNS client is listed for this long after its last look-up. */
 const lookupKeptMs = 60 * 60 * 1000;
-/** A tool that has not announced itself for this long is gone. */
-const toolKeptMs = 30_000;
-/** Maximum number of tools. Further ones are refused, unless another token has more than its share. */
-const toolsMax = 64;
 
 /** A request that waits for changes. */
 export interface WatchingClient {
@@ -49,18 +46,24 @@ export class ConsumerLog {
 	readonly #watchers = new Map<string, Watcher>();
 	/** The key is the name and the address. The first entry was not seen for the longest time. */
 	readonly #lookups = new BoundedMap<string, SeenClient>({ entriesMax: lookupsMax });
-	readonly #tools = new Map<
-		string,
-		{ readonly tool: Tool; readonly owner: string; readonly byMs: number; readonly atMs: number }
-	>();
-	/** Changes when a client or tool appears, changes or disappears, but not with the times at which they were seen. */
-	version = 0;
+	readonly #tools: ToolList;
+	#clientsVersion = 0;
 	/** Replaced every 10 s by `prune`. */
 	period: LookupPeriod = { left: lookupsMax };
 
 	constructor(clock: Clock, node: string) {
 		this.#clock = clock;
 		this.#node = node;
+		this.#tools = new ToolList(clock, node);
+	}
+
+	/** Changes when a client or tool appears, changes or disappears, but not with the times at which they were seen. */
+	get version(): number {
+		return this.#clientsVersion + this.#tools.version;
+	}
+
+	get toolsVersion(): number {
+		return this.#tools.version;
 	}
 
 	/** Records a request that waits for changes. Call the returned function when it ends. */
@@ -73,7 +76,7 @@ export class ConsumerLog {
 			const nowMs = this.#clock.nowMs();
 			watcher = { client: clientOf(asked, nowMs), lastSeenMs: nowMs, waiting: 0 };
 			this.#watchers.set(key, watcher);
-			this.version++;
+			this.#clientsVersion++;
 		}
 		const found = watcher;
 		found.waiting++;
@@ -90,7 +93,7 @@ export class ConsumerLog {
 		const nowMs = this.#clock.nowMs();
 		if (this.period.left <= 0 || (known !== undefined && nowMs - known.LastSeenMs < lookupPauseMs)) return;
 		this.period.left--;
-		if (known === undefined) this.version++;
+		if (known === undefined) this.#clientsVersion++;
 		this.#lookups.set(key, {
 			Kind: "dns",
 			Client: "",
@@ -104,39 +107,20 @@ export class ConsumerLog {
 		});
 	}
 
-	/** Stores the state of a tool for 30 s. `owner` is the accessor ID of its token, or empty. Returns false if there are too many tools. */
-	announced({ Clock: clockMs, Changes: changes, ...announcement }: Announcement, address: string, owner = ""): boolean {
-		// A caller without a token cannot replace the entry of a tool that has one.
-		const key = `${owner === ""}\n${announcement.Name}\n${announcement.Host}\n${announcement.ID}`;
-		const known = this.#tools.get(key);
-		// Programs on this machine have its clock.
-		const isLocal = address === "::1" || address.startsWith("127.");
-		const byMs = isLocal ? 0 : clockDifference(known?.byMs, clockMs, this.#clock.nowMs());
-		const tool = {
-			...announcement,
-			Node: this.#node,
-			Address: short(address),
-			...(changes === undefined ? {} : { Changes: shifted(changes, byMs) }),
-		};
-		if (known === undefined && this.#tools.size >= toolsMax && !this.#makeRoom(owner)) return false;
-		if (known === undefined || JSON.stringify(known.tool) !== JSON.stringify(tool)) this.version++;
-		this.#tools.set(key, { tool, owner, byMs, atMs: this.#clock.nowMs() });
-		return true;
+	/** Stores the state of a tool. `owner` is the accessor ID of its token, or empty. Returns false if there are too many tools. */
+	announced(announcement: ReceivedAnnouncement, address: string, owner = ""): boolean {
+		return this.#tools.announced(announcement, address, owner);
 	}
 
-	/** Removes a tool of the owner that has the most, if it then still has as many as this one, so that no token can keep the others out. */
-	#makeRoom(owner: string): boolean {
-		const keys = new Map<string, string[]>();
-		for (const [key, entry] of this.#tools) keys.set(entry.owner, [...(keys.get(entry.owner) ?? []), key]);
-		const [most = []] = [...keys.values()].sort((a, b) => b.length - a.length);
-		return most.length > (keys.get(owner)?.length ?? 0) + 1 && this.#tools.delete(most.at(-1) ?? "");
+	tools(): readonly Tool[] {
+		return this.#tools.current();
 	}
 
 	/** Removes what was not seen for a while, and starts a new period for DNS clients. Call it every 10 s. */
 	prune(): void {
 		this.period = { left: lookupsMax };
 		const nowMs = this.#clock.nowMs();
-		const before = this.#watchers.size + this.#lookups.size + this.#tools.size;
+		const before = this.#watchers.size + this.#lookups.size;
 		for (const [key, { waiting, lastSeenMs }] of this.#watchers) {
 			if (waiting === 0 && nowMs - lastSeenMs > watcherKeptMs) this.#watchers.delete(key);
 		}
@@ -144,8 +128,7 @@ export class ConsumerLog {
 			if (nowMs - lastSeenMs <= lookupKeptMs) break;
 			this.#lookups.delete(key);
 		}
-		for (const [key, { atMs }] of this.#tools) if (nowMs - atMs > toolKeptMs) this.#tools.delete(key);
-		if (this.#watchers.size + this.#lookups.size + this.#tools.size !== before) this.version++;
+		if (this.#watchers.size + this.#lookups.size !== before) this.#clientsVersion++;
 	}
 
 	report(): ConsumerReport {
@@ -158,7 +141,7 @@ export class ConsumerLog {
 			Node: this.#node,
 			SentMs: nowMs,
 			Clients: [...watchers, ...this.#lookups.values()],
-			Tools: [...this.#tools.values()].map(({ tool }) => tool),
+			Tools: this.tools(),
 		};
 	}
 }

@@ -161,3 +161,23 @@ it("limits traces only after other changes are left out", async () => {
 	expect(await traces({ service: "web" })).toEqual(["web"]);
 	expect(await traces({ untilMs })).toEqual(["web"]);
 });
+
+it("passes problems, causes and warnings on, keeps the clients after a report without them, and forgets tools in time", async () => {
+	const { endpoints, clock } = await startServer();
+	const log = new ConsumerLog(clock, "n1");
+	log.watching(watching);
+	await endpoints.consumers.report("n1", JSON.stringify(log.report()), write);
+	const state = {
+		Problems: [{ Code: "of-a-newer-tool", Text: "why", Advice: "do" }],
+		Routes: [{ Address: "a.test", Cause: "invalid", Warnings: ["no effect"] }],
+	};
+	await endpoints.consumers.report(
+		"n1",
+		JSON.stringify({ Tools: [{ ...tool, ...state }], ToolsValidMs: 6_000 }),
+		write,
+	);
+	expect((await endpoints.consumers.tools(read)).value).toMatchObject([state]);
+	await clock.advanceAsync(7_000);
+	expect((await endpoints.consumers.tools(read)).value).toEqual([]);
+	expect((await endpoints.consumers.list(watching.use, read)).value).toHaveLength(1);
+});

@@ -1,4 +1,12 @@
-import type { Announcement, Consumer, Tool, ToolChange, TraceStepName, Use } from "../../../lib/api/index.ts";
+import type {
+	Announcement,
+	Consumer,
+	ReceivedAnnouncement,
+	Tool,
+	ToolChange,
+	TraceStepName,
+	Use,
+} from "../../../lib/api/index.ts";
 import { DiscoError } from "../../../lib/errors.ts";
 import {
 	anything,
@@ -31,6 +39,14 @@ export interface ConsumerReport {
 	readonly SentMs?: number | undefined;
 }
 
+/** A report as the leader receives it. */
+interface ReceivedReport extends Omit<ConsumerReport, "Clients"> {
+	/** Undefined if the report has only the tools, so that the former clients stay. */
+	readonly Clients: ConsumerReport["Clients"] | undefined;
+	/** The tools are forgotten after this time. Agents up to 0.3.0 name none. */
+	readonly ToolsValidMs: number | undefined;
+}
+
 const kinds: readonly Use["Kind"][] = ["service", "node", "key", "prefix"];
 
 /** Reads what another agent asks for. Fails with `CONSUMERS_INVALID`. */
@@ -46,6 +62,8 @@ const textMax = 1_000;
 const diffMax = 16_000;
 /** Maximum number of changes of a tool. Older ones are left out. */
 const changesMax = 100;
+/** Maximum number of problems of a tool. Further ones are left out. */
+const problemsMax = 20;
 
 const use = objectOf({ Kind: text, Name: text }, { ignoreUnknown: true });
 
@@ -85,10 +103,12 @@ const announcementFields = {
 	Ready: boolean,
 	Summary: text,
 	Files: listOf(file),
+	Problems: listOf(objectOf({ Code: text, Text: text, Advice: text }, { ignoreUnknown: true })),
 	Changes: listOf(change),
 	Routes: listOf(routeBody),
 	RoutesLeftOut: integer,
 	Clock: integer,
+	ValidMs: integer,
 };
 
 /** The body of `PUT /v1/disco/announce`. Newer tools may send more fields. */
@@ -118,6 +138,7 @@ const reportBody = objectOf(
 	{
 		Node: text,
 		SentMs: integer,
+		ToolsValidMs: integer,
 		Clients: elements,
 		Tools: elements,
 	},
@@ -130,7 +151,7 @@ const reportLimits = { ...bodyLimits, valuesMax: 1_048_576 };
 const clientsPerStep = 512;
 
 /** Reads a report that another agent has encoded as JSON. Fails with `JSON_INVALID` and `JSON_FIELD_INVALID`. */
-export function* decodeReport(encoded: string): Steps<ConsumerReport> {
+export function* decodeReport(encoded: string): Steps<ReceivedReport> {
 	const given = decodeBody(yield* parseBody(encoded, reportLimits), reportBody);
 	const clients: ConsumerReport["Clients"][number][] = [];
 	for (const each of given.Clients ?? []) {
@@ -146,7 +167,8 @@ export function* decodeReport(encoded: string): Steps<ConsumerReport> {
 	const { SentMs: sentMs } = given;
 	return {
 		Node: short(given.Node),
-		Clients: clients,
+		Clients: given.Clients && clients,
+		ToolsValidMs: given.ToolsValidMs,
 		Tools: tools,
 		SentMs: sentMs,
 	};
@@ -170,7 +192,7 @@ function clientOf(client: ReturnType<typeof clientBody>): ConsumerReport["Client
 }
 
 /** Completes a decoded announcement, and cuts texts that are too long. */
-export function announcementOf(given: ReturnType<typeof announcementBody>): Announcement {
+export function announcementOf(given: ReturnType<typeof announcementBody>): ReceivedAnnouncement {
 	return {
 		Name: short(given.Name),
 		ID: short(given.ID),
@@ -190,12 +212,20 @@ export function announcementOf(given: ReturnType<typeof announcementBody>): Anno
 			Error: short(each.Error),
 			Diff: (each.Diff ?? "").slice(0, diffMax),
 		})),
+		...(given.Problems && {
+			Problems: given.Problems.slice(0, problemsMax).map(({ Code, Text, Advice }) => ({
+				Code: short(Code),
+				Text: short(Text),
+				...(Advice && { Advice: short(Advice) }),
+			})),
+		}),
 		...(given.Changes === undefined ? {} : { Changes: given.Changes.slice(-changesMax).map(changeOf) }),
 		...(given.Routes && {
 			Routes: given.Routes.map((route) => routeOf(route, short)),
 			RoutesLeftOut: given.RoutesLeftOut ?? 0,
 		}),
 		...(given.Clock === undefined ? {} : { Clock: given.Clock }),
+		...(given.ValidMs === undefined ? {} : { ValidMs: given.ValidMs }),
 	};
 }
 

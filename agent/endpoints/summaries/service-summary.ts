@@ -11,6 +11,8 @@ import { changedAt, instanceState, reasonOf } from "./health.ts";
 
 /** The metadata in which tools such as Nomad name themselves. */
 const sourceKey = "external-source";
+/** A balancer follows the services that have one of these keys in their metadata. */
+const routeKeys = ["route", "ROUTE", "Route", "route_1", "route_2", "route_3", "route_problem"];
 
 /** The fields of both formats: the one that Consul's UI reads, and the short one of disco's pages. */
 export interface ServiceDigest extends ServiceSummary, BriefServiceSummary {}
@@ -37,6 +39,7 @@ export function digestOfService(instances: readonly InstanceRecord[], changedMs:
 		InstancesCritical: counts.critical,
 		InstancesMaintenance: counts.maintenance,
 		InstancesUnchecked: counts.none,
+		...(instances.some(hasRoute) && { HasRoutes: true as const }),
 		...checkCounts(instances),
 		GatewayConfig: {},
 		TransparentProxy: false,
@@ -44,6 +47,10 @@ export function digestOfService(instances: readonly InstanceRecord[], changedMs:
 		ConnectedWithProxy: false,
 		ConnectedWithGateway: false,
 	});
+}
+
+function hasRoute({ service: { meta } }: InstanceRecord): boolean {
+	return routeKeys.some((key) => Boolean(meta?.[key]));
 }
 
 function kindOf(instance: InstanceRecord | undefined): { readonly Kind?: string } {

@@ -1,14 +1,14 @@
-import type { DnsAnswer, DnsQuestionType } from "../../../lib/api/index.ts";
+import type { DnsAnswer, DnsQuestionType, Verdict } from "../../../lib/api/index.ts";
 import type { Clock } from "../../../lib/env/index.ts";
 import type { FairQueue } from "../../../lib/fair-queue/index.ts";
 import type { Logger } from "../../../lib/log/index.ts";
 import type { Metrics } from "../../../lib/metrics/index.ts";
 import type { SocketRights } from "../../../lib/node/index.ts";
 import type { TlsFiles } from "../../../lib/tls/index.ts";
-import type { RightsSource } from "../../acl/index.ts";
+import type { Authorizer, RightsSource } from "../../acl/index.ts";
 import type { HttpSettings, UiMetricsConfig } from "../../config/index.ts";
 import type { ConsumerLog } from "../../datacenter/index.ts";
-import type { ChangeListener, Explain, GuardedEndpoints } from "../../endpoints/index.ts";
+import type { ChangeListener, Endpoints, Explain, GuardedEndpoints } from "../../endpoints/index.ts";
 import type { AgentTokens, LocalAgent, MemberPool } from "../../local/index.ts";
 import type { RecordWrite } from "./write-event.ts";
 
@@ -74,6 +74,19 @@ export interface UiOptions {
 /** Answers a question as the agent's DNS server does, with the rights of a token. The domain may be missing from the name. */
 export type DnsLookup = (name: string, type: DnsQuestionType, token: string) => Promise<DnsAnswer>;
 
+/** Makes the verdict from what a token may see. Fails only if another datacenter does not answer. */
+export type Judge = (question: {
+	readonly endpoints: Endpoints;
+	readonly token: string;
+	readonly rights: Authorizer;
+	readonly mayReadAgent: boolean;
+	/** Empty for the agent's own datacenter. */
+	readonly datacenter: string;
+	/** How far the agent's clock is ahead of the caller's. */
+	readonly clockAheadMs?: number | undefined;
+	readonly withRoutes?: boolean;
+}) => Promise<Verdict>;
+
 /** Lets a server cache answers, and share them between clients. */
 export interface CacheOptions {
 	readonly store: {
@@ -126,6 +139,8 @@ export interface HttpServerOptions {
 	readonly ui?: UiOptions | undefined;
 	/** Without it, `/v1/disco/dns` answers no question. */
 	readonly dnsLookup?: DnsLookup;
+	/** Without it, `/v1/disco/verdict` answers 404. */
+	readonly judge?: Judge | undefined;
 	/** Returns the body of `GET /v1/disco/dev`, which the web UI shows. Absent outside of `disco dev`. */
 	readonly devStatus?: (() => unknown) | undefined;
 	/** Without it, `/v1/agent/metrics` is empty. */

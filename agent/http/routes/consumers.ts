@@ -1,4 +1,4 @@
-import type { Announcement, Use } from "../../../lib/api/index.ts";
+import type { ReceivedAnnouncement, Use } from "../../../lib/api/index.ts";
 import type { Encodable } from "../../../lib/json/index.ts";
 import { anonymousToken } from "../../acl/index.ts";
 import { announcementBody, announcementOf } from "../../datacenter/index.ts";
@@ -48,7 +48,7 @@ export const consumerRoutes: readonly Route[] = [
 	},
 	{
 		path: "/v1/disco/announce",
-		about: { PUT: { summary: "Report the state of a tool, which is shown for 30 seconds" } },
+		about: { PUT: { summary: "Report the state of a tool, which is shown for up to 30 seconds" } },
 		bodyBytesMax: announcementBytesMax,
 		methods: { PUT: { permission: "filtered", handle: announce, body: announcementBody } },
 	},
@@ -107,7 +107,7 @@ function announce(request: ApiRequest, { consumers: log, config }: Context): Rep
 }
 
 /** Returns whether a tool can work with the rights of the request: it may read something that it uses, or this agent's node. */
-function readsAnything({ authorizer }: ApiRequest, { Files: files }: Announcement, node: string): boolean {
+function readsAnything({ authorizer }: ApiRequest, { Files: files }: ReceivedAnnouncement, node: string): boolean {
 	const uses: readonly Use[] = [...files.flatMap(({ Uses }) => Uses), { Kind: "node", Name: node }];
 	return uses.some(({ Kind: kind, Name: name }) =>
 		authorizer.allows({ resource: kind === "prefix" ? "key" : kind, access: "read" }, name),

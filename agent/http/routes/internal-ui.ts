@@ -72,7 +72,7 @@ const briefServiceFields = [
 		"InstanceCount",
 	] as const),
 	...(["InstancesPassing", "InstancesWarning", "InstancesCritical", "InstancesMaintenance"] as const),
-	...(["InstancesUnchecked", "ChecksPassing", "ChecksWarning", "ChecksCritical"] as const),
+	...(["InstancesUnchecked", "ChecksPassing", "ChecksWarning", "ChecksCritical", "HasRoutes"] as const),
 ] satisfies readonly (keyof BriefServiceSummary)[];
 
 const serviceFields = [

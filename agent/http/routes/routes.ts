@@ -58,6 +58,7 @@ import { statusRoutes } from "./status.ts";
 import { timelineRoutes } from "./timeline.ts";
 import { uiFolderRoutes } from "./ui/folder.ts";
 import { devRoutes, uiRoutes } from "./ui/ui.ts";
+import { verdictRoutes } from "./verdict.ts";
 
 const aclRoutes: readonly Route[] = [
 	...aclLoginRoutes,
@@ -90,6 +91,7 @@ export function routes(options: HttpServerOptions): readonly Route[] {
 		...healthRoutes,
 		...internalUiRoutes,
 		...searchRoutes,
+		...verdictRoutes(options.judge),
 		...kvRoutes(valueBytesMax),
 		...kvHistoryRoutes,
 		...timelineRoutes,

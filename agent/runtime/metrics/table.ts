@@ -109,6 +109,10 @@ export const agentMetrics = {
 		unit: "seconds",
 		help: "Time until the certificate of the datacenter's authority expires (servers).",
 	},
+	problems: {
+		type: "gauge",
+		help: "Problems of the verdict with the code in the label code; absent for a code without problems (leader, and servers without one).",
+	},
 	"raft.applied_index": { type: "gauge", help: "Index of the last entry that this server has applied." },
 	"raft.apply": { type: "counter", help: "Writes that this server has proposed as the leader." },
 	"raft.can_write": {
@@ -201,6 +205,10 @@ export const agentMetrics = {
 		help: "Estimated memory of the state, which counts against its quota (servers).",
 	},
 	"txn.apply": { type: "summary", unit: "milliseconds", help: "Time to apply a transaction (leader)." },
+	"verdict.ok": {
+		type: "gauge",
+		help: "1 if the verdict has no problem, otherwise 0 (leader, and servers without one).",
+	},
 	version: { type: "gauge", help: "Always 1; the label version has the agent's version." },
 } as const satisfies MetricTable;
 

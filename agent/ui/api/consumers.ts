@@ -12,7 +12,10 @@ export type Subject =
 	| { readonly prefix: string };
 
 /** Time between two reads, because these lists are not streamed: agents report them every few seconds. */
-const pollMs = 3_000;
+const pollMsDefault = 3_000;
+/** Slow answers are read less often, so that a tab does not keep a large datacenter busy. */
+const slowFactor = 5;
+const slowPollMsMax = 10_000;
 /** Permissions rarely change, and the agent logs each refusal. */
 const refusedPollMs = 60_000;
 
@@ -21,7 +24,7 @@ export function readConsumers(subject: Subject, signal: AbortSignal): Promise<An
 }
 
 /** Reads data every few seconds while the tab is visible. Give the component a `key` if `read` depends on its properties. */
-export function usePolled<T>(read: (signal: AbortSignal) => Promise<Answer<T>>): Live<T> {
+export function usePolled<T>(read: (signal: AbortSignal) => Promise<Answer<T>>, pollMs = pollMsDefault): Live<T> {
 	const state = useSignal<Live<T>>(unread);
 	const visible = isVisible.value;
 	useEffect(() => {
@@ -29,6 +32,7 @@ export function usePolled<T>(read: (signal: AbortSignal) => Promise<Answer<T>>):
 		const ended = new AbortController();
 		const poll = async () => {
 			while (!ended.signal.aborted) {
+				const startMs = performance.now();
 				try {
 					const { value, isPartial } = await read(ended.signal);
 					state.value = { value, isPartial, failure: undefined, readAt: new Date() };
@@ -37,7 +41,8 @@ export function usePolled<T>(read: (signal: AbortSignal) => Promise<Answer<T>>):
 					const since = state.peek().failure?.since ?? new Date();
 					state.value = { ...state.peek(), failure: failureOf(error, since) };
 				}
-				await pause(state.peek().failure?.status === 403 ? refusedPollMs : pollMs);
+				const slowMs = Math.min(slowFactor * (performance.now() - startMs), slowPollMsMax);
+				await pause(state.peek().failure?.status === 403 ? refusedPollMs : Math.max(pollMs, slowMs));
 			}
 		};
 		void poll();

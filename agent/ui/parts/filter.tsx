@@ -64,7 +64,7 @@ export function FilterBar({ label, rows, hasTimes = false }: FilterBarProps) {
 	);
 }
 
-export function isProblem(state: State): boolean {
+function isProblem(state: State): boolean {
 	return severity[state] < severity.passing;
 }
 

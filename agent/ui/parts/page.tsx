@@ -2,11 +2,10 @@ import type { ComponentChildren } from "preact";
 import { useEffect, useId, useRef } from "preact/hooks";
 import type { Failure, Live } from "../api/live.ts";
 import { openLogin } from "../api/login.ts";
-import { findings } from "../api/situation.ts";
+import { headline } from "../api/situation.ts";
 import { isAnonymous } from "../api/token.ts";
 import { visits } from "../router.ts";
 import { settings } from "../settings.ts";
-import { verdictOf } from "../verdict.ts";
 import { clock } from "./time.tsx";
 
 interface HeadingProps {
@@ -21,7 +20,7 @@ interface HeadingProps {
  */
 export function Heading({ text, tab }: HeadingProps) {
 	const heading = useRef<HTMLHeadingElement>(null);
-	const { state, short } = verdictOf(findings.value);
+	const { state, text: short } = headline.value;
 	const title = tab ?? (state === "critical" || state === "warning" ? `${short} · ${text}` : text);
 	useEffect(() => {
 		document.title = `${title} · disco`;

@@ -28,7 +28,10 @@ const tool = recordOf(
 		Ready: boolean,
 		Files: listOf(toolFile),
 	},
-	{ Changes: listOf(recordOf({ Service: text })) },
+	{
+		Changes: listOf(recordOf({ Service: text })),
+		Problems: listOf(recordOf({ Code: text, Text: text }, { Advice: text })),
+	},
 );
 const step = recordOf({
 	...fieldsOf(text, "Name", "Program", "Host", "Node", "Target"),

@@ -1,56 +1,74 @@
-import { severity } from "../../../../lib/api/index.ts";
-import { lost, routes, services } from "../../api/situation.ts";
+import { useSignal } from "@preact/signals";
+import type { Problem } from "../../../../lib/api/index.ts";
+import { problems, services, verdict } from "../../api/situation.ts";
 import type { State } from "../../health.ts";
-import { isProblem } from "../../parts/filter.tsx";
 import { Section } from "../../parts/page.tsx";
-import { Ink, Reason, stateWords } from "../../parts/state.tsx";
+import { Ink, Reason } from "../../parts/state.tsx";
 import { Name, Table } from "../../parts/table.tsx";
 import { Time } from "../../parts/time.tsx";
 import { linkTo } from "../../router.ts";
-import { some } from "../../words.ts";
-import type { NodeState } from "../nodes/node-states.ts";
-import { healthOfRoute } from "../routes/traffic.ts";
+import { stateOfProblem } from "../../situation.ts";
+import { capitalized } from "../../words.ts";
 
 const rowsMax = 20;
 
-interface Problem {
-	readonly name: string;
-	readonly kind: "server" | "service" | "route" | "node";
+interface Row {
+	readonly key: string;
+	readonly problem: Problem;
 	readonly state: State;
 	readonly health: string;
-	readonly reason: string;
-	readonly changedAt?: number | undefined;
+	readonly reason: string | undefined;
 }
 
-/** The problems of the datacenter, worst first. A problem that only follows from another one has no row. */
-export function Attention({ nodes }: { readonly nodes: readonly NodeState[] }) {
-	const problems = problemsOf(nodes);
-	if (problems.length === 0) return null;
+/** The problems of the agent's verdict, worst first. A problem that another one covers has no row. */
+export function Attention() {
+	const open = useSignal<ReadonlySet<string>>(new Set());
+	const all = problems.value;
+	const main = all.some(({ IsDetail }) => !IsDetail) ? all.filter(({ IsDetail }) => !IsDetail) : all;
+	if (main.length === 0) return null;
+	const counts = verdict.value?.Counts ?? {};
+	const isCut = main.some(({ Code }) => (counts[Code] ?? 0) > all.filter((each) => each.Code === Code).length);
 	return (
 		<Section title="Needs attention">
 			<Table
 				label="Problems, worst first"
-				rows={problems.slice(0, rowsMax)}
-				keyOf={({ kind, name, reason }) => `${kind} ${name} ${kind === "route" && reason}`}
+				rows={main.slice(0, rowsMax).map(rowOf)}
+				keyOf={({ key }) => key}
+				nameOf={({ problem }) => `${problem.Code} of ${problem.Subject.Name}`}
+				open={open}
+				details={({ problem }) => <Details problem={problem} />}
 				columns={[
 					{
 						label: "Name",
 						width: "25%",
-						cell: (row) => <Name text={row.name} state={row.state} kind={row.kind} href={linkOf(row)} />,
+						cell: ({ state, problem: { Subject } }) => (
+							<Name text={Subject.Name || "No address"} state={state} kind={Subject.Kind} href={linkOf(Subject)} />
+						),
 					},
 					{
 						label: "State",
-						width: 144,
+						width: 168,
 						class: "beside",
 						cell: ({ state, health }) => <Ink state={state} text={health} />,
 					},
-					{ label: "Cause", class: "below", cell: ({ state, reason }) => <Reason state={state} text={reason} /> },
-					{ label: "Since", width: 88, class: "end", cell: ({ changedAt }) => <Time at={changedAt} isAge /> },
+					{
+						label: "Cause",
+						class: "below",
+						cell: ({ state, reason, problem: { Text } }) =>
+							reason ? (
+								<Reason state={state} text={reason} />
+							) : (
+								<span class="why" title={Text}>
+									{capitalized(Text)}
+								</span>
+							),
+					},
+					{ label: "Since", width: 88, class: "end", cell: ({ problem }) => <Time at={problem.Since} isAge /> },
 				]}
 			>
-				{problems.length > rowsMax && (
+				{(isCut || main.length > rowsMax) && (
 					<p class="foot">
-						and {problems.length - rowsMax} more:
+						There are more problems:
 						{["services", "routes", "nodes"].map((section) => (
 							<a key={section} href={`${linkTo(section)}?status=problem`}>
 								{section}
@@ -63,30 +81,34 @@ export function Attention({ nodes }: { readonly nodes: readonly NodeState[] }) {
 	);
 }
 
-function linkOf({ kind, name }: Problem): string {
-	if (kind === "route") return `${linkTo("routes")}?filter=${encodeURIComponent(name)}`;
-	return linkTo(kind === "service" ? "services" : "nodes", name);
+function rowOf(problem: Problem, at: number, all: readonly Problem[]): Row {
+	const { Code, Subject, Instances } = problem;
+	// The list of services has the whole output of the check, in which the page can find the message.
+	const service =
+		Subject.Kind === "service" && Instances ? services.value.find(({ name }) => name === Subject.Name) : undefined;
+	const twins = all.slice(0, at).filter((other) => other.Code === Code && other.Subject.Name === Subject.Name);
+	return {
+		key: `${Code} ${Subject.Name} ${twins.length}`,
+		problem,
+		state: stateOfProblem(problem),
+		health: service?.health ?? capitalized(Code.replaceAll("-", " ")),
+		reason: service?.reason || problem.Reason,
+	};
 }
 
-function problemsOf(nodes: readonly NodeState[]): readonly Problem[] {
-	const onlyLost = new Set(
-		services.value
-			.filter(({ state, summary }) => state === "warning" && summary?.Reason === "")
-			.map(({ name }) => name),
+function Details({ problem: { Code, Text, Advice } }: { readonly problem: Problem }) {
+	return (
+		<div class="check">
+			<p>
+				<code>{Code}</code> {capitalized(Text)}
+			</p>
+			{Advice && <pre>{Advice}</pre>}
+		</div>
 	);
-	const all: readonly Problem[] = [
-		...lost.value.map(({ name, address, sinceMs, services: own }): Problem => {
-			const degraded = own.filter((each) => onlyLost.has(each));
-			const reason = `No answer at ${address.replace(/:\d+$/, "")}${degraded.length > 0 ? `, which also degrades ${some(degraded)}` : ""}`;
-			return { name, kind: "server", state: "critical", health: "Lost", reason, changedAt: sinceMs };
-		}),
-		...services.value
-			.filter(({ name, state }) => isProblem(state) && !onlyLost.has(name))
-			.map((service): Problem => ({ ...service, kind: "service" })),
-		...routes.value
-			.filter(({ followsService }) => !followsService)
-			.map((row): Problem => ({ ...row, kind: "route", health: healthOfRoute(row.route) })),
-		...nodes.map((node): Problem => ({ ...node, kind: "node", health: stateWords[node.state] })),
-	];
-	return all.filter(({ state }) => isProblem(state)).sort((a, b) => severity[a.state] - severity[b.state]);
+}
+
+function linkOf({ Kind, Name: name }: Problem["Subject"]): string {
+	if (Kind === "route") return `${linkTo("routes")}?filter=${encodeURIComponent(name)}`;
+	if (Kind === "service" || Kind === "node") return linkTo(`${Kind}s`, name);
+	return linkTo(Kind === "tool" ? "tools" : "cluster");
 }

@@ -1,27 +1,28 @@
-import { findings, liveServers, lost, routes, services } from "../../api/situation.ts";
+import { headline, liveServers, liveVerdict, lost, routes, services, verdict } from "../../api/situation.ts";
+import type { State } from "../../health.ts";
 import { Icon } from "../../parts/icon.tsx";
 import { Heading } from "../../parts/page.tsx";
 import { StateIcon } from "../../parts/state.tsx";
 import { age, clock } from "../../parts/time.tsx";
 import { linkTo } from "../../router.ts";
 import type { Lost } from "../../situation.ts";
-import type { Verdict } from "../../verdict.ts";
 import { count, some } from "../../words.ts";
 import { ReplaceButton } from "../cluster/lost-servers.tsx";
 import { roleOf } from "../cluster/servers.tsx";
 
 /** The heading of the Overview, what it means, and the servers. */
-export function VerdictCard({ verdict: { state, heading, short } }: { readonly verdict: Verdict }) {
+export function VerdictCard() {
 	const [first] = lost.value;
-	const { hasNoLeader } = findings.value;
+	const { state, text } = headline.value;
+	const hasNoLeader = verdict.value?.Counts["no-leader"] !== undefined;
 	return (
 		<div class={`verdict ${state}`}>
 			<div class="words">
 				<StateIcon state={state} isSilent />
-				<Heading text={heading} tab={`${short} · Overview`} />
+				<Heading text={text} tab={`${text} · Overview`} />
 				{hasNoLeader ? (
-					<p>Nothing can be changed until more than half of the servers are alive. Start the failed ones again.</p>
-				) : first !== undefined ? (
+					<p>Nothing can be changed until a server leads. The list below has the cause and the next steps.</p>
+				) : first !== undefined && verdict.value !== undefined ? (
 					<Loss first={first} />
 				) : (
 					<p>{explanationOf(state)}</p>
@@ -32,8 +33,9 @@ export function VerdictCard({ verdict: { state, heading, short } }: { readonly v
 	);
 }
 
-function explanationOf(state: Verdict["state"]): string {
-	if (state === "none") return "No problem was found in what this page could read, but the rest may have some.";
+function explanationOf(state: State): string {
+	if (verdict.value === undefined) return `The agent did not return its verdict: ${liveVerdict.value.failure?.message}`;
+	if (state === "none") return "No problem was found in what the agent could read, but the rest may have some.";
 	const tolerance = liveServers.value.value?.FailureTolerance;
 	const servers =
 		tolerance === undefined

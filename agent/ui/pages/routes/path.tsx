@@ -28,7 +28,11 @@ export function Path({ route, reason }: { readonly route: MergedRoute; readonly 
 	const { code, lead } = causeOf(Instances.filter(({ State }) => State === "critical").length === 1 ? reason : "");
 	const failure = `${code} ${lead.replace(/[:,]$/, "")}`.trim() || "Check fails";
 	const validity = certificateText(route, Date.now());
-	const others = Problems.filter((problem) => !shown.some(({ ID }) => problem.startsWith(`${ID}: its check`)));
+	const drawn = shown.filter(({ State }) => State === "critical").map(({ ID, Problem }) => `${ID}: ${Problem}`);
+	const others = [
+		...Problems.filter((problem) => !drawn.includes(problem)),
+		...(route.Warnings ?? []).map((warning) => `Warning: ${warning}`),
+	];
 	return (
 		<div class="path">
 			<Stop title="Domain" icon="routes" name={Address || "No address"}>

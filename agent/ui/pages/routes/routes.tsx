@@ -1,5 +1,6 @@
+import { balancerCodes } from "../../../../lib/api/problems.ts";
 import { certificateText, type MergedRoute } from "../../../../lib/routes/merge.ts";
-import { balancers, liveTools, routes } from "../../api/situation.ts";
+import { balancers, liveVerdict, problems, routes } from "../../api/situation.ts";
 import { Command } from "../../parts/copy.tsx";
 import { CloseButton, Dialog, showDialog } from "../../parts/dialog.tsx";
 import { FilterBar } from "../../parts/filter.tsx";
@@ -18,6 +19,7 @@ const example = "docker run -d -e SERVICE_80_ROUTE=shop.example.com IMAGE";
 
 /** Which addresses do the balancers serve, and what is wrong with them? */
 export function RoutesPage() {
+	const notices = problems.value.filter(({ Code }) => balancerCodes.includes(Code));
 	return (
 		<>
 			<Title text="Routes" about={summaryOf(routes.value, "route")}>
@@ -26,18 +28,24 @@ export function RoutesPage() {
 					How to add a route
 				</button>
 			</Title>
-			{balancers.value.map(({ Host, Node, Ready, Summary, RoutesLeftOut = 0 }) =>
-				Ready && RoutesLeftOut === 0 ? undefined : (
-					<p key={`${Node} ${Host}`} class="notice">
-						The balancer on {Host} {Ready ? `has ${RoutesLeftOut} more routes.` : `is not ready: ${Summary}`}
-					</p>
-				),
+			{notices.map(({ Code, Severity, Text, Advice }) => (
+				<p key={`${Code} ${Text}`} class={Severity === "failure" ? "notice critical" : "notice"}>
+					{capitalized(Text)}. {Advice && `What to do: ${Advice}`}
+				</p>
+			))}
+			{balancers.value.map(
+				({ Host, RoutesLeftOut }) =>
+					RoutesLeftOut > 0 && (
+						<p key={Host} class="notice">
+							The balancer on {Host} has {RoutesLeftOut} more routes.
+						</p>
+					),
 			)}
-			<Loaded live={liveTools.value}>
+			<Loaded live={liveVerdict.value}>
 				{() =>
 					routes.value.length > 0 ? (
 						<Routes />
-					) : balancers.value.length === 0 ? (
+					) : notices.length > 0 || liveVerdict.value.isPartial ? undefined : balancers.value.length === 0 ? (
 						<p class="empty">
 							No balancer has reported. This command starts one: <Command text="disco-template balancer" />
 						</p>
@@ -94,7 +102,15 @@ function Routes() {
 					label: "Problem",
 					class: "below apart",
 					cell: ({ state, reason, route }) =>
-						reason === "" ? <span class="narrow quiet">{route.Service}</span> : <Reason state={state} text={reason} />,
+						reason !== "" ? (
+							<Reason state={state} text={reason} />
+						) : route.Warnings?.length ? (
+							<span class="why" title={route.Warnings.join("\n")}>
+								Warning: {route.Warnings.join("; ")}
+							</span>
+						) : (
+							<span class="narrow quiet">{route.Service}</span>
+						),
 				},
 			]}
 		/>

@@ -1,4 +1,3 @@
-import type { RouteReport } from "../../../../lib/api/index.ts";
 import type { Rates } from "../../api/situation.ts";
 
 /** Returns the requests per second, with a decimal only if they are few. */
@@ -9,9 +8,4 @@ export function rate({ RequestsPerSecond: requests }: Rates): string {
 /** Returns the share of the requests that fail: `3.2%`. */
 export function errorShare({ RequestsPerSecond: requests, ErrorsPerSecond: errors }: Rates): string {
 	return `${errors === 0 ? 0 : Number(((100 * errors) / Math.max(requests, errors)).toFixed(1))}%`;
-}
-
-export function healthOfRoute({ State, Certificate, Ready, Total }: RouteReport): string {
-	if (State === "refused") return "Refused";
-	return Certificate?.Source === "" ? "No certificate" : `${Ready} of ${Total} healthy`;
 }

@@ -1,6 +1,7 @@
 import { useSignal } from "@preact/signals";
 import type { Tool, ToolFile } from "../../../../lib/api/index.ts";
-import { liveTools } from "../../api/situation.ts";
+import { usePolled } from "../../api/consumers.ts";
+import { ask } from "../../api/request.ts";
 import type { State } from "../../health.ts";
 import { Command } from "../../parts/copy.tsx";
 import { Loaded, Title } from "../../parts/page.tsx";
@@ -22,7 +23,7 @@ const states: Readonly<Record<ToolFile["State"], readonly [State, string]>> = {
 
 /** Are the files that disco's tools write up to date? */
 export function ToolsPage() {
-	const live = liveTools.value;
+	const live = usePolled((ended) => ask<readonly Tool[]>("v1/disco/tools", ended));
 	return (
 		<>
 			<Title text="Tools" about="These programs turn services and keys into files, settings and routes." />
@@ -52,7 +53,7 @@ function Tools({ tools }: { readonly tools: readonly Tool[] }) {
 	const open = useSignal<ReadonlySet<string>>(
 		new Set(
 			rows
-				.filter(({ Files }) => Files.length > 0)
+				.filter(({ Files, Problems = [] }) => Files.length + Problems.length > 0)
 				.slice(0, openedMax)
 				.map(idOf),
 		),
@@ -95,17 +96,23 @@ function Tools({ tools }: { readonly tools: readonly Tool[] }) {
 	);
 }
 
-function isFine({ Ready: isReady, Files: files }: Tool): boolean {
-	return isReady && files.every(({ State: state }) => state === "rendered");
+function isFine({ Ready: isReady, Files: files, Problems: problems = [] }: Tool): boolean {
+	return isReady && problems.length === 0 && files.every(({ State: state }) => state === "rendered");
 }
 
 function idOf({ Name, Host, ID }: Tool): string {
 	return `${Name}-${Host}-${ID}`;
 }
 
-function Files({ tool: { Name: name, Host: host, ID: id, Node: node, Files: files } }: { readonly tool: Tool }) {
+function Files({ tool }: { readonly tool: Tool }) {
+	const { Name: name, Host: host, ID: id, Node: node, Files: files, Problems: problems = [] } = tool;
 	return (
 		<div class="check">
+			{problems.map(({ Code, Text, Advice }) => (
+				<p key={`${Code} ${Text}`}>
+					<code>{Code}</code> {Text}. {Advice && `What to do: ${Advice}`}
+				</p>
+			))}
 			{files.length > 0 && (
 				<ul class="box entries" aria-label={`Files of ${name} on ${host}, process ${id}`}>
 					{files.map((file) => (

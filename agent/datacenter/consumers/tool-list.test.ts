@@ -1,0 +1,61 @@
+import { expect, it } from "vitest";
+import type { ReceivedAnnouncement } from "../../../lib/api/index.ts";
+import { FakeClock } from "../../../lib/env/testing/index.ts";
+import { ToolList } from "./tool-list.ts";
+
+const base = {
+	Name: "disco-template",
+	ID: "7",
+	Host: "a",
+	Version: "",
+	StartedAt: "",
+	Ready: true,
+	Summary: "",
+	Files: [],
+};
+
+/** Lets a tool report for some seconds. */
+function reported(change: Partial<ReceivedAnnouncement>, seconds = 10) {
+	const clock = new FakeClock();
+	const list = new ToolList(clock, "n1");
+	const announce = (more = {}) => list.announced({ ...base, ...change, ...more }, "127.0.0.1", "");
+	announce();
+	for (let second = 0; second < seconds; second++) {
+		clock.advance(1_000);
+		announce();
+	}
+	const after = (ms: number) => {
+		clock.advance(ms);
+		return list.current().map(({ Problems, Routes }) => Problems?.[0]?.Code ?? (Routes ? "balancer" : "tool"));
+	};
+	return { announce, after };
+}
+
+it.each([
+	[5_000, 5_000],
+	[undefined, 30_000],
+	[1e12, 30_000],
+	[-1, 1_000],
+])("keeps an announcement with ValidMs %s for %i ms", (ValidMs, keptMs) => {
+	const { after } = reported(ValidMs === undefined ? {} : { ValidMs });
+	expect([after(keptMs), after(1)]).toEqual([["tool"], []]);
+});
+
+it.each([
+	[{ Routes: [] }, "balancer-silent"],
+	[{ Name: "disco-registrator" }, "registrator-silent"],
+])("misses %o for five minutes", (change, code) => {
+	const { after } = reported({ ...change, ValidMs: 5_000 });
+	expect([after(6_000), after(290_000), after(5_000)]).toEqual([[code], [code], []]);
+});
+
+it.each([{}, { ID: "8", Host: "new-container" }])("stops missing a balancer when %o reports", (successor) => {
+	const { announce, after } = reported({ Routes: [], ValidMs: 5_000 });
+	after(6_000);
+	announce(successor);
+	expect(after(0)).toEqual(["balancer"]);
+});
+
+it("does not miss a registrator that ran once", () => {
+	expect(reported({ Name: "disco-registrator", ValidMs: 5_000 }, 1).after(6_000)).toEqual([]);
+});

@@ -1,0 +1,50 @@
+import { problemsPerCodeMax } from "../../../lib/api/verdict/found.ts";
+import { firstOfEachCode } from "../../../lib/api/verdict/verdict.ts";
+import type { Encodable } from "../../../lib/json/index.ts";
+import { allowAll, anonymousToken } from "../../acl/index.ts";
+import { badRequest } from "../handler/failures.ts";
+import type { Judge } from "../handler/options.ts";
+import { empty, json } from "../handler/reply.ts";
+import type { ApiRequest, Context, Route } from "../handler/route.ts";
+import { readsOwnAgent } from "./agent/agent.ts";
+
+/** `/v1/disco/verdict`: the problems that the token may see. */
+export function verdictRoutes(judge: Judge | undefined): readonly Route[] {
+	async function handle(request: ApiRequest, context: Context) {
+		if (judge === undefined) return empty(404);
+		const { query, authorizer: rights } = request;
+		const limit = numberOf(request, "limit") ?? problemsPerCodeMax;
+		const clockMs = numberOf(request, "clock");
+		const agent = readsOwnAgent.of(request, context);
+		const verdict = await judge({
+			endpoints: context.endpoints,
+			// Servers say that they have hidden something only to requests that have a token.
+			token: request.token || (rights === allowAll ? "" : anonymousToken.secretId),
+			rights,
+			mayReadAgent: agent === undefined || rights.allows(readsOwnAgent, agent),
+			datacenter: query.first("dc") ?? "",
+			clockAheadMs: clockMs === undefined ? undefined : context.clock.nowMs() - clockMs,
+			withRoutes: query.has("routes"),
+		});
+		return json({ ...verdict, Problems: firstOfEachCode(verdict.Problems, limit) } as unknown as Encodable);
+	}
+	return [
+		{
+			path: "/v1/disco/verdict",
+			about: {
+				GET: {
+					summary: "List the problems of the datacenter and of this agent; limit applies to each code",
+					query: ["dc", "limit", "routes", "clock"],
+				},
+			},
+			methods: { GET: { permission: "filtered", handle } },
+		},
+	];
+}
+
+function numberOf({ query }: ApiRequest, name: string): number | undefined {
+	const given = query.first(name);
+	if (given === undefined) return undefined;
+	if (!/^\d{1,15}$/.test(given)) throw badRequest(`Invalid value for ${name}; give a whole number`);
+	return Number(given);
+}

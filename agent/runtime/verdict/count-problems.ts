@@ -1,0 +1,41 @@
+import { problemCodes, type Verdict } from "../../../lib/api/index.ts";
+import type { Clock } from "../../../lib/env/index.ts";
+import { errorMessage } from "../../../lib/errors.ts";
+import type { Logger } from "../../../lib/log/index.ts";
+import type { Metrics } from "../../../lib/metrics/index.ts";
+import type { AgentMetricName } from "../metrics/index.ts";
+
+const intervalMs = 5_000;
+
+interface Parts {
+	/** Returns the verdict with all rights, or undefined if another server leads, which then has the metric. */
+	readonly verdict: () => Promise<Verdict> | undefined;
+	readonly metrics: Metrics<AgentMetricName>;
+	readonly clock: Clock;
+	readonly logger: Logger;
+}
+
+/** Keeps the metrics of the verdict current. Returns a function that ends this. */
+export function countProblems({ verdict, metrics, clock, logger }: Parts): () => void {
+	let latest: Verdict | undefined;
+	let hasEnded = false;
+	// Codes without a problem are left out, so that each scrape is not a hundred series longer.
+	for (const code of problemCodes) metrics.gauge("problems", () => latest?.Counts[code] ?? Number.NaN, { code });
+	metrics.gauge("verdict.ok", () => (latest === undefined ? Number.NaN : Number(latest.Status === "ok")));
+
+	async function refresh(): Promise<void> {
+		try {
+			latest = await verdict();
+		} catch (error) {
+			latest = undefined;
+			logger.error("failed to make the verdict, so its metrics are missing", { error: errorMessage(error) });
+		}
+		if (!hasEnded) timer = clock.after(intervalMs, () => void refresh());
+	}
+
+	let timer = clock.after(intervalMs, () => void refresh());
+	return () => {
+		hasEnded = true;
+		timer.cancel();
+	};
+}

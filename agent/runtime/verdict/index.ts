@@ -1,0 +1,3 @@
+/** Reads the facts for the verdict (lib/api/verdict), for its endpoint and its metrics. */
+export { countProblems } from "./count-problems.ts";
+export { createJudge } from "./judge.ts";

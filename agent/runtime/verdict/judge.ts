@@ -1,0 +1,137 @@
+import type { Tool } from "../../../lib/api/index.ts";
+import { isOnEtcd, type SelfBody, selfFacts, unexamined } from "../../../lib/api/verdict/agent-facts.ts";
+import type { Facts, MemberFact } from "../../../lib/api/verdict/facts.ts";
+import { ownAddresses } from "../../../lib/api/verdict/machine/addresses.ts";
+import { diskOf } from "../../../lib/api/verdict/machine/disk.ts";
+import { processOf } from "../../../lib/api/verdict/machine/process.ts";
+import { verdictOf } from "../../../lib/api/verdict/verdict.ts";
+import type { Clock } from "../../../lib/env/index.ts";
+import { balancersOf, mergeRoutes } from "../../../lib/routes/index.ts";
+import { withReadableRoutes } from "../../access/index.ts";
+import { type Authorizer, allowAll } from "../../acl/index.ts";
+import type { RuntimeConfig } from "../../config/index.ts";
+import type { ConsumerLog } from "../../datacenter/index.ts";
+import type { Leadership } from "../../endpoints/index.ts";
+import { type Judge, memberStatusNumbers } from "../../http/index.ts";
+import type { LocalAgent } from "../../local/index.ts";
+import { firstSeen } from "./first-seen.ts";
+import { certificateReader } from "./read-certificates.ts";
+import { readDatacenter } from "./read-datacenter.ts";
+
+interface JudgeParts {
+	readonly config: Pick<RuntimeConfig, "nodeName" | "datacenter" | "server">;
+	readonly self: () => SelfBody;
+	readonly local: LocalAgent;
+	/** Undefined with `-compat`, where tools do not announce themselves. */
+	readonly consumers: ConsumerLog | undefined;
+	readonly certificates: Parameters<typeof certificateReader>[0]["own"];
+	/** Only servers with a replicated log have it. */
+	readonly leadership: Leadership | undefined;
+	readonly clock: Clock;
+}
+
+/** Stands for the agent if the token may not read it, and in other datacenters. */
+const hiddenAgent = {
+	...selfFacts({
+		Config: { Datacenter: "", NodeName: "", NodeID: "", Version: "", Revision: "", Server: false },
+		Member: { Addr: "" },
+	}),
+	machineAddresses: [],
+	disk: undefined,
+	process: undefined,
+	certificates: [],
+	unchecked: [],
+};
+
+/** Returns the function that reads what this agent knows and a token may see, and makes the verdict. */
+export function createJudge(parts: JudgeParts): Judge {
+	const { config, local, consumers, clock } = parts;
+	const node = config.nodeName;
+	const readCertificates = certificateReader({ node, isServer: config.server, own: parts.certificates, clock });
+	const dated = firstSeen(clock);
+	let startedMs = clock.monotonicMs();
+	// A new leader knows no tools until the agents have reported again.
+	parts.leadership?.observe((leads) => {
+		if (leads) startedMs = clock.monotonicMs();
+	});
+
+	async function readAgent(members: readonly MemberFact[]) {
+		const own = selfFacts(parts.self());
+		const folder = own.dataFolder;
+		const [disk, running, certificates] = await Promise.all([
+			folder === "" ? undefined : diskOf(folder),
+			folder === "" ? undefined : processOf(folder),
+			readCertificates(members),
+		]);
+		const machineAddresses = [own.advertiseAddress, ...(running === undefined ? [] : ownAddresses())];
+		return { ...own, ...certificates, machineAddresses, disk, process: running };
+	}
+
+	return async ({ endpoints, token, rights, mayReadAgent, datacenter: given, clockAheadMs, withRoutes = false }) => {
+		const datacenter = given || config.datacenter;
+		const isRemote = datacenter !== config.datacenter;
+		const isAgentShown = mayReadAgent && !isRemote;
+		const pool = (isRemote ? [] : local.members()).map(({ name, address, port, tags, status }) => ({
+			Name: name,
+			Addr: address,
+			Port: port,
+			Tags: tags,
+			Status: memberStatusNumbers[status],
+		}));
+		const members = pool.filter(({ Name }) => mayRead(rights, "node", Name));
+		const [agent, read] = await Promise.all([
+			isAgentShown ? readAgent(members) : hiddenAgent,
+			readDatacenter({ endpoints, token, datacenter: isRemote ? datacenter : "", members: pool, clock }),
+		]);
+		// The agent knows its own tools without a delay, and without a leader.
+		const own = isAgentShown ? (consumers?.tools() ?? []) : [];
+		const shown = own.map((tool) => withReadableRoutes(tool, (resource, name) => mayRead(rights, resource, name)));
+		const hidesRoutes = shown.some((tool, at) => tool !== own[at]);
+		const tools: readonly Tool[] = [...shown, ...read.tools.filter(({ Node }) => !isAgentShown || Node !== node)];
+		const balancers = balancersOf(tools);
+		const facts: Facts = {
+			...unexamined,
+			...agent,
+			...read,
+			...(isRemote ? {} : { members }),
+			datacenter,
+			isRemote,
+			startedAgoMs: isRemote || consumers === undefined ? Number.POSITIVE_INFINITY : clock.monotonicMs() - startedMs,
+			clocks: clockAheadMs === undefined || !isAgentShown ? [] : [{ name: node, aheadMs: clockAheadMs }],
+			isOnEtcd: isOnEtcd(pool),
+			services: isAgentShown ? ownServices(local, rights) : [],
+			tools,
+			balancers,
+			routes: mergeRoutes(balancers),
+			knowsAllTools: consumers !== undefined && read.knowsAllTools && !hidesRoutes && (mayReadAgent || isRemote),
+			isFiltered: read.isFiltered || hidesRoutes || members.length < pool.length || !mayReadAgent,
+			unchecked: [...agent.unchecked, ...read.unchecked],
+		};
+		const verdict = verdictOf(facts, clock.nowMs());
+		const isWhole = !facts.isFiltered && facts.leader !== "" && facts.unanswered.length === 0;
+		return {
+			...verdict,
+			Problems: isRemote ? verdict.Problems : dated(verdict.Problems, isWhole),
+			...(withRoutes && {
+				Routes: facts.routes,
+				Balancers: balancers.map(({ Host, RoutesLeftOut = 0 }) => ({ Host, RoutesLeftOut })),
+			}),
+		};
+	};
+}
+
+function mayRead(rights: Authorizer, resource: "node" | "service", name: string): boolean {
+	return rights === allowAll || rights.allows({ resource, access: "read" }, name);
+}
+
+function ownServices(local: LocalAgent, rights: Authorizer): Facts["services"] {
+	return [...local.services()]
+		.filter(([, { content }]) => mayRead(rights, "service", content.service))
+		.map(([id, { content }]) => ({
+			ID: id,
+			Service: content.service,
+			Address: content.address,
+			Port: content.port,
+			Meta: content.meta ?? {},
+		}));
+}

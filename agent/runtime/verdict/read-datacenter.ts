@@ -1,0 +1,150 @@
+import { isMaintenanceCheck, type ProblemCode } from "../../../lib/api/index.ts";
+import { serverFacts } from "../../../lib/api/verdict/agent-facts.ts";
+import type { CheckFact, Facts, MemberFact } from "../../../lib/api/verdict/facts.ts";
+import { problemsPerCodeMax } from "../../../lib/api/verdict/found.ts";
+import type { Clock } from "../../../lib/env/index.ts";
+import { DiscoError, errorCode, errorMessage } from "../../../lib/errors.ts";
+import { inSlices } from "../../../lib/in-slices.ts";
+import { forEachInSteps, type Steps } from "../../../lib/steps.ts";
+import type { Answer, AutopilotHealth, Endpoints, ReadOptions } from "../../endpoints/index.ts";
+import { memberStatusNumbers } from "../../http/index.ts";
+import type { CheckRecord } from "../../state/index.ts";
+
+/** Longest waits for the leader's address, and then for all other answers. */
+const leaderMsMax = 2_000;
+const answerMsMax = 5_000;
+
+interface Reading {
+	readonly endpoints: Endpoints;
+	readonly token: string;
+	/** Empty for the agent's own datacenter. */
+	readonly datacenter: string;
+	/** The whole pool of the agent's own datacenter, so that a server that the token hides does not seem to have failed. */
+	readonly members: readonly MemberFact[];
+	readonly clock: Clock;
+}
+
+/** Asks the servers for the facts about a datacenter. A request that fails becomes a fact, too. Fails only if another datacenter does not answer. */
+export async function readDatacenter(reading: Reading) {
+	const { endpoints, token, datacenter, clock } = reading;
+	const { operator, internal, consumers, health } = endpoints;
+	const asked = await attempt(endpoints.status.leader(datacenter || undefined), leaderMsMax, clock);
+	if (asked instanceof Error && datacenter !== "") throw asked;
+	const leader = asked instanceof Error ? "" : asked;
+	const ended = new AbortController();
+	const consistency = leader === "" ? "stale" : "default";
+	const options: ReadOptions = { datacenter, token, consistency, minIndex: 0, maxWaitMs: 0, signal: ended.signal };
+	const noLeader = new DiscoError("NO_LEADER", "no server leads");
+	const read = <Value>(answer: Promise<Value> | undefined) =>
+		answer === undefined ? noLeader : attempt(answer, answerMsMax, clock);
+	// A client agent that reaches no server would wait for one in each request.
+	const any = asked instanceof Error ? undefined : options;
+	const ofLeader = leader === "" ? undefined : options;
+	const [configuration, autopilot, summaries, critical, warning, tools] = await Promise.all([
+		read(any && operator?.raftConfiguration(any)),
+		read(ofLeader && operator?.autopilotHealth(ofLeader)),
+		read(any && internal?.serviceSummaries(any)),
+		read(any && health.state("critical", any)),
+		read(any && health.state("warning", any)),
+		read(ofLeader && consumers?.tools(ofLeader)),
+	]).finally(() => ended.abort());
+
+	const unanswered: Facts["unanswered"][number][] = [];
+	const noted = <Value>(answer: Answer<Value> | Error, code: ProblemCode, subject: string) => {
+		if (!(answer instanceof Error)) return answer;
+		unanswered.push({ code, subject, error: answer.message });
+		return undefined;
+	};
+	const services = noted(summaries, "services-unknown", "the list of services");
+	const failing = noted(critical, "services-unknown", "the critical checks");
+	const warned = noted(warning, "services-unknown", "the checks with warnings");
+	// Servers of Consul know no tools, and that is not a fault.
+	const isUnsupported = errorCode(tools) === "CONSUMERS_UNKNOWN";
+	const announced = isUnsupported ? undefined : noted(tools, "routes-unknown", "the tools and their routes");
+	const judged = autopilot instanceof Error ? [] : autopilot.servers;
+	const members = datacenter === "" ? reading.members : judged.map(memberOf);
+	return {
+		leader,
+		members,
+		servers:
+			configuration instanceof Error
+				? []
+				: serverFacts(
+						configuration.servers.map(({ id, node, address, voter }) => ({
+							ID: id,
+							Node: node,
+							Address: address,
+							Voter: voter,
+						})),
+						judged.map(({ id, healthy, leader: leads, lastIndex }) => ({
+							ID: id,
+							Healthy: healthy,
+							Leader: leads,
+							LastIndex: lastIndex,
+						})),
+						members,
+					),
+		serversError: configuration instanceof Error ? configuration.message : undefined,
+		lostServers: autopilot instanceof Error ? { error: autopilot.message } : lostServersOf(autopilot),
+		summaries: services?.value,
+		unhealthy: await inSlices(firstChecks([failing?.value ?? [], warned?.value ?? []]), clock),
+		tools: announced?.value ?? [],
+		knowsAllTools: announced !== undefined && announced.filteredByAcls !== true,
+		isFiltered: [services, failing, warned, announced].some((answer) => answer?.filteredByAcls === true),
+		unanswered,
+		unchecked: isUnsupported ? ["routes"] : [],
+	} satisfies Partial<Facts>;
+}
+
+/** Returns the answer, or the error if it fails or takes too long. */
+function attempt<Value>(answer: Promise<Value>, limitMs: number, clock: Clock): Promise<Value | Error> {
+	return new Promise((resolve) => {
+		const timer = clock.after(limitMs, () =>
+			resolve(new DiscoError("CALL_TIMEOUT", `no answer within ${limitMs / 1_000} s`)),
+		);
+		answer
+			.then(resolve, (error: unknown) => resolve(error instanceof Error ? error : new Error(errorMessage(error))))
+			.finally(() => timer.cancel());
+	});
+}
+
+/** Stands for the gossip pool of another datacenter, of which only the servers are known. */
+function memberOf({ id, node, address, serfStatus }: AutopilotHealth["servers"][number]): MemberFact {
+	const status = Object.entries(memberStatusNumbers).find(([name]) => name === serfStatus)?.[1] ?? 0;
+	return { Name: node, Addr: address, Port: 0, Tags: { role: "consul", id }, Status: status };
+}
+
+function lostServersOf({ lostServers = [] }: AutopilotHealth): Facts["lostServers"] {
+	return lostServers.map(({ id, name, address, removedMs, services, instanceCount }) => ({
+		ID: id,
+		Name: name,
+		Address: address,
+		Removed: new Date(removedMs).toISOString(),
+		Services: services,
+		Instances: instanceCount,
+	}));
+}
+
+/** Returns the first checks of each kind, so that many of one kind hide no other. The summaries of the services count all of them. */
+function* firstChecks(lists: readonly (readonly CheckRecord[])[]): Steps<readonly CheckFact[]> {
+	const facts: CheckFact[] = [];
+	for (const checks of lists) {
+		const counts = { agent: 0, maintenance: 0, node: 0, service: 0 };
+		yield* forEachInSteps(checks, ({ node, checkId, name, status, notes, output, serviceId, serviceName }) => {
+			const owner = serviceId === "" ? "node" : "service";
+			const kind = checkId === "serfHealth" ? "agent" : isMaintenanceCheck(checkId) ? "maintenance" : owner;
+			if (++counts[kind] > problemsPerCodeMax) return;
+			facts.push({
+				Node: node,
+				CheckID: checkId,
+				Name: name,
+				Status: status,
+				Notes: notes,
+				Output: output,
+				ServiceID: serviceId,
+				ServiceName: serviceName,
+			});
+		});
+	}
+	return facts;
+}

@@ -1,0 +1,141 @@
+import { toolProblemCodes } from "./consumers.ts";
+import type { LostServer } from "./operator.ts";
+import type { MergedRoute } from "./routes.ts";
+
+/** These codes say that something could not be read, so that other problems may be missing. */
+export const unknownCodes = [
+	...(["starting", "token-limited", "datacenter-remote", "servers-unknown", "services-unknown"] as const),
+	...(["nodes-unknown", "routes-unknown", "gossip-keys-unknown", "route-missing"] as const),
+];
+
+/** These codes say that the command cannot query the agent, so no agent reports them. */
+export const noAgentCodes = [
+	"agent-unreachable",
+	"agent-silent",
+	"not-an-agent",
+	"token-refused",
+	"port-taken",
+] as const;
+
+/** These codes say why an agent cannot join others. */
+export const joinCodes = [
+	...(["datacenter-differs", "discovery-failed", "gossip-key-differs", "join-failed", "join-unreachable"] as const),
+	"node-id-double",
+] as const;
+
+/** All codes of problems. docs/problems.md explains them, and they stay the same between versions. */
+export const problemCodes = [
+	...unknownCodes,
+	...noAgentCodes,
+	...joinCodes,
+	...toolProblemCodes,
+	...(["balancer-missing", "balancer-not-ready", "balancer-silent", "balancer-problem"] as const),
+	...(["registrator-silent", "tool-not-ready", "tool-problem", "network-not-connected"] as const),
+	...(["route-down", "route-refused", "route-degraded"] as const),
+	...(["service-down", "service-degraded", "service-maintenance", "service-critical", "service-warning"] as const),
+	...(["node-critical", "node-warning", "check-timeout", "ttl-expired", "maintenance", "port-closed"] as const),
+	...(["service-orphaned", "node-orphaned", "node-address-double", "instance-double"] as const),
+	...(["no-leader", "server-failed", "server-lost", "no-spare-server", "servers-even", "server-unhealthy"] as const),
+	...(["server-separate", "server-stopped", "leader-changes-often", "two-incarnations"] as const),
+	...(["backup-old", "backup-failed", "state-large", "state-full", "disk-full"] as const),
+	...(["etcd-unreachable", "etcd-refused", "etcd-no-space", "etcd-database-large"] as const),
+	...(["member-failed", "version-differs", "advertise-loopback", "clock-differs", "name-double"] as const),
+	...(["gossip-keys-differ", "scripts-open", "remote-exec-open", "api-open"] as const),
+	...(["dns-silent", "dns-node-unknown", "dns-denied", "dns-not-forwarded", "name-not-dns"] as const),
+	...(["node-name-not-dns", "folder-unwritable", "folder-open", "descriptors-few"] as const),
+	...(["certificate-expired", "certificate-early", "certificate-expires"] as const),
+];
+
+/** A newer agent may send further codes. */
+export type ProblemCode = (typeof problemCodes)[number];
+
+/** These codes say that the routes of a balancer may not work, or may not be known. */
+export const balancerCodes: readonly ProblemCode[] = [
+	...(["starting", "routes-unknown", "route-missing", "balancer-missing", "balancer-not-ready"] as const),
+	...(["balancer-silent", "balancer-problem", "balancer-down", "port-in-use", "reload-failed"] as const),
+	...(["partial-invalid", "routes-stale"] as const),
+];
+
+/** Something that is wrong, or that could not be read. */
+export interface Problem {
+	readonly Code: ProblemCode;
+	/** `failure`: clients notice it, or data is in danger. `warning`: it may become a failure, or something is useless or unknown. */
+	readonly Severity: "warning" | "failure";
+	readonly Subject: { readonly Kind: "route" | "service" | "node" | "cluster" | "tool"; readonly Name: string };
+	/** When it began. If that is not recorded, this is the time at which the agent first noticed it. */
+	readonly Since: string;
+	/** What failed and why. */
+	readonly Text: string;
+	/** What to do. It may have several lines. */
+	readonly Advice?: string;
+	/** Only the cause, for tables that name the subject in another column. */
+	readonly Reason?: string;
+	/** For services and routes: the number of instances that get requests, and of all instances. */
+	readonly Instances?: Share;
+	/** Set if another problem of the list covers this one, so that a short list can leave it out. */
+	readonly IsDetail?: true;
+}
+
+interface Share {
+	readonly Ready: number;
+	readonly Total: number;
+}
+
+/** The answer of `/v1/disco/verdict`. */
+export interface Verdict {
+	/** `unknown`: no fault was found, but something could not be read. */
+	readonly Status: "ok" | "unknown" | "warning" | "failure";
+	/** One sentence about the two worst kinds of problems, without a full stop. */
+	readonly Headline: string;
+	/** Failures come first. The number for each code is limited. */
+	readonly Problems: readonly Problem[];
+	/** The number of problems for each code, including those that are not listed. */
+	readonly Counts: Readonly<Partial<Record<ProblemCode, number>>>;
+	/** The things that cannot be checked from this machine, although nothing has failed. */
+	readonly Unchecked: readonly string[];
+	/** Absent if the token may not read the agent, and for other datacenters. */
+	readonly Overview?: VerdictOverview;
+	/** The routes of all balancers. Present only with `?routes`. */
+	readonly Routes?: readonly MergedRoute[];
+	/** The balancers that report. Present only with `?routes`. */
+	readonly Balancers?: readonly { readonly Host: string; readonly RoutesLeftOut: number }[];
+}
+
+/** The figures that `disco status` prints below the problems. */
+export interface VerdictOverview {
+	readonly Node: string;
+	readonly Datacenter: string;
+	readonly Revision: string;
+	readonly ApiVersion: string;
+	/** `address:port` of the leader; empty if no server leads. */
+	readonly Leader: string;
+	readonly FailureTolerance: number;
+	/** Empty if they could not be read. */
+	readonly Servers: readonly {
+		readonly ID: string;
+		readonly Node: string;
+		readonly Address: string;
+		readonly Voter: boolean;
+		readonly Alive: boolean;
+		readonly Leader: boolean;
+		readonly EntriesBehind: number;
+	}[];
+	/** Null if they could not be read. */
+	readonly LostServers: readonly LostServer[] | null;
+	readonly Etcd?: {
+		readonly Endpoint: string;
+		readonly Version: string;
+		readonly Reachable: boolean;
+		readonly Refused: boolean;
+		readonly DatabaseBytes: number;
+		readonly NoSpace: boolean;
+	};
+	readonly Agents: Readonly<Record<"Alive" | "Failed" | "Left", readonly string[]>>;
+	/** Whether a server that is alive makes backups. */
+	readonly MakesBackups: boolean;
+	/** The newest backup; null if no server has one. */
+	readonly Backup: { readonly Node: string; readonly Time: string; readonly AgeSeconds: number } | null;
+	readonly Certificates: readonly { readonly Source: string; readonly ValidUntil: string }[];
+	/** How many of each kind are healthy. `Services` is null if they could not be read. */
+	readonly Healthy: Readonly<Record<"Servers" | "Nodes" | "Routes", Share>> & { readonly Services: Share | null };
+}

@@ -1,0 +1,138 @@
+import { hostPort } from "../../ip-address.ts";
+import { joinCodes } from "../problems.ts";
+import type { EtcdFact, Facts, MemberFact, ServerFact } from "./facts.ts";
+
+// Turns answers into facts, both for the agent and for commands that ask it.
+
+const alive = 1;
+/** The name of a configured server that no member has, as in Consul. */
+const unknownNode = "(unknown)";
+
+/** The facts that only `disco doctor` reads, because they take long or need the user's machine. */
+export const unexamined = {
+	dns: undefined,
+	resolver: undefined,
+	keyrings: [],
+	checks: [],
+	closedPorts: [],
+	nodes: [],
+} as const satisfies Partial<Facts>;
+
+/** The fields of `/v1/agent/self` that have facts. */
+export interface SelfBody {
+	readonly Config: Readonly<Record<"Datacenter" | "NodeName" | "NodeID" | "Version" | "Revision", string>> & {
+		readonly Server: boolean;
+	};
+	readonly Member: Pick<MemberFact, "Addr">;
+	readonly Stats?: Readonly<Record<string, Readonly<Record<string, string>>>>;
+	readonly DebugConfig?: Readonly<Record<string, unknown>>;
+}
+
+export function selfFacts({ Config: config, Member: member, Stats: stats = {}, DebugConfig: debug = {} }: SelfBody) {
+	return {
+		datacenter: config.Datacenter,
+		revision: config.Revision,
+		apiVersion: config.Version,
+		node: config.NodeName,
+		nodeId: config.NodeID,
+		isServer: config.Server,
+		isDev: debug["DevMode"] === true,
+		dataFolder: String(debug["DataDir"] ?? ""),
+		advertiseAddress: member.Addr,
+		httpAddresses: [...texts(debug["HTTPAddrs"]), ...texts(debug["HTTPSAddrs"])],
+		remoteScripts: debug["EnableRemoteScriptChecks"] === true,
+		remoteExec: debug["DisableRemoteExec"] === false,
+		writersAllowed: texts(debug["AllowWriteHTTPFrom"]),
+		deniesByDefault: stats["consul"]?.["acl"] === "enabled" && defaultPolicyOf(debug) !== "allow",
+		domain: String(debug["DNSDomain"] ?? "consul."),
+		etcd: etcdOf(stats["etcd"]),
+		nameConflicts: (stats["serf_lan"]?.["name_conflicts"] ?? "").split("; ").filter((each) => each !== ""),
+		joinFailure: joinFailureOf(stats["serf_lan"]),
+		isLogStopped: stats["raft"]?.["state"] === "Shutdown",
+		leaderChanges: numberOf(stats["consul"]?.["leader_changes"]),
+	} satisfies Partial<Facts>;
+}
+
+/** Combines the servers of the replicated log with autopilot's opinion of them, and with the gossip pool. */
+export function serverFacts(
+	configured: readonly {
+		readonly ID: string;
+		readonly Node: string;
+		readonly Address: string;
+		readonly Voter: boolean;
+	}[],
+	health: readonly {
+		readonly ID: string;
+		readonly Healthy: boolean;
+		readonly Leader: boolean;
+		readonly LastIndex: number;
+	}[],
+	members: readonly MemberFact[],
+): readonly ServerFact[] {
+	const judged = new Map(health.map((server) => [server.ID, server]));
+	const leaderIndex = Math.max(0, ...health.filter(({ Leader }) => Leader).map(({ LastIndex }) => LastIndex));
+	const status = new Map(members.map((member) => [member.Tags["id"] ?? member.Name, member.Status]));
+	const running = new Set(
+		members.filter(({ Status }) => Status === alive).map(({ Addr, Tags }) => hostPort(Addr, Number(Tags["port"]))),
+	);
+	return configured.map((server) => {
+		const found = judged.get(server.ID);
+		return {
+			id: server.ID,
+			name: server.Node === unknownNode ? "" : server.Node,
+			address: server.Address,
+			isVoter: server.Voter,
+			isAlive: status.get(server.ID) === alive,
+			isReplaced: status.get(server.ID) !== alive && running.has(server.Address),
+			isHealthy: found?.Healthy,
+			behindCount: found === undefined ? 0 : Math.max(0, leaderIndex - found.LastIndex),
+		};
+	});
+}
+
+/** Returns whether the servers keep their log in etcd. They announce it in the gossip pool. */
+export function isOnEtcd(members: readonly MemberFact[]): boolean {
+	return members.some(({ Tags, Status }) => Status === alive && Tags["disco_engine"] === "etcd");
+}
+
+/** Returns the server ports that use TLS. */
+export function securedServers(members: readonly MemberFact[]) {
+	return members
+		.filter(({ Tags, Status }) => Tags["role"] === "consul" && Tags["use_tls"] === "1" && Status === alive)
+		.map(({ Name, Addr, Tags }) => ({ name: Name, host: Addr, port: Number(Tags["port"]) }));
+}
+
+export function texts(value: unknown): readonly string[] {
+	return Array.isArray(value) ? value.map(String) : [];
+}
+
+function joinFailureOf(stats: Readonly<Record<string, string>> = {}): Facts["joinFailure"] {
+	const { join_failure: given, join_failure_text: text = "", join_failure_advice: advice = "" } = stats;
+	if (given === undefined) return undefined;
+	const code = joinCodes.find((each) => each === given.toLowerCase().replaceAll("_", "-")) ?? "join-failed";
+	return { code, text, advice };
+}
+
+function numberOf(text: string | undefined): number | undefined {
+	return text === undefined || !/^\d+$/.test(text) ? undefined : Number(text);
+}
+
+function etcdOf(stats: Readonly<Record<string, string>> | undefined): EtcdFact | undefined {
+	if (stats === undefined) return undefined;
+	return {
+		endpoint: stats["endpoint"] ?? "",
+		version: stats["version"] ?? "",
+		isReachable: stats["reachable"] === "true",
+		databaseBytes: Number(stats["database_bytes"] ?? 0),
+		isRefused: stats["refused"] === "true",
+		hasNoSpace: stats["no_space"] === "true",
+	};
+}
+
+/** Returns the default policy of access control. Agents that do not report it are treated as if they denied. */
+function defaultPolicyOf(debug: Readonly<Record<string, unknown>>): unknown {
+	const settings = debug["ACLResolverSettings"];
+	return typeof settings === "object" && settings !== null && "ACLDefaultPolicy" in settings
+		? settings.ACLDefaultPolicy
+		: "deny";
+}

@@ -1,0 +1,54 @@
+import { X509Certificate } from "node:crypto";
+import { connect as connectTcp } from "node:net";
+import { connect as connectTls } from "node:tls";
+
+export interface CertificateFact {
+	/** The file, or the port that presents the certificate. */
+	readonly source: string;
+	readonly notBeforeMs: number;
+	readonly notAfterMs: number;
+	/** Whether a server shows it to other agents. */
+	readonly isOfServer?: boolean;
+}
+
+/** Reads the first certificate of a PEM text. Throws if it has none. */
+export function certificateFact(source: string, pem: string | Buffer): CertificateFact {
+	return factOf(source, new X509Certificate(pem));
+}
+
+const handshakeMsMax = 2_000;
+/** On the server port, the client sends this byte before the TLS handshake. */
+const tlsMark = 3;
+
+/**
+ * Reads the certificate of a TLS port. `isServerPort` is true for the RPC port, where a first byte precedes the handshake. Returns
+ * undefined if the port cannot be reached or does not use TLS.
+ */
+export function servedCertificate(
+	host: string,
+	port: number,
+	{ source, isServerPort }: { readonly source: string; readonly isServerPort: boolean },
+): Promise<CertificateFact | undefined> {
+	return new Promise((resolve) => {
+		const socket = connectTcp({ host, port });
+		const end = (found?: CertificateFact) => {
+			socket.destroy();
+			resolve(found);
+		};
+		socket.setTimeout(handshakeMsMax, () => end());
+		socket.on("error", () => end());
+		socket.once("connect", () => {
+			if (isServerPort) socket.write(Uint8Array.of(tlsMark));
+			// Accept certificates that are not trusted, because only their dates are read.
+			const secure = connectTls({ socket, rejectUnauthorized: false }, () => {
+				const certificate = secure.getPeerX509Certificate();
+				end(certificate === undefined ? undefined : { ...factOf(source, certificate), isOfServer: isServerPort });
+			});
+			secure.on("error", () => end());
+		});
+	});
+}
+
+function factOf(source: string, { validFrom, validTo }: X509Certificate): CertificateFact {
+	return { source, notBeforeMs: Date.parse(validFrom), notAfterMs: Date.parse(validTo) };
+}

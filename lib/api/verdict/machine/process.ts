@@ -1,0 +1,31 @@
+import { readdir, readFile } from "node:fs/promises";
+import { hostname } from "node:os";
+import { join } from "node:path";
+import { isObject, parseFirstJson } from "../../../json/index.ts";
+
+/** The agent's process, if it runs on this machine and this user may inspect it. */
+export interface ProcessFact {
+	readonly pid: number;
+	readonly openFiles: number;
+	readonly openFilesMax: number;
+}
+
+/** Reads the process that has locked a data folder. Returns undefined if the agent runs on another machine or has no such folder. */
+export async function processOf(dataFolder: string): Promise<ProcessFact | undefined> {
+	try {
+		const holder = parseFirstJson(await readFile(join(dataFolder, "lock"), "utf8"));
+		if (!isObject(holder) || holder.get("host") !== hostname()) return undefined;
+		const pid = Number(holder.get("pid"));
+		const limits = await readFile(`/proc/${pid}/limits`, "utf8");
+		const [, soft] = /^Max open files\s+(\d+|unlimited)/m.exec(limits) ?? [];
+		if (soft === undefined) return undefined;
+		return {
+			pid,
+			openFiles: (await readdir(`/proc/${pid}/fd`)).length,
+			openFilesMax: soft === "unlimited" ? Number.POSITIVE_INFINITY : Number(soft),
+		};
+	} catch {
+		// Another machine, another user, or a system without /proc: nothing is known.
+		return undefined;
+	}
+}

@@ -1,0 +1,70 @@
+import type { VerdictOverview } from "../problems.ts";
+import { conditionTags } from "../server-condition.ts";
+import type { Facts } from "./facts.ts";
+import { backupOverview } from "./rules/backup-rules.ts";
+import { quorumOf } from "./rules/server-rules.ts";
+
+const memberStatus = { alive: 1, left: 3, failed: 4 } as const;
+
+/** Returns the figures that accompany the problems. `services` counts the healthy services. */
+export function overviewOf(
+	facts: Facts,
+	services: VerdictOverview["Healthy"]["Services"],
+	nowMs: number,
+): VerdictOverview {
+	const { servers, members, routes, etcd, lostServers } = facts;
+	const named = (wanted: keyof typeof memberStatus) =>
+		members.filter(({ Status }) => Status === memberStatus[wanted]).map(({ Name }) => Name);
+	const agents = { Alive: named("alive"), Failed: named("failed"), Left: named("left") };
+	const lost = "error" in lostServers ? [] : lostServers.map(({ Name }) => Name);
+	const canWrite = (name: string) =>
+		members.every(({ Name, Tags }) => Name !== name || Tags[conditionTags.fault] === undefined);
+	const working = servers.filter(({ name, isAlive, isHealthy }) => isAlive && isHealthy !== false && canWrite(name));
+	return {
+		Node: facts.node,
+		Datacenter: facts.datacenter,
+		Revision: facts.revision,
+		ApiVersion: facts.apiVersion,
+		Leader: facts.leader,
+		FailureTolerance: failureTolerance(facts),
+		Servers: servers.map(({ id, name, address, isVoter, isAlive, behindCount }) => ({
+			ID: id,
+			Node: name,
+			Address: address,
+			Voter: isVoter,
+			Alive: isAlive,
+			Leader: address === facts.leader,
+			EntriesBehind: behindCount,
+		})),
+		LostServers: "error" in lostServers ? null : lostServers,
+		...(etcd && {
+			Etcd: {
+				Endpoint: etcd.endpoint,
+				Version: etcd.version,
+				Reachable: etcd.isReachable,
+				Refused: etcd.isRefused,
+				DatabaseBytes: etcd.databaseBytes,
+				NoSpace: etcd.hasNoSpace,
+			},
+		}),
+		Agents: agents,
+		...backupOverview(facts, nowMs),
+		Certificates: facts.certificates.map(({ source, notAfterMs }) => ({
+			Source: source,
+			ValidUntil: new Date(notAfterMs).toISOString(),
+		})),
+		Healthy: {
+			Servers: { Ready: working.length, Total: servers.length === 0 ? 0 : servers.length + lost.length },
+			Nodes: { Ready: agents.Alive.length, Total: new Set([...agents.Alive, ...agents.Failed, ...lost]).size },
+			Services: services,
+			Routes: { Ready: routes.filter(({ State }) => State === "ok").length, Total: routes.length },
+		},
+	};
+}
+
+/** Returns how many servers may fail before nothing can be written. */
+function failureTolerance(facts: Facts): number {
+	const voters = facts.servers.filter(({ isVoter }) => isVoter);
+	if (facts.leader === "") return 0;
+	return Math.max(0, voters.filter(({ isAlive }) => isAlive).length - quorumOf(voters.length, facts));
+}

@@ -1,0 +1,49 @@
+import type { Facts } from "../facts.ts";
+import { type Found, failure, warning } from "../found.ts";
+import { isLoopback, isPublic, isWildcard } from "./addresses.ts";
+
+/** Rules about access without a token. */
+export const accessRules: readonly ((facts: Facts) => readonly Found[])[] = [
+	(facts) =>
+		facts.remoteScripts && isOpen(facts)
+			? [
+					failure(
+						"scripts-open",
+						"every machine that reaches the HTTP API can run commands here: enable_script_checks is on, the API does not listen on loopback alone, and ACLs do not deny by default",
+						"set enable_local_script_checks instead, which allows scripts only in configuration files",
+					),
+				]
+			: [],
+	(facts) =>
+		facts.remoteExec && isOpen(facts)
+			? [
+					failure(
+						"remote-exec-open",
+						"every machine that reaches the HTTP API can run commands on all agents that allow disco exec: disable_remote_exec is false, the API does not listen on loopback alone, and ACLs do not deny by default",
+						'set disable_remote_exec = true, or client_addr = "127.0.0.1"',
+					),
+				]
+			: [],
+	(facts) => {
+		const reached = publicAddresses(facts);
+		return reached.length > 0 && isOpen(facts)
+			? [
+					warning(
+						"api-open",
+						`the HTTP API listens on the public address ${reached[0]}, and ACLs do not deny by default: unless a firewall is in front, everybody can change services and keys`,
+						'set client_addr = "127.0.0.1", or let only your networks write: http_config { allow_write_http_from = ["10.0.0.0/8"] }',
+					),
+				]
+			: [];
+	},
+];
+
+/** Returns whether other machines may write without a token. */
+function isOpen({ httpAddresses, deniesByDefault, writersAllowed }: Facts): boolean {
+	return !deniesByDefault && writersAllowed.length === 0 && httpAddresses.some((address) => !isLoopback(address));
+}
+
+function publicAddresses({ httpAddresses, machineAddresses }: Facts): readonly string[] {
+	const own = httpAddresses.some(isWildcard) ? machineAddresses : [];
+	return [...httpAddresses.filter(isPublic), ...own.filter(isPublic)];
+}

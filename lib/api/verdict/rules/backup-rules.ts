@@ -1,0 +1,100 @@
+import { aliveIncarnations, incarnationName, incarnationOf, type TaggedMember } from "../../incarnation.ts";
+import { backupStateOf, isFromFuture, type VerdictOverview } from "../../index.ts";
+import { duration } from "../duration.ts";
+import type { Facts } from "../facts.ts";
+import { about, type Found, failure, warning } from "../found.ts";
+
+type Pool = Pick<Facts, "node" | "members" | "leader">;
+
+/** A backup counts as old after two intervals and this time, which saving it may take. */
+const graceMs = 60_000;
+
+function aliveMembers({ members }: Pool) {
+	return members.filter(({ Status }) => Status === 1);
+}
+
+/** Returns the incarnation that the queried agent uses. If the token hides the agent, that of another member stands for it. */
+export function ownIncarnation({ members, node }: Omit<Pool, "leader">): number {
+	return incarnationOf((members.find(({ Name }) => Name === node) ?? members[0])?.Tags ?? {});
+}
+
+/** Returns the servers that make backups, the one with the newest first. The files of a server that is not alive may be lost. */
+function backupsOf(facts: Pool, nowMs: number) {
+	const own = ownIncarnation(facts);
+	return aliveMembers(facts)
+		.filter(({ Tags }) => incarnationOf(Tags) === own)
+		.flatMap(({ Name: name, Addr: host, Tags: tags }) => {
+			const state = backupStateOf(tags);
+			if (state === undefined) return [];
+			const leads = [`${host}:${tags["port"]}`, `[${host}]:${tags["port"]}`].includes(facts.leader);
+			return [{ ...state, name, leads, newestMs: isFromFuture(state.newestMs, nowMs) ? 0 : state.newestMs }];
+		})
+		.toSorted((a, b) => b.newestMs - a.newestMs);
+}
+
+export function backupOverview(facts: Pool, nowMs: number): Pick<VerdictOverview, "MakesBackups" | "Backup"> {
+	const [newest] = backupsOf(facts, nowMs);
+	if (newest === undefined || newest.newestMs === 0) return { MakesBackups: newest !== undefined, Backup: null };
+	const ageSeconds = Math.max(0, Math.round((nowMs - newest.newestMs) / 1000));
+	return {
+		MakesBackups: true,
+		Backup: { Node: newest.name, Time: new Date(newest.newestMs).toISOString(), AgeSeconds: ageSeconds },
+	};
+}
+
+function backups(facts: Pool, nowMs: number): readonly Found[] {
+	const servers = backupsOf(facts, nowMs);
+	const [newest] = servers;
+	if (newest === undefined) return [];
+	const found = servers
+		.filter(({ failed }) => failed !== "")
+		.map(({ name, failed }) =>
+			warning(
+				"backup-failed",
+				failed === "save"
+					? `${name} failed to save a backup`
+					: `backup.command failed on ${name}, so the newest backup is only there`,
+				`the log of ${name} has the reason (agent.backup); the server tries again every minute`,
+				about("node", name),
+			),
+		);
+	const leader = servers.find(({ leads }) => leads);
+	const ageMs = nowMs - newest.newestMs;
+	// A leader that has none yet saves one within seconds, or reports why it cannot.
+	const isOld =
+		newest.newestMs === 0
+			? leader === undefined && facts.leader !== ""
+			: ageMs > 2 * (leader ?? newest).intervalMs + graceMs;
+	if (!isOld) return found;
+	const text = newest.newestMs === 0 ? "no server has a backup" : `the newest backup is ${duration(ageMs)} old`;
+	const advice =
+		leader === undefined
+			? "only the leader saves backups; set backup { enabled = true } on every server"
+			: `look for agent.backup in the log of ${leader.name}; disco snapshot save FILE saves one now`;
+	return [...found, warning("backup-old", text, advice)];
+}
+
+function twoIncarnations(facts: Pool): readonly Found[] {
+	const members = aliveMembers(facts).map(
+		({ Name: name, Tags: tags }): TaggedMember => ({ name, status: "alive", tags }),
+	);
+	const alive = aliveIncarnations(members);
+	const own = ownIncarnation(facts);
+	if ([...alive.keys()].every((each) => each === own)) return [];
+	const clientsOf = (incarnation: number) =>
+		members.filter(({ tags }) => tags["role"] !== "consul" && incarnationOf(tags) === incarnation).length;
+	const groups = [...alive]
+		.toSorted(([a], [b]) => a - b)
+		.map(
+			([each, names]) => `${incarnationName(each)} (servers: ${names.join(", ")}; client agents: ${clientsOf(each)})`,
+		);
+	return [
+		failure(
+			"two-incarnations",
+			`servers with different data belong to this cluster, because a backup was restored. Running: ${groups.join(" and ")}. This agent uses only ${incarnationName(own)}`,
+			"save a snapshot of each incarnation, and stop the servers of the one that you do not want.\nClient agents move to a restored cluster when their own servers are gone, unless both ran side by side for two minutes; they never move back. Those that do not move have to join again (docs/operations.md#two-incarnations)",
+		),
+	];
+}
+
+export const backupRules = [twoIncarnations, backups] as const;

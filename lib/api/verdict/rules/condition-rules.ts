@@ -1,0 +1,76 @@
+import { conditionTags, freeBytesMin, stateWarningPercent } from "../../index.ts";
+import type { Facts } from "../facts.ts";
+import { about, type Found, failure, warning } from "../found.ts";
+
+const alive = 1;
+export const diskAdvice =
+	"remove other files (old logs, images) or enlarge the disk. Do not remove files of the data folder";
+const memoryAdvice =
+	"delete keys or services, or restart one server after the other with more memory (docs/operations.md, Memory)";
+
+/** Rules about the faults and the memory that servers announce in gossip, so that every agent knows them. */
+export const conditionRules: readonly ((facts: Facts) => readonly Found[])[] = [
+	(facts) =>
+		livingServers(facts).flatMap(({ Name, Tags }) => {
+			const found = faultOf(Name, Tags[conditionTags.fault], facts);
+			return found === undefined ? [] : { ...found, ...about("node", Name) };
+		}),
+	(facts) => {
+		const servers = livingServers(facts);
+		const percent = Math.max(0, ...servers.map(({ Tags }) => Number(Tags[conditionTags.state]) || 0));
+		if (percent < stateWarningPercent) return [];
+		const [smallest] = servers
+			.map(({ Name, Tags }) => ({ name: Name, bytes: Number(Tags[conditionTags.quota]) }))
+			.filter(({ bytes }) => bytes > 0)
+			.sort((a, b) => a.bytes - b.bytes);
+		const quota = `its quota${smallest === undefined ? "" : ` (${Math.round(smallest.bytes / 1024 ** 2)} MiB on ${smallest.name})`}`;
+		return percent >= 100
+			? [
+					failure(
+						"state-full",
+						`the state has reached ${quota}, so the leader refuses writes that grow it`,
+						memoryAdvice,
+					),
+				]
+			: [warning("state-large", `the state uses more than ${percent}% of ${quota}`, memoryAdvice)];
+	},
+];
+
+function livingServers({ members }: Pick<Facts, "members">): Facts["members"] {
+	return members.filter(({ Tags, Status }) => Tags["role"] === "consul" && Status === alive);
+}
+
+/** Returns whether a server announces that its disk is full or nearly full. */
+export function announcesFullDisk(facts: Pick<Facts, "members">, name: string): boolean {
+	return livingServers(facts).some(
+		({ Name, Tags }) => Name === name && Tags[conditionTags.fault]?.startsWith("disk-") === true,
+	);
+}
+
+function faultOf(
+	name: string,
+	fault: string | undefined,
+	{ node, etcd, isLogStopped, leader }: Facts,
+): Found | undefined {
+	if (fault === undefined) return undefined;
+	if (fault === "disk-full")
+		return failure("disk-full", `server ${name} cannot write: no space is left on its disk`, diskAdvice);
+	if (fault === "disk-low")
+		return failure(
+			"disk-full",
+			`server ${name} has less than ${freeBytesMin / 1024 ** 2} MiB left on its disk`,
+			diskAdvice,
+		);
+	// Other rules report these faults of the queried server with more details.
+	if (name === node && (fault === "log-failed" ? isLogStopped && leader === "" : etcd !== undefined)) return undefined;
+	const details = `run disco doctor on ${name}, and look at its log`;
+	if (fault === "etcd-full")
+		return failure("etcd-no-space", `server ${name} cannot write: etcd is out of space`, details);
+	if (fault === "etcd-unreachable")
+		return failure("etcd-unreachable", `server ${name} cannot write: etcd does not answer it, or refuses it`, details);
+	return failure(
+		"server-stopped",
+		`server ${name} cannot write: it stopped its log`,
+		"its log file says why, for example a disk that can only be read. Remove the cause, then restart the server with its data folder",
+	);
+}

@@ -1,0 +1,64 @@
+import type { ProblemCode, Verdict, VerdictOverview } from "../../problems.ts";
+import type { Facts } from "../facts.ts";
+import { about, type Found, failure, problemsPerCodeMax, warning } from "../found.ts";
+import { hasCounts, isOfUser, rowsOf, type ServiceCounts, type ServiceRow, stateOf } from "../service-rows.ts";
+import { servicesCommand } from "../services-command.ts";
+
+const codes = {
+	DOWN: "service-down",
+	degraded: "service-degraded",
+	maint: "service-maintenance",
+} as const satisfies Record<string, ProblemCode>;
+
+interface Health {
+	readonly found: readonly Found[];
+	/** The problems that exceed the limit. They are not built, so that 100,000 failing services cost little time. */
+	readonly leftOut: Verdict["Counts"];
+	readonly share: VerdictOverview["Healthy"]["Services"];
+}
+
+/** Returns one problem for each service that is not healthy, including those that were lost with a server. */
+export function healthProblems({ summaries, lostServers }: Pick<Facts, "summaries" | "lostServers">): Health {
+	if (summaries === undefined || !hasCounts(summaries)) return { found: [], leftOut: {}, share: null };
+	const lost = "error" in lostServers ? [] : lostServers;
+	const reduced = new Set(lost.flatMap(({ Services }) => Services));
+	const counts = { DOWN: 0, degraded: 0, maint: 0, healthy: 0 };
+	const leftOut: Partial<Record<ProblemCode, number>> = {};
+	const listed: ServiceCounts[] = [];
+	let unlistedCount = 0;
+	for (const summary of summaries.filter(isOfUser)) {
+		const state = stateOf(summary);
+		if (reduced.has(summary.Name) || (++counts[state] <= problemsPerCodeMax && state !== "healthy")) {
+			listed.push(summary);
+		} else {
+			unlistedCount++;
+			if (state !== "healthy") leftOut[codes[state]] = counts[state] - problemsPerCodeMax;
+		}
+	}
+	const rows = rowsOf(listed, lost);
+	return {
+		found: rows.flatMap(problemOf),
+		leftOut,
+		share: { Ready: counts.healthy, Total: rows.length + unlistedCount },
+	};
+}
+
+function problemOf(row: ServiceRow): readonly Found[] {
+	const { name, state, servingCount, instanceCount, changedMs, cause, isOnlyReduced } = row;
+	if (state === "healthy") return [];
+	const words = { DOWN: "is down", degraded: "is degraded", maint: "has instances in maintenance" }[state];
+	return [
+		(state === "DOWN" ? failure : warning)(
+			codes[state],
+			`service ${name} ${words}${cause === "" ? "" : `: ${cause}`}`,
+			servicesCommand(name),
+			{
+				...about("service", name),
+				...(Number.isNaN(changedMs) ? {} : { Since: new Date(changedMs).toISOString() }),
+				Reason: cause,
+				Instances: { Ready: servingCount, Total: instanceCount },
+				...(isOnlyReduced && { IsDetail: true }),
+			},
+		),
+	];
+}

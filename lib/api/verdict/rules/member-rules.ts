@@ -1,0 +1,156 @@
+import { formatDuration } from "../../../duration.ts";
+import type { Facts } from "../facts.ts";
+import { about, type Found, failure, joinHint, warning } from "../found.ts";
+import { shellWord } from "../shell-word.ts";
+import { isLoopback } from "./addresses.ts";
+import { joinCause, quorumOf } from "./server-rules.ts";
+import { buildOf, upgradeAdvice } from "./versions.ts";
+
+const alive = 1;
+const failed = 4;
+/** Larger differences disturb TTLs, certificates and the reading of logs. */
+const clockDifferenceMsMax = 2_000;
+
+/** Rules about the pool of agents. */
+export const memberRules: readonly ((facts: Facts) => readonly Found[])[] = [
+	failedMembers,
+	// An agent that joined later, or was restarted, does not know the members that had failed before.
+	({ unhealthy, members }) => {
+		const known = new Set(members.map(({ Name }) => Name));
+		return unhealthy
+			.filter(({ CheckID, Node }) => CheckID === "serfHealth" && !known.has(Node))
+			.map(({ Node }) => failedAgent(Node));
+	},
+	(facts) => {
+		const cause = joinCause(facts);
+		if (cause === undefined) return [];
+		const text = `this agent cannot join the agents in its configuration: ${lastReason(cause.text)}`;
+		return [failure(cause.code, text, cause.advice, about("node", facts.node))];
+	},
+	({ clocks }) =>
+		clocks
+			.filter(({ aheadMs }) => Math.abs(aheadMs) > clockDifferenceMsMax)
+			.map(({ name, aheadMs }) =>
+				warning(
+					"clock-differs",
+					`the clock of ${name} is ${formatDuration(Math.round(Math.abs(aheadMs) / 1_000) * 1_000)} ${aheadMs > 0 ? "ahead of" : "behind"} this machine's`,
+					"let both follow a time server (chrony, systemd-timesyncd)",
+					about("node", name),
+				),
+			),
+	({ members }) => {
+		const builds = [
+			...new Set(members.filter(({ Status }) => Status === alive).map(({ Tags }) => buildOf(Tags))),
+		].filter((build) => build !== "");
+		// Agents of Consul can stay members, so their versions are compared only with each other.
+		const ofDisco = builds.filter((build) => build.startsWith("disco "));
+		return ofDisco.length > 1 || builds.length - ofDisco.length > 1
+			? [
+					warning(
+						"version-differs",
+						`the agents have different versions: ${builds.sort().join(", ")}`,
+						"finish the upgrade: disco members shows the version of each agent",
+					),
+				]
+			: [];
+	},
+	sharedNames,
+	({ members }) => {
+		const byId = new Map<string, string[]>();
+		for (const { Name, Addr, Port, Status, Tags } of members) {
+			const id = Tags["id"] ?? "";
+			if (Status === alive && id !== "") byId.set(id, [...(byId.get(id) ?? []), `${Name} at ${Addr}:${Port}`]);
+		}
+		return [...byId.values()]
+			.filter(({ length }) => length > 1)
+			.map((all) =>
+				failure(
+					"node-id-double",
+					`two agents have the same ID, because the data folder of one is a copy of the other's: ${all.sort().join(" and ")}`,
+					"stop the copy, move its data folder away, and start it with an empty one",
+				),
+			);
+	},
+	({ advertiseAddress, isDev, members }) =>
+		!isDev && isLoopback(advertiseAddress) && members.some(({ Addr, Status }) => Status === alive && !isLoopback(Addr))
+			? [
+					failure(
+						"advertise-loopback",
+						`this agent advertises ${advertiseAddress}, where other machines reach only themselves`,
+						"set -advertise to an address of this machine that the others reach",
+					),
+				]
+			: [],
+	({ keyrings }) =>
+		keyrings
+			.filter(
+				({ installed, primary, memberCount }) => installed.some((count) => count < memberCount) || primary.length > 1,
+			)
+			.map(({ pool }) =>
+				warning(
+					"gossip-keys-differ",
+					`the members of pool ${pool} do not all have the same gossip keys; an agent without the key in use loses contact`,
+					"disco keyring -list shows how many have each key. Install the key in use everywhere (-install), switch to it (-use), and only then remove the others (-remove)",
+				),
+			),
+];
+
+/** Returns the last line of an error that has a line for each address. */
+function lastReason(text: string): string {
+	return (
+		text
+			.trim()
+			.split("\n")
+			.at(-1)
+			?.replace(/^\s*\* /, "") ?? text
+	);
+}
+
+function failedAgent(name: string): Found {
+	const advice = `start it again. If it is permanently gone: disco force-leave ${shellWord(name)}`;
+	return failure("member-failed", `agent ${name} does not answer the others`, advice, about("node", name));
+}
+
+function failedMembers(facts: Facts): readonly Found[] {
+	const { members, leader, servers, isOnEtcd } = facts;
+	const voters = servers.filter(({ isVoter }) => isVoter);
+	const hasMajority = leader !== "" || voters.filter(({ isAlive }) => isAlive).length >= quorumOf(voters.length, facts);
+	return members
+		.filter(({ Status }) => Status === failed)
+		.flatMap(({ Name, Tags }) => {
+			if (Tags["role"] !== "consul") return [failedAgent(Name)];
+			// Without a majority, no-leader names the lost servers and the next step. Removing them would make it worse.
+			if (!hasMajority) return [];
+			return [
+				failure(
+					"server-failed",
+					`server ${Name} does not answer the others`,
+					`${upgradeAdvice(Tags["id"] ?? "", members) ?? `start it again${isOnEtcd ? "" : " with its data folder"}`}. ` +
+						`If it is permanently gone: add a new server (${joinHint}) first, then run disco force-leave ${shellWord(Name)}`,
+					about("node", Name),
+				),
+			];
+		});
+}
+
+/** Finds agents with the same name. Names are compared without regard to case, as in the catalog and DNS. */
+function sharedNames({ members, nameConflicts }: Facts): readonly Found[] {
+	const byName = new Map<string, string[]>();
+	for (const { Name, Addr, Port, Status } of members) {
+		if (Status !== alive) continue;
+		const key = Name.toLowerCase();
+		byName.set(key, [...(byName.get(key) ?? []), `${Name} at ${Addr}:${Port}`]);
+	}
+	const shared = [...byName.values()].filter((all) => all.length > 1).map((all) => all.sort().join(" and "));
+	const claimed = nameConflicts.map((each) => {
+		const [name = "", ...addresses] = each.split(" ");
+		return `${name} at ${addresses.join(" and ")}`;
+	});
+	return [...shared, ...claimed].map((who) =>
+		failure(
+			"name-double",
+			`two agents have the same name: ${who}; only one of them is in the catalog`,
+			"give each agent a name of its own (-node)",
+		),
+	);
+}

@@ -1,0 +1,68 @@
+import type { MergedRoute } from "../../routes.ts";
+import type { Facts } from "../facts.ts";
+import { about, type Found, failure, warning } from "../found.ts";
+import { shellWord } from "../shell-word.ts";
+import { certificateProblems } from "./machine-rules.ts";
+import { isToolStarting } from "./tool-rules.ts";
+
+const namesMax = 5;
+
+/** Rules about the routes that the balancers report, and about those that they should report. */
+export const routeRules: readonly ((facts: Facts, nowMs: number) => readonly Found[])[] = [
+	unreportedRoutes,
+	({ routes }) => routes.filter(({ State }) => State !== "ok").map(routeProblem),
+	({ routes }, nowMs) => routes.flatMap((route) => routeCertificate(route, nowMs)),
+];
+
+function routeProblem({ Address, Service, State, Ready, Total, Problems, Cause }: MergedRoute): Found {
+	const [reason = "it does not work"] = Problems;
+	const route = `${Address === "" ? "a route" : `route ${Address}`} of service ${Service}`;
+	const advice = `disco routes${Address === "" ? "" : ` ${shellWord(Address)}`}`;
+	const more = { ...about("route", Address), Reason: reason, Instances: { Ready, Total } };
+	if (State === "refused") return failure("route-refused", `${route} is refused: ${reason}`, advice, more);
+	if (State === "down") return failure("route-down", `${route} is down: ${reason}`, advice, more);
+	// The route answers, and the problem of its service has the reason.
+	const detail = Cause === "check-failing" && { IsDetail: true as const };
+	return warning("route-degraded", `${route} has a problem: ${reason}`, advice, { ...more, ...detail });
+}
+
+/** The balancer renews other certificates itself, and reports it if that fails. */
+function routeCertificate({ Address, State, Certificate }: MergedRoute, nowMs: number): readonly Found[] {
+	if (State !== "ok" || Certificate?.Source !== "file") return [];
+	const notAfterMs = Date.parse(Certificate.NotAfter);
+	const renew = "replace its file in the balancer's folder of certificates";
+	return certificateProblems({ source: `the certificate of ${Address}`, notBeforeMs: 0, notAfterMs }, renew, nowMs).map(
+		(found) => ({ ...found, ...about("route", Address) }),
+	);
+}
+
+/** Finds services that have routes in their labels, but not in the report of a balancer. */
+function unreportedRoutes(facts: Facts, nowMs: number): readonly Found[] {
+	const { summaries = [], balancers, routes, knowsAllTools, startedAgoMs } = facts;
+	if (!knowsAllTools || balancers.some(({ Ready, RoutesLeftOut = 0 }) => !Ready || RoutesLeftOut > 0)) return [];
+	const reported = new Set(routes.map(({ Service }) => Service.toLowerCase()));
+	const missing = summaries.filter(({ Name, HasRoutes }) => HasRoutes === true && !reported.has(Name.toLowerCase()));
+	if (missing.length === 0) return [];
+	const names = missing.slice(0, namesMax).map(({ Name }) => Name);
+	const more = missing.length > namesMax ? ` and ${missing.length - namesMax} more` : "";
+	const services = `${missing.length === 1 ? "service" : "services"} ${names.join(", ")}${more}`;
+	if (balancers.length > 0) {
+		const advice = "if this lasts, look in the balancer's log, and check that its token may read these services";
+		const isNew = balancers.some((balancer) => isToolStarting(balancer, nowMs));
+		return [
+			warning(isNew ? "starting" : "route-missing", `no balancer has read the routes of ${services} yet`, advice),
+		];
+	}
+	if (startedAgoMs < balancerStartMsMax)
+		return [warning("starting", `no balancer has reported the routes of ${services} yet`, "try again in a moment")];
+	return [
+		failure(
+			"balancer-missing",
+			`no balancer reports, so the routes of ${services} are probably not served`,
+			'if a balancer should run, its log says why it ended (docker logs disco). "disco-template balancer" starts one',
+		),
+	];
+}
+
+/** A balancer that starts together with its agent reports within this time. */
+const balancerStartMsMax = 15_000;

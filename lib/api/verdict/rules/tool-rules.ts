@@ -1,0 +1,59 @@
+import type { Tool } from "../../consumers.ts";
+import type { Problem, ProblemCode } from "../../problems.ts";
+import type { Facts } from "../facts.ts";
+import { about, type Found, failure, warning } from "../found.ts";
+
+/** A tool that is not ready counts as starting for this long. */
+const startMsMax = 10_000;
+
+/** The codes that announcements can have. With the warnings, sites keep answering as before. */
+const severities = new Map<ProblemCode, Problem["Severity"]>([
+	["port-in-use", "failure"],
+	["balancer-down", "failure"],
+	["registration-refused", "failure"],
+	["reload-failed", "warning"],
+	["partial-invalid", "warning"],
+	["routes-stale", "warning"],
+	["docker-unreachable", "warning"],
+	["balancer-silent", "warning"],
+	["registrator-silent", "warning"],
+]);
+
+/** Rules about what the tools announce. */
+export const toolRules: readonly ((facts: Facts, nowMs: number) => readonly Found[])[] = [
+	({ tools, balancers }, nowMs) =>
+		[...balancers, ...tools.filter(({ Routes }) => Routes === undefined)].flatMap((tool) => toolProblems(tool, nowMs)),
+];
+
+export function isToolStarting({ StartedAt }: Tool, nowMs: number): boolean {
+	// The tool's clock may be ahead.
+	return Math.abs(nowMs - Date.parse(StartedAt)) < startMsMax;
+}
+
+function toolProblems(tool: Tool, nowMs: number): readonly Found[] {
+	const { Name, Host, Ready, Summary, Files, Problems = [] } = tool;
+	const isBalancer = tool.Routes !== undefined;
+	const who = `${isBalancer ? "the balancer" : Name} on ${Host}`;
+	const subject = about("tool", `${Name} on ${Host}`);
+	const look = `look in the log of ${who}`;
+	if (Problems.length > 0) {
+		return Problems.map(({ Code, Text, Advice = look }) => {
+			const more = { ...subject, Reason: Text };
+			const [code, severity] = [...severities].find(([known]) => known === Code) ?? [];
+			if (code === undefined)
+				return failure(isBalancer ? "balancer-problem" : "tool-problem", `${who}: ${Text} (${Code})`, Advice, more);
+			return (severity === "failure" ? failure : warning)(code, `${who}: ${Text}`, Advice, more);
+		});
+	}
+	const outdated = Files.filter(({ State }) => State !== "rendered");
+	if (Ready && outdated.length === 0) return [];
+	const reason = Ready ? `${outdated.length} of its ${Files.length} files failed or lack current data` : Summary;
+	const more = { ...subject, Reason: reason };
+	if (isToolStarting(tool, nowMs)) return [warning("starting", `${who} is starting: ${reason}`, look, more)];
+	const text = `${who} is not ready: ${reason}`;
+	return [
+		isBalancer && !Ready
+			? failure("balancer-not-ready", text, look, more)
+			: warning("tool-not-ready", text, look, more),
+	];
+}

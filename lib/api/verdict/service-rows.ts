@@ -1,0 +1,120 @@
+import type { BriefServiceSummary, LostServer } from "../index.ts";
+import { hideSecrets } from "./hide-secrets.ts";
+
+/** The states of services, from worst to best. */
+const states = ["DOWN", "degraded", "maint", "healthy"] as const;
+
+export interface ServiceRow {
+	readonly name: string;
+	readonly state: (typeof states)[number];
+	/** The number of instances that get clients. */
+	readonly servingCount: number;
+	/** The number of registered instances. Those of a lost server are no longer registered. */
+	readonly instanceCount: number;
+	readonly tags: readonly string[];
+	/** When the service last changed; NaN if that is unknown. */
+	readonly changedMs: number;
+	readonly cause: string;
+	/** Whether its only fault is that it had further instances on a lost server. */
+	readonly isOnlyReduced: boolean;
+}
+
+/** The fields of a service's summary that its row needs. */
+export type ServiceCounts = Pick<
+	BriefServiceSummary,
+	| "Name"
+	| "Tags"
+	| "InstanceCount"
+	| "InstancesCritical"
+	| "InstancesWarning"
+	| "InstancesMaintenance"
+	| "Reason"
+	| "ChangedAt"
+>;
+
+/** Returns whether the summaries count the instances that work. Those of Consul's agents do not. */
+export function hasCounts(summaries: readonly BriefServiceSummary[]): boolean {
+	return summaries.every((each) => Object.hasOwn(each, "Status"));
+}
+
+/** Returns false for the service under which the servers register themselves. */
+export function isOfUser({ Name }: { readonly Name: string }): boolean {
+	return Name !== "consul";
+}
+
+/** Returns the services, worst first, including those that were lost with a server. */
+export function rowsOf(services: readonly ServiceCounts[], lost: readonly LostServer[]): readonly ServiceRow[] {
+	const rows = new Map(services.map((each) => [each.Name, rowOf(each)]));
+	for (const name of new Set(lost.flatMap(({ Services }) => Services))) {
+		const servers = lost.filter(({ Services }) => Services.includes(name));
+		rows.set(name, afterLoss(name, rows.get(name), servers));
+	}
+	return [...rows.values()].sort(
+		(a, b) => states.indexOf(a.state) - states.indexOf(b.state) || (a.name < b.name ? -1 : 1),
+	);
+}
+
+/** Returns how many instances get clients, such as `5/8`. */
+export function servingText({
+	servingCount,
+	instanceCount,
+}: Pick<ServiceRow, "servingCount" | "instanceCount">): string {
+	return instanceCount === 0 ? "0" : `${servingCount}/${instanceCount}`;
+}
+
+export function stateOf(summary: ServiceCounts): ServiceRow["state"] {
+	const { InstanceCount, InstancesCritical, InstancesWarning, InstancesMaintenance } = summary;
+	if (InstancesCritical + InstancesWarning === 0) return InstancesMaintenance > 0 ? "maint" : "healthy";
+	return InstanceCount === InstancesCritical + InstancesMaintenance ? "DOWN" : "degraded";
+}
+
+function rowOf(summary: ServiceCounts): ServiceRow {
+	const { Name, InstanceCount, InstancesCritical, InstancesWarning, InstancesMaintenance, Reason, ChangedAt } = summary;
+	const servingCount = InstanceCount - InstancesCritical - InstancesMaintenance;
+	const isFailing = InstancesCritical + InstancesWarning > 0;
+	const warns =
+		isFailing && InstancesCritical === 0 ? `${InstancesWarning} ${InstancesWarning === 1 ? "warns" : "warn"}: ` : "";
+	return {
+		name: Name,
+		state: stateOf(summary),
+		servingCount,
+		instanceCount: InstanceCount,
+		tags: summary.Tags ?? [],
+		changedMs: Date.parse(ChangedAt ?? ""),
+		cause: `${warns}${causeFirst(Reason)}`,
+		isOnlyReduced: false,
+	};
+}
+
+/** Returns the row of a service that had instances on lost servers. `row` is undefined if it has no others. */
+function afterLoss(name: string, row: ServiceRow | undefined, servers: readonly LostServer[]): ServiceRow {
+	const loss = `lost with ${servers.map(({ Name }) => Name).join(", ")}`;
+	if (row === undefined) {
+		const changedMs = Math.max(...servers.map(({ Removed }) => Date.parse(Removed)));
+		return {
+			name,
+			state: "DOWN",
+			servingCount: 0,
+			instanceCount: 0,
+			tags: [],
+			changedMs,
+			cause: loss,
+			isOnlyReduced: false,
+		};
+	}
+	return {
+		...row,
+		state: row.servingCount === 0 ? "DOWN" : "degraded",
+		cause: `${row.cause}${row.cause === "" ? "" : "; "}some ${loss}`,
+		isOnlyReduced: row.state === "healthy",
+	};
+}
+
+/** Returns a check's output without secrets, and without the request at its beginning, so that it begins with the cause. */
+export function causeFirst(reason: string): string {
+	return hideSecrets(reason)
+		.replace(/^(?:HTTP \w+ \S+|\w+ "[^"]*"): /, "")
+		.replace(/^dial \w+ \S+: (?:connect: )?/, "")
+		.replace(/ Output: */, " ")
+		.trim();
+}

@@ -1,0 +1,102 @@
+import { type Problem, type ProblemCode, unknownCodes, type Verdict } from "../problems.ts";
+import type { Facts, NoFacts } from "./facts.ts";
+import { about, type Found, failure, problemsPerCodeMax } from "./found.ts";
+import { headlineOf } from "./headline.ts";
+import { overviewOf } from "./overview.ts";
+import { accessRules } from "./rules/access-rules.ts";
+import { backupRules } from "./rules/backup-rules.ts";
+import { conditionRules } from "./rules/condition-rules.ts";
+import { etcdRules } from "./rules/etcd-rules.ts";
+import { healthProblems } from "./rules/health-rules.ts";
+import { machineRules } from "./rules/machine-rules.ts";
+import { memberRules } from "./rules/member-rules.ts";
+import { networkRules } from "./rules/network-rules.ts";
+import { routeRules } from "./rules/route-rules.ts";
+import { serverRules } from "./rules/server-rules.ts";
+import { serviceRules } from "./rules/service-rules.ts";
+import { toolRules } from "./rules/tool-rules.ts";
+import { unknownRules } from "./rules/unknown-rules.ts";
+
+/** A rule returns problems for the facts, and none for a healthy datacenter. */
+type Rule = (facts: Facts, nowMs: number) => readonly Found[];
+
+const rules: readonly Rule[] = [
+	...backupRules,
+	...serverRules,
+	...conditionRules,
+	...unknownRules,
+	...etcdRules,
+	...memberRules,
+	...toolRules,
+	...routeRules,
+	...serviceRules,
+	...networkRules,
+	...[...accessRules, ...machineRules].map(aboutOwnNode),
+];
+
+function aboutOwnNode(rule: Rule): Rule {
+	return (facts, nowMs) => rule(facts, nowMs).map((found) => ({ ...about("node", facts.node), ...found }));
+}
+
+/** Turns everything that is known into the list of problems. Commands, the web UI and the metric only display its result. */
+export function verdictOf(facts: Facts, nowMs: number): Verdict {
+	const health = healthProblems(facts);
+	const defaults = { ...about("cluster", facts.datacenter), Since: new Date(nowMs).toISOString() };
+	const found = [...rules.flatMap((rule) => rule(facts, nowMs)), ...health.found];
+	return {
+		...summarized(
+			found.map(({ Subject = defaults.Subject, Since = defaults.Since, ...rest }) => ({ ...rest, Subject, Since })),
+			{ leftOut: health.leftOut, unchecked: facts.unchecked },
+		),
+		...(facts.node === "" ? {} : { Overview: overviewOf(facts, health.share, nowMs) }),
+	};
+}
+
+const adviceWithoutFacts: Readonly<Record<NoFacts["code"], string>> = {
+	"agent-unreachable":
+		"start it (disco agent), or give its address with -http-addr. If it ended by itself, the last lines of its log say why. Keep its data folder",
+	"agent-silent": "it hangs, or a firewall drops the packets; look at its log and at the machine's load",
+	"not-an-agent": "another program has the port; give the agent's address with -http-addr",
+	"port-taken": "stop the other program (ss -lntup shows it), or choose another port in the agent's configuration",
+	"token-refused":
+		"give a token that may read agents, nodes and services with -token; in a secure cluster, copy ~/.config/disco/profile.json from the first machine",
+};
+
+/** Returns the verdict of a command that cannot query the agent. */
+export function verdictWithoutFacts({ code, text }: NoFacts, nowMs: number): Verdict {
+	const found = failure(code, text, adviceWithoutFacts[code]);
+	const problem = { ...found, ...about("node", ""), Since: new Date(nowMs).toISOString() };
+	return summarized([problem], { leftOut: {}, unchecked: [] });
+}
+
+function summarized(
+	all: readonly Problem[],
+	{ leftOut, unchecked }: { readonly leftOut: Verdict["Counts"]; readonly unchecked: readonly string[] },
+): Verdict {
+	const isFailure = ({ Severity }: Problem) => Severity === "failure";
+	const sorted = [...all.filter(isFailure), ...all.filter((problem) => !isFailure(problem))];
+	const isUnknown = all.every(({ Code }) => unknownCodes.some((code) => code === Code));
+	return {
+		Status: all.length === 0 ? "ok" : all.some(isFailure) ? "failure" : isUnknown ? "unknown" : "warning",
+		Headline: headlineOf(all, { leftOut, isAllChecked: unchecked.length === 0 }),
+		Problems: firstOfEachCode(sorted, problemsPerCodeMax),
+		Counts: countsOf(all, leftOut),
+		Unchecked: unchecked,
+	};
+}
+
+function countsOf(problems: readonly Problem[], leftOut: Verdict["Counts"]): Verdict["Counts"] {
+	const counts = { ...leftOut };
+	for (const { Code } of problems) counts[Code] = (counts[Code] ?? 0) + 1;
+	return counts;
+}
+
+/** Returns the first problems of each code. Details are counted apart, so that they take the place of no other problem. */
+export function firstOfEachCode(problems: readonly Problem[], limit: number): readonly Problem[] {
+	const counts = new Map<`${ProblemCode} ${boolean}`, number>();
+	return problems.filter(({ Code, IsDetail = false }) => {
+		const count = counts.get(`${Code} ${IsDetail}`) ?? 0;
+		counts.set(`${Code} ${IsDetail}`, count + 1);
+		return count < limit;
+	});
+}
