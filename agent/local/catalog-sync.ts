@@ -5,7 +5,7 @@ import type { CheckContent, ServiceRecord } from "../endpoints/index.ts";
 import { type CatalogWriterOptions, createCatalogWriter, type PresentUnit } from "./catalog-writer.ts";
 import { createOutputDelays } from "./output-delays.ts";
 import type { RegistrationTable } from "./registration-table.ts";
-import { createUnitWrites, retryPauseMs } from "./unit-writes.ts";
+import { createUnitWrites, isRetryable, retryPauseMs } from "./unit-writes.ts";
 import { nodeUnit } from "./wanted-unit.ts";
 
 export interface CatalogSyncOptions extends Omit<CatalogWriterOptions, "mayOutputWait"> {
@@ -43,8 +43,15 @@ export interface CatalogSync {
 	forgetOutput(checkId: string): void;
 	/** Compares everything and writes the differences. Resolves when they are written. Fails if the catalog cannot be read. */
 	compare(): Promise<void>;
-	/** Compares now, and then regularly until `close`. */
-	start(): void;
+	/**
+	 * Compares now, and then regularly until `close`. The `urgent` units are wrong in the catalog in a way that misleads clients, so failures are
+	 * repeated quickly until the catalog has caught up with this agent. Resolves when it has, or has refused.
+	 */
+	start(urgent: readonly string[]): Promise<void>;
+	/** Returns whether `start` has not resolved yet. */
+	isBehind(): boolean;
+	/** Waits for `start`, at most `syncWaitMs`. */
+	awaitCatchUp(): Promise<void>;
 	close(): void;
 }
 
@@ -69,8 +76,14 @@ export function createCatalogSync(options: CatalogSyncOptions): CatalogSync {
 	const outputWaitMs = options.outputWaitMs ?? outputWaitMsDefault;
 	const outputs = createOutputDelays(clock, random, outputWaitMs);
 	const writer = createCatalogWriter({ ...options, mayOutputWait: outputs.isWaiting });
-	const units = createUnitWrites(writer, options);
+	let isBehind = false;
+	let onCaughtUp = () => {};
+	const caughtUp = new Promise<void>((resolve) => {
+		onCaughtUp = resolve;
+	});
+	const units = createUnitWrites(writer, options, () => isBehind);
 	let nextComparison: Timer | undefined;
+	let urgentWrites: Promise<unknown> = Promise.resolve();
 	let failures = 0;
 	let closed = false;
 
@@ -87,7 +100,8 @@ export function createCatalogSync(options: CatalogSyncOptions): CatalogSync {
 		timer?.cancel();
 	}
 
-	async function compare(): Promise<void> {
+	/** Resolves with false if it has to be repeated to see everything that the catalog had before the agent's start. */
+	async function compare(): Promise<boolean> {
 		const end = units.beginComparison();
 		const token = options.tokens?.forAgent() ?? "";
 		const read = { datacenter: "", token, consistency: "default", minIndex: 0, maxWaitMs: 0 } as const;
@@ -95,26 +109,37 @@ export function createCatalogSync(options: CatalogSyncOptions): CatalogSync {
 			endpoints.catalog.node(identity.node, read),
 			endpoints.health.node(identity.node, read),
 		]);
-		if (closed) return;
+		if (closed) return true;
 		const services = node.value?.services ?? [];
 		copyTags(table, services);
 		writer.sawNode(node.value?.node);
-		await end(presentUnits(services, checks.value, options.own === undefined), [nodeUnit, ...table.services.keys()]);
+		return end(presentUnits(services, checks.value, options.own === undefined), [nodeUnit, ...table.services.keys()]);
+	}
+
+	function endCatchUp(): void {
+		void urgentWrites.then(() => {
+			isBehind = false;
+			onCaughtUp();
+		});
 	}
 
 	function scheduleComparison(delayMs: number): void {
 		if (closed) return;
 		nextComparison = clock.after(delayMs, () => {
 			compare().then(
-				() => {
+				(isComplete) => {
 					failures = 0;
+					if (isBehind && !isComplete) return scheduleComparison(retryPauseMs(1, random, true));
+					endCatchUp();
 					const intervalMs = options.compareIntervalMs ?? compareIntervalMsDefault;
 					scheduleComparison(comparisonPauseMs(intervalMs, options.clusterSize()) * (1 + random.next()));
 				},
 				(error: unknown) => {
 					failures++;
 					if (failures === 1) logger.info("failed to read the catalog; trying again", { error: errorMessage(error) });
-					scheduleComparison(retryPauseMs(failures, random));
+					// The agent's own token may be refused, while those of the services are not.
+					if (!isRetryable(error)) endCatchUp();
+					scheduleComparison(retryPauseMs(failures, random, isBehind));
 				},
 			);
 		});
@@ -139,8 +164,16 @@ export function createCatalogSync(options: CatalogSyncOptions): CatalogSync {
 			push();
 		},
 		forgetOutput: outputs.cancel,
-		compare,
-		start: () => scheduleComparison(0),
+		compare: async () => void (await compare()),
+		start(urgent) {
+			isBehind = urgent.length > 0;
+			if (!isBehind) onCaughtUp();
+			urgentWrites = pushAll(urgent);
+			scheduleComparison(0);
+			return caughtUp;
+		},
+		isBehind: () => isBehind,
+		awaitCatchUp: () => waitFor(caughtUp),
 		close() {
 			closed = true;
 			nextComparison?.cancel();

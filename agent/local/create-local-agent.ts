@@ -1,18 +1,22 @@
 import { errorMessage } from "../../lib/errors.ts";
 import type { MaybeLater } from "../../lib/in-slices.ts";
+import type { Endpoints } from "../endpoints/index.ts";
 import { type CatalogSyncOptions, createCatalogSync } from "./catalog-sync.ts";
 import { type CheckHealthOptions, createCheckHealth } from "./check-health.ts";
 import type { AgentMemberRecord, LocalAgent, ReportCheck } from "./local-agent.ts";
 import type { LocalStore } from "./local-store.ts";
+import { withoutOldAddresses } from "./old-addresses.ts";
 import { createRegistrationTable, type RegistrationTable } from "./registration-table.ts";
 import { createRegistrations, type Registrations } from "./registrations.ts";
 import { restoreRegistrations } from "./restore.ts";
+import { type ContainerRule, isStored, needsConfirmation, unconfirmed } from "./unconfirmed.ts";
 
 type HealthSettings = "openRunner" | "outputSizeBytesMax" | "discardOutput" | "deregisterAfterMsMin";
 
 export interface LocalAgentOptions
 	extends Omit<CatalogSyncOptions, "table" | "clusterSize">,
-		Pick<CheckHealthOptions, HealthSettings> {
+		Pick<CheckHealthOptions, HealthSettings>,
+		ContainerRule {
 	readonly store: LocalStore;
 	readonly members: () => readonly AgentMemberRecord[];
 	/** Whether to run commands of stored checks. `agent/registration` decides about new checks. */
@@ -40,6 +44,10 @@ export interface RunningLocalAgent extends LocalAgent {
 	readonly reportCheck: ReportCheck;
 	/** Compares everything with the catalog now. */
 	compare(): Promise<void>;
+	/** Resolves when the catalog no longer shows restored containers as healthy at addresses that were not confirmed. */
+	readonly caughtUp: Promise<void>;
+	/** Returns endpoints for this agent's clients, which do not return such addresses in the meantime. */
+	withoutOldAddresses<Own extends Endpoints>(endpoints: Own): Own;
 	/**
 	 * Lets `change` make many changes, none of which waits for the catalog. Resolves when they are made, with a function that waits for the
 	 * catalog once for all of them.
@@ -76,7 +84,9 @@ export async function createLocalAgent(options: LocalAgentOptions): Promise<Runn
 	});
 	const registrations = createRegistrations({ table, store, health, sync });
 	await restoreRegistrations({ table, store, health, scriptChecks }, { clock, logger });
-	sync.start();
+	const containers = [...table.services.values()].filter(({ content }) => needsConfirmation(content, options));
+	for (const service of containers) health.add(unconfirmed(service), { restored: true });
+	const caughtUp = sync.start(containers.map(({ content }) => content.id));
 	return {
 		...registrations,
 		nodeName: identity.node,
@@ -87,6 +97,9 @@ export async function createLocalAgent(options: LocalAgentOptions): Promise<Runn
 		onChange: table.onChange,
 		reportCheck: health.report,
 		compare: sync.compare,
+		caughtUp,
+		withoutOldAddresses: (endpoints) =>
+			withoutOldAddresses(endpoints, { ...options, nodeName: identity.node, table, sync }),
 		async inBatch(change) {
 			const { write, written } = sync.batch();
 			const batch = createRegistrations({ table, store, health, sync: { write } });
@@ -95,7 +108,8 @@ export async function createLocalAgent(options: LocalAgentOptions): Promise<Runn
 		},
 		storedCount() {
 			if (store.isChanging()) return undefined;
-			return [...table.services.values(), ...table.checks.values()].filter(({ source }) => source === "api").length;
+			const services = [...table.services.values()].filter(({ source }) => source === "api");
+			return services.length + [...table.checks.values()].filter(isStored).length;
 		},
 		async saveAgain() {
 			// A service or check can be removed meanwhile, and must not return with its file.
@@ -105,7 +119,7 @@ export async function createLocalAgent(options: LocalAgentOptions): Promise<Runn
 			}
 			for (const id of [...table.checks.keys()]) {
 				const check = table.checks.get(id);
-				if (check?.source === "api") await store.saveCheck(check);
+				if (check !== undefined && isStored(check)) await store.saveCheck(check);
 			}
 		},
 		close() {

@@ -420,6 +420,95 @@ describe("local agent", () => {
 		expect(third.checks().get("service:s/1")?.current.status).toBe("critical");
 	});
 
+	describe("with a restored container", () => {
+		const shop = service("shop", { address: "172.17.0.2", meta: { disco_container: "n1:shop" } });
+		const blocked = ["80", "_unconfirmed:shop=critical"];
+		let store: LocalAgentOptions["store"];
+		let hasLeader: boolean;
+
+		/** Returns endpoints like those of a server, which answers stale reads of services from its own state without a leader. */
+		function needingLeader(): Endpoints {
+			const ifLeader =
+				<Asked extends unknown[], Result>(method: (...asked: Asked) => Promise<Result>) =>
+				async (...asked: Asked) => {
+					if (!hasLeader) throw new DiscoError("NO_LEADER", "No cluster leader");
+					return method(...asked);
+				};
+			const { node, register: put, deregister } = endpoints.catalog;
+			const methods = { node: ifLeader(node), register: ifLeader(put), deregister: ifLeader(deregister) };
+			return { ...endpoints, catalog: { ...endpoints.catalog, ...methods } };
+		}
+
+		beforeEach(async () => {
+			store = createDiskStore(new FakeDisk(), "/data");
+			hasLeader = false;
+			const first = await start({ store });
+			for (const each of [shop, service("vm"), service("n1:old:80")]) await register(first, each, [], api);
+			first.close();
+		});
+
+		it("keeps it critical until it is registered again, and stores nothing about that", async () => {
+			const agent = await start({ store });
+			await clock.advanceAsync(1_000);
+			await agent.caughtUp;
+			expect(await shown(endpoints)).toMatchObject({ shop: blocked, vm: ["80"], "n1:old:80": ["80"] });
+			await agent.saveAgain();
+			expect([agent.storedCount(), (await store.load()).checks]).toEqual([3, []]);
+			await register(agent, { ...shop, port: 81 }, [], api);
+			expect((await shown(endpoints))["shop"]).toEqual(["81"]);
+		});
+
+		it("also doubts the unmarked services of a known owner, and nothing if it behaves like Consul", async () => {
+			const doubted = async (rule: Partial<LocalAgentOptions>) => [
+				...(await start({ store, ...rule })).checks().keys(),
+			];
+			expect((await doubted({ containerOwner: "n1" })).sort()).toEqual(["_unconfirmed:n1:old:80", "_unconfirmed:shop"]);
+			expect(await doubted({ containerOwner: "n1", trustsContainers: true })).toEqual([]);
+		});
+
+		it("answers with its address only after it was confirmed, also without a leader", async () => {
+			const agent = await start({ store, endpoints: needingLeader() });
+			const { health } = agent.withoutOldAddresses(endpoints);
+			const ask = async (name: string) => {
+				const answer = health.service(name, read).then(
+					({ value }) => value.map((each) => `${each.service.address} ${each.checks.map(({ status }) => status)}`),
+					(error: DiscoError) => error.code,
+				);
+				await clock.advanceAsync(3_000);
+				return answer;
+			};
+			const confirm = (address: string) =>
+				Promise.all([register(agent, { ...shop, address }, [], api), clock.advanceAsync(3_000)]);
+			expect([await ask("shop"), await ask("vm")]).toEqual(["NO_LEADER", [expect.any(String)]]);
+			expect(health.serviceNow?.("shop", read)).toBeUndefined();
+			await confirm("172.17.0.2");
+			expect(await ask("shop")).toEqual(["172.17.0.2 "]);
+			await confirm("172.17.0.3");
+			expect(await ask("shop")).toBe("NO_LEADER");
+			hasLeader = true;
+			expect(await ask("shop")).toEqual(["172.17.0.3 passing"]);
+		});
+
+		it.each([
+			["waits", async () => {}, blocked],
+			["was confirmed", (agent: RunningLocalAgent) => register(agent, shop, [], api), ["80"]],
+			["was removed", (agent: RunningLocalAgent) => agent.deregisterService("shop"), undefined],
+		])("corrects the catalog as soon as a leader is elected, if it %s", async (_, change, expected) => {
+			// An earlier start has left its check in the catalog.
+			if (expected !== blocked) {
+				const earlier = await start({ store });
+				await earlier.compare();
+				earlier.close();
+			}
+			const agent = await start({ store, endpoints: needingLeader() });
+			await Promise.all([change(agent), clock.advanceAsync(120_000)]);
+			hasLeader = true;
+			await clock.advanceAsync(1_000);
+			await agent.caughtUp;
+			expect((await shown(endpoints))["shop"]).toEqual(expected);
+		});
+	});
+
 	it("writes the files of all registrations again, but not of those that are removed meanwhile", async () => {
 		const disk = new FakeDisk();
 		const agent = await start({ store: createDiskStore(disk, "/data") });

@@ -7,6 +7,7 @@ import type { LocalAgent, LocalCheck, LocalService } from "./local-agent.ts";
 import type { LocalStore } from "./local-store.ts";
 import { maintenanceCheck } from "./maintenance.ts";
 import type { RegistrationTable } from "./registration-table.ts";
+import { isStored, unconfirmedId } from "./unconfirmed.ts";
 
 export interface RegistrationParts {
 	readonly table: RegistrationTable;
@@ -49,6 +50,7 @@ export function createRegistrations({ table, store, health, sync }: Registration
 		const replaced = options.replaceExistingChecks ? replacedChecks(table, content.id, addedIds) : [];
 		table.setService(service);
 		for (const id of replaced) health.remove(id);
+		if (table.checks.has(unconfirmedId(content.id))) health.remove(unconfirmedId(content.id));
 		const refreshed = copyToChecks(table, content);
 		for (const check of added) health.add(check, { restored: false });
 		health.serviceChanged(content.id);
@@ -76,7 +78,7 @@ export function createRegistrations({ table, store, health, sync }: Registration
 		const { checkId, serviceId } = check.current;
 		const formerServiceId = table.checks.get(checkId)?.current.serviceId ?? serviceId;
 		health.add(check, { restored: false });
-		if (check.source === "api") await store.saveCheck(check);
+		if (isStored(check)) await store.saveCheck(check);
 		await publish(new Set([serviceId, formerServiceId]), [checkId]);
 	}
 

@@ -14,14 +14,17 @@ export interface UnitWrites {
 	push(unit: string, checkIds?: Iterable<string>): Promise<void>;
 	/**
 	 * Called before the catalog is read. The returned function takes the units that were read, except those that were written in the
-	 * meantime, and pushes each unit that differs from the wanted one. `names` are the names of all wanted units.
+	 * meantime, and pushes each unit that differs from the wanted one. `names` are the names of all wanted units. It resolves with false
+	 * if it had to skip a unit of the catalog that no comparison has seen yet.
 	 */
-	beginComparison(): (found: ReadonlyMap<string, PresentUnit>, names: Iterable<string>) => Promise<void>;
+	beginComparison(): (found: ReadonlyMap<string, PresentUnit>, names: Iterable<string>) => Promise<boolean>;
 	close(): void;
 }
 
 interface UnitState {
 	present: PresentUnit;
+	/** Whether `present` was ever read from the catalog. Otherwise the catalog may have more, from before the agent's start. */
+	isCompared: boolean;
 	/** The checks that the next write has to compare, or everything. */
 	pending: Set<string> | "all";
 	/** `version` counts the changes. `doneVersion` is the last one that was written to the catalog. */
@@ -37,13 +40,18 @@ interface UnitState {
 const retryMsFirst = 100;
 const retryMsMax = 15_000;
 
-export function retryPauseMs(failures: number, random: Random): number {
-	return Math.min(retryMsMax, retryMsFirst * 2 ** Math.min(failures - 1, 16)) * (0.5 + random.next());
+/** With `isUrgent`, the pause does not grow. */
+export function retryPauseMs(failures: number, random: Random, isUrgent: boolean): number {
+	return (
+		Math.min(isUrgent ? 2 * retryMsFirst : retryMsMax, retryMsFirst * 2 ** Math.min(failures - 1, 16)) *
+		(0.5 + random.next())
+	);
 }
 
 export function createUnitWrites(
 	writer: CatalogWriter,
 	{ clock, random, logger }: { readonly clock: Clock; readonly random: Random; readonly logger: Logger },
+	isUrgent: () => boolean,
 ): UnitWrites {
 	const states = new Map<string, UnitState>();
 	let closed = false;
@@ -96,7 +104,7 @@ export function createUnitWrites(
 				if (!isFailing && state.failures === 1)
 					logger.info("failed to update the catalog; trying again", { unit, error: errorMessage(error) });
 				isFailing = true;
-				state.retry = clock.after(retryPauseMs(state.failures, random), () => void run(unit, state));
+				state.retry = clock.after(retryPauseMs(state.failures, random, isUrgent()), () => void run(unit, state));
 				break;
 			}
 		}
@@ -130,10 +138,13 @@ export function createUnitWrites(
 					// A unit that was written while the catalog was being read is newer than what was read.
 					if (state.running || state.version !== (versionsBefore.get(unit) ?? 0)) continue;
 					state.present = found.get(unit) ?? { checks: new Map() };
+					state.isCompared = true;
 				}
+				const isComplete = [...found.keys()].every((unit) => stateOf(unit).isCompared);
 				const differing = [...states].filter(([unit, { present }]) => writer.differs(unit, present));
 				for (const [unit, state] of states) forgetIfGone(unit, state);
 				await Promise.all(differing.map(([unit]) => push(unit)));
+				return isComplete;
 			};
 		},
 		close() {
@@ -149,6 +160,7 @@ export function createUnitWrites(
 function newState(): UnitState {
 	return {
 		present: { checks: new Map() },
+		isCompared: false,
 		pending: new Set(),
 		version: 0,
 		doneVersion: 0,
@@ -174,6 +186,6 @@ function addPending(state: UnitState, checkIds: Iterable<string> | undefined): v
 	else if (state.pending !== "all") for (const id of checkIds) state.pending.add(id);
 }
 
-function isRetryable(error: unknown): boolean {
+export function isRetryable(error: unknown): boolean {
 	return error instanceof DiscoError ? error.retryable || error.code === "NO_LEADER" : false;
 }

@@ -1,0 +1,56 @@
+import { DiscoError } from "../../lib/errors.ts";
+import type { Endpoints, InstanceRecord } from "../endpoints/index.ts";
+import type { CatalogSync } from "./catalog-sync.ts";
+import type { RegistrationTable } from "./registration-table.ts";
+import { type ContainerRule, needsConfirmation, unconfirmedId } from "./unconfirmed.ts";
+
+interface Parts extends ContainerRule {
+	readonly nodeName: string;
+	readonly table: RegistrationTable;
+	readonly sync: Pick<CatalogSync, "isBehind" | "awaitCatchUp">;
+}
+
+/**
+ * Returns endpoints for the clients of a restarted agent. Until the agent has updated the catalog, that still shows its containers as healthy at
+ * their former addresses. An answer with such an instance waits for the update, and fails with `NO_LEADER` if that takes too long.
+ */
+export function withoutOldAddresses<Own extends Endpoints>(endpoints: Own, parts: Parts): Own {
+	const { nodeName, table, sync } = parts;
+	if (!sync.isBehind()) return endpoints;
+	const { health } = endpoints;
+
+	function isOld({ node, service, checks }: InstanceRecord): boolean {
+		if (node.node !== nodeName || !needsConfirmation(service, parts)) return false;
+		if (checks.some(({ checkId }) => checkId === unconfirmedId(service.id))) return false;
+		const present = table.services.get(service.id)?.content;
+		return (
+			table.checks.has(unconfirmedId(service.id)) ||
+			present?.address !== service.address ||
+			present.port !== service.port
+		);
+	}
+
+	const checked: typeof health.service = async (name, read) => {
+		const answer = await health.service(name, read);
+		if (!answer.value.some(isOld)) return answer;
+		await sync.awaitCatchUp();
+		if (!sync.isBehind()) return health.service(name, { ...read, minIndex: 0 });
+		throw new DiscoError(
+			"NO_LEADER",
+			`No cluster leader: the catalog has addresses of "${name}" from before the restart of this agent, and cannot be updated`,
+			{ retryable: true },
+		);
+	};
+
+	const { serviceNow } = health;
+	return {
+		...endpoints,
+		health: {
+			...health,
+			service: (name, read) => (sync.isBehind() ? checked(name, read) : health.service(name, read)),
+			...(serviceNow && {
+				serviceNow: (...asked: Parameters<typeof serviceNow>) => (sync.isBehind() ? undefined : serviceNow(...asked)),
+			}),
+		},
+	};
+}

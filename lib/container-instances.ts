@@ -1,0 +1,48 @@
+/**
+ * Docker gives addresses and published ports to other containers after a restart, so an instance that came from a container is used only while
+ * its registrator vouches for it. The agent, the registrator and the balancer share these names (docs/registrator.md).
+ */
+
+/** The key in a service's Meta with which a running registrator marks it as a container. Its value is `OWNER:CONTAINER`. */
+export const containerKey = "disco_container";
+
+/** The beginning of the ID of the critical check that a container's service has until it is registered again. */
+export const unconfirmedPrefix = "_unconfirmed:";
+
+export const unconfirmedCheck = {
+	name: "Address confirmed by the registrator",
+	notes:
+		"Another container may have this address now. The check is removed when the registrator has compared the service with Docker.",
+} as const;
+
+type Meta = Readonly<Record<string, string>> | null | undefined;
+
+/**
+ * Returns whether a service belongs to a container of the registrator with this owner name. Registrators up to 0.3.0 set no mark, so
+ * their services are recognised by their IDs.
+ */
+export function isContainerOf(owner: string, id: string, meta: Meta): boolean {
+	return (meta?.[containerKey] ?? id).startsWith(`${owner}:`);
+}
+
+/** The name of the file in the balancer's data folder through which the registrator of disco-edge reports its containers. */
+export const localContainersFile = "containers.json";
+
+/** What Docker runs on this machine. The balancer gets it without the agent, which may be down or have no leader. */
+export interface LocalContainers {
+	/** The name of this node, which is also the registrator's owner name. */
+	readonly node: string;
+	readonly services: readonly ContainerService[];
+}
+
+export interface ContainerService {
+	readonly id: string;
+	readonly name: string;
+	readonly address: string;
+	readonly port: number;
+	readonly meta: Readonly<Record<string, string>>;
+	/** Absent if other programs may change them. */
+	readonly tags?: readonly string[];
+	/** `critical`: the container is paused, or its HEALTHCHECK does not pass. `maintenance`: it drains. */
+	readonly status: "passing" | "critical" | "maintenance";
+}
