@@ -27,8 +27,10 @@ const routedFilter = ["route", "ROUTE", "Route", "route_1", "route_2", "route_3"
 
 interface Followed {
 	readonly ended: AbortController;
-	/** Undefined until the first answer. */
-	instances: readonly RouteInstance[] | undefined;
+	/** The agent's last answer; undefined until the first one. */
+	answered: readonly RouteInstance[] | undefined;
+	/** The same instances as routes may use them. */
+	instances: readonly RouteInstance[];
 	claims: readonly Claim[];
 }
 
@@ -36,13 +38,15 @@ interface Followed {
 export class RoutedServices {
 	readonly #following: Following;
 	readonly #readsFabioTags: boolean;
+	readonly #trusted: (instance: RouteInstance) => RouteInstance;
 	readonly #services = new Map<string, Followed>();
 	readonly #running = new Set<Promise<void>>();
 	#listed: ReadonlySet<string> | undefined;
 	#extra: ReadonlySet<string> = new Set();
 	#isComplete = false;
 
-	constructor(following: Following, readsFabioTags: boolean) {
+	constructor(following: Following, readsFabioTags: boolean, trusted: (instance: RouteInstance) => RouteInstance) {
+		this.#trusted = trusted;
 		this.#following = following;
 		this.#readsFabioTags = readsFabioTags;
 	}
@@ -74,7 +78,7 @@ export class RoutedServices {
 	/** Whether every service of the first list has been read. */
 	get isComplete(): boolean {
 		this.#isComplete ||=
-			this.#listed !== undefined && [...this.#services.values()].every(({ instances }) => instances !== undefined);
+			this.#listed !== undefined && [...this.#services.values()].every(({ answered }) => answered !== undefined);
 		return this.#isComplete;
 	}
 
@@ -86,8 +90,22 @@ export class RoutedServices {
 		return this.#services.get(service)?.instances ?? [];
 	}
 
-	instances(): readonly RouteInstance[] {
-		return [...this.#services.values()].flatMap(({ instances }) => instances ?? []);
+	/** Returns all instances as the agent has reported them. */
+	answered(): readonly RouteInstance[] {
+		return [...this.#services.values()].flatMap(({ answered }) => answered ?? []);
+	}
+
+	/** Called when `trusted` may return something else. */
+	trustChanged(): void {
+		for (const followed of this.#services.values()) this.#derive(followed);
+	}
+
+	/** Unchanged claims stay the same objects, because what is derived from them is cached. */
+	#derive(followed: Followed): void {
+		const instances = (followed.answered ?? []).map(this.#trusted);
+		if (JSON.stringify(instances) === JSON.stringify(followed.instances)) return;
+		followed.instances = instances;
+		followed.claims = instances.flatMap((instance) => claimsOf(instance, this.#readsFabioTags));
 	}
 
 	/** Sets the services that are followed although they have no route. */
@@ -112,7 +130,7 @@ export class RoutedServices {
 	#follow(name: string): void {
 		const { client, clock, random, waitMs, signal, onError, onChange } = this.#following;
 		if (signal.aborted) return;
-		const followed: Followed = { ended: new AbortController(), instances: undefined, claims: [] };
+		const followed: Followed = { ended: new AbortController(), answered: undefined, instances: [], claims: [] };
 		this.#services.set(name, followed);
 		const running = followInstances<RouteInstance>({
 			client,
@@ -129,17 +147,17 @@ export class RoutedServices {
 				},
 			},
 			onInstances: (instances) => {
-				if (JSON.stringify(instances) === JSON.stringify(followed.instances)) return;
-				followed.instances = instances;
-				followed.claims = instances.flatMap((instance) => claimsOf(instance, this.#readsFabioTags));
+				if (JSON.stringify(instances) === JSON.stringify(followed.answered)) return;
+				followed.answered = instances;
+				this.#derive(followed);
 				this.#dropIfUnused(name, followed);
 				onChange();
 			},
 			onError: (message) => {
 				onError(`the service ${name}`, message);
-				if (message === undefined || followed.instances !== undefined) return;
+				if (message === undefined || followed.answered !== undefined) return;
 				// One service that cannot be read must not keep the others from being served.
-				followed.instances = [];
+				followed.answered = [];
 				onChange();
 			},
 			onHeld: () => onError(`the service ${name}`, "the agent has lost its instances; keeping them for a minute"),

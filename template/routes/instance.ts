@@ -1,4 +1,5 @@
 import type { ServiceEntry } from "../../lib/api/index.ts";
+import { unconfirmedPrefix } from "../../lib/container-instances.ts";
 import { type ServiceInstanceRecord, worstStatus } from "../dependencies/index.ts";
 
 /** An instance of a service, as routes need it. */
@@ -9,9 +10,12 @@ export interface RouteInstance
 	readonly ModifyIndex: number;
 	/** Name of the first check that does not pass; empty if all do. */
 	readonly Failing: string;
+	/** Its agent waits for the registrator. `Status` leaves that check out, because `trusted` may know better. */
+	readonly IsUnconfirmed?: true;
 }
 
-export function routeInstance({ Node: node, Service: service, Checks: checks }: ServiceEntry): RouteInstance {
+export function routeInstance({ Node: node, Service: service, Checks: all }: ServiceEntry): RouteInstance {
+	const checks = all.filter(({ CheckID }) => !CheckID.startsWith(unconfirmedPrefix));
 	return {
 		Node: node.Node,
 		ID: service.ID,
@@ -25,5 +29,6 @@ export function routeInstance({ Node: node, Service: service, Checks: checks }: 
 		CreateIndex: service.CreateIndex,
 		ModifyIndex: service.ModifyIndex,
 		Failing: checks.find(({ Status }) => Status !== "passing")?.Name ?? "",
+		...(checks.length < all.length && { IsUnconfirmed: true }),
 	};
 }

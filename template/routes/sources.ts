@@ -1,15 +1,27 @@
+import { join } from "node:path";
+import { localContainersFile } from "../../lib/container-instances.ts";
+import { pause, type Timer } from "../../lib/env/index.ts";
 import { errorMessage } from "../../lib/errors.ts";
 import type { Logger } from "../../lib/log/index.ts";
 import type { RoutesConfig } from "../config/index.ts";
 import { type Following, RoutedServices } from "./catalog.ts";
 import type { RouteInstance } from "./instance.ts";
 import { type Claim, claimsOf } from "./labels.ts";
+import { LocalContainersFile } from "./local-containers.ts";
 import { StoredRecords } from "./records.ts";
 import { readSavedRoutes, type SavedRoutes } from "./saved.ts";
+import { trusted } from "./trust.ts";
 import type { RouteRecords, RouteTable } from "./types.ts";
 
 /** An agent that hangs, or has no leader, fails only after a long time. */
 const patienceMs = 3_000;
+/** How often the file of local containers is read while the catalog does not change. */
+const localPollMs = 200;
+/**
+ * How long disco-edge doubts the containers of other machines after the catalog's first answer. If all machines have restarted, their agents can
+ * correct the catalog only now that it has a leader.
+ */
+const settleMs = 2_000;
 
 /** What a table is built from. */
 export interface RouteInput {
@@ -18,6 +30,7 @@ export interface RouteInput {
 	readonly claims: Iterable<Claim>;
 	readonly records: RouteRecords;
 	readonly instancesOf: (service: string) => readonly RouteInstance[];
+	/** Returns the instances to save. */
 	readonly instances: () => readonly RouteInstance[];
 	readonly savedNumbers: ReadonlyMap<string, number>;
 	readonly savedBackendCount: number;
@@ -33,16 +46,23 @@ export class RouteSources {
 	readonly #services: RoutedServices;
 	readonly #records: StoredRecords;
 	readonly #errors = new Map<string, string>();
+	readonly #local: LocalContainersFile;
 	#saved: SavedRoutes | undefined;
+	#settling: Timer | undefined;
+	#isSettled = false;
 	#hasWaited = false;
 	#isLive = false;
 
-	constructor({ readsFabioTags }: RoutesConfig, savedPath: string, world: World) {
+	constructor({ readsFabioTags, dataFolder }: RoutesConfig, savedPath: string, world: World) {
 		const following = { ...world, onError: (what: string, message: string | undefined) => this.#failed(what, message) };
 		this.#world = world;
 		this.#savedPath = savedPath;
 		this.#readsFabioTags = readsFabioTags;
-		this.#services = new RoutedServices(following, readsFabioTags);
+		this.#local = new LocalContainersFile(join(dataFolder, localContainersFile), world.log);
+		this.#services = new RoutedServices(following, readsFabioTags, (instance) => {
+			const local = this.#local.view;
+			return trusted(instance, { local, mayBeOld: local !== undefined && !this.#isSettled });
+		});
 		this.#records = new StoredRecords(following);
 	}
 
@@ -54,12 +74,40 @@ export class RouteSources {
 			return undefined;
 		});
 		const patience = clock.after(patienceMs, () => this.#stopWaiting());
-		await Promise.all([this.#services.run(), this.#records.run()]);
+		await Promise.all([this.#followLocal(), this.#services.run(), this.#records.run()]);
 		patience.cancel();
+		this.#settling?.cancel();
+	}
+
+	async #followLocal(): Promise<void> {
+		const { clock, signal, onChange } = this.#world;
+		this.#refreshLocal();
+		if (this.#local.view === undefined) return;
+		while (!signal.aborted) {
+			await pause(localPollMs, clock, signal);
+			if (this.#refreshLocal()) onChange();
+		}
+	}
+
+	/** Returns whether the local containers have changed. */
+	#refreshLocal(): boolean {
+		const hasChanged = this.#local.refresh();
+		if (hasChanged) this.#services.trustChanged();
+		return hasChanged;
+	}
+
+	#settle(): void {
+		this.#settling ??= this.#world.clock.after(settleMs, () => {
+			this.#isSettled = true;
+			this.#services.trustChanged();
+			this.#world.onChange();
+		});
 	}
 
 	/** Returns undefined while nothing is known. */
 	input(): RouteInput | undefined {
+		// A new container is usually in the file before it is in the catalog, and must not wait for the next poll.
+		this.#refreshLocal();
 		const saved = this.#saved;
 		const numbers = {
 			savedNumbers: saved?.numbers ?? new Map<string, number>(),
@@ -70,22 +118,24 @@ export class RouteSources {
 		if (records !== undefined && services.isComplete) {
 			this.#isLive = true;
 			this.#saved = undefined;
+			this.#settle();
 			const instancesOf = (name: string) => services.instancesOf(name);
 			return {
 				isLive: true,
 				claims: services.claims(),
 				records,
 				instancesOf,
-				instances: () => services.instances(),
+				instances: () => services.answered(),
 				...numbers,
 			};
 		}
 		if (saved === undefined || !this.#hasWaited) return undefined;
+		const instances = saved.instances.map((instance) => trusted(instance, { local: this.#local.view, mayBeOld: true }));
 		return {
 			isLive: false,
-			claims: saved.instances.flatMap((instance) => claimsOf(instance, this.#readsFabioTags)),
+			claims: instances.flatMap((instance) => claimsOf(instance, this.#readsFabioTags)),
 			records: saved.records,
-			instancesOf: (name) => saved.instances.filter(({ Name }) => Name === name),
+			instancesOf: (name) => instances.filter(({ Name }) => Name === name),
 			instances: () => saved.instances,
 			...numbers,
 		};
