@@ -81,7 +81,7 @@ CMD ["node", "/opt/demo/walkthrough.mjs"]
 FROM ${HAPROXY_IMAGE} AS together
 USER root
 COPY --from=node /usr/local/bin/node /usr/local/bin/node
-COPY --from=build /src/dist /opt/disco
+COPY --from=build /src/dist /src/registrator/image/health-check.cjs /opt/disco/
 RUN ln -s /opt/disco/disco.js /usr/local/bin/disco \
 	&& ln -s /opt/disco/disco-template.js /usr/local/bin/disco-template \
 	&& echo 'disco:x:1000:1000::/data:/bin/sh' >>/etc/passwd && echo 'disco:x:1000:' >>/etc/group \
@@ -96,7 +96,8 @@ FROM together AS edge
 # `docker exec disco disco ...` finds its token in this folder. Further arenas of malloc would only cost memory.
 ENV XDG_CONFIG_HOME=/data/agent/config MALLOC_ARENA_MAX=1
 VOLUME /data
-HEALTHCHECK --interval=30s --timeout=10s --start-period=30s CMD ["disco", "catalog", "datacenters"]
+# Fails if a program of this container or its HAProxy does not work, but not for the faults of applications (docs/install.md).
+HEALTHCHECK --interval=5s --timeout=4s --retries=2 --start-period=30s CMD ["node", "/opt/disco/health-check.cjs", "/data/health.sock"]
 ENTRYPOINT ["node", "--max-semi-space-size=1", "--v8-pool-size=1", "/opt/disco/disco-start.js", "edge"]
 CMD []
 
@@ -108,6 +109,6 @@ RUN ln -s disco /opt/dist && mkdir -p /run/disco && chown haproxy:haproxy /run/d
 ENV HAPROXY_PORT=80
 VOLUME /data
 EXPOSE 80 443 8500 8600 8600/udp
-HEALTHCHECK --interval=10s --timeout=5s --start-period=20s CMD disco info || disco catalog datacenters
+HEALTHCHECK --interval=5s --timeout=4s --retries=2 --start-period=30s CMD ["node", "/opt/disco/health-check.cjs", "/run/disco/health.sock"]
 ENTRYPOINT ["node", "/opt/examples/all-in-one/start.mjs"]
 CMD []

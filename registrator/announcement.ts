@@ -1,19 +1,54 @@
-import type { AnnouncedTool } from "../client/index.ts";
+import type { AnnouncedTool, ToolProblem } from "../client/index.ts";
 import type { Overview } from "./reconcile/types.ts";
+import type { SyncStatus } from "./status.ts";
 
-/** Returns the state that the web UI shows, from the overviews of all sources. Sources that were not reached yet have none. */
-export function announcedState(overviews: readonly Overview[]): ReturnType<AnnouncedTool["state"]> {
+/** A source of containers. It has no overview until its comparison with the registry has begun. */
+export interface AnnouncedSource {
+	readonly status: SyncStatus;
+	readonly overview: () => Overview | undefined;
+}
+
+/** Returns the state that the agent shows. */
+export function announcedState(sources: readonly AnnouncedSource[]): ReturnType<AnnouncedTool["state"]> {
+	const overviews = sources.flatMap(({ overview }) => overview() ?? []);
 	const containers = overviews.flatMap((overview) => overview.containers);
 	const services = overviews.flatMap((overview) => overview.services);
-	const pending = services.filter(({ state }) => state === "pending").length;
-	const refused = services.filter(({ state }) => state === "refused").length;
+	const missing = services.filter(({ state }) => state !== "registered");
+	// A refused service is pending again during each further attempt.
+	const refusals = missing.flatMap(({ id }) => {
+		const reason = sources.map(({ status }) => status.refusals.get(id)).find((found) => found !== undefined);
+		return reason === undefined ? [] : [`the registry refuses the service ${id}: ${reason}`];
+	});
+	const pending = missing.length - refusals.length;
 	const parts = [
 		counted(containers.length, "container"),
 		counted(services.length, "service"),
 		...(pending === 0 ? [] : [`${pending} not registered yet`]),
-		...(refused === 0 ? [] : [`${refused} refused by the registry`]),
+		...(refusals.length === 0 ? [] : [`${refusals.length} refused by the registry`]),
 	];
-	return { Ready: overviews.length > 0 && pending + refused === 0, Summary: parts.join(", "), Files: [] };
+	const Problems = [...sources.flatMap(({ status }) => dockerProblems(status)), ...refusalProblems(refusals)];
+	const isListed = sources.some(({ status }) => status.dockerListed);
+	return { Ready: isListed && pending === 0 && Problems.length === 0, Summary: parts.join(", "), Files: [], Problems };
+}
+
+function dockerProblems({ dockerProblem, dockerListed }: SyncStatus): readonly ToolProblem[] {
+	if (dockerProblem === undefined) return [];
+	const effect = dockerListed
+		? "Its services stay as they are, but changes are missed"
+		: "Its services cannot be registered or confirmed";
+	return [{ Code: "docker-unreachable", Text: `${dockerProblem.replace(/\.$/, "")}. ${effect}` }];
+}
+
+/** Returns one problem for all refusals, because a missing permission concerns every service. */
+function refusalProblems([first, ...others]: readonly string[]): readonly ToolProblem[] {
+	if (first === undefined) return [];
+	return [
+		{
+			Code: "registration-refused",
+			Text: others.length === 0 ? first : `${first} (and ${others.length} more)`,
+			Advice: "Correct the container's SERVICE_* variables, or the permissions of the registrator's token",
+		},
+	];
 }
 
 function counted(count: number, noun: string): string {

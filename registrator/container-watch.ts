@@ -15,7 +15,8 @@ import type { SyncStatus } from "./status.ts";
 /** Delay between an event and the next listing, which finds lost events. Engine 20.10 loses some when many containers end together. */
 const settleMs = 1_000;
 const pauseMsFirst = 250;
-const pauseMsMax = 10_000;
+/** This is short, because containers may have exchanged their addresses when Docker returns. */
+const pauseMsMax = 1_000;
 
 interface ContainerWatchOptions {
 	readonly docker: Docker;
@@ -117,6 +118,7 @@ export function createContainerWatch(options: ContainerWatchOptions): ContainerW
 		try {
 			return await docker.list({ ended: repair && options.deregistration === "on-success" });
 		} catch (error) {
+			status.dockerProblem = errorMessage(error);
 			// An engine that does not answer probably sends no events either, even if its stream is still open.
 			if (errorCode(error) === "DOCKER_UNREACHABLE") endStream?.(error);
 			throw error;
@@ -129,6 +131,7 @@ export function createContainerWatch(options: ContainerWatchOptions): ContainerW
 		const listed = listing.flatMap((container) => listedContainer(container, options.deregistration));
 		const necessary = reconciler.dockerListed(generation, listed, { missedEvents });
 		status.counts.dockerListings++;
+		if (status.dockerConnected) status.dockerProblem = undefined;
 		options.onNews();
 		const again = [...inspections.takeUnfinished(), ...takeBalancers(listing)].flatMap(
 			(id) => reconciler.changed(id) ?? [],
@@ -177,6 +180,7 @@ export function createContainerWatch(options: ContainerWatchOptions): ContainerW
 				endStream = undefined;
 				if (signal.aborted) return;
 				if (!repair) throw problem;
+				status.dockerProblem = errorMessage(problem);
 				news.say("stream", [{ level: "warn", text: `${errorMessage(problem)}; reconnecting` }]);
 				await pause(pauseMs, clock, signal);
 				pauseMs = Math.min(pauseMs * 2, pauseMsMax);

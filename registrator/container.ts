@@ -30,6 +30,8 @@ export interface Container {
 	readonly addresses6: Readonly<Record<string, string>>;
 	/** Whether the container is running. It is not while it waits to be restarted by its restart policy. */
 	readonly running: boolean;
+	/** Whether its processes are frozen (`docker pause`). It then still counts as running. */
+	readonly paused: boolean;
 	/** When the container was last started, in milliseconds since the epoch with fractions; 0 if never. */
 	readonly startedAtMs: number;
 	/** The stop signal that the image or the command line sets; `SIGTERM` by default. */
@@ -60,6 +62,7 @@ export function parseContainer(inspect: unknown): Container {
 		addresses: addresses(network),
 		addresses6: networkAddresses(network, "GlobalIPv6Address"),
 		running: field(state, "Running") === true && field(state, "Restarting") !== true,
+		paused: field(state, "Paused") === true,
 		startedAtMs: timestampMs(text(field(state, "StartedAt"))),
 		stopSignal: text(field(config, "StopSignal")) || "SIGTERM",
 		health: parseHealth(field(state, "Health")),

@@ -13,7 +13,8 @@ const callMsMax = 30_000;
 /** Time-out of `answers`. A working engine answers a ping within a few milliseconds. */
 const pingMsMax = 2_000;
 const kinds = ["start", "die", "destroy", "kill"] as const;
-const eventFilters = JSON.stringify({ type: ["container"], event: [...kinds, "remove", "create", "health_status"] });
+const healthActions = ["health_status", "pause", "unpause"];
+const eventFilters = JSON.stringify({ type: ["container"], event: [...kinds, "remove", "create", ...healthActions] });
 
 /**
  * Connects to Docker's API. `callMs` is the time-out of each call, and of opening the event stream. Error:
@@ -134,7 +135,9 @@ export function parseEvent(line: string): DockerEvent | undefined {
 	const isSuccessor = action === "create" && actor?.Attributes?.["com.docker.compose.project"] !== undefined;
 	const replaced = isSuccessor ? /^([0-9a-f]{12})_/.exec(name)?.[1] : undefined;
 	// The action is `health_status: healthy`; some engines leave out the state.
-	const own = action?.startsWith("health_status") === true ? "health" : kinds.find((known) => known === action);
+	const own = healthActions.some((start) => action?.startsWith(start))
+		? "health"
+		: kinds.find((known) => known === action);
 	const kind = replaced === undefined ? own : "replace";
 	if (kind === undefined || actor?.ID === undefined) return undefined;
 	const number = (key: string) => {
@@ -157,7 +160,7 @@ export function parseListing(container: Dockerode.ContainerInfo): DockerListing 
 	const names = container.Names ?? [];
 	const ports = container.Ports ?? [];
 	const name = (names.find((candidate) => candidate.lastIndexOf("/") === 0) ?? names[0] ?? "").replace(/^\//, "");
-	const health = /\((?:healthy|unhealthy|health: starting)\)/.exec(status)?.[0] ?? "";
+	const health = state === "paused" ? state : (/\((?:healthy|unhealthy|health: starting)\)/.exec(status)?.[0] ?? "");
 	const exitCode = /^Exited \((\d+)\)/.exec(status)?.[1];
 	const addresses = Object.entries(container.NetworkSettings?.Networks ?? {}).map(([network, settings]) => [
 		network,

@@ -1,6 +1,6 @@
 /** An event of a container, of a kind that the registrator follows. */
 export interface DockerEvent {
-	/** `kill`: a signal was sent to the container. `health`: the state of its HEALTHCHECK has changed. `replace`: Compose has created its successor; `containerId` then has only the first 12 digits. */
+	/** `kill`: a signal was sent to the container. `health`: the state of its HEALTHCHECK has changed, or it was paused or unpaused. `replace`: Compose has created its successor; `containerId` then has only the first 12 digits. */
 	readonly kind: "start" | "die" | "destroy" | "kill" | "health" | "replace";
 	readonly containerId: string;
 	readonly containerName: string;

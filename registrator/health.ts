@@ -15,10 +15,11 @@ const outputCharactersMax = 4096;
  * Returns the health of a service from its container's HEALTHCHECK; undefined if there is none, or if `SERVICE_CHECK_DOCKER` is
  * `off`.
  *
- * A container that is still `starting` is critical, because it is not ready for requests.
+ * A container that is still `starting` is critical, because it is not ready for requests. A paused one is always critical.
  */
 export function serviceHealth(container: Container, metadata: Metadata): ServiceHealth | undefined {
-	const { health } = container;
+	const { health, paused } = container;
+	if (paused) return { status: "critical", output: "paused" };
 	if (health === undefined || isOff(metadataValue(metadata, "check_docker"))) return undefined;
 	return {
 		status: health.state === "healthy" ? "passing" : "critical",

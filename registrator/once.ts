@@ -1,6 +1,6 @@
 import { errorMessage } from "../lib/errors.ts";
+import { containerOfOwn } from "./container-mark.ts";
 import { createContainerWatch } from "./container-watch.ts";
-import { containerOfOwnId } from "./names.ts";
 import { createReconciler } from "./reconcile/reconciler.ts";
 import type { Operation, Reconciler } from "./reconcile/types.ts";
 import { createRegistryWriter } from "./registry-writer.ts";
@@ -61,7 +61,7 @@ async function pictureOfDocker(options: SyncOptions): Promise<Reconciler> {
 	await docker.ping();
 	const reconciler = createReconciler({
 		entryOf: backend.entryOf,
-		containerOfOwn: ({ id }) => containerOfOwnId(owner, id, false),
+		containerOfOwn: (entry) => containerOfOwn(owner, entry, false),
 		repair: true,
 		conditions: backend.conditions !== undefined,
 	});

@@ -4,18 +4,20 @@ import { createLogger } from "../lib/log/index.ts";
 import { nodeClock } from "../lib/node/index.ts";
 import { startTelemetry } from "../lib/start-telemetry.ts";
 import { version } from "../lib/version.ts";
-import { announcedState } from "./announcement.ts";
+import { type AnnouncedSource, announcedState } from "./announcement.ts";
 import { dryBackend } from "./backends/dry.ts";
 import { openBackend } from "./backends/open.ts";
+import { withContainerMark } from "./container-mark.ts";
 import { ContainerTimes } from "./container-times.ts";
 import { JoinedNetworks } from "./join-networks.ts";
+import { isOff } from "./metadata.ts";
 import { difference, runOnce } from "./once.ts";
 import { helpText, type Options, parseCommandLine } from "./options.ts";
 import type { Overview } from "./reconcile/types.ts";
 import { type ForcedTags, serviceSource } from "./service-source.ts";
-import { openSites } from "./sites.ts";
+import { openSites, type Site } from "./sites.ts";
 import { createStatus } from "./status.ts";
-import { runSync, type SyncOptions } from "./sync.ts";
+import { type Embedding, reachDocker, reachRegistry, runSync, type SyncOptions } from "./sync.ts";
 
 const always = async () => true;
 
@@ -34,7 +36,12 @@ const differentStatus = 3;
  * Runs the whole program. Resolves with its exit status: 0 after a signal, 1 if it cannot continue, 2 for a wrong command line.
  * With `-once` it is also 1 if something could not be corrected, and with `diff` it is 3 if there are differences.
  */
-export async function main(args: readonly string[], environment: Environment, signal: AbortSignal): Promise<number> {
+export async function main(
+	args: readonly string[],
+	environment: Environment,
+	signal: AbortSignal,
+	embedding?: Embedding,
+): Promise<number> {
 	try {
 		const commandLine = parseCommandLine(args, environment);
 		switch (commandLine.kind) {
@@ -46,7 +53,7 @@ export async function main(args: readonly string[], environment: Environment, si
 				return 0;
 			case "run":
 			case "diff":
-				return await start(commandLine.kind, commandLine.options, environment, signal);
+				return await start(commandLine.kind, commandLine.options, environment, signal, embedding);
 		}
 	} catch (error) {
 		const usage = errorCode(error)?.startsWith("FLAG_") === true || errorCode(error) === "USAGE";
@@ -60,6 +67,7 @@ async function start(
 	options: Options,
 	environment: Environment,
 	signal: AbortSignal,
+	embedding: Embedding | undefined,
 ): Promise<number> {
 	const logger = createLogger({
 		level: options.logLevel,
@@ -71,13 +79,11 @@ async function start(
 	const overviews = new Map<unknown, () => Overview>();
 	const isLasting = kind === "run" && !options.once && !options.dry && !options.compat;
 	const times = new ContainerTimes(nodeClock);
+	const announced: AnnouncedSource[] = [];
 	const tool = {
 		name: "disco-registrator",
 		version: async () => version,
-		state: () => ({
-			...announcedState([...overviews.values()].map((read) => read())),
-			Changes: times.log.changes,
-		}),
+		state: () => ({ ...announcedState(announced), Changes: times.log.changes }),
 	};
 	const opened = openBackend(options.uri, environment, { ...options, ...(isLasting ? { tool } : {}) });
 	const backend = options.dry ? dryBackend(opened) : opened;
@@ -87,6 +93,7 @@ async function start(
 		const { address, answers } = site.docker;
 		return { owner, address, status, answers: answers ?? always, overview: () => overviews.get(site)?.() };
 	});
+	announced.push(...sources);
 	const server =
 		options.http === ""
 			? undefined
@@ -107,6 +114,12 @@ async function start(
 	});
 	try {
 		const tags = await forcedTags(options.tags);
+		const marks = isLasting && options.source.kind === "docker" && backend.watch !== undefined;
+		const servicesOf = (site: Site) => {
+			const plain = serviceSource(tags, { ...options, ...site });
+			return marks ? withContainerMark(plain, site.owner) : plain;
+		};
+		const waits = !isOff(environment["DISCO_REGISTRATOR_WAIT_FOR_DOCKER"] || "false");
 		const syncs = sites.map(
 			(site): SyncOptions => ({
 				...site,
@@ -114,7 +127,7 @@ async function start(
 				...(isLasting ? { times } : {}),
 				clock: nodeClock,
 				logger,
-				servicesOf: serviceSource(tags, { ...options, ...site }),
+				servicesOf: servicesOf(site),
 				deregistration: options.deregistration,
 				resyncMs: options.resyncMs,
 				refreshMs: /^consul/i.test(options.uri) ? 0 : options.ttlRefreshMs,
@@ -122,7 +135,8 @@ async function start(
 				// The original registrator can list only the services in Consul.
 				cleanup: options.cleanup && /^consul(-tls|-unix)?:/i.test(options.uri),
 				retry: options.retry,
-				waitsForDocker: sites.length > 1 || options.source.kind !== "docker",
+				embedding,
+				waitsForDocker: waits || sites.length > 1 || options.source.kind !== "docker",
 				dry: options.dry,
 				onRunning: (overview) => overviews.set(site, overview),
 			}),
@@ -148,6 +162,12 @@ async function runAll(syncs: readonly SyncOptions[], signal: AbortSignal): Promi
 }
 
 async function runJoining(sync: SyncOptions, signal: AbortSignal): Promise<void> {
+	// After its first answer, the agent gets announcements, which say that Docker is missing.
+	sync.embedding?.registryReady
+		.then(() => reachRegistry(sync, signal))
+		.catch((error: unknown) => sync.logger.warn(errorMessage(error)));
+	await reachDocker(sync, signal);
+	if (signal.aborted) return;
 	const own = Object.values(networkInterfaces()).flatMap((all = []) => all.map(({ address }) => address));
 	const networks = await JoinedNetworks.open(sync.docker, own, sync.logger);
 	try {

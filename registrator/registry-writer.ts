@@ -11,7 +11,8 @@ import type { SyncStatus } from "./status.ts";
 /** Maximum number of writes in progress; the next one starts when another ends. */
 const operationsMax = 16;
 const pauseMsFirst = 250;
-const pauseMsMax = 10_000;
+/** This is short, because a restarted agent does not use its containers until they are registered again. */
+const pauseMsMax = 1_000;
 
 /** Words for the log, and names of the counters. */
 const done = { register: "registered", condition: "health updated", deregister: "deregistered" } as const;
@@ -33,7 +34,7 @@ interface RegistryWriterOptions {
 }
 
 /** Carries out the operations that the reconciler plans. */
-interface RegistryWriter {
+export interface RegistryWriter {
 	/** Starts the planned operations without waiting for them. Call it after any change. */
 	wake(): void;
 	/** Compares the state with the registry and corrects the differences. Failures are logged, and the next call tries again. */
@@ -89,6 +90,7 @@ export function createRegistryWriter(options: RegistryWriterOptions): RegistryWr
 			const level = isRepeated ? "debug" : "info";
 			logger[level](what, { id, service: name, ...fieldsOf(operation) });
 			news.say(id, []);
+			if (operation.kind !== "condition") status.refusals.delete(id);
 			return "done";
 		} catch (error) {
 			status.counts.writeFailures++;
@@ -100,7 +102,9 @@ export function createRegistryWriter(options: RegistryWriterOptions): RegistryWr
 					fields: { id, service: name },
 				},
 			]);
-			return isUnreachable(error) ? "unreachable" : "refused";
+			if (isUnreachable(error)) return "unreachable";
+			if (operation.kind === "register") status.refusals.set(id, errorMessage(error));
+			return "refused";
 		}
 	};
 

@@ -1,10 +1,18 @@
-/** The state of a running registrator, for `-http`. */
+import { BoundedMap } from "../lib/bounded-map.ts";
+
+const refusalsMax = 10_000;
+
+/** The state of a running registrator, for `-http` and for the agent. */
 export interface SyncStatus {
 	/** Whether Docker's event stream is open. */
 	dockerConnected: boolean;
 	/** Whether Docker's containers have been listed at least once. */
 	dockerListed: boolean;
+	/** Why Docker cannot be followed; undefined after each successful listing. */
+	dockerProblem: string | undefined;
 	registryReachable: boolean;
+	/** Why the registry has refused the last registration of a service, by its ID. */
+	readonly refusals: BoundedMap<string, string>;
 	readonly counts: Record<CountName, number>;
 }
 
@@ -26,7 +34,9 @@ export function createStatus(): SyncStatus {
 	return {
 		dockerConnected: false,
 		dockerListed: false,
+		dockerProblem: undefined,
 		registryReachable: false,
+		refusals: new BoundedMap({ entriesMax: refusalsMax }),
 		counts: {
 			dockerEvents: 0,
 			dockerConnections: 0,

@@ -3,17 +3,25 @@ import { DiscoError, errorMessage } from "../lib/errors.ts";
 import type { Logger } from "../lib/log/index.ts";
 import type { Backend } from "./backends/backend.ts";
 import { guarded } from "./boundary.ts";
+import { containerOfOwn } from "./container-mark.ts";
 import type { ContainerTimes } from "./container-times.ts";
 import { createContainerWatch } from "./container-watch.ts";
 import type { DeregistrationPolicy } from "./deregistration.ts";
 import type { Docker } from "./docker.ts";
-import { containerOfOwnId } from "./names.ts";
 import { createNewsLog } from "./news-log.ts";
 import { createReconciler } from "./reconcile/reconciler.ts";
-import type { Overview } from "./reconcile/types.ts";
-import { createRegistryWriter } from "./registry-writer.ts";
+import type { Overview, Reconciler, WantedEntry } from "./reconcile/types.ts";
+import { createRegistryWriter, type RegistryWriter } from "./registry-writer.ts";
 import type { ServiceSource } from "./service-source.ts";
 import type { SyncStatus } from "./status.ts";
+
+/** Lets the program that contains the registrator learn about containers while the agent cannot be used. */
+export interface Embedding {
+	/** Docker is followed immediately, but the registry is not asked before this resolves. */
+	readonly registryReady: Promise<void>;
+	/** Called whenever the services may have changed, before the registry is written. */
+	readonly onChange: (wanted: () => readonly WantedEntry[]) => void;
+}
 
 export interface SyncOptions {
 	readonly docker: Docker;
@@ -45,12 +53,13 @@ export interface SyncOptions {
 	};
 	/** Wait for a source that cannot be read at the start, because other hosts can continue, and a file can be corrected. */
 	readonly waitsForDocker: boolean;
+	readonly embedding?: Embedding | undefined;
 	readonly status: SyncStatus;
 	/** Measures how long changes take; absent if nobody reads it. */
 	readonly times?: ContainerTimes;
 	/** Log writes without making them; the given backend does not write either. */
 	readonly dry: boolean;
-	/** Called when Docker and the registry were reached, with a function that returns the current state. */
+	/** Called when Docker is followed, with a function that returns the current state. */
 	readonly onRunning?: (overview: () => Overview) => void;
 }
 
@@ -58,6 +67,9 @@ export interface SyncOptions {
 const conditionsMs = 60_000;
 /** If a container is still running this long after its draining time, its stop signal did not stop it. */
 const overdueMs = 60_000;
+
+/** Minimum time between two requests that wait for the end of the registry. */
+const watchPauseMs = 1_000;
 
 /** How long to wait at the end for operations in progress. */
 const closeMsMax = 2_000;
@@ -69,53 +81,68 @@ const closeMsMax = 2_000;
  * ended the event stream.
  */
 export async function runSync(options: SyncOptions, signal: AbortSignal): Promise<void> {
-	const { backend, clock, logger } = options;
-	await reachDocker(options, signal);
-	await reachRegistry(options, signal);
-	if (signal.aborted) return;
+	const { backend, clock, logger, embedding } = options;
 	const repair = options.reconcileMs > 0;
+	// With both, the watch waits for Docker, so that the agent learns about the problem in the meantime.
+	if (!(repair && options.waitsForDocker)) await reachDocker(options, signal);
+	if (embedding === undefined) await reachRegistry(options, signal);
+	if (signal.aborted) return;
 	const conditions = repair && backend.conditions !== undefined;
 	const reconciler = createReconciler({
 		entryOf: backend.entryOf,
-		containerOfOwn: ({ id }) => containerOfOwnId(options.owner, id, !repair),
+		containerOfOwn: (entry) => containerOfOwn(options.owner, entry, !repair),
 		repair,
 		conditions,
 	});
-	options.status.registryReachable = true;
 	options.onRunning?.(reconciler.overview);
-	const writer = createRegistryWriter({ ...options, reconciler, repair });
+	/** Undefined until the registry was reached. */
+	let writer: RegistryWriter | undefined;
+	const wake = () => {
+		embedding?.onChange(reconciler.wanted);
+		writer?.wake();
+	};
+	const compare = async () => writer?.reconcile();
 	const removeDangling = async () => {
 		reconciler.removeDangling(await backend.list());
-		writer.wake();
+		wake();
 	};
 	const stop = new AbortController();
 	const both = AbortSignal.any([signal, stop.signal]);
 	const fatal: unknown[] = [];
+	const onFatal = (error: unknown) => {
+		fatal.push(error);
+		stop.abort();
+	};
 	const watch = createContainerWatch({
 		...options,
 		reconciler,
 		repair,
 		conditions,
-		onNews: () => writer.wake(),
+		onNews: wake,
 		onListed: () => {
-			if (repair) guarded(logger, "comparing with the registry", () => writer.reconcile());
+			if (repair) guarded(logger, "comparing with the registry", compare);
 			else if (options.cleanup) removeDangling().catch((error) => logger.error(errorMessage(error)));
 		},
-		onFatal: (error) => {
-			fatal.push(error);
-			stop.abort();
-		},
+		onFatal,
 	});
+	const startWriting = async () => {
+		if (embedding !== undefined) await embedding.registryReady.then(() => reachRegistry(options, both));
+		if (both.aborted) return;
+		options.status.registryReachable = true;
+		writer = createRegistryWriter({ ...options, reconciler, repair });
+		if (embedding !== undefined) await compare();
+		if (repair) await watchRegistry(options, reconciler, compare, both);
+	};
 	const resync = async () => {
 		await watch.list({ missedEvents: false });
 		reconciler.forgetRefusals();
 		reconciler.registerAgain();
-		writer.wake();
+		wake();
 		if (options.cleanup && !repair) await removeDangling();
 	};
 	const refresh = async () => {
 		reconciler.registerAgain();
-		writer.wake();
+		wake();
 	};
 	const reconcile = async () => {
 		for (const container of reconciler.endOverdueDrains(clock.nowMs(), overdueMs)) {
@@ -123,14 +150,14 @@ export async function runSync(options: SyncOptions, signal: AbortSignal): Promis
 				container,
 			});
 		}
-		await watch.list({ missedEvents: false });
-		await writer.reconcile();
+		await watch.list({ missedEvents: false }).finally(compare);
 	};
 	const refreshConditions = async () => {
 		reconciler.refreshConditions();
-		writer.wake();
+		wake();
 	};
 	const loops = [
+		startWriting().catch(onFatal),
 		every(options.resyncMs, resync, options, both),
 		every(options.refreshMs, refresh, options, both),
 		every(options.reconcileMs, reconcile, options, both),
@@ -140,17 +167,35 @@ export async function runSync(options: SyncOptions, signal: AbortSignal): Promis
 		await watch.run(both);
 	} finally {
 		stop.abort();
-		writer.close();
+		writer?.close();
 		const closed = new AbortController();
-		await Promise.race([Promise.all([...loops, writer.idle()]), pause(closeMsMax, clock, closed.signal)]);
+		await Promise.race([Promise.all([...loops, writer?.idle()]), pause(closeMsMax, clock, closed.signal)]);
 		closed.abort();
 	}
 	if (fatal.length > 0) throw fatal[0];
 }
 
+/** Keeps a request open at the registry, and compares when it ends, because a restarted agent waits for the services to be registered again. */
+async function watchRegistry(
+	{ backend, clock, logger, status }: SyncOptions,
+	reconciler: Reconciler,
+	compare: () => Promise<void>,
+	signal: AbortSignal,
+): Promise<void> {
+	while (backend.watch !== undefined && !signal.aborted) {
+		const registered = reconciler.overview().services.find(({ state }) => state === "registered");
+		if (registered !== undefined && status.registryReachable) {
+			// The comparison reports failures of the registry.
+			await backend.watch(registered.id, signal).catch((error: unknown) => logger.debug(errorMessage(error)));
+			if (!signal.aborted) await compare();
+		}
+		await pause(watchPauseMs, clock, signal);
+	}
+}
+
 /** Resolves when Docker answers. Error: `DOCKER_UNREACHABLE`, unless `waitsForDocker` is set. */
-async function reachDocker(
-	{ docker, clock, logger, retry, waitsForDocker }: SyncOptions,
+export async function reachDocker(
+	{ docker, clock, logger, retry, waitsForDocker, status }: SyncOptions,
 	signal: AbortSignal,
 ): Promise<void> {
 	const news = createNewsLog(logger);
@@ -160,6 +205,7 @@ async function reachDocker(
 			return;
 		} catch (error) {
 			if (!waitsForDocker) throw error;
+			status.dockerProblem = errorMessage(error);
 			news.say("", [{ level: "warn", text: `${errorMessage(error)}; retrying` }]);
 			await pause(retry.intervalMs, clock, signal);
 		}

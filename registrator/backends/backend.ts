@@ -28,6 +28,11 @@ export interface Backend {
 	deregister(entry: RegistryEntry): Promise<void>;
 	/** Returns all entries, including those of other programs. */
 	list(): Promise<readonly RegistryEntry[]>;
+	/**
+	 * Waits until the entry with this ID has changed, or for some minutes. It fails as soon as the registry stops. Absent if the registry's
+	 * entries need no confirmation after its restart.
+	 */
+	watch?(id: string, signal: AbortSignal): Promise<void>;
 	/** Absent if the registry supports neither maintenance nor checks. */
 	readonly conditions?: ConditionBackend;
 	/** Returns the entry that `list` would return for the service. */

@@ -1,5 +1,6 @@
 import { type Client, isHttpStatus } from "../../client/index.ts";
 import { type AgentService, serviceMaintenancePrefix } from "../../lib/api/index.ts";
+import { containerKey, unconfirmedPrefix } from "../../lib/container-instances.ts";
 import type { RegistryEntry } from "../reconcile/types.ts";
 import type { WantedService } from "../registration.ts";
 import type { Backend } from "./backend.ts";
@@ -9,25 +10,54 @@ import { retriedOnce } from "./retried-once.ts";
 const drainingReason = "draining until ";
 /** How long the registrator can be absent before the health check fails. Changes are written immediately. */
 const healthTtl = "10m";
+const watchMs = 300_000;
+const healthPrefix = "docker:";
 
-/** Creates a backend that writes services to an agent. Entries are identified by their service ids. */
-export function createConsulBackend(client: Client): Backend {
+/**
+ * Creates a backend that writes services to an agent. Entries are identified by their service ids. Only for a registrator that keeps running
+ * (`isLasting`) do they differ by their marks, and by the checks that a new registration changes.
+ */
+export function createConsulBackend(client: Client, { isLasting } = { isLasting: false }): Backend {
+	/** The services that have a check for their container's state. */
+	const withHealth = new Set<string>();
+	const entry = (fields: EntryFields, state: EntryState) => entryOfFields(fields, isLasting ? state : undefined);
 	return {
 		name: `the agent at ${client.address}`,
 		ping: async () => {
 			await client.status.leader();
 		},
-		register: (service) => retriedOnce(() => client.agent.registerService(registrationBody(service))),
-		deregister: (entry) =>
+		register: (service) =>
 			retriedOnce(async () => {
-				try {
-					await client.agent.deregisterService(entry.id);
-				} catch (error) {
-					// Consul 1.14 returns 404 for an unknown service id, which means that the service is already removed.
-					if (!isHttpStatus(error, 404)) throw error;
-				}
+				const { id, health } = service;
+				if (health !== undefined) withHealth.add(id);
+				await client.agent.registerService(registrationBody(service));
+				if (health !== undefined || !withHealth.has(id)) return;
+				await client.agent.deregisterCheck(healthCheckId(id)).catch(ignoreUnknown);
+				withHealth.delete(id);
 			}),
-		list: async () => Object.values(await client.agent.services()).map(entryOfAgentService),
+		deregister: ({ id }) =>
+			retriedOnce(async () => {
+				await client.agent.deregisterService(id).catch(ignoreUnknown);
+				withHealth.delete(id);
+			}),
+		async list() {
+			const filter = `CheckID matches "^(${healthPrefix}|${unconfirmedPrefix})"`;
+			const [services, checks] = await Promise.all([
+				client.agent.services(),
+				isLasting ? client.agent.checks({ filter }) : {},
+			]);
+			return Object.values(services).map((service) => {
+				const hasHealth = Object.hasOwn(checks, healthCheckId(service.ID));
+				if (hasHealth) withHealth.add(service.ID);
+				const isConfirmed = !Object.hasOwn(checks, `${unconfirmedPrefix}${service.ID}`);
+				return entry(fieldsOfAgentService(service), { hasHealth, isConfirmed });
+			});
+		},
+		async watch(id, signal) {
+			const path = `/v1/agent/service/${encodeURIComponent(id)}`;
+			const hash = String((await client.call({ path, signal })).headers["x-consul-contenthash"]);
+			await client.call({ path, query: { hash, wait: `${watchMs}ms` }, signal, timeoutMs: 2 * watchMs });
+		},
 		conditions: {
 			write: (entry, { drain, health }) =>
 				retriedOnce(async () => {
@@ -44,15 +74,14 @@ export function createConsulBackend(client: Client): Backend {
 				return new Set(Object.keys(checks).map((checkId) => checkId.slice(serviceMaintenancePrefix.length)));
 			},
 		},
-		entryOf: ({ id, name, tags, meta, address: serviceAddress, port, ipv6, tagOverride }) =>
-			entry(id, name, tagOverride === true ? undefined : tags, meta, serviceAddress, port, ipv6),
+		entryOf: (service) => entry(service, { hasHealth: service.health !== undefined, isConfirmed: true }),
 		close: () => client.close(),
 	};
 }
 
-/** Returns the id of the check that represents a container's HEALTHCHECK. */
+/** Returns the id of the check that represents a container's HEALTHCHECK, or its pause. */
 function healthCheckId(serviceId: string): string {
-	return `docker:${serviceId}`;
+	return `${healthPrefix}${serviceId}`;
 }
 
 function checksOf({ id, check, health }: WantedService) {
@@ -82,26 +111,38 @@ function registrationBody(service: WantedService) {
 	};
 }
 
-function entryOfAgentService(service: AgentService): RegistryEntry {
-	const { ID, Service, Meta, Address, Port, TaggedAddresses } = service;
-	const tags = service.EnableTagOverride === true ? undefined : (service.Tags ?? []);
-	const ipv6 = TaggedAddresses?.["lan_ipv6"];
-	// The agent itself adds the address of an IPv6 service as a tagged address.
-	const own = ipv6 === undefined || ipv6.Address === Address ? undefined : { address: ipv6.Address, port: ipv6.Port };
-	return entry(ID, Service, tags, Meta ?? {}, Address, Port, own);
+/** Consul 1.14 returns 404 for an unknown ID, which means that the service or check is already removed. */
+function ignoreUnknown(error: unknown): void {
+	if (!isHttpStatus(error, 404)) throw error;
 }
 
-/** Creates an entry. `tags` is undefined if other programs can change them, because they are then not compared. */
-function entry(
-	id: string,
-	name: string,
-	tags: readonly string[] | undefined,
-	meta: Readonly<Record<string, string>>,
-	address: string,
-	port: number,
-	ipv6: WantedService["ipv6"],
-): RegistryEntry {
+type EntryFields = Pick<WantedService, "id" | "name" | "tags" | "meta" | "address" | "port" | "ipv6" | "tagOverride">;
+
+interface EntryState {
+	/** Whether the service has a check for its container's state, which a container without a HEALTHCHECK has only while it is paused. */
+	readonly hasHealth: boolean;
+	/** False if a restarted agent waits for the service to be registered again. */
+	readonly isConfirmed: boolean;
+}
+
+function fieldsOfAgentService(service: AgentService): EntryFields {
+	const { ID: id, Service: name, Tags, Meta, Address: address, Port: port, TaggedAddresses } = service;
+	const ipv6 = TaggedAddresses?.["lan_ipv6"];
+	return {
+		...{ id, name, tags: Tags ?? [], meta: Meta ?? {}, address, port },
+		// The agent itself adds the address of an IPv6 service as a tagged address.
+		...(ipv6 === undefined || ipv6.Address === address ? {} : { ipv6: { address: ipv6.Address, port: ipv6.Port } }),
+		...(service.EnableTagOverride === true ? { tagOverride: true } : {}),
+	};
+}
+
+/** Creates an entry. Tags that other programs can change are not compared, and without `state` the mark is not either. */
+function entryOfFields(fields: EntryFields, state: EntryState | undefined): RegistryEntry {
+	const { id, name, tags, tagOverride, address, port, ipv6 } = fields;
+	const { [containerKey]: mark, ...meta } = fields.meta;
 	const sortedMeta = Object.entries(meta).sort(([a], [b]) => (a < b ? -1 : 1));
 	const tagged = ipv6 === undefined ? [] : [ipv6.address, ipv6.port];
-	return { key: id, id, name, fingerprint: JSON.stringify([name, tags ?? null, sortedMeta, address, port, ...tagged]) };
+	const lasting = state === undefined ? [] : [mark, state.hasHealth, state.isConfirmed];
+	const compared = [name, tagOverride === true ? null : tags, sortedMeta, address, port, ...tagged, ...lasting];
+	return { key: id, id, name, fingerprint: JSON.stringify(compared), mark };
 }

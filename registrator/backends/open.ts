@@ -57,7 +57,8 @@ export function openBackend(uri: string, environment: Environment, options: Back
 	};
 	const at = (options: ClientOptions) => (host === "" ? fromEnvironment : { ...fromEnvironment, ...options });
 	const connect = (given: ClientOptions) => createClient(compat ? given : withToolAccess(given, environment));
-	const consul = (given: ClientOptions) => createConsulBackend(connect(given));
+	const consul = (given: ClientOptions) =>
+		createConsulBackend(connect(given), { isLasting: options.tool !== undefined });
 	const consulKv = (given: ClientOptions, prefix: string) => {
 		requirePrefix(prefix);
 		return createConsulKvBackend(connect(given), prefix);

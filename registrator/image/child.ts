@@ -15,6 +15,10 @@ export interface User {
 const agentPort = 8500;
 export const agentAddress = `127.0.0.1:${agentPort}`;
 
+/** With these variables, the tools wait and report the problem to the agent, instead of ending. */
+export const waitingForDocker = { DISCO_REGISTRATOR_WAIT_FOR_DOCKER: "true" };
+export const waitingForPorts = { DISCO_BALANCER_WAIT_FOR_PORTS: "true" };
+
 /** Returns a program that runs `/opt/disco/NAME.js` in its own process. Without `user`, it runs as root. */
 export function childProgram(
 	name: string,

@@ -1,20 +1,19 @@
 import { chownSync, existsSync, mkdirSync, readFileSync } from "node:fs";
 import { networkInterfaces } from "node:os";
-import { createClient, isClientError } from "../../client/index.ts";
+import { localContainersFile } from "../../lib/container-instances.ts";
 import { DiscoError } from "../../lib/errors.ts";
 import { nodeClock, writeFileAtomic } from "../../lib/node/index.ts";
 import { parseDialects } from "../labels/index.ts";
-import { isOff } from "../metadata.ts";
-import { main as runRegistrator } from "../program.ts";
-import { agentAddress, childProgram, type Environment, userOf } from "./child.ts";
+import { childProgram, type Environment, userOf, waitingForPorts } from "./child.ts";
+import { ContainersFile } from "./containers-file.ts";
+import { agentFolder, clusterFile, hasIdentity, nodeName, ownAddress } from "./edge-agent.ts";
 import { type EdgeMode, edgePlan } from "./edge-plan.ts";
-import { type Program, whenReady } from "./supervisor.ts";
+import { edgeRegistrator } from "./edge-registrator.ts";
+import { agentProblem, haproxyProblem } from "./health.ts";
+import { type Image, type Program, whenReady } from "./supervisor.ts";
 
-const agentFolder = "/data/agent";
+const balancerFolder = "/data/balancer";
 const modeFile = "/data/edge-mode";
-/** The files that `disco cluster init` and `join` write (docs/secure-a-cluster.md). The identity is written last. */
-const clusterFile = (name: string) => `${agentFolder}/cluster/${name}`;
-const identityFile = clusterFile("identity.json");
 
 /** How long the balancer waits for the agent before it starts with its saved routes. */
 const balancerWaitMs = 3_000;
@@ -24,9 +23,13 @@ const nodeOptions = ["--optimize-for-size", "--max-semi-space-size=1", "--v8-poo
  * Returns the programs of the image disco-edge. Every user of the machine can reach the agent's port, so even a single agent is a secure cluster.
  * Errors: `USAGE`, `OPTION_INVALID`.
  */
-export async function edgePrograms(args: readonly string[], env: Environment, log: (line: string) => void) {
+export async function edgePrograms(
+	args: readonly string[],
+	env: Environment,
+	log: (line: string) => void,
+): Promise<Image> {
 	const labels = parseDialects(env["DISCO_LABELS"] ?? "").join(",");
-	const isNew = !existsSync(identityFile);
+	const isNew = !hasIdentity();
 	const { mode, agentArgs, joinToken } = edgePlan(args, isNew ? undefined : storedMode(), networkInterfaces());
 	const user = userOf("disco");
 	mkdirSync(agentFolder, { recursive: true, mode: 0o700 });
@@ -37,12 +40,23 @@ export async function edgePrograms(args: readonly string[], env: Environment, lo
 	if (mode === "single")
 		log("the agent listens only on loopback; to add machines, replace this container by disco-edge init");
 
+	const containers = new ContainersFile(`${balancerFolder}/${localContainersFile}`, log);
+	mkdirSync(balancerFolder, { recursive: true, mode: 0o700 });
+	// No container is trusted until Docker was asked. A new agent has no name yet, but no containers either.
+	const owner = isNew ? "" : nodeName();
+	containers.write(owner, []);
+
 	const agent = childProgram("agent", ["disco", ...agentArgs, `-data-dir=${agentFolder}`], {
-		env: { ...env, DISCO_JOIN_TOKEN: joinToken ?? env["DISCO_JOIN_TOKEN"] },
+		env: { ...env, DISCO_JOIN_TOKEN: joinToken ?? env["DISCO_JOIN_TOKEN"], DISCO_CONTAINER_OWNER: owner },
 		user,
 		nodeOptions,
 	});
-	return { agent, tools: [registrator(mode, labels, env), balancer(env, isNew)] };
+	return {
+		agent,
+		tools: [edgeRegistrator({ isSingle: mode === "single", labels, env, containers, log }), balancer(env, isNew)],
+		healthSocket: "/data/health.sock",
+		probes: [agentProblem, () => haproxyProblem(`${balancerFolder}/run/haproxy.sock`)],
+	};
 }
 
 function storedMode(): EdgeMode | undefined {
@@ -50,37 +64,17 @@ function storedMode(): EdgeMode | undefined {
 	return (["single", "init", "join"] as const).find((mode) => mode === text);
 }
 
-/** Runs in this process, which needs no memory for another Node, and already has root's access to Docker's socket. */
-function registrator(mode: EdgeMode, labels: string, env: Environment): Program {
-	let address: string | undefined;
-	const run = async (stop: AbortSignal) => {
-		// Balancers of other machines reach only published ports.
-		const addresses = mode === "single" ? ["-internal", "-ip=127.0.0.1"] : [`-ip=${address}`];
-		const options = [
-			"-explicit",
-			`-owner=${nodeName()}`,
-			`-labels=${labels}`,
-			`-token-file=${clusterFile("registrator.token")}`,
-		];
-		const joining = env["DISCO_JOIN_NETWORKS"];
-		if (joining && !isOff(joining)) options.push("-join-networks");
-		return `exit code ${await runRegistrator([...addresses, ...options, `consul://${agentAddress}`], env, stop)}`;
-	};
-	const isReady = async () => {
-		address = await ownAddress();
-		return address !== undefined;
-	};
-	return whenReady({ name: "registrator", run }, isReady, nodeClock);
-}
-
 /** Starts as root, because ports 80 and 443 belong to the machine. HAProxy then drops its rights. */
 function balancer(env: Environment, isNew: boolean): Program {
 	const [token, key] = [clusterFile("balancer.token"), clusterFile("routes.key")];
-	const args = ["-data-dir=/data/balancer", `-key-file=${key}`, `-consul-token-file=${token}`];
-	const program = childProgram("balancer", ["disco-template", "balancer", ...args], { env, nodeOptions });
+	const args = [`-data-dir=${balancerFolder}`, `-key-file=${key}`, `-consul-token-file=${token}`];
+	const program = childProgram("balancer", ["disco-template", "balancer", ...args], {
+		env: { ...env, ...waitingForPorts },
+		nodeOptions,
+	});
 	const untilMs = isNew ? Number.POSITIVE_INFINITY : nodeClock.monotonicMs() + balancerWaitMs;
 	const isReady = async () => {
-		if (!existsSync(identityFile)) return false;
+		if (!hasIdentity()) return false;
 		if (!existsSync(token) || !existsSync(key)) {
 			throw new DiscoError(
 				"EDGE_NOT_ADMITTED",
@@ -90,25 +84,4 @@ function balancer(env: Environment, isNew: boolean): Program {
 		return nodeClock.monotonicMs() > untilMs || (await ownAddress()) !== undefined;
 	};
 	return whenReady(program, isReady, nodeClock);
-}
-
-function nodeName(): string {
-	return (JSON.parse(readFileSync(identityFile, "utf8")) as { readonly node: string }).node;
-}
-
-/** Returns the address at which other agents reach this one; undefined until the agent answers and knows the tokens of the tools. */
-async function ownAddress(): Promise<string | undefined> {
-	if (!existsSync(identityFile)) return undefined;
-	const client = createClient({ address: agentAddress, tokenFile: clusterFile("template.token") });
-	try {
-		const members = await client.agent.members({ signal: AbortSignal.timeout(balancerWaitMs) });
-		const name = nodeName();
-		return members.find(({ Name }) => Name === name)?.Addr;
-	} catch (error) {
-		// The agent logs why it is not ready.
-		if (isClientError(error)) return undefined;
-		throw error;
-	} finally {
-		client.close();
-	}
 }

@@ -5,6 +5,7 @@ import { nodeClock } from "../../lib/node/index.ts";
 import { allPrograms } from "./all.ts";
 import { edgePrograms } from "./edge.ts";
 import { edgeUsage } from "./edge-plan.ts";
+import { serveHealth } from "./health.ts";
 import { supervise } from "./supervisor.ts";
 
 for (const flag of ["--optimize-for-size", "--semi-space-growth-factor=1"]) setFlagsFromString(flag);
@@ -31,7 +32,12 @@ for (const signal of ["SIGTERM", "SIGINT"] as const) {
 async function run(): Promise<void> {
 	if (image === "edge" && args.some((arg) => /^--?h(elp)?$/.test(arg))) return void process.stdout.write(edgeUsage);
 	const programs = image === "edge" ? await edgePrograms(args, process.env, log) : allPrograms(args, process.env);
-	await supervise(programs, { clock: nodeClock, log, stop: stop.signal });
+	const failures = new Map<string, string>();
+	const ended = async () =>
+		[...failures].map(([name, reason]) => `the ${name} has ended (${reason})`).join("\n") || undefined;
+	const health = serveHealth(programs.healthSocket, [ended, ...programs.probes], log);
+	await supervise(programs, { clock: nodeClock, log, stop: stop.signal, failures });
+	health.close();
 }
 
 run().then(

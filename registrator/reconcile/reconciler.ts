@@ -37,6 +37,7 @@ export function createReconciler(options: ReconcilerOptions): Reconciler {
 		forgetRefusals: () => entries.forgetRefusals(),
 		plan: (operationsMax) => entries.plan(operationsMax, containers.claims(), containers),
 		finished: (operation, outcome) => entries.finished(operation, outcome),
+		wanted: () => [...containers.claims().values()],
 		overview: () => ({ containers: containers.overview(), services: entries.overview(containers.claims()) }),
 	};
 }

@@ -11,6 +11,8 @@ export interface RegistryEntry {
 	readonly name: string;
 	/** Two entries have the same fingerprint if readers see no difference between them. */
 	readonly fingerprint: string;
+	/** `OWNER:CONTAINER`, if a registrator has marked the service as a container. */
+	readonly mark?: string | undefined;
 }
 
 export type Operation =
@@ -173,8 +175,16 @@ export interface Reconciler {
 	/** Returns up to `operationsMax` operations to carry out now. They count as in progress until they are passed to `finished`. */
 	plan(operationsMax: number): readonly Operation[];
 	finished(operation: Operation, outcome: Outcome): void;
+	/** Returns the services that the containers claim, whatever the registry has. */
+	wanted(): readonly WantedEntry[];
 	/** Returns the current state, for people. */
 	overview(): Overview;
+}
+
+export interface WantedEntry {
+	readonly service: WantedService;
+	/** Undefined unless the service drains. */
+	readonly drainingUntilMs: number | undefined;
 }
 
 /** `inspecting`: the container is running, and keeps its previous services until the answer arrives. `kept`: see `ListedContainer`. */
