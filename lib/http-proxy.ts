@@ -66,7 +66,12 @@ function isExcepted(host: string, port: number, entry: string): boolean {
 }
 
 /** Opens a TCP connection to a server through a proxy (CONNECT). The caller starts TLS on it. Error: `PROXY_FAILED`. */
-export async function tunnel(proxy: HttpProxy, target: ProxyTarget, timeoutMs: number): Promise<Socket> {
+export async function tunnel(
+	proxy: HttpProxy,
+	target: ProxyTarget,
+	timeoutMs: number,
+	signal?: AbortSignal,
+): Promise<Socket> {
 	const start = proxy.protocol === "https" ? (await import("node:https")).request : request;
 	const tls = proxy.protocol === "https" ? (await import("./tls/client.ts")).clientTls() : {};
 	const path = hostPort(target.host, target.port);
@@ -79,6 +84,7 @@ export async function tunnel(proxy: HttpProxy, target: ProxyTarget, timeoutMs: n
 		path,
 		headers,
 		agent: false,
+		signal,
 	});
 	return new Promise((resolve, reject) => {
 		const late = setTimeout(() => outgoing.destroy(new Error(`no answer within ${timeoutMs} ms`)), timeoutMs);

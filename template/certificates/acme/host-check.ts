@@ -34,8 +34,7 @@ async function ask(host: string, address: string, { port, thumbprint, random, si
 		`http://${isIPv6(address) ? `[${address}]` : address}:${port}/.well-known/acme-challenge/${token}`,
 	);
 	return exchange(url, {
-		headers: { host, "user-agent": "disco" },
-		agent: false,
+		headers: { Host: host },
 		signal,
 		timeoutMs,
 		bytesMax: 1_024,

@@ -7,6 +7,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { FakeClock, fakeRandom } from "../../../lib/env/testing/index.ts";
+import { silentLogger } from "../../../lib/log/index.ts";
 import { keyId, renewalId } from "../../../lib/x509/index.ts";
 import { testAuthority } from "../../../lib/x509/testing/test-authority.ts";
 import { accountKind } from "./account-key.ts";
@@ -60,7 +61,9 @@ function connect(path = "/dir"): AcmeAuthority {
 	return new AcmeAuthority({
 		...account,
 		directory: origin + path,
+		variables: {},
 		clock,
+		log: silentLogger,
 		signal,
 		withRecord: (_name, _value, validate) => validate(),
 	});

@@ -1,7 +1,7 @@
 import { createPrivateKey, type KeyObject, sign } from "node:crypto";
 import type { Clock } from "../../../lib/env/index.ts";
 import { errorCode, errorMessage } from "../../../lib/errors.ts";
-import { clientTls } from "../../../lib/tls/client.ts";
+import type { Logger } from "../../../lib/log/index.ts";
 import { certificatesIn } from "../../../lib/tls/pem.ts";
 import { type JsonObject, objectOf, parseObject, textOf } from "../json-object.ts";
 import { dayMs } from "../order-limits.ts";
@@ -14,7 +14,10 @@ export interface SessionOptions {
 	readonly email: string;
 	readonly caFile: string | undefined;
 	readonly privateKey: string;
+	/** The environment, which may name a proxy. */
+	readonly variables: Readonly<Record<string, string | undefined>>;
 	readonly clock: Clock;
+	readonly log: Logger;
 	readonly signal: AbortSignal;
 }
 
@@ -33,6 +36,12 @@ const accountProblems: ReadonlySet<string | undefined> = new Set([
 	"accountDoesNotExist",
 	"badNonce",
 	"userActionRequired",
+]);
+/** Older versions of Let's Encrypt's server use `invalidEmail`. */
+const contactProblems: ReadonlySet<string | undefined> = new Set([
+	"invalidContact",
+	"unsupportedContact",
+	"invalidEmail",
 ]);
 
 /** Sends signed requests of one account to an authority. */
@@ -71,8 +80,15 @@ export class AcmeSession {
 
 	/** Creates the account, or finds it if the authority knows the key. */
 	async #register(): Promise<string> {
-		const payload = { termsOfServiceAgreed: true, contact: [`mailto:${this.#options.email}`] };
-		const { headers } = await this.#signed(await this.resource("newAccount"), { jwk: jwkOf(this.#key) }, payload);
+		const { email, log } = this.#options;
+		const url = await this.resource("newAccount");
+		const send = (fields: object) =>
+			this.#signed(url, { jwk: jwkOf(this.#key) }, { termsOfServiceAgreed: true, ...fields });
+		const { headers } = await send({ contact: [`mailto:${email}`] }).catch((error: unknown) => {
+			if (!(error instanceof AcmeError && contactProblems.has(error.type))) throw error;
+			log.warn(`registering without a contact, because ${error.message}; set -acme-email to an address of yours`);
+			return send({});
+		});
 		if (headers.location === undefined) throw new Error("the authority has not named the account");
 		return headers.location;
 	}
@@ -130,18 +146,15 @@ export class AcmeSession {
 	}
 
 	async #send(method: string, target: unknown, body?: string): Promise<AcmeReply> {
-		const { directory, signal, clock } = this.#options;
+		const { directory, variables, signal, clock } = this.#options;
 		const url = typeof target === "string" && URL.canParse(target) ? new URL(target) : undefined;
 		if (url === undefined || (url.protocol !== "https:" && url.origin !== new URL(directory).origin)) {
 			throw new AcmeError("host", "the answer of the authority lacks an HTTPS URL");
 		}
-		const headers = {
-			"user-agent": "disco",
-			...(body === undefined ? {} : { "content-type": "application/jose+json" }),
-		};
-		const tls = clientTls({ ca: this.#trusted() });
+		const headers = body === undefined ? {} : { "content-type": "application/jose+json" };
+		const ca = this.#trusted();
 		try {
-			const reply = await exchange(url, { method, headers, body, ...tls, signal, timeoutMs, bytesMax });
+			const reply = await exchange(url, { method, headers, body, ca, variables, signal, timeoutMs, bytesMax });
 			return {
 				...reply,
 				json: parseObject(reply.text),

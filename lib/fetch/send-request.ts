@@ -1,0 +1,51 @@
+import { type IncomingMessage, request as requestHttp } from "node:http";
+import { isIP } from "node:net";
+import { type ProxyTarget, proxyFor, tunnel } from "../http-proxy.ts";
+
+export interface SendOptions {
+	/** Default: `GET`. */
+	readonly method?: string;
+	readonly headers: Readonly<Record<string, string>>;
+	readonly body?: string | undefined;
+	/** The authorities to trust, in PEM (default: those of the system). */
+	readonly ca?: readonly string[] | undefined;
+	/** The variables that can name a proxy (default: none). */
+	readonly variables?: Readonly<Record<string, string | undefined>> | undefined;
+	/** Limits the wait for a proxy. `signal` must limit the rest. */
+	readonly timeoutMs: number;
+	readonly signal: AbortSignal;
+}
+
+/** Sends one request on its own connection, through the proxy that the variables name. Resolves with the beginning of the answer. */
+export async function sendRequest(url: URL, options: SendOptions): Promise<IncomingMessage> {
+	const { method = "GET", body, signal } = options;
+	const target = targetOf(url);
+	const proxy = proxyFor(target, options.variables ?? {});
+	const headers = { Host: url.host, "User-Agent": "disco", ...options.headers };
+	const isTunnel = proxy !== undefined && target.protocol === "https";
+	const isForwarded = proxy !== undefined && !isTunnel;
+	const { protocol, host, port } = isForwarded ? proxy : target;
+	const to = isForwarded
+		? { path: url.origin + url.pathname + url.search, headers: { ...headers, ...proxy.headers } }
+		: { headers };
+	const common = { ...to, method, protocol: `${protocol}:`, hostname: host, port, signal };
+	let request: ReturnType<typeof requestHttp>;
+	if (protocol === "http") request = requestHttp(url, { ...common, agent: false });
+	else {
+		const [https, { clientTls }] = await Promise.all([import("node:https"), import("../tls/client.ts")]);
+		const tls = { ...clientTls({ ca: options.ca }), servername: isIP(host) === 0 ? host : "" };
+		const under = isTunnel ? { socket: await tunnel(proxy, target, options.timeoutMs, signal) } : {};
+		request = https.request(url, { ...common, agent: new https.Agent({ ...tls, ...under }) });
+	}
+	return new Promise((resolve, reject) => void request.on("response", resolve).on("error", reject).end(body));
+}
+
+function targetOf({ protocol, hostname, port }: URL): ProxyTarget {
+	if (protocol !== "http:" && protocol !== "https:") throw new Error("the address must begin with http:// or https://");
+	const isSecure = protocol === "https:";
+	return {
+		protocol: isSecure ? "https" : "http",
+		host: hostname.replace(/^\[|\]$/g, ""),
+		port: Number(port || (isSecure ? 443 : 80)),
+	};
+}
