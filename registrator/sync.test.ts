@@ -2,7 +2,9 @@ import { afterEach, describe, expect, test } from "vitest";
 import { FakeClock } from "../lib/env/testing/index.ts";
 import { DiscoError } from "../lib/errors.ts";
 import { silentLogger } from "../lib/log/index.ts";
+import { announcedState } from "./announcement.ts";
 import { entryOf, registration } from "./reconcile/testing/registrations.ts";
+import type { Overview } from "./reconcile/types.ts";
 import { serviceSource } from "./service-source.ts";
 import { createStatus } from "./status.ts";
 import { runSync, type SyncOptions } from "./sync.ts";
@@ -424,4 +426,60 @@ test("if a document for -tags cannot be fetched, known tags stay and missing one
 	docker.health("a", "healthy");
 	await clock.advanceAsync(10_000);
 	expect(tags.at(-1)).toEqual(["blue"]);
+});
+
+test("reports containers before the registry is ready, and registers them afterwards", async () => {
+	let ready = () => {};
+	const registryReady = new Promise<void>((resolve) => {
+		ready = resolve;
+	});
+	let ports: number[] = [];
+	const { docker, clock, start, entries } = setUp({
+		embedding: {
+			registryReady,
+			onChange(wanted) {
+				ports = wanted().map(({ service }) => service.port);
+			},
+		},
+	});
+	docker.start("a", { hostPort: 8001 });
+	await start();
+	await clock.advanceAsync(30_000);
+	expect([ports, entries()]).toEqual([[8001], []]);
+	ready();
+	await clock.advanceAsync(0);
+	expect(entries()).toEqual(["host:a:80@8001"]);
+});
+
+test("announces that Docker is missing, also at the start, and that the registry refuses a service", async () => {
+	const status = createStatus();
+	let overview: () => Overview | undefined = () => undefined;
+	const onRunning = (read: () => Overview) => {
+		overview = read;
+	};
+	const { docker, backend, clock, start, entries } = setUp({ status, onRunning, waitsForDocker: true });
+	const after = async (change: () => void) => {
+		change();
+		await clock.advanceAsync(11_000);
+		const { Ready, Problems = [] } = announcedState([{ status, overview }]);
+		return [Ready, ...Problems.map(({ Code, Text }) => `${Code}: ${Text}`)];
+	};
+	docker.start("a");
+	docker.failing = "everything";
+	backend.mode = "refusing";
+	await start();
+	expect(await after(() => {})).toEqual([
+		false,
+		expect.stringMatching(/^docker-unreachable: cannot reach Docker.*cannot be/),
+	]);
+	expect(await after(() => Object.assign(docker, { failing: "nothing" }))).toEqual([
+		false,
+		"registration-refused: the registry refuses the service host:a:80: 400",
+	]);
+	expect(await after(() => Object.assign(backend, { mode: "up" }))).toEqual([true]);
+	expect(await after(() => Object.assign(docker, { failing: "everything" }))).toEqual([
+		false,
+		expect.stringContaining("services stay"),
+	]);
+	expect(entries()).toHaveLength(1);
 });

@@ -76,7 +76,7 @@ describe("disco-all", () => {
 			},
 			120_000,
 		);
-		// Docker runs the HEALTHCHECK as root every ten seconds.
+		// Docker runs the HEALTHCHECK as root every five seconds.
 		await eventually("two processes of root between two health checks", async () => {
 			const processes = await succeed("docker", ["top", "all-in-one", "-eo", "uid,pid,args"]);
 			const asRoot = processes.split("\n").filter((line) => /^\s*0\s/.test(line));

@@ -1,12 +1,11 @@
 import { mkdtempSync, readFileSync, writeFileSync } from "node:fs";
-import { createServer, request } from "node:http";
 import { Agent, request as httpsRequest } from "node:https";
-import type { AddressInfo } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, beforeAll, beforeEach, expect, it, onTestFailed } from "vitest";
 import { eventually, outcome, succeed } from "../support/programs.ts";
 import { edgeMachine } from "./edge-machine.ts";
+import { type SocketProxy, startSocketProxy } from "./socket-proxy.ts";
 
 // Replaces applications, and disco-edge itself, on one machine. Docker is reached through a proxy that only reads.
 
@@ -36,37 +35,14 @@ const compose = (project: string, tag: number, ...words: string[]) =>
 		env: { COMPOSE_PROJECT_NAME: project, TAG: String(tag) },
 	});
 
-const refused: string[] = [];
-const proxy = createServer(({ method, url = "" }, response) => {
-	if (method !== "GET" || !/^\/(_ping|events|containers\/(\w+\/)?json)/.test(url)) {
-		refused.push(`${method} ${url}`);
-		response.writeHead(403).end();
-		return;
-	}
-	const socketPath = process.env["DOCKER_HOST"]?.replace("unix://", "");
-	const forwarded = request({ socketPath, path: url }, (answer) => {
-		response.writeHead(answer.statusCode ?? 502, answer.headers).flushHeaders();
-		answer.pipe(response);
-	});
-	forwarded.on("error", () => response.destroy()).end();
-	response.on("close", () => forwarded.destroy());
-});
-const start = () =>
-	machine.start(
-		[],
-		[
-			"-e",
-			`DOCKER_HOST=tcp://127.0.0.1:${(proxy.address() as AddressInfo).port}`,
-			"-e",
-			"DISCO_LABELS=nginx-proxy,traefik",
-		],
-	);
+let proxy: SocketProxy;
+const start = () => machine.start([], ["-e", `DOCKER_HOST=${proxy.address}`, "-e", "DISCO_LABELS=nginx-proxy,traefik"]);
 
 beforeAll(async () => {
 	writeFileSync(join(folder, "application.cjs"), application);
 	writeFileSync(join(folder, "compose.yaml"), composeFile);
 	for (const tag of [1, 2]) await machine.docker("tag", "node:24-trixie-slim", `edge-app:${tag}`);
-	await new Promise<void>((resolve) => proxy.listen(0, "127.0.0.1", resolve));
+	proxy = await startSocketProxy();
 	await start();
 	for (const project of ["shop", "blog"]) await compose(project, 1, "up", "-d");
 }, 120_000);
@@ -74,14 +50,14 @@ beforeEach(() => onTestFailed(async () => console.error(await machine.logs())));
 afterAll(async () => {
 	await machine.remove("edge-nginx", "edge-traefik", "edge-guarded");
 	for (const project of ["shop", "blog"]) await compose(project, 1, "down");
-	proxy.close().closeAllConnections();
+	proxy.close();
 }, 120_000);
 
 it("two Compose projects with the same image answer on their own hosts", async () => {
 	await machine.answers("shop.test", "shop 1");
 	await machine.answers("blog.test", "blog 1");
 	expect(await machine.disco("catalog", "services")).toBe("blog-web\nconsul\nshop-web\n");
-	expect(refused).toEqual([]);
+	expect(proxy.refused).toEqual([]);
 }, 180_000);
 
 it("docker compose up -d with a new image fails no request, and delivers no POST twice", async () => {

@@ -1,9 +1,14 @@
-import { hostname } from "node:os";
+import { mkdtempSync, rmSync } from "node:fs";
+import { hostname, tmpdir } from "node:os";
+import { join } from "node:path";
 import { afterAll, afterEach, beforeAll, describe, expect, it } from "vitest";
+import { createClient } from "../../client/index.ts";
+import { newHost } from "../support/addresses.ts";
 import { type Background, background, eventually, outcome, succeed } from "../support/programs.ts";
 import { countOf, curl, removeContainers, run, start, testedAgents } from "./registrator-world.ts";
 
-// Tests whether clients see that a registered service should not be used: while it drains, and when Docker's HEALTHCHECK fails.
+// Tests whether clients see that a registered service should not be used: while it drains or is paused, when Docker's HEALTHCHECK
+// fails, and after a restart of the agent.
 
 interface Check {
 	readonly CheckID: string;
@@ -107,9 +112,55 @@ describe.each(testedAgents)("disco-registrator with $name", (agent) => {
 		await eventually("readers see it fail", async () => (await passing()) === 0);
 	});
 
+	it("a paused container is critical, and has no check afterwards", async () => {
+		await run("rt-one", "--expose", "80");
+		await eventually("it passes", async () => (await passing()) === 1);
+		await succeed("docker", ["pause", "rt-one"]);
+		await eventually("the check says why", async () => (await checks())[`docker:${id}`]?.Output === "paused");
+		await eventually("readers see it leave", async () => (await passing()) === 0);
+		await succeed("docker", ["unpause", "rt-one"]);
+		await eventually("it passes again", async () => (await passing()) === 1);
+		expect(await checks()).toEqual({});
+	});
+
 	it("SERVICE_CHECK_DOCKER=off: the service does not have this check", async () => {
 		await run("rt-one", "--expose", "80", "--health-cmd", "false", "-e", "SERVICE_CHECK_DOCKER=off");
 		await countOf(agent.address, 1);
 		expect(await checks()).toEqual({});
 	});
+});
+
+it("a restarted agent uses a container only after the registrator has confirmed it", async ({ onTestFinished }) => {
+	const address = newHost();
+	const folder = mkdtempSync(join(tmpdir(), "disco-restart-"));
+	const options = ["-server", "-bootstrap", `-data-dir=${folder}`, `-bind=${address}`, `-client=${address}`];
+	const startAgent = () =>
+		start({ name: "disco", address, command: [process.execPath, "dist/disco.js", "agent", ...options] });
+	const startRegistrator = () =>
+		background(process.execPath, ["dist/disco-registrator.js", "-internal", `consul://${address}:8500`]);
+	const client = createClient({ address: `${address}:8500` });
+	const passing = async () =>
+		(await client.health.service("rt-api", { passing: true })).value.map(({ Service }) => Service.ID).sort();
+	const passes = (...ids: string[]) =>
+		eventually(`${ids} pass`, async () => String(await passing()) === String(ids.sort()));
+	let [agent, registrator] = [await startAgent(), startRegistrator()];
+	onTestFinished(async () => {
+		client.close();
+		await Promise.all([agent.stop("SIGKILL"), registrator.stop("SIGKILL"), removeContainers()]);
+		rmSync(folder, { recursive: true });
+	});
+	await client.agent.registerService({ ID: "vm", Name: "rt-api" });
+	await Promise.all([run("rt-one", "--expose", "80"), run("rt-two", "--expose", "80", "-e", "SERVICE_ID=two")]);
+	await passes(id, "two", "vm");
+
+	await agent.stop("SIGKILL");
+	agent = await startAgent();
+	await passes(id, "two", "vm");
+
+	await Promise.all([agent.stop("SIGKILL"), registrator.stop("SIGKILL")]);
+	[agent] = await Promise.all([startAgent(), succeed("docker", ["kill", "rt-two"])]);
+	expect(await passing()).toEqual(["vm"]);
+	registrator = startRegistrator();
+	await passes(id, "vm");
+	await countOf(address, 2);
 });

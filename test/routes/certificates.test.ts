@@ -1,5 +1,7 @@
 import { once } from "node:events";
 import { copyFileSync, existsSync, mkdirSync, readFileSync, writeFileSync } from "node:fs";
+import { createServer } from "node:http";
+import { type AddressInfo, connect as connectTcp } from "node:net";
 import { join } from "node:path";
 import { connect } from "node:tls";
 import { gunzipSync } from "node:zlib";
@@ -10,10 +12,11 @@ import { storeKeys } from "../../template/certificates/store-keys.ts";
 import { freePort } from "../agent/support.ts";
 import { newNetwork } from "../support/addresses.ts";
 import { type DevAgent, discoWords, startDevAgent } from "../support/dev-agents.ts";
-import { type Pebble, startPebble } from "../support/pebble.ts";
+import { type Pebble, pebbleName, startPebble } from "../support/pebble.ts";
 import { eventually, outcome, succeed, whileRunning } from "../support/programs.ts";
 import {
 	type Application,
+	type BalancerOptions,
 	newFolder,
 	register,
 	repeat,
@@ -44,8 +47,8 @@ class Site {
 	}
 
 	/** Starts a balancer. All but the first get a copy of its key file. */
-	async balancer(index: number, dnsCommand = this.pebble.dnsCommand): Promise<TestBalancer> {
-		const { args, env, root: ca } = this.pebble;
+	async balancer(index: number, more: Pick<BalancerOptions, "args" | "env"> = {}): Promise<TestBalancer> {
+		const { args, env, dnsCommand, root: ca } = this.pebble;
 		const dataFolder = join(this.folder.path, `data${index}`);
 		if (index > 0) {
 			const keyFile = join(this.folder.path, "data0/routes.key");
@@ -59,7 +62,12 @@ class Site {
 			agent: this.agent.address,
 			dataFolder,
 		};
-		const balancer = await startBalancer({ ...place, ca, env, args: [...args, `-acme-dns-command=${dnsCommand}`] });
+		const balancer = await startBalancer({
+			...place,
+			ca,
+			env: { ...env, ...more.env },
+			args: [...args, `-acme-dns-command=${dnsCommand}`, ...(more.args ?? [])],
+		});
 		this.balancers[index] = balancer;
 		return balancer;
 	}
@@ -212,6 +220,31 @@ describe("several balancers with an ACME authority", () => {
 	});
 });
 
+test("orders through the proxy in HTTPS_PROXY, and without a contact that the authority refuses", async ({
+	onTestFinished,
+}) => {
+	const site = new Site();
+	const asked = new Set<string | undefined>();
+	const proxy = createServer().on("connect", ({ url }, client) => {
+		asked.add(url);
+		const server = connectTcp(14_000, site.host);
+		for (const socket of [client, server]) socket.on("error", () => socket.destroy());
+		client.write("HTTP/1.1 200 OK\r\n\r\n");
+		client.pipe(server).pipe(client);
+	});
+	onTestFinished(() => site.stop().finally(() => proxy.close()));
+	await Promise.all([site.start(), once(proxy.listen(0, site.host), "listening")]);
+	const balancer = await site.balancer(0, {
+		args: [`-acme-directory=https://${pebbleName}:14000/dir`, "-acme-email=bücher@example.com"],
+		env: { HTTPS_PROXY: `http://${site.host}:${(proxy.address() as AddressInfo).port}`, NO_PROXY: "other.test" },
+	});
+	await site.route("shop.example.com");
+	await balancer.until("https://shop.example.com/", "app");
+	expect([...asked]).toEqual([`${pebbleName}:14000`]);
+	expect(balancer.output()).toMatch(/registering without a contact, because the authority answered 400: .*ASCII/);
+	expect(site.pebble.counts()).toEqual({ orders: 1, certificates: 1 });
+});
+
 // These wait for real lifetimes of certificates and sessions.
 if (isLong) {
 	test("short-lived certificates are renewed in time", async ({ onTestFinished }) => {
@@ -231,7 +264,7 @@ if (isLong) {
 		const [command, holderFile] = [join(site.folder.path, "stalling"), join(site.folder.path, "holder")];
 		const stall = `[ -e ${holderFile} ] || { echo $PPID > ${holderFile}; exec sleep 120; }`;
 		writeFileSync(command, `#!/bin/sh\n${stall}\nexec ${site.pebble.dnsCommand} "$@"\n`, { mode: 0o755 });
-		for (const index of [0, 1, 2]) await site.balancer(index, command);
+		for (const index of [0, 1, 2]) await site.balancer(index, { args: [`-acme-dns-command=${command}`] });
 		await site.route("*.apps.example.com");
 		const holder = await eventually("the order", () =>
 			site.balancers.find(({ child }) => child.pid === Number(readFileSync(holderFile, "utf8"))),

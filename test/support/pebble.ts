@@ -28,6 +28,9 @@ export interface Pebble {
 	stop(): Promise<void>;
 }
 
+/** A further name in the certificate of its listener, which only a proxy of the test can resolve. */
+export const pebbleName = "authority.test";
+
 export interface PebbleOptions {
 	/** The loopback address of both programs. */
 	readonly host: string;
@@ -53,7 +56,7 @@ export async function startPebble({
 	const { publicKey, privateKey } = createKeyPair();
 	const certificate = signCertificate(authority, {
 		publicKey,
-		subject: { commonName: "pebble", ipAddresses: [host] },
+		subject: { commonName: "pebble", ipAddresses: [host], dnsNames: [pebbleName] },
 		...validity,
 	});
 	const pebble = {
