@@ -173,6 +173,7 @@ Registry URIs:
   zookeeper://HOST:PORT/PATH   nodes in ZooKeeper
 
 DOCKER_HOST or DOCKER_CONTEXT selects the Docker engine (default: /var/run/docker.sock, or else the current Docker context).
+With DISCO_REGISTRATOR_WAIT_FOR_DOCKER=true, it waits for an engine that is missing at the start, instead of exiting.
 
 Options:
 ${flagsHelp(specs)}
