@@ -15,8 +15,6 @@ import { type Image, type Program, whenReady } from "./supervisor.ts";
 const balancerFolder = "/data/balancer";
 const modeFile = "/data/edge-mode";
 
-/** How long the balancer waits for the agent before it starts with its saved routes. */
-const balancerWaitMs = 3_000;
 const nodeOptions = ["--optimize-for-size", "--max-semi-space-size=1", "--v8-pool-size=1"];
 
 /**
@@ -72,7 +70,6 @@ function balancer(env: Environment, isNew: boolean): Program {
 		env: { ...env, ...waitingForPorts },
 		nodeOptions,
 	});
-	const untilMs = isNew ? Number.POSITIVE_INFINITY : nodeClock.monotonicMs() + balancerWaitMs;
 	const isReady = async () => {
 		if (!hasIdentity()) return false;
 		if (!existsSync(token) || !existsSync(key)) {
@@ -81,7 +78,8 @@ function balancer(env: Environment, isNew: boolean): Program {
 				"this machine got no token for its balancer; join a cluster of disco-edge init whose servers are all newer than 0.2.0, with an empty volume",
 			);
 		}
-		return nodeClock.monotonicMs() > untilMs || (await ownAddress()) !== undefined;
+		// With saved routes, the sites return before the agent does.
+		return !isNew || (await ownAddress()) !== undefined;
 	};
 	return whenReady(program, isReady, nodeClock);
 }
