@@ -10,6 +10,8 @@ export interface AddressOptions {
 	readonly addressLabel: string;
 	/** Network through which containers are reached if they are in it (`-network`); empty if not given. */
 	readonly network: string;
+	/** Network whose address is used if the container is reached at its own address, and no other option names one. */
+	readonly preferredNetwork?: string | undefined;
 	/** The address that the host's name resolves to; empty if it does not resolve. */
 	readonly hostAddress: string;
 	/** Only this machine can reach its containers, so a loopback address is correct. */
@@ -64,7 +66,7 @@ function ipv6OfPort(
 	options: AddressOptions,
 ): Endpoint["ipv6"] {
 	if (options.internal || network !== undefined) {
-		const address = container.addresses6[network ?? mainNetwork(container) ?? ""];
+		const address = container.addresses6[network ?? mainNetwork(container, options) ?? ""];
 		return address === undefined ? undefined : { address, port: port.innerPort };
 	}
 	const bindings = container.bindings[`${port.innerPort}/${port.protocol}`] ?? [];
@@ -93,12 +95,13 @@ export function networkOfPort(
 	}
 	const mode = container.networkMode;
 	const inNetworks = networksOf(container);
-	const unclear = options.internal && network === undefined && inNetworks.length > 1 && !mode.startsWith("container:");
+	const isChosen = network !== undefined || isIn(options.preferredNetwork ?? "");
+	const unclear = options.internal && !isChosen && inNetworks.length > 1 && !mode.startsWith("container:");
 	return {
 		network,
 		warnings: unclear
 			? [
-					`registered in the network ${mainNetwork(container)}, one of ${inNetworks.join(", ")}; choose another with SERVICE_NETWORK or -network`,
+					`registered in the network ${mainNetwork(container, options)}, one of ${inNetworks.join(", ")}; choose another with SERVICE_NETWORK or -network`,
 				]
 			: [],
 	};
@@ -123,10 +126,10 @@ function addressOfPort(
 ): string | undefined {
 	const mode = container.networkMode;
 	// The other container has ended, and its network no longer exists.
-	if (mode.startsWith("container:")) return peer === undefined ? undefined : ownAddress(peer);
+	if (mode.startsWith("container:")) return peer === undefined ? undefined : ownAddress(peer, options);
 	if (mode === "none") return undefined;
 	if (mode === "host") return options.ip || options.hostAddress;
-	if (options.internal) return ownAddress(container);
+	if (options.internal) return ownAddress(container, options);
 	if (options.ip !== "") return options.ip;
 	const bound = port.binding?.hostAddress ?? "";
 	return bound === "" || bound === "0.0.0.0" || bound === "::" ? options.hostAddress : bound;
@@ -146,7 +149,7 @@ function addressInReference(
 	const mode = container.networkMode;
 	if (mode.startsWith("container:") && peer !== undefined) return peer.addresses["bridge"] ?? "";
 	if (labelled !== undefined) return labelled;
-	if (options.internal) return ownAddress(container);
+	if (options.internal) return ownAddress(container, options);
 	if (options.ip !== "") return options.ip;
 	if (!["bridge", "default", "host"].includes(mode)) return container.addresses[mode] ?? "";
 	const bound = port.binding?.hostAddress ?? "";
@@ -154,14 +157,14 @@ function addressInReference(
 }
 
 /** Returns the container's address in its main network; empty if it has none. */
-function ownAddress(container: Container): string {
-	return addressIn(container, mainNetwork(container) ?? "") ?? "";
+function ownAddress(container: Container, options: AddressOptions): string {
+	return addressIn(container, mainNetwork(container, options) ?? "") ?? "";
 }
 
-/** Returns the network that the container was started with if it is in it, otherwise the first one by name. */
-function mainNetwork(container: Container): string | undefined {
+/** Returns the first of these that the container is in: the preferred network, the one that it was started with, and the first one by name. */
+function mainNetwork(container: Container, { preferredNetwork = "" }: AddressOptions): string | undefined {
 	const mode = container.networkMode === "default" ? "bridge" : container.networkMode;
-	return addressIn(container, mode) === undefined ? networksOf(container)[0] : mode;
+	return [preferredNetwork, mode].find((each) => addressIn(container, each) !== undefined) ?? networksOf(container)[0];
 }
 
 /** Returns the container's IPv4 address in a network, or else its IPv6 address. */

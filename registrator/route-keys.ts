@@ -3,7 +3,7 @@ export type RouteMeta = ReadonlyMap<string, string>;
 
 /** Returns whether a key belongs to a route. This includes misspelt keys such as `route.allow`, because they may be meant to protect one. */
 export function isRouteKey(key: string): boolean {
-	return /^route(?![a-z])/.test(key);
+	return /^route(?![a-z0-9])/.test(key);
 }
 
 /** Returns whether a key has the addresses of a route: `route` or `route_2`. */
@@ -13,6 +13,11 @@ export function isAddressKey(key: string): boolean {
 
 export function hasAddress(meta: RouteMeta): boolean {
 	return [...meta].some(([key, value]) => isAddressKey(key) && value !== "");
+}
+
+/** Returns a value without blanks and quotes around it, which lists in Compose files and `--env-file` keep. */
+export function unquoted(value: string): string {
+	return value.trim().replace(/^"([^"]*)"$|^'([^']*)'$/, "$1$2");
 }
 
 /** The option that disables a route and says why. Balancers answer 503 for it, so that its requests reach no other route. */

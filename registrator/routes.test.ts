@@ -91,6 +91,70 @@ test.each<[Record<string, string>, string]>([
 	expect(warnings).toEqual([expect.stringContaining(problem)]);
 });
 
+test.each([
+	"SERVICE5000_ROUTE_ALLOW",
+	"SERVICE_5000ROUTE_ALLOW",
+	"SERVICE_5000_ROUTEALLOW",
+	"SERVICE_5000_ROUTES_ALLOW",
+	"SERVICE_5000_ROUTE2_ALLOW",
+	"SERVICE_5000_ROUTE2",
+	"SERVICE_5000_ROTUE_AUTH",
+	"SERVICE_5000_UDP_ROUTE_ALLOW",
+	"SERVICE__5000_ROUTE_ALLOW",
+	"SERVICE-5000-ROUTE-ALLOW",
+	"SERVICES_5000_ROUTE_ALLOW",
+	"service_5000_route_allow",
+	"disco.service.5000.route.allow",
+	"ROUTE_ALLOW",
+	"ROUTE2_ALLOW",
+])("%s is almost a label, and closes the route", (name) => {
+	const meta = metaOf({ environment: { ...environment, [name]: "staff" } });
+	expect(meta).toMatchObject({ ...route, route_problem: expect.stringContaining(`${name} is not a label`) });
+});
+
+test.each(["SERVICE_5000_ROUTE2", "SERVICE_5000_ROUTES"])("%s closes only its own address", (name) => {
+	const more = name.endsWith("2") ? { SERVICE_5000_ROUTE2_ALLOW: "10.0.0.0/8" } : {};
+	expect(metaOf({ environment: { ...environment, [name]: "a.test/admin", ...more } })).toEqual({
+		...route,
+		route_100: "a.test/admin",
+		route_100_problem: expect.stringContaining(name),
+	});
+});
+
+test("an option that is almost a label closes only the route with its number", () => {
+	const labels = { "disco.service.5000.route.2": "b.test", "disco.service.5000.route2.allow": "10.0.0.0/8" };
+	expect(metaOf({ environment, labels })).toEqual({
+		...route,
+		route_2: "b.test",
+		route_2_problem: expect.stringContaining("write SERVICE_5000_ROUTE_2_ALLOW"),
+	});
+});
+
+test("a container whose only address is almost a label keeps its name and Meta, and has a problem", () => {
+	const draft = { exposed: ["81/tcp", "82/tcp"], environment: { SERVICE_NAME: "s", SERVICE_81_ROUTES: "a.test" } };
+	expect(brief(draft)).toEqual([
+		["s-81", 81, { routes: "a.test", route_problem: expect.stringContaining("SERVICE_81_ROUTES") }],
+		["s-82", 82, {}],
+	]);
+});
+
+test("ordinary Meta and variables of the application are harmless", () => {
+	const own = {
+		SERVICE_ROUTER: "b.test",
+		SERVICE_ROUTE53_ZONE: "b.test",
+		SERVICE_ROUTES: "/api",
+		SERVICE_ROUTE53: "b.test",
+	};
+	const foreign = { ROUTE: "b.test", ROUTE_AUTH: "/login", APP_ROUTE_ALLOW: "x", SERVICE_81_ROUTE53_WEIGHT: "1" };
+	expect(metaOf({ environment: { ...environment, ...own, ...foreign } })).toEqual({
+		...route,
+		router: "b.test",
+		route53_zone: "b.test",
+		route53: "b.test",
+		routes: "/api",
+	});
+});
+
 test("other Meta cannot push out the protection of a route", () => {
 	const meta = metaOf({ environment: { ...headers(70, "SERVICE_X"), ...environment, SERVICE_ROUTE_AUTH: "staff" } });
 	expect(meta).toMatchObject({ ...route, route_auth: "staff" });

@@ -1,43 +1,106 @@
 import { isLoopback } from "./addresses.ts";
 import type { Container } from "./container.ts";
-import { type LabelDialect, translateLabels } from "./labels/index.ts";
+import {
+	type LabelDialect,
+	metaByPort,
+	type NearLabel,
+	nearLabels,
+	type TranslatedCheck,
+	translateLabels,
+	withNearLabels,
+} from "./labels/index.ts";
 import { generalMetadata, type MetadataSpelling, metadataOfPort, namedPorts } from "./metadata.ts";
 import { nameFromImage } from "./names.ts";
 import { type ServicePort, tcpPorts } from "./ports.ts";
-import { hasAddress, isAddressKey, isRouteKey, type RouteMeta, withProblem } from "./route-keys.ts";
+import {
+	hasAddress,
+	isAddressKey,
+	isRouteKey,
+	problemOption,
+	problemText,
+	type RouteMeta,
+	unquoted,
+	withProblem,
+} from "./route-keys.ts";
 
 export interface RouteOptions {
 	readonly spelling: MetadataSpelling;
 	/** Other load balancers whose labels are translated (`-labels`). */
 	readonly dialects: readonly LabelDialect[];
+	readonly internal: boolean;
+}
+
+/** The routes of one TCP port. */
+export interface PortRoutes {
+	/** The keys that balancers need. If one of them does not fit into Meta, the routes are closed. */
+	readonly meta: RouteMeta;
+	/** The keys of the warnings that `disco routes` shows. */
+	readonly warnings?: RouteMeta;
+	readonly check?: TranslatedCheck | undefined;
 }
 
 /** The routes that a container asks for. */
 export interface ContainerRoutes {
 	/** By TCP port. Undefined if the container has no route, so that keys such as `route_table` stay ordinary Meta. */
-	readonly ports: ReadonlyMap<number, RouteMeta> | undefined;
-	/** The name of routed services without `SERVICE_NAME`. */
-	readonly name: string;
+	readonly ports: ReadonlyMap<number, PortRoutes> | undefined;
+	/** The name of routed services without `SERVICE_NAME`. Undefined if no route has an address, so that a mere problem renames no service. */
+	readonly name: string | undefined;
+	/** The network that translated labels prefer. */
+	readonly network?: string | undefined;
+	/** Returns whether a key of the container's metadata is replaced by those in `ports`. */
+	readonly replaces: (key: string) => boolean;
 	readonly warnings: readonly string[];
 }
 
 /** Reads the routes of a container from its own keys, or else from the labels of other load balancers. */
-export function containerRoutes(container: Container, { spelling, dialects }: RouteOptions): ContainerRoutes {
-	const own = ownRoutes(container, spelling);
-	const isOwn = [...own.values()].some(hasAddress);
-	const translated = isOwn ? undefined : translateLabels(container, dialects);
-	const { name = stableName(container), warnings = [] } = translated ?? {};
-	const all = new Map(own);
-	for (const [port, meta] of translated?.ports ?? []) {
-		all.set(port, withOptions(meta, routeMetaOfPort(container, port, spelling)));
+export function containerRoutes(container: Container, options: RouteOptions): ContainerRoutes {
+	const { spelling, dialects, internal } = options;
+	const own = new Map([...ownRoutes(container, spelling)].filter(([, meta]) => hasAddress(meta)));
+	const hasCheck = (innerPort: number) =>
+		[...metadataOfPort(container, { innerPort, protocol: "tcp" }, spelling).values].some(
+			([key, value]) => /^check_(https?|cmd|script|ttl|tcp|grpc)$/.test(key) && value !== "",
+		);
+	const translation = translateLabels(container, own.size > 0 ? [] : dialects, { internal, hasCheck });
+	const translated = metaByPort(translation);
+	const routed = new Map(own);
+	for (const [port, { meta }] of translated) {
+		if (hasAddress(meta)) routed.set(port, withOptions(meta, routeMetaOfPort(container, port, spelling)));
 	}
-	const routed = [...all].filter(([, meta]) => hasAddress(meta));
-	if (routed.length === 0) return { ports: undefined, name, warnings };
+	const near = nearLabels(container, spelling);
+	const warnings = [...translation.routes.flatMap((route) => route.warnings), ...(translation.notes ?? [])];
 	// `docker compose run` gives a task the labels of the service.
-	if (container.labels["com.docker.compose.oneoff"] === "True") return { ports: new Map(), name, warnings: [] };
-	const stray = strayOption(container, new Set(routed.map(([port]) => port)), spelling);
-	const ports = new Map(routed.map(([port, meta]) => [port, stray === undefined ? meta : withProblem(meta, stray)]));
-	return { ports, name, warnings };
+	if (container.labels["com.docker.compose.oneoff"] === "True") {
+		return { ports: routed.size > 0 ? new Map() : undefined, name: undefined, replaces: isRouteKey, warnings: [] };
+	}
+	if (routed.size === 0) {
+		const ports = translated.size > 0 ? translated : nearProblem(container, near);
+		return { ports, name: undefined, replaces: () => false, warnings };
+	}
+	const stray = strayOption(container, new Set(routed.keys()), spelling);
+	const ports = [...withNearLabels(routed, near)].map(([port, meta]): [number, PortRoutes] => [
+		port,
+		{
+			...translated.get(port),
+			meta: stray === undefined ? meta : withProblem(meta, stray),
+			check: translation.checks?.get(port),
+		},
+	]);
+	const nearKeys = new Set(near.map(({ metaKey }) => metaKey));
+	return {
+		ports: new Map(ports),
+		name: translation.name ?? stableName(container),
+		network: translation.network,
+		replaces: (key) => isRouteKey(key) || nearKeys.has(key),
+		warnings: [...warnings, ...near.map(({ problem }) => problem)],
+	};
+}
+
+/** Returns a problem without an address if the only address of a container is in a name that is almost a label. */
+function nearProblem(container: Container, near: readonly NearLabel[]): ContainerRoutes["ports"] {
+	const label = near.find(({ addresses }) => addresses !== undefined);
+	if (label === undefined) return undefined;
+	const port = tcpPorts(container)[0] ?? label.port ?? 80;
+	return new Map([[port, { meta: new Map([[`route_${problemOption}`, problemText(label.problem)]]) }]]);
 }
 
 /** Returns the route keys of each port. Addresses without a port apply to the only port, or else to 80. */
@@ -57,11 +120,10 @@ function ownRoutes(container: Container, spelling: MetadataSpelling): ReadonlyMa
 
 function routeMetaOfPort(container: Container, innerPort: number, spelling: MetadataSpelling): RouteMeta {
 	const { values } = metadataOfPort(container, { innerPort, protocol: "tcp" }, spelling);
-	// Lists in Compose files and `--env-file` keep quotes, which only the value of a header may need.
-	const unquoted = (key: string, value: string) =>
-		key.includes("_header_") ? value : value.trim().replace(/^"([^"]*)"$|^'([^']*)'$/, "$1$2");
+	// Only the value of a header may need its quotes.
+	const intended = (key: string, value: string) => (key.includes("_header_") ? value : unquoted(value));
 	return new Map(
-		[...values].flatMap(([key, value]) => (isRouteKey(key) ? [[key, unquoted(key, value)] as const] : [])),
+		[...values].flatMap(([key, value]) => (isRouteKey(key) ? [[key, intended(key, value)] as const] : [])),
 	);
 }
 
@@ -72,7 +134,7 @@ function withOptions(translated: RouteMeta, own: RouteMeta): RouteMeta {
 		for (const [key, value] of own) {
 			if (isAddressKey(key)) continue;
 			const target = key.replace(/^route/, prefix);
-			const former = key === "route_use" ? meta.get(target) : undefined;
+			const former = key === "route_use" || key === "route_except" ? meta.get(target) : undefined;
 			meta.set(target, former === undefined ? value : `${former},${value}`);
 		}
 	}

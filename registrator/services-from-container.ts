@@ -2,12 +2,13 @@ import { type AddressOptions, endpointOfPort, isLoopback, networkOfPort } from "
 import { checkOfService } from "./checks.ts";
 import type { Container } from "./container.ts";
 import { serviceHealth } from "./health.ts";
-import { fittingRoutes, serviceMeta } from "./meta.ts";
+import type { TranslatedCheck } from "./labels/index.ts";
+import { fittingRoutes, pairsMax, serviceMeta } from "./meta.ts";
 import { isOff, type Metadata, metadataOfPort, metadataValue, serviceDrain } from "./metadata.ts";
 import { nameFromImage, printable, serviceId } from "./names.ts";
 import { type ServicePort, servicePorts } from "./ports.ts";
 import type { WantedService } from "./registration.ts";
-import { isRouteKey, problemsOf, type RouteMeta, withProblem } from "./route-keys.ts";
+import { problemsOf, withProblem } from "./route-keys.ts";
 import { type ContainerRoutes, containerRoutes, publishingProblem, type RouteOptions } from "./routes.ts";
 import { type ContainerPattern, isSelected } from "./selection.ts";
 
@@ -57,8 +58,10 @@ export function servicesFromContainer(
 	const lines = () => [...new Set(warnings.map((warning) => `container ${container.name}: ${warning}`))];
 	const routed = [...(routes?.ports?.keys() ?? [])].map((port) => `${port}/tcp`);
 	const ports = servicePorts({ ...container, exposedPorts: [...container.exposedPorts, ...routed] }, options.compat);
+	const optionsOf = ({ innerPort, protocol }: ServicePort) =>
+		routed.includes(`${innerPort}/${protocol}`) ? { ...options, preferredNetwork: routes?.network } : options;
 	const usable = ports
-		.map((port) => withRoutes(reachOfPort(container, port, options), routes, options))
+		.map((port) => withRoutes(reachOfPort(container, port, optionsOf(port)), routes, options))
 		.filter(({ port, network, routed }) => options.internal || (network ?? port.binding ?? routed) !== undefined);
 	if (usable.length === 0 && !options.compat) usable.push(...reachWithoutPort(container, options));
 	if (usable.length === 0) return { services: [], warnings: lines(), skipped: skipped(unreachable(ports)) };
@@ -67,12 +70,10 @@ export function servicesFromContainer(
 	// ignored.
 	const drafts = usable.flatMap((reach) => {
 		// A service without a published port is registered with the container's own address.
-		const own =
-			reach.port.innerPort === 0 || (reach.routed !== undefined && reach.port.binding === undefined)
-				? { ...options, internal: true }
-				: options;
+		const isOwn = reach.port.innerPort === 0 || (reach.routed !== undefined && reach.port.binding === undefined);
+		const own = { ...optionsOf(reach.port), internal: options.internal || isOwn };
 		// The name of a routed service must not change when a new image exposes another port.
-		const suffixed = (reach.routed === undefined ? usable : routed).length > 1;
+		const suffixed = (reach.routed?.name === undefined ? usable : routed).length > 1;
 		const draft = draftOfPort(container, reach, peer, forcedTags, suffixed, own);
 		if ("refusal" in draft) {
 			refusals.add(draft.refusal);
@@ -108,11 +109,11 @@ interface Reach {
 	readonly metadata: Metadata;
 	readonly network: string | undefined;
 	/** Set if the port has routes, with the name of a service that has none. */
-	readonly routed?: { readonly name: string };
+	readonly routed?: { readonly name: string | undefined; readonly check: TranslatedCheck | undefined };
 	readonly warnings: readonly string[];
 }
 
-/** Replaces the route keys in a port's metadata by those that apply to it. They come first, so that Meta has room for them. */
+/** Replaces the route keys in a port's metadata by those that apply to it. They come first, so that Meta has room for them, and warnings come last. */
 function withRoutes(reach: Reach, routes: ContainerRoutes | undefined, options: MappingOptions): Reach {
 	if (routes?.ports === undefined) return reach;
 	const { port, metadata, network } = reach;
@@ -120,14 +121,16 @@ function withRoutes(reach: Reach, routes: ContainerRoutes | undefined, options: 
 	const needsPublishing =
 		!options.internal && network === undefined && (options.ip !== "" || port.binding === undefined);
 	const problem = needsPublishing ? publishingProblem(port, options.ip || options.hostAddress) : undefined;
-	const own: RouteMeta = fittingRoutes(
-		problem === undefined ? (wanted ?? new Map()) : withProblem(wanted ?? new Map(), problem),
-	);
-	const values = new Map([...own, ...[...metadata.values].filter(([key]) => !isRouteKey(key))]);
+	const { meta = new Map<string, string>(), warnings = [], check } = wanted ?? {};
+	const own = fittingRoutes(problem === undefined ? meta : withProblem(meta, problem));
+	const others = [...metadata.values].filter(([key]) => !routes.replaces(key) && !own.has(key));
+	// The log has the warnings that do not fit.
+	const shown = [...warnings].slice(0, Math.max(0, pairsMax - own.size - others.length));
+	const values = new Map([...own, ...Object.entries(check?.settings ?? {}), ...others, ...shown]);
 	return {
 		...reach,
 		metadata: { ...metadata, values },
-		...(wanted === undefined ? {} : { routed: { name: routes.name } }),
+		...(wanted === undefined ? {} : { routed: { name: routes.name, check } }),
 	};
 }
 
@@ -190,7 +193,9 @@ function draftOfPort(
 	const { meta, warnings: metaWarnings } = serviceMeta(metadata, options.compat);
 	const override = metadataValue(metadata, "enable_tag_override");
 	const tagOverride = !options.compat && override !== undefined && !isOff(override);
-	const subject = { metadata, endpoint, containerId: container.id, innerPort: port.innerPort };
+	const { port: checkPort = endpoint.port, hostHeader } = routed?.check ?? {};
+	const checked = { ...endpoint, port: checkPort };
+	const subject = { metadata, endpoint: checked, containerId: container.id, innerPort: port.innerPort };
 	const { check, warnings: checkWarnings } = checkOfService(subject, options.compat);
 	const health = options.compat ? undefined : serviceHealth(container, metadata);
 	const { drainMs, warnings: drainWarnings } = options.compat
@@ -205,7 +210,7 @@ function draftOfPort(
 		address: endpoint.address,
 		port: endpoint.port,
 		...(endpoint.ipv6 === undefined ? {} : { ipv6: endpoint.ipv6 }),
-		...(check === undefined ? {} : { check }),
+		...(check === undefined ? {} : { check: hostHeader ? { ...check, Header: { Host: [hostHeader] } } : check }),
 		...(health === undefined ? {} : { health }),
 		...(tagOverride ? { tagOverride } : {}),
 		drainMs,

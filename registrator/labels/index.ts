@@ -3,7 +3,10 @@ import { DiscoError } from "../../lib/errors.ts";
 import type { Container } from "../container.ts";
 import { nginxProxyRoutes } from "./nginx-proxy.ts";
 import { traefikRoutes } from "./traefik.ts";
-import { metaByPort, type Translation } from "./translation.ts";
+import type { Translation, TranslationContext } from "./translation.ts";
+
+export { type NearLabel, nearLabels, withNearLabels } from "./near-labels.ts";
+export { metaByPort, type TranslatedCheck } from "./translation.ts";
 
 const translators = { "nginx-proxy": nginxProxyRoutes, traefik: traefikRoutes } as const;
 
@@ -19,15 +22,19 @@ export function parseDialects(text: string): readonly LabelDialect[] {
 	});
 }
 
-/** Returns the routes by port. Labels of two dialects are refused, because one could open what the other protects. */
-export function translateLabels(container: Container, dialects: readonly LabelDialect[]) {
-	const all: readonly Translation[] = dialects.map((dialect) => translators[dialect](container));
-	const routed = all.filter(({ routes }) => routes.length > 0);
-	const { routes = [], name } = routed[0] ?? {};
+/** Returns the routes of the dialect that the container uses. Addresses in two dialects are refused, because one could open what the other protects. */
+export function translateLabels(
+	container: Container,
+	dialects: readonly LabelDialect[],
+	context: TranslationContext,
+): Translation {
+	const all = dialects
+		.map((dialect) => translators[dialect](container, context))
+		.filter(({ routes }) => routes.length > 0);
+	const addressed = all.filter(({ routes }) => routes.some(({ addresses }) => addresses.length > 0));
+	const chosen = addressed[0] ?? all[0] ?? { routes: [] };
 	const problem = "it has labels of both nginx-proxy and Traefik; remove one kind, or set SERVICE_ROUTE";
-	return {
-		ports: metaByPort(routed.length > 1 ? routes.map((route) => ({ ...route, problem })) : routes),
-		name,
-		warnings: all.flatMap(({ warnings }) => warnings),
-	};
+	if (addressed.length > 1) return { ...chosen, routes: chosen.routes.map((route) => ({ ...route, problem })) };
+	const others = all.flatMap((each) => (each === chosen ? [] : each.routes.flatMap((route) => route.problem ?? [])));
+	return { ...chosen, routes: chosen.routes.map((route) => ({ ...route, warnings: [...route.warnings, ...others] })) };
 }

@@ -1,19 +1,32 @@
 import { describe, expect, test } from "vitest";
 import { parseContainer } from "../container.ts";
-import { servicesFromContainer } from "../services-from-container.ts";
+import { type MappingOptions, servicesFromContainer } from "../services-from-container.ts";
 import { type ContainerDraft, inspectAnswer } from "../testing/containers.ts";
 import { plainMapping } from "../testing/mapping.ts";
 import { parseDialects } from "./index.ts";
+import { rowOf } from "./rows.ts";
+import { table } from "./table.ts";
 
-function map(draft: ContainerDraft, dialects = "nginx-proxy, Traefik") {
-	const options = { ...plainMapping, internal: true, explicit: true, dialects: parseDialects(dialects) };
-	return servicesFromContainer(parseContainer(inspectAnswer(draft)), undefined, "", options);
+/** The Meta that only balancers read is left out. */
+function map(draft: ContainerDraft, dialects = "nginx-proxy, Traefik", more: Partial<MappingOptions> = {}) {
+	const options = { ...plainMapping, internal: true, explicit: true, dialects: parseDialects(dialects), ...more };
+	const { services, warnings } = servicesFromContainer(parseContainer(inspectAnswer(draft)), undefined, "", options);
+	const shown = (meta: object) =>
+		Object.fromEntries(Object.entries(meta).filter(([key]) => !key.startsWith("translated_")));
+	return { services: services.map((service) => ({ ...service, meta: shown(service.meta) })), warnings };
 }
 const problem = (text: string) => expect.stringContaining(text);
 
 test("labels are translated only on request", () => {
 	expect(map({ environment: { VIRTUAL_HOST: "a.test" } }, "").services).toEqual([]);
 	expect(() => parseDialects("caddy")).toThrow('"caddy" is neither nginx-proxy nor traefik');
+});
+
+test("no row of the table hides a name of a later one", () => {
+	const hidden = Object.values(table).flatMap((section) =>
+		section.rows.flatMap((row) => row.names.filter((name) => rowOf(section, name) !== row)),
+	);
+	expect(hidden).toEqual([]);
 });
 
 describe("nginx-proxy", () => {
@@ -33,11 +46,41 @@ describe("nginx-proxy", () => {
 			["a-test", 80, { route: "http://a.test", route_problem: problem("NETWORK_ACCESS") }],
 		],
 		[{ VIRTUAL_PATH: "~^/(a|b)" }, ["a-test", 80, { route: "http://a.test", route_problem: problem("VIRTUAL_PATH") }]],
+		[{ NETWORK_ACCESS: '"Internal"' }, ["a-test", 80, { route: "http://a.test", route_allow: problem("10.0.0.0/8") }]],
+		[
+			{ EXTERNAL_HTTP_PORT: "8080" },
+			["a-test", 80, { route: "http://a.test", route_problem: problem("EXTERNAL_HTTP") }],
+		],
+		[{ EXTERNAL_HTTP_PORT: "80", VIRTUAL_ENV: "/venv", HOST: "x" }, ["a-test", 80, { route: "http://a.test" }]],
+		[
+			{ NETWORK_ACESS: "internal" },
+			["a-test", 80, { route: "http://a.test", warning_route: "NETWORK_ACESS is not known" }],
+		],
+		[{ virtual_port: "81" }, ["a-test", 80, { route: "http://a.test", warning_route: problem("write VIRTUAL_PORT") }]],
+		[
+			{ SSL_POLICY: "Mozilla-Modern" },
+			["a-test", 80, { route: "http://a.test", warning_route: problem("SSL_POLICY") }],
+		],
+		[
+			{ CERT_NAME: "a", HSTS: "max-age=60" },
+			["a-test", 80, { route: "a.test", route_header_strict_transport_security: "max-age=60" }],
+		],
+		[{ VIRTUAL_HOST_MULTIPORTS: "{}" }, ["foobar", 80, { route_problem: problem("VIRTUAL_HOST_MULTIPORTS") }]],
 		[{ SERVICE_ROUTE_AUTH: "staff" }, ["a-test", 80, { route: "http://a.test", route_auth: "staff" }]],
 		[{ SERVICE_ROUTE: "own.test" }, ["foobar", 80, { route: "own.test" }]],
 	])("%j", (more, wanted) => {
 		const { services } = map({ environment: { VIRTUAL_HOST: "a.test", ...more } });
 		expect(services.map(({ name, port, meta }) => [name, port, meta])).toEqual([wanted]);
+	});
+
+	test.each([
+		["ssl_verify_client", "optional", ["route", "route_problem"]],
+		["ssl_verify_client", "off", ["route"]],
+		["loadbalance", "ip_hash;", ["route", "warning_route"]],
+		["new", "1", ["route", "warning_route"]],
+	])("the label %s=%s", (name, value, keys) => {
+		const labels = { [`com.github.nginx-proxy.nginx-proxy.${name}`]: value };
+		expect(Object.keys(map({ environment: { VIRTUAL_HOST: "a.test" }, labels }).services[0]?.meta ?? {})).toEqual(keys);
 	});
 
 	test("warns that it cannot see password files", () => {
@@ -48,11 +91,13 @@ describe("nginx-proxy", () => {
 describe("Traefik", () => {
 	const labelsOf = (short: Record<string, string>) =>
 		Object.fromEntries(
-			Object.entries({ "routers.a.rule": "Host(`a.test`)", ...short }).map(([name, value]) => [
-				`traefik.http.${name}`,
-				value,
-			]),
+			Object.entries({ "routers.a.rule": "Host(`a.test`)", "routers.a.entrypoints": "web", ...short }).flatMap(
+				([name, value]) => (value === "" ? [] : [[`traefik.http.${name}`, value]]),
+			),
 		);
+	const metaOf = (short: Record<string, string>) => map({ labels: labelsOf(short) }).services.map(({ meta }) => meta);
+	const anywhere = { "routers.a.entrypoints": "" };
+	const partial = (cause: string) => ({ ...plain, route_use: "m", warning_route: problem(cause) });
 	const plain = { route: "http://a.test" };
 	const uses = (settings: Record<string, string>) => ({
 		"routers.a.middlewares": "m@docker",
@@ -61,7 +106,70 @@ describe("Traefik", () => {
 
 	test.each<[Record<string, string>, object]>([
 		[{}, plain],
-		[{ "routers.a.tls.certResolver": "le" }, { route: "a.test" }],
+		[{ ...anywhere, "routers.a.tls.certResolver": "le" }, { route: "a.test" }],
+		[anywhere, { ...plain, warning_route: problem("entry point turned on TLS") }],
+		[{ ...anywhere, ...uses({ "redirectscheme.scheme": "https" }) }, { route: "a.test" }],
+		[
+			{
+				...anywhere,
+				"routers.b.rule": "Host(`a.test`)",
+				"routers.b.entrypoints": "web",
+				"routers.b.middlewares": "m",
+				"middlewares.m.redirectscheme.scheme": "https",
+			},
+			{ route: "a.test" },
+		],
+		[{ "routers.a.tls": "true" }, { route: "a.test", route_problem: problem("only the entry point of plain HTTP") }],
+		[{ "routers.a.middleware": "m" }, { ...plain, route_problem: problem("middleware is not known") }],
+		[
+			{ "router.a.middlewares": "m" },
+			{ ...plain, route_problem: problem("traefik.http.router.a.middlewares"), warning_route: problem("not known") },
+		],
+		[{ "routers.a.priority": "high" }, { ...plain, route_problem: problem("priority is not a number") }],
+		[{ "routers.a.middlewares": '"m"' }, { ...plain, route_problem: problem("without quotes") }],
+		[{ "routers.a.rule": '"Host(`a.test`)"' }, { route_problem: problem("it is in quotes") }],
+		[{ "routers.a.rule": "" }, { route_problem: problem("it has no rule") }],
+		[{ "services.s.loadbalancer.colour": "red" }, { ...plain, warning_route: problem("colour is not known") }],
+		[{ "services.s.loadbalancer.passhostheader": "True" }, plain],
+		[{ "services.s.loadbalancer.passhostheader": "false" }, { ...plain, warning_route: problem("passhostheader") }],
+		[{ "services.s.loadbalancer.server.weight": "3" }, { ...plain, route_weight: "3" }],
+		[{ "services.s.middlewares": "sso@file" }, { ...plain, route_use: "sso" }],
+		[uses({ "retry.attempts": "3" }), { ...plain, warning_route: problem("retry.attempts") }],
+		[uses({ "retry.tries": "3" }), partial("retry.tries is not known")],
+		[uses({ "addprefix.prefix": "/public" }), partial("addprefix.prefix")],
+		[uses({ "ipallowlist.rejectstatuscode": "403" }), partial("incomplete")],
+		[uses({ "basicauth.users": "u:x", "basicauth.removeheader": "false" }), { ...plain, route_auth: "m" }],
+		[
+			uses({
+				"forwardauth.address": "http://authelia:9091/api/authz/forward-auth",
+				"forwardauth.trustForwardHeader": "true",
+				"forwardauth.authResponseHeaders": "Remote-User, Authorization",
+			}),
+			{
+				...plain,
+				route_forward_auth: "authelia/api/authz/forward-auth",
+				route_forward_auth_headers: "Remote-User,Authorization",
+			},
+		],
+		[uses({ "forwardauth.trustForwardHeader": "true" }), partial("forwardauth")],
+		[
+			{
+				...uses({
+					"headers.stsSeconds": "60",
+					"headers.stsPreload": "true",
+					"headers.frameDeny": "true",
+					"headers.contentTypeNosniff": "false",
+					"headers.contentSecurityPolicyReportOnly": "default-src 'self'",
+				}),
+				"routers.a.entrypoints": "websecure",
+			},
+			{
+				route: "a.test",
+				route_header_strict_transport_security: "max-age=60; preload",
+				route_header_x_frame_options: "DENY",
+				route_header_content_security_policy_report_only: "default-src 'self'",
+			},
+		],
 		[
 			{
 				"routers.a.rule": '(Host(`a.test`) || Host("b.test")) && PathPrefix(`/x`, `/y`)',
@@ -81,7 +189,7 @@ describe("Traefik", () => {
 		[uses({ "ipAllowList.sourceRange": "10.0.0.0/8" }), { ...plain, route_allow: "10.0.0.0/8" }],
 		[
 			uses({ "ipallowlist.sourcerange": "10.0.0.0/8", "ipallowlist.ipstrategy.depth": "2" }),
-			{ ...plain, route_use: "m" },
+			partial("ipstrategy.depth"),
 		],
 		[uses({ "basicauth.users": "u:$apr1$x" }), { ...plain, route_auth: "m" }],
 		[
@@ -93,7 +201,8 @@ describe("Traefik", () => {
 			uses({ "headers.customresponseheaders.X-Frame-Options": "DENY" }),
 			{ ...plain, route_header_x_frame_options: "DENY" },
 		],
-		[uses({ "chain.middlewares": "sso@file,m" }), { ...plain, route_use: "sso,m" }],
+		[uses({ "chain.middlewares": "sso@file,cors@file" }), { ...plain, route_use: "sso,cors" }],
+		[uses({ "chain.middlewares": "sso@file,m" }), { ...plain, route_problem: problem("contains itself") }],
 		[
 			{ ...uses({ compress: "true" }), "routers.a.middlewares": "m@file" },
 			{ ...plain, route_use: "m" },
@@ -102,7 +211,7 @@ describe("Traefik", () => {
 			{ ...uses({ "stripprefix.prefixes": "/x" }), "routers.a.rule": "Host(`a.test`) && PathPrefix(`/x`)" },
 			{ route: "http://a.test/x", route_rewrite: "/" },
 		],
-		[uses({ "stripprefix.prefixes": "/x" }), { ...plain, route_use: "m" }],
+		[uses({ "stripprefix.prefixes": "/x" }), partial("stripprefix.prefixes")],
 		[
 			{ "routers.a.rule": "Host(`a.test`) && ClientIP(`10.0.0.0/8`)" },
 			{ ...plain, route_problem: problem("ClientIP is not supported") },
@@ -113,20 +222,158 @@ describe("Traefik", () => {
 		],
 		[{ "routers.a.rule": "Host(`a.test`) Method(`GET`)" }, { ...plain, route_problem: problem("syntax") }],
 		[{ "routers.a.entrypoints": "vpn" }, { ...plain, route_problem: problem("entry point vpn") }],
-		[{ "routers.a.tls.options": "mtls@file" }, { route: "a.test", route_problem: problem("tls.options") }],
+		[
+			{ ...anywhere, "routers.a.tls.options": "mtls@file" },
+			{ route: "a.test", route_problem: problem("tls.options") },
+		],
 		[{ "routers.a.service": "api@internal" }, { ...plain, route_problem: problem("api@internal") }],
 	])("%j", (short, meta) => {
-		expect(map({ labels: labelsOf(short) }).services.map((service) => service.meta)).toEqual([meta]);
+		expect(metaOf(short)).toEqual([meta]);
+	});
+
+	const strict = (rule: string, priority = "") => ({
+		"routers.b.rule": rule,
+		"routers.b.middlewares": "sso@file",
+		"routers.b.entrypoints": "web",
+		"routers.b.priority": priority,
+	});
+
+	test.each<[string, string, object]>([
+		["PathRegexp(`^/admin`)", "", { route_except: "/admin" }],
+		["PathRegexp(`^/ab?`)", "", { route_except: "/a" }],
+		["PathRegexp(`^/a|b`)", "", { route_problem: problem("PathRegexp is not supported") }],
+		["Host(`a.test`) && Method(`POST`)", "", { route_problem: problem("Method is not supported") }],
+		["Host(`a.test`) && Method(`POST`)", "1", {}],
+		["Host(`b.test`) && Method(`POST`)", "", {}],
+		["HostRegexp(`^.+\\.test$`)", "", { route_problem: problem("HostRegexp") }],
+		["HostRegexp(`^.+\\.example$`)", "", {}],
+		["HostRegexp(`^a\\.test$|x\\.example$`)", "", { route_problem: problem("HostRegexp") }],
+		["Host(`*.test`)", "", { route_problem: problem("the router b") }],
+		["Host(`a.test`) && PathPrefix(`/admin`)", "", { route_except: "/admin" }],
+		["Host(`a.test`) && PathPrefix(`/admin/`)", "", {}],
+		["Host(`a.test`) && PathPrefix(`/a$b`)", "", { route_except: "/a" }],
+	])("an open router does not serve what %s protects (priority %j)", (rule, priority, wanted) => {
+		const [{ route, route_except, route_problem } = {}] = metaOf(strict(rule, priority));
+		expect({ route, route_except, route_problem }).toEqual({ ...plain, ...wanted });
 	});
 
 	test.each([
-		["PathRegexp(`^/admin`)", "PathRegexp is not supported"],
-		["Host(`a.test`) && Method(`POST`)", "Method is not supported"],
-		["Host(`a.test`) && PathPrefix(`/admin`)", "/admin.php"],
-		["Host(`a.test`) && PathPrefix(`/admin/`)", undefined],
-	])("an open router does not serve what %s protects", (rule, text) => {
-		const { services } = map({ labels: labelsOf({ "routers.b.rule": rule, "routers.b.middlewares": "sso@file" }) });
-		expect(services[0]?.meta["route_problem"]).toEqual(text && problem(text));
+		["Host(`a.test`) || Host(`b.test`) || Host(`c.test`)", "", false],
+		["Host(`a.test`)", "100", false],
+		["Host(`a.test`)", "", true],
+	])("%s with the priority %j leaves /api to a longer path: %s", (rule, priority, isLeft) => {
+		const [meta = {}] = metaOf({ ...strict(rule, priority), "routers.a.rule": "Host(`a.test`) && PathPrefix(`/api`)" });
+		expect(Object.values(meta).includes("http://a.test/api")).toBe(isLeft);
+		expect(meta["warning_route"]).toEqual(isLeft ? undefined : problem("b has a higher priority"));
+	});
+
+	test("a protected path stays protected below an open router with a higher priority", () => {
+		const [meta] = metaOf({ ...strict("Host(`a.test`) && PathPrefix(`/admin`)"), "routers.a.priority": "100" });
+		expect(meta).toEqual({ ...plain, route_2: "http://a.test/admin", route_2_use: "sso" });
+	});
+
+	test.each([
+		["^x\\.test$", true],
+		["\\.example$", false],
+	])("a router for the hosts %s closes the route of a wildcard: %s", (pattern, isClosed) => {
+		const [meta = {}] = metaOf({ ...strict(`HostRegexp(\`${pattern}\`)`), "routers.a.rule": "Host(`*.test`)" });
+		expect("route_problem" in meta).toBe(isClosed);
+	});
+
+	test("the stricter of two routers with one address serves it", () => {
+		const [meta] = metaOf(strict("Host(`a.test`)", "1"));
+		expect(meta).toEqual({ ...plain, route_use: "sso", warning_route: problem("b is stricter") });
+	});
+
+	test("a router that cannot be translated does not close the address of a stricter one", () => {
+		const [meta] = metaOf({
+			...strict("Host(`a.test`)"),
+			"routers.a.rule": "Host(`a.test`) && ClientIP(`10.0.0.0/8`)",
+		});
+		expect(meta).toEqual({ ...plain, route_use: "sso", warning_route: problem("ClientIP is not supported") });
+	});
+
+	test("other routers than those of HTTP are reported", () => {
+		const tcp = { "traefik.tcp.routers.ssh.rule": "HostSNI(`*`)" };
+		const metas = (labels: Record<string, string>) => map({ labels }).services.map(({ meta }) => meta);
+		expect(metas({ ...labelsOf({}), ...tcp })).toEqual([{ ...plain, warning_route: problem("TCP routers") }]);
+		expect(metas(tcp)).toEqual([{ route_problem: problem("TCP routers") }]);
+		expect(metas({ "traefik.enable": "true" })).toEqual([{ route_problem: problem("default rule") }]);
+		expect(metas({ "traefik.enable": "true", "traefik.http.middlewares.m.compress": "true" })).toEqual([]);
+		expect(metas({ "traefik.enable": "yes" })).toEqual([{ route_problem: problem("traefik.enable") }]);
+	});
+
+	test("secrets reach neither Meta nor the log", () => {
+		const labels = labelsOf({
+			"routers.a.middlewares": "m,n,o,p",
+			"middlewares.m.basicauth.users": "ada:secret",
+			"middlewares.n.basicauth.users:ada:secret": "x",
+			"middlewares.o.forwardauth.address": "https://ada:secret@login",
+			"middlewares.p.ratelimit.redis.password": "secret",
+			"services.s.loadbalancer.healthcheck.path": "/",
+			"services.s.loadbalancer.healthcheck.headers.Authorization": "secret",
+		});
+		const result = map({ labels });
+		expect(result.services[0]?.meta).toMatchObject({ route_auth: "m", route_use: "n,o" });
+		expect(JSON.stringify(result)).not.toMatch(/secret\b/);
+	});
+
+	const check = { HTTP: "http://172.17.0.2:80/up", Interval: "30s", Timeout: "5s" };
+	test.each<[Record<string, string>, object | string]>([
+		[{}, check],
+		[
+			{ interval: "2", timeout: "1s", method: "head", hostname: "a.test", port: "81", scheme: "https", status: "204" },
+			{
+				HTTP: "https://172.17.0.2:81/up",
+				Method: "HEAD",
+				Header: { Host: ["a.test"] },
+				TLSSkipVerify: true,
+				Interval: "2s",
+				Timeout: "1s",
+			},
+		],
+		[{ mode: "grpc" }, { GRPC: "172.17.0.2:80", Interval: "30s", Timeout: "5s" }],
+		[{ status: "401" }, "its status"],
+		[{ followRedirects: "false" }, "redirects"],
+		[{ interval: "often" }, "interval"],
+	])("the health check %j", (more, wanted) => {
+		const short = Object.entries({ path: "/up", ...more }).map(([key, value]) => [
+			`services.s.loadbalancer.healthcheck.${key}`,
+			value,
+		]);
+		const [service] = map({ labels: labelsOf(Object.fromEntries(short)) }).services;
+		expect([service?.check, service?.meta["warning_route"]]).toEqual(
+			typeof wanted === "string" ? [undefined, problem(wanted)] : [wanted, undefined],
+		);
+	});
+
+	test("the container's own check replaces that of Traefik", () => {
+		const labels = labelsOf({ "services.s.loadbalancer.healthcheck.path": "/up" });
+		const [service] = map({ labels, environment: { SERVICE_CHECK_TCP: "true" } }).services;
+		expect(service?.check).toEqual({ TCP: "172.17.0.2:80", Interval: "10s" });
+		expect(service?.meta["warning_route"]).toEqual(problem("SERVICE_CHECK of its own"));
+	});
+
+	test.each<[string, Partial<MappingOptions>, string, string | undefined]>([
+		["shop_proxy", {}, "10.2.0.2", undefined],
+		["proxy", {}, "10.2.0.2", undefined],
+		["other", {}, "10.1.0.2", problem("traefik.docker.network")],
+		["proxy", { network: "lan" }, "10.1.0.2", undefined],
+		["proxy", { internal: false, ip: "192.0.2.1" }, "192.0.2.1", undefined],
+	])("traefik.docker.network=%s with %j", (network, options, address, warning) => {
+		const draft = {
+			networkMode: "lan",
+			addresses: { lan: "10.1.0.2", shop_proxy: "10.2.0.2" },
+			published: { "80/tcp": ["0.0.0.0:8001"] },
+			labels: { ...labelsOf({}), "traefik.docker.network": network, "com.docker.compose.project": "shop" },
+		};
+		const [service] = map(draft, "traefik", options).services;
+		expect([service?.address, service?.meta["warning_route"]]).toEqual([address, warning]);
+	});
+
+	test("too many routers are a problem", () => {
+		const rules = Array.from({ length: 100 }, (_, at) => [`routers.r${at}.rule`, `Host(\`${at}.test\`)`]);
+		expect(metaOf(Object.fromEntries(rules))).toEqual([{ route_problem: problem("more than 100 routers") }]);
 	});
 
 	test("uses the port of the service, or else the lowest one, and obeys traefik.enable", () => {
@@ -138,7 +385,11 @@ describe("Traefik", () => {
 	});
 
 	test("adds the container's own options to each router", () => {
-		const labels = labelsOf({ "routers.b.rule": "Host(`b.test`)", "routers.b.middlewares": "sso" });
+		const labels = labelsOf({
+			"routers.b.rule": "Host(`b.test`)",
+			"routers.b.middlewares": "sso",
+			"routers.b.entrypoints": "web",
+		});
 		const { services } = map({ labels, environment: { SERVICE_ROUTE_USE: "cors" } });
 		expect(services[0]?.meta).toEqual({
 			...plain,

@@ -1,28 +1,41 @@
-/** A host with a path that a rule matches. The path is empty for the root. */
-export interface RuleMatch {
-	readonly host?: string | undefined;
-	readonly path: string;
-}
+import type { RouterMatch } from "../../lib/translated-routers.ts";
+
+/** Its host is `anyHost` if the rule names none. */
+export type RuleMatch = Omit<RouterMatch, "isClaimed">;
+
+export const anyHost = "~";
 
 export interface Rule {
-	/** If the rule has a problem, these are only the closest addresses. */
+	/** If the rule has a problem, these include all requests that it may match. */
 	readonly matches: readonly RuleMatch[];
 	readonly problem: string | undefined;
+	/** Whether Traefik cannot read it either, so that it concerns no other container. */
+	readonly isBroken: boolean;
 }
 
 /** Limits the length of a rule, and the combinations of its hosts and paths. */
 const tokensMax = 1_000;
 const matchesMax = 100;
+/** A longer pattern of hosts counts as matching all of them. */
+const patternLengthMax = 300;
 
-/** Reads a rule that consists of `Host`, `PathPrefix`, `&&`, `||` and parentheses. */
+const everything = [{ host: anyHost, path: "" }];
+const otherMatchers = /^(?:clientip|method|headers?(?:regexp)?|query(?:regexp)?)$/;
+
+/** Reads a rule. It has a problem unless it consists of `Host`, `PathPrefix`, `&&`, `||` and parentheses. */
 export function parseRule(text: string): Rule {
 	const tokens = text.match(/`[^`]*`|"[^"]*"|&&|\|\||\w+|\S/g) ?? [];
-	if (tokens.length > tokensMax) return { matches: [], problem: "it is too long" };
+	if (tokens.length > tokensMax) return { matches: everything, problem: "it is too long", isBroken: true };
 	let at = 0;
 	let problem: string | undefined;
+	let isBroken = false;
 	const refuse = (reason: string): readonly RuleMatch[] => {
 		problem ??= reason;
-		return [{ path: "" }];
+		return everything;
+	};
+	const broken = (reason: string) => {
+		isBroken = true;
+		return refuse(reason);
 	};
 	const takes = (token: string) => tokens[at] === token && ++at > 0;
 
@@ -35,14 +48,17 @@ export function parseRule(text: string): Rule {
 		let matches = single();
 		while (takes("&&")) {
 			const others = single();
-			if (matches.length * others.length > matchesMax) return refuse(`it has more than ${matchesMax} addresses`);
-			matches = matches.flatMap((a) => others.map((b) => combined(a, b)));
+			if (matches.length * others.length > matchesMax) refuse(`it has more than ${matchesMax} addresses`);
+			else matches = matches.flatMap((a) => others.map((b) => combined(a, b)));
 		}
 		return matches;
 	};
 	const combined = (a: RuleMatch, b: RuleMatch): RuleMatch => {
-		if ((a.host && b.host) || (a.path && b.path)) refuse("it joins two hosts or two paths with &&");
-		return { host: a.host ?? b.host, path: a.path || b.path };
+		if ((a.host !== anyHost && b.host !== anyHost) || (a.path && b.path)) {
+			refuse("it joins two hosts or two paths with &&");
+		}
+		const namesHost = b.host !== anyHost || b.regexp !== undefined;
+		return { ...(a.host.startsWith("~") && namesHost ? b : a), path: a.path || b.path };
 	};
 	const single = (): readonly RuleMatch[] => {
 		if (takes("!")) {
@@ -51,30 +67,60 @@ export function parseRule(text: string): Rule {
 		}
 		if (!takes("(")) return matcher();
 		const matches = either();
-		if (!takes(")")) refuse("a parenthesis is not closed");
+		if (!takes(")")) broken("a parenthesis is not closed");
 		return matches;
 	};
 	const matcher = (): readonly RuleMatch[] => {
 		const name = tokens[at++] ?? "";
 		const values: string[] = [];
-		if (!takes("(")) return refuse("its syntax is wrong");
+		if (!takes("(")) return broken(/^["']/.test(name) ? "it is in quotes" : "its syntax is wrong");
 		do {
 			if (/^[`"]./s.test(tokens[at] ?? "")) values.push(tokens[at++]?.slice(1, -1) ?? "");
 		} while (takes(","));
-		if (!takes(")") || values.length === 0) return refuse("its syntax is wrong");
+		if (!takes(")") || values.length === 0) return broken("its syntax is wrong; put each value in backticks");
 		const kind = name.toLowerCase();
-		if (!["host", "pathprefix", "path"].includes(kind)) return refuse(`${name} is not supported`);
-		if (values.some((value) => !(kind === "host" ? /^[^\s,/{]+$/ : /^\/[^\s,{]*$/).test(value))) {
-			return refuse(`${name} has a value that is not a plain ${kind === "host" ? "host name" : "path"}`);
+		if (kind === "host" || kind === "hostheader") {
+			if (values.some((value) => !/^[^\s,/{~]+$/.test(value))) return broken(`a value of ${name} is not a host name`);
+			return values.map((value) => ({ host: value.toLowerCase(), path: "" }));
 		}
-		if (kind === "path") refuse("Path is not supported");
-		return values.map((value) =>
-			kind === "host" ? { host: value.toLowerCase(), path: "" } : { path: value === "/" ? "" : value },
-		);
+		if (kind !== "pathprefix") refuse(`${name.slice(0, 40)} is not supported`);
+		if (kind === "hostregexp") return values.map(patternMatch);
+		if (kind === "pathregexp") return values.map((value) => pathMatch(fixedStart(value)));
+		if (kind !== "pathprefix" && kind !== "path") return otherMatchers.test(kind) ? everything : broken("");
+		if (values.some((value) => !value.startsWith("/"))) return broken(`a value of ${name} does not begin with /`);
+		if (values.some((value) => value.includes("{"))) refuse(`a value of ${name} is not a plain path`);
+		return values.map((value) => pathMatch(value.replace(/\{.*/s, "")));
 	};
 
 	const matches = either();
-	if (at < tokens.length) refuse("its syntax is wrong");
-	if (matches.some(({ host }) => host === undefined)) refuse("it has no Host");
-	return { matches, problem };
+	if (at < tokens.length) broken("its syntax is wrong");
+	if (matches.some(({ host }) => host === anyHost)) refuse("it has no Host");
+	return { matches, problem, isBroken };
+}
+
+function pathMatch(path: string): RuleMatch {
+	return { host: anyHost, path: path === "/" ? "" : path };
+}
+
+function patternMatch(pattern: string): RuleMatch {
+	if (pattern.length > patternLengthMax) return { host: anyHost, path: "" };
+	// Traefik 2 writes {name:expression} into plain text.
+	const regexp = /(?<!\\[px])\{[a-z_]/i.test(pattern)
+		? `^${pattern.replaceAll(/\{[a-z_]\w*(?::((?:[^{}]|\{[\d,]*\})*))?\}/gi, (_, inner = "[^.]+") => `(?:${inner})`)}$`
+		: pattern;
+	return { host: `~${fixedEnd(pattern)}`, regexp: `(?i)${regexp}`, path: "" };
+}
+
+/** Returns text that each host contains which matches a regular expression, or a pattern of Traefik 2. */
+function fixedEnd(pattern: string): string {
+	const outside = pattern.replaceAll(/\([^()[\]\\]*\)|\{[^{}]*\}/g, "()");
+	if (outside.includes("|")) return "";
+	const plain = outside.replace(/\$$/, "").replaceAll(/\\([.-])/g, "$1");
+	// A backslash changes the meaning of the text after it, so that only the part from the next dot is certain.
+	return (/[a-z0-9.-]*$/i.exec(plain.replaceAll(/\\\w+/g, "()"))?.[0] ?? "").toLowerCase();
+}
+
+/** Returns text with which each path begins that matches a regular expression. */
+function fixedStart(pattern: string): string {
+	return pattern.includes("|") ? "" : (/^\^(\/[\w/-]*)(?![?*{])/.exec(pattern)?.[1] ?? "");
 }

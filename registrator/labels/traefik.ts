@@ -1,139 +1,151 @@
 import type { Container } from "../container.ts";
 import { tcpPorts } from "../ports.ts";
-import { type Settings, translateMiddlewares } from "./traefik-middlewares.ts";
-import { parseRule, type RuleMatch } from "./traefik-rule.ts";
-import { listOf, type Options, portOf, type TranslatedRoute, type Translation } from "./translation.ts";
+import { findingsOf, rowOf, shownName } from "./rows.ts";
+import { table } from "./table.ts";
+import type { Settings } from "./traefik-middlewares.ts";
+import { routesOf, settledRouters } from "./traefik-priorities.ts";
+import { type TranslatedRouter, translateRouter } from "./traefik-router.ts";
+import { anyHost } from "./traefik-rule.ts";
+import { translateServices } from "./traefik-service.ts";
+import { isFalse, isTrue, type TranslatedRoute, type Translation, type TranslationContext } from "./translation.ts";
 
-/** The usual names of the entry points for ports 80 and 443. Others may be reachable only from a private network. */
-const plainEntryPoint = /^(web|http)$/;
-const secureEntryPoint = /^(web-?secured?|https)$/;
-const routerKeys =
-	/^(rule|rulesyntax|entrypoints|middlewares|service|priority|observability\..*|tls|tls\.certresolver|tls\.domains.*)$/;
-const protectingOptions = ["allow", "auth", "forward_auth", "use"];
+/** Limits the work of comparing the routers of a container. */
+const routersMax = 100;
+const matchesMax = 1_000;
 
-interface Router extends TranslatedRoute {
-	readonly name: string;
-	readonly matches: readonly RuleMatch[];
-	/** Whether it may refuse clients that another router of the container would serve. */
-	readonly protects: boolean;
-	readonly hasPriority: boolean;
+const sectionLabel = /^http\.(routers|services|middlewares)\.([^.]+)\.(.+)$/s;
+const entryPointNote =
+	"Traefik's own configuration is not read; if a middleware of its entry point protected this container, set an option such as SERVICE_ROUTE_AUTH";
+
+/** Translates the labels of Traefik 2 and 3. */
+export function traefikRoutes(container: Container, context: TranslationContext): Translation {
+	const written = new Map(
+		Object.entries(container.labels).flatMap(([name, value]) => {
+			const key = /^traefik\.(.*)$/s.exec(name.trim().toLowerCase())?.[1];
+			return key === undefined ? [] : [[key, value] as const];
+		}),
+	);
+	const labels = new Map([...written].map(([key, value]) => [key, value.trim()] as const).sort(byKey));
+	const enable = labels.get("enable");
+	if (labels.size === 0 || isFalse(enable?.replaceAll(/["']/g, ""))) return { routes: [] };
+	const defaultPort = tcpPorts(container)[0] ?? 80;
+	const refused = (problem: string) => ({
+		routes: [{ port: defaultPort, addresses: [], options: {}, problem, warnings: [] }],
+	});
+	if (enable !== undefined && !isTrue(enable))
+		return refused("traefik.enable is neither true nor false, without quotes");
+
+	const others = [...labels].filter(([key]) => !sectionLabel.test(key));
+	const general = findingsOf(table.container, others).warnings.map((text) => `traefik.${text}`);
+	const defined = sections(labels, "routers");
+	if (defined.size > routersMax) return refused(`it has more than ${routersMax} routers of Traefik`);
+	if (defined.size === 0) {
+		const noRule =
+			"it has no rule for Traefik, and Traefik's default rule is not known; add a router, or remove traefik.enable";
+		// A container may be enabled only to define middlewares for others.
+		const isServed =
+			sections(labels, "services").size > 0 || (enable !== undefined && sections(labels, "middlewares").size === 0);
+		const problem = general[0] ?? (isServed ? noRule : undefined);
+		return problem === undefined ? { routes: [] } : refused(problem);
+	}
+	const serviceOf = translateServices(sections(labels, "services"), defaultPort, context);
+	const middlewares = sections(labels, "middlewares");
+	const strayOf = strayLabels(labels, defined);
+	const translated = [...defined].map(([name, settings]) => {
+		const ruleBytes = Buffer.byteLength(written.get(`http.routers.${name}.rule`) ?? "");
+		const own = { name: shownName(name).replaceAll(/[[\]]/g, "-"), settings, ruleBytes, stray: strayOf(name) };
+		return translateRouter(own, serviceOf(settings.get("service")), middlewares);
+	});
+	if (translated.flatMap(({ matches }) => matches).length > matchesMax) {
+		return refused(`its rules for Traefik have more than ${matchesMax} addresses`);
+	}
+	const network = networkOf(container, labels.get("docker.network"), context);
+	return { ...translationOf(settledRouters(translated), [...general, ...network.warnings]), network: network.name };
 }
 
-/** Translates the HTTP routers of Traefik 2 and 3. */
-export function traefikRoutes(container: Container): Translation {
-	const labels = new Map(Object.entries(container.labels).map(([name, value]) => [name.toLowerCase(), value.trim()]));
-	if (!/^(true|t|1)$/i.test(labels.get("traefik.enable") ?? "true")) return { routes: [], warnings: [] };
-	const defined = { services: sections(labels, "services"), middlewares: sections(labels, "middlewares") };
-	const defaultPort = tcpPorts(container)[0] ?? 80;
-	const routers = [...sections(labels, "routers")].flatMap(
-		([name, settings]) => routerOf(name, settings, defined, defaultPort) ?? [],
-	);
-	const shared = sharedProblem(routers);
-	const untranslated = [...labels.keys()].find((name) => /^traefik\.(tcp|udp|(\w+\.)?frontend)\./.test(name));
+function translationOf(routers: readonly TranslatedRouter[], general: readonly string[]): Translation {
+	const served = routers.flatMap((router) => routesOf(router, routers));
+	const withoutRoute = routers.filter(({ matches }) => !matches.some(({ isClaimed }) => isClaimed));
+	const problems = withoutRoute.flatMap(({ problem }) => problem ?? []);
+	const routes: TranslatedRoute[] = [...served];
+	// A problem without an address would close all routes of its instance, so it becomes a warning if there are any.
+	if (served.length === 0) {
+		const problem =
+			problems.join("; ") || "its routers of Traefik only redirect to HTTPS, which every HTTPS route does; remove them";
+		routes.push({
+			port: routers[0]?.port ?? 80,
+			addresses: [],
+			options: {},
+			problem,
+			warnings: [],
+		});
+	}
+	const [first] = routes as [TranslatedRoute];
+	const lost = withoutRoute.flatMap(({ problem, warnings }) => (problem === undefined ? warnings : []));
+	const checks = new Map(routers.flatMap(({ port, check }) => (check === undefined ? [] : [[port, check] as const])));
+	const isUnused = ({ port, check }: TranslatedRouter) =>
+		check !== undefined && JSON.stringify(check) !== JSON.stringify(checks.get(port));
+	const unused = routers
+		.filter(isUnused)
+		.map(({ name }) => `Traefik router ${name}: its health check is not translated, because its port has another one`);
+	routes[0] = {
+		...first,
+		warnings: [...(served.length > 0 ? problems : []), ...first.warnings, ...lost, ...unused, ...general],
+	};
+	const ports = new Set(routes.map(({ port }) => port));
 	return {
-		routes: routers
-			.filter(({ addresses }) => addresses.length > 0)
-			.map((router) => ({ ...router, problem: router.problem ?? shared })),
-		warnings: [
-			...routers.flatMap(({ addresses, problem }) => (addresses.length === 0 ? (problem ?? []) : [])),
-			...(untranslated === undefined ? [] : [`${untranslated} is not translated; set SERVICE_<port>_ROUTE instead`]),
-		],
+		routes,
+		checks,
+		routers: routers.flatMap((router) => {
+			const matches = router.matches.filter(({ host }) => !router.isLocal || host !== anyHost);
+			const matters = router.protections.length > 0 || matches.some(({ isClaimed }) => isClaimed);
+			const port = ports.has(router.port) ? router.port : first.port;
+			return matters && matches.length > 0 ? [{ ...router, matches, port }] : [];
+		}),
+		notes: routers.some((each) => each.protections.length === 0 && !withoutRoute.includes(each))
+			? [entryPointNote]
+			: [],
 	};
 }
 
-/** Groups the labels `traefik.http.KIND.NAME.KEY` by name, in the order of the names. */
+function byKey([a]: readonly [string, string], [b]: readonly [string, string]): number {
+	return a < b ? -1 : 1;
+}
+
+/** Groups the labels `traefik.http.KIND.NAME.KEY` by name. */
 function sections(labels: Settings, kind: string): ReadonlyMap<string, Settings> {
 	const found = new Map<string, Map<string, string>>();
-	for (const label of [...labels.keys()].sort()) {
-		const [, own, name = "", key = ""] = /^traefik\.http\.(\w+)\.([^.]+)\.(.+)$/s.exec(label) ?? [];
-		if (own === kind) found.set(name, (found.get(name) ?? new Map<string, string>()).set(key, labels.get(label) ?? ""));
+	for (const [label, value] of labels) {
+		const [, own, name = "", key = ""] = sectionLabel.exec(label) ?? [];
+		if (own === kind) found.set(name, (found.get(name) ?? new Map<string, string>()).set(key, value));
 	}
 	return found;
 }
 
-/** Returns undefined for a router that only redirects to HTTPS, because every HTTPS route does that. */
-function routerOf(
-	name: string,
-	settings: Settings,
-	defined: Readonly<Record<"services" | "middlewares", ReadonlyMap<string, Settings>>>,
-	defaultPort: number,
-): Router | undefined {
-	const rule = parseRule(settings.get("rule") ?? "");
-	const { matches } = rule;
-	const middlewares = translateMiddlewares(listOf(settings.get("middlewares")), defined.middlewares, matches);
-	const entryPoints = listOf(settings.get("entrypoints")?.toLowerCase());
-	const isSecure =
-		[...settings].some(([key, value]) => (key === "tls" ? value.toLowerCase() !== "false" : key.startsWith("tls."))) ||
-		entryPoints.some((each) => secureEntryPoint.test(each));
-	if (middlewares.redirectsToHttps && !isSecure && entryPoints.length > 0) return undefined;
-	const scheme = isSecure || middlewares.redirectsToHttps ? "" : "http://";
-	const service = serviceOf(settings.get("service"), defined.services, defaultPort);
-	const unknownKey = [...settings.keys()].find((key) => !routerKeys.test(key));
-	const unknownEntryPoint = entryPoints.find((each) => !plainEntryPoint.test(each) && !secureEntryPoint.test(each));
-	const reason = [
-		!settings.has("rule") && "it has no rule",
-		rule.problem && `its rule cannot be translated: ${rule.problem}`,
-		unknownKey && `${unknownKey} cannot be translated`,
-		unknownEntryPoint && `the entry point ${unknownEntryPoint} may be private; use web or websecure`,
-		service.problem,
-	].find((text) => typeof text === "string");
-	const options = { ...service.options, ...middlewares.options };
-	return {
-		name,
-		matches,
-		port: service.port,
-		addresses: matches.flatMap(({ host, path }) => (host === undefined ? [] : `${scheme}${host}${path}`)),
-		options,
-		problem: reason === undefined ? undefined : `Traefik router ${name}: ${reason}`,
-		protects: unknownKey !== undefined || protectingOptions.some((key) => key in options),
-		hasPriority: settings.has("priority"),
-	};
-}
-
-function serviceOf(
-	given: string | undefined,
-	services: ReadonlyMap<string, Settings>,
-	defaultPort: number,
-): { readonly port: number; readonly options: Options; readonly problem?: string } {
-	const refused = (problem: string) => ({ port: defaultPort, options: {}, problem });
-	if (given === undefined && services.size > 1) return refused("it does not say which of the services it uses");
-	const [only = new Map<string, string>()] = services.values();
-	const settings = given === undefined ? only : services.get(given.toLowerCase().replace(/@docker$/, ""));
-	if (settings === undefined) return refused(`the service ${given} is not defined on this container`);
-	const other = [...settings.keys()].find((key) => !key.startsWith("loadbalancer.") || key.endsWith(".server.url"));
-	if (other !== undefined) return refused(`${other} of its service cannot be translated`);
-	const text = settings.get("loadbalancer.server.port") ?? String(defaultPort);
-	const port = portOf(text);
-	if (port === undefined) return refused(`"${text}" is not a port`);
-	const protocol = settings.get("loadbalancer.server.scheme");
-	const isSticky = [...settings].some(([key, value]) => key.startsWith("loadbalancer.sticky") && value !== "false");
-	return {
-		port,
-		options: { ...(protocol === undefined ? {} : { protocol }), ...(isSticky ? { sticky: "true" } : {}) },
-	};
-}
-
-/** Returns a problem for all routers of a container if one of them could serve requests that another one protects in Traefik. */
-function sharedProblem(routers: readonly Router[]): string | undefined {
-	for (const router of routers.filter(({ protects }) => protects)) {
-		if (router.problem !== undefined) return router.problem;
-		for (const other of routers) {
-			if (other === router || protectionOf(other) === protectionOf(router)) continue;
-			for (const { host, path } of router.matches) {
-				const paths = other.matches.filter((match) => match.host === host).map((match) => match.path);
-				if ((router.hasPriority || other.hasPriority) && paths.some((each) => each.startsWith(path))) {
-					return `Traefik routers ${router.name} and ${other.name}: priority cannot be translated; the longest path wins`;
-				}
-				// Traefik's /admin also matches /admin.php, which a route does not.
-				if (!path.endsWith("/") && paths.some((each) => each.length < path.length && path.startsWith(each))) {
-					return `Traefik router ${router.name}: a route would not protect ${path}.php or ${path}2; if that is fine, write PathPrefix(\`${path}/\`)`;
-				}
-			}
-		}
+/** Returns a function that gives a router's problem with labels such as `traefik.http.router.a.middlewares`. */
+function strayLabels(labels: Settings, routers: ReadonlyMap<string, Settings>): (router: string) => string | undefined {
+	const problems = new Map<string | undefined, string>();
+	for (const label of labels.keys()) {
+		const [, kind, , key = label] = sectionLabel.exec(label) ?? [];
+		if (kind === "routers" || kind === "middlewares" || !/router|middleware/.test(key)) continue;
+		if (rowOf(kind === "services" ? table.service : table.container, key) !== undefined) continue;
+		const router = kind === undefined ? label.split(".").find((part) => routers.has(part)) : undefined;
+		problems.set(router, `traefik.${shownName(label)} is not known, and may have been meant to protect it`);
 	}
-	return undefined;
+	return (router) => problems.get(router) ?? problems.get(undefined);
 }
 
-function protectionOf({ options }: Router): string {
-	return JSON.stringify(protectingOptions.map((key) => options[key]));
+/** Finds the network of `traefik.docker.network`, also if the label lacks the name of the Compose project. */
+function networkOf(
+	{ addresses, addresses6, labels, networkMode }: Container,
+	given: string | undefined,
+	context: TranslationContext,
+) {
+	if (!given) return { name: undefined, warnings: [] };
+	// The networks of another container are not known here, and the host has none.
+	if (/^(host$|container:)/.test(networkMode)) return { name: given, warnings: [] };
+	const networks = Object.keys({ ...addresses, ...addresses6 });
+	const name = [given, `${labels["com.docker.compose.project"]}_${given}`].find((each) => networks.includes(each));
+	const warning = `traefik.docker.network: the container is not in the network ${JSON.stringify(given.slice(0, 100))}; its networks: ${networks.join(", ")}`;
+	return { name, warnings: name === undefined && context.internal ? [warning] : [] };
 }

@@ -1,3 +1,4 @@
+import { type Router, routersMeta } from "../../lib/translated-routers.ts";
 import { problemOption, problemText, type RouteMeta } from "../route-keys.ts";
 
 /** Options of a route, by their key without the prefix: `allow`, `header_x_frame_options`. */
@@ -5,11 +6,21 @@ export type Options = Readonly<Record<string, string>>;
 
 export interface TranslatedRoute {
 	readonly port: number;
-	/** Addresses as in `ROUTE`. */
+	/** Addresses as in `ROUTE`. Only a route with a problem may have none. */
 	readonly addresses: readonly string[];
 	readonly options: Options;
 	/** Why the route must not be served. */
 	readonly problem?: string | undefined;
+	/** What differs from the other balancer, although the route is served. */
+	readonly warnings: readonly string[];
+}
+
+/** A health check of another balancer. */
+export interface TranslatedCheck {
+	/** Values of `SERVICE_CHECK_*`, by their keys in lower case. */
+	readonly settings: Options;
+	readonly port: number | undefined;
+	readonly hostHeader: string | undefined;
 }
 
 /** The routes that a container's labels for another load balancer describe. */
@@ -17,21 +28,61 @@ export interface Translation {
 	readonly routes: readonly TranslatedRoute[];
 	/** Name of the service, if the dialect has its own. */
 	readonly name?: string;
-	readonly warnings: readonly string[];
+	/** The network that the labels prefer. */
+	readonly network?: string | undefined;
+	/** By port. */
+	readonly checks?: ReadonlyMap<number, TranslatedCheck>;
+	/** The routers that balancers compare with those of other containers. */
+	readonly routers?: readonly (Router & { readonly port: number })[];
+	/** Further Meta for each routed port. */
+	readonly meta?: Options;
+	/** Warnings for the log only, because no change of a label ends them. */
+	readonly notes?: readonly string[];
+}
+
+/** What translators need to know about the registrator. */
+export interface TranslationContext {
+	/** Whether containers are reached at their own addresses. */
+	readonly internal: boolean;
+	/** Returns whether the container's own metadata defines a check for a port. */
+	readonly hasCheck: (port: number) => boolean;
+}
+
+export interface TranslatedPort {
+	/** The keys that balancers need to serve the routes safely. */
+	readonly meta: RouteMeta;
+	/** The warnings by their keys, such as `warning_route_2`. */
+	readonly warnings: RouteMeta;
 }
 
 /** Numbers the routes of each port: `route`, `route_2` and so on. */
-export function metaByPort(routes: readonly TranslatedRoute[]): ReadonlyMap<number, RouteMeta> {
-	const ports = new Map<number, Map<string, string>>();
-	for (const [at, { port, addresses, options, problem }] of routes.entries()) {
-		const before = routes.slice(0, at).filter((other) => other.port === port).length;
-		const prefix = before === 0 ? "route" : `route_${before + 1}`;
-		const meta = ports.get(port) ?? new Map<string, string>();
-		ports.set(port, meta.set(prefix, [...new Set(addresses)].join(",")));
-		if (problem !== undefined) meta.set(`${prefix}_${problemOption}`, problemText(problem));
-		for (const [name, value] of Object.entries(options)) meta.set(`${prefix}_${name}`, value);
-	}
-	return ports;
+export function metaByPort({
+	routes,
+	routers = [],
+	meta: more = {},
+}: Translation): ReadonlyMap<number, TranslatedPort> {
+	return new Map(
+		[...new Set(routes.map(({ port }) => port))].map((port) => {
+			const own = routes.filter((route) => route.port === port);
+			const meta = new Map<string, string>();
+			const warnings = new Map<string, string>();
+			for (const [at, { addresses, options, problem, warnings: texts }] of own.entries()) {
+				const prefix = at === 0 ? "route" : `route_${at + 1}`;
+				if (addresses.length > 0) meta.set(prefix, [...new Set(addresses)].join(","));
+				if (problem !== undefined) meta.set(`${prefix}_${problemOption}`, problemText(problem));
+				for (const [name, value] of Object.entries(options)) meta.set(`${prefix}_${name}`, value);
+				if (texts.length > 0) warnings.set(`warning_${prefix}`, warningText(texts));
+			}
+			const described = routersMeta(routers.filter((router) => router.port === port));
+			return [port, { meta: new Map([...meta, ...described, ...Object.entries(more)]), warnings }];
+		}),
+	);
+}
+
+function warningText(texts: readonly string[]): string {
+	const all = [...new Set(texts)].join("; ");
+	const text = problemText(all);
+	return text.length < all.length ? `${text}... (the registrator's log has the rest)` : text;
 }
 
 /** Splits a list at its commas. */
@@ -41,4 +92,13 @@ export function listOf(text: string | undefined): readonly string[] {
 
 export function portOf(text: string): number | undefined {
 	return /^\d{1,5}$/.test(text) && Number(text) >= 1 && Number(text) <= 65_535 ? Number(text) : undefined;
+}
+
+/** Reads a boolean as Traefik does. */
+export function isTrue(text: string | undefined): boolean {
+	return /^(?:true|t|1)$/i.test(text ?? "");
+}
+
+export function isFalse(text: string | undefined): boolean {
+	return /^(?:false|f|0)$/i.test(text ?? "");
 }

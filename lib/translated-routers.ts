@@ -1,0 +1,79 @@
+/**
+ * The Meta in which a registrator describes the routers of Traefik behind a container's routes. A balancer compares them with those of
+ * other containers, because Traefik chooses among all routers of a host by their priority.
+ */
+
+/** The requests that a part of a rule matches. */
+export interface RouterMatch {
+	/** A host, a wildcard, or `~` and a text that the host contains, in which a dot stands for any character. */
+	readonly host: string;
+	/** The regular expression in Go's syntax from which a host with `~` was taken. */
+	readonly regexp?: string;
+	/** The text with which the path begins, in its own letter case. It is empty for the root. */
+	readonly path: string;
+	/** Whether the container has a route for this host and path. */
+	readonly isClaimed: boolean;
+}
+
+export interface Router {
+	readonly name: string;
+	readonly priority: number;
+	/** The scheme of its routes. */
+	readonly scheme: "http" | "https";
+	/** Whether Traefik may have used it for the other scheme, too. */
+	readonly isOnBoth: boolean;
+	/** Whether it is served, and its matches are neither more nor less than its rule. */
+	readonly isExact: boolean;
+	/** A checksum of each setting that may refuse a request. */
+	readonly protections: readonly string[];
+	readonly matches: readonly RouterMatch[];
+}
+
+/** One text is split over numbered keys, because a value of Meta has at most 512 bytes. */
+const keyOf = (at: number) => `translated_routers_${at + 1}`;
+
+/** Returns the Meta for routers whose names, hosts and paths are plain ASCII. */
+export function routersMeta(routers: readonly Router[]): readonly (readonly [key: string, value: string])[] {
+	const lines = routers.map(({ name, priority, scheme, isOnBoth, isExact, protections, matches }) => {
+		const places = matches.map(({ host, regexp, path, isClaimed }) => {
+			const encoded = regexp === undefined ? "" : `=${Buffer.from(regexp).toString("base64url")}`;
+			return `${isClaimed ? "" : "!"}${host}${encoded}${path}`;
+		});
+		const schemes = `${scheme}${isOnBoth ? "+" : ""}`;
+		return `${[name, priority, schemes, isExact ? "exact" : "wider", protections.join(), places.join()].join("|")};`;
+	});
+	return (lines.join("").match(/.{1,512}/g) ?? []).map((part, at) => [keyOf(at), part]);
+}
+
+const line = /^([\w.-]*)\|(-?[\d.e+]+)\|(https?)(\+?)\|(exact|wider)\|([\w,]*)\|([\w.~@:+=/*!,-]+)$/;
+
+/** Returns the routers in the Meta of an instance; undefined if the text is damaged. */
+export function routersOf(meta: Readonly<Record<string, string>>): readonly Router[] | undefined {
+	let text = "";
+	for (let at = 0; keyOf(at) in meta; at++) text += meta[keyOf(at)];
+	const lines = text.split(";");
+	if (lines.pop() !== "") return undefined;
+	const routers = lines.map(routerOf);
+	return routers.every((router) => router !== undefined) ? routers : undefined;
+}
+
+function routerOf(text: string): Router | undefined {
+	const [, name, priority, scheme, both, exact, protections = "", places = ""] = line.exec(text) ?? [];
+	if (name === undefined || Number.isNaN(Number(priority))) return undefined;
+	const matches = places.split(",").map((place) => {
+		const [, mark, host, encoded, path = ""] =
+			/^(!?)((?:~|\*\.)?[\w.-]*)(?:=([\w-]+))?(\/[\w.~@:+=/-]*)?$/.exec(place) ?? [];
+		const regexp = encoded === undefined ? {} : { regexp: Buffer.from(encoded, "base64url").toString() };
+		return host === undefined ? undefined : { host, ...regexp, path, isClaimed: mark === "" };
+	});
+	if (!matches.every((match) => match !== undefined)) return undefined;
+	return {
+		name,
+		priority: Number(priority),
+		scheme: scheme === "http" ? "http" : "https",
+		isOnBoth: both === "+",
+		isExact: exact === "exact",
+		protections: protections.match(/\w+/g) ?? [],
+		matches,
+	};
+}

@@ -1,0 +1,358 @@
+/**
+ * The outcome of every label, variable and file of Traefik 2 and 3, nginx-proxy and acme-companion. The translators look names up here, and
+ * scripts/labels-document.ts writes the manual's page from it.
+ */
+import {
+	customHeader,
+	header,
+	loginService,
+	rateLimit,
+	strictTransport,
+	strippedPrefix,
+	switchedHeader,
+} from "./middleware-options.ts";
+import { closes, ignored, type Section, translated, warns } from "./rows.ts";
+
+const off = { unless: ["false"] };
+
+const container: Section = {
+	title: "Traefik: containers",
+	introduction:
+		"These labels begin with `traefik.`. An unknown label that looks like a mistyped label of a router or middleware closes the router that it names, or else all routers of the container.",
+	unknown: "warns",
+	rows: [
+		translated("enable", "`false` leaves the container out. A container without this label is not left out"),
+		translated(
+			"docker.network",
+			"chooses the network if the container is reached at its own address. `SERVICE_NETWORK` and `-network` override it",
+		),
+		warns("docker.allownonrunning", "the routes of a stopped container are removed after ten minutes", off),
+		warns("tcp.*", "TCP routers are not served; set `SERVICE_<port>_ROUTE` to a `tcp://` or `tls://` address"),
+		warns("udp.*", "UDP routers are not served; publish the port"),
+		warns("tls.stores.*", "the balancer has no default certificate"),
+		warns(
+			"frontend.* backend backend.* port protocol weight domain tags",
+			"it is a label of Traefik 1, which Traefik 2 and 3 do not read either",
+		),
+		ignored("docker.lbswarm swarm.{network,lbswarm}", "Traefik reads them only for the services of Swarm"),
+	],
+};
+
+const router: Section = {
+	title: "Traefik: routers",
+	introduction: "These labels begin with `traefik.http.routers.NAME.`.",
+	unknown: "closes",
+	rows: [
+		translated(
+			"rule",
+			"`Host`, `PathPrefix`, `&&`, `||` and parentheses become `ROUTE`. Other matchers and `!` close the route. A router without a rule has no route",
+		),
+		translated("priority", "see [priorities](#priorities)"),
+		translated(
+			"entrypoints",
+			"`web` and `http` mean HTTP, and `websecure` and `https` mean HTTPS. Other names close the route, because they may be private",
+		),
+		translated(
+			"tls tls.certresolver tls.domains*",
+			"turn on HTTPS, with a certificate for each host. They close a route whose only entry point is that of HTTP",
+		),
+		translated("middlewares", "see [middlewares](#traefik-middlewares)"),
+		translated("service", "chooses a service of the same container. Any other service closes the route"),
+		closes("tls.options", "the options may demand client certificates"),
+		closes("parentrefs", "the parent router may protect it"),
+		ignored("rulesyntax", "both syntaxes are read"),
+		ignored("observability.{accesslogs,metrics,tracing,traceverbosity}", "the balancer has its own log and metrics"),
+	],
+};
+
+const service: Section = {
+	title: "Traefik: services",
+	introduction:
+		"These labels begin with `traefik.http.services.NAME.`. A health check that cannot be translated completely is left out with a warning, and so is one of a container that has a `SERVICE_CHECK_*` of its own.",
+	unknown: "warns",
+	rows: [
+		translated("loadbalancer.server.port", "is the port (default: the lowest one)"),
+		translated("loadbalancer.server.scheme", "becomes `ROUTE_PROTOCOL`. The container's certificate is not verified"),
+		translated("loadbalancer.server.weight", "becomes `ROUTE_WEIGHT`"),
+		translated("loadbalancer.sticky loadbalancer.sticky.cookie", "become `ROUTE_STICKY`"),
+		translated(
+			"loadbalancer.sticky.cookie.{httponly,secure}",
+			"become `ROUTE_STICKY`, whose cookie is always `HttpOnly`, and `Secure` with HTTPS",
+		),
+		translated(
+			"loadbalancer.healthcheck.{path,method,scheme,hostname,port,mode,interval,timeout}",
+			"become a [check](checks.md) with HTTP, HTTPS or gRPC. Another `port` needs `-internal`",
+		),
+		translated(
+			"loadbalancer.healthcheck.{status,followredirects}",
+			"are translated if they ask for a status from 200 to 299 after all redirects. Each of these statuses passes",
+		),
+		translated("middlewares", "are added to those of each router"),
+		closes("loadbalancer.server.url", "a route leads only to its own container"),
+		closes("weighted.* mirroring.* failover.* highestrandomweight.*", "a route has only one service"),
+		warns("loadbalancer.healthcheck.headers.*", "a check sends no further headers, because they may be secrets"),
+		warns("loadbalancer.healthcheck.unhealthyinterval", "a check has only one interval"),
+		warns("loadbalancer.passivehealthcheck.*", "only failed connections go to another instance"),
+		warns(
+			"loadbalancer.sticky.cookie.{name,domain,path,maxage,samesite}",
+			"the cookie of `ROUTE_STICKY` has its own name and attributes",
+		),
+		warns("loadbalancer.passhostheader", "the container always gets the client's `Host`", { unless: ["true"] }),
+		warns("loadbalancer.strategy", "instances take turns by their weights", { unless: ["wrr"] }),
+		warns("loadbalancer.serverstransport", "the balancer connects with its own time-outs, and without certificates"),
+		ignored("loadbalancer.responseforwarding.flushinterval", "answers are passed on immediately"),
+		ignored("loadbalancer.server.preservepath", "it concerns only `url`"),
+	],
+};
+
+const middleware: Section = {
+	title: "Traefik: middlewares",
+	introduction: `These labels begin with \`traefik.http.middlewares.NAME.\`. A middleware closes its route by becoming \`ROUTE_USE=NAME\`, so the route answers 503 until you write that
+[partial](routes.md#extending-the-template). The same happens to a middleware that is defined in a file or on another container, and to the second of two that set the same option.`,
+	unknown: "closes",
+	rows: [
+		translated("chain.middlewares", "is replaced by its members"),
+		translated("redirectscheme.{scheme,permanent}", "become the redirect of every HTTPS route, which has status 308"),
+		translated("ipallowlist.sourcerange ipwhitelist.sourcerange", "become `ROUTE_ALLOW`", {
+			options: ({ value }) => ({ allow: value }),
+		}),
+		translated(
+			"basicauth.{users,usersfile,realm}",
+			"become `ROUTE_AUTH=NAME`. Store the users in `disco/routes/users/NAME`, because every client may read Meta",
+			{ options: ({ middleware }) => ({ auth: middleware }) },
+		),
+		translated(
+			"forwardauth.{address,authresponseheaders}",
+			"become `ROUTE_FORWARD_AUTH` and `ROUTE_FORWARD_AUTH_HEADERS`. The address must begin with `http://` and the name of a service",
+			{ options: loginService },
+		),
+		translated(
+			"forwardauth.{trustforwardheader,addauthcookiestoresponse}",
+			"need no option: the login service always sees the route's host and the client's address, and its cookies always reach the client",
+			{ options: loginService },
+		),
+		translated("ratelimit.{average,period}", "become `ROUTE_LIMIT`", { options: rateLimit }),
+		translated("stripprefix.prefixes", "becomes `ROUTE_REWRITE` if it strips the rule's path", {
+			options: strippedPrefix,
+		}),
+		translated("compress", "becomes `ROUTE_COMPRESS`", { options: ({ value }) => ({ compress: value }) }),
+		translated("headers.customresponseheaders.*", "become `ROUTE_HEADER_*` unless they are empty", {
+			options: customHeader,
+		}),
+		translated(
+			"headers.{stsseconds,stsincludesubdomains,stspreload,forcestsheader}",
+			"set `Strict-Transport-Security`",
+			{
+				options: strictTransport,
+			},
+		),
+		translated("headers.{framedeny,customframeoptionsvalue}", "set `X-Frame-Options`", {
+			options: switchedHeader("x-frame-options", "DENY", "framedeny", "customframeoptionsvalue"),
+		}),
+		translated("headers.{browserxssfilter,custombrowserxssvalue}", "set `X-XSS-Protection`", {
+			options: switchedHeader("x-xss-protection", "1; mode=block", "browserxssfilter", "custombrowserxssvalue"),
+		}),
+		translated("headers.contenttypenosniff", "sets `X-Content-Type-Options`", {
+			options: switchedHeader("x-content-type-options", "nosniff", "contenttypenosniff"),
+		}),
+		translated(
+			"headers.{contentsecuritypolicy,contentsecuritypolicyreportonly,referrerpolicy,permissionspolicy,featurepolicy}",
+			"set the header of that name",
+			{
+				options: ({ key, value }) =>
+					header(key.replace("headers.", "").replaceAll(/\B(?=security|policy|report|only)/g, "-"), value),
+			},
+		),
+		closes("ipallowlist.ipstrategy* ipwhitelist.ipstrategy*", "only `-trusted-proxies` decides who the client is"),
+		closes("basicauth.headerfield", "clients could set this header"),
+		closes("basicauth.removeheader", "the container would get the password", off),
+		closes("digestauth.*", "the balancer has only basic authentication"),
+		closes(
+			"forwardauth.{authrequestheaders,authresponseheadersregex}",
+			"the login service gets all headers, and may set only named ones",
+		),
+		closes("forwardauth.{forwardbody,preserverequestmethod}", "the login service gets a GET without a body", off),
+		closes("forwardauth.tls.*", "the login service is asked with plain HTTP"),
+		closes(
+			"passtlsclientcert.*",
+			"the balancer does not ask for client certificates, and clients could set the header",
+		),
+		closes("ratelimit.sourcecriterion.* inflightreq.*", "`ROUTE_LIMIT` counts only the requests of each client"),
+		closes("buffering.{maxrequestbodybytes,maxresponsebodybytes}", "the balancer does not limit bodies", {
+			unless: ["0"],
+		}),
+		closes("encodedcharacters*", "the balancer passes encoded characters on"),
+		closes("headers.customrequestheaders.*", "clients could set these headers"),
+		closes("headers.accesscontrol* headers.addvaryheader", "they decide which sites may read the answers"),
+		closes("headers.{allowedhosts,hostsproxyheaders,sslproxyheaders.*}", "they decide which requests are accepted"),
+		closes(
+			"headers.{sslredirect,ssltemporaryredirect,sslhost,sslforcehost} redirectregex.*",
+			"a redirect may keep clients from a path",
+			off,
+		),
+		closes("redirectscheme.port", "the redirect leads only to the balancer's own port", { unless: ["443"] }),
+		closes("headers.isdevelopment", "it changes the meaning of the other labels", off),
+		closes(
+			"addprefix.* replacepath.* replacepathregex.* stripprefixregex.*",
+			"clients would reach other paths of the container",
+		),
+		closes("plugin.*", "the balancer has no plug-ins"),
+		warns("ipallowlist.rejectstatuscode", "refused clients get 403", { unless: ["403"] }),
+		warns("forwardauth.authsigninurl", "the client gets the login service's own answer"),
+		warns("ratelimit.burst", "a client may send all requests of a period in one burst"),
+		warns("ratelimit.redis.*", "each balancer counts on its own"),
+		warns(
+			"compress.{encodings,defaultencoding,includedcontenttypes,excludedcontenttypes,minresponsebodybytes}",
+			"`ROUTE_COMPRESS` uses gzip for all common types of text",
+			{ options: () => ({ compress: "true" }) },
+		),
+		warns("headers.publickey", "browsers no longer pin keys"),
+		warns(
+			"retry.{attempts,initialinterval,timeout,status,maxrequestbodybytes,disableretryonnetworkerror,retrynonidempotentmethod}",
+			"only failed connections are repeated",
+		),
+		warns(
+			"buffering.{memrequestbodybytes,memresponsebodybytes,retryexpression}",
+			"bodies are passed on while they arrive",
+		),
+		warns(
+			"circuitbreaker.{expression,checkperiod,fallbackduration,recoveryduration,responsecode}",
+			"only checks take an instance out of its route",
+		),
+		warns(
+			"errors.{status,service,query,statusrewrites.*,errorrequestheaders}",
+			"clients get the container's own errors",
+		),
+		warns("contenttype contenttype.autodetect", "the balancer never guesses a content type", off),
+		warns("grpcweb.alloworigins", "gRPC-Web is not converted to gRPC"),
+		ignored("stripprefix.forceslash", "the rest of the path always begins with a slash"),
+		ignored(
+			"forwardauth.{headerfield,maxbodysize,maxresponsebodysize,preservelocationheader}",
+			"the login service's answer reaches the client unchanged, and users are not logged",
+		),
+	],
+};
+
+const traefikFiles: Section = {
+	title: "Traefik: its own configuration",
+	introduction:
+		"disco cannot see Traefik's files, options and variables. It reports the places where they may have mattered.",
+	rows: [
+		closes("http.* tls.options.NAME", "a router that names a middleware, service or TLS option of a file is closed"),
+		warns(
+			"entryPoints.NAME.http.{tls,redirections}",
+			"a router with neither `tls` nor `entrypoints` serves plain HTTP, with a warning",
+		),
+		warns(
+			"entryPoints.NAME.http.middlewares tls.options.default",
+			"the registrator logs a warning for each container with an open route. Give such a container an option like `SERVICE_ROUTE_AUTH`",
+		),
+		warns("providers.docker.defaultRule", "a container or router without a rule is reported"),
+		ignored(
+			"providers.docker.{exposedByDefault,constraints,network}",
+			"use the registrator's `-only label=traefik.enable=true` and `-network`",
+		),
+		ignored("entryPoints.NAME.forwardedHeaders.*", "use `-trusted-proxies`"),
+		ignored("certificatesResolvers.* tls.certificates acme.json", "see [certificates](certificates.md)"),
+		ignored("api.* accessLog.* log.* metrics.* tracing.* ping.*", "they concern only Traefik itself"),
+	],
+};
+
+const nginxVariables: Section = {
+	title: "nginx-proxy: variables of containers",
+	introduction:
+		"A variable counts as unknown if it begins with `VIRTUAL_` or `LETSENCRYPT_`, or is almost one of these. All others belong to the application.",
+	unknown: "warns",
+	rows: [
+		translated(
+			"VIRTUAL_HOST VIRTUAL_PATH",
+			"become `ROUTE` and the name of the service. A wildcard matches one label, and regular expressions are problems",
+		),
+		translated("VIRTUAL_PORT", "is the port (default: the only one, or else 80)"),
+		translated("VIRTUAL_DEST", "becomes `ROUTE_REWRITE`"),
+		translated(
+			"VIRTUAL_PROTO",
+			"becomes `ROUTE_PROTOCOL`. Other values than `http`, `https` and `grpc` close the route",
+		),
+		translated("NETWORK_ACCESS", "`internal` becomes `ROUTE_ALLOW` with the private networks"),
+		translated("ACME_HOST LETSENCRYPT_HOST CERT_NAME HTTPS_METHOD", "choose HTTPS, HTTP or both for each host"),
+		translated("HSTS", "sets `Strict-Transport-Security`. Without the variable, the header is not sent"),
+		closes("VIRTUAL_HOST_MULTIPORTS", "set `SERVICE_<port>_ROUTE` for each port"),
+		closes("EXTERNAL_HTTP_PORT", "another port may be private", { unless: ["80"] }),
+		closes("EXTERNAL_HTTPS_PORT", "another port may be private", { unless: ["443"] }),
+		warns("SSL_POLICY", "all hosts accept TLS 1.2 and 1.3", { unless: ["mozilla-intermediate"] }),
+		warns("ENABLE_HTTP_ON_MISSING_CERT", "an HTTPS route never falls back to HTTP", off),
+		warns("ACME_HTTP_CHALLENGE_LOCATION", "the balancer answers the challenges of HTTPS routes itself", {
+			unless: ["true", "legacy"],
+		}),
+		warns(
+			"ACME_{CA_URI,CHALLENGE,EAB_KID,EAB_HMAC_KEY,CERT_PROFILE,PREFERRED_CHAIN,OCSP} ACMESH_DNS_API_CONFIG ZEROSSL_API_KEY LETSENCRYPT_TEST",
+			"the balancer orders all certificates in the same way",
+			off,
+		),
+		warns(
+			"ACME_{PRE_HOOK,POST_HOOK,RESTART_CONTAINER} LETSENCRYPT_RESTART_CONTAINER",
+			"a new certificate runs no command and restarts no container",
+			off,
+		),
+		ignored(
+			"ACME_{EMAIL,KEYSIZE,SINGLE_DOMAIN_CERTS,RENEW_AFTER,RENEW_PRIVATE_KEYS} LETSENCRYPT_{EMAIL,KEYSIZE,SINGLE_DOMAIN_CERTS}",
+			"the balancer has one account, and renews a certificate for each host",
+		),
+		ignored("SERVER_TOKENS", "the balancer does not name its version"),
+		ignored("VIRTUAL_ROOT", "it concerns only FastCGI"),
+		ignored("VIRTUAL_ENV*", "they belong to Python"),
+	],
+};
+
+const nginxLabels: Section = {
+	title: "nginx-proxy: labels of containers",
+	introduction: "These labels begin with `com.github.nginx-proxy.nginx-proxy.`.",
+	unknown: "warns",
+	rows: [
+		closes("ssl_verify_client", "the balancer does not ask for client certificates", { unless: ["off"] }),
+		warns("loadbalance", "instances take turns; `SERVICE_ROUTE_STICKY` binds clients to one"),
+		warns("http2.enable", "HTTPS always offers HTTP/2", { unless: ["true"] }),
+		warns("http3.enable", "the balancer does not offer HTTP/3", off),
+		warns("non-get-redirect", "the redirect to HTTPS has status 308", { unless: ["308"] }),
+		warns("debug-endpoint", "use `disco routes URL`", off),
+		ignored(
+			"keepalive trust-default-cert nginx",
+			"the balancer manages its connections, and has no default certificate",
+		),
+	],
+};
+
+const nginxFiles: Section = {
+	title: "nginx-proxy: its own configuration",
+	introduction: `The balancer looks for the folders \`certs\`, \`htpasswd\` and \`vhost.d\` in \`/etc/nginx\`. The folder of \`-certificates\` counts as \`certs\`, and the other two may be next to it.
+Only the names of up to 10,000 files in each folder count. While it finds neither \`htpasswd\` nor \`vhost.d\`, each route has a warning. An empty folder ends that warning.`,
+	rows: [
+		translated(
+			"certs/HOST.{crt,key,chain.pem}",
+			"are used for HTTPS routes if `-certificates` names their folder. A route with only HTTP gets a warning",
+		),
+		closes("certs/HOST.ca.crt certs/ca.crt", "nginx-proxy demands client certificates if one of them exists"),
+		closes("htpasswd/HOST htpasswd/HOST_HASH", "the route opens when it has `ROUTE_AUTH` or `ROUTE_FORWARD_AUTH`"),
+		closes(
+			"vhost.d/HOST vhost.d/HOST_* vhost.d/default vhost.d/default_location",
+			"they may refuse clients. The route opens when the file is removed, or the route has `ROUTE_USE`",
+		),
+		ignored("certs/HOST.crl.pem certs/ca.crl.pem", "they concern only client certificates"),
+		ignored("certs/HOST.dhparam.pem dhparam.pem DHPARAM_{BITS,SKIP}", "the balancer needs no such parameters"),
+		ignored(
+			"conf.d/* toplevel.conf.d/* proxy.conf network_internal.conf 50x.html nginx.tmpl",
+			"disco cannot see them. Put what they did into [partials](routes.md#extending-the-template), and a narrower internal network into `SERVICE_ROUTE_ALLOW`",
+		),
+		ignored(
+			"HTTP_PORT HTTPS_PORT ENABLE_IPV6 TRUST_DOWNSTREAM_PROXY DISABLE_ACCESS_LOGS LOG_{FORMAT,FORMAT_ESCAPE,JSON} DOCKER_*",
+			"these are variables of nginx-proxy itself. Use the [options of the balancer](routes.md#options-of-the-balancer) and the registrator",
+		),
+		ignored(
+			"DEFAULT_{HOST,ROOT} DEBUG_ENDPOINT ENABLE_{HTTP2,HTTP3,PROXY_PROTOCOL} NON_GET_REDIRECT TRUST_DEFAULT_CERT PREFER_IPV6_NETWORK RESOLVERS SHA1_UPSTREAM_NAME NGINX_CONTAINER_LABEL ACME_HTTP_CHALLENGE_ACCEPT_UNKNOWN_HOST",
+			"disco cannot see these variables of nginx-proxy itself, nor its defaults for those of containers",
+		),
+	],
+};
+
+export const table = { container, router, service, middleware, traefikFiles, nginxVariables, nginxLabels, nginxFiles };

@@ -1,0 +1,117 @@
+import { hash } from "node:crypto";
+import { DiscoError } from "../../lib/errors.ts";
+import { parseRouteAddress, parseRouteHost } from "../../lib/routes/index.ts";
+import type { Router, RouterMatch } from "../../lib/translated-routers.ts";
+import { findingsOf } from "./rows.ts";
+import { table } from "./table.ts";
+import { type Settings, translateMiddlewares } from "./traefik-middlewares.ts";
+import { parseRule, type RuleMatch } from "./traefik-rule.ts";
+import type { Service } from "./traefik-service.ts";
+import { isFalse, listOf, type Options, type TranslatedCheck } from "./translation.ts";
+
+/** The usual names of the entry points for ports 80 and 443. Others may be reachable only from a private network. */
+const plainEntryPoint = /^(web|http)$/;
+const secureEntryPoint = /^(web-?secured?|https)$/;
+const protectingOptions = ["allow", "auth", "forward_auth"];
+
+export interface TranslatedRouter extends Router {
+	readonly port: number;
+	readonly options: Options;
+	readonly check: TranslatedCheck | undefined;
+	readonly problem: string | undefined;
+	readonly warnings: readonly string[];
+	/** Whether its rule is missing or wrong, so that it concerns no other container. */
+	readonly isLocal: boolean;
+	/** Whether it has neither TLS nor entry points, so that only Traefik's own configuration decided its scheme. */
+	readonly isSchemeUnknown: boolean;
+	readonly redirectsToHttps: boolean;
+}
+
+export interface RouterLabels {
+	readonly name: string;
+	readonly settings: Settings;
+	/** Traefik's default priority is the length of the rule as it was written. */
+	readonly ruleBytes: number;
+	/** A problem with a label outside of the router that was probably meant for it. */
+	readonly stray: string | undefined;
+}
+
+/** Translates one router, without regard to the others. */
+export function translateRouter(
+	{ name, settings, ruleBytes, stray }: RouterLabels,
+	service: Service,
+	defined: ReadonlyMap<string, Settings>,
+): TranslatedRouter {
+	const rule = parseRule(settings.get("rule") ?? "");
+	const entryPoints = listOf(settings.get("entrypoints")?.toLowerCase());
+	const hasTls = [...settings].some(([key, value]) => (key === "tls" ? !isFalse(value) : key.startsWith("tls.")));
+	const isSecure = hasTls || entryPoints.some((each) => secureEntryPoint.test(each));
+	const isOnPlain = entryPoints.some((each) => plainEntryPoint.test(each));
+	const otherEntryPoint = entryPoints.find((each) => !plainEntryPoint.test(each) && !secureEntryPoint.test(each));
+	const names = [...listOf(settings.get("middlewares")), ...service.middlewares];
+	const middlewares = translateMiddlewares(names, defined, { paths: rule.matches.map(({ path }) => path), isSecure });
+	const findings = findingsOf(table.router, settings);
+	const priority = settings.get("priority") ?? "0";
+	const isNumber = /^[+-]?\d{1,19}$/.test(priority);
+	const matches = rule.matches.map(checkedMatch);
+	const lost = matches.flatMap(({ reason }) => reason ?? []);
+	/** These may hide a protection. */
+	const doubt = findings.problems[0] ?? stray ?? middlewares.problem ?? service.problem;
+	const reason = [
+		!settings.get("rule") && "it has no rule, and Traefik's default rule is not known",
+		rule.problem && `its rule cannot be translated: ${rule.problem}`,
+		lost.length === matches.length && lost[0],
+		doubt,
+		otherEntryPoint && `the entry point ${otherEntryPoint.slice(0, 40)} may be private; use web or websecure`,
+		hasTls &&
+			isOnPlain &&
+			entryPoints.every((each) => plainEntryPoint.test(each)) &&
+			"it has TLS, but only the entry point of plain HTTP; use websecure",
+		!isNumber && "its priority is not a number; write only its digits",
+	].find((text) => typeof text === "string");
+	const options = { ...service.options, ...middlewares.options };
+	const named = (text: string) => `Traefik router ${name}: ${text}`;
+	return {
+		name,
+		priority: isNumber ? Number(priority) || ruleBytes : Number.MAX_SAFE_INTEGER,
+		scheme: isSecure ? "https" : "http",
+		isOnBoth: !hasTls && (entryPoints.length === 0 || otherEntryPoint !== undefined || (isSecure && isOnPlain)),
+		isExact: reason === undefined && lost.length === 0,
+		protections: protectionsOf(options, doubt && named(doubt)),
+		matches: matches.flatMap(({ match }) => match ?? []),
+		port: service.port,
+		options,
+		check: service.check,
+		problem: reason && named(reason),
+		warnings: [...lost, ...findings.warnings, ...middlewares.warnings, ...service.warnings].map(named),
+		isLocal: rule.isBroken,
+		isSchemeUnknown: !hasTls && entryPoints.length === 0,
+		redirectsToHttps: middlewares.redirectsToHttps,
+	};
+}
+
+function protectionsOf(options: Options, doubt: string | undefined): readonly string[] {
+	return [
+		...protectingOptions.flatMap((key) => (key in options ? `${key} ${listOf(options[key]).toSorted().join()}` : [])),
+		...listOf(options["use"]).map((name) => `use ${name}`),
+		...(doubt === undefined ? [] : [doubt]),
+	].map((text) => hash("sha256", text, "hex").slice(0, 10));
+}
+
+/** Returns the match in the form that balancers read, and the reason if no route can have its address. */
+function checkedMatch({ host, path, ...pattern }: RuleMatch): {
+	readonly match?: RouterMatch;
+	readonly reason?: string;
+} {
+	const start = path.replace(/[^\w.~@:+=/-].*|(?<=\/)\.{0,2}\/.*/s, "").replace(/^\/$/, "");
+	if (host.startsWith("~")) return { match: { host, ...pattern, path: start, isClaimed: false } };
+	let match: RouterMatch | undefined;
+	try {
+		match = { host: parseRouteHost(host), path: start, isClaimed: false };
+		parseRouteAddress(host + path);
+		return start === path ? { match: { ...match, isClaimed: true } } : { match, reason: "a path has an empty segment" };
+	} catch (error) {
+		if (!(error instanceof DiscoError)) throw error;
+		return { ...(match && { match }), reason: error.message };
+	}
+}
