@@ -14,11 +14,12 @@ export interface Contender {
 
 const node = (program: string, ...args: string[]) => background(process.execPath, [`dist/${program}.js`, ...args]);
 
-/** The programs of the image disco-edge. `certificates` is a folder with site.pem. */
+/** The programs of the image disco-edge, with its version of HAProxy. `certificates` is a folder with site.pem. */
 export function startDisco(folder: string, certificates: string): Contender {
 	const agent = ["-server", "-bootstrap", `-data-dir=${folder}/agent`, "-bind=127.0.0.1"];
 	const balancer = [
 		`-data-dir=${folder}/balancer`,
+		`-program=${programPath("haproxy-3.2")}`,
 		"-http-port=8080",
 		"-https-port=8443",
 		`-certificates=${certificates}`,
