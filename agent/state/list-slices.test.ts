@@ -163,3 +163,21 @@ it("wakes a query that began to wait while such a service was read", async () =>
 	while (slices.length > 0) slices.shift()?.();
 	expect(isWoken).toBe(true);
 });
+
+it("lists all services with a former index if one with many instances changes meanwhile, and then reads it again", async () => {
+	const { clock, store, register, finish } = filled({ services: 1, instances: 2_100, checks: 0 });
+	const changedCount = (lists: typeof first.value) =>
+		lists.flat().filter(({ service }) => service.tags?.[0] === "v2").length;
+	const first = await finish(inSlices(store.allServices(), clock), () => register(7, "v2"));
+	const second = withoutPause(store.allServices());
+	expect([changedCount(first.value), changedCount(second.value)]).toEqual([0, 1]);
+	expect(second.index).toBeGreaterThan(first.index);
+});
+
+it("reads very many failing checks in slices", async () => {
+	const { clock, store, finish } = filled({ instances: 0, checks: 0 });
+	const checks = Array.from({ length: 17_000 }, (_, number) => checkContent(`c${number}`, { status: "critical" }));
+	const node = { node: "n0", id: "", address: "10.0.0.0", datacenter: "dc1", taggedAddresses: null, meta: null };
+	store.register(1_000, { ...node, skipNodeUpdate: true, checks });
+	expect((await finish(inSlices(store.checksInState("critical"), clock))).value).toHaveLength(17_000);
+});

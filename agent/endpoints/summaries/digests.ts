@@ -1,11 +1,11 @@
 import { inSlices, type MaybeLater } from "../../../lib/in-slices.ts";
 import { nodeClock } from "../../../lib/node/index.ts";
-import type { Steps } from "../../../lib/steps.ts";
+import { pauseCounter, type Steps } from "../../../lib/steps.ts";
 
 /** Number of digests that are made in one step, which takes about a millisecond. */
 const digestsPerStep = 64;
 
-/** Returns when an element last changed, in milliseconds since 1970, if that is cachedAt. */
+/** Returns when an element last changed, in milliseconds since 1970, if that is known. */
 type ChangedMsOf<Source> = (source: Source) => number | undefined;
 
 /**
@@ -13,7 +13,7 @@ type ChangedMsOf<Source> = (source: Source) => number | undefined;
  * the same after a change, so only the digests of the others are made again.
  */
 export function createDigests<Source extends object, Digest extends object>(
-	digestOf: (source: Source, changedMs: number | undefined) => Digest,
+	digestOf: (source: Source, changedMs: number | undefined) => Digest | Steps<Digest>,
 ) {
 	const digests = new WeakMap<Source, Digest>();
 	const sources = new WeakMap<Digest, Source>();
@@ -24,8 +24,9 @@ export function createDigests<Source extends object, Digest extends object>(
 
 	const cachedAt = (source: Source, at: number) => (last.list[at] === source ? last.made[at] : digests.get(source));
 
-	function make(source: Source, changedMsOf: ChangedMsOf<Source> | undefined): Digest {
-		const made = digestOf(source, changedMsOf?.(source));
+	function* make(source: Source, changedMsOf: ChangedMsOf<Source> | undefined): Steps<Digest> {
+		const begun = digestOf(source, changedMsOf?.(source));
+		const made = Symbol.iterator in begun ? yield* begun : begun;
 		digests.set(source, made);
 		sources.set(made, source);
 		return made;
@@ -33,11 +34,12 @@ export function createDigests<Source extends object, Digest extends object>(
 
 	function* makeAll(list: readonly Source[], changedMsOf?: ChangedMsOf<Source>): Steps<readonly Digest[]> {
 		const made: Digest[] = [];
+		const isPauseDue = pauseCounter();
 		let newCount = 0;
 		for (const source of list) {
 			const cached = cachedAt(source, made.length);
-			made.push(cached ?? make(source, changedMsOf));
-			if (cached === undefined && ++newCount % digestsPerStep === 0) yield;
+			made.push(cached ?? (yield* make(source, changedMsOf)));
+			if (cached === undefined ? ++newCount % digestsPerStep === 0 : isPauseDue()) yield;
 		}
 		last = { list, made };
 		return Object.freeze(made);

@@ -16,13 +16,16 @@ function stateOf({ checkId, status }: CheckRecord): HealthState {
 	return stateOfCheck(checkId, status);
 }
 
+/** Returns the worse one of the worst failing check so far and another check. */
+export function worseCheck(worst: CheckRecord | undefined, check: CheckRecord): CheckRecord | undefined {
+	if (check.status === "passing") return worst;
+	return worst === undefined || severity[stateOf(check)] < severity[stateOf(worst)] ? check : worst;
+}
+
 /** Returns why the worst of these checks fails, or an empty text if all pass. */
 export function reasonOf(checks: Iterable<CheckRecord>): string {
 	let worst: CheckRecord | undefined;
-	for (const check of checks) {
-		if (check.status === "passing") continue;
-		if (worst === undefined || severity[stateOf(check)] < severity[stateOf(worst)]) worst = check;
-	}
+	for (const check of checks) worst = worseCheck(worst, check);
 	return worst === undefined ? "" : reasonOfCheck(worst.output, worst.notes, worst.name);
 }
 

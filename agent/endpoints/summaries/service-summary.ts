@@ -1,13 +1,8 @@
-import {
-	type BriefServiceSummary,
-	type CheckStatus,
-	countStates,
-	type ServiceSummary,
-	stateOfService,
-} from "../../../lib/api/index.ts";
+import { type BriefServiceSummary, type ServiceSummary, stateOfService } from "../../../lib/api/index.ts";
 import { compareUtf8 } from "../../../lib/json/index.ts";
-import type { InstanceRecord } from "../../state/index.ts";
-import { changedAt, instanceState, reasonOf } from "./health.ts";
+import { forEachInSteps, type Steps } from "../../../lib/steps.ts";
+import type { CheckRecord, InstanceRecord } from "../../state/index.ts";
+import { changedAt, instanceState, reasonOf, worseCheck } from "./health.ts";
 
 /** The metadata in which tools such as Nomad name themselves. */
 const sourceKey = "external-source";
@@ -18,66 +13,68 @@ const routeKeys = ["route", "ROUTE", "Route", "route_1", "route_2", "route_3", "
 export interface ServiceDigest extends ServiceSummary, BriefServiceSummary {}
 
 /** Summarizes the instances of a service. There must be at least one. */
-export function digestOfService(instances: readonly InstanceRecord[], changedMs: number | undefined): ServiceDigest {
+export function* digestOfService(
+	instances: readonly InstanceRecord[],
+	changedMs: number | undefined,
+): Steps<ServiceDigest> {
+	const counts = { critical: 0, warning: 0, passing: 0, maintenance: 0, none: 0 };
+	const checkCounts: Record<string, number> = {};
+	// Each instance on a node has the node's checks, which are the same objects.
+	const checks = new Set<CheckRecord>();
+	const perNode = new Map<string, number>();
+	const tags = new Set<string>();
+	const sources = new Set<string>();
+	let worst: CheckRecord | undefined;
+	let isNative = false;
+	let hasRoutes = false;
+	yield* forEachInSteps(instances, (instance) => {
+		const { node, service } = instance;
+		counts[instanceState(instance)]++;
+		perNode.set(node.node, (perNode.get(node.node) ?? 0) + 1);
+		for (const tag of service.tags ?? []) tags.add(tag);
+		const source = service.meta?.[sourceKey];
+		if (source) sources.add(source);
+		isNative ||= service.connect?.["Native"] === true;
+		hasRoutes ||= routeKeys.some((key) => service.meta?.[key]);
+		for (const check of instance.checks) {
+			if (checks.has(check)) continue;
+			checks.add(check);
+			checkCounts[check.status] = (checkCounts[check.status] ?? 0) + 1;
+			worst = worseCheck(worst, check);
+		}
+	});
+	const nodes: string[] = [];
+	yield* forEachInSteps([...perNode.keys()].sort(compareUtf8), (node) => {
+		for (let count = perNode.get(node) ?? 0; count > 0; count--) nodes.push(node);
+	});
 	const [first] = instances;
-	const counts = countStates(instances.map(instanceState));
-	const nodes = instances.map(({ node }) => node.node).sort(compareUtf8);
-	return Object.freeze({
-		...kindOf(first),
+	const kind = first?.service.kind ?? "";
+	const digest: ServiceDigest = {
 		Name: first?.service.service ?? "",
 		Status: stateOfService(counts),
-		...changedAt(changedMs),
-		Reason: reasonOf(instances.flatMap(({ checks }) => checks)),
+		Reason: reasonOf(worst === undefined ? [] : [worst]),
 		Datacenter: first?.node.datacenter ?? "",
-		Tags: tagsOf(instances),
+		Tags: tags.size === 0 ? null : [...tags].sort(compareUtf8),
 		Nodes: nodes,
-		NodeCount: new Set(nodes).size,
-		ExternalSources: sourcesOf(instances),
+		NodeCount: perNode.size,
+		ExternalSources: sources.size === 0 ? null : [...sources],
 		InstanceCount: instances.length,
 		InstancesPassing: counts.passing,
 		InstancesWarning: counts.warning,
 		InstancesCritical: counts.critical,
 		InstancesMaintenance: counts.maintenance,
 		InstancesUnchecked: counts.none,
-		...(instances.some(hasRoute) && { HasRoutes: true as const }),
-		...checkCounts(instances),
+		ChecksPassing: checkCounts["passing"] ?? 0,
+		ChecksWarning: checkCounts["warning"] ?? 0,
+		ChecksCritical: checkCounts["critical"] ?? 0,
 		GatewayConfig: {},
 		TransparentProxy: false,
-		ConnectNative: instances.some(({ service }) => service.connect?.["Native"] === true),
+		ConnectNative: isNative,
 		ConnectedWithProxy: false,
 		ConnectedWithGateway: false,
-	});
-}
-
-function hasRoute({ service: { meta } }: InstanceRecord): boolean {
-	return routeKeys.some((key) => Boolean(meta?.[key]));
-}
-
-function kindOf(instance: InstanceRecord | undefined): { readonly Kind?: string } {
-	const kind = instance?.service.kind ?? "";
-	return kind === "" ? {} : { Kind: kind };
-}
-
-function tagsOf(instances: readonly InstanceRecord[]): readonly string[] | null {
-	const tags = new Set(instances.flatMap(({ service }) => service.tags ?? []));
-	return tags.size === 0 ? null : [...tags].sort(compareUtf8);
-}
-
-function sourcesOf(instances: readonly InstanceRecord[]): readonly string[] | null {
-	const sources = new Set(instances.flatMap(({ service }) => service.meta?.[sourceKey] || []));
-	return sources.size === 0 ? null : [...sources];
-}
-
-function checkCounts(
-	instances: readonly InstanceRecord[],
-): Pick<ServiceSummary, "ChecksPassing" | "ChecksWarning" | "ChecksCritical"> {
-	// Each instance on a node has the node's checks, which are the same objects.
-	const checks = new Set(instances.flatMap((instance) => instance.checks));
-	const counts: Record<string, number> = { passing: 0, warning: 0, critical: 0 } satisfies Record<CheckStatus, number>;
-	for (const { status } of checks) counts[status] = (counts[status] ?? 0) + 1;
-	return {
-		ChecksPassing: counts["passing"] ?? 0,
-		ChecksWarning: counts["warning"] ?? 0,
-		ChecksCritical: counts["critical"] ?? 0,
 	};
+	// Spreading the optional fields into the literal would make reading any field several times slower.
+	return Object.freeze(
+		Object.assign(digest, changedAt(changedMs), kind !== "" && { Kind: kind }, hasRoutes && { HasRoutes: true }),
+	);
 }

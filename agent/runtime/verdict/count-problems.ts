@@ -6,6 +6,9 @@ import type { Metrics } from "../../../lib/metrics/index.ts";
 import type { AgentMetricName } from "../metrics/index.ts";
 
 const intervalMs = 5_000;
+/** A verdict that takes long is made less often, so that it costs a large datacenter at most one part in this many of the time. */
+const pauseFactor = 20;
+const intervalMsMax = 30_000;
 
 interface Parts {
 	/** Returns the verdict with all rights, or undefined if another server leads, which then has the metric. */
@@ -24,13 +27,15 @@ export function countProblems({ verdict, metrics, clock, logger }: Parts): () =>
 	metrics.gauge("verdict.ok", () => (latest === undefined ? Number.NaN : Number(latest.Status === "ok")));
 
 	async function refresh(): Promise<void> {
+		const startMs = clock.monotonicMs();
 		try {
 			latest = await verdict();
 		} catch (error) {
 			latest = undefined;
 			logger.error("failed to make the verdict, so its metrics are missing", { error: errorMessage(error) });
 		}
-		if (!hasEnded) timer = clock.after(intervalMs, () => void refresh());
+		const pauseMs = Math.min(Math.max(intervalMs, pauseFactor * (clock.monotonicMs() - startMs)), intervalMsMax);
+		if (!hasEnded) timer = clock.after(pauseMs, () => void refresh());
 	}
 
 	let timer = clock.after(intervalMs, () => void refresh());

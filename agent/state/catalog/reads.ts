@@ -1,5 +1,5 @@
 import { BoundedMap } from "../../../lib/bounded-map.ts";
-import type { Steps } from "../../../lib/steps.ts";
+import { pauseCounter, type Steps } from "../../../lib/steps.ts";
 import { compositeKey, foldCase } from "../byte-order.ts";
 import type { OrderedMap } from "../ordered-map.ts";
 import type {
@@ -28,6 +28,8 @@ const cachedRecordsMax = 1_000_000;
 const latestMax = 1_024;
 /** Number of checks that are read in one step, which takes about a millisecond. */
 const checksPerStep = 2_048;
+/** Up to this number, the failing checks are read from their own index without a pause, which is quicker than walking all checks. */
+const failingAtOnceMax = 16_384;
 /** Lists are prepared in steps if more services or nodes than this have changed. */
 const preparedNamesMin = 64;
 /** With more services than this, finding the changed ones and making the answer are separate steps. */
@@ -135,15 +137,29 @@ export class CatalogReads {
 	/** If much has changed since the last call, the instances are read in steps. */
 	*allServices(watchSet?: WatchSet): Steps<QueryResult<readonly (readonly InstanceRecord[])[]>> {
 		this.#watchAll(watchSet);
-		const instancesOf = (name: string) => this.#serviceInstances(name, undefined).value;
-		yield* this.#prepare(this.#services.changed(this.#tables.allServiceIndexes()), (name) => instancesOf(name).length);
+		const startIndex = this.#newestIndex();
+		const changed = this.#services.changed(this.#tables.allServiceIndexes());
+		// A service with very many instances is too much for one step.
+		const long = new Map<string, QueryResult<readonly InstanceRecord[]>>();
+		const isPauseDue = pauseCounter();
+		for (const name of changed) {
+			if (this.#longLists.isLong(name)) long.set(name, yield* this.serviceInstances(name));
+			else if (isPauseDue()) yield;
+		}
+		const instancesOf = (name: string) => (long.get(name) ?? this.#serviceInstances(name, undefined)).value;
+		yield* this.#prepare(changed, (name) => instancesOf(name).length);
+		// Such a service may change faster than it can be read. The answer then has the former index, so that its reader asks again.
+		const outdated = new Set(
+			[...long].filter(([name, { index }]) => index !== this.#tables.serviceIndex(name)).map(([name]) => name),
+		);
 		const index = this.#newestIndex();
 		const value = this.#services.read({
 			index,
 			services: () => this.#tables.allServiceIndexes(),
 			instancesOf,
+			outdated,
 		});
-		return { index: atLeastOne(index), value };
+		return { index: atLeastOne(outdated.size === 0 ? index : startIndex), value };
 	}
 
 	serviceChecks(name: string, watchSet?: WatchSet, meta: StringMap = noMeta): QueryResult<readonly CheckRecord[]> {
@@ -221,7 +237,8 @@ export class CatalogReads {
 	): Steps<QueryResult<readonly CheckRecord[]>> {
 		const { question, index, hasStatus, isFiltered } = this.#checksQuestion(status, watchSet, meta);
 		const isFailing = status !== "any" && status.toLowerCase() !== "passing";
-		if (isFailing || this.#tables.checks.size <= checksPerStep || this.#cachedAt(question, index) !== undefined) {
+		const isFew = isFailing ? this.#tables.failingCount <= failingAtOnceMax : this.#tables.checks.size <= checksPerStep;
+		if (isFew || this.#cachedAt(question, index) !== undefined) {
 			return this.#list(question, index, () => {
 				const checks = isFailing ? this.#tables.failingChecks() : this.#tables.checks.values();
 				return [...checks].filter((check) => hasStatus(check) && (!isFiltered || this.#nodeHasMeta(check.node, meta)));

@@ -11,6 +11,8 @@ interface Source {
 	/** Returns the indexes of all services that have an instance. */
 	readonly services: () => Iterable<ServiceIndex>;
 	readonly instancesOf: (foldedName: string) => Instances;
+	/** The services for which `instancesOf` returns a former state, so that they must be asked for again. */
+	readonly outdated: ReadonlySet<string>;
 }
 
 /**
@@ -19,6 +21,7 @@ interface Source {
  */
 export class ServiceLists {
 	#index = 0;
+	#outdated: ReadonlySet<string> = new Set();
 	#all: readonly Instances[] = Object.freeze([]);
 	/** By the service's name in lower case: one list for each spelling. */
 	#byName = new Map<string, readonly Instances[]>();
@@ -28,18 +31,19 @@ export class ServiceLists {
 	/** Returns the names of the services that `read` has to ask for. */
 	changed(services: Iterable<ServiceIndex>): string[] {
 		const changed: string[] = [];
-		for (const { service, index } of services) if (index > this.#index) changed.push(service);
+		for (const { service, index } of services)
+			if (index > this.#index || this.#outdated.has(service)) changed.push(service);
 		return changed;
 	}
 
 	read(source: Source): readonly Instances[] {
-		if (source.index === this.#index) return this.#all;
+		if (source.index === this.#index && this.#outdated.size === 0) return this.#all;
 		const all = [...this.#all];
 		let count = 0;
 		let isInPlace = true;
 		for (const { service, index } of source.services()) {
 			count++;
-			if (index <= this.#index) continue;
+			if (index <= this.#index && !this.#outdated.has(service)) continue;
 			const lists = bySpelling(source.instancesOf(service));
 			this.#byName.set(service, lists);
 			const at = this.#positions.get(service);
@@ -49,6 +53,7 @@ export class ServiceLists {
 			else isInPlace = false;
 		}
 		this.#index = source.index;
+		this.#outdated = source.outdated;
 		if (isInPlace && count === this.#byName.size) this.#all = Object.freeze(all);
 		else this.#arrange(source.services());
 		return this.#all;

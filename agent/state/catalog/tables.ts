@@ -213,6 +213,10 @@ export class CatalogTables {
 		return this.#checks;
 	}
 
+	get failingCount(): number {
+		return this.#failingChecks.size;
+	}
+
 	/** Returns the checks whose status is not `passing`, ordered by node, then check ID. */
 	failingChecks(): IterableIterator<CheckRecord> {
 		return this.#failingChecks.values();

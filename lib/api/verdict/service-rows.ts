@@ -34,7 +34,7 @@ export type ServiceCounts = Pick<
 
 /** Returns whether the summaries count the instances that work. Those of Consul's agents do not. */
 export function hasCounts(summaries: readonly BriefServiceSummary[]): boolean {
-	return summaries.every((each) => Object.hasOwn(each, "Status"));
+	return summaries[0] === undefined || Object.hasOwn(summaries[0], "Status");
 }
 
 /** Returns false for the service under which the servers register themselves. */
