@@ -1,5 +1,7 @@
 import type { Page } from "playwright-core";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
+import { healthy } from "../../lib/api/verdict/testing/facts.ts";
+import { verdictOf } from "../../lib/api/verdict/verdict.ts";
 import { newHost } from "../support/addresses.ts";
 import { type DevAgent, discoWords, startDevAgent } from "../support/dev-agents.ts";
 import { eventually } from "../support/programs.ts";
@@ -158,9 +160,16 @@ describe("services and nodes in Chromium", () => {
 		await ui.page.route(/autopilot\/state/, async (route) => {
 			await route.fulfill({ json: { ...(await agent.client.operator.autopilotState()), LostServers } });
 		});
+		await ui.page.route(/disco\/verdict/, async (route) => {
+			const { value: summaries } = await agent.client.summaries.briefServices();
+			await route.fulfill({ json: verdictOf({ ...healthy, summaries, lostServers: LostServers }, Date.now()) });
+		});
 		const page = await ui.open("");
 		await page.getByRole("heading", { name: "A server is lost, and a service is down" }).waitFor();
-		await row(page, /fra-3 server Lost No answer at 10.0.0.13, which also degrades db/).waitFor();
+		await row(
+			page,
+			/fra-3 node Server lost No answer, so it was removed with 2 service instances .cron, db./,
+		).waitFor();
 		await row(page, /cron service No instance Lost with fra-3/)
 			.getByRole("link")
 			.click();
