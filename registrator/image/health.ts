@@ -3,9 +3,7 @@ import { connect, createServer, type Server } from "node:net";
 import { createClient, isClientError } from "../../client/index.ts";
 import { errorCode, errorMessage } from "../../lib/errors.ts";
 import { agentAddress } from "./child.ts";
-
-/** Returns why a part of the image cannot do its job; undefined if it can. */
-export type Probe = () => Promise<string | undefined>;
+import type { Probe } from "./supervisor.ts";
 
 /** Docker waits four seconds for the whole check. */
 const timeoutMs = 2_500;

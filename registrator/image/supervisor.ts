@@ -1,6 +1,5 @@
 import { type Clock, pause } from "../../lib/env/index.ts";
 import { errorMessage } from "../../lib/errors.ts";
-import type { Probe } from "./health.ts";
 
 /** A program of an image. */
 export interface Program {
@@ -8,6 +7,9 @@ export interface Program {
 	/** Runs the program, and resolves with the reason why it has ended. It must end soon after `stop` is aborted. */
 	run(stop: AbortSignal): Promise<string>;
 }
+
+/** Returns why a part of the image cannot do its job; undefined if it can. */
+export type Probe = () => Promise<string | undefined>;
 
 /** The programs of an image, and what its health check asks in addition to whether they run. */
 export interface Image {
