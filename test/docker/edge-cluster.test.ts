@@ -92,6 +92,12 @@ it("two machines serve old and new routes after the first one has failed, and it
 	for (const at of [1, 2]) await machine(at).answers("shop.test", shop, ca);
 	const voters = async () => (await machine(0).disco("operator", "raft", "list-peers")).match(/ true /g)?.length;
 	await eventually("three servers vote", async () => (await voters()) === 3, 90_000);
+	// A request on a kept connection to a silent machine is not repeated, because it may have had an effect.
+	const firstShop = (await machine(0).docker("port", "shop", "5000")).trim();
+	for (const at of [1, 2]) {
+		const kept = () => succeed(...machine(at).command("ss", "-Htn", "state", "established", "dst", firstShop));
+		await eventually("no kept connection", async () => (await kept()) === "");
+	}
 	await succeed("ip", ["link", "set", "machine0", "down"]);
 	await machine(0).docker("kill", "disco");
 	for (const at of [1, 2]) {
