@@ -28,11 +28,12 @@ function serviceWith(share: number, ...statuses: readonly Status[]) {
 		share: () => least,
 		onChange: (change) => void changes.push(change),
 	});
-	const set = async (...next: readonly (Status | "maintenance" | "gone")[]) => {
+	const set = async (...next: readonly (Status | "maintenance" | "unconfirmed" | "gone")[]) => {
 		instances = next.flatMap((status, at) => {
 			if (status === "gone") return [];
-			const checkId = status === "maintenance" ? "_node_maintenance" : "alive";
-			const check = { checkId, status: status === "maintenance" ? "critical" : status, output: "refused" };
+			const checkId =
+				status === "maintenance" ? "_node_maintenance" : status === "unconfirmed" ? "_unconfirmed:web" : "alive";
+			const check = { checkId, status: checkId === "alive" ? status : "critical", output: "refused" };
 			return [{ node: { node: `n${at}` }, service: { id: "web" }, checks: [check] } as unknown as InstanceRecord];
 		});
 		onServiceChange?.("web");
@@ -88,6 +89,7 @@ it.each([
 	["fail one after the other", 120_000, ["ppp", "cpp", "ccp", "ccc"], "critical critical critical"],
 	["are only two", 0, ["pp", "cc"], "critical critical"],
 	["are in maintenance", 0, ["pppp", "mmmp", "mmmp"], "critical critical critical passing"],
+	["wait for their registrator", 0, ["pppp", "uuup"], "critical critical critical passing"],
 	["were removed", 0, ["pppp", "gggp"], "passing"],
 ] as const)("shows the real state if instances %s", async (_, pauseMs, steps, wanted) => {
 	const { set, shown, clock, changes } = serviceWith(0.3);
@@ -116,7 +118,7 @@ it("follows a new value of `protect` although no instance changes", async () => 
 });
 
 function status(letter: string) {
-	const names = { p: "passing", w: "warning", c: "critical", m: "maintenance", g: "gone" } as const;
+	const names = { p: "passing", w: "warning", c: "critical", m: "maintenance", u: "unconfirmed", g: "gone" } as const;
 	return names[letter as keyof typeof names] as Status;
 }
 

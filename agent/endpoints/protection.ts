@@ -1,4 +1,5 @@
 import { isMaintenanceCheck } from "../../lib/api/maintenance.ts";
+import { unconfirmedPrefix } from "../../lib/container-instances.ts";
 import type { Clock } from "../../lib/env/index.ts";
 import { inSlices } from "../../lib/in-slices.ts";
 import { withoutPause } from "../../lib/steps.ts";
@@ -82,7 +83,9 @@ export function createProtection({ store, clock, share, onChange }: ProtectionOp
 		const healthy = new Set<string>();
 		const present = new Set<string>();
 		for (const instance of instances) {
-			if (instance.checks.some(({ checkId }) => isMaintenanceCheck(checkId))) continue;
+			// An unconfirmed address may lead to another container, so it is never shown as passing.
+			if (instance.checks.some(({ checkId }) => isMaintenanceCheck(checkId) || checkId.startsWith(unconfirmedPrefix)))
+				continue;
 			present.add(keyOf(instance));
 			if (instance.checks.every(({ status }) => status !== "critical")) healthy.add(keyOf(instance));
 		}

@@ -117,3 +117,6 @@ export function ownMember(config: RuntimeConfig, nodeId: string): AgentMemberRec
 		status: "alive",
 	};
 }
+
+/** The gossip tag of a restarted agent that has not yet corrected the addresses of its containers in the catalog. */
+export const behindTag = "disco_behind";

@@ -25,6 +25,8 @@ import { countProblems, createJudge } from "./verdict/index.ts";
 /** The parts of the agent that the HTTP API uses. */
 export interface HttpParts {
 	readonly datacenter: OwnDatacenter;
+	/** The datacenter's endpoints as this agent's clients get them. */
+	readonly endpoints: OwnDatacenter["endpoints"];
 	readonly local: LocalAgent;
 	readonly dns: DnsServer;
 	readonly rpcTls: RpcTls;
@@ -39,7 +41,7 @@ export interface HttpParts {
  */
 export async function openHttp(context: AgentContext, parts: HttpParts): Promise<readonly HttpListenAddress[]> {
 	const { config, active, tokens, clock, random, logger, opened } = context;
-	const { endpoints, pool } = parts.datacenter;
+	const { pool } = parts.datacenter;
 	const audit = config.audit && openAudit(config.audit, { clock, logger: logger.named("agent.audit") });
 	if (audit !== undefined) opened.push(audit.close);
 	const server = createHttpServer({
@@ -51,7 +53,7 @@ export async function openHttp(context: AgentContext, parts: HttpParts): Promise
 		),
 		tls: active.current().httpTls,
 		rpcCertificate: parts.rpcTls.certificate,
-		endpoints,
+		endpoints: parts.endpoints,
 		local: parts.local,
 		tokens,
 		get rights() {

@@ -7,6 +7,7 @@ import {
 	memoryStore,
 	type ReportCheck,
 	type RunningLocalAgent,
+	readAhead,
 } from "../local/index.ts";
 import { aclStored } from "./acl-settings.ts";
 import type { AgentContext } from "./agent-context.ts";
@@ -19,6 +20,16 @@ import type { OwnDatacenter } from "./own-datacenter.ts";
 /** Limits how long the start waits for the first registration of the node. */
 const firstSyncMsMax = 5_000;
 
+/** Reads the stored registrations. The images name their own registrator in a variable, because its version 0.3.0 did not mark containers. */
+export async function readRegistrations({ config, logger }: AgentContext) {
+	const rule = { trustsContainers: config.compat, containerOwner: process.env["DISCO_CONTAINER_OWNER"] || undefined };
+	const store =
+		config.dev || config.dataFolder === ""
+			? memoryStore
+			: createDiskStore(nodeDisk, config.dataFolder, logger.named("agent.local"), consulRecords);
+	return { ...rule, ...(await readAhead(store, rule)) };
+}
+
 /**
  * Opens the registrations of this agent: those on disk and those of the configuration, with their checks. On a single server, it also waits
  * until the catalog has this node.
@@ -26,6 +37,7 @@ const firstSyncMsMax = 5_000;
 export async function openLocalAgent(
 	context: AgentContext,
 	{ endpoints, server, members }: OwnDatacenter,
+	stored: Awaited<ReturnType<typeof readRegistrations>>,
 ): Promise<RunningLocalAgent> {
 	const { config, active, nodeId, clock, random, logger, opened } = context;
 	// With ACLs, the agent may have no token that could write these. The leader then does it, which needs none.
@@ -33,10 +45,7 @@ export async function openLocalAgent(
 	const local = await createLocalAgent({
 		identity: nodeIdentity(config, nodeId),
 		own: registersItself ? { service: consulService(config), checks: [serfHealth] } : undefined,
-		store:
-			config.dev || config.dataFolder === ""
-				? memoryStore
-				: createDiskStore(nodeDisk, config.dataFolder, logger.named("agent.local"), consulRecords),
+		...stored,
 		endpoints,
 		openRunner: (report) => openChecks(context, report),
 		clock,

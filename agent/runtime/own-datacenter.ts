@@ -10,7 +10,7 @@ import { observesUses } from "./access.ts";
 import type { AgentContext } from "./agent-context.ts";
 import { type ClientConnection, clientEndpoints } from "./client-endpoints.ts";
 import { countClientCalls, countMemberEvents } from "./metrics/index.ts";
-import { ownMember } from "./node-entry.ts";
+import { behindTag, ownMember } from "./node-entry.ts";
 import { type LanPool, openPool } from "./pool/index.ts";
 import type { RpcTls } from "./rpc-tls.ts";
 import { noteRegistrations, reportUses } from "./security/index.ts";
@@ -33,6 +33,8 @@ export interface OwnDatacenter {
 	onUserEvent(listener: (event: UserEvent) => void): () => void;
 	/** Sets the function that is called when a server has actions for this agent. */
 	onActions(listener: () => void): void;
+	/** Removes the gossip tag that `isBehind` has set. */
+	readonly caughtUp: () => void;
 }
 
 /**
@@ -48,6 +50,8 @@ export async function openOwnDatacenter(
 		/** Returns the registrations at this agent, or undefined while they are not loaded. */
 		readonly local: () => LocalAgent | undefined;
 		readonly onUnusable: () => void;
+		/** Whether the catalog may have old addresses of this agent's containers. */
+		readonly isBehind: boolean;
 	},
 ): Promise<OwnDatacenter> {
 	const { config, active, nodeId, tokens, clock, random, metrics, logger, opened } = context;
@@ -97,7 +101,12 @@ export async function openOwnDatacenter(
 		: undefined;
 	const connection = server ?? openClient(common, context);
 	const endpoints = server?.endpoints ?? countClientCalls(connection.endpoints, metrics);
-	const tagsOf = (present: RuntimeConfig) => ({ ...ownMember(present, nodeId).tags, ...server?.capacity.tags() });
+	let { isBehind } = parts;
+	const tagsOf = (present: RuntimeConfig) => ({
+		...ownMember(present, nodeId).tags,
+		...server?.capacity.tags(),
+		...(isBehind && { [behindTag]: "1" }),
+	});
 	const self = { ...ownMember(config, nodeId), tags: tagsOf(config) };
 	pool = await openPool({
 		config,
@@ -178,6 +187,11 @@ export async function openOwnDatacenter(
 		onUserEvent(listener) {
 			eventListeners.add(listener);
 			return () => eventListeners.delete(listener);
+		},
+		caughtUp() {
+			if (!isBehind) return;
+			isBehind = false;
+			announce();
 		},
 		onActions(listener) {
 			actionsListener = listener;

@@ -22,7 +22,7 @@ import { dnsAddresses } from "./listening.ts";
 import { lostNodeId } from "./lost-node-id.ts";
 import { agentMetrics, dumpOnSignal, registerGauges, secondsLeft, watchServer } from "./metrics/index.ts";
 import { type HttpParts, openHttp } from "./open-http.ts";
-import { openLocalAgent } from "./open-local-agent.ts";
+import { openLocalAgent, readRegistrations } from "./open-local-agent.ts";
 import { type OwnDatacenter, openOwnDatacenter } from "./own-datacenter.ts";
 import { sendCoordinates, startJoining } from "./pool/index.ts";
 import { preparedQueries } from "./prepared-queries.ts";
@@ -128,24 +128,27 @@ async function start(config: RuntimeConfig, parts: AgentParts, opened: Closer[])
 		giveUp = resolve;
 	});
 	let local: RunningLocalAgent | undefined;
+	const stored = await readRegistrations(context);
 	const datacenter = await openOwnDatacenter(context, {
 		rpcTls,
 		localServices: () => (local === undefined ? [] : namesAndTags(local)),
 		local: () => local,
 		onUnusable: giveUp,
+		isBehind: stored.hasContainers,
 	});
-	local = await openLocalAgent(context, datacenter);
-	const { endpoints } = datacenter;
+	local = await openLocalAgent(context, datacenter, stored);
+	void local.caughtUp.then(datacenter.caughtUp);
+	const endpoints = local.withoutOldAddresses(datacenter.endpoints);
 	const actions = { local, agents: () => endpoints.agents, tokens, clock: nodeClock, logger: logger.named("agent") };
 	datacenter.onActions(createActionRunner(actions));
 	active.onReload((next) => rpcTls.prepare(certified(next.config)));
 	await datacenter.server?.keepHistory();
 
-	const dns = await openDns(context, datacenter);
+	const dns = await openDns(context, endpoints);
 	const end = createAgentEnd(context, datacenter);
 	registerMetrics(context, { datacenter, local, dns, rpcTls });
 	if (parts.writeMetrics !== undefined) opened.push(dumpOnSignal(metrics, config.telemetry, parts.writeMetrics));
-	const http = await openHttp(context, { datacenter, local, dns, rpcTls, end, devStatus: parts.devStatus });
+	const http = await openHttp(context, { datacenter, endpoints, local, dns, rpcTls, end, devStatus: parts.devStatus });
 	active.allowReloads();
 	startIdentity(context, datacenter, rpcTls);
 	startTaggedParts(context, datacenter);
@@ -295,7 +298,7 @@ function namesAndTags(local: LocalAgent) {
 	return [...local.services().values()].map(({ content }) => ({ name: content.service, tags: content.tags ?? [] }));
 }
 
-async function openDns(context: AgentContext, { endpoints }: OwnDatacenter): Promise<DnsServer> {
+async function openDns(context: AgentContext, endpoints: OwnDatacenter["endpoints"]): Promise<DnsServer> {
 	const { config, active, tokens, consumers, clock, random, logger, opened } = context;
 	const queries = preparedQueries(endpoints, config.nodeName);
 	const dns = createDnsServer({

@@ -1,6 +1,7 @@
 import { expect, it } from "vitest";
 import { FakeClock, fakeRandom } from "../../../lib/env/testing/index.ts";
 import type { AgentMemberRecord } from "../../local/index.ts";
+import { behindTag } from "../node-entry.ts";
 import { createServerEndpoints } from "../server-endpoints.ts";
 import { memoryEngine } from "../state-engine.ts";
 import { catalogMembers } from "./catalog-members.ts";
@@ -56,6 +57,15 @@ it("an agent is passing, critical when it fails, passing when it is back, and go
 	expect(await statusOf("a")).toBe("passing");
 	await members.reconcile(agent("a", { status: "left" }));
 	expect((await endpoints.catalog.node("a", read)).value).toBeUndefined();
+});
+
+it("a failed agent stays critical until it has corrected the addresses of its containers", async () => {
+	const { members, statusOf } = await world();
+	const behind = agent("a", { tags: { ...agent("a").tags, [behindTag]: "1" } });
+	for (const member of [agent("a"), agent("a", { status: "failed" }), behind]) await members.reconcile(member);
+	expect(await statusOf("a")).toBe("critical");
+	await members.reconcile(agent("a"));
+	expect(await statusOf("a")).toBe("passing");
 });
 
 it("what an agent wrote of its node stays; an address that has changed is taken over", async () => {

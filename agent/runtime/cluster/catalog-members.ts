@@ -10,7 +10,7 @@ import type {
 	ServiceContent,
 } from "../../endpoints/index.ts";
 import type { AgentMemberRecord } from "../../local/index.ts";
-import { serfHealth, serverService } from "../node-entry.ts";
+import { behindTag, serfHealth, serverService } from "../node-entry.ts";
 
 const read: ReadOptions = { datacenter: "", token: "", consistency: "stale", minIndex: 0, maxWaitMs: 0 };
 
@@ -84,7 +84,8 @@ export function catalogMembers(parts: {
 	return {
 		async reconcile(member) {
 			if (!isAgent(member, datacenter)) return;
-			if (member.status === "alive") return setHealth(member, serfHealth);
+			// A failed node stays critical until its agent has corrected the addresses, which other containers may have now.
+			if (member.status === "alive") return behindTag in member.tags ? undefined : setHealth(member, serfHealth);
 			if (member.status === "failed")
 				return setHealth(member, { ...serfHealth, status: "critical", output: failedOutput });
 			if (member.status !== "left" || member.name === selfName) return;
