@@ -179,7 +179,9 @@ export class RouteDriver {
 		const entries = mapEntries(snapshot, { backends: this.#loaded, entries: this.#map.entries }, this.#options.config);
 		await this.#mayFail(async () => {
 			for (const [key, value] of entries) {
-				if (this.#map.entries.get(key) !== value && numberOf(value) === undefined) await this.#map.set(key, value);
+				// An order begins as soon as a challenge is answered, so that entry waits for the end of a reload, too.
+				const opens = numberOf(value) !== undefined || value.startsWith("acme:");
+				if (this.#map.entries.get(key) !== value && !opens) await this.#map.set(key, value);
 			}
 			for (const key of this.#map.entries.keys()) if (!entries.has(key)) await this.#map.delete(key);
 		});

@@ -1,5 +1,5 @@
 import { once } from "node:events";
-import { copyFileSync, existsSync, mkdirSync, readFileSync, writeFileSync } from "node:fs";
+import { copyFileSync, existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { createServer } from "node:http";
 import { type AddressInfo, connect as connectTcp } from "node:net";
 import { join } from "node:path";
@@ -14,6 +14,7 @@ import { newNetwork } from "../support/addresses.ts";
 import { type DevAgent, discoWords, startDevAgent } from "../support/dev-agents.ts";
 import { type Pebble, pebbleName, startPebble } from "../support/pebble.ts";
 import { eventually, outcome, succeed, whileRunning } from "../support/programs.ts";
+import { programPath } from "../support/tools.ts";
 import {
 	type Application,
 	type BalancerOptions,
@@ -242,6 +243,39 @@ test("orders through the proxy in HTTPS_PROXY, and without a contact that the au
 	await balancer.until("https://shop.example.com/", "app");
 	expect([...asked]).toEqual([`${pebbleName}:14000`]);
 	expect(balancer.output()).toMatch(/registering without a contact, because the authority answered 400: .*ASCII/);
+	expect(site.pebble.counts()).toEqual({ orders: 1, certificates: 1 });
+});
+
+test("orders nothing for a host that is added during a reload, until the new HAProxy answers its challenges", async ({
+	onTestFinished,
+}) => {
+	const site = new Site();
+	const [program, hold, holding] = ["haproxy", "hold", "holding"].map((name) => join(site.folder.path, name)) as [
+		string,
+		string,
+		string,
+	];
+	onTestFinished(() => {
+		rmSync(hold, { force: true });
+		return site.stop();
+	});
+	// At a reload, the master runs this script again, while the old worker continues to serve.
+	const wait = `[[ " $* " != *" -W "* ]] || while [ -e ${hold} ]; do touch ${holding}; sleep 0.05; done`;
+	writeFileSync(program, `#!/bin/bash\n${wait}\nexec -a "$0" ${programPath("haproxy")} "$@"\n`, { mode: 0o755 });
+	await site.start();
+	const balancer = await site.balancer(0, { args: [`-program=${program}`] });
+	writeFileSync(hold, "");
+	const packed = { route: "http://packed.example.com", route_compress: "true" };
+	await register(site.agent.client, "packed", { Address: site.host, Port: 1 }, packed);
+	await whileRunning([balancer], "the reload", () => existsSync(holding));
+	await site.route("shop.example.com");
+	await balancer.until("http://shop.example.com/", 308);
+	await whileRunning([balancer], "the end of the first checks", () =>
+		/no balancer answers|got a certificate/.test(balancer.output()),
+	);
+	expect(site.pebble.counts().orders).toBe(0);
+	rmSync(hold);
+	await balancer.until("https://shop.example.com/", "app");
 	expect(site.pebble.counts()).toEqual({ orders: 1, certificates: 1 });
 });
 
