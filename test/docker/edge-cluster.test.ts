@@ -38,7 +38,7 @@ beforeEach(() =>
 	}),
 );
 afterAll(async () => {
-	for (const each of machines) await each.remove("shop", "blog", "closed");
+	for (const each of machines) await each.remove("shop", "blog", "closed", "other");
 	await Promise.all(engines.map((engine) => engine.stop()));
 	await succeed("ip", ["link", "delete", "machines"]);
 }, 180_000);
@@ -110,4 +110,29 @@ it("two machines serve old and new routes after the first one has failed, and it
 	await succeed("ip", ["link", "set", "machine0", "up"]);
 	await machine(0).docker("start", "disco");
 	await machine(0).answers("news.test", news, ca);
+}, 600_000);
+
+it("a machine that stops withdraws its containers, and serves them at their new ports when it starts without a leader", async () => {
+	const own = machine(1);
+	const shop = (await own.docker("inspect", "-f", "{{.Config.Hostname}}", "shop")).trim();
+	const port = (await own.docker("port", "shop")).trim().split(":").at(-1);
+	await own.docker("stop", "disco");
+	expect(await machine(0).disco("watch", "-type=checks", "-state=critical")).toContain("_unconfirmed:m1:shop:5000");
+	for (const at of [0, 2]) await machine(at).docker("kill", "disco");
+	await own.docker("kill", "shop");
+	await own.run("other", "-p", `${addressOf(1)}:${port}:5000`);
+	await own.docker("start", "shop", "disco");
+	const firstAnswer = (at: number) => eventually("an answer", () => machine(at).get("shop.test", ca), 90_000);
+	expect(await firstAnswer(1)).toContain(shop);
+
+	await machine(2).docker("start", "disco");
+	await machine(0).docker("start", "disco");
+	const other = (await own.docker("inspect", "-f", "{{.Config.Hostname}}", "other")).trim();
+	const answers: string[] = [];
+	const reachesShop = async () => {
+		answers.push(await firstAnswer(2));
+		return answers.at(-1)?.includes(shop);
+	};
+	await eventually("the other machine serves it", reachesShop, 90_000);
+	expect(answers.filter((text) => text.includes(other))).toEqual([]);
 }, 600_000);
