@@ -17,8 +17,8 @@ const timeoutMs = 5_000;
 const reconnectMs = 500;
 /** Pause after the agent has refused an announcement. */
 const retryMs = 5_000;
-/** Pause after the token was refused, because the agent logs that. */
-const deniedMs = 60_000;
+/** The pause after the token was refused doubles up to this, because the agent logs each refusal. */
+const deniedMsMax = 60_000;
 /** The agent refuses announcements above 256 KiB. */
 const bytesMax = 250_000;
 
@@ -39,7 +39,7 @@ export function withAnnouncements(requester: Requester, tool: AnnouncedTool): Re
 	let timer: NodeJS.Timeout | undefined;
 	let sent = "";
 	let sentAtMs = 0;
-	let wasAccepted = false;
+	let deniedMs = reconnectMs;
 	let isOver = false;
 
 	const named = <Options extends Parameters<Requester["request"]>[0]>(options: Options): Options => ({
@@ -65,7 +65,7 @@ export function withAnnouncements(requester: Requester, tool: AnnouncedTool): Re
 				// The agent needs the time to compare this clock with its own.
 				const timed = `${body.slice(0, -1)},"Clock":${Date.now()}}`;
 				await requester.call(named({ method: "PUT", path: "/v1/disco/announce", body: timed, timeoutMs }));
-				[sent, sentAtMs, wasAccepted] = [body, startMs, true];
+				[sent, sentAtMs, deniedMs] = [body, startMs, reconnectMs];
 			}
 			next(pauseMs);
 		} catch (error) {
@@ -73,10 +73,11 @@ export function withAnnouncements(requester: Requester, tool: AnnouncedTool): Re
 			sent = "";
 			// Consul may have taken the agent's place, so wait for an answer that asks for announcements.
 			if (isHttpStatus(error, 404)) timer = undefined;
-			// An agent that is starting may refuse a token that it has accepted before.
-			else if (isHttpStatus(error, 403)) next(wasAccepted ? retryMs : deniedMs);
-			else next(error instanceof HttpStatusError ? retryMs : reconnectMs);
-			wasAccepted &&= !isHttpStatus(error, 403);
+			else if (isHttpStatus(error, 403)) {
+				// An agent that is starting may refuse a token that it accepts a moment later.
+				deniedMs = Math.min(2 * deniedMs, deniedMsMax);
+				next(deniedMs);
+			} else next(error instanceof HttpStatusError ? retryMs : reconnectMs);
 		}
 	}
 
