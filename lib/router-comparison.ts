@@ -18,7 +18,7 @@ export interface Comparison {
 }
 
 /** Returns the path of the route for a match. */
-function routePath({ path }: RouterMatch): string {
+export function routePath({ path }: RouterMatch): string {
 	return path.toLowerCase().replace(/\/$/, "");
 }
 

@@ -34,6 +34,10 @@ export interface RouteRecord {
 	readonly RedirectTo: string;
 	/** A regular expression for the path. */
 	readonly PathPattern: string;
+	/** Paths that begin with one of these texts get 404, in any spelling. */
+	readonly Except: readonly string[];
+	/** A regular expression. Unless it is empty, paths that do not match it get 404. */
+	readonly OnlyPattern: string;
 	readonly Rewrite: string;
 	readonly Protocol: string;
 	readonly Sticky: boolean;

@@ -18,6 +18,8 @@ const routeType = structType("routes.Route", {
 	Available: boolType,
 	RedirectTo: stringType,
 	PathPattern: stringType,
+	Except: texts,
+	OnlyPattern: stringType,
 	Rewrite: stringType,
 	Protocol: stringType,
 	Sticky: boolType,

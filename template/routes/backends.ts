@@ -35,8 +35,8 @@ export function numberOf(backend: string): number | undefined {
 
 export function backendOf(route: Route, context: BackendContext): RouteBackend {
 	const { number, options, claims } = route;
-	const { sticky, limit, headers, compress, holdSeconds } = options;
-	const rest = checksum("o", [sticky, limit, headers, compress, holdSeconds]);
+	const { sticky, limit, headers, compress, holdSeconds, leftToOthers } = options;
+	const rest = checksum("o", [sticky, limit, headers, compress, holdSeconds, ...(leftToOthers ? [leftToOthers] : [])]);
 	const serving = claims.filter((claim) => isServing(claim) && claim.options.protocol === options.protocol);
 	return {
 		name: `${spareName(number)}${accessChecksum(route, options, context)}${rest}`,
@@ -68,6 +68,7 @@ function accessChecksum({ address }: Route, options: RouteOptions, { users, auth
 		use,
 		rewrite && [address.path, rewrite],
 		protocol,
+		...(options.except ? [options.except] : []),
 	]);
 }
 

@@ -12,6 +12,7 @@ import { RouteDriver } from "./driver.ts";
 import { fileCheck } from "./file-check.ts";
 import { RouteFiles } from "./files.ts";
 import { Machine } from "./machine.ts";
+import { withNginxProxyFiles } from "./nginx-proxy-files.ts";
 import { RouteObserver } from "./observer.ts";
 import { mendedTemplate, PartialCheck } from "./partial-check.ts";
 import { usablePartials } from "./partials.ts";
@@ -20,6 +21,7 @@ import { sharedPartialProblems } from "./report.ts";
 import { hostsOf, type Snapshot, snapshotOf } from "./snapshot.ts";
 import { RouteSources } from "./sources.ts";
 import { buildTable, numbersOf } from "./table.ts";
+import { withTraefikRouters } from "./traefik-routers.ts";
 
 export interface BalancerWorld {
 	/** Fails instead of returning lists that are empty because of the token. */
@@ -253,8 +255,9 @@ export class Balancer {
 		const { state: machine, hasPorts } = this.#machine;
 		const former = this.#snapshot;
 		const nowMs = clock.monotonicMs();
+		const claims = [...input.claims].map((claim) => withNginxProxyFiles(claim, machine.nginxProxyFiles));
 		const table = buildTable({
-			claims: input.claims,
+			claims: withTraefikRouters(claims, records.reserved),
 			records,
 			settings: {
 				kind: this.#config.kind,

@@ -19,6 +19,11 @@ export interface Claim {
 	readonly warning?: string;
 }
 
+/** Returns the claim with a further warning. */
+export function withWarning(claim: Claim, text: string): Claim {
+	return { ...claim, warning: claim.warning === undefined ? text : `${claim.warning}; ${text}` };
+}
+
 /** Returns what the labels of an instance ask for. */
 export function claimsOf(instance: RouteInstance, readsFabioTags: boolean): readonly Claim[] {
 	const routes = [...labelsOf(instance.Meta), ...(readsFabioTags ? fabioLabels(instance.Tags) : [])];

@@ -8,6 +8,7 @@ import { errorCode, errorMessage } from "../../lib/errors.ts";
 import { hostPort } from "../../lib/ip-address.ts";
 import type { Logger } from "../../lib/log/index.ts";
 import type { RoutesConfig } from "../config/index.ts";
+import { listNginxProxyFiles, type NginxProxyFiles } from "./nginx-proxy-files.ts";
 import { type PartialFolder, readPartialFolder } from "./partials.ts";
 import { privateNetworks } from "./private-names.ts";
 
@@ -19,6 +20,7 @@ export interface MachineState {
 	readonly partials: PartialFolder;
 	readonly privateNetworks: readonly string[];
 	readonly outputIsSocket: boolean;
+	readonly nginxProxyFiles: NginxProxyFiles;
 }
 
 interface World {
@@ -27,7 +29,7 @@ interface World {
 	readonly onChange: () => void;
 }
 
-/** Follows the folder of partials and the machine's addresses, and waits for the balancer's ports. */
+/** Follows the folder of partials, nginx-proxy's files and the machine's addresses, and waits for the balancer's ports. */
 export class Machine {
 	readonly #config: RoutesConfig;
 	readonly #world: World;
@@ -76,6 +78,7 @@ export class Machine {
 			partials: readPartialFolder(this.#config.partialsFolder),
 			privateNetworks: privateNetworks(networkInterfaces()),
 			outputIsSocket: fstatSync(1).isSocket(),
+			nginxProxyFiles: listNginxProxyFiles(this.#config.certificatesFolder),
 		};
 	}
 

@@ -16,6 +16,10 @@ export interface RouteLabels {
 export interface RouteOptions {
 	/** Replaces the matched path. It ends with a slash. */
 	readonly rewrite?: string;
+	/** Requests whose paths begin with one of these texts get 404. They are in lower case. */
+	readonly except?: readonly string[];
+	/** The paths that Traefik gave to other routers or to none, as in `Comparison`. No label sets this. */
+	readonly leftToOthers?: { readonly except: readonly string[]; readonly only: readonly string[] };
 	readonly redirectFrom?: readonly string[];
 	readonly protocol?: "h2c" | "https";
 	readonly weight?: number;
@@ -44,6 +48,13 @@ const readers: Readonly<Record<string, (text: string) => RouteOptions>> = {
 	rewrite(text) {
 		if (!/^\/[\w.~@:+=/-]*$/.test(text) || /\/\.\.?(?:\/|$)/.test(text)) throw wrong("a path such as / or /v2");
 		return { rewrite: text.endsWith("/") ? text : `${text}/` };
+	},
+	except(text) {
+		const paths = listOf(text.toLowerCase());
+		if (paths.some((path) => !/^\/[\w.~@:+=/-]*$/.test(path) || path.includes("//"))) {
+			throw wrong("a list of beginnings of paths, such as /admin");
+		}
+		return { except: paths.toSorted() };
 	},
 	redirect_from: (text) => ({ redirectFrom: listOf(text).map((host) => parseRouteHost(host)) }),
 	protocol(text) {
@@ -147,9 +158,15 @@ export function isProtected({ allow, auth, forwardAuth, use }: RouteOptions): bo
 	return [allow, auth, forwardAuth, use].some((option) => option !== undefined);
 }
 
+/** Returns the beginnings of the paths that a route refuses, and of the only ones that it serves, if there are any. */
+export function pathLimits({ except = [], leftToOthers }: RouteOptions) {
+	return { except: [...new Set([...except, ...(leftToOthers?.except ?? [])])], only: leftToOthers?.only ?? [] };
+}
+
 /** Returns the options in words, without the values of headers. */
 export function optionTexts(options: RouteOptions): readonly string[] {
 	const { rewrite, protocol, sticky, allow, auth, forwardAuth, limit, headers, compress, holdSeconds, use } = options;
+	const { except, only } = pathLimits(options);
 	return [
 		allow && `allow ${allow.join(", ")}`,
 		auth && `users ${auth}`,
@@ -157,6 +174,8 @@ export function optionTexts(options: RouteOptions): readonly string[] {
 		options.forwardAuthHeaders && `headers of the login ${options.forwardAuthHeaders.join(", ")}`,
 		limit && `limit ${limit.requests}/${formatDuration(limit.seconds * 1000)}`,
 		use && `use ${use.join(", ")}`,
+		except.length > 0 ? `except ${except.join(", ")}` : undefined,
+		only.length > 0 ? `only ${only.join(", ")}` : undefined,
 		rewrite && `rewrite to ${rewrite}`,
 		protocol && `protocol ${protocol}`,
 		sticky && "sticky",

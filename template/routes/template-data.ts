@@ -9,7 +9,7 @@ import type { RouteFiles } from "./files.ts";
 import { hostRecords } from "./hosts.ts";
 import type { MachineState } from "./machine.ts";
 import { publicUrl } from "./map-entries.ts";
-import { holdSecondsDefault } from "./options.ts";
+import { holdSecondsDefault, pathLimits } from "./options.ts";
 import { isPrivate, privateDomains } from "./private-names.ts";
 import type { Snapshot } from "./snapshot.ts";
 import type { Route } from "./types.ts";
@@ -68,6 +68,8 @@ export class TemplateData {
 			Available: route.isAvailable,
 			RedirectTo: redirectTo === undefined ? "" : publicUrl(redirectTo, this.#config),
 			PathPattern: address.path.replace(/[.+]/g, "[$&]").replaceAll("/", "/+"),
+			Except: pathLimits(options).except,
+			OnlyPattern: startPattern(pathLimits(options).only),
 			Rewrite: options.rewrite ?? "",
 			Protocol: options.protocol ?? "http",
 			Sticky: options.sticky === true,
@@ -130,6 +132,17 @@ export class TemplateData {
 	}
 }
 
+/** Returns a regular expression for the beginnings of paths. Like Traefik, it merges slashes and decodes only unreserved characters. */
+function startPattern(paths: readonly string[]): string {
+	const spellings = (character: string) => {
+		if (character === "/") return "/+";
+		return /[\w.~-]/.test(character)
+			? `(?:[${character}]|%(?i:${character.charCodeAt(0).toString(16)}))`
+			: `[${character}]`;
+	};
+	return paths.map((path) => `^${path.replaceAll(/./g, spellings)}`).join("|");
+}
+
 /** Returns the record of a backend without a route. */
 function plainRecord({ name, servers, serverLine }: RouteBackend): RouteRecord {
 	return {
@@ -145,6 +158,8 @@ function plainRecord({ name, servers, serverLine }: RouteBackend): RouteRecord {
 		Available: true,
 		RedirectTo: "",
 		PathPattern: "",
+		Except: [],
+		OnlyPattern: "",
 		Rewrite: "",
 		Protocol: "http",
 		Sticky: false,
