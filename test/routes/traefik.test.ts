@@ -1,0 +1,184 @@
+/**
+ * Gives the same generated labels to the real Traefik and to disco with the real HAProxy, and sends both the same requests. Traefik reads
+ * the labels as tags from the agent's catalog, with the parser that it uses for Docker. `PROPERTY_SEED=N` selects other set-ups.
+ */
+import { once } from "node:events";
+import { mkdirSync, writeFileSync } from "node:fs";
+import { createServer, Agent as HttpAgent, request as httpRequest } from "node:http";
+import { Agent as HttpsAgent, request as httpsRequest } from "node:https";
+import type { AddressInfo } from "node:net";
+import { join } from "node:path";
+import { expect, onTestFinished, test } from "vitest";
+import type { Client } from "../../client/index.ts";
+import { fakeRandom } from "../../lib/env/testing/index.ts";
+import { parseContainer } from "../../registrator/container.ts";
+import { servicesFromContainer } from "../../registrator/services-from-container.ts";
+import { inspectAnswer } from "../../registrator/testing/containers.ts";
+import { plainMapping } from "../../registrator/testing/mapping.ts";
+import { freePort, startAgent } from "../agent/support.ts";
+import { newNetwork } from "../support/addresses.ts";
+import { isLong } from "../support/long.ts";
+import { background, whileRunning } from "../support/programs.ts";
+import { programPath } from "../support/tools.ts";
+import { type Application, newFolder, register, startApplication, startBalancer, writeCertificate } from "./support.ts";
+import { type Request, randomRequest, randomSetUp } from "./traefik-set-ups.ts";
+
+/** The password is "secret". */
+const staff = "ada:$6$saltsalt$TVLlQcbpFVof5W3Yz4DTP6gRstiNuHwwTt6GLc1E5n0U0aDehy0S5knV8wiOQSpT0Y77vwPZN.Pq.H91p5hVO1";
+const firstSeed = Number(process.env["PROPERTY_SEED"] ?? 1);
+const seeds = Array.from({ length: isLong ? 20 : 1 }, (_, at) => firstSeed + at);
+const setUpCount = 40;
+const requestsEach = isLong ? 150 : 60;
+
+test.each(seeds)("disco serves no request that Traefik refuses (seed %i)", { timeout: 300_000 }, async (seed) => {
+	const network = newNetwork();
+	const [host, office, stranger] = [`${network}.1`, `${network}.2`, `${network}.3`];
+	const folder = newFolder();
+	onTestFinished(folder.remove);
+	const agent = await startAgent(host);
+	onTestFinished(() => agent.kill("SIGKILL"));
+	const applications = await Promise.all(["0", "1", "2"].map((name) => startApplication(host, name)));
+	for (const application of applications) onTestFinished(application.close);
+	const loginUrl = await startLogin(agent.client);
+	await agent.client.kv.put("disco/routes/users/staff", staff);
+
+	const random = fakeRandom(seed);
+	const setUps = Array.from({ length: setUpCount }, (_, at) => randomSetUp(random, at, { office, loginUrl }));
+	const ready = { "traefik.http.routers.ready.rule": "Host(`ready.example.com`)" };
+	for (const [number, { containers }] of [...setUps, { containers: [ready] }].entries()) {
+		for (const [at, labels] of containers.entries()) {
+			await registerContainer(agent.client, `c${number}-${at}`, labels, applications[at] as Application);
+		}
+	}
+	const certificates = join(folder.path, "certificates");
+	const { ca } = writeCertificate(
+		certificates,
+		setUps.map(({ domain }) => `*.${domain}`),
+	);
+	const balancer = await startBalancer({
+		host,
+		agent: agent.httpAddress,
+		dataFolder: join(folder.path, "data"),
+		args: [`-certificates=${certificates}`],
+	});
+	onTestFinished(() => balancer.stop());
+	const traefik = await startTraefik(host, agent.httpAddress, folder.path);
+	const ask = asker({ host, ca, office, stranger });
+	const probe = {
+		scheme: "http",
+		host: "ready.example.com",
+		path: "/",
+		method: "GET",
+		isInOffice: false,
+		headers: {},
+	} as const;
+	for (const port of [traefik.ports.web, balancer.httpPort]) {
+		await whileRunning([traefik, balancer], "the routes", async () => (await ask(port, probe)) === "0");
+	}
+
+	const counts = { routers: 0, requests: 0, byTraefik: 0, byBoth: 0, bySameContainer: 0 };
+	const opened: object[] = [];
+	for (const setUp of setUps) {
+		const labels = setUp.containers.map((each) => Object.entries(each).filter(([key]) => key.includes(".routers.")));
+		counts.routers += labels.flat().filter(([key]) => key.endsWith(".rule")).length;
+		const wrong: Request[] = [];
+		for (let count = 0; count < requestsEach; count++) {
+			const request = randomRequest(random, setUp);
+			const isPlain = request.scheme === "http";
+			const [theirs, ours] = await Promise.all([
+				ask(traefik.ports[isPlain ? "web" : setUp.entryPoint], request),
+				ask(isPlain ? balancer.httpPort : balancer.httpsPort, request),
+			]);
+			counts.requests++;
+			if (theirs !== undefined) counts.byTraefik++;
+			if (ours === undefined) continue;
+			if (theirs === undefined) wrong.push(request);
+			else counts.byBoth++;
+			if (theirs === ours) counts.bySameContainer++;
+		}
+		if (wrong.length > 0)
+			opened.push({
+				entryPoint: setUp.entryPoint,
+				labels: labels.map((each) => each.map((pair) => pair.join("="))),
+				request: wrong[0],
+			});
+	}
+	console.log(`seed ${seed}: ${JSON.stringify(counts)}`);
+	expect(opened).toEqual([]);
+	// A translation that closes everything must not pass, nor a Traefik that has dropped the containers.
+	expect(counts.byTraefik / counts.requests).toBeGreaterThan(0.1);
+	expect(counts.bySameContainer / counts.byTraefik).toBeGreaterThan(0.3);
+});
+
+/** Starts a login service that admits one cookie. Its name is localhost, because Traefik resolves the name that disco looks up in the catalog. */
+async function startLogin(client: Client): Promise<string> {
+	const server = createServer(({ headers }, response) => {
+		response.writeHead(headers.cookie === "session=ada" ? 200 : 401, { "remote-user": "ada" }).end();
+	});
+	await once(server.listen(0, "127.0.0.1"), "listening");
+	onTestFinished(() => server.close().closeAllConnections());
+	const { port } = server.address() as AddressInfo;
+	await register(client, "localhost", { Address: "127.0.0.1", Port: port }, {});
+	return `http://localhost:${port}/check`;
+}
+
+/** Registers the registrator's translation as Meta, and the labels themselves as tags. */
+async function registerContainer(
+	client: Client,
+	name: string,
+	given: Readonly<Record<string, string>>,
+	application: Application,
+): Promise<void> {
+	const port = { [`traefik.http.services.${name}.loadbalancer.server.port`]: String(application.Port) };
+	const labels = { "traefik.enable": "true", ...given, ...port };
+	const options = { ...plainMapping, internal: true, explicit: true, dialects: ["traefik"] } as const;
+	const [service] = servicesFromContainer(parseContainer(inspectAnswer({ labels })), undefined, "", options).services;
+	const tags = Object.entries(labels).map((pair) => pair.join("="));
+	await register(client, name, application, service?.meta ?? {}, tags);
+}
+
+async function startTraefik(host: string, agent: string, folder: string) {
+	const pem = join(folder, "certificates", "site.pem");
+	const dynamic = join(folder, "dynamic.yaml");
+	const middlewares = { elsewhere: { ipAllowList: { sourceRange: ["192.0.2.0/24"] } } };
+	writeFileSync(
+		dynamic,
+		JSON.stringify({ tls: { certificates: [{ certFile: pem, keyFile: pem }] }, http: { middlewares } }),
+	);
+	const ports = { web: await freePort(host), websecure: await freePort(host), https: await freePort(host) };
+	const cwd = join(folder, "traefik");
+	mkdirSync(cwd);
+	const args = [
+		"--global.checkNewVersion=false",
+		"--global.sendAnonymousUsage=false",
+		...Object.entries(ports).map(([name, port]) => `--entryPoints.${name}.address=${host}:${port}`),
+		"--entryPoints.websecure.http.tls=true",
+		`--providers.file.filename=${dynamic}`,
+		`--providers.consulCatalog.endpoint.address=${agent}`,
+		"--providers.consulCatalog.exposedByDefault=false",
+		"--providers.consulCatalog.refreshInterval=1h",
+	];
+	const running = background(programPath("traefik"), args, { cwd });
+	onTestFinished(() => running.stop("SIGKILL"));
+	return { ...running, ports };
+}
+
+/** Returns a function that sends a request on a kept connection. It returns the name of the application, or undefined if none has answered. */
+function asker({ host, ca, office, stranger }: Readonly<Record<"host" | "ca" | "office" | "stranger", string>>) {
+	const agents = { http: new HttpAgent({ keepAlive: true }), https: new HttpsAgent({ keepAlive: true, ca }) };
+	for (const agent of Object.values(agents)) onTestFinished(() => agent.destroy());
+	return async (port: number, { scheme, host: name, path, method, isInOffice, headers }: Request) => {
+		const options = { host, port, path, method, agent: agents[scheme], localAddress: isInOffice ? office : stranger };
+		const send = scheme === "http" ? httpRequest : httpsRequest;
+		const request = send({ ...options, servername: name, headers: { host: name, ...headers } }).end();
+		try {
+			const [response] = await once(request, "response");
+			const text = Buffer.concat(await response.toArray()).toString();
+			return response.statusCode === 200 ? (JSON.parse(text).instance as string) : undefined;
+		} catch (error) {
+			// HAProxy refuses the handshake for a host without an HTTPS route.
+			if (/unrecognized name/.test(String(error))) return undefined;
+			throw error;
+		}
+	};
+}
