@@ -14,6 +14,7 @@ import { RouteFiles } from "./files.ts";
 import { Machine } from "./machine.ts";
 import { withNginxProxyFiles } from "./nginx-proxy-files.ts";
 import { RouteObserver } from "./observer.ts";
+import { forTemplate } from "./older-template.ts";
 import { mendedTemplate, PartialCheck } from "./partial-check.ts";
 import { usablePartials } from "./partials.ts";
 import { RoutePublisher } from "./publisher.ts";
@@ -82,6 +83,8 @@ export class Balancer {
 			);
 	});
 	#snapshot: Snapshot | undefined;
+	/** The template of the balancer's file. */
+	#template: Template | undefined;
 	#isDue = false;
 	#isStarted = false;
 	#expiry: Timer | undefined;
@@ -152,11 +155,11 @@ export class Balancer {
 	/** Returns the unit such that its template for the balancer's file leaves out wrong partials. */
 	mending<Unit extends { readonly members: readonly Member[] }>(unit: Unit): Unit {
 		const mend = (text: string) => this.#publisher.fileWork.run(() => this.#partialCheck.mended(text));
-		const members = unit.members.map(({ template, config }) => ({
-			template:
-				config.destination === this.#config.file && !this.#world.passive ? mendedTemplate(template, mend) : template,
-			config,
-		}));
+		const members = unit.members.map(({ template, config }) => {
+			if (config.destination !== this.#config.file || this.#world.passive) return { template, config };
+			this.#template = template;
+			return { template: mendedTemplate(template, mend), config };
+		});
 		return { ...unit, members };
 	}
 
@@ -255,9 +258,10 @@ export class Balancer {
 		const { state: machine, hasPorts } = this.#machine;
 		const former = this.#snapshot;
 		const nowMs = clock.monotonicMs();
-		const claims = [...input.claims].map((claim) => withNginxProxyFiles(claim, machine.nginxProxyFiles));
+		const labelled = [...input.claims].map((claim) => withNginxProxyFiles(claim, machine.nginxProxyFiles));
+		const claims = withTraefikRouters(labelled, records.reserved);
 		const table = buildTable({
-			claims: withTraefikRouters(claims, records.reserved),
+			claims: this.#template === undefined ? claims : forTemplate(claims, this.#template.text),
 			records,
 			settings: {
 				kind: this.#config.kind,

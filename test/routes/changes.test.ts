@@ -1,20 +1,22 @@
 import { once } from "node:events";
-import { readFileSync, statSync } from "node:fs";
+import { readFileSync, statSync, writeFileSync } from "node:fs";
 import { connect } from "node:net";
 import { join } from "node:path";
-import { afterAll, beforeAll, describe, expect, test } from "vitest";
+import { afterAll, beforeAll, describe, expect, onTestFinished, test } from "vitest";
 import { type Client, createClient } from "../../client/index.ts";
+import { freePort } from "../agent/support.ts";
 import { newHost } from "../support/addresses.ts";
 import { haproxyPrograms } from "../support/balancer.ts";
 import { consulProgram, type DevAgent, discoWords, startDevAgent } from "../support/dev-agents.ts";
 import { startLoad } from "../support/load.ts";
-import { eventually, succeed } from "../support/programs.ts";
+import { background, eventually, succeed, whileRunning } from "../support/programs.ts";
 import {
 	type Application,
 	type BalancerOptions,
 	newFolder,
 	register,
 	repeat,
+	send,
 	startApplication,
 	startBalancer,
 	type TestBalancer,
@@ -190,6 +192,35 @@ describe.each(variants)("routes that change, %#", ({ program, words }) => {
 			return (await succeed(process.execPath, [templateProgram, ...dry])) === "";
 		});
 		expect(statSync(file).mode & 0o077).toBe(0);
+	});
+
+	test("a template that was ejected from 0.3.0 serves no route without its protection", async () => {
+		const [ejected, httpPort, httpsPort] = [join(folder.path, "former"), await freePort(host), await freePort(host)];
+		const ports = [`-bind=${host}`, `-http-port=${httpPort}`, `-https-port=${httpsPort}`, `-trusted-proxies=${host}`];
+		const words = [`-data-dir=${ejected}/data`, `-program=${program}`, ...ports, `-eject=${ejected}`];
+		await succeed(process.execPath, [templateProgram, "balancer", ...words]);
+		const template = await succeed("git", ["show", "a5270d74:template/routes/built-in/haproxy.ctmpl"]);
+		writeFileSync(join(ejected, "haproxy.ctmpl"), template);
+		const site = await application("site");
+		await register(client, "gate", site, {});
+		await register(client, "former", site, {
+			route: "http://former.internal",
+			route_2: "http://except.example.com",
+			route_2_except: "/admin",
+			route_3: "http://login.example.com",
+			route_3_forward_auth: "gate",
+		});
+		const config = ["-config", join(ejected, "balancer.hcl"), `-consul-addr=${agent.address}`];
+		const running = background(process.execPath, [templateProgram, ...config]);
+		onTestFinished(() => running.stop());
+		const status = async (name: string, from: string) => {
+			const question = { from: host, headers: { "x-forwarded-for": from } };
+			return (await send({ host, httpPort, httpsPort }, `http://${name}/admin`, question)).status;
+		};
+		await whileRunning([running], "the login", async () => (await status("login.example.com", "10.0.0.1")) === 200);
+		expect(await status("former.internal", "10.0.0.1")).toBe(200);
+		expect(await status("former.internal", "198.51.100.7")).toBe(403);
+		expect(await status("except.example.com", "10.0.0.1")).toBe(503);
 	});
 
 	test("starts with its routes and certificates while the agent is down", async () => {

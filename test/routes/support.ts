@@ -198,7 +198,7 @@ export async function startBalancer(options: BalancerOptions): Promise<TestBalan
 	return balancer;
 }
 
-async function send(
+export async function send(
 	at: Pick<TestBalancer, "host" | "httpPort" | "httpsPort">,
 	url: string,
 	question: Question,
