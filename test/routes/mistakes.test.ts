@@ -6,7 +6,8 @@ import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from "vitest";
 import { freePort, startAgent, type TestAgent } from "../agent/support.ts";
 import { newHost } from "../support/addresses.ts";
-import { routeHaproxies } from "../support/balancer.ts";
+import { haproxyPrograms } from "../support/balancer.ts";
+import { isLong } from "../support/long.ts";
 import { programPath } from "../support/tools.ts";
 import {
 	type Application,
@@ -29,7 +30,10 @@ const nginx = {
 	refusing: "return 403;\n",
 };
 const variants = [
-	...routeHaproxies().map((program) => ({ ...haproxy, kind: "haproxy", program })),
+	// Only the messages differ between versions of HAProxy, so the short form has just that of the images.
+	...haproxyPrograms()
+		.slice(isLong ? 0 : -1)
+		.map((program) => ({ ...haproxy, kind: "haproxy", program })),
 	{ ...nginx, kind: "nginx", program: programPath("nginx") },
 ];
 

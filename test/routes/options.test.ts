@@ -205,6 +205,8 @@ describe.each(routeHaproxies())("the rules and options of routes with %s", (prog
 		const stream = session.request({ ":authority": "mirror.example.com", ...headers }).resume();
 		expect((await once(stream, "response"))[0]).toMatchObject(headers);
 		session.destroy();
+		const tooMany = Object.fromEntries(Array.from({ length: 310 }, (_, at) => [`x-${at}`, "1"]));
+		expect([400, 431]).toContain((await balancer.ask("https://mirror.example.com/", { headers: tooMany })).status);
 	});
 
 	test("prefers an exact host to a wildcard, and then the longest path", async () => {
@@ -273,6 +275,7 @@ describe.each(routeHaproxies())("the rules and options of routes with %s", (prog
 			route_header_x_note: value,
 			route_compress: "true",
 			route_use: "cors",
+			route_except: "/admin",
 		});
 		const { headers } = await loaded("http://text.example.com/", 200, {
 			headers: { "accept-encoding": "gzip" },
@@ -282,6 +285,7 @@ describe.each(routeHaproxies())("the rules and options of routes with %s", (prog
 			"content-encoding": "gzip",
 			"access-control-allow-origin": "text.example.com",
 		});
+		expect((await balancer.ask("http://text.example.com/%41dmin.php")).status).toBe(404);
 		expect((await balancer.ask("http://broken.example.com/")).status).toBe(503);
 		expect((await balancer.report("http://broken.example.com", "broken")).Problems[0]).toContain(
 			"is not one line of ASCII text",
