@@ -28,7 +28,7 @@ export function isContainerOf(owner: string, id: string, meta: Meta): boolean {
 /** The name of the file in the balancer's data folder through which the registrator of disco-edge reports its containers. */
 export const localContainersFile = "containers.json";
 
-/** What Docker runs on this machine. The balancer gets it without the agent, which may be down or have no leader. */
+/** The containers of this machine. The balancer gets them without the agent, which may be down or have no leader. */
 export interface LocalContainers {
 	/** The name of this node, which is also the registrator's owner name. */
 	readonly node: string;

@@ -5,7 +5,7 @@
 import { wildcardOf } from "./routes/index.ts";
 import type { Router, RouterMatch } from "./translated-routers.ts";
 
-/** What a route needs so that it serves no request that Traefik would refuse. */
+/** The restrictions with which a route serves no request that Traefik would refuse. */
 export interface Comparison {
 	/** A router that protects all requests of the route in Traefik, in a way that the route does not. */
 	readonly closedBy: Router | undefined;

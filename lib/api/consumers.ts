@@ -71,9 +71,9 @@ export const toolProblemCodes = [
 /** Something that keeps a tool as a whole from doing its job. */
 export interface ToolProblem {
 	readonly Code: (typeof toolProblemCodes)[number];
-	/** What failed and why. It contains no secrets. */
+	/** The failure and its cause. It contains no secrets. */
 	readonly Text: string;
-	/** What to do. */
+	/** The next step for the operator. */
 	readonly Advice?: string;
 }
 

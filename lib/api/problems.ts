@@ -64,9 +64,9 @@ export interface Problem {
 	readonly Subject: { readonly Kind: "route" | "service" | "node" | "cluster" | "tool"; readonly Name: string };
 	/** When it began. If that is not recorded, this is the time at which the agent first noticed it. */
 	readonly Since: string;
-	/** What failed and why. */
+	/** The failure and its cause. */
 	readonly Text: string;
-	/** What to do. It may have several lines. */
+	/** The next step for the operator. It may have several lines. */
 	readonly Advice?: string;
 	/** Only the cause, for tables that name the subject in another column. */
 	readonly Reason?: string;

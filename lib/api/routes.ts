@@ -12,7 +12,7 @@ export interface RouteReport {
 	readonly Problems: readonly string[];
 	/** The kind of the first problem. Absent if there is no problem, and in the reports of balancers up to 0.3.0. */
 	readonly Cause?: RouteCause;
-	/** What works differently than its labels ask for, but protects nothing. Warnings do not change `State`. */
+	/** The differences from its labels that weaken no protection. Warnings do not change `State`. */
 	readonly Warnings?: readonly string[];
 	/** The options in words, such as "limit 100/10s". They contain no secrets. */
 	readonly Options: readonly string[];

@@ -1,6 +1,6 @@
 import type { Options } from "./translation.ts";
 
-/** What happens to a label, variable or file of another balancer. */
+/** The outcome of a label, variable or file of another balancer. */
 export type Outcome = "translated" | "closes" | "warns" | "ignored";
 
 /** A label of a middleware, with what it is part of. */

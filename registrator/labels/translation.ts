@@ -11,7 +11,7 @@ export interface TranslatedRoute {
 	readonly options: Options;
 	/** Why the route must not be served. */
 	readonly problem?: string | undefined;
-	/** What differs from the other balancer, although the route is served. */
+	/** The differences from the other balancer that do not close the route. */
 	readonly warnings: readonly string[];
 }
 
@@ -40,7 +40,7 @@ export interface Translation {
 	readonly notes?: readonly string[];
 }
 
-/** What translators need to know about the registrator. */
+/** The settings of the registrator that translators need. */
 export interface TranslationContext {
 	/** Whether containers are reached at their own addresses. */
 	readonly internal: boolean;

@@ -15,7 +15,7 @@ export interface Claim {
 	readonly redirectTo?: RouteAddress;
 	/** Why the instance cannot serve the address. */
 	readonly problem?: string;
-	/** What the registrator could not translate, although the route works. */
+	/** Names labels that were not translated, but do not close the route. */
 	readonly warning?: string;
 }
 

@@ -15,7 +15,7 @@ import { privateNetworks } from "./private-names.ts";
 const pollMs = 2_000;
 const portPollMs = 500;
 
-/** What the rendered file depends on, besides routes and settings. */
+/** The facts on which the rendered file depends, besides routes and settings. */
 export interface MachineState {
 	readonly partials: PartialFolder;
 	readonly privateNetworks: readonly string[];

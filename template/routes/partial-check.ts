@@ -26,7 +26,7 @@ interface Block {
 	readonly failure: string | undefined;
 }
 
-/** What replaces a partial that the balancer refuses. */
+/** The replacement of a partial that the balancer refuses. */
 interface Replacement {
 	readonly by: "former" | "fallback";
 	readonly reason: string;

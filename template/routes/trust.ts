@@ -2,9 +2,9 @@ import { type ContainerService, containerKey, isContainerOf, unconfirmedCheck } 
 import type { RouteInstance } from "./instance.ts";
 import type { LocalView } from "./local-containers.ts";
 
-/** What the balancer knows about the owners of addresses. */
+/** The balancer's knowledge of the owners of addresses. */
 export interface Evidence {
-	/** What Docker runs on this machine; undefined if no registrator reports it. */
+	/** The containers of this machine; undefined if no registrator reports them. */
 	readonly local: LocalView | undefined;
 	/** Whether the instances may be older than the last start of their containers. */
 	readonly mayBeOld: boolean;

@@ -20,7 +20,7 @@ export interface Request {
 	readonly headers: Readonly<Record<string, string>>;
 }
 
-/** What middlewares refer to. */
+/** The values to which middlewares refer. */
 export interface Surroundings {
 	readonly office: string;
 	readonly loginUrl: string;
