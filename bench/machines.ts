@@ -10,6 +10,7 @@ import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { ThreeMachines } from "../test/docker/edge-cluster.ts";
 import { newFolder } from "../test/routes/support.ts";
+import { startKnot, type TestNameServer } from "../test/support/name-servers.ts";
 import { eventually, succeed } from "../test/support/programs.ts";
 import { programPath } from "../test/support/tools.ts";
 import { insidePrivateEngine, isInsideEngine } from "./private-engine.ts";
@@ -36,12 +37,17 @@ const application = file(
 	`global\n maxconn 4000\n nbthread 1\n grace 500ms\nfrontend app\n mode http\n timeout client 5m\n bind :8000\n log stdout format raw local0\n log-format %HU
  http-request set-log-level silent unless METH_POST\n http-request return content-type text/plain string app\n`,
 );
+const powerHost = "power.example.org";
+let knot!: TestNameServer;
 try {
 	await succeed("docker", ["build", "--network=host", "--target=edge", "-t", "disco-edge", "."], {
 		timeoutMs: 600_000,
 	});
 	await cluster.start("haproxy:3.2-trixie");
-	await cluster.formCluster("--no-healthcheck");
+	const zones = { "example.org": ["ns A 127.0.0.1"] };
+	knot = await startKnot({ host: "203.0.113.100", port: 53, folder: folder.path, zones });
+	const variables = { ...knot.env, DISCO_DNS_PROVIDER: "rfc2136", DISCO_DNS_RECORDS: powerHost };
+	await cluster.formCluster("--no-healthcheck", ...Object.entries(variables).map((each) => `-e${each.join("=")}`));
 	await cluster.allVote();
 	for (const [name, measure] of Object.entries({ throughput, starts, replacements, power }))
 		if (process.argv.length === 2 || process.argv.includes(name)) await measure();
@@ -49,15 +55,16 @@ try {
 	for (const machine of cluster.all) console.error(await machine.logs());
 	throw error;
 } finally {
+	await knot?.stop();
 	await cluster.stop();
 	folder.remove();
 }
 
-/** Creates a container of the service that answers at `NAME.test`, and returns its ID. */
+/** Creates a container of the service that answers at `NAME.example.org`, and returns its ID. */
 async function create(machine: number, name: string): Promise<string> {
 	const options = [
 		`-eSERVICE_8000_NAME=${name}`,
-		`-eSERVICE_8000_ROUTE=http://${name}.test`,
+		`-eSERVICE_8000_ROUTE=http://${name}.example.org`,
 		"--stop-signal=USR1",
 		`-v${application}:/app.cfg`,
 	];
@@ -80,7 +87,7 @@ function ask(
 ): Promise<number> {
 	const options = {
 		host: addressOf(machine),
-		headers: { host: `${name}.test` },
+		headers: { host: `${name}.example.org` },
 		signal: AbortSignal.timeout(30_000),
 		...more,
 	};
@@ -124,7 +131,7 @@ async function throughput(): Promise<void> {
 	const services = { load: { loadBalancer: { servers: [{ url: `http://${address.trim()}:8000` }] } } };
 	const routes = file(
 		"traefik.yaml",
-		JSON.stringify({ http: { routers: { load: { rule: "Host(`load.test`)", service: "load" } }, services } }),
+		JSON.stringify({ http: { routers: { load: { rule: "Host(`load.example.org`)", service: "load" } }, services } }),
 	);
 	const mounts = ["/lib", "/lib64", "/usr", routes, programPath("traefik")].map((path) => `-v${path}:${path}:ro`);
 	const flags = [
@@ -163,7 +170,7 @@ async function throughput(): Promise<void> {
 				"-t1",
 				"-c32",
 				"-d3s",
-				"-HHost: load.test",
+				"-HHost: load.example.org",
 				"-s",
 				script,
 				`http://${target}/`,
@@ -211,23 +218,37 @@ async function replacements(): Promise<void> {
 	}
 }
 
-/** A request that fails or needs more than 900 ms was sent to the silent machine. */
+/** Each machine loses its power in turn. A request that fails or needs more than 900 ms was sent to it. */
 async function power(): Promise<void> {
-	for (const machine of [0, 1, 2]) await run(machine, "power");
-	const times: number[] = [];
-	for (const lost of [0, 1, 2]) {
-		await eventually("all links", () => at(0).disco("routes", "power.test"), 120_000);
+	const containers = await Promise.all([0, 1, 2].map((machine) => run(machine, "power")));
+	const inDns = () => knot.resolver.resolve4(powerHost);
+	const isWhole = async () => {
+		await cluster.allVote();
+		for (const machine of cluster.all) await machine.disco("routes", powerHost);
+		return (await inDns()).length === 3;
+	};
+	const [unused, unlisted, returned]: [number[], number[], number[]] = [[], [], []];
+	await eventually("all machines serve", isWhole, 120_000);
+	for (const [lost, container] of containers.entries()) {
 		await sleep(5_000);
 		const stop = steady(async (count) => {
 			const sentMs = performance.now();
 			const status = await ask((lost + 1 + (count % 2)) % 3, "power");
 			return status !== 200 || performance.now() - sentMs > 900 ? sentMs : 0;
 		});
-		const cutMs = performance.now();
 		await cluster.setCable(lost, "down");
-		await sleep(15_000);
-		times.push(Math.max(...(await stop())) - cutMs);
+		const cutMs = performance.now();
+		await at(lost).docker("kill", "disco", container);
+		await eventually("it has left DNS", async () => !(await inDns()).includes(addressOf(lost)), 120_000);
+		unlisted.push(performance.now() - cutMs);
+		unused.push(Math.max(cutMs, ...(await stop())) - cutMs);
 		await cluster.setCable(lost, "up");
+		const startedMs = performance.now();
+		await at(lost).docker("start", "disco", container);
+		await eventually("all machines serve", isWhole, 120_000);
+		returned.push(performance.now() - startedMs);
 	}
-	console.log(`a machine falls silent: until the others send nothing to it, ms: ${formatSpread(spread(times))}`);
+	console.log(`a machine loses its power: until the others send nothing to it, ms: ${formatSpread(spread(unused))}`);
+	console.log(`a machine loses its power: until it has left DNS, ms: ${formatSpread(spread(unlisted))}`);
+	console.log(`it starts again: until it votes, serves and is in DNS, ms: ${formatSpread(spread(returned))}`);
 }

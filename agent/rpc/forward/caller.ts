@@ -66,7 +66,13 @@ export async function ask<Argument extends ReadArgument, Reply extends QueryMeta
 	const { options } = question;
 	const answer = await askOnce(caller, method, question);
 	if (options.consistency !== "stale" || !isTooOld(answer, options.maxStaleMs)) return answer;
-	return askOnce(caller, method, { ...question, options: { ...options, consistency: "default" } });
+	// A blocking query has already waited.
+	return askOnce(caller, method, { ...question, options: { ...options, minIndex: 0, consistency: "default" } });
+}
+
+/** Returns the argument of a call for an attempt that may wait this long. */
+export function withWait<Argument>(argument: Argument, waitMs: number): Argument {
+	return waitMs === 0 ? argument : { ...argument, MaxQueryTime: Math.round(waitMs * nanosecondsPerMs) };
 }
 
 /** Returns whether the answering server had not heard from the leader for longer than allowed. */

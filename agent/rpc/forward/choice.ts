@@ -4,8 +4,8 @@ import type { Logger } from "../../../lib/log/index.ts";
 import { methods } from "../wire/methods.ts";
 import type { CalledMethod } from "../wire/rpc.ts";
 import { createAnswerCache } from "./answer-cache.ts";
-import type { Caller, CallKind } from "./caller.ts";
-import { createHold, isUnreachable, mayTryAgain } from "./hold.ts";
+import { type Caller, type CallKind, withWait } from "./caller.ts";
+import { createHold, isUnreachable, mayTryAgain, restOfWait } from "./hold.ts";
 import { createLeaderChoice } from "./leader-choice.ts";
 import type { Servers } from "./servers.ts";
 
@@ -131,11 +131,13 @@ export function createChoosingCaller(parts: ChoosingParts): ChoosingCaller {
 		cache: createAnswerCache(),
 		address: chosen,
 		call<Argument, Reply>(method: CalledMethod<Argument, Reply>, argument: Argument, kind: CallKind): Promise<Reply> {
-			const callOptions = { timeoutMs: timeoutMsOf(kind.waitMs), signal: kind.signal };
+			const beganMs = clock.monotonicMs();
 
 			async function ask(address: string): Promise<Reply> {
+				const waitMs = restOfWait(kind.waitMs, clock.monotonicMs() - beganMs);
+				const options = { timeoutMs: timeoutMsOf(waitMs), signal: kind.signal };
 				try {
-					return await connections.call(address, method, argument, callOptions);
+					return await connections.call(address, method, withWait(argument, waitMs), options);
 				} catch (error) {
 					if (isUnreachable(error)) noteUnreachable(address, method.name, error);
 					// A server without a leader may be cut off from other servers that have one.

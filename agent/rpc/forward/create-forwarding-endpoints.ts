@@ -72,7 +72,7 @@ export function createForwardingEndpoints(options: ForwardingOptions): Forwardin
 	const leader = { ...remote, acl };
 	const hold = createHold({ ...options, holdTimeoutMs });
 	return {
-		...routeToLeader({ own, leader, leads: options.leads, hold }),
+		...routeToLeader({ own, leader, leads: options.leads, hold, clock: options.clock }),
 		...(event === undefined ? {} : { event }),
 		close: () => connections.close(),
 	};

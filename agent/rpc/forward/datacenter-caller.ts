@@ -2,10 +2,10 @@ import type { Clock } from "../../../lib/env/index.ts";
 import { errorCode, errorMessage } from "../../../lib/errors.ts";
 import type { Logger } from "../../../lib/log/index.ts";
 import { createAnswerCache } from "./answer-cache.ts";
-import type { Caller } from "./caller.ts";
+import { type Caller, withWait } from "./caller.ts";
 import { timeoutMsOf } from "./choice.ts";
 import { type DatacenterRouter, datacenterUnreachable } from "./datacenter-router.ts";
-import { isUnreachable, mayTryAgain } from "./hold.ts";
+import { isUnreachable, mayTryAgain, restOfWait } from "./hold.ts";
 import type { Servers } from "./servers.ts";
 
 /** No other server is tried after this time, because the caller has waited long enough. */
@@ -29,15 +29,15 @@ export function createDatacenterCaller(parts: {
 	const logged = new Map<string, string>();
 
 	/** Repeats a read that waited while this agent replaced its connection: the server may be the only one of its datacenter. */
-	const repeated: Servers["call"] = async (address, method, argument, options) => {
+	async function repeated<Reply>(read: () => Promise<Reply>): Promise<Reply> {
 		for (;;) {
 			try {
-				return await connections.call(address, method, argument, options);
+				return await read();
 			} catch (error) {
 				if (errorCode(error) !== "CONNECTION_REPLACED") throw error;
 			}
 		}
-	};
+	}
 
 	return {
 		datacenter,
@@ -48,12 +48,19 @@ export function createDatacenterCaller(parts: {
 			return address;
 		},
 		async call(method, argument, { isRead, waitMs, signal }) {
-			const untilMs = clock.monotonicMs() + tryMsMax;
+			const beganMs = clock.monotonicMs();
+			const untilMs = beganMs + tryMsMax;
+			const ask = (address: string) => {
+				const restMs = restOfWait(waitMs, clock.monotonicMs() - beganMs);
+				return connections.call(address, method, withWait(argument, restMs), {
+					timeoutMs: timeoutMsOf(restMs),
+					signal,
+				});
+			};
 			let failure: unknown;
 			for (const address of router.route(datacenter)) {
 				try {
-					const options = { timeoutMs: timeoutMsOf(waitMs), signal };
-					const answer = await (isRead ? repeated : connections.call)(address, method, argument, options);
+					const answer = await (isRead ? repeated(() => ask(address)) : ask(address));
 					logged.delete(address);
 					return answer;
 				} catch (error) {

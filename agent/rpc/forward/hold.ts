@@ -23,6 +23,14 @@ export function isUnreachable(error: unknown): boolean {
 	return unsent.has(code) || lost.has(code) || code === "CALL_TIMEOUT";
 }
 
+/**
+ * Returns the part of a blocking query's wait that is left for another attempt, because the client gives up soon after the wait that it asked
+ * for. The rest is never 0, which means "the default" between agents.
+ */
+export function restOfWait(waitMs: number, passedMs: number): number {
+	return waitMs === 0 ? 0 : Math.max(1, waitMs - passedMs);
+}
+
 export interface Hold {
 	/**
 	 * Makes the attempt, and repeats it after pauses while that is safe and the time (`holdTimeoutMs` plus `waitMs`) is not over.

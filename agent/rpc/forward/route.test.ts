@@ -32,7 +32,7 @@ it.each([
 	} as unknown as Endpoints;
 	const clock = new FakeClock();
 	const hold = createHold({ clock, random: fakeRandom(1), holdTimeoutMs: 7_000 });
-	const { txn } = routeToLeader({ own: leader, leader, leads: () => false, hold });
+	const { txn } = routeToLeader({ own: leader, leader, leads: () => false, hold, clock });
 	const operation = { kind: "kv", verb, key: "a", value: new Uint8Array() } as TxnOperation;
 	const options = { datacenter: "", token: "", consistency: "default", minIndex: 0, maxWaitMs: 0 } as const;
 	const outcome = txn?.run([operation], options).catch((error: DiscoError) => error.code);
@@ -50,8 +50,9 @@ it.each([
 	const answering = (get: () => Promise<string>) => ({ kv: { get } }) as unknown as Endpoints;
 	const own = answering(() => Promise.reject(new DiscoError(code, "refused")));
 	const leader = answering(async () => "from the leader");
-	const hold = createHold({ clock: new FakeClock(), random: fakeRandom(1), holdTimeoutMs: 7_000 });
-	const { kv } = routeToLeader({ own, leader, leads: () => false, hold });
+	const clock = new FakeClock();
+	const hold = createHold({ clock, random: fakeRandom(1), holdTimeoutMs: 7_000 });
+	const { kv } = routeToLeader({ own, leader, leads: () => false, hold, clock });
 	const options = { datacenter: "", token: "new", consistency: "stale", minIndex: 0, maxWaitMs: 0 } as const;
 	expect(await kv.get("a", options).catch((error: DiscoError) => error.code)).toBe(expected);
 });

@@ -1,3 +1,4 @@
+import type { Clock } from "../../../lib/env/index.ts";
 import { errorCode } from "../../../lib/errors.ts";
 import { isReadOnlyTxn } from "../../datacenter/index.ts";
 import {
@@ -9,7 +10,7 @@ import {
 } from "../../endpoints/index.ts";
 import type { TxnOperation } from "../../state/index.ts";
 import { isTooOld } from "./caller.ts";
-import { type Hold, mayTryAgain } from "./hold.ts";
+import { type Hold, mayTryAgain, restOfWait } from "./hold.ts";
 
 export interface RouteParts<Own extends Endpoints> {
 	/** This server's endpoints. Methods that only the leader may answer fail there with `NO_LEADER`. */
@@ -18,6 +19,7 @@ export interface RouteParts<Own extends Endpoints> {
 	/** Returns whether this server leads and its state is complete. */
 	readonly leads: () => boolean;
 	readonly hold: Hold;
+	readonly clock: Clock;
 }
 
 /**
@@ -37,38 +39,51 @@ function routeMethod(
 	own: AnyMethod,
 	leader: AnyMethod,
 	kind: MethodKind,
-	{ leads, hold }: Pick<RouteParts<Endpoints>, "leads" | "hold">,
+	{ leads, hold, clock }: Pick<RouteParts<Endpoints>, "leads" | "hold" | "clock">,
 ): AnyMethod {
 	async function attempt(parameters: unknown[], options: Partial<ReadOptions>): Promise<unknown> {
 		if (leads()) return own(...parameters);
 		if (options.consistency !== "stale") return leader(...parameters);
+		let { minIndex } = options;
 		try {
 			const answer = await own(...parameters);
 			if (!isTooOld(answer, options.maxStaleMs)) return answer;
+			// The query has already waited.
+			minIndex = 0;
 		} catch (error) {
 			// Some methods need the leader even if the caller accepts stale data, and this server may not know a new token yet.
 			if (!leaderKnowsMore.has(errorCode(error) ?? "")) throw error;
 		}
-		return leader(...parameters.slice(0, -1), { ...options, consistency: "default" });
+		return leader(...parameters.slice(0, -1), { ...options, minIndex, consistency: "default" });
 	}
 
 	const reads = (parameters: unknown[]) =>
 		kind === "read" || (kind === "transaction" && isReadOnlyTxn(parameters[0] as readonly TxnOperation[]));
 
+	/** `beganMs` is when the call arrived. It matters only for blocking queries. */
+	function held(parameters: unknown[], options: Partial<ReadOptions>, beganMs: number): Promise<unknown> {
+		const restMs = () => restOfWait(waitMsOf(options), clock.monotonicMs() - beganMs);
+		const attemptForRest = () => {
+			if (waitMsOf(options) === 0) return attempt(parameters, options);
+			const shorter = { ...options, maxWaitMs: restMs() };
+			return attempt(parameters.with(-1, shorter), shorter);
+		};
+		return hold.run(attemptForRest, { isRead: reads(parameters), waitMs: restMs(), signal: options.signal });
+	}
+
 	return (...parameters) => {
 		const options = parameters.at(-1) as Partial<ReadOptions>;
 		if (kind === "write once") return attempt(parameters, options);
-		const held = () =>
-			hold.run(() => attempt(parameters, options), {
-				isRead: reads(parameters),
-				waitMs: (options.minIndex ?? 0) > 0 ? (options.maxWaitMs ?? 0) : 0,
-				signal: options.signal,
-			});
-		if (!leads()) return held();
+		const beganMs = waitMsOf(options) === 0 ? 0 : clock.monotonicMs();
+		if (!leads()) return held(parameters, options, beganMs);
 		// Most calls end here. Going through `hold` costs as much processor time as a small read.
 		return (own(...parameters) as Promise<unknown>).catch((error: unknown) => {
 			if (!mayTryAgain(error, reads(parameters))) throw error;
-			return held();
+			return held(parameters, options, beganMs);
 		});
 	};
+}
+
+function waitMsOf({ minIndex = 0, maxWaitMs = 0 }: Partial<ReadOptions>): number {
+	return minIndex > 0 ? maxWaitMs : 0;
 }

@@ -14,6 +14,8 @@ export interface Servers {
 		argument: Argument,
 		options: CallOptions,
 	): Promise<Reply>;
+	/** Makes the blocking queries at all servers but the leader fail with `NO_LEADER`. Writes continue, because they cannot be repeated. */
+	endWaitsExcept(leader: string): void;
 	/** Closes the connections to all other servers. */
 	keepOnly(addresses: readonly string[]): void;
 	close(): Promise<void>;
@@ -40,6 +42,9 @@ export function createServers(parts: {
 
 	return {
 		call: async (address, method, argument, options) => clientOf(address).call(method, argument, options),
+		endWaitsExcept(leader) {
+			for (const [address, client] of clients) if (address !== leader) client.endWaits();
+		},
 		keepOnly(addresses) {
 			for (const [address, client] of clients) {
 				if (addresses.includes(address)) continue;

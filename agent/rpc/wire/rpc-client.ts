@@ -26,6 +26,8 @@ export class RpcClient {
 	#open: YamuxSession | undefined;
 	#opening: Promise<YamuxSession> | undefined;
 	#idle: RpcStream[] = [];
+	/** The streams on which blocking queries wait. */
+	readonly #waiting = new Set<RpcStream>();
 	#closed = false;
 
 	constructor(options: {
@@ -51,13 +53,22 @@ export class RpcClient {
 	): Promise<Reply> {
 		const session = this.#open?.isOpen === true ? this.#open : await this.#openSession();
 		const stream = this.#streamOf(session);
+		if (options.isWait === true) this.#waiting.add(stream);
 		try {
 			return await stream.call(method, argument, options);
 		} finally {
+			this.#waiting.delete(stream);
 			const isPresent = session === this.#open && !this.#closed;
 			if (stream.isUsable && isPresent && this.#idle.length < idleStreamsMax) this.#idle.push(stream);
 			else void stream.close();
 		}
+	}
+
+	/** Makes the blocking queries in progress fail with `NO_LEADER`, because this server no longer leads. */
+	endWaits(): void {
+		if (this.#waiting.size === 0) return;
+		const error = new DiscoError("NO_LEADER", "another server has become the leader; try again", { retryable: true });
+		for (const stream of this.#waiting) stream.fail(error);
 	}
 
 	/** Makes the next calls use a new connection, and resolves when the old one is closed. Calls in progress have some time to end on it. */

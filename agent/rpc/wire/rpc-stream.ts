@@ -16,6 +16,8 @@ export interface CallOptions {
 	readonly timeoutMs: number;
 	/** If it is aborted, the call is given up and the server is notified. */
 	readonly signal?: EndSignal | undefined;
+	/** Marks a blocking query that `RpcClient.endWaits` may end. */
+	readonly isWait?: boolean;
 }
 
 /** The stream on which calls are made. `YamuxStream` is one. */
@@ -91,7 +93,7 @@ export class RpcStream implements Waiting {
 				return;
 			}
 			signal?.addEventListener("abort", onAbort, { once: true });
-			this.#stream.write(question).catch((error: unknown) => this.#broke(error));
+			this.#stream.write(question).catch((error: unknown) => this.fail(error));
 		});
 	}
 
@@ -113,7 +115,7 @@ export class RpcStream implements Waiting {
 			// No call is in progress, and the stream has ended, so no further call is possible.
 			else if (this.isUsable && this.#stream.ending !== undefined) void this.close();
 		} catch (error) {
-			this.#broke(error);
+			this.fail(error);
 		}
 	}
 
@@ -134,7 +136,8 @@ export class RpcStream implements Waiting {
 		else call.reject(errorOf(error, read.value as Infer<typeof errorBody>));
 	}
 
-	#broke(error: unknown): void {
+	/** Makes the call in progress fail with this error, and closes the stream. */
+	fail(error: unknown): void {
 		const call = this.#call;
 		if (call !== undefined) this.#finish(call);
 		void this.close();
@@ -150,7 +153,7 @@ export class RpcStream implements Waiting {
 				: new DiscoError("CALL_TIMEOUT", `${call.method.name} was not answered within ${call.timeoutMs} ms`, {
 						retryable: true,
 					});
-		this.#broke(error);
+		this.fail(error);
 	}
 
 	#finish(call: Call): void {

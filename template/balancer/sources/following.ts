@@ -15,6 +15,8 @@ export interface Following {
 
 /** These pauses are short, because the balancer misses every change during a pause. */
 const backoff = { firstMs: 100, maxMs: 5_000 };
+/** A failure is reported until the next answer, so the query after it waits only this long for a change. */
+const waitAfterFailureMs = 1_000;
 
 /** Yields the answers of a blocking query until the signal is aborted. Failures are reported as those of `what`, and repeated. */
 export async function* answers<Value>(
@@ -23,12 +25,15 @@ export async function* answers<Value>(
 	read: Parameters<typeof watch<Value>>[0],
 	burstPauseMs = 200,
 ): AsyncGenerator<Value> {
+	let hasFailed = false;
 	const reported: typeof read = async (query) => {
-		const answer = await read(query);
+		const answer = await read(hasFailed ? { ...query, waitMs: Math.min(query.waitMs, waitAfterFailureMs) } : query);
+		hasFailed = false;
 		onError(what, undefined);
 		return answer;
 	};
 	const retry = ({ error }: { error: Error }) => {
+		hasFailed = true;
 		onError(what, error.message);
 		return "retry" as const;
 	};

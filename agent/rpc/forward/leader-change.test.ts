@@ -1,0 +1,91 @@
+import { expect, it } from "vitest";
+import { FakeClock, FakeNetwork } from "../../../lib/env/testing/index.ts";
+import { DiscoError } from "../../../lib/errors.ts";
+import { bytes, read, startServer, write } from "../../datacenter/testing/test-server.ts";
+import type { Endpoints } from "../../endpoints/endpoints.ts";
+import { clientOf, during, serve } from "./testing/server-pair.ts";
+
+const set = (value: string) => ({ operation: "set", key: "a", value: bytes(value), flags: 0n }) as const;
+const blocking = { ...read, minIndex: 1_000, maxWaitMs: 60_000 };
+const [former, next, asker] = ["10.0.0.1", "10.0.0.2", "10.0.0.3"];
+/** A wait of 60 s has ended by then, with its jitter and the pause before another attempt. */
+const limits = { limitMs: 66_000, stepMs: 100 };
+
+/** Starts two servers with the same state. `first` replaces methods of the one that leads first. */
+async function startTwo(first: (clock: FakeClock, kv: Endpoints["kv"]) => Partial<Endpoints["kv"]> = () => ({})) {
+	const clock = new FakeClock();
+	const view = { leader: former, silent: "" };
+	const stream = (...ends: string[]) => (ends.includes(view.silent) ? undefined : 0);
+	const network = new FakeNetwork({ clock, weather: { datagram: () => [0], stream } });
+	const { endpoints } = await startServer({ fakeClock: clock });
+	const changed = { ...endpoints, kv: { ...endpoints.kv, ...first(clock, endpoints.kv) } };
+	await serve(changed, { network: network.host(former), clock, host: former, port: 8300 });
+	await serve(endpoints, { network: network.host(next), clock, host: next, port: 8300 });
+	await during(clock, endpoints.kv.write(set("1"), write));
+	const parts = { network: network.host(asker), clock, servers: [`${former}:8300`] };
+	const follower = clientOf(parts, { own: endpoints, leaderAddress: () => view.leader && `${view.leader}:8300` });
+	return { clock, view, endpoints, changed, parts, follower };
+}
+
+const sleep = (clock: FakeClock, ms: number) => new Promise<void>((resolve) => void clock.after(ms, resolve));
+
+/** Returns a read that fails once, after 40 s, as that of a leader does when it steps down. */
+function steppingDown(clock: FakeClock, kv: Endpoints["kv"]): Partial<Endpoints["kv"]> {
+	let calls = 0;
+	return {
+		async get(key, options) {
+			if (calls++ > 0) return kv.get(key, options);
+			await sleep(clock, 40_000);
+			throw new DiscoError("NO_LEADER", "this server is not the leader");
+		},
+	};
+}
+
+it.each(["a client", "a follower", "the former leader"])(
+	"%s repeats a blocking query only for the rest of its wait",
+	async (who) => {
+		const { clock, changed, parts, follower } = await startTwo(steppingDown);
+		const leader = { own: changed, leads: () => clock.monotonicMs() < 40_000, leaderAddress: () => `${next}:8300` };
+		const { kv } = who === "a follower" ? follower : clientOf(parts, who === "a client" ? {} : leader);
+		expect(await during(clock, kv.get("a", blocking), limits)).toMatchObject({ value: { value: bytes("1") } });
+		expect(clock.monotonicMs()).toBeGreaterThanOrEqual(60_000);
+	},
+);
+
+it("a blocking query that was too stale does not wait again at the leader", async () => {
+	const { clock, endpoints, parts } = await startTwo();
+	const get: Endpoints["kv"]["get"] = async (key, options) => ({
+		...(await endpoints.kv.get(key, options)),
+		lastContactMs: options.consistency === "stale" ? 900 : 0,
+	});
+	const own = { ...endpoints, kv: { ...endpoints.kv, get } };
+	const { kv } = clientOf(parts, { own, leaderAddress: () => `${next}:8300` });
+	const answer = kv.get("a", { ...blocking, consistency: "stale", maxStaleMs: 500 });
+	expect(await during(clock, answer, limits)).toMatchObject({ lastContactMs: 0 });
+});
+
+it("a follower's blocking query moves to the new leader when the former one has lost its power", async () => {
+	const { clock, view, endpoints, follower } = await startTwo();
+	const { index } = await during(clock, follower.kv.get("a", read));
+	const answer = follower.kv.get("a", { ...blocking, minIndex: index });
+	await clock.advanceAsync(3_000);
+	Object.assign(view, { silent: former, leader: "" });
+	await clock.advanceAsync(3_000);
+	view.leader = next;
+	await during(clock, endpoints.kv.write(set("2"), write));
+	expect(await during(clock, answer, { limitMs: 2_000, stepMs: 10 })).toMatchObject({ value: { value: bytes("2") } });
+});
+
+it("a write at the former leader is not given up with the blocking queries", async () => {
+	const { clock, view, follower } = await startTwo((clock, kv) => ({
+		write: (...asked) => sleep(clock, 4_000).then(() => kv.write(...asked)),
+	}));
+	const { index } = await during(clock, follower.kv.get("a", read));
+	const both = Promise.all([
+		follower.kv.write(set("2"), write),
+		follower.kv.get("a", { ...blocking, minIndex: index }),
+	]);
+	await clock.advanceAsync(100);
+	view.leader = next;
+	expect(await during(clock, both, { limitMs: 5_000, stepMs: 10 })).toMatchObject([true, { index: index + 1 }]);
+});
