@@ -5,6 +5,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { connect as connectTls, createSecureContext } from "node:tls";
 import { afterAll, afterEach, describe, expect, it } from "vitest";
+import { servedCertificate } from "../../lib/api/verdict/machine/certificates.ts";
 import { createDeadlines } from "../../lib/deadlines.ts";
 import type { Connection } from "../../lib/env/index.ts";
 import { DiscoError, errorMessage } from "../../lib/errors.ts";
@@ -429,4 +430,30 @@ describe("hostile peers", () => {
 		await Promise.all(sockets.map(untilClosed));
 		await expect.poll(() => client.ping().catch(errorMessage), { timeout: 20_000 }).toEqual({});
 	});
+});
+
+it("a server logs nothing when another agent reads the dates of its certificate", async () => {
+	const config = configOf(serverPair, verifyAll);
+	const { logger, lines } = listening();
+	const tls = createRpcTls(config, logger);
+	const admissions: Promise<unknown>[] = [];
+	const listener = await listenOnServerPort({
+		network: nodeNetwork,
+		clock: nodeClock,
+		host: "127.0.0.1",
+		port: 0,
+		methods: new Map(),
+		onRaft: async () => undefined,
+		...tls,
+		admit(connection) {
+			const admitted = tls.admit(connection);
+			admissions.push(admitted);
+			return admitted;
+		},
+	});
+	ends.push(() => listener.close());
+	const found = await servedCertificate("127.0.0.1", listener.local.port, { source: "port", isServerPort: true });
+	expect(found?.notAfterMs).toBeGreaterThan(Date.now());
+	expect(await Promise.all(admissions)).toHaveLength(1);
+	expect(lines).toEqual([]);
 });

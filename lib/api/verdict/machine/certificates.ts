@@ -17,8 +17,8 @@ export function certificateFact(source: string, pem: string | Buffer): Certifica
 }
 
 const handshakeMsMax = 2_000;
-/** On the server port, the client sends this byte before the TLS handshake. */
-const tlsMark = 3;
+/** On the server port, a client without a certificate sends this byte before the TLS handshake. With the usual one, the server would log a refusal. */
+const tlsMark = 7;
 
 /**
  * Reads the certificate of a TLS port. `isServerPort` is true for the RPC port, where a first byte precedes the handshake. Returns
@@ -31,20 +31,22 @@ export function servedCertificate(
 ): Promise<CertificateFact | undefined> {
 	return new Promise((resolve) => {
 		const socket = connectTcp({ host, port });
-		const end = (found?: CertificateFact) => {
+		const giveUp = () => {
 			socket.destroy();
-			resolve(found);
+			resolve(undefined);
 		};
-		socket.setTimeout(handshakeMsMax, () => end());
-		socket.on("error", () => end());
+		socket.setTimeout(handshakeMsMax, giveUp);
+		socket.on("error", giveUp);
 		socket.once("connect", () => {
 			if (isServerPort) socket.write(Uint8Array.of(tlsMark));
 			// Accept certificates that are not trusted, because only their dates are read.
 			const secure = connectTls({ socket, rejectUnauthorized: false }, () => {
 				const certificate = secure.getPeerX509Certificate();
-				end(certificate === undefined ? undefined : { ...factOf(source, certificate), isOfServer: isServerPort });
+				resolve(certificate && { ...factOf(source, certificate), isOfServer: isServerPort });
+				// The server must get the end of the handshake, or it logs a failure.
+				secure.resume().end();
 			});
-			secure.on("error", () => end());
+			secure.on("error", giveUp);
 		});
 	});
 }
