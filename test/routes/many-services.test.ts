@@ -84,13 +84,19 @@ test("keeps the instances after the agent has lost its data", async () => {
 	await balancer.until(urlOf("shop"), "b");
 });
 
-test("keeps the instances that the token may no longer read, and notices a new right", async () => {
+/** Starts an agent whose access control denies by default. `put` sends a request to its API for policies and tokens. */
+async function guardedAgent() {
 	const hcl = 'acl { enabled = true default_policy = "deny" tokens { initial_management = "root" agent = "root" } }';
 	const { address } = await agentAt(discoWords, newHost(), ["-hcl", hcl]);
 	const client = createClient({ address, token: "root" });
 	onTestFinished(() => client.close());
 	const put = async (path: string, json: object) =>
 		JSON.parse((await client.call({ method: "PUT", path: `/v1/acl/${path}`, json })).body.toString());
+	return { address, client, put };
+}
+
+test("keeps the instances that the token may no longer read, and notices a new right", async () => {
+	const { address, client, put } = await guardedAgent();
 	const policy = (service: string) => ({
 		Name: "balancer",
 		Rules: `node_prefix "" { policy = "read" } key_prefix "" { policy = "write" } service "${service}" { policy = "read" }`,
@@ -105,4 +111,26 @@ test("keeps the instances that the token may no longer read, and notices a new r
 	await balancer.until(urlOf("blog"), "a");
 	await problem(balancer, /lacks permission 'service:read' on "shop"/);
 	expect((await balancer.ask(urlOf("shop"))).echo?.instance).toBe("a");
+});
+
+test("closes the routes while the token hides the set of options for all routes", async () => {
+	const { address, client, put } = await guardedAgent();
+	const policy = (right: string) => ({
+		Name: "balancer",
+		Rules: `node_prefix "" { policy = "read" } service_prefix "" { policy = "read" } key_prefix "" { policy = "write" }
+			key "${routeKeys.options}default" { policy = "${right}" }`,
+	});
+	const { ID } = await eventually("a policy", () => put("policy", policy("deny")));
+	const { SecretID } = await put("token", { Policies: [{ ID }] });
+	await serve(client, ["shop"], "a");
+	const balancer = await balancerAt(address, { CONSUL_HTTP_TOKEN: SecretID });
+	await balancer.until(urlOf("shop"), "a");
+	const status = () => expect.poll(async () => (await balancer.ask(urlOf("shop"))).status, { timeout: 90_000 });
+	await client.kv.put(`${routeKeys.options}default`, "allow=192.0.2.0/24");
+	await balancer.report("http://shop.example.com", "shop", ({ Problems }) =>
+		/token needs key:read/.test(Problems.join()),
+	);
+	await status().toBe(503);
+	await put(`policy/${ID}`, policy("read"));
+	await status().toBe(403);
 });

@@ -1,10 +1,11 @@
-import { kvBytes, type TxnKvOperation } from "../../../client/index.ts";
+import { kvBytes, type TxnKvOperation, type WatchQuery } from "../../../client/index.ts";
 import type { KvPair } from "../../../lib/api/index.ts";
 import { pause } from "../../../lib/env/index.ts";
 import { DiscoError, errorMessage } from "../../../lib/errors.ts";
 import { parseRouteAddress, routeKeys } from "../../../lib/routes/index.ts";
 import { decodeText } from "../../../lib/text/index.ts";
 import { parseUsers, type UserList } from "../options/auth-users.ts";
+import { defaultSet } from "../options/sets.ts";
 import { placeOf } from "../routes/ownership.ts";
 import type { Owner, RouteRecords } from "../routes/types.ts";
 import { answers, type Following } from "./following.ts";
@@ -19,6 +20,8 @@ const delayMsPerOwner = 0.1;
 const delayMsMax = 500;
 /** The limit of a transaction. */
 const writesMax = 64;
+/** Takes the place of the set for all routes if the token may hide it, because it may protect them. */
+const hiddenSet = `problem=the balancer's token needs key:read for all keys in ${routeKeys.options}`;
 
 /** Follows the keys that concern routes, and writes the records of owners. */
 export class StoredRecords {
@@ -47,8 +50,10 @@ export class StoredRecords {
 			this.#follow(routeKeys.users, (pairs) => {
 				this.#users = new Map(pairs.map(([name, pair]) => [name, usersOf(pair)]));
 			}),
-			this.#follow(routeKeys.options, (pairs) => {
-				this.#sets = new Map(pairs.map(([name, pair]) => [name, textOf(pair) ?? "problem=the value is not text"]));
+			this.#follow(routeKeys.options, (pairs, isFiltered) => {
+				const sets = new Map(pairs.map(([name, pair]) => [name, textOf(pair) ?? "problem=the value is not text"]));
+				if (isFiltered && !sets.has(defaultSet)) sets.set(defaultSet, hiddenSet);
+				this.#sets = sets;
 			}),
 			this.#follow(routeKeys.reserved, (pairs) => {
 				this.#reserved = new Map(pairs.map(([host, pair]) => [host.toLowerCase(), servicesOf(pair)]));
@@ -70,15 +75,25 @@ export class StoredRecords {
 		return new Map([...(this.#owners ?? [])].filter(([, owner]) => !this.#released.has(owner)));
 	}
 
-	async #follow(prefix: string, take: (pairs: readonly (readonly [string, KvPair])[]) => void): Promise<void> {
+	async #follow(
+		prefix: string,
+		take: (pairs: readonly (readonly [string, KvPair])[], isFiltered: boolean) => void,
+	): Promise<void> {
 		const { client, onChange } = this.#following;
 		let seen: string | undefined;
-		for await (const value of answers(this.#following, prefix, (query) => client.kv.list(prefix, query))) {
+		const read = async (query: WatchQuery) => {
+			const answer = await client.kv.list(prefix, query);
+			return { ...answer, value: answer };
+		};
+		for await (const { value, filteredByAcls = false } of answers(this.#following, prefix, read)) {
 			// The index of an empty prefix changes with every other key.
-			const state = value.map(({ ModifyIndex, Key }) => `${ModifyIndex}${Key}`).join();
+			const state = filteredByAcls + value.map(({ ModifyIndex, Key }) => `${ModifyIndex}${Key}`).join();
 			if (state === seen) continue;
 			seen = state;
-			take(value.map((pair) => [pair.Key.slice(prefix.length), pair]));
+			take(
+				value.map((pair) => [pair.Key.slice(prefix.length), pair]),
+				filteredByAcls,
+			);
 			const isOwners = prefix === routeKeys.owners;
 			if (!(isOwners && this.#isAsWanted())) onChange();
 			if (isOwners) await this.#sending;
