@@ -115,7 +115,7 @@ describe("programs that depend on something, in Chromium", () => {
 		async (page) => {
 			const Traffic = { Requests: 90, Errors: 0, RequestsPerSecond: 30, ErrorsPerSecond: 0 };
 			const Instances = [
-				{ ID: "web-1", Node: "node-1", Address: "10.0.0.7:8080", State: "ready", Problem: "", Traffic },
+				{ ID: "web-1", Node: "node-1", Address: "10.0.0.7:8080", State: "ready", Problem: "", Traffic, Way: "linked" },
 			] as const;
 			const shop = {
 				Address: "shop.example.com",
@@ -156,6 +156,8 @@ describe("programs that depend on something, in Chromium", () => {
 				.getByRole("listitem")
 				.filter({ hasText: /web-1 on node-1 30 0%/ })
 				.waitFor();
+			await page.getByRole("term").filter({ hasText: "To node-1" }).waitFor();
+			await page.getByRole("definition").filter({ hasText: "across the link from edge-1" }).waitFor();
 			expect(await page.getByRole("link", { name: "shop.example.com" }).getAttribute("href")).toBe(
 				"https://shop.example.com",
 			);
