@@ -1,3 +1,5 @@
+import { once } from "node:events";
+import { get } from "node:https";
 import { afterAll, beforeAll, beforeEach, expect, it, onTestFailed } from "vitest";
 import { eventually, outcome, succeed } from "../support/programs.ts";
 import { ThreeMachines } from "./edge-cluster.ts";
@@ -52,6 +54,21 @@ it("a single disco-edge becomes the first machine, and every machine serves ever
 	for (const hidden of [secret, token, "PRIVATE KEY"])
 		expect(readable.filter((text) => text.includes(hidden))).toEqual([]);
 }, 600_000);
+
+it("the link admits a balancer's certificate, and refuses that of the server agent next to it", async () => {
+	const file = async (path: string) => JSON.parse(await machine(0).docker("exec", "disco", "cat", `/data/${path}`));
+	const ask = ({ certificate: cert, privateKey: key }: Record<"certificate" | "privateKey", string>) => {
+		const options = { cert, key, servername: "ping.x.link", rejectUnauthorized: false, agent: false };
+		return once(get({ host: addressOf(1), port: 8303, ...options }), "response").then(
+			([answer]) => answer.resume().statusCode,
+			() => "refused",
+		);
+	};
+	const [{ identity }, agent] = [await file("balancer/link.json"), await file("agent/cluster/identity.json")];
+	await expect.poll(() => ask(identity), { timeout: 60_000 }).toBe(204);
+	expect(agent.certificate).toContain("BEGIN CERTIFICATE");
+	expect(await ask(agent)).toBe("refused");
+}, 120_000);
 
 it("no request fails while the machines are upgraded in turn", async () => {
 	const hosts = machines.map((_, at) => `echo${at}.test`);

@@ -1,3 +1,5 @@
+import { type ChildProcess, spawn } from "node:child_process";
+import { once } from "node:events";
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { type DockerEngine, startEngine } from "../support/docker-engine.ts";
@@ -8,6 +10,7 @@ import { type EdgeMachine, edgeMachine } from "./edge-machine.ts";
 export class ThreeMachines {
 	readonly all: EdgeMachine[] = [];
 	readonly #engines: DockerEngine[] = [];
+	readonly #cables: ChildProcess[] = [];
 	readonly #network: string;
 
 	/** The versions of Docker that differ from the installed one, by machine. */
@@ -73,11 +76,24 @@ export class ThreeMachines {
 		await succeed("ip", ["link", "set", `machine${at}`, state]);
 	}
 
+	/** Delays and drops the packets on a machine's cable, in both directions. */
+	async lengthenCable(at: number, { delayMs, lossPercent }: Record<"delayMs" | "lossPercent", number>): Promise<void> {
+		const words = ["test/support/slow-cable.py", `near${at}`, `far${at}`, `${delayMs}`, `${lossPercent}`];
+		const cable = spawn("python3", words, { stdio: ["pipe", "pipe", "inherit"] });
+		this.#cables.push(cable);
+		await once(cable.stdout, "readable");
+		const script = `ip link add cable${at} up type bridge; iptables -I FORWARD -i cable${at} -j ACCEPT
+			ip link set machine${at} master cable${at}; ip link set far${at} master cable${at}; ip link set near${at} master machines`;
+		await succeed("sh", ["-ec", script]);
+	}
+
 	async stop(): Promise<void> {
 		const ends = this.#engines.map(async ({ inside: [program, ...args], stop }) => {
 			await succeed(program, [...args, "sh", "-c", "docker ps -q | xargs -r docker rm -f"]).finally(stop);
 		});
 		await Promise.all(ends);
-		await succeed("ip", ["link", "delete", "machines"]);
+		for (const cable of this.#cables) cable.stdin?.end();
+		for (const bridge of ["machines", ...this.#cables.map((_, at) => `cable${at}`)])
+			await succeed("ip", ["link", "delete", bridge]);
 	}
 }
