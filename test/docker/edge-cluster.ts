@@ -92,6 +92,9 @@ export class ThreeMachines {
 			await succeed(program, [...args, "sh", "-c", "docker ps -q | xargs -r docker rm -f"]).finally(stop);
 		});
 		await Promise.all(ends);
+		// The kernel removes a cable with its machine's namespace, but may take minutes, and the next cluster needs the name.
+		const script = "for at in 0 1 2; do ip link delete machine$at || ! ip link show machine$at; done";
+		await succeed("sh", ["-ec", script]);
 		for (const cable of this.#cables) cable.stdin?.end();
 		for (const bridge of ["machines", ...this.#cables.map((_, at) => `cable${at}`)])
 			await succeed("ip", ["link", "delete", bridge]);
