@@ -319,15 +319,15 @@ describe.each(routeHaproxies())("the rules and options of routes with %s", (prog
 		await add("canary/2", b, { ...labels, route_weight: "1" });
 		const cookie = (await balancer.until(url, "b")).headers["set-cookie"]?.[0]?.split(";")[0] ?? "";
 		expect((await load.stop()).filter(({ headers }) => headers["set-cookie"] === undefined)).toEqual([]);
-		const instances = async (headers: Record<string, string>) => {
-			const replies = await Promise.all(Array.from({ length: 8 }, () => balancer.ask(url, { headers })));
-			return replies
-				.map(({ echo }) => echo?.instance)
-				.sort()
-				.join("");
+		const answersOfB = async (headers: Record<string, string>) => {
+			const instances: unknown[] = [];
+			while (instances.length < 80) instances.push((await balancer.ask(url, { headers })).echo?.instance);
+			expect(instances).not.toContain(undefined);
+			return instances.filter((each) => each === "b").length;
 		};
-		expect(await instances({})).toBe("aaaaaabb");
-		expect(await instances({ cookie })).toBe("bbbbbbbb");
+		// HAProxy's first rounds after a change of servers are not exact.
+		expect([18, 19, 20, 21, 22]).toContain(await answersOfB({}));
+		expect(await answersOfB({ cookie })).toBe(80);
 	});
 
 	test("speaks HTTP/2 with trailers, as gRPC does, and HTTPS to instances", async () => {
