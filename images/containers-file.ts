@@ -1,8 +1,8 @@
 import { renameSync, rmSync, writeFileSync } from "node:fs";
 import type { Caller, ContainerService, LocalContainers } from "../lib/container-instances.ts";
 import { errorMessage } from "../lib/errors.ts";
+import { gatewayAddress } from "../lib/node/bridges.ts";
 import type { WantedEntry } from "../registrator/reconcile/types.ts";
-import { gatewayAddress } from "./bridges.ts";
 
 /** Writes the file from which the balancer learns what Docker runs on this machine. Every start replaces it, so it is not synced. */
 export class ContainersFile {
