@@ -125,15 +125,31 @@ function addressOfPort(
 	options: AddressOptions,
 ): string | undefined {
 	const mode = container.networkMode;
-	// The other container has ended, and its network no longer exists.
-	if (mode.startsWith("container:"))
-		return peer === undefined || hasUserModeNetwork(peer) ? undefined : ownAddress(peer, options);
+	if (mode.startsWith("container:")) return peer && sharedAddress(container, peer, options);
 	if (mode === "none") return undefined;
 	if (mode === "host") return options.ip || options.hostAddress;
-	if (options.internal) return ownAddress(container, options);
+	if (options.internal) return isDisconnected(container) ? undefined : ownAddress(container, options);
 	if (options.ip !== "") return options.ip;
 	const bound = port.binding?.hostAddress ?? "";
 	return bound === "" || bound === "0.0.0.0" || bound === "::" ? options.hostAddress : bound;
+}
+
+/** Returns the address of a container that uses the network of `owner`. */
+function sharedAddress(container: Container, owner: Container, options: AddressOptions): string | undefined {
+	if (owner.networkMode === "host") return "";
+
+	// A restart gives the owner a new network, while the container stays in the old one.
+	const hasRestarted = owner.startedAtMs > container.startedAtMs;
+	if (hasRestarted || hasUserModeNetwork(owner) || isDisconnected(owner)) return undefined;
+	return ownAddress(owner, options);
+}
+
+/**
+ * Returns whether a started container is in no network. Its empty address would mean that of the machine, where another program may have
+ * the port. Services from files have no start time, and do mean the machine.
+ */
+function isDisconnected(container: Container): boolean {
+	return container.startedAtMs > 0 && networksOf(container).length === 0;
 }
 
 /**

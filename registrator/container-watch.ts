@@ -11,6 +11,7 @@ import { Neighbourhood } from "./labels/index.ts";
 import { createNewsLog } from "./news-log.ts";
 import type { ListedContainer, Reconciler } from "./reconcile/types.ts";
 import type { ServiceSource } from "./service-source.ts";
+import { SharedNetworks } from "./shared-networks.ts";
 import type { SyncStatus } from "./status.ts";
 
 /** Delay between an event and the next listing, which finds lost events. Engine 20.10 loses some when many containers end together. */
@@ -61,7 +62,20 @@ export function createContainerWatch(options: ContainerWatchOptions): ContainerW
 
 	let balancers: readonly Balancer[] = [];
 	const neighbourhood = new Neighbourhood();
-	const inspections = createInspections({ ...options, news, neighbourhood, balancers: () => balancers });
+	const sharedNetworks = new SharedNetworks();
+	const inspections = createInspections({
+		...options,
+		news,
+		neighbourhood,
+		sharedNetworks,
+		balancers: () => balancers,
+	});
+
+	const inspectAgain = (containerIds: readonly string[]) => {
+		if (!repair) return;
+		for (const inspection of containerIds.flatMap((id) => reconciler.changed(id) ?? []))
+			void inspections.add(inspection);
+	};
 
 	/** Remembers the load balancers. If they or their networks have changed, returns the containers to inspect again. */
 	const takeBalancers = (listing: readonly DockerListing[]): readonly string[] => {
@@ -86,6 +100,13 @@ export function createContainerWatch(options: ContainerWatchOptions): ContainerW
 	const takeEvent = (event: DockerEvent) => {
 		if (repair) listSoon();
 		const { kind, containerId, timeMs } = event;
+		if (kind === "network") {
+			// This event also precedes `die`, whose exit code must decide whether the services of a failed container stay.
+			if (options.deregistration === "always") inspectAgain([containerId]);
+			inspectAgain(sharedNetworks.dependents(containerId));
+			return;
+		}
+
 		status.counts.dockerEvents++;
 		options.times?.event(containerId);
 		logger.debug("docker event", { kind, container: event.containerName });
@@ -95,6 +116,7 @@ export function createContainerWatch(options: ContainerWatchOptions): ContainerW
 				return;
 			case "die":
 				reconciler.died(containerId, timeMs, keepsServices(options.deregistration, event.exitCode));
+				inspectAgain(sharedNetworks.dependents(containerId));
 				break;
 			case "kill":
 				if (event.signal !== undefined) reconciler.signalled(containerId, event.signal, timeMs);
@@ -110,6 +132,7 @@ export function createContainerWatch(options: ContainerWatchOptions): ContainerW
 			case "destroy":
 				// The original registrator ignores this event, so the services of a failed container remain forever.
 				if (repair) reconciler.destroyed(containerId);
+				sharedNetworks.forget(containerId);
 				news.say(containerId, []);
 				break;
 		}
@@ -138,7 +161,8 @@ export function createContainerWatch(options: ContainerWatchOptions): ContainerW
 		status.counts.dockerListings++;
 		if (status.dockerConnected) status.dockerProblem = undefined;
 		options.onNews();
-		const again = [...inspections.takeUnfinished(), ...takeBalancers(listing)].flatMap(
+		const sharing = repair ? sharedNetworks.outdated(listing) : [];
+		const again = [...inspections.takeUnfinished(), ...sharing, ...takeBalancers(listing)].flatMap(
 			(id) => reconciler.changed(id) ?? [],
 		);
 		await Promise.all([...necessary, ...again].map(inspections.add));

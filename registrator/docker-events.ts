@@ -14,7 +14,10 @@ const callMsMax = 30_000;
 const pingMsMax = 2_000;
 const kinds = ["start", "die", "destroy", "kill"] as const;
 const healthActions = ["health_status", "pause", "unpause"];
-const eventFilters = JSON.stringify({ type: ["container"], event: [...kinds, "remove", "create", ...healthActions] });
+const eventFilters = JSON.stringify({
+	type: ["container", "network"],
+	event: [...kinds, "remove", "create", "disconnect", ...healthActions],
+});
 
 /**
  * Connects to Docker's API. `callMs` is the time-out of each call, and of opening the event stream. Error:
@@ -123,11 +126,19 @@ function readEvent(line: string, logger: Logger): DockerEvent | undefined {
 export function parseEvent(line: string): DockerEvent | undefined {
 	if (line.trim() === "") return undefined;
 	const event = JSON.parse(line) as {
+		readonly Type?: string;
 		readonly Action?: string;
 		readonly Actor?: { readonly ID?: string; readonly Attributes?: Readonly<Record<string, string>> };
 		readonly timeNano?: number;
 	} | null;
 	const actor = event?.Actor;
+	const timeMs = (event?.timeNano ?? 0) / 1e6;
+	if (event?.Type === "network") {
+		const containerId = actor?.Attributes?.["container"];
+		if (event.Action !== "disconnect" || containerId === undefined) return undefined;
+		return { kind: "network", containerId, containerName: containerId, timeMs, exitCode: undefined, signal: undefined };
+	}
+
 	// Podman calls `destroy` `remove`.
 	const action = event?.Action === "remove" ? "destroy" : event?.Action;
 	const name = actor?.Attributes?.["name"] ?? "";
@@ -148,7 +159,7 @@ export function parseEvent(line: string): DockerEvent | undefined {
 		kind,
 		containerId: replaced ?? actor.ID,
 		containerName: name,
-		timeMs: (event?.timeNano ?? 0) / 1e6,
+		timeMs,
 		exitCode: number("exitCode"),
 		signal: number("signal"),
 	};

@@ -1,7 +1,10 @@
 /** An event of a container, of a kind that the registrator follows. */
 export interface DockerEvent {
-	/** `kill`: a signal was sent to the container. `health`: the state of its HEALTHCHECK has changed, or it was paused or unpaused. `replace`: Compose has created its successor; `containerId` then has only the first 12 digits. */
-	readonly kind: "start" | "die" | "destroy" | "kill" | "health" | "replace";
+	/**
+	 * `kill`: a signal was sent to the container. `health`: the state of its HEALTHCHECK has changed, or it was paused or unpaused.
+	 * `replace`: Compose has created its successor; `containerId` then has only the first 12 digits. `network`: it has left a network.
+	 */
+	readonly kind: "start" | "die" | "destroy" | "kill" | "health" | "replace" | "network";
 	readonly containerId: string;
 	readonly containerName: string;
 	/** Time of the event in Docker, in milliseconds since the epoch with fractions. */

@@ -9,6 +9,7 @@ import type { Neighbourhood } from "./labels/index.ts";
 import type { NewsLog } from "./news-log.ts";
 import type { Inspection, Reconciler } from "./reconcile/types.ts";
 import type { ServiceSource } from "./service-source.ts";
+import type { SharedNetworks } from "./shared-networks.ts";
 
 /** Maximum number of inspections in progress. Further ones wait, at most one for each container. */
 const inspectionsMax = 8;
@@ -28,6 +29,7 @@ export function createInspections(options: {
 	/** Returns the load balancers of the last listing. */
 	readonly balancers: () => readonly Balancer[];
 	readonly neighbourhood: Neighbourhood;
+	readonly sharedNetworks: SharedNetworks;
 	/** Receives messages with the container as their subject. */
 	readonly news: NewsLog;
 	/** Measures how long changes take; absent if nobody reads it. */
@@ -49,7 +51,7 @@ export function createInspections(options: {
 				reconciler.inspected(inspection, undefined);
 				return;
 			}
-			const peer = await peerOf(docker, container);
+			const peer = await options.sharedNetworks.findOwner(container, (id) => running(docker, id));
 			const { services, warnings, skipped, incomplete } = await options.servicesOf(
 				container,
 				peer,
@@ -100,12 +102,6 @@ async function running(docker: Docker, containerId: string): Promise<Container |
 	const answer = await docker.inspect(containerId);
 	const container = answer === undefined ? undefined : parseContainer(answer);
 	return container?.running === true ? container : undefined;
-}
-
-/** Returns the container whose network this container uses, if there is one. */
-async function peerOf(docker: Docker, { networkMode }: Container): Promise<Container | undefined> {
-	const prefix = "container:";
-	return networkMode.startsWith(prefix) ? running(docker, networkMode.slice(prefix.length)) : undefined;
 }
 
 /** Limits how many containers are inspected at the same time. */

@@ -117,7 +117,7 @@ function unreachable(ports: readonly ServicePort[]): string {
 
 function unreachableNetwork({ networkMode }: Container): string {
 	return networkMode.startsWith("container:")
-		? "the container whose network it uses does not run, or has no address"
+		? "the container whose network it uses does not run, or has no address; if that one was restarted, restart this one too"
 		: "the container has no network";
 }
 

@@ -483,3 +483,33 @@ test("announces that Docker is missing, also at the start, and that the registry
 	]);
 	expect(entries()).toHaveLength(1);
 });
+
+describe("a container in the network of another one", () => {
+	async function startBehindVpn() {
+		const world = setUp({ servicesOf: serviceSource(noTags, { ...mapping, internal: true }) });
+		world.docker.start("vpn");
+		world.docker.start("app", { draft: { networkMode: "container:vpn" } });
+		world.docker.start("sidecar", { draft: { networkMode: "container:app" } });
+		await world.start();
+		expect(world.entries()).toHaveLength(3);
+		return world;
+	}
+
+	test.each([false, true])("loses its address when the owner stops (lost event: %s)", async (silent) => {
+		const { docker, clock, entries } = await startBehindVpn();
+		docker.die("vpn", { silent });
+		await clock.advanceAsync(silent ? 15_000 : 0);
+		expect(entries()).toEqual([]);
+
+		docker.start("vpn", { draft: { startedAt: "2026-11-21T16:00:00Z" } });
+		await clock.advanceAsync(15_000);
+		expect(entries()).toEqual(["host:vpn:80@80"]);
+	});
+
+	test("loses its address when the owner leaves its network", async () => {
+		const { docker, clock, entries } = await startBehindVpn();
+		docker.leaveNetworks("vpn");
+		await clock.advanceAsync(0);
+		expect(entries()).toEqual([]);
+	});
+});

@@ -1,6 +1,8 @@
 /** The properties of a container that a test sets. The defaults are those of a container named `web` in the default bridge network. */
 export interface ContainerDraft {
+	readonly id?: string;
 	readonly name?: string;
+	readonly startedAt?: string;
 	readonly image?: string;
 	readonly environment?: Readonly<Record<string, string>>;
 	readonly labels?: Readonly<Record<string, string>>;
@@ -29,12 +31,12 @@ export function inspectAnswer(draft: ContainerDraft = {}): unknown {
 	const exposed = draft.exposed ?? Object.keys(draft.published ?? {});
 	const networkMode = draft.networkMode ?? "default";
 	return {
-		Id: "0123456789abcdef".repeat(4),
+		Id: draft.id ?? "0123456789abcdef".repeat(4),
 		Name: `/${draft.name ?? "web"}`,
 		State: {
 			Running: draft.running ?? true,
 			Restarting: false,
-			StartedAt: "2026-11-21T14:00:00.123456789Z",
+			StartedAt: draft.startedAt ?? "2026-11-21T14:00:00.123456789Z",
 			...(draft.health === undefined
 				? {}
 				: { Health: { Status: draft.health, FailingStreak: 0, Log: [{ ExitCode: 0, Output: "probe\n" }] } }),

@@ -1,14 +1,21 @@
 import { DiscoError } from "../../lib/errors.ts";
 import type { Docker, DockerEvent } from "../docker.ts";
-import { inspectAnswer } from "./containers.ts";
+import { type ContainerDraft, inspectAnswer } from "./containers.ts";
 
 /** A simulated Docker that answers immediately. Its containers change only when a test changes them. */
 interface FakeDocker extends Docker {
 	/** Starts a container that publishes port 80; with `silent` there is no event about it. */
 	start(
 		name: string,
-		options?: { readonly hostPort?: number; readonly health?: string; readonly silent?: boolean },
+		options?: {
+			readonly hostPort?: number;
+			readonly health?: string;
+			readonly silent?: boolean;
+			readonly draft?: ContainerDraft;
+		},
 	): void;
+	/** Takes a container out of all its networks. */
+	leaveNetworks(name: string): void;
 	/** Sends a signal, which has no effect on the container. */
 	signal(name: string, signal: number): void;
 	health(name: string, health: string, options?: { readonly silent?: boolean }): void;
@@ -22,6 +29,7 @@ interface FakeDocker extends Docker {
 
 interface FakeContainer {
 	readonly hostPort: number;
+	draft: ContainerDraft | undefined;
 	health: string | undefined;
 	running: boolean;
 	exitCode: number;
@@ -47,9 +55,13 @@ export function fakeDocker(): FakeDocker {
 		get streamsOpened() {
 			return streamsOpened;
 		},
-		start(name, { hostPort = 8000, health, silent = false } = {}) {
-			containers.set(name, { hostPort, health, running: true, exitCode: 0 });
+		start(name, { hostPort = 8000, health, silent = false, draft } = {}) {
+			containers.set(name, { draft, hostPort, health, running: true, exitCode: 0 });
 			if (!silent) emit("start", name);
+		},
+		leaveNetworks(name) {
+			Object.assign(containers.get(name) ?? {}, { draft: { networkMode: "bridge", addresses: {} } });
+			emit("network", name);
 		},
 		signal: (name, signal) => emit("kill", name, undefined, signal),
 		health(name, health, { silent = false } = {}) {
@@ -83,6 +95,8 @@ export function fakeDocker(): FakeDocker {
 			const container = containers.get(containerId);
 			if (container === undefined) return undefined;
 			return inspectAnswer({
+				...container.draft,
+				id: containerId,
 				name: containerId,
 				running: container.running,
 				...(container.health === undefined ? {} : { health: container.health }),
