@@ -78,6 +78,18 @@ describe("owners", () => {
 		expect(summary(tableOf([green], taken, 16_001, { owners: vacant.owners }))).toEqual(["http://a.test/ green 1"]);
 	});
 
+	test("a container whose service was renamed takes over immediately, and a new service before the held requests fail", () => {
+		const before = tableOf([instance("old", { route: "a.test", disco_container: "n1:web" })]);
+		const vacant = tableOf([], before, 1_000);
+		const renamed = instance("new", { route: "a.test", disco_container: "n1:web" });
+		for (const former of [before, vacant]) expect(only(tableOf([green, renamed], former, 2_000)).service).toBe("new");
+		expect(only(tableOf([{ ...renamed, Node: "n2" }], vacant, 2_000)).service).toBe("old");
+
+		const waiting = tableOf([blue], vacant, 2_000);
+		expect([only(waiting).service, waiting.expiresAtMs]).toEqual(["old", 13_000]);
+		expect(only(tableOf([blue], waiting, 13_000))).toMatchObject({ service: "blue", number: only(before).number });
+	});
+
 	test("a reservation covers all paths, and an exact one beats a wildcard", () => {
 		const claims = ["a.x.test/deep", "b.x.test", "*.x.test"].map((route) => instance("eve", { route }));
 		const reserved = new Map([
@@ -177,6 +189,31 @@ describe("backends", () => {
 		const route = only(tableOf([open, closed]));
 		expect(backendOf(route, context).name).toMatch(/^route_1_a[0-9a-f]{16}$/);
 		expect(formerBackend("route_1", route, context).servers.map(({ port }) => port)).toEqual([open.Port]);
+	});
+
+	test.each([
+		["a.test", { route_allow: "lan" }, {}, { allow: [["lan"]] }, ["old", "new"]],
+		["a.test", { route_auth: "staff" }, { route_except: "/x" }, { auth: ["staff"], except: ["/x"] }, ["old", "new"]],
+		["a.test", { route_except: "/x,/y" }, { route_except: "/x" }, { except: ["/x", "/y"] }, ["old", "new"]],
+		["a.test", { route_allow: "lan" }, { route_allow: "tailscale" }, { allow: [["tailscale"]] }, ["new"]],
+		["a.test", { route_allow: "lan" }, { route_allow: "tailscale", route_weight: "0" }, { allow: [["lan"]] }, ["old"]],
+		["a.internal", {}, { route_allow: "0.0.0.0/0" }, { allow: [["0.0.0.0/0"]] }, ["new"]],
+		["a.internal", { route_allow: "0.0.0.0/0" }, {}, {}, ["new"]],
+	])("at %s, replicas with %j and then %j get %j, and %j serve", (address, older, newer, options, serving) => {
+		const replicas = Object.entries({ old: older, new: newer }).map(([ID, labels]) =>
+			instance("web", { route: address, ...labels }, { ID }),
+		);
+		const route = only(tableOf(replicas));
+		const ports = backendOf(route, context).servers.map(({ port }) => port);
+
+		expect(route.options).toEqual(options);
+		expect(replicas.filter(({ Port }) => ports.includes(Port)).map(({ ID }) => ID)).toEqual(serving);
+	});
+
+	test("an instance serves behind stricter rules until HAProxy has loaded its own", () => {
+		const before = tableOf([closed]);
+		const loaded = backendOf(only(before), context).name;
+		expect(formerBackend(loaded, only(tableOf([open], before)), context).servers).toMatchObject([{ port: open.Port }]);
 	});
 
 	test("a route keeps its number, and the count changes only when the spare ones run out", () => {

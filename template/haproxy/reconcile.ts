@@ -68,7 +68,9 @@ export function plan(running: readonly RunningServer[], goal: Goal): Plan {
 }
 
 /** HAProxy adds servers in maintenance and with disabled checks. */
-function afterAdding({ name, state }: Server, { checked, agentChecked, hasCookies }: Goal): readonly Step[] {
+function afterAdding({ name, state, options }: Server, goal: Goal): readonly Step[] {
+	const { agentChecked, hasCookies } = goal;
+	const checked = options?.split(" ").includes("check") ?? goal.checked;
 	return [
 		...(hasCookies ? [{ kind: "cookie", name } as const] : []),
 		...(checked ? [{ kind: "check", name } as const] : []),

@@ -8,7 +8,9 @@ import { serverLines } from "../options/protocol.ts";
 import { inUse } from "../routes/in-use.ts";
 import type { RouteInstance } from "../routes/instance.ts";
 import type { Claim } from "../routes/labels.ts";
+import { canServeWith, isProtectedBy } from "../routes/protection.ts";
 import type { Route } from "../routes/types.ts";
+import { withConnectChecks } from "./connect-checks.ts";
 
 /**
  * The backend of a route. Its name is `route_NUMBER`, followed by checksums of its rules if it has any. So a process that has not loaded
@@ -33,7 +35,9 @@ export function numberOf(backend: string): number | undefined {
 
 export function backendOf(route: Route, context: OptionContext): RouteBackend {
 	const { number, options, claims } = route;
-	const serving = claims.filter((claim) => isServing(claim) && claim.options.protocol === options.protocol);
+	const serving = claims.filter(
+		(claim) => isServing(claim) && claim.options.protocol === options.protocol && isProtectedBy(claim, options),
+	);
 	return {
 		name: `${spareName(number)}${checksum("a", route, options, context)}${checksum("o", route, options, context)}`,
 		servers: claimServers(serving, route),
@@ -43,13 +47,18 @@ export function backendOf(route: Route, context: OptionContext): RouteBackend {
 
 /**
  * Returns what the backend with a route's former rules serves until HAProxy has loaded the new ones: only the instances that ask for the
- * same access as these rules.
+ * same access as these rules, or for less protection.
  */
 export function formerBackend(name: string, route: Route, context: OptionContext): RouteBackend {
 	const access = /_a[0-9a-f]+/.exec(name)?.[0] ?? "";
-	const serving = route.claims.filter(
-		(claim) => isServing(claim) && checksum("a", route, claim.options, context) === access,
-	);
+	const isLoaded = (options: RouteOptions) => checksum("a", route, options, context) === access;
+	const loaded = [...route.previousOptions, route.options].find(isLoaded);
+
+	const accepts = (claim: Claim) => isLoaded(claim.options) || (loaded !== undefined && canServeWith(claim, loaded));
+	// The map applies the callers, so these have changed already.
+	const { callers } = route.options;
+	const hasCallers = (claim: Claim) => isProtectedBy(claim, { ...claim.options, ...(callers && { callers }) });
+	const serving = route.claims.filter((claim) => isServing(claim) && accepts(claim) && hasCallers(claim));
 	return {
 		name,
 		servers: claimServers(serving, route),
@@ -81,11 +90,16 @@ function claimServers(claims: readonly Claim[], route: Route): readonly Server[]
 
 export function serversOf(instances: readonly RouteInstance[], protocol: LinkProtocol): readonly Server[] {
 	const byKey = new Map(instances.map((instance) => [`${instance.Node}\0${instance.ID}`, instance]));
-	return instancesOf(instances.map(asReached)).instances.map(({ key, label, address, port, weight, draining }) => {
-		const { mark, ...options } = serverWay(byKey.get(key) as RouteInstance, protocol);
-		const name = `${label}${mark}.${keyChecksum(key)}`;
-		return { name, address, port, weight, state: draining ? "drain" : "ready", ...options };
-	});
+	const servers = instancesOf(instances.map(asReached)).instances.map(
+		({ key, label, address, port, weight, draining }) => {
+			const instance = byKey.get(key) as RouteInstance;
+			const { mark, ...options } = serverWay(instance, protocol);
+			const name = `${label}${mark}.${keyChecksum(key)}`;
+			const server: Server = { name, address, port, weight, state: draining ? "drain" : "ready", ...options };
+			return { server, createIndex: instance.CreateIndex };
+		},
+	);
+	return withConnectChecks(servers, protocol === "tcp" ? "" : serverLines[protocol]);
 }
 
 /** Returns the end of the name of an instance's server. */

@@ -11,6 +11,7 @@ import type { Snapshot } from "../proxy/snapshot.ts";
 import { inUse, onlyInstance } from "../routes/in-use.ts";
 import type { Claim } from "../routes/labels.ts";
 import { isPrivate } from "../routes/private-names.ts";
+import { describeDisagreement, isProtectedBy } from "../routes/protection.ts";
 import type { Route } from "../routes/types.ts";
 import type { Reachability } from "./reachability.ts";
 import { noTraffic, type Traffic } from "./traffic.ts";
@@ -104,6 +105,8 @@ function routeReport(route: Route, snapshot: Snapshot, seen: Observations): Rout
 	const findings = [...found.filter(({ isFatal }) => isFatal), ...found.filter(({ isFatal }) => !isFatal)];
 	const [first] = findings;
 	const warnings = [...new Set(route.claims.flatMap(({ warning }) => warning ?? []))];
+	const disagreement = describeDisagreement(route);
+	if (disagreement !== undefined) warnings.push(disagreement);
 	if (only !== undefined && instances.length > 1)
 		warnings.push(
 			`only ${only.ID} is used, because the instances may have different data; ROUTE_BALANCE=true uses all`,
@@ -219,6 +222,14 @@ function instanceReport(
 		return { ...base, State: "ready", Reachable: false, Problem: `the link to ${instance.Node} does not work` };
 	if (server === undefined && instance.Port === 0 && instance.Meta[containerKey] !== undefined)
 		return { ...base, State: "invalid", Problem: "its port is not published, and this balancer has no link" };
+	if (!isProtectedBy(claim, route.options)) {
+		if (instance.Status === "maintenance") return { ...base, State: "draining", Problem: "" };
+		return {
+			...base,
+			State: "invalid",
+			Problem: "it gets no requests, because the route has other protection than its labels",
+		};
+	}
 	if (server === undefined) {
 		const [leftOut = "it has another ROUTE_PROTOCOL than the newest instance"] = instancesOf([instance]).leftOut;
 		return { ...base, State: "invalid", Problem: leftOut.replace(/^.* is left out: /s, "") };

@@ -1,4 +1,5 @@
 import type { RouteInstance } from "./instance.ts";
+import { isProtectedBy } from "./protection.ts";
 import type { Route } from "./types.ts";
 
 /** Returns a test for the instances of a route that may get new requests. The others stand by. */
@@ -8,10 +9,12 @@ export function inUse(route: Route): (instance: RouteInstance) => boolean {
 	const isLocal = ({ Link }: RouteInstance) => Link?.way === "local";
 	const staysLocal =
 		route.options.prefer === "local" &&
-		route.claims.some(
-			({ instance, problem, options }) =>
-				isLocal(instance) && instance.Status === "passing" && problem === undefined && options.weight !== 0,
-		);
+		route.claims
+			.filter((claim) => isProtectedBy(claim, route.options))
+			.some(
+				({ instance, problem, options }) =>
+					isLocal(instance) && instance.Status === "passing" && problem === undefined && options.weight !== 0,
+			);
 	return staysLocal ? isLocal : () => true;
 }
 

@@ -1,5 +1,5 @@
 import type { ServiceEntry } from "../../../lib/api/index.ts";
-import { unconfirmedPrefix } from "../../../lib/container-instances.ts";
+import { containerKey, unconfirmedPrefix } from "../../../lib/container-instances.ts";
 import { type ServiceInstanceRecord, worstStatus } from "../../dependencies/index.ts";
 
 /** An instance of a service, as routes need it. */
@@ -44,4 +44,10 @@ export function routeInstance({ Node: node, Service: service, Checks: all }: Ser
 		Failing: checks.find(({ Status }) => Status !== "passing")?.Name ?? "",
 		...(checks.length < all.length && { IsUnconfirmed: true }),
 	};
+}
+
+/** Returns `CONTAINER@NODE`, or `ID@NODE` outside Docker. This name survives restarts, updates and a new service name. */
+export function instanceName({ Node, ID, Meta }: Pick<RouteInstance, "Node" | "ID" | "Meta">): string {
+	const container = Meta[containerKey]?.split(":").at(-1);
+	return `${container ?? ID}@${Node}`;
 }

@@ -1,7 +1,11 @@
 import { type RouteAddress, wildcardOf } from "../../../lib/routes/index.ts";
 import { holdSecondsDefault } from "../options/hold.ts";
+import { instanceName } from "./instance.ts";
 import type { Claim } from "./labels.ts";
-import type { Route, RouteRecords } from "./types.ts";
+import type { Departure, Route, RouteRecords } from "./types.ts";
+
+/** The part of the hold time after which a new service gets an address, so that it still serves the requests that were held first. */
+const newcomerShare = 0.8;
 
 /** Returns what a service owns. All schemes of a host and path belong together, so that nobody can take only the plain HTTP. */
 export function placeOf({ host, path, port, scope }: RouteAddress): string {
@@ -43,11 +47,33 @@ export function ownerAmong(
 	if (claims.some(({ instance }) => instance.Name === keeper)) return keeper;
 	// This balancer has given the place to another service, and has not recorded that yet.
 	if (claims.some(({ instance }) => instance.Name === former?.service)) return former?.service;
-	if (keeper !== undefined && nowMs < holdsUntilMs(former ?? { vacantSinceMs: nowMs, options: {} }, nowMs))
-		return undefined;
-	let first: Claim | undefined;
-	for (const claim of claims) {
-		if (first === undefined || claim.instance.CreateIndex < first.instance.CreateIndex) first = claim;
-	}
-	return first?.instance.Name;
+
+	const isHeld = keeper !== undefined && nowMs < holdsUntilMs(former ?? { vacantSinceMs: nowMs, options: {} }, nowMs);
+	const candidates = isHeld ? successors(claims, former, nowMs) : claims;
+	const [oldest] = candidates.toSorted((a, b) => a.instance.CreateIndex - b.instance.CreateIndex);
+	return oldest?.instance.Name;
+}
+
+/** Returns the claims that may take a route which still holds requests, because an update seems to have renamed its service. */
+function successors(claims: readonly Claim[], route: Route | undefined, nowMs: number): readonly Claim[] {
+	if (route === undefined) return [];
+	const { instances, rivals } = departureOf(route, claims);
+
+	const renamed = claims.filter(({ instance }) => instances.includes(instanceName(instance)));
+	if (renamed.length > 0 || nowMs < newcomerTakesOverAtMs(route, nowMs)) return renamed;
+	return claims.filter(({ instance }) => !rivals.includes(instance.Name));
+}
+
+export function newcomerTakesOverAtMs(route: Route, nowMs: number): number {
+	const sinceMs = route.vacantSinceMs ?? nowMs;
+	return sinceMs + (holdsUntilMs(route, nowMs) - sinceMs) * newcomerShare;
+}
+
+/** Returns the departure of a route that has lost its instances. `waiting` has the claims of other services. */
+export function departureOf(route: Route, waiting: readonly Claim[]): Departure {
+	if (route.departure !== undefined) return route.departure;
+	return {
+		instances: route.claims.map(({ instance }) => instanceName(instance)),
+		rivals: [...new Set(waiting.map(({ instance }) => instance.Name))],
+	};
 }

@@ -1,13 +1,25 @@
+import { isDeepStrictEqual } from "node:util";
 import { externalNode, parseRouteAddress, type RouteAddress, routeAddressText } from "../../../lib/routes/index.ts";
+import type { RouteOptions } from "../options/list.ts";
 import { checkedClaim } from "./claim-problem.ts";
 import type { Claim } from "./labels.ts";
 import { BackendNumbers } from "./numbers.ts";
-import { holdsUntilMs, hostOfPlace, ownerAmong, placeOf, reservationAgainst } from "./ownership.ts";
+import {
+	departureOf,
+	holdsUntilMs,
+	hostOfPlace,
+	newcomerTakesOverAtMs,
+	ownerAmong,
+	placeOf,
+	reservationAgainst,
+} from "./ownership.ts";
+import { mergeProtection } from "./protection.ts";
 import type { Owner, Route, RouteRecords, RouteSettings, RouteTable } from "./types.ts";
 
 /** How long a route without instances stays. */
 const vacantMs = 600_000;
 const removedMs = 2_000;
+const previousOptionsMax = 4;
 
 export interface TableInput {
 	readonly claims: Iterable<Claim>;
@@ -34,6 +46,7 @@ export function buildTable(input: TableInput): RouteTable {
 	const refused: Claim[] = [];
 	const routes = new Map<string, Route>();
 	const owners = new Map<string, Owner>();
+	let expiresAtMs = Number.POSITIVE_INFINITY;
 	for (const [name, { claims, former }] of placesOf(input, refused)) {
 		const recorded = records.owners.get(name);
 		const holder = recorded?.Service ?? former[0]?.service;
@@ -46,9 +59,15 @@ export function buildTable(input: TableInput): RouteTable {
 			const problem = `the service ${service ?? holder} had this address first; "disco routes reserve" changes that`;
 			refused.push({ ...claim, problem });
 		}
-		const found = own.length > 0 ? servedRoutes(own, input, numbers) : vacantRoutes(former, recorded, numbers, nowMs);
+		const found =
+			own.length > 0 ? servedRoutes(own, input, numbers) : vacantRoutes({ claims, former }, recorded, numbers, nowMs);
 		for (const route of found) routes.set(route.key, route);
 		const [first] = found;
+		if (first !== undefined && service === undefined && claims.length > 0) {
+			const takeoverMs = newcomerTakesOverAtMs(first, nowMs);
+			if (takeoverMs > nowMs) expiresAtMs = Math.min(expiresAtMs, takeoverMs);
+		}
+
 		// Only the services of one project compete for an address with a scope.
 		if (first === undefined || first.address.scope !== undefined) continue;
 		const isRecorded = recorded !== undefined && (service === undefined || service === recorded.Service);
@@ -56,7 +75,6 @@ export function buildTable(input: TableInput): RouteTable {
 	}
 	refuseHidingRoutes(routes, refused);
 	const authServices = new Map<string, number>();
-	let expiresAtMs = Number.POSITIVE_INFINITY;
 	for (const route of routes.values()) {
 		for (const { service } of route.options.forwardAuth ?? [])
 			if (!authServices.has(service)) authServices.set(service, numbers.of(authKey(service)));
@@ -123,14 +141,17 @@ function servedRoutes(own: readonly Claim[], input: TableInput, numbers: Backend
 		if (former?.claims.length === all.length && all.every((claim, at) => claim === former.claims[at])) return former;
 		const [{ address, instance }] = all as [Claim];
 		const claims = withoutRepeats(all);
-		const deciding = newest(claims.filter(({ problem }) => problem === undefined));
+
+		const [deciding, ...others] = decidingClaims(claims);
+		const options = deciding === undefined ? (former?.options ?? {}) : mergeProtection(deciding, others);
 		return {
 			key,
 			address: address as RouteAddress,
 			service: instance.Name,
 			number: numbers.of(key),
 			claims,
-			options: deciding?.options ?? former?.options ?? {},
+			options,
+			previousOptions: previousOptions(former, options),
 			redirectTo: deciding?.redirectTo,
 			vacantSinceMs: undefined,
 			isAvailable: deciding !== undefined,
@@ -151,18 +172,25 @@ function withoutRepeats(claims: readonly Claim[]): readonly Claim[] {
 	return [...byInstance.values()];
 }
 
-/** Returns the claim of the newest healthy instance, or of the newest one if none is healthy. */
-function newest(claims: readonly Claim[]): Claim | undefined {
-	const healthy = claims.filter(({ instance }) => instance.Status === "passing" || instance.Status === "warning");
-	let found: Claim | undefined;
-	for (const claim of healthy.length > 0 ? healthy : claims) {
-		if (found === undefined || claim.instance.ModifyIndex > found.instance.ModifyIndex) found = claim;
-	}
-	return found;
+/** Returns the claims whose options count, newest first: those that can take requests, or all valid ones if none can. */
+function decidingClaims(claims: readonly Claim[]): readonly Claim[] {
+	const valid = claims.filter(({ problem }) => problem === undefined);
+	const healthy = valid.filter(({ instance }) => instance.Status === "passing" || instance.Status === "warning");
+	const isIdle = ({ instance, options }: Claim) => Number(options.weight === 0 || instance.Link?.way === "down");
+
+	const candidates = healthy.length > 0 ? healthy : valid;
+	return candidates.sort((a, b) => isIdle(a) - isIdle(b) || b.instance.ModifyIndex - a.instance.ModifyIndex);
+}
+
+function previousOptions(former: Route | undefined, options: RouteOptions): readonly RouteOptions[] {
+	if (former === undefined) return [];
+
+	const all = [former.options, ...former.previousOptions];
+	return all.filter((each) => !isDeepStrictEqual(each, options)).slice(0, previousOptionsMax);
 }
 
 function vacantRoutes(
-	former: readonly Route[],
+	{ claims, former }: Place,
 	recorded: Owner | undefined,
 	numbers: BackendNumbers,
 	nowMs: number,
@@ -175,7 +203,9 @@ function vacantRoutes(
 		if (nowMs >= vacantSinceMs + vacantMs) return [];
 		const isAvailable = nowMs < holdsUntilMs({ ...route, vacantSinceMs }, nowMs);
 		const isSame = route.vacantSinceMs !== undefined && route.isAvailable === isAvailable;
-		return [isSame ? route : { ...route, claims: [], vacantSinceMs, isAvailable }];
+		return [
+			isSame ? route : { ...route, claims: [], departure: departureOf(route, claims), vacantSinceMs, isAvailable },
+		];
 	});
 }
 
@@ -189,6 +219,7 @@ function recordedRoute({ Service, Address }: Owner, numbers: BackendNumbers): Ro
 		number: numbers.of(key),
 		claims: [],
 		options: {},
+		previousOptions: [],
 		redirectTo: undefined,
 		vacantSinceMs: undefined,
 		isAvailable: true,

@@ -29,6 +29,14 @@ export interface RouteSettings {
 	readonly partials: ReadonlySet<string>;
 }
 
+/** The situation in which a route lost its last instances. */
+export interface Departure {
+	/** Their names, from `instanceName`. */
+	readonly instances: readonly string[];
+	/** The other services that were already waiting for the address. */
+	readonly rivals: readonly string[];
+}
+
 /** An address with the instances that serve it. */
 export interface Route {
 	/** Begins the keys of all requests that it matches: `https://example.com/api/`. */
@@ -39,11 +47,14 @@ export interface Route {
 	readonly number: number;
 	/** The claims of its service. Those with a problem get no requests. */
 	readonly claims: readonly Claim[];
-	/** The options of the instance that decides, or the last ones if there is none. */
+	/** The options of the instance that decides, with the protection of the others. Without an instance, the last ones stay. */
 	readonly options: RouteOptions;
+	/** Its last few other options, one of which HAProxy applies until its next reload. */
+	readonly previousOptions: readonly RouteOptions[];
 	readonly redirectTo: RouteAddress | undefined;
 	/** Since when the service has no instance with this address. */
 	readonly vacantSinceMs: number | undefined;
+	readonly departure?: Departure;
 	/** If false, requests get 503 immediately. */
 	readonly isAvailable: boolean;
 }

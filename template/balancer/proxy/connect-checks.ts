@@ -1,0 +1,31 @@
+import { type Server, takesRequests } from "../../haproxy/index.ts";
+import { isLinked } from "../link/servers.ts";
+
+/** One failed connection takes the server out of rotation, until a TCP check finds that it listens. */
+const connectCheck =
+	"check observe layer4 error-limit 1 on-error mark-down rise 1 fall 1 inter 10s fastinter 200ms downinter 200ms";
+
+/**
+ * Makes the hold time work for several instances. HAProxy pauses between retries only while at most one server is up, so two that refuse
+ * connections would use up all retries immediately. These checks take such servers down.
+ *
+ * The oldest server gets no check: a single instance then costs nothing, and requests that wait during a reload keep a server, although the
+ * old process runs no checks. A server behind the link takes that role if there is one, because the other balancer pauses for it.
+ */
+export function withConnectChecks(
+	servers: readonly { readonly server: Server; readonly createIndex: number }[],
+	serverLine: string,
+): readonly Server[] {
+	const byAge = servers.toSorted((a, b) => a.createIndex - b.createIndex).map(({ server }) => server);
+	const oldestActive = byAge.findIndex(takesRequests);
+	const younger = new Set(oldestActive < 0 ? [] : byAge.slice(oldestActive + 1));
+	const usesLink = byAge.some((server) => isLinked(server) && takesRequests(server));
+
+	return servers.map(({ server }) => {
+		if (isLinked(server) || !(usesLink || younger.has(server))) return server;
+
+		// A running server cannot change its options, so it gets another name.
+		const name = server.name.replace(/\.\w+$/, ".checked$&");
+		return { ...server, name, options: `${server.options ?? serverLine} ${connectCheck}`.trim() };
+	});
+}

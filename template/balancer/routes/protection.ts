@@ -1,0 +1,79 @@
+/**
+ * The instances of a route share one backend, and so one set of rules. If their labels differ, these functions decide which protection the
+ * route has, and which instances may serve behind it: no instance gets a request that its own labels would refuse.
+ */
+import { isDeepStrictEqual } from "node:util";
+import { allOptions, optionsIn, type RouteOptions } from "../options/list.ts";
+import type { Claim } from "./labels.ts";
+import { isPrivate } from "./private-names.ts";
+import type { Route } from "./types.ts";
+
+type Option = (typeof allOptions)[number];
+
+/** `ROUTE_HTTPS_ONLY` is left out, because it has already changed the addresses of its own instance. */
+const isProtection = ({ refuses, key }: Option) => refuses !== undefined && key !== "httpsOnly";
+
+/** Returns whether `applied` refuses everything that `wanted` refuses through this option. */
+function enforces(applied: RouteOptions, wanted: RouteOptions, { key, add }: Option): boolean {
+	if (wanted[key] === undefined || isDeepStrictEqual(applied[key], wanted[key])) return true;
+	if (applied[key] === undefined || add === undefined) return false;
+	return isDeepStrictEqual(add(applied[key], wanted[key]), applied[key]);
+}
+
+/**
+ * Returns the options of the deciding claim, with every protection that one of the others adds. If two values of one option conflict, the
+ * earlier claim wins: requiring both could lock everybody out during a rolling update.
+ */
+export function mergeProtection(deciding: Claim, others: readonly Claim[]): RouteOptions {
+	let merged = deciding.options;
+
+	for (const { options } of others) {
+		for (const option of optionsIn(options).filter(isProtection)) {
+			const isStricter = enforces(options, merged, option) && !enforces(merged, options, option);
+			if (!isStricter) continue;
+
+			// The headers for one login service mean nothing to another.
+			const parent = allOptions.find(({ label }) => label !== undefined && label === option.needs);
+			if (parent !== undefined && !enforces(merged, options, parent)) continue;
+
+			const stricter = { ...merged, [option.key]: options[option.key] };
+			if (!opensPrivateName(deciding, stricter)) merged = stricter;
+		}
+	}
+	return merged;
+}
+
+/** Returns whether a backend with these options refuses all that the claim's own labels refuse. */
+export function isProtectedBy(claim: Claim, applied: RouteOptions): boolean {
+	if (claim.options === applied) return true;
+
+	const wanted = optionsIn(claim.options).filter(isProtection);
+	return wanted.every((option) => enforces(applied, claim.options, option)) && !opensPrivateName(claim, applied);
+}
+
+/** An allow list replaces the rule for private names, so it can admit more clients than no list. */
+function opensPrivateName({ address, options }: Claim, applied: RouteOptions): boolean {
+	return address !== undefined && isPrivate({ address, options }) && !isPrivate({ address, options: applied });
+}
+
+/** Returns whether a backend with these options protects the claim, and also sends its requests in the form that it asks for. */
+export function canServeWith(claim: Claim, applied: RouteOptions): boolean {
+	const forms = allOptions.filter(({ changesAccess, refuses }) => changesAccess && refuses === undefined);
+	return isProtectedBy(claim, applied) && forms.every(({ key }) => isDeepStrictEqual(claim.options[key], applied[key]));
+}
+
+/** Returns a warning if the instances of a route ask for different protection. */
+export function describeDisagreement({ claims }: Route): string | undefined {
+	const [first, ...others] = claims.filter(({ problem }) => problem === undefined);
+	if (first === undefined) return undefined;
+
+	for (const { instance, options } of others) {
+		const used = new Set([...optionsIn(first.options), ...optionsIn(options)].filter(isProtection));
+		const differing = [...used].filter(({ key }) => !isDeepStrictEqual(first.options[key], options[key]));
+		if (differing.length === 0) continue;
+
+		const labels = differing.map(({ label }) => (label === undefined ? "Traefik's rules" : `ROUTE_${label}`));
+		return `${first.instance.ID} and ${instance.ID} disagree about ${labels.join(", ")}; give all instances the same labels`;
+	}
+	return undefined;
+}

@@ -1,0 +1,62 @@
+import { once } from "node:events";
+import { join } from "node:path";
+import { describe, expect, onTestFinished, test } from "vitest";
+import { ask, countersCommand, parseCounters } from "../../template/haproxy/index.ts";
+import { newHost } from "../support/addresses.ts";
+import { routeHaproxies } from "../support/balancer.ts";
+import { whileRunning } from "../support/programs.ts";
+import { useSite } from "./site.ts";
+import { register, repeat, startApplication } from "./support.ts";
+
+describe.each(routeHaproxies())("HAProxy %#", (program) => {
+	const site = useSite(`-program=${program}`);
+
+	async function start(name: string) {
+		const application = await startApplication(site.host, name);
+		onTestFinished(() => application.close());
+		return application;
+	}
+
+	async function isRequestHeld(): Promise<boolean> {
+		const counters = parseCounters(
+			await ask({ path: join(site.folder, "data/run/haproxy.sock") }, countersCommand, 10_000),
+		);
+		return counters.some(({ backend, open }) => backend.startsWith("route_") && open > 0);
+	}
+
+	test.each([2, 20])("a request waits until one of %i replicas listens", async (count) => {
+		const [name, route] = [`slow${count}`, `http://slow${count}.test`];
+		const replicas = await Promise.all(Array.from({ length: count }, (_, at) => start(`${name}-${at}`)));
+		for (const [at, replica] of replicas.entries()) {
+			await replica.close();
+			await register(site.agent.client, `${name}/${name}-${at}`, replica, { route });
+		}
+		// When a later route works, HAProxy has the replicas too.
+		await register(site.agent.client, `${name}/last`, site.shop, { route: `http://last${count}.test` });
+		await site.balancer.until(`http://last${count}.test`, "shop");
+
+		const reply = site.balancer.ask(route);
+		await whileRunning([site.balancer], "a held request", isRequestHeld);
+		for (const { server, Port } of replicas.slice(-1)) await once(server.listen(Port, site.host), "listening");
+
+		expect((await reply).echo?.instance).toBe(`${name}-${count - 1}`);
+	});
+
+	test("an allow list outlasts a stale replica, and a rolling update removes it without a failed request", async () => {
+		const { balancer, agent, shop } = site;
+		const [route, office, outside] = ["http://wiki.test", newHost(), newHost()];
+		await register(agent.client, "wiki/closed", shop, { route, route_allow: office });
+		await balancer.until(route, "shop", { from: office });
+		await balancer.oldWorkersEnded();
+		const visits = repeat(() => balancer.ask(route, { from: office }));
+
+		await register(agent.client, "wiki/open", await start("open"), { route });
+		await balancer.until(route, "open", { from: office });
+		expect((await balancer.ask(route, { from: outside })).status).toBe(403);
+		expect((await balancer.report(route, "wiki")).Warnings?.[0]).toContain("disagree about ROUTE_ALLOW");
+
+		await agent.client.agent.deregisterService("closed");
+		await balancer.until(route, "open", { from: outside });
+		expect((await visits.stop()).filter(({ status }) => status !== 200)).toEqual([]);
+	});
+});
