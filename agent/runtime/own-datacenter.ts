@@ -128,9 +128,9 @@ export async function openOwnDatacenter(
 		onWanChange: () => server?.datacenters.serversChanged(),
 		onUserEvent: (event) => endpoints.event?.receive(event),
 		onActions,
-		onMember: (member) => {
+		onMember: (member, hasExpired) => {
 			countMember(member);
-			server?.cluster.memberChanged(member);
+			server?.cluster.memberChanged(member, hasExpired);
 		},
 		onNameConflict: parts.onUnusable,
 	});

@@ -220,4 +220,23 @@ describe("a cluster from disco cluster init and join", () => {
 		expect(status.Authority).toMatchObject({ Step: "none", Waiting: [] });
 		expect(status.Agents).toContainEqual(expect.objectContaining({ Node: "s2", State: "alive" }));
 	});
+
+	it("shrinks to one server with one command each, for a failed server and for the leader", async () => {
+		const survivor = createClient({ ...profile, address: `${hosts.s2}:8500` });
+		const voters = async () =>
+			(await survivor.operator.raftConfiguration()).Servers.filter(({ Voter }) => Voter).map(({ Node }) => Node);
+		await eventually("three voters", async () => (await voters()).length === 3);
+		await running.get("s3")?.stop("SIGKILL");
+
+		for (const name of ["s3", "s1"]) {
+			const words = ["cluster", "remove", `-http-addr=${hosts.s2}:8500`, `-token=${profile.token}`, name];
+			const { exitCode, stderr } = await outcome(process.execPath, [program, ...words], { env: env() });
+			expect([exitCode, stderr]).toEqual([0, expect.not.stringContaining("gossip key")]);
+		}
+
+		expect(await voters()).toEqual(["s2"]);
+		await eventually("one node", async () => (await survivor.catalog.nodes()).value.length === 1);
+		await survivor.kv.put("alone", "1");
+		survivor.close();
+	});
 });

@@ -66,7 +66,7 @@ export async function guardQuorum(
 		throw new DiscoError(
 			"QUORUM_ENDANGERED",
 			`without ${meant.name} nothing could be written: only ${aliveAfter} of ${after.length} servers would be alive. ` +
-				`Start ${names.join(", ")} again, or add a server (-server -retry-join) first; -force does it anyway`,
+				`Start ${names.join(", ")} again, or add a server (-server -retry-join) first. Remove failed servers before running ones; -force does it anyway`,
 		);
 	}
 	if (after.length > 1 && aliveAfter === quorumOf(after.length, { isOnEtcd: false }))

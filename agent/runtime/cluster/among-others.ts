@@ -5,6 +5,7 @@ import type { AutopilotContent } from "../../endpoints/index.ts";
 import type { Peer, Server } from "../../raft/index.ts";
 import { callServer, methods } from "../../rpc/index.ts";
 import { admission } from "./admission.ts";
+import { keepsFailedServers } from "./autopilot.ts";
 import { awaitExpectedServers, type ExpectedServers } from "./bootstrap.ts";
 import { beginUnlessFound, type FirstServer } from "./bootstrap-alone.ts";
 import { reportForeignServers } from "./foreign-servers.ts";
@@ -54,6 +55,7 @@ export function amongOthers(parts: Parts): ServerRole {
 	const pool = raftServerPool({
 		log,
 		members,
+		admittedName: (id) => store.enrollment.admission(id)?.node,
 		limits: autopilot,
 		heartbeatPauseMs: engine.heartbeatPauseMs,
 		clock,
@@ -145,6 +147,7 @@ function dutiesOf(
 		},
 		forget: parts.forget,
 		lost: parts.lost,
+		keepsServers: keepsFailedServers(parts.config),
 		clock,
 		logger,
 	});

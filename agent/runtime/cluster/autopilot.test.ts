@@ -100,6 +100,15 @@ describe("dead servers", () => {
 		);
 	});
 
+	it("keeps three voters in a cluster of init, unless min_quorum is set", () => {
+		const kept = facts({ members: failed("3"), keepsServers: true });
+		expect(deadServers(kept)).toEqual([]);
+		expect(deadServers({ ...kept, autopilot: { ...autopilotDefaults, minQuorum: 1 } })).toHaveLength(1);
+
+		const replaced = { servers: [...kept.servers, server("4")], members: new Map([...kept.members, member("4")]) };
+		expect(deadServers({ ...kept, ...replaced })).toMatchObject([{ id: "3" }]);
+	});
+
 	it("takes out all that have no vote", () => {
 		const servers = [...facts().servers, server("4", false), server("5", false)];
 		const members = new Map([...facts().members, member("4", { status: "failed" }), member("5", { status: "failed" })]);

@@ -1,3 +1,4 @@
+import type { RuntimeConfig } from "../../config/index.ts";
 import type { AutopilotContent, ServerHealth } from "../../endpoints/index.ts";
 import type { ConfigurationChange, Server } from "../../raft/index.ts";
 import type { ServerMember } from "./server-member.ts";
@@ -25,6 +26,16 @@ export interface ClusterFacts {
 	readonly mayJoin: (member: ServerMember) => boolean;
 	/** Whether this server has led long enough to have seen the whole pool: a server that gossip does not show is then gone. */
 	readonly knowsPool: boolean;
+	/** Whether servers stay members until an operator removes them (`keepsFailedServers`). */
+	readonly keepsServers?: boolean;
+}
+
+/** With two voters, the next failure stops the cluster, even if the third server has returned by then. */
+const keptVoters = 3;
+
+/** Returns whether failed servers stay members. This holds in clusters of `disco cluster init`, which have an explicit list of members. */
+export function keepsFailedServers({ identity, compat }: Pick<RuntimeConfig, "identity" | "compat">): boolean {
+	return identity !== undefined && identity.stage === undefined && !compat;
 }
 
 /**
@@ -76,8 +87,11 @@ export function nextJoinStep({
  * Returns the removals of servers that failed or that gossip no longer knows. It removes only a minority of the voters and keeps at least
  * `minQuorum` of them. Pure.
  */
-export function deadServers({ selfId, servers, members, autopilot, knowsPool }: ClusterFacts): ServerStep[] {
+export function deadServers(facts: ClusterFacts): ServerStep[] {
+	const { selfId, servers, members, autopilot, knowsPool, keepsServers } = facts;
 	if (!autopilot.cleanupDeadServers) return [];
+
+	const minQuorum = autopilot.minQuorum || (keepsServers ? keptVoters : 0);
 	let voters = servers.filter(({ voter }) => voter).length;
 	let mayGo = Math.floor((voters - 1) / 2);
 	const steps: ServerStep[] = [];
@@ -85,7 +99,7 @@ export function deadServers({ selfId, servers, members, autopilot, knowsPool }: 
 		const member = members.get(id);
 		const dead = member === undefined ? knowsPool : member.status === "failed";
 		if (id === selfId || !dead) continue;
-		if (voter && (mayGo < 1 || voters - 1 < autopilot.minQuorum)) continue;
+		if (voter && (mayGo < 1 || voters - 1 < minQuorum)) continue;
 		if (voter) {
 			mayGo--;
 			voters--;

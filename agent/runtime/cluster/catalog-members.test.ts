@@ -30,6 +30,8 @@ async function world(alive: readonly string[] = []) {
 		endpoints,
 		datacenter: "dc1",
 		selfName: "s1",
+		isKept: (node) => node === "voter",
+		expelled: () => ["lost", "running", "reused"].map((node) => ({ node, nodeId: `id-${node}` })),
 		isAlive: (id) => alive.includes(id),
 		clock: new FakeClock(),
 	});
@@ -127,4 +129,20 @@ it("others in the pool have no place in the catalog; nodes that gossip kept go w
 	expect((await endpoints.catalog.nodes(read)).value.map(({ node }) => node)).toEqual(["a", "printer"]);
 	await members.removeStrangers([]);
 	expect((await endpoints.catalog.nodes(read)).value.map(({ node }) => node)).toEqual(["printer"]);
+});
+
+it("keeps the node of a voter that gossip has forgotten, and marks it as failed", async () => {
+	const { members, statusOf } = await world();
+	await members.reconcile(agent("voter"));
+	await members.removeStrangers([]);
+	expect(await statusOf("voter")).toBe("critical");
+});
+
+it("removes only those nodes without a wait whose agents cannot return", async () => {
+	const { endpoints, members } = await world();
+	for (const name of ["lost", "running", "late"]) await members.reconcile(agent(name));
+	await members.reconcile(agent("reused", { tags: agent("successor").tags }));
+
+	await members.removeExpelled([agent("running")]);
+	expect((await endpoints.catalog.nodes(read)).value.map(({ node }) => node)).toEqual(["late", "reused", "running"]);
 });

@@ -23,8 +23,10 @@ const failedOutput = "Agent not live or unreachable";
 export interface CatalogMembers {
 	/** Writes a member's state to the catalog if it differs there. Fails if the write fails. */
 	reconcile(member: AgentMemberRecord): Promise<void>;
-	/** Removes every node that has the check of gossip but is no longer a member of the pool. */
+	/** Removes every node that has the check of gossip but is no longer a member of the pool. A kept server is marked as failed instead. */
 	removeStrangers(members: readonly AgentMemberRecord[]): Promise<void>;
+	/** Removes the nodes of agents that cannot return, such as the servers from before a restore, unless they are still in the pool. */
+	removeExpelled(members: readonly AgentMemberRecord[]): Promise<void>;
 }
 
 export function catalogMembers(parts: {
@@ -34,12 +36,16 @@ export function catalogMembers(parts: {
 	readonly selfName: string;
 	/** Returns whether a living member of the pool has this node ID. */
 	readonly isAlive: (id: string) => boolean;
+	/** Returns whether a node is a server that stays a member although gossip has forgotten it. */
+	readonly isKept: (node: string) => boolean;
+	/** Returns the IDs and names of the agents whose certificates the cluster refuses. */
+	readonly expelled: () => readonly { readonly nodeId: string; readonly node: string }[];
 	readonly clock: Clock;
 }): CatalogMembers {
-	const { endpoints, datacenter, selfName, isAlive, clock } = parts;
+	const { endpoints, datacenter, selfName, isAlive, isKept, expelled, clock } = parts;
 
 	/**
-	 * Marks a node as failed whose name now belongs to an agent with another ID, because its data folder was deleted. Otherwise the catalog
+	 * Marks a node as failed, for example if its name now belongs to an agent with another ID, because its data folder was deleted. Otherwise the catalog
 	 * would refuse the new agent, as long as it believes that the former one is alive.
 	 */
 	async function retire({ node, id, address, taggedAddresses, meta }: NodeContent): Promise<void> {
@@ -95,10 +101,25 @@ export function catalogMembers(parts: {
 		async removeStrangers(members) {
 			const known = new Set(members.map(({ name }) => name.toLowerCase()));
 			const { value: checks } = await endpoints.health.state("any", read);
-			const strangers = flatMapInSteps(checks, ({ checkId, node }) =>
-				checkId === serfHealth.checkId && !known.has(node.toLowerCase()) ? [node] : [],
+			const strangers = flatMapInSteps(checks, (check) =>
+				check.checkId === serfHealth.checkId && !known.has(check.node.toLowerCase()) ? [check] : [],
 			);
-			for (const node of await inSlices(strangers, clock)) await endpoints.catalog.deregister({ node }, write);
+
+			for (const { node, status } of await inSlices(strangers, clock)) {
+				if (!isKept(node)) {
+					await endpoints.catalog.deregister({ node }, write);
+				} else if (status !== "critical") {
+					const { value: present } = await endpoints.catalog.node(node, read);
+					if (present !== undefined) await retire(present.node);
+				}
+			}
+		},
+		async removeExpelled(members) {
+			const known = new Set(members.map(({ name }) => name));
+			for (const { nodeId, node } of expelled().filter((each) => !known.has(each.node))) {
+				const { value: present } = await endpoints.catalog.node(node, read);
+				if (present?.node.id === nodeId) await endpoints.catalog.deregister({ node }, write);
+			}
 		},
 	};
 }

@@ -12,6 +12,7 @@ it("registers the members again immediately after a snapshot was restored, and r
 		keeps: () => true,
 		catalog: {
 			reconcile: async ({ name }) => void calls.push(name),
+			removeExpelled: async () => {},
 			removeStrangers: async () => void calls.push("remove"),
 		},
 		clock,

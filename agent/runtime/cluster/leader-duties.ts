@@ -106,6 +106,7 @@ export function leaderDuties(parts: {
 			begun = true;
 			await raft?.begin();
 			await reconcileAll();
+			await catalog.removeExpelled(members());
 			markBegun();
 		}
 		for (const [name, member] of [...changed]) {
@@ -117,6 +118,7 @@ export function leaderDuties(parts: {
 		if (nowMs - cleanedUpMs >= cleanUpMs || nowMs - comparedMs >= compareMs) {
 			cleanedUpMs = nowMs;
 			await raft?.cleanUp(nowMs - sinceMs >= compareMs);
+			await catalog.removeExpelled(members());
 		}
 		if (nowMs - comparedMs < compareMs) return;
 		comparedMs = nowMs;

@@ -8,6 +8,7 @@ import type { AgentMemberRecord } from "../../local/index.ts";
 import type { Peer, ReplicatedLog } from "../../raft/index.ts";
 import { alone } from "./alone.ts";
 import { amongOthers } from "./among-others.ts";
+import { keepsFailedServers } from "./autopilot.ts";
 import { catalogMembers } from "./catalog-members.ts";
 import type { EtcdEngine } from "./etcd-engine.ts";
 import { type LeaderDuties, leaderDuties } from "./leader-duties.ts";
@@ -21,8 +22,8 @@ import type { ServerRole } from "./server-role.ts";
 export interface Cluster extends Omit<ServerRole, "duties" | "keeps" | "look"> {
 	/** Returns the servers in the gossip pool, including this one. */
 	servers(): readonly ServerMember[];
-	/** Called when a member of the pool has changed. */
-	memberChanged(member: AgentMemberRecord): void;
+	/** Called when a member of the pool has changed. `hasExpired`: it counts as left only because it has been failed for days. */
+	memberChanged(member: AgentMemberRecord, hasExpired?: boolean): void;
 	/** Called after a snapshot replaced the state. */
 	restored(): void;
 	/**
@@ -73,6 +74,16 @@ export function openCluster(parts: {
 		return alone({ ...common, nodeName: config.nodeName, keepsItself: config.acl.enabled, log });
 	}
 
+	function isKept(node: string): boolean {
+		if (engine.raft === undefined || !keepsFailedServers(config) || !role.leadership.leads()) return false;
+		return role.serverPool.servers().some((server) => server.node === node);
+	}
+
+	function expelled() {
+		const admissions = (engine.raft ?? engine.etcd)?.store.enrollment.admissions() ?? [];
+		return admissions.filter(({ isRemoved }) => isRemoved);
+	}
+
 	let duties: LeaderDuties | undefined;
 	return {
 		...role,
@@ -88,6 +99,8 @@ export function openCluster(parts: {
 					datacenter: config.datacenter,
 					selfName: config.nodeName,
 					isAlive: (id) => members().some(({ status, tags }) => status === "alive" && tags["id"]?.toLowerCase() === id),
+					isKept,
+					expelled,
 					clock,
 				}),
 				raft: role.duties,
@@ -95,10 +108,11 @@ export function openCluster(parts: {
 				logger,
 			});
 		},
-		memberChanged(member) {
+		memberChanged(member, hasExpired) {
 			if (member.tags["role"] === "consul" && incarnationOf(member.tags) !== (config.identity?.incarnation ?? 0))
 				return;
 			role.look();
+			if (hasExpired && isKept(member.name)) return;
 			duties?.changed(member);
 		},
 		restored: () => duties?.restored(),

@@ -12,9 +12,9 @@ const record = (number: number) => ({
 	tags: { role: "consul", dc: "dc1", port: "8300", id: String(number), vsn: "2", build: "1.14.4:0.2.0:disco" },
 });
 
-it("removes a server that left from Raft's configuration, although gossip has forgotten it", async () => {
-	let servers: readonly Server[] = [1, 2, 3].map((id) => ({ id: `${id}`, address: `10.0.0.${id}:8300`, voter: true }));
-	const pool = new Map([1, 3].map((number) => [String(number), serverMember(record(number)) as ServerMember]));
+function leaderOf(voters: readonly number[], members: readonly Parameters<typeof serverMember>[0][]) {
+	let servers: readonly Server[] = voters.map((id) => ({ id: `${id}`, address: `10.0.0.${id}:8300`, voter: true }));
+	const pool = new Map(members.map((member) => [member.tags["id"] ?? "", serverMember(member) as ServerMember]));
 	const duties = raftDuties({
 		selfId: "1",
 		log: {
@@ -28,7 +28,8 @@ it("removes a server that left from Raft's configuration, although gossip has fo
 		members: () => pool,
 		autopilot: () => ({ cleanupDeadServers: true }) as ReturnType<Parts["autopilot"]>,
 		writeAutopilot: async () => undefined,
-		forget: async () => undefined,
+		keepsServers: true,
+		forget: async () => expect.unreachable("its node would leave the catalog"),
 		lost: {
 			remember: async () => expect.unreachable("a server that left is not lost"),
 			forgetReturned: async () => {},
@@ -36,10 +37,21 @@ it("removes a server that left from Raft's configuration, although gossip has fo
 		clock: new FakeClock(),
 		logger: silentLogger,
 	});
+	return { duties, ids: () => servers.map(({ id }) => id) };
+}
+
+it("takes only the vote from a fourth server that has failed", async () => {
+	const { duties, ids } = leaderOf([1, 2, 3, 4], [...[1, 2, 3].map(record), { ...record(4), status: "failed" }]);
+	await duties.cleanUp(true);
+	expect(ids()).toEqual(["1", "2", "3"]);
+});
+
+it("removes a server that left from Raft's configuration, although gossip has forgotten it", async () => {
+	const { duties, ids } = leaderOf([1, 2, 3], [1, 3].map(record));
 	await duties.look();
 	// This leader may not know the whole pool yet.
-	expect(servers).toHaveLength(3);
+	expect(ids()).toHaveLength(3);
 	duties.left({ ...record(2), status: "left" } as unknown as Parameters<typeof duties.left>[0]);
 	await duties.look();
-	expect(servers.map(({ id }) => id)).toEqual(["1", "3"]);
+	expect(ids()).toEqual(["1", "3"]);
 });

@@ -26,10 +26,11 @@ export function raftDuties(parts: {
 	/** Makes gossip treat a failed member as one that left. */
 	readonly forget: (name: string) => Promise<void>;
 	readonly lost: LostServers;
+	readonly keepsServers?: boolean;
 	readonly clock: Clock;
 	readonly logger: Logger;
 }): RaftDuties {
-	const { selfId, log, pool, admission, autopilot, forget, lost, clock, logger } = parts;
+	const { selfId, log, pool, admission, autopilot, forget, lost, keepsServers = false, clock, logger } = parts;
 	/** Servers that left. Gossip forgets them immediately after `force-leave -prune`, but they are still in Raft's configuration. */
 	const gone = new Map<string, ServerMember>();
 	const members = () => new Map([...gone, ...parts.members()]);
@@ -47,6 +48,7 @@ export function raftDuties(parts: {
 			nowMs: clock.nowMs(),
 			mayJoin,
 			knowsPool,
+			keepsServers,
 		};
 	}
 
@@ -100,7 +102,14 @@ export function raftDuties(parts: {
 		async cleanUp(knowsPool) {
 			const now = facts(knowsPool);
 			for (const step of deadServers(now)) {
-				const { id, forget: name } = step;
+				const { forget: name, ...removal } = step;
+				if (keepsServers && name !== undefined) {
+					// It loses only its vote. It may just be restarting, so its node and services stay in the catalog as failed.
+					await take(removal);
+					continue;
+				}
+
+				const { id } = step;
 				// This comes first, so that the server cannot vanish without a trace if the leader fails in between.
 				await lost.remember({ id, name, address: now.servers.find((each) => each.id === id)?.address ?? "" });
 				await take(step);

@@ -25,6 +25,8 @@ export function raftServerPool(parts: {
 	>;
 	/** Returns the servers in the gossip pool by ID. */
 	readonly members: () => ReadonlyMap<string, ServerMember>;
+	/** Returns the name of a server that gossip has forgotten, if the cluster has a list of its members. */
+	readonly admittedName?: (id: string) => string | undefined;
 	readonly limits: () => HealthLimits;
 	/** Longest pause between two heartbeats. A healthy follower may be silent for this long. */
 	readonly heartbeatPauseMs: number;
@@ -44,7 +46,7 @@ export function raftServerPool(parts: {
 		const known = members();
 		return configuration.servers.map(({ id, address, voter }) => ({
 			id,
-			node: known.get(id)?.name ?? "(unknown)",
+			node: known.get(id)?.name ?? parts.admittedName?.(id) ?? "(unknown)",
 			address,
 			leader: id === leader?.id,
 			voter,

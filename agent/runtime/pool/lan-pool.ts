@@ -40,7 +40,7 @@ export interface LanPoolParts extends PoolSurroundings {
 	/** Called when the leader has actions for this agent. Any member can send this, so the agent must ask a server for them. */
 	readonly onActions: () => void;
 	/** Called when a member has joined, changed, failed or left. A member that is removed after a failure is reported as left. */
-	readonly onMember: (member: AgentMemberRecord) => void;
+	readonly onMember: (member: AgentMemberRecord, hasExpired?: boolean) => void;
 	/** Called when another member has this agent's name and the other members know that one. This agent has to stop. */
 	readonly onNameConflict: () => void;
 }
@@ -132,7 +132,8 @@ export async function openLanPool(parts: LanPoolParts): Promise<LanPool> {
 	function onEvent(event: SerfEvent): void {
 		if ("member" in event) {
 			const record = memberRecord(event.member);
-			parts.onMember(event.kind === "reap" ? { ...record, status: "left" } : record);
+			if (event.kind === "reap") parts.onMember({ ...record, status: "left" }, record.status === "failed");
+			else parts.onMember(record);
 			wan?.lanChanged();
 			if (record.tags["role"] === "consul") serversChanged();
 		} else if (event.kind === "user") {

@@ -15,11 +15,11 @@ const clockDifferenceMsMax = 2_000;
 export const memberRules: readonly ((facts: Facts) => readonly Found[])[] = [
 	failedMembers,
 	// An agent that joined later, or was restarted, does not know the members that had failed before.
-	({ unhealthy, members }) => {
+	({ unhealthy, members, servers }) => {
 		const known = new Set(members.map(({ Name }) => Name));
 		return unhealthy
 			.filter(({ CheckID, Node }) => CheckID === "serfHealth" && !known.has(Node))
-			.map(({ Node }) => failedAgent(Node));
+			.map(({ Node }) => (servers.some(({ name }) => name === Node) ? forgottenServer(Node) : failedAgent(Node)));
 	},
 	(facts) => {
 		const cause = joinCause(facts);
@@ -109,6 +109,12 @@ function lastReason(text: string): string {
 function failedAgent(name: string): Found {
 	const advice = `start it again. If it is permanently gone: disco force-leave ${shellWord(name)}`;
 	return failure("member-failed", `agent ${name} does not answer the others`, advice, about("node", name));
+}
+
+/** A server keeps its vote after gossip has forgotten it, and `force-leave` then cannot find it. */
+function forgottenServer(name: string): Found {
+	const advice = `start it again with its data folder. If it is permanently gone: disco cluster remove ${shellWord(name)}, or in an open cluster disco operator raft remove-peer`;
+	return failure("server-failed", `server ${name} does not answer the others`, advice, about("node", name));
 }
 
 function failedMembers(facts: Facts): readonly Found[] {
