@@ -1,4 +1,5 @@
-import type { Client } from "../../../client/index.ts";
+import { type Client, isHttpStatus } from "../../../client/index.ts";
+import { pause } from "../../../lib/env/index.ts";
 import { DiscoError, errorMessage } from "../../../lib/errors.ts";
 import { nodeClock } from "../../../lib/node/index.ts";
 import { routeKeys } from "../../../lib/routes/index.ts";
@@ -6,6 +7,9 @@ import { type CommandIo, requireArguments, simpleCommand } from "../command.ts";
 import { clientFlags, withClient } from "../input/client-flags.ts";
 import { forceFlags, guardQuorum } from "../pool/quorum-guard.ts";
 import { replaceGossipKey } from "./replace-gossip-key.ts";
+
+const attemptsMax = 4;
+const retryMs = 500;
 
 export const remove = simpleCommand({
 	usage: "[options] NODE",
@@ -28,7 +32,7 @@ datacenter dc2 with all its agents.`,
 					`this agent is "${node}", and would lose its connection before the end; run the command on another machine, or use -http-addr`,
 				);
 			await guardQuorum(client, ({ name }) => name === node, { io, force: values.force });
-			await client.membership.removeAgent(node);
+			await removeAgent(client, node);
 			await closeLink(client, node, io);
 			if (values["keep-gossip-key"] !== true) await replaceKey(client, node, io);
 			// This comes last, because an agent that still runs and has the gossip key can return to the pool.
@@ -40,6 +44,18 @@ datacenter dc2 with all its agents.`,
 		return 0;
 	},
 });
+
+/** Retries, because the request may pass through the server that it removes, whose connections close before the response arrives. */
+async function removeAgent({ membership }: Client, node: string): Promise<void> {
+	for (let attempt = 1; ; attempt++) {
+		try {
+			return await membership.removeAgent(node);
+		} catch (error) {
+			if (!isHttpStatus(error, 500) || attempt === attemptsMax) throw error;
+			await pause(retryMs, nodeClock);
+		}
+	}
+}
 
 /** Makes balancers forget the machine's certificate. An agent that still has the gossip key would otherwise return to the link with its node. */
 async function closeLink({ kv }: Client, node: string, io: CommandIo): Promise<void> {
