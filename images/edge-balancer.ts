@@ -1,24 +1,33 @@
+import type { ChildProcess } from "node:child_process";
 import { existsSync } from "node:fs";
-import { createInterface } from "node:readline";
-import { DiscoError } from "../lib/errors.ts";
+import { DiscoError, errorMessage } from "../lib/errors.ts";
 import type { LogLevel } from "../lib/log/index.ts";
-import { type EdgeStart, edgeStartVariable, type FromBalancer, type ToBalancer } from "../lib/process/edge-start.ts";
+import {
+	type EdgeStart,
+	edgeContainersVariable,
+	edgeStartVariable,
+	type FromBalancer,
+	type HaproxyCommand,
+	type ToBalancer,
+} from "../lib/process/edge-start.ts";
 import { signalGroup } from "../lib/process/group.ts";
 import { childEnded, type Environment, smallNode, startChild, waitingForPorts } from "./child.ts";
+import type { ContainerFeed } from "./container-feed.ts";
 import { clusterFile } from "./edge-agent.ts";
-import { isQuiet, isRoutine, routesLog } from "./edge-log.ts";
-import type { LeftHaproxies } from "./handover/left-haproxies.ts";
+import { isQuiet, routesLog } from "./edge-log.ts";
+import type { Fence } from "./haproxy/fence.ts";
+import type { HaproxyProcesses } from "./haproxy/processes.ts";
 import { handoverReason, type Program } from "./supervisor.ts";
 
 export const balancerFolder = "/data/balancer";
-export const haproxySocket = `${balancerFolder}/run/haproxy.sock`;
-const masterSocket = `${balancerFolder}/run/master.sock`;
 
 interface Settings {
 	readonly env: Environment;
 	readonly level: LogLevel;
 	readonly start: () => Promise<EdgeStart>;
-	readonly haproxies: LeftHaproxies;
+	readonly haproxies: HaproxyProcesses;
+	readonly containers: ContainerFeed;
+	readonly fence: Fence;
 	/** Resolves when no other HAProxy listens. */
 	readonly onListening: () => Promise<void>;
 	readonly log: (line: string) => void;
@@ -36,47 +45,72 @@ export function balancerCommand(folder: string): readonly string[] {
 	return ["disco-template", "balancer", `-data-dir=${folder}`, `-key-file=${key}`, `-consul-token-file=${token}`];
 }
 
-/**
- * Returns the balancer of disco-edge. It starts as root, because ports 80 and 443 belong to the machine, and HAProxy then drops its rights. When it
- * is stopped, its HAProxy continues in `haproxies`.
- */
+/** Returns the balancer of disco-edge. Its HAProxy is a child of this process, and keeps serving however the balancer ends. */
 export function edgeBalancer(settings: Settings): Program {
 	return { name: "balancer", run: (stop) => run(settings, stop) };
 }
 
-async function run({ env, level, start, haproxies, onListening, log }: Settings, stop: AbortSignal): Promise<string> {
-	const kind = await start();
+async function run(settings: Settings, stop: AbortSignal): Promise<string> {
+	const { haproxies, containers, fence, log } = settings;
+	const start = await settings.start();
 	if (stop.aborted) return "stopped";
-	const child = startChild(balancerCommand(balancerFolder), {
-		env: {
-			CONSUL_TEMPLATE_LOG_LEVEL: level,
-			...env,
-			...(kind === "fresh" && waitingForPorts),
-			[edgeStartVariable]: kind,
-		},
-		nodeOptions: smallNode,
-		stdio: ["ignore", "inherit", isQuiet(level) ? "pipe" : "inherit", "ipc"],
-	});
-	if (child.stderr !== null)
-		createInterface({ input: child.stderr }).on("line", (line) => isRoutine(line) || process.stderr.write(`${line}\n`));
-	const send = (message: ToBalancer) =>
-		child.send(message, (error) => error && log(`the balancer did not get "${message}": ${error.message}`));
+
+	const child = startBalancer(settings, start);
+	const send = (message: ToBalancer) => {
+		if (!child.connected) return;
+		child.send(message, (error) => error && log(`the balancer did not get "${message.kind}": ${error.message}`));
+	};
+	let failure: string | undefined;
+	const kill = (reason: string) => {
+		failure ??= reason;
+		child.kill("SIGKILL");
+	};
+
+	const startHaproxy = async (command: HaproxyCommand, ports: string) => {
+		const exited = await haproxies.start(command, isQuiet(settings.level));
+		// The next balancer renders a current file, and waits for the ports if another program has taken them.
+		exited.addEventListener("abort", () => kill(exited.reason));
+		log(`serving ${ports}`);
+
+		await settings.onListening();
+		fence.balancerAttached(() => kill("it has stopped responding"));
+		send({ kind: "haproxy-started" });
+	};
+
+	let starting: Promise<void> | undefined;
 	let hasRoutes = false;
-	let mayServe = kind !== "fresh";
+	containers.connect(child, send);
 	child.on("message", (message: FromBalancer) => {
-		if (message.kind === "listening") {
-			mayServe = true;
-			log(`serving ${message.ports}`);
-			void onListening().finally(() => send("alone"));
-			return;
-		}
+		if (message.kind === "start-haproxy" && !stop.aborted)
+			starting = startHaproxy(message.command, message.ports).catch((error: unknown) => kill(errorMessage(error)));
+		if (message.kind !== "routes") return;
 		for (const line of routesLog(message.lines, !hasRoutes)) log(line);
 		hasRoutes = true;
 	});
-	const reason = await childEnded(child, stop, () => send(stop.reason === handoverReason ? "release" : "stop"));
-	if (child.pid === undefined) return reason;
-	// The next container would not find an HAProxy that is still starting, and would wait for its ports.
-	if (stop.aborted && mayServe) haproxies.adopt(child.pid, masterSocket);
-	else signalGroup(child.pid, "SIGKILL");
-	return reason;
+
+	const askToExit = () => send({ kind: "exit", reason: stop.reason === handoverReason ? "release" : "stop" });
+	const reason = await childEnded(child, stop, askToExit);
+	child.removeAllListeners("message");
+	if (child.pid !== undefined) signalGroup(child.pid, "SIGKILL");
+
+	// The next balancer would not find an HAProxy that is still starting, and would wait for its ports.
+	await starting;
+	fence.balancerExited();
+	haproxies.retire();
+	return failure ?? reason;
+}
+
+/** It runs as root, because it tries ports 80 and 443. Its options cannot change, so it has no reload signal. */
+function startBalancer({ env, level }: Settings, start: EdgeStart): ChildProcess {
+	return startChild([...balancerCommand(balancerFolder), "-reload-signal="], {
+		env: {
+			CONSUL_TEMPLATE_LOG_LEVEL: level,
+			...env,
+			...(start === "fresh" && waitingForPorts),
+			[edgeStartVariable]: start,
+			[edgeContainersVariable]: "true",
+		},
+		nodeOptions: smallNode,
+		stdio: ["ignore", "inherit", "inherit", "ipc"],
+	});
 }

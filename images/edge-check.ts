@@ -7,6 +7,7 @@ import { type ChildOptions, childEnded, startChild, userOf } from "./child.ts";
 import { hasIdentity } from "./edge-agent.ts";
 import { balancerCommand, balancerFolder } from "./edge-balancer.ts";
 import type { EdgeSettings } from "./edge-settings.ts";
+import { checkDroppedVariables } from "./handover/dropped-variables.ts";
 
 const timeoutMs = 30_000;
 
@@ -14,9 +15,20 @@ const timeoutMs = 30_000;
  * Tries the options of a new container while the old one serves. It writes only to `scratch`, and the programs print their own messages.
  * Errors: `OPTION_INVALID`, `DOCKER_UNREACHABLE`.
  */
-export async function checkEdge({ env, agentCommand, agentEnv }: EdgeSettings, scratch: string): Promise<void> {
+export async function checkEdge(
+	{ given, env, agentCommand, agentEnv }: EdgeSettings,
+	scratch: string,
+	previousId: string | undefined,
+	log: (line: string) => void,
+): Promise<void> {
 	const address = dockerAddress(env, { exists: existsSync, readText: (path) => readFileSync(path, "utf8") }, false);
-	await (await connectDocker(address, { logger: silentLogger })).ping();
+	const docker = await connectDocker(address, { logger: silentLogger });
+	await docker.ping();
+
+	const previous = (previousId && (await docker.inspect(previousId))) as { Config?: { Env?: string[] } } | undefined;
+	const dropped = checkDroppedVariables(previous?.Config?.Env ?? [], given);
+	if (dropped.length > 0) log(`warning: this container lacks variables of the previous one: ${dropped.join(", ")}`);
+
 	// Without an identity, the old container serves nothing, and -prepare would create one.
 	if (!hasIdentity()) return;
 	mkdirSync(scratch, { recursive: true, mode: 0o700 });

@@ -1,19 +1,20 @@
-import { closeSync, existsSync, readFileSync, readlinkSync } from "node:fs";
+import { closeSync, existsSync, readFileSync, readlinkSync, rmSync } from "node:fs";
 import { pause } from "../lib/env/index.ts";
 import { DiscoError } from "../lib/errors.ts";
 import { nodeClock } from "../lib/node/index.ts";
-import type { EdgeStart } from "../lib/process/edge-start.ts";
+import { type EdgeStart, handedChecksFile } from "../lib/process/edge-start.ts";
 import { tryFlock } from "../lib/process/flock.ts";
+import { tell } from "../lib/process/haproxy-master.ts";
 import { version } from "../lib/version.ts";
 import { accepts, agentListens, type Environment } from "./child.ts";
 import { edgePrograms } from "./edge.ts";
 import { agentFolder } from "./edge-agent.ts";
-import { haproxySocket } from "./edge-balancer.ts";
 import { checkEdge } from "./edge-check.ts";
 import { edgeSettings, storeMode } from "./edge-settings.ts";
 import { containerId } from "./handover/history.ts";
-import { LeftHaproxies } from "./handover/left-haproxies.ts";
 import { type Turn, Turns } from "./handover/turns.ts";
+import { Fence } from "./haproxy/fence.ts";
+import { HaproxyProcesses, haproxySocket } from "./haproxy/processes.ts";
 import { agentProblem, endedProbe, haproxyProblem, serveHealth } from "./health.ts";
 import { handoverReason, type Probe, supervise, waitFor } from "./supervisor.ts";
 
@@ -32,7 +33,7 @@ export class EdgeContainer {
 	readonly #env: Environment;
 	readonly #log: (line: string) => void;
 	readonly #id = containerId(readFileSync("/proc/self/mountinfo", "utf8"));
-	readonly #haproxies = new LeftHaproxies(`${folder}/master-${this.#id}`, nodeClock);
+	readonly #haproxies = new HaproxyProcesses(`${folder}/master-${this.#id}`, nodeClock);
 	#probes = waiting;
 
 	constructor(args: readonly string[], env: Environment, log: (line: string) => void) {
@@ -48,18 +49,18 @@ export class EdgeContainer {
 			network: readlinkSync("/proc/self/ns/net"),
 			folder,
 			haproxies: this.#haproxies,
-			check: () => this.#check(),
+			check: (previous) => this.#check(previous),
 			serve: (turn) => this.#serve(turn),
 			clock: nodeClock,
 			log: this.#log,
 			stop,
 		});
 		serveHealth(healthSocket, () => (turns.isIdle ? [] : this.#probes), this.#log);
-		await turns.run().finally(() => this.#haproxies.finish());
+		await turns.run().finally(() => this.#haproxies.drain());
 	}
 
-	async #check(): Promise<void> {
-		await checkEdge(edgeSettings(this.#args, this.#env), `${folder}/check-${this.#id}`);
+	async #check(previous?: string): Promise<void> {
+		await checkEdge(edgeSettings(this.#args, this.#env), `${folder}/check-${this.#id}`, previous, this.#log);
 	}
 
 	async #serve(turn: Turn): Promise<void> {
@@ -72,8 +73,8 @@ export class EdgeContainer {
 
 		let hasListened = false;
 		const start = async (): Promise<EdgeStart> => {
-			if (hasListened || !(this.#haproxies.isListening || (await accepts({ path: haproxySocket })))) return "fresh";
-			return turn.isTrial ? "upgrade" : "resume";
+			if (!(this.#haproxies.isListening || (await accepts({ path: haproxySocket })))) return "fresh";
+			return turn.isTrial && !hasListened ? "upgrade" : "resume";
 		};
 		const failures = new Map<string, string>();
 		// The old container needs the former mode if this one fails.
@@ -87,16 +88,32 @@ export class EdgeContainer {
 			await takeCharge();
 		};
 		if ((await start()) !== "upgrade") await takeCharge();
+		// After a reboot, no agent may use the statuses from before it.
+		if ((await start()) === "fresh") rmSync(`${agentFolder}/${handedChecksFile}`, { force: true });
 
-		const programs = edgePrograms(settings, { start, haproxies: this.#haproxies, onListening, log });
+		const fence = new Fence({
+			clock: nodeClock,
+			isCluster: settings.mode !== "single",
+			ask: (command) => tell(haproxySocket, command),
+			stopServing: () => this.#stopUnattendedHaproxy(),
+			log,
+		});
+		const programs = edgePrograms(settings, { start, fence, haproxies: this.#haproxies, onListening, log });
 		const givenUp = new AbortController();
 		const stop = AbortSignal.any([turn.stop, givenUp.signal]);
 		const ended = supervise(programs, { clock: nodeClock, log, stop, failures });
 		const failure = await upgradeFailure(start, failures, stop);
 		if (failure !== undefined) givenUp.abort(handoverReason);
 		await ended;
+		fence.close();
 		this.#probes = waiting;
 		if (failure !== undefined) throw new DiscoError("HANDOVER_FAILED", failure);
+	}
+
+	async #stopUnattendedHaproxy(): Promise<void> {
+		if (!this.#haproxies.isListening) return;
+		this.#log("closing the ports until the balancer runs again, because HAProxy's routes may be out of date");
+		await this.#haproxies.stopListening();
 	}
 
 	/** Releases up to 0.3.0 do not take turns, but their agent locks its folder. */

@@ -1,3 +1,5 @@
+import { createInterface } from "node:readline";
+import type { Readable } from "node:stream";
 import { DiscoError } from "../lib/errors.ts";
 import { type LogLevel, logLevels, parseLogLevel } from "../lib/log/index.ts";
 import type { Environment } from "./child.ts";
@@ -23,9 +25,12 @@ const routineLines = [
 	/^\[WARNING\].* Proxy 'web': no SSL certificate specified/,
 ];
 
-/** Returns whether HAProxy prints this line at a healthy start, change, reload or stop. Its option -q would also hide errors. */
-export function isRoutine(line: string): boolean {
-	return routineLines.some((pattern) => pattern.test(line));
+/** Copies HAProxy's log without the lines of a healthy start, change, reload or stop. Its option -q would also hide errors. */
+export function copyUnlessRoutine(input: Readable | null): void {
+	if (input === null) return;
+	createInterface({ input }).on("line", (line) => {
+		if (!routineLines.some((pattern) => pattern.test(line))) process.stderr.write(`${line}\n`);
+	});
 }
 
 /** Returns the lines for new routes. The first ones end with the next command. */

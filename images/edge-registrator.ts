@@ -2,14 +2,14 @@ import { existsSync, readFileSync } from "node:fs";
 import { networkInterfaces } from "node:os";
 import { createClient } from "../client/index.ts";
 import { errorMessage } from "../lib/errors.ts";
-import { isBridged } from "../lib/node/bridges.ts";
+import { gatewayAddress, isBridged } from "../lib/node/bridges.ts";
 import { nodeClock, writeFileAtomic } from "../lib/node/index.ts";
 import { Callers } from "../registrator/callers.ts";
 import { isOff } from "../registrator/metadata.ts";
 import { main as runRegistrator } from "../registrator/program.ts";
 import { withHiddenAddresses } from "../registrator/unpublished.ts";
 import { agentAddress, type Environment, waitingForDocker } from "./child.ts";
-import type { ContainersFile } from "./containers-file.ts";
+import { type ContainerFeed, containerService } from "./container-feed.ts";
 import { clusterFile, hasIdentity, nodeName, ownAddress } from "./edge-agent.ts";
 import { keepsAddress } from "./edge-plan.ts";
 import { handoverReason, type Program, waitFor, whenReady } from "./supervisor.ts";
@@ -26,7 +26,7 @@ interface Settings {
 	readonly labels: string;
 	readonly level: string;
 	readonly env: Environment;
-	readonly containers: ContainersFile;
+	readonly containers: ContainerFeed;
 	/** Called when `containers` has all that Docker runs. */
 	readonly onListed: () => void;
 	readonly log: (line: string) => void;
@@ -68,11 +68,17 @@ async function run(
 	];
 	const hasLink = env["DISCO_LINK_PORT"] !== "0";
 	const callers = new Callers(isBridged);
+	let gateway = env["DISCO_GATEWAY"];
 	const exitCode = await runRegistrator(args, { ...env, ...waitingForDocker }, signal, {
 		registryReady,
 		hasLink,
 		adapt: (source) => callers.recording(hasLink ? withHiddenAddresses(source, address, isBridged) : source),
-		onChange: ({ wanted, overview }) => containers.writeSoon(owner, wanted, () => callers.among(overview().containers)),
+		onChange: ({ wanted, overview }) =>
+			containers.updateSoon(() => {
+				gateway ||= gatewayAddress();
+				const services = wanted().map(containerService);
+				return { node: owner, services, callers: callers.among(overview().containers), gateway };
+			}),
 		onListed,
 	});
 	ended.abort(`exit code ${exitCode}`);

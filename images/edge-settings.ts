@@ -42,7 +42,7 @@ export function edgeSettings(args: readonly string[], given: Environment) {
 		DISCO_JOIN_TOKEN: joinToken ?? env["DISCO_JOIN_TOKEN"],
 		[edgeQuietVariable]: isQuiet(level) ? mode : undefined,
 	};
-	return { env, labels, level, isNew, mode, agentCommand, agentEnv, monitoring };
+	return { given, env, labels, level, isNew, mode, agentCommand, agentEnv, monitoring };
 }
 
 function storedMode(): EdgeMode | undefined {

@@ -3,21 +3,24 @@ import { localContainersFile } from "../lib/container-instances.ts";
 import { nodeClock } from "../lib/node/index.ts";
 import { type EdgeStart, edgeStartVariable } from "../lib/process/edge-start.ts";
 import { agentListens, childProgram, smallNode, userOf } from "./child.ts";
-import { ContainersFile } from "./containers-file.ts";
+import { ContainerFeed } from "./container-feed.ts";
+import { containersFile } from "./containers-file.ts";
 import { agentFolder, hasIdentity, hasLeader, nodeName, ownAddress } from "./edge-agent.ts";
 import { balancerFolder, edgeBalancer } from "./edge-balancer.ts";
 import { edgeRegistrator } from "./edge-registrator.ts";
 import type { EdgeSettings } from "./edge-settings.ts";
-import type { LeftHaproxies } from "./handover/left-haproxies.ts";
+import type { Fence } from "./haproxy/fence.ts";
+import type { HaproxyProcesses } from "./haproxy/processes.ts";
 import { type Program, type Programs, whenReady } from "./supervisor.ts";
 
-/** In a handover, the balancer waits this long for a leader. It then starts with the saved routes. */
+/** While the previous HAProxy serves, the balancer waits this long for a leader. It then starts with the saved routes. */
 const leaderMs = 10_000;
 
 interface Surroundings {
 	/** Returns how a program has to start now. */
 	readonly start: () => Promise<EdgeStart>;
-	readonly haproxies: LeftHaproxies;
+	readonly haproxies: HaproxyProcesses;
+	readonly fence: Fence;
 	readonly onListening: () => Promise<void>;
 	readonly log: (line: string) => void;
 }
@@ -25,18 +28,20 @@ interface Surroundings {
 /** Returns the programs of the image disco-edge. Every user of the machine can reach the agent's port, so even a single agent is a secure cluster. */
 export function edgePrograms(settings: EdgeSettings, surroundings: Surroundings): Programs {
 	const { env, labels, level, isNew, mode, agentCommand, agentEnv } = settings;
-	const { start, log } = surroundings;
+	const { start, fence, log } = surroundings;
 	const user = userOf("disco");
 	mkdirSync(agentFolder, { recursive: true, mode: 0o700 });
 	chownSync(agentFolder, user.uid, user.gid);
 	if (isNew && existsSync("/data/raft"))
 		log("the volume has the data of another disco image, which disco-edge does not use");
 
-	const containers = new ContainersFile(`${balancerFolder}/${localContainersFile}`, log, env["DISCO_GATEWAY"]);
 	mkdirSync(balancerFolder, { recursive: true, mode: 0o700 });
-	// No container is trusted until Docker was asked. A new agent has no name yet, but no containers either.
+	// A new agent has no name yet, but no containers either.
 	const owner = isNew ? "" : nodeName();
-	containers.write(owner, []);
+	const containers = new ContainerFeed(owner)
+		.on("change", ({ services }) => fence.containersChanged(services))
+		.on("change", containersFile(`${balancerFolder}/${localContainersFile}`, log))
+		.on("confirmed", () => fence.confirmed());
 
 	const agent: Program = {
 		name: "agent",
@@ -50,14 +55,13 @@ export function edgePrograms(settings: EdgeSettings, surroundings: Surroundings)
 	const onListed = () => {
 		isListed = true;
 	};
-	const beganMs = nodeClock.monotonicMs();
-	const isBalancerDue = async () => {
+	const isBalancerDue = async (waitedMs: number) => {
 		if (!hasIdentity()) return false;
 		const kind = await start();
 		// With saved routes, the sites return before the agent does.
 		if (kind === "fresh") return !isNew || (await ownAddress()) !== undefined;
 		// The former HAProxy serves meanwhile, so the new one can begin with complete data.
-		const isLate = nodeClock.monotonicMs() - beganMs > leaderMs;
+		const isLate = waitedMs > leaderMs;
 		if (isLate && kind === "resume") return true;
 		if (!isListed || !(await agentListens())) return false;
 		return isLate || ((await hasLeader()) && (await ownAddress()) !== undefined);
@@ -66,7 +70,7 @@ export function edgePrograms(settings: EdgeSettings, surroundings: Surroundings)
 		agent,
 		tools: [
 			edgeRegistrator({ isSingle: mode === "single", agentCommand, labels, level, env, containers, onListed, log }),
-			whenReady(edgeBalancer({ ...surroundings, env, level }), isBalancerDue, nodeClock),
+			whenReady(edgeBalancer({ ...surroundings, containers, env, level }), isBalancerDue, nodeClock),
 			...settings.monitoring.tools(log),
 		],
 	};

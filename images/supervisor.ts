@@ -69,10 +69,14 @@ export async function supervise(
 }
 
 /** Returns a program that starts only when `isReady` returns true. */
-export function whenReady(program: Program, isReady: () => Promise<boolean>, clock: Clock): Program {
+export function whenReady(program: Program, isReady: (waitedMs: number) => Promise<boolean>, clock: Clock): Program {
 	return {
 		name: program.name,
-		run: async (stop) => ((await waitFor(isReady, clock, stop)) ? program.run(stop) : "stopped"),
+		async run(stop) {
+			const beganMs = clock.monotonicMs();
+			const isDue = await waitFor(() => isReady(clock.monotonicMs() - beganMs), clock, stop);
+			return isDue ? program.run(stop) : "stopped";
+		},
 	};
 }
 

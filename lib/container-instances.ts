@@ -28,7 +28,7 @@ export function isContainerOf(owner: string, id: string, meta: Meta): boolean {
 	return (meta?.[containerKey] ?? id).startsWith(`${owner}:`);
 }
 
-/** The name of the file in the balancer's data folder through which the registrator of disco-edge reports its containers. */
+/** The name of the file in the balancer's data folder in which disco-edge lists its containers for `disco routes`. */
 export const localContainersFile = "containers.json";
 
 /** The containers of this machine. The balancer gets them without the agent, which may be down or have no leader. */

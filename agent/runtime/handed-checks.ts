@@ -1,26 +1,53 @@
 import { rm } from "node:fs/promises";
 import { join } from "node:path";
 import { unconfirmedPrefix } from "../../lib/container-instances.ts";
+import type { Timer } from "../../lib/env/index.ts";
 import { errorMessage } from "../../lib/errors.ts";
+import { InOrder } from "../../lib/in-order.ts";
 import { nodeDisk } from "../../lib/node/index.ts";
-import { edgeStartOf } from "../../lib/process/edge-start.ts";
-import type { LocalCheck, LocalStore } from "../local/index.ts";
+import { edgeStartOf, handedChecksFile as fileName } from "../../lib/process/edge-start.ts";
+import type { LocalCheck, LocalStore, RunningLocalAgent } from "../local/index.ts";
 import type { AgentContext } from "./agent-context.ts";
 
-// A restarted agent treats its checks and containers as critical until they were tried again. In a handover of disco-edge that would take healthy
+// A restarted agent treats its checks and containers as critical until they were tried again. After a handover or crash in disco-edge that would take healthy
 // instances out of all balancers, so each agent leaves the statuses for the next one.
 
 type Statuses = ReadonlyMap<string, LocalCheck["current"]["status"]>;
 
-const fileName = "handed-checks.json";
 const ageMsMax = 60_000;
+/** Changes within this time share a write. */
+const saveDelayMs = 100;
 
-/** Saves the statuses if the agent runs in disco-edge. */
-export async function handChecksOver({ config, clock }: AgentContext, checks: Iterable<LocalCheck>): Promise<void> {
-	if (edgeStartOf(process.env) === undefined) return;
-	const statuses = [...checks].map(({ current }) => [current.checkId, current.status]);
-	const text = JSON.stringify({ savedAtMs: clock.nowMs(), statuses });
-	await nodeDisk.writeAtomic(join(config.dataFolder, fileName), Buffer.from(text), 0o600);
+/** In disco-edge, saves the statuses whenever they change. Returns the function that saves them for the last time. */
+export function handChecksOver({ config, clock, logger }: AgentContext, local: RunningLocalAgent): () => Promise<void> {
+	if (edgeStartOf(process.env) === undefined) return async () => {};
+	const writes = new InOrder();
+	let saved: string | undefined;
+	let timer: Timer | undefined;
+
+	const save = async (isRunning: boolean) => {
+		const statuses = [...local.checks().values()].map(({ current }) => [current.checkId, current.status]);
+		if (isRunning && JSON.stringify(statuses) === saved) return;
+
+		const text = JSON.stringify({ savedAtMs: clock.nowMs(), isRunning, statuses });
+		await nodeDisk.writeAtomic(join(config.dataFolder, fileName), Buffer.from(text), 0o600);
+		saved = JSON.stringify(statuses);
+	};
+	const failed = (error: unknown) => logger.warn(`failed to write ${fileName}`, { error: errorMessage(error) });
+	const saveSoon = () => {
+		timer ??= clock.after(saveDelayMs, () => {
+			timer = undefined;
+			writes.run(() => save(true)).catch(failed);
+		});
+	};
+
+	const unsubscribe = local.onChange(saveSoon);
+	saveSoon();
+	return () => {
+		unsubscribe();
+		timer?.cancel();
+		return writes.run(() => save(false));
+	};
 }
 
 /** Returns a store whose probed checks have the statuses of the last agent, and whether all containers of that agent were confirmed. */
@@ -52,6 +79,7 @@ async function handedStatuses({ config, clock }: AgentContext): Promise<Statuses
 	if (start === "fresh") await rm(path, { force: true });
 	const bytes = await nodeDisk.read(path);
 	if (bytes === undefined) return undefined;
-	const { savedAtMs, statuses } = JSON.parse(Buffer.from(bytes).toString());
-	return Math.abs(clock.nowMs() - savedAtMs) < ageMsMax ? new Map(statuses) : undefined;
+	const { savedAtMs, isRunning, statuses } = JSON.parse(Buffer.from(bytes).toString());
+	// The file of an agent that has crashed was current until then, however old it is.
+	return isRunning || Math.abs(clock.nowMs() - savedAtMs) < ageMsMax ? new Map(statuses) : undefined;
 }

@@ -66,7 +66,7 @@ export async function openLocalAgent(
 		deregisterAfterMsMin: config.deregisterAfterMsMin,
 	});
 	opened.push(() => local.close());
-	opened.push(() => handChecksOver(context, local.checks().values()));
+	opened.push(handChecksOver(context, local));
 	await applyDefinitions(local, active.current().definitions);
 	active.onReload(
 		({ definitions }) =>

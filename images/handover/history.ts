@@ -28,6 +28,10 @@ export class History {
 		return !order.includes(this.#id) || order.indexOf(this.#id) > order.indexOf(other);
 	}
 
+	get lastHolder(): string {
+		return read(this.#lastFile);
+	}
+
 	/** Whether another container has held the volume after this one. */
 	get isReplaced(): boolean {
 		return this.#order().includes(this.#id) && read(this.#lastFile) !== this.#id;

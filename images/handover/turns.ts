@@ -4,10 +4,10 @@ import { join } from "node:path";
 import { type Clock, pause } from "../../lib/env/index.ts";
 import { DiscoError, errorMessage } from "../../lib/errors.ts";
 import { tryFlock } from "../../lib/process/flock.ts";
+import type { HaproxyProcesses } from "../haproxy/processes.ts";
 import { handoverReason } from "../supervisor.ts";
 import { type Peer, receiveVisitors, visit } from "./channel.ts";
 import { History } from "./history.ts";
-import type { LeftHaproxies } from "./left-haproxies.ts";
 
 const pollMs = 100;
 /** A replaced container leaves a free volume to the newer one for this long. */
@@ -32,9 +32,9 @@ export interface Container {
 	readonly network: string;
 	/** The folder in the volume where containers meet. */
 	readonly folder: string;
-	readonly haproxies: Pick<LeftHaproxies, "isListening" | "stopListening">;
-	/** Fails if the container's options are wrong. Changes no data. */
-	readonly check: () => Promise<void>;
+	readonly haproxies: Pick<HaproxyProcesses, "isListening" | "stopListening">;
+	/** Fails if the container's options are wrong. `previous` is the ID of the last holder. Changes no data. */
+	readonly check: (previous: string) => Promise<void>;
 	/** Runs the programs, and leaves HAProxy to `haproxies`. */
 	readonly serve: (turn: Turn) => Promise<void>;
 	readonly clock: Clock;
@@ -124,7 +124,7 @@ export class Turns {
 
 	async #check(): Promise<void> {
 		if (this.#isChecked) return;
-		await this.#container.check().catch((error: unknown) => {
+		await this.#container.check(this.#history.lastHolder).catch((error: unknown) => {
 			throw failed(errorMessage(error));
 		});
 		this.#isChecked = true;

@@ -59,6 +59,8 @@ export const toolProblemCodes = [
 	"balancer-down",
 	/** HAProxy or nginx has refused the newest configuration, and continues with the former one. */
 	"reload-failed",
+	/** A job of the balancer that routing does not depend on has failed, and is restarted. */
+	"side-job-failed",
 	"dns-record-foreign",
 	"dns-records-failed",
 	"public-address-unknown",

@@ -54,6 +54,7 @@ export const balancerCodes: readonly ProblemCode[] = [
 	...(["starting", "routes-unknown", "route-missing", "balancer-missing", "balancer-not-ready"] as const),
 	...(["dns-record-foreign", "dns-records-failed", "public-address-unknown"] as const),
 	...(["balancer-silent", "balancer-problem", "balancer-down", "port-in-use", "reload-failed"] as const),
+	"side-job-failed",
 	...(["partial-invalid", "http3-unavailable", "link-down", "routes-stale"] as const),
 ];
 

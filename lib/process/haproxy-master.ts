@@ -44,20 +44,16 @@ export async function workerRuns(path: string, clock: Clock, signal: AbortSignal
 	while (!signal.aborted && !(await runs())) await pause(pollMs, clock, signal);
 }
 
-/** Returns undefined if the master does not answer. */
-export async function masterPid(path: string): Promise<number | undefined> {
-	const pid = /^(\d+) +master/m.exec(await tell(path, "show proc"))?.[1];
-	return pid === undefined ? undefined : Number(pid);
-}
-
 /** Counts the HTTP requests in progress, and the WebSockets and TCP connections, of all workers. Idle HTTP connections are neither. */
-export async function openStreams(path: string): Promise<{ readonly requests: number; readonly tunnels: number }> {
-	const counts = { requests: 0, tunnels: 0 };
+export async function openStreams(path: string): Promise<Record<"requests" | "webSockets" | "tcp", number>> {
+	const counts = { requests: 0, webSockets: 0, tcp: 0 };
 	for (const [, pid] of (await tell(path, "show proc")).matchAll(/^(\d+) +worker/gm)) {
 		for (const stream of (await tell(path, `@!${pid} show sess all`)).split(/^0x/m)) {
 			// The Runtime API and HAProxy's own tasks have streams, too.
 			if (!/^ {2}frontend=(?!GLOBAL ).*listener=\S+ \(id=[1-9]/m.test(stream)) continue;
-			counts[/^ {2}txn=.* status=(?!101 )/m.test(stream) ? "requests" : "tunnels"]++;
+			const status = /^ {2}txn=.* status=(\S+)/m.exec(stream)?.[1];
+			if (status === undefined) counts.tcp++;
+			else counts[status === "101" ? "webSockets" : "requests"]++;
 		}
 	}
 	return counts;
@@ -83,8 +79,8 @@ export function reloadCounts(answer: string): { readonly reloads: number; readon
 /** The master closes its socket while it reloads. */
 const interruptions = new Set(["ENOENT", "ECONNREFUSED", "ECONNRESET", "EPIPE"]);
 
-/** Returns the answer, which is empty if the master is not there. */
-function tell(path: string, command: string): Promise<string> {
+/** Sends a command to a socket of HAProxy. Returns the reply, which is empty if no process listens there. */
+export function tell(path: string, command: string): Promise<string> {
 	return new Promise((resolve, reject) => {
 		let answer = "";
 		const socket = connect(path, () => socket.write(`${command}; quit\n`));

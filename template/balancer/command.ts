@@ -4,7 +4,6 @@ import { join, resolve } from "node:path";
 import { DiscoError, errorMessage } from "../../lib/errors.ts";
 import { type FlagSpecs, flagsHelp, parseFlags } from "../../lib/flags.ts";
 import { findUserId, makeFolders } from "../../lib/node/index.ts";
-import { edgeStartOf } from "../../lib/process/edge-start.ts";
 import { optionSpecs, type RoutesConfig, type RoutesLayer, routeSettings, routesConfig } from "../config/index.ts";
 import { builtIns, builtInTemplate } from "./proxy/built-in.ts";
 import { RouteFiles } from "./proxy/files.ts";
@@ -75,8 +74,7 @@ export async function balancerCommand(
 	const source = resolve(values.source ?? written);
 	const file = resolve(values.destination ?? join(files.paths.run, builtIn.file));
 	const program = values.program ?? programOf(kind);
-	const former = (edgeStartOf(variables) ?? "fresh") === "fresh" ? undefined : files.paths.socket;
-	const blocks = builtIn.blocks({ program, file, master: files.paths.master, former });
+	const blocks = builtIn.blocks({ program, file, master: files.paths.master });
 	const partials = partialsFolder === undefined ? undefined : [join(partialsFolder, "*.tpl")];
 	const text = [
 		hclBlock("routes", { ...keys, program, config: file }),

@@ -1,80 +1,77 @@
-import { existsSync, rmSync, writeFileSync } from "node:fs";
-import { join } from "node:path";
 import type { RouteReport } from "../../lib/api/index.ts";
-import { type Clock, pause } from "../../lib/env/index.ts";
+import { pause } from "../../lib/env/index.ts";
 import { DiscoError } from "../../lib/errors.ts";
-import type { EdgeStart, FromBalancer, ToBalancer } from "../../lib/process/edge-start.ts";
-import { workerRuns } from "../../lib/process/haproxy-master.ts";
+import { type EdgeStart, messageFromParent, sendToParent } from "../../lib/process/edge-start.ts";
 import type { RoutesConfig } from "../config/index.ts";
+import type { PartDependencies } from "./dependencies.ts";
+import { haproxyCommand } from "./proxy/built-in.ts";
 import { routePaths } from "./proxy/files.ts";
+import type { ProxyProcess } from "./proxy/managed-proxy.ts";
 import type { PartialFault } from "./proxy/partial-check.ts";
 import { portsText, routeLines } from "./report/start-lines.ts";
 
 const routesPollMs = 1_000;
 
-/** The balancer's side of its channel to process 1 of disco-edge (docs/internals/handover.md). */
-export class EdgeParent {
-	/** Whether the last balancer trusted the containers of other machines, and its HAProxy has served them until now. */
-	readonly inheritsTrust: boolean;
+/** The balancer's side of its channel to process 1 of disco-edge, which runs HAProxy (docs/internals/handover.md). */
+export class EdgeParent implements ProxyProcess {
+	/** Resolves when the balancer has to exit. After `stop`, no other balancer follows. */
+	readonly exitRequest: Promise<"release" | "stop" | undefined>;
 	readonly #start: EdgeStart;
 	readonly #config: RoutesConfig;
-	readonly #clock: Clock;
-	readonly #signal: AbortSignal;
-	readonly #trustFile: string;
+	readonly #dependencies: PartDependencies;
+	readonly #partialFaults: () => readonly PartialFault[];
+	#isStarted = false;
 
-	constructor(start: EdgeStart, config: RoutesConfig, clock: Clock, signal: AbortSignal) {
+	constructor(
+		start: EdgeStart,
+		config: RoutesConfig,
+		dependencies: PartDependencies,
+		partialFaults: () => readonly PartialFault[],
+	) {
 		this.#start = start;
 		this.#config = config;
-		this.#clock = clock;
-		this.#signal = signal;
-		this.#trustFile = join(routePaths(config.dataFolder).run, "settled");
-		if (start === "fresh") rmSync(this.#trustFile, { force: true });
-		this.inheritsTrust = existsSync(this.#trustFile);
+		this.#dependencies = dependencies;
+		this.#partialFaults = partialFaults;
+		this.exitRequest = messageFromParent("exit", dependencies.signal).then((message) => message?.reason);
 	}
 
-	/** Resolves when the balancer has to exit and leave HAProxy running, with whether the machine stops serving. */
-	async released(isSettled: () => boolean): Promise<boolean> {
-		const stops = await Promise.race([received("release").then(() => false), received("stop").then(() => true)]);
-		if (!stops && isSettled()) writeFileSync(this.#trustFile, "");
-		return stops;
+	started(): boolean {
+		return this.#isStarted;
 	}
 
-	/** Keeps a new container from replacing routes that work by closed ones. Error: `PARTIAL_INVALID`. */
-	checkPartials([fault]: readonly PartialFault[]): void {
+	/**
+	 * Lets process 1 start HAProxy, and resolves when no other one accepts connections. Until then, the previous one may
+	 * reply at the Runtime API, too. Error: `PARTIAL_INVALID`.
+	 */
+	async rendered(): Promise<undefined> {
+		const { program, file, dataFolder } = this.#config;
+		const { environment: env, signal } = this.#dependencies;
+
+		// A new container must not replace routes that work by disabled ones.
+		const [fault] = this.#partialFaults();
 		if (this.#start === "upgrade" && fault !== undefined)
 			throw new DiscoError("PARTIAL_INVALID", `the partial ${fault.name} is wrong: ${fault.reason}`);
+
+		const argv = haproxyCommand({ program, file, master: routePaths(dataFolder).master });
+		sendToParent({ kind: "start-haproxy", command: { argv, env }, ports: portsText(this.#config) });
+		await Promise.race([messageFromParent("haproxy-started", signal), this.exitRequest]);
+		this.#isStarted = true;
+		return undefined;
 	}
 
-	/** Resolves when only this balancer's HAProxy accepts connections. Until then, the former one may answer at the Runtime API, too. */
-	async alone(): Promise<void> {
-		await workerRuns(routePaths(this.#config.dataFolder).master, this.#clock, this.#signal);
-		if (this.#signal.aborted) return;
-		send({ kind: "listening", ports: portsText(this.#config) });
-		await received("alone");
-	}
-
-	/** Sends the routes for the container's log until the balancer ends. */
-	async reportRoutes(reports: () => readonly RouteReport[]): Promise<void> {
+	/** Sends new routes to the container's log until the signal is aborted. */
+	async reportRoutes(reports: () => readonly RouteReport[], signal: AbortSignal): Promise<void> {
 		let known: ReadonlySet<string> | undefined;
-		for (;;) {
-			await pause(routesPollMs, this.#clock, this.#signal);
-			if (this.#signal.aborted) return;
+
+		while (!signal.aborted) {
+			const wasStarted = this.#isStarted;
+			await pause(routesPollMs, this.#dependencies.clock, signal);
+			if (!wasStarted || signal.aborted) continue;
+
 			const all = routeLines(reports());
 			const lines = all.filter((line) => !known?.has(line));
-			if (known === undefined || lines.length > 0) send({ kind: "routes", lines });
+			if (known === undefined || lines.length > 0) sendToParent({ kind: "routes", lines });
 			known = new Set(all);
 		}
 	}
-}
-
-function send(message: FromBalancer): void {
-	process.send?.(message);
-}
-
-function received(wanted: ToBalancer): Promise<void> {
-	return new Promise((resolve) => {
-		process.on("message", (message) => {
-			if (message === wanted) resolve();
-		});
-	});
 }

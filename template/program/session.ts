@@ -11,7 +11,8 @@ import { createRefusals } from "../../lib/refusals.ts";
 import { withoutBalancerSecrets } from "../../lib/routes/secret-variables.ts";
 import type { SecretListener } from "../../lib/secrets/kept-secret.ts";
 import type { ProcessSecrets } from "../../lib/secrets/process-secrets.ts";
-import type { Balancer, BalancerWorld } from "../balancer/main.ts";
+import type { BalancerDependencies } from "../balancer/dependencies.ts";
+import type { Balancer } from "../balancer/main.ts";
 import type { RuntimeConfig, TemplateConfig } from "../config/index.ts";
 import type { Dependency, NomadRead } from "../dependencies/index.ts";
 import { createHaproxy, type Haproxy, isApplied } from "../haproxy/index.ts";
@@ -162,7 +163,7 @@ export async function prepareSession(config: RuntimeConfig, log: Logger, options
 	const loaded = await loadUnits(config, world, { strict: options.strict, reloads: reloadsTemplates(config) });
 	const unitWorld = unitWorldOf(surroundings, variablesFor, options.print);
 	const templates = loaded.units.map((unit) => {
-		const template = runnerTemplate(balancer?.mending(unit) ?? unit, unitWorld);
+		const template = runnerTemplate(balancer?.withPartialCheck(unit) ?? unit, unitWorld);
 		return times?.measured(template, destinationOf(unit)) ?? template;
 	});
 	const program = createSupervisor(config.exec, { variablesFor, log, explainsEnd: !config.once && !config.compat });
@@ -224,7 +225,7 @@ function isPassive({ dry, parseOnly, exec }: RuntimeConfig): boolean {
 async function balancerOf(
 	config: RuntimeConfig,
 	variablesFor: VariablesFor,
-	world: Pick<BalancerWorld, "client" | "log" | "onPartials" | "onLoaded">,
+	world: Pick<BalancerDependencies, "client" | "log" | "onPartials" | "onLoaded">,
 ): Promise<Balancer | undefined> {
 	if (config.routes === undefined) return undefined;
 	const { Balancer } = await import("../balancer/main.ts");
@@ -458,23 +459,15 @@ async function run(parts: Parts): Promise<number> {
 	if (!config.parseOnly) haproxy?.start();
 	const expiry = config.timeoutMs === undefined ? undefined : nodeClock.after(config.timeoutMs, () => runner.expire());
 	try {
-		if (!config.parseOnly) await parts.balancer?.start();
+		if (!config.parseOnly) await parts.balancer?.prepare();
 		if (reloadsTemplates(config)) {
 			const { watchSources } = await import("../render/hot-reload.ts");
 			const load = (template: TemplateConfig) => loadTemplate(template, parts.world);
 			parts.hotReload = watchSources(parts.replaceable, load, () => runner.reloaded(), log);
 		}
 		const rendered = runner.run().then((end) => codeOf(end, parts));
-		const released = parts.balancer?.released?.then(() => {
-			program.release();
-			return 0;
-		});
-		const code = await Promise.race([
-			rendered,
-			program.ended,
-			parts.balancer?.crashed ?? rendered,
-			released ?? rendered,
-		]);
+		const balanced = config.parseOnly ? undefined : parts.balancer?.run().then(() => 0);
+		const code = await Promise.race([rendered, program.ended, balanced ?? rendered]);
 		runner.stop();
 		await rendered.catch(() => undefined);
 		return code;

@@ -121,7 +121,7 @@ it("continues while Docker is away, and after a reboot holds requests until Dock
 it("is unhealthy while another program has port 80", async () => {
 	const other = createServer((_, response) => response.end());
 	onTestFinished(() => void other.close());
-	process.kill(await pidOf(/disco-template\.js balancer/), "SIGKILL");
+	process.kill(await pidOf(/haproxy.* -W /), "SIGKILL");
 	await eventually("the port is free", async () => {
 		await once(other.listen(80, "0.0.0.0"), "listening");
 		return true;

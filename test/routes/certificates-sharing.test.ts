@@ -70,6 +70,7 @@ describe.each(agents)("certificates that are shared through $name", ({ words }) 
 		});
 		running.push(certificates);
 		await certificates.start();
+		void certificates.run(new AbortController().signal);
 		certificates.want(new Set(hosts));
 		return certificates;
 	};

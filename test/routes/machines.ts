@@ -1,8 +1,9 @@
 import { randomBytes, randomUUID } from "node:crypto";
-import { mkdirSync, renameSync, writeFileSync } from "node:fs";
+import { mkdirSync, writeFileSync } from "node:fs";
 import { connect } from "node:net";
 import { join } from "node:path";
 import { afterAll, beforeAll, beforeEach, onTestFailed } from "vitest";
+import { ContainerFeed } from "../../images/container-feed.ts";
 import type { Caller, ContainerService } from "../../lib/container-instances.ts";
 import { newNetwork } from "../support/addresses.ts";
 import { type DevAgent, discoWords, startDevAgent } from "../support/dev-agents.ts";
@@ -15,13 +16,14 @@ interface Endpoint {
 	readonly Port: number;
 }
 
-/** A balancer with a link. The test writes to the catalog and to the file of containers what the registrator of disco-edge would. */
+/** A balancer with a link. The test sends the catalog and the balancer what the registrator of disco-edge would. */
 export class LinkedMachine {
 	balancer!: TestBalancer;
 	readonly services = new Map<string, ContainerService>();
 	callers: readonly Caller[] = [];
 	readonly node: { readonly Node: string; readonly ID: string; readonly Address: string };
 	readonly folder: string;
+	readonly #containers = new ContainerFeed("");
 	readonly #agent: () => DevAgent;
 
 	constructor(Node: string, Address: string, folder: string, agent: () => DevAgent) {
@@ -40,18 +42,19 @@ export class LinkedMachine {
 			`-key-file=${this.folder}/../key`,
 			`-program=${programPath("haproxy-3.2")}`,
 		];
-		this.balancer = await startBalancer({ host: this.node.Address, agent, dataFolder: this.folder, args });
+		this.balancer = await startBalancer({
+			host: this.node.Address,
+			agent,
+			dataFolder: this.folder,
+			args,
+			containers: this.#containers,
+		});
 	}
 
 	/** Tells the balancer what Docker runs. */
 	report(): void {
 		const { Node: node, Address: gateway } = this.node;
-		const path = join(this.folder, "containers.json");
-		writeFileSync(
-			`${path}.tmp`,
-			JSON.stringify({ node, gateway, services: [...this.services.values()], callers: this.callers }),
-		);
-		renameSync(`${path}.tmp`, path);
+		this.#containers.update({ node, gateway, services: [...this.services.values()], callers: this.callers });
 	}
 
 	/** Starts the container `SERVICE` or `SERVICE/NAME`, but leaves the catalog as it is. */

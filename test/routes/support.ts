@@ -7,7 +7,9 @@ import type { AddressInfo } from "node:net";
 import { tmpdir } from "node:os";
 import { join, resolve } from "node:path";
 import type { Client } from "../../client/index.ts";
+import type { ContainerFeed } from "../../images/container-feed.ts";
 import type { RouteReport } from "../../lib/api/index.ts";
+import { edgeContainersVariable } from "../../lib/process/edge-start.ts";
 import { createAuthority, createKeyPair, signCertificate } from "../../lib/x509/index.ts";
 import type { Status } from "../../template/report/status.ts";
 import { freePort } from "../agent/support.ts";
@@ -140,6 +142,8 @@ export interface BalancerOptions {
 	readonly dataFolder: string;
 	readonly args?: readonly string[];
 	readonly env?: Readonly<Record<string, string>>;
+	/** The containers of its machine, as disco-edge would send them. */
+	readonly containers?: ContainerFeed;
 	readonly httpPort?: number;
 	readonly httpsPort?: number;
 	/** The default for `Question.ca`. */
@@ -150,7 +154,7 @@ export interface BalancerOptions {
 
 /** Starts `disco-template balancer`, and waits until it answers. */
 export async function startBalancer(options: BalancerOptions): Promise<TestBalancer> {
-	const { host, agent, dataFolder, args = [], env = {}, startsWith = 404 } = options;
+	const { host, agent, dataFolder, args = [], env = {}, startsWith = 404, containers } = options;
 	const httpPort = options.httpPort ?? (await freePort(host));
 	const httpsPort = options.httpsPort ?? (await freePort(host));
 	const http = `${host}:${await freePort(host)}`;
@@ -158,8 +162,9 @@ export async function startBalancer(options: BalancerOptions): Promise<TestBalan
 	const running = background(
 		process.execPath,
 		[templateProgram, "balancer", ...words, `-consul-addr=${agent}`, `-http=${http}`, ...args],
-		{ env },
+		containers === undefined ? { env } : { env: { ...env, [edgeContainersVariable]: "true" }, ipc: true },
 	);
+	containers?.connect(running.child, (message) => running.child.connected && running.child.send(message));
 	const ask = (url: string, question: Question = {}) =>
 		send({ host, httpPort, httpsPort }, url, { ca: options.ca ?? "", ...question });
 	const status = async () => (await (await fetch(`http://${http}/v1/templates`)).json()) as Status;

@@ -112,10 +112,14 @@ export interface Background {
 export function background(
 	program: string,
 	args: readonly string[],
-	options: { readonly env?: Readonly<Record<string, string | undefined>>; readonly cwd?: string } = {},
+	options: {
+		readonly env?: Readonly<Record<string, string | undefined>>;
+		readonly cwd?: string;
+		readonly ipc?: boolean;
+	} = {},
 ): Background {
 	const child = spawn(program, [...args], {
-		stdio: ["ignore", "pipe", "pipe"],
+		stdio: options.ipc ? ["ignore", "pipe", "pipe", "ipc"] : ["ignore", "pipe", "pipe"],
 		env: { ...process.env, ...options.env },
 		...(options.cwd === undefined ? {} : { cwd: options.cwd }),
 	});
@@ -123,8 +127,8 @@ export function background(
 	const keep = (chunk: Buffer) => {
 		text += chunk.toString();
 	};
-	child.stdout.on("data", keep);
-	child.stderr.on("data", keep);
+	child.stdout?.on("data", keep);
+	child.stderr?.on("data", keep);
 	const exited = new Promise<{ code: number | null; signal: NodeJS.Signals | null }>((resolve, reject) => {
 		child.once("error", reject);
 		child.once("close", (code, signal) => resolve({ code, signal }));

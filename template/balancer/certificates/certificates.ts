@@ -44,7 +44,9 @@ class BalancerCertificates implements Certificates {
 	#sharing: KeySharing | undefined;
 	/** Why the secret cannot be used, or the work of a source fails. */
 	readonly #failures = new Map<Source | "secret", string>();
-	#loops: Promise<unknown> | undefined;
+	#isStarted = false;
+	/** Makes `run` fail. */
+	#fail: ((error: unknown) => void) | undefined;
 	#working: Promise<void> | undefined;
 	#isDue = false;
 
@@ -71,8 +73,16 @@ class BalancerCertificates implements Certificates {
 	async start(): Promise<void> {
 		await Promise.all([this.#keys.load(), this.#ordered.load(), this.#imported.load(), this.#folder?.scan()]);
 		await this.#local.load();
-		this.#loops = Promise.all([this.#store.follow(), this.#poll()]);
+		this.#isStarted = true;
 		this.#publish();
+	}
+
+	run(given: AbortSignal): Promise<void> {
+		const signal = AbortSignal.any([given, this.#closing.signal]);
+		return new Promise((resolve, reject) => {
+			this.#fail = reject;
+			Promise.all([this.#store.follow(signal), this.#poll(signal)]).then(() => resolve(), reject);
+		});
 	}
 
 	want(hosts: ReadonlySet<string>): void {
@@ -88,7 +98,7 @@ class BalancerCertificates implements Certificates {
 		for (const host of hosts) {
 			if (this.#wanted.has(host)) continue;
 			this.#wanted.add(host);
-			if (this.#loops !== undefined) this.#table.set(host, this.#find(host, nowMs));
+			if (this.#isStarted) this.#table.set(host, this.#find(host, nowMs));
 			isChanged = true;
 		}
 		if (isChanged) this.#wake();
@@ -100,7 +110,7 @@ class BalancerCertificates implements Certificates {
 
 	async close(): Promise<void> {
 		this.#closing.abort();
-		await Promise.all([this.#loops, this.#working]);
+		await this.#working;
 		await this.#acme.close();
 	}
 
@@ -141,8 +151,7 @@ class BalancerCertificates implements Certificates {
 		if (isChanged && !this.#closing.signal.aborted) this.#world.onChange();
 	}
 
-	async #poll(): Promise<void> {
-		const { signal } = this.#closing;
+	async #poll(signal: AbortSignal): Promise<void> {
 		for (;;) {
 			await pause(Math.max(pollMs, pollMsPerHost * (this.#wanted?.size ?? 0)), this.#world.clock, signal);
 			if (signal.aborted) return;
@@ -155,13 +164,16 @@ class BalancerCertificates implements Certificates {
 
 	/** Starts the background work. After a failure only the poll does, because failed writes would otherwise wake it without a pause. */
 	#wake(isPoll = false): void {
-		if (this.#loops === undefined || this.#closing.signal.aborted) return;
+		if (this.#fail === undefined || this.#closing.signal.aborted) return;
 		if (this.#failures.size > 0 && !isPoll) {
 			this.#publish();
 			return;
 		}
 		this.#isDue = true;
-		this.#working ??= this.#work();
+		this.#working ??= this.#work().catch((error: unknown) => {
+			this.#working = undefined;
+			this.#fail?.(error);
+		});
 	}
 
 	async #work(): Promise<void> {

@@ -61,7 +61,7 @@ export class Store implements Records {
 	}
 
 	/** Resolves after the signal has been aborted. */
-	async follow(): Promise<void> {
+	async follow(signal: AbortSignal): Promise<void> {
 		const { client, clock, random, onChange } = this.#world;
 		const read = async (query: Parameters<typeof client.kv.list>[1]) => {
 			this.#touched.clear();
@@ -80,7 +80,7 @@ export class Store implements Records {
 			onChange();
 			return "retry" as const;
 		};
-		for await (const _ of watch(read, { clock, random, signal: this.#signal, backoff: { maxMs: 5_000 }, onError }));
+		for await (const _ of watch(read, { clock, random, signal, backoff: { maxMs: 5_000 }, onError }));
 	}
 
 	/** Returns the value of a key that is not watched. */

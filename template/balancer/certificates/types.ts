@@ -64,6 +64,8 @@ export interface CertificateState {
 export interface Certificates {
 	/** Resolves when the certificates on disk are read. It does not wait for the agent. */
 	start(): Promise<void>;
+	/** Follows the shared certificates and the files until the signal is aborted. It can be called again after a failure. */
+	run(signal: AbortSignal): Promise<void>;
 	/** Sets the hosts and wildcards that need a certificate. `state` has those that are at hand immediately afterwards. */
 	want(hosts: ReadonlySet<string>): void;
 	state(): CertificateState;

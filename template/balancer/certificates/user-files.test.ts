@@ -158,6 +158,7 @@ test("a balancer has nothing before its start, and reports a file that has expir
 	certificates.want(new Set(["shop.example.com"]));
 	expect(certificates.state()).toEqual({ certificates: new Map(), problems: new Map(), thumbprint: undefined });
 	await certificates.start();
+	void certificates.run(new AbortController().signal);
 	const { problems, certificates: found } = certificates.state();
 	await certificates.close();
 	client.close();

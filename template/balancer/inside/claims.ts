@@ -3,9 +3,6 @@ import type { Claim } from "../routes/labels.ts";
 
 const noProject = "-";
 
-/** The table caches by identity, so a claim keeps its result. */
-const results = new WeakMap<Claim, Claim>();
-
 /** Returns the claim in the scope of its project if it has callers. */
 export function withScope(claim: Claim): Claim {
 	const { address, options, instance } = claim;
@@ -15,12 +12,10 @@ export function withScope(claim: Claim): Claim {
 		return { problem: "ROUTE_CALLERS needs a name that ends in .internal, without a wildcard and tls://", ...claim };
 	const [scope = noProject] = /^\w[\w.-]*$/.exec(instance.Meta[projectKey] ?? "") ?? [];
 	const admitsNobody = scope === noProject && callers.every((name) => /^project(?:\/|$)/.test(name));
-	const result = results.get(claim) ?? {
+	return {
 		...(admitsNobody && { problem: "it is in no Compose project, so ROUTE_CALLERS must name its callers" }),
 		...claim,
 		address: { ...address, scope },
 		options: { ...options, callers },
 	};
-	results.set(claim, result);
-	return result;
 }

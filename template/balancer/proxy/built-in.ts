@@ -14,6 +14,12 @@ import haproxy from "./haproxy.ctmpl";
 import nginx from "./nginx.ctmpl";
 import requests from "./requests.ctmpl";
 
+interface ProxyPaths {
+	readonly program: string;
+	readonly file: string;
+	readonly master: string;
+}
+
 /** A balancer that `disco-template balancer` can run. */
 export interface BuiltIn {
 	/** Its name in messages. */
@@ -26,13 +32,7 @@ export interface BuiltIn {
 	/** Returns the command that checks a file. */
 	readonly check: (program: string, file: string) => readonly string[];
 	/** Returns further keys of the `template` block, and the keys of the `exec` block. */
-	blocks(paths: {
-		readonly program: string;
-		readonly file: string;
-		readonly master: string;
-		/** The socket of a running HAProxy whose listeners are taken over. */
-		readonly former?: string | undefined;
-	}): {
+	blocks(paths: ProxyPaths): {
 		readonly template: Readonly<Record<string, unknown>>;
 		readonly exec: Readonly<Record<string, unknown>>;
 	};
@@ -51,6 +51,10 @@ export function builtInTemplate({ kind, byName, namesOnly }: RoutesConfig): stri
 	return filled(builtIns[kind].template);
 }
 
+export function haproxyCommand({ program, file, master }: ProxyPaths): readonly string[] {
+	return [program, "-W", "-db", "-S", `${master},mode,600`, "-f", file];
+}
+
 const checkNginx: BuiltIn["check"] = (program, file) => [program, "-e", "stderr", "-q", "-t", "-c", file];
 
 export const builtIns: Readonly<Record<RoutesConfig["kind"], BuiltIn>> = {
@@ -66,10 +70,10 @@ export const builtIns: Readonly<Record<RoutesConfig["kind"], BuiltIn>> = {
 			"undelivered.http": "HTTP/1.1 425 Too Early\r\ncontent-length: 0\r\nconnection: close\r\n\r\n",
 		},
 		check: (program, file) => [program, "-c", "-f", file],
-		blocks: ({ program, file, master, former }) => ({
+		blocks: (paths) => ({
 			template: {},
 			exec: {
-				command: [program, "-W", "-db", "-S", `${master},mode,600`, ...(former ? ["-x", former] : []), "-f", file],
+				command: haproxyCommand(paths),
 				kill_signal: "SIGUSR1",
 				kill_timeout: "5s",
 			},

@@ -8,11 +8,11 @@ const firstFields =
 	/^(?:Allow|Auth|Users|AuthBackend|AuthPath|Limit\w+|Use|Rewrite|Protocol|Headers|Sticky|Compress|HoldSeconds)$/;
 
 /**
- * Returns the claims as a template with this text can serve them safely. If it lacks a field that the built-in one uses, the claims that need
+ * Returns a function that changes claims so that a template with this text can serve them safely. If it lacks a field that the built-in one uses, the claims that need
  * it are refused, or get a warning if it protects nothing. If it does not know private names, these get an allow list.
  */
-export function forTemplate(claims: readonly Claim[], text: string, builtIn: string): readonly Claim[] {
-	if (text.startsWith(builtIn)) return claims;
+export function forTemplate(text: string, builtIn: string): (claims: readonly Claim[]) => readonly Claim[] {
+	if (text.startsWith(builtIn)) return (claims) => claims;
 	const [known, wanted] = [new Set(text.match(/(?<=\.)\w+/g)), new Set(builtIn.match(/(?<=\.)\w+/g))];
 	const ignored = allOptions.flatMap((option) =>
 		Object.entries(option.fields?.(undefined, emptyContext) ?? {})
@@ -20,7 +20,8 @@ export function forTemplate(claims: readonly Claim[], text: string, builtIn: str
 			.map(([field, usual]) => ({ ...option, field, usual: JSON.stringify(usual) })),
 	);
 	const allow = known.has("PrivateNetworks") ? undefined : [privateNetworks({})];
-	return claims.map((claim) => {
+
+	const fit = (claim: Claim): Claim => {
 		const { address, options, problem, redirectTo } = claim;
 		if (address === undefined || problem !== undefined || redirectTo !== undefined) return claim;
 		if (options.callers !== undefined && !known.has("HasCallers"))
@@ -33,5 +34,6 @@ export function forTemplate(claims: readonly Claim[], text: string, builtIn: str
 			result = withWarning(result, `ROUTE_${label} ${lack}`);
 		}
 		return result;
-	});
+	};
+	return (claims) => claims.map(fit);
 }

@@ -12,6 +12,8 @@ export interface RouteInstance
 	readonly Failing: string;
 	/** Its agent waits for the registrator. `Status` leaves that check out, because `trusted` may know better. */
 	readonly IsUnconfirmed?: true;
+	/** The result of its other checks while gossip has declared its agent failed. */
+	readonly WithoutAgent?: Pick<RouteInstance, "Status" | "Failing">;
 	/** Only containers have this, and only at a balancer with a link. */
 	readonly Link?: InstanceLink;
 }
@@ -27,21 +29,26 @@ export type InstanceLink =
 			readonly tls: string;
 	  };
 
+function healthOf(checks: ServiceEntry["Checks"]): Pick<RouteInstance, "Status" | "Failing"> {
+	return { Status: worstStatus(checks), Failing: checks.find(({ Status }) => Status !== "passing")?.Name ?? "" };
+}
+
 export function routeInstance({ Node: node, Service: service, Checks: all }: ServiceEntry): RouteInstance {
 	const checks = all.filter(({ CheckID }) => !CheckID.startsWith(unconfirmedPrefix));
+	const own = checks.filter(({ CheckID, Status }) => CheckID !== "serfHealth" || Status === "passing");
 	return {
 		Node: node.Node,
 		ID: service.ID,
 		Name: service.Service,
 		Address: service.Address === "" ? node.Address : service.Address,
 		Port: service.Port ?? 0,
-		Status: worstStatus(checks),
+		...healthOf(checks),
 		Weights: service.Weights,
 		Tags: service.Tags ?? [],
 		Meta: service.Meta ?? {},
 		CreateIndex: service.CreateIndex,
 		ModifyIndex: service.ModifyIndex,
-		Failing: checks.find(({ Status }) => Status !== "passing")?.Name ?? "",
+		...(own.length < checks.length && { WithoutAgent: healthOf(own) }),
 		...(checks.length < all.length && { IsUnconfirmed: true }),
 	};
 }

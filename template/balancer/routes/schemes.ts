@@ -4,9 +4,6 @@ import { type Claim, withWarning } from "./labels.ts";
 import { placeOf } from "./ownership.ts";
 import { routersBehind } from "./traefik-routers.ts";
 
-/** The table caches by identity, so a claim's variants stay the same objects. */
-const variants = new WeakMap<Claim, ReturnType<typeof variantsOf>>();
-
 /** Applies `ROUTE_HTTPS_ONLY`, and the TLS of Traefik's entry point, to the claims for plain HTTP. */
 export function withSchemes(claims: readonly Claim[]): readonly Claim[] {
 	const isConcerned = ({ address, problem, options }: Claim) =>
@@ -15,8 +12,7 @@ export function withSchemes(claims: readonly Claim[]): readonly Claim[] {
 	const securePlaces = new Set(claims.flatMap(({ address }) => (address?.scheme === "https" ? placeOf(address) : [])));
 	return claims.flatMap((claim) => {
 		if (claim.address === undefined || !isConcerned(claim)) return claim;
-		const own = variants.get(claim) ?? variantsOf(claim, claim.address);
-		variants.set(claim, own);
+		const own = variantsOf(claim, claim.address);
 		const plain = claim.options.httpsOnly ? [] : [own.plain];
 		// A route with HTTPS redirects HTTP by itself.
 		if (securePlaces.has(placeOf(claim.address))) return plain;

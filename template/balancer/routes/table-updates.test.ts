@@ -2,7 +2,7 @@ import fc from "fast-check";
 import { expect, test } from "vitest";
 import { type Claim, claimsOf } from "./labels.ts";
 import { buildTable, numbersOf } from "./table.ts";
-import { TableUpdates } from "./table-updates.ts";
+import { updateTable } from "./table-updates.ts";
 import type { RouteTable } from "./types.ts";
 
 const addresses = [
@@ -37,19 +37,22 @@ function essence({ routes, refused, authServices, owners, ...rest }: RouteTable)
 
 test("an updated table equals one that is built from all claims", () => {
 	const property = fc.property(fc.array(step, { minLength: 25, maxLength: 25 }), (steps) => {
-		const updates = new TableUpdates();
 		const slots: (readonly Claim[])[] = [];
 		const settings = { kind: "haproxy", tcpPorts: [5432], partials: new Set<string>() } as const;
 		const records = { users: new Map(), reserved: new Map(), owners: new Map() };
 		let nowMs = 0;
-		let last = updates.next({
-			claims: [],
-			records: { ...records },
-			settings,
-			numbers: new Map(),
-			backendCount: 0,
-			nowMs,
-		});
+		let updated = updateTable(
+			{
+				claims: [],
+				records: { ...records },
+				settings,
+				numbers: new Map(),
+				backendCount: 0,
+				nowMs,
+			},
+			undefined,
+		);
+		let last = updated.table;
 		for (const [at, { slot, Name, route, labels, passedMs, stored }] of steps.entries()) {
 			const place = {
 				Node: "n",
@@ -76,7 +79,8 @@ test("an updated table equals one that is built from all claims", () => {
 				nowMs,
 			};
 			const wanted = buildTable({ ...input, former: last.routes });
-			last = updates.next(input);
+			updated = updateTable(input, updated);
+			last = updated.table;
 			expect(essence(last)).toEqual(essence(wanted));
 			// Each key keeps its number, and a new key gets one that the last table did not use.
 			const both = new Map([...numbers, ...numbersOf(last)]);

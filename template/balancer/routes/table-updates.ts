@@ -7,23 +7,18 @@ import type { Owner, Route, RouteTable } from "./types.ts";
 /** The input of a table. `numbers` and `backendCount` are used only for the first one. */
 export type UpdateInput = Omit<TableInput, "former" | "claims"> & { readonly claims: readonly Claim[] };
 
-interface Last {
+/** A table, with the data that the next update needs. */
+export interface TableState {
 	readonly input: UpdateInput;
 	readonly table: RouteTable;
-	readonly numbers: Map<string, number>;
+	readonly numbers: ReadonlyMap<string, number>;
 	/** The places that every table must decide again. */
 	readonly unsettled: readonly string[];
 }
 
-/** Returns the tables of `buildTable` one after the other. No rule spans two hosts, so it builds only the hosts that a change concerns. */
-export class TableUpdates {
-	#last: Last | undefined;
-
-	next(input: UpdateInput): RouteTable {
-		const last = this.#last;
-		this.#last = last !== undefined && hasSameRules(input, last.input) ? patched(input, last) : whole(input, last);
-		return this.#last.table;
-	}
+/** Returns the same table as `buildTable`. No rule spans two hosts, so it builds only the hosts that a change concerns. Pure. */
+export function updateTable(input: UpdateInput, last: TableState | undefined): TableState {
+	return last !== undefined && hasSameRules(input, last.input) ? patched(input, last) : whole(input, last);
 }
 
 function hasSameRules({ records, settings }: UpdateInput, last: UpdateInput): boolean {
@@ -31,13 +26,14 @@ function hasSameRules({ records, settings }: UpdateInput, last: UpdateInput): bo
 	return records.users === users && records.reserved === reserved && isDeepStrictEqual(settings, last.settings);
 }
 
-function whole(input: UpdateInput, last: Last | undefined): Last {
+function whole(input: UpdateInput, last: TableState | undefined): TableState {
 	const kept = last && { former: last.table.routes, numbers: last.numbers, backendCount: last.table.backendCount };
 	const table = buildTable({ ...input, former: new Map(), ...kept });
-	return { input, table, numbers: new Map(numbersOf(table)), unsettled: unsettledPlaces(table) };
+	return { input, table, numbers: numbersOf(table), unsettled: unsettledPlaces(table) };
 }
 
-function patched(input: UpdateInput, { table, numbers, unsettled, input: before }: Last): Last {
+function patched(input: UpdateInput, { table, numbers: kept, unsettled, input: before }: TableState): TableState {
+	const numbers = new Map(kept);
 	const places = new Set([...unsettled, ...placesOf(changedClaims(before.claims, input.claims))]);
 	for (const place of input.records.owners.keys()) if (!table.owners.has(place)) places.add(place);
 	const hosts = new Set([...places].map(hostOfPlace));

@@ -43,12 +43,15 @@ function testerOf(regexp: string): (host: string) => boolean {
 	}
 }
 
-/**
- * Compares each claim that was translated from Traefik with the routers of all containers, and keeps it from serving what Traefik would
- * refuse. A registrator can compare only the routers of one container.
- */
-export function withTraefikRouters(claims: readonly Claim[], reserved: RouteRecords["reserved"]): readonly Claim[] {
-	if (claims.every(({ instance }) => instanceRouters(instance)?.length === 0)) return claims;
+/** The routers that can match a host. */
+export type HostRouters = readonly Router[];
+
+/** Returns a function that finds the routers of all containers for a host. A registrator knows only those of one container. */
+export function indexRouters(
+	claims: readonly Claim[],
+	reserved: RouteRecords["reserved"],
+): (host: string) => HostRouters {
+	if (claims.every(({ instance }) => instanceRouters(instance)?.length === 0)) return () => [];
 	/** The services of the routers. Routers that match a pattern of hosts are under `~`. */
 	const byHost = new Map<string, Map<Router, string>>();
 	const seen = new Set<string>();
@@ -65,7 +68,7 @@ export function withTraefikRouters(claims: readonly Claim[], reserved: RouteReco
 			}
 		}
 	}
-	const routersAt = (host: string) =>
+	return (host) =>
 		[host, wildcardOf(host) ?? `below ${host}`, "~"].flatMap((key) =>
 			[...(byHost.get(key) ?? [])].flatMap(([router, service]) =>
 				reservationAgainst(service, host, reserved) === undefined
@@ -73,12 +76,16 @@ export function withTraefikRouters(claims: readonly Claim[], reserved: RouteReco
 					: [],
 			),
 		);
+}
+
+/** Keeps the claims for one host that were translated from Traefik from serving what Traefik would refuse. */
+export function withTraefikRouters(claims: readonly Claim[], routers: HostRouters): readonly Claim[] {
 	return claims.map((claim) => {
 		const { instance, address, problem, redirectTo } = claim;
 		if (address === undefined || problem !== undefined || redirectTo !== undefined) return claim;
 		const own = instanceRouters(instance);
 		if (own === undefined) return { ...claim, problem: "its Meta translated_routers_* is damaged" };
-		return own.length === 0 ? claim : compared(claim, address, routersAt(address.host));
+		return own.length === 0 ? claim : compared(claim, address, routers);
 	});
 }
 

@@ -11,22 +11,16 @@ const setsMax = 100;
 type Sets = ReadonlyMap<string, OptionSet>;
 type NamedSets = readonly (readonly [name: string, set: OptionSet])[];
 
-/**
- * Returns a function that adds the options of its sets to a claim. It returns the same object for the same claim, because the table caches by
- * identity. `texts` has the sets by name.
- */
+/** Returns a function that adds the options of its sets to a claim. `texts` has the sets by name. */
 export function withSets(texts: ReadonlyMap<string, string>, partials: ReadonlySet<string>): (claim: Claim) => Claim {
 	const sets = new Map([...texts].map(([name, text]) => [name, parseSet(text)]));
 	// The set of a middleware named `default` has another name, but its partial does not.
 	if (partials.has(defaultSet) && !sets.has("traefik-default"))
 		sets.set("traefik-default", { options: { use: [defaultSet] } });
-	const results = new WeakMap<Claim, Claim>();
 	return (claim) => {
 		const { address, problem, redirectTo } = claim;
 		if (sets.size === 0 || address === undefined || problem !== undefined || redirectTo !== undefined) return claim;
-		const result = results.get(claim) ?? combined(claim, address, sets, partials);
-		results.set(claim, result);
-		return result;
+		return combined(claim, address, sets, partials);
 	};
 }
 

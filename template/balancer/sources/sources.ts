@@ -1,30 +1,23 @@
-import { join } from "node:path";
-import { type ContainerService, localContainersFile } from "../../../lib/container-instances.ts";
-import { pause, type Timer } from "../../../lib/env/index.ts";
+import type { ContainerService } from "../../../lib/container-instances.ts";
+import { pause } from "../../../lib/env/index.ts";
 import { errorMessage } from "../../../lib/errors.ts";
-import type { Logger } from "../../../lib/log/index.ts";
+import { edgeContainersVariable } from "../../../lib/process/edge-start.ts";
 import type { RoutesConfig } from "../../config/index.ts";
+import type { PartDependencies } from "../dependencies.ts";
 import type { InstanceLink, RouteInstance } from "../routes/instance.ts";
 import { type Claim, claimsOf } from "../routes/labels.ts";
 import type { RouteRecords, RouteTable } from "../routes/types.ts";
 import { RoutedServices } from "./catalog.ts";
-import type { Following } from "./following.ts";
 import { HostAddresses } from "./host-addresses.ts";
-import { LocalContainersFile, type LocalView } from "./local-containers.ts";
+import { type LocalView, nextLocalView } from "./local-containers.ts";
 import { StoredRecords } from "./records.ts";
+import { RemoteTrust } from "./remote-trust.ts";
 import { readSavedRoutes, type SavedRoutes } from "./saved.ts";
 import { trusted } from "./trust.ts";
 import { Majority, withLocalContainers } from "./without-majority.ts";
 
 /** An agent that hangs, or has no leader, fails only after a long time. */
 const patienceMs = 3_000;
-/** How often the file of local containers is read while the catalog does not change. */
-const localPollMs = 200;
-/**
- * How long disco-edge doubts the containers of other machines after the catalog's first answer. If all machines have restarted, their agents can
- * correct the catalog only now that it has a leader.
- */
-const settleMs = 2_000;
 /** disco-edge starts its agent together with the balancer, so its absence is only logged as a warning after this time. */
 const agentStartMs = 15_000;
 
@@ -35,17 +28,18 @@ const noRoutes: SavedRoutes = { instances: [], records: noRecords, numbers: new 
 export interface RouteInput {
 	/** Whether it comes from the agent, and not from disk. */
 	readonly isLive: boolean;
-	readonly claims: Iterable<Claim>;
+	readonly claims: readonly Claim[];
 	readonly records: RouteRecords;
 	readonly instancesOf: (service: string) => readonly RouteInstance[];
 	/** Returns the instances to save. */
 	readonly instances: () => readonly RouteInstance[];
-	readonly savedNumbers: ReadonlyMap<string, number>;
-	readonly savedBackendCount: number;
+	/** The saved numbers of the backends, for the first table. */
+	readonly numbers: ReadonlyMap<string, number>;
+	readonly backendCount: number;
 }
 
-type World = Omit<Following, "onError"> & {
-	readonly log: Logger;
+type World = PartDependencies & {
+	readonly onChange: () => void;
 	readonly wayTo?: (instance: RouteInstance) => InstanceLink | undefined;
 };
 
@@ -57,12 +51,11 @@ export class RouteSources {
 	readonly #services: RoutedServices;
 	readonly #records: StoredRecords;
 	readonly #errors = new Map<string, string>();
-	readonly #local: LocalContainersFile;
+	readonly #remote: RemoteTrust;
 	readonly #hosts: HostAddresses;
 	readonly #majority = new Majority();
 	#saved: SavedRoutes | undefined;
-	#settling: Timer | undefined;
-	#isSettled = false;
+	#local: LocalView | undefined;
 	#hasWaited = false;
 	#isLive = false;
 
@@ -72,28 +65,24 @@ export class RouteSources {
 		this.#world = world;
 		this.#savedPath = savedPath;
 		this.#config = config;
-		this.#local = new LocalContainersFile(join(dataFolder, localContainersFile), world.log);
+		this.#remote = new RemoteTrust(dataFolder, world);
 		this.#services = new RoutedServices(following, readsFabioTags, (instance) =>
-			this.#trusted(instance, this.local !== undefined && !this.#isSettled),
+			this.#trusted(instance, this.local !== undefined && !this.#remote.isSettled),
 		);
 		this.#hosts = new HostAddresses(() => this.waysChanged());
 		this.#records = new StoredRecords(following);
 	}
 
-	/** Whether the containers of other machines are trusted. */
-	get isSettled(): boolean {
-		return this.#isSettled;
-	}
-
-	/** Trusts them from the start, because the last balancer did so until a moment ago. */
-	inheritTrust(): void {
-		this.#isSettled = true;
-	}
-
 	/** Resolves after the signal has been aborted. */
 	async run(): Promise<void> {
-		const { clock, log } = this.#world;
-		if (this.#config.namesOnly) return this.#stopWaiting();
+		const { clock, log, environment, signal } = this.#world;
+		// Without this list, the catalog's addresses of local containers would be trusted.
+		if (environment[edgeContainersVariable] !== undefined) this.#local = await nextLocalView(signal);
+		if (this.#config.namesOnly) {
+			this.#stopWaiting();
+			return this.#followLocal();
+		}
+
 		this.#saved = await readSavedRoutes(this.#savedPath).catch((error: unknown) => {
 			log.warn(`routes: ignoring ${this.#savedPath}: ${errorMessage(error)}`);
 			return undefined;
@@ -103,23 +92,21 @@ export class RouteSources {
 		await Promise.all([
 			this.#hosts.run(inUse, this.#world),
 			this.#followLocal(),
+			this.#local && this.#config.linkPort > 0 && this.#majority.run(this.#world, () => this.#isBehind()),
 			this.#services.run(),
 			this.#records.run(),
 		]);
 		patience.cancel();
-		this.#settling?.cancel();
+		this.#remote.close();
 	}
 
 	async #followLocal(): Promise<void> {
-		const { clock, signal, onChange } = this.#world;
-		this.#refreshLocal();
-		if (this.#local.view === undefined) return;
-		const look = () => this.#refreshLocal() && onChange();
-		const poll = async () => {
-			for (; !signal.aborted; await pause(localPollMs, clock, signal)) look();
-		};
-		this.#local.watch(signal, look);
-		await Promise.all([poll(), this.#config.linkPort > 0 && this.#majority.run(this.#world, () => this.#isBehind())]);
+		while (this.#local !== undefined) {
+			const next = await nextLocalView(this.#world.signal);
+			if (next === undefined) return;
+			this.#local = next;
+			this.waysChanged();
+		}
 	}
 
 	#isBehind(): boolean {
@@ -135,7 +122,7 @@ export class RouteSources {
 	}
 
 	get local(): LocalView | undefined {
-		return this.#local.view;
+		return this.#local;
 	}
 
 	/** Called when the address of an instance, or the way to it, may have changed. */
@@ -150,36 +137,22 @@ export class RouteSources {
 		);
 	}
 
-	/** Returns whether the local containers have changed. */
-	#refreshLocal(): boolean {
-		const hasChanged = this.#local.refresh();
-		if (hasChanged) this.#services.trustChanged();
-		return hasChanged;
-	}
-
-	#settle(): void {
-		this.#settling ??= this.#world.clock.after(settleMs, () => {
-			this.#isSettled = true;
-			this.waysChanged();
-		});
-	}
-
 	/** Returns undefined while nothing is known. */
 	input(): RouteInput | undefined {
-		// A new container is usually in the file before it is in the catalog, and must not wait for the next poll.
-		this.#refreshLocal();
 		const saved = this.#saved ?? noRoutes;
-		const numbers = { savedNumbers: saved.numbers, savedBackendCount: saved.backendCount };
+		const numbers = { numbers: saved.numbers, backendCount: saved.backendCount };
 		const { records } = this.#records;
 		const services = this.#services;
 		if (records !== undefined && services.isComplete) {
 			this.#isLive = true;
 			this.#saved = undefined;
-			this.#settle();
+			this.#remote.catalogResponded(() => this.waysChanged());
 			const followed = { claims: services.claims(), instancesOf: (name: string) => services.instancesOf(name) };
 			return {
 				isLive: true,
-				...(this.#majority.checks === undefined ? followed : this.#lastKnown(services.answered(), !this.#isSettled)),
+				...(this.#majority.checks === undefined
+					? followed
+					: this.#lastKnown(services.answered(), !this.#remote.isSettled)),
 				records,
 				instances: () => services.answered(),
 				...numbers,
@@ -189,7 +162,7 @@ export class RouteSources {
 		if ((saved === noRoutes && !this.#config.byName) || !this.#hasWaited) return undefined;
 		return {
 			isLive: false,
-			...this.#lastKnown(saved.instances, !this.#isSettled),
+			...this.#lastKnown(saved.instances, !this.#remote.isSettled),
 			records: saved.records,
 			instances: () => saved.instances,
 			...numbers,
@@ -240,7 +213,7 @@ export class RouteSources {
 
 	#warn(line: string): void {
 		const { clock, log, signal } = this.#world;
-		if (this.#isLive || this.#local.view === undefined) log.warn(line);
+		if (this.#isLive || this.#local === undefined) log.warn(line);
 		else void pause(agentStartMs, clock, signal).then(() => this.#isLive || signal.aborted || log.warn(line));
 	}
 

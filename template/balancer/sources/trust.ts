@@ -22,10 +22,12 @@ export interface Evidence {
  */
 export function trusted(given: RouteInstance, { local, mayBeOld, link }: Evidence): RouteInstance {
 	const instance = link === undefined ? given : { ...given, Link: link };
+	// A failed agent says nothing about a container that Docker or a working link vouches for.
+	const vouched = instance.WithoutAgent === undefined ? instance : { ...instance, ...instance.WithoutAgent };
 	// The balancer at the other end compares it with its own Docker.
-	if (link?.way === "linked") return instance;
+	if (link?.way === "linked") return vouched;
 	const { Node, ID, Meta } = instance;
-	if (local?.node === Node && isContainerOf(Node, ID, Meta)) return compared(instance, local.services.get(ID));
+	if (local?.node === Node && isContainerOf(Node, ID, Meta)) return compared(vouched, local.services.get(ID));
 	return instance.IsUnconfirmed || (mayBeOld && Meta[containerKey] !== undefined) ? doubted(instance) : instance;
 }
 

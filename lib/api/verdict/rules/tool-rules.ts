@@ -12,6 +12,7 @@ const severities = new Map<ProblemCode, Problem["Severity"]>([
 	["balancer-down", "failure"],
 	["registration-refused", "failure"],
 	["reload-failed", "warning"],
+	["side-job-failed", "warning"],
 	["dns-record-foreign", "warning"],
 	["dns-records-failed", "warning"],
 	["public-address-unknown", "warning"],

@@ -1,0 +1,65 @@
+import type { ChildProcess } from "node:child_process";
+import { EventEmitter } from "node:events";
+import { isDeepStrictEqual } from "node:util";
+import type { ContainerService, LocalContainers } from "../lib/container-instances.ts";
+import type { FromBalancer, ToBalancer } from "../lib/process/edge-start.ts";
+import type { WantedEntry } from "../registrator/reconcile/types.ts";
+
+/**
+ * Sends this machine's containers to the balancer by IPC, so that they arrive also when the disk is full. The balancer
+ * asks for each list after it has handled the previous one. That confirms the list, and no queue grows if it hangs.
+ */
+export class ContainerFeed extends EventEmitter<{ change: [LocalContainers]; confirmed: [] }> {
+	#containers: LocalContainers;
+	#isDue = false;
+
+	/** No container is trusted until the first update. */
+	constructor(node: string) {
+		super();
+		this.#containers = { node, services: [] };
+	}
+
+	/** Changes that arrive together lead to one update. */
+	updateSoon(read: () => LocalContainers): void {
+		if (this.#isDue) return;
+		this.#isDue = true;
+		setImmediate(() => {
+			this.#isDue = false;
+			this.update(read());
+		});
+	}
+
+	update(containers: LocalContainers): void {
+		if (isDeepStrictEqual(containers, this.#containers)) return;
+		this.#containers = containers;
+		this.emit("change", containers);
+	}
+
+	/** Feeds a balancer until it exits. */
+	connect(balancer: ChildProcess, send: (message: ToBalancer) => void): void {
+		let sent: LocalContainers | undefined;
+		let isWaiting = false;
+		const offer = () => {
+			if (!isWaiting) return;
+			isWaiting = false;
+			sent = this.#containers;
+			send({ kind: "containers", containers: sent });
+		};
+
+		this.on("change", offer);
+		balancer.once("exit", () => this.off("change", offer));
+		balancer.on("message", ({ kind }: FromBalancer) => {
+			if (kind !== "next-containers") return;
+			isWaiting = true;
+			if (sent === this.#containers) this.emit("confirmed");
+			else offer();
+		});
+	}
+}
+
+export function containerService({ service, drainingUntilMs }: WantedEntry): ContainerService {
+	const { id, name, meta, tags, tagOverride, health, check } = service;
+	const { address, port } = service.local ?? service;
+	const status = health?.status === "critical" ? "critical" : drainingUntilMs === undefined ? "passing" : "maintenance";
+	return { id, name, address, port, meta, ...(tagOverride ? {} : { tags }), ...(check && { hasCheck: true }), status };
+}

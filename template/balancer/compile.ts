@@ -1,0 +1,91 @@
+import { isDeepStrictEqual } from "node:util";
+import { groupBy } from "../../lib/group-by.ts";
+import { withScope } from "./inside/claims.ts";
+import { forTemplate } from "./proxy/older-template.ts";
+import type { Claim } from "./routes/labels.ts";
+import { withSchemes } from "./routes/schemes.ts";
+import { type TableState, type UpdateInput, updateTable } from "./routes/table-updates.ts";
+import { type HostRouters, indexRouters, withTraefikRouters } from "./routes/traefik-routers.ts";
+import type { RouteRecords, RouteTable } from "./routes/types.ts";
+import { withSets } from "./routes/with-sets.ts";
+import { type NginxProxyFiles, withNginxProxyFiles } from "./sources/nginx-proxy-files.ts";
+
+/** Everything on which the routes depend. The claims are as the labels declare them. */
+export interface CompileInput extends UpdateInput {
+	readonly records: RouteRecords;
+	readonly nginxProxyFiles: NginxProxyFiles;
+	/** The text of the template in use, and that of the built-in one. */
+	readonly template: { readonly text: string; readonly builtIn: string };
+}
+
+/** The table of routes, and the cache for the next call of `compile`. */
+export interface Compiled {
+	readonly table: RouteTable;
+	readonly rules: Rules;
+	readonly hosts: ReadonlyMap<string | undefined, CompiledHost>;
+	readonly tableState: TableState;
+}
+
+/** The steps that depend on settings, and the settings from which they were prepared. */
+interface Rules {
+	readonly source: unknown;
+	readonly applyNginxProxyFiles: (claim: Claim) => Claim;
+	readonly applyOptionSets: (claim: Claim) => Claim;
+	readonly fitToTemplate: (claims: readonly Claim[]) => readonly Claim[];
+}
+
+interface CompiledHost {
+	readonly declared: readonly Claim[];
+	readonly routers: HostRouters;
+	readonly claims: readonly Claim[];
+}
+
+/** Turns labels, keys and settings into the table of routes. It is pure, and compiles only the hosts that have changed. */
+export function compile(input: CompileInput, previous: Compiled | undefined): Compiled {
+	const rules = prepareRules(input, previous?.rules);
+	const cache = rules === previous?.rules ? previous.hosts : undefined;
+	const routersAt = indexRouters(input.claims, input.records.reserved);
+
+	const hosts = new Map<string | undefined, CompiledHost>();
+	const claims: Claim[] = [];
+	for (const [name, declared] of groupBy(input.claims, ({ address }) => address?.host)) {
+		const routers = routersAt(name ?? "");
+		const cached = cache?.get(name);
+		const isCurrent = cached !== undefined && isSame(cached.declared, declared) && isSame(cached.routers, routers);
+		const compiled = isCurrent ? cached.claims : compileHost(declared, routers, rules);
+
+		hosts.set(name, { declared, routers, claims: compiled });
+		for (const claim of compiled) claims.push(claim);
+	}
+
+	const tableState = updateTable({ ...input, claims }, previous?.tableState);
+	return { table: tableState.table, rules, hosts, tableState };
+}
+
+/** Turns the labels for one host into claims that can be compared. Files and sets come first, because they add protection. */
+function compileHost(declared: readonly Claim[], routers: HostRouters, rules: Rules): readonly Claim[] {
+	const configured = declared.map(rules.applyNginxProxyFiles).map(rules.applyOptionSets);
+	const scoped = configured.map(withScope);
+
+	const expanded = withSchemes(scoped);
+	const prioritized = withTraefikRouters(expanded, routers);
+
+	return rules.fitToTemplate(prioritized);
+}
+
+function prepareRules(input: CompileInput, previous: Rules | undefined): Rules {
+	const { records, settings, nginxProxyFiles, template } = input;
+	const source = [records.sets, settings.partials, nginxProxyFiles, template];
+	if (previous !== undefined && isDeepStrictEqual(source, previous.source)) return previous;
+
+	return {
+		source,
+		applyNginxProxyFiles: (claim) => withNginxProxyFiles(claim, nginxProxyFiles),
+		applyOptionSets: withSets(records.sets, settings.partials),
+		fitToTemplate: forTemplate(template.text, template.builtIn),
+	};
+}
+
+function isSame<Item>(before: readonly Item[], now: readonly Item[]): boolean {
+	return before.length === now.length && before.every((item, at) => isDeepStrictEqual(item, now[at]));
+}

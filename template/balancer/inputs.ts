@@ -1,0 +1,114 @@
+import type { RoutesConfig } from "../config/index.ts";
+import { type Certificates, createCertificates } from "./certificates/index.ts";
+import { type Compiled, compile } from "./compile.ts";
+import type { PartDependencies } from "./dependencies.ts";
+import { Inside } from "./inside/inside.ts";
+import { Link } from "./link/link.ts";
+import type { DesiredState, ManagedProxy } from "./proxy/managed-proxy.ts";
+import { hostsOf, type Snapshot, snapshotOf } from "./proxy/snapshot.ts";
+import { numbersOf } from "./routes/table.ts";
+import { Machine } from "./sources/machine.ts";
+import { usablePartials } from "./sources/partials.ts";
+import { RouteSources } from "./sources/sources.ts";
+
+/** Follows everything that the routes depend on, and turns it into the desired state. */
+export class Inputs {
+	readonly sources: RouteSources;
+	readonly machine: Machine;
+	readonly certificates: Certificates;
+	readonly link: Link | undefined;
+	readonly #inside: Inside | undefined;
+	readonly #config: RoutesConfig;
+	readonly #dependencies: PartDependencies & { readonly onChange: () => void };
+	readonly #proxy: ManagedProxy;
+	#compiled: Compiled | undefined;
+	#snapshot: Snapshot | undefined;
+
+	/** Error: `CONFIG_UNREADABLE`. */
+	constructor(config: RoutesConfig, proxy: ManagedProxy, given: PartDependencies, onChange: () => void) {
+		const dependencies = { ...given, onChange };
+		const { driver, files } = proxy;
+		this.#config = config;
+		this.#dependencies = dependencies;
+		this.#proxy = proxy;
+
+		this.sources = new RouteSources(config, files.paths.saved, {
+			...dependencies,
+			wayTo: (instance) => this.link?.wayTo(instance),
+		});
+		this.machine = new Machine(config, config.waitsForPorts && !dependencies.passive, {
+			...dependencies,
+			onChange() {
+				dependencies.onPartials();
+				onChange();
+			},
+		});
+
+		const { dataFolder, keyFile, certificatesFolder: folder, acme, byName: waitsForHosts } = config;
+		this.certificates = createCertificates({ dataFolder, keyFile, folder, acme, waitsForHosts }, dependencies);
+
+		this.#inside = driver && new Inside(driver);
+		if (driver === undefined || config.linkPort === 0) return;
+		this.link = new Link(config, {
+			...dependencies,
+			runFolder: files.paths.run,
+			masterSocket: files.paths.master,
+			proxy: driver,
+			node: () => this.sources.local?.node,
+			onChange: () => this.sources.waysChanged(),
+		});
+	}
+
+	/** Reads the saved certificates and peers, so that the first rendered file has them. */
+	async restore(): Promise<void> {
+		if (!this.#config.namesOnly) await this.certificates.start();
+		await this.link?.start();
+	}
+
+	/** Resolves after the balancer's signal has been aborted. */
+	async follow(): Promise<void> {
+		const { clock, signal, onChange } = this.#dependencies;
+		await Promise.all([
+			this.sources.run(),
+			this.machine.run(signal),
+			this.link?.run(),
+			this.#inside?.run(clock, signal, onChange),
+		]);
+	}
+
+	/** Returns undefined until the inputs are known. */
+	desiredState(): DesiredState | undefined {
+		const { clock, passive } = this.#dependencies;
+		const { kind, tcpPorts } = this.#config;
+		const { state: machine, hasPorts } = this.machine;
+		const input = this.sources.input();
+		if (input === undefined) return undefined;
+
+		const { claims, records, numbers, backendCount, instancesOf } = input;
+		const settings = { kind, tcpPorts, partials: usablePartials(machine.partials.files) };
+		const files = { nginxProxyFiles: machine.nginxProxyFiles, template: this.#proxy.template };
+		const nowMs = clock.monotonicMs();
+		this.#compiled = compile({ claims, records, settings, ...files, numbers, backendCount, nowMs }, this.#compiled);
+		const { table } = this.#compiled;
+
+		// The table decides which certificates, ports and services are needed. No CA can reach us without our ports.
+		if (!passive && hasPorts) this.certificates.want(hostsOf(table));
+		const inside = this.#inside?.stateOf(table, this.sources.local);
+		// The first file must have all ports, or it would close those of the previous HAProxy.
+		if (inside?.isPending && this.#snapshot === undefined) return undefined;
+		this.sources.decided(table, !passive);
+
+		const parts = { certificates: this.certificates.state(), link: this.link?.state, inside };
+		const snapshot = snapshotOf({ table, users: records.users, instancesOf, ...parts }, this.#snapshot);
+		this.#snapshot = snapshot;
+
+		const saved = () => ({
+			instances: input.instances(),
+			records: { ...records, owners: table.owners },
+			numbers: numbersOf(table),
+			backendCount: table.backendCount,
+		});
+		const { isLive } = input;
+		return { snapshot, machine, hasPorts, isLive, saved: isLive ? saved : undefined, expiresAtMs: table.expiresAtMs };
+	}
+}

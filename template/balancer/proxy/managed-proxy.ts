@@ -1,0 +1,166 @@
+import type { ToolProblem } from "../../../lib/api/index.ts";
+import { type DiscoError, errorMessage } from "../../../lib/errors.ts";
+import { routeAddressText } from "../../../lib/routes/index.ts";
+import type { RoutesConfig } from "../../config/index.ts";
+import type { Template } from "../../runner/index.ts";
+import type { PartDependencies } from "../dependencies.ts";
+import { builtIns, builtInTemplate } from "./built-in.ts";
+import { RouteDriver } from "./driver.ts";
+import { fileCheck } from "./file-check.ts";
+import { RouteFiles } from "./files.ts";
+import { mendedTemplate, PartialCheck, type PartialFault } from "./partial-check.ts";
+import { type Publication, RoutePublisher } from "./publisher.ts";
+
+/** The state that HAProxy or nginx should have. */
+export interface DesiredState extends Publication {
+	/** Whether it comes from the catalog, and not from saved routes. */
+	readonly isLive: boolean;
+	/** Whether the proxy can get its ports. */
+	readonly hasPorts: boolean;
+	/** When it changes without new input. */
+	readonly expiresAtMs: number;
+}
+
+/** The process of HAProxy or nginx. */
+export interface ProxyProcess {
+	started(): boolean;
+	/** Starts it, or sends it its reload signal if files have changed. */
+	rendered(changed: boolean): Promise<DiscoError | undefined>;
+}
+
+/**
+ * Applies a desired state to HAProxy or nginx. Servers, routes and certificates go through HAProxy's Runtime API. The state
+ * is also rendered into the configuration file, which is reloaded if anything else in it has changed.
+ */
+export class ManagedProxy {
+	readonly files: RouteFiles;
+	readonly publisher: RoutePublisher;
+	/** Undefined for nginx, and for a passive balancer. */
+	readonly driver: RouteDriver | undefined;
+	readonly #config: RoutesConfig;
+	readonly #dependencies: PartDependencies;
+	readonly #partialCheck: PartialCheck;
+	readonly #builtIn: string;
+	#template: Template | undefined;
+	#desired: DesiredState | undefined;
+	/** The state of the rendered file. `due`: it is loaded after the next rendering, even if that changes nothing. */
+	#file: "unstarted" | "loaded" | "loading" | "due" | "refused" = "unstarted";
+	#reloadError: string | undefined;
+
+	constructor(config: RoutesConfig, dependencies: PartDependencies) {
+		const files = new RouteFiles(config);
+		const options = { ...dependencies, config, files };
+		this.#config = config;
+		this.#dependencies = dependencies;
+		this.#builtIn = builtInTemplate(config);
+
+		this.files = files;
+		this.publisher = new RoutePublisher(options);
+		this.driver = config.kind === "haproxy" && !dependencies.passive ? new RouteDriver(options) : undefined;
+		this.#partialCheck = new PartialCheck(fileCheck({ ...options, path: files.paths.check }));
+	}
+
+	/** Returns the template of the configuration file such that it leaves out wrong partials. */
+	useTemplate(template: Template): Template {
+		this.#template = template;
+		return mendedTemplate(template, (text) => this.publisher.fileWork.run(() => this.#partialCheck.mended(text)));
+	}
+
+	get template(): { readonly text: string; readonly builtIn: string } {
+		return { text: this.#template?.text ?? this.#builtIn, builtIn: this.#builtIn };
+	}
+
+	apply(desired: DesiredState, isRetry: boolean): void {
+		const hasNewPorts = desired.snapshot.inside?.ports.join() !== this.#desired?.snapshot.inside?.ports.join();
+		this.#desired = desired;
+		this.driver?.set(desired.snapshot);
+		if (!desired.hasPorts) return;
+
+		if (isRetry && this.#file === "refused") this.#file = "due";
+		if (isRetry && this.#file !== "loading") this.publisher.repeat();
+
+		const hasRuntimeApi = this.driver?.status().process !== undefined;
+		this.publisher.publish(desired, !hasRuntimeApi || hasNewPorts || this.difference(desired) !== undefined);
+	}
+
+	/** Describes what HAProxy gets only by a reload. The driver retries and reports the commands of the Runtime API. */
+	difference({ snapshot }: DesiredState): string | undefined {
+		if (this.#reloadError !== undefined) return this.#reloadError;
+
+		for (const { route, backend } of snapshot.backends.values()) {
+			if (this.driver?.knowsBackend(backend.name) !== false) continue;
+			return `HAProxy has not loaded the rules of ${route === undefined ? backend.name : routeAddressText(route.address)}`;
+		}
+		return this.#file === "due" ? "HAProxy has not loaded its new file" : undefined;
+	}
+
+	/** Called after each rendering. Starts the proxy, or reloads it if it needs the file. */
+	async rendered(changed: boolean, process: ProxyProcess): Promise<DiscoError | undefined> {
+		const { driver } = this;
+		if (driver !== undefined && process.started()) {
+			if (changed || this.#file === "due") await this.#reload(driver);
+			else await this.#attempt(() => driver.rendered());
+			return undefined;
+		}
+
+		await this.publisher.fileWork.run(async () => driver?.rendered());
+		const error = await process.rendered(changed);
+		if (!this.#config.namesOnly) driver?.started();
+		this.#loaded();
+		return error;
+	}
+
+	async #reload(driver: RouteDriver): Promise<void> {
+		const mayWait = this.#file !== "due";
+		this.#file = "loading";
+
+		if (mayWait && (await driver.heldRequestsEnded()) && this.#desired !== undefined) {
+			// The file has the servers from before the wait, and other containers may have their addresses by now.
+			this.#file = "due";
+			this.apply(this.#desired, true);
+		} else if (await this.#attempt(() => driver.reload())) this.#loaded();
+	}
+
+	/** Returns whether the work has succeeded. If not, the previous process continues, and the reconcile loop retries. */
+	async #attempt(work: () => Promise<void>): Promise<boolean> {
+		try {
+			await this.publisher.fileWork.run(work);
+			return true;
+		} catch (error) {
+			const message = errorMessage(error);
+			if (message !== this.#reloadError) this.#dependencies.log.error(message);
+			this.#reloadError = message;
+			this.#file = "refused";
+			return false;
+		}
+	}
+
+	#loaded(): void {
+		this.#file = "loaded";
+		this.#reloadError = undefined;
+		this.#dependencies.onLoaded(this.#config.file);
+	}
+
+	get reloadError(): string | undefined {
+		return this.#reloadError;
+	}
+
+	get partialFaults(): readonly PartialFault[] {
+		return this.#partialCheck.faults;
+	}
+
+	/** Why the proxy serves no route. */
+	get outage(): ToolProblem | undefined {
+		const haproxy = this.driver?.status();
+		if (this.#file === "unstarted" || (haproxy !== undefined && haproxy.process === undefined))
+			return { Code: "balancer-down", Text: `${builtIns[this.#config.kind].title} has not started yet` };
+
+		if (!this.driver?.isSilent) return undefined;
+		return { Code: "balancer-down", Text: `HAProxy does not answer: ${haproxy?.error}` };
+	}
+
+	async close(): Promise<void> {
+		await this.driver?.close();
+		await this.publisher.close();
+	}
+}

@@ -1,0 +1,96 @@
+import { type Clock, pause } from "../../lib/env/index.ts";
+
+const firstRetryMs = 2_000;
+const retryMaxMs = 30_000;
+/** A reload may wait 15 s for held requests, so only a longer difference is a problem. */
+const patienceMs = 20_000;
+
+/** The steps of the loop. If one of them throws, the loop ends, because the routes would otherwise stay out of date. */
+export interface ReconcileSteps<State> {
+	/** Reads the inputs and compiles them. Returns undefined while they are unknown. */
+	desiredState(): State | undefined;
+	/** Starts to bring the proxy to a state. A retry also renders and reloads a file that has not changed. */
+	apply(desired: State, isRetry: boolean): void;
+	/** Describes what the proxy lacks; undefined if it has loaded the state. */
+	difference(desired: State): string | undefined;
+}
+
+/** Keeps the proxy at the desired state. It sleeps while the inputs do not change and the proxy has that state. */
+export class Reconciler<State extends { readonly expiresAtMs: number }> {
+	readonly #steps: ReconcileSteps<State>;
+	readonly #clock: Clock;
+	#desired: State | undefined;
+	#hasNewInput = true;
+	#lag: { readonly difference: string; readonly sinceMs: number; retryAtMs: number } | undefined;
+	#sleep = new AbortController();
+
+	constructor(steps: ReconcileSteps<State>, clock: Clock) {
+		this.#steps = steps;
+		this.#clock = clock;
+	}
+
+	/** Resolves after the signal has been aborted. */
+	async run(signal: AbortSignal): Promise<void> {
+		const clock = this.#clock;
+		signal.addEventListener("abort", () => this.wake());
+
+		while (!signal.aborted) {
+			this.#sleep = new AbortController();
+			const nextMs = this.#reconcile(clock.monotonicMs());
+
+			await sleepUntil(nextMs, clock, this.#sleep.signal);
+			// Inputs that arrive together lead to one pass.
+			await pause(0, clock, signal);
+		}
+	}
+
+	/** Makes one pass, and returns when the next one is due. */
+	#reconcile(nowMs: number): number {
+		if (this.#hasNewInput || nowMs >= (this.#desired?.expiresAtMs ?? Infinity)) {
+			this.#hasNewInput = false;
+			this.#desired = this.#steps.desiredState();
+			if (this.#desired !== undefined) this.#steps.apply(this.#desired, false);
+		}
+		const desired = this.#desired;
+		if (desired === undefined) return Infinity;
+
+		const difference = this.#steps.difference(desired);
+		if (difference === undefined) {
+			this.#lag = undefined;
+			return desired.expiresAtMs;
+		}
+
+		if (this.#lag?.difference !== difference)
+			this.#lag = { difference, sinceMs: nowMs, retryAtMs: nowMs + firstRetryMs };
+		if (nowMs >= this.#lag.retryAtMs) {
+			this.#lag.retryAtMs = nowMs + Math.min(nowMs - this.#lag.sinceMs, retryMaxMs);
+			this.#steps.apply(desired, true);
+		}
+		return Math.min(desired.expiresAtMs, this.#lag.retryAtMs);
+	}
+
+	inputChanged(): void {
+		this.#hasNewInput = true;
+		this.wake();
+	}
+
+	/** Makes the loop compare the states again. */
+	wake(): void {
+		this.#sleep.abort();
+	}
+
+	get desired(): State | undefined {
+		return this.#desired;
+	}
+
+	/** The difference between the desired and the loaded state, if it has lasted. */
+	get lastingDifference(): string | undefined {
+		const hasLasted = this.#lag !== undefined && this.#clock.monotonicMs() - this.#lag.sinceMs > patienceMs;
+		return hasLasted && this.#desired !== undefined ? this.#steps.difference(this.#desired) : undefined;
+	}
+}
+
+async function sleepUntil(timeMs: number, clock: Clock, signal: AbortSignal): Promise<void> {
+	if (Number.isFinite(timeMs)) await pause(Math.max(0, timeMs - clock.monotonicMs()) + 1, clock, signal);
+	else if (!signal.aborted) await new Promise((resolve) => signal.addEventListener("abort", resolve));
+}

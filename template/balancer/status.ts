@@ -1,0 +1,49 @@
+import type { RouteReport, ToolProblem } from "../../lib/api/index.ts";
+import type { BalancerStatus } from "../report/status.ts";
+import type { Inputs } from "./inputs.ts";
+import type { DesiredState, ManagedProxy } from "./proxy/managed-proxy.ts";
+import type { Reconciler } from "./reconcile.ts";
+import { sharedPartialProblems } from "./report/report.ts";
+
+interface Observed {
+	readonly inputs: Inputs;
+	readonly proxy: ManagedProxy;
+	readonly reconciler: Reconciler<DesiredState>;
+	/** Why no route is served. */
+	readonly outage: ToolProblem | undefined;
+	readonly jobProblems: readonly ToolProblem[];
+	readonly routes: readonly RouteReport[];
+}
+
+/** Collects the problems of the balancer's parts. */
+export function balancerStatus({ inputs, proxy, reconciler, outage, jobProblems, routes }: Observed): BalancerStatus {
+	const { machine, sources, link } = inputs;
+	const haproxy = proxy.driver?.status();
+	const refusal = haproxy?.error && proxy.driver?.refuses ? `HAProxy: ${haproxy.error}` : undefined;
+
+	const blocking = [
+		machine.problem,
+		problem("routes-stale", sources.problems()[0] ?? link?.readProblems()[0]),
+		outage === machine.problem ? undefined : outage,
+		problem("reload-failed", proxy.reloadError),
+		problem("reload-failed", refusal),
+		machine.quicProblem,
+		...sharedPartialProblems(proxy.partialFaults),
+	].filter((each) => each !== undefined);
+
+	// These do not keep the balancer from being ready.
+	const lag = proxy.reloadError === undefined ? problem("reload-failed", reconciler.lastingDifference) : undefined;
+	const causes = [blocking, lag ?? [], link?.problems() ?? [], jobProblems].flat();
+
+	return {
+		Ready: reconciler.desired !== undefined && blocking.length === 0,
+		Problems: causes.map(({ Text }) => Text),
+		Causes: causes,
+		Reloads: haproxy?.reloads ?? 0,
+		Routes: routes,
+	};
+}
+
+function problem(Code: ToolProblem["Code"], Text: string | undefined): ToolProblem | undefined {
+	return Text === undefined ? undefined : { Code, Text };
+}
