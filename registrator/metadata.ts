@@ -69,7 +69,7 @@ interface NamedPort {
 export function metadataOfPort(container: Container, port: NamedPort, spelling: MetadataSpelling): Metadata {
 	const values = new Map<string, string>();
 	const closest = new Map<string, Closeness>();
-	for (const [key, value] of sources(container, spelling)) {
+	for (const [key, value] of metadataPairs(container, spelling)) {
 		const { name, closeness } = keyForPort(key, port, spelling);
 		if (name === undefined || closeness < (closest.get(name) ?? 0)) continue;
 		values.set(name, spelling.portSets ? intended(name, value) : value);
@@ -81,7 +81,7 @@ export function metadataOfPort(container: Container, port: NamedPort, spelling: 
 
 /** Returns the metadata that names no port. */
 export function generalMetadata(container: Container, spelling: MetadataSpelling): ReadonlyMap<string, string> {
-	return new Map([...sources(container, spelling)].filter(([key]) => !portsKey.test(key)));
+	return new Map([...metadataPairs(container, spelling)].filter(([key]) => !portsKey.test(key)));
 }
 
 /** Returns the TCP ports that the wanted keys name one by one. Ranges do not count, because most of their ports do not exist. */
@@ -90,7 +90,7 @@ export function namedPorts(
 	spelling: MetadataSpelling,
 	isWanted: (key: string) => boolean,
 ): number[] {
-	return [...sources(container, spelling)].flatMap(([key]) => {
+	return [...metadataPairs(container, spelling)].flatMap(([key]) => {
 		const [, ports = "", protocol = "tcp", name = ""] = portsKey.exec(key) ?? [];
 		if (protocol !== "tcp" || !isWanted(name)) return [];
 		return ports.split(",").flatMap((port) => (/^0*[1-9]\d*$/.test(port) ? [Number(port)] : []));
@@ -150,7 +150,8 @@ function holdsPort(set: string, port: number): boolean {
 	});
 }
 
-function* sources(
+/** Yields all keys with their ports, in the order in which later ones override earlier ones. */
+export function* metadataPairs(
 	container: Container,
 	{ prefix, labelPrefix }: MetadataSpelling,
 ): Iterable<readonly [string, string]> {

@@ -177,3 +177,27 @@ test("without -internal, a routed port must be published at the registered addre
 		["foobar", 5000, route],
 	]);
 });
+
+function withVariables(variables: readonly string[], options: Partial<MappingOptions> = {}) {
+	const container = { ...parseContainer(inspectAnswer()), environment: variables };
+	return servicesFromContainer(container, undefined, "", { ...plainMapping, internal: true, explicit: true, ...options });
+}
+
+test.each([
+	["SERVICE_5000_ROUTE_ALLOW", "SERVICE_5000_ROUTE_ALLOW has no value; write SERVICE_5000_ROUTE_ALLOW=VALUE"],
+	["SERVICE_ROUTE_AUTH: staff", "SERVICE_ROUTE_AUTH has no value; write SERVICE_ROUTE_AUTH=VALUE"],
+	["SERVICE_5000_ALLOW=lan", "SERVICE_5000_ALLOW is not a label of a route; write SERVICE_5000_ROUTE_ALLOW"],
+	["SERVICE_AUTH=staff", "SERVICE_AUTH is not a label of a route; write SERVICE_ROUTE_AUTH"],
+	["SERVICE_5000_ROUTE_WEIGHT", undefined],
+	["SERVICE_ROUTER", undefined],
+	["SERVICE_AUTH=http://auth:8080", undefined],
+	["SERVICE_LIMIT=5", undefined],
+])("the variable %s gives a route the problem %s", (variable, route_problem) => {
+	const { services } = withVariables(["SERVICE_5000_ROUTE=a.test", variable]);
+	expect(services.map(({ meta }) => meta["route_problem"])).toEqual([route_problem]);
+});
+
+test.each(["SERVICE_5000_ROUTE=", "SERVICE_ROUTE"])("the empty route %s is reported", (variable) => {
+	expect(withVariables([variable]).warnings.join()).toContain("ROUTE is empty");
+	expect(withVariables([variable], { hasLink: true }).services[0]?.meta["route_problem"]).toContain("ROUTE is empty");
+});

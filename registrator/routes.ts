@@ -24,12 +24,17 @@ import {
 	unquoted,
 	withProblem,
 } from "./route-keys.ts";
+import { hasEmptyRoute, routeSlips } from "./route-slips.ts";
+
+const emptyRoute = "ROUTE is empty, so the container has no route; is a variable of the Compose file not set?";
 
 export interface RouteOptions {
 	readonly spelling: MetadataSpelling;
 	/** Other load balancers whose labels are translated (`-labels`). */
 	readonly dialects: readonly LabelDialect[];
 	readonly internal: boolean;
+	/** Set in disco-edge, where a container can be registered without a published port. */
+	readonly hasLink?: boolean;
 	readonly traefik?: TraefikSettings | undefined;
 	readonly neighbours?: Neighbours | undefined;
 }
@@ -70,14 +75,19 @@ export function containerRoutes(container: Container, options: RouteOptions): Co
 	for (const [port, { meta }] of translated) {
 		if (hasAddress(meta)) routed.set(port, withOptions(meta, routeMetaOfPort(container, port, spelling)));
 	}
-	const near = nearLabels(container, spelling);
+	const near = [...nearLabels(container, spelling), ...routeSlips(container, spelling)];
 	const warnings = [...translation.routes.flatMap((route) => route.warnings), ...(translation.notes ?? [])];
 	// `docker compose run` gives a task the labels of the service.
 	if (container.labels["com.docker.compose.oneoff"] === "True") {
 		return { ports: routed.size > 0 ? new Map() : undefined, name: undefined, replaces: isRouteKey, warnings: [] };
 	}
 	if (routed.size === 0) {
-		const ports = translated.size > 0 ? translated : nearProblem(container, near);
+		const isEmpty = hasEmptyRoute(container, spelling);
+		if (isEmpty) warnings.push(emptyRoute);
+
+		const misspelt = near.find(({ addresses }) => addresses !== undefined);
+		const mistake = misspelt ?? (isEmpty && options.hasLink ? { problem: emptyRoute, port: undefined } : undefined);
+		const ports = translated.size > 0 ? translated : mistake && problemWithoutAddress(container, mistake);
 		return { ports, name: undefined, replaces: () => false, warnings };
 	}
 	const stray = strayOption(container, new Set(routed.keys()), spelling);
@@ -99,10 +109,8 @@ export function containerRoutes(container: Container, options: RouteOptions): Co
 	};
 }
 
-/** Returns a problem without an address if the only address of a container is in a name that is almost a label. */
-function nearProblem(container: Container, near: readonly NearLabel[]): ContainerRoutes["ports"] {
-	const label = near.find(({ addresses }) => addresses !== undefined);
-	if (label === undefined) return undefined;
+/** Returns a port with only a problem, so that `disco routes` says why the container has no route. */
+function problemWithoutAddress(container: Container, label: Pick<NearLabel, "problem" | "port">): ContainerRoutes["ports"] {
 	const port = tcpPorts(container)[0] ?? label.port ?? 80;
 	return new Map([[port, { meta: new Map([[`route_${problemOption}`, problemText(label.problem)]]) }]]);
 }

@@ -3,6 +3,7 @@ import { parseUsers } from "./options/auth-users.ts";
 import { backendOf, formerBackend } from "./proxy/backends.ts";
 import { mapEntries } from "./proxy/map-entries.ts";
 import { snapshotOf } from "./proxy/snapshot.ts";
+import { bypassWarnings } from "./report/bypasses.ts";
 import type { RouteInstance } from "./routes/instance.ts";
 import { claimsOf } from "./routes/labels.ts";
 import { buildTable, numbersOf } from "./routes/table.ts";
@@ -135,6 +136,16 @@ describe("wrong labels", () => {
 		const table = tableOf([instance("web", { route: "a.test", ...labels }), instance("other", { route: "b.test" })]);
 		expect(summary(table)).toEqual(["https://a.test/ web 503", "https://b.test/ other 1"]);
 		expect(only(table).claims[0]?.problem).toContain(reason);
+	});
+
+	test.each([
+		[{ route: "a.test,www.a.test" }, [expect.stringContaining("open at www.a.test/admin")]],
+		[{ route: "a.test,www.a.test", route_2: "a.test/admin,www.a.test/admin" }, []],
+		[{ route: "a.test,www.a.test", route_except: "/admin" }, []],
+		[{ route: "a.test,a.internal,b.test/shop", route_redirect_from: "www.a.test" }, []],
+	])("a protected path gets a warning only if another host leaves it open: %j", (labels, warnings) => {
+		const table = tableOf([instance("web", { route_2: "a.test/admin", route_2_allow: "lan", ...labels })]);
+		expect([...bypassWarnings(table).values()]).toEqual(warnings);
 	});
 
 	test("a wrong address without protection costs only itself", () => {

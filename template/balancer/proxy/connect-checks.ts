@@ -24,8 +24,12 @@ export function withConnectChecks(
 	return servers.map(({ server }) => {
 		if (isLinked(server) || !(usesLink || younger.has(server))) return server;
 
+		// With a port of its own, a check makes no TLS handshake. `add server` does not accept `no-check-ssl`.
+		const line = server.options ?? serverLine;
+		const port = /\bssl\b/.test(line) ? String(server.port) : "";
+		const options = `${line} ${connectCheck} ${port && `port ${port}`}`.trim();
+
 		// A running server cannot change its options, so it gets another name.
-		const name = server.name.replace(/\.\w+$/, ".checked$&");
-		return { ...server, name, options: `${server.options ?? serverLine} ${connectCheck}`.trim() };
+		return { ...server, name: server.name.replace(/\.\w+$/, `.checked${port}$&`), options };
 	});
 }

@@ -13,6 +13,7 @@ import type { Claim } from "../routes/labels.ts";
 import { isPrivate } from "../routes/private-names.ts";
 import { describeDisagreement, isProtectedBy } from "../routes/protection.ts";
 import type { Route } from "../routes/types.ts";
+import { bypassWarnings } from "./bypasses.ts";
 import type { Reachability } from "./reachability.ts";
 import { noTraffic, type Traffic } from "./traffic.ts";
 
@@ -58,6 +59,7 @@ function currentReport(route: Route, snapshot: Snapshot, seen: Observations): Ro
 	if (backend === undefined || options.forwardAuth !== undefined || driver?.hasBackend(backend.name) === false)
 		return routeReport(route, snapshot, seen);
 	const facts: unknown[] = [backend, outage, partialFaults, inside?.problems.get(key), traffic.of(key)];
+	facts.push(bypassWarnings(snapshot.table).get(route));
 	for (const server of backend.servers) facts.push(reachability.of(server), traffic.of(key, server.name));
 	const { scheme, host } = address;
 	if (scheme === "https")
@@ -105,8 +107,8 @@ function routeReport(route: Route, snapshot: Snapshot, seen: Observations): Rout
 	const findings = [...found.filter(({ isFatal }) => isFatal), ...found.filter(({ isFatal }) => !isFatal)];
 	const [first] = findings;
 	const warnings = [...new Set(route.claims.flatMap(({ warning }) => warning ?? []))];
-	const disagreement = describeDisagreement(route);
-	if (disagreement !== undefined) warnings.push(disagreement);
+	const gaps = [describeDisagreement(route), bypassWarnings(snapshot.table).get(route)];
+	warnings.push(...gaps.filter((text) => text !== undefined));
 	if (only !== undefined && instances.length > 1)
 		warnings.push(
 			`only ${only.ID} is used, because the instances may have different data; ROUTE_BALANCE=true uses all`,

@@ -59,7 +59,7 @@ function instanceOf(server: string, route: Route | undefined): string {
 	if (server === "" || server === "hold" || server.startsWith("<")) return "";
 	const instance = route?.claims.find((claim) => server.endsWith(serverSuffix(claim.instance)))?.instance;
 	// The instance may have left the catalog already.
-	if (instance === undefined) return server.replace(/(?:\.link-[0-9a-f]{16}|\.checked)?\.[0-9a-f]{8}$/, "");
+	if (instance === undefined) return server.replace(/(?:\.link-[0-9a-f]{16}|\.checked\d*)?\.[0-9a-f]{8}$/, "");
 	// The registrator's IDs have the form HOST:CONTAINER:PORT.
 	return `${/^[^:]+:([^:]+):\d+$/.exec(instance.ID)?.[1] ?? instance.ID}@${instance.Node}`;
 }

@@ -1,0 +1,46 @@
+import { groupBy } from "../../../lib/group-by.ts";
+import { onceForEach } from "../../../lib/once-for-each.ts";
+import { routeAddressText } from "../../../lib/routes/index.ts";
+import { isProtected } from "../options/list.ts";
+import { isPrivate } from "../routes/private-names.ts";
+import type { Route, RouteTable } from "../routes/types.ts";
+
+/** Returns a warning for each protected path that another host of the same service leaves open, such as `www.`. */
+export const bypassWarnings = onceForEach(({ routes }: RouteTable): ReadonlyMap<Route, string> => {
+	const warnings = new Map<Route, string>();
+	const guarded = [...routes.values()].filter(({ address, options }) => address.path !== "" && isProtected(options));
+	if (guarded.length === 0) return warnings;
+
+	const byService = groupBy(routes.values(), ({ service }) => service);
+	const byHost = groupBy(routes.values(), ({ address }) => address.host);
+
+	for (const route of guarded.filter(({ options }) => options.rewrite === undefined)) {
+		const { path } = route.address;
+		const open = byService.get(route.service)?.find((other) => {
+			const isLonger = (each: Route) => each.address.path.length > other.address.path.length && matches(each, path);
+			return isOpenAt(other, path) && sharesInstance(route, other) && !byHost.get(other.address.host)?.some(isLonger);
+		});
+		if (open === undefined) continue;
+
+		const address = routeAddressText({ ...open.address, path });
+		warnings.set(route, `the same instance is open at ${address}; add that address to the protected route`);
+	}
+	return warnings;
+});
+
+function matches({ address }: Route, path: string): boolean {
+	return address.scheme.startsWith("http") && `${path}/`.startsWith(`${address.path}/`);
+}
+
+/** Returns whether a route passes this path on unchanged, for any client. */
+function isOpenAt(route: Route, path: string): boolean {
+	const { redirect, rewrite, exact, except = [] } = route.options;
+	const leadsElsewhere = (route.redirectTo ?? redirect ?? rewrite ?? exact) !== undefined;
+	const isRefused = isProtected(route.options) || isPrivate(route) || except.some((start) => path.startsWith(start));
+	return route.isAvailable && matches(route, path) && !leadsElsewhere && !isRefused;
+}
+
+function sharesInstance(one: Route, other: Route): boolean {
+	const instances = new Set(one.claims.map(({ instance }) => instance));
+	return other.claims.some(({ instance }) => instances.has(instance));
+}
