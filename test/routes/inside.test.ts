@@ -102,6 +102,19 @@ test("a caller that is not known yet does not get the open name of another proje
 	expect((await request).echo?.instance).toBe("own");
 });
 
+test("a ban hits visitors, but not containers that call an internal name", async () => {
+	const [key, visitor] = ["disco/routes/bans/all", `${network}.98`];
+	await agent().client.kv.put(key, `${network}.0/24\n`);
+	await m1.balancer.until("http://unknown.test/", 403, { from: web });
+
+	expect(await db(web)).toBe("shop");
+	expect((await m1.balancer.ask("http://api.internal/", { from: web })).status).toBe(200);
+	expect((await m1.balancer.ask("http://search.internal/", { from: visitor })).status).toBe(403);
+
+	await agent().client.kv.delete(key);
+	await m1.balancer.until("http://unknown.test/", 404, { from: web });
+});
+
 test("a longer path keeps its own callers and rules", async () => {
 	await m2.run("files", await application("files"), {
 		disco_project: "shop",

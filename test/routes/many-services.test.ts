@@ -134,3 +134,32 @@ test("closes the routes while the token hides the set of options for all routes"
 	await put(`policy/${ID}`, policy("read"));
 	await status().toBe(403);
 });
+
+test("a reservation or a ban that the token no longer sees stays active, and is a problem", async () => {
+	const { address, client, put } = await guardedAgent();
+	const [reservation, ban] = [`${routeKeys.reserved}blog.example.com`, `${routeKeys.bans}hidden`];
+	const policy = (hidden: string) => ({
+		Name: "balancer",
+		Rules: `node_prefix "" { policy = "read" } service_prefix "" { policy = "read" } key_prefix "" { policy = "write" }
+			key "${hidden}" { policy = "deny" }`,
+	});
+	const { ID } = await eventually("a policy", () => put("policy", policy("nothing")));
+	const { SecretID } = await put("token", { Policies: [{ ID }] });
+	const [first, second] = [newHost(), newHost()];
+	await client.kv.put(reservation, "other");
+	await client.kv.put(ban, first);
+	await serve(client, ["shop", "blog"], "a");
+	const balancer = await balancerAt(address, { CONSUL_HTTP_TOKEN: SecretID });
+	await balancer.until(urlOf("shop"), 403, { from: first });
+
+	await put(`policy/${ID}`, policy(ban));
+	await client.kv.put(`${routeKeys.bans}visible`, second);
+	await balancer.until(urlOf("shop"), 403, { from: second });
+	await problem(balancer, /key:read for all keys in disco\/routes\/bans/);
+	expect((await balancer.ask(urlOf("shop"), { from: first })).status).toBe(403);
+
+	await put(`policy/${ID}`, policy(reservation));
+	await client.kv.put(`${routeKeys.reserved}shop.example.com`, "shop");
+	await problem(balancer, /key:read for all keys in disco\/routes\/reserved/);
+	expect((await balancer.ask(urlOf("blog"))).status).toBe(404);
+});

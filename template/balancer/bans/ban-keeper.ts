@@ -2,7 +2,7 @@ import { readFile } from "node:fs/promises";
 import { kvBytes } from "../../../client/index.ts";
 import type { KvPair } from "../../../lib/api/index.ts";
 import { pause } from "../../../lib/env/index.ts";
-import { errorMessage } from "../../../lib/errors.ts";
+import { errorCode, errorMessage } from "../../../lib/errors.ts";
 import type { Logger } from "../../../lib/log/index.ts";
 import { writeFileAtomic } from "../../../lib/node/index.ts";
 import { parseBans, routeKeys } from "../../../lib/routes/index.ts";
@@ -30,6 +30,7 @@ export class BanKeeper {
 	#sent: { readonly pid: number; readonly list: BanList } | undefined;
 	#indexes: ReadonlyMap<string, number> = new Map();
 	#hasMap = true;
+	#hasHiddenKeys = false;
 	#error: string | undefined;
 
 	constructor(path: string, world: World) {
@@ -40,6 +41,11 @@ export class BanKeeper {
 	/** Whether the template uses the map. */
 	get isActive(): boolean {
 		return this.#hasMap;
+	}
+
+	/** Why some bans may be missing. */
+	get problem(): string | undefined {
+		return this.#hasHiddenKeys ? `the balancer's token needs key:read for all keys in ${routeKeys.bans}` : undefined;
 	}
 
 	/** Resolves after the signal has been aborted. */
@@ -56,9 +62,16 @@ export class BanKeeper {
 		const onError: Following["onError"] = (what, message) => {
 			if (message !== undefined) log.debug(`routes: ${what}: ${message}`);
 		};
-		const lists = answers({ ...this.#world, onError }, routeKeys.bans, (query) =>
-			client.kv.list(routeKeys.bans, query),
-		);
+		const lists = answers({ ...this.#world, onError }, routeKeys.bans, async (query) => {
+			try {
+				const answer = await client.kv.list(routeKeys.bans, query);
+				this.#hasHiddenKeys = answer.filteredByAcls === true;
+				return answer;
+			} catch (error) {
+				if (errorCode(error) === "READ_DENIED") this.#hasHiddenKeys = true;
+				throw error;
+			}
+		});
 		for await (const pairs of lists) await this.#take(pairs);
 	}
 
@@ -66,7 +79,9 @@ export class BanKeeper {
 		const { clock, log } = this.#world;
 		const isKnown = ({ Key, ModifyIndex }: KvPair) => this.#indexes.get(Key) === ModifyIndex;
 		if (pairs.length === this.#wanted.size && pairs.every(isKnown)) return;
-		const list = new Map<string, BanPart>();
+
+		// A key that the token cannot see may still exist, so its bans stay.
+		const list = new Map<string, BanPart>(this.#hasHiddenKeys ? this.#wanted : []);
 		for (const pair of pairs) {
 			let part = isKnown(pair) ? this.#wanted.get(pair.Key) : undefined;
 			if (part === undefined) {

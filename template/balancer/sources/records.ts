@@ -83,6 +83,9 @@ export class StoredRecords {
 		let seen: string | undefined;
 		const read = async (query: WatchQuery) => {
 			const answer = await client.kv.list(prefix, query);
+			// A hidden reservation or owner must not count as none. Hidden users and sets disable their routes instead.
+			if (answer.filteredByAcls && (prefix === routeKeys.reserved || prefix === routeKeys.owners))
+				throw new DiscoError("READ_DENIED", `the balancer's token needs key:read for all keys in ${prefix}`);
 			return { ...answer, value: answer };
 		};
 		for await (const { value, filteredByAcls = false } of answers(this.#following, prefix, read)) {
