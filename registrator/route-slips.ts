@@ -7,7 +7,8 @@ import { unquoted } from "./route-keys.ts";
 /** Groups: ports, number of the route, option, and what follows the name. */
 const bareVariable = /^(?:(\d[\d,-]*)_(?:tcp_)?)?route(?![a-z0-9])(?:_(\d+))?([\w.-]*)(.*)$/is;
 /** A Compose file may take these from the shell only sometimes, and a route is as safe without them. */
-const harmless = /^_(?:balance|compress|cors|failover|header_.+|hold|prefer|protocol|redirect_from|secure_headers|sticky|timeout|weight)$/i;
+const harmless =
+	/^_(?:balance|compress|cors|failover|header_.+|hold|prefer|protocol|redirect_from|secure_headers|sticky|timeout|weight)$/i;
 
 /** Groups: ports, the key, and within it the number of the route and the option. */
 const shortKey = /^(?:(\d[\d,-]*)_(?:tcp_)?)?((?:(\d+)_)?([a-z_]+))$/;
@@ -31,13 +32,17 @@ export function routeSlips(container: Container, spelling: MetadataSpelling): re
 
 /** Returns whether a container has a variable or label for addresses without a value, as after `${DOMAIN}` was not set. */
 export function hasEmptyRoute(container: Container, spelling: MetadataSpelling): boolean {
-	const emptyKeys = [...metadataPairs(container, spelling)].flatMap(([key, value]) => (unquoted(value) === "" ? key : []));
+	const emptyKeys = [...metadataPairs(container, spelling)].flatMap(([key, value]) =>
+		unquoted(value) === "" ? key : [],
+	);
 	return [...emptyKeys, ...bareKeys(container, spelling)].some((key) => /^(?:\d+_)?route(?:_\d+)?$/i.test(key));
 }
 
 /** Docker keeps a variable without `=` if the shell did not have it, or if a Compose list had `NAME:value`. */
 function bareKeys({ environment }: Container, { prefix }: MetadataSpelling): readonly string[] {
-	return environment.flatMap((each) => (each.startsWith(prefix) && !each.includes("=") ? each.slice(prefix.length) : []));
+	return environment.flatMap((each) =>
+		each.startsWith(prefix) && !each.includes("=") ? each.slice(prefix.length) : [],
+	);
 }
 
 function variablesWithoutValue(container: Container, spelling: MetadataSpelling): readonly NearLabel[] {
@@ -49,7 +54,9 @@ function variablesWithoutValue(container: Container, spelling: MetadataSpelling)
 		// A label may have the value.
 		const port = Number(ports) || undefined;
 		const route = number === undefined ? "route" : `route_${number}`;
-		const given = port ? metadataOfPort(container, { innerPort: port, protocol: "tcp" }, spelling).ofPort : generalMetadata(container, spelling);
+		const given = port
+			? metadataOfPort(container, { innerPort: port, protocol: "tcp" }, spelling).ofPort
+			: generalMetadata(container, spelling);
 		if (tail === "" && given.has(route + option.toLowerCase())) return [];
 
 		// The message leaves the tail out, because it may be a secret.
@@ -67,6 +74,12 @@ function optionsWithoutRoute(container: Container, spelling: MetadataSpelling): 
 
 		const meant = [ports, "route", metaKey].filter((part) => part !== undefined).join("_");
 		const problem = `${spelling.prefix}${key.toUpperCase()} is not a label of a route; write ${spelling.prefix}${meant.toUpperCase()}`;
-		return { problem, metaKey, port: Number(ports) || undefined, route: number && `route_${number}`, addresses: undefined };
+		return {
+			problem,
+			metaKey,
+			port: Number(ports) || undefined,
+			route: number && `route_${number}`,
+			addresses: undefined,
+		};
 	});
 }

@@ -180,7 +180,12 @@ test("without -internal, a routed port must be published at the registered addre
 
 function withVariables(variables: readonly string[], options: Partial<MappingOptions> = {}) {
 	const container = { ...parseContainer(inspectAnswer()), environment: variables };
-	return servicesFromContainer(container, undefined, "", { ...plainMapping, internal: true, explicit: true, ...options });
+	return servicesFromContainer(container, undefined, "", {
+		...plainMapping,
+		internal: true,
+		explicit: true,
+		...options,
+	});
 }
 
 test.each([

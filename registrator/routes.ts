@@ -110,7 +110,10 @@ export function containerRoutes(container: Container, options: RouteOptions): Co
 }
 
 /** Returns a port with only a problem, so that `disco routes` says why the container has no route. */
-function problemWithoutAddress(container: Container, label: Pick<NearLabel, "problem" | "port">): ContainerRoutes["ports"] {
+function problemWithoutAddress(
+	container: Container,
+	label: Pick<NearLabel, "problem" | "port">,
+): ContainerRoutes["ports"] {
 	const port = tcpPorts(container)[0] ?? label.port ?? 80;
 	return new Map([[port, { meta: new Map([[`route_${problemOption}`, problemText(label.problem)]]) }]]);
 }

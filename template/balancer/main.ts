@@ -10,6 +10,7 @@ import { BanKeeper } from "./bans/ban-keeper.ts";
 import type { BalancerDependencies, PartDependencies } from "./dependencies.ts";
 import { EdgeParent } from "./edge-parent.ts";
 import { Inputs } from "./inputs.ts";
+import { PasswordService } from "./passwords/password-service.ts";
 import { type DesiredState, ManagedProxy, type ProxyProcess } from "./proxy/managed-proxy.ts";
 import { templateFunctions } from "./proxy/template-functions.ts";
 import { Reconciler } from "./reconcile.ts";
@@ -137,6 +138,7 @@ export class Balancer {
 		jobs.set("request log", (signal) => new RequestLog(config, { ...using(signal), abilities }).run());
 		if (driver === undefined) return jobs;
 
+		jobs.set("passwords", (signal) => new PasswordService({ ...using(signal), jail: files.paths.jail }).run(signal));
 		jobs.set("bans", (signal) => {
 			this.#bans = new BanKeeper(files.paths.bans, { ...using(signal), driver });
 			return this.#bans.run();
@@ -189,7 +191,7 @@ export class Balancer {
 			proxy: this.#proxy,
 			reconciler: this.#reconciler,
 			outage: this.#outage(),
-			jobProblems: [...(this.#dnsRecords?.problems ?? []), ...this.#jobs.problems],
+			jobProblems: [...(this.#dnsRecords?.problems ?? []), ...(this.#bans?.problems ?? []), ...this.#jobs.problems],
 			routes: this.#observer.reports(),
 		});
 	}

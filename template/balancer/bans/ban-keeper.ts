@@ -1,6 +1,6 @@
 import { readFile } from "node:fs/promises";
 import { kvBytes } from "../../../client/index.ts";
-import type { KvPair } from "../../../lib/api/index.ts";
+import type { KvPair, ToolProblem } from "../../../lib/api/index.ts";
 import { pause } from "../../../lib/env/index.ts";
 import { errorCode, errorMessage } from "../../../lib/errors.ts";
 import type { Logger } from "../../../lib/log/index.ts";
@@ -43,9 +43,9 @@ export class BanKeeper {
 		return this.#hasMap;
 	}
 
-	/** Why some bans may be missing. */
-	get problem(): string | undefined {
-		return this.#hasHiddenKeys ? `the balancer's token needs key:read for all keys in ${routeKeys.bans}` : undefined;
+	get problems(): readonly ToolProblem[] {
+		const Text = `some bans may be missing: the balancer's token needs key:read for all keys in ${routeKeys.bans}`;
+		return this.#hasHiddenKeys ? [{ Code: "side-job-failed", Text }] : [];
 	}
 
 	/** Resolves after the signal has been aborted. */

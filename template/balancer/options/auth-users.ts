@@ -13,9 +13,11 @@ export type UserList =
 const hashes =
 	/^\$(?:[56]\$(?:rounds=([1-9]\d*)\$)?[./\w]{1,16}\$(?:[./\w]{43}|[./\w]{86})|2[aby]\$(\d\d)\$[./A-Za-z0-9]{53})$/;
 
-/** HAProxy refuses its whole file for fewer rounds. It ends if one hash takes two seconds, which more rounds can. */
+/** HAProxy refuses its whole file for fewer rounds. More would keep other logins waiting for too long. */
 const shaRounds = { min: 1_000, max: 1_000_000 };
 const bcryptCost = { min: 4, max: 14 };
+/** Up to here, a hash takes less than the 100 ms after which HAProxy's watchdog reports a blocked thread. */
+const quick = { shaRounds: 50_000, bcryptCost: 10 };
 
 /**
  * Reads lines `USER:HASH`, as `htpasswd` writes them. A wrong line costs only its own user. Problems never quote a line, because it may
@@ -54,6 +56,17 @@ function nameProblem(name: string): string | undefined {
 /** Returns whether a hash is of one of the two kinds that auth.lua checks, because HAProxy cannot. */
 export function isHtpasswdHash(hash: string): boolean {
 	return /^(?:\$apr1\$[./\w]{1,8}\$[./A-Za-z0-9]{22}|\{SHA\}[+/A-Za-z0-9]{27}=)$/.test(hash);
+}
+
+/** Returns whether a hash is valid, but so slow that the balancer verifies it instead of HAProxy. */
+export function isSlowHash(hash: string): boolean {
+	const [, rounds, cost] = hashes.exec(hash) ?? [];
+	return (Number(rounds) > quick.shaRounds || Number(cost) > quick.bcryptCost) && hashProblem(hash) === undefined;
+}
+
+export function slowHashesIn(lists: Iterable<UserList>): readonly string[] {
+	const all = [...lists].flatMap((list) => ("users" in list ? list.users.map(([, hash]) => hash) : []));
+	return all.filter(isSlowHash);
 }
 
 function hashProblem(hash: string): string | undefined {

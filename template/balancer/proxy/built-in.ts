@@ -5,6 +5,7 @@ import linkLua from "../link/link.lua";
 import auth from "../options/auth.lua";
 import forwardAuth from "../options/forward-auth.lua";
 import { allOptions } from "../options/list.ts";
+import passwords from "../passwords/passwords.lua";
 import accessLog from "./access-log.ctmpl";
 import awaitEntry from "./await-entry.lua";
 import bans from "./bans.ctmpl";
@@ -64,6 +65,7 @@ export const builtIns: Readonly<Record<RoutesConfig["kind"], BuiltIn>> = {
 		template: haproxy,
 		others: {
 			"auth.lua": auth,
+			"passwords.lua": passwords,
 			"forward-auth.lua": forwardAuth,
 			"await-entry.lua": awaitEntry,
 			"link.lua": linkLua,

@@ -5,7 +5,7 @@ import type { RoutesConfig } from "../../config/index.ts";
 import { sectionText } from "../../haproxy/index.ts";
 import type { HostCertificate } from "../certificates/index.ts";
 import type { Deliveries } from "../link/servers.ts";
-import { isHtpasswdHash } from "../options/auth-users.ts";
+import { isHtpasswdHash, slowHashesIn } from "../options/auth-users.ts";
 import { privateDomains } from "../routes/private-names.ts";
 import type { MachineState } from "../sources/machine.ts";
 import { readPartialFolder } from "../sources/partials.ts";
@@ -123,6 +123,7 @@ export function balancerRecord(config: RoutesConfig, machine?: MachineState, sna
 		ChecksHtpasswd: [...(snapshot?.context.users.values() ?? [])].some(
 			(list) => "users" in list && list.users.some(([, each]) => isHtpasswdHash(each)),
 		),
+		SlowHashes: slowHashesIn(snapshot?.context.users.values() ?? []),
 		LinkTLS: link?.tls ?? "",
 		LinkBind: link?.bind ?? "",
 		LinkPeers: link?.known ?? [],
