@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import { silentLogger } from "../lib/log/index.ts";
 import { balancerLabel } from "./balancers.ts";
-import { connectDocker, parseEvent, parseListing } from "./docker-events.ts";
+import { connectDocker, parseEvent, parseListing, permissionAdvice } from "./docker-events.ts";
 
 const die = {
 	status: "die",
@@ -74,4 +74,9 @@ test.each([
 ])("lists the networks of a balancer: %s", (_, fields, networks) => {
 	const listed = { Id: "a", Labels: { [balancerLabel]: "true" }, ...fields };
 	expect(parseListing(listed as never).balancerNetworks).toEqual(networks);
+});
+
+test("does not tell root to run as root when the socket is refused", () => {
+	expect(permissionAdvice(0)).toContain("--security-opt label=disable");
+	expect(permissionAdvice(1000)).toContain("group docker");
 });

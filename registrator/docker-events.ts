@@ -194,6 +194,13 @@ function listedNetworks({ NetworkSettings, HostConfig }: Dockerode.ContainerInfo
 	return networks.length === 0 && HostConfig?.NetworkMode === undefined ? ["host"] : networks;
 }
 
+/** File modes do not restrict root, so its access is denied by SELinux, or because it is root only in a user namespace. */
+export function permissionAdvice(uid: number | undefined): string {
+	return uid === 0
+		? "start the container with --security-opt label=disable under SELinux, or with --userns=host if Docker remaps users"
+		: "run as root or as a member of the group docker";
+}
+
 function dockerError(error: unknown, address: DockerAddress, callMs: number): DiscoError {
 	if (error instanceof DiscoError) return error;
 	if (httpStatus(error) !== undefined) {
@@ -207,7 +214,7 @@ function dockerError(error: unknown, address: DockerAddress, callMs: number): Di
 		address.kind === "socket" && code === "ENOENT"
 			? "no such socket; start Docker, mount the socket there, or set DOCKER_HOST"
 			: code === "EACCES"
-				? "no permission to open the socket; run as root or as a member of the group docker"
+				? `no permission to open the socket; ${permissionAdvice(process.getuid?.())}`
 				: code === "ECONNREFUSED"
 					? "the connection was refused; is Docker running?"
 					: code === "ECONNRESET"

@@ -167,6 +167,12 @@ describe("disco kv", () => {
 		}
 	});
 
+	it("says how to change a value where no editor is installed, as in our images", async () => {
+		const { exitCode, stderr } = await kv(["edit", "unedited"], { EDITOR: "no-such-editor" });
+		expect(exitCode).toBe(1);
+		expect(stderr).toMatch(/\(no-such-editor\) is not installed; set EDITOR, or use .*disco kv put KEY -/);
+	});
+
 	it("saves the user's text if another client was faster", async () => {
 		await kv(["put", "race", "one"]);
 		const faster = `"${process.execPath}" "${program}" kv put race two && printf mine >`;

@@ -58,10 +58,18 @@ no other client changed it in the meantime.`,
 	},
 });
 
+/** The exit code of a shell that cannot find its command. */
+const commandNotFound = 127;
+
 /** Runs the editor. The variable may contain options, so a shell parses it. */
 async function runEditor(editor: string, file: string): Promise<void> {
 	const child = spawn("/bin/sh", ["-c", `${editor} "$1"`, "sh", file], { stdio: "inherit" });
 	const [exitCode] = (await once(child, "exit")) as [number | null];
+
+	if (exitCode === commandNotFound) {
+		const advice = `set EDITOR, or use "disco kv get KEY >FILE" and "disco kv put KEY - <FILE" (in a container, with docker exec -i)`;
+		throw new DiscoError("EDITOR_FAILED", `the editor (${editor}) is not installed; ${advice}`);
+	}
 	if (exitCode !== 0)
 		throw new DiscoError(
 			"EDITOR_FAILED",
