@@ -1,7 +1,8 @@
 # The whole product behind a real HAProxy:   docker compose up demo
 #
 # Everything runs on Docker's default bridge, so that a container started by hand (`docker run -e SERVICE_5000_NAME=api IMAGE`) is
-# reached too; `links` give the names there. Ports are published on loopback only.
+# reached too. That network has no names, so the programs reach the agent through a socket in a shared volume.
+# Ports are published on loopback only.
 #
 # The images are built here and never pulled, because anybody could publish images with these names. Add `--build` after a change.
 name: disco
@@ -11,9 +12,15 @@ x-defaults: &defaults
   restart: unless-stopped
   pull_policy: never
 
+x-with-agent-socket: &with-agent-socket
+  <<: *defaults
+  volumes: ["agent-socket:/run/agent"]
+  # SELinux would keep containers from using Docker's socket and each other's.
+  security_opt: ["label=disable"]
+
 services:
   disco:
-    <<: *defaults
+    <<: *with-agent-socket
     image: ${DISCO_IMAGE:-disco}
     build: { context: ., target: disco }
     ports:
@@ -25,29 +32,29 @@ services:
       interval: 1s
       timeout: 5s
       retries: 30
-    # Sends metrics and the way of each change to an OpenTelemetry receiver: DISCO_TELEMETRY=http://HOST:4318
-    environment: { DISCO_TELEMETRY: "${DISCO_TELEMETRY:-}" }
+    environment:
+      CONSUL_LOCAL_CONFIG: '{"addresses": {"http": "0.0.0.0 unix:///run/agent/http.sock"}, "unix_sockets": {"mode": "0666"}}'
+      # Sends metrics and the way of each change to an OpenTelemetry receiver: DISCO_TELEMETRY=http://HOST:4318
+      DISCO_TELEMETRY: "${DISCO_TELEMETRY:-}"
     labels: { SERVICE_IGNORE: "the agent is in the catalog by itself, as consul" }
 
   registrator:
-    <<: *defaults
+    <<: *with-agent-socket
     image: ${DISCO_REGISTRATOR_IMAGE:-disco-registrator}
     build: { context: ., target: registrator }
     # HAProxy serves every registered service, so only containers with a SERVICE_NAME are registered (-explicit).
-    command: ["-internal", "-explicit", "-cleanup", "consul://disco:8500"]
+    command: ["-internal", "-explicit", "-cleanup", "consul-unix:///run/agent/http.sock"]
     # Service ids begin with it: a new registrator container must know what the last one registered.
     hostname: registrator
-    links: [disco]
-    volumes: ["${DOCKER_SOCK:-/var/run/docker.sock}:/var/run/docker.sock"]
+    volumes: ["agent-socket:/run/agent", "${DOCKER_SOCK:-/var/run/docker.sock}:/var/run/docker.sock"]
     depends_on:
       disco: { condition: service_healthy }
 
   haproxy:
-    <<: *defaults
+    <<: *with-agent-socket
     image: ${DISCO_HAPROXY_IMAGE:-disco-haproxy}
     build: { context: ., target: haproxy }
-    environment: { CONSUL_HTTP_ADDR: "disco:8500" }
-    links: [disco]
+    environment: { CONSUL_HTTP_ADDR: "unix:///run/agent/http.sock" }
     ports: ["127.0.0.1:8080:8080"]
     labels: { SERVICE_IGNORE: "it registers itself, with a tag per service" }
     depends_on:
@@ -65,13 +72,15 @@ services:
     depends_on: [registrator]
 
   demo:
-    network_mode: bridge
-    pull_policy: never
+    <<: *with-agent-socket
+    restart: "no"
     image: ${DISCO_DEMO_IMAGE:-disco-demo}
     build: { context: ., target: demo }
     environment:
-      CONSUL_HTTP_ADDR: "disco:8500"
-      HAPROXY_ADDR: "haproxy:8080"
+      CONSUL_HTTP_ADDR: "unix:///run/agent/http.sock"
       DEMO_ONCE: "${DEMO_ONCE:-}"
-    links: [disco, haproxy]
     depends_on: [api, haproxy, registrator]
+
+volumes:
+  agent-socket:
+    driver_opts: { type: tmpfs, device: tmpfs, o: "uid=1000,mode=0755,size=64k" }

@@ -22,15 +22,16 @@ services:
   tokens:
     image: ${DISCO_IMAGE:-disco}
     pull_policy: never
-    network_mode: bridge
-    links: [disco]
+    network_mode: none
+    security_opt: ["label=disable"]
     user: "0:0"
     entrypoint: ["sh", "/tokens.sh"]
-    environment: { CONSUL_HTTP_ADDR: "disco:8500" }
+    environment: { CONSUL_HTTP_ADDR: "unix:///run/agent/http.sock" }
     healthcheck: { disable: true }
     labels: { SERVICE_IGNORE: "it ends when the tokens exist" }
     volumes:
       - ./examples/demo/tokens.sh:/tokens.sh:ro
+      - agent-socket:/run/agent
       - management-token:/tokens/management
       - registrator-token:/tokens/registrator
       - haproxy-token:/tokens/haproxy

@@ -1,7 +1,7 @@
 // Presents the demo: shows with real requests each part that `docker compose up demo` started, then follows the changes.
 // DEMO_ONCE=1 stops after the tour. The exit status is 0 if everything worked, and 1 with a line about the missing part
 // otherwise.
-import { lookup, Resolver } from "node:dns/promises";
+import { Resolver } from "node:dns/promises";
 import { readFileSync } from "node:fs";
 import { request } from "node:http";
 
@@ -9,8 +9,8 @@ import { request } from "node:http";
 process.on("SIGUSR1", () => {});
 
 const agentAddress = process.env.CONSUL_HTTP_ADDR ?? "127.0.0.1:8500";
-const proxyAddress = process.env.HAPROXY_ADDR ?? "127.0.0.1:8080";
-const [agentHost, agentPort] = agentAddress.split(":");
+const socketPath = /^unix:\/\/(.+)/.exec(agentAddress)?.[1];
+const agentUrl = `http://${socketPath === undefined ? agentAddress : "localhost"}`;
 const once = process.env.DEMO_ONCE === "1";
 const wantedInstances = 2;
 /** Maximum time until each part appears. */
@@ -20,9 +20,9 @@ const bold = (text) => (process.stdout.isTTY ? `\x1b[1m${text}\x1b[0m` : text);
 const say = (text = "") => console.log(text);
 
 /** Sends an HTTP request and returns the body as text. */
-function exchange(url, { method = "GET", headers = {}, body, timeoutMs = 10_000 } = {}) {
+function exchange(url, { body, timeoutMs = 10_000, ...options } = {}) {
 	return new Promise((resolve, reject) => {
-		const outgoing = request(url, { method, headers, timeout: timeoutMs, agent: false }, (response) => {
+		const outgoing = request(url, { ...options, timeout: timeoutMs, agent: false }, (response) => {
 			const chunks = [];
 			response.on("data", (chunk) => chunks.push(chunk));
 			response.on("end", () =>
@@ -39,9 +39,23 @@ function exchange(url, { method = "GET", headers = {}, body, timeoutMs = 10_000 
 const tokenFile = process.env.CONSUL_HTTP_TOKEN_FILE;
 const token = tokenFile ? readFileSync(tokenFile, "utf8").trim() : (process.env.CONSUL_HTTP_TOKEN ?? "");
 const headers = token === "" ? {} : { "X-Consul-Token": token };
-const api = (path, options) => exchange(`http://${agentAddress}${path}`, { headers, ...options });
-const viaProxy = (path) =>
-	exchange(`http://${proxyAddress}${path}`, { headers: { host: "api.haproxy.service.consul" } });
+const api = (path, options) => exchange(`${agentUrl}${path}`, { headers, socketPath, ...options });
+
+/** Returns the address and port of a service's first instance in the catalog. */
+async function discover(service) {
+	const response = await api(`/v1/catalog/service/${service}`);
+	if (response.status !== 200) throw new Error(`the catalog returned ${response.status}: ${response.text.trim()}`);
+
+	const [instance] = JSON.parse(response.text);
+	if (instance === undefined) throw new Error(`${service} is not registered`);
+	return { address: instance.ServiceAddress || instance.Address, port: instance.ServicePort };
+}
+
+async function viaProxy(path) {
+	const proxy =
+		process.env.HAPROXY_ADDR ?? (await discover("haproxy").then(({ address, port }) => `${address}:${port}`));
+	return exchange(`http://${proxy}${path}`, { headers: { host: "api.haproxy.service.consul" } });
+}
 
 /** Repeats `attempt` until it returns something, for at most `patienceMs`. The error contains the last problem. */
 async function until(what, attempt) {
@@ -83,7 +97,8 @@ async function tour() {
 
 	say(bold("2. DNS: the same answer for whoever knows only names"));
 	const resolver = new Resolver();
-	resolver.setServers([`${(await lookup(agentHost)).address}:8600`]);
+	const agent = await until("the agent's address", () => discover("consul"));
+	resolver.setServers([`${agent.address}:8600`]);
 	const records = await until("SRV records of api.service.consul", async () => {
 		const found = await resolver.resolveSrv("api.service.consul");
 		return found.length >= wantedInstances ? found : undefined;
@@ -152,7 +167,7 @@ async function follow() {
 for (const signal of ["SIGTERM", "SIGINT"]) process.on(signal, () => process.exit(0));
 
 try {
-	say(bold(`disco at http://${agentHost}:${agentPort}, HAProxy at http://${proxyAddress}\n`));
+	say(bold("disco at http://127.0.0.1:8500, HAProxy at http://127.0.0.1:8080\n"));
 	await tour();
 } catch (error) {
 	console.error(`demo: ${error.message}`);

@@ -147,6 +147,15 @@ describe("docker compose up demo", () => {
 		},
 	);
 
+	longIt("follows changes after the agent's container was restarted", async () => {
+		await succeed("docker", ["restart", "disco-disco-1"]);
+		await succeed("docker", ["stop", "disco-api-2"]);
+		await healthyCount(2);
+
+		await succeed("docker", ["start", "disco-api-1", "disco-api-2"]);
+		await answeringExactly(4);
+	});
+
 	it("publishes on loopback only", async () => {
 		const ports = await succeed("docker", ["ps", "--format", "{{.Ports}}"]);
 		const published = [...ports.matchAll(/(\S+):\d+->/g)].map((match) => match[1]);
