@@ -5,12 +5,6 @@ import { brotliCompressSync, constants, gzipSync } from "node:zlib";
 import { build } from "esbuild";
 
 const folder = "dist/ui";
-/**
- * Maximum sizes: of what a browser loads before it shows anything, with gzip (which browsers ask for over plain HTTP), and of all files with
- * Brotli.
- */
-const firstBytesMax = 47_000;
-const totalBytesMax = 150_000;
 
 /**
  * Replaces CodeMirror's packages for parsers by what they return for a text without a language. The editor has its own colours and never
@@ -41,13 +35,12 @@ const withoutParsers = {
 	},
 };
 
-/** Fails if the files are too large, or with a hint if a package is missing. */
+/** Fails with a hint if a package is missing. test/ui/size.test.ts checks the sizes. */
 export async function buildUi() {
 	if (!existsSync("node_modules/preact")) {
 		throw new Error("the packages of the web UI are not installed; run npm install");
 	}
-	const { outputFiles, metafile } = await build({
-		metafile: true,
+	const { outputFiles } = await build({
 		entryPoints: ["agent/ui/main.tsx", "agent/ui/style/index.css"],
 		outdir: `${folder}/assets`,
 		entryNames: "[name]-[hash]",
@@ -65,24 +58,14 @@ export async function buildUi() {
 	});
 	mkdirSync(`${folder}/assets`, { recursive: true });
 	const written = new Set();
-	const first = firstFiles(metafile);
-	let firstBytes = 0;
-	let totalBytes = 0;
 	for (const { path, contents } of outputFiles) {
 		const name = basename(path);
 		const compressed = gzipSync(contents, { level: constants.Z_BEST_COMPRESSION });
 		const smallest = brotliCompressSync(contents);
-		totalBytes += smallest.length;
-		if (first.has(name)) firstBytes += compressed.length;
 		writeFileSync(`${folder}/assets/${name}`, contents);
 		writeFileSync(`${folder}/assets/${name}.gz`, compressed);
 		writeFileSync(`${folder}/assets/${name}.br`, smallest);
 		written.add(name).add(`${name}.gz`).add(`${name}.br`);
-	}
-	if (firstBytes > firstBytesMax || totalBytes > totalBytesMax) {
-		throw new Error(
-			`the web UI loads ${firstBytes} bytes at first (gzip; limit: ${firstBytesMax}), and has ${totalBytes} bytes in total (Brotli; limit: ${totalBytesMax})`,
-		);
 	}
 	const find = (pattern) => `{{assets}}${[...written].find((name) => pattern.test(name))}`;
 	const page = readFileSync("agent/ui/index.html", "utf8")
@@ -91,18 +74,4 @@ export async function buildUi() {
 	writeFileSync(`${folder}/index.html`, page);
 	// An agent reads all files when its UI is opened for the first time, so it does not miss the old ones.
 	for (const name of readdirSync(`${folder}/assets`)) if (!written.has(name)) rmSync(`${folder}/assets/${name}`);
-}
-
-/** Returns the names of the styles, of the main script, and of all files that it imports before it runs. */
-function firstFiles({ outputs }) {
-	const names = new Set();
-	const add = (path) => {
-		if (names.has(basename(path))) return;
-		names.add(basename(path));
-		for (const { path: imported, kind } of outputs[path].imports) if (kind === "import-statement") add(imported);
-	};
-	for (const [path, { entryPoint }] of Object.entries(outputs)) {
-		if (entryPoint === "agent/ui/main.tsx" || path.endsWith(".css")) add(path);
-	}
-	return names;
 }
