@@ -25,7 +25,9 @@ if (!hasAll(entries)) {
 	download();
 	entries = await cacache.ls(source);
 }
-const archives = new Set(locked.map(({ integrity }) => integrity));
+// The native programs of the linters and test tools are most of the cache, and the build runs only that of esbuild.
+const needed = locked.filter(({ name, cpu }) => cpu === undefined || name.startsWith("@esbuild/"));
+const archives = new Set(needed.map(({ integrity }) => integrity));
 const lists = new Map(locked.map(({ name }) => [listKey(name), name]));
 for (const { key, integrity, path, metadata } of Object.values(entries)) {
 	if (!archives.has(integrity) && !lists.has(key)) continue;

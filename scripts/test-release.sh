@@ -5,7 +5,7 @@ cd "$(dirname "$0")/.."
 # shellcheck source=scripts/steps.sh
 source scripts/steps.sh
 
-steps=(long programs containers etcd soak node)
+steps=(long programs containers compose etcd soak node)
 # With CI, a skipped test is a failure.
 export DISCO_LONG=1 CI=true
 unset DISCO_EXPLORE PROPERTY_SEED SIM_SEED SIM_SEEDS
@@ -16,6 +16,13 @@ step_long() { suite release; }
 mapfile -t longer < <(tests_with 'DISCO_LONG|isLong|longIt|onlyLong|isSlow|routeHaproxies|testedAgents')
 step_programs() { suite programs "${longer[@]}"; }
 step_containers() { suite containers "${longer[@]}" test/packages/; }
+
+# Runs the container tests that use Compose again, with Compose 5 on the newest Docker.
+mapfile -t with_compose < <(tests_with 'docker-compose|installComposePlugin')
+step_compose() (
+	unset DISCO_LONG
+	DISCO_DOCKER=newest suite containers "${with_compose[@]}"
+)
 
 # Runs the tests of clusters that do not read Raft's files again, with servers whose log is in etcd.
 step_etcd() {
@@ -31,6 +38,7 @@ step_node() {
 	env -u DISCO_LONG -u DISCO_BUILT PATH="$shipped:$PATH" node --import tsx scripts/test/main.ts quick && node scripts/build.mjs
 }
 
-shipped=${DISCO_TOOLS:-$HOME/.cache/disco-tools}/node/bin
-[ -x "$shipped/node" ] || { echo "the release suite needs its tools: npm run tools -- release" >&2 && exit 1; }
+tools=${DISCO_TOOLS:-$HOME/.cache/disco-tools}
+shipped=$tools/node/bin
+[ -x "$tools/compose-newest/docker-compose" ] || { echo "the release suite needs its tools: npm run tools -- release" >&2 && exit 1; }
 run_steps "$@"

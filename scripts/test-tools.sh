@@ -6,10 +6,11 @@
 #   peers             consul 1.14.4, serf, consul-template, Docker Compose v2, pebble-newest: built with Go from the Go module proxy
 #   from conda-forge  Vault, Nomad, Traefik, Gitea and oauth2-proxy (needs micromamba)
 #   debian            a clean Debian with systemd, in which the Debian package is tested
+#   images            the files of the base images, with the Node of the packages, which is also node-shipped
 #   disco-0.2.0.deb   the released package, from which that test upgrades
 #
 # `npm run tools -- release` also installs the programs that only the release suite needs: Patroni, ntfy, the newest etcd
-# as etcd-newest, the Docker of Debian's next release as dockerd-newest, and the Node of the packages as node-shipped.
+# as etcd-newest, the Docker of Debian's next release as dockerd-newest, Compose 5 in compose-newest, SeaweedFS, rclone and grpcurl.
 #
 # The peers are built once and kept in DISCO_TOOLS (default ~/.cache/disco-tools). The script fails if something is still missing at the end.
 set -euo pipefail
@@ -271,9 +272,10 @@ build_released_package() {
 	[ -e "$package" ]
 }
 
-# from_conda NAME=VERSION: installs a package of conda-forge into its own folder, and links its program.
+# from_conda NAME=VERSION [LINK]: installs a package of conda-forge into its own folder, and links its program. LINK ends with the program's name.
 from_conda() {
-	local package=$1 program=${1%=*} folder=$tools/conda/${1/=/-}
+	local package=$1 link=${2:-$bin/${1%=*}} folder=$tools/conda/${1/=/-}
+	local program=${link##*/}
 	if [ ! -x "$folder/bin/$program" ]; then
 		if ! command -v micromamba >/dev/null; then
 			say "$package is installed with micromamba, which is missing; install it and run this script again"
@@ -286,7 +288,8 @@ from_conda() {
 			return 1
 		fi
 	fi
-	ln -sfn "$folder/bin/$program" "$bin/$program"
+	mkdir -p "$(dirname "$link")"
+	ln -sfn "$folder/bin/$program" "$link"
 }
 
 install_packages
@@ -296,6 +299,9 @@ install_haproxies >>"$tools/haproxy.log" 2>&1 || {
 	tail -n 5 "$tools/haproxy.log" >&2
 	say "not every version of HAProxy could be fetched"
 }
+# This mostly waits for downloads and the disk, so it runs while Go compiles.
+bash "$(dirname "$0")/docker-roots.sh" >"$tools/images.log" 2>&1 &
+preparing_images=$!
 build consul github.com/hashicorp/consul github.com/hashicorp/consul@v1.14.4 || say "consul could not be built"
 build serf github.com/hashicorp/serf/cmd/serf github.com/hashicorp/serf@v0.10.2 || say "serf could not be built"
 build pebble-newest github.com/letsencrypt/pebble/v2/cmd/pebble github.com/letsencrypt/pebble/v2@v2.10.3 || say "the newest Pebble could not be built"
@@ -313,9 +319,14 @@ from_conda traefik=3.7.1 || say "traefik could not be installed"
 build_go_client 1.34.5 || say "the Go client's tests could not be built"
 build_discovery || say "prometheus-discovery could not be built"
 
+wait $preparing_images || say "the base images could not be prepared; see $tools/images.log"
+ln -sfn "$tools/node/bin/node" "$bin/node-shipped"
+
 if [ "$suite" = release ]; then
-	node "$(dirname "$0")/package/shipped-node.mjs" "$tools/node" && ln -sfn "$tools/node/bin/node" "$bin/node-shipped" ||
-		say "the Node of the packages could not be fetched"
+	from_conda docker-compose=5.5.1 "$tools/compose-newest/docker-compose" || say "the newest Compose could not be installed"
+	from_conda seaweedfs=4.18 "$bin/weed" || say "SeaweedFS could not be installed"
+	from_conda rclone=1.73.3 || say "rclone could not be installed"
+	from_conda grpcurl=1.9.3 || say "grpcurl could not be installed"
 	from_conda ntfy=2.21.0 || say "ntfy could not be installed"
 	build etcd-newest go.etcd.io/etcd/server/v3 go.etcd.io/etcd/server/v3@v3.7.5 || say "the newest etcd could not be built"
 	install_newest_docker >"$tools/docker.log" 2>&1 || say "the newest Docker could not be fetched; see $tools/docker.log"
@@ -378,6 +389,8 @@ version oauth2-proxy oauth2-proxy --version
 version traefik traefik version
 [ -e "$tools/disco-0.2.0.deb" ] || missing+=("the released package")
 [ -e "$tools/debian/complete" ] || missing+=("a clean Debian")
+[ -e "$tools/images/complete" ] || missing+=("the base images")
+version node-shipped node-shipped --version
 version consul-api-tests-1.34.5 echo "of the Go client 1.34.5"
 version prometheus-discovery echo "of Prometheus 3.2"
 if [ "$suite" = release ]; then
@@ -386,7 +399,10 @@ if [ "$suite" = release ]; then
 	version docker-registry docker-registry --version
 	version etcd-newest etcd-newest --version
 	version dockerd-newest dockerd-newest --version
-	version node-shipped node-shipped --version
+	version "$tools/compose-newest/docker-compose" "$tools/compose-newest/docker-compose" version
+	version weed weed version
+	version rclone rclone version
+	version grpcurl grpcurl -version
 fi
 
 if [ ${#missing[@]} -gt 0 ]; then

@@ -69,7 +69,17 @@ function isAvailable(need: string): boolean {
 
 /** Reports what the chosen files need and this machine lacks. Returns whether the tests can run. */
 function checkNeeds(lanes: readonly Lane[]): boolean {
-	const ofEngine = ["root", "dockerd", "docker", "busybox", "haproxy", "haproxy-3.2", "ip", "iptables", "nsenter"];
+	const ofEngine = [
+		"root",
+		"dockerd",
+		"docker",
+		"busybox",
+		"haproxy",
+		"TOOLS/images/complete",
+		"ip",
+		"iptables",
+		"nsenter",
+	];
 	const needs = lanes.flatMap((lane) =>
 		chosenFiles(lane).flatMap(([, ofFile]) => [...ofFile, ...(lane.engine === undefined ? [] : ofEngine)]),
 	);

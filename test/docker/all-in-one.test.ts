@@ -116,7 +116,8 @@ describe("disco-all", () => {
 		await succeed("docker", ["kill", "--signal", "USR1", "all-in-one", "all-api"]);
 		expect(await instance("api.localhost")).not.toBe("");
 		for (const container of ["all-in-one", "all-api"]) {
-			expect(await succeed("docker", ["exec", container, "netstat", "-ltn"])).not.toContain(":9229");
+			const netstat = ["run", "--rm", `--network=container:${container}`, "busybox:static", "netstat", "-ltn"];
+			expect(await succeed("docker", netstat)).not.toContain(":9229");
 		}
 	});
 

@@ -34,7 +34,8 @@ it("disco-edge joins the networks of routed containers, keeps its default route,
 	for (const network of networks) await machine.docker("network", "create", network);
 	await start("--network", "0-disco", "-e", "DISCO_JOIN_NETWORKS=true", "disco-edge");
 	await machine.docker("network", "connect", "own", "disco");
-	const defaultRoute = () => machine.docker("exec", "disco", "sh", "-c", "ip route | grep default");
+	const defaultRoute = () =>
+		machine.docker("run", "--rm", "--network=container:disco", "busybox:static", "sh", "-c", "ip route | grep default");
 	const joined = async () => {
 		const json = await machine.docker("inspect", "-f", "{{json .NetworkSettings.Networks}}", "disco");
 		return Object.keys(JSON.parse(json) as object).join();

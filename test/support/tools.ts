@@ -5,9 +5,13 @@ import { delimiter, join } from "node:path";
 /** The folder in which `npm run tools` keeps what it builds. */
 export const toolsFolder = process.env["DISCO_TOOLS"] ?? join(homedir(), ".cache/disco-tools");
 
-/** The PATH of tests. Debian installs servers and monitoring plugins in folders that are not on every user's PATH. */
+/**
+ * The PATH of tests. Debian installs servers and monitoring plugins in folders that are not on every user's PATH. The newest Docker comes with the
+ * newest Compose.
+ */
 export const toolsPath = [
 	...new Set([
+		...(process.env["DISCO_DOCKER"] === "newest" ? [join(toolsFolder, "compose-newest")] : []),
 		join(toolsFolder, "bin"),
 		...(process.env["PATH"] ?? "").split(delimiter),
 		"/usr/sbin",
