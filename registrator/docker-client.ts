@@ -16,6 +16,9 @@ interface SignalledClient extends Omit<Dockerode, "ping"> {
  * builds and SSH (scripts/build.mjs). Error: `DOCKER_TLS_UNREADABLE`.
  */
 export async function dockerClient(address: DockerAddress): Promise<SignalledClient> {
+	// For TCP, dockerode calls url.parse(), and Node 24 would log a warning about security on which users cannot act.
+	if (address.kind !== "socket") process.noDeprecation ||= true;
+
 	const { default: Client } = await import("dockerode");
 	const options = clientOptions(address);
 	// dockerode would read this variable itself, and fail if certificates are missing that this address does not need.

@@ -80,6 +80,7 @@ it("disco-edge serves a route with HTTPS, and exposes nothing else", async () =>
 	expect(await status("http://127.0.0.1:8500/v1/kv/disco/routes/users/staff", "-X", "PUT")).toBe("403");
 	const sockets = (await succeed("ss", ["-Hlntu"])).split("\n").flatMap((line) => line.split(/\s+/)[4] ?? []);
 	expect(sockets.filter((address) => !/^127\.|:(80|443)$/.test(address))).toEqual([]);
+	expect(await machine.logs()).not.toContain("DeprecationWarning");
 }, 180_000);
 
 it("follows containers that exchange their addresses while the agent hangs, and is unhealthy meanwhile", async () => {
