@@ -72,6 +72,7 @@ async function run(
 	const exitCode = await runRegistrator(args, { ...env, ...waitingForDocker }, signal, {
 		registryReady,
 		hasLink,
+		isBridged,
 		adapt: (source) => callers.recording(hasLink ? withHiddenAddresses(source, address, isBridged) : source),
 		onChange: ({ wanted, overview }) =>
 			containers.updateSoon(() => {

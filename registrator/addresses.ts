@@ -1,4 +1,4 @@
-import type { Container } from "./container.ts";
+import { type Container, findNetwork } from "./container.ts";
 import type { ServicePort } from "./ports.ts";
 
 export interface AddressOptions {
@@ -12,6 +12,8 @@ export interface AddressOptions {
 	readonly network: string;
 	/** Network whose address is used if the container is reached at its own address, and no other option names one. */
 	readonly preferredNetwork?: string | undefined;
+	/** Returns whether an address is on a bridge of this machine. It is set only if the balancer runs next to the registrator. */
+	readonly isBridged?: ((address: string) => boolean) | undefined;
 	/** The address that the host's name resolves to; empty if it does not resolve. */
 	readonly hostAddress: string;
 	/** Only this machine can reach its containers, so a loopback address is correct. */
@@ -83,8 +85,10 @@ export function networkOfPort(
 	named: string | undefined,
 	options: AddressOptions,
 ): { readonly network: string | undefined; readonly warnings: readonly string[] } {
+	const fullName = named === undefined ? undefined : findNetwork(container, named);
+	if (fullName !== undefined) return { network: fullName, warnings: [] };
+
 	const isIn = (network: string) => addressIn(container, network) !== undefined;
-	if (named !== undefined && isIn(named)) return { network: named, warnings: [] };
 	const network = options.network !== "" && isIn(options.network) ? options.network : undefined;
 	if (named !== undefined) {
 		const found = networksOf(container).join(", ") || "none";
@@ -105,6 +109,19 @@ export function networkOfPort(
 				]
 			: [],
 	};
+}
+
+/**
+ * Returns a bridge network for the routes of a container whose main network is of another kind, because a machine cannot reach its own
+ * containers through macvlan, ipvlan or overlay networks. Returns undefined if the main network is a bridge, or if none is.
+ */
+export function fallbackBridge(container: Container, options: AddressOptions): string | undefined {
+	const { isBridged } = options;
+	const networks = networksOf(container);
+	if (isBridged === undefined || networks.length < 2) return undefined;
+
+	const bridges = networks.filter((network) => isBridged(addressIn(container, network) ?? ""));
+	return bridges.includes(mainNetwork(container, options) ?? "") ? undefined : bridges[0];
 }
 
 /**

@@ -70,6 +70,13 @@ export function parseContainer(inspect: unknown): Container {
 	};
 }
 
+/** Returns the full name of one of the container's networks. As in a Compose file, `name` may lack the prefix of the project. */
+export function findNetwork({ addresses, addresses6, labels }: Container, name: string): string | undefined {
+	const project = labels["com.docker.compose.project"];
+	const candidates = project === undefined ? [name] : [name, `${project}_${name}`];
+	return candidates.find((each) => Object.hasOwn(addresses, each) || Object.hasOwn(addresses6, each));
+}
+
 /** Returns the further names that a container has in a network. */
 export function networkAliases({ inspect }: Container, network: string): readonly string[] {
 	return list(field(field(field(field(inspect, "NetworkSettings"), "Networks"), network), "Aliases")).map(text);

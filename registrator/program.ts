@@ -116,7 +116,12 @@ async function start(
 		const tags = await forcedTags(options.tags);
 		const marks = isLasting && options.source.kind === "docker" && backend.watch !== undefined;
 		const servicesOf = (site: Site) => {
-			const plain = serviceSource(tags, { ...options, ...site, hasLink: embedding?.hasLink === true });
+			const plain = serviceSource(tags, {
+				...options,
+				...site,
+				hasLink: embedding?.hasLink === true,
+				isBridged: embedding?.isBridged,
+			});
 			const marked = marks ? withContainerMark(plain, site.owner) : plain;
 			return embedding?.adapt?.(marked) ?? marked;
 		};

@@ -291,6 +291,36 @@ describe("the network through which a service is reached", () => {
 		expect(warnings).toEqual(expectedWarnings);
 	});
 
+	test.each([
+		["back", "10.2.0.2"],
+		["shop_back", "10.2.0.2"],
+		["front", "10.1.0.2"],
+	])("SERVICE_NETWORK=%s may lack the Compose project, and a full name wins", (name, address) => {
+		const labels = { SERVICE_NETWORK: name, "com.docker.compose.project": "shop" };
+		const networks = { front: "10.1.0.2", shop_back: "10.2.0.2", shop_front: "10.3.0.2" };
+
+		expect(map({ ...both, addresses: networks, labels }, plain)).toMatchObject({
+			services: [{ address }],
+			warnings: [],
+		});
+	});
+
+	const route = { SERVICE_80_ROUTE: "shop.test" };
+	test.each([
+		["a route leaves a macvlan network for a bridge", route, [addresses.back], addresses.back],
+		["a route stays in a main network that is a bridge", route, [addresses.back, addresses.front], addresses.front],
+		["a route stays if no network is a bridge", route, [], addresses.front],
+		["SERVICE_NETWORK beats the bridge", { ...route, SERVICE_NETWORK: "front" }, [addresses.back], addresses.front],
+		["a service without a route keeps its address in the LAN", {}, [addresses.back], addresses.front],
+	])("%s", (_, labels, bridged, address) => {
+		const isBridged = (each: string) => bridged.includes(each);
+		const draft = { exposed: ["80/tcp"], networkMode: "front", addresses, labels };
+
+		for (const mode of [{ internal: true }, { hasLink: true, ip: "192.0.2.1" }]) {
+			expect(map(draft, { ...plain, ...mode, isBridged }).services).toMatchObject([{ address }]);
+		}
+	});
+
 	test("warnings about the container appear once, not for each port", () => {
 		expect(map({ ...both, published: two }, { ...plain, internal: true }).warnings).toEqual([warningNamesBoth]);
 	});

@@ -1,4 +1,11 @@
-import { type AddressOptions, endpointOfPort, hasUserModeNetwork, isLoopback, networkOfPort } from "./addresses.ts";
+import {
+	type AddressOptions,
+	endpointOfPort,
+	fallbackBridge,
+	hasUserModeNetwork,
+	isLoopback,
+	networkOfPort,
+} from "./addresses.ts";
 import { checkOfService } from "./checks.ts";
 import type { Container } from "./container.ts";
 import { serviceHealth } from "./health.ts";
@@ -64,8 +71,9 @@ export function servicesFromContainer(
 	const lines = () => [...new Set(warnings.map((warning) => `container ${container.name}: ${warning}`))];
 	const routed = [...(routes?.ports?.keys() ?? [])].map((port) => `${port}/tcp`);
 	const ports = servicePorts({ ...container, exposedPorts: [...container.exposedPorts, ...routed] }, options.compat);
+	const preferredNetwork = routes?.network ?? fallbackBridge(peer ?? container, options);
 	const optionsOf = ({ innerPort, protocol }: ServicePort) =>
-		routed.includes(`${innerPort}/${protocol}`) ? { ...options, preferredNetwork: routes?.network } : options;
+		routed.includes(`${innerPort}/${protocol}`) ? { ...options, preferredNetwork } : options;
 	const all = ports.map((port) => withRoutes(reachOfPort(container, port, optionsOf(port)), routes, options));
 	const usable = all.filter(
 		({ port, network, routed }) => options.internal || (network ?? port.binding ?? routed) !== undefined,

@@ -23,6 +23,8 @@ export interface Embedding {
 	readonly onChange: (known: Pick<Reconciler, "wanted" | "overview">) => void;
 	/** Whether balancers reach the ports that are not published. */
 	readonly hasLink?: boolean;
+	/** Returns whether an address is on a bridge of this machine, where its balancer reaches it. */
+	readonly isBridged?: (address: string) => boolean;
 	/** Returns the source with what only the containing program adds to services. */
 	readonly adapt?: (servicesOf: ServiceSource) => ServiceSource;
 	/** Called when all containers of a listing have been inspected. */

@@ -1,5 +1,5 @@
 import { notEnabledMeta } from "../../lib/routes/translated-routers.ts";
-import type { Container } from "../container.ts";
+import { type Container, findNetwork } from "../container.ts";
 import { tcpPorts } from "../ports.ts";
 import { findingsOf, rowOf, shownName } from "./rows.ts";
 import { table } from "./table.ts";
@@ -177,16 +177,13 @@ function strayLabels(labels: Settings, routers: ReadonlyMap<string, Settings>): 
 }
 
 /** Finds the network of `traefik.docker.network`, also if the label lacks the name of the Compose project. */
-function networkOf(
-	{ addresses, addresses6, labels, networkMode }: Container,
-	given: string | undefined,
-	context: TranslationContext,
-) {
+function networkOf(container: Container, given: string | undefined, context: TranslationContext) {
+	const { addresses, addresses6, networkMode } = container;
 	if (!given) return { name: undefined, warnings: [] };
 	// The networks of another container are not known here, and the host has none.
 	if (/^(host$|container:)/.test(networkMode)) return { name: given, warnings: [] };
 	const networks = Object.keys({ ...addresses, ...addresses6 });
-	const name = [given, `${labels["com.docker.compose.project"]}_${given}`].find((each) => networks.includes(each));
+	const name = findNetwork(container, given);
 	const warning = `traefik.docker.network: the container is not in the network ${JSON.stringify(given.slice(0, 100))}; its networks: ${networks.join(", ")}`;
 	return { name, warnings: name === undefined && context.internal ? [warning] : [] };
 }

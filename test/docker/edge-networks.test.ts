@@ -2,7 +2,7 @@ import { afterEach, expect, it } from "vitest";
 import { eventually, outcome, succeed } from "../support/programs.ts";
 import { edgeMachine } from "./edge-machine.ts";
 
-// Tests routes of balancers that do not use the host's network.
+// Tests how balancers reach containers in other networks than the default bridge.
 
 const machine = edgeMachine();
 const socket = `${process.env["DOCKER_HOST"]?.replace("unix://", "")}:/var/run/docker.sock`;
@@ -51,6 +51,24 @@ it("disco-edge joins the networks of routed containers, keeps its default route,
 	await machine.answers("shop.test", shop);
 	await machine.docker("stop", "disco");
 	expect(await joined()).toBe("0-disco,own");
+}, 300_000);
+
+it("disco-edge reaches a container of a macvlan network through its bridge network", async () => {
+	await machine.docker(
+		"network",
+		"create",
+		"--driver=macvlan",
+		"--opt=parent=v0",
+		"--subnet=192.0.2.0/24",
+		"a_default",
+	);
+	await machine.docker("network", "create", "own");
+	await machine.start();
+
+	const shop = await machine.run("edge-shop", "--network", "a_default", "-e", "SERVICE_ROUTE=shop.test");
+	await machine.docker("network", "connect", "own", "edge-shop");
+
+	await machine.answers("shop.test", shop);
 }, 300_000);
 
 it("disco-all serves routes next to names, and a routed container only by its route", async () => {

@@ -8,7 +8,8 @@ const connectionsMax = 32;
 
 const reasons: Readonly<Record<string, string>> = {
 	ECONNREFUSED: "nothing listens there; the program must listen on this port, and not only on 127.0.0.1",
-	EHOSTUNREACH: "the host does not answer",
+	EHOSTUNREACH:
+		"the host does not answer; a container in a macvlan or ipvlan network also needs a bridge network, which SERVICE_NETWORK can name",
 	ENETUNREACH: "the balancer has no route to this network",
 };
 
