@@ -1,0 +1,87 @@
+/** The requests of one instance during some period. TCP routes count connections, and have no responses. */
+export interface TrafficCounts {
+	/** Requests that were sent to the instance. */
+	readonly Requests: number;
+	/** Responses whose headers have arrived, with any status. An open WebSocket or event stream is among them. */
+	readonly Responses: number;
+	/** Responses with a 4xx status, which are not failures. */
+	readonly ClientErrors: number;
+	/** Responses with a 5xx status. */
+	readonly ServerErrors: number;
+	/** Resets, time-outs, invalid responses, and failed connections that were not retried. */
+	readonly Broken: number;
+	/** The estimated sum of the times until the headers of `Responses` arrived. */
+	readonly ResponseMs: number;
+	/** The longest such time that HAProxy's process has seen, also before the period. */
+	readonly SlowestMs: number;
+	/** Requests that are in progress at the end of the period, including streams. */
+	readonly Open: number;
+	/** The open requests that have no response headers yet. */
+	readonly Waiting: number;
+}
+
+export interface TrafficQuestion {
+	/** Selects the routes with these addresses, and those of these services. */
+	readonly Routes: readonly string[];
+	readonly Services: readonly string[];
+	/** `counts` reads HAProxy's counters now. `summary` returns the last hour by minute, and `history` adds the instances and marks. */
+	readonly View: "counts" | "summary" | "history";
+}
+
+/** An instance of a route at one balancer. */
+export interface InstanceTraffic {
+	readonly ID: string;
+	readonly Node: string;
+	/** Whether the running HAProxy would send it a new request. */
+	readonly InRotation: boolean;
+	readonly Ejected: boolean;
+	/** Since the balancer has known the instance. `Open` includes the previous HAProxy processes. */
+	readonly Counts: TrafficCounts;
+}
+
+/** Columns with one value for each step. */
+export interface TrafficSeries {
+	readonly Requests: readonly number[];
+	readonly ClientErrors: readonly number[];
+	readonly Errors: readonly number[];
+	/** The mean response time; 0 without a response. */
+	readonly MeanMs: readonly number[];
+	/** The highest number of open requests. */
+	readonly Open: readonly number[];
+}
+
+/** An event in the charts of a route. A balancer records a `deployment` whenever the route gets a new instance. */
+export interface TrafficMark {
+	readonly TimeMs: number;
+	readonly Kind: "deployment" | "ejection" | "readmission";
+	/** `NAME@NODE` */
+	readonly Instance: string;
+	readonly Text: string;
+}
+
+export interface TrafficHistory {
+	/** The start of the first step, which is a multiple of `StepMs`. The last step is incomplete. */
+	readonly StartMs: number;
+	readonly StepMs: number;
+	readonly Total: TrafficSeries;
+	readonly Instances: readonly { readonly Name: string; readonly Series: TrafficSeries }[];
+	readonly Marks: readonly TrafficMark[];
+}
+
+/** A route at one balancer. */
+export interface RouteTrafficDetail {
+	readonly Address: string;
+	readonly Project?: string;
+	readonly Service: string;
+	/** Only in the view `counts`. */
+	readonly Instances?: readonly InstanceTraffic[];
+	/** Only in the other views, and only if the route has had traffic. */
+	readonly History?: TrafficHistory;
+}
+
+/** The response of `GET /v1/disco/traffic`. */
+export interface TrafficReport {
+	readonly Balancers: readonly { readonly Node: string; readonly Routes: readonly RouteTrafficDetail[] }[];
+	/** The nodes whose balancers did not respond or have no counters. Their traffic is unknown. */
+	readonly Silent: readonly string[];
+}
