@@ -1,6 +1,7 @@
 import type { AgentCheckRegistration, CheckStatus } from "../lib/api/index.ts";
 import { tryParseDurationMs } from "../lib/duration.ts";
 import { type Endpoint, hostAndPort } from "./addresses.ts";
+import { parseCheckHeaders } from "./check-headers.ts";
 import { isOff, type Metadata, metadataValue } from "./metadata.ts";
 
 interface CheckSubject {
@@ -40,22 +41,28 @@ const kinds: readonly CheckKind[] = [
 			ScriptArgs: ["check-cmd", containerId.slice(0, 12), String(innerPort), command],
 		}),
 	},
-	{
-		key: "check_script",
-		probes: true,
-		timeout: false,
-		define: (script, { endpoint }) => ({
-			ScriptArgs: [
-				script
-					.replaceAll("$SERVICE_IP", () => endpoint.address)
-					.replaceAll("$SERVICE_PORT", () => String(endpoint.port)),
-			],
-		}),
-	},
+	{ key: "check_script", probes: true, timeout: false, define: scriptCheck },
 	{ key: "check_ttl", probes: false, timeout: false, define: (ttl) => ({ TTL: ttl }) },
 	{ key: "check_tcp", probes: true, timeout: true, define: (_, { endpoint }) => ({ TCP: hostAndPort(endpoint) }) },
 	{ key: "check_grpc", probes: true, timeout: true, define: grpcCheck },
 ];
+
+export const checkKinds = kinds.map(({ key }) => key);
+const probeKinds = kinds.filter(({ probes }) => probes).map(({ key }) => key);
+
+/** The keys that adjust a check, each with the kinds that use it. */
+export const checkOptions: ReadonlyMap<string, readonly string[]> = new Map([
+	["check_interval", probeKinds],
+	["check_timeout", probeKinds],
+	["check_address", probeKinds],
+	["check_initial_status", checkKinds],
+	["check_deregister_after", checkKinds],
+	["check_header", ["check_http", "check_https"]],
+	["check_http_method", ["check_http"]],
+	["check_https_method", ["check_https"]],
+	["check_grpc_use_tls", ["check_grpc"]],
+	["check_tls_skip_verify", ["check_https", "check_grpc"]],
+]);
 
 const intervalDefault = "10s";
 
@@ -69,9 +76,12 @@ const intervalDefault = "10s";
 export function checkOfService(service: CheckSubject, compat: boolean): CheckResult {
 	const address = compat ? undefined : metadataValue(service.metadata, "check_address");
 	const subject = address === undefined ? service : { ...service, endpoint: { ...service.endpoint, address } };
-	const kind = kinds.find(({ key }) => isSet(subject.metadata, key, compat));
+	const [kind, ...surplus] = kinds.filter(({ key }) => isSet(subject.metadata, key, compat));
 	if (kind === undefined) return { check: undefined, warnings: [] };
-	const warnings: string[] = [];
+	const warnings = (compat ? [] : surplus).map(
+		({ key }) =>
+			`SERVICE_${key.toUpperCase()} is ignored, because a service gets one check, and has ${kind.key.toUpperCase()}`,
+	);
 	const duration = (key: string): string | undefined => {
 		const value = metadataValue(subject.metadata, key);
 		if (value === undefined || compat || (tryParseDurationMs(value) ?? 0) > 0) return value;
@@ -90,7 +100,34 @@ export function checkOfService(service: CheckSubject, compat: boolean): CheckRes
 		...(status === undefined ? {} : { Status: status }),
 		...(deregisterAfter === undefined ? {} : { DeregisterCriticalServiceAfter: deregisterAfter }),
 	};
-	return { check, warnings };
+	if (compat || check.HTTP === undefined) return { check, warnings };
+
+	if (/^https?:\/\//i.test(value))
+		warnings.push(
+			`SERVICE_${kind.key.toUpperCase()} is a URL, but is used as a path; write only the path, such as /health`,
+		);
+	return { check: { ...check, ...requestHeaders(subject.metadata, warnings) }, warnings };
+}
+
+function requestHeaders(metadata: Metadata, warnings: string[]): Pick<AgentCheckRegistration, "Header"> {
+	const text = metadataValue(metadata, "check_header");
+	if (text === undefined) return {};
+
+	const Header = parseCheckHeaders(text);
+	if (Header !== undefined) return { Header };
+	// The value is not shown, because it often has credentials.
+	warnings.push('SERVICE_CHECK_HEADER is neither "Name: value" nor JSON such as {"Name": ["value"]}; ignored');
+	return {};
+}
+
+/** Runs a command line with the shell. The original registrator passes the whole line as the name of a program. */
+function scriptCheck(script: string, { endpoint }: CheckSubject, compat: boolean): AgentCheckRegistration {
+	const unbraced = compat ? script : script.replaceAll(/\$\{(SERVICE_(?:IP|PORT))\}/g, "$$$1");
+	const line = unbraced
+		.replaceAll("$SERVICE_IP", () => endpoint.address)
+		.replaceAll("$SERVICE_PORT", () => String(endpoint.port));
+
+	return { ScriptArgs: compat || !/[\s"'|;&<>]/.test(line) ? [line] : ["/bin/sh", "-c", line] };
 }
 
 /**

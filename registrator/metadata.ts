@@ -84,6 +84,30 @@ export function generalMetadata(container: Container, spelling: MetadataSpelling
 	return new Map([...metadataPairs(container, spelling)].filter(([key]) => !portsKey.test(key)));
 }
 
+/** A variable or label with a value. */
+export interface WrittenSetting {
+	/** Its name as a variable, for messages: `SERVICE_80_NAME`. */
+	readonly variable: string;
+	/** Its key in `Metadata`: `name`. */
+	readonly key: string;
+	/** The ports as they are written; undefined if it applies to all. */
+	readonly ports: string | undefined;
+	appliesTo(port: NamedPort): boolean;
+}
+
+export function writtenSettings(container: Container, spelling: MetadataSpelling): readonly WrittenSetting[] {
+	const withValue = [...sources(container, spelling)].filter(([, value]) => value !== "");
+	return withValue.map(([written]) => {
+		const [, ports, , key = written] = portsKey.exec(written) ?? [];
+		return {
+			variable: spelling.prefix + written.toUpperCase(),
+			key,
+			ports,
+			appliesTo: (port) => keyForPort(written, port, spelling).name !== undefined,
+		};
+	});
+}
+
 /** Returns the TCP ports that the wanted keys name one by one. Ranges do not count, because most of their ports do not exist. */
 export function namedPorts(
 	container: Container,

@@ -258,6 +258,18 @@ export function parseCommandLine(
 	};
 }
 
+/** Returns a warning for each option that is accepted, as in the original registrator, but has no effect. */
+export function unusedOptions({ compat, uri, ttlSeconds, tokenFile }: Options): readonly string[] {
+	if (compat) return [];
+
+	const warnings: string[] = [];
+	if (ttlSeconds > 0 && !/^(?:etcd|skydns)/i.test(uri))
+		warnings.push("-ttl and -ttl-refresh are ignored, because only the entries of etcd:// and skydns2:// expire");
+	if (tokenFile !== "" && !/^consul/i.test(uri))
+		warnings.push("-token-file is ignored, because only consul:// and consulkv:// use a token");
+	return warnings;
+}
+
 function checkTtl(ttlSeconds: number, refreshSeconds: number): void {
 	if (ttlSeconds === 0 && refreshSeconds === 0) return;
 	if (ttlSeconds > refreshSeconds && refreshSeconds > 0) return;

@@ -12,7 +12,7 @@ import { ContainerTimes } from "./container-times.ts";
 import { JoinedNetworks } from "./join-networks.ts";
 import { isOff } from "./metadata.ts";
 import { difference, runOnce } from "./once.ts";
-import { helpText, type Options, parseCommandLine } from "./options.ts";
+import { helpText, type Options, parseCommandLine, unusedOptions } from "./options.ts";
 import type { Overview } from "./reconcile/types.ts";
 import { type ForcedTags, serviceSource } from "./service-source.ts";
 import { openSites, type Site } from "./sites.ts";
@@ -76,6 +76,7 @@ async function start(
 		write: (line) => process.stderr.write(line),
 		module: "registrator",
 	});
+	for (const warning of unusedOptions(options)) logger.warn(warning);
 	const overviews = new Map<unknown, () => Overview>();
 	const isLasting = kind === "run" && !options.once && !options.dry && !options.compat;
 	const times = new ContainerTimes(nodeClock);

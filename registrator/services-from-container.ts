@@ -11,13 +11,16 @@ import type { Container } from "./container.ts";
 import { serviceHealth } from "./health.ts";
 import { type TranslatedCheck, withLoginNames } from "./labels/index.ts";
 import { fittingRoutes, pairsMax, serviceMeta } from "./meta.ts";
-import { isOff, type Metadata, metadataOfPort, metadataValue, serviceDrain } from "./metadata.ts";
+import { isOff, type Metadata, metadataOfPort, metadataValue, serviceDrain, writtenSettings } from "./metadata.ts";
+import { impliedPorts } from "./named-ports.ts";
 import { nameFromImage, printable, serviceId } from "./names.ts";
 import { type ServicePort, servicePorts } from "./ports.ts";
 import type { WantedService } from "./registration.ts";
 import { problemsOf, withProblem } from "./route-keys.ts";
 import { type ContainerRoutes, containerRoutes, publishingProblem, type RouteOptions } from "./routes.ts";
+import { withoutSecrets } from "./secrets.ts";
 import { type ContainerPattern, isSelected } from "./selection.ts";
+import { unusedSettings } from "./unused-settings.ts";
 
 const portMax = 65_535;
 
@@ -70,8 +73,11 @@ export function servicesFromContainer(
 	// Warnings about the container itself are found once for each port.
 	const lines = () => [...new Set(warnings.map((warning) => `container ${container.name}: ${warning}`))];
 	const routed = [...(routes?.ports?.keys() ?? [])].map((port) => `${port}/tcp`);
-	const ports = servicePorts({ ...container, exposedPorts: [...container.exposedPorts, ...routed] }, options.compat);
 	const preferredNetwork = routes?.network ?? fallbackBridge(peer ?? container, options);
+	const portsWith = (more: readonly string[]) =>
+		servicePorts({ ...container, exposedPorts: [...container.exposedPorts, ...more] }, options.compat);
+	const implied = options.compat ? [] : impliedPorts(container, portsWith(routed), options.spelling);
+	const ports = portsWith([...routed, ...implied.map((port) => `${port}/tcp`)]);
 	const optionsOf = ({ innerPort, protocol }: ServicePort) =>
 		routed.includes(`${innerPort}/${protocol}`) ? { ...options, preferredNetwork } : options;
 	const all = ports.map((port) => withRoutes(reachOfPort(container, port, optionsOf(port)), routes, options));
@@ -79,12 +85,14 @@ export function servicesFromContainer(
 		({ port, network, routed }) => options.internal || (network ?? port.binding ?? routed) !== undefined,
 	);
 	if (usable.length === 0 && !options.compat) usable.push(...reachWithoutPort(container, options));
-	// A login service needs no route. These ports do not count for the suffixes of the others, whose names must stay.
-	const count = usable.length || all.length;
+	// A login service needs no route. These ports and the implied ones do not count for the suffixes of the others, whose names must stay.
+	const isCounted = ({ port }: Reach) => !implied.includes(port.innerPort);
+	const count = usable.filter(isCounted).length || all.filter(isCounted).length;
 	if (options.hasLink)
 		usable.push(
 			...all.filter((each) => !usable.includes(each) && (usable.length === 0 || each.metadata.ofPort.has("name"))),
 		);
+	if (!options.compat) warnings.push(...settingWarnings(container, all, usable, options));
 	if (usable.length === 0) return { services: [], warnings: lines(), skipped: skipped(unreachable(ports)) };
 	const refusals = new Set<string>();
 	// Ignored ports also count when deciding whether names need a suffix, so that a name does not change when another port is
@@ -109,6 +117,26 @@ export function servicesFromContainer(
 		warnings: lines(),
 		...(services.length === 0 ? { skipped: skipped([...refusals].join("; ")) } : {}),
 	};
+}
+
+/** Returns the warnings about settings without an effect, unless the container has opted out. */
+function settingWarnings(
+	container: Container,
+	all: readonly Reach[],
+	usable: readonly Reach[],
+	options: MappingOptions,
+): readonly string[] {
+	const general = metadataOfPort(container, { innerPort: 0, protocol: "tcp" }, options.spelling);
+	if (refusalByMetadata(general, { ...options, explicit: false }) !== undefined) return [];
+
+	const unused = unusedSettings(writtenSettings(container, options.spelling), all, usable);
+
+	// With -explicit, most containers are skipped, and disco-edge does not log them.
+	const lacksPort =
+		options.explicit && all.length + usable.length === 0 && metadataValue(general, "name") !== undefined;
+	if (!lacksPort) return unused;
+	const { prefix } = options.spelling;
+	return [...unused, `${prefix}NAME is ignored, because the container exposes no port; write ${prefix}<port>_NAME`];
 }
 
 function isUnpublished({ port, routed }: Reach, { hasLink, ip }: MappingOptions): boolean {
@@ -163,7 +191,11 @@ function withRoutes(reach: Reach, routes: ContainerRoutes | undefined, options: 
 function reachOfPort(container: Container, port: ServicePort, options: MappingOptions): Reach {
 	const metadata = metadataOfPort(container, port, options.spelling);
 	if (options.compat) return { port, metadata, network: undefined, warnings: [] };
-	return { port, metadata, ...networkOfPort(container, metadataValue(metadata, "network"), options) };
+
+	const labels = metadataOfPort({ ...container, environment: [] }, port, options.spelling);
+	const published = withoutSecrets(metadata, labels, options.spelling.prefix);
+	const { network, warnings } = networkOfPort(container, metadataValue(metadata, "network"), options);
+	return { port, metadata: published.metadata, network, warnings: [...warnings, ...published.warnings] };
 }
 
 /**
@@ -236,7 +268,9 @@ function draftOfPort(
 		address: endpoint.address,
 		port: endpoint.port,
 		...(endpoint.ipv6 === undefined ? {} : { ipv6: endpoint.ipv6 }),
-		...(check === undefined ? {} : { check: hostHeader ? { ...check, Header: { Host: [hostHeader] } } : check }),
+		...(check === undefined
+			? {}
+			: { check: hostHeader ? { ...check, Header: { Host: [hostHeader], ...check.Header } } : check }),
 		...(health === undefined ? {} : { health }),
 		...(tagOverride ? { tagOverride } : {}),
 		drainMs,

@@ -37,7 +37,9 @@ test.each<[string, ContainerDraft, string[]]>([
 	const places = services.map(
 		({ name, address, port, local }) => `${name} ${address}:${port}${local ? ` ${local.address}:${local.port}` : ""}`,
 	);
-	expect({ places, warnings }).toEqual({ places: wanted, warnings: [] });
+	const unreachable = services.filter(({ port, meta }) => port === 0 && meta["route"] === undefined);
+	const advice = unreachable.map(() => expect.stringMatching(/has port 0.*internal route.*private address/));
+	expect({ places, warnings }).toEqual({ places: wanted, warnings: advice });
 });
 
 test("the agent checks a hidden container at its own address", async () => {

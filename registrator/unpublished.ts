@@ -1,3 +1,5 @@
+import { portZeroAdvice } from "../lib/port-zero.ts";
+import { hasAddress } from "./route-keys.ts";
 import type { ServiceSource } from "./service-source.ts";
 
 /**
@@ -19,6 +21,13 @@ export function withHiddenAddresses(
 				: Object.values(addresses6).includes(address);
 			return isOwn && port !== 0 ? { ...rest, address: ip, port: 0, local: { address, port } } : service;
 		});
-		return { ...mapped, services };
+
+		const unrouted = services.filter(
+			({ local, meta }) => local !== undefined && !hasAddress(new Map(Object.entries(meta))),
+		);
+		const warnings = unrouted.map(
+			({ name, innerPort }) => `container ${container.name}: ${portZeroAdvice(name, ip, String(innerPort))}`,
+		);
+		return { ...mapped, services, warnings: [...mapped.warnings, ...warnings] };
 	};
 }

@@ -1,0 +1,11 @@
+import { isPublicAddress } from "./machine-addresses.ts";
+
+/** Explains why a container in a cluster of disco-edge is registered with its machine's address and port 0. */
+export function portZeroAdvice(service: string, machine: string, innerPort: string): string {
+	const address = isPublicAddress(machine) || machine.includes(":") ? "PRIVATE_ADDRESS" : machine;
+	return (
+		`${service} has port 0, because other machines cannot reach a container's bridge address; ` +
+		`give it an internal route (SERVICE_${innerPort}_ROUTE=http://${service}.internal), ` +
+		`or publish the port on the private address (-p ${address}::${innerPort})`
+	);
+}

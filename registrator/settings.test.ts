@@ -1,0 +1,90 @@
+import { expect, it } from "vitest";
+import { parseContainer } from "./container.ts";
+import { parseCommandLine, unusedOptions } from "./options.ts";
+import { type MappingOptions, servicesFromContainer } from "./services-from-container.ts";
+import { type ContainerDraft, inspectAnswer } from "./testing/containers.ts";
+import { plainMapping } from "./testing/mapping.ts";
+
+const published = { "5000/tcp": ["0.0.0.0:8080"] };
+const map = (draft: ContainerDraft, options: Partial<MappingOptions> = {}) =>
+	servicesFromContainer(parseContainer(inspectAnswer(draft)), undefined, "", { ...plainMapping, ...options });
+const endpoints = (...given: Parameters<typeof map>) =>
+	map(...given).services.map(({ name, address, port }) => `${name} ${address}:${port}`);
+
+it("registers a named port without EXPOSE", () => {
+	const environment = { SERVICE_5000_NAME: "api" };
+	expect(endpoints({ environment }, { internal: true })).toEqual(["api 172.17.0.2:5000"]);
+	expect(endpoints({ environment }, { hasLink: true })).toEqual(["api 172.17.0.2:5000"]);
+	expect(endpoints({ environment, networkMode: "host" })).toEqual(["api 192.0.2.1:5000"]);
+	expect(map({ environment }).skipped).toContain("(5000/tcp); publish one");
+	expect(endpoints({ environment }, { internal: true, compat: true })).toEqual([]);
+});
+
+it("renames no other service, and invents no port", () => {
+	const environment = {
+		SERVICE_NAME: "web",
+		SERVICE_9100_NAME: "metrics",
+		SERVICE_8080_NAME: "outer",
+		SERVICE_1_NAME: "",
+	};
+	expect(endpoints({ environment, published }, { internal: true })).toEqual([
+		"web 172.17.0.2:5000",
+		"metrics 172.17.0.2:9100",
+	]);
+	expect(endpoints({ environment: { SERVICE_53_NAME: "dns" }, exposed: ["53/udp"] }, { internal: true })).toHaveLength(
+		1,
+	);
+});
+
+it.each<[Record<string, string>, RegExp]>([
+	[{ SERVICE_8080_NAME: "api" }, /8080 is the host's port.*SERVICE_5000_NAME$/],
+	[{ SERVICE_81_TAGS: "a" }, /SERVICE_81_TAGS.*no such port/],
+	[{ SERVICE_81_NAME: "a" }, /port 81 is not published/],
+	[{ SERVICE_CHECK_HTPP: "/" }, /HTPP.*did you mean CHECK_HTTP\?/],
+	[{ SERVICE_5000_CHEK_TCP: "true" }, /did you mean CHECK_TCP\?/],
+	[{ SERVICE_CHECK_EXPECTED: "200" }, /EXPECTED is not a setting/],
+	[{ SERVICE_CHECK_INTERVAL: "1s" }, /needs a check/],
+	[{ SERVICE_CHECK_HTTPS: "/", SERVICE_CHECK_HTTP_METHOD: "HEAD" }, /HTTP_METHOD is ignored/],
+	[{ SERVICE_CHECK_HTTP: "/", SERVICE_CHECK_TCP: "true" }, /CHECK_TCP is ignored/],
+	[{ SERVICE_CHECK_HTTP: "http://localhost/health" }, /only the path/],
+	[{ SERVICE_CHECK_HTTP: "/", SERVICE_CHECK_HEADER: '{"A": "b\\r\\nC: d"}' }, /HEADER is neither/],
+])("names the setting that has no effect in %j", (environment, warning) => {
+	expect(map({ environment, published }).warnings).toEqual([expect.stringMatching(warning)]);
+	expect(map({ environment: { ...environment, SERVICE_IGNORE: "true" }, published }).warnings).toEqual([]);
+});
+
+it("names options that the registry does not use", () => {
+	const warnings = (uri: string) => {
+		const line = parseCommandLine(["-ttl=9", "-ttl-refresh=3", "-token-file=t", uri], {});
+		return line.kind === "run" ? unusedOptions(line.options) : [];
+	};
+	expect(warnings("consul://")).toEqual([expect.stringMatching(/^-ttl /)]);
+	expect(warnings("etcd://")).toEqual([expect.stringMatching(/^-token-file /)]);
+});
+
+it.each(['{"Authorization": ["Basic abc"]}', "Authorization: Basic abc"])("sends the header %s", (header) => {
+	const { services } = map({ environment: { SERVICE_CHECK_HTTP: "/", SERVICE_CHECK_HEADER: header }, published });
+	expect(services[0]?.check?.Header).toEqual({ Authorization: ["Basic abc"] });
+});
+
+it.each([
+	["/bin/check", ["/bin/check"]],
+	[`nc -z $SERVICE_IP \${SERVICE_PORT}`, ["/bin/sh", "-c", "nc -z 192.0.2.1 8080"]],
+])("runs the script %s", (SERVICE_CHECK_SCRIPT, args) => {
+	expect(map({ environment: { SERVICE_CHECK_SCRIPT }, published }).services[0]?.check?.ScriptArgs).toEqual(args);
+});
+
+it("keeps secret variables out of Meta and the log, and publishes labels", () => {
+	const secrets = {
+		SERVICE_KEY: "hush",
+		SERVICE_PASSWORD_DB: "hush",
+		SERVICE_5000_API_TOKEN: "hush",
+		SERVICE_DB_URL: "postgres://me:hush@db/",
+	};
+	const environment = { ...secrets, SERVICE_ROUTING_KEY: "a", SERVICE_TOKEN_URL: "b", SERVICE_MONKEY: "c" };
+	const result = map({ environment, labels: { "disco.service.site.key": "d" }, published });
+
+	expect(result.services[0]?.meta).toEqual({ routing_key: "a", token_url: "b", monkey: "c", site_key: "d" });
+	expect(result.warnings).toHaveLength(4);
+	expect(JSON.stringify(result)).not.toContain("hush");
+});
