@@ -23,6 +23,12 @@ const redirectsMax = 10;
 /** Limits how much of a response body is read. */
 const bodySizeBytesMax = 1024 * 1024;
 
+/**
+ * Accepts what Go's client accepts, such as lines that end in LF alone. A lenient parser is safe here, because a connection carries one
+ * response, which is not forwarded.
+ */
+const lenientParser = { insecureHTTPParser: true, maxHeaderSize: 1024 * 1024 };
+
 /** A single request, ready to be sent. */
 interface Hop {
 	readonly url: URL;
@@ -92,7 +98,7 @@ function send(
 	}
 	if (hop.body !== "") headers["Content-Length"] = String(Buffer.byteLength(hop.body));
 	// Each probe opens a new connection, because it has to prove that one can be made.
-	const shared = { method: hop.method, headers, agent: false, signal };
+	const shared = { method: hop.method, headers, agent: false, signal, ...lenientParser };
 	return new Promise((resolve, reject) => {
 		const request =
 			hop.url.protocol === "https:"

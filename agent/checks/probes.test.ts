@@ -25,6 +25,10 @@ describe("HTTP check", () => {
 			else if (path === "/away") response.writeHead(302, { Location: "/status/204" }).end();
 			else if (path === "/again") response.writeHead(307, { Location: "/echo" }).end();
 			else if (path === "/round") response.writeHead(302, { Location: "/round" }).end();
+			else if (path === "/lf") request.socket.end("HTTP/1.1 200 OK\nServer: script\n\nok\n");
+			else if (path === "/folded") request.socket.end("HTTP/1.0 200\r\nA: b\r\n c\r\n\r\n");
+			else if (path === "/miscounted") request.socket.end("HTTP/1.1 200 OK\r\nContent-Length: 2\r\n\r\nok, and more\n");
+			else if (path === "/links") response.writeHead(200, { Link: "a".repeat(100_000) }).end();
 			else if (path === "/long") response.end("x".repeat(10_000));
 			else if (path === "/endless") {
 				const more = () => {
@@ -58,6 +62,10 @@ describe("HTTP check", () => {
 			tlsSkipVerify: false,
 			...change,
 		},
+	});
+
+	it.each(["/lf", "/folded", "/miscounted", "/links"])("accepts the sloppy response of %s", async (path) => {
+		expect(await run("http", http(path))).toMatchObject({ status: "passing" });
 	});
 
 	it.each([

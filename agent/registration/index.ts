@@ -17,7 +17,7 @@ export {
 	registrationObject,
 	serviceObject,
 } from "./catalog-registration.ts";
-export { type CheckFields, checkFields, headerField } from "./check-fields.ts";
+export { type CheckFields, checkFields, headerField, writtenCheck } from "./check-fields.ts";
 export { checkKinds } from "./check-kinds.ts";
 export { type CheckPlan, copiedFromService, parseStatus } from "./check-plan.ts";
 export { localityField, localityOf } from "./locality.ts";

@@ -25,6 +25,23 @@ describe("disco kv", () => {
 	};
 	const keys = async (prefix: string) => (await agent.client.kv.keys(prefix)).value;
 
+	it("imports a .env file from Windows into a directory", async () => {
+		const lines = ["\uFEFF# settings", "export A=1 # one", "B='x $y #z'", 'C="$A\\n2"', "D=pa$word"];
+		const path = file(".env", Buffer.from(lines.join("\r\n"), "utf16le")).slice(1);
+		const { stderr } = await kv(["import", "-format", "env", "-prefix", "dotenv", path]);
+
+		const { stdout } = await kv(["get", "-recurse", "dotenv/"]);
+		expect(stdout).toBe("dotenv/A:1\ndotenv/B:x $y #z\ndotenv/C:1\n2\ndotenv/D:pa\n");
+		expect(stderr).toMatch(/^Warning: \S+ uses word, which is not set.*\n$/);
+	});
+
+	it("names the neighbours that a prefix removes", async () => {
+		for (const key of ["api/prod/A", "api/prod-eu/A"]) await agent.client.kv.put(key, "1");
+		expect((await kv(["delete", "-recurse", "api/prod"])).stdout).toBe(
+			"Removed everything below: api/prod\nAlso removed, because it begins with api/prod: api/prod-eu/\n",
+		);
+	});
+
 	it("imports nothing if a value is not base64, and names its key", async () => {
 		const data = [
 			{ key: "plain/a", flags: 0, value: "MQ==" },

@@ -18,6 +18,7 @@ describe("disco with mistyped words", () => {
 		writeFileSync(join(folder, "notepad.hcl"), '\uFEFFservice {\r\n  name = "saved"\r\n  port = 82\r\n}\r\n');
 		writeFileSync(join(folder, "-old.json"), "{}");
 		writeFileSync(join(folder, "text"), "hello");
+		writeFileSync(join(folder, "blank.hcl"), "\n");
 		mkdirSync(join(folder, "folder"));
 	});
 	afterAll(() => agent.kill("SIGKILL"));
@@ -28,9 +29,9 @@ describe("disco with mistyped words", () => {
 		["services register -name=", 1, /the service has no name/],
 		["services register web", 1, /write -name web/],
 		["services register api.json", 1, /inside of service \{/],
-		["services register empty.json", 0, /Nothing is registered: no service is in empty\.json/],
+		["services register empty.json", 1, /no service is in empty\.json/],
 		["services register notepad.hcl", 0, /^Registered: saved\n$/],
-		["services register notepad.hcl -old.json", 0, /^Registered: saved\n$/],
+		["services register notepad.hcl -old.json", 0, /^Registered: saved\nWarning: no service is in -old\.json\n$/],
 		["services deregister -id=web", 1, /service web is registered here as web-1/],
 		["services deregister web-1", 1, /write -id web-1/],
 		[
@@ -48,6 +49,8 @@ describe("disco with mistyped words", () => {
 		["members -status=failed", 2, /No member matches/],
 		["catalog nodes -datacenter=dc9", 1, /500.*; disco catalog datacenters lists the known ones/],
 		["keyring -list", 1, /gossip is not encrypted/],
+		["kv put app/PASSWORD=hush", 1, /^(?!.*hush).*disco kv put app\/PASSWORD VALUE/],
+		["acl policy update -name=web -rules=@blank.hcl", 1, /blank\.hcl is empty/],
 		["kv cp app/ new/", 1, /no key app\/ exists/],
 		["kv get -recurse nothing/", 0, /^No key begins with nothing\/\n$/],
 		["kv rollback app/a", 1, /kv_history/],
@@ -64,5 +67,25 @@ describe("disco with mistyped words", () => {
 			exitCode,
 			output: expect.stringMatching(text),
 		});
+	});
+
+	it("registers the checks next to a service, and follows a changed file", async () => {
+		const register = (text: string) => {
+			const file = join(folder, "shop.hcl");
+			writeFileSync(file, text);
+			return outcome(process.execPath, [program, "services", "register", file], {
+				env: { CONSUL_HTTP_ADDR: agent.httpAddress },
+			});
+		};
+		const checkIds = async () => Object.keys(await agent.client.agent.checks()).sort();
+
+		await register(
+			'service { name = "shop", checks = [{ ttl = "1m" }, { ttl = "2m" }] }\ncheck { name = "next", service_id = "shop", ttl = "1m" }',
+		);
+		expect(await checkIds()).toEqual(["next", "service:shop:1", "service:shop:2"]);
+
+		const { stderr } = await register('service { name = "shop", check { ttl = "1m" } }\ndatacenter = "east"');
+		expect(await checkIds()).toEqual(["next", "service:shop"]);
+		expect(stderr).toMatch(/ignored datacenter,.*keeps its check "next"/s);
 	});
 });

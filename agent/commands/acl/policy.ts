@@ -1,7 +1,7 @@
 import type { AclPolicy, AclPolicyRequest, Client } from "../../../client/index.ts";
 import { DiscoError } from "../../../lib/errors.ts";
 import { decodeText } from "../../../lib/text/index.ts";
-import { type CommandIo, commandGroup, requireArguments, simpleCommand } from "../command.ts";
+import { type CommandIo, commandGroup, isCompatible, requireArguments, simpleCommand } from "../command.ts";
 import { serverFlags, withClient } from "../input/client-flags.ts";
 import { dataArgument } from "../input/data-argument.ts";
 import { found, policyId, requireOption } from "./find.ts";
@@ -124,11 +124,21 @@ async function contentOf(
 	const { description, rules, "valid-datacenter": datacenters } = values;
 	return {
 		...(description === undefined ? {} : { Description: description }),
-		...(rules === undefined
-			? {}
-			: { Rules: decodeText(await dataArgument(rules, io, { maxBytes: rulesBytesMax }), "option -rules") }),
+		...(rules === undefined ? {} : { Rules: await readRules(rules, io) }),
 		...(datacenters === undefined ? {} : { Datacenters: datacenters }),
 	};
+}
+
+/** Refuses an empty file or input, which usually comes from a failed command and would revoke all permissions of the policy. */
+async function readRules(given: string, io: CommandIo): Promise<string> {
+	const rules = decodeText(await dataArgument(given, io, { maxBytes: rulesBytesMax }), "option -rules");
+	if (rules.trim() !== "" || given.trim() === "" || isCompatible(io)) return rules;
+
+	const source = given === "-" ? "standard input" : given.slice(1);
+	throw new DiscoError(
+		"ARGUMENT_INVALID",
+		`option -rules: ${source} is empty, so nothing was changed; for a policy without rules, write -rules ''`,
+	);
 }
 
 /** Reads the policy that `-id` or `-name` selects. */

@@ -3,7 +3,7 @@ import { type Client, cleanKey, isHttpStatus } from "../../../client/index.ts";
 import { DiscoError } from "../../../lib/errors.ts";
 import { exportBytesMax, type KvEntry, parseExport } from "../../../lib/kv-export.ts";
 import { decodeText } from "../../../lib/text/index.ts";
-import { requireArguments, simpleCommand } from "../command.ts";
+import { type CommandIo, isCompatible, requireArguments, simpleCommand } from "../command.ts";
 import { clientFlags, withClient } from "../input/client-flags.ts";
 import { dataArgument } from "../input/data-argument.ts";
 import { adviceFor } from "../output/error-advice.ts";
@@ -12,25 +12,31 @@ import { createProgress } from "../output/progress.ts";
 export const kvImport = simpleCommand({
 	usage: "[options] DATA",
 	about: `Write keys and values that kv export or the API printed. DATA is the JSON itself, @FILE, or - for standard input. All of it is checked
-before the first key is written. Existing keys are overwritten.`,
-	examples: ["disco kv import @app.json", "disco kv export app/ | disco kv import -prefix copy/ -"],
+before the first key is written. Existing keys are overwritten.
+
+With -format env, DATA is a file with NAME=value lines, or -. Quotes, comments and variables follow the rules of Docker Compose.`,
+	examples: [
+		"disco kv import @app.json",
+		"disco kv export app/ | disco kv import -prefix copy/ -",
+		"disco kv import -format env -prefix service/api/prod .env",
+	],
 	flags: {
-		prefix: { kind: "string", usage: "Put this in front of every key", placeholder: "prefix" },
+		format: { kind: "string", usage: "Format of DATA: json (default) or env", placeholder: "format" },
+		prefix: {
+			kind: "string",
+			usage: "Directory for the keys, with or without a slash at its end",
+			placeholder: "prefix",
+		},
 		...clientFlags,
 		datacenter: { kind: "string", usage: "Datacenter to use (default: the agent's own)", placeholder: "name" },
 	},
 	async run({ values, rest }, io) {
 		requireArguments(rest, 1, 1, "the DATA");
-		const [given = ""] = rest;
-		if (!/^\s*(?:[[{@]|-$|$)/.test(given) && existsSync(given)) {
-			throw new DiscoError("ARGUMENT_INVALID", `DATA is the name of a file; write @${given} to read it`);
-		}
-		const data = await dataArgument(given, io, { maxBytes: exportBytesMax });
-		const name = given.startsWith("@") ? given.slice(1) : "the data";
-		const entries = parseExport(decodeText(data, name), name).map(({ key, ...rest }) => ({
-			...rest,
-			key: cleanKey(`${values.prefix ?? ""}${key}`),
-		}));
+		const { format = "json", prefix = "" } = values;
+		const read = await readEntries(rest[0] ?? "", format, io);
+		const entries = read.map((entry) => ({ ...entry, key: cleanKey(`${prefix}/${entry.key}`) }));
+		if (entries.length === 0 && !isCompatible(io)) io.stderr("Nothing was written: the data has no keys\n");
+
 		return withClient(values, io, async (client) => {
 			if (await importAtOnce(client, entries)) {
 				for (const { key } of entries) io.stdout(`Written: ${key}\n`);
@@ -51,6 +57,21 @@ before the first key is written. Existing keys are overwritten.`,
 		});
 	},
 });
+
+async function readEntries(given: string, format: string, io: CommandIo): Promise<readonly KvEntry[]> {
+	if (format === "env") return (await import("./env-entries.ts")).readEnvEntries(given, io);
+	if (format !== "json")
+		throw new DiscoError("FLAG_VALUE_INVALID", `option -format: "${format}" is neither json nor env`);
+
+	if (!/^\s*(?:[[{@]|-$|$)/.test(given) && existsSync(given))
+		throw new DiscoError("ARGUMENT_INVALID", `DATA is the name of a file; write @${given} to read it`);
+
+	const name = given.startsWith("@") ? given.slice(1) : "the data";
+	const text = decodeText(await dataArgument(given, io, { maxBytes: exportBytesMax }), name);
+	if (/^(?:export )?\w+=/m.test(text))
+		throw new DiscoError("ARGUMENT_INVALID", `${name} has NAME=value lines instead of JSON; add -format env`);
+	return parseExport(text, name);
+}
 
 /** Writes all keys in one step. Returns false if the agent cannot do this, because it is Consul's or because they are too large. */
 async function importAtOnce(client: Client, entries: readonly KvEntry[]): Promise<boolean> {

@@ -1,3 +1,4 @@
+import { shellWord } from "../../../lib/api/verdict/shell-word.ts";
 import { DiscoError } from "../../../lib/errors.ts";
 import { fromBase64 } from "../../../lib/kv-export.ts";
 import { type CommandIo, isCompatible, requireArguments, simpleCommand } from "../command.ts";
@@ -32,6 +33,7 @@ export const kvPut = simpleCommand({
 		if (locking && values.session === undefined) {
 			throw new DiscoError("ARGUMENT_INVALID", "-acquire and -release need the id of a session: add -session");
 		}
+		if (rest.length === 1 && !locking && !isCompatible(io)) refuseAssignment(key);
 		const given = await dataArgument(valueText, io);
 		const value = values.base64 === true ? decoded(given, io) : given;
 		const flags = flagsNumber(values.flags ?? "0");
@@ -55,6 +57,16 @@ export const kvPut = simpleCommand({
 		});
 	},
 });
+
+/** Refuses `KEY=VALUE`, which would put the value, often a password, into the name of an empty key. */
+function refuseAssignment(word: string): void {
+	const [, key] = /^([^=]+)=[^=]/.exec(word) ?? [];
+	if (key === undefined) return;
+	throw new DiscoError(
+		"ARGUMENT_INVALID",
+		`write a space instead of "=": disco kv put ${shellWord(key)} VALUE; if "=" belongs to the key, add '' as its value`,
+	);
+}
 
 function decoded(given: Buffer, io: CommandIo): Buffer {
 	const bytes = fromBase64(given.toString("latin1").trim());

@@ -4,7 +4,7 @@ import { simpleCommand } from "../command.ts";
 import { clientFlags, withClient } from "../input/client-flags.ts";
 import { existingFiles } from "../input/late-options.ts";
 import { unknownService } from "../output/unknown-service.ts";
-import { requireFiles, servicesFromFiles } from "./files.ts";
+import { readDefinitions, requireFiles, tokenOptions } from "./files.ts";
 
 export const servicesDeregister = simpleCommand({
 	usage: "[options] [FILE or FOLDER ...]",
@@ -28,16 +28,17 @@ export const servicesDeregister = simpleCommand({
 			throw new DiscoError("ARGUMENT_INVALID", "nothing to remove: give -id ID, or files");
 		}
 		requireFiles(rest, "-id");
+		const inFiles = readDefinitions(rest, io);
 		const services =
 			values.id === undefined
-				? servicesFromFiles(rest, (text) => io.stderr(`Warning: ${text}\n`)).map(({ registration, token }) => ({
+				? inFiles.services.map(({ registration, token }) => ({
 						id: registration.ID ?? registration.Name,
 						token,
 					}))
 				: [{ id: values.id, token: "" }];
 		return withClient(values, io, async (client) => {
 			for (const { id, token } of services) {
-				const options = token === "" ? {} : { token };
+				const options = tokenOptions(token);
 				if (values.node !== undefined) await client.agents.deregisterService(values.node, id, options);
 				else {
 					await client.agent.deregisterService(id, options).catch(async (error: unknown) => {
@@ -45,6 +46,15 @@ export const servicesDeregister = simpleCommand({
 					});
 				}
 				io.stdout(`Removed: ${id}\n`);
+			}
+
+			for (const { id, token } of inFiles.checks) {
+				if (values.node !== undefined)
+					io.stderr(`Warning: with -node, check "${id}" is removed only together with its service\n`);
+				else if (Object.hasOwn(await client.agent.checks(tokenOptions(token)), id)) {
+					await client.agent.deregisterCheck(id, tokenOptions(token));
+					io.stdout(`Removed check: ${id}\n`);
+				}
 			}
 			return 0;
 		});

@@ -1,14 +1,38 @@
 import { existsSync } from "node:fs";
-import type { AgentServiceRegistration } from "../../../lib/api/index.ts";
+import type { AgentCheckRegistration, AgentServiceRegistration } from "../../../lib/api/index.ts";
 import { shellWord } from "../../../lib/api/verdict/shell-word.ts";
 import { DiscoError, errorMessage } from "../../../lib/errors.ts";
-import { readFragments, type ServiceDefinition, serviceFieldsOf } from "../../config/index.ts";
-import { writtenService } from "../../registration/index.ts";
+import {
+	type CheckDefinition,
+	checkFieldsOf,
+	readFragments,
+	type ServiceDefinition,
+	serviceFieldsOf,
+} from "../../config/index.ts";
+import { writtenCheck, writtenService } from "../../registration/index.ts";
+import { type CommandIo, isCompatible } from "../command.ts";
 
 /** A service from a file, with its token. */
 export interface FileService {
 	readonly registration: AgentServiceRegistration;
 	readonly token: string;
+}
+
+/** A check that a file has next to its services. Without `ServiceID`, it belongs to the node. */
+interface FileCheck {
+	readonly id: string;
+	readonly registration: AgentCheckRegistration;
+	readonly token: string;
+}
+
+export interface FileDefinitions {
+	readonly services: readonly FileService[];
+	readonly checks: readonly FileCheck[];
+}
+
+/** Returns the options of a call with a definition's own token, if it has one. */
+export function tokenOptions(token: string): { readonly token?: string } {
+	return token === "" ? {} : { token };
 }
 
 /** Fails if a word is not a file or folder. Many users give a service's name instead; `flag` is the option for that. */
@@ -23,20 +47,56 @@ export function requireFiles(paths: readonly string[], flag: string): void {
 	}
 }
 
+const definitionKeys = ["service", "services", "check", "checks"];
+
 /**
- * Reads the services in files and folders (`service` and `services`, HCL or JSON). Errors: those of the configuration's reader, and
- * `SERVICE_INVALID` for a service without a name.
+ * Reads the services and checks in files and directories (HCL or JSON), and warns about everything else. With DISCO_COMPAT=1, it reads only the
+ * services, like Consul. Errors: those of the configuration's reader, and `SERVICE_INVALID`.
  */
-export function servicesFromFiles(paths: readonly string[], warn: (text: string) => void): readonly FileService[] {
-	return paths.flatMap((path) =>
-		fragmentsOf(path, warn)
-			.flatMap((fragment) => [...(fragment.service ?? []), ...(fragment.services ?? [])])
-			.map((definition) => {
-				const { name = "", token = "" } = definition;
-				if (name === "") throw new DiscoError("SERVICE_INVALID", `${path}: a service has no name; set name`);
-				return { registration: { ...fieldsOf(definition, `${path}: service "${name}"`), Name: name }, token };
-			}),
-	);
+export function readDefinitions(paths: readonly string[], io: CommandIo): FileDefinitions {
+	const warn = (text: string) => io.stderr(`Warning: ${text}\n`);
+	const services: FileService[] = [];
+	const checks: FileCheck[] = [];
+	const emptyPaths: string[] = [];
+
+	for (const path of paths) {
+		const countBefore = services.length + checks.length;
+		for (const fragment of fragmentsOf(path, warn)) {
+			services.push(
+				...[...(fragment.service ?? []), ...(fragment.services ?? [])].map((each) => fileService(each, path)),
+			);
+			if (isCompatible(io)) continue;
+			checks.push(...[...(fragment.check ?? []), ...(fragment.checks ?? [])].map((each) => fileCheck(each, path)));
+
+			const ignored = Object.keys(fragment).filter((key) => !definitionKeys.includes(key));
+			if (ignored.length > 0)
+				warn(`${path}: ignored ${ignored.join(", ")}, because this command reads only services and checks`);
+		}
+		if (services.length + checks.length === countBefore) emptyPaths.push(path);
+	}
+
+	if (emptyPaths.length > 0) {
+		const problem = `no service is in ${emptyPaths.join(", ")}`;
+		if (emptyPaths.length === paths.length && !isCompatible(io))
+			throw new DiscoError("SERVICE_INVALID", `${problem}; write service { name = "web", port = 80 }`);
+		warn(problem);
+	}
+	return { services, checks };
+}
+
+function fileService(definition: ServiceDefinition, path: string): FileService {
+	const { name = "", token = "" } = definition;
+	if (name === "") throw new DiscoError("SERVICE_INVALID", `${path}: a service has no name; set name`);
+	return { registration: { ...fieldsOf(definition, `${path}: service "${name}"`), Name: name }, token };
+}
+
+function fileCheck(definition: CheckDefinition, path: string): FileCheck {
+	const fields = checkFieldsOf(definition);
+	const id = fields.ID || fields.CheckID || fields.Name;
+	if (!id) throw new DiscoError("SERVICE_INVALID", `${path}: a check has no name; set name`);
+
+	const registration = { ...writtenCheck(fields), Name: fields.Name || id } as AgentCheckRegistration;
+	return { id, registration, token: fields.Token ?? "" };
 }
 
 function fieldsOf(definition: ServiceDefinition, where: string): Readonly<Record<string, unknown>> {

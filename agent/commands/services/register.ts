@@ -7,11 +7,12 @@ import { clientFlags, withClient } from "../input/client-flags.ts";
 import { existingFiles } from "../input/late-options.ts";
 import { keyValues } from "../input/node-meta.ts";
 import { checkFlags, checkOf } from "./check-flags.ts";
-import { type FileService, requireFiles, servicesFromFiles } from "./files.ts";
+import { applyFileChecks } from "./file-checks.ts";
+import { type FileService, readDefinitions, requireFiles, tokenOptions } from "./files.ts";
 
 export const servicesRegister = simpleCommand({
 	usage: "[options] [FILE or FOLDER ...]",
-	about: "Register a service from options, or the services in files, at the local agent.",
+	about: "Register a service from options, or the services and checks in files, at the local agent.",
 	examples: [
 		"disco services register -name api -port 8080 -tag v1",
 		"disco services register -name api -port 8080 -check-http /health",
@@ -58,17 +59,17 @@ export const servicesRegister = simpleCommand({
 			...(socket === undefined ? {} : { SocketPath: socket }),
 			...(tagged === undefined ? {} : { TaggedAddresses: taggedAddresses(tagged) }),
 		};
-		const inFiles = servicesFromFiles(rest, (text) => io.stderr(`Warning: ${text}\n`));
-		if (!fromOptions && inFiles.length === 0) io.stderr(`Nothing is registered: no service is in ${rest.join(", ")}\n`);
+		const inFiles = readDefinitions(rest, io);
 		return withClient(values, io, async (client) => {
 			const check = await checkOf(values, async () => address?.trim() || (await nodeAddress(client)));
 			const services: readonly FileService[] = fromOptions
 				? [{ registration: { ...registration, ...(check === undefined ? {} : { Check: check }) }, token: "" }]
-				: inFiles;
+				: inFiles.services;
 			for (const service of services) {
-				await client.agent.registerService(service.registration, service.token === "" ? {} : { token: service.token });
+				await client.agent.registerService(service.registration, tokenOptions(service.token));
 				io.stdout(`Registered: ${service.registration.Name}\n`);
 			}
+			if (!isCompatible(io)) await applyFileChecks(client, inFiles, io);
 			if (check !== undefined)
 				io.stdout(`Check: ${hidePasswords(check.HTTP ?? check.TCP ?? "")} every ${check.Interval}\n`);
 			return 0;

@@ -18,6 +18,7 @@ import { missingService } from "../output/unknown-service.ts";
 import { labelled, outputWidth } from "../output/wrap.ts";
 import { ifUnanswered } from "../unanswered.ts";
 import { countsOf, instancesOf } from "./instances.ts";
+import { portZeroWarnings, readPortZeroWarnings } from "./port-zero.ts";
 import { type RoutedService, servicesText, serviceText } from "./text.ts";
 
 /** Limits the wait for lost servers and routes, because the list is useful without them. */
@@ -44,11 +45,12 @@ export function showServices(
 	return withClient(values, io, async (client, read) => {
 		if (name === undefined) {
 			const { counts, isFiltered } = await readCounts(client, read);
-			const { lost, routed } = await readContext(client, warn);
+			const { lost, routed, hasBalancers } = await readContext(client, warn);
 			const services = rowsOf(counts, lost).map(routed);
 			if (isFiltered) warn(hiddenWarning);
 			if (json) io.stdout(jsonText(services.map(serviceJson)));
 			else if (services.length > 0 || !isFiltered) io.stdout(servicesText(services, width));
+			if (hasBalancers) for (const text of await readPortZeroWarnings(client, services, read)) warn(text);
 			return 0;
 		}
 		const { value: entries, filteredByAcls } = await client.health.service(name, read);
@@ -71,6 +73,7 @@ export function showServices(
 		const instances = instancesOf(entries);
 		if (json) io.stdout(jsonText({ ...serviceJson(service), Instances: instances }));
 		else io.stdout(serviceText(service, { instances, lost, width, nowMs: Date.now() }));
+		for (const text of portZeroWarnings(service, entries)) warn(text);
 		return 0;
 	});
 }
@@ -92,7 +95,11 @@ async function readCounts(
 async function readContext(
 	client: Client,
 	warn: (text: string) => void,
-): Promise<{ readonly lost: readonly LostServer[]; readonly routed: (row: ServiceRow) => RoutedService }> {
+): Promise<{
+	readonly lost: readonly LostServer[];
+	readonly hasBalancers: boolean;
+	readonly routed: (row: ServiceRow) => RoutedService;
+}> {
 	const without = (subject: string) => (error: unknown) => {
 		const none = ifUnanswered([])(error);
 		// Consul, and agents with `-compat`, know no balancers.
@@ -104,11 +111,16 @@ async function readContext(
 		readLostServers(client, limit).catch(without("lost servers")),
 		client.consumers.tools(limit).catch(without("routes")),
 	]);
+	const balancers = balancersOf(tools);
 	const routes = new Map<string, readonly string[]>();
-	for (const { Service, Address, State } of mergeRoutes(balancersOf(tools))) {
+	for (const { Service, Address, State } of mergeRoutes(balancers)) {
 		if (State !== "refused") routes.set(Service, [...(routes.get(Service) ?? []), Address]);
 	}
-	return { lost, routed: (row) => ({ ...row, routes: (routes.get(row.name) ?? []).toSorted() }) };
+	return {
+		lost,
+		hasBalancers: balancers.length > 0,
+		routed: (row) => ({ ...row, routes: (routes.get(row.name) ?? []).toSorted() }),
+	};
 }
 
 function serviceJson({ name, state, servingCount, instanceCount, cause, routes, tags }: RoutedService): object {
