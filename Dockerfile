@@ -16,7 +16,8 @@ RUN npm pkg delete $(printf 'devDependencies.%s ' @arethetypeswrong/cli @biomejs
 	&& npm ci --ignore-scripts
 # .dockerignore lists the sources.
 COPY . .
-RUN node scripts/build.mjs disco disco-registrator disco-template disco-env disco-start ui compiled && chmod -R a+rX examples images
+RUN node scripts/build.mjs disco disco-registrator disco-template disco-env disco-start ui compiled && chmod -R a+rX examples images \
+	&& { [ ! -e /usr/local/LICENSE ] || cp /usr/local/LICENSE LICENSE.node; }
 
 FROM node AS programs
 COPY --from=build /src/dist /opt/disco
@@ -91,6 +92,8 @@ FROM haproxy-with-node AS together
 COPY --from=build /src/dist /src/images/health-check.cjs /opt/disco/
 RUN ln -s /opt/disco/disco.js /usr/local/bin/disco \
 	&& ln -s /opt/disco/disco-template.js /usr/local/bin/disco-template \
+	&& ln -s /opt/disco/disco-registrator.js /usr/local/bin/disco-registrator \
+	&& ln -s /opt/disco/disco-env.js /usr/local/bin/disco-env \
 	&& echo 'disco:x:1000:1000::/data:/bin/sh' >>/etc/passwd && echo 'disco:x:1000:' >>/etc/group \
 	&& mkdir -p /data
 # This container must never become a service, because HAProxy would then serve the agent's API on its public port.
@@ -100,6 +103,9 @@ STOPSIGNAL SIGTERM
 
 # Serves containers at their domains, in the host's network (docs/start/domains.md).
 FROM together AS edge
+# `disco-edge tools` installs these together with the programs.
+COPY --from=build /src/examples /opt/examples
+COPY --from=build /src/LICENSE* /opt/
 # `docker exec disco disco ...` finds its token in this folder. Further arenas of malloc would only cost memory.
 ENV XDG_CONFIG_HOME=/data/agent/config MALLOC_ARENA_MAX=1
 VOLUME /data

@@ -58,6 +58,7 @@ const cases: readonly Case[] = [
 	['PUT /v1/disco/cluster/authority {"Now":true}', (c) => c.membership.rotateAuthority({ Now: true }), {}],
 	["GET /v1/disco/cluster/stage", (c) => c.membership.stage()],
 	['PUT /v1/disco/cluster/stage {"Direction":"next"}', (c) => c.membership.changeStage({ Direction: "next" }), {}],
+	['PUT /v1/disco/cluster/login {"Proof":"a"}', (c) => c.membership.login("a")],
 	['PUT /v1/disco/cluster/secure {"ManagementToken":"a"}', (c) => c.membership.secure({ ManagementToken: "a" })],
 	['PUT /v1/disco/cluster/join {"Token":"a"}', (c) => c.membership.join("a")],
 	['PUT /v1/disco/cluster/consul-agent {"Node":"n"}', (c) => c.membership.admitConsulAgent({ Node: "n" }), {}],

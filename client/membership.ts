@@ -133,6 +133,8 @@ export interface MembershipClient {
 	): Promise<void>;
 	/** Gives the agent an identity in its own cluster, which is becoming secure. */
 	join(token: string, options?: CallOptions): Promise<void>;
+	/** Returns the server's management token. The caller must first create `cluster/login-SHA256(proof)` in its data directory. */
+	login(proof: string, options?: CallOptions): Promise<{ readonly SecretID: string }>;
 }
 
 export function createMembershipClient(requester: Requester): MembershipClient {
@@ -149,6 +151,7 @@ export function createMembershipClient(requester: Requester): MembershipClient {
 		changeStage: (change, options) => writeJson(requester, path("stage"), options, { json: change }),
 		secure: (request, options) => write(requester, path("secure"), options, { json: request }),
 		join: (token, options) => write(requester, path("join"), options, { json: { Token: token } }),
+		login: (proof, options) => writeJson(requester, path("login"), options, { json: { Proof: proof } }),
 		authority: async (options) => (await read<ClusterAuthority>(requester, path("authority"), options)).value,
 		rotateAuthority: (request = {}, options) => writeJson(requester, path("authority"), options, { json: request }),
 		removeAgent: (node, options) => write(requester, path("agent", node), options, { method: "DELETE" }),

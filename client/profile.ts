@@ -11,6 +11,8 @@ export interface Profile {
 	readonly token: string;
 	/** Certificates (PEM) of the authorities that sign those of the cluster's agents. */
 	readonly authorities?: readonly string[];
+	/** The `disco login` that wrote the profile, and may replace it: `server:NODE` or `docker:NAME`. */
+	readonly login?: string;
 }
 
 type Environment = Readonly<Record<string, string | undefined>>;

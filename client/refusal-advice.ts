@@ -8,7 +8,8 @@ export function refusalAdvice(refusal: string): string {
 	const [, accessor, permission, name] =
 		/token with AccessorID '([\w-]+)' lacks permission '(\w+:[\w-]+)'(?: on "(.*)")?/s.exec(refusal) ?? [];
 	if (accessor === undefined || permission === undefined) return "";
-	if (accessor === anonymous) return "; the request had no token: set CONSUL_HTTP_TOKEN_FILE";
+	if (accessor === anonymous)
+		return "; the request had no token: set CONSUL_HTTP_TOKEN_FILE, or with disco-edge run disco login -docker";
 	const words = name === undefined ? permission : `${permission} ${shellWord(name)}`;
 	return `; disco acl explain -accessor-id ${accessor} ${words} shows what the token needs`;
 }

@@ -3,6 +3,7 @@ import { readFileSync } from "node:fs";
 import { connect, type NetConnectOpts } from "node:net";
 import { DiscoError } from "../lib/errors.ts";
 import { signalGroup } from "../lib/process/group.ts";
+import { lowPortsLauncher, mayUseLowPorts } from "./low-ports.ts";
 import { handoverReason, type Program } from "./supervisor.ts";
 
 export type Environment = Readonly<Record<string, string | undefined>>;
@@ -38,8 +39,10 @@ export function startChild(
 	{ env, user, nodeOptions = [], stdio = ["ignore", "inherit", "inherit"] }: ChildOptions,
 ): ChildProcess {
 	const [command, script] = file?.endsWith(".sh") ? ["sh", file] : [process.execPath, `${file}.js`];
-	return spawn(command, [...nodeOptions, `/opt/disco/${script}`, ...args], {
-		...user,
+	const launcher = user !== undefined && file === "disco" && mayUseLowPorts(args, env) ? lowPortsLauncher(user) : [];
+	const [program = "", ...words] = [...launcher, command, ...nodeOptions, `/opt/disco/${script}`, ...args];
+	return spawn(program, words, {
+		...(launcher.length === 0 && user),
 		stdio,
 		detached: true,
 		env: { ...env, CONSUL_HTTP_ADDR: agentAddress },

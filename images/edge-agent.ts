@@ -1,5 +1,6 @@
 import { existsSync, readFileSync } from "node:fs";
 import { type Client, createClient, isClientError } from "../client/index.ts";
+import { balancersOf, mergeRoutes } from "../lib/routes/index.ts";
 import { agentAddress } from "./child.ts";
 
 export const agentFolder = "/data/agent";
@@ -28,11 +29,19 @@ export async function hasLeader(): Promise<boolean> {
 	return Boolean(await ask((client, signal) => client.status.leader({ signal })));
 }
 
+/** Returns the internal names that the cluster's balancers serve; none while the agent is not ready. */
+export async function internalNames(): Promise<ReadonlySet<string>> {
+	const tools = await ask((client, signal) => client.consumers.tools({ signal }), "balancer.token");
+	const routes = mergeRoutes(balancersOf(tools ?? []));
+	return new Set(routes.flatMap(({ Address }) => /[\w.-]+\.internal(?![\w.-])/.exec(Address) ?? []));
+}
+
 async function ask<Answer>(
 	call: (client: Client, signal: AbortSignal) => Promise<Answer>,
+	tokenName = "template.token",
 ): Promise<Answer | undefined> {
 	if (!hasIdentity()) return undefined;
-	const client = createClient({ address: agentAddress, tokenFile: clusterFile("template.token") });
+	const client = createClient({ address: agentAddress, tokenFile: clusterFile(tokenName) });
 	try {
 		return await call(client, AbortSignal.timeout(timeoutMs));
 	} catch (error) {

@@ -18,6 +18,11 @@ export const edgeUsage = `Usage: docker run -d --name disco --network host -v di
 
 Serves containers that have SERVICE_<port>_ROUTE at their domains. "init" makes this machine the first one of a cluster, and "join" adds it to
 one. DISCO_LABELS=nginx-proxy,traefik translates their labels, and the variables of "disco-template balancer -h" apply.
+
+These lines install disco, disco-template, disco-env and disco-registrator on the machine, and give them a token:
+
+  docker run --rm disco-edge tools | sudo tar -x -C /usr/local
+  disco login -docker
 `;
 
 /** Decides how the agent runs. `former` is the mode of the data in the volume, and `lastAddress` its address in the cluster. Error: `USAGE`. */

@@ -7,11 +7,13 @@ import { nodeClock, writeFileAtomic } from "../lib/node/index.ts";
 import { Callers } from "../registrator/callers.ts";
 import { isOff } from "../registrator/metadata.ts";
 import { main as runRegistrator } from "../registrator/program.ts";
+import type { Embedding } from "../registrator/sync.ts";
 import { withHiddenAddresses } from "../registrator/unpublished.ts";
 import { agentAddress, type Environment, waitingForDocker } from "./child.ts";
 import { type ContainerFeed, containerService } from "./container-feed.ts";
 import { clusterFile, hasIdentity, nodeName, ownAddress } from "./edge-agent.ts";
 import { keepsAddress } from "./edge-plan.ts";
+import { withHostWarnings } from "./host-warnings.ts";
 import { handoverReason, type Program, waitFor, whenReady } from "./supervisor.ts";
 import { withdrawContainers } from "./withdraw.ts";
 
@@ -69,7 +71,7 @@ async function run(
 	const hasLink = env["DISCO_LINK_PORT"] !== "0";
 	const callers = new Callers(isBridged);
 	let gateway = env["DISCO_GATEWAY"];
-	const exitCode = await runRegistrator(args, { ...env, ...waitingForDocker }, signal, {
+	const hooks: Embedding = {
 		registryReady,
 		hasLink,
 		isBridged,
@@ -81,7 +83,9 @@ async function run(
 				return { node: owner, services, callers: callers.among(overview().containers), gateway };
 			}),
 		onListed,
-	});
+	};
+	const embedding = withHostWarnings(hooks, log, signal);
+	const exitCode = await runRegistrator(args, { ...env, ...waitingForDocker }, signal, embedding);
 	ended.abort(`exit code ${exitCode}`);
 	await registryReady;
 	if (stop.aborted && stop.reason !== handoverReason && !isSingle) await withdraw(owner, log);

@@ -1,5 +1,6 @@
 import { existsSync, readFileSync } from "node:fs";
 import { networkInterfaces } from "node:os";
+import { readForContainers } from "../lib/node/for-containers.ts";
 import { writeFileAtomic } from "../lib/node/index.ts";
 import { edgeQuietVariable } from "../lib/process/edge-start.ts";
 import { parseDialects } from "../registrator/labels/index.ts";
@@ -20,6 +21,8 @@ export type EdgeSettings = ReturnType<typeof edgeSettings>;
 export function edgeSettings(args: readonly string[], given: Environment) {
 	const labels = parseDialects(given["DISCO_LABELS"] ?? "").join(",");
 	const level = edgeLogLevel(given);
+	// The agent reads DISCO_FOR_CONTAINERS itself, but a wrong value must fail before a handover.
+	readForContainers(given);
 	const isNew = !hasIdentity();
 	const { mode, agentArgs, joinToken } = edgePlan(
 		args,

@@ -26,6 +26,8 @@ for (const signal of ["SIGTERM", "SIGINT"] as const) process.on(signal, () => st
 
 async function run(): Promise<void> {
 	if (image === "edge" && args.some((arg) => /^--?h(elp)?$/.test(arg))) return void process.stdout.write(edgeUsage);
+	if (image === "edge" && args[0] === "tools")
+		return (await import("./tools.ts")).writeTools(args.slice(1), stop.signal);
 	if (image === "edge") return new EdgeContainer(args, process.env, log).run(stop.signal);
 	stop.signal.addEventListener("abort", () => setTimeout(() => process.exit(0), patienceMs));
 	const programs = allPrograms(args, process.env);

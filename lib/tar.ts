@@ -1,4 +1,4 @@
-import { DiscoError } from "./errors.ts";
+import { assert, DiscoError } from "./errors.ts";
 
 /** Size of a block in a POSIX.1-1988 "ustar" archive. */
 const blockBytes = 512;
@@ -22,10 +22,10 @@ export function* encodeTar(files: readonly TarFile[], modifiedMs: number): Gener
 	yield new Uint8Array(2 * blockBytes);
 }
 
-/** Returns the bytes before and after the content of one file, for a caller that streams the content. */
-export function tarFrame(name: string, sizeBytes: number, modifiedMs: number) {
+/** Returns the bytes before and after the content of one file, for a caller that streams the content. The name of a directory ends with a slash. */
+export function tarFrame(name: string, sizeBytes: number, modifiedMs: number, mode = 0o600) {
 	return {
-		before: header(name, sizeBytes, Math.floor(modifiedMs / 1000)),
+		before: header(name, sizeBytes, Math.floor(modifiedMs / 1000), mode),
 		after: new Uint8Array(paddingOf(sizeBytes)),
 	};
 }
@@ -50,16 +50,17 @@ export function decodeTar(archive: Uint8Array): ReadonlyMap<string, Uint8Array> 
 	}
 }
 
-function header(name: string, sizeBytes: number, modifiedSeconds: number): Uint8Array {
+function header(name: string, sizeBytes: number, modifiedSeconds: number, mode: number): Uint8Array {
+	assert(encoder.encode(name).length <= 100, "the name fits into a tar header");
 	const block = new Uint8Array(blockBytes);
 	const put = (value: string, at: number) => block.set(encoder.encode(value), at);
 	put(name, 0);
-	put("0000600\0", 100);
+	put(`${digits(mode, 7)}\0`, 100);
 	put("0000000\0", 108);
 	put("0000000\0", 116);
 	put(`${digits(sizeBytes, 11)}\0`, 124);
 	put(`${digits(modifiedSeconds, 11)}\0`, 136);
-	put("0", 156);
+	put(name.endsWith("/") ? "5" : "0", 156);
 	put("ustar\u000000", 257);
 	put(`${digits(checksumOf(block), 6)}\0 `, 148);
 	return block;

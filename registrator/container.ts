@@ -82,6 +82,12 @@ export function networkAliases({ inspect }: Container, network: string): readonl
 	return list(field(field(field(field(inspect, "NetworkSettings"), "Networks"), network), "Aliases")).map(text);
 }
 
+/** Returns the names in the container's `extra_hosts`, in lower case. */
+export function extraHosts({ inspect }: Container): readonly string[] {
+	const entries = list(field(field(inspect, "HostConfig"), "ExtraHosts")).map(text);
+	return entries.map((entry) => entry.replace(/[:=].*/, "").toLowerCase());
+}
+
 function parseHealth(health: unknown): Container["health"] {
 	const state = text(field(health, "Status"));
 	if (state === "" || state === "none") return undefined;

@@ -20,11 +20,26 @@ const awsFlags = {
 } as const satisfies FlagSpecs;
 
 export const login = simpleCommand({
-	usage: "-method NAME -bearer-token-file FILE -token-sink-file FILE [options]",
-	about: `Exchange a credential of another system, such as a JWT, for a token. The token's secret is written to a file that only you can read; other
+	usage: "-docker | -server | -method NAME -bearer-token-file FILE -token-sink-file FILE [options]",
+	about: `Get a token. -docker stores that of disco-edge on this machine in your profile, where all four programs find it. -server stores a management
+token on any server of a secure cluster, and needs access to its data directory.
+
+With -method, exchange a credential of another system, such as a JWT, for a token. The token's secret is written to a file that only you can read; other
 commands use it with -token-file. "disco logout" deletes the token.`,
-	examples: ["disco login -method ci -bearer-token-file jwt.txt -token-sink-file disco.token"],
+	examples: [
+		"disco login -docker",
+		"disco login -server",
+		"disco login -method ci -bearer-token-file jwt.txt -token-sink-file disco.token",
+	],
 	flags: {
+		docker: { kind: "bool", usage: "Use the token of the disco-edge container" },
+		container: { kind: "string", usage: "Name of that container (default: disco)", placeholder: "name" },
+		server: { kind: "bool", usage: "Get a management token from the server on this machine" },
+		"data-dir": {
+			kind: "string",
+			usage: "Data directory of that server (default: that of disco cluster join)",
+			placeholder: "folder",
+		},
 		method: { kind: "string", usage: "Name of the auth method", placeholder: "name" },
 		"bearer-token-file": {
 			kind: "string",
@@ -39,6 +54,15 @@ commands use it with -token-file. "disco logout" deletes the token.`,
 	},
 	async run({ values, rest }, io) {
 		requireArguments(rest, 0, 0, "options only");
+		if (values.docker === true || values.container !== undefined) {
+			allowOnly(values, "docker", "container");
+			return (await import("./login/docker.ts")).loginWithDocker(values.container ?? "disco", io);
+		}
+		if (values.server === true || values["data-dir"] !== undefined) {
+			allowOnly(values, "server", "data-dir", "http-addr");
+			return (await import("./login/server.ts")).loginAtServer(values["data-dir"], values["http-addr"], io);
+		}
+
 		if (Object.keys(awsFlags).some((name) => name in values) || values.type === "aws-iam") {
 			throw new DiscoError("ARGUMENT_INVALID", "disco cannot log in with AWS IAM; use an auth method of type jwt");
 		}
@@ -54,6 +78,12 @@ commands use it with -token-file. "disco logout" deletes the token.`,
 		return 0;
 	},
 });
+
+function allowOnly(values: object, mode: string, ...options: readonly string[]): void {
+	const other = Object.keys(values).find((name) => name !== mode && !options.includes(name));
+	if (other !== undefined)
+		throw new DiscoError("ARGUMENT_INVALID", `-${other} has no effect with -${mode}; leave it out`);
+}
 
 function metaOf(given: readonly string[]): Readonly<Record<string, string>> {
 	const pairs = given.map((each) => {

@@ -1,4 +1,5 @@
 export type { AclConfig, ConfiguredTokens, DownPolicy } from "./acl.ts";
+export { parseRecursor } from "./addresses.ts";
 export type { BackupConfig } from "./backup.ts";
 export type { ClusterConfig } from "./cluster.ts";
 export { checkFieldsOf, serviceFieldsOf } from "./definitions.ts";

@@ -4,6 +4,7 @@ import type { AddressInfo } from "node:net";
 import type { Address } from "../../lib/env/index.ts";
 import { DiscoError, errorCode, errorMessage } from "../../lib/errors.ts";
 import type { FairQueue } from "../../lib/fair-queue/index.ts";
+import { admitClients } from "../../lib/node/admit-clients.ts";
 import { type ClientResponder, createGuard } from "./guard.ts";
 import { type ReadableAnswers, readableAnswers } from "./readable-answer.ts";
 import { createResponder } from "./responder.ts";
@@ -12,9 +13,11 @@ import { withStaleAnswers } from "./stale-answers.ts";
 import { createTcpService, type TcpService } from "./tcp.ts";
 import { createUdpSocket } from "./udp.ts";
 
-interface DnsServerParts extends ResponderParts {
+export interface DnsServerParts extends ResponderParts {
 	/** Addresses to listen on, over UDP and TCP; port 0 selects a free port. */
 	readonly listen: readonly Address[];
+	/** Other clients get no response. The default admits all. */
+	readonly admits?: (client: string) => boolean;
 	/** Decides when questions over TCP are answered. Without it, they are answered immediately. */
 	readonly queue?: FairQueue;
 }
@@ -83,7 +86,8 @@ interface Listener {
 async function listen(wanted: Address, respond: ClientResponder, parts: DnsServerParts): Promise<Listener> {
 	for (let attempt = 1; ; attempt++) {
 		const tcp = createTcpService(respond, parts.clock, parts.queue);
-		const udp = createUdpSocket(wanted.host, respond);
+		const udp = createUdpSocket(wanted.host, respond, parts.admits);
+		if (parts.admits !== undefined) admitClients(tcp.server, parts.admits);
 		try {
 			const port = await bindTcp(tcp, wanted);
 			await bindUdp(udp, { host: wanted.host, port });

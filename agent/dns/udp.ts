@@ -14,7 +14,7 @@ const receiveBufferBytes = 4 * 1024 * 1024;
 const waitingQuestionsMax = 8192;
 
 /** Returns a socket, not yet bound, that answers every packet with `respond`. */
-export function createUdpSocket(host: string, respond: ClientResponder): Socket {
+export function createUdpSocket(host: string, respond: ClientResponder, admits?: (client: string) => boolean): Socket {
 	const isIpv6 = host.includes(":");
 	const socket = createSocket({
 		type: isIpv6 ? "udp6" : "udp4",
@@ -31,6 +31,7 @@ export function createUdpSocket(host: string, respond: ClientResponder): Socket 
 	socket.on("message", (packet, from) => {
 		// Ignore packets from port 0, because Node throws if it has to send there.
 		if (waiting >= waitingQuestionsMax || from.port === 0) return;
+		if (admits?.(from.address) === false) return;
 		const send = (reply: Reply) => {
 			// Without a callback, Node ignores send errors and saves a tick for each answer. UDP does not guarantee delivery anyway.
 			if (reply !== undefined && !closed) socket.send(reply, from.port, from.address);

@@ -33,10 +33,14 @@ export function httpTls({ tls, httpSettings, autoEncrypt }: RuntimeConfig): Http
 }
 
 /** Returns the part of the configuration that the HTTP API uses. The default policy of access control may change. */
-export function httpConfig(config: RuntimeConfig, defaultPolicy: () => "allow" | "deny"): HttpConfig {
+export function httpConfig(
+	config: RuntimeConfig,
+	defaultPolicy: () => "allow" | "deny",
+	additional: readonly HttpListenAddress[] = [],
+): HttpConfig {
 	return {
 		...config.httpSettings,
-		listen: listenAddresses(config),
+		listen: [...listenAddresses(config), ...additional],
 		nodeName: config.nodeName,
 		datacenter: config.datacenter,
 		pretty: config.dev,

@@ -13,6 +13,7 @@ import type { AgentContext } from "./agent-context.ts";
 import type { AgentEnd } from "./agent-end.ts";
 import { openAudit } from "./audit/index.ts";
 import { aliveServers, serversOf } from "./cluster/index.ts";
+import { containerHttpAddresses } from "./container-listeners.ts";
 import { startHandlers } from "./handlers.ts";
 import { httpConfig } from "./listening.ts";
 import { metricFilter } from "./metrics/index.ts";
@@ -48,7 +49,7 @@ export async function openHttp(context: AgentContext, parts: HttpParts): Promise
 	const notify = config.notify.length === 0 ? undefined : await import("./notify/index.ts");
 	const server = createHttpServer({
 		config: Object.assign(
-			httpConfig(config, () => active.current().config.acl.defaultPolicy),
+			httpConfig(config, () => active.current().config.acl.defaultPolicy, containerHttpAddresses(context)),
 			{
 				isMachineToken: (secret: string) => secret !== "" && secret === active.current().config.identity?.tokens.dns,
 			},

@@ -4,7 +4,7 @@ import { createMetrics } from "../../lib/metrics/index.ts";
 import { nodeClock, nodeDisk, nodeRandom } from "../../lib/node/index.ts";
 import type { RuntimeConfig } from "../config/index.ts";
 import { ConsumerLog } from "../datacenter/index.ts";
-import { createDnsServer, type DnsServer } from "../dns/index.ts";
+import { createDnsServer, type DnsServer, type DnsServerParts } from "../dns/index.ts";
 import type { HttpListenAddress } from "../http/index.ts";
 import { withoutOtherIncarnations } from "../identity/index.ts";
 import type { AgentTokens, LocalAgent, RunningLocalAgent } from "../local/index.ts";
@@ -15,6 +15,7 @@ import { createAgentEnd } from "./agent-end.ts";
 import { startBackups } from "./backups/index.ts";
 import { type Closer, closeAll } from "./closers.ts";
 import { aliveServers, serversOf } from "./cluster/index.ts";
+import { openContainerDns } from "./container-listeners.ts";
 import { type DataFolder, openDataFolder } from "./data-folder.ts";
 import { derivedNodeId } from "./derived-node-id.ts";
 import { guardFolder } from "./guard-folder.ts";
@@ -303,7 +304,7 @@ function namesAndTags(local: LocalAgent) {
 async function openDns(context: AgentContext, endpoints: OwnDatacenter["endpoints"]): Promise<DnsServer> {
 	const { config, active, tokens, consumers, clock, random, logger, opened } = context;
 	const queries = preparedQueries(endpoints, config.nodeName);
-	const dns = createDnsServer({
+	const parts: DnsServerParts = {
 		endpoints,
 		...(queries === undefined ? {} : { queries }),
 		options: () => active.current().config.dns,
@@ -316,9 +317,11 @@ async function openDns(context: AgentContext, endpoints: OwnDatacenter["endpoint
 		queue: context.queue,
 		compat: config.compat,
 		...(consumers === undefined ? {} : { consumers }),
-	});
+	};
+	const dns = createDnsServer(parts);
 	opened.push(() => dns.close());
 	await dns.start();
+	await openContainerDns(context, parts);
 	return dns;
 }
 

@@ -11,10 +11,22 @@ interface KernelRoute {
 
 /** Returns whether this machine sends the packets for an IPv4 address to one of its bridges for containers. */
 export function isBridged(address: string): boolean {
+	return readBridged()(address);
+}
+
+/** Returns `isBridged` for the present routes. The result reads each file once, so it can be called for every packet. */
+export function readBridged(): (address: string) => boolean {
 	const routes = readRoutes();
-	const device = deviceFor(address, routes);
-	const leadsOutside = routes.some((route) => route.device === device && route.mask === 0);
-	return device !== undefined && !leadsOutside && existsSync(`/sys/class/net/${device}/bridge`);
+	const bridges = new Map<string, boolean>();
+
+	return (address) => {
+		const device = deviceFor(address, routes);
+		if (device === undefined) return false;
+
+		const leadsOutside = routes.some((route) => route.device === device && route.mask === 0);
+		if (!bridges.has(device)) bridges.set(device, existsSync(`/sys/class/net/${device}/bridge`));
+		return !leadsOutside && bridges.get(device) === true;
+	};
 }
 
 /** Returns the address of Docker's default bridge, for which `host-gateway` stands. */

@@ -70,7 +70,7 @@ export function requireNodeName(node: string): void {
 	if (!isIdentityName(node)) throw new DiscoError("ARGUMENT_INVALID", nodeNameInvalid(node));
 }
 
-function defaultDataFolder({ env }: CommandIo): string {
+export function defaultDataFolder({ env }: CommandIo): string {
 	if (process.getuid?.() === 0) return "/var/lib/disco";
 	return join(env["XDG_DATA_HOME"] || join(homedir(), ".local", "share"), "disco");
 }

@@ -1,4 +1,5 @@
-import { readProfile } from "../../../client/index.ts";
+import { existsSync } from "node:fs";
+import { profilePath } from "../../../client/index.ts";
 import { errorMessage } from "../../../lib/errors.ts";
 import { readIdentity } from "../../identity/index.ts";
 import type { RunningAgent } from "../../runtime/index.ts";
@@ -11,17 +12,19 @@ import { localAddress } from "./first-start.ts";
  * token is that of the agent's DNS server, which may only read these, or that of the machine's balancer, so that `disco routes` works.
  */
 export async function keepReadingProfile(running: RunningAgent, dataFolder: string, io: CommandIo): Promise<void> {
-	const { tokens, authorities } = readIdentity(dataFolder) ?? {};
+	const { tokens, authorities, kind } = readIdentity(dataFolder) ?? {};
 	if (tokens === undefined || tokens.dns === "") return;
 	try {
-		if (readProfile(io.env) !== undefined) return;
+		// A copied profile may belong to root, so that this user cannot read it.
+		if (existsSync(profilePath(io.env))) return;
 		const path = await writeProfile(io.env, {
 			address: localAddress(running),
 			token: tokens.balancer ?? tokens.dns,
 			...(authorities && { authorities }),
 		});
+		const advice = kind === "server" ? "run: disco login -server" : `copy a server's profile.json to ${path}`;
 		io.stdout(
-			`\nThis machine belongs to the cluster. Commands of this user show its nodes and services.\nTo manage the cluster from here, copy the first machine's profile.json to ${path}\n\n`,
+			`\nThis machine belongs to the cluster. Commands of this user show its nodes and services.\nTo manage the cluster from here, ${advice}\n\n`,
 		);
 	} catch (error) {
 		// The agent itself does not need it.

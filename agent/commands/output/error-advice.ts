@@ -10,8 +10,12 @@ const advice: readonly (readonly [pattern: RegExp, text: string])[] = [
 	[/No path to datacenter/, "disco catalog datacenters lists the known ones"],
 	[/bootstrap no longer allowed/, "disco acl bootstrap -h says what to do if all management tokens are lost"],
 	[/wasn't created via login/, "disco acl token delete deletes other tokens"],
+	[/shows what the token needs/, "on a server of a secure cluster, disco login -server gets a management token"],
 	// The client's error already has advice if the agent names the missing permission.
-	[/Permission denied(?!.*; (?:disco acl explain|the request had))/s, "give a token that may do this with -token"],
+	[
+		/Permission denied(?!.*; (?:disco acl explain|the request had))/s,
+		"give a token that may do this with -token, or see disco login -h",
+	],
 ];
 
 /** Returns an error's text, with the next step if the text does not have one yet. */

@@ -14,7 +14,12 @@ import type { RecordWrite } from "./write-event.ts";
 
 /** An address to listen on, for HTTP or (`secure`) HTTPS. Port 0 selects a free port. `path` is a Unix socket with its owner and mode. */
 export type HttpListenAddress =
-	| { readonly host: string; readonly port: number; readonly secure?: true }
+	| {
+			readonly host: string;
+			readonly port: number;
+			readonly secure?: true;
+			readonly admits?: (client: string) => boolean;
+	  }
 	| ({ readonly path: string; readonly secure?: true } & SocketRights);
 
 /** The TLS settings for `secure` addresses. */
@@ -103,7 +108,7 @@ export interface CacheOptions {
 	readonly hasLastingRights: (token: string) => boolean;
 }
 
-/** Gives this agent an identity in its cluster, which was open before. */
+/** Gives this agent an identity in its cluster, which was open before, and logs in its operator. */
 export interface ClusterActions {
 	/** Creates the authority of the cluster. `authority` is one that is in use already (PEM). */
 	secure(request: {
@@ -111,6 +116,8 @@ export interface ClusterActions {
 		readonly authority: { readonly certificate: string; readonly privateKey: string } | undefined;
 	}): Promise<void>;
 	join(token: string): Promise<void>;
+	/** Returns a management token to a caller that has proved its access to this server's data directory. */
+	login(proof: string): Promise<string>;
 }
 
 export interface HttpServerOptions {

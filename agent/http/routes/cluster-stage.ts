@@ -10,6 +10,7 @@ import { family } from "./families.ts";
 
 const stageBody = objectOf({ Direction: text, Force: boolean });
 const secureBody = objectOf({ ManagementToken: text, Authority: text, AuthorityKey: text });
+const loginBody = objectOf({ Proof: text });
 const joinBody = objectOf({ Token: text });
 
 /** `/v1/disco/cluster/...`: leads an open cluster to a secure one. It exists only in disco. */
@@ -42,6 +43,11 @@ export const clusterStageRoutes: readonly Route[] = [
 				body: joinBody,
 			},
 		},
+	},
+	{
+		path: "/v1/disco/cluster/login",
+		about: { PUT: { summary: "Exchange a proof of access to this server's data directory for a management token" } },
+		methods: { PUT: { permission: "filtered", handle: login, body: loginBody } },
 	},
 ];
 
@@ -80,6 +86,11 @@ async function join(request: ApiRequest, context: Context): Promise<Reply> {
 	const { Token: token = "" } = decodeBody(jsonBody(request), joinBody);
 	await actions(context).join(token);
 	return empty();
+}
+
+async function login(request: ApiRequest, context: Context): Promise<Reply> {
+	const { Proof: proof = "" } = decodeBody(jsonBody(request), loginBody);
+	return json({ SecretID: await actions(context).login(proof) });
 }
 
 function actions({ cluster }: Context): ClusterActions {

@@ -3,6 +3,7 @@ import { createServer, type RequestListener, type Server } from "node:http";
 import type { Clock } from "../../../lib/env/index.ts";
 import { assert, DiscoError, errorCode, errorMessage } from "../../../lib/errors.ts";
 import { FairQueue } from "../../../lib/fair-queue/index.ts";
+import { admitClients } from "../../../lib/node/admit-clients.ts";
 import type { SocketRights } from "../../../lib/node/index.ts";
 import { createReadCache, type ReadCache, Versions } from "../cache/index.ts";
 import type { HttpListenAddress, HttpServer, HttpServerOptions, HttpTls } from "../handler/options.ts";
@@ -80,6 +81,7 @@ export function createHttpServer(given: HttpServerOptions): HttpServer {
 					);
 					const { connectionsPerClientMax = 0 } = options.config;
 					if (connectionsPerClientMax > 0) limitConnections(server, connectionsPerClientMax, { isTls: isSecure });
+					if ("admits" in address) admitClients(server, address.admits);
 					let closeFurther = () => {};
 					servers.push({ server, isSecure, quick, closeFurther: () => closeFurther() });
 					bound.push(await listen(server, address));

@@ -12,7 +12,7 @@ import type { EnrollmentChange, StateStore } from "../../state/index.ts";
 
 const retryMs = 200;
 const own = { datacenter: "", token: "" };
-const managementInput = {
+export const managementInput = {
 	accessorId: "",
 	name: "",
 	description: "Management token of disco cluster secure",

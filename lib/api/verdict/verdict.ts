@@ -59,7 +59,7 @@ const adviceWithoutFacts: Readonly<Record<NoFacts["code"], string>> = {
 	"not-an-agent": "another program has the port; give the agent's address with -http-addr",
 	"port-taken": "stop the other program (ss -lntup shows it), or choose another port in the agent's configuration",
 	"token-refused":
-		"give a token that may read agents, nodes and services with -token; in a secure cluster, copy ~/.config/disco/profile.json from the first machine",
+		"give a token that may read agents, nodes and services with -token; in a secure cluster, run disco login -server, or with disco-edge disco login -docker",
 };
 
 /** Returns the verdict of a command that cannot query the agent. */

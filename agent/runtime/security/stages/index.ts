@@ -2,6 +2,7 @@ import { InOrder } from "../../../../lib/in-order.ts";
 import type { ClusterActions } from "../../../http/index.ts";
 import type { AgentContext } from "../../agent-context.ts";
 import type { OwnDatacenter } from "../../own-datacenter.ts";
+import { serverLogin } from "../server-login.ts";
 import { joinCluster } from "./join-cluster.ts";
 import { secureCluster } from "./secure-cluster.ts";
 
@@ -10,6 +11,7 @@ export function clusterActions(context: AgentContext, { server, endpoints, pool 
 	const requests = new InOrder();
 	return {
 		secure: (request) => requests.run(() => secureCluster(request, { ...context, server })),
+		login: (proof) => requests.run(() => serverLogin(proof, context, server)),
 		join: (token) => requests.run(() => joinCluster(token, { ...context, pool, enrollment: endpoints.enrollment })),
 	};
 }

@@ -1,0 +1,78 @@
+/** Opens DNS and the HTTP API at Docker's gateway if DISCO_FOR_CONTAINERS asks for them. */
+import { getServers } from "node:dns";
+import type { Address, Clock } from "../../lib/env/index.ts";
+import { errorCode } from "../../lib/errors.ts";
+import { readBridged } from "../../lib/node/bridges.ts";
+import { forContainersError, readForContainers } from "../../lib/node/for-containers.ts";
+import { onceForEach } from "../../lib/once-for-each.ts";
+import { type DnsConfig, parseRecursor } from "../config/index.ts";
+import { createDnsServer, type DnsServerParts } from "../dns/index.ts";
+import type { HttpListenAddress } from "../http/index.ts";
+import type { AgentContext } from "./agent-context.ts";
+
+const dnsPort = 53;
+const httpPort = 8500;
+/** Docker needs longer than this from a new network to its first container. */
+const routesAgeMsMax = 100;
+
+/** Returns the additional address of the HTTP API, if any. Error: `OPTION_INVALID`. */
+export function containerHttpAddresses({ config, clock }: AgentContext): readonly HttpListenAddress[] {
+	const wanted = readForContainers(process.env);
+	if (wanted?.http !== true) return [];
+	if (!config.acl.enabled || config.acl.defaultPolicy !== "deny")
+		throw forContainersError(
+			"http needs access control that denies by default, or every container could change everything",
+		);
+
+	const { addresses, port } = config.http;
+	if (port === httpPort && addresses.some((host) => [wanted.gateway, "0.0.0.0", "::"].includes(host)))
+		throw forContainersError(`the API already listens at ${wanted.gateway} for all clients; remove http, or -client`);
+	return [{ host: wanted.gateway, port: httpPort, admits: containersOnly(clock) }];
+}
+
+/** Starts a second DNS server, so that the agent's other addresses do not begin to forward names. Errors: `OPTION_INVALID`, and those of `start`. */
+export async function openContainerDns({ config, clock, opened }: AgentContext, parts: DnsServerParts): Promise<void> {
+	const wanted = readForContainers(process.env);
+	if (wanted?.dns !== true) return;
+	const { gateway } = wanted;
+
+	const recursors = machineResolvers(gateway);
+	if (recursors.length + config.dns.recursors.length === 0)
+		throw forContainersError("/etc/resolv.conf has no other name server to forward to; add -recursor=ADDRESS");
+	const withRecursors = onceForEach((dns: DnsConfig) => (dns.recursors.length > 0 ? dns : { ...dns, recursors }));
+
+	const server = createDnsServer({
+		...parts,
+		options: () => withRecursors(parts.options()),
+		listen: [{ host: gateway, port: dnsPort }],
+		admits: containersOnly(clock),
+	});
+	opened.push(() => server.close());
+	await server.start().catch((error: unknown) => {
+		if (errorCode(error) !== "ADDRESS_IN_USE") throw error;
+		throw forContainersError(
+			`another DNS server has ${gateway}:${dnsPort}; bind it to its own addresses, or remove dns`,
+		);
+	});
+}
+
+/** With "dns" in Docker's daemon.json, the gateway is this container's name server, too, and queries would loop. */
+function machineResolvers(gateway: string): readonly Address[] {
+	return getServers()
+		.map(parseRecursor)
+		.filter(({ host }) => host !== gateway);
+}
+
+/** The listen address alone is not enough, because Linux accepts packets for the gateway on every interface. */
+function containersOnly(clock: Clock): (client: string) => boolean {
+	let isBridged = readBridged();
+	let readMs = clock.monotonicMs();
+
+	return (client) => {
+		if (clock.monotonicMs() - readMs > routesAgeMsMax) {
+			isBridged = readBridged();
+			readMs = clock.monotonicMs();
+		}
+		return isBridged(client);
+	};
+}

@@ -1,0 +1,33 @@
+import { pause } from "../lib/env/index.ts";
+import { errorMessage } from "../lib/errors.ts";
+import { nodeClock } from "../lib/node/index.ts";
+import { MissingHosts } from "../registrator/missing-hosts.ts";
+import type { Overview } from "../registrator/reconcile/types.ts";
+import type { Embedding } from "../registrator/sync.ts";
+import { internalNames } from "./edge-agent.ts";
+
+const intervalMs = 10_000;
+
+/** Extends the registrator's hooks, so that internal names that are missing in `extra_hosts` are logged until `stop`. */
+export function withHostWarnings(embedding: Embedding, log: (line: string) => void, stop: AbortSignal): Embedding {
+	const missing = new MissingHosts();
+	let overview: (() => Overview) | undefined;
+
+	async function report(): Promise<void> {
+		while (!stop.aborted) {
+			const runningIds = overview?.().containers.map(({ id }) => id) ?? [];
+			for (const warning of await missing.newWarnings(runningIds, internalNames)) log(`warning: ${warning}`);
+			await pause(intervalMs, nodeClock, stop);
+		}
+	}
+	report().catch((error: unknown) => log(`failed to check the containers' extra_hosts: ${errorMessage(error)}`));
+
+	return {
+		...embedding,
+		adapt: (source) => missing.recording(embedding.adapt?.(source) ?? source),
+		onChange(state) {
+			overview = state.overview;
+			embedding.onChange?.(state);
+		},
+	};
+}

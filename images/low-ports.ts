@@ -1,0 +1,23 @@
+import { existsSync, readFileSync } from "node:fs";
+import { forContainersVariable } from "../lib/node/for-containers.ts";
+
+const setpriv = "/usr/bin/setpriv";
+const netBindService = 1n << 10n;
+
+/** Returns whether the agent's settings can name a port below 1024. Configuration files are not read here, so they always count. */
+export function mayUseLowPorts(args: readonly string[], env: Readonly<Record<string, string | undefined>>): boolean {
+	const setsPorts = args.some((arg) => /^--?(?:config-(?:file|dir)|[\w-]+-port)\b|\bports\b/.test(arg));
+	return setsPorts || /dns/i.test(env[forContainersVariable] ?? "");
+}
+
+/**
+ * Returns the words that start a command as this user with CAP_NET_BIND_SERVICE, which ports below 1024 need in the host's network. Node cannot
+ * pass on a capability itself. Returns none if the container lacks the capability; the program then names the port that it cannot open.
+ */
+export function lowPortsLauncher({ uid, gid }: { readonly uid: number; readonly gid: number }): readonly string[] {
+	const [, permitted = "0"] = /^CapPrm:\s*(\w+)/m.exec(readFileSync("/proc/self/status", "utf8")) ?? [];
+	if ((BigInt(`0x${permitted}`) & netBindService) === 0n || !existsSync(setpriv)) return [];
+
+	const identity = [`--reuid=${uid}`, `--regid=${gid}`, "--clear-groups"];
+	return [setpriv, ...identity, "--inh-caps=+net_bind_service", "--ambient-caps=+net_bind_service"];
+}

@@ -1,0 +1,67 @@
+import { createReadStream, existsSync, readdirSync, statSync } from "node:fs";
+import { pipeline } from "node:stream/promises";
+import { DiscoError } from "../lib/errors.ts";
+import { encodeTar, tarFrame } from "../lib/tar.ts";
+import { version } from "../lib/version.ts";
+
+const programs = ["disco", "disco-registrator", "disco-template", "disco-env"];
+const library = "lib/disco";
+const installLine = "docker run --rm disco-edge tools | sudo tar -x -C /usr/local";
+
+/** Writes the four programs with their Node to standard output, in the layout of the archive from `npm run package`. Error: `USAGE`. */
+export async function writeTools(args: readonly string[], stop: AbortSignal): Promise<void> {
+	if (args.length > 0) throw new DiscoError("USAGE", `tools takes no arguments; run: ${installLine}`);
+	if (process.stdout.isTTY)
+		throw new DiscoError(
+			"USAGE",
+			`tools writes a tar archive, which a terminal would damage; run it without -t: ${installLine}`,
+		);
+
+	await pipeline(archive(), process.stdout, { signal: stop });
+}
+
+/** The archive has no entries for `bin/` and `lib/`, because tar would change the owner and mode of the existing ones. */
+async function* archive(): AsyncGenerator<Uint8Array> {
+	const builtMs = statSync("/opt/disco/disco.js").mtimeMs;
+
+	yield tarFrame(`${library}/`, 0, builtMs, 0o755).before;
+	yield* copied(process.execPath, `${library}/node`);
+	yield* copied("/opt/disco", `${library}/dist`);
+	for (const name of ["examples", "LICENSE", "LICENSE.node"]) {
+		if (existsSync(`/opt/${name}`)) yield* copied(`/opt/${name}`, `${library}/${name}`);
+	}
+	const manifest = JSON.stringify({ name: "disco", version, type: "module" });
+	yield* generated(`${library}/package.json`, `${manifest}\n`, builtMs, 0o644);
+
+	// The launchers come last, so that an interrupted installation puts nothing on the PATH.
+	for (const program of programs) yield* generated(`bin/${program}`, launcher(program), builtMs, 0o755);
+	yield* encodeTar([], builtMs);
+}
+
+function launcher(program: string): string {
+	return `#!/bin/sh
+disco_library="$(dirname "$(readlink -f "$0")")/../${library}"
+exec "$disco_library/node" "$disco_library/dist/${program}.js" "$@"
+`;
+}
+
+async function* copied(path: string, name: string): AsyncGenerator<Uint8Array> {
+	const stats = statSync(path);
+	if (stats.isDirectory()) {
+		yield tarFrame(`${name}/`, 0, stats.mtimeMs, 0o755).before;
+		for (const child of readdirSync(path)) yield* copied(`${path}/${child}`, `${name}/${child}`);
+		return;
+	}
+
+	const isExecutable = (stats.mode & 0o100) !== 0;
+	const { before, after } = tarFrame(name, stats.size, stats.mtimeMs, isExecutable ? 0o755 : 0o644);
+	yield before;
+	yield* createReadStream(path);
+	yield after;
+}
+
+function generated(name: string, text: string, modifiedMs: number, mode: number): readonly Uint8Array[] {
+	const content = Buffer.from(text);
+	const { before, after } = tarFrame(name, content.length, modifiedMs, mode);
+	return [before, content, after];
+}

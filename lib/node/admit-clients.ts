@@ -1,0 +1,12 @@
+import type { Server, Socket } from "node:net";
+
+/** Closes the connections of other clients before anything is read. Call it after all other listeners for connections were added. */
+export function admitClients(server: Server, admits: (address: string) => boolean): void {
+	const accept = server.listeners("connection") as ((this: Server, socket: Socket) => void)[];
+	server.removeAllListeners("connection");
+
+	server.on("connection", (socket: Socket) => {
+		if (!admits(socket.remoteAddress ?? "")) socket.destroy();
+		else for (const listener of accept) listener.call(server, socket);
+	});
+}
