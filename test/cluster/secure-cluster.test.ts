@@ -1,5 +1,5 @@
 import { once } from "node:events";
-import { readFile, rm, stat } from "node:fs/promises";
+import { readFile, rm, stat, writeFile } from "node:fs/promises";
 import { connect } from "node:net";
 import { join } from "node:path";
 import { connect as connectTls, type TLSSocket } from "node:tls";
@@ -132,6 +132,27 @@ describe("a cluster from disco cluster init and join", () => {
 		const plain = await outcome(process.execPath, [program, "keyring", "-list", "-token=x"], { env: env() });
 		expect(plain.exitCode).toBe(1);
 		expect((await stat(join(folder, "c1", "cluster", "identity.json"))).mode & 0o777).toBe(0o600);
+	});
+
+	it("lets another server manage the cluster, but only with access to its data directory", async () => {
+		const home = join(folder, "operator");
+		const there = { ...env(), HOME: home, CONSUL_HTTP_ADDR: `${hosts.s2}:8500` };
+		const run = (...words: readonly string[]) => outcome(process.execPath, [program, ...words], { env: there });
+		const login = (name: Name) => run("login", "-server", `-data-dir=${join(folder, name)}`);
+		const tokenCount = async () => (await client.acl.tokens()).value.length;
+		const countBefore = await tokenCount();
+
+		expect((await login("s1")).stderr).toContain("the proof is not in this server's data directory");
+		expect(await login("s2")).toMatchObject({ exitCode: 0 });
+		expect(await run("acl", "token", "list")).toMatchObject({ exitCode: 0 });
+
+		const path = join(home, ".config/disco/profile.json");
+		await writeFile(path, JSON.stringify({ address: there.CONSUL_HTTP_ADDR, token: "copied" }));
+		expect((await login("s2")).stderr).toContain("is not overwritten");
+
+		await rm(path);
+		expect(await login("s2")).toMatchObject({ exitCode: 0 });
+		expect(await tokenCount()).toBe(countBefore + 1);
 	});
 
 	it("shows no secret in the log or the process list", async () => {

@@ -1,4 +1,4 @@
-import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { mkdirSync, mkdtempSync, readFileSync, rmSync, symlinkSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { delimiter, join } from "node:path";
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from "vitest";
@@ -161,9 +161,8 @@ describe("one container for everything", () => {
 	it("disco-template -template haproxy.ctmpl:haproxy.cfg -exec reload", async () => {
 		const here = join(clone, "examples/haproxy");
 		const bind = `${newHost()}:8080`;
-		const reload = "#!/bin/sh\nexec haproxy -D -f haproxy.cfg -p pid -sf $(cat pid 2>/dev/null) >>log 2>&1\n";
-		writeFileSync(join(folder, "bin/reload"), reload, { mode: 0o755 });
-		onTestFinished(() => void process.kill(Number(readFileSync(join(here, "pid"), "utf8"))));
+		symlinkSync(join(here, "reload"), join(folder, "bin/reload"));
+		onTestFinished(() => void process.kill(Number(readFileSync(join(here, "haproxy.pid"), "utf8"))));
 		const line = "disco-template -template haproxy.ctmpl:haproxy.cfg -exec reload";
 		expect(readFileSync(join(clone, "README.md"), "utf8")).toContain(line);
 		keepRunning(line, { HAPROXY_BIND: bind }, here);

@@ -47,7 +47,8 @@ export const clusterStageRoutes: readonly Route[] = [
 	{
 		path: "/v1/disco/cluster/login",
 		about: { PUT: { summary: "Exchange a proof of access to this server's data directory for a management token" } },
-		methods: { PUT: { permission: "filtered", handle: login, body: loginBody } },
+		// The proof is the credential.
+		methods: { PUT: { permission: "open", handle: login, body: loginBody } },
 	},
 ];
 
