@@ -70,6 +70,7 @@ async function run(
 	];
 	const hasLink = env["DISCO_LINK_PORT"] !== "0";
 	const callers = new Callers(isBridged);
+	let existing: readonly string[] | undefined;
 	let gateway = env["DISCO_GATEWAY"];
 	const hooks: Embedding = {
 		registryReady,
@@ -80,9 +81,12 @@ async function run(
 			containers.updateSoon(() => {
 				gateway ||= gatewayAddress();
 				const services = wanted().map(containerService);
-				return { node: owner, services, callers: callers.among(overview().containers), gateway };
+				return { node: owner, services, callers: callers.among(overview().containers), existing, gateway };
 			}),
 		onListed,
+		onExisting: (names) => {
+			existing = names;
+		},
 	};
 	const embedding = withHostWarnings(hooks, log, signal);
 	const exitCode = await runRegistrator(args, { ...env, ...waitingForDocker }, signal, embedding);

@@ -37,6 +37,8 @@ export interface LocalContainers {
 	readonly node: string;
 	readonly services: readonly ContainerService[];
 	readonly callers?: readonly Caller[];
+	/** The names of all containers, also of stopped ones. Undefined until Docker has listed them. */
+	readonly existing?: readonly string[] | undefined;
 	/** The address that containers get for `host-gateway`. */
 	readonly gateway?: string | undefined;
 }

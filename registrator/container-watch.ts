@@ -38,6 +38,8 @@ interface ContainerWatchOptions {
 	readonly onNews: () => void;
 	/** Called when a listing after (re)connecting and its inspections are complete. */
 	readonly onListed: () => void;
+	/** Called after each listing with the names of all containers, also of stopped ones. */
+	readonly onExisting?: ((names: readonly string[]) => void) | undefined;
 	/** Called with an error after which the program cannot continue. */
 	readonly onFatal: (error: unknown) => void;
 }
@@ -141,7 +143,12 @@ export function createContainerWatch(options: ContainerWatchOptions): ContainerW
 
 	const listDocker = async () => {
 		try {
-			return await docker.list({ ended: repair && options.deregistration === "on-success" });
+			const keepsFailed = repair && options.deregistration === "on-success";
+			if (options.onExisting === undefined) return await docker.list({ ended: keepsFailed });
+
+			const all = await docker.list({ ended: true });
+			options.onExisting(all.map(({ name }) => name).sort());
+			return all.filter(({ running }) => running || keepsFailed);
 		} catch (error) {
 			status.dockerProblem = errorMessage(error);
 			// An engine that does not answer probably sends no events either, even if its stream is still open.

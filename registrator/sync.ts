@@ -29,6 +29,8 @@ export interface Embedding {
 	readonly adapt?: (servicesOf: ServiceSource) => ServiceSource;
 	/** Called when all containers of a listing have been inspected. */
 	readonly onListed?: () => void;
+	/** Called after each listing with the names of all containers, also of stopped ones. */
+	readonly onExisting?: (names: readonly string[]) => void;
 }
 
 export interface SyncOptions {
@@ -127,6 +129,7 @@ export async function runSync(options: SyncOptions, signal: AbortSignal): Promis
 		repair,
 		conditions,
 		onNews: wake,
+		onExisting: embedding?.onExisting,
 		onListed: () => {
 			embedding?.onListed?.();
 			if (repair) guarded(logger, "comparing with the registry", compare);

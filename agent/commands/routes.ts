@@ -30,6 +30,10 @@ const commands: Readonly<Record<string, CommandEntry>> = {
 		summary: "Print failed requests with their causes",
 		load: async () => (await import("./routes/log.ts")).routesLog,
 	},
+	move: {
+		summary: "Move the internal name of a database to another instance",
+		load: async () => (await import("./routes/move.ts")).routesMove,
+	},
 	options: {
 		summary: "List, write or delete sets of options",
 		load: async () => (await import("./routes/options.ts")).routesOptions,
@@ -39,7 +43,7 @@ const commands: Readonly<Record<string, CommandEntry>> = {
 		load: async () => (await import("./routes/reserve.ts")).routesRelease,
 	},
 	remove: {
-		summary: "Remove a route to a host outside Docker",
+		summary: "Remove an added route, or one whose containers are gone",
 		load: async () => (await import("./routes/add.ts")).routesRemove,
 	},
 	reserve: {

@@ -10,6 +10,7 @@ import { BanKeeper } from "./bans/ban-keeper.ts";
 import type { BalancerDependencies, PartDependencies } from "./dependencies.ts";
 import { EdgeParent } from "./edge-parent.ts";
 import { Inputs } from "./inputs.ts";
+import { releaseRemovedPrimaries } from "./inside/removed-primaries.ts";
 import { PasswordService } from "./passwords/password-service.ts";
 import { type DesiredState, ManagedProxy, type ProxyProcess } from "./proxy/managed-proxy.ts";
 import { templateFunctions } from "./proxy/template-functions.ts";
@@ -138,6 +139,8 @@ export class Balancer {
 		jobs.set("request log", (signal) => new RequestLog(config, { ...using(signal), abilities }).run());
 		if (driver === undefined) return jobs;
 
+		const containers = { table: () => this.#snapshot()?.table, local: () => sources.local };
+		jobs.set("internal names", (signal) => releaseRemovedPrimaries({ ...using(signal), ...containers }));
 		jobs.set("passwords", (signal) => new PasswordService({ ...using(signal), jail: files.paths.jail }).run(signal));
 		jobs.set("bans", (signal) => {
 			this.#bans = new BanKeeper(files.paths.bans, { ...using(signal), driver });

@@ -4,6 +4,7 @@ import { backendOf, formerBackend } from "./proxy/backends.ts";
 import { mapEntries } from "./proxy/map-entries.ts";
 import { snapshotOf } from "./proxy/snapshot.ts";
 import { bypassWarnings } from "./report/bypasses.ts";
+import { inUse } from "./routes/in-use.ts";
 import type { RouteInstance } from "./routes/instance.ts";
 import { claimsOf } from "./routes/labels.ts";
 import { buildTable, numbersOf } from "./routes/table.ts";
@@ -91,6 +92,12 @@ describe("owners", () => {
 		expect(only(tableOf([blue], waiting, 13_000))).toMatchObject({ service: "blue", number: only(before).number });
 	});
 
+	test("a service that waits for an address is warned that it may take it", () => {
+		expect(tableOf([blue, green]).refused[0]?.problem).toContain(
+			'takes it if blue stops for 15 s; "disco routes reserve a.test blue"',
+		);
+	});
+
 	test("a reservation covers all paths, and an exact one beats a wildcard", () => {
 		const claims = ["a.x.test/deep", "b.x.test", "*.x.test"].map((route) => instance("eve", { route }));
 		const reserved = new Map([
@@ -105,6 +112,45 @@ describe("owners", () => {
 	test("a service that changes its scheme leaves no route behind", () => {
 		const before = tableOf([instance("web", { route: "http://a.test" })]);
 		expect(summary(tableOf([instance("web", { route: "a.test" })], before))).toEqual(["https://a.test/ web 1"]);
+	});
+});
+
+describe("the primary of an internal TCP name", () => {
+	const database = (container: string, labels = {}, service = "db") =>
+		instance(service, { route: "tcp://db.internal:5432", disco_container: `n1:${container}`, ...labels });
+	const used = ({ routes }: RouteTable) =>
+		[...routes.values()].flatMap((route) => route.claims.map((claim) => claim.instance).filter(inUse(route)));
+
+	test.each(["db", "other"])(
+		"keeps it while it is stopped, also after its route has expired, against a stray %s",
+		(service) => {
+			const stopped = tableOf([], tableOf([database("real")]));
+			const expired = tableOf([], tableOf([], stopped, 700_000), 800_000);
+			expect(expired.routes.size).toBe(0);
+
+			const stray = database("empty", { route_allow: "192.0.2.1" }, service);
+			const waiting = tableOf([stray], tableOf([stray], expired, 900_000), 1_000_000);
+			expect(used(waiting)).toEqual([]);
+
+			const updated = database("real");
+			const back = tableOf([stray, updated], waiting, 1_100_000);
+			expect([used(back), only(back).options]).toEqual([[updated], {}]);
+		},
+	);
+
+	test("with ROUTE_FAILOVER, the next instance takes over and stays", () => {
+		const labels = { route_failover: "true" };
+		const [first, second] = [database("first", labels), database("second", labels)];
+		const failed = tableOf([second], tableOf([first, second]));
+		expect([used(failed), used(tableOf([database("first", labels), second], failed))]).toEqual([[second], [second]]);
+	});
+
+	test("gives it up with the weight 0, or outside Docker by leaving the catalog", () => {
+		const second = database("second");
+		expect(used(tableOf([database("real", { route_weight: "0" }), second], tableOf([database("real")])))).toEqual([
+			second,
+		]);
+		expect(used(tableOf([second], tableOf([instance("db", { route: "tcp://db.internal:5432" })])))).toEqual([second]);
 	});
 });
 

@@ -2,7 +2,8 @@ import { once } from "node:events";
 import { type AddressInfo, connect, createServer, type Server } from "node:net";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { childrenOf } from "../support/balancer.ts";
-import { whileRunning } from "../support/programs.ts";
+import { isLong } from "../support/long.ts";
+import { outcome, whileRunning } from "../support/programs.ts";
 import { received, useMachines } from "./machines.ts";
 import { startApplication } from "./support.ts";
 
@@ -148,6 +149,44 @@ test("all machines use the first instance of a database, unless it asks to be ba
 	}
 	await m1.run("db/replica", replica, { ...labels, route_balance: "true" });
 	for (const name of ["replica", "shop"]) await expect.poll(() => db(web)).toBe(name);
+});
+
+test("a database keeps its name through a restart, until it is moved or removed", async () => {
+	const route = "tcp://orders.internal:15433";
+	const labels = { route, disco_project: "shop" };
+	const [real, empty] = [await database("real"), await database("empty")];
+	const disco = (...words: readonly string[]) =>
+		outcome(process.execPath, ["dist/disco.js", ...words], { env: { CONSUL_HTTP_ADDR: agent().address } });
+	const status = () => expect.poll(async () => (await disco("status")).stdout.replaceAll(/\s+/g, " "));
+	const reached = () => expect.poll(() => Promise.all([m1, m2].map((machine) => db(web, 15433, machine))));
+
+	await m2.run("orders/real", real, labels);
+	await reached().toEqual(["real", "real"]);
+	await m1.run("orders/empty", empty, labels);
+	await status().toMatch(/m1:empty is a second instance.*in project shop/);
+
+	await m2.remove("real");
+	await m1.balancer.report(route, "orders", ({ Problems }) => Problems.join().includes("stays with real on m2"));
+	const held = db(web, 15433);
+	await m2.run("orders/real", real, labels);
+	expect(await held).toBe("real");
+
+	expect((await disco("routes", "move", route, "typo")).stderr).toContain("choose from empty@m1");
+	expect((await disco("routes", "move", route, "m1")).exitCode).toBe(0);
+	await reached().toEqual(["empty", "empty"]);
+	expect((await disco("routes", "remove", route)).exitCode).toBe(1);
+
+	await m1.remove("empty");
+	if (isLong) {
+		m1.existing = [...m1.services.keys()];
+		m1.report();
+		await reached().toEqual(["real", "real"]);
+	}
+
+	await m2.remove("real");
+	await status().toContain("disco routes remove");
+	expect((await disco("routes", "remove", route)).exitCode).toBe(0);
+	await status().not.toContain(route);
 });
 
 test("a caller of two routes at one port reaches neither", async () => {

@@ -21,6 +21,8 @@ export class LinkedMachine {
 	balancer!: TestBalancer;
 	readonly services = new Map<string, ContainerService>();
 	callers: readonly Caller[] = [];
+	/** The names of all containers, also of stopped ones. */
+	existing: readonly string[] | undefined;
 	readonly node: { readonly Node: string; readonly ID: string; readonly Address: string };
 	readonly folder: string;
 	readonly #containers = new ContainerFeed("");
@@ -54,7 +56,13 @@ export class LinkedMachine {
 	/** Tells the balancer what Docker runs. */
 	report(): void {
 		const { Node: node, Address: gateway } = this.node;
-		this.#containers.update({ node, gateway, services: [...this.services.values()], callers: this.callers });
+		this.#containers.update({
+			node,
+			gateway,
+			services: [...this.services.values()],
+			callers: this.callers,
+			existing: this.existing,
+		});
 	}
 
 	/** Starts the container `SERVICE` or `SERVICE/NAME`, but leaves the catalog as it is. */

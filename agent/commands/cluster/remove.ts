@@ -6,6 +6,7 @@ import { routeKeys } from "../../../lib/routes/index.ts";
 import { type CommandIo, requireArguments, simpleCommand } from "../command.ts";
 import { clientFlags, withClient } from "../input/client-flags.ts";
 import { forceFlags, guardQuorum } from "../pool/quorum-guard.ts";
+import { releasePrimaries } from "../routes/owners.ts";
 import { replaceGossipKey } from "./replace-gossip-key.ts";
 
 const attemptsMax = 4;
@@ -37,6 +38,7 @@ datacenter dc2 with all its agents.`,
 			if (values["keep-gossip-key"] !== true) await replaceKey(client, node, io);
 			// This comes last, because an agent that still runs and has the gossip key can return to the pool.
 			await forceOut(client, node);
+			await releaseNames(client, node, io);
 			await warnAboutToken(client, node, io);
 			await warnAboutAuthority(client, node, io);
 		});
@@ -66,6 +68,14 @@ async function closeLink({ kv }: Client, node: string, io: CommandIo): Promise<v
 		io.stderr(
 			`Failed to delete the certificate of its balancer: ${errorMessage(error)}. If it ran disco-edge, run disco kv delete ${key}\n`,
 		);
+	}
+}
+
+async function releaseNames(client: Client, node: string, io: CommandIo): Promise<void> {
+	try {
+		await releasePrimaries(client, (each) => each === node);
+	} catch (error) {
+		io.stderr(`Failed to free the internal names of its containers: ${errorMessage(error)}. Use disco routes move\n`);
 	}
 }
 

@@ -7,6 +7,7 @@ import { placeOf } from "../../../template/balancer/routes/ownership.ts";
 import { requireArguments, simpleCommand } from "../command.ts";
 import { clientFlags, serverFlags, withClient } from "../input/client-flags.ts";
 import { externalInstances, externalRoute, replacing } from "./external.ts";
+import { projectFlag, removeVacantRoute } from "./owners.ts";
 
 type Meta = Readonly<Record<string, string>>;
 
@@ -63,21 +64,22 @@ export const routesAdd = simpleCommand({
 
 export const routesRemove = simpleCommand({
 	usage: "[options] ADDRESS",
-	about: "Remove a route that disco routes add or disco routes import has created.",
+	about:
+		"Remove a route that disco routes add or disco routes import has created, or one that has lost all its instances.",
 	examples: ["disco routes remove nas.example.com"],
-	flags,
+	flags: { ...projectFlag, ...flags },
 	async run({ values, rest }, io) {
 		requireArguments(rest, 1, 1, "one ADDRESS");
 		const address = parseRouteAddress(rest[0] ?? "");
 		const route = routeAddressText(address);
 		await withClient(values, io, async (client) => {
 			const { changes, emptied } = await withdrawal(client, address);
-			if (changes.length + emptied.length === 0)
+			if (changes.length + emptied.length > 0) await apply(client, emptied, changes);
+			else if (!(await removeVacantRoute(client, address, values.project)))
 				throw new DiscoError(
 					"ROUTE_UNKNOWN",
-					`${route} is not an added route, or the token may not read it; a container's route ends with the container`,
+					`${route} is not an added route, or the token may not read it; to remove a container's route, stop the container first`,
 				);
-			await apply(client, emptied, changes);
 		});
 		io.stdout(`Removed the route ${route}\n`);
 		return 0;

@@ -8,6 +8,7 @@ import { compress } from "./compress.ts";
 import { cors } from "./cors.ts";
 import { exact } from "./exact.ts";
 import { except } from "./except.ts";
+import { failover } from "./failover.ts";
 import { forwardAuth } from "./forward-auth.ts";
 import { forwardAuthHeaders } from "./forward-auth-headers.ts";
 import { forwardAuthSends } from "./forward-auth-sends.ts";
@@ -62,6 +63,7 @@ const list = {
 	weight,
 	prefer,
 	balance,
+	failover,
 	protocol,
 };
 

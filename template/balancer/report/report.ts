@@ -8,8 +8,9 @@ import { serverSuffix } from "../proxy/backends.ts";
 import type { RouteDriver } from "../proxy/driver.ts";
 import type { PartialFault } from "../proxy/partial-check.ts";
 import type { Snapshot } from "../proxy/snapshot.ts";
-import { inUse, onlyInstance } from "../routes/in-use.ts";
+import { inUse } from "../routes/in-use.ts";
 import type { Claim } from "../routes/labels.ts";
+import { describePin, failsOver, findPrimary } from "../routes/primary.ts";
 import { isPrivate } from "../routes/private-names.ts";
 import { describeDisagreement, isProtectedBy } from "../routes/protection.ts";
 import type { Route } from "../routes/types.ts";
@@ -75,12 +76,12 @@ function routeReport(route: Route, snapshot: Snapshot, seen: Observations): Rout
 	const { key, address, options, redirectTo } = route;
 	const { name = "", servers = [] } = snapshot.backends.get(route.number)?.backend ?? {};
 	const bySuffix = new Map(servers.map((server) => [server.name.slice(server.name.lastIndexOf(".")), server]));
-	const [isUsed, only] = [inUse(route), onlyInstance(route)];
+	const [isUsed, only] = [inUse(route), findPrimary(route.claims, route.primary)?.instance];
 	const instances = route.claims.map((claim): RouteInstanceReport => {
 		const report = instanceReport(claim, route, bySuffix.get(serverSuffix(claim.instance)), seen);
 		const standsBy = report.State === "draining" && claim.instance.Status === "passing" && !isUsed(claim.instance);
 		// With ROUTE_PREFER, it is used as soon as it is needed.
-		return standsBy && only === undefined ? { ...report, State: "ready" } : report;
+		return standsBy && route.primary === undefined ? { ...report, State: "ready" } : report;
 	});
 	const ready = instances.filter(({ State, Reachable }) => State === "ready" && Reachable !== false).length;
 	const { Certificate, problem: certificateProblem } = certificateOf(route, snapshot, seen);
@@ -92,11 +93,15 @@ function routeReport(route: Route, snapshot: Snapshot, seen: Observations): Rout
 			route.vacantSinceMs === undefined ? undefined : "no instance has this address any more",
 			true,
 		),
+		primaryFindings(route),
 		(options.forwardAuth ?? []).flatMap(({ service }) => loginFinding(service, snapshot, seen)),
 		instances.flatMap(({ ID, State, Problem }) =>
 			finding(instanceCauses[State], Problem === "" ? undefined : `${ID}: ${Problem}`, ready === 0),
 		),
-		ready === 0 && instances.length > 0 && instances.every(({ Problem }) => Problem === "")
+		ready === 0 &&
+		instances.length > 0 &&
+		(route.primary === undefined || only !== undefined) &&
+		instances.every(({ Problem }) => Problem === "")
 			? finding("no-instance", "all instances are draining or have the weight 0", true)
 			: [],
 		finding("invalid", snapshot.inside?.problems.get(key), false),
@@ -140,6 +145,17 @@ function routeReport(route: Route, snapshot: Snapshot, seen: Observations): Rout
 
 function finding(cause: RouteCause, text: string | undefined, isFatal: boolean): readonly Finding[] {
 	return text === undefined ? [] : [{ cause, text, isFatal }];
+}
+
+function primaryFindings({ primary, claims }: Route): readonly Finding[] {
+	if (primary === undefined || claims.length === 0 || failsOver(claims)) return [];
+
+	const used = findPrimary(claims, primary);
+	if (used === undefined) return finding("no-instance", `its instance does not run, and ${describePin(primary)}`, true);
+
+	const strays = claims.filter((claim) => claim !== used && claim.options.weight !== 0);
+	const advice = 'remove it, give it ROUTE_WEIGHT=0, or use it with "disco routes move"';
+	return strays.flatMap(({ instance }) => finding("taken", `${instance.ID} is a second instance; ${advice}`, false));
 }
 
 function partialFindings(route: Route, backend: string, faults: readonly PartialFault[]): readonly Finding[] {
@@ -257,13 +273,14 @@ function refusedReports(claims: readonly Claim[]): readonly RouteReport[] {
 	const groups = new Map<string, { address: string; claims: Claim[] }>();
 	for (const claim of claims) {
 		const address = claim.address === undefined ? "" : routeAddressText(claim.address);
-		const key = `${address} ${claim.instance.Name}`;
+		const key = `${address} ${claim.address?.scope} ${claim.instance.Name}`;
 		const group = groups.get(key) ?? { address, claims: [] };
 		groups.set(key, group);
 		group.claims.push(claim);
 	}
 	return [...groups.values()].map(({ address, claims: own }) => ({
 		Address: address,
+		...(own[0]?.address?.scope !== undefined && { Project: own[0].address.scope }),
 		Service: own[0]?.instance.Name ?? "",
 		State: "refused",
 		Ready: 0,

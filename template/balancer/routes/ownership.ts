@@ -1,8 +1,9 @@
-import { type RouteAddress, wildcardOf } from "../../../lib/routes/index.ts";
+import { parseRouteAddress, type RouteAddress, wildcardOf } from "../../../lib/routes/index.ts";
 import { holdSecondsDefault } from "../options/hold.ts";
 import { instanceName } from "./instance.ts";
 import type { Claim } from "./labels.ts";
-import type { Departure, Route, RouteRecords } from "./types.ts";
+import { describePin } from "./primary.ts";
+import type { Departure, Owner, Primary, Route, RouteRecords } from "./types.ts";
 
 /** The part of the hold time after which a new service gets an address, so that it still serves the requests that were held first. */
 const newcomerShare = 0.8;
@@ -76,4 +77,20 @@ export function departureOf(route: Route, waiting: readonly Claim[]): Departure 
 		instances: route.claims.map(({ instance }) => instanceName(instance)),
 		rivals: [...new Set(waiting.map(({ instance }) => instance.Name))],
 	};
+}
+
+/** Error: `ROUTE_INVALID`. */
+export function ownedAddress({ Address, Project }: Owner): RouteAddress {
+	return { ...parseRouteAddress(Address), ...(Project !== undefined && { scope: Project }) };
+}
+
+/** Returns why another service does not get the owner's address, and when it would. */
+export function describeRival(owner: string, route: Route | undefined, pinned: Primary | undefined): string {
+	const reason = `the service ${owner} had this address first`;
+	if (pinned !== undefined) return `${reason}, and ${describePin(pinned)}`;
+
+	const risk = `${reason}, but this one takes it if ${owner} stops for ${route?.options.hold ?? holdSecondsDefault} s`;
+	// A reservation needs a host, and would also apply to the internal names of other projects.
+	if (!route?.address.host || route.address.scope !== undefined) return risk;
+	return `${risk}; "disco routes reserve ${route.address.host} ${owner}" prevents that`;
 }

@@ -62,6 +62,7 @@ function unsettledPlaces({ routes, refused, owners }: RouteTable): readonly stri
 	return [
 		...placesOf(refused),
 		...placesOf(all.filter(({ vacantSinceMs, options }) => vacantSinceMs !== undefined || options.forwardAuth)),
+		...placesOf(all.filter(({ primary }) => primary !== undefined)),
 		...[...owners.keys()].filter((place) => !served.has(place)),
 	];
 }

@@ -1,20 +1,23 @@
 import { isDeepStrictEqual } from "node:util";
-import { externalNode, parseRouteAddress, type RouteAddress, routeAddressText } from "../../../lib/routes/index.ts";
+import { externalNode, type RouteAddress, routeAddressText } from "../../../lib/routes/index.ts";
 import type { RouteOptions } from "../options/list.ts";
 import { checkedClaim } from "./claim-problem.ts";
 import type { Claim } from "./labels.ts";
 import { BackendNumbers } from "./numbers.ts";
 import {
 	departureOf,
+	describeRival,
 	holdsUntilMs,
 	hostOfPlace,
 	newcomerTakesOverAtMs,
+	ownedAddress,
 	ownerAmong,
 	placeOf,
 	reservationAgainst,
 } from "./ownership.ts";
+import { findPrimary, firstPrimary, pinnedPrimary, primaryToRecord } from "./primary.ts";
 import { mergeProtection } from "./protection.ts";
-import type { Owner, Route, RouteRecords, RouteSettings, RouteTable } from "./types.ts";
+import type { Owner, Primary, Route, RouteRecords, RouteSettings, RouteTable } from "./types.ts";
 
 /** How long a route without instances stays. */
 const vacantMs = 600_000;
@@ -41,38 +44,24 @@ interface Place {
 
 /** Turns claims, records and settings into routes, with a reason for each claim that it leaves out (docs/reference/routes.md). Pure. */
 export function buildTable(input: TableInput): RouteTable {
-	const { records, nowMs } = input;
+	const { nowMs } = input;
 	const numbers = new BackendNumbers(input.numbers, input.backendCount);
 	const refused: Claim[] = [];
 	const routes = new Map<string, Route>();
 	const owners = new Map<string, Owner>();
 	let expiresAtMs = Number.POSITIVE_INFINITY;
-	for (const [name, { claims, former }] of placesOf(input, refused)) {
-		const recorded = records.owners.get(name);
-		const holder = recorded?.Service ?? former[0]?.service;
-		const host = hostOfPlace(name);
-		const mayKeep = holder !== undefined && reservationAgainst(holder, host, records.reserved) === undefined;
-		const service = ownerAmong(claims, mayKeep ? holder : undefined, former[0], nowMs);
-		const own = claims.filter(({ instance }) => instance.Name === service);
-		for (const claim of claims) {
-			if (claim.instance.Name === service) continue;
-			const problem = `the service ${service ?? holder} had this address first; "disco routes reserve" changes that`;
-			refused.push({ ...claim, problem });
-		}
-		const found =
-			own.length > 0 ? servedRoutes(own, input, numbers) : vacantRoutes({ claims, former }, recorded, numbers, nowMs);
-		for (const route of found) routes.set(route.key, route);
-		const [first] = found;
-		if (first !== undefined && service === undefined && claims.length > 0) {
-			const takeoverMs = newcomerTakesOverAtMs(first, nowMs);
-			if (takeoverMs > nowMs) expiresAtMs = Math.min(expiresAtMs, takeoverMs);
-		}
+	for (const [name, place] of placesOf(input, refused)) {
+		const decision = decidePlace(name, place, input, numbers);
+		for (const route of decision.routes) routes.set(route.key, route);
+		for (const claim of decision.refused) refused.push(claim);
+		if (decision.owner !== undefined) owners.set(name, decision.owner);
 
-		// Only the services of one project compete for an address with a scope.
-		if (first === undefined || first.address.scope !== undefined) continue;
-		const isRecorded = recorded !== undefined && (service === undefined || service === recorded.Service);
-		owners.set(name, isRecorded ? recorded : { Service: first.service, Address: routeAddressText(first.address) });
+		const [first] = decision.routes;
+		if (first?.vacantSinceMs === undefined || decision.refused.length === 0) continue;
+		const takeoverMs = newcomerTakesOverAtMs(first, nowMs);
+		if (takeoverMs > nowMs) expiresAtMs = Math.min(expiresAtMs, takeoverMs);
 	}
+
 	refuseHidingRoutes(routes, refused);
 	const authServices = new Map<string, number>();
 	for (const route of routes.values()) {
@@ -85,6 +74,50 @@ export function buildTable(input: TableInput): RouteTable {
 		);
 	}
 	return { routes, refused, authServices, backendCount: numbers.count(), owners, expiresAtMs };
+}
+
+/** Decides which service gets a place. Returns its routes, the claims of the other services, and the record to store. */
+function decidePlace(name: string, place: Place, input: TableInput, numbers: BackendNumbers) {
+	const { claims, former } = place;
+	const { records, nowMs } = input;
+	const recorded = records.owners.get(name);
+	const holder = recorded?.Service ?? former[0]?.service;
+	const mayKeep = holder !== undefined && reservationAgainst(holder, hostOfPlace(name), records.reserved) === undefined;
+
+	const pinned = mayKeep ? pinnedPrimary(claims, recorded) : undefined;
+	const service =
+		pinned === undefined
+			? ownerAmong(claims, mayKeep ? holder : undefined, former[0], nowMs)
+			: (findPrimary(claims, pinned)?.instance.Name ?? holder);
+
+	const own = claims.filter(({ instance }) => instance.Name === service);
+	const routes =
+		own.length > 0 ? servedRoutes(own, pinned, input, numbers) : vacantRoutes(place, recorded, numbers, nowMs);
+	const [first] = routes;
+
+	const rivals = own.length === claims.length ? [] : claims.filter((claim) => !own.includes(claim));
+	const refused = rivals.map((claim) => ({ ...claim, problem: describeRival(service ?? holder ?? "", first, pinned) }));
+	return { routes, refused, owner: ownerRecord(first, recorded, pinned) };
+}
+
+/** Returns the record for a place with this route. A pinned primary outlasts its route. */
+function ownerRecord(
+	route: Route | undefined,
+	recorded: Owner | undefined,
+	pinned: Primary | undefined,
+): Owner | undefined {
+	if (route === undefined) return pinned && recorded;
+	if (route.vacantSinceMs !== undefined) return recorded;
+
+	const { address, service } = route;
+	const primary = primaryToRecord(route, pinned);
+	if (recorded?.Service === service && recorded.Primary === primary) return recorded;
+	return {
+		Service: service,
+		Address: routeAddressText(address),
+		...(address.scope !== undefined && { Project: address.scope }),
+		...(primary && { Primary: primary }),
+	};
 }
 
 /** Returns the numbers of a table's backends, for the next table. */
@@ -127,7 +160,12 @@ function placesOf({ claims, records, former }: TableInput, refused: Claim[]): Re
 	return places;
 }
 
-function servedRoutes(own: readonly Claim[], input: TableInput, numbers: BackendNumbers): readonly Route[] {
+function servedRoutes(
+	own: readonly Claim[],
+	pinned: Primary | undefined,
+	input: TableInput,
+	numbers: BackendNumbers,
+): readonly Route[] {
 	const byKey = new Map<string, Claim[]>();
 	for (const claim of own) {
 		const key = keyOf(claim.address as RouteAddress);
@@ -138,11 +176,19 @@ function servedRoutes(own: readonly Claim[], input: TableInput, numbers: Backend
 	return [...byKey].map(([key, all]) => {
 		const former = input.former.get(key);
 		// What is derived from a route is cached as long as it stays the same object.
-		if (former?.claims.length === all.length && all.every((claim, at) => claim === former.claims[at])) return former;
+		const hasSameClaims = former?.claims.length === all.length && all.every((claim, at) => claim === former.claims[at]);
+		if (hasSameClaims && (former.primary === undefined || former.primary === pinned)) return former;
+
 		const [{ address, instance }] = all as [Claim];
 		const claims = withoutRepeats(all);
 
-		const [deciding, ...others] = decidingClaims(claims);
+		const ranked = decidingClaims(claims);
+		const usesOne = address?.scheme === "tcp" && address.host !== "" && !ranked[0]?.options.balance;
+		const primary = usesOne ? (pinned ?? firstPrimary(claims)) : undefined;
+
+		// The labels of an instance that stands by must not change who reaches the primary.
+		const primaryClaim = findPrimary(claims, primary);
+		const [deciding, ...others] = primaryClaim === undefined ? ranked : decidingClaims([primaryClaim]);
 		const options = deciding === undefined ? (former?.options ?? {}) : mergeProtection(deciding, others);
 		return {
 			key,
@@ -151,6 +197,7 @@ function servedRoutes(own: readonly Claim[], input: TableInput, numbers: Backend
 			number: numbers.of(key),
 			claims,
 			options,
+			primary,
 			previousOptions: previousOptions(former, options),
 			redirectTo: deciding?.redirectTo,
 			vacantSinceMs: undefined,
@@ -195,27 +242,36 @@ function vacantRoutes(
 	numbers: BackendNumbers,
 	nowMs: number,
 ): readonly Route[] {
-	const before = former.length > 0 || recorded === undefined ? former : [recordedRoute(recorded, numbers)];
+	const isRestored = former.length === 0 && recorded !== undefined && recorded.Primary === undefined;
+	const before = isRestored ? [recordedRoute(recorded, numbers)] : former;
+	const wasRecorded = recorded !== undefined;
+
 	return before.flatMap((route) => {
+		// `disco routes remove` deletes the record.
+		if (route.wasRecorded && !wasRecorded) return [];
+
 		// A host outside Docker leaves only if it was removed, so no successor is expected.
 		const wasRemoved = route.claims[0]?.instance.Node === externalNode;
 		const vacantSinceMs = route.vacantSinceMs ?? (wasRemoved ? nowMs - vacantMs + removedMs : nowMs);
 		if (nowMs >= vacantSinceMs + vacantMs) return [];
 		const isAvailable = nowMs < holdsUntilMs({ ...route, vacantSinceMs }, nowMs);
-		const isSame = route.vacantSinceMs !== undefined && route.isAvailable === isAvailable;
+		const isSame =
+			route.vacantSinceMs !== undefined && route.isAvailable === isAvailable && route.wasRecorded === wasRecorded;
 		return [
-			isSame ? route : { ...route, claims: [], departure: departureOf(route, claims), vacantSinceMs, isAvailable },
+			isSame
+				? route
+				: { ...route, claims: [], departure: departureOf(route, claims), wasRecorded, vacantSinceMs, isAvailable },
 		];
 	});
 }
 
-function recordedRoute({ Service, Address }: Owner, numbers: BackendNumbers): Route {
-	const address = parseRouteAddress(Address);
+function recordedRoute(owner: Owner, numbers: BackendNumbers): Route {
+	const address = ownedAddress(owner);
 	const key = keyOf(address);
 	return {
 		key,
 		address,
-		service: Service,
+		service: owner.Service,
 		number: numbers.of(key),
 		claims: [],
 		options: {},

@@ -8,6 +8,18 @@ export interface Owner {
 	readonly Service: string;
 	/** One of its addresses, for balancers that start while it has no instance. */
 	readonly Address: string;
+	/** The scope of an address with callers. */
+	readonly Project?: string;
+	readonly Primary?: Primary;
+}
+
+/** The one instance that gets the connections to `tcp://NAME.internal`. */
+export interface Primary {
+	readonly Node: string;
+	/** The container's name, or the instance's ID outside Docker. */
+	readonly Name: string;
+	/** A container leaves the catalog whenever it stops, so it stays the primary then. */
+	readonly IsContainer: boolean;
 }
 
 /** What the keys below `disco/routes/` say. */
@@ -55,6 +67,10 @@ export interface Route {
 	/** Since when the service has no instance with this address. */
 	readonly vacantSinceMs: number | undefined;
 	readonly departure?: Departure;
+	/** Whether its owner was recorded while it had no instance. Deleting that record removes the route. */
+	readonly wasRecorded?: boolean;
+	/** Absent if all instances share the requests. */
+	readonly primary?: Primary | undefined;
 	/** If false, requests get 503 immediately. */
 	readonly isAvailable: boolean;
 }

@@ -1,14 +1,15 @@
+import { isDeepStrictEqual } from "node:util";
 import { kvBytes, type TxnKvOperation, type WatchQuery } from "../../../client/index.ts";
 import type { KvPair } from "../../../lib/api/index.ts";
 import { pause } from "../../../lib/env/index.ts";
 import { DiscoError, errorMessage } from "../../../lib/errors.ts";
-import { parseRouteAddress, routeKeys } from "../../../lib/routes/index.ts";
+import { routeKeys } from "../../../lib/routes/index.ts";
 import { decodeText } from "../../../lib/text/index.ts";
 import { parseUsers, type UserList } from "../options/auth-users.ts";
 import { defaultSet } from "../options/sets.ts";
-import { placeOf } from "../routes/ownership.ts";
 import type { Owner, RouteRecords } from "../routes/types.ts";
 import { answers, type Following } from "./following.ts";
+import { ownerKey, parseOwner, placeOfKey } from "./owner-records.ts";
 import { isRefusal } from "./service-list.ts";
 
 /** Pause after a record could not be written. */
@@ -34,6 +35,8 @@ export class StoredRecords {
 	#indexes: ReadonlyMap<string, number> = new Map();
 	readonly #sent = new Map<string, number>();
 	#wanted: RouteRecords["owners"] = new Map();
+	/** The stored owners from which the wanted ones were computed. A newer record, as after `disco routes move`, is not overwritten. */
+	#basis: RouteRecords["owners"] | undefined;
 	/** The records that the last table no longer has. */
 	readonly #released = new Set<Owner>();
 	#writing: Promise<void> | undefined;
@@ -106,17 +109,17 @@ export class StoredRecords {
 	/** Returns whether the stored owners only confirm the last table, so that no new one is needed. */
 	#isAsWanted(): boolean {
 		if (this.#wanted.size === 0 || this.#wanted.size !== this.#owners?.size) return false;
-		for (const [place, { Service }] of this.#owners) if (this.#wanted.get(place)?.Service !== Service) return false;
+		for (const [place, owner] of this.#owners) if (!isSameOwner(this.#wanted.get(place), owner)) return false;
 		return true;
 	}
 
 	#readOwners(pairs: readonly (readonly [string, KvPair])[]): void {
 		const owners = new Map<string, Owner>();
 		const indexes = new Map<string, number>();
-		for (const [name, pair] of pairs) {
-			const place = placeOfKey(name);
+		for (const [, pair] of pairs) {
+			const place = placeOfKey(pair.Key);
 			const former = this.#indexes.get(place) === pair.ModifyIndex ? this.#owners?.get(place) : undefined;
-			const owner = former ?? ownerOf(pair, place);
+			const owner = former ?? parseOwner(pair);
 			indexes.set(place, pair.ModifyIndex);
 			if (owner !== undefined) owners.set(place, owner);
 		}
@@ -128,6 +131,7 @@ export class StoredRecords {
 	/** Writes the differences by check-and-set. If another balancer was faster, its record arrives like any other change. */
 	recordOwners(owners: RouteRecords["owners"]): void {
 		this.#wanted = owners;
+		this.#basis = this.#owners;
 		this.#released.clear();
 		this.#owners?.forEach((owner, place) => {
 			if (!owners.has(place)) this.#released.add(owner);
@@ -194,7 +198,7 @@ export class StoredRecords {
 
 	#operation(place: string): TxnKvOperation & { readonly index: number } {
 		const owner = this.#wanted.get(place);
-		const at = { key: routeKeys.owners + keyOfPlace(place), index: this.#indexes.get(place) ?? 0 };
+		const at = { key: ownerKey(place), index: this.#indexes.get(place) ?? 0 };
 		return owner === undefined ? { verb: "delete-cas", ...at } : { verb: "cas", value: JSON.stringify(owner), ...at };
 	}
 
@@ -204,29 +208,14 @@ export class StoredRecords {
 	}
 
 	#differs(place: string): boolean {
-		return this.#wanted.get(place)?.Service !== this.#owners?.get(place)?.Service && !this.#sent.has(place);
+		const stored = this.#owners?.get(place);
+		const hasTableSeenIt = this.#basis?.get(place) === stored;
+		return hasTableSeenIt && !isSameOwner(this.#wanted.get(place), stored) && !this.#sent.has(place);
 	}
 }
 
-/** A place has no commas. With slashes, the key of a host would also be a folder. */
-function keyOfPlace(place: string): string {
-	return place.replaceAll("/", ",");
-}
-
-function placeOfKey(name: string): string {
-	return name.replaceAll(",", "/");
-}
-
-/** Returns undefined for a record that no balancer has written. The next claim replaces it. */
-function ownerOf(pair: KvPair, place: string): Owner | undefined {
-	try {
-		const { Service, Address } = (JSON.parse(kvBytes(pair).toString()) ?? {}) as Record<string, unknown>;
-		if (typeof Service !== "string" || typeof Address !== "string") return undefined;
-		return placeOf(parseRouteAddress(Address)) === place ? { Service, Address } : undefined;
-	} catch (error) {
-		if (error instanceof SyntaxError || error instanceof DiscoError) return undefined;
-		throw error;
-	}
+function isSameOwner(one: Owner | undefined, other: Owner | undefined): boolean {
+	return one?.Service === other?.Service && isDeepStrictEqual(one?.Primary, other?.Primary);
 }
 
 function usersOf(pair: KvPair): UserList {

@@ -23,13 +23,19 @@ function routeProblems({ routes }: Facts): readonly Found[] {
 
 /** `isServed`: this or another service answers at the address. */
 function routeProblem(
-	{ Address, Service, State, Ready, Total, Problems, Cause }: MergedRoute,
+	{ Address, Service, Project = "-", State, Ready, Total, Problems, Cause }: MergedRoute,
 	isServed: boolean,
 ): Found {
 	const [reason = "it does not work"] = Problems;
-	const route = `${Address === "" ? "a route" : `route ${Address}`} of service ${Service}`;
+	const project = Project === "-" ? "" : ` in project ${Project}`;
+	const route = `${Address === "" ? "a route" : `route ${Address}`} of service ${Service}${project}`;
 	const advice = `disco routes${Address === "" ? "" : ` ${shellWord(Address)}`}`;
-	const more = { ...about("route", Address), Reason: reason, Instances: { Ready, Total } };
+
+	// `disco status` shows only the address and `Reason`, and several projects can have one address.
+	const whose = project && ` (service ${Service}${project})`;
+	const isVacant = Cause === "no-instance" && Total === 0;
+	const hint = isVacant ? `; if that is on purpose, run disco routes remove ${shellWord(Address)}` : "";
+	const more = { ...about("route", Address), Reason: reason + whose + hint, Instances: { Ready, Total } };
 	// With blue and green, one version always waits for the reservation.
 	if (Cause === "reserved" && isServed)
 		return warning("route-degraded", `${route} is not in use: ${reason}`, advice, more);

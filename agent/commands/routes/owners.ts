@@ -1,0 +1,50 @@
+import type { Client } from "../../../client/index.ts";
+import { DiscoError } from "../../../lib/errors.ts";
+import { parseRouteAddress, type RouteAddress, routeAddressText } from "../../../lib/routes/index.ts";
+import { placeOf } from "../../../template/balancer/routes/ownership.ts";
+import { readOwners } from "../../../template/balancer/sources/owner-records.ts";
+import { readVerdict } from "../status/read-verdict.ts";
+
+export const projectFlag = {
+	project: { kind: "string", usage: "Compose project, if several have the address" },
+} as const;
+
+/** Returns the routes that the balancers report at an address, with any scheme. */
+export async function routesAt(client: Client, address: RouteAddress, project: string | undefined) {
+	const { Routes: routes = [] } = await readVerdict(client, { routes: true });
+	return routes.filter(({ Address, Project }) => isAt(Address, address) && (!project || Project === project));
+}
+
+function isAt(text: string, address: RouteAddress): boolean {
+	return text !== "" && placeOf(parseRouteAddress(text)) === placeOf(address);
+}
+
+/** Removes a route that has lost its instances, by deleting the record of its owner. Returns false if no such route exists. */
+export async function removeVacantRoute(
+	client: Client,
+	address: RouteAddress,
+	project: string | undefined,
+): Promise<boolean> {
+	const records = (await readOwners(client)).filter(({ owner }) => isAt(owner.Address, address));
+	if (records.length === 0) return false;
+
+	const vacant = (await routesAt(client, address, project)).filter(({ Total }) => Total === 0);
+	const removable = records.filter(({ owner }) => vacant.some(({ Project }) => Project === owner.Project));
+	if (removable.length > 1) {
+		const projects = removable.flatMap(({ owner }) => owner.Project ?? []).join(", ");
+		throw new DiscoError(
+			"ROUTE_AMBIGUOUS",
+			`several projects had ${routeAddressText(address)}; choose one with -project: ${projects}`,
+		);
+	}
+
+	const [record] = removable;
+	return record !== undefined && client.kv.delete(record.key, { cas: record.cas });
+}
+
+/** Frees the internal names that stay with containers of machines which will not return. */
+export async function releasePrimaries(client: Client, isGone: (node: string) => boolean): Promise<void> {
+	for (const { key, cas, owner } of await readOwners(client)) {
+		if (owner.Primary !== undefined && isGone(owner.Primary.Node)) await client.kv.delete(key, { cas });
+	}
+}

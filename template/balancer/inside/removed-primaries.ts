@@ -1,0 +1,62 @@
+import type { Client } from "../../../client/index.ts";
+import { type Clock, pause } from "../../../lib/env/index.ts";
+import type { Logger } from "../../../lib/log/index.ts";
+import { holdSecondsDefault } from "../options/hold.ts";
+import { ownedAddress } from "../routes/ownership.ts";
+import { keyOf } from "../routes/table.ts";
+import type { Owner, RouteTable } from "../routes/types.ts";
+import type { LocalView } from "../sources/local-containers.ts";
+import { placeOfKey, readOwners } from "../sources/owner-records.ts";
+
+const pollMs = 1_000;
+/** An update removes a container before its successor has the name. This part of the hold time allows for that, and the rest for the move. */
+const graceShare = 2 / 3;
+
+interface Dependencies {
+	readonly client: Client;
+	readonly clock: Clock;
+	readonly log: Logger;
+	readonly signal: AbortSignal;
+	readonly table: () => RouteTable | undefined;
+	readonly local: () => LocalView | undefined;
+}
+
+/** Frees the internal names of this machine's removed containers. The catalog cannot tell those from stopped ones, which keep their names. */
+export async function releaseRemovedPrimaries(dependencies: Dependencies): Promise<void> {
+	const { clock, signal, table, local } = dependencies;
+	let deadlines = new Map<string, number>();
+
+	for (; !signal.aborted; await pause(pollMs, clock, signal)) {
+		const nowMs = clock.monotonicMs();
+		const previous = deadlines;
+		deadlines = new Map();
+
+		for (const [place, owner] of table()?.owners ?? []) {
+			if (!isRemoved(owner, local())) continue;
+
+			const route = table()?.routes.get(keyOf(ownedAddress(owner)));
+			const graceMs = Math.max(route?.options.hold ?? 0, holdSecondsDefault) * 1000 * graceShare;
+			const deadlineMs = previous.get(place) ?? nowMs + graceMs;
+			deadlines.set(place, deadlineMs);
+			if (nowMs >= deadlineMs) await release(place, route !== undefined, dependencies);
+		}
+	}
+}
+
+function isRemoved({ Primary: primary }: Owner, local: LocalView | undefined): boolean {
+	if (!primary?.IsContainer || primary.Node !== local?.node) return false;
+	return local.existing?.includes(primary.Name) === false;
+}
+
+async function release(place: string, hasRoute: boolean, { client, local, log, signal }: Dependencies): Promise<void> {
+	const record = (await readOwners(client, { signal })).find(({ key }) => placeOfKey(key) === place);
+	if (record === undefined || !isRemoved(record.owner, local())) return;
+
+	// A record without a primary would bring an expired route back.
+	const { key, cas } = record;
+	const { Primary: primary, ...owner } = record.owner;
+	const isWritten = await (hasRoute
+		? client.kv.put(key, JSON.stringify(owner), { cas, signal })
+		: client.kv.delete(key, { cas, signal }));
+	if (isWritten) log.info(`routes: ${owner.Address} is free, because the container ${primary?.Name} was removed`);
+}

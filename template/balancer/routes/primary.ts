@@ -1,0 +1,47 @@
+/** `tcp://NAME.internal` is often a database, whose instances have different data. These functions choose the one that all machines use. */
+import { isDeepStrictEqual } from "node:util";
+import { containerKey } from "../../../lib/container-instances.ts";
+import type { RouteInstance } from "./instance.ts";
+import type { Claim } from "./labels.ts";
+import type { Owner, Primary, Route } from "./types.ts";
+
+export function asPrimary({ Node, ID, Meta }: Pick<RouteInstance, "Node" | "ID" | "Meta">): Primary {
+	const container = Meta[containerKey]?.split(":").at(-1);
+	return { Node, Name: container ?? ID, IsContainer: container !== undefined };
+}
+
+export function findPrimary(claims: readonly Claim[], primary: Primary | undefined): Claim | undefined {
+	return primary && claims.find(({ instance }) => isDeepStrictEqual(asPrimary(instance), primary));
+}
+
+export const failsOver = (claims: readonly Claim[]) => claims.some(({ options }) => options.failover);
+
+/** Returns the recorded primary, unless it has given up its role. */
+export function pinnedPrimary(claims: readonly Claim[], recorded: Owner | undefined): Primary | undefined {
+	const primary = recorded?.Primary;
+	if (primary === undefined || failsOver(claims)) return undefined;
+
+	const claim = findPrimary(claims, primary);
+	const staysPrimary = claim === undefined ? primary.IsContainer : claim.options.weight !== 0;
+	return staysPrimary ? primary : undefined;
+}
+
+/** Returns the instance that was registered first, which is the primary while none is pinned. */
+export function firstPrimary(claims: readonly Claim[]): Primary | undefined {
+	const instances = claims.flatMap(({ instance, options }) => (options.weight === 0 ? [] : instance));
+	const [oldest] = instances.sort((a, b) => a.CreateIndex - b.CreateIndex || (a.ID < b.ID ? -1 : 1));
+	return oldest && asPrimary(oldest);
+}
+
+/** Returns the primary to record for a route with instances. One that has never worked has no data to protect. */
+export function primaryToRecord({ claims, primary }: Route, pinned: Primary | undefined): Primary | undefined {
+	if (primary === undefined || failsOver(claims)) return undefined;
+	if (pinned !== undefined) return pinned;
+
+	const instance = findPrimary(claims, primary)?.instance;
+	return instance?.Status === "critical" || instance?.Link?.way === "down" ? undefined : primary;
+}
+
+export function describePin({ Name, Node }: Primary): string {
+	return `the name stays with ${Name} on ${Node} until that container or machine is removed; "disco routes move" changes that`;
+}

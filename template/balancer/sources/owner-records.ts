@@ -1,0 +1,47 @@
+import { type Client, kvBytes } from "../../../client/index.ts";
+import type { KvPair } from "../../../lib/api/index.ts";
+import { DiscoError } from "../../../lib/errors.ts";
+import { routeKeys } from "../../../lib/routes/index.ts";
+import { ownedAddress, placeOf } from "../routes/ownership.ts";
+import type { Owner, Primary } from "../routes/types.ts";
+
+/** A place has no commas. With slashes, the key of a host would also be a directory. */
+export function ownerKey(place: string): string {
+	return routeKeys.owners + place.replaceAll("/", ",");
+}
+
+export function placeOfKey(key: string): string {
+	return key.slice(routeKeys.owners.length).replaceAll(",", "/");
+}
+
+/** Returns undefined for a record that no balancer has written. The next claim replaces it. */
+export function parseOwner(pair: KvPair): Owner | undefined {
+	try {
+		const fields = (JSON.parse(kvBytes(pair).toString()) ?? {}) as Record<string, unknown>;
+		const { Service, Address, Project } = fields;
+		if (typeof Service !== "string" || typeof Address !== "string") return undefined;
+
+		const hasProject = typeof Project === "string" && /^[\w.-]+$/.test(Project);
+		const primary = parsePrimary(fields["Primary"]);
+		const owner = { Service, Address, ...(hasProject && { Project }), ...(primary && { Primary: primary }) };
+		return placeOf(ownedAddress(owner)) === placeOfKey(pair.Key) ? owner : undefined;
+	} catch (error) {
+		if (error instanceof SyntaxError || error instanceof DiscoError) return undefined;
+		throw error;
+	}
+}
+
+function parsePrimary(value: unknown): Primary | undefined {
+	const { Node, Name, IsContainer } = (value ?? {}) as Record<string, unknown>;
+	if (typeof Node !== "string" || typeof Name !== "string") return undefined;
+	return { Node, Name, IsContainer: IsContainer === true };
+}
+
+/** Returns all records, each with the key and the index for a check-and-set. */
+export async function readOwners({ kv }: Client, options: { readonly signal?: AbortSignal } = {}) {
+	const { value: pairs } = await kv.list(routeKeys.owners, options);
+	return pairs.flatMap((pair) => {
+		const owner = parseOwner(pair);
+		return owner === undefined ? [] : { owner, key: pair.Key, cas: pair.ModifyIndex };
+	});
+}
