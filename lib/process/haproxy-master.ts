@@ -30,9 +30,11 @@ export async function reloadMaster(path: string, clock: Clock, signal: AbortSign
 	// The master of HAProxy 3.2 answers while its worker starts, but declines to reload.
 	while (!signal.aborted && (await tell(path, "reload")).includes("Another reload is still in progress")) await wait();
 	const after = await until((reloads) => reloads > before.reloads);
-	if (after !== undefined && after.failed > 0) {
-		throw new DiscoError("HAPROXY_REFUSED", "HAProxy refuses its new file and keeps the old one; its log says why");
-	}
+	if (after !== undefined && after.failed > 0) throw refusedFile();
+}
+
+export function refusedFile(): DiscoError {
+	return new DiscoError("HAPROXY_REFUSED", "HAProxy refuses its new file and keeps the old one; its log says why");
 }
 
 /** Resolves when the master's worker has opened its listeners, or when the signal is aborted. */

@@ -14,6 +14,7 @@ import errorPages from "./error-pages.ctmpl";
 import haproxy from "./haproxy.ctmpl";
 import nginx from "./nginx.ctmpl";
 import requests from "./requests.ctmpl";
+import successor from "./successor.ctmpl";
 
 interface ProxyPaths {
 	readonly program: string;
@@ -42,7 +43,7 @@ export interface BuiltIn {
 /** Returns the whole template. Each place in it, such as `template "haproxy backend"`, gets the lines that the options define for it. */
 export function builtInTemplate({ kind, byName, namesOnly }: RoutesConfig): string {
 	const parts = [link, inside, ...allOptions.map(({ template = "" }) => template), byName ? names : ""];
-	parts.push(accessLog, errorPages, ...(namesOnly ? [] : [requests, bans]));
+	parts.push(accessLog, errorPages, ...(namesOnly ? [] : [successor, requests, bans]));
 	const definitions = parts.flatMap((part) => part.split(/^\{\{- define /m));
 	const filled = (text: string): string =>
 		text.replace(/^\{\{- template ("(?:haproxy|nginx) [a-z ]+") \. \}\}\r?\n/gm, (_, place: string) => {

@@ -113,6 +113,17 @@ export class RouteDriver {
 		if (this.#target.status().process === undefined && this.#atStart.size === 0) this.#atStart = new Map(files.written);
 	}
 
+	/** Lets the running process pass requests on once it is replaced, if the rendered file has the sockets for them. */
+	async announceSuccessor(): Promise<void> {
+		const { config, log } = this.#options;
+		if (!/^backend successor\s*$/m.test(await readFile(config.file, "utf8"))) return;
+
+		await this.ask("experimental-mode on; set var proc.has_successor bool(true)").catch((error: unknown) => {
+			// No process runs at the first start.
+			if (errorCode(error) !== "HAPROXY_UNREACHABLE") log.warn(`HAProxy: ${errorMessage(error)}`);
+		});
+	}
+
 	/** Called when HAProxy has been started. */
 	started(): void {
 		this.#target.start();
@@ -139,6 +150,7 @@ export class RouteDriver {
 		try {
 			await this.rendered();
 			this.#atStart = new Map(files.written);
+			await this.announceSuccessor();
 			await reloadMaster(files.paths.master, clock, this.#ended.signal);
 			this.#reloads++;
 			log.info("reloaded HAProxy");

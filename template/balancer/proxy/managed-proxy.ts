@@ -1,5 +1,7 @@
+import { readFile } from "node:fs/promises";
 import type { ToolProblem } from "../../../lib/api/index.ts";
-import { type DiscoError, errorMessage } from "../../../lib/errors.ts";
+import { DiscoError, errorMessage } from "../../../lib/errors.ts";
+import { refusedFile } from "../../../lib/process/haproxy-master.ts";
 import { routeAddressText } from "../../../lib/routes/index.ts";
 import type { RoutesConfig } from "../../config/index.ts";
 import type { Template } from "../../runner/index.ts";
@@ -8,6 +10,7 @@ import { builtIns, builtInTemplate } from "./built-in.ts";
 import { RouteDriver } from "./driver.ts";
 import { fileCheck } from "./file-check.ts";
 import { RouteFiles } from "./files.ts";
+import { type BoundPorts, boundPorts, newPortProblem } from "./new-ports.ts";
 import { mendedTemplate, PartialCheck, type PartialFault } from "./partial-check.ts";
 import { type Publication, RoutePublisher } from "./publisher.ts";
 
@@ -40,8 +43,10 @@ export class ManagedProxy {
 	readonly #config: RoutesConfig;
 	readonly #dependencies: PartDependencies;
 	readonly #partialCheck: PartialCheck;
+	readonly #checkFile: ReturnType<typeof fileCheck>;
 	readonly #builtIn: string;
 	#template: Template | undefined;
+	#loadedPorts: BoundPorts = new Map();
 	#desired: DesiredState | undefined;
 	/** The state of the rendered file. `due`: it is loaded after the next rendering, even if that changes nothing. */
 	#file: "unstarted" | "loaded" | "loading" | "due" | "refused" = "unstarted";
@@ -57,7 +62,8 @@ export class ManagedProxy {
 		this.files = files;
 		this.publisher = new RoutePublisher(options);
 		this.driver = config.kind === "haproxy" && !dependencies.passive ? new RouteDriver(options) : undefined;
-		this.#partialCheck = new PartialCheck(fileCheck({ ...options, path: files.paths.check }));
+		this.#checkFile = fileCheck({ ...options, path: files.paths.check });
+		this.#partialCheck = new PartialCheck(this.#checkFile);
 	}
 
 	/** Returns the template of the configuration file such that it leaves out wrong partials. */
@@ -104,6 +110,8 @@ export class ManagedProxy {
 		}
 
 		await this.publisher.fileWork.run(async () => driver?.rendered());
+		if (driver !== undefined) this.#loadedPorts = boundPorts(await readFile(this.#config.file, "utf8"));
+		await driver?.announceSuccessor();
 		const error = await process.rendered(changed);
 		if (!this.#config.namesOnly) driver?.started();
 		this.#loaded();
@@ -118,7 +126,21 @@ export class ManagedProxy {
 			// The file has the servers from before the wait, and other containers may have their addresses by now.
 			this.#file = "due";
 			this.apply(this.#desired, true);
-		} else if (await this.#attempt(() => driver.reload())) this.#loaded();
+		} else if (await this.#attempt(() => this.#load(driver))) this.#loaded();
+	}
+
+	/** Errors: `HAPROXY_REFUSED`, and those of the driver. */
+	async #load(driver: RouteDriver): Promise<void> {
+		const text = await readFile(this.#config.file, "utf8");
+		const ports = boundPorts(text);
+		const portProblem = await newPortProblem(ports, this.#loadedPorts);
+		if (portProblem !== undefined) throw new DiscoError("HAPROXY_REFUSED", portProblem);
+
+		// Failed reloads count for mworker-max-reloads, too, so a retry checks the file first.
+		if (this.#reloadError !== undefined && (await this.#checkFile(text)) !== undefined) throw refusedFile();
+
+		await driver.reload();
+		this.#loadedPorts = ports;
 	}
 
 	/** Returns whether the work has succeeded. If not, the previous process continues, and the reconcile loop retries. */
