@@ -1,0 +1,63 @@
+import { expect, test, vi } from "vitest";
+import { FakeClock } from "../../lib/env/testing/index.ts";
+import { Fence } from "./fence.ts";
+
+// test/docker/edge-invariants.test.ts checks the fence with the real HAProxy. These tests are about its timing.
+
+const container = (id: string, address: string) =>
+	({ id, name: id, address, port: 80, meta: {}, status: "passing" }) as const;
+const [shop, blog] = [container("shop", "10.0.0.2"), container("blog", "10.0.0.3")];
+const successor = { ...shop, id: "admin" };
+
+function attachedFence(isCluster = false) {
+	const clock = new FakeClock();
+	const [kill, stopServing] = [vi.fn(), vi.fn(async () => {})];
+	const disabled = new Set<string>();
+	const ask = async (command: string) => {
+		for (const [, server = ""] of command.matchAll(/\/(\w+) state maint/g)) disabled.add(server);
+		return [shop, blog].map(({ id, address }) => `1 route_1 1 ${id} ${address} ${"0 ".repeat(13)}80`).join("\n");
+	};
+	const fence = new Fence({ clock, isCluster, ask, stopServing, log: expect.unreachable });
+	fence.containersChanged([shop, blog]);
+	fence.confirmed();
+	fence.balancerAttached(kill);
+	return { clock, fence, kill, stopServing, disabled };
+}
+
+test("leaves HAProxy alone if the balancer had confirmed the last change", async () => {
+	const { clock, fence, kill, stopServing, disabled } = attachedFence();
+	fence.containersChanged([successor, blog]);
+	fence.confirmed();
+	await clock.advanceAsync(600_000);
+	fence.balancerExited();
+	await clock.advanceAsync(600_000);
+	expect([[...disabled], kill.mock.calls, stopServing.mock.calls]).toEqual([[], [], []]);
+});
+
+test.each([[[blog]], [[successor, blog]], [[{ ...shop, meta: { route_allow: "lan" } }, blog]]])(
+	"disables an address that has lost its owner, and kills a balancer that hangs, %#",
+	async (containers) => {
+		const { clock, fence, kill, disabled } = attachedFence();
+		fence.containersChanged(containers);
+		await clock.advanceAsync(1_000);
+		expect([[...disabled], kill.mock.calls.length]).toEqual([["shop"], 0]);
+		await clock.advanceAsync(30_000);
+		expect(kill).toHaveBeenCalledOnce();
+	},
+);
+
+test.each([true, false])(
+	"stops HAProxy five minutes after its routes can be out of date (cluster: %s)",
+	async (isCluster) => {
+		const { clock, fence, stopServing } = attachedFence(isCluster);
+		fence.balancerExited();
+		if (!isCluster) fence.containersChanged([blog]);
+		await clock.advanceAsync(299_000);
+		// A balancer that crashes at each start does not extend the time.
+		fence.confirmed();
+		fence.balancerExited();
+		expect(stopServing).not.toHaveBeenCalled();
+		await clock.advanceAsync(2_000);
+		expect(stopServing).toHaveBeenCalledOnce();
+	},
+);

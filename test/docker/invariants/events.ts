@@ -1,0 +1,188 @@
+import { renameSync } from "node:fs";
+import { Agent } from "node:http";
+import { join } from "node:path";
+import { eventually, outcome } from "../../support/programs.ts";
+import type { ThreeMachines } from "../edge-cluster.ts";
+import type { Replica } from "./model.ts";
+import { image, type System } from "./system.ts";
+
+/** Does something to a replica or its machine. `machine` is a random one. Afterwards, each site has a running replica. */
+export type Event = (system: System, replica: Replica, machine: number) => Promise<void>;
+
+const replicasMax = 3;
+
+const interruption =
+	(how: "stop" | "kill" | "pause"): Event =>
+	async (system, replica) => {
+		await system.down(replica, how);
+		await system.settled();
+		await system.up(replica, how === "pause" ? "unpause" : "start");
+	};
+
+/** Runs a protected container without a route. Docker gives it the lowest free address, usually the one just released. */
+async function withStranger(system: System, { site, machine }: Replica, work: () => Promise<void>): Promise<void> {
+	const stranger = { name: "stranger", site: "none", machine, isProtected: true };
+	const { docker, command } = system.edgeOf(stranger).machine;
+	await system.runContainer(stranger, `--env=REPLICA=${JSON.stringify(stranger)}`);
+
+	const address = await docker("inspect", "-f", "{{.NetworkSettings.Networks.bridge.IPAddress}}", stranger.name);
+	const curl = command("curl", "-sf", "-m", "2", `http://${address.trim()}:5000/`);
+	await eventually("the stranger listens", async () => (await outcome(...curl)).exitCode === 0);
+	const visit = () => system.visitors.visit({ site, entrance: machine, client: "insider" });
+	await Promise.all(Array.from({ length: 2 * replicasMax }, visit));
+
+	await work();
+	await docker("rm", "-f", stranger.name);
+}
+
+async function loseAddress(system: System, replica: Replica): Promise<void> {
+	await system.down(replica, "kill");
+	await withStranger(system, replica, () => system.up(replica));
+}
+
+/** HAProxy needs a reload for the rules of this site. */
+function addProtectedSite(system: System, machine: number): Promise<Replica> {
+	const site = `new${Number.parseInt(system.event, 10)}`;
+	system.model.disrupted.add(site);
+	return system.run({ site, machine, isProtected: true });
+}
+
+export const containerEvents: Readonly<Record<string, Event>> = {
+	stop: interruption("stop"),
+	kill: interruption("kill"),
+	pause: interruption("pause"),
+	"lost address": loseAddress,
+
+	async scale(system, replica, machine) {
+		const all = system.model.of(replica.site);
+		if (all.length < replicasMax) await system.run({ ...replica, name: undefined, machine });
+		else for (const other of all.filter((each) => each !== replica)) await system.remove(other);
+	},
+
+	async recreate(system, replica) {
+		await system.remove(replica);
+		await system.run(replica);
+	},
+
+	async "label of one replica"(system, replica) {
+		await system.run({ ...replica, name: undefined, isProtected: !replica.isProtected });
+		await system.settled();
+		await system.remove(replica);
+	},
+
+	async "slow start"(system, { site }) {
+		const all = system.model.of(site);
+		await Promise.all(all.map((replica) => system.remove(replica)));
+		await Promise.all(all.map((replica) => system.run(replica, "--env=DELAY=2000")));
+	},
+
+	async "changed network"(system, replica) {
+		const { docker } = system.edgeOf(replica).machine;
+		const networks = await docker("inspect", "-f", "{{json .NetworkSettings.Networks}}", replica.name);
+		const [from, to] = "second" in JSON.parse(networks) ? ["second", "bridge"] : ["bridge", "second"];
+
+		system.model.disrupted.add(replica.site);
+		await docker("network", "connect", to, replica.name);
+		await docker("network", "disconnect", from, replica.name);
+		await withStranger(system, replica, () => system.settled());
+	},
+
+	async "shared network"(system, replica) {
+		const { docker } = system.edgeOf(replica).machine;
+		await system.runContainer({ ...replica, name: "vpn" }, "--env=DELAY=1000000");
+		const tenant = await system.run({ ...replica, name: undefined }, "--network=container:vpn");
+		await system.settled();
+
+		system.model.disrupted.add(tenant.site);
+		system.forget(tenant);
+		await docker("kill", "vpn");
+		await withStranger(system, tenant, async () => void (await docker("rm", "-f", "vpn", tenant.name)));
+	},
+};
+
+export const edgeEvents: Readonly<Record<string, Event>> = {
+	async "killed balancer"(system, replica) {
+		const edge = system.edgeOf(replica);
+		await edge.restarting(() => edge.signal("balancer", "SIGKILL"));
+	},
+
+	async "killed agent"(system, replica) {
+		const edge = system.edgeOf(replica);
+		await edge.signal("agent", "SIGKILL");
+		await system.converges("the agent is back", async () => Boolean(await edge.machine.disco("catalog", "services")));
+	},
+
+	async "killed HAProxy"(system, replica) {
+		const edge = system.edgeOf(replica);
+		for (const { site } of system.model.replicas) system.model.disrupted.add(site);
+		await edge.restarting(() => edge.signal("HAProxy", "SIGKILL"));
+	},
+
+	async "lost address while the balancer hangs"(system, replica) {
+		const edge = system.edgeOf(replica);
+		await edge.signal("balancer", "SIGSTOP");
+		await loseAddress(system, replica);
+		await edge.signal("balancer", "SIGCONT");
+	},
+
+	async "lost address after a reload"(system, replica, entrance) {
+		const visit = { site: replica.site, entrance, client: "insider" } as const;
+		const browsers = Array.from({ length: replicasMax }, () => new Agent({ keepAlive: true }));
+		const browse = () => Promise.all(browsers.map((browser) => system.visitors.visit(visit, browser)));
+		await browse();
+
+		const added = await addProtectedSite(system, replica.machine);
+		await system.settled();
+		await system.down(replica, "kill");
+		await withStranger(system, replica, async () => {
+			await system.up(replica);
+			await system.settled();
+			await browse();
+		});
+
+		for (const browser of browsers) browser.destroy();
+		await system.remove(added);
+	},
+
+	"lost address on a full disk": (system, replica) =>
+		system.edgeOf(replica).withFullDisk(() => loseAddress(system, replica)),
+
+	async "refused reload"(system, { machine }) {
+		const edge = system.edgeOf({ machine });
+		const needed = join(edge.volume, "balancer/bans.map");
+
+		renameSync(needed, `${needed}.away`);
+		const added = await addProtectedSite(system, machine);
+		await system.converges("the status reports it", async () =>
+			/refuses its new file/.test(`${await edge.problems()}`),
+		);
+		renameSync(`${needed}.away`, needed);
+
+		await system.settled();
+		await system.remove(added);
+	},
+
+	handover: (system, replica) => system.edgeOf(replica).handOver(image),
+};
+
+/** Cuts the power of a machine. It returns with its containers in the reverse order, so that they exchange addresses. */
+export function powerCut(cluster: ThreeMachines): Event {
+	return async (system, _replica, machine) => {
+		const edge = system.edgeOf({ machine });
+		const lost = system.model.replicas.filter((replica) => replica.machine === machine);
+		for (const each of [machine, ...lost.map(({ site }) => site)]) system.model.disrupted.add(each);
+
+		await cluster.setCable(machine, "down");
+		await edge.machine.docker("kill", "disco");
+		await Promise.all(lost.map((replica) => system.down(replica, "kill")));
+		await system.settled();
+
+		await cluster.setCable(machine, "up");
+		for (const replica of lost.toReversed()) await system.up(replica);
+		await edge.restarting(() => edge.machine.docker("start", "disco"));
+		for (const site of new Set(system.model.replicas.map((replica) => replica.site))) {
+			const visit = { site, entrance: machine, client: "insider" } as const;
+			await system.converges(`${site} is back`, async () => (await system.visitors.visit(visit)).status === 200);
+		}
+	};
+}

@@ -1,0 +1,77 @@
+import fc from "fast-check";
+import { expect } from "vitest";
+import { releases } from "../../cluster/former-build.ts";
+import { succeed } from "../../support/programs.ts";
+import type { Event } from "./events.ts";
+import type { Model, Replica } from "./model.ts";
+import type { System } from "./system.ts";
+
+/** Builds the image of the last release from the git history, and returns its name. */
+export async function releasedImage(): Promise<string> {
+	const name = "disco-edge:0.4.0";
+	const build = `git archive ${releases["0.4.0"]} | docker build --network=host --target=edge -t ${name} -`;
+	await succeed("sh", ["-ec", `docker image inspect ${name} || ${build}`], { timeoutMs: 600_000 });
+	return name;
+}
+
+/** Starts a public site with two replicas, a protected one with two, and one with a single replica and a health check. */
+export async function startSites(system: System): Promise<void> {
+	for (const [at, site] of ["shop", "shop", "admin", "admin", "blog"].entries()) {
+		const options = site === "blog" ? ["--env=SERVICE_5000_CHECK_HTTP=/", "--env=SERVICE_5000_CHECK_INTERVAL=2s"] : [];
+		system.model.disrupted.add(site);
+		await system.run({ site, machine: at % system.edges.length, isProtected: site === "admin" }, ...options);
+	}
+	await system.settled();
+	system.model.disrupted.clear();
+}
+
+/** Runs an event while visitors check the first three invariants, and waits for the fourth. */
+export async function observe(system: System, title: string, event: () => Promise<void>): Promise<void> {
+	console.info(new Date().toISOString(), title);
+	system.event = title;
+	await system.visitors.during(async () => {
+		await event();
+		await system.settled();
+	});
+
+	system.model.disrupted.clear();
+	system.model.closing.clear();
+}
+
+/** Runs a random sequence of events. A run takes too long to be shrunk, so `DISCO_EVENT_NAMES` narrows it by hand. */
+export async function runSequence(
+	system: System,
+	events: readonly (readonly [name: string, event: Event])[],
+	{ seed, length }: Record<"seed" | "length", number>,
+): Promise<void> {
+	const chosen = events.filter(([name]) => new RegExp(process.env["DISCO_EVENT_NAMES"] ?? "").test(name));
+	const choices = fc.tuple(fc.constantFrom(...chosen), fc.nat(), fc.nat(system.edges.length - 1));
+	const parameters = { seed: Number(process.env["PROPERTY_SEED"] ?? seed), numRuns: length, unbiased: true };
+
+	const commands = fc.sample(choices, parameters).map(
+		([[name, event], choice, machine], at): fc.AsyncCommand<Model, System> => ({
+			check: (model) => model.replicas.length > 0,
+			async run(model) {
+				const sorted = model.replicas.toSorted((a, b) => a.name.localeCompare(b.name));
+				const replica = sorted[choice % sorted.length] as Replica;
+				await observe(system, `${at + 1} ${name} (${replica.name})`, () => event(system, replica, machine));
+				await system.visitors.returnToKeptConnections(at);
+			},
+		}),
+	);
+	await fc.asyncModelRun(() => ({ model: system.model, real: system }), commands);
+
+	console.info(`${length} events, ${system.visitors.count} requests`);
+	expect([...system.violations]).toEqual([]);
+}
+
+/** Expects that a fresh start gives each HAProxy the state that the events have left it in. */
+export async function expectStateOfFreshStart(system: System): Promise<void> {
+	const states = await Promise.all(system.edges.map((edge) => edge.loadedState()));
+
+	for (const [at, edge] of system.edges.entries()) {
+		expect(states[at]).not.toEqual([]);
+		await edge.restarting(() => edge.machine.docker("restart", "-t", "0", "disco"));
+		await expect.poll(() => edge.loadedState(), { timeout: 60_000 }).toEqual(states[at]);
+	}
+}

@@ -1,0 +1,107 @@
+import { eventually } from "../../support/programs.ts";
+import type { Edge } from "./edge.ts";
+import { Model, type Outcome, type Replica, type Visit } from "./model.ts";
+import { type Addresses, Visitors } from "./visitors.ts";
+
+/** The image under test. With that of an earlier release, the test shows which bugs it can find. */
+export const image = process.env["DISCO_TESTED_IMAGE"] ?? "disco-edge";
+
+const application = `const { REPLICA, DELAY = 0 } = process.env;
+	const server = require("http").createServer((_, response) => response.setHeader("connection", "close").end(REPLICA));
+	setTimeout(() => server.listen(5000), DELAY);
+	process.on("SIGTERM", () => { server.close(); setTimeout(process.exit, 100); });`;
+
+/** The real machines. Each operation on a container also updates the model. */
+export class System {
+	readonly model = new Model();
+	readonly visitors: Visitors;
+	readonly edges: readonly Edge[];
+	readonly violations = new Set<string>();
+	/** Describes the current event. */
+	event = "start";
+	readonly #insider: string;
+	#created = 0;
+
+	constructor(edges: readonly Edge[], addresses: Addresses) {
+		this.edges = edges;
+		this.#insider = addresses.insider;
+		this.visitors = new Visitors(this.model, addresses, (violation) => this.report(violation));
+	}
+
+	report(violation: string): void {
+		const line = `${this.event}: ${violation}`;
+		if (!this.violations.has(line)) console.error(new Date().toISOString(), line);
+		this.violations.add(line);
+	}
+
+	edgeOf({ machine }: Pick<Replica, "machine">): Edge {
+		return this.edges[machine] as Edge;
+	}
+
+	/** Starts a replica. Without a name, it gets a new one. */
+	async run(wanted: Omit<Replica, "name"> & { name?: string | undefined }, ...options: string[]): Promise<Replica> {
+		const replica = { ...wanted, name: wanted.name ?? `${wanted.site}-${++this.#created}` };
+		const variables = [
+			`REPLICA=${JSON.stringify(replica)}`,
+			`SERVICE_5000_NAME=${replica.site}`,
+			`SERVICE_5000_ROUTE=http://${replica.site}.example.com`,
+			...(replica.isProtected ? [`SERVICE_5000_ROUTE_ALLOW=${this.#insider}`] : []),
+		];
+
+		await this.runContainer(replica, ...variables.map((each) => `--env=${each}`), ...options);
+		this.model.replicas = [...this.model.replicas, replica];
+		return replica;
+	}
+
+	async runContainer(container: Pick<Replica, "name" | "machine">, ...options: string[]): Promise<void> {
+		const words = [`--name=${container.name}`, "--label=invariants", ...options, "disco-demo-api"];
+		await this.edgeOf(container).machine.docker("run", "-d", ...words, "node", "-e", application);
+	}
+
+	async down(replica: Replica, how: "stop" | "kill" | "pause"): Promise<void> {
+		this.model[how === "stop" ? "closing" : "disrupted"].add(replica.site);
+		this.forget(replica);
+		await this.edgeOf(replica).machine.docker(how, replica.name);
+	}
+
+	async up(replica: Replica, how: "start" | "unpause" = "start"): Promise<void> {
+		await this.edgeOf(replica).machine.docker(how, replica.name);
+		this.model.replicas = [...this.model.replicas, replica];
+	}
+
+	async remove(replica: Replica): Promise<void> {
+		await this.down(replica, "stop");
+		await this.edgeOf(replica).machine.docker("rm", replica.name);
+	}
+
+	forget(replica: Replica): void {
+		this.model.replicas = this.model.replicas.filter((each) => each !== replica);
+	}
+
+	/** Waits for something that must happen soon after an event. */
+	async converges(what: string, attempt: () => Promise<boolean>): Promise<void> {
+		await eventually(what, attempt, 60_000).catch(({ cause }) =>
+			this.report(`converges: not seen: ${what} (${cause})`),
+		);
+	}
+
+	/** Waits until visitors get what the model says. */
+	async settled(): Promise<void> {
+		const isConverged = async (visit: Visit) => {
+			const outcomes: Outcome[] = [];
+			while (outcomes.length < 3 * this.model.of(visit.site).length) {
+				const outcome = await this.visitors.visit(visit);
+				outcomes.push(outcome);
+				if (outcome.status !== 200 && outcome.status !== 403) break;
+			}
+			if (this.model.isConverged(visit, outcomes)) return true;
+			throw new Error(outcomes.map(({ replica, status }) => replica?.name ?? status).join());
+		};
+
+		// Two clients in step with each other would each see only half of a round robin.
+		for (const client of ["insider", "outsider"]) {
+			const visits = this.visitors.visits().filter((visit) => visit.client === client);
+			await Promise.all(visits.map((visit) => this.converges(JSON.stringify(visit), () => isConverged(visit))));
+		}
+	}
+}
