@@ -5,7 +5,7 @@ cd "$(dirname "$0")/.."
 # shellcheck source=scripts/steps.sh
 source scripts/steps.sh
 
-steps=(properties fuzz programs simulations gossip soak)
+steps=(properties fuzz programs invariants simulations gossip soak)
 export DISCO_LONG=1 DISCO_EXPLORE=1
 
 # Compares random input with the real programs, repeats kills and replacements, and checks every view of the web UI.
@@ -16,6 +16,13 @@ step_programs() {
 	mapfile -t files < <(tests_with 'DISCO_EXPLORE|isExploring|/browser\.ts')
 	for name in programs release; do suite "$name" "${files[@]}" || status=1; done
 	return $status
+}
+
+# Runs new sequences of events against disco-edge, on one machine and on three.
+step_invariants() {
+	local -x PROPERTY_SEED=${PROPERTY_SEED:-$(date +%s)}
+	echo "PROPERTY_SEED=$PROPERTY_SEED"
+	suite containers edge-invariants && suite release edge-cluster-invariants
 }
 
 # Simulates thousands of clusters. `npm run sim:seeds` continues with further seeds.

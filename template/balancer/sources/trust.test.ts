@@ -64,3 +64,14 @@ test("only in a file of 0.3.0 do all instances with a registrator's ID count as 
 	await saveRoutes(path, { instances, records, numbers: new Map(), backendCount: 1 });
 	expect(await statuses()).toEqual(["passing", "passing"]);
 });
+
+test("a failed agent takes out only the containers that neither Docker nor a working link vouches for", () => {
+	const instance = { ...container, Status: "critical", WithoutAgent: { Status: "passing", Failing: "" } } as const;
+	const local = { node: "m1", services: new Map([[running.id, running]]) };
+	const linked = { way: "linked", name: "m1", address: "10.0.0.1", port: 8303, tls: "" } as const;
+
+	const statuses = [{ local }, { link: linked }, { link: { way: "published" } as const }].map(
+		(evidence) => trusted(instance, { local: undefined, mayBeOld: false, ...evidence }).Status,
+	);
+	expect(statuses).toEqual(["passing", "passing", "critical"]);
+});

@@ -17,9 +17,8 @@ export async function releasedImage(): Promise<string> {
 /** Starts a public site with two replicas, a protected one with two, and one with a single replica and a health check. */
 export async function startSites(system: System): Promise<void> {
 	for (const [at, site] of ["shop", "shop", "admin", "admin", "blog"].entries()) {
-		const options = site === "blog" ? ["--env=SERVICE_5000_CHECK_HTTP=/", "--env=SERVICE_5000_CHECK_INTERVAL=2s"] : [];
 		system.model.disrupted.add(site);
-		await system.run({ site, machine: at % system.edges.length, isProtected: site === "admin" }, ...options);
+		await system.run({ site, machine: at % system.edges.length, isProtected: site === "admin" });
 	}
 	await system.settled();
 	system.model.disrupted.clear();

@@ -45,6 +45,7 @@ export class System {
 			`REPLICA=${JSON.stringify(replica)}`,
 			`SERVICE_5000_NAME=${replica.site}`,
 			`SERVICE_5000_ROUTE=http://${replica.site}.example.com`,
+			...(replica.site === "blog" ? ["SERVICE_5000_CHECK_HTTP=/", "SERVICE_5000_CHECK_INTERVAL=1s"] : []),
 			...(replica.isProtected ? [`SERVICE_5000_ROUTE_ALLOW=${this.#insider}`] : []),
 		];
 
