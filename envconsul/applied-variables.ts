@@ -7,6 +7,8 @@ export class AppliedVariables {
 	/** Variables that were not applied, because that failed here or in other programs. The next change is applied again. */
 	#refused: Wanted | undefined;
 	#isForced = false;
+	/** Whether a failed command may have applied a part of other variables. */
+	#isUncertain = false;
 
 	/** The variables that were applied last. */
 	get last(): Wanted | undefined {
@@ -26,18 +28,27 @@ export class AppliedVariables {
 	/** Returns whether the variables are known and must be applied. */
 	differFrom(next: Wanted | undefined): next is Wanted {
 		if (next === undefined) return false;
-		if (this.#isForced || this.#applied === undefined) return true;
-		const isRefused = this.#refused !== undefined && sameVariables(this.#refused.child, next.child);
-		return !sameVariables(this.#applied.child, next.child) && !isRefused;
+		if (this.#isForced) return true;
+		if (this.#refused !== undefined && sameVariables(this.#refused.child, next.child)) return false;
+		return this.#applied === undefined || this.#isUncertain || !sameVariables(this.#applied.child, next.child);
 	}
 
 	/** Returns why the variables must be applied, for the log. */
 	reasonFor(next: Wanted): string {
-		return this.#isForced ? "the configuration was read again" : changedNames(this.#applied?.child, next.child);
+		if (this.#isForced) return "the configuration was read again";
+		if (this.#isUncertain) return "the previous change has failed";
+		return this.#applied === undefined ? "the file is not up to date" : changedNames(this.#applied.child, next.child);
 	}
 
 	apply(next: Wanted): void {
 		this.#applied = next;
+		this.#isUncertain = false;
+		this.#refused = undefined;
+	}
+
+	/** Records that a command has failed, so that even a return to the last variables must be applied. */
+	invalidate(): void {
+		this.#isUncertain = true;
 		this.#refused = undefined;
 	}
 

@@ -1,46 +1,124 @@
-import type { Clock } from "../lib/env/index.ts";
+import { formatDuration } from "../lib/duration.ts";
+import { type Clock, pause } from "../lib/env/index.ts";
 import { errorMessage } from "../lib/errors.ts";
 import type { Logger } from "../lib/log/index.ts";
-import { type Child, startChild } from "./child.ts";
+import { invocationOf } from "../lib/process/command.ts";
+import { exitAdvice } from "../lib/process/start-failure.ts";
+import type { SupervisedProgram } from "../lib/process/supervisor.ts";
+import { startProgram } from "./child.ts";
+import type { Config } from "./config.ts";
 import type { Variables } from "./environment.ts";
+import type { Outputs } from "./outputs.ts";
+import type { Wanted } from "./wanted.ts";
 
-/** Time-out of the command. */
 const commandMsMax = 300_000;
+/** The pauses before the retries. There are only a few, because each attempt with a bad value can cost requests. */
+const retryPausesMs = [2_000, 6_000];
 
-/** Runs the command of `-on-change exec=...`. */
-export interface ChangeCommand {
-	/** Runs a command line and waits for its end. A failure is only logged, because it must not affect the main command. */
-	run(line: string, variables: Variables): Promise<void>;
-	/** Kills the command if it is running. */
-	kill(): void;
-}
-
-export function createChangeCommand({
-	path,
-	clock,
-	logger,
-}: {
+interface Dependencies {
 	readonly path: string | undefined;
 	readonly clock: Clock;
 	readonly logger: Logger;
-}): ChangeCommand {
-	let running: Child | undefined;
-	return {
-		async run(line, variables) {
-			const command = { words: [line], killSignal: "SIGTERM", killTimeoutMs: 5_000, splayMs: 0 } as const;
-			try {
-				const child = await startChild({ command, variables, path, whole: true, clock });
-				running = child;
-				const late = clock.after(commandMsMax, () => void child.stop());
-				const { code, signal } = await child.ended;
-				late.cancel();
-				if (code !== 0) logger.error(`the -on-change command ended with ${signal ?? code}`, { command: line });
-			} catch (error) {
-				logger.error(`-on-change: ${errorMessage(error)}`);
-			} finally {
-				running = undefined;
+	readonly outputs: Outputs;
+}
+
+interface Change {
+	readonly line: string;
+	readonly next: Wanted;
+	readonly config: Config;
+	/** Returns whether other variables are wanted by now. */
+	readonly isSuperseded: () => boolean;
+}
+
+type Outcome = "applied" | "failed" | "abandoned";
+
+/** Applies changes with the command of `-on-change exec=...`. */
+export class ChangeCommand {
+	readonly #dependencies: Dependencies;
+	readonly #closing = new AbortController();
+	#running: SupervisedProgram | undefined;
+	#applying: Promise<Outcome> | undefined;
+	#hasFailed = false;
+
+	constructor(dependencies: Dependencies) {
+		this.#dependencies = dependencies;
+	}
+
+	/** Whether the last run has failed. */
+	get hasFailed(): boolean {
+		return this.#hasFailed;
+	}
+
+	/** Records that a restart of the child makes the failed command obsolete. */
+	forgetFailure(): void {
+		this.#hasFailed = false;
+	}
+
+	/** Writes the file and runs the command. After each failure, it restores the previous file. Errors: those of `Outputs.write`. */
+	apply(change: Change): Promise<Outcome> {
+		this.#applying = this.#apply(change);
+		return this.#applying;
+	}
+
+	/** Kills a running command, and resolves when the previous file is restored. */
+	async close(): Promise<void> {
+		this.#closing.abort();
+		this.#running?.kill();
+		await Promise.allSettled([this.#applying]);
+	}
+
+	async #apply({ line, next, config, isSuperseded }: Change): Promise<Outcome> {
+		const { outputs, clock, logger } = this.#dependencies;
+		const closing = this.#closing.signal;
+		const pausesMs = config.once ? [] : [...retryPausesMs];
+
+		do {
+			const trial = await outputs.writeOnTrial(next, config);
+			const failure = await this.#run(line, next.child);
+			this.#hasFailed = failure !== undefined;
+			if (failure === undefined) {
+				await trial.commit();
+				return "applied";
 			}
-		},
-		kill: () => running?.kill(),
-	};
+
+			await trial.rollBack();
+			if (closing.aborted) break;
+
+			const pauseMs = pausesMs.shift();
+			if (pauseMs === undefined) {
+				logger.error(`${failure}; the change is not applied${config.once ? "" : ", waiting for the next one"}`);
+				return "failed";
+			}
+
+			logger.error(`${failure}; retrying in ${formatDuration(pauseMs)}`);
+			await pause(pauseMs, clock, closing);
+		} while (!closing.aborted && !isSuperseded());
+
+		return "abandoned";
+	}
+
+	/** Returns why the command has failed, or undefined after a success. Daemons that it has started keep running. */
+	async #run(line: string, variables: Variables): Promise<string | undefined> {
+		const { path, clock } = this.#dependencies;
+		const command = { words: [line], killSignal: "SIGTERM", killTimeoutMs: 5_000, splayMs: 0 } as const;
+
+		let program: SupervisedProgram;
+		try {
+			program = await startProgram({ command, variables, path, scope: "descendants", clock });
+		} catch (error) {
+			return `-on-change: ${errorMessage(error)}`;
+		}
+
+		this.#running = program;
+		if (this.#closing.signal.aborted) program.kill();
+		const timeout = clock.after(commandMsMax, () => void program.stop());
+		const { code, signal } = await program.exited;
+		timeout.cancel();
+		await program.cleanUp();
+		this.#running = undefined;
+
+		if (program.wasAskedToEnd) return `the -on-change command did not end within ${formatDuration(commandMsMax)}`;
+		if (code === 0) return undefined;
+		return `the -on-change command ended with ${signal ?? code}${exitAdvice(invocationOf({ text: line }), code, path)}`;
+	}
 }

@@ -1,6 +1,9 @@
 import { parseBasicAuth } from "../client/index.ts";
 import { DiscoError } from "../lib/errors.ts";
 import { type FlagSpecs, flagsHelp, type ParsedFlags, parseFlags } from "../lib/flags.ts";
+import { ignoredOptions } from "../lib/ignored-options.ts";
+import { isNoSignal } from "../lib/process/signal-name.ts";
+import { withQuotingAdvice } from "../lib/quoting-advice.ts";
 import { vaultFlags, vaultLayerOf } from "../lib/secrets/flags.ts";
 import { type Layer, parseWait } from "./config-schema.ts";
 import { parseSignal } from "./signal-name.ts";
@@ -231,6 +234,8 @@ export interface CommandLine {
 	readonly configPaths: readonly string[];
 	/** Settings from the options, which override those of the files. */
 	readonly layer: Layer;
+	/** Messages about arguments that have no effect. */
+	readonly warnings: readonly string[];
 }
 
 /**
@@ -240,7 +245,7 @@ export interface CommandLine {
  * Errors: those of `parseFlags`, `FLAG_VALUE_INVALID`.
  */
 export function parseCommandLine(args: readonly string[], compatByDefault: boolean): CommandLine {
-	const flags = parseFlags(args, specs);
+	const flags = parseOptions(args);
 	const { values } = flags;
 	const compat = values.compat ?? compatByDefault;
 	return {
@@ -249,7 +254,25 @@ export function parseCommandLine(args: readonly string[], compatByDefault: boole
 		compat,
 		configPaths: values.config ?? [],
 		layer: layerOf(flags, compat),
+		warnings: [...ignoredOptions(flags.inOrder, specs), ...unusedArguments(flags)],
 	};
+}
+
+function* unusedArguments({ values, rest }: ParsedFlags<typeof specs>): Iterable<string> {
+	if (values.exec !== undefined && rest.length > 0) {
+		yield "the words after the options are ignored because of -exec; put quotes around the whole command, or leave out -exec";
+	}
+	if (values["no-prefix"] !== undefined && !values.prefix && !values["optional-prefix"] && !values.secret) {
+		yield "-no-prefix has no effect without -prefix or -secret; in a configuration file, set no_prefix in the block";
+	}
+}
+
+function parseOptions(args: readonly string[]): ParsedFlags<typeof specs> {
+	try {
+		return parseFlags(args, specs);
+	} catch (error) {
+		throw withQuotingAdvice(error, args, specs);
+	}
 }
 
 function layerOf(flags: ParsedFlags<typeof specs>, compat: boolean): Layer {
@@ -385,7 +408,7 @@ function servicesOf(flags: ParsedFlags<typeof specs>): readonly ServiceLayer[] |
 }
 
 function checkedSignal(text: string | undefined, flag: string): string | undefined {
-	return text === undefined || text === "" ? text : parseSignal(text, `option -${flag}`);
+	return text === undefined || isNoSignal(text) ? text : parseSignal(text, `option -${flag}`);
 }
 
 /** Returns the object without fields whose value is undefined. */

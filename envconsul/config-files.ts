@@ -1,7 +1,8 @@
-import { readdirSync, statSync } from "node:fs";
+import { statSync } from "node:fs";
 import { join } from "node:path";
 import { DiscoError, errorCode, errorMessage } from "../lib/errors.ts";
-import { decodeObject, readConfig } from "../lib/hcl/index.ts";
+import { decodeObject, ignoredTransportKeys, normalizeToolFile, readConfig, tunesGoClient } from "../lib/hcl/index.ts";
+import { configNames } from "../lib/node/config-directory.ts";
 import { readTextFileSync } from "../lib/node/read-text.ts";
 import { withoutPause } from "../lib/steps.ts";
 import { configSchema, type Layer } from "./config-schema.ts";
@@ -9,23 +10,38 @@ import { configSchema, type Layer } from "./config-schema.ts";
 /** Maximum size of a configuration file; a larger file was probably named by mistake. */
 const fileBytesMax = 16 * 1024 * 1024;
 
+/** Keys of envconsul that have no effect, with the reason. */
+const ignored = new Map([
+	["exec.reload_signal", 'write on_change = "signal=NAME" to send a signal instead of restarting'],
+	["exec.timeout", "the command has no time limit"],
+	["timeout", "use exec.kill_timeout"],
+	["path", "put it into a prefix block"],
+	["prefix.key", "it applies only to secret blocks; use map for single keys"],
+	["vault.grace", "use vault.lease_renewal_threshold"],
+	["consul.transport.max_conns_per_host", tunesGoClient],
+	...ignoredTransportKeys("consul"),
+	...ignoredTransportKeys("vault"),
+]);
+
 /**
- * Reads files and folders in the given order. In a folder, all files below it are read in alphabetical order.
+ * Reads files and folders in the given order, and adds to `warnings`. In a folder, all files below it are read in alphabetical order.
  *
  * Errors: `CONFIG_UNREADABLE`, `CONFIG_SYNTAX`, `CONFIG_KEY_UNKNOWN`, `CONFIG_VALUE_INVALID`.
  */
-export function readConfigFiles(paths: readonly string[]): Layer[] {
+export function readConfigFiles(paths: readonly string[], warnings: string[] = []): Layer[] {
+	const warn = (message: string) => warnings.push(message);
 	const layers: Layer[] = [];
 	for (const path of paths.flatMap(filesBelow)) {
 		const text = readable(path, () => readTextFileSync(path, { maxBytes: fileBytesMax }));
-		layers.push(decodeObject(withoutPause(readConfig(text, path)), configSchema));
+		const file = normalizeToolFile(withoutPause(readConfig(text, path)), { ignored, warn });
+		layers.push(decodeObject(file, configSchema));
 	}
 	return layers;
 }
 
 function filesBelow(path: string): string[] {
 	if (!readable(path, () => statSync(path)).isDirectory()) return [path];
-	const names = readable(path, () => readdirSync(path)).sort();
+	const names = readable(path, () => configNames(path));
 	return names.flatMap((name) => filesBelow(join(path, name)));
 }
 

@@ -28,6 +28,10 @@ export function parseWait(text: string, what: string): { readonly min?: number; 
 
 const consulBlock = field.object({
 	address: field.text,
+	namespace: field.parsed(
+		(text) => (text === "" ? text : undefined),
+		"empty, which it must be because disco has no namespaces",
+	),
 	token: field.text,
 	token_file: field.text,
 	auth,

@@ -135,7 +135,7 @@ test.each<[string, string, string]>([
 	["upcase = = 1", "CONFIG_SYNTAX", 'expected a value, found "="'],
 	["vault { lease_renewal_threshold = 90 }", "CONFIG_VALUE_INVALID", "90 is not a number above 0 and up to 1"],
 	["exec { command = [1] }", "CONFIG_VALUE_INVALID", "exec.command: a list is not a text or a list of texts"],
-	["wait { min = 5 }", "CONFIG_VALUE_INVALID", "wait.min: 5 is not a duration"],
+	['wait { min = "5" }', "CONFIG_VALUE_INVALID", 'wait.min: "5" is not a duration'],
 ])("%s is an error that names its place", (text, code, message) => {
 	const path = file("bad.hcl", text);
 	expect(() => readConfigFiles([path])).toThrow(expect.objectContaining({ code }));

@@ -2,7 +2,9 @@ import { type ClientOptions, parseBasicAuth } from "../client/index.ts";
 import { DiscoError } from "../lib/errors.ts";
 import { type LogFormat, type LogLevel, logLevels, parseLogFormat, parseLogLevel } from "../lib/log/index.ts";
 import { type SyslogConfig, syslogConfig } from "../lib/log/syslog.ts";
+import { expandHome } from "../lib/node/home-path.ts";
 import type { EnvironmentFilter } from "../lib/process/environment.ts";
+import { isNoSignal } from "../lib/process/signal-name.ts";
 import type { VaultConfig } from "../lib/secrets/settings.ts";
 import type { Layer } from "./config-schema.ts";
 import type { NameOptions, Variables } from "./environment.ts";
@@ -17,7 +19,7 @@ import { parseMapping, parsePrefix, parseSecret, parseServiceLinks, parseService
 export interface Command {
 	/** The program and its exact arguments. A single word that contains spaces is a command line for `/bin/sh`. */
 	readonly words: readonly string[];
-	readonly killSignal: NodeJS.Signals;
+	readonly killSignal: NodeJS.Signals | undefined;
 	/** Time between the kill signal and SIGKILL. */
 	readonly killTimeoutMs: number;
 	/** Maximum of the random delay before the command is stopped for a restart. */
@@ -156,7 +158,7 @@ export function configFrom(
 		command,
 		onChange,
 		file,
-		cachePath: layer.cache || undefined,
+		cachePath: layer.cache ? expandHome(layer.cache) : undefined,
 		cachesSecrets: layer.cache_secrets ?? false,
 		defaults: defaultsOf(layer.default ?? []),
 		rolling: rollingOf(layer.restart),
@@ -230,7 +232,7 @@ function fileOf({ file, format }: Layer): Config["file"] {
 	if (known === undefined) {
 		throw new DiscoError("CONFIG_FORMAT_UNKNOWN", `format "${format}" is not one of ${variableFormats.join(", ")}`);
 	}
-	return { path: file || "-", format: known };
+	return { path: expandHome(file || "-"), format: known };
 }
 
 function defaultsOf(texts: readonly string[]): Variables {
@@ -280,14 +282,14 @@ function commandOf(layer: Layer, optional: boolean): Command | undefined {
 	}
 	return {
 		words,
-		killSignal: optionalSignal(exec.kill_signal ?? "", "exec.kill_signal") ?? "SIGINT",
+		killSignal: optionalSignal(exec.kill_signal ?? "SIGINT", "exec.kill_signal"),
 		killTimeoutMs: exec.kill_timeout ?? 30_000,
 		splayMs: exec.splay ?? layer.splay ?? 0,
 	};
 }
 
 function optionalSignal(text: string, what: string): NodeJS.Signals | undefined {
-	return text === "" ? undefined : parseSignal(text, what);
+	return isNoSignal(text) ? undefined : parseSignal(text, what);
 }
 
 function waitOf(wait: Layer["wait"]): Config["wait"] {

@@ -1,6 +1,7 @@
 import { accessSync, constants, existsSync } from "node:fs";
 import { delimiter, join } from "node:path";
 import { DiscoError } from "../lib/errors.ts";
+import { startAdvice } from "../lib/process/start-failure.ts";
 
 /**
  * Returns the file that the command `name` runs: `name` itself if it contains a slash, otherwise the first executable with that
@@ -11,13 +12,13 @@ export function findExecutable(name: string, path: string | undefined, platform 
 	if (name.includes("/")) {
 		if (isExecutable(name)) return name;
 		if (!existsSync(name)) throw new DiscoError("COMMAND_NOT_FOUND", `command ${name}: no such file`);
-		throw new DiscoError("COMMAND_NOT_EXECUTABLE", `command ${name}: it is not executable`);
+		throw new DiscoError("COMMAND_NOT_EXECUTABLE", `command ${name}: it is not executable${startAdvice(name, path)}`);
 	}
 	for (const folder of (path ?? "").split(delimiter)) {
 		const file = join(folder === "" ? "." : folder, name);
 		if (isExecutable(file)) return file.includes("/") ? file : `./${file}`;
 	}
-	throw new DiscoError("COMMAND_NOT_FOUND", `command ${name}: not found in PATH`);
+	throw new DiscoError("COMMAND_NOT_FOUND", `command ${name}: not found in PATH${startAdvice(name, path)}`);
 }
 
 /** Finds a command on Windows, which also tries the extensions in PATHEXT, and searches the current folder first. */

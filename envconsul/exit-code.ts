@@ -1,5 +1,5 @@
 import { DiscoError } from "../lib/errors.ts";
-import type { ChildEnd } from "../lib/process/child.ts";
+import type { ChildEnd } from "../lib/process/supervisor.ts";
 import { signalNumber } from "./signal-name.ts";
 
 /** The program's own exit codes, as in envconsul's documentation. All other codes come from the child. */

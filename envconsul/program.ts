@@ -9,6 +9,7 @@ import { ProcessSecrets } from "../lib/secrets/process-secrets.ts";
 import { type CommandLine, parseCommandLine, usage } from "./command-line.ts";
 import { type Config, configFrom, mergeLayers } from "./config.ts";
 import { exitCode, exitCodeOfError } from "./exit-code.ts";
+import { findMistakes } from "./mistakes.ts";
 import { ownVariables } from "./own-variables.ts";
 import { type Runner, run } from "./runner.ts";
 import { forwardedSignals } from "./signal-name.ts";
@@ -34,7 +35,7 @@ export async function program(args: readonly string[]): Promise<number> {
 }
 
 async function runUntilEnd(commandLine: CommandLine): Promise<number> {
-	const config = await readConfig(commandLine);
+	const { config, warnings } = await readConfig(commandLine);
 	const syslog = config.syslog && openSyslog(config.syslog.facility, sayError, config.syslog.name);
 	const lines = createLogger({
 		level: config.logLevel,
@@ -49,6 +50,7 @@ async function runUntilEnd(commandLine: CommandLine): Promise<number> {
 	const random = { next: Math.random };
 	const secrets = new ProcessSecrets(config.secrets, { clock: nodeClock, random, log: lines, variables: process.env });
 	const logger = secrets.log;
+	for (const warning of warnings) logger.warn(warning);
 	if (process.pid === 1) {
 		const advice = "start the container with docker run --init, or use Node 22.15 or newer and an image with a shell";
 		logger.warn(`orphaned processes in this container are not removed when they end; ${advice}`);
@@ -72,7 +74,9 @@ async function runUntilEnd(commandLine: CommandLine): Promise<number> {
 		});
 		listenToSignals(runner, config, async () => {
 			try {
-				runner.reload(await readConfig(commandLine));
+				const next = await readConfig(commandLine);
+				for (const warning of next.warnings) logger.warn(warning);
+				runner.reload(next.config);
 			} catch (error) {
 				// An error in a file must not stop the running child.
 				logger.error(`configuration not reloaded: ${errorMessage(error)}`);
@@ -112,19 +116,25 @@ async function startReports(config: Config, runner: Runner, logger: Logger): Pro
 }
 
 /** Reads the configuration. The parser for files is loaded only if there are any. */
-async function readConfig(commandLine: CommandLine): Promise<Config> {
+async function readConfig(commandLine: CommandLine): Promise<{ config: Config; warnings: readonly string[] }> {
+	const warnings = [...commandLine.warnings];
 	const files =
 		commandLine.configPaths.length === 0
 			? []
-			: (await import("./config-files.ts")).readConfigFiles(commandLine.configPaths);
-	const config = configFrom(mergeLayers([...files, commandLine.layer]), {
+			: (await import("./config-files.ts")).readConfigFiles(commandLine.configPaths, warnings);
+
+	const layer = mergeLayers([...files, commandLine.layer]);
+	const config = configFrom(layer, {
 		environment: process.env,
 		client: clientOptionsFromEnvironment(withOldTokenName(process.env), { followsTokenFile: true }),
 		once: commandLine.once,
 		compat: commandLine.compat,
 	});
+	if (config.compat) return { config, warnings: [] };
+
 	// The token stays in the client's options, so the child never gets it.
-	return config.compat ? config : { ...config, client: withToolAccess(config.client, process.env) };
+	const client = withToolAccess(config.client, process.env);
+	return { config: { ...config, client }, warnings: [...warnings, ...findMistakes(layer, config)] };
 }
 
 /** Adds the token from `CONSUL_TOKEN`, envconsul's older name, which overrides `CONSUL_HTTP_TOKEN` (recorded). */

@@ -10,8 +10,10 @@ import { takeTurn } from "./rolling.ts";
 /** The period in which this program may restart its child, while other programs wait. */
 export interface RestartTurn {
 	stopped(version: string): Promise<boolean>;
-	/** Waits until the child is ready. If it does not become ready, this is recorded for the other programs. */
-	settled(version: string, child: Child): Promise<void>;
+	/** Waits until the application is ready. If it does not become ready, this is recorded for the other programs. */
+	settled(version: string, child: Child | undefined): Promise<void>;
+	/** Records for the other programs that the command of `-on-change` has failed. */
+	failed(version: string): Promise<void>;
 	end(): Promise<void>;
 }
 
@@ -26,7 +28,12 @@ export interface Restarts {
 }
 
 const closeMs = 3_000;
-const always: RestartTurn = { stopped: async () => false, settled: async () => {}, end: async () => {} };
+const always: RestartTurn = {
+	stopped: async () => false,
+	settled: async () => {},
+	failed: async () => {},
+	end: async () => {},
+};
 
 export function createRestarts(clock: Clock, logger: Logger): Restarts {
 	const closing = new AbortController();
@@ -55,25 +62,27 @@ export function createRestarts(clock: Clock, logger: Logger): Restarts {
 		if (turn === undefined && due.aborted) {
 			logger.warn(`restart-lock ${rolling.lock}: restarting without the lock, because a secret is about to end`);
 		}
-		const wait = async (version: string, child: Child) => {
+		const recordFailure = async (version: string, what: string) => {
+			if (turn === undefined) return;
+			try {
+				const failed = await turn.failed(version);
+				const stops = failed >= rolling.abortAfter ? "; no other program is restarted with them" : "";
+				logger.error(`${what} (failed restarts with these variables: ${failed})${stops}`);
+			} catch (error) {
+				logger.error(`${what}, and failed to record this for the other programs: ${errorMessage(error)}`);
+			}
+		};
+		const wait = async (version: string, child: Child | undefined) => {
 			const probe = rolling.ready;
 			if (turn === undefined || probe === undefined) return;
 			const ended = new AbortController();
 			const abort = () => ended.abort();
-			void child.ended.then(abort);
+			void child?.ended.then(abort);
 			closing.signal.addEventListener("abort", abort, { once: true });
 			const signal = ended.signal;
-			if (await untilReady(probe, { timeoutMs: rolling.readyTimeoutMs, clock, signal })) return;
-			if (closing.signal.aborted) return;
-			try {
-				const failed = await turn.failed(version);
-				const stops = failed >= rolling.abortAfter ? "; no other program is restarted with them" : "";
-				logger.error(`not ready after the restart (failed restarts with these variables: ${failed})${stops}`);
-			} catch (error) {
-				logger.error(
-					`not ready after the restart, and failed to record this for the other programs: ${errorMessage(error)}`,
-				);
-			}
+			const isReady = await untilReady(probe, { timeoutMs: rolling.readyTimeoutMs, clock, signal });
+			closing.signal.removeEventListener("abort", abort);
+			if (!isReady && !closing.signal.aborted) await recordFailure(version, "not ready after the restart");
 		};
 		return {
 			stopped: async (version) => {
@@ -88,6 +97,7 @@ export function createRestarts(clock: Clock, logger: Logger): Restarts {
 				settled = wait(version, child);
 				return settled;
 			},
+			failed: (version) => recordFailure(version, "the -on-change command has failed"),
 			async end() {
 				await turn?.end();
 				client.close();

@@ -3,20 +3,17 @@ import { errorMessage } from "../lib/errors.ts";
 import type { Logger } from "../lib/log/index.ts";
 import type { ProcessSecrets } from "../lib/secrets/process-secrets.ts";
 import { AppliedVariables } from "./applied-variables.ts";
-import { type ChangeCommand, createChangeCommand } from "./change-command.ts";
+import { ChangeCommand } from "./change-command.ts";
 import { type Child, startChild } from "./child.ts";
 import type { Command, Config } from "./config.ts";
-import type { Variables } from "./environment.ts";
+import { sameVariables, type Variables } from "./environment.ts";
 import { exitCode, exitCodeOfChild, exitCodeOfError } from "./exit-code.ts";
 import { LeaseDeadline } from "./lease-deadline.ts";
 import type { EnvStatus } from "./metrics.ts";
-import { createOutputs, type Outputs } from "./outputs.ts";
-import { createRestarts, type Restarts } from "./restarts.ts";
+import { Outputs } from "./outputs.ts";
+import { createRestarts, type Restarts, type RestartTurn } from "./restarts.ts";
 import { openSession, type Session } from "./session.ts";
 import { type Wanted, type WantedSource, wantedFrom } from "./wanted.ts";
-
-/** How long to wait after SIGKILL until the system has removed the process. */
-const killedWaitMs = 1_000;
 
 export interface RunnerOptions {
 	/** The program's own variables. */
@@ -77,9 +74,9 @@ class ChildRunner implements Runner {
 		this.#options = options;
 		this.#config = config;
 		this.#wantedNow = wantedFrom(options.own, logger);
-		this.#outputs = createOutputs(logger, options.print);
+		this.#outputs = new Outputs(logger, options.print);
 		this.#restarts = createRestarts(clock, logger);
-		this.#changeCommand = createChangeCommand(options);
+		this.#changeCommand = new ChangeCommand({ ...options, outputs: this.#outputs });
 		this.#deadline = new LeaseDeadline(clock, () => {
 			this.#variables.reconsider();
 			void this.#update();
@@ -126,8 +123,7 @@ class ChildRunner implements Runner {
 		this.#isUpdating = true;
 		try {
 			while (this.#endCode === undefined && this.#isOutdated()) {
-				const child = this.#child;
-				if (!(await (child === undefined ? this.#begin() : this.#change(child)))) break;
+				if (!(await this.#applyNext())) break;
 			}
 			if (this.#deadline.signal.aborted) this.#deadline.clear();
 		} catch (error) {
@@ -137,10 +133,28 @@ class ChildRunner implements Runner {
 		}
 	}
 
-	/**
-	 * Starts the child for the first time or after it was stopped. Without a command, handles every change. Returns false if
-	 * there is nothing more to do.
-	 */
+	/** Applies the current variables once. Returns false if there is nothing more to do. */
+	async #applyNext(): Promise<boolean> {
+		const config = this.#config;
+		if (this.#child !== undefined) return this.#change(this.#child);
+		if (config.command !== undefined || config.onChange.kind !== "exec") return this.#begin();
+
+		const next = this.#wanted();
+		if (next === undefined) return false;
+
+		const isFirst = this.#variables.last === undefined && !this.#changeCommand.hasFailed;
+		const file = isFirst ? await this.#outputs.compare(next, config) : "outdated";
+		if (file === "current") return this.#begin();
+
+		// Like the first start of a child, the first file does not wait for the lock.
+		if (file === "missing") await this.#runChangeCommand(config.onChange.command, next);
+		else await this.#change(undefined);
+
+		if (config.once) this.#finish(this.#variables.last === undefined ? exitCode.runner : 0);
+		return true;
+	}
+
+	/** Writes the file and starts the child, if they are configured. Returns false if there is nothing more to do. */
 	async #begin(): Promise<boolean> {
 		const config = this.#config;
 		const isFirst = this.#variables.last === undefined;
@@ -155,9 +169,6 @@ class ChildRunner implements Runner {
 		if (this.#endCode !== undefined) return false;
 		if (config.command !== undefined) await this.#start(config.command, next.child);
 		else if (config.once) this.#finish(0);
-		else if (!isFirst && config.onChange.kind === "exec") {
-			await this.#changeCommand.run(config.onChange.command, next.child);
-		}
 		// Cached variables and defaults are final with -once.
 		if (config.once && next.sources === undefined) this.#session?.close();
 		return true;
@@ -165,27 +176,38 @@ class ChildRunner implements Runner {
 
 	async #start(command: Command, variables: Variables): Promise<void> {
 		const { path, clock, logger } = this.#options;
-		const child = await startChild({ command, variables, path, whole: !this.#config.compat, clock });
+		const { compat, once } = this.#config;
+		const scope = compat ? "child" : once ? "descendants" : "tree";
+
+		const child = await startChild({ command, variables, path, scope, clock });
 		this.#child = child;
 		this.#counts.starts++;
-		logger.info(`started ${programName(command)}`, { pid: child.pid });
+		logger.info(`started ${programName(command)}`, { pid: child.program.pid });
 		void child.ended.then(async (end) => {
 			if (this.#isRestarting || this.#endCode !== undefined) return;
 			await this.#restarts.settling();
-			if (this.#endCode === undefined) this.#finish(exitCodeOfChild(end, this.#config.compat));
+			if (this.#endCode !== undefined) return;
+
+			// Daemons that the child has left on purpose must survive `killChild`.
+			this.#child = undefined;
+			logger.info(`exiting because ${programName(command)} ended with ${end.signal ?? `status ${end.code}`}`);
+			this.#finish(exitCodeOfChild(end, compat));
 		});
 		if (this.#endCode !== undefined) await this.#stopChild(child, this.#endCode);
 	}
 
-	/** Applies changed variables to a running child. Returns false if there is nothing more to do. */
-	async #change(child: Child): Promise<boolean> {
+	/** Applies changed variables to a running application when it is our turn. Returns false if there is nothing more to do. */
+	async #change(child: Child | undefined): Promise<boolean> {
 		const variables = this.#variables;
 		const due = this.#deadline.signal;
 		const turn = await this.#restarts.turn(this.#config, due);
 		try {
 			const next = this.#wanted();
-			// The change was reverted while other programs had their turn, or the child has ended. Other code handles both.
-			if (!variables.differFrom(next) || child.gone || this.#endCode !== undefined) return this.#endCode === undefined;
+			// The end of the child ends this program.
+			if (child?.program.hasExited === true || this.#endCode !== undefined) return false;
+			// The change was reverted while other programs had their turn.
+			if (!variables.differFrom(next)) return true;
+
 			if (!variables.isForced && (await turn.stopped(next.version)) && !due.aborted) {
 				variables.refuse(next);
 				this.#options.logger.error(
@@ -193,15 +215,23 @@ class ChildRunner implements Runner {
 				);
 				return true;
 			}
+
+			const { onChange } = this.#config;
+			if (onChange.kind === "exec" && (child === undefined || !variables.isForced)) {
+				await this.#runChangeCommand(onChange.command, next, turn);
+				return true;
+			}
+			if (child === undefined) return await this.#begin();
+
 			const reason = variables.reasonFor(next);
 			if (!(await this.#rewrite(next))) return true;
-			if (variables.isForced || this.#config.onChange.kind === "restart") {
+			if (variables.isForced || onChange.kind === "restart") {
 				if (!(await this.#stopForRestart(child, reason))) return false;
 				await this.#begin();
 			} else {
 				variables.apply(next);
 				this.#deadline.clear();
-				await this.#notify(child, next.child, reason);
+				if (onChange.kind === "signal") await this.#notify(child, onChange.signal, reason);
 			}
 			const running = this.#child;
 			if (running !== undefined) await turn.settled(variables.last?.version ?? "", running);
@@ -209,6 +239,39 @@ class ChildRunner implements Runner {
 		} finally {
 			await turn.end();
 		}
+	}
+
+	/** Applies the variables with the command of `-on-change`. The turn lasts through its retries, so that a bad value stays on one machine. */
+	async #runChangeCommand(line: string, next: Wanted, turn?: RestartTurn): Promise<void> {
+		const variables = this.#variables;
+		this.#options.logger.info(`running the -on-change command because ${variables.reasonFor(next)}`);
+		this.#counts.notifications++;
+		variables.force(false);
+
+		const isSuperseded = () => variables.isForced || !sameVariables(next.child, (this.#wanted() ?? next).child);
+		const outcome = await this.#changeCommand
+			.apply({ line, next, config: this.#config, isSuperseded })
+			.catch((error: unknown) => {
+				if (variables.last === undefined) throw error;
+				this.#refuseUnwritable(next, error);
+			});
+
+		if (this.#changeCommand.hasFailed && outcome !== undefined) variables.invalidate();
+		if (outcome === "applied") {
+			variables.apply(next);
+			this.#deadline.clear();
+			await turn?.settled(next.version, this.#child);
+		} else if (outcome === "failed") {
+			variables.refuse(next);
+			this.#counts.refused++;
+			await turn?.failed(next.version);
+		}
+	}
+
+	#refuseUnwritable(next: Wanted, error: unknown): void {
+		this.#variables.refuse(next);
+		this.#counts.refused++;
+		this.#options.logger.error(`${errorMessage(error)}; nothing was changed`);
 	}
 
 	/**
@@ -220,9 +283,7 @@ class ChildRunner implements Runner {
 			await this.#outputs.write(next, this.#config);
 			return true;
 		} catch (error) {
-			this.#variables.refuse(next);
-			this.#counts.refused++;
-			this.#options.logger.error(`${errorMessage(error)}; nothing was changed`);
+			this.#refuseUnwritable(next, error);
 			return false;
 		}
 	}
@@ -233,10 +294,11 @@ class ChildRunner implements Runner {
 		const splayMs = (this.#config.command?.splayMs ?? 0) * random.next();
 		if (splayMs > 0) await pause(splayMs, clock);
 		// The child has ended by itself, or the program is ending. Other code handles both.
-		if (child.gone || this.#endCode !== undefined) return false;
-		logger.info(`restarting ${programName(this.#config.command)} because ${reason}`, { pid: child.pid });
+		if (child.program.hasExited || this.#endCode !== undefined) return false;
+		logger.info(`restarting ${programName(this.#config.command)} because ${reason}`, { pid: child.program.pid });
 		this.#isRestarting = true;
-		await child.stop();
+		this.#changeCommand.forgetFailure();
+		await child.program.stop();
 		await child.ended;
 		this.#isRestarting = false;
 		this.#child = undefined;
@@ -244,19 +306,12 @@ class ChildRunner implements Runner {
 		return this.#endCode === undefined;
 	}
 
-	/** Informs the running child, whose environment does not change, in the way that `-on-change` sets. */
-	async #notify(child: Child, variables: Variables, reason: string): Promise<void> {
-		const { onChange, command } = this.#config;
-		if (onChange.kind !== "none") this.#counts.notifications++;
-		const { logger } = this.#options;
-		if (onChange.kind === "signal") {
-			await child.untilHandles(onChange.signal);
-			logger.info(`sending ${onChange.signal} to ${programName(command)} because ${reason}`, { pid: child.pid });
-			child.signal(onChange.signal);
-		} else if (onChange.kind === "exec") {
-			logger.info(`running the -on-change command because ${reason}`);
-			await this.#changeCommand.run(onChange.command, variables);
-		}
+	/** Sends the signal of `-on-change` to the running child, whose environment does not change. */
+	async #notify({ program }: Child, signal: NodeJS.Signals, reason: string): Promise<void> {
+		const name = programName(this.#config.command);
+		this.#counts.notifications++;
+		this.#options.logger.info(`sending ${signal} to ${name} because ${reason}`, { pid: program.pid });
+		await program.reload(signal);
 	}
 
 	signal(signal: NodeJS.Signals): void {
@@ -266,7 +321,7 @@ class ChildRunner implements Runner {
 			// envconsul ignores this signal and continues to wait.
 			if (!compat && endsProcesses.has(signal)) void this.#stop(exitCode.interrupted);
 		} else if (compat && signal === command?.killSignal) void this.#stop(127);
-		else this.#child.signal(signal);
+		else this.#child.program.forward(signal);
 	}
 
 	reload(config: Config): void {
@@ -277,9 +332,10 @@ class ChildRunner implements Runner {
 	}
 
 	status(): EnvStatus {
-		const isRunning = this.#child !== undefined && !this.#child.gone;
+		const isRunning = this.#child !== undefined && !this.#child.program.hasExited;
 		return {
-			isReady: this.#session?.answers() !== undefined,
+			isReady:
+				this.#session?.answers() !== undefined && this.#variables.last !== undefined && !this.#changeCommand.hasFailed,
 			isRunning,
 			expiries: this.#options.secrets.expiries(),
 			counts: this.#counts,
@@ -287,13 +343,13 @@ class ChildRunner implements Runner {
 	}
 
 	killChild(): void {
-		this.#child?.kill();
+		this.#child?.program.kill();
 	}
 
 	/** Stops the command and then the program. The second call kills the command. */
 	async #stop(code: number): Promise<void> {
 		if (this.#endCode !== undefined) {
-			this.#child?.kill();
+			this.#child?.program.kill();
 			return;
 		}
 		this.#endCode = code;
@@ -307,25 +363,22 @@ class ChildRunner implements Runner {
 	}
 
 	async #stopChild(child: Child, code: number): Promise<void> {
-		await child.stop();
-		// envconsul does not wait for the process that it has killed.
-		if (!this.#config.compat) await Promise.race([child.ended, pause(killedWaitMs, this.#options.clock)]);
+		await child.program.stop();
 		this.#finish(code);
 	}
 
 	#fail(error: unknown): void {
 		this.#options.onError(errorMessage(error));
-		this.#child?.kill();
+		this.#child?.program.kill();
 		this.#finish(exitCodeOfError(error));
 	}
 
 	#finish(code: number): void {
 		this.#endCode ??= code;
 		this.#session?.close();
-		this.#changeCommand.kill();
 		this.#deadline.clear();
 		// Release the lock first, because other programs wait for it.
-		void this.#restarts.close().then(() => this.#resolveFinished(code));
+		void Promise.all([this.#changeCommand.close(), this.#restarts.close()]).then(() => this.#resolveFinished(code));
 	}
 }
 

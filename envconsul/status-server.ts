@@ -30,7 +30,9 @@ function pageOf(path: string, { isReady }: EnvStatus): Page {
 		case "/health":
 			return plainPage(200, "ok\n");
 		case "/ready":
-			return isReady ? plainPage(200, "ready\n") : plainPage(503, "not every source has answered\n");
+			return isReady
+				? plainPage(200, "ready\n")
+				: plainPage(503, "not every source has answered, or the last change is not applied\n");
 		default:
 			return plainPage(404, "not found; use /health, /ready or /metrics\n");
 	}

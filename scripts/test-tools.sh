@@ -32,7 +32,7 @@ packages=(
 	"dockerd docker.io" "docker docker.io" "haproxy haproxy" "dig dnsutils" "busybox busybox-static" "ip iproute2"
 	"iptables iptables" "nft nftables" "nsenter util-linux" "curl curl" "tar tar" "ps procps" "git git" "openssl openssl" "jq jq" "etcd etcd-server" "nginx nginx-light"
 	"dnsmasq dnsmasq-base" "pg_ctlcluster postgresql" "unbound unbound" "named bind9" "pebble pebble" "knotd knot" "gtlsclient ngtcp2-client"
-	"debootstrap debootstrap" "prometheus prometheus" "check_http monitoring-plugins-basic" "flask python3-flask" "systemd-analyze systemd" "chromium-headless-shell chromium-headless-shell" "zsh zsh" "fish fish"
+	"debootstrap debootstrap" "prometheus prometheus" "check_http monitoring-plugins-basic" "flask python3-flask" "gunicorn gunicorn" "uvicorn uvicorn" "systemd-analyze systemd" "chromium-headless-shell chromium-headless-shell" "zsh zsh" "fish fish"
 )
 if [ "$suite" = release ]; then packages+=("patroni patroni" "fail2ban-regex fail2ban" "docker-registry docker-registry"); fi
 # ZooKeeper is a jar, so there is no program on the PATH to look for.
@@ -377,6 +377,8 @@ fi
 version prometheus prometheus --version
 version check_http check_http --version
 version flask flask --version
+version gunicorn gunicorn --version
+version uvicorn uvicorn --version
 version systemd-analyze systemd-analyze --version
 version chromium-headless-shell chromium-headless-shell --version
 version consul consul version

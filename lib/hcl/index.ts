@@ -8,3 +8,4 @@ export { parseJsonConfig } from "./json.ts";
 export { type ConfigEntry, type ConfigNode, type ConfigObject, type Position, plainValue } from "./node.ts";
 export { parseConfig, readConfig } from "./parse.ts";
 export { type Decoded, decodeObject, type Field, type Fields, field, invalidValue, isConfigError } from "./schema.ts";
+export { ignoredTransportKeys, normalizeToolFile, tunesGoClient } from "./tool-file.ts";

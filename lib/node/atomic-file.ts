@@ -66,8 +66,9 @@ export async function stageFile(
 		const file = await open(temporary, "wx", 0o600);
 		try {
 			await file.writeFile(content);
-			await file.chmod(options.mode);
 			if (options.owner !== undefined) await file.chown(options.owner.uid, options.owner.gid);
+			// A change of the owner clears the setuid and setgid bits, so the mode comes after it.
+			await file.chmod(options.mode);
 			await file.sync();
 		} finally {
 			await file.close();

@@ -1,5 +1,5 @@
-import { readdirSync, readFileSync } from "node:fs";
 import type { Clock } from "../env/index.ts";
+import { hasProcessTable, listProcesses } from "./process-table.ts";
 
 /**
  * How often to check whether a group still has processes. The system reports only the end of child processes, not of others in
@@ -48,24 +48,5 @@ export function groupRuns(leader: number): boolean {
 	} catch {
 		return false;
 	}
-	let processes: readonly string[];
-	try {
-		processes = readdirSync("/proc").filter((name) => /^\d+$/.test(name));
-	} catch {
-		// Only Linux has /proc.
-		return true;
-	}
-	return processes.length === 0 || processes.some((pid) => runsInGroup(pid, leader));
-}
-
-function runsInGroup(pid: string, leader: number): boolean {
-	try {
-		// The format is `PID (NAME) STATE PPID PGRP ...`; the name can contain any characters.
-		const [state, , group] = readFileSync(`/proc/${pid}/stat`, "latin1")
-			.replace(/^.*\) /s, "")
-			.split(" ");
-		return Number(group) === leader && state !== "Z" && state !== "X";
-	} catch {
-		return false;
-	}
+	return !hasProcessTable() || listProcesses().some(({ group }) => group === leader);
 }

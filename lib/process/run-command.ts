@@ -4,6 +4,7 @@ import { DiscoError } from "../errors.ts";
 import { type Command, invocationOf } from "./command.ts";
 import { signalGroup } from "./group.ts";
 import { openPipe, type Pipe } from "./pipes.ts";
+import { exitAdvice, startFailure } from "./start-failure.ts";
 
 /** Maximum length of the captured output in a message, which contains its end. */
 const shownOutputLength = 600;
@@ -22,7 +23,8 @@ export async function runCommand(
 		readonly capture?: boolean;
 	},
 ): Promise<void> {
-	const { file, args, shown } = invocationOf(command);
+	const invocation = invocationOf(command);
+	const { file, args, shown } = invocation;
 	const { execa } = await import("execa");
 	const pipe = options.capture === true ? await openPipe("output") : undefined;
 	const target = pipe?.childEnd ?? "pipe";
@@ -57,16 +59,23 @@ export async function runCommand(
 		);
 	}
 	if (!result.failed) return;
+
+	const path = options.environment["PATH"];
 	if (result.exitCode !== undefined) {
+		const advice = exitAdvice(invocation, result.exitCode, path);
 		throw new DiscoError(
 			"COMMAND_FAILED",
-			`command "${shown}" ended with the non-zero status ${result.exitCode}${output}`,
+			`command "${shown}" ended with the non-zero status ${result.exitCode}${output}${advice}`,
 		);
 	}
 	if (result.signal !== undefined) {
 		throw new DiscoError("COMMAND_FAILED", `command "${shown}" was ended by ${result.signal}${output}`);
 	}
-	const reason = result.code === "ENOENT" ? "no such program" : (result.originalMessage ?? "cannot be started");
+	const reason = startFailure(
+		file,
+		{ code: result.code, message: result.originalMessage ?? "cannot be started" },
+		path,
+	);
 	throw new DiscoError("COMMAND_UNKNOWN", `command "${shown}": ${reason}`);
 }
 

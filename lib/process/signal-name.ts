@@ -6,3 +6,8 @@ export function tryParseSignal(text: string): NodeJS.Signals | undefined {
 	const name = upper.startsWith("SIG") ? upper : `SIG${upper}`;
 	return Object.hasOwn(constants.signals, name) ? (name as NodeJS.Signals) : undefined;
 }
+
+/** Returns whether the text means "no signal", as it does in consul-template. */
+export function isNoSignal(text: string): boolean {
+	return text === "" || text.toUpperCase() === "SIGNULL";
+}

@@ -2,8 +2,8 @@ import { type ChildProcess, spawn } from "node:child_process";
 import { once } from "node:events";
 import { closeSync } from "node:fs";
 import type { Readable } from "node:stream";
-import type { ChildEnd } from "./child.ts";
 import { openPipe } from "./pipes.ts";
+import type { ChildEnd } from "./supervisor.ts";
 
 /** A running program of a user, which leads its own process group. */
 export interface Script {

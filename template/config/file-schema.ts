@@ -1,5 +1,15 @@
 import { DiscoError } from "../../lib/errors.ts";
-import { type ConfigObject, decodeObject, type Field, field, invalidValue, readConfig } from "../../lib/hcl/index.ts";
+import {
+	type ConfigObject,
+	decodeObject,
+	type Field,
+	field,
+	ignoredTransportKeys,
+	invalidValue,
+	normalizeToolFile,
+	readConfig,
+	tunesGoClient,
+} from "../../lib/hcl/index.ts";
 import type { Command } from "../../lib/process/command.ts";
 import { autoAuthBlock, nomadBlock, vaultBlock } from "../../lib/secrets/blocks.ts";
 import { withoutPause } from "../../lib/steps.ts";
@@ -247,8 +257,25 @@ const elsewhere: Readonly<Record<string, string>> = {
 	auth: "belongs into the block consul { }",
 	retry: "belongs into the block consul { }",
 	ssl: "belongs into the block consul { }",
-	once: "is an option of the command line: -once",
 };
+
+const onlyForPrograms = "it applies only to the program in the top-level exec block";
+
+/** Keys of consul-template that have no effect, with the reason. */
+const ignored = new Map([
+	["once", "use the option -once"],
+	["consul.transport", tunesGoClient],
+	["deduplicate.max_stale", "remove it"],
+	["deduplicate.block_query_wait", "the top-level block_query_wait applies"],
+	["nomad.enabled", "Nomad is queried whenever a template uses it"],
+	["vault.grace", "use vault.lease_renewal_threshold"],
+	["template.exec.kill_signal", onlyForPrograms],
+	["template.exec.kill_timeout", onlyForPrograms],
+	["template.exec.reload_signal", onlyForPrograms],
+	["template.exec.splay", onlyForPrograms],
+	...ignoredTransportKeys("vault"),
+	...ignoredTransportKeys("nomad"),
+]);
 
 function refuseElsewhere({ entries }: ConfigObject): void {
 	const lines = entries.flatMap(({ key, at }) =>
@@ -258,11 +285,14 @@ function refuseElsewhere({ entries }: ConfigObject): void {
 }
 
 /**
- * Reads the text of a configuration file (HCL or JSON). Errors: `CONFIG_SYNTAX`, `CONFIG_KEY_UNKNOWN`, `CONFIG_VALUE_INVALID`,
+ * Reads the text of a configuration file (HCL or JSON), and adds to `warnings`. Errors: `CONFIG_SYNTAX`, `CONFIG_KEY_UNKNOWN`, `CONFIG_VALUE_INVALID`,
  * `CONFIG_UNSUPPORTED`; each message starts with `FILE:LINE:COLUMN: `.
  */
-export function parseConfigLayer(source: string, file: string): ConfigLayer {
-	const config = withoutPause(readConfig(source, file));
+export function parseConfigLayer(source: string, file: string, warnings: string[] = []): ConfigLayer {
+	const warn = (message: string) => warnings.push(message);
+	const config = normalizeToolFile(withoutPause(readConfig(source, file)), { ignored, warn });
 	refuseElsewhere(config);
-	return layerOf(top, decodeObject(config, fieldsOf(top)));
+
+	const entries = config.entries.filter(({ key }) => key !== "once");
+	return layerOf(top, decodeObject({ ...config, entries }, fieldsOf(top)));
 }

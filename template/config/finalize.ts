@@ -1,6 +1,7 @@
 import { DiscoError } from "../../lib/errors.ts";
 import { parseLogFormat, parseLogLevel } from "../../lib/log/index.ts";
 import { syslogConfig } from "../../lib/log/syslog.ts";
+import { expandHome } from "../../lib/node/home-path.ts";
 import type { Command } from "../../lib/process/command.ts";
 import type { EnvironmentFilter } from "../../lib/process/environment.ts";
 import { namesSource } from "./commands.ts";
@@ -58,8 +59,10 @@ export function finalizeConfig(layer: ConfigLayer, mode: Mode): RuntimeConfig {
 	const reloadSignal = parseSignal(layer.reloadSignal ?? "SIGHUP", "reload_signal");
 	const exec = mode.noCommands ? undefined : execConfig(layer.exec, mode);
 	const wait = mode.once ? undefined : waitConfig(layer.wait);
-	const logFile = logFileConfig(layer.logFile);
-	const dedup = mode.once ? undefined : dedupConfig(layer.dedup);
+	// A preview often uses the configuration of a running daemon, whose files, port and shared data it must not touch.
+	const isPreview = (mode.dry || mode.parseOnly) && !mode.compat;
+	const logFile = isPreview ? undefined : logFileConfig(layer.logFile);
+	const dedup = mode.once || isPreview ? undefined : dedupConfig(layer.dedup);
 	const etcdAddress = etcdAddressOf(layer.source);
 	if (etcdAddress !== undefined && dedup !== undefined) {
 		throw new DiscoError(
@@ -97,7 +100,9 @@ export function finalizeConfig(layer: ConfigLayer, mode: Mode): RuntimeConfig {
 		dry: mode.dry,
 		diff: mode.diff,
 		noCommands: mode.noCommands,
-		...(layer.http === undefined || layer.http === "" ? {} : { http: parseListenAddress(layer.http) }),
+		...(layer.http === undefined || layer.http === "" || (isPreview && (mode.once || mode.parseOnly))
+			? {}
+			: { http: parseListenAddress(layer.http) }),
 		announce: announceOf(layer.announce),
 		watchTemplates: layer.watchTemplates ?? false,
 		parseOnly: mode.parseOnly,
@@ -107,7 +112,7 @@ export function finalizeConfig(layer: ConfigLayer, mode: Mode): RuntimeConfig {
 		logLevel,
 		logFormat: parseLogFormat(layer.logFormat ?? "text", "log_format"),
 		logFile,
-		...(layer.pidFile === undefined || layer.pidFile === "" ? {} : { pidFile: layer.pidFile }),
+		...(layer.pidFile === undefined || layer.pidFile === "" || isPreview ? {} : { pidFile: expandHome(layer.pidFile) }),
 		wait,
 		maxStaleMs: layer.maxStaleMs ?? 2_000,
 		blockQueryWaitMs: layer.blockQueryWaitMs ?? 60_000,
@@ -219,9 +224,10 @@ function execConfig(layer: ExecLayer | undefined, { once, compat }: Mode): ExecC
 		mode,
 		timeoutMs: layer.timeoutMs ?? 30_000,
 		environment: environmentConfig(layer.environment),
-		killSignal: parseSignal(layer.killSignal ?? "SIGINT", "exec.kill_signal") ?? "SIGINT",
+		killSignal: parseSignal(layer.killSignal ?? "SIGINT", "exec.kill_signal"),
+		scope: compat ? "group" : once || mode === "reload-word" ? "descendants" : "tree",
 		killTimeoutMs: layer.killTimeoutMs ?? 30_000,
-		reloadSignal,
+		reloadSignal: layer.reloadSignal === undefined ? undefined : (reloadSignal ?? "none"),
 		splayMs: layer.splayMs ?? 0,
 	};
 }
@@ -229,7 +235,7 @@ function execConfig(layer: ExecLayer | undefined, { once, compat }: Mode): ExecC
 function logFileConfig(layer: LogFileLayer | undefined): LogFileConfig | undefined {
 	if (layer?.path === undefined || layer.path === "") return undefined;
 	return {
-		path: layer.path,
+		path: expandHome(layer.path),
 		rotateBytes: layer.rotateBytes ?? 0,
 		rotateMs: layer.rotateMs ?? 24 * 3600_000,
 		maxFiles: layer.maxFiles ?? 0,
@@ -253,10 +259,12 @@ function templateConfig(layer: TemplateLayer, top: ConfigLayer, mode: Mode): Tem
 			"template.prune needs for_each, because it removes files of elements that no longer exist",
 		);
 	}
+
+	const expand = (path: string) => (mode.compat ? path : expandHome(path));
 	return {
-		...optional("source", layer.source),
-		...optional("contents", layer.contents),
-		destination: layer.destination ?? "",
+		...optional("source", layer.source && expand(layer.source)),
+		...optional("contents", layer.source && layer.contents === "" ? undefined : layer.contents),
+		destination: expand(layer.destination ?? ""),
 		engine: engineOf(layer),
 		...optional("command", command),
 		commandTimeoutMs: layer.exec?.timeoutMs ?? layer.commandTimeoutMs ?? 30_000,
@@ -264,6 +272,7 @@ function templateConfig(layer: TemplateLayer, top: ConfigLayer, mode: Mode): Tem
 		...(layer.mode === undefined || layer.mode === 0 ? {} : { mode: layer.mode }),
 		...optional("user", layer.user ?? layer.uid?.toString()),
 		...optional("group", layer.group ?? layer.gid?.toString()),
+		...(mode.compat ? { compat: true } : {}),
 		backup: layer.backup ?? false,
 		createFolders: layer.createFolders ?? true,
 		errorOnMissingKey: layer.errorOnMissingKey ?? false,

@@ -1,6 +1,8 @@
 import { DiscoError } from "../../lib/errors.ts";
 import { type FlagSpecs, flagsHelp, parseFlags } from "../../lib/flags.ts";
+import { ignoredOptions, noEffect } from "../../lib/ignored-options.ts";
 import { nearest } from "../../lib/nearest.ts";
+import { withQuotingAdvice } from "../../lib/quoting-advice.ts";
 import { vaultFlags, vaultLayerOf } from "../../lib/secrets/flags.ts";
 import { parseAuth } from "./file-schema.ts";
 import type { ConfigLayer, ConsulLayer, EnvironmentLayer, ExecLayer, SslLayer, TemplateLayer } from "./layer.ts";
@@ -68,12 +70,12 @@ export const optionSpecs = {
 	"consul-ssl-ca-cert": string("Certificate of the authority (PEM)", "path"),
 	"consul-ssl-ca-path": string("Folder with certificates of authorities", "path"),
 	"consul-ssl-server-name": string("Name in the certificate of the agent", "name"),
-	"consul-transport-dial-keep-alive": { ...duration("Accepted for compatibility; has no effect"), hidden: true },
-	"consul-transport-dial-timeout": { ...duration("Accepted for compatibility; has no effect"), hidden: true },
-	"consul-transport-disable-keep-alives": { ...bool("Accepted for compatibility; has no effect"), hidden: true },
-	"consul-transport-max-conns-per-host": { ...int("Accepted for compatibility; has no effect"), hidden: true },
-	"consul-transport-max-idle-conns-per-host": { ...int("Accepted for compatibility; has no effect"), hidden: true },
-	"consul-transport-tls-handshake-timeout": { ...duration("Accepted for compatibility; has no effect"), hidden: true },
+	"consul-transport-dial-keep-alive": { ...duration(noEffect), hidden: true },
+	"consul-transport-dial-timeout": { ...duration(noEffect), hidden: true },
+	"consul-transport-disable-keep-alives": { ...bool(noEffect), hidden: true },
+	"consul-transport-max-conns-per-host": { ...int(noEffect), hidden: true },
+	"consul-transport-max-idle-conns-per-host": { ...int(noEffect), hidden: true },
+	"consul-transport-tls-handshake-timeout": { ...duration(noEffect), hidden: true },
 	retry: { ...duration("Old name of -consul-retry-backoff"), hidden: true },
 	...vaultFlags,
 	"max-stale": duration("Accept answers of followers that are up to this old; 0 asks the leader (default: 2s)"),
@@ -104,6 +106,7 @@ export const commandNames = ["balancer", "plan", "record", "status", "test"] as 
 /** The parsed command line. */
 export interface CommandLine {
 	readonly layer: ConfigLayer;
+	readonly warnings?: readonly string[];
 	readonly configPaths: readonly string[];
 	readonly once: boolean;
 	readonly dry: boolean;
@@ -122,12 +125,7 @@ export interface CommandLine {
  * `WAIT_INVALID`, `TEMPLATE_FLAG_EMPTY`.
  */
 export function parseCommandLine(args: readonly string[]): CommandLine {
-	const { values, inOrder, rest, help } = parseFlags(args, optionSpecs);
-	if (rest.length > 0) {
-		const meant = rest[0] === args[0] ? nearest(rest[0] ?? "", commandNames) : undefined;
-		const advice = meant === undefined ? "options are written as -name value" : `did you mean ${meant}?`;
-		throw new DiscoError("ARGUMENT_UNEXPECTED", `extra argument "${rest[0]}"; ${advice}`);
-	}
+	const { values, inOrder, help } = parseOptions(args);
 	const signal = (name: "kill-signal" | "reload-signal" | "exec-kill-signal" | "exec-reload-signal") => {
 		const text = values[name];
 		if (text !== undefined) parseSignal(text, `option -${name}`);
@@ -216,6 +214,7 @@ export function parseCommandLine(args: readonly string[]): CommandLine {
 	}
 	return {
 		layer,
+		warnings: [...ignoredOptions(inOrder, optionSpecs), ...replacedChecks(inOrder)],
 		configPaths: values.config ?? [],
 		// `-diff` renders once, and its exit status says whether there are changes.
 		once: values.once ?? values.diff ?? false,
@@ -231,6 +230,20 @@ export function parseCommandLine(args: readonly string[]): CommandLine {
 	};
 }
 
+function parseOptions(args: readonly string[]) {
+	try {
+		const flags = parseFlags(args, optionSpecs);
+		const [extra] = flags.rest;
+		if (extra === undefined) return flags;
+
+		const meant = extra === args[0] ? nearest(extra, commandNames) : undefined;
+		const advice = meant === undefined ? "options are written as -name value" : `did you mean ${meant}?`;
+		throw new DiscoError("ARGUMENT_UNEXPECTED", `extra argument "${extra}"; ${advice}`);
+	} catch (error) {
+		throw withQuotingAdvice(error, args, optionSpecs);
+	}
+}
+
 /** Reads `-template`, `-check` and `-verify`. The latter two belong to the `-template` before them. Error: `FLAG_MISPLACED`. */
 function templateLayers(flags: readonly { readonly name: string; readonly text: string }[]): readonly TemplateLayer[] {
 	const layers: TemplateLayer[] = [];
@@ -244,6 +257,16 @@ function templateLayers(flags: readonly { readonly name: string; readonly text: 
 		layers.push({ ...last, [name]: { text } });
 	}
 	return layers;
+}
+
+/** Returns a warning for each `-check` and `-verify` that replaces an earlier one of the same template. */
+function* replacedChecks(flags: readonly { readonly name: string }[]): Iterable<string> {
+	const seen = new Set<string>();
+	for (const { name } of flags) {
+		if (seen.has(name)) yield `only the last -${name} of a template has an effect; join the commands with &&`;
+		if (name === "template") seen.clear();
+		if (name === "check" || name === "verify") seen.add(name);
+	}
 }
 
 /** Returns the help text. */

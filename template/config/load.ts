@@ -1,12 +1,14 @@
-import { readdirSync, statSync } from "node:fs";
+import { statSync } from "node:fs";
 import { join } from "node:path";
 import { DiscoError, errorMessage } from "../../lib/errors.ts";
+import { configNames } from "../../lib/node/config-directory.ts";
 import { readTextFileSync } from "../../lib/node/read-text.ts";
 import { environmentLayer } from "./environment.ts";
 import { parseConfigLayer } from "./file-schema.ts";
 import { finalizeConfig } from "./finalize.ts";
 import type { CommandLine } from "./flags.ts";
 import { type ConfigLayer, mergeLayers } from "./layer.ts";
+import { findMistakes, refuseOverwrittenSource } from "./mistakes.ts";
 import type { RuntimeConfig } from "./types.ts";
 
 /** Larger files are refused, because they cannot be configurations. */
@@ -22,15 +24,22 @@ export function loadConfig(
 	commandLine: CommandLine,
 	variables: Readonly<Record<string, string | undefined>>,
 ): RuntimeConfig {
+	const warnings = [...(commandLine.warnings ?? [])];
 	const layers: ConfigLayer[] = [environmentLayer(variables)];
 	for (const path of commandLine.configPaths) {
-		for (const file of filesOf(path)) layers.push(parseConfigLayer(read(file), file));
+		for (const file of filesOf(path)) layers.push(parseConfigLayer(read(file), file, warnings));
 	}
 	const local = variables["CT_LOCAL_CONFIG"];
-	if (local !== undefined && local.trim() !== "") layers.push(parseConfigLayer(local, "$CT_LOCAL_CONFIG"));
+	if (local !== undefined && local.trim() !== "") layers.push(parseConfigLayer(local, "$CT_LOCAL_CONFIG", warnings));
 	layers.push(commandLine.layer);
+
 	const compat = commandLine.compat || variables["DISCO_COMPAT"] === "1";
-	return finalizeConfig(layers.reduce(mergeLayers), { ...commandLine, compat });
+	const merged = layers.reduce(mergeLayers);
+	const config = finalizeConfig(merged, { ...commandLine, compat });
+	if (compat) return config;
+
+	if (!config.dry) refuseOverwrittenSource(config);
+	return Object.freeze({ ...config, warnings: [...warnings, ...findMistakes(merged, config)] });
 }
 
 /** Loads only the text of a configuration file, with all defaults, but without environment and flags. Errors: see `loadConfig`. */
@@ -38,9 +47,6 @@ export function loadConfigText(text: string, name: string): RuntimeConfig {
 	const mode = { once: false, dry: false, diff: false, noCommands: false, parseOnly: false, compat: false };
 	return finalizeConfig(parseConfigLayer(text, name), mode);
 }
-
-/** Files that editors leave next to the edited one, and folders to which Kubernetes links the files of a ConfigMap. */
-const leftover = /^\.\.|~$|^\..*\.sw[a-z]$|^#.*#$|^\.#/;
 
 /** Returns all files in a folder and its subfolders in the order of their names, whatever their extension. */
 function filesOf(path: string): string[] {
@@ -51,10 +57,7 @@ function filesOf(path: string): string[] {
 		throw new DiscoError("CONFIG_UNREADABLE", `config: ${path}: ${reason(error)}`, { cause: error });
 	}
 	if (!folder) return [path];
-	return readdirSync(path)
-		.filter((name) => !leftover.test(name))
-		.sort()
-		.flatMap((name) => filesOf(join(path, name)));
+	return configNames(path).flatMap((name) => filesOf(join(path, name)));
 }
 
 function read(file: string): string {

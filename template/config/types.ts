@@ -1,6 +1,7 @@
 import type { SyslogConfig } from "../../lib/log/syslog.ts";
 import type { Command } from "../../lib/process/command.ts";
 import type { EnvironmentFilter } from "../../lib/process/environment.ts";
+import type { StopScope } from "../../lib/process/supervisor.ts";
 import type { NomadLayer } from "../../lib/secrets/blocks.ts";
 import type { VaultConfig } from "../../lib/secrets/settings.ts";
 import type { RoutesConfig } from "./routes.ts";
@@ -27,6 +28,8 @@ export interface TemplateConfig {
 	readonly user?: string;
 	readonly group?: string;
 	readonly backup: boolean;
+	/** As in consul-template, a symbolic link is replaced, and a different mode alone causes no write. */
+	readonly compat?: boolean;
 	readonly createFolders: boolean;
 	readonly errorOnMissingKey: boolean;
 	/** Whether a failed rendering ends the program; if undefined, the mode decides (`-once`, `-compat`). */
@@ -142,10 +145,11 @@ export interface ExecConfig {
 	/** Time limit of a command that ends; 0 means no limit. */
 	readonly timeoutMs: number;
 	readonly environment: EnvironmentFilter;
-	readonly killSignal: NodeJS.Signals;
+	readonly scope: StopScope;
+	readonly killSignal: NodeJS.Signals | undefined;
 	readonly killTimeoutMs: number;
-	/** Signal that is sent after a change instead of a restart. */
-	readonly reloadSignal?: NodeJS.Signals | undefined;
+	/** Signal that is sent after a change instead of a restart. With `none`, the program notices changes itself. */
+	readonly reloadSignal?: NodeJS.Signals | "none" | undefined;
 	/** Maximum of the random wait before a reload or a restart. */
 	readonly splayMs: number;
 }
@@ -206,6 +210,8 @@ export interface HaproxyBackendConfig {
 
 /** The complete configuration, parsed once. The rest of the program never reads flags, files or variables. */
 export interface RuntimeConfig {
+	/** Messages about settings that have no effect, or probably not the intended one. */
+	readonly warnings?: readonly string[];
 	readonly consul: ConsulConfig;
 	readonly secrets: VaultConfig;
 	readonly nomad: NomadLayer;

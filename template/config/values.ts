@@ -1,6 +1,6 @@
 import { DiscoError } from "../../lib/errors.ts";
 import { tryParseListenAddress } from "../../lib/listen-address.ts";
-import { tryParseSignal } from "../../lib/process/signal-name.ts";
+import { isNoSignal, tryParseSignal } from "../../lib/process/signal-name.ts";
 import { tryParseWait } from "../../lib/wait.ts";
 import type { WaitLayer } from "./layer.ts";
 import type { WaitConfig } from "./types.ts";
@@ -14,7 +14,7 @@ export function parseListenAddress(text: string): { readonly host: string; reado
 
 /** Returns a signal by its name; undefined for an empty text, which turns it off. Error: `SIGNAL_UNKNOWN`. */
 export function parseSignal(text: string, what: string): NodeJS.Signals | undefined {
-	if (text === "") return undefined;
+	if (isNoSignal(text)) return undefined;
 	const signal = tryParseSignal(text);
 	if (signal !== undefined) return signal;
 	throw new DiscoError("SIGNAL_UNKNOWN", `${what}: "${text}" is not a signal; write a name such as SIGHUP`);

@@ -50,6 +50,8 @@ export interface Dependency {
 	readonly local?: true;
 	/** Set if this is a single key in the agent's own datacenter, which can be read together with others in one transaction. */
 	readonly key?: string;
+	/** Set if the value lists the instances of this service in the agent's own datacenter. */
+	readonly service?: string;
 	/** The members of the value that must never be shown, such as `Auth.ClientToken`. */
 	readonly secret?: readonly string[];
 	/** Set if the data comes from Vault. The process then follows it, and `fetch` is not called. */

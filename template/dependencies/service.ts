@@ -69,6 +69,7 @@ function healthDependency(kind: "service" | "connect", text: string): Dependency
 function queryDependency(kind: "service" | "connect", query: ServiceQuery): Dependency {
 	return {
 		id: dependencyId(`health.${kind}`, queryText(query)),
+		...(query.datacenter === undefined ? { service: query.name } : {}),
 		async fetch({ client }, options) {
 			const how = {
 				// The API can apply only this filter, because it treats maintenance as critical.

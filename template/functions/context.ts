@@ -37,6 +37,8 @@ export interface FunctionContext {
 	readonly lacksReads?: () => boolean;
 	/** Returns whether the template contains this text in quotes, so that it comes from the author and not from data. */
 	readonly isWritten: (text: string) => boolean;
+	/** Functions must not write files. */
+	readonly dry?: boolean;
 	/** Make functions behave like consul-template's where our default is better. */
 	readonly compat: boolean;
 	/**

@@ -1,4 +1,4 @@
-import { appendFileSync, chmodSync, chownSync, lstatSync, statSync, writeFileSync } from "node:fs";
+import { appendFileSync, chmodSync, chownSync, existsSync, lstatSync, statSync, writeFileSync } from "node:fs";
 import { dirname } from "node:path";
 import { makeFolders } from "../../lib/node/index.ts";
 import { insideSandbox } from "../dependencies/sandbox.ts";
@@ -7,7 +7,8 @@ import { groupId, userId } from "../publish/owner.ts";
 import type { FunctionContext, FunctionFamily } from "./context.ts";
 
 /** Returns the functions that write files. */
-export function fileFunctions({ sandboxPath, sandboxesEffects }: FunctionContext): FunctionFamily {
+export function fileFunctions(context: FunctionContext): FunctionFamily {
+	const { sandboxPath, sandboxesEffects } = context;
 	const writeToFileFunction = goFunc(
 		"func(string, string, string, string, ...string) (string, error)",
 		(path: string, user: string, group: string, mode: string, ...rest: string[]) => {
@@ -16,6 +17,14 @@ export function fileFunctions({ sandboxPath, sandboxesEffects }: FunctionContext
 				throw new Error(`writeToFile: wrong number of arguments, expected 5 or 6, but got ${rest.length + 4}`);
 			}
 			if (sandboxPath !== undefined && sandboxesEffects) insideSandbox(sandboxPath, path);
+
+			if (context.dry === true) {
+				context.warnOnce(`writeToFile would write ${path}, which this preview does not show`);
+				return "";
+			}
+			// Data that has not arrived yet is empty in this pass, and must not wipe the file.
+			if (!context.compat && context.lacksReads?.() === true && existsSync(path)) return "";
+
 			writeToFile({ path, user, group, mode, append: flags.includes("append"), content: withNewline(content, flags) });
 			return "";
 		},

@@ -57,3 +57,15 @@ export class TemplateError extends DiscoError {
 export function parseError(name: string, line: number, reason: string): TemplateError {
 	return new TemplateError({ kind: "parse", name, line, reason }, `template: ${name}:${line}: ${reason}`);
 }
+
+/** The cause of an execution error about a field that a struct does not have. */
+export class UnknownField extends Error {
+	readonly field: string;
+	readonly known: readonly string[];
+
+	constructor(field: string, known: readonly string[]) {
+		super(`unknown field ${field}`);
+		this.field = field;
+		this.known = known;
+	}
+}

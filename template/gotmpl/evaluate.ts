@@ -1,8 +1,10 @@
 /** Evaluates pipelines, commands and operands: the part of execution that computes values. */
+
 import { elementType, indirect, isNilValue, mapElement } from "./access.ts";
 import { checkArgument, literal, literalArgument, nilArgument } from "./arguments.ts";
 import { builtins, callFunction } from "./builtins.ts";
 import { checkCount, invoke, parameterType } from "./call.ts";
+import { UnknownField } from "./error.ts";
 import { quote } from "./format/quote.ts";
 import {
 	type Chain,
@@ -185,7 +187,8 @@ function evaluateField(
 		const known = type.elem.kind !== "struct" || type.elem.fields.has(name) || method !== undefined;
 		if (known) fail(state, `nil pointer evaluating ${typeName}.${name}`);
 	}
-	return fail(state, `can't evaluate field ${name} in type ${typeName}`);
+	const cause = type?.kind === "struct" ? new UnknownField(name, [...type.fields.keys()]) : undefined;
+	return fail(state, `can't evaluate field ${name} in type ${typeName}`, cause);
 }
 
 function evaluateKey(state: State, map: GoValue, name: string): GoValue {

@@ -1,7 +1,7 @@
 /** Implements Go's text/template language: parse a template once, then execute it often. Synchronous and pure. */
 export { builtins } from "./builtins.ts";
 export { bytesOfText, textOfBytes, wellFormed } from "./bytes.ts";
-export { TemplateError, type TemplateErrorDetails } from "./error.ts";
+export { TemplateError, type TemplateErrorDetails, UnknownField } from "./error.ts";
 export { plainText } from "./format/value.ts";
 export { type Budget, type Limits, newBudget } from "./limits.ts";
 export type { Reads } from "./memo.ts";

@@ -3,20 +3,52 @@ import Handlebars from "handlebars";
 import { DiscoError, errorMessage } from "../../lib/errors.ts";
 import { refuseDeepNesting } from "./nesting.ts";
 
+type MissingListener = (parent: unknown, name: string) => void;
+
+/** The part of a compiled template that we use. All its blocks read properties through the container that `main` receives. */
+interface Specification {
+	readonly main: (
+		container: { lookupProperty: (parent: unknown, name: string) => unknown },
+		...rest: unknown[]
+	) => string;
+}
+
 /** Compiles a template, which needs up to 15 ms for each KiB. `name` is its name in errors. Error: `TEMPLATE_PARSE`. */
 export function compile(
 	engine: typeof Handlebars,
 	name: string,
 	text: string,
 	options: PrecompileOptions,
+	onMissing: MissingListener,
 ): Handlebars.TemplateDelegate {
 	try {
 		// `engine.compile` would report mistakes only at the first rendering. Without `srcName`, the result is a text.
 		const code = Handlebars.precompile(text, options) as unknown as string;
-		return engine.template(runInThisContext(`(${code})`) as TemplateSpecification);
+		return engine.template(reportingMissing(runInThisContext(`(${code})`) as Specification, onMissing));
 	} catch (error) {
 		throw parseError(name, error);
 	}
+}
+
+/** Reports reads of missing properties, for which Handlebars itself has no hook. */
+function reportingMissing(specification: Specification, onMissing: MissingListener): Specification {
+	return {
+		...specification,
+		main(container, ...rest) {
+			const { lookupProperty } = container;
+			container.lookupProperty = (parent, name) => {
+				const value = lookupProperty(parent, name);
+				if (value === undefined) onMissing(parent, name);
+				return value;
+			};
+
+			try {
+				return specification.main(container, ...rest);
+			} finally {
+				container.lookupProperty = lookupProperty;
+			}
+		},
+	};
 }
 
 function parseError(name: string, error: unknown): DiscoError {

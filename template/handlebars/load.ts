@@ -4,13 +4,14 @@ import { DiscoError, errorMessage } from "../../lib/errors.ts";
 import type { TemplateConfig } from "../config/index.ts";
 import { createFunctions, preloadFunctions } from "../functions/index.ts";
 import { builtins } from "../gotmpl/index.ts";
+import { fieldAdvice } from "../render/field-advice.ts";
 import { readPartials } from "../render/partials.ts";
 import { createRecorder, type RenderingWorld } from "../render/recorder.ts";
 import type { Renderer } from "../render/renderer.ts";
 import { readSourceText } from "../render/source-text.ts";
 import { compile, lineOf, partialNames } from "./compile.ts";
 import { eachHelper, functionHelpers, HelperError, logHelper, scratchHelpers, type Work } from "./helpers.ts";
-import { plainOf, roundsMax } from "./plain.ts";
+import { plainOf, recordFields, roundsMax } from "./plain.ts";
 
 /** Handlebars' own helpers, which templates can use in addition to ours. */
 const ownHelpers = ["if", "unless", "each", "with", "lookup", "log"];
@@ -64,7 +65,14 @@ export async function loadHandlebarsTemplate(
 		knownHelpersOnly: true,
 		knownHelpers: Object.fromEntries([...ownHelpers, ...Object.keys(helpers)].map((known) => [known, true])),
 	};
-	const compiled = compile(engine, name, text, options);
+	const reportedFields = new Set<string>();
+	const compiled = compile(engine, name, text, options, (parent, field) => {
+		const known = reportedFields.has(field) ? undefined : recordFields(parent);
+		if (known === undefined) return;
+
+		reportedFields.add(field);
+		world.log.warn(`${name}: the field ${field} does not exist and is rendered as empty; ${fieldAdvice(field, known)}`);
+	});
 	// Handlebars compiles a partial, and reports its mistakes, when it is first used, which may never happen.
 	for (const [partial, source] of Object.entries(partials))
 		engine.registerPartial(partial, engine.compile(source, options));

@@ -80,3 +80,10 @@ export function goOf(plain: unknown): GoValue {
 export function keysInOrder(object: object): readonly string[] {
 	return (object as Marked)[visitOrder] ?? Object.keys(object);
 }
+
+/** Returns the fields of a record, such as an instance; undefined for maps and other values, whose keys depend on the data. */
+export function recordFields(plain: unknown): readonly string[] | undefined {
+	const original = (plain as Marked)[origin];
+	const struct = original === undefined ? undefined : structTypeOf(original);
+	return struct && [...struct.fields.keys()];
+}

@@ -1,15 +1,29 @@
 import { pause } from "../../lib/env/index.ts";
-import { DiscoError, errorMessage } from "../../lib/errors.ts";
+import { DiscoError, errorCode, errorMessage } from "../../lib/errors.ts";
 import type { Logger } from "../../lib/log/index.ts";
 import { nodeClock, nodeRandom } from "../../lib/node/index.ts";
+import { invocationOf } from "../../lib/process/command.ts";
 import type { EnvironmentFilter } from "../../lib/process/environment.ts";
 import { runCommand } from "../../lib/process/run-command.ts";
+import { exitAdvice, startFailure } from "../../lib/process/start-failure.ts";
+import { SupervisedProgram } from "../../lib/process/supervisor.ts";
 import type { ExecConfig } from "../config/index.ts";
 import { shownCommand } from "../report/progress-log.ts";
-import { type Child, type ChildExit, startChild } from "./child.ts";
 
 /** Changes wait this long for a command with the word `reload` that has never ended. After that, a change restarts it like a program. */
 const patienceMs = 5_000;
+
+/** How a program has ended by itself. */
+interface ChildExit {
+	/** The exit status; 255 if a signal ended the program. */
+	readonly status: number;
+	readonly signal: NodeJS.Signals | null;
+	/** Whether a signal that asks the program to end was passed on to it. */
+	readonly requested: boolean;
+	readonly ranMs: number;
+	/** See `exitAdvice`. */
+	readonly advice: string;
+}
 
 /** Runs the command of `-exec`: supervises a program, or runs a command that ends again after each change. */
 export interface Supervisor {
@@ -24,8 +38,6 @@ export interface Supervisor {
 	started(): boolean;
 	/** Passes a signal on to the program, if it is running. */
 	signal(name: NodeJS.Signals): void;
-	/** Leaves the program running: it gets no more signals, also from `stop`. */
-	release(): void;
 	/** Stops the program, and does not start it again. */
 	stop(): Promise<void>;
 }
@@ -35,14 +47,18 @@ export interface SupervisorOptions {
 	readonly log: Logger;
 	/** Whether to log why disco-template ends together with its program. */
 	readonly explainsEnd: boolean;
+	/** Called if a slow command fails after `rendered` has stopped waiting for it. */
+	readonly onLateFailure: (error: DiscoError) => void;
 }
 
 /** Creates the supervisor; without `config` it does nothing. */
 export function createSupervisor(
 	config: ExecConfig | undefined,
-	{ variablesFor, log, explainsEnd }: SupervisorOptions,
+	{ variablesFor, log, explainsEnd, onLateFailure }: SupervisorOptions,
 ): Supervisor {
-	let child: Child | undefined;
+	let child: SupervisedProgram | undefined;
+	/** The last child that we have stopped, whose exit does not end disco-template. */
+	let stopped: SupervisedProgram | undefined;
 	let hasRun = false;
 	/** The user has said that the command ends, or it has ended successfully before. */
 	let isCommand = config?.mode === "command";
@@ -66,7 +82,8 @@ export function createSupervisor(
 	function childEnded(exec: ExecConfig, exit: ChildExit): DiscoError | undefined {
 		const shown = shownCommand(exec.command);
 		if (!wasCommand(exec, exit)) {
-			if (explainsEnd && !exit.requested) log.warn(endLine(shown, exit));
+			if (exit.advice !== "") log.error(`exec: "${shown}" ${howEnded(exit)}`);
+			else if (explainsEnd && !exit.requested) log.warn(endLine(shown, exit));
 			onEnded(exit.status);
 			return undefined;
 		}
@@ -80,48 +97,88 @@ export function createSupervisor(
 	async function start(exec: ExecConfig): Promise<DiscoError | undefined> {
 		if (stopping.signal.aborted) return undefined;
 		if (isCommand) return runToEnd(exec);
+
+		const environment = variablesFor(exec.environment);
+		let program: SupervisedProgram;
 		try {
-			child = await startChild(exec, variablesFor(exec.environment), nodeClock);
+			program = await startProgram(exec, environment);
 		} catch (error) {
 			if (exec.mode === "reload-word" && error instanceof DiscoError) return error;
 			throw error;
 		}
+		child = program;
 		log.info(`started program: ${shownCommand(exec.command)}`);
-		const outcome = child.ended.then((exit) => childEnded(exec, exit));
+
+		const outcome = untilExit(program, exec, environment["PATH"]).then((exit) =>
+			program === stopped ? undefined : childEnded(exec, exit),
+		);
 		if (exec.mode === "reload-word") {
 			// The runner waits, as it does for a template's command, so that the next change does not interrupt a reload.
 			const early = await Promise.race([outcome, pause(patienceMs, nodeClock, stopping.signal).then(() => null)]);
 			if (early !== null) return early;
 		}
-		void outcome.then((error) => error && log.error(error.message));
+		void outcome.then((error) => error && onLateFailure(error));
 		return undefined;
+	}
+
+	async function stopChild(): Promise<void> {
+		stopped = child;
+		await (child?.hasExited === true ? child.cleanUp() : child?.stop());
 	}
 
 	return {
 		ended,
 		async rendered(changed) {
 			if (config === undefined || (hasRun && !changed)) return undefined;
-			if (hasRun && config.splayMs > 0) await pause(nodeRandom.next() * config.splayMs, nodeClock);
+			if (hasRun && config.splayMs > 0) await pause(nodeRandom.next() * config.splayMs, nodeClock, stopping.signal);
 			hasRun = true;
 			if (child !== undefined && config.reloadSignal !== undefined) {
-				await child.untilHandles(config.reloadSignal);
-				child.signal(config.reloadSignal);
+				if (config.reloadSignal === "none" || stopping.signal.aborted) return undefined;
+				await child.reload(config.reloadSignal);
 				log.info(`sent ${config.reloadSignal} to program: ${shownCommand(config.command)}`);
 				return undefined;
 			}
-			await child?.stop();
+			await stopChild();
 			return start(config);
 		},
 		started: () => child !== undefined,
-		signal: (name) => child?.signal(name),
-		release() {
-			stopping.abort();
-			child = undefined;
-		},
+		signal: (name) => child?.forward(name),
 		async stop() {
 			stopping.abort();
-			await child?.stop();
+			await stopChild();
+			// With -once, the session waits for nothing else.
+			onEnded(0);
 		},
+	};
+}
+
+/** Error: `EXEC_FAILED`. */
+async function startProgram(exec: ExecConfig, env: Readonly<Record<string, string>>): Promise<SupervisedProgram> {
+	const { file, args, shell, shown } = invocationOf(exec.command);
+	const { scope, killSignal, killTimeoutMs } = exec;
+
+	try {
+		return await SupervisedProgram.start({ file, args, env, shell, scope, killSignal, killTimeoutMs }, nodeClock);
+	} catch (error) {
+		const reason = startFailure(file, { code: errorCode(error), message: errorMessage(error) }, env["PATH"]);
+		throw new DiscoError("EXEC_FAILED", `exec "${shown}": ${reason}`, { cause: error });
+	}
+}
+
+async function untilExit(
+	program: SupervisedProgram,
+	{ command }: ExecConfig,
+	path: string | undefined,
+): Promise<ChildExit> {
+	const startedAtMs = nodeClock.monotonicMs();
+	const { code, signal } = await program.exited;
+
+	return {
+		status: code ?? 255,
+		signal,
+		requested: program.wasAskedToEnd,
+		ranMs: nodeClock.monotonicMs() - startedAtMs,
+		advice: exitAdvice(invocationOf(command), code, path),
 	};
 }
 
@@ -132,9 +189,9 @@ function wasCommand({ mode, timeoutMs }: ExecConfig, { status, requested, ranMs 
 	return mode === "reload-word" || (mode === "reload-option" && status === 0);
 }
 
-function howEnded({ status, signal }: ChildExit): string {
+function howEnded({ status, signal, advice }: ChildExit): string {
 	if (signal !== null) return `was ended by ${signal}`;
-	return status === 0 ? "ended with status 0" : `ended with the non-zero status ${status}`;
+	return status === 0 ? "ended with status 0" : `ended with the non-zero status ${status}${advice}`;
 }
 
 function endLine(shown: string, exit: ChildExit): string {

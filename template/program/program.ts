@@ -126,7 +126,7 @@ async function supervise(commandLine: CommandLine, first: RuntimeConfig, secrets
 	let session: Session | undefined;
 	let server: { close(): Promise<void> } | undefined;
 	let stopTelemetry = async () => {};
-	const signals = createSignals();
+	const signals = createSignals(first);
 	try {
 		writePidFile(config);
 		session = await prepareSession(config, log, { strict: config.compat, secrets });
@@ -209,7 +209,13 @@ function writePidFile(config: RuntimeConfig): void {
 }
 
 /** Creates a queue of signals, so that none is lost while another one is handled. */
-function createSignals() {
+function createSignals({ killSignal, reloadSignal }: RuntimeConfig) {
+	// No program can handle SIGKILL and SIGSTOP.
+	const own = [killSignal, reloadSignal].flatMap((signal) =>
+		signal === "SIGKILL" || signal === "SIGSTOP" ? [] : (signal ?? []),
+	);
+	const handled = new Set([...forwarded, ...own]);
+
 	const queue: NodeJS.Signals[] = [];
 	let wake: ((signal: NodeJS.Signals) => void) | undefined;
 	let waiting: Promise<NodeJS.Signals> | undefined;
@@ -221,7 +227,7 @@ function createSignals() {
 			waiting = undefined;
 		}
 	};
-	for (const signal of forwarded) process.on(signal, onSignal);
+	for (const signal of handled) process.on(signal, onSignal);
 	// Signal handlers alone do not keep the process running, and a program whose templates use no data has nothing else to wait
 	// for.
 	const alive = setInterval(() => {}, 2 ** 30);
@@ -236,7 +242,7 @@ function createSignals() {
 		},
 		close() {
 			clearInterval(alive);
-			for (const signal of forwarded) process.off(signal, onSignal);
+			for (const signal of handled) process.off(signal, onSignal);
 		},
 	};
 }

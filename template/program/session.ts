@@ -25,6 +25,7 @@ import { announcedState } from "../report/announcement.ts";
 import { ChangeTimes } from "../report/change-times.ts";
 import type { Reason } from "../report/reasons.ts";
 import { redactedStatus, type Status, templateStatus } from "../report/status.ts";
+import { unknownServiceWarner } from "../report/unknown-services.ts";
 import { createWatchHealth, type WatchHealth } from "../report/watch-health.ts";
 import {
 	createRunner,
@@ -122,6 +123,8 @@ interface Parts extends Surroundings, LoadedUnits {
  */
 export async function prepareSession(config: RuntimeConfig, log: Logger, options: SessionOptions): Promise<Session> {
 	const { secrets } = options;
+	for (const warning of config.warnings ?? []) log.warn(warning);
+
 	let parts: Parts | undefined;
 	const times = isAnnounced(config) && config.etcdAddress === undefined ? new ChangeTimes(nodeClock) : undefined;
 	const tool: AnnouncedTool = {
@@ -158,6 +161,7 @@ export async function prepareSession(config: RuntimeConfig, log: Logger, options
 		compat: config.compat,
 		haproxyServers: haproxy?.dependency,
 		routes: balancer?.functions,
+		dry: (config.dry || config.parseOnly) && !config.compat,
 		isolatesPartials: balancer !== undefined && !isPassive(config),
 	};
 	const loaded = await loadUnits(config, world, { strict: options.strict, reloads: reloadsTemplates(config) });
@@ -166,7 +170,12 @@ export async function prepareSession(config: RuntimeConfig, log: Logger, options
 		const template = runnerTemplate(balancer?.withPartialCheck(unit) ?? unit, unitWorld);
 		return times?.measured(template, destinationOf(unit)) ?? template;
 	});
-	const program = createSupervisor(config.exec, { variablesFor, log, explainsEnd: !config.once && !config.compat });
+	const program = createSupervisor(config.exec, {
+		variablesFor,
+		log,
+		explainsEnd: !config.once && !config.compat,
+		onLateFailure: (error) => parts?.runner.execFailed(error),
+	});
 	const following = follow(surroundings, loaded.units, templates, program, options);
 	const prepared: Parts = { ...surroundings, ...loaded, ...following, world, program };
 	parts = prepared;
@@ -249,15 +258,17 @@ function unitWorldOf(
 	variablesFor: VariablesFor,
 	print: SessionOptions["print"],
 ): UnitWorld {
+	const onlyParses = config.parseOnly && !config.dry && !config.compat;
 	return {
 		log,
 		variablesFor,
-		dry: config.dry,
+		dry: config.dry || onlyParses,
 		diff: config.diff,
 		showsSecrets: config.showSecrets,
+		marksPending: !config.compat,
 		warnsOfOpenSecrets: !config.compat,
 		noCommands: config.noCommands,
-		print: print ?? ((text) => process.stdout.write(text)),
+		print: print ?? ((text) => onlyParses || process.stdout.write(text)),
 		leftovers: createLeftovers((path) =>
 			log.info(`removed ${path}, a temporary file that a killed disco-template left`),
 		),
@@ -287,6 +298,7 @@ function follow(
 		once: config.once,
 		parseOnly: config.parseOnly,
 		commandFatal: config.compat,
+		awaitsExec: config.exec?.mode === "command" || config.exec?.mode === "reload-word",
 		compat: config.compat,
 		onError: (error) => log.error(error.message),
 		async onRendered(changed) {
@@ -365,10 +377,15 @@ function watchesOf(
 		},
 		onFailure: (error) => runner().watchFailed(dependency, error),
 	});
+	const warnIfUnknown = joinsReads && config.routes === undefined ? unknownServiceWarner(client, log) : undefined;
 	const watches = createWatches({
 		clock: nodeClock,
 		random: config.compat ? exactly : nodeRandom,
-		fetch: (dependency, query) => dependency.fetch({ client: joined, clock: nodeClock, nomad }, query),
+		async fetch(dependency, query) {
+			const fetched = await dependency.fetch({ client: joined, clock: nodeClock, nomad }, query);
+			await warnIfUnknown?.(dependency, query, fetched);
+			return fetched;
+		},
 		joinsKeys: joinsReads,
 		waitMs: config.blockQueryWaitMs,
 		maxStaleMs: config.maxStaleMs,

@@ -21,7 +21,7 @@ export interface Publication {
 }
 
 /** The files that a program has written, with which it can check whether they are unchanged without reading them. */
-export type FileCache = Map<string, { readonly text: string; readonly stamp: string }>;
+export type FileCache = Map<string, { readonly text: string; readonly stamp: string; readonly isStream: boolean }>;
 
 /** Number of files that are checked and written at the same time, because most of the time is spent waiting for the disk. */
 const atOnce = 16;
@@ -40,6 +40,7 @@ export async function publishFiles(
 	files: readonly PublishedFile[],
 	check: (file: PreparedFile, published: PublishedFile) => Promise<void>,
 	cache: FileCache = new Map(),
+	beforeReplace?: (changing: readonly PreparedFile[]) => Promise<void>,
 ): Promise<Publication> {
 	const inOrder: ({ readonly file: PreparedFile; readonly published: PublishedFile } | undefined)[] = [];
 	const swapped: PreparedFile[] = [];
@@ -54,20 +55,21 @@ export async function publishFiles(
 		const prepared = preparedOf(inOrder);
 		for (const { file, published } of prepared) await check(file, published);
 		for (const { file } of prepared) await file.backUp();
+		await beforeReplace?.(prepared.map(({ file }) => file));
 		for (const { file } of prepared) {
-			file.place();
+			await file.place();
 			// The files are renamed directly one after the other, so that a reader who opens several of them rarely sees both old
 			// and new ones.
 			if (swapped.push(file) % renamesInRow === 0) await new Promise((resolve) => setImmediate(resolve));
 		}
-		const folders = new Map(prepared.map(({ file }) => [dirname(file.destination), file]));
+		const folders = new Map(prepared.map(({ file }) => [dirname(file.temporary), file]));
 		for (const file of folders.values()) await file.settle();
 	} catch (error) {
 		for (const file of swapped.reverse()) await file.restore();
 		for (const { file } of preparedOf(inOrder)) await file.discard();
 		throw error;
 	}
-	await inParallel(preparedOf(inOrder), ({ published }) => addToCache(published, cache));
+	await inParallel(preparedOf(inOrder), ({ file, published }) => addToCache(published, cache, file.isStream));
 	return {
 		changed: swapped,
 		async rollBack() {
@@ -88,15 +90,15 @@ async function asLeft({ settings }: PublishedFile, cache: FileCache) {
 	const before = cache.get(settings.destination);
 	if (before === undefined) return undefined;
 	const now = await stampOf(settings.destination);
-	if (now === undefined || before.stamp !== now.stamp) return undefined;
+	if (now === undefined || (before.stamp !== now.stamp && !before.isStream)) return undefined;
 	const { text } = before;
 	const file: Existing = { ...now.file, content: () => bytesOfText(text) };
 	return { text, file };
 }
 
-async function addToCache({ settings, text }: PublishedFile, cache: FileCache): Promise<void> {
+async function addToCache({ settings, text }: PublishedFile, cache: FileCache, isStream = false): Promise<void> {
 	const now = await stampOf(settings.destination);
-	if (now !== undefined) cache.set(settings.destination, { text, stamp: now.stamp });
+	if (now !== undefined) cache.set(settings.destination, { text, stamp: now.stamp, isStream });
 }
 
 /** Returns a stamp that differs after any change to the file, and the file's attributes. */

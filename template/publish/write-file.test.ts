@@ -1,5 +1,6 @@
 import {
 	chmodSync,
+	lchownSync,
 	lstatSync,
 	mkdtempSync,
 	readdirSync,
@@ -36,11 +37,17 @@ describe("writing a rendered file", () => {
 		expect([mode("a/b/out"), mode("a/b")]).toEqual([0o644, 0o755]);
 	});
 
-	it("does not touch a file with the same content", async () => {
+	it("corrects the mode of a file with the same content, except with -compat", async () => {
 		writeFileSync(join(folder, "out"), "x");
 		chmodSync(join(folder, "out"), 0o600);
-		expect(await write("out", "x", { mode: 0o644 })).toEqual({ changed: false });
+		expect(await write("out", "x", { mode: 0o644, compat: true })).toEqual({ changed: false });
+		expect(await write("out", "x")).toEqual({ changed: false });
 		expect(mode("out")).toBe(0o600);
+
+		await write("out", "x", { mode: 0o2750, group: "7" });
+		expect(mode("out")).toBe(0o2750);
+		await write("out", "x", { mode: 0o644 });
+		expect(mode("out")).toBe(0o644);
 	});
 
 	it("keeps the mode of an existing file unless another is given", async () => {
@@ -52,10 +59,24 @@ describe("writing a rendered file", () => {
 		expect(mode("out")).toBe(0o600);
 	});
 
-	it("replaces a symbolic link and not its target", async () => {
+	it("writes the target of a symbolic link, unless another user could have planted the link", async () => {
+		symlinkSync("target", join(folder, "out"));
+		await write("out", "first");
+		await write("out", "second", { backup: true });
+		expect([read("target"), read("out.bak")]).toEqual(["second", "first"]);
+
+		lchownSync(join(folder, "out"), 1, 1);
+		await expect(write("out", "third")).rejects.toThrow("another user's symbolic link");
+		expect(read("target")).toBe("second");
+
+		symlinkSync("loop", join(folder, "loop"));
+		await expect(write("loop", "x")).rejects.toThrow("form a loop");
+	});
+
+	it("replaces a symbolic link and not its target with -compat", async () => {
 		writeFileSync(join(folder, "target"), "old");
 		symlinkSync(join(folder, "target"), join(folder, "out"));
-		await write("out", "new");
+		await write("out", "new", { compat: true });
 		expect(lstatSync(join(folder, "out")).isSymbolicLink()).toBe(false);
 		expect(read("target")).toBe("old");
 	});

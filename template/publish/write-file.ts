@@ -1,14 +1,15 @@
 import { link, readFile, stat, unlink } from "node:fs/promises";
 import { dirname } from "node:path";
 import { DiscoError, errorCode, errorMessage } from "../../lib/errors.ts";
-import { makeFolders, stageFile, writeFileAtomic } from "../../lib/node/index.ts";
+import { type Destination, resolveDestination, stageContent, writeContent } from "../../lib/node/destination.ts";
+import { makeFolders, writeFileAtomic } from "../../lib/node/index.ts";
 import type { TemplateConfig } from "../config/index.ts";
 import { groupId, userId } from "./owner.ts";
 
 /** The settings of a template that say where and how its text is written. */
 export type WriteSettings = Pick<
 	TemplateConfig,
-	"destination" | "mode" | "user" | "group" | "backup" | "createFolders"
+	"destination" | "mode" | "user" | "group" | "backup" | "createFolders" | "compat"
 >;
 
 /** Default mode of a new file. */
@@ -27,6 +28,8 @@ export interface Existing {
 /** A new file that was written next to its destination, which it replaces in `swap`. */
 export interface PreparedFile {
 	readonly destination: string;
+	/** Whether the destination is a device or a pipe. */
+	readonly isStream: boolean;
 	/** Path of the new content until `swap`. */
 	readonly temporary: string;
 	/** The previous content of the destination; undefined if the file did not exist. */
@@ -37,7 +40,7 @@ export interface PreparedFile {
 	swap(): Promise<void>;
 	/** The three steps of `swap`, so that several files can be replaced almost simultaneously. */
 	backUp(): Promise<void>;
-	place(): void;
+	place(): Promise<void>;
 	settle(): Promise<void>;
 	/** Removes the new file; the destination stays unchanged. */
 	discard(): Promise<void>;
@@ -67,14 +70,14 @@ export async function writeRendered(
 
 /** Returns whether the destination would be replaced. Errors: see `prepareFile`. */
 export async function differs(settings: WriteSettings, content: Uint8Array): Promise<boolean> {
-	return !(await compared(settings, content)).same;
+	return !(await compared(settings, targetOf(settings), content)).same;
 }
 
 /**
  * Writes the new file next to its destination; returns undefined if the destination already has the wanted content and owner.
  *
  * `known` is the existing destination, if the caller knows without reading it that its content differs. An existing file keeps
- * its mode and owner unless the template sets them. A symbolic link is replaced, not followed. Errors, which name the destination
+ * its mode and owner unless the template sets them. Errors, which name the destination
  * and leave the old file unchanged: `DESTINATION_MISSING`, `DESTINATION_UNWRITABLE`, `USER_UNKNOWN`, `GROUP_UNKNOWN`.
  */
 export async function prepareFile(
@@ -83,9 +86,10 @@ export async function prepareFile(
 	known?: Existing,
 ): Promise<PreparedFile | undefined> {
 	const { destination } = settings;
+	const target = targetOf(settings);
 	const { existing, owner, same } =
-		known === undefined
-			? await compared(settings, content)
+		known === undefined || target.isStream
+			? await compared(settings, target, content)
 			: { existing: known, owner: wantedOwner(settings, known), same: false };
 	if (same) return undefined;
 	if (destination === "") throw new DiscoError("DESTINATION_MISSING", "missing destination; write SOURCE:DESTINATION");
@@ -93,21 +97,15 @@ export async function prepareFile(
 	const named = <T>(step: () => Promise<T>): Promise<T> =>
 		step().catch((error: unknown) => unwritable(destination, error));
 	const staged = await named(async () => {
-		await prepareFolder(settings);
-		return stageFile(destination, content, { mode, ...ownerOption(owner, existing) });
+		await prepareFolder(settings, dirname(target.path));
+		return stageContent(target, content, { mode, ...ownerOption(owner, existing) });
 	});
 	const steps = {
 		backUp: () =>
 			named(async () => {
-				if (settings.backup && existing !== undefined) await backUp(destination);
+				if (settings.backup && existing !== undefined) await backUp(target.path, `${destination}.bak`, existing);
 			}),
-		place() {
-			try {
-				staged.place();
-			} catch (error) {
-				unwritable(destination, error);
-			}
-		},
+		place: () => named(() => staged.place()),
 		settle: () => named(staged.settle),
 	};
 	return {
@@ -116,39 +114,55 @@ export async function prepareFile(
 		get former() {
 			return existing?.content();
 		},
-		worldReadable: (mode & 0o004) !== 0,
+		isStream: target.isStream,
+		worldReadable: !target.isStream && (mode & 0o004) !== 0,
 		discard: staged.discard,
 		...steps,
 		async swap() {
 			await steps.backUp();
-			steps.place();
+			await steps.place();
 			await steps.settle();
 		},
 		restore: () =>
 			named(async () => {
 				if (existing === undefined) {
-					await unlink(destination);
+					if (!target.isStream) await unlink(target.path);
 					return;
 				}
 				const { uid, gid } = existing;
 				const formerOwner = process.getuid?.() === 0 ? { owner: { uid, gid } } : {};
-				await writeFileAtomic(destination, existing.content(), { mode: existing.mode, ...formerOwner });
+				await writeContent(target, existing.content(), { mode: existing.mode, ...formerOwner });
 			}),
 	};
 }
 
-/** Returns the existing destination, and whether it already has the wanted content and owner. */
-async function compared(settings: WriteSettings, content: Uint8Array) {
-	const { destination } = settings;
-	const existing = destination === "" ? undefined : await readExisting(destination);
+function targetOf({ destination, compat }: WriteSettings): Destination {
+	try {
+		const target = resolveDestination(destination);
+		return compat === true && !target.isStream ? { path: destination, isStream: false } : target;
+	} catch (error) {
+		return unwritable(destination, error);
+	}
+}
+
+/** Returns the existing destination, and whether it already has the wanted content, owner and mode. */
+async function compared(settings: WriteSettings, { isStream }: Destination, content: Uint8Array) {
+	const { destination, mode, compat } = settings;
+	const existing = destination === "" || isStream ? undefined : await readExisting(destination);
+
+	// Windows has no permission bits.
+	const sameMode = mode === undefined || mode === existing?.mode || compat === true || process.platform === "win32";
 	const owner = wantedOwner(settings, existing);
 	const sameOwner = owner === undefined || (owner.uid === existing?.uid && owner.gid === existing.gid);
-	return { existing, owner, same: existing !== undefined && sameOwner && existing.bytes.equals(content) };
+	return { existing, owner, same: existing !== undefined && sameOwner && sameMode && existing.bytes.equals(content) };
 }
 
 function unwritable(destination: string, error: unknown): never {
 	if (error instanceof DiscoError) throw error;
-	throw new DiscoError("DESTINATION_UNWRITABLE", `cannot write ${destination}: ${reason(error)}`, { cause: error });
+	const advice = errorCode(error) === "EACCES" ? "; allow this user to write to its directory" : "";
+	throw new DiscoError("DESTINATION_UNWRITABLE", `cannot write ${destination}: ${reason(error)}${advice}`, {
+		cause: error,
+	});
 }
 
 async function readExisting(destination: string): Promise<(Existing & { readonly bytes: Buffer }) | undefined> {
@@ -183,8 +197,7 @@ function ownerOption(
 	return { owner: { uid: existing.uid, gid: existing.gid } };
 }
 
-async function prepareFolder({ destination, createFolders }: WriteSettings): Promise<void> {
-	const folder = dirname(destination);
+async function prepareFolder({ destination, createFolders }: WriteSettings, folder: string): Promise<void> {
 	if (createFolders) {
 		makeFolders(folder, 0o755);
 		return;
@@ -202,12 +215,13 @@ async function prepareFolder({ destination, createFolders }: WriteSettings): Pro
 }
 
 /** Links the old content to a second name, which replaces an earlier backup. */
-async function backUp(destination: string): Promise<void> {
-	const backup = `${destination}.bak`;
+async function backUp(path: string, backup: string, { content, mode }: Existing): Promise<void> {
 	await unlink(backup).catch((error: unknown) => {
 		if (errorCode(error) !== "ENOENT") throw error;
 	});
-	await link(destination, backup);
+
+	// A mounted file cannot be linked, and some file systems have no hard links.
+	await link(path, backup).catch(() => writeFileAtomic(backup, content(), { mode }));
 }
 
 /** Returns Node's message without the system call and the paths, which the message already contains. */
@@ -220,6 +234,7 @@ function reason(error: unknown): string {
 		EEXIST: "a part of the path is a file, not a folder",
 		EROFS: "the file system is read-only",
 		ENOSPC: "no space left on the device",
+		ENXIO: "no program reads from this pipe or device",
 		EISDIR: "is a folder",
 	};
 	return words[errorCode(error) ?? ""] ?? errorMessage(error);

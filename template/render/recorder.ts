@@ -17,6 +17,8 @@ export interface RenderingWorld {
 	readonly routes?: FunctionContext["routes"];
 	/** A balancer replaces partials that fail, so these must not fail or delay its template. */
 	readonly isolatesPartials?: boolean;
+	/** Functions must not write files. */
+	readonly dry?: boolean;
 	/** Behave like consul-template where we are stricter by default. */
 	readonly compat: boolean;
 }
@@ -116,6 +118,7 @@ export function createRecorder(
 			sandboxPath: options.sandboxPath,
 			sandboxesEffects: !world.compat,
 			compat: world.compat,
+			dry: world.dry === true,
 			warnOnce(text) {
 				if (warned.has(text)) return;
 				warned.set(text, true);

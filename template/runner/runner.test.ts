@@ -501,3 +501,45 @@ describe("quiescence", () => {
 		expect(files.get("t")).toBe("3");
 	});
 });
+
+describe("retries of commands", () => {
+	const failure = new DiscoError("COMMAND_FAILED", "busy");
+
+	it.each(["template", "exec"])(
+		"retries the %s command with backoff, and is failed until it succeeds",
+		async (kind) => {
+			const seconds: number[] = [];
+			const attempt = () => (seconds.push(Math.round(clock.monotonicMs() / 1000)) < 4 ? failure : undefined);
+			const runCommand = async () => {
+				if (attempt()) throw failure;
+			};
+			const { clock, template, start } = world(
+				kind === "exec" ? { onRendered: async (changed) => (changed ? attempt() : undefined) } : {},
+			);
+			const { runner, give } = start([
+				template("t", (key) => key("a").trim(), kind === "exec" ? {} : { commandKey: "c", runCommand }),
+			]);
+			await settle();
+
+			await give(["a", "1"]);
+			await give(["a", "1 "]);
+			expect(runner.report()).toMatchObject([{ state: "failed" }]);
+
+			await clock.advanceAsync(600_000);
+			expect(seconds.map((second) => second - (seconds[0] ?? 0))).toEqual([0, 1, 3, 7]);
+			expect(runner.report()).toMatchObject([{ state: "rendered" }]);
+		},
+	);
+
+	it("tries a file three times if the command works only with the previous one", async () => {
+		const { clock, files, template, start } = world();
+		const rollBack = async () => void files.set("t", "old");
+		const { runner } = start([
+			template("t", () => "new", { commandKey: "c", runCommand: () => Promise.reject(failure), rollBack }),
+		]);
+		await settle();
+
+		await clock.advanceAsync(600_000);
+		expect(runner.report()).toMatchObject([{ state: "failed", counts: { rolledBack: 3 } }]);
+	});
+});

@@ -4,6 +4,7 @@ import type { Dependency } from "../dependencies/index.ts";
 import { asDiscoError, runCommands } from "./commands.ts";
 import { createPacer } from "./pacer.ts";
 import { ReceivedData } from "./received-data.ts";
+import { Retry } from "./retry.ts";
 import type { Pacer, Rendering } from "./template.ts";
 import { TemplateState } from "./template-state.ts";
 import type { Runner, RunnerEnd, RunnerSettings } from "./types.ts";
@@ -41,11 +42,16 @@ class PassRunner implements Runner {
 	 * else is done.
 	 */
 	#commandError: DiscoError | undefined;
+	/** The templates that have changed since `onRendered` was last called. */
+	readonly #changedForExec = new Set<TemplateState>();
+	readonly #execRetry: Retry;
+	#execRuns: "none" | "first" | "done" = "none";
 
 	constructor(settings: RunnerSettings) {
 		const { clock, compat, once, parseOnly } = settings;
 		this.#settings = settings;
 		this.#pacer = createPacer(clock);
+		this.#execRetry = new Retry(clock, () => this.#requestPass());
 		this.#data = new ReceivedData({ clock, reportEqual: compat, onChange: (id) => this.#dataChanged(id) });
 		const options = {
 			clock,
@@ -74,6 +80,7 @@ class PassRunner implements Runner {
 			await pause(0, clock);
 		}
 		this.#waitingNotice?.cancel();
+		this.#execRetry.reset();
 		for (const state of this.#states) state.close();
 		await watches.close();
 		return this.#end;
@@ -91,14 +98,14 @@ class PassRunner implements Runner {
 
 	async #pass(): Promise<void> {
 		const { compat, once, parseOnly, commandFatal, onError } = this.#settings;
-		const changed: TemplateState[] = [];
+		const changed = new Set<TemplateState>();
 		let executed = false;
 		for (const state of this.#states) {
 			if (this.#end !== undefined) return;
 			const settled = state.dead !== undefined || (once && state.text !== undefined);
 			if (settled || !(state.dirty || compat)) continue;
 			executed = true;
-			if (await this.#render(state)) changed.push(state);
+			if (await this.#render(state)) changed.add(state);
 		}
 		if (executed && !parseOnly) this.#releaseUnused();
 		let fatal: DiscoError | undefined;
@@ -107,9 +114,13 @@ class PassRunner implements Runner {
 			else onError(error);
 			this.#commandError ??= error;
 		};
-		await runCommands(changed, { once, report });
+
+		const due = this.#states.filter((state) => changed.has(state) || state.commandRetry.isDue);
+		const kept = await runCommands(due, { once, report });
+		for (const state of kept) if (changed.has(state)) this.#changedForExec.add(state);
+
 		if (fatal !== undefined) this.#finish({ kind: "failed", error: fatal, reported: false });
-		if (this.#end === undefined) await this.#afterPass(changed);
+		if (this.#end === undefined) await this.#afterPass();
 	}
 
 	/** Executes a template, follows its data, and writes its text. Returns whether its file changed, so that its command must run. */
@@ -134,9 +145,14 @@ class PassRunner implements Runner {
 	async #write(state: TemplateState, text: string): Promise<boolean> {
 		const { template, write } = state.spec;
 		try {
-			const { changed, silent = false, change } = await write(text);
+			const { changed, silent = false, isPending = false, change } = await write(text);
 			const isFirst = state.text === undefined;
 			state.written(text, changed, change);
+			if (isFirst && isPending) {
+				state.commandRetry.retryNow(
+					new DiscoError("COMMAND_FAILED", "the command for the last change has not succeeded yet"),
+				);
+			}
 			// Data that became too old before the first write has not been reported yet.
 			if (isFirst && state.stale) this.#aged(state, true);
 			this.#settings.onDebug(`${changed ? "rendered" : "nothing changed in"} ${template.name}`);
@@ -204,8 +220,8 @@ class PassRunner implements Runner {
 	}
 
 	/** Ends the runner if nothing is left to do. Otherwise prepares the wait for new data. */
-	async #afterPass(changed: readonly TemplateState[]): Promise<void> {
-		const { once, parseOnly, reloads, onRendered, onError } = this.#settings;
+	async #afterPass(): Promise<void> {
+		const { once, parseOnly, reloads } = this.#settings;
 		const dead = this.#states.flatMap((state) => state.dead ?? []);
 		const open = this.#states.filter((state) => state.dead === undefined && state.text === undefined);
 		const [error] = dead;
@@ -223,15 +239,32 @@ class PassRunner implements Runner {
 		}
 		this.#waitingNotice?.cancel();
 		for (const state of this.#states) state.enableQuiescence();
-		const commandError = await onRendered(changed.length > 0);
-		if (commandError !== undefined) {
-			onError(commandError);
-			this.#commandError ??= commandError;
-			for (const state of changed) state.commandFailed(commandError, true);
-		}
+		await this.#runExec();
 		if (!once) return;
 		const failed = this.#commandError;
 		this.#finish(failed === undefined ? { kind: "done" } : { kind: "failed", error: failed, reported: true });
+	}
+
+	/** Informs the command or program for all templates. A retry counts as a change. */
+	async #runExec(): Promise<void> {
+		const changed = [...this.#changedForExec];
+		const isDue = changed.length > 0 || this.#execRetry.isDue;
+		this.#changedForExec.clear();
+
+		if (this.#execRuns === "none") this.#execRuns = "first";
+		const error = await this.#settings.onRendered(isDue);
+		this.#execRuns = "done";
+
+		if (error !== undefined) {
+			for (const state of changed) state.commandFailed();
+			this.execFailed(error);
+		} else if (isDue) this.#execRetry.reset();
+	}
+
+	execFailed(error: DiscoError): void {
+		this.#settings.onError(error);
+		this.#commandError ??= error;
+		this.#execRetry.failed(error);
 	}
 
 	#startWaitingNotice(): void {
@@ -292,7 +325,8 @@ class PassRunner implements Runner {
 	}
 
 	report() {
-		return this.#states.map((state) => state.report());
+		const isAwaited = this.#settings.awaitsExec === true && this.#execRuns === "first";
+		return this.#states.map((state) => state.report({ error: this.#execRetry.error, isAwaited }));
 	}
 
 	expire(): void {

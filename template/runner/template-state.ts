@@ -2,6 +2,7 @@ import { type Clock, createQuiescence, type Quiescence, type Timer } from "../..
 import type { DiscoError } from "../../lib/errors.ts";
 import type { Dependency } from "../dependencies/index.ts";
 import type { ReceivedData } from "./received-data.ts";
+import { Retry } from "./retry.ts";
 import { createStaleness, type Staleness } from "./staleness.ts";
 import type { Pacer, Rendering, Template } from "./template.ts";
 import type { Counts, RunnerTemplate, TemplateReport, Waiting } from "./types.ts";
@@ -10,6 +11,9 @@ import type { Counts, RunnerTemplate, TemplateReport, Waiting } from "./types.ts
 const partialShare = 5;
 /** Pause before looking again whether reads wait for their turn. */
 const busyPauseMs = 5;
+
+/** Limits the attempts with a file whose command works with the previous file, because each attempt can cost requests. */
+const rollbacksMax = 3;
 
 interface StateOptions {
 	readonly clock: Clock;
@@ -29,6 +33,12 @@ export class TemplateState {
 	readonly spec: RunnerTemplate;
 	/** Index in `RunnerSettings.templates`. */
 	readonly position: number;
+	/** Retries the command for the file as it is. */
+	readonly commandRetry: Retry;
+	/** Retries a text that was rolled back because its command has failed. */
+	readonly #textRetry: Retry;
+	#rolledBackText: string | undefined;
+	#canRollBack = false;
 	readonly #options: StateOptions;
 
 	/** The dependencies that the last execution used. */
@@ -65,6 +75,12 @@ export class TemplateState {
 		this.spec = spec;
 		this.position = position;
 		this.#options = options;
+		this.commandRetry = new Retry(options.clock, options.onDue);
+		this.#textRetry = new Retry(options.clock, () => {
+			this.#dirty = true;
+			options.onDue();
+		});
+
 		if (spec.aging === undefined || !options.ages) return;
 		this.#staleness = createStaleness(options.clock, spec.aging.maxAgeMs, (stale) => {
 			// A template that was never rendered is not stale: it is reported as waiting.
@@ -89,6 +105,11 @@ export class TemplateState {
 	/** The error after which the template is not executed again, because no change of data can help. */
 	get dead(): DiscoError | undefined {
 		return this.#dead;
+	}
+
+	/** Whether the last write has changed a file. */
+	get canRollBack(): boolean {
+		return this.#canRollBack;
 	}
 
 	/** Whether its data is too old. */
@@ -192,9 +213,11 @@ export class TemplateState {
 
 	/** Records a successful write; `changed` says whether it changed a file, and `change` describes how. */
 	written(text: string, changed: boolean, change?: () => string): void {
+		if (text !== this.#rolledBackText) this.#textRetry.reset();
 		this.#formerText = this.#text;
 		this.#text = text;
 		this.#error = undefined;
+		this.#canRollBack = changed;
 		if (!changed) return;
 		this.#counts.rendered++;
 		this.#changedAtMs = this.#options.clock.nowMs();
@@ -209,16 +232,27 @@ export class TemplateState {
 		else this.#counts.failed++;
 	}
 
-	/** Records that the command for the written text failed, or that the new file does not work. `isKept`: the new file stays. */
-	commandFailed(error: DiscoError, isKept: boolean): void {
-		this.#error = error;
-		if (isKept) this.#counts.failed++;
+	/** Counts a failure of a command after which the new file stays. */
+	commandFailed(): void {
+		this.#counts.failed++;
+	}
+
+	/** Records that the command and `verify` have succeeded. */
+	applied(): void {
+		this.#textRetry.reset();
 	}
 
 	/** Records that the text before the last one was restored. */
-	rolledBack(): void {
+	rolledBack(error: DiscoError): void {
+		this.#error = error;
 		this.#counts.rolledBack++;
+		this.#rolledBackText = this.#text;
 		this.#text = this.#formerText;
+	}
+
+	/** Schedules another attempt with the text that was rolled back. Unless the command works with the old text, the new one is not the cause. */
+	retryText(error: DiscoError, oldTextWorks: boolean): void {
+		this.#textRetry.failed(error, oldTextWorks ? rollbacksMax : undefined);
 	}
 
 	/** Stops executing the template, until `revive` is called. */
@@ -240,10 +274,11 @@ export class TemplateState {
 		return open.map((dependency) => ({ dependency, at: placeOf(this.spec.template, rendering, dependency.id) }));
 	}
 
-	report(): TemplateReport {
-		const error = this.#dead ?? this.#error;
+	/** Returns the status. `exec` is the state of the command for all templates. */
+	report(exec: { readonly error: DiscoError | undefined; readonly isAwaited: boolean }): TemplateReport {
+		const error = this.#dead ?? this.#error ?? this.commandRetry.error ?? this.#textRetry.error ?? exec.error;
 		const waits = this.openWaits();
-		const isWaiting = this.#text === undefined || waits.length > 0;
+		const isWaiting = this.#text === undefined || waits.length > 0 || exec.isAwaited;
 		return {
 			name: this.spec.template.name,
 			state: error !== undefined ? "failed" : isWaiting ? "waiting" : this.stale ? "stale" : "rendered",
@@ -259,6 +294,8 @@ export class TemplateState {
 
 	/** Cancels all timers. */
 	close(): void {
+		this.commandRetry.reset();
+		this.#textRetry.reset();
 		this.#staleness?.close();
 		this.#quiescence?.cancel();
 		this.#cancelPartial();

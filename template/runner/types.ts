@@ -25,11 +25,14 @@ export interface RunnerTemplate {
 	) => Promise<ReadonlyMap<string, unknown> | undefined>;
 	/**
 	 * Writes the text to its destination. Returns whether anything changed; `silent` means that no command has to run for this
-	 * change, and `change` describes it. Throws a DiscoError.
+	 * change, and `change` describes it. `isPending` means that an earlier run of the program has not completed the command. Throws a DiscoError.
 	 */
-	readonly write: (
-		text: string,
-	) => Promise<{ readonly changed: boolean; readonly silent?: boolean; readonly change?: () => string }>;
+	readonly write: (text: string) => Promise<{
+		readonly changed: boolean;
+		readonly silent?: boolean;
+		readonly isPending?: boolean;
+		readonly change?: () => string;
+	}>;
 	/** Runs the command of a changed template. Throws a DiscoError. */
 	readonly runCommand: () => Promise<void>;
 	/** Checks after the command whether the new file works. Throws a DiscoError if not. */
@@ -51,6 +54,8 @@ export interface RunnerSettings {
 	readonly parseOnly: boolean;
 	/** Whether a failing command ends the runner. */
 	readonly commandFatal: boolean;
+	/** Whether `onRendered` runs a command that ends. Templates count as waiting during its first run. */
+	readonly awaitsExec?: boolean;
 	/**
 	 * Behave like consul-template: execute every template after every change, and report an error even if the template still
 	 * lacks data. Otherwise only templates whose data has changed are executed, and errors are ignored until all data has
@@ -136,6 +141,8 @@ export interface Runner {
 	confirmed(id: string, whether: boolean): void;
 	/** Reports a dependency that will not be read again. */
 	watchFailed(dependency: Dependency, error: DiscoError): void;
+	/** Reports that the command for all templates has failed, so that it is retried. */
+	execFailed(error: DiscoError): void;
 	/** Ends `run` with `expired`, because data has not arrived in time. */
 	expire(): void;
 	/** Returns the status of every template, in order. */

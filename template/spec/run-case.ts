@@ -36,6 +36,7 @@ export async function runCase(spec: SpecCase): Promise<CaseResult> {
 			nowMs: () => spec.nowMs,
 			log: silentLogger,
 			compat: false,
+			dry: true,
 			haproxyServers: (backend) => ({ id: serversId(backend), local: true, fetch: () => Promise.reject(noAgent) }),
 			routes: (read) =>
 				templateFunctions(() => read({ id: "routes", local: true, fetch: () => Promise.reject(noAgent) })),

@@ -2,6 +2,7 @@ import { DiscoError, errorCode, errorMessage } from "../../lib/errors.ts";
 import { showInvisible } from "../../lib/text/index.ts";
 import type { TemplateConfig } from "../config/index.ts";
 import { preloadFunctions } from "../functions/index.ts";
+import { addFieldAdvice } from "../render/field-advice.ts";
 import { forEachTemplate } from "../render/for-each.ts";
 import { loadGoTemplate } from "../render/go-template.ts";
 import type { RenderingWorld } from "../render/recorder.ts";
@@ -24,6 +25,7 @@ export async function loadTemplate(config: TemplateConfig, world: RenderingWorld
 			execute: async (lookup, pacer) => {
 				const rendering = await template.execute(lookup, pacer);
 				if ("failed" in rendering.result) {
+					if (!world.compat) addFieldAdvice(rendering.result.failed);
 					redactError(rendering.result.failed, rendering, lookup);
 					showInvisibleIn(rendering.result.failed);
 				}

@@ -1,6 +1,7 @@
 import { readFile } from "node:fs/promises";
 import { DiscoError, errorMessage } from "../../lib/errors.ts";
 import type { Logger } from "../../lib/log/index.ts";
+import { PendingMark } from "../../lib/node/pending-mark.ts";
 import type { Command } from "../../lib/process/command.ts";
 import type { EnvironmentFilter } from "../../lib/process/environment.ts";
 import { runCommand } from "../../lib/process/run-command.ts";
@@ -49,6 +50,8 @@ export interface UnitWorld {
 	readonly showsSecrets: boolean;
 	/** Warn if all users can read a file with secrets and its permissions are not configured. */
 	readonly warnsOfOpenSecrets: boolean;
+	/** Record on disk that a command is due, so that it is retried after a restart. */
+	readonly marksPending: boolean;
 	/** Write files, but run neither commands nor `verify`. */
 	readonly noCommands: boolean;
 	readonly print: (text: string) => void;
@@ -111,6 +114,8 @@ export function runnerTemplate(given: Unit, world: UnitWorld): RunnerTemplate {
 
 	const runsCommands = !world.dry && !world.noCommands;
 	const { haproxy } = world;
+	const needsMark = command !== undefined && runsCommands && world.marksPending;
+	const mark = needsMark ? new PendingMark(markedPath(unit), (message) => world.log.warn(message)) : undefined;
 
 	/** Returns for each destination how its new text compares with the file that HAProxy has loaded. */
 	async function compare(files: readonly BundledFile[]): Promise<ReadonlyMap<string, "foreign" | "same" | "other">> {
@@ -134,9 +139,13 @@ export function runnerTemplate(given: Unit, world: UnitWorld): RunnerTemplate {
 			try {
 				if (!world.dry) for (const { destination } of files) await world.leftovers.remove(destination);
 				if (world.dry) return { changed: await show(files.map(published), destinations, owners, secretFiles, world) };
+				const isPending = latest === undefined && mark?.exists() === true;
 				await claim(owners, destinations);
 				const loaded = await compare(files);
-				const publication = await publishFiles(files.map(published), check, fileCache);
+				const publication = await publishFiles(files.map(published), check, fileCache, async (changing) => {
+					// A stream gets its text and its command at every start anyway.
+					if (changing.some((file) => !file.isStream && loaded.get(file.destination) !== "same")) await mark?.set();
+				});
 				logRendered(
 					world.log,
 					publication.changed.map(({ destination }) => destination),
@@ -150,6 +159,7 @@ export function runnerTemplate(given: Unit, world: UnitWorld): RunnerTemplate {
 					if (isOpen && world.warnsOfOpenSecrets) secretFiles.warnOnce(member, destination, world.log);
 				}
 				const pruned = await prune(owners, destinations);
+				if (pruned.length > 0) await mark?.set();
 				for (const path of pruned) world.log.info(`removed ${path}`);
 				latest = { publication, files: files.map(({ destination }) => destination) };
 				const others = publication.changed.filter(({ destination }) => loaded.get(destination) !== "same");
@@ -157,6 +167,7 @@ export function runnerTemplate(given: Unit, world: UnitWorld): RunnerTemplate {
 				const unloaded = [...loaded.values()].includes("other");
 				return {
 					changed: publication.changed.length > 0 || pruned.length > 0 || unloaded,
+					isPending,
 					silent: others.length === 0 && pruned.length === 0 && !unloaded,
 					change: publicChange(
 						publication.changed.filter(({ destination }) => !secret.has(destination)),
@@ -169,15 +180,14 @@ export function runnerTemplate(given: Unit, world: UnitWorld): RunnerTemplate {
 			}
 		},
 		runCommand: () => run("", command, actions.commandTimeoutMs),
-		...(haproxy === undefined || !runsCommands
-			? {}
-			: {
-					async settled() {
-						const { files = [] } = latest ?? {};
-						await haproxy.files.loaded(files);
-						if (command !== undefined) haproxy.reloaded(files);
-					},
-				}),
+		async settled() {
+			if (!runsCommands) return;
+			const { files = [] } = latest ?? {};
+
+			await haproxy?.files.loaded(files);
+			if (command !== undefined) haproxy?.reloaded(files);
+			await mark?.clear();
+		},
 		...(verify === undefined || !runsCommands
 			? {}
 			: { verify: () => run("verify: ", verify, actions.verifyTimeoutMs) }),
@@ -196,9 +206,19 @@ export function runnerTemplate(given: Unit, world: UnitWorld): RunnerTemplate {
 							await run("after restoring the old file: ", command, actions.commandTimeoutMs);
 						}
 						await haproxy?.files.loaded(files, true);
+						await mark?.clear();
 					},
 				}),
 	};
+}
+
+/** Returns the path after which a unit's pending mark is named: its first destination, with the variable part of `for_each` as one name. */
+function markedPath({ members }: Unit): string {
+	const { destination, forEach, leftDelimiter } = (members[0] as Member).config;
+	const variableAt = destination.indexOf(leftDelimiter);
+	if (forEach === undefined || variableAt < 0) return destination;
+
+	return destination.slice(0, variableAt) + destination.slice(variableAt).replace(/[^\w.-]+/g, "_");
 }
 
 /** Combines the templates of a unit into one, which is complete when all are, and fails if one fails. */

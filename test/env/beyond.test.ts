@@ -108,11 +108,11 @@ describe("functions that only disco-env has", () => {
 		const program = start(["-prefix", "app", "-on-change", `exec=${script}`, ...childWords()]);
 		const { pid } = await seen("start", 1);
 		for (const [value, expected] of [
-			["bad", "bad,"],
-			["3", "bad,3,"],
+			["bad", /^(bad,)+$/],
+			["3", /^(bad,)+3,$/],
 		] as const) {
 			await agent.client.kv.put("app/A", value);
-			await eventually(value, () => existsSync(out) && readFileSync(out, "utf8") === expected);
+			await eventually(value, () => existsSync(out) && expected.test(readFileSync(out, "utf8")));
 		}
 		await eventually("the report", () => program.output().includes("on-change command ended with 1"));
 		expect(events().map((event) => [event.what, event.pid])).toEqual([["start", pid]]);
@@ -131,6 +131,45 @@ describe("functions that only disco-env has", () => {
 		await content("A=2\n");
 		program.child.kill("SIGTERM");
 		expect(await program.exited).toEqual({ code: 12, signal: null });
+	});
+
+	test("the command runs at the start if the file changes, and again after a failure", async () => {
+		const file = join(folder, "once.env");
+		const apply = (command: string) =>
+			once(["-once", "-prefix", "app", "-file", file, "-on-change", `exec=${command}`]);
+		writeFileSync(file, "A=good\n");
+
+		await agent.client.kv.put("app/A", "bad");
+		expect(await apply("false")).toMatchObject({ exitCode: 14 });
+		expect(readFileSync(file, "utf8")).toBe("A=good\n");
+
+		await agent.client.kv.put("app/A", "good");
+		expect(await apply("echo $A")).toMatchObject({ exitCode: 0, stdout: "good\n" });
+		expect(await apply("echo $A")).toMatchObject({ exitCode: 0, stdout: "" });
+	});
+
+	test("rolling: a value with which the command fails is tried three times, and only on one machine", async () => {
+		const files = ["1.env", "2.env"].map((name) => join(folder, name));
+		await agent.client.kv.put("app/A", "bad");
+		const fleet = files.map((file) => {
+			writeFileSync(file, "A=good\n");
+			const command = `exec=echo $A >>${report}; test $A = good`;
+			return start(["-prefix", "app", "-file", file, "-restart-lock", "svc/app", "-on-change", command]);
+		});
+
+		await eventually("the refusal", () => fleet.some((one) => one.output().includes("not restarted")));
+		expect(files.map((file) => readFileSync(file, "utf8"))).toEqual(["A=good\n", "A=good\n"]);
+
+		await agent.client.kv.put("app/A", "good");
+		await expect.poll(() => readFileSync(report, "utf8")).toBe("bad\nbad\nbad\ngood\n");
+	});
+
+	test("names settings that have no effect", async () => {
+		const config = join(folder, "unused.hcl");
+		writeFileSync(config, 'exec { reload_signal = "SIGHUP" }\nprefix { format = "x" }');
+
+		const { stderr } = await once(["-once", "-config", config, "-prefix", "app", "-exec", "true", "lost"]);
+		expect(stderr).toMatch(/put quotes around.*exec.reload_signal has no effect.*without a path/s);
 	});
 
 	test("prints the variables once in one format, without a command", async () => {

@@ -6,7 +6,7 @@ import { eventually } from "../support/programs.ts";
 import { useFolder } from "./folder.ts";
 
 /** Tests `-exec` with commands that end and with programs that keep running. */
-const { path, file, shows, daemon } = useFolder();
+const { path, file, content, run, shows, daemon } = useFolder();
 let agent: DevAgent;
 beforeAll(async () => {
 	agent = await startDevAgent(discoWords, newHost());
@@ -31,9 +31,9 @@ test("reload runs after each change, also after it has failed, and SIGTERM ends 
 	await put("2");
 	await eventually("the success", () => started.output().includes("ran command"));
 	await put("3");
-	await eventually("the second failure", () => started.output().match(/non-zero status 1/g)?.length === 2);
+	await eventually("the retry", () => content("runs")?.endsWith("33"));
 	await put("4");
-	await shows("runs", "1234");
+	await expect.poll(() => content("runs")).toMatch(/^1+23+4+$/);
 	await started.stop();
 	expect(await started.exited).toMatchObject({ code: 12 });
 });
@@ -73,4 +73,25 @@ test.each(["-once", "-compat", "-exec-mode=supervise"])("with %s, disco-template
 	const started = await start("reload", "exit 5", flag);
 	expect(await started.exited).toMatchObject({ code: 5 });
 	expect(started.output().includes("exiting because")).toBe(flag === "-exec-mode=supervise");
+});
+
+test("a failed command runs again after a restart, until it has succeeded", async () => {
+	file("t", "text");
+	const render = (command: string) => run("-once", "-template", `${path("t")}:${path("out")}:${command}`);
+
+	expect(await render("false")).toMatchObject({ exitCode: 14 });
+	expect(await render("echo reloaded")).toMatchObject({ exitCode: 0, stdout: "reloaded\n" });
+	expect(await render("echo reloaded")).toMatchObject({ exitCode: 0, stdout: "" });
+});
+
+test("an empty reload signal leaves the program alone", async () => {
+	const started = await start("app", "exec sleep 60", "-exec-reload-signal=");
+	await shows("runs", "1");
+	for (const value of ["2", "3"]) {
+		await put(value);
+		await shows("out", value);
+	}
+
+	await started.stop();
+	expect(started.output().match(/started program/g)).toHaveLength(1);
 });

@@ -41,7 +41,7 @@ describe("check, swap, verify, roll back", () => {
 		await put("good 2");
 		await shows("out", "good 2\n");
 		await shows("ran", "ran\nran\n");
-		expect(readdirSync(path(".")).sort()).toEqual(["out", "ran", "t"]);
+		await expect.poll(() => readdirSync(path(".")).sort()).toEqual(["out", "ran", "t"]);
 	});
 
 	test.each([

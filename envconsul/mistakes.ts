@@ -1,0 +1,36 @@
+import type { Config } from "./config.ts";
+import type { Layer } from "./config-schema.ts";
+
+/** Returns a warning for each setting that has no effect in its combination with the others. */
+export function* findMistakes(layer: Layer, config: Config): Iterable<string> {
+	const { command, onChange, rolling, file, once } = config;
+
+	if (layer.prefix?.some(({ path }) => path === undefined)) yield "a prefix block has no effect without a path";
+	if (layer.service?.some(({ query }) => query === undefined)) yield "a service block has no effect without a query";
+	if (config.cachesSecrets && config.cachePath === undefined) yield "-cache-secrets has no effect without -cache";
+
+	if (config.killSignal !== undefined && config.killSignal === config.reloadSignal) {
+		yield `kill_signal has no effect, because reload_signal is also ${config.killSignal}`;
+	}
+	if (file?.path === "-" && command !== undefined) {
+		yield "-format without -file prints the variables once, so the command is not restarted after changes";
+	}
+
+	// A configuration for a daemon is often tried with -once, which then needs no warnings about changes.
+	if (once) return;
+
+	if (rolling !== undefined && command === undefined && onChange.kind !== "exec") {
+		yield "-restart-lock and -ready have no effect without a command or -on-change exec=COMMAND";
+	}
+	if (rolling !== undefined && rolling.ready === undefined) {
+		if (layer.restart?.ready_timeout !== undefined) yield "-ready-timeout has no effect without -ready";
+		if (layer.restart?.abort_after !== undefined && onChange.kind !== "exec")
+			yield "-abort-after has no effect without -ready";
+	}
+	if ((layer.exec?.splay ?? layer.splay) && (command === undefined || onChange.kind !== "restart")) {
+		yield "-exec-splay has no effect, because changes restart no command; use -restart-lock to take turns";
+	}
+	if (onChange.kind === "signal" && file === undefined) {
+		yield "-on-change signal cannot change the variables of a running command; add -file, and let the command read it";
+	}
+}

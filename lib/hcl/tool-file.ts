@@ -1,0 +1,73 @@
+/** Applies the conventions of consul-template's and envconsul's configuration files, and reports the entries that have no effect. */
+import type { ConfigEntry, ConfigNode, ConfigObject } from "./node.ts";
+
+export interface ToolFileRules {
+	/** The reason for each key without an effect, by its path. */
+	readonly ignored: ReadonlyMap<string, string>;
+	readonly warn: (message: string) => void;
+}
+
+/** A number in these keys counts nanoseconds. */
+const durationPath =
+	/(?:^|\.)(?:(?:command|kill|dial|idle_conn|tls_handshake)_timeout|exec\.timeout|splay|max_stale|block_query_wait|(?:max_)?backoff|wait\.(?:min|max)|deduplicate\.ttl|dial_keep_alive|(?:default_lease|log_rotate)_duration)$/;
+/** A string in these keys is a list with commas. */
+const listPath = /(?:\.env\.|\.function_)(?:allow|deny|white|black)list$/;
+/** An empty string in these keys selects the default. */
+const optionalPath =
+	/(?:^|\.)(?:template\.(?:user|group|sandbox_path|(?:left|right)_delimiter)|default_delimiters\.\w+|consul\.(?:address|token_file|ssl\.(?:cert|key|ca_cert|ca_path|server_name)))$/;
+/** Blocks of which only the last one in a file counts. */
+const singleBlock =
+	/^(?:consul|vault|nomad|auto_auth|exec|env|wait|ssl|auth|retry|transport|syslog|log_file|deduplicate|default_delimiters|restart|routes)$/;
+
+const nanosecondsPerMs = 1_000_000;
+
+export const tunesGoClient = "it tunes Go's HTTP client";
+
+/** Returns the keys of a server's `transport` block that we have no equivalent for. */
+export function ignoredTransportKeys(server: string): readonly (readonly [string, string])[] {
+	const keys = ["dial_keep_alive", "max_idle_conns", "max_idle_conns_per_host", "tls_handshake_timeout"];
+	return keys.map((key) => [`${server}.transport.${key}`, tunesGoClient]);
+}
+
+/** Returns the file in the form that the schemas expect. */
+export function normalizeToolFile(object: ConfigObject, rules: ToolFileRules, parent = ""): ConfigObject {
+	const lastByKey = new Map(object.entries.map((entry) => [entry.key.toLowerCase(), entry]));
+
+	const entries = object.entries.flatMap((entry): readonly ConfigEntry[] => {
+		const { at, value } = entry;
+		const key = entry.key.toLowerCase();
+		const path = parent === "" ? key : `${parent}.${key}`;
+		const warn = (text: string) => rules.warn(`${at.file}:${at.line}:${at.column}: ${path} ${text}`);
+
+		const reason = rules.ignored.get(path);
+		if (reason !== undefined) warn(`has no effect: ${reason}`);
+
+		const last = lastByKey.get(key) ?? entry;
+		if (last !== entry && (!hasBlocks(value) || singleBlock.test(key))) {
+			warn(`has no effect: line ${last.at.line} replaces it; merge the two`);
+		}
+
+		if (value.kind === "number" && value.value > 0 && durationPath.test(path)) {
+			if (value.value < nanosecondsPerMs) warn(`is ${value.text} nanoseconds; add a unit, as in "${value.text}s"`);
+			return [{ ...entry, value: { kind: "string", value: `${value.value}ns`, at: value.at } }];
+		}
+		if (value.kind === "string" && value.value === "" && optionalPath.test(path)) return [];
+		return [{ ...entry, value: normalizeValue(value, rules, path) }];
+	});
+
+	return { ...object, entries };
+}
+
+function normalizeValue(node: ConfigNode, rules: ToolFileRules, path: string): ConfigNode {
+	if (node.kind === "string" && listPath.test(path)) {
+		const texts = node.value.split(",").filter((text) => text !== "");
+		return { kind: "list", items: texts.map((value) => ({ ...node, value })), at: node.at };
+	}
+
+	const normalizeBlock = (item: ConfigNode) => (item.kind === "object" ? normalizeToolFile(item, rules, path) : item);
+	return node.kind === "list" ? { ...node, items: node.items.map(normalizeBlock) } : normalizeBlock(node);
+}
+
+function hasBlocks(node: ConfigNode): boolean {
+	return node.kind === "object" || (node.kind === "list" && node.items.some(hasBlocks));
+}

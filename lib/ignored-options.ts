@@ -1,0 +1,29 @@
+import type { FlagSpecs } from "./flags.ts";
+
+/** Options of consul-template and envconsul that tune Go's HTTP client, and have no equivalent here. */
+const goTransportOption =
+	/-transport-(?:dial-keep-alive|max-idle-conns|tls-handshake-timeout)|^consul-transport-max-conns/;
+
+/** Returns a warning for each given option that has no effect. It names no values, which can be secret. */
+export function ignoredOptions(
+	given: readonly { readonly name: string; readonly text: string }[],
+	specs: FlagSpecs,
+): readonly string[] {
+	const lastTexts = new Map(given.map(({ name, text }) => [name, text]));
+
+	const warnings = given.flatMap(({ name, text }) => {
+		const spec = specs[name];
+		if (goTransportOption.test(name) || spec?.usage === noEffect)
+			return `option -${name} has no effect: it tunes Go's HTTP client`;
+
+		// Other options are often repeated on purpose, to override the defaults of a script.
+		const namesAction = name === "exec" || name === "file" || name === "on-change";
+		return namesAction && lastTexts.get(name) !== text
+			? `option -${name} is repeated, and only the last one has an effect`
+			: [];
+	});
+	return [...new Set(warnings)];
+}
+
+/** The help text of an option that is only accepted. */
+export const noEffect = "Accepted for compatibility; has no effect";

@@ -1,0 +1,132 @@
+/** Writes to paths that users choose, which may be symbolic links, devices, pipes or mounted files. */
+import { constants, existsSync, lstatSync, readlinkSync, realpathSync, type Stats, statSync } from "node:fs";
+import { open, writeFile } from "node:fs/promises";
+import { tmpdir } from "node:os";
+import { basename, dirname, join, resolve } from "node:path";
+import { errorCode } from "../errors.ts";
+import { type AtomicWriteOptions, type StagedFile, stageFile } from "./atomic-file.ts";
+
+/** The same limit as in Linux. */
+const linksMax = 40;
+/** Matches the names of open files, whose links do not lead to a path that can be replaced. */
+const descriptorPath = /^\/(?:dev\/std(?:out|err)|(?:dev|proc\/\w+)\/fd\/\d+)$/;
+
+export interface Destination {
+	/** The path at the end of all symbolic links. It may not exist yet. */
+	readonly path: string;
+	/** A device or a pipe, which is written but never read or replaced. */
+	readonly isStream: boolean;
+}
+
+/** New content that can be checked in `temporary` before `place` writes it to the destination. */
+export interface StagedContent extends Pick<StagedFile, "temporary" | "settle" | "discard"> {
+	place(): Promise<void>;
+}
+
+/** Returns what a write to `given` changes. Fails for a loop of links, for an untrusted link, and for a disk or a socket. */
+export function resolveDestination(given: string): Destination {
+	let path = given;
+
+	for (let links = 0; links <= linksMax; links++) {
+		if (descriptorPath.test(path)) return { path, isStream: true };
+
+		const info = lstatSync(path, { throwIfNoEntry: false });
+		if (info === undefined || info.isFile() || info.isDirectory()) return { path, isStream: false };
+		if (info.isCharacterDevice() || info.isFIFO()) return { path, isStream: true };
+		if (!info.isSymbolicLink()) throw new Error("it is a block device or a socket; name a file instead");
+
+		const target = resolve(realpathSync(dirname(path)), readlinkSync(path));
+		if (!isTrustedLink(info, target)) {
+			throw new Error(`${path} is another user's symbolic link to ${target}; name that file, or remove the link`);
+		}
+		path = target;
+	}
+
+	throw new Error("its symbolic links form a loop");
+}
+
+/** A user who can write to the directory must not be able to redirect root's write to a file of someone else. */
+function isTrustedLink({ uid }: Stats, target: string): boolean {
+	return uid === 0 || uid === process.getuid?.() || uid === statSync(target, { throwIfNoEntry: false })?.uid;
+}
+
+/** Prepares a write. It is atomic, except for streams and for files that cannot be replaced because of a mount or a read-only directory. */
+export async function stageContent(
+	{ path, isStream }: Destination,
+	content: Uint8Array,
+	options: AtomicWriteOptions,
+): Promise<StagedContent> {
+	if (isStream) return stageElsewhere(path, content, () => writeStream(path, content));
+
+	let staged: StagedFile;
+	try {
+		staged = await stageFile(path, content, options);
+	} catch (error) {
+		const isDirectoryReadOnly = errorCode(error) === "EACCES" || errorCode(error) === "EROFS";
+		if (!isDirectoryReadOnly || !existsSync(path)) throw error;
+		return stageElsewhere(path, content, () => overwrite(path, content, options));
+	}
+
+	return {
+		...staged,
+		async place() {
+			try {
+				staged.place();
+			} catch (error) {
+				await staged.discard();
+				if (errorCode(error) !== "EBUSY") throw error;
+				await overwrite(path, content, options);
+			}
+		},
+	};
+}
+
+/** Writes the content without a check in between; see `stageContent`. */
+export async function writeContent(to: Destination, content: Uint8Array, options: AtomicWriteOptions): Promise<void> {
+	const staged = await stageContent(to, content, options);
+	await staged.place();
+	await staged.settle();
+}
+
+async function stageElsewhere(path: string, content: Uint8Array, write: () => Promise<void>): Promise<StagedContent> {
+	const staged = await stageFile(join(tmpdir(), basename(path)), content, { mode: 0o600 });
+	return { ...staged, place: () => write().finally(() => staged.discard()) };
+}
+
+async function overwrite(path: string, content: Uint8Array, { mode, owner }: AtomicWriteOptions): Promise<void> {
+	const file = await open(path, constants.O_RDWR | constants.O_NOFOLLOW);
+	try {
+		const before = await file.stat();
+		if (owner !== undefined && (owner.uid !== before.uid || owner.gid !== before.gid)) {
+			await file.chown(owner.uid, owner.gid);
+		}
+		if ((before.mode & 0o7777) !== mode) await file.chmod(mode);
+
+		// The file grows first, so that a full disk leaves the old content intact.
+		const growth = content.subarray(before.size);
+		const { bytesWritten } = await file.write(growth, 0, growth.length, before.size);
+		if (bytesWritten < growth.length) {
+			await file.truncate(before.size);
+			throw new Error("no space left on the device");
+		}
+
+		await file.writeFile(content);
+		await file.truncate(content.length);
+		await file.sync();
+	} finally {
+		await file.close();
+	}
+}
+
+async function writeStream(path: string, content: Uint8Array): Promise<void> {
+	// Under systemd, the standard streams are sockets, which cannot be opened by name.
+	if (path === "/dev/stdout" || path === "/dev/stderr") {
+		const stream = path === "/dev/stdout" ? process.stdout : process.stderr;
+		return new Promise((done, fail) => stream.write(content, (error) => (error ? fail(error) : done())));
+	}
+
+	// This fails for a pipe without a reader, for which the write would wait forever.
+	const probe = await open(path, constants.O_WRONLY | constants.O_NONBLOCK | constants.O_NOCTTY);
+	const flag = constants.O_WRONLY | constants.O_APPEND | constants.O_NOCTTY;
+	await writeFile(path, content, { flag }).finally(() => probe.close());
+}

@@ -1,0 +1,82 @@
+import { readdirSync, readFileSync, readlinkSync } from "node:fs";
+import { constants } from "node:os";
+
+/** A process as Linux describes it in `/proc/PID/stat`. */
+export interface ProcessInfo {
+	readonly pid: number;
+	/** Identifies the process even if the system reuses its PID. */
+	readonly id: string;
+	readonly parent: number;
+	readonly group: number;
+	/** The start time, in clock ticks since boot. */
+	readonly startTicks: number;
+	/** False for a zombie. In a container without an init process, zombies remain until the container ends. */
+	readonly isAlive: boolean;
+	readonly ignoredMask: number;
+	readonly caughtMask: number;
+}
+
+/** Returns whether `/proc` exists and describes our own PID namespace. */
+export function hasProcessTable(): boolean {
+	return processFile("self", "stat").startsWith(`${process.pid} `);
+}
+
+/** Returns all living processes. Needs `hasProcessTable`. */
+export function listProcesses(): readonly ProcessInfo[] {
+	const pids = readdirSync("/proc").filter((name) => /^\d+$/.test(name));
+	return pids.flatMap((pid) => readProcess(Number(pid)) ?? []).filter(({ isAlive }) => isAlive);
+}
+
+/** Returns undefined if the process does not exist. */
+export function readProcess(pid: number): ProcessInfo | undefined {
+	const stat = processFile(pid, "stat");
+	if (stat === "") return undefined;
+
+	// The second field is the name in parentheses, which can contain any character. The numbers are those of proc(5).
+	const fields = stat.slice(stat.lastIndexOf(")") + 2).split(" ");
+	const field = (number: number) => Number(fields[number - 3]);
+	const isZombie = fields[0] === "Z" || fields[0] === "X";
+	const hasOtherThreads = field(20) > 1;
+
+	return {
+		pid,
+		id: `${pid}@${field(22)}`,
+		parent: field(4),
+		group: field(5),
+		startTicks: field(22),
+		// Ports stay open until the last thread has ended.
+		isAlive: !isZombie || hasOtherThreads,
+		ignoredMask: field(33),
+		caughtMask: field(34),
+	};
+}
+
+export function catches({ caughtMask }: ProcessInfo, signal: NodeJS.Signals): boolean {
+	return (caughtMask & signalBit(signal)) !== 0;
+}
+
+export function ignores({ ignoredMask }: ProcessInfo, signal: NodeJS.Signals): boolean {
+	return (ignoredMask & signalBit(signal)) !== 0;
+}
+
+function signalBit(signal: NodeJS.Signals): number {
+	return 1 << (constants.signals[signal] - 1);
+}
+
+/** Returns the content of `/proc/PID/NAME`, or an empty string if the process has ended. */
+export function processFile(pid: number | "self", name: string): string {
+	try {
+		return readFileSync(`/proc/${pid}/${name}`, "latin1");
+	} catch {
+		return "";
+	}
+}
+
+/** Returns the target of `/proc/PID/NAME`, or undefined if it does not exist or belongs to another user. */
+export function processLink(pid: number, name: string): string | undefined {
+	try {
+		return readlinkSync(`/proc/${pid}/${name}`);
+	} catch {
+		return undefined;
+	}
+}

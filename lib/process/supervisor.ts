@@ -1,0 +1,199 @@
+import { type ChildProcess, spawn } from "node:child_process";
+import { once } from "node:events";
+import { closeSync, openSync } from "node:fs";
+import { type Clock, pause } from "../env/index.ts";
+import { hasProcessTable, readProcess } from "./process-table.ts";
+import { wasSentByTerminal, watchTerminal } from "./terminal-signals.ts";
+import { childOrGroup, type ProcessSet, ProcessTree, treeMark } from "./tree.ts";
+
+/** How a process ended: by itself with a code, or by a signal. */
+export interface ChildEnd {
+	readonly code: number | null;
+	readonly signal: NodeJS.Signals | null;
+}
+
+/** The processes that a stop ends. Without Linux's `/proc`, the first two mean `group`. */
+export type StopScope =
+	/** All processes that the program has started, including daemons. */
+	| "tree"
+	/** The same without daemons, for commands that may start them on purpose. */
+	| "descendants"
+	/** The child, or the process group of a command line, as in consul-template. */
+	| "group"
+	/** The same, but only while the child runs, as in envconsul. */
+	| "child";
+
+export interface ProgramSpec {
+	readonly file: string;
+	readonly args: readonly string[];
+	/** The program's whole environment. */
+	readonly env: Readonly<Record<string, string>>;
+	/** A command line for the shell gets its own process group. Other programs stay in ours, so that they keep the terminal. */
+	readonly shell: boolean;
+	readonly scope: StopScope;
+	/** The signal that asks the program to end; undefined: none is sent. */
+	readonly killSignal: NodeJS.Signals | undefined;
+	/** Time between the kill signal and SIGKILL. */
+	readonly killTimeoutMs: number;
+}
+
+/** The system reports neither new signal handlers nor the end of a grandchild, so we poll. */
+const pollMsMin = 20;
+const pollMsMax = 250;
+/** After this time, a program gets its signal even without a handler, because it may wait for signals in another way. */
+const handlerMsMax = 5_000;
+/** Limits the wait after SIGKILL, which ends neither another user's process nor one that waits for a broken disk. */
+const killedMsMax = 5_000;
+
+const endingSignals: ReadonlySet<NodeJS.Signals> = new Set(["SIGTERM", "SIGINT", "SIGQUIT"]);
+
+/** Starts, signals and stops a program together with its processes. The program shares our standard streams and working directory. */
+export class SupervisedProgram {
+	readonly pid: number;
+	/** Resolves when the direct child has exited. Other processes of the program may still be running. */
+	readonly exited: Promise<ChildEnd>;
+
+	readonly #spec: ProgramSpec;
+	readonly #clock: Clock;
+	readonly #processes: ProcessSet;
+	readonly #startedAtMs: number;
+	#end: ChildEnd | undefined;
+	/** The last signal that asked the program to end, and its delivery. */
+	#termination: { readonly signal: NodeJS.Signals; readonly sent: Promise<void> } | undefined;
+	#stopped: Promise<void> | undefined;
+	#hadHandler = false;
+
+	/** Starts the program. Fails with Node's error. */
+	static async start(spec: ProgramSpec, clock: Clock): Promise<SupervisedProgram> {
+		if (!spec.shell) watchTerminal();
+
+		const child = spawnProgram(spec);
+		await once(child, "spawn");
+		return new SupervisedProgram(child, spec, clock);
+	}
+
+	private constructor(child: ChildProcess, spec: ProgramSpec, clock: Clock) {
+		this.pid = child.pid as number;
+		this.#spec = spec;
+		this.#clock = clock;
+		this.#startedAtMs = clock.monotonicMs();
+
+		this.exited = new Promise((resolve) => {
+			child.once("exit", (code, signal) => {
+				this.#end = { code, signal };
+				resolve(this.#end);
+			});
+		});
+
+		const direct = { pid: this.pid, leadsGroup: spec.shell, hasExited: () => this.hasExited };
+		const followsTree = (spec.scope === "tree" || spec.scope === "descendants") && hasProcessTable();
+		const info = followsTree ? readProcess(this.pid) : undefined;
+		this.#processes = info === undefined ? childOrGroup(direct, spec.scope !== "child") : new ProcessTree(direct, info);
+	}
+
+	get hasExited(): boolean {
+		return this.#end !== undefined;
+	}
+
+	/** Whether the program got a signal that asks it to end. */
+	get wasAskedToEnd(): boolean {
+		return this.#termination !== undefined;
+	}
+
+	/** Passes on a signal that this process has received. */
+	forward(signal: NodeJS.Signals): void {
+		if (signal === "SIGKILL") this.kill();
+		else if (endingSignals.has(signal) || signal === this.#spec.killSignal) this.#terminate(signal);
+		else this.#processes.notify(signal);
+	}
+
+	/** Sends a reload signal when the program has a handler for it. Before that, the signal would end the program. */
+	async reload(signal: NodeJS.Signals): Promise<void> {
+		const clock = this.#clock;
+		// HAProxy also has no handler while it is still busy with the previous reload.
+		const deadlineMs = (this.#hadHandler ? clock.monotonicMs() : this.#startedAtMs) + handlerMsMax;
+
+		for (let pollMs = pollMsMin; !this.hasExited; pollMs = nextPollMs(pollMs)) {
+			this.#hadHandler = this.#processes.handles(signal);
+			if (this.#hadHandler || clock.monotonicMs() >= deadlineMs) break;
+			await pause(pollMs, clock);
+		}
+
+		this.#processes.notify(signal);
+	}
+
+	/** Sends the kill signal, and SIGKILL after the timeout. Resolves when no process is left. Can be called several times. */
+	stop(): Promise<void> {
+		this.#stopped ??= this.#stop();
+		return this.#stopped;
+	}
+
+	/** Stops the processes that an exited child has left, if it was asked to end or has crashed. Otherwise it has left them on purpose. */
+	async cleanUp(): Promise<void> {
+		const hasCrashed = this.#end?.code !== 0 && this.#spec.scope === "tree";
+		if (hasCrashed || this.wasAskedToEnd || this.#stopped !== undefined) await this.stop();
+	}
+
+	/** Sends SIGKILL to all processes. */
+	kill(): void {
+		this.#processes.kill();
+	}
+
+	#terminate(signal: NodeJS.Signals): void {
+		const sent = wasSentByTerminal(signal).then((isFromTerminal) =>
+			this.#processes.terminate(signal, isFromTerminal && !this.#spec.shell),
+		);
+		this.#termination = { signal, sent };
+	}
+
+	async #stop(): Promise<void> {
+		const { killSignal, killTimeoutMs } = this.#spec;
+		const processes = this.#processes;
+
+		const isEnding = this.hasExited && this.wasAskedToEnd;
+		if (!isEnding && killSignal !== undefined) this.#terminate(killSignal);
+		await this.#termination?.sent;
+
+		await this.#whileRunning(killTimeoutMs, (elapsedMs) => {
+			const signal = this.#termination?.signal;
+			if (signal !== undefined) processes.terminateRest(signal, elapsedMs > killTimeoutMs / 2);
+		});
+
+		// envconsul does not wait for the process that it has killed.
+		if (this.#spec.scope === "child") processes.kill();
+		else await this.#whileRunning(killedMsMax, () => processes.kill());
+	}
+
+	/** Repeats a step until no process is left or the time is over. */
+	async #whileRunning(timeoutMs: number, step: (elapsedMs: number) => void): Promise<void> {
+		const clock = this.#clock;
+		const beganMs = clock.monotonicMs();
+
+		for (let pollMs = pollMsMin; this.#processes.isRunning(); pollMs = nextPollMs(pollMs)) {
+			const elapsedMs = clock.monotonicMs() - beganMs;
+			if (elapsedMs >= timeoutMs) return;
+			step(elapsedMs);
+
+			const paused = pause(Math.min(pollMs, timeoutMs - elapsedMs), clock);
+			await (this.hasExited ? paused : Promise.race([paused, this.exited]));
+		}
+	}
+}
+
+function nextPollMs(pollMs: number): number {
+	return Math.min(pollMsMax, Math.ceil(pollMs * 1.2));
+}
+
+function spawnProgram({ file, args, env, shell, scope }: ProgramSpec): ChildProcess {
+	// Node cannot create only a process group, but `detached` creates a session, which is also a group.
+	const options = { env, detached: shell };
+	if (scope !== "tree" || !hasProcessTable()) return spawn(file, args, { ...options, stdio: "inherit" });
+
+	const mark = openSync(treeMark.path, "r");
+	const unused = Array.from({ length: treeMark.descriptor - 3 }, () => "ignore" as const);
+	try {
+		return spawn(file, args, { ...options, stdio: ["inherit", "inherit", "inherit", ...unused, mark] });
+	} finally {
+		closeSync(mark);
+	}
+}

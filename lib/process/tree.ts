@@ -1,0 +1,173 @@
+import { groupRuns, signalGroup, signalProcess } from "./group.ts";
+import { catches, ignores, listProcesses, type ProcessInfo, processLink, readProcess } from "./process-table.ts";
+import { handlesReload, isWrapper, reloadRecipients, rootsOf, stopRecipients } from "./recipients.ts";
+
+/**
+ * A harmless open file that all processes of a tree inherit. It identifies daemons, which have neither a parent nor a process group that leads to
+ * us. An environment variable would change the program's environment, and nginx overwrites its own.
+ */
+export const treeMark = { descriptor: 87, path: `/proc/${process.pid}/comm` } as const;
+
+/** The process that we have started. */
+export interface DirectChild {
+	readonly pid: number;
+	readonly leadsGroup: boolean;
+	readonly hasExited: () => boolean;
+}
+
+/** The processes that belong to a supervised program. */
+export interface ProcessSet {
+	isRunning(): boolean;
+	/** Returns whether the program has a handler for the signal, or that cannot be known. */
+	handles(signal: NodeJS.Signals): boolean;
+	/** Sends a signal after which the program is meant to continue. */
+	notify(signal: NodeJS.Signals): void;
+	/** Sends a signal that asks the program to end. With `isFromTerminal`, our own process group has already received it. */
+	terminate(signal: NodeJS.Signals, isFromTerminal: boolean): void;
+	/** Continues `terminate` for processes whose parent has ended. With `isOverdue`, it no longer relies on living parents either. */
+	terminateRest(signal: NodeJS.Signals, isOverdue: boolean): void;
+	kill(): void;
+}
+
+/** A child with all its descendants, found in `/proc`. */
+export class ProcessTree implements ProcessSet {
+	readonly #child: DirectChild;
+	readonly #startTicks: number;
+	/** The members at the last look, so that they stay members when their parent ends. */
+	#known: ReadonlySet<string>;
+	/** Members that were asked to end. Many programs take a second signal as "quit immediately". */
+	readonly #asked = new Set<string>();
+
+	constructor(child: DirectChild, info: ProcessInfo) {
+		this.#child = child;
+		this.#startTicks = info.startTicks;
+		this.#known = new Set([info.id]);
+	}
+
+	#members(): readonly ProcessInfo[] {
+		const candidates = listProcesses().filter(({ startTicks }) => startTicks >= this.#startTicks);
+		const members = new Set(candidates.filter((candidate) => this.#isMember(candidate)));
+
+		// The iteration also visits the entries that it adds.
+		for (const { pid } of members) {
+			for (const candidate of candidates) if (candidate.parent === pid) members.add(candidate);
+		}
+
+		this.#known = new Set([...members].map(({ id }) => id));
+		return [...members];
+	}
+
+	#isMember({ id, pid, group }: ProcessInfo): boolean {
+		if (this.#known.has(id) || (this.#child.leadsGroup && group === this.#child.pid)) return true;
+		return processLink(pid, `fd/${treeMark.descriptor}`) === treeMark.path;
+	}
+
+	#reloadRecipients(signal: NodeJS.Signals): readonly ProcessInfo[] {
+		const members = this.#members();
+		const child = members.find(({ pid }) => pid === this.#child.pid);
+		return child === undefined ? [] : reloadRecipients(child, members, signal);
+	}
+
+	isRunning(): boolean {
+		return !this.#child.hasExited() || this.#members().length > 0;
+	}
+
+	handles(signal: NodeJS.Signals): boolean {
+		return this.#reloadRecipients(signal).some((member) => handlesReload(member, signal));
+	}
+
+	notify(signal: NodeJS.Signals): void {
+		const recipients = signal === "SIGCONT" ? this.#members() : this.#reloadRecipients(signal);
+		for (const { pid } of recipients) signalProcess(pid, signal);
+	}
+
+	terminate(signal: NodeJS.Signals, isFromTerminal: boolean): void {
+		const members = this.#members();
+		this.#asked.clear();
+
+		if (isFromTerminal) {
+			const ownGroup = readProcess(process.pid)?.group;
+			const reached = members.filter((member) => member.group === ownGroup && !ignores(member, signal));
+			for (const { id } of reached) this.#asked.add(id);
+		}
+
+		// Wrappers are suspended meanwhile. Otherwise one could start its program after our look, and then wait for it.
+		const wrappers = this.#stopRecipients(members, signal).filter(isWrapper);
+		for (const { pid } of wrappers) signalProcess(pid, "SIGSTOP");
+
+		try {
+			const current = wrappers.length === 0 ? members : this.#members();
+			for (const member of this.#stopRecipients(current, signal)) this.#askOnce(member, signal);
+			if (this.#child.leadsGroup) this.#askGroup(current, signal);
+		} finally {
+			for (const { pid } of wrappers) signalProcess(pid, "SIGCONT");
+		}
+	}
+
+	/** Leaves out daemons, because the child may need them for its shutdown. */
+	#stopRecipients(members: readonly ProcessInfo[], signal: NodeJS.Signals): readonly ProcessInfo[] {
+		const child = members.find(({ pid }) => pid === this.#child.pid);
+		return child === undefined ? [] : stopRecipients(child, members, signal);
+	}
+
+	/** Command lines rely on a signal to their group, as in consul-template. It also interrupts a command that delays a trap. */
+	#askGroup(members: readonly ProcessInfo[], signal: NodeJS.Signals): void {
+		const inGroup = members.filter(({ group }) => group === this.#child.pid);
+		for (const member of inGroup) if (isWrapper(member) || !isWorker(member)) this.#askOnce(member, signal);
+	}
+
+	terminateRest(signal: NodeJS.Signals, isOverdue: boolean): void {
+		if (!isOverdue && !this.#child.hasExited()) return;
+		const members = this.#members();
+
+		for (const orphan of rootsOf(members)) {
+			if (orphan.pid === this.#child.pid || this.#asked.has(orphan.id)) continue;
+			// A shell starts background jobs with SIGINT and SIGQUIT ignored.
+			const effective = ignores(orphan, signal) ? "SIGTERM" : signal;
+			for (const member of stopRecipients(orphan, members, effective)) this.#askOnce(member, effective);
+		}
+
+		if (isOverdue) for (const member of members) if (!isWorker(member)) this.#askOnce(member, signal);
+	}
+
+	#askOnce(member: ProcessInfo, signal: NodeJS.Signals): void {
+		if (this.#asked.has(member.id)) return;
+		if (!ignores(member, signal)) this.#asked.add(member.id);
+		signalProcess(member.pid, signal);
+	}
+
+	kill(): void {
+		for (const { pid } of this.#members()) signalProcess(pid, "SIGKILL");
+	}
+}
+
+/** Returns whether a process runs the same program as its parent, or that cannot be known. */
+function isWorker({ pid, parent }: ProcessInfo): boolean {
+	const program = processLink(pid, "exe");
+	return program === undefined || program === processLink(parent, "exe");
+}
+
+/** Returns only the child, or the process group that it leads. With `outlivesChild`, the group counts even after the child has exited. */
+export function childOrGroup({ pid, leadsGroup, hasExited }: DirectChild, outlivesChild: boolean): ProcessSet {
+	const isRunning = () => !hasExited() || (leadsGroup && outlivesChild && groupRuns(pid));
+
+	function send(signal: NodeJS.Signals): void {
+		if (isRunning()) (leadsGroup ? signalGroup : signalProcess)(pid, signal);
+	}
+
+	return {
+		isRunning,
+		handles(signal) {
+			const child = readProcess(pid);
+			return child === undefined || catches(child, signal);
+		},
+		notify: send,
+		terminate(signal, isFromTerminal) {
+			if (!isFromTerminal) send(signal);
+		},
+		terminateRest() {
+			// The first signal has reached every member.
+		},
+		kill: () => send("SIGKILL"),
+	};
+}

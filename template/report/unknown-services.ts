@@ -1,0 +1,31 @@
+import type { Client } from "../../client/index.ts";
+import { errorMessage } from "../../lib/errors.ts";
+import type { Logger } from "../../lib/log/index.ts";
+import { nearest } from "../../lib/nearest.ts";
+import type { Dependency, Fetched, FetchOptions } from "../dependencies/dependency.ts";
+
+/** Limits the services that are looked up, so that a template with thousands of empty ones neither floods the log nor starts slowly. */
+const lookupsMax = 20;
+
+/** Returns a function that warns if the first read of a service is empty because the catalog has no such name. */
+export function unknownServiceWarner(client: Client, log: Logger) {
+	const lookedUp = new Set<string>();
+
+	return async ({ service }: Dependency, { index, signal }: FetchOptions, { value }: Fetched): Promise<void> => {
+		const isEmpty = Array.isArray(value) && value.length === 0;
+		if (service === undefined || index > 0 || !isEmpty || lookedUp.has(service) || lookedUp.size >= lookupsMax) return;
+		lookedUp.add(service);
+
+		try {
+			const catalog = await client.catalog.services({ consistency: "stale", signal });
+			const names = Object.keys(catalog.value);
+			if (names.some((name) => name.toLowerCase() === service.toLowerCase())) return;
+
+			const meant = nearest(service, names);
+			const advice = meant === undefined ? "check the name with disco services" : `did you mean "${meant}"?`;
+			log.warn(`service ${JSON.stringify(service)} is not registered, so the template gets no instances; ${advice}`);
+		} catch (error) {
+			log.debug(`failed to check whether service ${service} exists: ${errorMessage(error)}`);
+		}
+	};
+}

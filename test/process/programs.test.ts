@@ -1,0 +1,153 @@
+import { spawn } from "node:child_process";
+import { once } from "node:events";
+import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { get } from "node:http";
+import { tmpdir } from "node:os";
+import { join, resolve } from "node:path";
+import { text } from "node:stream/consumers";
+import { afterAll, beforeAll, expect, onTestFinished, test } from "vitest";
+import { signalProcess } from "../../lib/process/group.ts";
+import { listProcesses, processLink } from "../../lib/process/process-table.ts";
+import { freePort } from "../agent/support.ts";
+import { newHost } from "../support/addresses.ts";
+import { type DevAgent, discoWords, startDevAgent } from "../support/dev-agents.ts";
+import { isLong } from "../support/long.ts";
+import { whileRunning } from "../support/programs.ts";
+import { reloadSignals, type ServerName, servers } from "./servers.ts";
+
+/** Tests that both tools restart, reload and stop real servers, however these are started. */
+
+const ways = ["words", "one string", "a script", "process 1", "a terminal"] as const;
+type Way = (typeof ways)[number];
+type Action = "env restarts" | "template restarts" | "template reloads";
+type Row = readonly [Action, ServerName, Way];
+
+const shortTable: readonly Row[] = [
+	["env restarts", "npm", "words"],
+	["env restarts", "flask", "a terminal"],
+	["env restarts", "uvicorn", "process 1"],
+	["template reloads", "gunicorn", "a script"],
+	["template reloads", "nginx", "one string"],
+	["template restarts", "haproxy", "a script"],
+];
+
+const longTable = (Object.keys(reloadSignals) as ServerName[]).flatMap((name) => {
+	const actions: Action[] = ["template restarts"];
+	if (reloadSignals[name] !== "") actions.push("template reloads");
+	if (name !== "nginx" && name !== "haproxy") actions.push("env restarts");
+	return actions.flatMap((action) => ways.map((way): Row => [action, name, way]));
+});
+
+const host = newHost();
+let agent: DevAgent;
+beforeAll(async () => {
+	agent = await startDevAgent(discoWords, host);
+});
+afterAll(() => agent.stop());
+
+/** Starts a tool in a new directory with these files. All processes with that working directory belong to the test. */
+function startTool(tool: "env" | "template", way: Way, config: object, files: Readonly<Record<string, string>>) {
+	const cwd = mkdtempSync(join(tmpdir(), "disco-programs-"));
+	for (const [name, content] of Object.entries({ ...files, "tool.json": JSON.stringify(config) })) {
+		writeFileSync(join(cwd, name), content, { mode: 0o755 });
+	}
+
+	const processes = () => listProcesses().filter(({ pid }) => processLink(pid, "cwd") === cwd);
+	onTestFinished(() => {
+		for (const { pid } of processes()) signalProcess(pid, "SIGKILL");
+		rmSync(cwd, { recursive: true, force: true });
+	});
+
+	let words = [process.execPath, resolve(`dist/disco-${tool}.js`), "-config=tool.json"];
+	if (way === "process 1") words = ["unshare", "--pid", "--fork", "--mount-proc", "--kill-child", ...words];
+	if (way === "a terminal") words = ["script", "-qec", `exec ${words.join(" ")}`, "/dev/null"];
+
+	const env = {
+		PATH: process.env["PATH"],
+		HOME: cwd,
+		CONSUL_HTTP_ADDR: agent.address,
+		npm_config_update_notifier: "false",
+	};
+	const child = spawn(words[0] ?? "", words.slice(1), { cwd, env });
+	let output = "";
+	for (const stream of [child.stdout, child.stderr]) {
+		stream.on("data", (chunk) => {
+			output += chunk;
+		});
+	}
+
+	function signal(name: NodeJS.Signals): void {
+		const isWrapped = way === "process 1" || way === "a terminal";
+		for (const { pid, parent } of processes()) if ((isWrapped ? parent : pid) === child.pid) process.kill(pid, name);
+	}
+
+	return { child, processes, signal, exited: once(child, "exit"), output: () => output };
+}
+
+async function served(port: number): Promise<string> {
+	const [response] = await once(get({ host, port, agent: false }), "response");
+	return text(response);
+}
+
+test.each(isLong ? longTable : shortTable)("%s %s, started as %s", async (action, name, way) => {
+	const port = await freePort(host);
+	const expression = '{{ key "app/VALUE" }}';
+	const { command, files, template = expression } = servers(host, port, expression)[name];
+
+	const exec = {
+		command: way === "one string" ? command : way === "a script" ? "./start.sh" : command.split(" "),
+		// The test must not pass because of SIGKILL.
+		kill_timeout: "1h",
+		...(name === "gunicorn" && { kill_signal: "SIGTERM" }),
+		...(action === "template reloads" && { reload_signal: reloadSignals[name] }),
+	};
+	const isEnv = action === "env restarts";
+	const source = isEnv
+		? { prefix: [{ path: "app" }] }
+		: { template: [{ contents: template, destination: "app.conf" }] };
+
+	await agent.client.kv.put("app/VALUE", "old");
+	const tool = startTool(
+		isEnv ? "env" : "template",
+		way,
+		{ ...source, exec },
+		{ ...files, "start.sh": `#!/bin/sh\n${command}\n` },
+	);
+	await whileRunning([tool], "the old value", async () => (await served(port)) === "old");
+
+	await agent.client.kv.put("app/VALUE", "new");
+	await whileRunning([tool], "the new value", async () => (await served(port)) === "new");
+
+	if (way === "a terminal") tool.child.stdin.write("\x03");
+	else tool.signal("SIGTERM");
+	await tool.exited;
+
+	await expect(served(port)).rejects.toThrow("ECONNREFUSED");
+	await expect.poll(tool.processes).toEqual([]);
+	expect(tool.output().match(/\[INFO\].* started /g)).toHaveLength(action === "template reloads" ? 1 : 2);
+});
+
+/** Reads a line from the terminal, and then reports who sends it SIGINT. The kernel has the PID 0. */
+const interactive = `import signal
+signal.pthread_sigmask(signal.SIG_BLOCK, [signal.SIGINT])
+print("read", open("/dev/tty").readline(), flush=True)
+while True: print("from", "tool" if signal.sigwaitinfo([signal.SIGINT]).si_pid else "terminal", flush=True)
+`;
+
+test.each([
+	["env", "terminal"],
+	["template", "terminal"],
+	["env", "tool"],
+] as const)("disco-%s: a program keeps the terminal, and gets one SIGINT from the %s", async (name, sender) => {
+	const exec = { command: ["python3", "app.py"], kill_timeout: "1s" };
+	const config = name === "env" ? { exec, prefix: [{ path: "app" }] } : { exec };
+	const tool = startTool(name, "a terminal", config, { "app.py": interactive });
+
+	tool.child.stdin.write("hello\n");
+	await whileRunning([tool], "the input", () => tool.output().includes("read hello"));
+
+	if (sender === "terminal") tool.child.stdin.write("\x03");
+	else tool.signal("SIGINT");
+	await once(tool.child, "close");
+	expect(tool.output().match(/from (tool|terminal)/g)).toEqual([`from ${sender}`]);
+});
