@@ -110,6 +110,9 @@ beforeAll(async () => {
 	await machine.answers("s3.test", "AccessDenied");
 	await machine.answers("dav.test", "<html");
 	copyFileSync(await machine.authority(), path("ca.pem"));
+
+	// Its gateway listens before its volume server has joined.
+	await eventually("SeaweedFS stores files", () => rclone("copy", "ca.pem", "s3:ready").then(() => true), 90_000);
 }, 240_000);
 
 afterEach(async ({ task }) => {
