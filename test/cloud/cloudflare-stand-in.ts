@@ -23,12 +23,12 @@ export function cloudflareStandIn(mirror?: Mirror): Api {
 	const records = new Map<string, { id: string; zone: string; name: string; type: string; content: string }>();
 
 	async function create(zone: string, body: string): Promise<Answer> {
-		const { name, type, content, ttl, proxied } = JSON.parse(body);
+		const { name, type, content, ttl, proxied, comment, tags } = JSON.parse(body);
 		if (!(ttl === 1 || ttl >= 60) || (type === "TXT" && !/^".*"$/.test(content)))
 			return cloudflareError(400, 1_004, "invalid record");
 		if ([...records.values()].some((each) => each.name === name && each.content === content))
 			return cloudflareError(400, 81_058, "the record exists");
-		const result = { id: randomUUID(), zone, name, type, content, proxied };
+		const result = { id: randomUUID(), zone, name, type, content, proxied, comment, tags };
 		records.set(result.id, result);
 		await mirror?.("add", name, content);
 		return [200, JSON.stringify({ success: true, errors: [], result })];

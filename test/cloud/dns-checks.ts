@@ -120,6 +120,41 @@ await check("a host that Cloudflare proxies stays proxied, also without a route"
 	);
 });
 
+await check(
+	"hosts below a proxied wildcard are proxied, and replaced records keep their comment and tags",
+	async () => {
+		const { open, env } = await standIn("cloudflare");
+		const notes = { comment: "ask Ann", tags: ["team:shop"] };
+		for (const fields of [
+			{ name: "*.example.org", proxied: true },
+			{ name: "direct.example.org", ...notes },
+		]) {
+			await fetch(`${env.CLOUDFLARE_BASE_URL}/zones/${(await open().findZone(zone.name))?.id}/dns_records`, {
+				method: "POST",
+				headers: { Authorization: `Bearer ${env.CF_DNS_API_TOKEN}` },
+				body: JSON.stringify({ type: "A", content: "192.0.2.99", ttl: 1, ...fields }),
+			});
+		}
+
+		const read = await setHosts(open(), ["new.example.org", "a.b.example.org", "direct.example.org"], ["192.0.2.1"]);
+		const addresses = (await read()).flatMap(({ records }) => records.filter(({ type }) => type === "A"));
+		deepStrictEqual(
+			addresses.map((each) => [each.isProxied, each.notes]),
+			[
+				[true, {}],
+				[true, {}],
+				[false, notes],
+			],
+		);
+	},
+);
+
+await check("Route 53's XML may have comments and CDATA", async () => {
+	const { open, faults } = await standIn("route53");
+	faults.push([403, "<Error><!-- <Code>No</Code> --><Code>Denied</Code><Message><![CDATA[a <b>]]></Message></Error>"]);
+	await rejects(open().findZone(zone.name), /Denied: a <b>$/);
+});
+
 await check("Cloudflare takes two tokens, or the global key", async () => {
 	const { open } = await standIn("cloudflare");
 	await checkProvider(

@@ -1,7 +1,7 @@
 import { domainToASCII } from "node:url";
 import { retryAtMsOf } from "../../../lib/fetch/exchange.ts";
 import { type JsonObject, listOf, numberOf, objectOf, parseObject, textOf } from "../../../lib/json-object.ts";
-import { type HostChange, type HostProvider, hostsIn, isHostType, type ZoneEntry } from "./host-records.ts";
+import { type HostChange, type HostProvider, hostsIn, isAddress, isHostType, type ZoneEntry } from "./host-records.ts";
 import { allPages, remembered, request } from "./http-api.ts";
 import { fromZoneText, plainName, type RecordType, zoneText } from "./message.ts";
 import { publicServer } from "./name-servers.ts";
@@ -79,18 +79,31 @@ function entryOf(item: JsonObject): ZoneEntry {
 	const [name, type] = [domainToASCII(required(item, "name")), required(item, "type")];
 	if (!isHostType(type)) return { name, type, records: [] };
 	const value = fromZoneText(type, required(item, "content"));
+	const [comment, tags] = [textOf(item["comment"]), listOf(item["tags"])];
+	const notes = { ...(comment && { comment }), ...(tags.length > 0 && { tags }) };
 	return {
 		name,
 		type,
-		records: [{ name, type, value, id: required(item, "id"), isProxied: item["proxied"] === true }],
+		records: [{ name, type, value, id: required(item, "id"), isProxied: item["proxied"] === true, notes }],
 	};
 }
 
-/** New addresses are proxied if one of the host's records is. */
-function postsOf({ host, add }: HostChange): readonly object[] {
+/**
+ * Returns the new records. Addresses are proxied if the host was, by its own records or by a wildcard, so that they do not reveal the machines. They
+ * take over the comment and tags of the records that they replace or join.
+ */
+function postsOf({ host, add, remove }: HostChange): readonly object[] {
+	const addresses = host.records.filter(isAddress);
+	const wasProxied = addresses.length > 0 ? addresses.some(({ isProxied }) => isProxied) : host.isBelowProxy === true;
+	const annotated = [...remove, ...addresses].filter(({ notes = {} }) => Object.keys(notes).length > 0);
+
 	return add.map((record) => {
-		const proxied = record.type !== "TXT" && host.records.some(({ isProxied }) => isProxied);
+		const proxied = isAddress(record) && wasProxied;
+		const predecessor =
+			annotated.find(({ type }) => type === record.type) ?? annotated.find(({ name }) => name === record.name);
+
 		return {
+			...predecessor?.notes,
 			name: record.name,
 			type: record.type,
 			content: zoneText(record),

@@ -13,6 +13,8 @@ export interface HostProvider {
 export interface StoredRecord extends DnsRecord {
 	readonly id?: string;
 	readonly isProxied?: boolean;
+	/** The user's comment and tags at Cloudflare. */
+	readonly notes?: { readonly comment?: string; readonly tags?: readonly unknown[] };
 	/** Route 53 deletes only whole sets, and must get them as it has listed them. */
 	readonly set?: { readonly ttl: string; readonly texts: readonly string[] };
 }
@@ -23,6 +25,8 @@ export interface HostRecords {
 	readonly records: readonly StoredRecord[];
 	/** Whether the name has records of any type, so that no wildcard answers for it. */
 	readonly exists: boolean;
+	/** Whether Cloudflare proxies the nearest wildcard above it. */
+	readonly isBelowProxy?: boolean;
 	/** The reason why its addresses cannot be changed. */
 	readonly obstacle: string | undefined;
 }
@@ -45,6 +49,11 @@ export function isHostType(type: string): type is "A" | "AAAA" | "CNAME" | "TXT"
 	return ["A", "AAAA", "CNAME", "TXT"].includes(type);
 }
 
+/** Returns whether one of a host's records says where it is, unlike its mark. */
+export function isAddress({ type }: DnsRecord): boolean {
+	return type !== "TXT";
+}
+
 /** Returns a name and all domains above it. */
 export function withParents(name: string): readonly string[] {
 	return name.split(".").map((_, at, labels) => labels.slice(at).join("."));
@@ -65,13 +74,30 @@ export function hostsIn(zone: Zone, entries: readonly ZoneEntry[], names: readon
 	const at = (name: string) => byName.get(name) ?? [];
 	const existing = new Set([...byName.keys()].flatMap(withParents));
 	const isZone = (name: string) => name !== zone.name && at(name).some(({ type }) => type === "NS");
+	const isBelowProxy = (name: string) => {
+		const wildcards = withParents(name)
+			.slice(1)
+			.map((parent) =>
+				at(`*.${parent}`)
+					.flatMap(({ records }) => records)
+					.filter(isAddress),
+			);
+		return wildcards.find(({ length }) => length > 0)?.some(({ isProxied }) => isProxied) === true;
+	};
+
 	return names.map((name) => {
 		const own = [
 			...at(name).filter(({ type }) => type !== "TXT"),
 			...at(markName(name)).filter(({ type }) => type === "TXT"),
 		];
 		const obstacle = withParents(name).some(isZone) ? delegated : own.find((each) => each.obstacle)?.obstacle;
-		return { name, records: own.flatMap(({ records }) => records), exists: existing.has(name), obstacle };
+		return {
+			name,
+			records: own.flatMap(({ records }) => records),
+			exists: existing.has(name),
+			obstacle,
+			...(isBelowProxy(name) && { isBelowProxy: true }),
+		};
 	});
 }
 

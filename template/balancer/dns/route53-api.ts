@@ -1,4 +1,5 @@
-/** Sends signed requests to Route 53, and reads its XML, which has no comments, no CDATA and no element within one of the same name. */
+/** Sends signed requests to Route 53, and reads its XML. */
+import type { XmlElement } from "@rgrove/parse-xml";
 import aws4 from "aws4";
 import { awsCredentials } from "../../../lib/cloud/aws-identity.ts";
 import { pause } from "../../../lib/env/index.ts";
@@ -6,18 +7,15 @@ import { request } from "./http-api.ts";
 import { DnsError, outage, type ProviderWorld } from "./provider.ts";
 
 const busyPausesMs = [500, 1_000, 2_000];
-const entities: Readonly<Record<string, string>> = { amp: "&", lt: "<", gt: ">", quot: '"', apos: "'" };
+
+/** A document or an element. */
+export type Xml = { readonly children: readonly { readonly type: string }[] };
 
 /** Route 53 has refused a change, possibly because the records are not as they were read. */
 export class RefusedChange extends DnsError {}
 
 /** Returns the content of the answer's element `ACTIONResponse`. */
-export async function callRoute53(
-	world: ProviderWorld,
-	action: string,
-	path: string,
-	content?: string,
-): Promise<string> {
+export async function callRoute53(world: ProviderWorld, action: string, path: string, content?: string): Promise<Xml> {
 	const { variables, clock } = world;
 	const base = variables.get("AWS_ENDPOINT_URL_ROUTE_53", "AWS_ENDPOINT_URL") ?? "https://route53.amazonaws.com";
 	const url = new URL(`${base.replace(/\/$/, "")}/2013-04-01/${path}`);
@@ -39,11 +37,13 @@ export async function callRoute53(
 			{ method, headers: signed.headers as Record<string, string>, body },
 			world,
 		);
-		const [answer] = elements(text, `${action}Response`);
+		const document = await parse(text);
+		const [answer] = elements(document, `${action}Response`);
 		if (status === 200 && answer !== undefined) return answer;
-		const code = textIn(text, "Code") ?? /<(InvalidChangeBatch)\b/.exec(text)?.[1] ?? "no result and no reason";
+		const code =
+			textIn(document, "Code") ?? elements(document, "InvalidChangeBatch")[0]?.name ?? "no result and no reason";
 		// The further lines about a wrong signature repeat the request with its session token.
-		const reason = textIn(text, "Message")?.split(/\n|The Canonical String/)[0];
+		const reason = textIn(document, "Message")?.split(/\n|The Canonical String/)[0];
 		const message = `the API answered ${status} to ${action}: ${code}${reason ? `: ${reason}` : ""}`;
 		if (code === "InvalidChangeBatch") throw new RefusedChange(message);
 		if (status < 500 && status !== 429 && !/^(?:Throttling|PriorRequestNotComplete)/.test(code))
@@ -64,19 +64,26 @@ function credentialsOf({ variables }: ProviderWorld) {
 	return awsCredentials(new Map(), { ...variables.all, ...keys });
 }
 
-/** Returns the XML within each element of this name. */
-export function elements(xml: string, name: string): readonly string[] {
-	const parts = xml.split(new RegExp(`<${name}(?:\\s[^<>]*)?>`)).slice(1);
-	return parts.flatMap((part) => (part.includes(`</${name}>`) ? part.slice(0, part.indexOf(`</${name}>`)) : []));
+/** Returns an empty document for a body that is not XML, such as a proxy's error page, so that the caller reports its status. */
+async function parse(text: string): Promise<Xml> {
+	const { parseXml, XmlError } = await import("./xml-parser.ts");
+	try {
+		return parseXml(text);
+	} catch (error) {
+		if (error instanceof XmlError) return { children: [] };
+		throw error;
+	}
+}
+
+/** Returns the elements of this name at any depth. */
+export function elements({ children }: Xml, name: string): readonly XmlElement[] {
+	const nested = children.filter((child): child is XmlElement => child.type === "element");
+	return nested.flatMap((child) => (child.name === name ? [child] : elements(child, name)));
 }
 
 /** Returns the text of the first element of this name. */
-export function textIn(xml: string, name: string): string | undefined {
-	return elements(xml, name)[0]
-		?.trim()
-		.replace(/&(#?)(\w+);/g, (all, isNumber: string, code: string) =>
-			isNumber ? String.fromCharCode(Number(`0${code}`)) : (entities[code] ?? all),
-		);
+export function textIn(xml: Xml, name: string): string | undefined {
+	return elements(xml, name)[0]?.text.trim();
 }
 
 export function textElement(name: string, text: string): string {

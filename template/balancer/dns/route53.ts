@@ -4,10 +4,9 @@ import { allPages, remembered } from "./http-api.ts";
 import { type DnsRecord, fromZoneText, plainName, type RecordType, zoneText } from "./message.ts";
 import { publicServer } from "./name-servers.ts";
 import { DnsError, type DnsProvider, innermost, type ProviderWorld, ttlSeconds, type Zone } from "./provider.ts";
-import { callRoute53, elements, RefusedChange, textElement, textIn } from "./route53-api.ts";
+import { callRoute53, elements, RefusedChange, textElement, textIn, type Xml } from "./route53-api.ts";
 
 const attemptsMax = 3;
-const specialSet = /<(?:AliasTarget|SetIdentifier)>/;
 
 /** Needs only the permissions that lego's users have: ListHostedZonesByName, ListResourceRecordSets, ChangeResourceRecordSets and GetChange. */
 export function route53(world: ProviderWorld): DnsProvider & HostProvider {
@@ -77,12 +76,16 @@ async function readSet(id: string, name: string, type: RecordType, world: Provid
 		(each) => nameIn(each) === name && textIn(each, "Type") === type,
 	);
 	if (set === undefined) return { ttl: String(ttlSeconds), texts: [] };
-	if (specialSet.test(set))
+	if (isSpecial(set))
 		throw new DnsError(`the ${type} records of ${name} have an alias or a routing policy, which disco does not change`);
 	return contentOf(set);
 }
 
-function contentOf(set: string) {
+function isSpecial(set: Xml): boolean {
+	return ["AliasTarget", "SetIdentifier"].some((name) => elements(set, name).length > 0);
+}
+
+function contentOf(set: Xml) {
 	return { ttl: required(set, "TTL"), texts: elements(set, "ResourceRecord").map((each) => required(each, "Value")) };
 }
 
@@ -124,10 +127,10 @@ function listZone({ id }: Zone, world: ProviderWorld): Promise<readonly ZoneEntr
 	});
 }
 
-function entryOf(xml: string): ZoneEntry {
+function entryOf(xml: Xml): ZoneEntry {
 	const [name, type] = [nameIn(xml), required(xml, "Type")];
 	if (!isHostType(type)) return { name, type, records: [] };
-	if (specialSet.test(xml))
+	if (isSpecial(xml))
 		return { name, type, records: [], obstacle: "it has an alias or a routing policy, which disco does not change" };
 	const set = contentOf(xml);
 	return { name, type, records: set.texts.map((text) => ({ name, type, value: fromZoneText(type, text), set })) };
@@ -178,11 +181,11 @@ function apiName(name: string): string {
 	return `${name.replace("*", "\\052")}.`;
 }
 
-function nameIn(xml: string): string {
+function nameIn(xml: Xml): string {
 	return plainName(required(xml, "Name").replace("\\052", "*"));
 }
 
-function required(xml: string, name: string): string {
+function required(xml: Xml, name: string): string {
 	const text = textIn(xml, name);
 	if (text === undefined) throw new DnsError(`the answer has no <${name}>`);
 	return text;

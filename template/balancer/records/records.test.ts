@@ -76,14 +76,17 @@ test.each<[string, Need, boolean, string]>([
 });
 
 test("a refused host does not block the others of its batch", async () => {
+	const sent: string[] = [];
 	const refused = await sendChanges(
 		["good", "bad"].map((name) => plan("", "own", false, name)),
 		async (batch) => {
 			if (batch.some(({ host }) => host.name === "bad")) throw new DnsError("refused");
+			sent.push(...batch.map(({ host }) => host.name));
 		},
 		{ clock: nodeClock, signal: AbortSignal.abort() },
 	);
 	expect([...refused]).toEqual([["bad", "refused"]]);
+	expect(sent).toEqual(["good"]);
 });
 
 test("offers only permanent public addresses at which the balancer listens", () => {
