@@ -1,7 +1,7 @@
 import { connect as connectTcp, type Socket } from "node:net";
 import { connect as connectTls } from "node:tls";
 import { clientTls } from "../../lib/tls/index.ts";
-import type { OwnTls, ProbePlan } from "./plan.ts";
+import { connectOptions, type OwnTls, type ProbePlan } from "./plan.ts";
 import type { Target } from "./target.ts";
 
 /**
@@ -9,20 +9,22 @@ import type { Target } from "./target.ts";
  * error, also when `limit` is aborted. The caller destroys the socket.
  */
 export function dial(
-	{ tls }: Pick<ProbePlan, "tls">,
+	plan: Pick<ProbePlan, "tls" | "timeoutMs">,
 	{ host, port }: Target,
 	limit: AbortSignal,
 	own: OwnTls | undefined,
 	protocols?: readonly string[],
 ): Promise<Socket> {
+	const { tls } = plan;
 	return new Promise((resolve, reject) => {
 		const socket =
 			tls === undefined
-				? connectTcp({ host, port }, () => resolve(socket))
+				? connectTcp({ host, port, ...connectOptions(plan) }, () => resolve(socket))
 				: connectTls(
 						{
 							host,
 							port,
+							...connectOptions(plan),
 							...clientTls(own),
 							...(protocols === undefined ? {} : { ALPNProtocols: [...protocols] }),
 							rejectUnauthorized: !tls.skipVerify,

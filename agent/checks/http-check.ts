@@ -8,6 +8,7 @@ import { hideAddressSecrets } from "../../lib/url-secrets.ts";
 import { CheckUrlError, parseCheckUrl } from "./check-url.ts";
 import { dialText } from "./go-errors.ts";
 import {
+	connectOptions,
 	type Outcome,
 	type OwnTls,
 	outputSizeBytesDefault,
@@ -53,7 +54,7 @@ export const httpCheck: TlsProbe = async (plan, signal, own) => {
 		let hop: Hop = { url: parseCheckUrl(http.url), method, body: http.body };
 		for (let redirects = 0; ; redirects++) {
 			asked = hop.url;
-			const answer = await send(hop, http, limit, own);
+			const answer = await send(hop, http, { signal: limit, ...connectOptions(plan) }, own);
 			const next = http.disableRedirects ? undefined : redirected(hop, answer.response);
 			if (next === undefined) return await outcome(plan, method, answer);
 			answer.response.resume();
@@ -84,7 +85,7 @@ function failureText(url: URL | undefined, limit: AbortSignal, error: unknown): 
 function send(
 	hop: Hop,
 	http: NonNullable<ProbePlan["http"]>,
-	signal: AbortSignal,
+	limits: { readonly signal: AbortSignal } & ReturnType<typeof connectOptions>,
 	own: OwnTls | undefined,
 ): Promise<Answer> {
 	const headers: Record<string, string | string[]> = {
@@ -98,7 +99,7 @@ function send(
 	}
 	if (hop.body !== "") headers["Content-Length"] = String(Buffer.byteLength(hop.body));
 	// Each probe opens a new connection, because it has to prove that one can be made.
-	const shared = { method: hop.method, headers, agent: false, signal, ...lenientParser };
+	const shared = { method: hop.method, headers, agent: false, ...limits, ...lenientParser };
 	return new Promise((resolve, reject) => {
 		const request =
 			hop.url.protocol === "https:"

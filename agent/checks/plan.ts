@@ -1,5 +1,6 @@
 import type { CheckStatus } from "../../lib/api/index.ts";
 import type { ProbePlan } from "../../lib/probe-plan.ts";
+import { attemptMs } from "../../lib/start/connect-attempts.ts";
 import type { TlsFiles } from "../../lib/tls/index.ts";
 
 export { type DockerPlan, outputSizeBytesDefault, type ProbePlan, type TlsPlan } from "../../lib/probe-plan.ts";
@@ -19,3 +20,8 @@ export type OwnTls = Pick<TlsFiles, "ca" | "cert" | "key">;
 
 /** Default timeout of one attempt, for kinds of checks that have no default of their own. */
 export const timeoutMsDefault = 10_000;
+
+/** Returns the socket option that leaves a check with a short timeout enough time to try a host's second address. */
+export function connectOptions({ timeoutMs }: Partial<Pick<ProbePlan, "timeoutMs">>) {
+	return { autoSelectFamilyAttemptTimeout: Math.min(attemptMs, Math.ceil((timeoutMs || timeoutMsDefault) / 2)) };
+}

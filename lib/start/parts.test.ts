@@ -1,4 +1,5 @@
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import net from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import type { Script } from "node:vm";
@@ -28,6 +29,15 @@ it("runs parts that need each other, each one once", () => {
 	write("b.js", 'exports.name = "b"; require("./a.js"); require("seen").push(__filename, this);');
 	expect([...run("a.js").keys()]).toEqual(["a.js", "b.js"]);
 	expect(seen).toEqual([join(folder, "b.js"), undefined, "b"]);
+});
+
+it("gives distant addresses more time in a program that uses the network", ({ onTestFinished }) => {
+	const beforeMs = net.getDefaultAutoSelectFamilyAttemptTimeout();
+	onTestFinished(() => net.setDefaultAutoSelectFamilyAttemptTimeout(beforeMs));
+	write("client.js", 'require("node:https");');
+
+	runParts(folder, "client.js", () => net);
+	expect(net.getDefaultAutoSelectFamilyAttemptTimeout()).toBe(1_500);
 });
 
 it.each([

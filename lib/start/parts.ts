@@ -2,6 +2,7 @@ import { readFileSync } from "node:fs";
 import { sep } from "node:path";
 import { pathToFileURL } from "node:url";
 import { Script } from "node:vm";
+import { allowDistantServers } from "./connect-attempts.ts";
 import { keepDebuggerClosed } from "./debugger.ts";
 import { compiledOf } from "./stored.ts";
 
@@ -33,6 +34,7 @@ export function runParts(
 	const folderUrl = pathToFileURL(folder).href;
 	const loaded = new Map<string, { exports: object }>();
 	const load: Require = (name) => {
+		allowDistantServers(name, nodeRequire);
 		if (!name.startsWith("./")) return nodeRequire(name);
 		const part = name.slice(2);
 		const known = loaded.get(part);
