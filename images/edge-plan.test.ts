@@ -59,3 +59,11 @@ test("knows its last address without the agent, also behind NAT", () => {
 	for (const line of ["-bind=10.0.0.1", "-advertise=198.51.100.8", "-advertise-wan=198.51.100.7"])
 		expect(keeps("198.51.100.7", line)).toBe(false);
 });
+
+test("prefers the private network to an anchor address on the public interface", () => {
+	const eth0 = [{ address: "203.0.113.9" }, { address: "10.19.0.5" }];
+	expect(edgePlan(["init"], undefined, { ...interfaces, eth0 }).agentArgs.at(-1)).toBe("-bind=10.0.0.1");
+
+	const dualStack = [{ address: "192.168.1.2" }, { address: "2001:db8::9" }];
+	expect(edgePlan(["init"], undefined, { ...interfaces, eth0: dualStack }).agentArgs.at(-1)).toBe("-bind=192.168.1.2");
+});

@@ -1,6 +1,6 @@
 import { isIPv4 } from "node:net";
 import { DiscoError } from "../lib/errors.ts";
-import { type Interfaces, isPublicAddress, machineAddresses } from "../lib/machine-addresses.ts";
+import { type Interfaces, isPublicAddress, machineAddresses, privateAddresses } from "../lib/machine-addresses.ts";
 
 /** Whether disco-edge runs alone, has created a cluster, or has joined one. */
 export type EdgeMode = "single" | "init" | "join";
@@ -69,9 +69,10 @@ export function keepsAddress(last: string, agentArgs: readonly string[], interfa
 function clusterAddress(interfaces: Interfaces, last: string | undefined): string {
 	const all = machineAddresses(interfaces);
 	if (last !== undefined && !last.startsWith("127.") && all.includes(last)) return last;
-	const found = all.find((address) => /^(10\.|192\.168\.|172\.(1[6-9]|2\d|3[01])\.)/.test(address));
+	const [found] = privateAddresses(interfaces);
 	if (found !== undefined) return found;
-	const advice = "add -bind=ADDRESS with the one at which the other machines reach it";
+	const advice =
+		"add -bind=ADDRESS with the one at which the other machines reach it, or behind NAT -advertise=ADDRESS";
 	// The private network may come up later than Docker.
 	if (last !== undefined && !isPublicAddress(last))
 		throw usage(`this machine has no private address, but has used ${last} before; ${advice}`);

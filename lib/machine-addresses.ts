@@ -22,3 +22,23 @@ export function machineAddresses(interfaces: Interfaces): readonly string[] {
 		.filter(([name]) => !containerInterface.test(name))
 		.flatMap(([, addresses = []]) => addresses.map(({ address }) => address));
 }
+
+/**
+ * Returns the private IPv4 addresses (RFC 1918) in the system's order, but last those on an interface that also has a public IPv4 address. At
+ * DigitalOcean, such an address is an anchor that no other machine reaches, and the private network has its own interface.
+ */
+export function privateAddresses(interfaces: Interfaces): readonly string[] {
+	const isAnchor = (address: string) =>
+		Object.values(interfaces).some(
+			(all = []) =>
+				all.some((each) => each.address === address) &&
+				all.some((each) => isIP(each.address) === 4 && isPublicAddress(each.address)),
+		);
+
+	const found = machineAddresses(interfaces).filter(isPrivateIpv4);
+	return [...found.filter((address) => !isAnchor(address)), ...found.filter(isAnchor)];
+}
+
+export function isPrivateIpv4(address: string): boolean {
+	return /^(?:10\.|192\.168\.|172\.(?:1[6-9]|2\d|3[01])\.)/.test(address);
+}

@@ -1,6 +1,7 @@
 import { isIP } from "node:net";
 import { networkInterfaces } from "node:os";
 import { DiscoError } from "../../lib/errors.ts";
+import { isPrivateIpv4, privateAddresses } from "../../lib/machine-addresses.ts";
 
 /** Returns whether an address is `0.0.0.0` or `::`, which mean all addresses of the machine. */
 export function isAnyAddress(address: string): boolean {
@@ -65,6 +66,6 @@ export function hostAddresses(): string[] {
 		.flatMap((entries) => entries ?? [])
 		.filter((entry) => entry.family === "IPv4" && !entry.internal)
 		.map((entry) => entry.address);
-	const isPrivate = (address: string) => /^(?:10\.|192\.168\.|172\.(?:1[6-9]|2\d|3[01])\.)/.test(address);
-	return [...addresses.filter(isPrivate), ...addresses.filter((address) => !isPrivate(address))];
+	const preferred = privateAddresses(networkInterfaces()).filter((address) => addresses.includes(address));
+	return [...new Set([...preferred, ...addresses.filter(isPrivateIpv4), ...addresses])];
 }

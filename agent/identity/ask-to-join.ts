@@ -31,6 +31,8 @@ const foreignFaults: ReadonlySet<string> = new Set([
 	"UNABLE_TO_VERIFY_LEAF_SIGNATURE",
 ]);
 
+const unreachableCodes: ReadonlySet<string> = new Set(["EHOSTUNREACH", "ENETUNREACH", "ECONNREFUSED"]);
+
 /** A new agent. */
 export interface Applicant {
 	readonly node: string;
@@ -184,7 +186,10 @@ async function open(address: string, options: ConnectionOptions): Promise<TLSSoc
 	} catch (error) {
 		socket.on("error", () => undefined);
 		socket.destroy();
-		if (timeout.aborted) throw new Error(`it did not answer within ${attemptMsMax / 1_000} s`);
+		if (timeout.aborted)
+			throw new Error(`it did not answer within ${attemptMsMax / 1_000} s; ${unreachableAdvice(port)}`);
+		if (unreachableCodes.has(errorCode(error) ?? ""))
+			throw new Error(`${errorMessage(error)}; ${unreachableAdvice(port)}`);
 		throw clockFaults.has(errorCode(error) ?? "")
 			? new Error(`${errorMessage(error)} by this machine's clock (${new Date().toISOString()}); is it right?`)
 			: error;
@@ -192,6 +197,13 @@ async function open(address: string, options: ConnectionOptions): Promise<TLSSoc
 	if (socket.alpnProtocol === joinProtocol) return socket;
 	socket.destroy();
 	throw new Error("it does not accept new agents; is this the server port of a cluster from disco cluster init?");
+}
+
+function unreachableAdvice(port: string): string {
+	return (
+		`check that it runs, and that TCP port ${port} is open. If other machines cannot reach this address, restart that server with -bind=ADDRESS, ` +
+		"or behind NAT with -advertise=ADDRESS; join tokens contain the address, so create a new one"
+	);
 }
 
 async function textOf(socket: TLSSocket): Promise<string> {

@@ -1,4 +1,5 @@
 import { arch, cpus, platform } from "node:os";
+import { ownAddresses } from "../../lib/api/verdict/machine/addresses.ts";
 import { hostPort } from "../../lib/ip-address.ts";
 import { apiVersion, version } from "../../lib/version.ts";
 import type { RuntimeConfig } from "../config/index.ts";
@@ -6,6 +7,8 @@ import type { EtcdFigures } from "../etcd/index.ts";
 import type { AgentMemberRecord, LocalAgent } from "../local/index.ts";
 import type { LogState } from "../raft/index.ts";
 import { nodeMeta } from "./node-entry.ts";
+
+const addressesAtStart = ownAddresses();
 
 export interface SelfParts {
 	readonly config: RuntimeConfig;
@@ -156,6 +159,7 @@ function stats(parts: SelfParts): Readonly<Record<string, Readonly<Record<string
 		},
 		serf_lan: {
 			...serf(local.members()),
+			...(hasLostAddress(config.advertiseAddress) ? { address_gone: "true" } : {}),
 			name_conflicts: parts.nameConflicts().join("; "),
 			...(failure === undefined
 				? {}
@@ -163,6 +167,11 @@ function stats(parts: SelfParts): Readonly<Record<string, Readonly<Record<string
 		},
 		...(log === undefined ? {} : { serf_wan: serf(parts.wanMembers?.() ?? local.members().slice(0, 1)) }),
 	};
+}
+
+/** An address that the machine never had is not lost: behind NAT, no interface has the advertised one. */
+function hasLostAddress(address: string): boolean {
+	return addressesAtStart.includes(address) && !ownAddresses().includes(address);
 }
 
 function etcdStats(figures: EtcdFigures): Readonly<Record<string, string>> {

@@ -40,7 +40,7 @@ export const problemCodes = [
 	...(["backup-old", "backup-failed", "state-large", "state-full", "disk-full"] as const),
 	...(["etcd-unreachable", "etcd-refused", "etcd-no-space", "etcd-database-large"] as const),
 	...(["member-failed", "version-differs", "advertise-loopback", "clock-differs", "name-double"] as const),
-	...(["gossip-keys-differ", "scripts-open", "remote-exec-open", "api-open"] as const),
+	...(["address-gone", "gossip-keys-differ", "scripts-open", "remote-exec-open", "api-open"] as const),
 	...(["dns-silent", "dns-node-unknown", "dns-denied", "dns-not-forwarded", "name-not-dns"] as const),
 	...(["node-name-not-dns", "folder-unwritable", "folder-open", "descriptors-few"] as const),
 	...(["certificate-expired", "certificate-early", "certificate-expires"] as const),

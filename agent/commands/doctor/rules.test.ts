@@ -94,6 +94,7 @@ it.each<[string, Partial<Facts>]>([
 		"NODE_ID_DOUBLE",
 		{ members: [serverMember("n1"), member("a", { tags: { id: "x" } }), member("b", { tags: { id: "x" } })] },
 	],
+	["ADDRESS_GONE", { isAddressGone: true }],
 	["ADVERTISE_LOOPBACK", { advertiseAddress: "127.0.0.1", members: [serverMember("n1"), member("n2")] }],
 	["GOSSIP_KEYS_DIFFER", { keyrings: [{ pool: "dc1", memberCount: 3, installed: [3, 2], primary: [3] }] }],
 	["GOSSIP_KEYS_DIFFER", { keyrings: [{ pool: "dc1", memberCount: 3, installed: [3, 3], primary: [2, 1] }] }],

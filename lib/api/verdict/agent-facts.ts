@@ -39,6 +39,7 @@ export function selfFacts({ Config: config, Member: member, Stats: stats = {}, D
 		isDev: debug["DevMode"] === true,
 		dataFolder: String(debug["DataDir"] ?? ""),
 		advertiseAddress: member.Addr,
+		isAddressGone: stats["serf_lan"]?.["address_gone"] === "true",
 		httpAddresses: [...texts(debug["HTTPAddrs"]), ...texts(debug["HTTPSAddrs"])],
 		remoteScripts: debug["EnableRemoteScriptChecks"] === true,
 		remoteExec: debug["DisableRemoteExec"] === false,

@@ -109,6 +109,8 @@ export interface Facts {
 	readonly isDev: boolean;
 	readonly dataFolder: string;
 	readonly advertiseAddress: string;
+	/** Whether the machine had that address when the agent started, and has lost it since. */
+	readonly isAddressGone?: boolean;
 	readonly httpAddresses: readonly string[];
 	readonly remoteScripts: boolean;
 	readonly remoteExec: boolean;

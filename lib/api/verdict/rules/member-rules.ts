@@ -81,6 +81,13 @@ export const memberRules: readonly ((facts: Facts) => readonly Found[])[] = [
 					),
 				]
 			: [],
+	({ isAddressGone, advertiseAddress, node }) => {
+		if (!isAddressGone) return [];
+		const text = `this machine no longer has the address ${advertiseAddress}, at which other machines look for its agent`;
+		const advice =
+			"restart the agent (with disco-edge: docker restart disco), so that it uses the new address. If -bind or -advertise names the old one, change it first";
+		return [failure("address-gone", text, advice, about("node", node))];
+	},
 	({ keyrings }) =>
 		keyrings
 			.filter(

@@ -51,6 +51,11 @@ export const serverRules: readonly ((facts: Facts, nowMs: number) => readonly Fo
 function noLeader(facts: Facts, nowMs: number): readonly Found[] {
 	// A problem about the failed attempt to join others names the cause. On a copied data folder, the steps below would begin a second cluster.
 	if (facts.leader !== "" || joinCause(facts) !== undefined) return [];
+	// The other servers only seem to be lost, and a recovery would split the cluster.
+	if (facts.isAddressGone)
+		return [
+			failure("no-leader", "this agent reaches no leader, because its IP address has changed", "restart the agent"),
+		];
 	if (facts.isLogStopped) {
 		return [
 			failure(
