@@ -123,6 +123,7 @@ const cases: readonly Case[] = [
 	["GET /v1/operator/autopilot/health", (c) => c.operator.autopilotHealth(), {}, 429],
 	["GET /v1/operator/autopilot/state", (c) => c.operator.autopilotState()],
 	["GET /v1/operator/keyring?local-only=true", (c) => c.operator.keyrings({ localOnly: true })],
+	['PUT /v1/disco/cluster/routes-key {"Key":"k"}', (c) => c.membership.replaceRoutesKey("k")],
 	["PUT /v1/disco/cluster/gossip-key {}", (c) => c.membership.createGossipKey()],
 	['POST /v1/operator/keyring?relay-factor=1 {"Key":"k"}', (c) => c.operator.installKey("k", { relayFactor: 1 })],
 	['PUT /v1/operator/keyring {"Key":"k"}', (c) => c.operator.useKey("k")],

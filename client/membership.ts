@@ -119,6 +119,8 @@ export interface MembershipClient {
 	 * server, so that agents that were removed do not get it.
 	 */
 	createGossipKey(options?: CallOptions): Promise<{ readonly Reference: string }>;
+	/** Gives the balancers a new secret (32 bytes in base64). It does not reseal their data, as `disco cluster rotate routes` does. */
+	replaceRoutesKey(key: string, options?: CallOptions): Promise<void>;
 	/** Fails with status 404 if the cluster has no authority, or was secure from the start. */
 	stage(options?: CallOptions): Promise<ClusterStageReport>;
 	/** Begins the next stage, or goes back to the one before. Fails with status 409, which names the agents that are not ready. */
@@ -147,6 +149,7 @@ export function createMembershipClient(requester: Requester): MembershipClient {
 		agents: async (options) => (await read<readonly AdmittedAgent[]>(requester, path("agents"), options)).value,
 		admitConsulAgent: (agent, options) => writeJson(requester, path("consul-agent"), options, { json: agent }),
 		createGossipKey: (options) => writeJson(requester, path("gossip-key"), options, { json: {} }),
+		replaceRoutesKey: (Key, options) => write(requester, path("routes-key"), options, { json: { Key } }),
 		stage: async (options) => (await read<ClusterStageReport>(requester, path("stage"), options)).value,
 		changeStage: (change, options) => writeJson(requester, path("stage"), options, { json: change }),
 		secure: (request, options) => write(requester, path("secure"), options, { json: request }),

@@ -18,6 +18,10 @@ const rotate = commandGroup("Replace the keys of the cluster.", {
 		summary: "Replace the key that encrypts gossip",
 		load: async () => (await import("./cluster/rotate.ts")).rotateGossip,
 	},
+	routes: {
+		summary: "Replace the keys of sites, the ACME account and the local CA",
+		load: async () => (await import("./cluster/rotate-routes.ts")).rotateRoutes,
+	},
 });
 
 export const cluster = commandGroup("Create a secure cluster, and manage its agents and keys.", {

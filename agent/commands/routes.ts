@@ -46,6 +46,10 @@ const commands: Readonly<Record<string, CommandEntry>> = {
 		summary: "Remove an added route, or one whose containers are gone",
 		load: async () => (await import("./routes/add.ts")).routesRemove,
 	},
+	renew: {
+		summary: "Order a new certificate for a host",
+		load: async () => (await import("./routes/renew.ts")).routesRenew,
+	},
 	reserve: {
 		summary: "Limit a host to some services",
 		load: async () => (await import("./routes/reserve.ts")).routesReserve,

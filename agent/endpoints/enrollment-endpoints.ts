@@ -47,6 +47,8 @@ export interface FollowAnswer {
 	readonly signerId: string;
 	/** Agents ask at a random time within this one, so that they do not all ask together. */
 	readonly spreadMs: number;
+	/** If the agent has another routes key, it renews its certificate to get this one. Absent before the first rotation. */
+	readonly routesKeyId?: string;
 	/** The stage whose settings to use; absent in a cluster that was secure from the start. */
 	readonly stage?: ClusterStage;
 }
@@ -143,6 +145,8 @@ export interface EnrollmentEndpoints {
 	 * agents that were removed do not receive the key by gossip.
 	 */
 	createGossipKey(options: WriteOptions): Promise<string>;
+	/** Gives a new `Identity.routesKey` to all agents that have one. Fails with `ROTATION_REFUSED`. */
+	replaceRoutesKey(key: string, options: WriteOptions): Promise<void>;
 	/** Returns the gossip key (base64) with a reference to the agent of a node. Fails with `GOSSIP_KEY_UNKNOWN` or `AGENT_UNKNOWN`. */
 	gossipKey(node: string, reference: string, options: WriteOptions): Promise<string>;
 }

@@ -117,6 +117,7 @@ const methodKinds = {
 		authority: "write",
 		rotateAuthority: "write",
 		remove: "write",
+		replaceRoutesKey: "write",
 		createGossipKey: "write",
 		gossipKey: "write",
 	},

@@ -26,7 +26,7 @@ export interface Identity {
 	/** `host:port` of some servers' server ports, for an agent that gossip does not reach. */
 	readonly servers: readonly string[];
 	readonly tokens: IdentityTokens;
-	/** The secret with which balancers seal private keys, in base64. Only in a cluster of `disco cluster init -balancers`, and never in its state. */
+	/** The secret with which balancers seal private keys, in base64. Only in a cluster of `disco cluster init -balancers`, and never readable in its state. */
 	readonly routesKey?: string;
 	/** Absent in the primary datacenter. */
 	readonly primary?: PrimaryDatacenter;
@@ -157,6 +157,8 @@ export function changeIdentity(
 		const identity = readIdentity(dataFolder);
 		if (identity === undefined) return undefined;
 		const changed = change(identity);
+		if (changed.routesKey !== undefined && changed.routesKey !== identity.routesKey)
+			await writeFileAtomic(routesKeyPath(dataFolder), `${changed.routesKey}\n`, fileModes);
 		if (changed !== identity) await writeIdentityFile(dataFolder, changed);
 		return changed;
 	});

@@ -53,6 +53,7 @@ export {
 } from "./messages.ts";
 export { datacenterEntry, datacenterOfEntry, nodeNameInvalid } from "./names.ts";
 export { forgetNewAgent, keptNewAgent } from "./new-agent.ts";
+export { routesKeyAbility, routesKeyId, unsealRoutesKey } from "./routes-key.ts";
 export { createSealKey, seal, sealFor } from "./seal.ts";
 export {
 	authorityId,

@@ -53,7 +53,7 @@ export interface Admission {
 	readonly servers: readonly string[];
 	/** Absent if the agent only renews its certificate. */
 	readonly tokens?: IdentityTokens;
-	/** See `Identity.routesKey`. Absent if the agent only renews its certificate. */
+	/** See `Identity.routesKey`. A renewal has it only after a rotation. */
 	readonly routesKey?: string;
 	/** Absent for agents of the primary datacenter. */
 	readonly primary?: PrimaryDatacenter;

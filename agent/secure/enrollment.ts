@@ -20,8 +20,10 @@ import {
 	datacenterEntry,
 	datacenterOfEntry,
 	provenAddresses,
+	routesKeyId,
 	type SignerAccess,
 	sealKeyOf,
+	unsealRoutesKey,
 } from "../identity/index.ts";
 import type { AdmissionRecord, AgentKind, EnrollmentChange, EnrollmentRecord } from "../state/index.ts";
 import { deleteTokens } from "./agent-acl-tokens.ts";
@@ -33,6 +35,7 @@ import { joinTokenEndpoints } from "./join-tokens.ts";
 import { followPrimary } from "./primary.ts";
 import { agentUnknown, goneAgents, removeAgent } from "./remove-agent.ts";
 import { authorityRotation } from "./rotation.ts";
+import { replaceRoutesKey, runsBalancer } from "./routes-key.ts";
 import { type PoolAgent, stageEndpoints } from "./stages.ts";
 
 /** What a server of such a cluster knows besides the state. */
@@ -102,6 +105,10 @@ export function enrollmentEndpoints(server: Server, parts: Parts): EnrollmentEnd
 			await rotation.begin((await open(options)).record, isUrgent);
 			return rotation.status((await open(options)).record);
 		},
+		async replaceRoutesKey(key, options) {
+			await replaceRoutesKey(key, server, (await open(options)).record, followers);
+			logger.info("replaced the secret of the balancers");
+		},
 		async remove(node, options) {
 			await open(options);
 			await removeNode(server, parts, node);
@@ -161,7 +168,8 @@ async function admit(
 	const isRenewal = applicant.agentToken !== "";
 	const access = settings.signerAccess();
 	const addresses = provenAddresses(applicant, sealKeyOf(record.signer, access));
-	const { routesKey } = settings;
+	const routesKey = unsealRoutesKey(record.routesKey, access) ?? settings.routesKey;
+	const isRotated = routesKey !== undefined && routesKeyId(routesKey) === record.routesKey?.id;
 	// `used` is undefined for an agent that asks again, and the token may have been revoked meanwhile.
 	const shown = server.store.enrollment.token(applicant.tokenId);
 	const hasBalancer = routesKey !== undefined && shown !== undefined && !shown.noBalancer;
@@ -208,7 +216,7 @@ async function admit(
 		...primaryAdmission(kind, settings.elsewhere, tokens),
 		...(record.stage === undefined ? {} : { stage: record.stage }),
 		...(settings.incarnation === undefined ? {} : { incarnation: settings.incarnation }),
-		...(hasBalancer && !isRenewal ? { routesKey } : {}),
+		...((hasBalancer && !isRenewal) || (isRotated && runsBalancer(admission, server)) ? { routesKey } : {}),
 		...(kind === "server" && !isRenewal ? { authorityKey: authorityKeyOf(record.signer, access) } : {}),
 	};
 }

@@ -54,6 +54,7 @@ export function createFollowers(
 			authorities: record.authorities,
 			signerId: authorityId(record.signer.certificate),
 			spreadMs: renewalMsOf(server),
+			...(record.routesKey === undefined ? {} : { routesKeyId: record.routesKey.id }),
 			...(record.stage === undefined ? {} : { stage: record.stage }),
 		});
 		last = { record, answer };

@@ -64,7 +64,7 @@ function revocation({ revoked = [], signer }: EnrollmentContent, authorities: re
 }
 
 /** Returns the public keys of all servers, for which the key of a new authority is encrypted. Fails with `ROTATION_REFUSED`. */
-function serverKeys(
+export function serverKeys(
 	admissions: readonly AdmissionRecord[],
 	known: ReadonlyMap<string, Follower>,
 	isUrgent: boolean,
@@ -138,7 +138,7 @@ export function authorityRotation(server: Server, parts: RotationParts) {
 }
 
 /** Returns false if the record has changed since it was read. */
-function replace(
+export function replace(
 	server: Server,
 	{ modifyIndex, ...record }: EnrollmentRecord,
 	change: Partial<EnrollmentContent>,

@@ -40,3 +40,7 @@ export async function createToolTokens(
 	}
 	return tokens;
 }
+
+export function isToolToken(tool: Tool, token: Pick<AclToken, "templatedPolicies"> | undefined): boolean {
+	return token?.templatedPolicies.some(({ template }) => template === templates[tool]) === true;
+}

@@ -37,6 +37,8 @@ export interface EnrollmentContent {
 	/** The host in the URIs of certificates, which stays the same when the authority is replaced. If absent, it follows from `authorities`. */
 	readonly trustDomain?: string;
 	readonly rotation?: RotationContent;
+	/** The balancers' secret after a rotation: its ID, and a copy that is encrypted for each server, by node ID. */
+	readonly routesKey?: { readonly id: string; readonly sealed: Readonly<Record<string, string>> };
 	/** Subjects (as Node prints them) of authorities whose keys were stolen. Servers close the connections for which these signed a certificate. */
 	readonly revoked?: readonly string[];
 	/** How far a cluster is that was open before; absent in one that was secure from the start. */

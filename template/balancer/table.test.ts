@@ -284,7 +284,12 @@ describe("backends", () => {
 	test("until its rules are loaded, a new route is unavailable if it is protected, and otherwise absent", () => {
 		const labels = { route: "a.test/admin", route_auth: "staff", route_2: "a.test/api", route_2_compress: "on" };
 		const table = tableOf([instance("web", labels)]);
-		const certificates = { certificates: new Map(), problems: new Map(), thumbprint: "T" };
+		const certificates = {
+			certificates: new Map(),
+			problems: new Map(),
+			thumbprint: "T",
+			tokens: new Map([["a.test", ["Pending"]]]),
+		};
 		const snapshot = snapshotOf({ table, users, instancesOf: () => [], certificates }, undefined);
 		const backends = new Map([1, 2].map((number) => [number, `route_${number}`]));
 		expect(
@@ -293,7 +298,8 @@ describe("backends", () => {
 			"https://a.test/admin/": "unavailable",
 			"http://a.test/admin/": "https",
 			"http://a.test/api/": "https",
-			"http://a.test/.well-known/acme-challenge/": "acme:T",
+			"http://a.test/.well-known/acme-challenge/disco-host-check-": "acme:T",
+			"http://a.test/.well-known/acme-challenge/pending": "acme:T",
 		});
 	});
 });

@@ -3,11 +3,12 @@ import { readFile, rm, stat, writeFile } from "node:fs/promises";
 import { connect } from "node:net";
 import { join } from "node:path";
 import { connect as connectTls, type TLSSocket } from "node:tls";
+import { gunzipSync } from "node:zlib";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { type Client, createClient } from "../../client/index.ts";
 import { program, temporaryFolder } from "../agent/support.ts";
 import { newNetwork } from "../support/addresses.ts";
-import { longIt } from "../support/long.ts";
+import { isLong, longIt } from "../support/long.ts";
 import { type Background, background, eventually, outcome, succeed } from "../support/programs.ts";
 
 const network = newNetwork();
@@ -85,7 +86,7 @@ async function connectWith(identity: Awaited<ReturnType<typeof identityOf>>): Pr
 describe("a cluster from disco cluster init and join", () => {
 	beforeAll(async () => {
 		folder = await temporaryFolder();
-		start("s1", "init");
+		start("s1", "init", "-balancers");
 		const path = join(folder, ".config", "disco", "profile.json");
 		profile = await eventually("the profile", async () => JSON.parse(await readFile(path, "utf8")));
 		client = createClient(profile);
@@ -206,7 +207,7 @@ describe("a cluster from disco cluster init and join", () => {
 		await add("s3", "server");
 		const tokensOfC1 = async () =>
 			(await client.acl.tokens()).value.filter(({ Description }) => Description.endsWith("node c1"));
-		expect(await tokensOfC1()).toHaveLength(4);
+		expect(await tokensOfC1()).toHaveLength(5);
 		await client.kv.put("disco/routes/state/links/c1", "its balancer's certificate");
 		await disco("cluster", "remove", "c1");
 		expect((await client.kv.get("disco/routes/state/links/c1")).value).toBeUndefined();
@@ -222,6 +223,24 @@ describe("a cluster from disco cluster init and join", () => {
 		// It still has the old key, so nobody answers it.
 		await eventually("c1 cannot join", () => running.get("c1")?.output().includes("join failed"));
 		expect(await aliveNames()).toEqual(expect.not.arrayContaining(["c1"]));
+	});
+
+	it("gives a rotated routes key to the members, and not to the removed agent or a snapshot", async () => {
+		const path = (name: Name) => join(folder, name, "cluster", "routes.key");
+		const keyOf = async (name: Name) => (await readFile(path(name), "utf8")).trim();
+		const previous = await keyOf("s1");
+
+		await disco("cluster", "rotate", "routes", `-key-file=${path("s1")}`);
+		const next = await keyOf("s1");
+		expect(next).not.toBe(previous);
+		for (const name of ["s2", "s3"] as const) {
+			await eventually(`the key at ${name}`, async () => (await identityOf(name)).routesKey === next);
+			expect(await keyOf(name)).toBe(next);
+		}
+
+		expect(await keyOf("c1")).toBe(previous);
+		await disco("snapshot", "save", join(folder, "snapshot"));
+		expect(gunzipSync(await readFile(join(folder, "snapshot"))).includes(next)).toBe(false);
 	});
 
 	it("replaces the authority after a theft, and closes the connections that were opened with its certificates", async () => {
@@ -250,7 +269,9 @@ describe("a cluster from disco cluster init and join", () => {
 		await running.get("s3")?.stop("SIGKILL");
 
 		for (const name of ["s3", "s1"]) {
-			const words = ["cluster", "remove", `-http-addr=${hosts.s2}:8500`, `-token=${profile.token}`, name];
+			// A new gossip key waits until the others have noticed the failure.
+			const quick = name === "s3" && !isLong ? ["-keep-gossip-key"] : [];
+			const words = ["cluster", "remove", ...quick, `-http-addr=${hosts.s2}:8500`, `-token=${profile.token}`, name];
 			const { exitCode, stderr } = await outcome(process.execPath, [program, ...words], { env: env() });
 			expect([exitCode, stderr]).toEqual([0, expect.not.stringContaining("gossip key")]);
 		}

@@ -7,7 +7,10 @@ import { connect } from "node:tls";
 import { gunzipSync } from "node:zlib";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { kvText } from "../../client/index.ts";
+import { nodeClock, nodeRandom } from "../../lib/node/index.ts";
 import { routeKeys } from "../../lib/routes/index.ts";
+import { rotateRouteKeys } from "../../template/balancer/certificates/rotation.ts";
+import { Secret } from "../../template/balancer/certificates/secret.ts";
 import { storeKeys } from "../../template/balancer/certificates/store-keys.ts";
 import { freePort } from "../agent/support.ts";
 import { newNetwork } from "../support/addresses.ts";
@@ -36,13 +39,13 @@ class Site {
 	readonly balancers: TestBalancer[] = [];
 	agent!: DevAgent;
 	pebble!: Pebble;
-	#application!: Application;
+	application!: Application;
 	#httpPort = 0;
 
 	async start(lifetimeSeconds = 90 * 86_400): Promise<void> {
 		const { host } = this;
 		this.#httpPort = await freePort(host);
-		this.#application = await startApplication(host, "app");
+		this.application = await startApplication(host, "app");
 		this.pebble = await startPebble({ host, folder: this.folder.path, httpPort: this.#httpPort, lifetimeSeconds });
 		this.agent = await startDevAgent(discoWords, host);
 	}
@@ -76,12 +79,16 @@ class Site {
 	/** Registers a route whose host resolves to these addresses. The service has the name of the host's first label. */
 	async route(name: string, addresses = this.balancers.map(({ host }) => host)): Promise<void> {
 		if (!name.startsWith("*")) await this.pebble.resolve(name, ...addresses);
-		await register(this.agent.client, /\w+/.exec(name)?.[0] ?? "", this.#application, { route: name });
+		await register(this.agent.client, /\w+/.exec(name)?.[0] ?? "", this.application, { route: name });
+	}
+
+	disco(...words: readonly string[]): Promise<string> {
+		return succeed(process.execPath, ["dist/disco.js", ...words], { env: { CONSUL_HTTP_ADDR: this.agent.address } });
 	}
 
 	async stop(): Promise<void> {
 		await Promise.all(this.balancers.map((each) => each.stop()));
-		await Promise.all([this.agent?.stop(), this.pebble?.stop(), this.#application?.close()]);
+		await Promise.all([this.agent?.stop(), this.pebble?.stop(), this.application?.close()]);
 		this.folder.remove();
 	}
 
@@ -196,15 +203,51 @@ describe("several balancers with an ACME authority", () => {
 			await balancer.report("blog.example.com", "blog", ({ Problems }) => Problems.length === 0);
 	});
 
+	test("a token that no order is waiting for goes to the host's routes", async () => {
+		const url = "http://shop.example.com/.well-known/acme-challenge";
+		expect((await first().ask(`${url}/${"t".repeat(43)}`)).status).toBe(308);
+
+		await register(site.agent.client, "shop", site.application, { route: "shop.example.com", route_2: url });
+		for (const balancer of balancers) await balancer.until(`${url}/${"t".repeat(43)}`, "app");
+	});
+
 	test("a certificate and a wildcard are renewed under load without a reload", async () => {
-		const { kv } = site.agent.client;
-		await site.expectRenewal(first(), ["shop.example.com", "x.apps.example.com"], async () => {
-			for (const name of ["shop.example.com", "*.apps.example.com"]) {
-				const [key = ""] = (await kv.keys(`${storeKeys.hosts}${name}/`)).value;
-				const record = JSON.parse(String((await kv.raw(key)).value));
-				await kv.put(key, JSON.stringify({ ...record, certificate: { ...record.certificate, renewAtMs: 0 } }));
-			}
+		const names = ["shop.example.com", "x.apps.example.com"];
+		await site.expectRenewal(first(), names, async () => {
+			for (const name of names) await site.disco("routes", "renew", name);
 		});
+		await expect(site.disco("routes", "renew", "typo.example.com")).rejects.toThrow("no ordered certificate");
+	});
+
+	test("a rotation, also after an interrupted one, replaces every key under load", async () => {
+		const { client } = site.agent;
+		const keyFile = (index: number) => join(site.folder.path, `data${index}/routes.key`);
+		const previous = new Secret(Buffer.from(readFileSync(keyFile(0), "utf8"), "base64"), nodeRandom);
+		const localCa = await site.disco("routes", "ca");
+
+		const distribute = async (key: string) => {
+			writeFileSync(keyFile(0), key);
+			throw new Error("interrupted");
+		};
+		const options = { client, clock: nodeClock, random: nodeRandom, keyFile: keyFile(0), force: false, distribute };
+		await expect(rotateRouteKeys(options)).rejects.toThrow("interrupted");
+
+		await site.expectRenewal(first(), ["shop.example.com", "one.example.com", "x.apps.example.com"], async () => {
+			await site.disco("cluster", "rotate", "routes", `-key-file=${keyFile(0)}`);
+			await expect(site.disco("cluster", "rotate", "routes", `-key-file=${keyFile(1)}`)).rejects.toThrow(
+				"does not open",
+			);
+			for (let index = 1; index < balancers.length; index++) copyFileSync(keyFile(0), keyFile(index));
+		});
+		expect(balancers.map((each) => each.output()).join()).toContain("replaced the key of the ACME account");
+
+		const ca = await site.disco("routes", "ca");
+		expect(ca).not.toBe(localCa);
+		for (const balancer of balancers) await balancer.until("https://local.test/", "app", { ca });
+
+		const stored = (await client.kv.list(storeKeys.certificates)).value;
+		expect(stored.map((pair) => previous.open(kvText(pair), pair.Key))).toEqual(Array(5).fill(undefined));
+		expect(existsSync(`${keyFile(0)}.previous`)).toBe(false);
 	});
 
 	test("a balancer restarts with HTTPS while the agent is down", async () => {

@@ -5,6 +5,7 @@ import { afterAll, beforeAll, expect, test } from "vitest";
 import { importAcme } from "../../agent/commands/routes/import-acme.ts";
 import { type Client, kvText } from "../../client/index.ts";
 import { type TestPair, testAuthority } from "../../lib/x509/testing/test-authority.ts";
+import { storeKeys } from "../../template/balancer/certificates/store-keys.ts";
 import { ask, RuntimeCertificates } from "../../template/haproxy/index.ts";
 import { freePort } from "../agent/support.ts";
 import { newHost } from "../support/addresses.ts";
@@ -154,6 +155,42 @@ test("a certificate that is due serves until our own order replaces it", async (
 	await pebble.resolve("due.example.org", host);
 	await balancer.until("https://due.example.org/", "app", { ca: pebble.root });
 	expect(pebble.counts().orders).toBe(1);
+});
+
+test("a host orders its own certificate on request, and after its imported one was deleted", async () => {
+	await succeed(process.execPath, [
+		"dist/disco.js",
+		"routes",
+		"renew",
+		`-http-addr=${agent.address}`,
+		"www.example.net",
+	]);
+	await balancer.until("https://www.example.net/", "app", { ca: pebble.root });
+	await balancer.until("https://shop.example.net/", "app");
+
+	const { kv } = agent.client;
+	const list = String((await kv.raw(storeKeys.imports)).value);
+	await run(fileOf(former.issue(["gone.example.org"])));
+	await pebble.resolve("gone.example.org", host);
+	await route("gone.example.org");
+	await balancer.until("https://gone.example.org/", "app");
+
+	await kv.put(storeKeys.imports, list);
+	await balancer.until("https://gone.example.org/", "app", { ca: pebble.root });
+});
+
+test("keeps them if the agent loses its data", async () => {
+	const { kv } = agent.client;
+	await succeed(process.execPath, [
+		"dist/disco.js",
+		"kv",
+		"delete",
+		`-http-addr=${agent.address}`,
+		"-recurse",
+		storeKeys.watched,
+	]);
+	await eventually("the restored certificates", async () => (await kv.keys(storeKeys.hosts)).value.length === 3);
+	await balancer.until("https://a.example.com/", "app");
 });
 
 test("a balancer restarts with them while the agent is down", async () => {

@@ -1,12 +1,15 @@
+import { randomBytes, randomUUID } from "node:crypto";
 import { once } from "node:events";
-import { readFileSync } from "node:fs";
+import { readFileSync, writeFileSync } from "node:fs";
 import { createServer, type RequestListener, request } from "node:http";
 import { createServer as createH2Server } from "node:http2";
 import { Agent, createServer as createTlsServer, get } from "node:https";
 import { type AddressInfo, createServer as createTcpServer, type Server } from "node:net";
 import { join } from "node:path";
 import { afterAll, expect, test } from "vitest";
+import { nodeRandom } from "../../lib/node/index.ts";
 import { routeKeys } from "../../lib/routes/index.ts";
+import { Secret } from "../../template/balancer/certificates/secret.ts";
 import { createIdentity } from "../../template/balancer/link/identity.ts";
 import { ask, countersCommand, parseCounters } from "../../template/haproxy/index.ts";
 import { childrenOf } from "../support/balancer.ts";
@@ -250,9 +253,24 @@ test("without an agent, a machine follows its own containers and uses the link, 
 test("a stranger and a removed machine get nothing, and a member gets only the instances of routes", async () => {
 	const { client } = agent();
 	const [stranger, member] = [createIdentity(), identityOf(m1)];
-	const { privateKey: _, ...record } = { ...stranger, nodeId: "", port: 8303 };
-	await client.catalog.register({ Node: "m3", Address: `${network}.13` });
-	await client.kv.put(`${routeKeys.links}m3`, JSON.stringify(record));
+	const invited = createIdentity();
+	const announce = async (Node: string, last: number, { name, certificate }: typeof stranger, secret?: Secret) => {
+		const [ID, key] = [randomUUID(), routeKeys.links + Node];
+		const text = JSON.stringify({ nodeId: ID, name, certificate, port: 8303 });
+		await client.catalog.register({ Node, ID, Address: `${network}.${last}` });
+		await client.kv.put(key, secret?.seal(text, key) ?? text);
+	};
+
+	// The secret is rotated, and m1 cannot publish again because it has no agent. It must stay a peer.
+	const key = randomBytes(32);
+	writeFileSync(join(m2.folder, "../key"), key.toString("base64"));
+	await announce("m3", 13, stranger);
+	await announce("m4", 14, stranger, new Secret(randomBytes(32), nodeRandom));
+	// This record differs only in its seal. Once it counts, HAProxy would have the earlier ones, too.
+	await announce("m5", 15, invited, new Secret(key, nodeRandom));
+	await expect.poll(() => askLink(invited)).toBe(204);
+	expect(await askLink(stranger)).toBe(0);
+
 	expect([await askLink(member), await askLink(member, "http-0123456789abcdef.x.link")]).toEqual([204, 425]);
 	const kept = new Agent({ keepAlive: true });
 	await askLink(member, undefined, kept);

@@ -30,5 +30,6 @@ test("nginx answers the authority's challenge, and serves the certificate", asyn
 	await register(agent.client, "shop", shop, { route: "shop.example.com" });
 	await balancer.until("https://shop.example.com/", "shop");
 	expect((await balancer.ask("http://shop.example.com/")).status).toBe(308);
+	expect((await balancer.ask(`http://shop.example.com/.well-known/acme-challenge/${"t".repeat(43)}`)).status).toBe(308);
 	expect(pebble.counts()).toEqual({ orders: 1, certificates: 1 });
 });

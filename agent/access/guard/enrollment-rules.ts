@@ -16,6 +16,7 @@ export const enrollmentRules: FamilyRules<"enrollment"> = {
 	changeStage: writes,
 	authority: { needs: (by) => by.require(operatorRead) },
 	rotateAuthority: writes,
+	replaceRoutesKey: writes,
 	remove: writes,
 	createGossipKey: { needs: (by) => by.require(keyringWrite) },
 	// An agent asks with its own token, which may write its node, and the leader of another datacenter with its replication token.

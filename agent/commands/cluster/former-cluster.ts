@@ -11,6 +11,7 @@ import {
 	type Signer,
 	sealKeyOf,
 	signerAccess,
+	unsealRoutesKey,
 } from "../../identity/index.ts";
 import { reachableServers, type SnapshotContent, savedServers, snapshotContent } from "../../runtime/index.ts";
 import { fileReason } from "../output/file-reason.ts";
@@ -68,7 +69,8 @@ export async function formerCluster(
 	// The authority may have been replaced after the identity file or the snapshot was written.
 	const signer = content?.signer !== undefined && isOpen(content.signer, access) ? content.signer : own;
 	const { sealKey } = authorityKeyOf(signer, access);
-	const { datacenter, domain, gossipKey, routesKey } = identity;
+	const { datacenter, domain, gossipKey } = identity;
+	const routesKey = unsealRoutesKey(content?.routesKey, access) ?? identity.routesKey;
 	const nodes = records.flatMap(({ kind, value }) => (kind === "node" ? [value.address] : []));
 	return {
 		datacenter,

@@ -1,11 +1,10 @@
-import { homedir } from "node:os";
-import { join } from "node:path";
 import type { Client } from "../../../client/index.ts";
 import { nodeClock, nodeRandom } from "../../../lib/node/index.ts";
 import { timeText } from "../../../template/balancer/certificates/pair.ts";
 import { storeImport } from "../../../template/balancer/certificates/store-import.ts";
 import { readTraefikStore } from "../../../template/balancer/certificates/traefik-store.ts";
 import type { CommandIo } from "../command.ts";
+import { usualKeyFiles } from "./key-files.ts";
 
 interface Context {
 	readonly client: Client;
@@ -31,13 +30,4 @@ export async function importAcme(
 		({ names, notAfterMs }) => `certificate for ${names.join(", ")}, valid until ${timeText(notAfterMs)}`,
 	);
 	return { imported, leftOut };
-}
-
-/** Returns the key file that the balancer's variables name, or else those of disco-edge, disco-all and a plain balancer. */
-function usualKeyFiles(env: CommandIo["env"]): readonly string[] {
-	const [file, folder] = [env["DISCO_KEY_FILE"]?.trim(), env["DISCO_BALANCER_DATA_DIR"]?.trim()];
-	if (file) return [file];
-	const own = join(env["HOME"] || homedir(), ".local/share/disco-balancer");
-	const folders = folder ? [folder] : ["/data/agent/cluster", "/data/balancer", own, "/var/lib/disco-balancer"];
-	return folders.map((each) => join(each, "routes.key"));
 }

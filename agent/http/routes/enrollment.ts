@@ -18,6 +18,7 @@ const tokenBody = objectOf({
 	NoBalancer: boolean,
 });
 const rotationBody = objectOf({ Now: boolean });
+const routesKeyBody = objectOf({ Key: text });
 const consulBody = objectOf({ Node: text, PublicKey: text });
 const ttlMsDefault = 3_600_000;
 
@@ -79,6 +80,16 @@ export const enrollmentRoutes: readonly Route[] = [
 			},
 		},
 		methods: { PUT: asking("enrollment.createGossipKey", createGossipKey) },
+	},
+	{
+		path: "/v1/disco/cluster/routes-key",
+		about: {
+			PUT: {
+				summary: "Give the balancers a new secret. This is one step of disco cluster rotate routes",
+				query: ["dc"],
+			},
+		},
+		methods: { PUT: { ...asking("enrollment.replaceRoutesKey", replaceRoutesKey), body: routesKeyBody } },
 	},
 ];
 
@@ -170,6 +181,12 @@ async function agents(enrollment: EnrollmentEndpoints, request: ApiRequest): Pro
 
 async function createGossipKey(enrollment: EnrollmentEndpoints, request: ApiRequest): Promise<Reply> {
 	return json({ Reference: await enrollment.createGossipKey(writeOptions(request)) });
+}
+
+async function replaceRoutesKey(enrollment: EnrollmentEndpoints, request: ApiRequest): Promise<Reply> {
+	const { Key: key = "" } = decodeBody(jsonBody(request), routesKeyBody);
+	await enrollment.replaceRoutesKey(key, writeOptions(request));
+	return empty();
 }
 
 async function authority(enrollment: EnrollmentEndpoints, request: ApiRequest): Promise<Reply> {

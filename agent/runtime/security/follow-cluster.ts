@@ -3,7 +3,14 @@ import { errorMessage } from "../../../lib/errors.ts";
 import type { Logger } from "../../../lib/log/index.ts";
 import { publicKeyOf } from "../../../lib/x509/index.ts";
 import type { EnrollmentEndpoints, FollowAnswer, FollowReport } from "../../endpoints/index.ts";
-import { authorityId, changeIdentity, type Identity, readIdentity, signerIdOf } from "../../identity/index.ts";
+import {
+	authorityId,
+	changeIdentity,
+	type Identity,
+	readIdentity,
+	routesKeyAbility,
+	signerIdOf,
+} from "../../identity/index.ts";
 
 /** How long a call waits for a change. */
 const waitMsMax = 300_000;
@@ -112,7 +119,7 @@ function reportOf(identity: Identity, trusted: readonly string[]): FollowReport 
 	return {
 		nodeId: identity.nodeId,
 		node: identity.node,
-		trusts: trusted.map(authorityId),
+		trusts: [...trusted.map(authorityId), routesKeyAbility],
 		signerId: signerIdOf(identity),
 		publicKey: publicKeyOf(identity.privateKey),
 	};

@@ -58,8 +58,9 @@ export function keepIdentity(
 			// stage can separate an agent from the servers that it sees.
 			if (stages.report().stage !== undefined || why.includes("certificate")) renewal.lost();
 		},
-		onFollowed: async ({ signerId, spreadMs, stage }) => {
+		onFollowed: async ({ signerId, spreadMs, stage, routesKeyId }) => {
 			renewal.signedBy(signerId, spreadMs);
+			renewal.routesKeyIs(routesKeyId, spreadMs);
 			await keepAuthorityKey();
 			await stages.enter(stage);
 		},

@@ -12,6 +12,7 @@ import {
 	type Identity,
 	ownSigner,
 	readIdentity,
+	routesKeyId,
 	type Signer,
 	signerAccess,
 	signerIdOf,
@@ -33,6 +34,8 @@ export interface Renewal {
 	stop(): void;
 	/** Gets a new certificate within this time, at random, if another authority has signed the present one. */
 	signedBy(signerId: string, withinMs: number): void;
+	/** Does the same if the agent has another routes key, because the response to a renewal contains the present one. */
+	routesKeyIs(id: string | undefined, withinMs: number): void;
 	/**
 	 * Asks the servers of the identity file soon. For an agent that no server understands any more, because the cluster has entered another stage
 	 * while the agent was off.
@@ -62,7 +65,7 @@ export function renewCertificate(
 		readonly logger: Logger;
 	},
 ): Renewal {
-	if (given === undefined) return { stop() {}, signedBy() {}, lost() {} };
+	if (given === undefined) return { stop() {}, signedBy() {}, routesKeyIs() {}, lost() {} };
 	const { servers, join, isFounded, rejoin, onRenewed, clock, random, logger } = parts;
 	/** A server also asks itself, so that the state has the new date if it is the only one. */
 	const own = given.kind === "server" ? [hostPort(advertiseAddress, ports.server)] : [];
@@ -70,6 +73,7 @@ export function renewCertificate(
 	const delayMs = random.next() * dayMs;
 	/** The authority that has to sign the certificate; undefined if any may. */
 	let signerId: string | undefined;
+	let wantedKeyId: string | undefined;
 	let soonMs: number | undefined;
 	let isLost = false;
 	let isRunning = false;
@@ -85,7 +89,9 @@ export function renewCertificate(
 		const reached = servers();
 		const isCutOff = (isLost || reached.length === 0) && identity.servers.length > 0;
 		const isOfOther = signerId !== undefined && signerId !== signerIdOf(identity);
-		const isDue = isOfOther || clock.nowMs() >= dueMs(identity) + delayMs;
+		const hasOldKey =
+			wantedKeyId !== undefined && identity.routesKey !== undefined && routesKeyId(identity.routesKey) !== wantedKeyId;
+		const isDue = isOfOther || hasOldKey || clock.nowMs() >= dueMs(identity) + delayMs;
 		const addresses = [...(isCutOff ? identity.servers : reached), ...own];
 		if (isDue || (isCutOff && !isStarting)) await renew(identity, [...new Set(addresses)], isCutOff);
 		else await update(identity, reached);
@@ -153,6 +159,11 @@ export function renewCertificate(
 			signerId = wanted;
 			hurry(withinMs);
 		},
+		routesKeyIs(id, withinMs) {
+			if (isStopped || id === wantedKeyId) return;
+			wantedKeyId = id;
+			hurry(withinMs);
+		},
 		lost() {
 			if (isStopped || isLost) return;
 			isLost = true;
@@ -180,13 +191,14 @@ async function renewedParts(
 				"INCARNATION_FORMER",
 				"a server answered that has the data from before this cluster was restored; stop it",
 			);
-		const { authorities, certificate, gossipKey, join, stage } = admission;
+		const { authorities, certificate, gossipKey, join, stage, routesKey } = admission;
 		return {
 			authorities,
 			certificate,
 			gossipKey,
 			join,
 			servers: admission.servers,
+			...(routesKey === undefined ? {} : { routesKey }),
 			...(stage === undefined ? {} : { stage }),
 		};
 	} catch (error) {

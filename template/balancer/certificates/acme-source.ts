@@ -1,9 +1,8 @@
 import { isIP } from "node:net";
 import { acmeDirectories } from "../../config/index.ts";
-import type { Orderer } from "./acme/index.ts";
+import type { Orderer, orderProblem } from "./acme/index.ts";
 import { type Copies, hashOf, type OrderedCertificate } from "./copies.ts";
 import type { ImportedCertificates } from "./imported.ts";
-import { orderProblem } from "./order-problem.ts";
 import { hostRecordOf, isNewerThan, limitsOf } from "./order-records.ts";
 import type { KeySharing } from "./shared-key.ts";
 import type { Finding, Source } from "./source.ts";
@@ -34,6 +33,8 @@ export class AcmeSource implements Source {
 	/** The ID of each host's stored certificate that cannot be opened. */
 	readonly #damaged = new Map<string, string>();
 	#ordering: { readonly orderer: Orderer; readonly sharing: KeySharing } | undefined;
+	/** Loaded with the orderer, because it needs the Public Suffix List. */
+	#orderProblem: typeof orderProblem | undefined;
 
 	constructor(parts: AcmeParts) {
 		this.#parts = parts;
@@ -59,7 +60,7 @@ export class AcmeSource implements Source {
 			return { certificate, problem: `its stored certificate is missing or damaged; delete the key ${key}` };
 		}
 		const limits = limitsOf(store.get(storeKeys.limits(this.#authority)));
-		const problem = orderProblem({ host: subject, record, limits }, nowMs, this.#ordering?.orderer.problem);
+		const problem = this.#orderProblem?.({ host: subject, record, limits }, nowMs, this.#ordering?.orderer.problem);
 		return {
 			certificate,
 			problem: problem ?? (certificate === undefined ? "its certificate is being ordered" : undefined),
@@ -90,7 +91,8 @@ export class AcmeSource implements Source {
 		const isOrderKey = (key: string) => key.startsWith(storeKeys.hosts) || key.startsWith(storeKeys.challenges);
 		const hasWork = () => this.#hosts.size > 0 || [...store.keys()].some(isOrderKey);
 		if (this.#ordering === undefined && hasWork()) {
-			const { startOrderer } = await import("./acme/index.ts");
+			const { startOrderer, orderProblem } = await import("./acme/index.ts");
+			this.#orderProblem = orderProblem;
 			const parts = { settings, sharing, world, copies, authority: this.#authority, hosts: this.#hosts };
 			this.#ordering = { sharing, orderer: startOrderer(parts) };
 		}
@@ -101,6 +103,8 @@ export class AcmeSource implements Source {
 	async close(): Promise<void> {
 		const ordering = this.#ordering;
 		this.#ordering = undefined;
+		// Another secret may open them.
+		this.#damaged.clear();
 		await ordering?.orderer.close();
 	}
 
@@ -116,8 +120,11 @@ export class AcmeSource implements Source {
 
 	/** Returns whether a subject needs no order yet, because its imported certificates are not due. */
 	#isImported(subject: string, nowMs: number): boolean {
-		const { copies, imported } = this.#parts;
-		const isFresh = (name: string) => nowMs < (imported.find(name)?.renewAtMs ?? 0);
+		const { copies, imported, store } = this.#parts;
+		const due = store.get(storeKeys.dueImports) ?? {};
+		if (due["*"] === true) return false;
+
+		const isFresh = (name: string) => due[name] !== true && nowMs < (imported.find(name)?.renewAtMs ?? 0);
 		return namesIn(subject).every(isFresh) && copies.get(subject) === undefined;
 	}
 

@@ -5,6 +5,7 @@ import { textOf } from "../../../lib/json-object.ts";
 import { AcmeSource } from "./acme-source.ts";
 import { Copies, type OrderedCertificate, type SharedKey } from "./copies.ts";
 import { HostTable } from "./host-table.ts";
+import { pendingTokens } from "./http-tokens.ts";
 import { ImportedCertificates } from "./imported.ts";
 import { isLocalName } from "./local-names.ts";
 import { LocalSource } from "./local-source.ts";
@@ -146,7 +147,7 @@ class BalancerCertificates implements Certificates {
 		const nowMs = this.#world.clock.nowMs();
 		// The thumbprint becomes part of the balancer's configuration.
 		const thumbprint = /^[\w-]{43}$/.exec(textOf(this.#store.get(storeKeys.account)?.["publicPart"]) ?? "")?.[0];
-		let isChanged = this.#table.setThumbprint(thumbprint);
+		let isChanged = this.#table.setChallenges(thumbprint, pendingTokens(this.#store));
 		for (const host of this.#wanted ?? []) isChanged = this.#table.set(host, this.#find(host, nowMs)) || isChanged;
 		if (isChanged && !this.#closing.signal.aborted) this.#world.onChange();
 	}

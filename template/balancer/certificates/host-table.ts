@@ -1,3 +1,4 @@
+import { isDeepStrictEqual } from "node:util";
 import type { Finding } from "./source.ts";
 import type { CertificateState, HostCertificate } from "./types.ts";
 
@@ -6,6 +7,7 @@ export class HostTable {
 	readonly #certificates = new Map<string, HostCertificate>();
 	readonly #problems = new Map<string, string>();
 	#thumbprint: string | undefined;
+	#tokens: ReadonlyMap<string, readonly string[]> = new Map();
 	#state: CertificateState | undefined;
 
 	/** Returns whether this is a change. */
@@ -22,8 +24,9 @@ export class HostTable {
 	}
 
 	/** Returns whether this is a change. */
-	setThumbprint(thumbprint: string | undefined): boolean {
-		if (thumbprint === this.#thumbprint) return false;
+	setChallenges(thumbprint: string | undefined, tokens: ReadonlyMap<string, readonly string[]>): boolean {
+		if (thumbprint === this.#thumbprint && isDeepStrictEqual(tokens, this.#tokens)) return false;
+		this.#tokens = tokens;
 		this.#thumbprint = thumbprint;
 		this.#state = undefined;
 		return true;
@@ -34,6 +37,7 @@ export class HostTable {
 			certificates: new Map(this.#certificates),
 			problems: new Map(this.#problems),
 			thumbprint: this.#thumbprint,
+			...(this.#tokens.size > 0 && { tokens: this.#tokens }),
 		};
 		return this.#state;
 	}

@@ -1,9 +1,8 @@
 import { X509Certificate } from "node:crypto";
-import { numberOf } from "../../../lib/json-object.ts";
+import { numberOf, parseObject, textOf } from "../../../lib/json-object.ts";
 import type { Logger } from "../../../lib/log/index.ts";
 import { wildcardOf } from "../../../lib/routes/index.ts";
 import { Copies, hashOf } from "./copies.ts";
-import { dayMs } from "./order-limits.ts";
 import { namesOf } from "./pair.ts";
 import type { Secret } from "./secret.ts";
 import type { Store } from "./store.ts";
@@ -15,10 +14,14 @@ export interface ImportedCertificate extends HostCertificate {
 	readonly names: readonly string[];
 	/** When its hosts begin to order their own. */
 	readonly renewAtMs: number;
+	/** Identifies the store that has listed it. An agent that has lost its data has another one. */
+	readonly storeId?: string;
 }
 
 /** An expired certificate stays for this long, because it is better than none. */
-const graceMs = 30 * dayMs;
+const graceMs = 30 * 86_400_000;
+/** How often to look for deleted keys of certificates, which are not watched. */
+const compareMs = 10_000;
 /** Older versions of Consul allow 64 operations in a transaction. */
 const removalsMax = 50;
 
@@ -43,6 +46,7 @@ export class ImportedCertificates {
 	#byName = new Map<string, ImportedCertificate>();
 	/** The last list whose certificates were all read. */
 	#list: object | undefined;
+	#comparedMs = 0;
 
 	constructor(folder: string, store: Store, log: Logger) {
 		this.#copies = new Copies(folder, log);
@@ -61,21 +65,43 @@ export class ImportedCertificates {
 		return (wildcard?.notAfterMs ?? 0) > (exact?.notAfterMs ?? 0) ? wildcard : exact;
 	}
 
-	/** Fetches new certificates, and deletes old ones. Returns whether the list has changed. */
+	/** Fetches new certificates, and drops expired and deleted ones. Returns whether the list has changed. */
 	async update(secret: Secret, nowMs: number): Promise<boolean> {
 		await this.#removeExpired(nowMs - graceMs);
 		const list = this.#store.get(storeKeys.imports);
-		if (list === this.#list) return false;
-		for (const id of Object.keys(list ?? {})) {
-			if (this.#copies.get(id) !== undefined) continue;
-			const key = storeKeys.imported(id);
-			const pem = secret.open(await this.#store.text(key), key);
-			if (pem !== undefined && hashOf(pem) === id) await this.#copies.set(id, importedCertificate(pem));
-			else this.#log.error(`certificates: the key ${key} is missing or damaged; repeat the import`);
+		const isNew = list !== this.#list;
+		if (!isNew && (this.#byName.size === 0 || Math.abs(nowMs - this.#comparedMs) < compareMs)) return false;
+
+		const keys = new Set(await this.#store.list(storeKeys.imported("")));
+		const ids = new Set(Object.keys(list ?? {}).filter((id) => keys.has(storeKeys.imported(id))));
+		// This is read last, so that data that the agent loses meanwhile does not count as deleted.
+		const storeId = textOf(parseObject((await this.#store.text(storeKeys.secretCheck)) ?? "")["sealed"]);
+		if (storeId === undefined) return false;
+
+		for (const id of ids) {
+			const copy = this.#copies.get(id) ?? (isNew ? await this.#fetch(id, secret) : undefined);
+			if (copy !== undefined && copy.storeId !== storeId) await this.#copies.set(id, { ...copy, storeId });
 		}
+
+		const deleted = [...this.#copies.entries()].filter(
+			([id, copy]) => !ids.has(id) && copy.storeId === storeId,
+		);
+		for (const [id] of deleted) await this.#copies.set(id, undefined);
+
 		this.#list = list;
+		this.#comparedMs = nowMs;
+		if (!isNew && deleted.length === 0) return false;
 		this.#index();
 		return true;
+	}
+
+	async #fetch(id: string, secret: Secret): Promise<ImportedCertificate | undefined> {
+		const key = storeKeys.imported(id);
+		const pem = secret.open(await this.#store.text(key), key);
+		if (pem !== undefined && hashOf(pem) === id) return importedCertificate(pem);
+
+		this.#log.error(`certificates: the key ${key} is missing or damaged; repeat the import`);
+		return undefined;
 	}
 
 	async #removeExpired(beforeMs: number): Promise<void> {

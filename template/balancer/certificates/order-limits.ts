@@ -2,6 +2,7 @@
  * Keeps orders within Let's Encrypt's rate limits. Like theirs, each limit is a bucket that refills steadily, and its whole state is
  * the time at which it is full again.
  */
+import { getDomain } from "tldts";
 import { numberOf } from "../../../lib/json-object.ts";
 import type { HostRecord, Limits } from "./order-records.ts";
 
@@ -44,9 +45,10 @@ function spend({ refillMs }: Bucket, fullAtMs: number | undefined, nowMs: number
 	return Math.max(fullAtMs ?? 0, nowMs) + refillMs;
 }
 
-/** Guesses the registered domain without the Public Suffix List: two labels, or three for names like `example.co.uk`. */
-export function registeredDomain(host: string): string {
-	return /(?<![^.])[^.]+\.(?:(?:com?|org?|net?|ac|edu|gov?|ltd|me)\.[a-z]{2}|[^.]+)$/.exec(host)?.[0] ?? host;
+/** Returns the registered domain. Like Let's Encrypt, it counts the private part of the Public Suffix List, such as `duckdns.org`. */
+export function registeredDomain(subject: string): string {
+	const host = subject.replace(/^.*\*\./, "");
+	return getDomain(host, { allowPrivateDomains: true, extractHostname: false }) ?? host;
 }
 
 function domainFullAtMs({ host, limits }: OrderState): number | undefined {

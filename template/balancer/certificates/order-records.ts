@@ -18,6 +18,8 @@ export interface OpenOrder {
 	readonly sealedKey: string;
 	/** Orders of version 0.3.0 lack it. */
 	readonly challenge?: "dns-01" | "http-01" | undefined;
+	/** The HTTP-01 tokens that all balancers respond to. Orders up to version 0.4.0 lack the list. */
+	readonly tokens?: readonly string[] | undefined;
 	readonly startedMs: number;
 	readonly resumeAtMs: number;
 }
@@ -90,6 +92,11 @@ function certificateOf(stored: JsonObject): StoredCertificate | undefined {
 	};
 }
 
+/** Returns whether a value is a challenge's token (RFC 8555 function orderOf8.1). Tokens become part of the balancer's configuration. */
+export function isToken(value: unknown): value is string {
+	return typeof value === "string" && /^[\w-]{16,256}$/.test(value);
+}
+
 function orderOf(stored: JsonObject): OpenOrder | undefined {
 	const [url, sealedKey] = [textOf(stored["url"]), textOf(stored["sealedKey"])];
 	if (url === undefined || sealedKey === undefined) return undefined;
@@ -97,6 +104,7 @@ function orderOf(stored: JsonObject): OpenOrder | undefined {
 		url,
 		sealedKey,
 		challenge: (["dns-01", "http-01"] as const).find((each) => each === stored["challenge"]),
+		tokens: stored["tokens"] === undefined ? undefined : listOf(stored["tokens"]).filter(isToken),
 		startedMs: numberOf(stored["startedMs"]) ?? 0,
 		resumeAtMs: numberOf(stored["resumeAtMs"]) ?? 0,
 	};

@@ -7,7 +7,7 @@ import { readTextFile, stageFile } from "../../../lib/node/index.ts";
 import type { Records } from "./store.ts";
 import { storeKeys } from "./store-keys.ts";
 
-const secretBytes = 32;
+export const secretBytes = 32;
 const nonceBytes = 12;
 
 /** Seals private keys with AES-GCM. A sealed text opens only for the same purpose, so that it cannot be moved to another key. */

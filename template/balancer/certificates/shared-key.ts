@@ -3,7 +3,7 @@ import { DiscoError } from "../../../lib/errors.ts";
 import { textOf } from "../../../lib/json-object.ts";
 import type { Copies, SharedKey } from "./copies.ts";
 import type { Secret } from "./secret.ts";
-import type { Records } from "./store.ts";
+import type { Changes, Records } from "./store.ts";
 
 export interface KeySharing {
 	readonly records: Records;
@@ -24,17 +24,17 @@ export interface KeyKind {
  * again, so that clients need not trust a new authority. Error: `CERTIFICATE_STORE`.
  */
 export async function sharedKey(kind: KeyKind, { records, secret, copies }: KeySharing): Promise<SharedKey> {
-	const { key, publishedAt } = kind;
+	const { key } = kind;
 	const copy = copies.get(basename(key));
 	const stored = () => textOf(records.get(key)?.["publicPart"]);
 	const isUsable = (publicPart: string | undefined) =>
 		publicPart !== undefined && kind.isExpired?.(publicPart) !== true;
 	if (!isUsable(stored())) {
-		const { publicPart, privateKey } = copy !== undefined && isUsable(copy.publicPart) ? copy : kind.create();
-		const changes = {
-			[key]: { publicPart, sealed: secret.seal(privateKey, key + publicPart) },
-			...(publishedAt === undefined ? {} : { [publishedAt]: publicPart }),
-		};
+		const changes = sharedKeyChanges(
+			kind,
+			copy !== undefined && isUsable(copy.publicPart) ? copy : kind.create(),
+			secret,
+		);
 		await records.update([key], () => (isUsable(stored()) ? undefined : changes));
 	}
 	const publicPart = stored() ?? "";
@@ -44,4 +44,17 @@ export async function sharedKey(kind: KeyKind, { records, secret, copies }: KeyS
 	const opened = { publicPart, privateKey };
 	await copies.set(basename(key), opened);
 	return opened;
+}
+
+/** Returns the writes that store a key. `fields` are added to its record. */
+export function sharedKeyChanges(
+	{ key, publishedAt }: KeyKind,
+	{ publicPart, privateKey }: SharedKey,
+	secret: Secret,
+	fields: object = {},
+): Changes {
+	return {
+		[key]: { ...fields, publicPart, sealed: secret.seal(privateKey, key + publicPart) },
+		...(publishedAt === undefined ? {} : { [publishedAt]: publicPart }),
+	};
 }

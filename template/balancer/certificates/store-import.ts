@@ -3,12 +3,13 @@ import { dirname } from "node:path";
 import type { Random } from "../../../lib/env/index.ts";
 import { DiscoError, errorMessage } from "../../../lib/errors.ts";
 import { hashOf } from "./copies.ts";
+import { type CommandWorld, commandStore } from "./renewal-requests.ts";
 import { readKey, Secret, sharedSecret } from "./secret.ts";
-import { Store } from "./store.ts";
+import type { Store } from "./store.ts";
 import { storeKeys } from "./store-keys.ts";
-import type { CertificateWorld, HostCertificate } from "./types.ts";
+import type { HostCertificate } from "./types.ts";
 
-export interface ImportOptions extends Pick<CertificateWorld, "client" | "clock" | "random"> {
+export interface ImportOptions extends CommandWorld {
 	/** The paths at which the balancers' key file may be. */
 	readonly keyFiles: readonly string[];
 	/** Only checks that the key file can be used. */
@@ -22,7 +23,7 @@ export interface ImportOptions extends Pick<CertificateWorld, "client" | "clock"
 export async function storeImport(certificates: readonly HostCertificate[], options: ImportOptions): Promise<void> {
 	const { client, random, keyFiles, dry } = options;
 	const { imports, secretCheck } = storeKeys;
-	const store = new Store({ ...options, onChange() {} }, new AbortController().signal);
+	const store = commandStore(options);
 	const read = () => store.update([secretCheck, imports], () => undefined);
 	await read();
 	const keyFile = await chooseKeyFile(keyFiles, store, random);

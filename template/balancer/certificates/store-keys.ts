@@ -13,6 +13,9 @@ export const storeKeys = {
 	hosts: `${watched}hosts/`,
 	/** Lists the imported certificates: when each expires, by its ID. */
 	imports: `${watched}imports`,
+	/** Has the names that order their own certificates although an imported one is not due; `*` stands for all. */
+	dueImports: `${watched}due-imports`,
+	certificates: `${routeKeys.state}certificates/`,
 	imported: (id: string) => `${routeKeys.state}imported/${id}`,
 	/** Each key notes a TXT record that may exist at the DNS provider. */
 	challenges: `${watched}challenges/`,

@@ -89,6 +89,12 @@ export class Store implements Records {
 		return value && kvText(value);
 	}
 
+	/** Asks the leader for the keys below a prefix. */
+	async list(prefix: string): Promise<readonly string[]> {
+		const { value } = await this.#world.client.kv.keys(prefix, { signal: this.#signal, consistency: "consistent" });
+		return value;
+	}
+
 	update(keys: readonly string[], change: () => Changes | undefined): Promise<boolean> {
 		const run = () => this.#update(keys, change).finally(this.#world.onChange);
 		const result = this.#queue.then(run, run);

@@ -56,8 +56,10 @@ export interface CertificateState {
 	readonly certificates: ReadonlyMap<string, HostCertificate>;
 	/** By wanted host: why it has no certificate, or why its certificate is not renewed. The texts contain no secrets. */
 	readonly problems: ReadonlyMap<string, string>;
-	/** Thumbprint of the shared ACME account. A balancer answers `/.well-known/acme-challenge/TOKEN` with `TOKEN.THUMBPRINT`. */
+	/** Thumbprint of the shared ACME account. A balancer answers `/.well-known/acme-challenge/TOKEN` with `TOKEN.THUMBPRINT` if the token is its own. */
 	readonly thumbprint: string | undefined;
+	/** The HTTP-01 tokens of open orders, by host. */
+	readonly tokens?: ReadonlyMap<string, readonly string[]>;
 }
 
 /** Finds, orders and renews the certificates of a balancer. */

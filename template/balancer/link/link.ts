@@ -8,10 +8,9 @@ import type { Logger } from "../../../lib/log/index.ts";
 import type { RoutesConfig } from "../../config/index.ts";
 import { readKey, Secret } from "../certificates/secret.ts";
 import type { InstanceLink, RouteInstance } from "../routes/instance.ts";
-import { isPrivateAddress } from "../routes/private-names.ts";
 import type { Following } from "../sources/following.ts";
 import { FreePorts, type RunningProxy } from "../sources/free-ports.ts";
-import { LinkFiles, type SavedLink } from "./files.ts";
+import { LinkFiles, type SavedLink, withPublicPeers } from "./files.ts";
 import { endConnections } from "./lost-connections.ts";
 import { PeerWatch } from "./peer-watch.ts";
 import { type Peer, PeerDirectory } from "./peers.ts";
@@ -60,18 +59,13 @@ export class Link {
 		await this.#take(await this.#files.read(this.#world.log));
 	}
 
-	/** Resolves after the signal has been aborted. Error: `ROUTES_SECRET`. */
+	/** Resolves after the signal has been aborted. */
 	async run(): Promise<void> {
-		const { clock, random, signal } = this.#world;
-		signal.addEventListener("abort", () => this.#close());
-		for (; !signal.aborted; await pause(passMs, clock, signal)) {
-			const key = await readKey(this.#config.keyFile);
-			if (key === undefined) continue;
-			const onError = (what: string, message: string | undefined) => this.#errors.set(what, message);
-			const following = { ...this.#world, onError, onChange: () => this.#wake.abort() };
-			const directory = new PeerDirectory(following, new Secret(key, random));
-			await Promise.all([directory.run(), this.#follow(directory)]);
-		}
+		this.#world.signal.addEventListener("abort", () => this.#close());
+		const onError = (what: string, message: string | undefined) => this.#errors.set(what, message);
+		const directory = new PeerDirectory({ ...this.#world, onError, onChange: () => this.#wake.abort() });
+
+		await Promise.all([directory.run(), this.#follow(directory)]);
 		this.#close();
 	}
 
@@ -85,15 +79,28 @@ export class Link {
 	}
 
 	async #pass(directory: PeerDirectory): Promise<void> {
-		const { identity, peers: former, proven } = this.#saved as SavedLink;
-		const peers = directory.peers ?? former;
+		// A rotation replaces the file.
+		const key = await readKey(this.#config.keyFile);
+		if (key === undefined) return;
+		const secret = new Secret(key, this.#world.random);
+
+		const { identity, peers: former, proven, tlsOnly } = this.#saved as SavedLink;
+		const peers = directory.peers(secret, former) ?? former;
 		const working = peers.filter(({ node, name }) => {
 			const watch = this.#watches.get(node);
 			return proven.includes(name) || (watch?.isUp && watch.peer.name === name);
 		});
-		await this.#take({ identity, peers, proven: working.map(({ name }) => name) });
+
+		const remaining = tlsOnly.filter((node) => !directory.isRemoved(node));
+		await this.#take({
+			identity,
+			peers,
+			proven: working.map(({ name }) => name),
+			tlsOnly: withPublicPeers(remaining, working),
+		});
+
 		const node = this.#world.node();
-		if (node) await directory.publish(node, identity, this.#config.linkPort);
+		if (node) await directory.publish(node, identity, this.#config.linkPort, secret);
 	}
 
 	async #take(saved: SavedLink): Promise<void> {
@@ -149,12 +156,13 @@ export class Link {
 		if (!isContainerOf(Node, ID, Meta)) return undefined;
 		if (Node === this.#world.node()) return { way: "local" };
 		const watch = this.#watches.get(Node);
-		if (watch === undefined) return { way: Port === 0 ? "down" : "published" };
-		const { name, address = "", port } = watch.peer;
-		if (watch.isUp) return { way: "linked", name, address, port, tls: this.#files.tls };
+		if (watch?.isUp) {
+			const { name, address = "", port } = watch.peer;
+			return { way: "linked", name, address, port, tls: this.#files.tls };
+		}
+
 		// Whoever can block packets in the internet must not get clear text for that.
-		const mayBypass = isPrivateAddress(address) || !this.#saved?.proven.includes(name);
-		return { way: Port !== 0 && mayBypass ? "published" : "down" };
+		return { way: Port === 0 || this.#saved?.tlsOnly.includes(Node) ? "down" : "published" };
 	}
 
 	/** Returns why the list of peers may be out of date. */

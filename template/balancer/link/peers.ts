@@ -1,5 +1,5 @@
 import { kvBytes } from "../../../client/index.ts";
-import type { KvPair, NodeRecord } from "../../../lib/api/index.ts";
+import type { NodeRecord } from "../../../lib/api/index.ts";
 import { formatIpAddress, parseIpAddress } from "../../../lib/ip-address.ts";
 import { routeKeys } from "../../../lib/routes/index.ts";
 import type { Secret } from "../certificates/secret.ts";
@@ -14,6 +14,8 @@ interface PeerRecord extends LinkCertificate {
 
 export interface Peer extends LinkCertificate {
 	readonly node: string;
+	/** Absent in the files of 0.4.0. */
+	readonly nodeId?: string;
 	readonly port: number;
 	/** Undefined while its machine is not a member of the cluster. */
 	readonly address: string | undefined;
@@ -22,13 +24,12 @@ export interface Peer extends LinkCertificate {
 /** Follows the certificates that balancers have published, and the members of the cluster. */
 export class PeerDirectory {
 	readonly #following: Following;
-	readonly #secret: Secret;
-	#records: ReadonlyMap<string, PeerRecord> | undefined;
+	/** The sealed records by node. */
+	#sealed: ReadonlyMap<string, string> | undefined;
 	#nodes: ReadonlyMap<string, NodeRecord> | undefined;
 
-	constructor(following: Following, secret: Secret) {
+	constructor(following: Following) {
 		this.#following = following;
-		this.#secret = secret;
 	}
 
 	/** Resolves after the signal has been aborted. */
@@ -38,7 +39,7 @@ export class PeerDirectory {
 		const followRecords = async () => {
 			const { links } = routeKeys;
 			for await (const pairs of answers(following, links, (query) => client.kv.list(links, query))) {
-				this.#records = new Map(pairs.flatMap((pair) => this.#opened(pair)));
+				this.#sealed = new Map(pairs.map((pair) => [pair.Key.slice(links.length), kvBytes(pair).toString()]));
 				onChange();
 			}
 		};
@@ -51,30 +52,43 @@ export class PeerDirectory {
 		await Promise.all([followRecords(), followNodes()]);
 	}
 
-	/** Includes this balancer. Undefined until the agent has answered. */
-	get peers(): readonly Peer[] | undefined {
-		if (this.#records === undefined || this.#nodes === undefined) return undefined;
-		return [...this.#records].map(([node, { nodeId, name, certificate, port }]) => {
+	/**
+	 * Returns the peers, including this balancer; undefined until the agent has answered. A known peer whose record does not open stays as it was,
+	 * because the machines get a rotated secret at different times.
+	 */
+	peers(secret: Secret, known: readonly Peer[]): readonly Peer[] | undefined {
+		if (this.#sealed === undefined || this.#nodes === undefined) return undefined;
+
+		return [...this.#sealed.keys()].flatMap((node) => {
+			const record = this.#open(node, secret) ?? known.find((peer) => peer.node === node);
+			if (record?.nodeId === undefined) return [];
+
+			const { nodeId, name, certificate, port } = record;
 			const member = this.#nodes?.get(node);
 			const address = member?.ID === nodeId ? parseIpAddress(member.Address) : undefined;
-			return { node, name, certificate, port, address: address && formatIpAddress(address) };
+			return { node, nodeId, name, certificate, port, address: address && formatIpAddress(address) };
 		});
 	}
 
+	/** Returns whether a machine's key is known to be deleted, as `disco cluster remove` does. */
+	isRemoved(node: string): boolean {
+		return this.#sealed?.has(node) === false;
+	}
+
 	/** Writes the key of this balancer unless it is right. Errors: those of the client. */
-	async publish(node: string, { name, certificate }: LinkCertificate, port: number): Promise<void> {
+	async publish(node: string, { name, certificate }: LinkCertificate, port: number, secret: Secret): Promise<void> {
 		const nodeId = this.#nodes?.get(node)?.ID;
-		if (nodeId === undefined || this.#records === undefined) return;
+		if (nodeId === undefined || this.#sealed === undefined) return;
 		const text = JSON.stringify({ nodeId, name, certificate, port } satisfies PeerRecord);
-		if (text === JSON.stringify(this.#records.get(node))) return;
+		if (text === JSON.stringify(this.#open(node, secret))) return;
 		const { client, signal } = this.#following;
 		const key = routeKeys.links + node;
-		await client.kv.put(key, this.#secret.seal(text, key), { signal });
+		await client.kv.put(key, secret.seal(text, key), { signal });
 	}
 
 	/** The right to write keys is not enough to enter the link. */
-	#opened(pair: KvPair): (readonly [string, PeerRecord])[] {
-		const text = this.#secret.open(kvBytes(pair).toString(), pair.Key);
-		return text === undefined ? [] : [[pair.Key.slice(routeKeys.links.length), JSON.parse(text)]];
+	#open(node: string, secret: Secret): PeerRecord | undefined {
+		const text = secret.open(this.#sealed?.get(node), routeKeys.links + node);
+		return text === undefined ? undefined : JSON.parse(text);
 	}
 }

@@ -1,7 +1,12 @@
+import { type CertificateState, ownTokenPrefixes } from "../certificates/index.ts";
 import type { RouteRecord } from "./route-record.ts";
 
 /** Groups the routes by host, for balancers whose files are ordered that way. A route of the other scheme redirects or refuses. */
-export function hostRecords(routes: readonly RouteRecord[], certificates: readonly { readonly Host: string }[]) {
+export function hostRecords(
+	routes: readonly RouteRecord[],
+	certificates: readonly { readonly Host: string }[],
+	state: CertificateState,
+) {
 	const byHost = new Map<string, RouteRecord[]>();
 	for (const route of routes) {
 		if (route.Mode !== "http") continue;
@@ -13,6 +18,7 @@ export function hostRecords(routes: readonly RouteRecord[], certificates: readon
 	return [...byHost].map(([Name, own]) => ({
 		Name,
 		NeedsCertificate: own.some(({ Scheme }) => Scheme === "https"),
+		ChallengePrefixes: ownTokenPrefixes(state, Name),
 		Certificate: certificateOf.get(Name),
 		HTTP: onePerPath(own, "http"),
 		// A protected path must not be reached through a shorter one with HTTPS.

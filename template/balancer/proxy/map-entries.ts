@@ -1,5 +1,6 @@
 import { onceForEach } from "../../../lib/once-for-each.ts";
 import type { RouteAddress } from "../../../lib/routes/index.ts";
+import { ownTokenPrefixes } from "../certificates/index.ts";
 import { addCallerEntries } from "../inside/entries.ts";
 import { isProtected } from "../options/list.ts";
 import { keyOf } from "../routes/table.ts";
@@ -49,7 +50,8 @@ export function mapEntries(snapshot: Snapshot, loaded: Loaded, ports: PublicPort
 	const answer = `acme:${certificates.thumbprint}`;
 	for (const { address } of table.routes.values()) {
 		if (address.scheme !== "https" || address.host.startsWith("*")) continue;
-		entries.set(challengeKey(address), answer);
+		for (const prefix of ownTokenPrefixes(certificates, address.host))
+			entries.set(challengeKey(address) + prefix.toLowerCase(), answer);
 	}
 	return entries;
 }

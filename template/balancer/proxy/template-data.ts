@@ -52,7 +52,7 @@ export class TemplateData {
 				...balancerRecord(this.#config, machine, snapshot),
 				// HAProxy's template does not need these.
 				get Hosts() {
-					hosts ??= hostRecords(routes, certificates);
+					hosts ??= hostRecords(routes, certificates, snapshot.certificates);
 					return hosts;
 				},
 			},

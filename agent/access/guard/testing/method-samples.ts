@@ -148,6 +148,7 @@ export function methodSamples(ids: SampleIds): Samples {
 			stage: [write],
 			changeStage: [{ direction: "next", isForced: false }, write],
 			remove: ["n1", write],
+			replaceRoutesKey: ["", write],
 			createGossipKey: [write],
 			gossipKey: ["n1", "", write],
 		},

@@ -51,6 +51,7 @@ const answers: Readonly<Record<Name, Answer>> = {
 	rotateAuthority: (enrollment, argument, options) =>
 		enrollment.rotateAuthority(decodeBody(argument, boolean), options),
 	remove: (enrollment, argument, options) => enrollment.remove(decodeBody(argument, text), options),
+	replaceRoutesKey: (enrollment, argument, options) => enrollment.replaceRoutesKey(decodeBody(argument, text), options),
 	createGossipKey: (enrollment, _, options) => enrollment.createGossipKey(options),
 	gossipKey: (enrollment, argument, options) => {
 		const { node = "", reference = "" } = decodeBody(argument, keyQuestion);
@@ -91,6 +92,7 @@ export function enrollmentClient(caller: Caller): EnrollmentEndpoints {
 		authority: (options) => call("authority", options),
 		rotateAuthority: (isUrgent, options) => call("rotateAuthority", options, isUrgent),
 		remove: (node, options) => call("remove", options, node),
+		replaceRoutesKey: (key, options) => call("replaceRoutesKey", options, key),
 		createGossipKey: (options) => call("createGossipKey", options),
 		gossipKey: (node, reference, options) => call("gossipKey", options, { node, reference }),
 	};

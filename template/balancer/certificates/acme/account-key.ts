@@ -1,5 +1,7 @@
 import { createHash, createPublicKey, generateKeyPairSync, type KeyObject } from "node:crypto";
+import { type JsonObject, listOf, textOf } from "../../../../lib/json-object.ts";
 import { privateKeyText } from "../pair.ts";
+import type { Secret } from "../secret.ts";
 import type { KeyKind } from "../shared-key.ts";
 import { storeKeys } from "../store-keys.ts";
 
@@ -14,6 +16,11 @@ export const accountKind: KeyKind = {
 		return { publicPart, privateKey: privateKeyText(key) };
 	},
 };
+
+/** Returns the keys that rotations have replaced, the newest first. */
+export function retiredAccountKeys(account: JsonObject | undefined, secret: Pick<Secret, "open">): readonly string[] {
+	return listOf(account?.["retired"]).flatMap((sealed) => secret.open(textOf(sealed), storeKeys.account) ?? []);
+}
 
 export function newKey(): KeyObject {
 	return generateKeyPairSync("ec", { namedCurve: "P-256" }).privateKey;

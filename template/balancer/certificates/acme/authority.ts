@@ -5,11 +5,13 @@ import { showInvisible } from "../../../../lib/text/index.ts";
 export interface Authority {
 	/** Creates an order and a private key for it. `replaces` is the renewal ID of the present certificate. */
 	order(host: string, replaces: string | undefined): Promise<StartedOrder>;
-	/** Continues an order from whichever state it has, until the certificate is issued. */
-	finish(host: string, order: StartedOrder): Promise<IssuedCertificate>;
+	/** Continues an order from whichever state it has, until the certificate is issued. `serve` gives an HTTP-01 token to the balancers. */
+	finish(host: string, order: StartedOrder, serve?: ServeToken): Promise<IssuedCertificate>;
 	/** Returns when a certificate should be renewed; undefined if the authority offers no such information. */
 	renewalWindow(renewalId: string): Promise<RenewalWindow | undefined>;
 }
+
+export type ServeToken = (token: string) => Promise<void>;
 
 export type Challenge = "dns-01" | "http-01";
 
@@ -44,7 +46,7 @@ const messageLengthMax = 400;
 
 export class AcmeError extends DiscoError {
 	readonly scope: FailureScope;
-	/** The last part of the problem's type, such as `badNonce`. */
+	/** The last part of the problem's type, such as `badNonce`; `notFound` for the status 404. */
 	readonly type: string | undefined;
 	/** From the header `Retry-After`. */
 	readonly retryAtMs: number | undefined;

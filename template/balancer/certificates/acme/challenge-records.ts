@@ -1,19 +1,24 @@
 import type { Clock } from "../../../../lib/env/index.ts";
 import { numberOf, textOf } from "../../../../lib/json-object.ts";
 import type { Logger } from "../../../../lib/log/index.ts";
-import { DnsError } from "../../dns/provider.ts";
+import type { DnsRecord } from "../../dns/message.ts";
+import { DnsError, isWithin } from "../../dns/provider.ts";
 import { hashOf } from "../copies.ts";
 import { dayMs, hourMs } from "../order-limits.ts";
+import type { Secret } from "../secret.ts";
 import type { Records } from "../store.ts";
 import { storeKeys } from "../store-keys.ts";
 import type { ChallengePlace } from "./challenge-place.ts";
 
 interface Parts {
 	readonly records: Records;
+	readonly secret: Secret;
 	readonly clock: Clock;
 	readonly log: Logger;
 	/** Returns the place of a noted record. Error: `DnsError`. */
 	placeOf(name: string, zone: string | undefined): Promise<ChallengePlace>;
+	/** Removes the wildcard copies of a challenge's name. Error: `DnsError`. */
+	removeCopies(name: string, copies: readonly DnsRecord[]): Promise<void>;
 }
 
 const retryMsMin = 10_000;
@@ -54,6 +59,37 @@ export class ChallengeRecords {
 		}
 	}
 
+	/** Notes the wildcard copies that `work` adds, and removes them afterwards. The note is sealed, so that a forged one cannot delete addresses. */
+	async withCopies(name: string, copies: readonly DnsRecord[], work: () => Promise<void>): Promise<void> {
+		const { records, secret, clock } = this.#parts;
+		const text = JSON.stringify(copies);
+		const key = storeKeys.challenges + hashOf(text);
+
+		this.#inUse.add(key);
+		try {
+			await this.#sweeps.get(key);
+			await records.update([key], () => ({ [key]: { addedMs: clock.nowMs(), name, copies: secret.seal(text, key) } }));
+			await work();
+		} finally {
+			await this.#releaseCopies(key, name, copies).finally(() => this.#inUse.delete(key));
+		}
+	}
+
+	async #releaseCopies(key: string, name: string, copies: readonly DnsRecord[]): Promise<void> {
+		const { records } = this.#parts;
+		const notes = [...records.keys()]
+			.filter((each) => each.startsWith(storeKeys.challenges))
+			.map((each) => records.get(each));
+		const areNeeded = notes.some(
+			(note) => note?.["value"] !== undefined && copies.some((copy) => isWithin(String(note["name"]), copy.name)),
+		);
+
+		const failure = areNeeded
+			? new DnsError("its TXT record still exists")
+			: await failureOf(this.#parts.removeCopies(name, copies));
+		await this.#note(key, failure);
+	}
+
 	/** Returns when the record of a key is to be removed. */
 	removalMs(key: string): number {
 		return this.#inUse.has(key)
@@ -73,6 +109,13 @@ export class ChallengeRecords {
 		await records.update([key], () => undefined);
 		if (this.removalMs(key) > clock.nowMs()) return;
 		const [name = "", zone, value = ""] = ["name", "zone", "value"].map((field) => textOf(records.get(key)?.[field]));
+
+		const sealed = textOf(records.get(key)?.["copies"]);
+		const copies = sealed && this.#parts.secret.open(sealed, key);
+		if (copies) return this.#releaseCopies(key, name, JSON.parse(copies));
+		if (sealed)
+			this.#parts.log.warn(`the note about the wildcard copies for ${name} does not open; remove them yourself`);
+
 		// Operators can write these keys, too, and only the value of a challenge may be removed.
 		const isChallenge = /^\w[\w.-]*$/.test(name) && /^[\w-]{43}$/.test(value);
 		const remove = async () => (await this.#parts.placeOf(name, zone)).remove(value);
@@ -94,8 +137,12 @@ export class ChallengeRecords {
 		const ageMs = nowMs - (numberOf(note["addedMs"]) ?? 0);
 		const isKept = failure !== undefined && ageMs < triedMsMax;
 		if (failure !== undefined) {
-			const next = isKept ? "this is repeated later" : `remove the value ${textOf(note["value"])} yourself`;
-			log.warn(`failed to remove a TXT record of ${textOf(note["name"])}: ${failure.message}; ${next}`);
+			const [what, which] =
+				note["copies"] === undefined
+					? ["a TXT record of", `the value ${textOf(note["value"])}`]
+					: ["the wildcard copies for", "them"];
+			const next = isKept ? "this is repeated later" : `remove ${which} yourself`;
+			log.warn(`failed to remove ${what} ${textOf(note["name"])}: ${failure.message}; ${next}`);
 		}
 		const removeAtMs = Math.max(failure?.retryAtMs ?? 0, nowMs + Math.min(Math.max(ageMs, retryMsMin), hourMs));
 		await records.update([key], () => records.get(key) && { [key]: isKept ? { ...note, removeAtMs } : undefined });

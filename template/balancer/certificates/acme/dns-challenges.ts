@@ -1,26 +1,33 @@
 import { hash } from "node:crypto";
 import { pause } from "../../../../lib/env/index.ts";
 import { InOrder } from "../../../../lib/in-order.ts";
-import { DnsError, type DnsProvider } from "../../dns/provider.ts";
+import type { HostProvider } from "../../dns/host-records.ts";
+import { DnsError, type DnsProvider, type Zone } from "../../dns/provider.ts";
 import { minuteMs } from "../order-limits.ts";
+import type { Secret } from "../secret.ts";
 import type { Records } from "../store.ts";
 import { challengeName, hasWildcard } from "../subjects.ts";
 import { AcmeError, type Challenge } from "./authority.ts";
 import type { ChallengePlace } from "./challenge-place.ts";
 import { ChallengeRecords } from "./challenge-records.ts";
+import { namesBetween, planCopies, removeCopies } from "./wildcard-copies.ts";
 import { findPlace, type ZoneParts, zonePlace } from "./zone-place.ts";
 
 interface Parts extends Omit<ZoneParts, "provider"> {
-	readonly provider: DnsProvider | undefined;
+	readonly provider: (DnsProvider & HostProvider) | undefined;
 	/** The user's command. It serves the wildcards outside of the provider's zones, or all hosts. */
 	readonly command: { readonly isForAll: boolean; placeOf(name: string): ChallengePlace } | undefined;
 	/** A fixed wait for new records, which replaces the questions to name servers. */
 	readonly waitMs: number | undefined;
 	readonly records: Records;
+	readonly secret: Secret;
 }
 
 /** Returns why a host does not reach a balancer by HTTP; undefined if it does. */
 type HttpCheck = (host: string) => Promise<string | undefined>;
+
+/** Publishes TXT records. `refusal` says why they may hide a wildcard. */
+type Publish = (refusal?: DnsError) => Promise<void>;
 
 const lookupsMax = 8;
 const trialValidMs = 10 * minuteMs;
@@ -30,13 +37,22 @@ export class DnsChallenges {
 	readonly records: ChallengeRecords;
 	readonly #parts: Parts;
 	readonly #lanes = new Map<number, InOrder>();
+	/** Challenges below one name take turns while they need wildcard copies, because they would share them. */
+	readonly #branches = new Map<string, InOrder>();
 	#lookups = 0;
 	/** Until when each zone is known to pass new records on to its name servers. */
 	readonly #provenUntilMs = new Map<string | undefined, number>();
 
 	constructor(parts: Parts) {
 		this.#parts = parts;
-		this.records = new ChallengeRecords({ ...parts, placeOf: (name, zone) => this.#notedPlace(name, zone) });
+		this.records = new ChallengeRecords({
+			...parts,
+			placeOf: (name, zone) => this.#notedPlace(name, zone),
+			removeCopies: async (name, copies) => {
+				const { zone, provider } = await this.#zoneOf(name);
+				await removeCopies(copies, zone, provider);
+			},
+		});
 	}
 
 	/** Checks a host that needs HTTP. Failures of the provider are left to `prepare`, because a failed check only delays an order. */
@@ -51,7 +67,7 @@ export class DnsChallenges {
 	}
 
 	/** Chooses the challenge. For DNS it adds and removes a record, because only that proves the right to write. Error: `AcmeError`. */
-	async prepare(subject: string, checkHttp: HttpCheck, signal: AbortSignal): Promise<Challenge> {
+	async prepare(subject: string, checkHttp: HttpCheck, signal: AbortSignal, hasFailed: boolean): Promise<Challenge> {
 		const { clock, log, command, waitMs } = this.#parts;
 		const found = await this.#find(subject, signal);
 		if (!hasWildcard(subject)) {
@@ -65,12 +81,27 @@ export class DnsChallenges {
 		const place = usable(found);
 		if (place.zone === undefined && !command?.isForAll) return "dns-01";
 		const values = [hash("sha256", `disco's trial for ${subject}`, "base64url")];
-		await this.#publish(place, values, async () => {
+		const trial = async () => {
 			if (waitMs !== undefined || clock.nowMs() < (this.#provenUntilMs.get(place.zone) ?? 0)) return;
 			await place.wait(values, { isTrial: true, signal });
 			this.#provenUntilMs.set(place.zone, clock.nowMs() + trialValidMs);
+		};
+
+		let challenge: Challenge = "dns-01";
+		await this.#keepingWildcard(place, async (refusal) => {
+			if (refusal !== undefined) {
+				// The CA may not reach what this machine reaches, so HTTP gets only one attempt.
+				const mayUseHttp = !hasFailed && !hasWildcard(subject) && (await checkHttp(subject)) === undefined;
+				if (mayUseHttp) challenge = "http-01";
+
+				const effect = mayUseHttp ? "is ordered by HTTP" : "may have no address during its order";
+				log.warn(
+					`${subject} ${effect}, because the wildcard record above it cannot be copied: ${refusal.message}; give the host its own record`,
+				);
+			}
+			if (challenge === "dns-01") await this.records.during(place, values, trial);
 		});
-		return "dns-01";
+		return challenge;
 	}
 
 	/** Publishes the values of a subject's challenges while `validate` runs. Error: `AcmeError`. */
@@ -85,17 +116,45 @@ export class DnsChallenges {
 		// The options or the zones have changed since the order began.
 		if (typeof found === "string") throw new AcmeError("host", found);
 		const place = usable(found);
-		await this.#publish(place, values, async () => {
+		const work = async () => {
 			await (waitMs === undefined ? place.wait(values, { isTrial: false, signal }) : pause(waitMs, clock, signal));
 			signal.throwIfAborted();
 			await validate();
-		});
+		};
+		await this.#keepingWildcard(place, () => this.records.during(place, values, work));
 	}
 
-	async #publish(place: ChallengePlace, values: readonly string[], work: () => Promise<void>): Promise<void> {
-		await this.records.during(place, values, work).catch((error: unknown) => {
+	/** Runs `publish` while the hosts that its records would take out of a wildcard have copies of it. Error: `AcmeError`. */
+	async #keepingWildcard({ name, zone }: ChallengePlace, publish: Publish): Promise<void> {
+		try {
+			const branch = zone && namesBetween(name, zone).at(-1);
+			if (branch === undefined) return await publish();
+
+			const turns = this.#branches.get(branch) ?? new InOrder();
+			this.#branches.set(branch, turns);
+			const isPublished = await turns.run(() => this.#publishIfHiding(name, publish));
+			if (!isPublished) await publish();
+		} catch (error) {
 			throw error instanceof DnsError ? postponed(error) : error;
+		}
+	}
+
+	/** Returns false, and does nothing, if a record at this name hides no wildcard. */
+	async #publishIfHiding(name: string, publish: Publish): Promise<boolean> {
+		const { zone, provider } = await this.#zoneOf(name);
+		const changes = await planCopies(name, zone, provider).catch(asRefusal);
+		if (changes instanceof DnsError) {
+			await publish(changes);
+			return true;
+		}
+		if (changes.length === 0) return false;
+
+		const copies = changes.flatMap(({ add }) => add);
+		await this.records.withCopies(name, copies, async () => {
+			const refusal = await provider.changeHosts(zone, changes).then(() => undefined, asRefusal);
+			await publish(refusal);
 		});
+		return true;
 	}
 
 	/** Returns the place, why the subject has none, or why this is unknown. */
@@ -115,12 +174,18 @@ export class DnsChallenges {
 	}
 
 	async #notedPlace(name: string, zoneName: string | undefined): Promise<ChallengePlace> {
-		const { provider, command } = this.#parts;
+		const { command } = this.#parts;
 		if (zoneName === undefined && command !== undefined) return command.placeOf(name);
+		const { zone, provider } = await this.#zoneOf(name);
+		return zonePlace(zone, name, { ...this.#parts, provider });
+	}
+
+	async #zoneOf(name: string): Promise<{ readonly zone: Zone; readonly provider: DnsProvider & HostProvider }> {
+		const { provider } = this.#parts;
 		const zone = await provider?.findZone(name);
 		if (provider === undefined || zone === undefined)
 			throw new DnsError("this balancer has no DNS provider for its zone");
-		return zonePlace(zone, name, { ...this.#parts, provider });
+		return { zone, provider };
 	}
 }
 
@@ -134,4 +199,10 @@ function usable(found: ChallengePlace | string | DnsError): ChallengePlace {
 /** Keeps an order open, so that a failure of the provider costs no further one. */
 function postponed(error: DnsError): AcmeError {
 	return new AcmeError("pending", error.message, error);
+}
+
+/** Returns the error if the provider has refused a request, and throws it if the provider is only unavailable. */
+function asRefusal(error: unknown): DnsError {
+	if (error instanceof DnsError && error.retryAtMs === undefined) return error;
+	throw error;
 }

@@ -1,7 +1,8 @@
 import { isIPv6 } from "node:net";
-import type { Random } from "../../../../lib/env/index.ts";
+import { type Clock, pause, type Random } from "../../../../lib/env/index.ts";
 import { exchange } from "../../../../lib/fetch/exchange.ts";
 import { type AddressSources, addressesOf } from "../../dns/host-addresses.ts";
+import { hostCheckPrefix } from "../http-tokens.ts";
 
 export interface HostCheckOptions extends AddressSources {
 	readonly port: number;
@@ -11,6 +12,10 @@ export interface HostCheckOptions extends AddressSources {
 }
 
 const timeoutMs = 5_000;
+const servedMsMax = 20_000;
+const pollMs = 500;
+/** Balancers that cannot be asked get this long to load a token. */
+const blindMs = 3_000;
 /** Whoever sets a label chooses the host, and must not make a balancer ask a cloud's metadata service. */
 const linkLocal = /^(?:(?:::ffff:)?169\.254\.|fe[89ab].:|fd00:ec2:)/i;
 
@@ -21,15 +26,32 @@ const linkLocal = /^(?:(?:::ffff:)?169\.254\.|fe[89ab].:|fd00:ec2:)/i;
 export async function checkHost(host: string, options: HostCheckOptions): Promise<string | undefined> {
 	const addresses = await addressesOf(host, options);
 	if (typeof addresses === "string") return addresses;
-	const answers = await Promise.all(addresses.map((address) => ask(host, address, options)));
+	const token = hostCheckPrefix + Buffer.from(options.random.bytes(16)).toString("hex");
+	const answers = await Promise.all(addresses.map((address) => ask(host, address, token, options)));
 	const strangers = addresses.filter((_, index) => answers[index] === "other");
 	if (strangers.length === 0 && answers.includes("balancer")) return undefined;
 	return `resolves to ${(strangers.length > 0 ? strangers : addresses).join(" and ")}, where no balancer answers`;
 }
 
-async function ask(host: string, address: string, { port, thumbprint, random, signal }: HostCheckOptions) {
+/** Waits until the balancers at a host's addresses respond to a token. It does not fail, because the CA may see other addresses. */
+export async function awaitToken(host: string, token: string, clock: Clock, options: HostCheckOptions): Promise<void> {
+	const startMs = clock.monotonicMs();
+	const found = await addressesOf(host, options);
+	const addresses = typeof found === "string" ? [] : found;
+
+	while (!options.signal.aborted && clock.monotonicMs() < startMs + servedMsMax) {
+		// The pause comes first, because several balancers can be behind one address.
+		await pause(pollMs, clock, options.signal);
+		const answers = await Promise.all(addresses.map((address) => ask(host, address, token, options)));
+		if (answers.includes("other")) continue;
+
+		const isConfirmed = answers.length > 0 && !answers.includes("silent");
+		if (isConfirmed || clock.monotonicMs() >= startMs + blindMs) return;
+	}
+}
+
+async function ask(host: string, address: string, token: string, { port, thumbprint, signal }: HostCheckOptions) {
 	if (linkLocal.test(address)) return "silent";
-	const token = Buffer.from(random.bytes(32)).toString("base64url");
 	const url = new URL(
 		`http://${isIPv6(address) ? `[${address}]` : address}:${port}/.well-known/acme-challenge/${token}`,
 	);

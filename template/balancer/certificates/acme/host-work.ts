@@ -36,7 +36,7 @@ export interface Term {
 	/** Returns why the host does not reach a balancer; undefined if it does. */
 	check(host: string): Promise<string | undefined>;
 	/** Chooses the challenge of an order, and tries the DNS provider if it is needed. Error: `AcmeError`. */
-	prepare(host: string): Promise<Challenge>;
+	prepare(host: string, hasFailed: boolean): Promise<Challenge>;
 	/** Aborted when the lock is lost. Failures then say nothing about the host or the authority. */
 	readonly signal: AbortSignal;
 }
@@ -101,7 +101,7 @@ export class HostWork {
 				...state,
 				record: {
 					...state.record,
-					order: { url: started.url, sealedKey, challenge, startedMs: nowMs, resumeAtMs: nowMs },
+					order: { url: started.url, sealedKey, challenge, tokens: [], startedMs: nowMs, resumeAtMs: nowMs },
 				},
 			}));
 			return { ...started, challenge };
@@ -124,8 +124,11 @@ export class HostWork {
 		await this.#change(() => undefined);
 		const { certificate } = this.state().record;
 		if (certificate === undefined || !isDue()) return;
-		const changed = (state: OrderState, next: StoredCertificate) =>
-			state.record.certificate?.id === next.id ? { ...state.record, certificate: next } : state.record;
+		// An operator may request a renewal in the meantime, which the CA's window must not postpone.
+		const changed = ({ record }: OrderState, next: StoredCertificate) =>
+			record.certificate?.id === next.id && record.certificate.renewAtMs === certificate.renewAtMs
+				? { ...record, certificate: next }
+				: record;
 		try {
 			const window = await term.authority.renewalWindow(certificate.renewalId ?? "");
 			await this.#change((state, nowMs) => ({
@@ -161,7 +164,7 @@ export class HostWork {
 	async #prepare(term: Term): Promise<Challenge | undefined> {
 		const { clock, log } = this.#parts;
 		try {
-			const challenge = await term.prepare(this.#host);
+			const challenge = await term.prepare(this.#host, this.state().record.failures !== undefined);
 			this.#unprepared = { failures: 0, untilMs: 0 };
 			return challenge;
 		} catch (error) {
@@ -175,10 +178,18 @@ export class HostWork {
 		}
 	}
 
+	/** Stores a token with the open order, from which every balancer takes it. */
+	async #serve(token: string): Promise<void> {
+		await this.#change((state) => {
+			const { order } = state.record;
+			return order && { ...state, record: { ...state.record, order: { ...order, tokens: [token] } } };
+		});
+	}
+
 	async #finish(term: Term, before: HostRecord, start: () => Promise<StartedOrder>): Promise<void> {
 		const { log } = this.#parts;
 		try {
-			const issued = await term.authority.finish(this.#host, await start());
+			const issued = await term.authority.finish(this.#host, await start(), (token) => this.#serve(token));
 			await this.store(issued);
 			log.info(`got a certificate for ${this.#host}, which is valid until ${timeText(issued.notAfterMs)}`);
 		} catch (error) {

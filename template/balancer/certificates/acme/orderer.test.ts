@@ -345,3 +345,19 @@ test("a DNS provider that fails costs no order and no certificate, and is tried 
 	await world.run(1_000);
 	expect([world.issued.length, world.problem()]).toEqual([2, undefined]);
 });
+
+test("takes registered domains from the Public Suffix List", () => {
+	const subjects = ["a.me.duckdns.org", "a.shop.gv.at", "a.ne.de", "example.org,*.example.org"];
+	expect(subjects.map(registeredDomain)).toEqual(["me.duckdns.org", "shop.gv.at", "ne.de", "example.org"]);
+});
+
+test("resumes an order that the CA does not find for ten minutes, and then places another", async () => {
+	const world = new World([shop]);
+	world.onFinish = () => {
+		throw new AcmeError("pending", "not found", { type: "notFound" });
+	};
+	await world.run(9 * minuteMs);
+	expect(world.orders).toHaveLength(1);
+	await world.run(6 * minuteMs);
+	expect(world.orders).toHaveLength(2);
+});

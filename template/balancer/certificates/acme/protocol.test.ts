@@ -13,7 +13,7 @@ import { testAuthority } from "../../../../lib/x509/testing/test-authority.ts";
 import { accountKind } from "./account-key.ts";
 import { checkHost } from "./host-check.ts";
 import { readIssued } from "./issued.ts";
-import { AcmeAuthority } from "./protocol.ts";
+import { AcmeAuthority, type ProtocolOptions } from "./protocol.ts";
 
 // These are the answers that Debian's Pebble never sends. test/routes has the tests with Pebble.
 
@@ -55,7 +55,7 @@ beforeAll(async () => {
 });
 afterAll(() => void server.close());
 
-function connect(path = "/dir"): AcmeAuthority {
+function connect(path = "/dir", more: Partial<ProtocolOptions> = {}): AcmeAuthority {
 	const { privateKey, publicPart: thumbprint } = accountKind.create();
 	const account = { email: "test@example.com", caFile: undefined, privateKey, thumbprint };
 	return new AcmeAuthority({
@@ -66,6 +66,7 @@ function connect(path = "/dir"): AcmeAuthority {
 		log: silentLogger,
 		signal,
 		withRecords: (_name, _value, validate) => validate(),
+		...more,
 	});
 }
 
@@ -129,6 +130,48 @@ test("does not wait for an order whose Retry-After is long", async () => {
 		scope: "pending",
 		retryAtMs: clock.nowMs() + 600_000,
 	});
+});
+
+/** Finishes an order while the simulated time passes. */
+async function finish(privateKey: string) {
+	const ticking = setInterval(() => void clock.advanceAsync(250), 2);
+	return connect()
+		.finish(shop, { url: `${origin}/order`, privateKey })
+		.finally(() => clearInterval(ticking));
+}
+
+test("finishes an order despite lagging replicas, and a Retry-After of a day on unfinished objects", async () => {
+	const { cert, key } = testAuthority("Issuer").issue([shop]);
+	const links = { authorizations: [`${origin}/authz`], finalize: `${origin}/finalize`, certificate: `${origin}/cert` };
+	const challenges = [{ type: "http-01", status: "pending", token: "t".repeat(43), url: `${origin}/challenge` }];
+	const states = (...all: string[]) =>
+		all.map((status): Answer => [200, { status, challenges, ...links }, { "retry-after": "86400" }]);
+	const missing: Answer = [404, problem("malformed", "not found")];
+	const script: Record<string, Answer[]> = {
+		"/order": [missing, ...states("pending", "ready", "ready", "valid")],
+		"/authz": [missing, ...states("pending", "pending", "valid")],
+		"/challenge": [missing, ...states("processing")],
+		"/finalize": [missing, ...states("processing")],
+		"/cert": [missing, [200, cert]],
+	};
+	answer = (path) => script[path]?.shift() ?? missing;
+
+	expect((await finish(key)).pem).toContain(cert);
+	expect(Object.values(script).flat()).toEqual([]);
+	await expect(finish(key)).rejects.toMatchObject({ scope: "pending", type: "notFound" });
+});
+
+test("deactivates the account of a retired key if the CA cannot change keys", async () => {
+	const asked: unknown[] = [];
+	answer = (path, { status }) => {
+		asked.push([path, status]);
+		return [200, {}, { location: `${origin}/order` }];
+	};
+	await connect("/dir", { retiredKeys: [accountKind.create().privateKey] }).order(shop, undefined);
+	expect(asked).toEqual([
+		["/account", "deactivated"],
+		["/newOrder", undefined],
+	]);
 });
 
 test("reads the renewal window of a certificate, and refuses an empty one", async () => {

@@ -3,6 +3,7 @@ import { pause } from "../../../../lib/env/index.ts";
 import { type JsonObject, listOf, objectOf, textOf } from "../../../../lib/json-object.ts";
 import { createSigningRequest } from "../../../../lib/x509/index.ts";
 import { minuteMs, registeredDomain } from "../order-limits.ts";
+import { isToken } from "../order-records.ts";
 import { privateKeyText } from "../pair.ts";
 import { hasWildcard, namesIn } from "../subjects.ts";
 import { newKey } from "./account-key.ts";
@@ -12,6 +13,7 @@ import {
 	type Challenge,
 	type IssuedCertificate,
 	type RenewalWindow,
+	type ServeToken,
 	type StartedOrder,
 } from "./authority.ts";
 import { readIssued } from "./issued.ts";
@@ -20,12 +22,18 @@ import { type AcmeReply, AcmeSession, problemText, type SessionOptions } from ".
 export interface ProtocolOptions extends SessionOptions {
 	readonly thumbprint: string;
 	readonly profile?: string | undefined;
+	/** Waits until the balancers respond to an HTTP-01 token. */
+	readonly awaitToken?: (host: string, token: string) => Promise<void>;
 	/** Publishes the TXT records of a subject while `validate` runs. */
 	readonly withRecords: (subject: string, values: readonly string[], validate: () => Promise<void>) => Promise<void>;
 }
 
 /** An order that takes longer is continued later, so that it does not delay others. */
 const waitMsMax = 2 * minuteMs;
+/** Longer values of `Retry-After` on an unfinished object are ignored. ZeroSSL sends a day for objects that it finishes in seconds. */
+const pendingHintMsMax = 30_000;
+const processingHintMsMax = 10 * minuteMs;
+const notFoundPausesMs = [250, 500, 1_000, 2_000, 4_000, 8_000];
 
 /** Orders with HTTP-01 or DNS-01 (RFC 8555 §7), and reads renewal information (RFC 9773). */
 export class AcmeAuthority implements Authority {
@@ -56,24 +64,28 @@ export class AcmeAuthority implements Authority {
 		}
 	}
 
-	async finish(host: string, { url, privateKey, challenge }: StartedOrder): Promise<IssuedCertificate> {
-		const session = this.#session;
-		let order = await session.post(url);
+	async finish(
+		host: string,
+		{ url, privateKey, challenge }: StartedOrder,
+		serve?: ServeToken,
+	): Promise<IssuedCertificate> {
+		let order = await this.#post(url);
 		if (order.json["status"] === "pending" || order.json["status"] === "invalid") {
 			const urls = listOf(order.json["authorizations"]).slice(0, namesIn(host).length);
-			await this.#authorize(host, urls, challenge ?? (hasWildcard(host) ? "dns-01" : "http-01"));
-			order = await this.#waitWhile("pending", url, await session.post(url));
+			await this.#authorize(host, urls, challenge ?? (hasWildcard(host) ? "dns-01" : "http-01"), serve);
+			order = await this.#waitWhile(["pending"], url, await this.#post(url));
 		}
 		if (order.json["status"] === "ready") {
 			const request = createSigningRequest({ dnsNames: namesIn(host) }, createPrivateKey(privateKey));
 			const csr = Buffer.from(request.replace(/-----.*-----/g, ""), "base64").toString("base64url");
-			order = await session.post(order.json["finalize"], { csr }).catch((error: unknown) => {
+			order = await this.#post(order.json["finalize"], { csr }).catch((error: unknown) => {
 				throw error instanceof AcmeError ? narrowed(error, host) : error;
 			});
 		}
-		const { json } = await this.#waitWhile("processing", url, order);
+		// A lagging replica of the CA can still show a state from before the finalization.
+		const { json } = await this.#waitWhile(["pending", "ready", "processing"], url, order);
 		if (json["status"] !== "valid") throw new AcmeError("host", `the order has failed: ${problemText(json["error"])}`);
-		return readIssued(host, `${privateKey}${(await session.post(json["certificate"])).text}`);
+		return readIssued(host, `${privateKey}${(await this.#post(json["certificate"])).text}`);
 	}
 
 	async renewalWindow(renewalId: string): Promise<RenewalWindow | undefined> {
@@ -99,8 +111,13 @@ export class AcmeAuthority implements Authority {
 		);
 	}
 
-	async #authorize(host: string, urls: readonly unknown[], type: Challenge): Promise<void> {
-		const { thumbprint, withRecords } = this.#options;
+	async #authorize(
+		host: string,
+		urls: readonly unknown[],
+		type: Challenge,
+		serve: ServeToken | undefined,
+	): Promise<void> {
+		const { thumbprint, withRecords, awaitToken } = this.#options;
 		const challengeOf = ({ json }: AcmeReply) =>
 			listOf(json["challenges"])
 				.map(objectOf)
@@ -114,7 +131,7 @@ export class AcmeAuthority implements Authority {
 		};
 		const pending: { readonly url: unknown; readonly reply: AcmeReply; readonly challenge: JsonObject }[] = [];
 		for (const url of urls) {
-			const reply = await this.#session.post(url);
+			const reply = await this.#post(url);
 			const challenge = challengeOf(reply);
 			if (reply.json["status"] !== "pending") requireValid(reply);
 			else if (challenge === undefined)
@@ -123,8 +140,15 @@ export class AcmeAuthority implements Authority {
 		}
 		const validate = async () => {
 			for (const { url, reply, challenge } of pending) {
-				if (challenge["status"] === "pending") await this.#session.post(challenge["url"], {});
-				requireValid(await this.#waitWhile("pending", url, reply));
+				if (type === "http-01") {
+					const { token } = challenge;
+					if (!isToken(token)) throw new AcmeError("host", "the CA's challenge has no valid token");
+					await serve?.(token);
+					await awaitToken?.(host, token);
+				}
+
+				if (challenge["status"] === "pending") await this.#post(challenge["url"], {});
+				requireValid(await this.#waitWhile(["pending"], url, reply));
 			}
 		};
 		const values = pending.map(({ challenge }) =>
@@ -133,16 +157,38 @@ export class AcmeAuthority implements Authority {
 		await (type === "dns-01" && values.length > 0 ? withRecords(host, values, validate) : validate());
 	}
 
-	async #waitWhile(status: string, url: unknown, first: AcmeReply): Promise<AcmeReply> {
+	/** Sends a request about an order, and retries a 404, which Let's Encrypt's replicas return for objects that were just created. */
+	async #post(url: unknown, payload?: object): Promise<AcmeReply> {
+		const { clock, signal } = this.#options;
+
+		for (let attempt = 0; ; attempt++) {
+			try {
+				return await this.#session.post(url, payload);
+			} catch (error) {
+				if (!(error instanceof AcmeError) || error.type !== "notFound") throw error;
+
+				const pauseMs = notFoundPausesMs[attempt];
+				if (pauseMs === undefined) throw new AcmeError("pending", error.message, error);
+				await pause(pauseMs, clock, signal);
+			}
+		}
+	}
+
+	async #waitWhile(statuses: readonly unknown[], url: unknown, first: AcmeReply): Promise<AcmeReply> {
 		const { clock, signal } = this.#options;
 		const endMs = clock.monotonicMs() + waitMsMax;
 		let reply = first;
-		for (let pauseMs = 250; reply.json["status"] === status; pauseMs = Math.min(2 * pauseMs, 5_000)) {
-			const waitMs = Math.max(pauseMs, (reply.retryAtMs ?? 0) - clock.nowMs());
+		for (let pauseMs = 250; statuses.includes(reply.json["status"]); pauseMs = Math.min(2 * pauseMs, 5_000)) {
+			const hintMs = (reply.retryAtMs ?? 0) - clock.nowMs();
+			const hintMsMax = reply.json["status"] === "processing" ? processingHintMsMax : pendingHintMsMax;
+			const waitMs = hintMs > hintMsMax ? pauseMs : Math.max(pauseMs, hintMs);
+
 			if (clock.monotonicMs() + waitMs > endMs)
-				throw new AcmeError("pending", "the authority has not finished the order yet", reply);
+				throw new AcmeError("pending", "the authority has not finished the order yet", {
+					retryAtMs: clock.nowMs() + waitMs,
+				});
 			await pause(waitMs, clock, signal);
-			reply = await this.#session.post(url);
+			reply = await this.#post(url);
 		}
 		return reply;
 	}

@@ -40,6 +40,8 @@ const outagePausesMs = [10_000, 30_000, minuteMs, 5 * minuteMs, 15 * minuteMs];
 const providerPausesMs = [5_000, 15_000, 30_000, minuteMs, 2 * minuteMs, 5 * minuteMs];
 const askPauseMs = 6 * hourMs;
 const openOrderMsMax = dayMs;
+/** A CA that does not know an order after this time has lost it. */
+const notFoundMsMax = 10 * minuteMs;
 
 function nth(pausesMs: readonly number[], index = 0): number {
 	return pausesMs[Math.min(index, pausesMs.length - 1)] ?? 0;
@@ -110,7 +112,7 @@ export function afterFailure(state: OrderState, error: AcmeError, before: HostRe
 	if (
 		record.order !== undefined &&
 		(scope === "authority" || scope === "pending") &&
-		nowMs < record.order.startedMs + openOrderMsMax
+		nowMs < record.order.startedMs + (error.type === "notFound" ? notFoundMsMax : openOrderMsMax)
 	) {
 		if (scope === "authority") return { ...state, limits };
 		const pauseMs = Math.min(Math.max((nowMs - record.order.startedMs) / 4, minuteMs), 15 * minuteMs);

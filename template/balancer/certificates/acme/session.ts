@@ -15,6 +15,8 @@ export interface SessionOptions {
 	readonly email: string;
 	readonly caFile: string | undefined;
 	readonly privateKey: string;
+	/** Keys that the account had before a rotation, and that the CA must no longer accept. */
+	readonly retiredKeys?: readonly string[];
 	/** The environment, which may name a proxy and an external account. */
 	readonly variables: Readonly<Record<string, string | undefined>>;
 	readonly clock: Clock;
@@ -92,6 +94,8 @@ export class AcmeSession {
 	async #register(): Promise<string> {
 		const { email, variables, log } = this.#options;
 		const url = await this.resource("newAccount");
+		for (const retired of this.#options.retiredKeys ?? []) await this.#retire(createPrivateKey(retired));
+
 		const jwk = jwkOf(this.#key);
 		const externalAccountBinding = accountBinding(variables, url, jwk);
 		const send = (fields: object) =>
@@ -105,6 +109,40 @@ export class AcmeSession {
 		});
 		if (headers.location === undefined) throw new Error("the authority has not named the account");
 		return headers.location;
+	}
+
+	/**
+	 * Moves the account of a previous key to the present one (RFC 8555 	async #forAllHosts7.3.5), which keeps its external binding and CAA records valid. If the CA
+	 * refuses that, the account is deactivated, because its cached authorizations would let the previous key order certificates.
+	 */
+	async #retire(previous: KeyObject): Promise<void> {
+		const { log } = this.#options;
+		const kid = await this.#findAccount(previous);
+		if (kid === undefined) return;
+
+		try {
+			const url = await this.resource("keyChange");
+			const change = signJws(this.#key, { jwk: jwkOf(this.#key), url }, { account: kid, oldKey: jwkOf(previous) });
+			await this.#signed(url, { kid }, change, previous);
+			log.info("replaced the key of the ACME account");
+		} catch (error) {
+			if (!(error instanceof AcmeError) || (error.scope !== "host" && error.type !== "notImplemented")) throw error;
+			await this.#signed(kid, { kid }, { status: "deactivated" }, previous);
+			log.warn(`deactivated the previous ACME account, because its key cannot be replaced: ${error.message}`);
+		}
+	}
+
+	/** Returns the URL of a key's account; undefined if it has none, or a deactivated one. */
+	async #findAccount(key: KeyObject): Promise<string | undefined> {
+		try {
+			const url = await this.resource("newAccount");
+			const { headers, json } = await this.#signed(url, { jwk: jwkOf(key) }, { onlyReturnExisting: true }, key);
+			return json["status"] === "deactivated" ? undefined : headers.location;
+		} catch (error) {
+			if (error instanceof AcmeError && (error.type === "accountDoesNotExist" || error.scope === "host"))
+				return undefined;
+			throw error;
+		}
 	}
 
 	async #forAllHosts<Result>(work: () => Promise<Result>): Promise<Result> {
@@ -122,26 +160,13 @@ export class AcmeSession {
 		this.#account = undefined;
 	}
 
-	async #signed(url: unknown, identity: object, payload: object | undefined): Promise<AcmeReply> {
-		const encode = (value: object) => Buffer.from(JSON.stringify(value)).toString("base64url");
+	async #signed(url: unknown, identity: object, payload: object | undefined, key = this.#key): Promise<AcmeReply> {
 		let nonce = this.#nonces.pop();
 		for (let attempt = 1; ; attempt++) {
 			nonce ??= nonceOf(
 				await this.#forAllHosts(async () => this.#accepted(await this.#send("HEAD", await this.resource("newNonce")))),
 			);
-			const parts = {
-				protected: encode({ alg: "ES256", nonce, url, ...identity }),
-				payload: payload === undefined ? "" : encode(payload),
-			};
-			const signature = sign("sha256", Buffer.from(`${parts.protected}.${parts.payload}`), {
-				key: this.#key,
-				dsaEncoding: "ieee-p1363",
-			});
-			const reply = await this.#send(
-				"POST",
-				url,
-				JSON.stringify({ ...parts, signature: signature.toString("base64url") }),
-			);
+			const reply = await this.#send("POST", url, JSON.stringify(signJws(key, { nonce, url, ...identity }, payload)));
 			nonce = nonceOf(reply);
 			if (typeOf(reply.json) === "badNonce" && attempt < nonceAttemptsMax) continue;
 			if (nonce !== undefined && this.#nonces.length < noncesMax) this.#nonces.push(nonce);
@@ -156,7 +181,10 @@ export class AcmeSession {
 		const isGeneral = status >= 500 || status === 429 || type === "rateLimited" || accountProblems.has(type);
 		if (isGeneral) this.#forget();
 		const message = `the authority answered ${status}${type === undefined ? "" : `: ${problemText(json)}`}`;
-		throw new AcmeError(isGeneral ? "authority" : "host", message, { type, retryAtMs });
+		throw new AcmeError(isGeneral ? "authority" : "host", message, {
+			type: status === 404 && !isGeneral ? "notFound" : type,
+			retryAtMs,
+		});
 	}
 
 	async #send(method: string, target: unknown, body?: string): Promise<AcmeReply> {
@@ -196,6 +224,15 @@ export class AcmeSession {
 			throw new AcmeError("authority", `cannot use -acme-ca-file ${caFile}: ${errorMessage(error)}`);
 		}
 	}
+}
+
+function signJws(key: KeyObject, header: object, content: object | undefined): object {
+	const encode = (value: object) => Buffer.from(JSON.stringify(value)).toString("base64url");
+	const head = encode({ alg: "ES256", ...header });
+	const payload = content === undefined ? "" : encode(content);
+
+	const signature = sign("sha256", Buffer.from(`${head}.${payload}`), { key, dsaEncoding: "ieee-p1363" });
+	return { protected: head, payload, signature: signature.toString("base64url") };
 }
 
 /** Returns the text of a problem document (RFC 8555 §6.7). */

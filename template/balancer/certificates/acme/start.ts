@@ -7,10 +7,10 @@ import type { Copies, OrderedCertificate } from "../copies.ts";
 import { type KeySharing, sharedKey } from "../shared-key.ts";
 import { storeKeys } from "../store-keys.ts";
 import type { CertificateSettings, CertificateWorld } from "../types.ts";
-import { accountKind } from "./account-key.ts";
+import { accountKind, retiredAccountKeys } from "./account-key.ts";
 import { DnsChallenges } from "./dns-challenges.ts";
 import { commandPlace } from "./dns-command.ts";
-import { checkHost } from "./host-check.ts";
+import { awaitToken, checkHost } from "./host-check.ts";
 import { Orderer } from "./orderer.ts";
 import { AcmeAuthority } from "./protocol.ts";
 
@@ -58,12 +58,12 @@ export function startOrderer({ settings, sharing, world, copies, authority, host
 			const { publicPart, privateKey } = await sharedKey(accountKind, sharing);
 			thumbprint = publicPart;
 			signal.addEventListener("abort", () => resolver.cancel(), { once: true });
-			const checkHttp = (host: string) =>
-				checkHost(host, { resolver, hostsFile, port: settings.httpPort, thumbprint, random, signal });
+			const checking = { resolver, hostsFile, port: settings.httpPort, thumbprint, random, signal };
+			const checkHttp = (host: string) => checkHost(host, checking);
 			return {
 				signal,
 				check: (host) => challenges.check(host, checkHttp, signal),
-				prepare: (host) => challenges.prepare(host, checkHttp, signal),
+				prepare: (host, hasFailed) => challenges.prepare(host, checkHttp, signal, hasFailed),
 				authority: new AcmeAuthority({
 					...settings,
 					privateKey,
@@ -72,6 +72,8 @@ export function startOrderer({ settings, sharing, world, copies, authority, host
 					clock,
 					log,
 					signal,
+					retiredKeys: retiredAccountKeys(records.get(storeKeys.account), secret),
+					awaitToken: (host, token) => awaitToken(host, token, clock, checking),
 					withRecords: (...args) => challenges.during(...args, signal),
 				}),
 			};
@@ -92,6 +94,7 @@ function dnsChallengesOf(
 		...common,
 		waitMs,
 		records: sharing.records,
+		secret: sharing.secret,
 		provider: name === undefined || isForAll ? undefined : openProvider(name, { ...common, variables }),
 		command:
 			command === undefined

@@ -1,0 +1,77 @@
+/** Makes certificates due. The balancers then renew them like any other, within the rate limits. */
+import { wildcardOf } from "../../../lib/routes/index.ts";
+import { hostRecordOf } from "./order-records.ts";
+import { Store } from "./store.ts";
+import { storeKeys } from "./store-keys.ts";
+import { domainSubjectsOf } from "./subjects.ts";
+import type { CertificateWorld } from "./types.ts";
+
+export type CommandWorld = Pick<CertificateWorld, "client" | "clock" | "random">;
+
+export interface RequestedRenewals {
+	/** The subjects of the ordered certificates that are now due. */
+	readonly subjects: readonly string[];
+	/** Whether imported certificates may be affected. Their names are sealed. */
+	readonly hasImports: boolean;
+}
+
+/** Returns the shared records for a command, which does not follow them. */
+export function commandStore(world: CommandWorld): Store {
+	return new Store({ ...world, onChange() {} }, new AbortController().signal);
+}
+
+/** Requests the renewal of the certificate that serves a host. */
+export async function renewHost(host: string, world: CommandWorld): Promise<RequestedRenewals> {
+	const store = commandStore(world);
+	const keys = await store.list(storeKeys.hosts);
+	const wildcard = wildcardOf(host) ?? host;
+
+	for (const candidates of [[host, ...domainSubjectsOf(host)], [wildcard]]) {
+		const matching = keys.filter((key) => candidates.includes(subjectOf(key)));
+		const subjects = await markDue(matching, store, { dropsOrders: false });
+		if (subjects.length > 0) return { subjects, hasImports: false };
+	}
+
+	return { subjects: [], hasImports: await markImportsDue([host, wildcard], store) };
+}
+
+/** Requests the renewal of all certificates, and abandons open orders, whose keys the previous secret has sealed. */
+export async function renewAll(store: Store): Promise<RequestedRenewals> {
+	const subjects = await markDue(await store.list(storeKeys.hosts), store, { dropsOrders: true });
+	return { subjects, hasImports: await markImportsDue(["*"], store) };
+}
+
+async function markDue(
+	keys: readonly string[],
+	store: Store,
+	{ dropsOrders }: { readonly dropsOrders: boolean },
+): Promise<readonly string[]> {
+	const subjects = new Set<string>();
+
+	for (const key of keys) {
+		await store.update([key], () => {
+			const record = hostRecordOf(store.get(key));
+			const order = dropsOrders ? undefined : record.order;
+			if (record.certificate === undefined) return order === record.order ? undefined : { [key]: { ...record, order } };
+
+			subjects.add(subjectOf(key));
+			return { [key]: { ...record, order, certificate: { ...record.certificate, renewAtMs: 0 } } };
+		});
+	}
+
+	return [...subjects];
+}
+
+function markImportsDue(names: readonly string[], store: Store): Promise<boolean> {
+	const { imports, dueImports } = storeKeys;
+	const due = Object.fromEntries(names.map((name) => [name, true]));
+
+	return store.update(
+		[imports, dueImports],
+		() => store.get(imports) && { [dueImports]: { ...store.get(dueImports), ...due } },
+	);
+}
+
+function subjectOf(key: string): string {
+	return key.slice(storeKeys.hosts.length, key.lastIndexOf("/"));
+}

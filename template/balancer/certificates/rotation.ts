@@ -1,0 +1,122 @@
+import { existsSync } from "node:fs";
+import { readFile, rm } from "node:fs/promises";
+import { kvText } from "../../../client/index.ts";
+import { DiscoError } from "../../../lib/errors.ts";
+import { textOf } from "../../../lib/json-object.ts";
+import { writeFileAtomic } from "../../../lib/node/index.ts";
+import { accountKind, retiredAccountKeys } from "./acme/account-key.ts";
+import { localAuthorityKind } from "./local-authority.ts";
+import { type CommandWorld, commandStore, type RequestedRenewals, renewAll } from "./renewal-requests.ts";
+import { readKey, Secret, secretBytes } from "./secret.ts";
+import { sharedKeyChanges } from "./shared-key.ts";
+import type { Changes, Store } from "./store.ts";
+import { storeKeys } from "./store-keys.ts";
+
+export interface RotationOptions extends CommandWorld {
+	readonly keyFile: string;
+	/** Continues although the key file does not open the stored keys. */
+	readonly force: boolean;
+	/** Gives the new secret (base64) to the balancers, and resolves when `keyFile` has it. */
+	distribute(key: string): Promise<void>;
+}
+
+export interface Rotation extends RequestedRenewals {
+	readonly hasLocalAuthority: boolean;
+}
+
+type Opener = Pick<Secret, "open">;
+
+/** Each retired key costs one request before a balancer begins to order. */
+const retiredKeysMax = 4;
+
+/**
+ * Replaces the balancers' secret and every key that it has sealed. Sites keep their certificates until the new ones arrive. The previous secrets stay
+ * in a file until the end, so that an interrupted run can be repeated. Errors: `ROUTES_SECRET`, `CERTIFICATE_STORE`, and those of the client.
+ */
+export async function rotateRouteKeys(options: RotationOptions): Promise<Rotation> {
+	const { keyFile, force, random } = options;
+	const { secretCheck, localAuthority } = storeKeys;
+	const store = commandStore(options);
+	const journal = `${keyFile}.previous`;
+
+	const previousKeys = await readPreviousKeys(keyFile, journal);
+	const secrets = previousKeys.map((key) => new Secret(Buffer.from(key, "base64"), random));
+	const previous: Opener = {
+		open: (...args) => secrets.map((each) => each.open(...args)).find((text) => text !== undefined),
+	};
+
+	// Writing the same value proves that the token may write, before any key file changes.
+	const isSealed = await store.update(
+		[secretCheck],
+		() => store.get(secretCheck) && { [secretCheck]: store.get(secretCheck) },
+	);
+	if (isSealed && !force && !secrets.some((each) => each.fits(store))) {
+		throw new DiscoError(
+			"ROUTES_SECRET",
+			`${keyFile} does not open the stored keys; name the balancers' file with -key-file. If that secret is lost, use -force`,
+		);
+	}
+
+	const key = Buffer.from(random.bytes(secretBytes));
+	await writeFileAtomic(journal, previousKeys.join("\n"), { mode: 0o600 });
+	await options.distribute(key.toString("base64"));
+
+	const next = new Secret(key, random);
+	await resealCertificates(store, previous, next, options);
+	await replaceSharedKeys(store, previous, next, options);
+	const renewals = await renewAll(store);
+
+	await rm(journal, { force: true });
+	return { ...renewals, hasLocalAuthority: store.get(localAuthority) !== undefined };
+}
+
+async function readPreviousKeys(keyFile: string, journal: string): Promise<readonly string[]> {
+	const key = await readKey(keyFile);
+	if (key === undefined) throw new DiscoError("ROUTES_SECRET", `the key file ${keyFile} is missing`);
+
+	const interrupted = existsSync(journal) ? (await readFile(journal, "utf8")).split("\n") : [];
+	return [...new Set([Buffer.from(key).toString("base64"), ...interrupted])];
+}
+
+/** Lets a machine that joins before the renewals have finished serve the present certificates. */
+async function resealCertificates(
+	store: Store,
+	previous: Opener,
+	next: Secret,
+	{ client }: CommandWorld,
+): Promise<void> {
+	const keys = [...(await store.list(storeKeys.certificates)), ...(await store.list(storeKeys.imported("")))];
+
+	for (const key of keys) {
+		const { value: pair } = await client.kv.get(key);
+		const pem = pair && previous.open(kvText(pair), key);
+		// A certificate that cannot be opened, or that changes just now, is replaced by its renewal.
+		if (pair === undefined || pem === undefined) continue;
+		await client.txn.kv([{ verb: "cas", key, value: next.seal(pem, key), index: pair.ModifyIndex }]);
+	}
+}
+
+/** Switches all balancers to the new secret, ACME account key and local CA in one transaction. */
+async function replaceSharedKeys(store: Store, previous: Opener, next: Secret, { clock }: CommandWorld): Promise<void> {
+	const { secretCheck, account, localAuthority } = storeKeys;
+	const authorityKind = localAuthorityKind(clock);
+
+	await store.update([secretCheck, account, localAuthority], () => ({
+		[secretCheck]: { sealed: next.seal("", secretCheck) },
+		...accountChanges(store, previous, next),
+		...(store.get(localAuthority) && sharedKeyChanges(authorityKind, authorityKind.create(), next)),
+	}));
+}
+
+/** Keeps the previous key with the new one, because the CA needs its signature for the change. */
+function accountChanges(store: Store, previous: Opener, next: Secret): Changes {
+	const { account } = storeKeys;
+	const record = store.get(account);
+	if (record === undefined) return {};
+
+	const present = previous.open(textOf(record["sealed"]), account + textOf(record["publicPart"]));
+	const keys = [present ?? [], retiredAccountKeys(record, previous)].flat().slice(0, retiredKeysMax);
+
+	const retired = keys.map((key) => next.seal(key, account));
+	return sharedKeyChanges(accountKind, accountKind.create(), next, { retired });
+}
