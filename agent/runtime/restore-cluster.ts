@@ -1,12 +1,15 @@
 import { rm } from "node:fs/promises";
 import { join } from "node:path";
 import { hostPort } from "../../lib/ip-address.ts";
+import { objectOf, parseObject } from "../../lib/json-object.ts";
 import { nodeDisk, nodeRandom } from "../../lib/node/index.ts";
+import { routeKeys } from "../../lib/routes/index.ts";
 import type { RuntimeConfig } from "../config/index.ts";
 import { encodeSnapshot } from "../fsm/index.ts";
 import { beginWithState } from "../raft/index.ts";
 import type { SnapshotContent } from "../snapshot/index.ts";
 import type { SnapshotRecord } from "../state/index.ts";
+import { serfHealth } from "./node-entry.ts";
 
 /**
  * Writes the data of the first server of a new cluster from a snapshot, before its first start. Whatever an interrupted attempt has written is
@@ -27,7 +30,9 @@ export async function restoreCluster(
 		{ disk: nodeDisk, folder, random: nodeRandom },
 		{
 			server: { id: nodeId, address: hostPort(advertiseAddress, ports.server), voter: true },
-			pieces: encodeSnapshot({ records: recordsOfNewCluster(snapshot.records, keepsAgents) }),
+			pieces: encodeSnapshot({
+				records: recordsOfNewCluster(withLostNodesFailed(snapshot.records, keepsAgents), keepsAgents),
+			}),
 			newestIndex: snapshot.newestIndex,
 		},
 	);
@@ -46,5 +51,27 @@ function recordsOfNewCluster(records: readonly SnapshotRecord[], keepsAgents: bo
 		if (kind !== "admission") return [record];
 		if (!keepsAgents) return [];
 		return [{ kind, value: { ...value, isRemoved: value.isRemoved || value.kind === "server" } }];
+	});
+}
+
+/**
+ * Marks the nodes of agents that cannot return as failed, and frees the internal names that stayed with their containers. Otherwise, a name such as
+ * `db.internal` would lead to a dead machine.
+ */
+export function withLostNodesFailed(
+	records: readonly SnapshotRecord[],
+	keepsAgents: boolean,
+): readonly SnapshotRecord[] {
+	const agents = records.flatMap(({ kind, value }) => (kind === "admission" && !value.isRemoved ? [value] : []));
+	const lost = new Set<unknown>(agents.filter(({ kind }) => !keepsAgents || kind === "server").map(({ node }) => node));
+
+	return records.flatMap((record): readonly SnapshotRecord[] => {
+		const { kind, value } = record;
+		if (kind === "check" && value.checkId === serfHealth.checkId && lost.has(value.node))
+			return [{ kind, value: { ...value, status: "critical", output: "The cluster was restored without this agent" } }];
+		if (kind !== "kv" || !value.key.startsWith(routeKeys.owners)) return [record];
+
+		const primary = objectOf(parseObject(Buffer.from(value.value).toString())["Primary"]);
+		return lost.has(primary["Node"]) ? [] : [record];
 	});
 }

@@ -83,9 +83,7 @@ export class ImportedCertificates {
 			if (copy !== undefined && copy.storeId !== storeId) await this.#copies.set(id, { ...copy, storeId });
 		}
 
-		const deleted = [...this.#copies.entries()].filter(
-			([id, copy]) => !ids.has(id) && copy.storeId === storeId,
-		);
+		const deleted = [...this.#copies.entries()].filter(([id, copy]) => !ids.has(id) && copy.storeId === storeId);
 		for (const [id] of deleted) await this.#copies.set(id, undefined);
 
 		this.#list = list;

@@ -35,7 +35,12 @@ test("a machine that was linked across the internet gets no clear text after the
 	await link.start();
 
 	const wayTo = (Node: string) => {
-		const instance: Partial<RouteInstance> = { Node, ID: `${Node}:web`, Meta: { disco_container: `${Node}:web` }, Port: 5001 };
+		const instance: Partial<RouteInstance> = {
+			Node,
+			ID: `${Node}:web`,
+			Meta: { disco_container: `${Node}:web` },
+			Port: 5001,
+		};
 		return link.wayTo(instance as RouteInstance)?.way;
 	};
 	expect(Object.keys(addresses).map(wayTo)).toEqual(["down", "published", "published"]);

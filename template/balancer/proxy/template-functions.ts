@@ -22,6 +22,7 @@ const certificate = typeLike("routes.Certificate", { Host: "", File: "", Source:
 const host = go.structType("routes.Host", {
 	Name: go.stringType,
 	NeedsCertificate: go.boolType,
+	ChallengePrefixes: go.sliceOf(go.stringType),
 	Certificate: go.pointerTo(certificate),
 	HTTP: go.sliceOf(go.pointerTo(route)),
 	HTTPS: go.sliceOf(go.pointerTo(route)),
