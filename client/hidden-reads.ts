@@ -204,5 +204,5 @@ function denialText(missing: readonly Right[], hasToken: boolean): string {
 	const rights = missing.map(rightText).join(" and ");
 	return hasToken
 		? `the token lacks permission ${rights}; add it to the token's policies, or use another token`
-		: `requests without a token lack permission ${rights}; set CONSUL_HTTP_TOKEN_FILE`;
+		: `requests without a token lack permission ${rights}; set CONSUL_HTTP_TOKEN_FILE, or with disco-edge run disco login -docker`;
 }

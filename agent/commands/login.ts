@@ -66,7 +66,7 @@ commands use it with -token-file. "disco logout" deletes the token.`,
 		if (Object.keys(awsFlags).some((name) => name in values) || values.type === "aws-iam") {
 			throw new DiscoError("ARGUMENT_INVALID", "disco cannot log in with AWS IAM; use an auth method of type jwt");
 		}
-		const authMethod = requireOption(values.method, "-method");
+		const authMethod = requireOption(values.method, "-docker, -server or -method");
 		const sink = requireOption(values["token-sink-file"], "-token-sink-file");
 		const file = requireOption(values["bearer-token-file"], "-bearer-token-file");
 		const bearerToken = await secretArgument(file === "-" ? file : `@${file}`, io);

@@ -1,3 +1,5 @@
+import { existsSync } from "node:fs";
+import { readFile } from "node:fs/promises";
 import { dirname } from "node:path";
 import { type Client, type Profile, profilePath, readProfile } from "../../client/index.ts";
 import { DiscoError, errorMessage } from "../../lib/errors.ts";
@@ -10,11 +12,19 @@ export async function writeProfile(env: Environment, profile: Profile, advice = 
 	const path = profilePath(env);
 	try {
 		makeFolders(dirname(path), 0o700);
+		if (profile.login === undefined) await keepOtherProfile(path, profile.token);
 		await writeFileAtomic(path, `${JSON.stringify(profile, undefined, "\t")}\n`, { mode: 0o600 });
 	} catch (error) {
 		throw new DiscoError("PROFILE_UNWRITABLE", `cannot keep the token in ${path}: ${errorMessage(error)}; ${advice}`);
 	}
 	return path;
+}
+
+/** A new cluster must not destroy the only copy of another cluster's token. */
+async function keepOtherProfile(path: string, token: string): Promise<void> {
+	if (!existsSync(path)) return;
+	const present = await readFile(path);
+	if (!present.includes(token)) await writeFileAtomic(`${path}.before-${Date.now()}`, present, { mode: 0o600 });
 }
 
 /**

@@ -2,7 +2,7 @@ import { mkdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { newHost } from "../support/addresses.ts";
-import { outcome } from "../support/programs.ts";
+import { eventually, outcome } from "../support/programs.ts";
 import { program, startAgent, type TestAgent, temporaryFolder } from "./support.ts";
 
 /** Runs command lines with typing errors. If a line cannot be meant like this, it is refused with an error that says what to do. */
@@ -67,6 +67,22 @@ describe("disco with mistyped words", () => {
 			exitCode,
 			output: expect.stringMatching(text),
 		});
+	});
+
+	it("explains a container with port 0", async () => {
+		await agent.client.agent.registerService({
+			Name: "api",
+			ID: "m1:api:5000",
+			Address: host,
+			Meta: { disco_container: "m1:api" },
+		});
+		await eventually("the catalog has it", async () => (await agent.client.health.service("api")).value.length > 0);
+
+		const { stdout, stderr } = await outcome(process.execPath, [program, "services", "api"], {
+			env: { CONSUL_HTTP_ADDR: agent.httpAddress },
+		});
+		expect(stdout).toContain(` ${host} `);
+		expect(stderr).toMatch(/has port 0.*SERVICE_5000_ROUTE.*::5000/s);
 	});
 
 	it("registers the checks next to a service, and follows a changed file", async () => {

@@ -12,7 +12,10 @@ export async function tokenKind({
 }: Profile): Promise<"management" | "limited" | "unknown"> {
 	const client = createClient({ address, token, tls: { moreAuthorities: authorities }, timeoutMs: 10_000 });
 	try {
-		const { value } = await client.acl.selfToken({ consistency: "stale" });
+		// A stale read works without a leader, but a server that has just restarted does not know all tokens yet.
+		const { value } = await client.acl
+			.selfToken({ consistency: "stale" })
+			.catch(() => client.acl.selfToken({ consistency: "consistent" }));
 		return value.Policies?.some(({ ID }) => ID === globalManagement.id) ? "management" : "limited";
 	} catch (error) {
 		if (isHttpStatus(error, 403)) return "unknown";

@@ -38,7 +38,8 @@ export function instancesOf(entries: readonly ServiceEntry[]): readonly Instance
 			ID: Service.ID,
 			Node: Node.Node,
 			Address: Service.Address || Node.Address,
-			Port: Service.Port,
+			// The API leaves out port 0.
+			Port: Service.Port || 0,
 			State: stateWords[stateOf(Checks)],
 			Tags: Service.Tags ?? [],
 			Causes: failing(Checks).map(causeOf),

@@ -27,7 +27,7 @@ datacenter.`,
 				ID: service.ID,
 				Service: service.Service,
 				Address: service.Address || address,
-				Port: service.Port,
+				Port: service.Port || 0,
 				Status: worst(checks.filter(({ ServiceID }) => ServiceID === service.ID)),
 				Tags: service.Tags ?? [],
 			}))

@@ -13,7 +13,7 @@ const servicesMax = 50;
 export function portZeroWarnings({ name, routes }: RoutedService, entries: readonly ServiceEntry[]): readonly string[] {
 	const hidden = entries.find(
 		({ Node, Service }) =>
-			Service.Port === 0 && Service.Address === Node.Address && Service.Meta?.[containerKey] !== undefined,
+			!Service.Port && Service.Address === Node.Address && Service.Meta?.[containerKey] !== undefined,
 	);
 	if (hidden === undefined || routes.length > 0) return [];
 

@@ -2,6 +2,7 @@ import { unlink } from "node:fs/promises";
 import { type Clock, pause } from "../../../lib/env/index.ts";
 import { DiscoError, errorCode } from "../../../lib/errors.ts";
 import { globalManagement } from "../../acl/index.ts";
+import type { AclEndpoints, AclToken } from "../../endpoints/index.ts";
 import { loginProofPath } from "../../identity/index.ts";
 import type { AclTokenContent } from "../../state/index.ts";
 import type { AgentContext } from "../agent-context.ts";
@@ -27,21 +28,31 @@ export async function serverLogin(
 		throw errorCode(error) === "ENOENT" ? denied("the proof is not in this server's data directory") : error;
 	});
 
-	const description = `Management token of server ${config.nodeName}`;
-	const managers = () => server.engine.store.acl.tokens.list().value.filter(isLastingManager);
-	const ownToken = () => managers().find((token) => token.description === description);
-	const known = ownToken();
-	if (known !== undefined) return known.secretId;
-
-	// The leader checks this request like any other, so it may run an older release.
-	const sponsor = await replicated(() => managers()[0], clock);
+	// With an existing token, the leader checks the next requests like any other, so it may run an older release.
+	const localTokens = () => server.engine.store.acl.tokens;
+	const sponsor = await replicated(() => localTokens().list().value.find(isLastingManager), clock);
 	if (sponsor === undefined) throw denied("this server knows no management token; see disco acl bootstrap -h");
-	const input = { ...managementInput, description, secretId: "" };
-	const created = await acl.setToken(input, true, { datacenter: "", token: sponsor.secretId });
-	logger.warn("created a management token for disco login", { accessor: created.accessorId });
 
-	await replicated(ownToken, clock);
-	return created.secretId;
+	const token = await ownToken(acl, `Management token of server ${config.nodeName}`, sponsor.secretId);
+	logger.warn("gave a management token to disco login", { accessor: token.accessorId });
+
+	await replicated(() => localTokens().get(token.accessorId).value, clock);
+	return token.secretId;
+}
+
+/** Finds or creates the token at the leader, because this server's state is incomplete after a restart. */
+async function ownToken(acl: AclEndpoints, description: string, sponsor: string): Promise<AclToken> {
+	const options = { datacenter: "", token: sponsor };
+	const filter = { policy: globalManagement.id, includeGlobal: true };
+	const { value: managers } = await acl.tokens(filter, {
+		...options,
+		consistency: "consistent",
+		minIndex: 0,
+		maxWaitMs: 0,
+	});
+
+	const known = managers.find((token) => token.description === description);
+	return known ?? acl.setToken({ ...managementInput, description, secretId: "" }, true, options);
 }
 
 function isLastingManager({ policies, local, expiresMs }: AclTokenContent): boolean {
