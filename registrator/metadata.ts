@@ -96,7 +96,7 @@ export interface WrittenSetting {
 }
 
 export function writtenSettings(container: Container, spelling: MetadataSpelling): readonly WrittenSetting[] {
-	const withValue = [...sources(container, spelling)].filter(([, value]) => value !== "");
+	const withValue = [...metadataPairs(container, spelling)].filter(([, value]) => value !== "");
 	return withValue.map(([written]) => {
 		const [, ports, , key = written] = portsKey.exec(written) ?? [];
 		return {
