@@ -18,8 +18,8 @@ const healthPrefix = "docker:";
  * (`isLasting`) do they differ by their marks, and by the checks that a new registration changes.
  */
 export function createConsulBackend(client: Client, { isLasting } = { isLasting: false }): Backend {
-	/** The services that have a check for their container's state. */
-	const withHealth = new Set<string>();
+	/** The IDs of our checks that the agent may have, by service. */
+	const ownChecks = new Map<string, readonly string[]>();
 	const entry = (fields: EntryFields, state: EntryState) => entryOfFields(fields, isLasting ? state : undefined);
 	return {
 		name: `the agent at ${client.address}`,
@@ -28,27 +28,32 @@ export function createConsulBackend(client: Client, { isLasting } = { isLasting:
 		},
 		register: (service) =>
 			retriedOnce(async () => {
-				const { id, health } = service;
-				if (health !== undefined) withHealth.add(id);
+				const wanted = checkIdsOf(service).filter((id) => isLasting || id.startsWith(healthPrefix));
+				const obsolete = (ownChecks.get(service.id) ?? []).filter((id) => !wanted.includes(id));
+				ownChecks.set(service.id, [...wanted, ...obsolete]);
 				await client.agent.registerService(registrationBody(service));
-				if (health !== undefined || !withHealth.has(id)) return;
-				await client.agent.deregisterCheck(healthCheckId(id)).catch(ignoreUnknown);
-				withHealth.delete(id);
+
+				// A check that stays behind would probe an old address, and keep the service critical.
+				for (const id of obsolete) await client.agent.deregisterCheck(id).catch(ignoreUnknown);
+				ownChecks.set(service.id, wanted);
 			}),
 		deregister: ({ id }) =>
 			retriedOnce(async () => {
 				await client.agent.deregisterService(id).catch(ignoreUnknown);
-				withHealth.delete(id);
+				ownChecks.delete(id);
 			}),
 		async list() {
-			const filter = `CheckID matches "^(${healthPrefix}|${unconfirmedPrefix})"`;
+			const filter = `CheckID matches "^(service:|${healthPrefix}|${unconfirmedPrefix})"`;
 			const [services, checks] = await Promise.all([
 				client.agent.services(),
 				isLasting ? client.agent.checks({ filter }) : {},
 			]);
 			return Object.values(services).map((service) => {
 				const hasHealth = Object.hasOwn(checks, healthCheckId(service.ID));
-				if (hasHealth) withHealth.add(service.ID);
+				const possible = [`service:${service.ID}`, `service:${service.ID}:1`, healthCheckId(service.ID)];
+				const known = ownChecks.get(service.ID) ?? [];
+				const present = possible.filter((id) => Object.hasOwn(checks, id) || known.includes(id));
+				if (present.length > 0) ownChecks.set(service.ID, present);
 				const isConfirmed = !Object.hasOwn(checks, `${unconfirmedPrefix}${service.ID}`);
 				return entry(fieldsOfAgentService(service), { hasHealth, isConfirmed });
 			});
@@ -82,6 +87,12 @@ export function createConsulBackend(client: Client, { isLasting } = { isLasting:
 /** Returns the id of the check that represents a container's HEALTHCHECK, or its pause. */
 function healthCheckId(serviceId: string): string {
 	return `${healthPrefix}${serviceId}`;
+}
+
+/** The agent numbers the checks of a list, so the ID of a labelled check changes while its container is paused. */
+function checkIdsOf({ id, check, health }: WantedService): readonly string[] {
+	if (health === undefined) return check === undefined ? [] : [`service:${id}`];
+	return check === undefined ? [healthCheckId(id)] : [`service:${id}:1`, healthCheckId(id)];
 }
 
 function checksOf({ id, check, health }: WantedService) {

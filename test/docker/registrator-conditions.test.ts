@@ -123,6 +123,16 @@ describe.each(testedAgents)("disco-registrator with $name", (agent) => {
 		expect(await checks()).toEqual({});
 	});
 
+	it("a pause leaves no copy of a labelled check behind", async () => {
+		const checkIds = async () => Object.keys(await checks()).sort();
+		await run("rt-one", "--expose", "80", "-e", "SERVICE_CHECK_TTL=1h");
+		await expect.poll(checkIds).toEqual([`service:${id}`]);
+		await succeed("docker", ["pause", "rt-one"]);
+		await expect.poll(checkIds).toEqual([`docker:${id}`, `service:${id}:1`]);
+		await succeed("docker", ["unpause", "rt-one"]);
+		await expect.poll(checkIds).toEqual([`service:${id}`]);
+	});
+
 	it("SERVICE_CHECK_DOCKER=off: the service does not have this check", async () => {
 		await run("rt-one", "--expose", "80", "--health-cmd", "false", "-e", "SERVICE_CHECK_DOCKER=off");
 		await countOf(agent.address, 1);

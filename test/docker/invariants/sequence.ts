@@ -4,7 +4,7 @@ import { releases } from "../../cluster/former-build.ts";
 import { succeed } from "../../support/programs.ts";
 import type { Event } from "./events.ts";
 import type { Model, Replica } from "./model.ts";
-import type { System } from "./system.ts";
+import { image, type System } from "./system.ts";
 
 /** Builds the image of the last release from the git history, and returns its name. */
 export async function releasedImage(): Promise<string> {
@@ -55,6 +55,8 @@ export async function runSequence(
 				const replica = sorted[choice % sorted.length] as Replica;
 				await observe(system, `${at + 1} ${name} (${replica.name})`, () => event(system, replica, machine));
 				await system.visitors.returnToKeptConnections(at);
+				// Later events would only repeat the failure. An earlier release is expected to have several.
+				if (image === "disco-edge") expect([...system.violations]).toEqual([]);
 			},
 		}),
 	);
