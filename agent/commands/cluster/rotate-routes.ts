@@ -5,7 +5,7 @@ import type { Client } from "../../../client/index.ts";
 import { pause } from "../../../lib/env/index.ts";
 import { DiscoError } from "../../../lib/errors.ts";
 import { nodeClock, nodeRandom } from "../../../lib/node/index.ts";
-import { type Rotation, rotateRouteKeys } from "../../../template/balancer/certificates/rotation.ts";
+import { type Rotation, rotateRouteKeys } from "../../../template/balancer/index.ts";
 import { readIdentity, routesKeyPath } from "../../identity/index.ts";
 import { requireArguments, simpleCommand } from "../command.ts";
 import { clientFlags, withClient } from "../input/client-flags.ts";

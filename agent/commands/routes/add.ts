@@ -1,9 +1,7 @@
 import type { Client, TxnOperation } from "../../../client/index.ts";
 import { DiscoError } from "../../../lib/errors.ts";
 import { externalNode, parseRouteAddress, type RouteAddress, routeAddressText } from "../../../lib/routes/index.ts";
-import { optionNamed, parseOptions } from "../../../template/balancer/options/parse.ts";
-import { readAssignments } from "../../../template/balancer/options/sets.ts";
-import { placeOf } from "../../../template/balancer/routes/ownership.ts";
+import { optionNamed, parseOptions, placeOf, readAssignments } from "../../../template/balancer/index.ts";
 import { requireArguments, simpleCommand } from "../command.ts";
 import { clientFlags, serverFlags, withClient } from "../input/client-flags.ts";
 import { externalInstances, externalRoute, replacing } from "./external.ts";

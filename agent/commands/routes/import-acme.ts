@@ -1,8 +1,6 @@
 import type { Client } from "../../../client/index.ts";
 import { nodeClock, nodeRandom } from "../../../lib/node/index.ts";
-import { timeText } from "../../../template/balancer/certificates/pair.ts";
-import { storeImport } from "../../../template/balancer/certificates/store-import.ts";
-import { readTraefikStore } from "../../../template/balancer/certificates/traefik-store.ts";
+import { readTraefikStore, storeImport, timeText } from "../../../template/balancer/index.ts";
 import type { CommandIo } from "../command.ts";
 import { usualKeyFiles } from "./key-files.ts";
 

@@ -2,7 +2,7 @@ import { kvBytes } from "../../../client/index.ts";
 import { DiscoError } from "../../../lib/errors.ts";
 import { routeKeys } from "../../../lib/routes/index.ts";
 import { decodeText, showInvisible } from "../../../lib/text/index.ts";
-import { defaultSet, parseSet, readAssignments, setLines, setText } from "../../../template/balancer/options/sets.ts";
+import { defaultSet, parseSet, readAssignments, setLines, setText } from "../../../template/balancer/index.ts";
 import { type Command, commandGroup, isHelp, requireArguments, simpleCommand } from "../command.ts";
 import { clientFlags, serverFlags, withClient } from "../input/client-flags.ts";
 

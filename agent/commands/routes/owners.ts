@@ -1,8 +1,7 @@
 import type { Client } from "../../../client/index.ts";
 import { DiscoError } from "../../../lib/errors.ts";
 import { parseRouteAddress, type RouteAddress, routeAddressText } from "../../../lib/routes/index.ts";
-import { placeOf } from "../../../template/balancer/routes/ownership.ts";
-import { readOwners } from "../../../template/balancer/sources/owner-records.ts";
+import { placeOf, readOwners } from "../../../template/balancer/index.ts";
 import { readVerdict } from "../status/read-verdict.ts";
 
 export const projectFlag = {

@@ -4,7 +4,7 @@ import { shownName } from "../../../../registrator/labels/rows.ts";
 import { tlsSetNameOf, translateMiddleware } from "../../../../registrator/labels/traefik-middlewares.ts";
 import { listOf, type Neighbours, type Options } from "../../../../registrator/labels/translation.ts";
 import { problemText } from "../../../../registrator/route-keys.ts";
-import { parseSet } from "../../../../template/balancer/options/sets.ts";
+import { parseSet } from "../../../../template/balancer/index.ts";
 import { redirectsAllHosts } from "./catch-all.ts";
 import { ciphersVariable } from "./ciphers.ts";
 import { type ContainerRouter, routersVariable } from "./container-routers.ts";

@@ -1,0 +1,14 @@
+/** The rules of routes and their stored records, for the commands of `disco`. disco-template loads main.ts and command.ts. */
+
+export { isLocalName } from "./certificates/local-names.ts";
+export { timeText } from "./certificates/pair.ts";
+export { renewHost } from "./certificates/renewal-requests.ts";
+export { type Rotation, rotateRouteKeys } from "./certificates/rotation.ts";
+export { storeImport } from "./certificates/store-import.ts";
+export { readTraefikStore } from "./certificates/traefik-store.ts";
+export { parseUsers } from "./options/auth-users.ts";
+export { optionNamed, parseOptions } from "./options/parse.ts";
+export { defaultSet, parseSet, readAssignments, setLines, setText } from "./options/sets.ts";
+export { placeOf } from "./routes/ownership.ts";
+export { asPrimary } from "./routes/primary.ts";
+export { ownerKey, readOwners } from "./sources/owner-records.ts";
