@@ -3,7 +3,14 @@ import { eventually, succeed } from "../support/programs.ts";
 import { ThreeMachines } from "./edge-cluster.ts";
 import { Edge } from "./invariants/edge.ts";
 import { containerEvents, edgeEvents, powerCut } from "./invariants/events.ts";
-import { expectStateOfFreshStart, observe, releasedImage, runSequence, startSites } from "./invariants/sequence.ts";
+import {
+	expectStateOfFreshStart,
+	killEachProcess,
+	observe,
+	releasedImage,
+	runSequence,
+	startSites,
+} from "./invariants/sequence.ts";
 import { image, System } from "./invariants/system.ts";
 
 // Tests the four invariants of ARCHITECTURE.md in a cluster, which is first upgraded from the last release.
@@ -38,6 +45,7 @@ it(`three machines keep the invariants through an upgrade and ${length} events`,
 		await observe(system, `upgrade of machine ${at}`, () => edge.handOver(image));
 		await cluster.allVote();
 	}
+	await killEachProcess(system);
 
 	const events = Object.entries({ ...containerEvents, ...edgeEvents, "power cut": powerCut(cluster) });
 	await runSequence(system, events, { seed: 1, length });

@@ -4,12 +4,19 @@ import { isLong } from "../support/long.ts";
 import { edgeMachine } from "./edge-machine.ts";
 import { Edge } from "./invariants/edge.ts";
 import { containerEvents, edgeEvents } from "./invariants/events.ts";
-import { expectStateOfFreshStart, observe, releasedImage, runSequence, startSites } from "./invariants/sequence.ts";
+import {
+	expectStateOfFreshStart,
+	killEachProcess,
+	observe,
+	releasedImage,
+	runSequence,
+	startSites,
+} from "./invariants/sequence.ts";
 import { image, System } from "./invariants/system.ts";
 
 // Tests the four invariants of ARCHITECTURE.md. The long form begins with a handover from the last release.
 
-const length = Number(process.env["DISCO_EVENTS"] ?? (isLong ? 300 : 8));
+const length = Number(process.env["DISCO_EVENTS"] ?? (isLong ? 300 : 6));
 
 it(`one machine keeps the invariants through ${length} events`, async (test) => {
 	const edge = new Edge(edgeMachine(), "m0");
@@ -24,6 +31,7 @@ it(`one machine keeps the invariants through ${length} events`, async (test) => 
 	await edge.create(isLong ? await releasedImage() : image);
 	await startSites(system);
 	if (isLong) await observe(system, "upgrade", () => edge.handOver(image));
+	await killEachProcess(system);
 
 	// Containers change twice as often as disco-edge fails.
 	const events = [containerEvents, containerEvents, edgeEvents].flatMap((each) => Object.entries(each));

@@ -100,7 +100,7 @@ export const containerEvents: Readonly<Record<string, Event>> = {
 	},
 };
 
-export const edgeEvents: Readonly<Record<string, Event>> = {
+export const edgeEvents = {
 	async "killed balancer"(system, replica) {
 		const edge = system.edgeOf(replica);
 		await edge.restarting(() => edge.signal("balancer", "SIGKILL"));
@@ -163,7 +163,7 @@ export const edgeEvents: Readonly<Record<string, Event>> = {
 	},
 
 	handover: (system, replica) => system.edgeOf(replica).handOver(image),
-};
+} satisfies Record<string, Event>;
 
 /** Cuts the power of a machine. It returns with its containers in the reverse order, so that they exchange addresses. */
 export function powerCut(cluster: ThreeMachines): Event {

@@ -2,7 +2,7 @@ import fc from "fast-check";
 import { expect } from "vitest";
 import { releases } from "../../cluster/former-build.ts";
 import { succeed } from "../../support/programs.ts";
-import type { Event } from "./events.ts";
+import { type Event, edgeEvents } from "./events.ts";
 import type { Model, Replica } from "./model.ts";
 import { image, type System } from "./system.ts";
 
@@ -35,6 +35,15 @@ export async function observe(system: System, title: string, event: () => Promis
 
 	system.model.disrupted.clear();
 	system.model.closing.clear();
+}
+
+/** Kills the balancer and the agent on each machine, which a short random sequence may miss. */
+export async function killEachProcess(system: System): Promise<void> {
+	for (const machine of system.edges.keys()) {
+		const replica = system.model.replicas.find((each) => each.machine === machine) as Replica;
+		for (const name of ["killed balancer", "killed agent"] as const)
+			await observe(system, `${name} on machine ${machine}`, () => edgeEvents[name](system, replica));
+	}
 }
 
 /** Runs a random sequence of events. A run takes too long to be shrunk, so `DISCO_EVENT_NAMES` narrows it by hand. */
