@@ -1,6 +1,6 @@
 import { readFile } from "node:fs/promises";
 import { isDeepStrictEqual } from "node:util";
-import type { Clock } from "../../../lib/env/index.ts";
+import { type Clock, pause } from "../../../lib/env/index.ts";
 import { errorCode, errorMessage } from "../../../lib/errors.ts";
 import type { Logger } from "../../../lib/log/index.ts";
 import { reloadMaster } from "../../../lib/process/haproxy-master.ts";
@@ -15,6 +15,7 @@ import {
 	RuntimeMap,
 	type Target,
 	type TargetStatus,
+	takesRequests,
 } from "../../haproxy/index.ts";
 import type { HostCertificate } from "../certificates/index.ts";
 import { formerBackend, numberOf, type RouteBackend } from "./backends.ts";
@@ -27,11 +28,16 @@ import type { Snapshot } from "./snapshot.ts";
 const pollMs = 1_000;
 const timeoutMs = 10_000;
 const silenceMs = 2_000;
+/** If a route's rules change because one replica has left, the others may be stopping, too. The reload waits this long for that. */
+const departureMs = 3_000;
 /** The server in each backend that makes requests wait. */
 const holdServer = "hold";
 /** Certificates in one pass, so that a thousand new ones do not delay changes of servers. */
 const certificatesPerPass = 20;
 const noOptions = parseServerOptions("");
+
+const activeCount = (backend: Pick<BackendGoal, "servers"> | undefined) =>
+	backend?.servers.filter(takesRequests).length ?? 0;
 
 interface Options {
 	readonly config: RoutesConfig;
@@ -64,6 +70,7 @@ export class RouteDriver {
 	readonly #refusals = new Map<string, string>();
 	#isRead = false;
 	#isReloading = false;
+	#noReloadUntilMs = 0;
 	#reloads = 0;
 	#version = 0;
 	/** Why the last pass has failed, and since when HAProxy has not completed one. */
@@ -134,11 +141,18 @@ export class RouteDriver {
 	async heldRequestsEnded(): Promise<boolean> {
 		const { clock, log } = this.#options;
 		if (this.#target.status().error !== undefined || this.#current === undefined) return false;
+
+		const delayMs = this.#noReloadUntilMs - clock.monotonicMs();
+		if (delayMs > 0) await pause(delayMs, clock, this.#ended.signal);
+
 		const ask = (command: string) => this.ask(command);
-		return heldRequestsEnded(() => this.#current, ask, clock, this.#ended.signal).catch((error: unknown) => {
-			log.warn(`reloading although requests may be waiting: ${errorMessage(error)}`);
-			return true;
-		});
+		const hasWaited = await heldRequestsEnded(() => this.#current, ask, clock, this.#ended.signal).catch(
+			(error: unknown) => {
+				log.warn(`reloading although requests may be waiting: ${errorMessage(error)}`);
+				return true;
+			},
+		);
+		return hasWaited || delayMs > 0;
 	}
 
 	/**
@@ -220,6 +234,9 @@ export class RouteDriver {
 			const before = this.#goals.get(name);
 			if (before !== undefined && before.source === backend) continue;
 			const served = backend?.name === name ? backend : route && formerBackend(name, route, context);
+			const hasLostReplica = activeCount(served) === activeCount(backend) && activeCount(served) < activeCount(before);
+			if (served !== backend && hasLostReplica) this.#noReloadUntilMs = this.#options.clock.monotonicMs() + departureMs;
+
 			this.#goals.set(name, {
 				source: backend,
 				servers: served?.servers ?? [],

@@ -6,7 +6,7 @@ import type { Snapshot } from "./snapshot.ts";
 /** Returns whether a reload waits for one request of a route whose only instance is reached in this way, and takes no requests. */
 function waits(way: string) {
 	const route = { isAvailable: true, claims: [{ instance: { Link: { way } } }] };
-	const snapshot = { backends: new Map([[1, { route, backend: { name: "route_1", servers: [] } }]]) };
+	const snapshot = { backends: new Map([[1, { route, backend: { name: "route_1_a0", servers: [] } }]]) };
 	const open = [1, 0];
 	const ask = async () => `# pxname,svname,scur,hrsp_5xx\nroute_1,BACKEND,${open.shift()},0\n`;
 	return heldRequestsEnded(() => snapshot as unknown as Snapshot, ask, nodeClock, new AbortController().signal);

@@ -1,5 +1,6 @@
 import { type Clock, pause } from "../../../lib/env/index.ts";
 import { countersCommand, parseCounters, takesRequests } from "../../haproxy/index.ts";
+import { numberOf } from "./backends.ts";
 import type { Snapshot } from "./snapshot.ts";
 
 const pollMs = 100;
@@ -18,15 +19,17 @@ export async function heldRequestsEnded(
 	let hasWaited = false;
 	const endMs = clock.monotonicMs() + patienceMs;
 	while (!signal.aborted && clock.monotonicMs() < endMs) {
-		const holding = new Set<string>();
+		// The running process may have the backend under the name of its previous rules.
+		const holding = new Set<number | undefined>();
 		for (const { route, backend } of snapshot()?.backends.values() ?? []) {
 			if (!route?.isAvailable || route.redirectTo !== undefined || backend.servers.some(takesRequests)) continue;
 			// The link to a new machine needs this very reload, so waiting would only fail further requests.
-			if (!route.claims.some(({ instance }) => instance.Link?.way === "down")) holding.add(backend.name);
+			if (!route.claims.some(({ instance }) => instance.Link?.way === "down")) holding.add(numberOf(backend.name));
 		}
 		if (holding.size === 0) break;
 		const counters = parseCounters(await ask(countersCommand));
-		if (!counters.some(({ backend, server, open }) => server === undefined && open > 0 && holding.has(backend))) break;
+		const busy = counters.filter(({ server, open }) => server === undefined && open > 0);
+		if (!busy.some(({ backend }) => holding.has(numberOf(backend)))) break;
 		hasWaited = true;
 		await pause(pollMs, clock, signal);
 	}

@@ -53,8 +53,9 @@ export class Model {
 		const allowed = new Set<string | number>(admitting.map(({ name }) => name));
 		if (admitting.length < replicas.length) allowed.add(403);
 
-		// While replicas disagree about their protection, the balancer may leave some of them out.
+		// While replicas disagree about their protection, the outsider may be refused for all of them.
 		const agree = new Set(replicas.map(({ isProtected }) => isProtected)).size === 1;
-		return [...responders].every((each) => allowed.has(each)) && (!agree || responders.size === allowed.size);
+		const mayMissSome = !agree && client === "outsider";
+		return [...responders].every((each) => allowed.has(each)) && (mayMissSome || responders.size === allowed.size);
 	}
 }
