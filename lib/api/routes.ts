@@ -5,6 +5,8 @@ export interface RouteReport {
 	readonly Service: string;
 	/** The Compose project of a route with callers, or `-` for none. Several projects can have the same address. */
 	readonly Project?: string;
+	/** The only path of a route for Traefik's `Path`. Longer paths reach other routes. */
+	readonly WholePath?: string;
 	/** `degraded`: it answers, but has a problem. `refused`: this service gets no requests for the address. */
 	readonly State: "ok" | "degraded" | "down" | "refused";
 	/** Number of instances that get requests, and of all instances. */

@@ -6,6 +6,8 @@ test.each([
 	[" HTTPS://Shop.Example.com./API//v2/ ", "shop.example.com/api/v2"],
 	["http://*.example.com", "http://*.example.com"],
 	["bücher.example", "xn--bcher-kva.example"],
+	["shop.example.com:443/api", "shop.example.com/api"],
+	["http://shop.example.com:80", "http://shop.example.com"],
 	["tcp://:5432", "tcp://:5432"],
 	["tls://db.example.com", "tls://db.example.com"],
 ])("reads %j", (text, plain) => {
@@ -19,6 +21,8 @@ test.each([
 	["ex%61mple.com", "host name"],
 	["ü\nber.example", "host name"],
 	["example.com:8080", "leave the port away"],
+	["example.com:80", "leave the port away"],
+	["http://example.com:443", "leave the port away"],
 	["example.com/api/*", "includes everything below"],
 	["example.com/a/../b", "a path has only"],
 	["udp://:53", "must begin with"],

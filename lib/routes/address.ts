@@ -14,6 +14,8 @@ export interface RouteAddress {
 	readonly port: number;
 	/** The Compose project of a route with callers, or `-` for none. Each project has its own addresses. */
 	readonly scope?: string;
+	/** The only path of a route for Traefik's `Path`, in lower case and with its final slash. Longer paths reach other routes. */
+	readonly wholePath?: string;
 }
 
 const label = /^[a-z0-9_](?:[a-z0-9_-]{0,61}[a-z0-9_])?$/;
@@ -32,7 +34,8 @@ export function parseRouteAddress(text: string): RouteAddress {
 	if (scheme !== "https" && scheme !== "http" && scheme !== "tls") {
 		throw invalid(text, "it must begin with a host name, http://, https://, tcp:// or tls://");
 	}
-	const [host = "", ...segments] = rest.split("/");
+	const [authority = "", ...segments] = rest.split("/");
+	const host = authority.replace(scheme === "http" ? /:80$/ : /:443$/, "");
 	const names = segments.filter((name) => name !== "");
 	if (scheme === "tls" && names.length > 0) throw invalid(text, "tls:// has no path");
 	if (names.some((name) => !segment.test(name) || name === "." || name === "..")) {
@@ -57,9 +60,9 @@ export function parseRouteHost(host: string, whole = host): string {
 }
 
 /** Returns the address as users write it. */
-export function routeAddressText({ scheme, host, path, port }: RouteAddress): string {
+export function routeAddressText({ scheme, host, path, port, wholePath = path }: RouteAddress): string {
 	if (scheme === "tcp") return `tcp://${host}:${port}`;
-	return scheme === "https" ? `${host}${path}` : `${scheme}://${host}${path}`;
+	return scheme === "https" ? `${host}${wholePath}` : `${scheme}://${host}${wholePath}`;
 }
 
 /** Returns the wildcard that matches a host; undefined if the host is one, or has a single label. */

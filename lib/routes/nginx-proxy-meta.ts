@@ -7,12 +7,15 @@ export interface NginxProxyMarks {
 	readonly ignoresCertificates: boolean;
 	/** `ssl_verify_client=off`: an authority for the host does not demand client certificates. */
 	readonly ignoresAuthorities: boolean;
+	/** The container has no `HSTS`, so nginx-proxy sent its default. */
+	readonly hasDefaultHsts: boolean;
 }
 
 const key = "translated_from";
 
 export function nginxProxyMeta(marks: NginxProxyMarks): Readonly<Record<string, string>> {
 	const words = [...(marks.ignoresCertificates ? ["nohttps"] : []), ...(marks.ignoresAuthorities ? ["noverify"] : [])];
+	if (marks.hasDefaultHsts) words.push("hsts");
 	return { [key]: ["nginx-proxy", marks.pathHash, ...words].join(" ") };
 }
 
@@ -20,5 +23,10 @@ export function nginxProxyMeta(marks: NginxProxyMarks): Readonly<Record<string, 
 export function nginxProxyMarks(meta: Readonly<Record<string, string>>): NginxProxyMarks | undefined {
 	const [first, pathHash = "", ...words] = meta[key]?.split(" ") ?? [];
 	if (first !== "nginx-proxy") return undefined;
-	return { pathHash, ignoresCertificates: words.includes("nohttps"), ignoresAuthorities: words.includes("noverify") };
+	return {
+		pathHash,
+		ignoresCertificates: words.includes("nohttps"),
+		ignoresAuthorities: words.includes("noverify"),
+		hasDefaultHsts: words.includes("hsts"),
+	};
 }

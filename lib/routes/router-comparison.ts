@@ -22,6 +22,11 @@ export function routePath({ path }: RouterMatch): string {
 	return path.toLowerCase().replace(/\/$/, "");
 }
 
+/** Returns whether a match is ``Path(`/`)``, whose route exists next to that of the whole host. */
+export function isStartPage({ path, isWhole }: RouterMatch): boolean {
+	return path === "" && isWhole === true;
+}
+
 /** Returns whether a router lacks a protection that another one has. */
 export function lacksProtection(router: Router, other: Router): boolean {
 	return other.protections.some((each) => !router.protections.includes(each));
@@ -48,6 +53,8 @@ export function compareRouters(router: Router, own: RouterMatch, all: Iterable<R
 			const start = match.path.toLowerCase();
 			const covers = own.path.toLowerCase().startsWith(start);
 			if (!(covers || start.startsWith(path)) || !hostsOverlap(own.host, match.host)) continue;
+			// A `Path` outside the route has none of its requests.
+			if (match.isWhole && !`${start}/`.startsWith(`${path}/`)) continue;
 			if (isCertain && (match.host === own.host || match.host === wildcardOf(own.host))) {
 				if (!guards && `${path}/`.startsWith(start)) served.add(match.path);
 				const takesOver = match.isClaimed && `${path}/`.startsWith(`${routePath(match)}/`);
@@ -59,7 +66,8 @@ export function compareRouters(router: Router, own: RouterMatch, all: Iterable<R
 			if (winsLookup(match, own)) {
 				// Its route gets /admin/x, but not /admin.php.
 				const isWhole = start === "" || start.endsWith("/") || `${path}/`.startsWith(`${start}/`);
-				if (!isWhole) except.add(start);
+				const hasAllRequests = match.isWhole && other.scheme === router.scheme;
+				if (!isWhole && !hasAllRequests) except.add(start);
 			} else if (covers) closedBy ??= other;
 			else if (start.startsWith(`${path}/`)) except.add(start);
 		}
@@ -71,6 +79,7 @@ export function compareRouters(router: Router, own: RouterMatch, all: Iterable<R
 /** Returns whether a balancer prefers the route of `match` to that of `own` for the requests that both have. */
 function winsLookup(match: RouterMatch, own: RouterMatch): boolean {
 	if (!match.isClaimed) return false;
+	if (match.host === own.host && isStartPage(match)) return !own.isWhole;
 	return match.host === own.host ? routePath(match).startsWith(`${routePath(own)}/`) : own.host.startsWith("*");
 }
 

@@ -13,6 +13,8 @@ export interface RouterMatch {
 	readonly path: string;
 	/** Whether the container has a route for this host and path. */
 	readonly isClaimed: boolean;
+	/** Set if only this very path matches. */
+	readonly isWhole?: true;
 }
 
 export interface Router {
@@ -39,11 +41,19 @@ export const orderMarks = { login: "@login", path: "@path" } as const;
 /** One text is split over numbered keys, because a value of Meta has at most 512 bytes. */
 const keyOf = (at: number) => `translated_routers_${at + 1}`;
 
+/** Lists the matches with `isWhole` as `ROUTER.MATCH,`. It is a separate key, because older balancers refuse any addition to the routers' text. */
+const wholePathsMeta = "translated_whole_paths";
+
 export const isTranslated = (meta: Readonly<Record<string, string>>) => keyOf(0) in meta;
 
 /** Returns the warning for a router whose scheme only Traefik's entry point decided. A balancer that knows the entry point drops it. */
 export function plainHttpWarning(router: string): string {
 	return `Traefik router ${router} serves plain HTTP; if Traefik's entry point turned on TLS, add its label tls=true, and otherwise entrypoints=web`;
+}
+
+/** Returns the warning for a router at both entry points. A balancer that knows the entry points drops it, and does what Traefik did. */
+export function redirectedHttpWarning(router: string): string {
+	return `Traefik router ${router}: plain HTTP is redirected to HTTPS; if Traefik served it, run "disco routes import traefik", and otherwise remove the entry point of HTTP`;
 }
 
 /** Returns the Meta for routers whose names, hosts and paths are plain ASCII. */
@@ -56,7 +66,13 @@ export function routersMeta(routers: readonly Router[]): readonly (readonly [key
 		const schemes = `${scheme}${isOnBoth ? "+" : ""}`;
 		return `${[name, priority, schemes, isExact ? "exact" : "wider", protections.join(), places.join()].join("|")};`;
 	});
-	return (lines.join("").match(/.{1,512}/g) ?? []).map((part, at) => [keyOf(at), part]);
+	const meta = (lines.join("").match(/.{1,512}/g) ?? []).map((part, at) => [keyOf(at), part] as const);
+
+	// A match that does not fit counts as a prefix, which serves no additional request.
+	const whole = routers.flatMap(({ matches }, number) =>
+		matches.flatMap(({ isWhole }, at) => (isWhole ? `${number}.${at},` : [])),
+	);
+	return whole.length === 0 ? meta : [...meta, [wholePathsMeta, whole.join("").slice(0, 512)]];
 }
 
 const line = /^([\w.-]*)\|(-?[\d.e+]+)\|(https?)(\+?)\|(exact|wider)\|([\w,]*)\|([\w.~@:+=/*!,-]+)$/;
@@ -67,18 +83,21 @@ export function routersOf(meta: Readonly<Record<string, string>>): readonly Rout
 	for (let at = 0; keyOf(at) in meta; at++) text += meta[keyOf(at)];
 	const lines = text.split(";");
 	if (lines.pop() !== "") return undefined;
-	const routers = lines.map(routerOf);
+
+	const whole = new Set(meta[wholePathsMeta]?.split(",").slice(0, -1));
+	const routers = lines.map((each, number) => routerOf(each, (at) => whole.has(`${number}.${at}`)));
 	return routers.every((router) => router !== undefined) ? routers : undefined;
 }
 
-function routerOf(text: string): Router | undefined {
+function routerOf(text: string, isWhole: (match: number) => boolean): Router | undefined {
 	const [, name, priority, scheme, both, exact, protections = "", places = ""] = line.exec(text) ?? [];
 	if (name === undefined || Number.isNaN(Number(priority))) return undefined;
-	const matches = places.split(",").map((place) => {
+	const matches = places.split(",").map((place, at) => {
 		const [, mark, host, encoded, path = ""] =
 			/^(!?)((?:~|\*\.)?[\w.-]*)(?:=([\w-]+))?(\/[\w.~@:+=/-]*)?$/.exec(place) ?? [];
 		const regexp = encoded === undefined ? {} : { regexp: Buffer.from(encoded, "base64url").toString() };
-		return host === undefined ? undefined : { host, ...regexp, path, isClaimed: mark === "" };
+		const whole = isWhole(at) && { isWhole: true as const };
+		return host === undefined ? undefined : { host, ...regexp, ...whole, path, isClaimed: mark === "" };
 	});
 	if (!matches.every((match) => match !== undefined)) return undefined;
 	return {

@@ -30,11 +30,10 @@ export function translateLabels(
 	dialects: readonly LabelDialect[],
 	context: TranslationContext,
 ): Translation {
-	const all = dialects
-		.map((dialect) => translators[dialect](container, context))
-		.filter(({ routes }) => routes.length > 0);
+	const translations = dialects.map((dialect) => translators[dialect](container, context));
+	const all = translations.filter(({ routes }) => routes.length > 0);
 	const addressed = all.filter(({ routes }) => routes.some(({ addresses }) => addresses.length > 0));
-	const chosen = addressed[0] ?? all[0] ?? { routes: [] };
+	const chosen = addressed[0] ?? all[0] ?? { routes: [], notes: translations.flatMap(({ notes }) => notes ?? []) };
 	const problem = "it has labels of both nginx-proxy and Traefik; remove one kind, or set SERVICE_ROUTE";
 	if (addressed.length > 1) return { ...chosen, routes: chosen.routes.map((route) => ({ ...route, problem })) };
 	const others = all.flatMap((each) => (each === chosen ? [] : each.routes.flatMap((route) => route.problem ?? [])));

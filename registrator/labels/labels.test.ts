@@ -232,7 +232,13 @@ describe("Traefik", () => {
 		[{ "routers.a.rule": "HostRegexp(`{name:[a-z0-9-]+}.a.test`)" }, { route: "http://*.a.test" }],
 		[{ "routers.a.rule": "Host(`a.test`) || PathPrefix(`/api`)" }, { ...plain, warning_route: problem("no Host") }],
 		[{ "routers.a.rule": "Host(`a.test`) && Path(`/Up`)" }, { route: "http://a.test/Up", route_exact: "/Up" }],
-		[{ "routers.a.rule": "Host(`a.test`) && Path(`/`)" }, { ...plain, route_problem: problem("Path is not") }],
+		[{ "routers.a.rule": "Host(`a.test`) && Path(`/`)" }, { ...plain, route_exact: "/" }],
+		[
+			{ "routers.a.rule": "Host(`a.test`) && Path(`/`) && PathPrefix(`/x`)" },
+			{ route: "http://a.test/x", route_problem: problem("two paths") },
+		],
+		[{ "routers.a.entrypoints": "web,websecure" }, { route: "a.test", warning_route: problem("redirected") }],
+		[{ "routers.a.entrypoints": "web,websecure", ...uses({ "redirectscheme.scheme": "https" }) }, { route: "a.test" }],
 		[
 			{ "routers.a.rule": "Host(`a.test`) && (Path(`/a`) || PathPrefix(`/a/`))" },
 			{ route: "http://a.test/a/", warning_route: problem("Path /a is left out") },
@@ -308,7 +314,7 @@ describe("Traefik", () => {
 			{ ...anywhere, "routers.a.tls.options": "mtls@file" },
 			{ route: "a.test", route_use: "tls-mtls" },
 		],
-		[{ "routers.a.service": "api@internal" }, { ...plain, route_problem: problem("api@internal") }],
+		[{ "routers.a.service": "api@file" }, { ...plain, route_problem: problem("api@file") }],
 	])("%j", (short, meta) => {
 		expect(metaOf(short)).toEqual([meta]);
 	});
@@ -383,6 +389,15 @@ describe("Traefik", () => {
 		expect(metas({ "traefik.enable": "true" })).toEqual([{ route_problem: problem("default rule") }]);
 		expect(metas({ "traefik.enable": "true", "traefik.http.middlewares.m.compress": "true" })).toEqual([]);
 		expect(metas({ "traefik.enable": "yes" })).toEqual([{ route_problem: problem("traefik.enable") }]);
+	});
+
+	test("the routers of Traefik itself are left out, unless it runs behind the balancer", () => {
+		const leftOut = { services: [], warnings: [problem("belongs to Traefik itself")] };
+		expect(map({ labels: labelsOf({ "routers.a.service": "api@internal" }) })).toEqual(leftOut);
+
+		const traefik = { image: "traefik:v3", labels: labelsOf({ "services.s.loadbalancer.server.port": "8080" }) };
+		expect(map({ ...traefik, published: { "80/tcp": ["0.0.0.0:80"] } })).toEqual(leftOut);
+		expect(map(traefik).services).toHaveLength(1);
 	});
 
 	test("secrets reach neither Meta nor the log", () => {

@@ -88,6 +88,7 @@ export function nginxProxyRoutes(container: Container): Translation {
 		name: `${first.replace("*", "any")}${suffix}`.replaceAll(/[^a-z0-9]+/gi, "-").replaceAll(/^-|-$/g, ""),
 		meta: nginxProxyMeta({
 			pathHash: hash("sha1", path, "hex"),
+			hasDefaultHsts: variable("HSTS") === undefined && method !== "noredirect",
 			ignoresCertificates: method === "nohttps",
 			ignoresAuthorities: labels.get("ssl_verify_client")?.toLowerCase() === "off",
 		}),

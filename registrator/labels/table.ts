@@ -49,19 +49,22 @@ const router: Section = {
 	rows: [
 		translated(
 			"rule",
-			"`Host`, `Path`, `PathPrefix`, `&&`, `||` and parentheses become `ROUTE`, and a `HostRegexp` for any one label becomes a wildcard if the rule has no path. Alternatives without a host are left out with a warning. `Path` also sets `ROUTE_EXACT`, so longer paths get 404. `Path` for `/`, other matchers and `!` close the route. A router without a rule needs `DISCO_TRAEFIK_DEFAULT_RULE`",
+			"`Host`, `Path`, `PathPrefix`, `&&`, `||` and parentheses become `ROUTE`, and a `HostRegexp` for any one label becomes a wildcard if the rule has no path. Alternatives without a host are left out with a warning. `Path` matches one path, and leaves longer ones to other routes. Other matchers and `!` close the route. A router without a rule needs `DISCO_TRAEFIK_DEFAULT_RULE`",
 		),
 		translated("priority", "see [priorities](#priorities)"),
 		translated(
 			"entrypoints",
-			"`web` and `http` mean HTTP, and `websecure` and `https` mean HTTPS. Other names close the route, because they may be private, unless they are in `DISCO_TRAEFIK_ENTRY_POINTS`",
+			"`web` and `http` mean HTTP, and `websecure` and `https` mean HTTPS. With both, HTTP is redirected with a warning, until the import has found out whether Traefik served it. Other names close the route, because they may be private, unless they are in `DISCO_TRAEFIK_ENTRY_POINTS`",
 		),
 		translated(
 			"tls tls.certresolver tls.domains*",
 			"turn on HTTPS, with a certificate for each host. They close a route whose only entry point is that of HTTP",
 		),
 		translated("middlewares", "see [middlewares](#traefik-middlewares)"),
-		translated("service", "chooses a service of the same container. Any other service closes the route"),
+		translated(
+			"service",
+			"chooses a service of the same container. A router for a part of Traefik, such as `api@internal`, is left out. Any other service closes the route",
+		),
 		translated(
 			"tls.options",
 			"becomes `ROUTE_USE=tls-NAME`. The route is closed until the import has found that the options demand no client certificates",
@@ -321,7 +324,10 @@ const nginxVariables: Section = {
 		),
 		translated("NETWORK_ACCESS", "`internal` becomes `ROUTE_ALLOW` with the private networks"),
 		translated("ACME_HOST LETSENCRYPT_HOST CERT_NAME HTTPS_METHOD", "choose HTTPS, HTTP or both for each host"),
-		translated("HSTS", "sets `Strict-Transport-Security`. Without the variable, the header is not sent"),
+		translated(
+			"HSTS",
+			"sets `Strict-Transport-Security`. Without the variable, HTTPS responses that lack the header get `max-age=31536000`. A value on nginx-proxy's own container is not read",
+		),
 		closes("VIRTUAL_HOST_MULTIPORTS", "set `SERVICE_<port>_ROUTE` for each port"),
 		closes("EXTERNAL_HTTP_PORT", "another port may be private", { unless: ["80"] }),
 		closes("EXTERNAL_HTTPS_PORT", "another port may be private", { unless: ["443"] }),

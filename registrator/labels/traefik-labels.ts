@@ -26,3 +26,7 @@ export function offeredMiddlewares(container: Container): ReadonlyMap<string, Se
 export function settingsText(settings: Settings): string {
 	return JSON.stringify([...settings].sort(([a], [b]) => (a < b ? -1 : 1)));
 }
+
+export function isTraefik({ image, labels }: Container): boolean {
+	return /(?:^|\/)traefik(?:[:@]|$)/.test(image) || labels["org.opencontainers.image.title"] === "Traefik";
+}

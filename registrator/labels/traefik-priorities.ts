@@ -1,5 +1,5 @@
 /** Turns the routers of one container into routes that serve no request that Traefik would refuse. */
-import { closingText, compareRouters, lacksProtection } from "../../lib/routes/router-comparison.ts";
+import { closingText, compareRouters, isStartPage, lacksProtection } from "../../lib/routes/router-comparison.ts";
 import { plainHttpWarning, type RouterMatch } from "../../lib/routes/translated-routers.ts";
 import { davRoute, optionsAtHost } from "./traefik-redirects.ts";
 import type { TranslatedRouter } from "./traefik-router.ts";
@@ -30,8 +30,11 @@ export function settledRouters(given: readonly TranslatedRouter[]): readonly Tra
 	});
 }
 
-function claims(router: TranslatedRouter, scheme: string, { host, path }: RouterMatch): boolean {
-	const isSame = (match: RouterMatch) => match.host === host && match.path.toLowerCase() === path.toLowerCase();
+function claims(router: TranslatedRouter, scheme: string, own: RouterMatch): boolean {
+	const isSame = (match: RouterMatch) =>
+		match.host === own.host &&
+		match.path.toLowerCase() === own.path.toLowerCase() &&
+		isStartPage(match) === isStartPage(own);
 	return router.scheme === scheme && router.matches.some((match) => match.isClaimed && isSame(match));
 }
 
@@ -89,9 +92,12 @@ export function routesOf(router: TranslatedRouter, all: readonly TranslatedRoute
 		const { closedBy, except } = compareRouters(router, match, all);
 		const cause = all.find((other) => other === closedBy)?.problem;
 		const problem = router.problem ?? (closedBy && `${closingText(router, closedBy)}${cause ? ` (${cause})` : ""}`);
-		const own: Options = { ...optionsAtHost(router.options, match.host), ...(match.isWhole && { exact: match.path }) };
+		const own: Options = {
+			...optionsAtHost(router.options, match.host),
+			...(match.isWhole && { exact: match.path || "/" }),
+		};
 		const options = except.length === 0 || problem ? own : { ...own, except: except.join(",") };
-		const key = problem ?? `${own["redirect"]} ${own["exact"]} ${except.join()}`;
+		const key = `${own["exact"]} ${problem ?? `${own["redirect"]} ${except.join()}`}`;
 		const address = `${scheme === "http" ? "http://" : ""}${match.host}${match.path}`;
 		routes.set(key, { port, addresses: [...(routes.get(key)?.addresses ?? []), address], options, problem, warnings });
 		const hasOwnRouter = all.some(({ matches }) => matches.some(({ path }) => /^\/\.well-known\/ca/i.test(path)));

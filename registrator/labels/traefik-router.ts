@@ -2,7 +2,7 @@ import { hash } from "node:crypto";
 import { DiscoError } from "../../lib/errors.ts";
 import { parseRouteAddress, parseRouteHost } from "../../lib/routes/index.ts";
 import { routePath } from "../../lib/routes/router-comparison.ts";
-import type { Router, RouterMatch } from "../../lib/routes/translated-routers.ts";
+import { type Router, type RouterMatch, redirectedHttpWarning } from "../../lib/routes/translated-routers.ts";
 import { findingsOf } from "./rows.ts";
 import { table } from "./table.ts";
 import { tlsSetNameOf, translateMiddlewares } from "./traefik-middlewares.ts";
@@ -15,10 +15,7 @@ export const plainEntryPoint = /^(web|http)$/;
 export const secureEntryPoint = /^(web-?secured?|https)$/;
 const protectingOptions = ["allow", "auth", "forward_auth", "redirect"];
 
-type Match = RouterMatch & Pick<RuleMatch, "isWhole">;
-
 export interface TranslatedRouter extends Router {
-	readonly matches: readonly Match[];
 	readonly port: number;
 	readonly options: Options;
 	readonly check: TranslatedCheck | undefined;
@@ -86,6 +83,9 @@ export function translateRouter(
 	].find((text) => typeof text === "string");
 	const options = { ...service.options, ...middlewares.options };
 	const named = (text: string) => `Traefik router ${name}: ${text}`;
+	const warnings = [...lost, ...findings.warnings, ...middlewares.warnings, ...service.warnings].map(named);
+	if (!hasTls && isSecure && isOnPlain && !middlewares.redirectsToHttps) warnings.unshift(redirectedHttpWarning(name));
+
 	return {
 		name,
 		priority: isNumber ? Number(priority) || ruleBytes : Number.MAX_SAFE_INTEGER,
@@ -98,7 +98,7 @@ export function translateRouter(
 		options,
 		check: service.check,
 		problem: reason && named(reason),
-		warnings: [...lost, ...findings.warnings, ...middlewares.warnings, ...service.warnings].map(named),
+		warnings,
 		isLocal: rule.isBroken,
 		isSchemeUnknown: !hasTls && entryPoints.length === 0,
 		redirectsToHttps: middlewares.redirectsToHttps,
@@ -115,7 +115,7 @@ function protectionsOf(options: Options, doubt: string | undefined): readonly st
 }
 
 interface CheckedMatch {
-	readonly match?: Match;
+	readonly match?: RouterMatch;
 	/** Why no route can have its address. */
 	readonly reason?: string;
 }
@@ -131,7 +131,7 @@ function withoutSharedAddresses(all: readonly CheckedMatch[]): readonly CheckedM
 			routePath(other) === routePath(match) &&
 			(!other.isWhole || place < at);
 		if (!all.some(isRival)) return own;
-		const reason = `Path ${match.path} is left out, because another part of its rule has the same address`;
+		const reason = `Path ${match.path || "/"} is left out, because another part of its rule has the same address`;
 		return { match: { ...match, isClaimed: false }, reason };
 	});
 }

@@ -1,10 +1,7 @@
 import type { RouterMatch } from "../../lib/routes/translated-routers.ts";
 
 /** Its host is `anyHost` if the rule names none. */
-export interface RuleMatch extends Omit<RouterMatch, "isClaimed"> {
-	/** Set if only this very path matches. */
-	readonly isWhole?: true;
-}
+export type RuleMatch = Omit<RouterMatch, "isClaimed">;
 
 export const anyHost = "~";
 
@@ -65,7 +62,7 @@ export function parseRule(text: string, isV3 = false): Rule {
 		return matches;
 	};
 	const combined = (a: RuleMatch, b: RuleMatch): RuleMatch => {
-		if ((a.host !== anyHost && b.host !== anyHost) || (a.path && b.path)) {
+		if ((a.host !== anyHost && b.host !== anyHost) || ((a.path || a.isWhole) && (b.path || b.isWhole))) {
 			refuse("it joins two hosts or two paths with &&");
 		}
 		const namesHost = b.host !== anyHost || b.regexp !== undefined;
@@ -109,8 +106,6 @@ export function parseRule(text: string, isV3 = false): Rule {
 		if (kind !== "pathprefix" && kind !== "path") return otherMatchers.test(kind) ? everything : broken("");
 		if (values.some((value) => !value.startsWith("/"))) return broken(`a value of ${name} does not begin with /`);
 		if (values.some((value) => value.includes("{"))) refuse(`a value of ${name} is not a plain path`);
-		// Its route would have the address of the whole host.
-		if (kind === "path" && values.includes("/")) return refuse("Path is not supported for /");
 		const whole = kind === "path" && { isWhole: true as const };
 		return values.map((value) => ({ ...pathMatch(value.replace(/\{.*/s, "")), ...whole }));
 	};
@@ -119,7 +114,12 @@ export function parseRule(text: string, isV3 = false): Rule {
 	if (at < tokens.length) broken("its syntax is wrong");
 	if (isDropped || (matches.length === 0 && !isBroken)) return { matches: [], problem: formerSyntax, isBroken: true };
 	if (matches.every(({ host }) => host === anyHost)) refuse("it has no Host");
-	return { matches, problem, isBroken };
+	// In a rule that is not understood, a path may be only the beginning of what matches.
+	return {
+		matches: problem === undefined ? matches : matches.map(({ isWhole: _, ...prefix }) => prefix),
+		problem,
+		isBroken,
+	};
 }
 
 function pathMatch(path: string): RuleMatch {

@@ -3,6 +3,7 @@ import { type Container, findNetwork } from "../container.ts";
 import { tcpPorts } from "../ports.ts";
 import { findingsOf, rowOf, shownName } from "./rows.ts";
 import { table } from "./table.ts";
+import { isTraefik } from "./traefik-labels.ts";
 import { routesOf, settledRouters } from "./traefik-priorities.ts";
 import { type TranslatedRouter, translateRouter } from "./traefik-router.ts";
 import { anyHost } from "./traefik-rule.ts";
@@ -51,6 +52,15 @@ export function traefikRoutes(container: Container, context: TranslationContext)
 	const defined = withDefaultRule(labels, container, context);
 	if (typeof defined === "string") return refused(defined);
 	const ofFiles = sections(imported, "routers");
+
+	// As routes, these would be reported as down after Traefik has been stopped.
+	const ofTraefik = [...defined].filter(([, settings]) => endsWithTraefik(container, settings));
+	const notes = ofTraefik.map(
+		([name]) => `Traefik router ${shownName(name)} is left out, because it belongs to Traefik itself`,
+	);
+	for (const [name] of ofTraefik) defined.delete(name);
+	if (notes.length > 0 && defined.size + ofFiles.size === 0) return { routes: [], notes };
+
 	if (defined.size + ofFiles.size > routersMax) return refused(`it has more than ${routersMax} routers of Traefik`);
 	if (defined.size + ofFiles.size === 0) {
 		const noRule =
@@ -83,11 +93,23 @@ export function traefikRoutes(container: Container, context: TranslationContext)
 		return refused(`its rules for Traefik have more than ${matchesMax} addresses`);
 	}
 	const network = networkOf(container, labels.get("docker.network"), context);
+	const translation = translationOf(settledRouters(translated), [...general, ...network.warnings]);
 	return {
-		...translationOf(settledRouters(translated), [...general, ...network.warnings]),
+		...translation,
+		notes: [...notes, ...(translation.notes ?? [])],
 		network: network.name,
 		meta: enable === undefined && defined.size > 0 ? { [notEnabledMeta]: "true" } : {},
 	};
+}
+
+/** Returns whether a router leads to a part of Traefik, such as its dashboard, or is on the Traefik whose ports the balancer takes over. */
+function endsWithTraefik(container: Container, router: Settings): boolean {
+	if (/^(?!noop@).*@internal$/.test(router.get("service") ?? "")) return true;
+
+	const hasWebPort = Object.values(container.bindings)
+		.flat()
+		.some(({ hostPort }) => hostPort === 80 || hostPort === 443);
+	return isTraefik(container) && (hasWebPort || container.networkMode === "host");
 }
 
 /** Returns the routers, or why the default rule fails. Only a container with `traefik.enable` gets a router that it does not name. */

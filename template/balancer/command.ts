@@ -66,9 +66,9 @@ export async function balancerCommand(
 	const values = { ...parseFlags(variableFlags(variables), own).values, ...given };
 	const keys = routesKeys(values);
 	const config = checked(keys);
-	const { kind, dataFolder, partialsFolder } = config;
+	const { kind, partialsFolder } = config;
 	const builtIn = builtIns[kind];
-	const files = new RouteFiles({ dataFolder });
+	const files = new RouteFiles(config);
 	const folder = values.eject === undefined ? files.paths.run : resolve(values.eject);
 	const [written, configuration] = [join(folder, `${kind}.ctmpl`), join(folder, "balancer.hcl")];
 	const source = resolve(values.source ?? written);

@@ -38,6 +38,8 @@ describe.each(routeHaproxies())("forward authentication with %s", (program) => {
 		await register(agent.client, "gate", { Address: host, Port: (gate.address() as AddressInfo).port }, {});
 		await register(agent.client, "wiki", wiki, {
 			route: site,
+			route_2: `${site}/explore`,
+			route_2_forward_auth: "gate/api/authz/forward-auth",
 			route_forward_auth: "gate/verify",
 			route_forward_auth_headers: "Authorization, X-Tenant",
 		});
@@ -125,6 +127,14 @@ describe.each(routeHaproxies())("forward authentication with %s", (program) => {
 		});
 		await balancer.ask(site, { headers, from: proxy });
 		expect(JSON.stringify(questions.slice(-3))).not.toContain("public");
+	});
+
+	test("sends the URL only once to Authelia's path, where a client cannot supply the other copies", async () => {
+		const headers = { "x-original-url": "/explore", "x-auth-request-redirect": "/explore" };
+		await balancer.ask(`${site}/explore?a`, { headers });
+
+		const copies = Object.entries(questions.at(-1)?.headers ?? {}).filter(([, value]) => value?.includes("/explore"));
+		expect(copies).toEqual([["x-forwarded-uri", "/explore?a"]]);
 	});
 
 	test("reports the route as down while the service cannot be reached", async () => {

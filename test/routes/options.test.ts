@@ -7,9 +7,11 @@ import { type AddressInfo, connect, createServer as createTcpServer, type Server
 import { join } from "node:path";
 import { connect as connectTls } from "node:tls";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
+import { ask } from "../../template/haproxy/index.ts";
 import { freePort, startAgent, type TestAgent } from "../agent/support.ts";
 import { newNetwork } from "../support/addresses.ts";
 import { routeHaproxies } from "../support/balancer.ts";
+import { longIt } from "../support/long.ts";
 import { eventually, outcome } from "../support/programs.ts";
 import {
 	type Application,
@@ -94,7 +96,9 @@ describe.each(routeHaproxies())("the rules and options of routes with %s", (prog
 			from: office,
 		});
 		expect(echo?.headers).toMatchObject({ "x-forwarded-for": office, "x-forwarded-proto": "https", "x-edge": "yes" });
-		expect(echo?.headers["x-forwarded-port"]).toBeUndefined();
+		expect(echo?.headers["x-forwarded-port"]).toBe("443");
+		const withPort = await balancer.ask("https://shop.example.com/", { headers: { host: "shop.example.com:8443" } });
+		expect(withPort.echo?.headers["x-forwarded-port"]).toBe("8443");
 		const target = `https://shop.example.com:${balancer.httpsPort}/cart?x=1`;
 		for (const url of [
 			"http://shop.example.com/cart?x=1",
@@ -241,13 +245,14 @@ describe.each(routeHaproxies())("the rules and options of routes with %s", (prog
 		await loaded(`${site}/admin`, 401);
 		await balancer.until(`${site}/`, "a");
 		expect((await balancer.ask(`${site}/admin/x`, asAda)).echo?.url).toBe("/admin/x");
-		for (const path of ["//admin", "/%61dmin", "/ADMIN/", "/admin;x", "/\\admin", "/%2fadmin/x"]) {
+		for (const path of ["//admin", "/%61dmin", "/ADMIN/", "/admin;x", "/\\admin", "/%2fadmin/x", "/./admin"]) {
 			expect([path, (await balancer.ask(site + path)).status]).toEqual([path, 401]);
 		}
-		for (const path of ["/x/../admin", "/x/%2e%2e/admin", "/./admin", "/x/..;/admin", "/%61dmin/%zz", "/admin%00"]) {
+		for (const path of ["/x/../admin", "/x/%2e%2e/admin", "/%2e/admin", "/x/..;/admin", "/%61dmin/%zz", "/admin%00"]) {
 			expect([path, (await balancer.ask(site + path)).status]).toEqual([path, 400]);
 		}
-		expect((await balancer.ask(`${site}/admin`, { headers: { host: "wiki.example.com/x" } })).status).toBe(400);
+		for (const host of ["wiki.example.com/x", "wiki.example.com/", "wiki.example.com:80?"])
+			expect((await balancer.ask(`${site}/admin`, { headers: { host } })).status).toBe(400);
 		await add("wiki", a, { ...labels, route_2_auht: "staff" });
 		expect((await balancer.until(`${site}/admin`, 503)).text).toBe("<p>Back soon</p>");
 		const { Problems } = await balancer.report(`${site}/admin`, "wiki");
@@ -310,6 +315,44 @@ describe.each(routeHaproxies())("the rules and options of routes with %s", (prog
 		expect(statuses).toEqual([200, 200, 429]);
 	});
 
+	test("counts an IPv6 /64 as one client, and admits a persistent client again", async () => {
+		const from = (client: string) => ({ headers: { "x-forwarded-for": client }, from: proxy });
+		const [slow, fast] = ["http://slow.example.com/", "http://fast.example.com/"];
+		await add("slow", a, { route: slow, route_limit: "1/day" });
+		await loaded(slow, "a");
+
+		const statuses = [];
+		for (const client of [
+			"2001:db8::1",
+			"2001:db8::2",
+			"2001:db8:0:1::1",
+			"::ffff:192.0.2.1",
+			"::ffff:192.0.2.2",
+			"192.0.2.1",
+		])
+			statuses.push((await balancer.ask(slow, from(client))).status);
+		expect(statuses).toEqual([200, 429, 200, 200, 200, 429]);
+
+		await add("fast", a, { route: fast, route_limit: "1/s" });
+		await loaded(fast, "a");
+		expect((await balancer.until(fast, 429)).headers["retry-after"]).toBe("1");
+		await balancer.until(fast, "a");
+	});
+
+	longIt("keeps the counts of a limit over a reload", async () => {
+		const url = "http://slow.example.com/";
+		// A process hands its counts on only after it has stopped waiting for those of its predecessor, which these two flags show.
+		await eventually("the end of the wait for counts", async () => {
+			const peers = await ask({ path: join(folder.path, "data/run/haproxy.sock") }, "show peers", 10_000);
+			return Number(/flags=(0x\w+)/.exec(peers)?.[1]) % 4 === 3;
+		});
+		await balancer.until(url, 429);
+
+		await add("later", a, { route: "http://later.example.com", route_compress: "true" });
+		await loaded("http://later.example.com/", "a");
+		expect((await balancer.ask(url)).status).toBe(429);
+	});
+
 	test("shares requests by weight, and keeps clients with a cookie", async () => {
 		const url = "http://canary.example.com/";
 		const labels = { route: url, route_sticky: "true" };
@@ -350,6 +393,11 @@ describe.each(routeHaproxies())("the rules and options of routes with %s", (prog
 			.resume();
 		expect((await once(stream, "trailers"))[0]).toMatchObject({ "grpc-status": "0" });
 		session.destroy();
+
+		for (const port of ["1/admin", "1?", "1@other.example.com", "1#"]) {
+			const headers = { host: `grpc.example.com:${port}` };
+			expect([port, (await balancer.ask("https://grpc.example.com/", { headers })).status]).toEqual([port, 400]);
+		}
 	});
 
 	test("forwards TCP ports, and TLS by the server name next to HTTPS", async () => {

@@ -30,7 +30,7 @@ const prefixes = ["/", "/api", "/api/", "/admin", "/admin/", "/api/admin", "/ap"
 const paths = [
 	...["/", "/other", "/api", "/api/", "/api/x", "/apix", "/API/x", "/api/admin", "/api/admin/x", "/api/admin.php"],
 	...["/admin", "/admin/", "/admin/x", "/admin.php", "/Admin/x", "/ap/x", "//admin/x", "/%61dmin/x", "/api;x/y"],
-	...["/api%2Fx", "/api/../admin/x", "/api//admin", "/admin?x=1"],
+	...["/api%2Fx", "/api/../admin/x", "/api//admin", "/admin?x=1", "/./admin", "/api/./admin/x", "/.", "//", "/./api/x"],
 ];
 
 function tools(random: Random) {

@@ -1,13 +1,16 @@
 import { hash } from "node:crypto";
 import { mkdirSync, rmSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
-import { afterAll, beforeAll, describe, test } from "vitest";
+import fc from "fast-check";
+import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { parseContainer } from "../../registrator/container.ts";
 import { servicesFromContainer } from "../../registrator/services-from-container.ts";
 import { type ContainerDraft, inspectAnswer } from "../../registrator/testing/containers.ts";
 import { plainMapping } from "../../registrator/testing/mapping.ts";
 import { startAgent, type TestAgent } from "../agent/support.ts";
 import { newHost } from "../support/addresses.ts";
+import { isLong } from "../support/long.ts";
+import { readingsOf, spelledPath } from "./path-spellings.ts";
 import {
 	type Application,
 	newFolder,
@@ -104,6 +107,66 @@ describe.each(["haproxy", "nginx"])("translated routes with %s", (kind) => {
 		await says(`http://x.${name}.example.com`, `x-${name}`, `the router ${name} may refuse`);
 		await balancer.until(`http://x.${name}.example.com/`, 503);
 		await balancer.until(`http://z.${name}.example.com/`, "app");
+	});
+
+	test("Path leaves longer paths to other routers, and no spelling gets past a protected one", async () => {
+		const site = "http://id.example.com";
+		await addRouter("id", "Host(`id.example.com`)");
+		await addRouter("hub", "Host(`id.example.com`) && Path(`/hub`)");
+		await addRouter("start", "Host(`id.example.com`) && (Path(`/`) || Path(`/admin`))", { middlewares: "lan" });
+		await register(agent.client, "files", application, { route: `${site}/hub/admin`, route_allow: "192.0.2.0/24" });
+		for (const path of ["/hub/admin/x", "/", "/admin"]) await balancer.until(site + path, 403);
+		for (const path of ["/hub", "/hub/", "/hub/negotiate", "/admin/help", "/admins"])
+			await balancer.until(site + path, "app");
+		expect((await balancer.until(`${site}/./Packages?a=/./`, "app")).echo?.url).toBe("/Packages?a=/./");
+
+		for (const path of ["/hub;x%2Fy/admin", "/admin;%2Fx", "/x;\\..\\admin"]) await balancer.until(site + path, 400);
+		await balancer.until("http://z.v3.example.com/login;next=%2Fcart", "app");
+
+		const isProtected = (path: string) => /^\/(?:admin\/?)?$|^\/hub\/admin(?:\/|$)/.test(path);
+		const property = fc.asyncProperty(spelledPath(["hub", "admin"]), async (path) => {
+			const { echo } = await balancer.ask(site + path);
+			expect(echo === undefined ? [] : readingsOf(echo.url).filter(isProtected)).toEqual([]);
+		});
+		await fc.assert(property, { numRuns: isLong ? 5_000 : 300 });
+	});
+
+	test("services with the same router share its route, unless their options differ", async () => {
+		const url = "http://twins.example.com";
+		const labels = { "traefik.http.routers.twins.rule": "Host(`twins.example.com`)" };
+		for (const name of ["blue", "green"])
+			await add(name, { labels, environment: kind === "nginx" ? {} : { SERVICE_ROUTE_HOLD: "5m" } });
+		await add("red", { labels, environment: { SERVICE_ROUTE_ALLOW: "lan" } });
+		await balancer.report(url, "blue", ({ Total }) => Total === 2);
+		await says(url, "red", "had this address first");
+
+		await agent.client.agent.deregisterService("blue");
+		await balancer.report(url, "green", ({ State }) => State !== "refused");
+	});
+
+	test("a router at both entry points serves HTTP only if Traefik is known to have done so", async () => {
+		await addRouter("both", "Host(`both.example.com`)", { entrypoints: "web,websecure", middlewares: "facts@file" });
+		await agent.client.kv.put("disco/routes/options/facts", "traefik=tls");
+		await balancer.until("http://both.example.com/", "app");
+
+		await agent.client.kv.put("disco/routes/options/facts", "traefik=tls\nhttps_only=true");
+		await balancer.until("http://both.example.com/", 308);
+		await balancer.report("both.example.com", "both", ({ Warnings }) => Warnings === undefined);
+
+		await agent.client.kv.put("disco/routes/options/facts", "compress=false");
+		await says("both.example.com", "both", "is redirected");
+	});
+
+	test("routes of nginx-proxy keep its default HSTS, and the capitals of their prefix", async () => {
+		await addSite("strict", { VIRTUAL_PATH: "/MyApp", VIRTUAL_DEST: "/" });
+		await addSite("lax", { HSTS: "off" });
+
+		const strict = await balancer.until("https://strict.example.com//MyApp/x", "app");
+		expect(strict.headers["strict-transport-security"]).toBe("max-age=31536000");
+		expect(strict.echo).toMatchObject({ url: "/x", headers: { "x-forwarded-prefix": "/MyApp" } });
+		expect((await balancer.until("https://lax.example.com/", "app")).headers).not.toHaveProperty(
+			"strict-transport-security",
+		);
 	});
 
 	test("a router cannot close a host that is reserved for another service", async () => {

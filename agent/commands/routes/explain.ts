@@ -40,16 +40,20 @@ export function matchRoutes(url: string, routes: readonly MergedRoute[]): RouteM
 	const obstacle = ({ route, address }: Candidate) => {
 		if (route.State === "refused") return route.Problems[0] ?? "it was refused";
 		if (!`${asked.path}/`.startsWith(`${address.path}/`)) return "its path does not match";
+		if (route.WholePath !== undefined && route.WholePath !== (asked.path || "/"))
+			return "it serves only its exact path";
 		const isReached = anyScheme || address.scheme === asked.scheme || address.scheme === alsoReached[asked.scheme];
 		return isReached ? undefined : `it serves only ${address.scheme}://`;
 	};
-	const rank = ({ address }: Candidate) =>
-		(address.host === asked.host ? 1e6 : 0) + 2 * address.path.length + Number(address.scheme === asked.scheme);
+	const rank = ({ route, address }: Candidate) =>
+		(address.host === asked.host ? 1e6 : 0) +
+		2 * (route.WholePath ?? address.path).length +
+		Number(address.scheme === asked.scheme);
 	const [winner] = ofHost.filter((one) => obstacle(one) === undefined).sort((a, b) => rank(b) - rank(a));
 	const loss = ({ address }: Candidate) =>
 		address.host !== winner?.address.host
 			? "an exact host beats a wildcard"
-			: address.path !== winner.address.path
+			: address.path !== (winner.route.WholePath ?? winner.address.path)
 				? "a longer path wins"
 				: address.scheme === winner.address.scheme
 					? "it has other callers"
@@ -68,13 +72,15 @@ export function matchRoutes(url: string, routes: readonly MergedRoute[]): RouteM
 function askedAddress(url: string): RouteAddress {
 	if (/^tcp:/i.test(url)) return parseRouteAddress(url);
 	const [, origin = "", path = ""] = /^((?:\w+:\/\/)?[^/?#]*)([^?#]*)/s.exec(url) ?? [];
-	const decoded = path.replace(/%([0-9a-f]{2})/gi, (_, hex: string) => String.fromCharCode(Number.parseInt(hex, 16)));
+	const decoded = path
+		.replace(/\/(?:\.(?:\/|$))+/g, "/")
+		.replace(/%([0-9a-f]{2})/gi, (_, hex: string) => String.fromCharCode(Number.parseInt(hex, 16)));
 	const plain = decoded
 		.toLowerCase()
 		.replace(/;[^/]*/g, "")
 		.replace(/[/\\]+/g, "/");
 	if (/\/\.\.?(?:\/|$)/.test(plain))
-		throw new DiscoError("ROUTE_INVALID", 'balancers answer a path with "." or ".." with 400');
+		throw new DiscoError("ROUTE_INVALID", 'balancers answer a path with ".." or an encoded "." with 400');
 	return { ...parseRouteAddress(origin.replace(/:\d+$/, "")), path: plain };
 }
 

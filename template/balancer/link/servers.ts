@@ -1,5 +1,6 @@
 import { hash } from "node:crypto";
 import { instancesOf, type Server } from "../../haproxy/index.ts";
+import { grpcServer } from "../options/grpc-servers.ts";
 import { serverLines } from "../options/protocol.ts";
 import type { RouteInstance } from "../routes/instance.ts";
 import type { Claim } from "../routes/labels.ts";
@@ -44,7 +45,7 @@ export function serverWay(instance: RouteInstance, protocol: LinkProtocol): { ma
 }
 
 /** The balancer at the other end finds out whether such a server accepts connections. */
-export const isLinked = ({ options = "" }: Server) => options.includes(" sni ");
+export const isLinked = ({ options = "" }: Server) => options.includes(" sni str(");
 
 const lineOf = (protocol: LinkProtocol) => (protocol === "tcp" ? "" : serverLines[protocol]);
 
@@ -69,11 +70,14 @@ export function deliveriesOf(table: RouteTable, logins: readonly RouteInstance[]
 function delivery(instance: RouteInstance, protocol: LinkProtocol): readonly Server[] {
 	if (instance.Link?.way !== "local") return [];
 	const named = { name: deliveryName(instance, protocol), options: lineOf(protocol) };
-	return instancesOf([instance]).instances.map(({ address, port }) => ({
-		...named,
-		address,
-		port,
-		weight: 0,
-		state: "ready",
-	}));
+	const servers = instancesOf([instance]).instances.map(
+		({ address, port }): Server => ({
+			...named,
+			address,
+			port,
+			weight: 0,
+			state: "ready",
+		}),
+	);
+	return protocol === "https" ? servers.flatMap((server) => [server, grpcServer(server, server.name)]) : servers;
 }

@@ -87,6 +87,19 @@ local function question(txn, backend, named)
 	return headers
 end
 
+-- Authelia refuses more than 4,096 bytes of headers, so its endpoints get no copy of the URL that they do not read.
+local unread_headers = {
+	["/api/authz/forward-auth"] = { "x-auth-request-redirect", "x-original-url" },
+	["/api/authz/auth-request"] = { "x-auth-request-redirect", "x-forwarded-uri" },
+	["/api/verify"] = { "x-auth-request-redirect" },
+}
+
+local function drop_unread(headers, path)
+	for _, name in ipairs(unread_headers[path:match("^[^?]*")] or {}) do
+		headers[name] = nil
+	end
+end
+
 local function request_text(path, headers)
 	local lines = { "GET " .. path .. " HTTP/1.0" }
 	for name, values in pairs(headers) do
@@ -192,6 +205,7 @@ core.register_action("forward_auth", { "http-req" }, function(txn, address, back
 		return
 	end
 	local asked = question(txn, backend, named)
+	drop_unread(asked, path)
 	socket:send(request_text(path, asked))
 	local status, headers = read_head(socket)
 	local body = status and not is_passing(status) and socket:receive(socket_bytes_max + 1) or ""

@@ -6,6 +6,7 @@ import { bodyMax } from "./body-max.ts";
 import { callers } from "./callers.ts";
 import { compress } from "./compress.ts";
 import { cors } from "./cors.ts";
+import { defaultHsts } from "./default-hsts.ts";
 import { exact } from "./exact.ts";
 import { except } from "./except.ts";
 import { failover } from "./failover.ts";
@@ -55,6 +56,7 @@ const list = {
 	strip,
 	requestHeaders,
 	secureHeaders,
+	defaultHsts,
 	headers,
 	sticky,
 	compress,

@@ -3,7 +3,7 @@ import template from "./protocol.ctmpl";
 import { wrong } from "./values.ts";
 
 /** The words on HAProxy's server lines. Containers rarely have certificates for their addresses, so these are not verified. */
-export const serverLines = { http: "", h2c: "proto h2", https: "ssl verify none" };
+export const serverLines = { http: "", h2c: "proto h2", https: "ssl verify none sni var(txn.server_name)" };
 
 export const protocol: RouteOption<"h2c" | "https"> = {
 	label: "PROTOCOL",

@@ -31,8 +31,15 @@ export function onOrOff(text: string): true | undefined {
 	return /^(?:true|yes|on|1)$/i.test(text) || undefined;
 }
 
+/** Reads a duration such as `90s`, `5 min` or `1 day`, and returns NaN for any other text. */
 export function secondsOf(text: string): number {
-	return Math.ceil((tryParseDurationMs(text.toLowerCase()) ?? Number.NaN) / 1000);
+	const duration = text
+		.toLowerCase()
+		.replaceAll(/ ?(s(?:ec(?:ond)?s?)?|m(?:in(?:ute)?s?)?|h(?:(?:ou)?rs?)?)(?![a-z]) ?/g, (_, unit: string) =>
+			unit.charAt(0),
+		)
+		.replace(/^(\d+) ?d(?:ays?)?$/, (_, days: string) => `${Number(days) * 24}h`);
+	return Math.ceil((tryParseDurationMs(duration) ?? Number.NaN) / 1000);
 }
 
 /** Returns the items of both lists, each once. */

@@ -1,7 +1,8 @@
 import { hash } from "node:crypto";
 import { crc32 } from "../../../lib/checksum/index.ts";
-import { instancesOf, type Server } from "../../haproxy/index.ts";
-import { asReached, type LinkProtocol, protocolOf, serverWay } from "../link/servers.ts";
+import { instancesOf, type Server, takesRequests } from "../../haproxy/index.ts";
+import { asReached, isLinked, type LinkProtocol, protocolOf, serverWay } from "../link/servers.ts";
+import { grpcServer } from "../options/grpc-servers.ts";
 import { optionsIn, type RouteOptions } from "../options/list.ts";
 import type { OptionContext } from "../options/option.ts";
 import { serverLines } from "../options/protocol.ts";
@@ -85,7 +86,20 @@ function claimServers(claims: readonly Claim[], route: Route): readonly Server[]
 		const weight = isUsed(instance) ? options.weight : 0;
 		return weight === undefined ? instance : { ...instance, Weights: { Passing: weight, Warning: weight } };
 	});
-	return serversOf(instances, protocolOf(claims[0] ?? route));
+	const protocol = protocolOf(claims[0] ?? route);
+	const servers = serversOf(instances, protocol);
+	return protocol === "https" ? [...servers, ...grpcServers(servers)] : servers;
+}
+
+/** HAProxy draws a number below the count of active servers. Calls cross the link only if no instance is reached directly. */
+function grpcServers(servers: readonly Server[]): readonly Server[] {
+	const active = servers.filter(takesRequests);
+	const direct = active.filter((server) => !isLinked(server));
+
+	return active.flatMap((_, number) => {
+		const server = direct[number % direct.length];
+		return server === undefined ? [] : grpcServer(server, number);
+	});
 }
 
 export function serversOf(instances: readonly RouteInstance[], protocol: LinkProtocol): readonly Server[] {

@@ -12,6 +12,7 @@ import bans from "./bans.ctmpl";
 import names from "./by-name.ctmpl";
 import errorPages from "./error-pages.ctmpl";
 import haproxy from "./haproxy.ctmpl";
+import headerCase from "./header-case.ctmpl";
 import nginx from "./nginx.ctmpl";
 import requests from "./requests.ctmpl";
 import successor from "./successor.ctmpl";
@@ -43,7 +44,7 @@ export interface BuiltIn {
 /** Returns the whole template. Each place in it, such as `template "haproxy backend"`, gets the lines that the options define for it. */
 export function builtInTemplate({ kind, byName, namesOnly }: RoutesConfig): string {
 	const parts = [link, inside, ...allOptions.map(({ template = "" }) => template), byName ? names : ""];
-	parts.push(accessLog, errorPages, ...(namesOnly ? [] : [successor, requests, bans]));
+	parts.push(accessLog, errorPages, ...(namesOnly ? [] : [successor, requests, bans, headerCase]));
 	const definitions = parts.flatMap((part) => part.split(/^\{\{- define /m));
 	const filled = (text: string): string =>
 		text.replace(/^\{\{- template ("(?:haproxy|nginx) [a-z ]+") \. \}\}\r?\n/gm, (_, place: string) => {

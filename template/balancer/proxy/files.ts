@@ -1,6 +1,6 @@
 import { hash } from "node:crypto";
-import { appendFileSync, chmodSync, readdirSync, renameSync, rmSync, writeFileSync } from "node:fs";
-import { join, sep } from "node:path";
+import { appendFileSync, chmodSync, readdirSync, renameSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
+import { dirname, join, relative, sep } from "node:path";
 import { inSlices } from "../../../lib/in-slices.ts";
 import { makeFolders, nodeClock, writeFileAtomic } from "../../../lib/node/index.ts";
 import type { Steps } from "../../../lib/steps.ts";
@@ -30,16 +30,28 @@ export function routePaths(dataFolder: string) {
 
 const privately = { mode: 0o600 };
 
+/** Makes the full path of a socket work inside the jail, too. HAProxy has one address for its local peer, but binds outside and connects inside. */
+function linkInsideJail(jail: string, socket: string): void {
+	const mirror = join(jail, jail);
+	makeFolders(mirror, 0o711);
+	for (let directory = mirror; directory !== jail; directory = dirname(directory)) chmodSync(directory, 0o711);
+
+	const link = join(mirror, socket);
+	if (!readdirSync(mirror).includes(socket)) symlinkSync(relative(mirror, join(jail, socket)), link);
+}
+
 /** The files next to the rendered one that the balancer reads when it starts or reloads. */
 export class RouteFiles {
 	readonly paths: ReturnType<typeof routePaths>;
+	readonly #isJailed: boolean;
 	#written = new Map<string, HostCertificate>();
 	/** The last certificates that were written with their list. */
 	#complete: ReadonlyMap<string, HostCertificate> | undefined;
 	#list: string | undefined;
 	#map: string | undefined;
 
-	constructor({ dataFolder }: Pick<RoutesConfig, "dataFolder">) {
+	constructor({ dataFolder, user }: Pick<RoutesConfig, "dataFolder" | "user">) {
+		this.#isJailed = user !== undefined;
 		this.paths = routePaths(dataFolder);
 	}
 
@@ -48,6 +60,7 @@ export class RouteFiles {
 		for (const folder of [run, certificates, jail]) makeFolders(folder, 0o700);
 		chmodSync(run, 0o700);
 		chmodSync(jail, 0o755);
+		if (this.#isJailed) linkInsideJail(jail, "limits.sock");
 		// The first check of the rendered file comes before the first map.
 		appendFileSync(this.paths.map, "", privately);
 		appendFileSync(this.paths.bans, "", privately);

@@ -31,7 +31,10 @@ export function hostRecords(
 
 /** Returns the longest paths first. Of two routes with the same path, the one with this scheme stays. */
 function onePerPath(routes: readonly RouteRecord[], scheme: string): readonly RouteRecord[] {
+	const pathOf = ({ WholePath, Path }: RouteRecord) => WholePath || Path;
+
 	const byPath = new Map<string, RouteRecord>();
-	for (const route of routes) if (route.Scheme === scheme || !byPath.has(route.Path)) byPath.set(route.Path, route);
-	return [...byPath.values()].sort((a, b) => b.Path.length - a.Path.length);
+	for (const route of routes)
+		if (route.Scheme === scheme || !byPath.has(pathOf(route))) byPath.set(pathOf(route), route);
+	return [...byPath.values()].sort((a, b) => pathOf(b).length - pathOf(a).length);
 }

@@ -35,6 +35,7 @@ export function mapEntries(snapshot: Snapshot, loaded: Loaded, ports: PublicPort
 		const { key, address, number } = route;
 		const value = entryOf(route, backends.get(number)?.backend.name, loaded, ports);
 		if (value !== undefined) entries.set(key, value);
+		if (address.scheme.startsWith("http") && guardsPaths(route)) entries.set(`guarded://${address.host}/`, "guarded");
 		if (address.scheme === "https") {
 			const plain = plainKey(route);
 			if (!table.routes.has(plain)) entries.set(plain, route.redirectTo === undefined ? "https" : (value ?? "https"));
@@ -43,6 +44,7 @@ export function mapEntries(snapshot: Snapshot, loaded: Loaded, ports: PublicPort
 			if (!table.routes.has(secure)) entries.set(secure, "unavailable");
 		}
 	}
+	for (const route of table.routes.values()) if (route.address.wholePath !== undefined) coverFinalSlash(route, entries);
 	if (inside !== undefined) addCallerEntries(entries, inside.access);
 	for (const name of link?.members ?? []) entries.set(`peer://${name}/`, "member");
 	for (const { name } of link?.deliveries.link_tcp ?? []) entries.set(`link://${name}/`, "known");
@@ -54,6 +56,22 @@ export function mapEntries(snapshot: Snapshot, loaded: Loaded, ports: PublicPort
 			entries.set(challengeKey(address) + prefix.toLowerCase(), answer);
 	}
 	return entries;
+}
+
+/** Returns whether a route refuses requests that another spelling of their path might get past it. */
+function guardsPaths({ options, isAvailable }: Route): boolean {
+	return !isAvailable || isProtected(options) || options.except !== undefined || options.leftToOthers !== undefined;
+}
+
+/** Applications treat `/admin` and `/admin/` alike, so a protected route for one of them also gets the other, which it refuses. */
+function coverFinalSlash({ address, options, isAvailable }: Route, entries: Map<string, string>): void {
+	if (isAvailable && !isProtected(options)) return;
+
+	const wholePath = address.wholePath === address.path ? `${address.path}/` : address.path;
+	for (const scheme of ["http", "https"] as const) {
+		const value = entries.get(keyOf({ ...address, scheme }));
+		if (value !== undefined) entries.set(keyOf({ ...address, scheme, wholePath }), value);
+	}
 }
 
 function entryOf(route: Route, wanted: string | undefined, loaded: Loaded, ports: PublicPorts): string | undefined {

@@ -2,6 +2,7 @@ import { allOptions } from "../options/list.ts";
 import { emptyContext } from "../options/option.ts";
 import { type Claim, withWarning } from "../routes/labels.ts";
 import { isPrivate, privateNetworks } from "../routes/private-names.ts";
+import { withPathsBelow } from "../routes/traefik-origins.ts";
 
 /** Every ejected template had these fields, so one without them was changed on purpose. */
 const firstFields =
@@ -31,9 +32,11 @@ export function forTemplate(text: string, builtIn: string): (claims: readonly Cl
 			if (options[key] === undefined || JSON.stringify(fields?.(options[key], emptyContext)[field]) === usual) continue;
 			const lack = `needs .${field}, which the balancer's template lacks; eject it again`;
 			if (refuses || changesAccess) return { ...claim, problem: `its protection ${lack}` };
-			result = withWarning(result, `ROUTE_${label} ${lack}`);
+			result = withWarning(result, `${label === undefined ? "it" : `ROUTE_${label}`} ${lack}`);
 		}
 		return result;
 	};
-	return (claims) => claims.map(fit);
+
+	const knowsWholePaths = known.has("WholePath") || text.includes("txn.path,/?)");
+	return (claims) => (knowsWholePaths ? claims : claims.map(withPathsBelow)).map(fit);
 }

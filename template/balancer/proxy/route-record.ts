@@ -1,5 +1,6 @@
 import { routeAddressText } from "../../../lib/routes/index.ts";
 import { sectionText } from "../../haproxy/index.ts";
+import { isGrpcServer } from "../options/grpc-servers.ts";
 import { allOptions, isProtected, optionsIn, type RouteOptions } from "../options/list.ts";
 import { emptyContext } from "../options/option.ts";
 import { isPrivate } from "../routes/private-names.ts";
@@ -30,6 +31,7 @@ export function routeRecord(backend: RouteBackend, route?: Route, context = empt
 		Scheme: scheme,
 		Host: host,
 		Path: path,
+		WholePath: route?.address.wholePath ?? "",
 		Port: port,
 		Service: route?.service ?? "",
 		Mode: scheme === "tcp" || scheme === "tls" ? "tcp" : "http",
@@ -39,12 +41,14 @@ export function routeRecord(backend: RouteBackend, route?: Route, context = empt
 		Private: route !== undefined && isPrivate(route),
 		Protected: route !== undefined && isProtected(route.options),
 		...options,
-		Servers: servers.map((server) => ({
-			Name: server.name,
-			Address: server.address.includes(":") ? `[${server.address}]` : server.address,
-			Port: server.port,
-			Weight: server.state === "ready" ? server.weight : 0,
-		})),
+		Servers: servers
+			.filter((server) => !isGrpcServer(server))
+			.map((server) => ({
+				Name: server.name,
+				Address: server.address.includes(":") ? `[${server.address}]` : server.address,
+				Port: server.port,
+				Weight: server.state === "ready" ? server.weight : 0,
+			})),
 		HaproxyServers: sectionText({ backend: name, slots: 0, options: serverLine, servers }),
 	};
 }

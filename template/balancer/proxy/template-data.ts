@@ -120,6 +120,7 @@ export function balancerRecord(config: RoutesConfig, machine?: MachineState, sna
 		CertificateList: certificateList,
 		Thumbprint: snapshot?.certificates.thumbprint ?? "",
 		ForwardsTLS: [...(snapshot?.table.routes.values() ?? [])].some(({ address }) => address.scheme === "tls"),
+		LimitsRates: [...(snapshot?.table.routes.values() ?? [])].some(({ options }) => options.limit !== undefined),
 		ChecksHtpasswd: [...(snapshot?.context.users.values() ?? [])].some(
 			(list) => "users" in list && list.users.some(([, each]) => isHtpasswdHash(each)),
 		),

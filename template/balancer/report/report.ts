@@ -129,6 +129,7 @@ function routeReport(route: Route, snapshot: Snapshot, seen: Observations): Rout
 	return {
 		Address: routeAddressText(address),
 		...(address.scope !== undefined && { Project: address.scope }),
+		...(address.wholePath !== undefined && { WholePath: address.wholePath }),
 		Service: route.service,
 		State: first === undefined ? "ok" : first.isFatal ? "down" : "degraded",
 		Ready: ready,

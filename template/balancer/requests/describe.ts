@@ -46,6 +46,8 @@ function routeOf(
 		return routes.get(`tcp://:${port}/`) ?? routes.get(`tls://${host}/`) ?? routes.get(`tls://${wildcardOf(host)}/`);
 	for (const name of [host, wildcardOf(host) ?? host]) {
 		const place = `${name}${path.toLowerCase()}/`;
+		const whole = routes.get(`${scheme}://${place}?`);
+		if (whole !== undefined) return whole;
 		for (let end = place.length - 1; end > 0; end = place.lastIndexOf("/", end - 1)) {
 			const prefix = place.slice(0, end + 1);
 			const route = routes.get(`${scheme}://${prefix}`) ?? routes.get(`https://${prefix}`);

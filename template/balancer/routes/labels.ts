@@ -7,6 +7,7 @@ import { optionNamed, parseOptions, type RouteLabels } from "../options/parse.ts
 import { listOf } from "../options/values.ts";
 import { fabioLabels } from "./fabio.ts";
 import type { RouteInstance } from "./instance.ts";
+import { withWholePath } from "./traefik-origins.ts";
 
 /** The wish of an instance to serve one address. */
 export interface Claim {
@@ -39,7 +40,9 @@ export function claimsOf(instance: RouteInstance, readsFabioTags: boolean): read
 	const claims = routes.map((labels) => {
 		const warning = instance.Meta[`warning_${labels.prefix}`];
 		const order = instance.Meta[orderMeta(labels.prefix)]?.split(",");
-		const own = routeClaims(instance, labels).map((claim) => (order ? { ...claim, order } : claim));
+		const own = routeClaims(instance, labels)
+			.map((claim) => withWholePath(claim, labels.options.get("exact")))
+			.map((claim) => (order ? { ...claim, order } : claim));
 		return warning ? own.map((claim) => ({ ...claim, warning: showInvisible(warning) })) : own;
 	});
 	// If it is unknown which address the options should protect, another route of the instance may lead there.

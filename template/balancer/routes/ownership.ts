@@ -1,16 +1,19 @@
+import { isDeepStrictEqual } from "node:util";
 import { parseRouteAddress, type RouteAddress, wildcardOf } from "../../../lib/routes/index.ts";
 import { holdSecondsDefault } from "../options/hold.ts";
 import { instanceName } from "./instance.ts";
 import type { Claim } from "./labels.ts";
 import { describePin } from "./primary.ts";
+import { routerIdentity } from "./traefik-origins.ts";
 import type { Departure, Owner, Primary, Route, RouteRecords } from "./types.ts";
 
 /** The part of the hold time after which a new service gets an address, so that it still serves the requests that were held first. */
 const newcomerShare = 0.8;
 
 /** Returns what a service owns. All schemes of a host and path belong together, so that nobody can take only the plain HTTP. */
-export function placeOf({ host, path, port, scope }: RouteAddress): string {
-	return `${host}${scope === undefined ? "" : `@${scope}`}${port === 0 ? path : `:${port}`}`;
+export function placeOf({ host, path, port, scope, wholePath }: RouteAddress): string {
+	const owned = wholePath === "/" ? wholePath : path;
+	return `${host}${scope === undefined ? "" : `@${scope}`}${port === 0 ? owned : `:${port}`}`;
 }
 
 export function hostOfPlace(place: string): string {
@@ -55,12 +58,28 @@ export function ownerAmong(
 	return oldest?.instance.Name;
 }
 
+/** Returns the claims of a place's owner, followed by those of other services with the same router of Traefik and the same options. */
+export function claimsOfOwner(claims: readonly Claim[], owner: string | undefined): readonly Claim[] {
+	const own = claims.filter(({ instance }) => instance.Name === owner);
+
+	const joined = claims.filter((claim) => {
+		const router = claim.instance.Name === owner ? undefined : routerIdentity(claim);
+		const isTwin = (other: Claim) =>
+			routerIdentity(other) === router &&
+			isDeepStrictEqual({ ...other.options, weight: 0 }, { ...claim.options, weight: 0 });
+		return router !== undefined && own.some(isTwin);
+	});
+	return [...own, ...joined];
+}
+
 /** Returns the claims that may take a route which still holds requests, because an update seems to have renamed its service. */
 function successors(claims: readonly Claim[], route: Route | undefined, nowMs: number): readonly Claim[] {
 	if (route === undefined) return [];
-	const { instances, rivals } = departureOf(route, claims);
+	const { instances, routers, rivals } = departureOf(route, claims);
 
-	const renamed = claims.filter(({ instance }) => instances.includes(instanceName(instance)));
+	const renamed = claims.filter(
+		(claim) => instances.includes(instanceName(claim.instance)) || routers.includes(routerIdentity(claim) ?? ""),
+	);
 	if (renamed.length > 0 || nowMs < newcomerTakesOverAtMs(route, nowMs)) return renamed;
 	return claims.filter(({ instance }) => !rivals.includes(instance.Name));
 }
@@ -75,6 +94,7 @@ export function departureOf(route: Route, waiting: readonly Claim[]): Departure 
 	if (route.departure !== undefined) return route.departure;
 	return {
 		instances: route.claims.map(({ instance }) => instanceName(instance)),
+		routers: route.claims.flatMap((claim) => routerIdentity(claim) ?? []),
 		rivals: [...new Set(waiting.map(({ instance }) => instance.Name))],
 	};
 }

@@ -1,11 +1,47 @@
 import type { RouteAddress } from "../../../lib/routes/index.ts";
-import { plainHttpWarning } from "../../../lib/routes/translated-routers.ts";
+import { plainHttpWarning, redirectedHttpWarning } from "../../../lib/routes/translated-routers.ts";
 import { type Claim, withWarning } from "./labels.ts";
 import { placeOf } from "./ownership.ts";
-import { routersBehind } from "./traefik-routers.ts";
+import { routersBehind } from "./traefik-origins.ts";
 
-/** Applies `ROUTE_HTTPS_ONLY`, and the TLS of Traefik's entry point, to the claims for plain HTTP. */
+/** Applies `ROUTE_HTTPS_ONLY`, and what the import has found out about Traefik's entry points. */
 export function withSchemes(claims: readonly Claim[]): readonly Claim[] {
+	return withPlainHttp(withHttps(claims));
+}
+
+/** Serves plain HTTP for the routers at both entry points, if Traefik is known to have done so. */
+function withPlainHttp(claims: readonly Claim[]): readonly Claim[] {
+	const isConcerned = ({ address, warning, problem, options }: Claim) =>
+		address?.scheme === "https" &&
+		warning !== undefined &&
+		problem === undefined &&
+		(options.httpsOnly || options.traefik?.includes("tls"));
+	if (!claims.some(isConcerned)) return claims;
+
+	const plainPlaces = new Set(claims.flatMap(({ address }) => (address?.scheme === "http" ? placeOf(address) : [])));
+	return claims.flatMap((claim) => {
+		if (claim.address === undefined || !isConcerned(claim)) return claim;
+
+		// The registrator gives this warning only to routers that have no redirect of their own.
+		const warnings = routersBehind(claim.instance, claim.address).map(({ router }) =>
+			redirectedHttpWarning(router.name),
+		);
+		const secure = withoutWarnings(claim, warnings);
+		if (secure.warning === claim.warning || claim.options.httpsOnly || plainPlaces.has(placeOf(claim.address)))
+			return secure;
+
+		const plain: Claim = { ...secure, address: { ...claim.address, scheme: "http" } };
+		return [secure, plain];
+	});
+}
+
+function withoutWarnings({ warning = "", ...claim }: Claim, texts: readonly string[]): Claim {
+	const left = texts.reduce((all, text) => all.replace(text, ""), warning).replace(/^; /, "");
+	return left === "" ? claim : withWarning(claim, left);
+}
+
+/** Redirects the claims for plain HTTP, or gives them the TLS of Traefik's entry point. */
+function withHttps(claims: readonly Claim[]): readonly Claim[] {
 	const isConcerned = ({ address, problem, options }: Claim) =>
 		address?.scheme === "http" && problem === undefined && (options.httpsOnly || options.traefik?.includes("tls"));
 	if (!claims.some(isConcerned)) return claims;
@@ -24,11 +60,10 @@ export function withSchemes(claims: readonly Claim[]): readonly Claim[] {
 function variantsOf(claim: Claim, address: RouteAddress) {
 	const routers = claim.options.traefik?.includes("tls") ? routersBehind(claim.instance, address) : [];
 	const hasTls = routers.length > 0 && routers.every(({ router }) => router.isOnBoth);
-	const { warning = "", ...rest } = claim;
-	const left = routers
-		.reduce((text, { router }) => text.replace(plainHttpWarning(router.name), ""), warning)
-		.replace(/^; /, "");
-	const plain: Claim = left === "" ? rest : withWarning(rest, left);
+	const plain = withoutWarnings(
+		claim,
+		routers.map(({ router }) => plainHttpWarning(router.name)),
+	);
 	const secure = { ...address, scheme: "https" } as const;
 	const lack = "ROUTE_HTTPS_ONLY redirects it, but no route has this address with HTTPS";
 	return {

@@ -5,6 +5,7 @@ import { checkedClaim } from "./claim-problem.ts";
 import type { Claim } from "./labels.ts";
 import { BackendNumbers } from "./numbers.ts";
 import {
+	claimsOfOwner,
 	departureOf,
 	describeRival,
 	holdsUntilMs,
@@ -90,7 +91,7 @@ function decidePlace(name: string, place: Place, input: TableInput, numbers: Bac
 			? ownerAmong(claims, mayKeep ? holder : undefined, former[0], nowMs)
 			: (findPrimary(claims, pinned)?.instance.Name ?? holder);
 
-	const own = claims.filter(({ instance }) => instance.Name === service);
+	const own = claimsOfOwner(claims, service);
 	const routes =
 		own.length > 0 ? servedRoutes(own, pinned, input, numbers) : vacantRoutes(place, recorded, numbers, nowMs);
 	const [first] = routes;
@@ -108,6 +109,8 @@ function ownerRecord(
 ): Owner | undefined {
 	if (route === undefined) return pinned && recorded;
 	if (route.vacantSinceMs !== undefined) return recorded;
+	// The record of a start page would be read as that of the whole host.
+	if (route.address.wholePath === "/") return undefined;
 
 	const { address, service } = route;
 	const primary = primaryToRecord(route, pinned);
@@ -129,8 +132,10 @@ export function numbersOf({ routes, authServices }: RouteTable): ReadonlyMap<str
 }
 
 /** No request matches a key with a scope. Its callers get their own entries in the map. */
-export function keyOf({ scheme, host, path, port, scope }: RouteAddress): string {
-	return `${scope === undefined ? "" : `${scope}@`}${scheme}://${host}${scheme === "tcp" ? `:${port}` : path}/`;
+export function keyOf({ scheme, host, path, port, scope, wholePath }: RouteAddress): string {
+	// The lookup merges slashes and appends "/?", so no longer path begins with "PATH/?" or "PATH//".
+	const end = wholePath === undefined ? "" : wholePath === path ? "?" : "/";
+	return `${scope === undefined ? "" : `${scope}@`}${scheme}://${host}${scheme === "tcp" ? `:${port}` : path}/${end}`;
 }
 
 function authKey(service: string): string {

@@ -2,19 +2,12 @@ import { RE2JSException } from "re2js";
 import { BoundedMap } from "../../../lib/bounded-map.ts";
 import { compileRe2 } from "../../../lib/re2.ts";
 import { type RouteAddress, wildcardOf } from "../../../lib/routes/index.ts";
-import { closingText, compareRouters, routePath } from "../../../lib/routes/router-comparison.ts";
-import { type Router, type RouterMatch, routersOf } from "../../../lib/routes/translated-routers.ts";
-import type { RouteInstance } from "./instance.ts";
+import { closingText, compareRouters } from "../../../lib/routes/router-comparison.ts";
+import type { Router, RouterMatch } from "../../../lib/routes/translated-routers.ts";
 import { type Claim, withWarning } from "./labels.ts";
 import { reservationAgainst } from "./ownership.ts";
+import { hasAddress, instanceRouters, routersBehind, withPathsBelow } from "./traefik-origins.ts";
 import type { RouteRecords } from "./types.ts";
-
-const parsed = new WeakMap<RouteInstance, readonly Router[] | undefined>();
-
-function instanceRouters(instance: RouteInstance): readonly Router[] | undefined {
-	if (!parsed.has(instance)) parsed.set(instance, routersOf(instance.Meta));
-	return parsed.get(instance);
-}
 
 /** Limits the hosts for which the result of a regular expression is kept. */
 const hostsMax = 10_000;
@@ -80,7 +73,10 @@ export function indexRouters(
 
 /** Keeps the claims for one host that were translated from Traefik from serving what Traefik would refuse. */
 export function withTraefikRouters(claims: readonly Claim[], routers: HostRouters): readonly Claim[] {
-	return claims.map((claim) => {
+	return claims.flatMap((given) => {
+		const isShared = given.address?.wholePath !== undefined && sharesAddress(given.address, routers);
+		const claim = isShared ? withPathsBelow(given) : given;
+
 		const { instance, address, problem, redirectTo } = claim;
 		if (address === undefined || problem !== undefined || redirectTo !== undefined) return claim;
 		const own = instanceRouters(instance);
@@ -89,25 +85,20 @@ export function withTraefikRouters(claims: readonly Claim[], routers: HostRouter
 	});
 }
 
-/** Returns the routers from which an instance has an address, each with that part of its rule. */
-export function routersBehind(instance: RouteInstance, { scheme, host, path }: RouteAddress) {
-	return (instanceRouters(instance) ?? []).flatMap((router) =>
-		router.matches
-			.filter(
-				(match) => router.scheme === scheme && match.isClaimed && match.host === host && routePath(match) === path,
-			)
-			.map((match) => ({ router, match })),
-	);
+/** Returns whether other paths compete for the address of a `Path`. If their router loses it, they must not reach a shorter route. */
+function sharesAddress(address: RouteAddress, all: readonly Router[]): boolean {
+	const rivals = all.flatMap(({ matches }) => matches.filter((match) => hasAddress(match, address)));
+	return rivals.some(({ isWhole, path }) => !isWhole || path.toLowerCase() !== address.wholePath);
 }
 
-function compared(claim: Claim, address: RouteAddress, all: readonly Router[]): Claim {
-	const direct = routersBehind(claim.instance, address);
-	// The TLS of an entry point gives routers with HTTP an address with HTTPS.
-	const own = direct.length > 0 ? direct : routersBehind(claim.instance, { ...address, scheme: "http" });
+function compared(claim: Claim, address: RouteAddress, all: readonly Router[]): Claim | [] {
+	const own = routersBehind(claim.instance, address);
 	const scheme = address.scheme === "https" ? "https" : "http";
 	const results = own.map(({ router, match }) => ({ router, ...compareRouters({ ...router, scheme }, match, all) }));
 	let result = claim;
 	for (const { router, closedBy, replacedBy } of results) {
+		// Without this claim, the router's route with HTTPS redirects HTTP.
+		if (closedBy !== undefined && scheme === "http" && router.scheme === "https") return [];
 		if (closedBy !== undefined) return { ...claim, problem: closingText(router, closedBy) };
 		if (replacedBy === undefined) continue;
 		const text = `Traefik router ${router.name} is served here, although ${replacedBy.name} has a higher priority`;

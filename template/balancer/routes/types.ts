@@ -47,6 +47,8 @@ export interface Departure {
 	readonly instances: readonly string[];
 	/** The other services that were already waiting for the address. */
 	readonly rivals: readonly string[];
+	/** The `routerIdentity` of each instance that had labels of Traefik. */
+	readonly routers: readonly string[];
 }
 
 /** An address with the instances that serve it. */

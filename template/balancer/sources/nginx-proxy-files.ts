@@ -64,7 +64,10 @@ export function withNginxProxyFiles(claim: Claim, files: NginxProxyFiles): Claim
 		!files.hasFolders &&
 			`nginx-proxy's files may have protected it; mount its folders certs, htpasswd and vhost.d in ${usualFolder}, or empty ones if it had none`,
 	];
-	return warnings.filter((text) => typeof text === "string").reduce(withWarning, claim);
+
+	const sendsHsts = marks.hasDefaultHsts && scheme === "https";
+	const served: Claim = sendsHsts ? { ...claim, options: { ...claim.options, defaultHsts: true } } : claim;
+	return warnings.filter((text) => typeof text === "string").reduce(withWarning, served);
 }
 
 function certificateOf(host: string, marks: NginxProxyMarks, files: NginxProxyFiles): string | undefined {

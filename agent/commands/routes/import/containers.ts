@@ -1,6 +1,7 @@
 /** Reads what the output of `docker inspect` says about Traefik and the containers behind it. */
 import type { Container } from "../../../../registrator/container.ts";
 import { Neighbourhood } from "../../../../registrator/labels/index.ts";
+import { isTraefik } from "../../../../registrator/labels/traefik-labels.ts";
 import type { Settings, TraefikSettings } from "../../../../registrator/labels/translation.ts";
 import { metadataSpelling } from "../../../../registrator/metadata.ts";
 import { type MappingOptions, servicesFromContainer } from "../../../../registrator/services-from-container.ts";
@@ -23,10 +24,6 @@ const mapping: MappingOptions = {
 	exclude: [],
 	compat: false,
 };
-
-export function isTraefik({ image, labels }: Container): boolean {
-	return /(?:^|\/)traefik(?:[:@]|$)/.test(image) || labels["org.opencontainers.image.title"] === "Traefik";
-}
 
 export function variablesOf({ environment }: Container): readonly (readonly [name: string, value: string])[] {
 	return environment.map((line) => [line.replace(/=.*/s, ""), line.replace(/^[^=]*=?/, "")]);

@@ -1,10 +1,10 @@
 import { DiscoError } from "../../../../lib/errors.ts";
 import { type Container, parseContainer } from "../../../../registrator/container.ts";
 import { shownName } from "../../../../registrator/labels/rows.ts";
-import { settingsText } from "../../../../registrator/labels/traefik-labels.ts";
+import { isTraefik, settingsText } from "../../../../registrator/labels/traefik-labels.ts";
 import type { Settings } from "../../../../registrator/labels/translation.ts";
 import type { CommandIo } from "../../command.ts";
-import { commandSettings, isTraefik, variablesOf } from "./containers.ts";
+import { commandSettings, variablesOf } from "./containers.ts";
 import { type InputFile, isInspection, parseDocument } from "./document.ts";
 import { childOf, entriesOf, invalid, isMap, settingsOf } from "./tree.ts";
 

@@ -1,0 +1,59 @@
+/** Finds the routers of Traefik that a claim was translated from. */
+import type { RouteAddress } from "../../../lib/routes/index.ts";
+import { isStartPage, routePath } from "../../../lib/routes/router-comparison.ts";
+import { type Router, type RouterMatch, routersOf } from "../../../lib/routes/translated-routers.ts";
+import type { RouteInstance } from "./instance.ts";
+
+interface Claimed {
+	readonly instance: RouteInstance;
+	readonly address: RouteAddress | undefined;
+}
+
+const parsed = new WeakMap<RouteInstance, readonly Router[] | undefined>();
+
+export function instanceRouters(instance: RouteInstance): readonly Router[] | undefined {
+	if (!parsed.has(instance)) parsed.set(instance, routersOf(instance.Meta));
+	return parsed.get(instance);
+}
+
+export function hasAddress(match: RouterMatch, { host, path, wholePath }: RouteAddress): boolean {
+	return (
+		match.isClaimed && match.host === host && routePath(match) === path && isStartPage(match) === (wholePath === "/")
+	);
+}
+
+/** Returns the routers from which an instance has an address, each with that part of its rule. */
+export function routersBehind(instance: RouteInstance, address: RouteAddress) {
+	const all = (instanceRouters(instance) ?? []).flatMap((router) =>
+		router.matches.filter((match) => hasAddress(match, address)).map((match) => ({ router, match })),
+	);
+
+	// Traefik's entry points can give a router an address with the other scheme.
+	const withScheme = all.filter(({ router }) => router.scheme === address.scheme);
+	return withScheme.length > 0 ? withScheme : all;
+}
+
+/** Narrows the address of a claim whose `ROUTE_EXACT` came from `Path`. */
+export function withWholePath<Claim extends Claimed>(claim: Claim, exact: string | undefined): Claim {
+	if (exact === undefined || claim.address === undefined) return claim;
+
+	const address = { ...claim.address, wholePath: exact.toLowerCase() };
+	const isFromPath = routersBehind(claim.instance, address).some(
+		({ match }) => match.isWhole && (match.path || "/") === exact,
+	);
+	return isFromPath ? { ...claim, address } : claim;
+}
+
+/** Gives a claim the paths below its own again, which `ROUTE_EXACT` then refuses. The start page keeps its address, because it has no such paths. */
+export function withPathsBelow<Claim extends Claimed>(claim: Claim): Claim {
+	if (claim.address?.wholePath === undefined || claim.address.path === "") return claim;
+
+	const { wholePath: _, ...address } = claim.address;
+	return { ...claim, address };
+}
+
+/** Returns a text that is equal for the claims of one router, between whose containers Traefik balances; undefined without a router. */
+export function routerIdentity({ instance, address }: Claimed): string | undefined {
+	const routers = address === undefined ? [] : routersBehind(instance, address);
+	return routers.length === 0 ? undefined : JSON.stringify(routers.map(({ router }) => router));
+}
