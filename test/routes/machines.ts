@@ -20,6 +20,8 @@ interface Endpoint {
 export class LinkedMachine {
 	balancer!: TestBalancer;
 	readonly services = new Map<string, ContainerService>();
+	/** Additional flags for the balancer. */
+	flags: readonly string[] = [];
 	callers: readonly Caller[] = [];
 	/** The names of all containers, also of stopped ones. */
 	existing: readonly string[] | undefined;
@@ -43,6 +45,7 @@ export class LinkedMachine {
 			"-tcp-ports=7000",
 			`-key-file=${this.folder}/../key`,
 			`-program=${programPath("haproxy-3.2")}`,
+			...this.flags,
 		];
 		this.balancer = await startBalancer({
 			host: this.node.Address,
