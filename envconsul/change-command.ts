@@ -11,7 +11,6 @@ import type { Variables } from "./environment.ts";
 import type { Outputs } from "./outputs.ts";
 import type { Wanted } from "./wanted.ts";
 
-const commandMsMax = 300_000;
 /** The pauses before the retries. There are only a few, because each attempt with a bad value can cost requests. */
 const retryPausesMs = [2_000, 6_000];
 
@@ -60,11 +59,14 @@ export class ChangeCommand {
 		return this.#applying;
 	}
 
-	/** Kills a running command, and resolves when the previous file is restored. */
+	kill(): void {
+		this.#running?.kill();
+	}
+
+	/** Stops a running command, which may need time to undo its work, and resolves when the previous file is restored. */
 	async close(): Promise<void> {
 		this.#closing.abort();
-		this.#running?.kill();
-		await Promise.allSettled([this.#applying]);
+		await Promise.allSettled([this.#running?.stop(), this.#applying]);
 	}
 
 	async #apply({ line, next, config, isSuperseded }: Change): Promise<Outcome> {
@@ -74,7 +76,7 @@ export class ChangeCommand {
 
 		do {
 			const trial = await outputs.writeOnTrial(next, config);
-			const failure = await this.#run(line, next.child);
+			const failure = await this.#run(line, next.child, config.changeLimits);
 			this.#hasFailed = failure !== undefined;
 			if (failure === undefined) {
 				await trial.commit();
@@ -98,9 +100,13 @@ export class ChangeCommand {
 	}
 
 	/** Returns why the command has failed, or undefined after a success. Daemons that it has started keep running. */
-	async #run(line: string, variables: Variables): Promise<string | undefined> {
+	async #run(
+		line: string,
+		variables: Variables,
+		{ timeoutMs, killTimeoutMs }: Config["changeLimits"],
+	): Promise<string | undefined> {
 		const { path, clock } = this.#dependencies;
-		const command = { words: [line], killSignal: "SIGTERM", killTimeoutMs: 5_000, splayMs: 0 } as const;
+		const command = { words: [line], killSignal: "SIGTERM", killTimeoutMs, splayMs: 0 } as const;
 
 		let program: SupervisedProgram;
 		try {
@@ -110,14 +116,15 @@ export class ChangeCommand {
 		}
 
 		this.#running = program;
-		if (this.#closing.signal.aborted) program.kill();
-		const timeout = clock.after(commandMsMax, () => void program.stop());
+		if (this.#closing.signal.aborted) void program.stop();
+		const timeout = clock.after(timeoutMs, () => void program.stop());
 		const { code, signal } = await program.exited;
 		timeout.cancel();
 		await program.cleanUp();
 		this.#running = undefined;
 
-		if (program.wasAskedToEnd) return `the -on-change command did not end within ${formatDuration(commandMsMax)}`;
+		if (program.wasAskedToEnd)
+			return `the -on-change command did not end within ${formatDuration(timeoutMs)} (exec.timeout)`;
 		if (code === 0) return undefined;
 		return `the -on-change command ended with ${signal ?? code}${exitAdvice(invocationOf({ text: line }), code, path)}`;
 	}

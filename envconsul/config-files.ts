@@ -13,7 +13,6 @@ const fileBytesMax = 16 * 1024 * 1024;
 /** Keys of envconsul that have no effect, with the reason. */
 const ignored = new Map([
 	["exec.reload_signal", 'write on_change = "signal=NAME" to send a signal instead of restarting'],
-	["exec.timeout", "the command has no time limit"],
 	["timeout", "use exec.kill_timeout"],
 	["path", "put it into a prefix block"],
 	["prefix.key", "it applies only to secret blocks; use map for single keys"],

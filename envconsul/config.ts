@@ -40,6 +40,8 @@ export interface Config {
 	/** The command; undefined if the program only writes a file. */
 	readonly command: Command | undefined;
 	readonly onChange: OnChange;
+	/** How long the command of `-on-change` may run, and its time between SIGTERM and SIGKILL. */
+	readonly changeLimits: { readonly timeoutMs: number; readonly killTimeoutMs: number };
 	/** Where to write the variables (`-` is standard output), and in which format; undefined: do not write them. */
 	readonly file: { readonly path: string; readonly format: VariableFormat } | undefined;
 	/** File in which the variables are saved, so that the program can start without the agent. */
@@ -157,6 +159,10 @@ export function configFrom(
 		},
 		command,
 		onChange,
+		changeLimits: {
+			timeoutMs: layer.exec?.timeout || 300_000,
+			killTimeoutMs: layer.exec?.kill_timeout ?? killTimeoutMsDefault,
+		},
 		file,
 		cachePath: layer.cache ? expandHome(layer.cache) : undefined,
 		cachesSecrets: layer.cache_secrets ?? false,
@@ -245,6 +251,7 @@ function defaultsOf(texts: readonly string[]): Variables {
 	);
 }
 
+const killTimeoutMsDefault = 30_000;
 const readyTimeoutMsDefault = 60_000;
 
 function rollingOf(restart: Layer["restart"]): RollingConfig | undefined {
@@ -283,7 +290,7 @@ function commandOf(layer: Layer, optional: boolean): Command | undefined {
 	return {
 		words,
 		killSignal: optionalSignal(exec.kill_signal ?? "SIGINT", "exec.kill_signal"),
-		killTimeoutMs: exec.kill_timeout ?? 30_000,
+		killTimeoutMs: exec.kill_timeout ?? killTimeoutMsDefault,
 		splayMs: exec.splay ?? layer.splay ?? 0,
 	};
 }

@@ -7,6 +7,8 @@ export function* findMistakes(layer: Layer, config: Config): Iterable<string> {
 
 	if (layer.prefix?.some(({ path }) => path === undefined)) yield "a prefix block has no effect without a path";
 	if (layer.service?.some(({ query }) => query === undefined)) yield "a service block has no effect without a query";
+	if (layer.exec?.timeout && onChange.kind !== "exec")
+		yield "exec.timeout has no effect without -on-change exec=COMMAND";
 	if (config.cachesSecrets && config.cachePath === undefined) yield "-cache-secrets has no effect without -cache";
 
 	if (config.killSignal !== undefined && config.killSignal === config.reloadSignal) {

@@ -343,13 +343,14 @@ class ChildRunner implements Runner {
 	}
 
 	killChild(): void {
+		this.#changeCommand.kill();
 		this.#child?.program.kill();
 	}
 
 	/** Stops the command and then the program. The second call kills the command. */
 	async #stop(code: number): Promise<void> {
 		if (this.#endCode !== undefined) {
-			this.#child?.program.kill();
+			this.killChild();
 			return;
 		}
 		this.#endCode = code;

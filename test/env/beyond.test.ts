@@ -164,6 +164,20 @@ describe("functions that only disco-env has", () => {
 		await expect.poll(() => readFileSync(report, "utf8")).toBe("bad\nbad\nbad\ngood\n");
 	});
 
+	test("a stop lets the command undo its work, and restores the file", async () => {
+		const file = join(folder, "stopped.env");
+		writeFileSync(file, "A=old\n");
+		await agent.client.kv.put("app/A", "new");
+
+		const command = "exec=trap 'echo undone; exit 1' TERM; echo working; sleep 1000 & wait";
+		const program = start(["-prefix", "app", "-file", file, "-on-change", command]);
+		await eventually("the command", () => program.output().includes("working"));
+
+		await program.stop();
+		expect(program.output()).toContain("undone");
+		expect(readFileSync(file, "utf8")).toBe("A=old\n");
+	});
+
 	test("names settings that have no effect", async () => {
 		const config = join(folder, "unused.hcl");
 		writeFileSync(config, 'exec { reload_signal = "SIGHUP" }\nprefix { format = "x" }');
