@@ -9,6 +9,8 @@ export { readTraefikStore } from "./certificates/traefik-store.ts";
 export { parseUsers } from "./options/auth-users.ts";
 export { optionNamed, parseOptions } from "./options/parse.ts";
 export { defaultSet, parseSet, readAssignments, setLines, setText } from "./options/sets.ts";
+export { lookupPath, matchRoute } from "./routes/match.ts";
 export { placeOf } from "./routes/ownership.ts";
 export { asPrimary } from "./routes/primary.ts";
+export { keyOf as routeKey } from "./routes/table.ts";
 export { ownerKey, readOwners } from "./sources/owner-records.ts";

@@ -9,6 +9,7 @@ import {
 	wildcardOf,
 } from "../../../lib/routes/index.ts";
 import { showInvisible } from "../../../lib/text/index.ts";
+import { lookupPath, matchRoute, routeKey } from "../../../template/balancer/index.ts";
 import { columns } from "../output/columns.ts";
 
 /** The route that answers a URL, and why the others of its host do not. */
@@ -21,7 +22,7 @@ export interface RouteMatch {
 }
 
 /** HTTP is redirected to HTTPS, and a client of HTTPS may be forwarded by its server name. */
-const alsoReached: Partial<Record<RouteAddress["scheme"], string>> = { http: "https", https: "tls" };
+const reachedSchemes = { http: ["http", "https"], https: ["https", "tls"], tls: ["tls"], tcp: ["tcp"] } as const;
 
 interface Candidate {
 	readonly route: MergedRoute;
@@ -31,25 +32,26 @@ interface Candidate {
 /** Applies the balancers' rules to a URL. Without a scheme it means HTTPS, or HTTP if only that has a route. Error: `ROUTE_INVALID`. */
 export function matchRoutes(url: string, routes: readonly MergedRoute[]): RouteMatch {
 	const asked = askedAddress(url);
-	const anyScheme = !url.includes("://");
+	const schemes: readonly RouteAddress["scheme"][] = url.includes("://")
+		? reachedSchemes[asked.scheme]
+		: ["https", "http", "tls"];
 	const ofHost = routes.flatMap((route): Candidate[] => {
 		const address = addressOf(route);
 		const isOfHost = address?.port === asked.port && [asked.host, wildcardOf(asked.host)].includes(address.host);
 		return isOfHost ? [{ route, address }] : [];
 	});
+
+	// Several projects may have one address, and the first one is shown.
+	const served = ofHost.filter(({ route }) => route.State !== "refused").reverse();
+	const winner = matchRoute(new Map(served.map((one) => [routeKey(one.address), one])), asked, schemes);
+
 	const obstacle = ({ route, address }: Candidate) => {
 		if (route.State === "refused") return route.Problems[0] ?? "it was refused";
 		if (!`${asked.path}/`.startsWith(`${address.path}/`)) return "its path does not match";
 		if (route.WholePath !== undefined && route.WholePath !== (asked.path || "/"))
 			return "it serves only its exact path";
-		const isReached = anyScheme || address.scheme === asked.scheme || address.scheme === alsoReached[asked.scheme];
-		return isReached ? undefined : `it serves only ${address.scheme}://`;
+		return schemes.includes(address.scheme) ? undefined : `it serves only ${address.scheme}://`;
 	};
-	const rank = ({ route, address }: Candidate) =>
-		(address.host === asked.host ? 1e6 : 0) +
-		2 * (route.WholePath ?? address.path).length +
-		Number(address.scheme === asked.scheme);
-	const [winner] = ofHost.filter((one) => obstacle(one) === undefined).sort((a, b) => rank(b) - rank(a));
 	const loss = ({ address }: Candidate) =>
 		address.host !== winner?.address.host
 			? "an exact host beats a wildcard"
@@ -72,22 +74,16 @@ export function matchRoutes(url: string, routes: readonly MergedRoute[]): RouteM
 function askedAddress(url: string): RouteAddress {
 	if (/^tcp:/i.test(url)) return parseRouteAddress(url);
 	const [, origin = "", path = ""] = /^((?:\w+:\/\/)?[^/?#]*)([^?#]*)/s.exec(url) ?? [];
-	const decoded = path
-		.replace(/\/(?:\.(?:\/|$))+/g, "/")
-		.replace(/%([0-9a-f]{2})/gi, (_, hex: string) => String.fromCharCode(Number.parseInt(hex, 16)));
-	const plain = decoded
-		.toLowerCase()
-		.replace(/;[^/]*/g, "")
-		.replace(/[/\\]+/g, "/");
+	const plain = lookupPath(path || "/");
 	if (/\/\.\.?(?:\/|$)/.test(plain))
 		throw new DiscoError("ROUTE_INVALID", 'balancers answer a path with ".." or an encoded "." with 400');
 	return { ...parseRouteAddress(origin.replace(/:\d+$/, "")), path: plain };
 }
 
 /** Returns undefined for a claim without a valid address. */
-function addressOf({ Address }: MergedRoute): RouteAddress | undefined {
+function addressOf({ Address, WholePath }: MergedRoute): RouteAddress | undefined {
 	try {
-		return parseRouteAddress(Address);
+		return { ...parseRouteAddress(Address), ...(WholePath !== undefined && { wholePath: WholePath }) };
 	} catch (error) {
 		if (error instanceof DiscoError) return undefined;
 		throw error;

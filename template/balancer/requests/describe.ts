@@ -1,7 +1,8 @@
 import type { BalancerLog } from "../../../lib/api/index.ts";
-import { routeAddressText, wildcardOf } from "../../../lib/routes/index.ts";
+import { routeAddressText } from "../../../lib/routes/index.ts";
 import { numberOf, serverSuffix } from "../proxy/backends.ts";
 import type { Snapshot } from "../proxy/snapshot.ts";
+import { lookupPath, matchRoute } from "../routes/match.ts";
 import type { Route } from "../routes/types.ts";
 import { causeOf } from "./causes.ts";
 import type { LogLine } from "./log-line.ts";
@@ -42,19 +43,15 @@ function routeOf(
 		);
 		return meant.length === 1 ? meant[0] : undefined;
 	}
-	if (scheme === "tcp")
-		return routes.get(`tcp://:${port}/`) ?? routes.get(`tls://${host}/`) ?? routes.get(`tls://${wildcardOf(host)}/`);
-	for (const name of [host, wildcardOf(host) ?? host]) {
-		const place = `${name}${path.toLowerCase()}/`;
-		const whole = routes.get(`${scheme}://${place}?`);
-		if (whole !== undefined) return whole;
-		for (let end = place.length - 1; end > 0; end = place.lastIndexOf("/", end - 1)) {
-			const prefix = place.slice(0, end + 1);
-			const route = routes.get(`${scheme}://${prefix}`) ?? routes.get(`https://${prefix}`);
-			if (route !== undefined) return route;
-		}
-	}
-	return undefined;
+	if (scheme !== "tcp")
+		return matchRoute(
+			routes,
+			{ host, port, path: lookupPath(path) },
+			scheme === "http" ? ["http", "https"] : ["https"],
+		);
+	return (
+		matchRoute(routes, { host: "", port, path: "" }, ["tcp"]) ?? matchRoute(routes, { host, port, path: "" }, ["tls"])
+	);
 }
 
 function instanceOf(server: string, route: Route | undefined): string {

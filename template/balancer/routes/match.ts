@@ -1,0 +1,38 @@
+/** Finds the route of a request as HAProxy's lookup in the map does, for `disco routes URL` and the request log. */
+import { type RouteAddress, wildcardOf } from "../../../lib/routes/index.ts";
+import { keyOf } from "./table.ts";
+
+/** Returns a request's path as the lookup sees it: decoded, in lower case, and without parameters or repeated slashes. */
+export function lookupPath(path: string): string {
+	const decoded = path
+		.replace(/\/(?:\.(?:\/|$))+/g, "/")
+		.replace(/%([0-9a-f]{2})/gi, (_, hex: string) => String.fromCharCode(Number.parseInt(hex, 16)));
+
+	return decoded
+		.toLowerCase()
+		.replace(/;[^/]*/g, "")
+		.replace(/[/\\]+/g, "/");
+}
+
+/**
+ * Returns the first route that matches. An exact host beats a wildcard, then a longer path wins, and then an earlier
+ * scheme. `routes` is indexed by `keyOf`, and the path comes from `lookupPath`.
+ */
+export function matchRoute<Route>(
+	routes: ReadonlyMap<string, Route>,
+	{ host, path, port }: Pick<RouteAddress, "host" | "path" | "port">,
+	schemes: readonly RouteAddress["scheme"][],
+): Route | undefined {
+	const prefixes = [...`${path}/`.matchAll(/\//g)].map(({ index }) => ({ path: path.slice(0, index) }));
+	const paths = [{ path, wholePath: path }, ...prefixes.reverse()];
+
+	for (const name of new Set([host, wildcardOf(host) ?? host])) {
+		for (const candidate of paths) {
+			for (const scheme of schemes) {
+				const route = routes.get(keyOf({ scheme, host: name, port, ...candidate }));
+				if (route !== undefined) return route;
+			}
+		}
+	}
+	return undefined;
+}
