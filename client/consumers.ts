@@ -6,7 +6,7 @@ import type {
 	RequestLog,
 	Tool,
 	Trace,
-} from "../lib/api/index.ts";
+TrafficQuestion,TrafficReport,} from "../lib/api/index.ts";
 import { type CallOptions, type Requester, v1 } from "./http/request.ts";
 
 /** `/v1/disco`: the programs that use the registry. Only disco has this. */
@@ -36,6 +36,8 @@ export interface ConsumersClient {
 			readonly limit?: number;
 		},
 	): Promise<RequestLog>;
+	/** Reads the traffic of some routes or services from all balancers. The default view is `counts`. */
+	traffic(question: Partial<TrafficQuestion>, options?: CallOptions): Promise<TrafficReport>;
 	/** Sends a balancer's answer to a reader of `requests`, and waits a few seconds for the next question. */
 	balancerTurn(turn: BalancerTurn, options?: CallOptions): Promise<BalancerQuestion | null>;
 }
@@ -56,6 +58,10 @@ export function createConsumersClient(requester: Requester): ConsumersClient {
 				query: { address, route, after, follow, limit },
 			});
 			return JSON.parse(body.toString("utf8")) as RequestLog;
+		},
+		async traffic({ Routes: route, Services: service, View: view }, options) {
+			const { body } = await requester.call({ ...options, path: v1("disco", "traffic"), query: { route, service, view } });
+			return JSON.parse(body.toString("utf8")) as TrafficReport;
 		},
 		async balancerTurn(turn, options) {
 			const { body } = await requester.call({

@@ -88,6 +88,7 @@ const cases: readonly Case[] = [
 	["GET /v1/disco/verdict?limit=5&routes", (c) => c.status.verdict({ limit: 5, routes: true }), { Problems: [] }],
 	["PUT /v1/disco/notify/test", (c) => c.agent.notifyTest(), []],
 	["GET /v1/disco/requests?follow&limit=0", (c) => c.consumers.requests({ follow: true, limit: 0 }), {}],
+	["GET /v1/disco/traffic?service=a&service=b", (c) => c.consumers.traffic({ Services: ["a", "b"] }), {}],
 	['PUT /v1/disco/requests?wait=5s {"Balancer":"b"}', (c) => c.consumers.balancerTurn({ Balancer: "b" }), {}],
 	["GET /v1/disco/tools", (c) => c.consumers.tools(), []],
 	['PUT /v1/disco/announce {"Name":"t"}', (c) => c.consumers.announce({ Name: "t" } as Announcement)],

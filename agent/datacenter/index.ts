@@ -11,7 +11,7 @@ export {
 	consumerEndpoints,
 	type LookupPeriod,
 	subjectOf,
-	turnBody,
+routeTrafficBody, trafficQuestionOf,	turnBody,
 	turnBytesMax,
 	turnOf,
 	turnWaitMs,

@@ -6,7 +6,7 @@ import type {
 	RequestLogQuestion,
 	Tool,
 	Trace,
-	Use,
+TrafficQuestion,TrafficReport,	Use,
 } from "../../lib/api/index.ts";
 import type { Answer, ReadOptions, WriteOptions } from "./options.ts";
 
@@ -22,6 +22,8 @@ export interface ConsumerEndpoints {
 	traces(question: TraceQuestion, options: ReadOptions): Promise<Answer<readonly Trace[]>>;
 	/** Asks all balancers for the requests that they have logged. Fails with `REQUEST_LOG_BUSY`. */
 	requests(question: RequestLogQuestion, options: ReadOptions): Promise<Answer<RequestLog>>;
+	/** Asks all balancers for the traffic of some routes. Fails with `REQUEST_LOG_BUSY`. */
+	traffic(question: TrafficQuestion, options: ReadOptions): Promise<Answer<TrafficReport>>;
 	/** Takes a balancer's answer to `requests`, and waits for its next question. It may be repeated. Fails with `REQUEST_LOG_BUSY`. */
 	balancerTurn(node: string, turn: BalancerTurn, options: ReadOptions): Promise<Answer<BalancerQuestion | null>>;
 }

@@ -130,4 +130,4 @@ export type {
 } from "./summaries.ts";
 export type { Timeline, TimelineEntry, TimelineKind } from "./timeline.ts";
 export type { ToolChange, Trace, TraceStep, TraceStepName } from "./trace.ts";
-export type * from "./traffic.ts";
+export * from "./traffic.ts";

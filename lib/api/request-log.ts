@@ -1,3 +1,5 @@
+import type { RouteTrafficDetail, TrafficQuestion } from "./traffic.ts";
+
 /** A request, or a connection of a TCP route, as a balancer has logged it. */
 export interface LoggedRequest {
 	/** The time at which the request ended. */
@@ -64,6 +66,8 @@ export interface BalancerLog extends Omit<LoggingBalancer, "Node"> {
 	/** The number of its newest request. */
 	readonly Last: number;
 	readonly HasGap: boolean;
+	/** The response to a question about traffic; absent if the traffic is unknown. */
+	readonly Traffic?: readonly RouteTrafficDetail[];
 }
 
 /** A question as the leader passes it to a balancer. */
@@ -71,6 +75,8 @@ export interface BalancerQuestion extends Omit<RequestLogQuestion, "After"> {
 	readonly ID: number;
 	/** The `Last` of an earlier answer, or -1. */
 	readonly After: number;
+	/** Makes it a question about traffic. Balancers up to 0.4.0 ignore this, and send an empty log. */
+	readonly Traffic?: TrafficQuestion;
 }
 
 /** The body of `PUT /v1/disco/requests`, with which a balancer answers one question and waits for the next. */

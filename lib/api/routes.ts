@@ -43,6 +43,12 @@ export const routeCauses = [
 	"login-service",
 	/** HAProxy does not run, or has not loaded the route's rules. */
 	"not-loaded",
+	/** The instances fail most requests, or leave them unanswered. */
+	"requests-failing",
+	/** An instance gets no requests for a while, because it did worse than the others. */
+	"ejected",
+	/** Docker keeps restarting a container of the service. */
+	"crash-loop",
 ] as const;
 
 export type RouteCause = (typeof routeCauses)[number];
@@ -56,6 +62,8 @@ export interface RouteInstanceReport {
 	readonly State: "ready" | "draining" | "critical" | "invalid";
 	/** Whether the balancer can connect to it; absent if it has not tried. */
 	readonly Reachable?: boolean;
+	/** Set while outlier ejection keeps requests from it. Its state is then `draining`. */
+	readonly Ejected?: true;
 	/** How a balancer of disco-edge in a cluster reaches a container: on its machine, across the link, at a published port, or not at all. */
 	readonly Way?: "local" | "linked" | "published" | "down";
 	/** Replaces `Way` in a merged route, with an element for each balancer. */
@@ -64,7 +72,7 @@ export interface RouteInstanceReport {
 	readonly Traffic: RouteTraffic;
 }
 
-/** From HAProxy's counters. Errors are answers with a status from 500, or failed connections of a TCP route. */
+/** From HAProxy's counters. Errors are 5xx responses, resets and time-outs, or failed connections of a TCP route. */
 export interface RouteTraffic {
 	/** Since the balancer started. */
 	readonly Requests: number;
@@ -72,6 +80,11 @@ export interface RouteTraffic {
 	/** During the last few seconds. */
 	readonly RequestsPerSecond: number;
 	readonly ErrorsPerSecond: number;
+	/** Responses with a 4xx status since the balancer started, and requests in progress. Each is absent if it is 0. */
+	readonly ClientErrors?: number;
+	readonly Open?: number;
+	/** The mean time until the response headers, during the last few seconds that had a response. */
+	readonly MeanMs?: number;
 }
 
 /** A route as all balancers together serve it. It has the worst of their states, and the sum of their traffic. */

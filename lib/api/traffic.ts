@@ -20,6 +20,9 @@ export interface TrafficCounts {
 	readonly Waiting: number;
 }
 
+/** Maximum number of routes and services in a question. */
+export const trafficSubjectsMax = 100;
+
 export interface TrafficQuestion {
 	/** Selects the routes with these addresses, and those of these services. */
 	readonly Routes: readonly string[];
@@ -60,8 +63,10 @@ export interface TrafficMark {
 }
 
 export interface TrafficHistory {
-	/** The start of the first step, which is a multiple of `StepMs`. The last step is incomplete. */
+	/** The start of the first step, which is a multiple of `StepMs`. */
 	readonly StartMs: number;
+	/** The time of the last reading, at which the last step is cut off. */
+	readonly EndMs: number;
 	readonly StepMs: number;
 	readonly Total: TrafficSeries;
 	readonly Instances: readonly { readonly Name: string; readonly Series: TrafficSeries }[];

@@ -94,13 +94,30 @@ export function waysOf({ Ways = [] }: RouteInstanceReport): readonly string[] {
 
 function sum(all: readonly RouteTraffic[]): RouteTraffic {
 	const total = (field: keyof RouteTraffic) =>
-		Math.round(10 * all.reduce((sum, traffic) => sum + traffic[field], 0)) / 10;
+		Math.round(10 * all.reduce((sum, traffic) => sum + (traffic[field] ?? 0), 0)) / 10;
+	const [ClientErrors, Open, MeanMs] = [total("ClientErrors"), total("Open"), meanMs(all)];
+
 	return {
 		Requests: total("Requests"),
 		Errors: total("Errors"),
 		RequestsPerSecond: total("RequestsPerSecond"),
 		ErrorsPerSecond: total("ErrorsPerSecond"),
+		...(ClientErrors > 0 && { ClientErrors }),
+		...(Open > 0 && { Open }),
+		...(MeanMs !== undefined && { MeanMs }),
 	};
+}
+
+/** Weighs the balancers by their request rates. If all are idle, they count equally. */
+function meanMs(all: readonly RouteTraffic[]): number | undefined {
+	let [sumMs, weights] = [0, 0];
+	for (const { MeanMs, RequestsPerSecond } of all) {
+		if (MeanMs === undefined) continue;
+		const weight = RequestsPerSecond || Number.EPSILON;
+		sumMs += weight * MeanMs;
+		weights += weight;
+	}
+	return weights === 0 ? undefined : Math.round(sumMs / weights);
 }
 
 /** Returns how long a route's certificate is valid, such as `61 days`; empty if it needs none. */

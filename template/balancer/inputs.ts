@@ -10,6 +10,7 @@ import { numbersOf } from "./routes/table.ts";
 import { Machine } from "./sources/machine.ts";
 import { usablePartials } from "./sources/partials.ts";
 import { RouteSources } from "./sources/sources.ts";
+import { TrafficWatch } from "./traffic/watch.ts";
 
 /** Follows everything that the routes depend on, and turns it into the desired state. */
 export class Inputs {
@@ -17,6 +18,8 @@ export class Inputs {
 	readonly machine: Machine;
 	readonly certificates: Certificates;
 	readonly link: Link | undefined;
+	/** Its ejections are an input. It runs as a side job, because routing works without them. */
+	readonly traffic: TrafficWatch;
 	readonly #inside: Inside | undefined;
 	readonly #config: RoutesConfig;
 	readonly #dependencies: PartDependencies & { readonly onChange: () => void };
@@ -47,6 +50,7 @@ export class Inputs {
 		const { dataFolder, keyFile, certificatesFolder: folder, acme, byName: waitsForHosts } = config;
 		this.certificates = createCertificates({ dataFolder, keyFile, folder, acme, waitsForHosts }, dependencies);
 
+		this.traffic = new TrafficWatch({ ...given, driver, snapshot: () => this.#snapshot, onEjections: onChange });
 		this.#inside = driver && new Inside(driver);
 		if (driver === undefined || config.linkPort === 0) return;
 		this.link = new Link(config, {
@@ -99,7 +103,8 @@ export class Inputs {
 		this.sources.decided(table, !passive);
 
 		const parts = { certificates: this.certificates.state(), link: this.link?.state, inside };
-		const snapshot = snapshotOf({ table, users: records.users, instancesOf, ...parts }, this.#snapshot);
+		const ejectedOf = (key: string) => this.traffic.ejected(key);
+		const snapshot = snapshotOf({ table, users: records.users, instancesOf, ejectedOf, ...parts }, this.#snapshot);
 		this.#snapshot = snapshot;
 
 		const saved = () => ({

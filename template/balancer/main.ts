@@ -72,6 +72,7 @@ export class Balancer {
 		this.#observer = new RouteObserver({
 			snapshot: this.#snapshot,
 			driver: this.#proxy.driver,
+			traffic: this.#inputs.traffic,
 			outage: () => this.#outage()?.Text,
 			partialFaults: () => this.#proxy.partialFaults,
 			clock,
@@ -119,7 +120,7 @@ export class Balancer {
 		const config = this.#config;
 		const edge = this.#edge;
 		const { driver, files } = this.#proxy;
-		const { sources, certificates, link } = this.#inputs;
+		const { sources, certificates, link, traffic } = this.#inputs;
 		const using = (signal: AbortSignal) => ({ ...this.#dependencies, signal, driver, snapshot: this.#snapshot });
 
 		const jobs = new Map<string, SideJob>([["route reports", (signal) => this.#observer.run(signal)]]);
@@ -136,11 +137,12 @@ export class Balancer {
 			Bans: this.#bans?.isActive === true,
 		});
 		jobs.set("certificates", (signal) => certificates.run(signal));
-		jobs.set("request log", (signal) => new RequestLog(config, { ...using(signal), abilities }).run());
+		jobs.set("request log", (signal) => new RequestLog(config, { ...using(signal), abilities, traffic }).run());
 		if (driver === undefined) return jobs;
 
 		const containers = { table: () => this.#snapshot()?.table, local: () => sources.local };
 		jobs.set("internal names", (signal) => releaseRemovedPrimaries({ ...using(signal), ...containers }));
+		jobs.set("traffic", (signal) => traffic.run(signal));
 		jobs.set("passwords", (signal) => new PasswordService({ ...using(signal), jail: files.paths.jail }).run(signal));
 		jobs.set("bans", (signal) => {
 			this.#bans = new BanKeeper(files.paths.bans, { ...using(signal), driver });

@@ -5,41 +5,74 @@ export interface Counters {
 	readonly backend: string;
 	/** Undefined for the whole backend. */
 	readonly server: string | undefined;
+	/** Whether HAProxy would choose the server for a new request. */
+	readonly inRotation: boolean;
+	/** A server counts each attempt. */
 	readonly requests: number;
-	readonly errors: number;
-	/** Requests that have no answer yet. */
+	/** The attempts that the balancing algorithm sent here, as opposed to a cookie. */
+	readonly balanced: number;
+	readonly retries: number;
+	/** A server counts a response when its headers arrive, and a backend when it ends. */
+	readonly responses: number;
+	readonly clientErrors: number;
+	readonly serverErrors: number;
+	/** Responses with a status from 600. */
+	readonly otherStatuses: number;
+	/** Resets, time-outs, invalid responses, and failed connections that were not retried. TCP has only the last kind. */
+	readonly broken: number;
+	readonly clientAborts: number;
+	/** Requests in progress. */
 	readonly open: number;
-	/** Connections that failed, also those that were repeated. */
+	/** Connections that failed, also those that were retried. */
 	readonly failedConnections: number;
+	/** The moving average of the last 1,024 response times, and the longest of all. */
+	readonly averageMs: number;
+	readonly slowestMs: number;
 }
 
-/** Asks for backends and servers, but not for frontends. */
-export const countersCommand = "show stat -1 6 -1";
+/** Asks for a backend and its servers. */
+export const backendCountersCommand = (backend: string) => `show stat ${backend} 6 -1`;
+
+/** Asks for all backends and servers, but not for frontends. */
+export const countersCommand = backendCountersCommand("-1");
+
+const statusColumns = ["hrsp_1xx", "hrsp_2xx", "hrsp_3xx", "hrsp_4xx", "hrsp_5xx", "hrsp_other"];
 
 /** Reads the answer to `countersCommand`. Error: `HAPROXY_REFUSED`. */
 export function parseCounters(text: string): readonly Counters[] {
 	const [header = "", ...lines] = text.trim().split("\n");
 	if (!header.startsWith("# pxname,svname,")) throw refused(countersCommand, header);
-	const names = header.split(",");
-	const [open = 0, total = 0, failed = 0, repeated = 0, moved = 0, serverErrors = 0] = [
-		"scur",
-		"stot",
-		"econ",
-		"wretr",
-		"wredis",
-		"hrsp_5xx",
-	].map((name) => names.indexOf(name));
-	return lines.map((line) => {
-		const cells = line.split(",", serverErrors + 1);
-		const [backend = "", server] = cells;
-		const number = (column: number) => Number(cells[column] ?? 0);
-		return {
-			backend,
-			server: server === "BACKEND" ? undefined : server,
-			requests: number(total),
-			open: number(open),
-			errors: number(cells[serverErrors] === "" ? failed : serverErrors),
-			failedConnections: number(failed) + number(repeated) + number(moved),
-		};
-	});
+
+	const columns = new Map(header.split(",").map((name, at) => [name, at]));
+	const width = (columns.get("rtime_max") ?? columns.size) + 1;
+	// The output of a check is quoted if it has a comma.
+	return lines.map((line) => parseRow(line.replaceAll(/"[^"]*"/g, "").split(",", width), columns));
+}
+
+function parseRow(cells: readonly string[], columns: ReadonlyMap<string, number>): Counters {
+	const cell = (name: string) => cells[columns.get(name) ?? cells.length] ?? "";
+	const number = (name: string) => Number(cell(name)) || 0;
+
+	const [backend = "", server] = cells;
+	const isHttp = cell("hrsp_5xx") !== "";
+	const retries = number("wretr") + number("wredis");
+
+	return {
+		backend,
+		server: server === "BACKEND" ? undefined : server,
+		inRotation: /^(?:UP|no check)/.test(cell("status")) && number("weight") > 0,
+		requests: number("stot"),
+		balanced: number("lbtot"),
+		retries,
+		responses: statusColumns.reduce((sum, name) => sum + number(name), 0),
+		clientErrors: number("hrsp_4xx"),
+		serverErrors: number("hrsp_5xx"),
+		otherStatuses: number("hrsp_other"),
+		broken: number("econ") + (isHttp ? number("eresp") : 0),
+		clientAborts: number("cli_abrt"),
+		open: number("scur"),
+		failedConnections: number("econ") + retries,
+		averageMs: number("rtime"),
+		slowestMs: number("rtime_max"),
+	};
 }

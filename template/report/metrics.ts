@@ -1,4 +1,4 @@
-import type { RouteReport } from "../../lib/api/index.ts";
+import type { RouteInstanceReport, RouteReport, RouteTraffic } from "../../lib/api/index.ts";
 import {
 	familiesOf,
 	histogramLimits,
@@ -29,13 +29,20 @@ export const templateMetrics = {
 		unit: "seconds",
 		help: "Unix time at which the certificate of a route expires.",
 	},
+	disco_route_client_errors_total: { type: "counter", help: "Responses of a route with a 4xx status." },
 	disco_route_errors_total: {
 		type: "counter",
 		help: "Answers of a route with a status from 500, or its failed TCP connections.",
 	},
-	disco_route_instance_errors_total: { type: "counter", help: "The same for one instance." },
+	disco_route_instance_client_errors_total: { type: "counter", help: "Responses of one instance with a 4xx status." },
+	disco_route_instance_ejected: { type: "gauge", help: "1 while outlier ejection keeps requests from an instance." },
+	disco_route_instance_errors_total: { type: "counter", help: "5xx responses, resets and time-outs of one instance, or its failed TCP connections." },
+	disco_route_instance_mean_response_seconds: { type: "gauge", unit: "seconds", help: "Recent mean time until the response headers of one instance." },
+	disco_route_instance_open_requests: { type: "gauge", help: "Requests in progress at one instance." },
 	disco_route_instance_requests_total: { type: "counter", help: "Requests that one instance of a route has got." },
 	disco_route_instances_ready: { type: "gauge", help: "Instances of a route that get requests." },
+	disco_route_mean_response_seconds: { type: "gauge", unit: "seconds", help: "Recent mean time until the response headers of a route." },
+	disco_route_open_requests: { type: "gauge", help: "Requests in progress for a route, including streams." },
 	disco_route_problems: { type: "gauge", help: "Problems of a route, or of a refused claim to it." },
 	disco_route_requests_total: { type: "counter", help: "Requests for a route, or its TCP connections." },
 	disco_template_changed_seconds: {
@@ -122,23 +129,45 @@ function haproxyReadings(blocks: readonly HaproxyStatus[]) {
 function routeReadings(reports: readonly RouteReport[]) {
 	const routes = reports.filter(({ State }) => State !== "refused");
 	const labelsOf = ({ Address, Service }: RouteReport) => ({ route: Address, service: Service });
-	const ofInstances = (field: "Requests" | "Errors") =>
+	const ofRoutes = (read: TrafficReading) => routes.flatMap((route) => knownPoint(labelsOf(route), read(route)));
+	const ofInstances = (read: (instance: RouteInstanceReport) => number | undefined) =>
 		routes.flatMap((route) =>
-			route.Instances.map(({ ID, Node, Traffic }) => point({ ...labelsOf(route), id: ID, node: Node }, Traffic[field])),
+			route.Instances.flatMap((each) => knownPoint({ ...labelsOf(route), id: each.ID, node: each.Node }, read(each))),
 		);
+
 	return {
 		disco_route_certificate_expiry_seconds: routes.flatMap((route) =>
 			route.Certificate?.NotAfter ? point(labelsOf(route), Date.parse(route.Certificate.NotAfter) / 1000) : [],
 		),
 		disco_route_errors_total: routes.map((route) => point(labelsOf(route), route.Traffic.Errors)),
-		disco_route_instance_errors_total: ofInstances("Errors"),
-		disco_route_instance_requests_total: ofInstances("Requests"),
+		disco_route_instance_errors_total: ofInstances(({ Traffic }) => Traffic.Errors),
+		disco_route_instance_client_errors_total: ofInstances(ifUsed("ClientErrors")),
+		disco_route_instance_ejected: ofInstances(({ Ejected, Traffic }) => (Traffic.Requests > 0 ? Number(Ejected === true) : undefined)),
+		disco_route_instance_mean_response_seconds: ofInstances(meanSeconds),
+		disco_route_instance_open_requests: ofInstances(ifUsed("Open")),
+		disco_route_client_errors_total: ofRoutes(ifUsed("ClientErrors")),
+		disco_route_mean_response_seconds: ofRoutes(meanSeconds),
+		disco_route_open_requests: ofRoutes(ifUsed("Open")),
+		disco_route_instance_requests_total: ofInstances(({ Traffic }) => Traffic.Requests),
 		disco_route_instances_ready: routes.map((route) => point(labelsOf(route), route.Ready)),
 		disco_route_problems: reports.map((route) =>
 			point({ ...labelsOf(route), refused: String(route.State === "refused") }, route.Problems.length),
 		),
 		disco_route_requests_total: routes.map((route) => point(labelsOf(route), route.Traffic.Requests)),
 	};
+}
+
+type TrafficReading = (subject: { readonly Traffic: RouteTraffic }) => number | undefined;
+
+const meanSeconds: TrafficReading = ({ Traffic: { MeanMs } }) => (MeanMs === undefined ? undefined : MeanMs / 1000);
+
+/** Leaves out routes and instances that have had no request, of which there may be thousands. */
+function ifUsed(field: "ClientErrors" | "Open"): TrafficReading {
+	return ({ Traffic }) => (Traffic.Requests > 0 ? (Traffic[field] ?? 0) : undefined);
+}
+
+function knownPoint(labels: MetricPoint["labels"], value: number | undefined): readonly MetricPoint[] {
+	return value === undefined ? [] : [{ labels, value }];
 }
 
 function point(labels: MetricPoint["labels"], value: MetricPoint["value"]): MetricPoint {

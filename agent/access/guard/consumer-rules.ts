@@ -1,4 +1,4 @@
-import type { Consumer, Tool, Trace, Use } from "../../../lib/api/index.ts";
+import type { Consumer, RouteTrafficDetail, Tool, Trace, Use } from "../../../lib/api/index.ts";
 import { routeKeys } from "../../../lib/routes/index.ts";
 import { withoutPause } from "../../../lib/steps.ts";
 import { isOfMachine } from "./operator-rules.ts";
@@ -52,6 +52,17 @@ function readsAnyService(by: Requester): boolean {
 	return services.some(([first]) => first !== undefined && by.may(serviceRead, first.service.service));
 }
 
+/** Each question makes the balancers work, so a caller that could see nothing is refused. */
+function requireAnyService(by: Requester): void {
+	if (!readsAnyService(by)) by.require(serviceRead);
+}
+
+function mayReadTraffic(by: Requester, { Service, Instances = [], History }: RouteTrafficDetail): boolean {
+	const names = History ? [...History.Instances.map(({ Name }) => Name), ...History.Marks.map(({ Instance }) => Instance)] : [];
+	const nodes = [...Instances.map(({ Node }) => Node), ...names.map((name) => name.slice(name.lastIndexOf("@") + 1))];
+	return by.may(serviceRead, Service) && nodes.every((node) => by.may(nodeRead, node));
+}
+
 export const consumerRules: FamilyRules<"consumers"> = {
 	// An agent needs this permission to register its node, too.
 	report: { needs: (by, node) => by.require(nodeWrite, node) },
@@ -80,10 +91,7 @@ export const consumerRules: FamilyRules<"consumers"> = {
 	// Only balancers may write these keys.
 	balancerTurn: { needs: (by) => by.require(keyWrite, routeKeys.state) },
 	requests: {
-		// Each question makes the balancers work, so a caller that could see nothing is refused.
-		needs: (by) => {
-			if (!readsAnyService(by)) by.require(serviceRead);
-		},
+		needs: requireAnyService,
 		shows: (by, answer) => {
 			const { Requests, Balancers, Silent } = answer.value;
 			const nodeName = (node: string) => (by.may(nodeRead, node) ? node : "a hidden node");
@@ -104,6 +112,21 @@ export const consumerRules: FamilyRules<"consumers"> = {
 				Silent: Silent.map(nodeName),
 			};
 			return withView(by, { ...answer, value }, { value, isPartial: value.Requests.length < Requests.length });
+		},
+	},
+	traffic: {
+		needs: requireAnyService,
+		shows: (by, answer) => {
+			const { Balancers, Silent } = answer.value;
+			const nodeName = (node: string) => (by.may(nodeRead, node) ? node : "a hidden node");
+			const shown = Balancers.map(({ Node, Routes }) => ({
+				Node: nodeName(Node),
+				Routes: Routes.filter((route) => mayReadTraffic(by, route)),
+			}));
+
+			const value = { Balancers: shown, Silent: Silent.map(nodeName) };
+			const isPartial = shown.some(({ Routes }, at) => Routes.length !== Balancers[at]?.Routes.length);
+			return withView(by, { ...answer, value }, { value, isPartial });
 		},
 	},
 	tools: {

@@ -131,10 +131,15 @@ export function explanationText({ URL: url, Route: route, Redirected, Others }: 
 	].join("");
 }
 
-function stateText({ State, Reachable }: RouteInstanceReport): string {
+function stateText({ State, Reachable, Ejected }: RouteInstanceReport): string {
+	if (Ejected) return "ejected";
 	return Reachable === undefined ? State : `${State}, ${Reachable ? "reachable" : "not reachable"}`;
 }
 
-function trafficText({ Requests, Errors, RequestsPerSecond }: RouteTraffic): string {
-	return `${Requests} requests (${RequestsPerSecond}/s), ${Errors} errors`;
+function trafficText({ Requests, Errors, RequestsPerSecond, ClientErrors, MeanMs, Open }: RouteTraffic): string {
+	const parts = [`${Requests} requests (${RequestsPerSecond}/s)`, `${Errors} errors`];
+	if (ClientErrors) parts.push(`${ClientErrors} with 4xx`);
+	if (MeanMs !== undefined) parts.push(`mean ${MeanMs} ms`);
+	if (Open) parts.push(`${Open} open`);
+	return parts.join(", ");
 }

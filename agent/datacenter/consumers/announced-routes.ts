@@ -4,12 +4,12 @@ import { boolean, integer, listOf, number, objectOf, text } from "../../../lib/j
 const lenient = { ignoreUnknown: true };
 
 const traffic = objectOf(
-	{ Requests: integer, Errors: integer, RequestsPerSecond: number, ErrorsPerSecond: number },
+	{ Requests: integer, Errors: integer, RequestsPerSecond: number, ErrorsPerSecond: number, ClientErrors: integer, Open: integer, MeanMs: number },
 	lenient,
 );
 
 const instance = objectOf(
-	{ ID: text, Node: text, Address: text, State: text, Reachable: boolean, Way: text, Problem: text, Traffic: traffic },
+	{ ID: text, Node: text, Address: text, State: text, Reachable: boolean, Ejected: boolean, Way: text, Problem: text, Traffic: traffic },
 	lenient,
 );
 
@@ -57,6 +57,7 @@ export function routeOf(given: ReturnType<typeof routeBody>, short: (text: strin
 				Address: short(each.Address),
 				State: (["ready", "draining", "critical"] as const).find((state) => state === each.State) ?? "invalid",
 				...(each.Reachable === undefined ? {} : { Reachable: each.Reachable }),
+				...(each.Ejected && { Ejected: true }),
 				...wayOf(each.Way),
 				Problem: short(each.Problem),
 				Traffic: trafficOf(each.Traffic),
@@ -71,6 +72,6 @@ function wayOf(given: string | undefined): Pick<RouteInstanceReport, "Way"> {
 }
 
 function trafficOf(given: ReturnType<typeof traffic> = {}): RouteTraffic {
-	const { Requests = 0, Errors = 0, RequestsPerSecond = 0, ErrorsPerSecond = 0 } = given;
-	return { Requests, Errors, RequestsPerSecond, ErrorsPerSecond };
+	const { Requests = 0, Errors = 0, RequestsPerSecond = 0, ErrorsPerSecond = 0, ClientErrors, Open, MeanMs } = given;
+	return { Requests, Errors, RequestsPerSecond, ErrorsPerSecond, ...(ClientErrors && { ClientErrors }), ...(Open && { Open }), ...(MeanMs !== undefined && { MeanMs }) };
 }

@@ -1,6 +1,7 @@
 import { type BalancerLog, type BalancerTurn, loggedRequestsMax } from "../../../lib/api/index.ts";
 import { DiscoError } from "../../../lib/errors.ts";
 import { boolean, integer, listOf, objectOf, text } from "../../../lib/json/index.ts";
+import { routeTrafficBody, routeTrafficOf } from "./balancer-traffic.ts";
 import { short } from "./report.ts";
 
 /** Maximum size of a turn as JSON. */
@@ -32,6 +33,7 @@ const log = objectOf(
 		Logs: boolean,
 		Bans: boolean,
 		TrustedProxies: listOf(text),
+		Traffic: listOf(routeTrafficBody),
 	},
 	lenient,
 );
@@ -61,5 +63,6 @@ function logOf(given: ReturnType<typeof log>): BalancerLog {
 		Termination: short(each.Termination),
 		Cause: short(each.Cause),
 	}));
-	return { Requests: requests, Last, HasGap, Logs, Bans, TrustedProxies };
+	const Traffic = given.Traffic?.map(routeTrafficOf);
+	return { Requests: requests, Last, HasGap, Logs, Bans, TrustedProxies, ...(Traffic && { Traffic }) };
 }

@@ -58,6 +58,10 @@ export function consumerEndpoints(server: Server, parts: ConsumerParts): Consume
 		);
 	}
 
+	function balancerNodes(): readonly string[] {
+		return current().flatMap(({ Node, Tools }) => (Tools.some(({ Routes }) => Routes !== undefined) ? Node : []));
+	}
+
 	function requireRoom(node: string, encoded: string): void {
 		current();
 		let size = encoded.length;
@@ -104,14 +108,8 @@ export function consumerEndpoints(server: Server, parts: ConsumerParts): Consume
 		},
 		list: (subject, options) => answer(options, () => consumersOf(subject, current(), server.store)),
 		tools: (options) => answer(options, () => current().flatMap(toolsOf).sort(byName)),
-		requests: (question, options) =>
-			answer(options, () => {
-				const balancers = current().filter(({ Tools }) => Tools.some(({ Routes }) => Routes !== undefined));
-				return relay.read(
-					question,
-					balancers.map(({ Node }) => Node),
-				);
-			}),
+		requests: (question, options) => answer(options, () => relay.read(question, balancerNodes())),
+		traffic: (question, options) => answer(options, () => relay.traffic(question, balancerNodes())),
 		balancerTurn: (node, turn, options) => answer(options, () => relay.turn(node, turn, options)),
 		traces: ({ service, sinceMs, untilMs = Number.POSITIVE_INFINITY, limit }, options) =>
 			answer(options, () => {

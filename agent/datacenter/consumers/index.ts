@@ -4,3 +4,4 @@ export { consumerEndpoints } from "./consumer-endpoints.ts";
 export { ConsumerLog, type LookupPeriod } from "./consumer-log.ts";
 export { announcementBody, announcementOf, subjectOf } from "./report.ts";
 export { turnWaitMs } from "./request-relay.ts";
+export { routeTrafficBody, trafficQuestionOf } from "./balancer-traffic.ts";

@@ -5,7 +5,7 @@ import {
 	loggedRequestsMax,
 	type RequestLog,
 	type RequestLogQuestion,
-} from "../../../lib/api/index.ts";
+type TrafficQuestion, type TrafficReport,} from "../../../lib/api/index.ts";
 import { type Clock, pause } from "../../../lib/env/index.ts";
 import { DiscoError } from "../../../lib/errors.ts";
 import type { ReadOptions } from "../../endpoints/index.ts";
@@ -74,26 +74,13 @@ export class RequestRelay {
 
 	/** Asks all balancers. `expected` has the nodes that are known to run one. Error: `REQUEST_LOG_BUSY`. */
 	async read(question: RequestLogQuestion, expected: readonly string[]): Promise<RequestLog> {
-		if (this.#open.size >= questionsMax) throw busy(`${questionsMax} readers at a time`);
-		this.#forgetSilent();
-		const asked = new Map(this.#balancers);
 		const cursor = new Map(
 			[...question.After.matchAll(/(\w{1,32})-(\d{1,15})/g)].map(([, id, last]) => [id, Number(last)]),
 		);
-		// IDs follow the clock, so that an answer to a former leader does not match a question of this one.
-		this.#lastId = Math.max(this.#lastId + 1, Math.floor(this.#clock.nowMs()));
-		const common = {
-			...question,
-			ID: this.#lastId,
-			Limit: Math.min(question.Limit, loggedRequestsMax, Math.floor(requestsMax / asked.size)),
-		};
-		const unanswered = new Map([...asked.keys()].map((id) => [id, { ...common, After: cursor.get(id) ?? -1 }]));
-		const open: Open = { unanswered, answers: [], waiting: new AbortController() };
-		this.#open.set(common.ID, open);
-		for (const { waiting } of asked.values()) waiting.abort();
-		if (asked.size > 0) await pause(answerWaitMs, this.#clock, open.waiting.signal);
-		this.#open.delete(common.ID);
-		const { answers } = open;
+		this.#forgetSilent();
+		const Limit = Math.min(question.Limit, loggedRequestsMax, Math.floor(requestsMax / this.#balancers.size));
+		const { asked, answers } = await this.#ask((id) => ({ ...question, Limit, After: cursor.get(id) ?? -1 }));
+
 		for (const { id, log } of answers) {
 			cursor.delete(id);
 			cursor.set(id, log.Last);
@@ -101,7 +88,7 @@ export class RequestRelay {
 		const nodes = new Set([...expected, ...[...asked.values()].map(({ node }) => node)]);
 		return {
 			Requests: answers
-				.flatMap(({ node, log }) => log.Requests.slice(0, common.Limit).map((request) => ({ ...request, Node: node })))
+				.flatMap(({ node, log }) => log.Requests.slice(0, Limit).map((request) => ({ ...request, Node: node })))
 				.sort((a, b) => Number(a.Time > b.Time) - Number(a.Time < b.Time)),
 			Cursor: [...cursor]
 				.slice(-balancersMax)
@@ -116,6 +103,39 @@ export class RequestRelay {
 			})),
 			Silent: [...nodes].filter((name) => !answers.some(({ node }) => node === name)).sort(),
 		};
+	}
+
+	/** Asks all balancers for their traffic. Error: `REQUEST_LOG_BUSY`. */
+	async traffic(Traffic: TrafficQuestion, expected: readonly string[]): Promise<TrafficReport> {
+		this.#forgetSilent();
+		const noRequests = { Address: "", Route: "", After: -1, Follow: false, Limit: 0 };
+		const { asked, answers } = await this.#ask(() => ({ ...noRequests, Traffic }));
+
+		const known = answers.filter(({ log }) => log.Traffic !== undefined);
+		// A node can have two balancers, and each of them may have open requests.
+		const failed = [...asked].flatMap(([id, { node }]) => (known.some((answer) => answer.id === id) ? [] : node));
+		const missing = expected.filter((name) => !known.some(({ node }) => node === name));
+		return {
+			Balancers: known.map(({ node, log }) => ({ Node: node, Routes: log.Traffic ?? [] })),
+			Silent: [...new Set([...failed, ...missing])].sort(),
+		};
+	}
+
+	async #ask(questionFor: (id: string) => Omit<BalancerQuestion, "ID">) {
+		if (this.#open.size >= questionsMax) throw busy(`${questionsMax} readers at a time`);
+		const asked = new Map(this.#balancers);
+		// IDs follow the clock, so that an answer to a former leader does not match a question of this one.
+		const ID = Math.max(this.#lastId + 1, Math.floor(this.#clock.nowMs()));
+		this.#lastId = ID;
+
+		const unanswered = new Map([...asked.keys()].map((id) => [id, { ...questionFor(id), ID }]));
+		const open: Open = { unanswered, answers: [], waiting: new AbortController() };
+		this.#open.set(ID, open);
+		for (const { waiting } of asked.values()) waiting.abort();
+
+		if (asked.size > 0) await pause(answerWaitMs, this.#clock, open.waiting.signal);
+		this.#open.delete(ID);
+		return { asked, answers: open.answers };
 	}
 
 	#next(id: string): BalancerQuestion | null {

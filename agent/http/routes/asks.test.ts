@@ -30,6 +30,7 @@ const samples: Readonly<Record<string, readonly (readonly [path: string, body?: 
 	"GET /v1/disco/search": [["?q=10.0.0.1"], ["?q=web-1"]],
 	"GET /v1/disco/consumers": [["?service=web"]],
 	"PUT /v1/disco/requests": [["", { Balancer: "b" }]],
+	"GET /v1/disco/traffic": [["?service=web"]],
 	"GET /v1/disco/traces": [["?service=web"]],
 	"PUT /v1/catalog/register": [["", { Node: "n2", Address: "10.0.0.2" }]],
 	"PUT /v1/catalog/deregister": [["", { Node: "n2" }]],

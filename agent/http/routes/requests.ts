@@ -1,8 +1,8 @@
-import { loggedRequestsMax } from "../../../lib/api/index.ts";
+import { loggedRequestsMax, type TrafficQuestion } from "../../../lib/api/index.ts";
 import { errorMessage } from "../../../lib/errors.ts";
 import type { Encodable } from "../../../lib/json/index.ts";
 import { parseRouteAddress } from "../../../lib/routes/index.ts";
-import { turnBody, turnBytesMax, turnOf, turnWaitMs } from "../../datacenter/index.ts";
+import { trafficQuestionOf, turnBody, turnBytesMax, turnOf, turnWaitMs } from "../../datacenter/index.ts";
 import { filteredHeader } from "../handler/answer-headers.ts";
 import { decodeBodyOr, jsonBody } from "../handler/body.ts";
 import { badRequest } from "../handler/failures.ts";
@@ -12,7 +12,7 @@ import type { ApiRequest, Context, Route } from "../handler/route.ts";
 import { currentOptions } from "./consumers.ts";
 import { family } from "./families.ts";
 
-/** The requests that balancers have logged. Only disco has this endpoint. */
+/** The requests that balancers have logged, and their traffic. Only disco has these endpoints. */
 export const requestRoutes: readonly Route[] = [
 	{
 		path: "/v1/disco/requests",
@@ -29,7 +29,30 @@ export const requestRoutes: readonly Route[] = [
 			PUT: { permission: "guarded", asks: ["consumers.balancerTurn"], handle: balancerTurn, body: turnBody },
 		},
 	},
+	{
+		path: "/v1/disco/traffic",
+		about: {
+			GET: {
+				summary: "Read the current counts or the last hour of some routes from all balancers",
+				query: ["dc", "route", "service", "view"],
+			},
+		},
+		methods: { GET: { permission: "guarded", asks: ["consumers.traffic"], handle: traffic } },
+	},
 ];
+
+async function traffic(request: ApiRequest, { endpoints }: Context): Promise<Reply> {
+	const answer = await family(endpoints, "consumers").traffic(trafficQuestion(request), currentOptions(request));
+	return json(answer.value as unknown as Encodable, filteredHeader(answer));
+}
+
+function trafficQuestion({ query }: ApiRequest): TrafficQuestion {
+	try {
+		return trafficQuestionOf(query.all("route"), query.all("service"), query.first("view") ?? "counts");
+	} catch (error) {
+		throw badRequest(errorMessage(error));
+	}
+}
 
 async function requests(request: ApiRequest, { endpoints }: Context): Promise<Reply> {
 	const { query } = request;

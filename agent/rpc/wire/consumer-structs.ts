@@ -26,3 +26,5 @@ export const requestLogRequest = struct({
 export const requestLogResponse = struct({ Log: string, ...queryMeta });
 export const balancerTurnRequest = struct({ Datacenter: string, Node: string, Turn: string, ...queryOptions });
 export const balancerTurnResponse = struct({ Question: string, ...queryMeta });
+export const trafficRequest = struct({ Datacenter: string, Question: string, ...queryOptions });
+export const trafficResponse = struct({ Traffic: string, ...queryMeta });

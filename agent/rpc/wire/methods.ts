@@ -50,7 +50,7 @@ import {
 	reportConsumersRequest,
 	requestLogRequest,
 	requestLogResponse,
-	toolsResponse,
+trafficRequest,trafficResponse,	toolsResponse,
 	tracesRequest,
 	tracesResponse,
 } from "./consumer-structs.ts";
@@ -198,6 +198,7 @@ export const methods = {
 	consumers: method("Disco.Consumers", consumersRequest, consumersResponse),
 	tools: method("Disco.Tools", datacenterRequest, toolsResponse),
 	requestLog: method("Disco.RequestLog", requestLogRequest, requestLogResponse),
+	traffic: method("Disco.Traffic", trafficRequest, trafficResponse),
 	balancerTurn: method("Disco.BalancerTurn", balancerTurnRequest, balancerTurnResponse),
 	traces: method("Disco.Traces", tracesRequest, tracesResponse),
 

@@ -7,6 +7,7 @@ import { callers } from "./callers.ts";
 import { compress } from "./compress.ts";
 import { cors } from "./cors.ts";
 import { defaultHsts } from "./default-hsts.ts";
+import { eject } from "./eject.ts";
 import { exact } from "./exact.ts";
 import { except } from "./except.ts";
 import { failover } from "./failover.ts";
@@ -66,6 +67,7 @@ const list = {
 	prefer,
 	balance,
 	failover,
+	eject,
 	protocol,
 };
 

@@ -12,6 +12,7 @@ import type { Claim } from "../routes/labels.ts";
 import { canServeWith, isProtectedBy } from "../routes/protection.ts";
 import type { Route } from "../routes/types.ts";
 import { withConnectChecks } from "./connect-checks.ts";
+import { type Ejected, withEjections } from "./ejected-servers.ts";
 
 /**
  * The backend of a route. Its name is `route_NUMBER`, followed by checksums of its rules if it has any. So a process that has not loaded
@@ -22,6 +23,7 @@ export interface RouteBackend {
 	readonly servers: readonly Server[];
 	/** The options of each server's line. */
 	readonly serverLine: string;
+	readonly ejected?: Ejected;
 }
 
 export function spareName(number: number): string {
@@ -34,14 +36,15 @@ export function numberOf(backend: string): number | undefined {
 	return digits === undefined ? undefined : Number(digits);
 }
 
-export function backendOf(route: Route, context: OptionContext): RouteBackend {
+export function backendOf(route: Route, context: OptionContext, ejected?: Ejected): RouteBackend {
 	const { number, options, claims } = route;
 	const serving = claims.filter(
 		(claim) => isServing(claim) && claim.options.protocol === options.protocol && isProtectedBy(claim, options),
 	);
 	return {
 		name: `${spareName(number)}${checksum("a", route, options, context)}${checksum("o", route, options, context)}`,
-		servers: claimServers(serving, route),
+		servers: claimServers(serving, route, ejected),
+...(ejected && { ejected }),
 		serverLine: serverLines[options.protocol ?? "http"],
 	};
 }
@@ -80,14 +83,14 @@ function isServing({ problem, redirectTo }: Claim): boolean {
 	return problem === undefined && redirectTo === undefined;
 }
 
-function claimServers(claims: readonly Claim[], route: Route): readonly Server[] {
+function claimServers(claims: readonly Claim[], route: Route, ejected?: Ejected): readonly Server[] {
 	const isUsed = inUse(route);
 	const instances = claims.map(({ instance, options }) => {
 		const weight = isUsed(instance) ? options.weight : 0;
 		return weight === undefined ? instance : { ...instance, Weights: { Passing: weight, Warning: weight } };
 	});
 	const protocol = protocolOf(claims[0] ?? route);
-	const servers = serversOf(instances, protocol);
+	const servers = withEjections(serversOf(instances, protocol), ejected);
 	return protocol === "https" ? [...servers, ...grpcServers(servers)] : servers;
 }
 

@@ -320,7 +320,12 @@ export class RouteDriver {
 		return this.knowsBackend(name) === true;
 	}
 
-	/** The same, but returns undefined until a process has answered. */
+	/** Returns the name that the backend with this number has in the running process. */
+	loadedBackend(number: number): string | undefined {
+		return this.#loaded.get(number);
+	}
+
+	/** Like `hasBackend`, but returns undefined until a process has answered. */
 	knowsBackend(name: string): boolean | undefined {
 		return this.#backendNames?.has(name);
 	}

@@ -6,6 +6,7 @@ import type { OptionContext } from "../options/option.ts";
 import type { RouteInstance } from "../routes/instance.ts";
 import type { Route, RouteRecords, RouteTable } from "../routes/types.ts";
 import { backendOf, type RouteBackend, serversOf, spareName } from "./backends.ts";
+import type { Ejected } from "./ejected-servers.ts";
 
 /** Everything that the balancer should have at one moment. */
 export interface Snapshot {
@@ -24,12 +25,13 @@ export interface SnapshotInput {
 	readonly instancesOf: (service: string) => readonly RouteInstance[];
 	readonly certificates: CertificateState;
 	readonly link?: LinkState | undefined;
+	readonly ejectedOf?: (routeKey: string) => Ejected | undefined;
 	readonly inside?: InsideState | undefined;
 }
 
 /** The backends of unchanged routes stay the same objects as in `former`. */
 export function snapshotOf(
-	{ table, users, instancesOf, certificates, link, inside }: SnapshotInput,
+	{ table, users, instancesOf, certificates, link, inside, ejectedOf }: SnapshotInput,
 	former: Snapshot | undefined,
 ): Snapshot {
 	const authBackends = new Map([...table.authServices].map(([service, number]) => [service, spareName(number)]));
@@ -38,7 +40,9 @@ export function snapshotOf(
 	for (const route of table.routes.values()) {
 		const before = former?.backends.get(route.number);
 		const isSame = before?.route === route && (route.options.auth === undefined || former?.context.users === users);
-		backends.set(route.number, isSame ? before : { route, backend: backendOf(route, context) });
+		const ejected = ejectedOf?.(route.key);
+		const isCurrent = isSame && before.backend.ejected === ejected;
+		backends.set(route.number, isCurrent ? before : { route, backend: backendOf(route, context, ejected) });
 	}
 	for (const [service, number] of table.authServices) {
 		const backend = { name: spareName(number), servers: serversOf(instancesOf(service), "http"), serverLine: "" };

@@ -1,21 +1,16 @@
 import type { RouteReport } from "../../../lib/api/index.ts";
 import { type Clock, pause } from "../../../lib/env/index.ts";
-import { DiscoError } from "../../../lib/errors.ts";
 import type { Logger } from "../../../lib/log/index.ts";
-import { countersCommand, parseCounters } from "../../haproxy/index.ts";
 import { isLinked } from "../link/servers.ts";
 import type { RouteDriver } from "../proxy/driver.ts";
 import type { PartialFault } from "../proxy/partial-check.ts";
 import type { Snapshot } from "../proxy/snapshot.ts";
 import { Reachability } from "./reachability.ts";
 import { routeReports } from "./report.ts";
-import { Traffic } from "./traffic.ts";
+import { regularReadingMs, type TrafficWatch } from "../traffic/watch.ts";
 
-/** How often new and unreachable instances are tried, and how often HAProxy's counters are read. */
+/** How often new and unreachable instances are tried. */
 const probeMs = 500;
-const countMs = 3_000;
-/** HAProxy sends more than a kilobyte of counters for each backend, so many backends are read less often. */
-const countMsPerBackend = 3;
 
 interface Options {
 	readonly snapshot: () => Snapshot | undefined;
@@ -23,14 +18,14 @@ interface Options {
 	/** Returns why no route is served. */
 	readonly outage: () => string | undefined;
 	readonly partialFaults: () => readonly PartialFault[];
+	readonly traffic: TrafficWatch;
 	readonly clock: Clock;
 	readonly log: Logger;
 }
 
-/** Reads HAProxy's counters, tries the instances, and reports the state of the routes. It logs problems that last. */
+/** Tries the instances, and reports the state of the routes. It logs problems that last. */
 export class RouteObserver {
 	readonly #options: Options;
-	readonly #traffic = new Traffic();
 	readonly #reachability = new Reachability();
 	#cache: { readonly sources: readonly unknown[]; readonly reports: readonly RouteReport[] } | undefined;
 	/** In how many rounds in a row each problem was seen. */
@@ -42,16 +37,18 @@ export class RouteObserver {
 
 	async run(signal: AbortSignal): Promise<void> {
 		let probed: Snapshot | undefined;
-		const { clock } = this.#options;
-		for (let countedAtMs = clock.monotonicMs(); ; ) {
+		const { clock, traffic } = this.#options;
+		for (let roundAtMs = clock.monotonicMs(); ; ) {
 			await pause(probeMs, clock, signal);
 			if (signal.aborted) return;
 			const snapshot = this.#options.snapshot();
-			const counts =
-				clock.monotonicMs() - countedAtMs >= Math.max(countMs, countMsPerBackend * (snapshot?.backends.size ?? 0));
-			if (counts) countedAtMs = clock.monotonicMs();
-			if (snapshot === undefined || !(counts || snapshot !== probed || this.#reachability.hasFailures)) continue;
-			const failing = counts ? await this.#count(snapshot) : new Set<string>();
+			const isRound = clock.monotonicMs() - roundAtMs >= regularReadingMs(snapshot);
+			if (isRound) roundAtMs = clock.monotonicMs();
+
+			const failing = traffic.takeUnconnectable();
+			const hasNews = snapshot !== probed || failing.size > 0 || this.#reachability.hasFailures;
+			if (snapshot === undefined || !(isRound || hasNews)) continue;
+
 			const servers = [...snapshot.backends.values()].flatMap(({ backend }) => backend.servers);
 			await this.#reachability.probe(
 				servers.filter((server) => !isLinked(server)),
@@ -59,37 +56,23 @@ export class RouteObserver {
 			);
 			probed = snapshot;
 			this.#cache = undefined;
-			if (counts) this.#logProblems();
+			if (isRound) this.#logProblems();
 		}
 	}
 
 	reports(): readonly RouteReport[] {
-		const { driver } = this.#options;
+		const { driver, traffic } = this.#options;
 		const [snapshot, outage, partialFaults] = [
 			this.#options.snapshot(),
 			this.#options.outage(),
 			this.#options.partialFaults(),
 		];
 		if (snapshot === undefined) return [];
-		const sources = [snapshot, outage, partialFaults, driver?.version];
+		const sources = [snapshot, outage, partialFaults, driver?.version, traffic.version];
 		if (this.#cache?.sources.every((source, at) => source === sources[at])) return this.#cache.reports;
-		const seen = { traffic: this.#traffic, reachability: this.#reachability, driver, outage, partialFaults };
+		const seen = { traffic, reachability: this.#reachability, driver, outage, partialFaults };
 		this.#cache = { sources, reports: routeReports(snapshot, seen) };
 		return this.#cache.reports;
-	}
-
-	async #count(snapshot: Snapshot): Promise<ReadonlySet<string>> {
-		const { driver, clock, log } = this.#options;
-		const pid = driver?.status().process?.pid;
-		if (driver === undefined || pid === undefined) return new Set();
-		try {
-			return this.#traffic.take(parseCounters(await driver.ask(countersCommand)), pid, snapshot, clock.monotonicMs());
-		} catch (error) {
-			if (!(error instanceof DiscoError)) throw error;
-			// The driver warns if HAProxy does not answer.
-			log.debug(`routes: ${error.message}`);
-			return new Set();
-		}
 	}
 
 	#logProblems(): void {

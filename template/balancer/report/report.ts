@@ -16,11 +16,13 @@ import { describeDisagreement, isProtectedBy } from "../routes/protection.ts";
 import type { Route } from "../routes/types.ts";
 import { bypassWarnings } from "./bypasses.ts";
 import type { Reachability } from "./reachability.ts";
-import { noTraffic, type Traffic } from "./traffic.ts";
+import { noTraffic } from "../traffic/tally.ts";
+import type { TrafficWatch } from "../traffic/watch.ts";
+import { isEjected, suffixOf } from "../proxy/ejected-servers.ts";
 
 /** What the balancer has observed. */
 export interface Observations {
-	readonly traffic: Pick<Traffic, "of">;
+	readonly traffic: Pick<TrafficWatch, "of" | "failure">;
 	readonly reachability: Pick<Reachability, "of">;
 	/** Undefined with nginx. */
 	readonly driver: Pick<RouteDriver, "hasBackend" | "leadsToInstances" | "certificateRefusal"> | undefined;
@@ -74,11 +76,16 @@ function currentReport(route: Route, snapshot: Snapshot, seen: Observations): Ro
 
 function routeReport(route: Route, snapshot: Snapshot, seen: Observations): RouteReport {
 	const { key, address, options, redirectTo } = route;
-	const { name = "", servers = [] } = snapshot.backends.get(route.number)?.backend ?? {};
-	const bySuffix = new Map(servers.map((server) => [server.name.slice(server.name.lastIndexOf(".")), server]));
 	const [isUsed, only] = [inUse(route), findPrimary(route.claims, route.primary)?.instance];
+	const { name = "", servers = [], ejected } = snapshot.backends.get(route.number)?.backend ?? {};
+	const bySuffix = new Map(servers.map((server) => [suffixOf(server.name), server]));
 	const instances = route.claims.map((claim): RouteInstanceReport => {
-		const report = instanceReport(claim, route, bySuffix.get(serverSuffix(claim.instance)), seen);
+		const suffix = serverSuffix(claim.instance);
+		const server = bySuffix.get(suffix);
+		const report = instanceReport(claim, route, server, seen);
+		if (server !== undefined && isEjected(server))
+			return { ...report, Ejected: true, Problem: `ejected: it ${ejected?.get(suffix)}` };
+
 		const standsBy = report.State === "draining" && claim.instance.Status === "passing" && !isUsed(claim.instance);
 		// With ROUTE_PREFER, it is used as soon as it is needed.
 		return standsBy && route.primary === undefined ? { ...report, State: "ready" } : report;
@@ -95,8 +102,8 @@ function routeReport(route: Route, snapshot: Snapshot, seen: Observations): Rout
 		),
 		primaryFindings(route),
 		(options.forwardAuth ?? []).flatMap(({ service }) => loginFinding(service, snapshot, seen)),
-		instances.flatMap(({ ID, State, Problem }) =>
-			finding(instanceCauses[State], Problem === "" ? undefined : `${ID}: ${Problem}`, ready === 0),
+		instances.flatMap(({ ID, State, Problem, Ejected }) =>
+			finding(Ejected ? "ejected" : instanceCauses[State], Problem === "" ? undefined : `${ID}: ${Problem}`, ready === 0),
 		),
 		ready === 0 &&
 		instances.length > 0 &&
@@ -106,6 +113,7 @@ function routeReport(route: Route, snapshot: Snapshot, seen: Observations): Rout
 			: [],
 		finding("invalid", snapshot.inside?.problems.get(key), false),
 		loadingFinding(route, name, seen),
+		finding("requests-failing", ready === 0 ? undefined : seen.traffic.failure(key), true),
 		finding("certificate", certificateProblem, Certificate?.Source === ""),
 		(options.auth ?? []).flatMap((list) => usersFinding(list, snapshot)),
 	].flat();

@@ -59,6 +59,10 @@ function instanceOf(server: string, route: Route | undefined): string {
 	const instance = route?.claims.find((claim) => server.endsWith(serverSuffix(claim.instance)))?.instance;
 	// The instance may have left the catalog already.
 	if (instance === undefined) return server.replace(/(?:\.link-[0-9a-f]{16}|\.checked\d*)?\.[0-9a-f]{8}$/, "");
-	// The registrator's IDs have the form HOST:CONTAINER:PORT.
-	return `${/^[^:]+:([^:]+):\d+$/.exec(instance.ID)?.[1] ?? instance.ID}@${instance.Node}`;
+	return shortInstanceName(instance);
+}
+
+/** Returns `NAME@NODE`. The registrator's IDs have the form HOST:CONTAINER:PORT. */
+export function shortInstanceName({ ID, Node }: { readonly ID: string; readonly Node: string }): string {
+	return `${/^[^:]+:([^:]+):\d+$/.exec(ID)?.[1] ?? ID}@${Node}`;
 }

@@ -19,6 +19,8 @@ export interface LogLine {
 	readonly path: string;
 	/** 0 except for connections. */
 	readonly port: number;
+	/** The open requests of the backend; 0 if the template does not send it. */
+	readonly backendOpen: number;
 }
 
 const pathLengthMax = 200;
@@ -26,7 +28,7 @@ const methodLengthMax = 20;
 
 /** Returns undefined for other lines, such as HAProxy's notices. */
 export function parseLogLine(line: string): LogLine | undefined {
-	const [, time = "", record = ""] = /^<\d+>1 (\S+) \S+ \S+ \S+ \S+ \[disco r="((?:[^"\\]|\\.)*)/.exec(line) ?? [];
+	const [, time = "", record = "", open = 0] = /^<\d+>1 (\S+) \S+ \S+ \S+ \S+ \[disco r="((?:[^"\\]|\\.)*)(?:" open="(\d+))?/.exec(line) ?? [];
 	const fields = record.split(" ").map((field) => (/^(?:-|<BADREQ>|<NOSRV>)$/.test(field) ? "" : field));
 	if (fields.length < 12 || Number.isNaN(Date.parse(time))) return undefined;
 	const at = (position: number) => fields[position] ?? "";
@@ -54,6 +56,7 @@ export function parseLogLine(line: string): LogLine | undefined {
 		method: isConnection ? "" : printable(at(11)).slice(0, methodLengthMax),
 		path: printable(path.length > pathLengthMax ? `${path.slice(0, pathLengthMax)}...` : path),
 		port: isConnection ? count(12) : 0,
+		backendOpen: Number(open),
 	};
 }
 

@@ -9,6 +9,8 @@ import { refused } from "../../haproxy/index.ts";
 import type { RouteDriver } from "../proxy/driver.ts";
 import { routePaths } from "../proxy/files.ts";
 import type { Snapshot } from "../proxy/snapshot.ts";
+import { answerTraffic } from "../traffic/questions.ts";
+import type { TrafficWatch } from "../traffic/watch.ts";
 import { describeRequest } from "./describe.ts";
 import { parseLogLine } from "./log-line.ts";
 import { LogSocket } from "./log-socket.ts";
@@ -31,6 +33,7 @@ interface World {
 	/** Undefined for nginx, which answers that it has no log. */
 	readonly driver: RouteDriver | undefined;
 	readonly snapshot: () => Snapshot | undefined;
+	readonly traffic: TrafficWatch;
 	/** Returns whether the template has the lines for the log, and those for bans. */
 	readonly abilities: () => Pick<BalancerLog, "Logs" | "Bans">;
 }
@@ -77,6 +80,7 @@ export class RequestLog {
 			return;
 		}
 		const request = describeRequest(line, this.#world.snapshot());
+		this.#world.traffic.requestLogged(line, request.Cause !== "");
 		if (request.Cause !== "" || this.#isFollowed) this.#recent.add(request);
 	}
 
@@ -138,6 +142,21 @@ export class RequestLog {
 			this.#followsUntilMs = clock.monotonicMs() + followMs;
 			await this.#setFollowing();
 		}
-		return { ...this.#recent.select(question), ...abilities(), TrustedProxies: this.#config.trustedProxies };
+
+		const log = { ...this.#recent.select(question), ...abilities(), TrustedProxies: this.#config.trustedProxies };
+		const Traffic = await this.#answerTraffic(question);
+		return Traffic === undefined ? log : { ...log, Traffic };
+	}
+
+	async #answerTraffic({ Traffic: question }: BalancerQuestion): Promise<BalancerLog["Traffic"]> {
+		const { driver, traffic, snapshot, log } = this.#world;
+		if (question === undefined || driver === undefined) return undefined;
+
+		const masterSocket = routePaths(this.#config.dataFolder).master;
+		return answerTraffic(question, { traffic, snapshot: snapshot(), masterSocket }).catch((error: unknown) => {
+			// The reader learns that this balancer's traffic is unknown.
+			log.debug(`routes: failed to read the traffic: ${errorMessage(error)}`);
+			return undefined;
+		});
 	}
 }

@@ -163,6 +163,7 @@ export function methodSamples(ids: SampleIds): Samples {
 			list: [{ Kind: "service", Name: "web" }, read],
 			tools: [read],
 			requests: [{ Address: "", Route: "", After: "", Follow: false, Limit: 10 }, read],
+			traffic: [{ Routes: [], Services: ["web"], View: "counts" }, read],
 			balancerTurn: ["n1", { Balancer: "b" }, { ...read, maxWaitMs: 0 }],
 			traces: [{ service: "web", limit: 10 }, read],
 		},

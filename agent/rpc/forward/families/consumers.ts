@@ -1,7 +1,7 @@
-import type { BalancerQuestion, Consumer, RequestLog, Tool, Trace } from "../../../../lib/api/index.ts";
+import type { BalancerQuestion, Consumer, RequestLog, Tool, Trace, TrafficQuestion, TrafficReport } from "../../../../lib/api/index.ts";
 import { DiscoError, errorCode, errorMessage } from "../../../../lib/errors.ts";
 import { boolean, listOf, number, parseFirstJson, text } from "../../../../lib/json/index.ts";
-import { subjectOf, turnBody, turnBytesMax, turnOf } from "../../../datacenter/index.ts";
+import { routeTrafficBody, trafficQuestionOf, subjectOf, turnBody, turnBytesMax, turnOf } from "../../../datacenter/index.ts";
 import type { ConsumerEndpoints, Endpoints } from "../../../endpoints/index.ts";
 import { methods } from "../../wire/methods.ts";
 import { type ServedMethod, served } from "../../wire/rpc.ts";
@@ -58,7 +58,12 @@ const requestLog = recordOf({
 	Balancers: listOf(recordOf({ Node: text, Logs: boolean, Bans: boolean, TrustedProxies: listOf(text) })),
 	Silent: listOf(text),
 });
-const question = recordOf({ Address: text, Route: text, Follow: boolean, ...fieldsOf(number, "ID", "After", "Limit") });
+const trafficQuestion = recordOf({ Routes: listOf(text), Services: listOf(text), View: text });
+const trafficReport = recordOf({
+	Balancers: listOf(recordOf({ Node: text, Routes: listOf(routeTrafficBody) })),
+	Silent: listOf(text),
+});
+const question = recordOf({ Address: text, Route: text, Follow: boolean, ...fieldsOf(number, "ID", "After", "Limit") }, { Traffic: trafficQuestion });
 
 export function consumersClient(caller: Caller): ConsumerEndpoints {
 	return {
@@ -76,6 +81,12 @@ export function consumersClient(caller: Caller): ConsumerEndpoints {
 				fields,
 				options,
 				take: ({ Log }) => checkedJson<RequestLog>(Log, requestLog),
+			}).catch(explainUnknown),
+		traffic: (asked, options) =>
+			ask(caller, methods.traffic, {
+				fields: { Question: JSON.stringify(asked) },
+				options,
+				take: ({ Traffic }) => checkedJson<TrafficReport>(Traffic, trafficReport),
 			}).catch(explainUnknown),
 		balancerTurn: (node, turn, options) =>
 			ask(caller, methods.balancerTurn, {
@@ -121,6 +132,14 @@ export function consumersServed({ consumers }: Endpoints): ServedMethod[] {
 			({ Address, Route, After, Follow, Limit }, options) =>
 				consumers.requests({ Address, Route, After, Follow, Limit }, options),
 			(value) => ({ Log: JSON.stringify(value) }),
+		),
+		servedRead(
+			methods.traffic,
+			async ({ Question }, options) => {
+				const { Routes, Services, View } = checkedJson<TrafficQuestion>(Question, trafficQuestion);
+				return consumers.traffic(trafficQuestionOf(Routes, Services, View), options);
+			},
+			(value) => ({ Traffic: JSON.stringify(value) }),
 		),
 		servedRead(
 			methods.balancerTurn,

@@ -1,0 +1,86 @@
+import {
+	type RouteTrafficDetail,
+	type TrafficHistory,
+	type TrafficQuestion,
+	type TrafficSeries,
+	trafficSubjectsMax,
+} from "../../../lib/api/index.ts";
+import { DiscoError } from "../../../lib/errors.ts";
+import { boolean, listOf, number, objectOf, text } from "../../../lib/json/index.ts";
+import { noCounts } from "../../../lib/traffic/index.ts";
+import { short } from "./report.ts";
+
+const lenient = { ignoreUnknown: true };
+const numbers = listOf(number);
+
+const counts = objectOf(Object.fromEntries(Object.keys(noCounts).map((name) => [name, number])), lenient);
+const instance = objectOf({ ID: text, Node: text, InRotation: boolean, Ejected: boolean, Counts: counts }, lenient);
+const series = objectOf({ Requests: numbers, ClientErrors: numbers, Errors: numbers, MeanMs: numbers, Open: numbers }, lenient);
+const history = objectOf(
+	{
+		StartMs: number,
+		EndMs: number,
+		StepMs: number,
+		Total: series,
+		Instances: listOf(objectOf({ Name: text, Series: series }, lenient)),
+		Marks: listOf(objectOf({ TimeMs: number, Kind: text, Instance: text, Text: text }, lenient)),
+	},
+	lenient,
+);
+
+export const routeTrafficBody = objectOf(
+	{ Address: text, Project: text, Service: text, Instances: listOf(instance), History: history },
+	lenient,
+);
+
+/** Completes a route in a balancer's response. */
+export function routeTrafficOf(given: ReturnType<typeof routeTrafficBody>): RouteTrafficDetail {
+	const Instances = given.Instances?.map(({ ID, Node, InRotation = false, Ejected = false, Counts }) => ({
+		ID: short(ID),
+		Node: short(Node),
+		InRotation,
+		Ejected,
+		Counts: { ...noCounts, ...Counts },
+	}));
+
+	return {
+		Address: short(given.Address),
+		...(given.Project && { Project: short(given.Project) }),
+		Service: short(given.Service),
+		...(Instances && { Instances }),
+		...(given.History && { History: historyOf(given.History) }),
+	};
+}
+
+function historyOf(given: ReturnType<typeof history>): TrafficHistory {
+	const { StartMs = 0, EndMs = 0, StepMs = 0, Total, Instances = [], Marks = [] } = given;
+	return {
+		StartMs,
+		EndMs,
+		StepMs,
+		Total: seriesOf(Total),
+		Instances: Instances.map(({ Name, Series }) => ({ Name: short(Name), Series: seriesOf(Series) })),
+		Marks: Marks.flatMap(({ TimeMs = 0, Kind, Instance, Text }) =>
+			Kind === "deployment" || Kind === "ejection" || Kind === "readmission"
+				? { TimeMs, Kind, Instance: short(Instance), Text: short(Text) }
+				: [],
+		),
+	};
+}
+
+function seriesOf(given: ReturnType<typeof series> = {}): TrafficSeries {
+	const { Requests = [], ClientErrors = [], Errors = [], MeanMs = [], Open = [] } = given;
+	return { Requests, ClientErrors, Errors, MeanMs, Open };
+}
+
+/** Error: `JSON_FIELD_INVALID`. */
+export function trafficQuestionOf(Routes: readonly string[], Services: readonly string[], View: string): TrafficQuestion {
+	if (View !== "counts" && View !== "summary" && View !== "history")
+		throw new DiscoError("JSON_FIELD_INVALID", "Invalid value for view; give counts, summary or history");
+
+	const subjects = Routes.length + Services.length;
+	if (subjects === 0 || subjects > trafficSubjectsMax)
+		throw new DiscoError("JSON_FIELD_INVALID", `Give 1 to ${trafficSubjectsMax} values for route and service`);
+
+	return { Routes: Routes.map(short), Services: Services.map(short), View };
+}

@@ -1,0 +1,80 @@
+/**
+ * Measures how many requests suffer from one bad replica. Needs Traefik and Caddy. The scenarios run side by side as sites of
+ * one balancer, and the balancers one after the other, for about a minute each.
+ *
+ *   npm run bench:traffic [-- disco traefik traefik-tuned caddy caddy-tuned]
+ */
+import { loadavg } from "node:os";
+import { setTimeout as sleep } from "node:timers/promises";
+import type { Client } from "../../client/index.ts";
+import { newFolder } from "../../test/routes/support.ts";
+import { eventually } from "../../test/support/programs.ts";
+import { contenders, port, type Running } from "./contenders.ts";
+import { openWebSockets, type Site, scenarios, sendLoad, startSite, type Visit, visit } from "./scenarios.ts";
+
+const warmUpMs = 5_000;
+const statusWaitMs = 40_000;
+
+for (const name of process.argv.length > 2 ? process.argv.slice(2) : Object.keys(contenders)) {
+	const start = contenders[name];
+	if (start === undefined) throw new Error(`unknown balancer ${name}; give ${Object.keys(contenders).join(", ")}`);
+
+	const directory = newFolder();
+	const sites = await Promise.all(scenarios.map(startSite));
+	const running = await start(sites, directory.path);
+	try {
+		const lines = await measureAll(sites, running);
+		console.log(`${name} (load average ${loadavg()[0]?.toFixed(1)})\n${lines.join("\n")}\n`);
+	} finally {
+		for (const replica of sites.flatMap(({ replicas }) => replicas)) await replica.close();
+		for (const program of running.programs) await program.stop();
+		directory.remove();
+	}
+}
+
+async function measureAll(sites: readonly Site[], { client }: Running): Promise<readonly string[]> {
+	for (const site of sites) await eventually(site.title, () => visit(site, port));
+	const sockets = await Promise.all(sites.map((site) => openWebSockets(site, port)));
+
+	const lines = await Promise.all(sites.map((site) => measure(site, client)));
+	for (const socket of sockets.flat()) socket.destroy();
+	return lines;
+}
+
+async function measure(site: Site, client: Client | undefined): Promise<string> {
+	const { title, fault, affectsAll, replicas } = site;
+	// The random part keeps the fault from beginning in step with a balancer's timers.
+	await sendLoad(site, port, warmUpMs + 3_000 * Math.random());
+
+	for (const replica of affectsAll ? replicas : replicas.slice(0, 1)) replica.behaviour = fault ?? replica.behaviour;
+	const [visits, status] = await Promise.all([sendLoad(site, port), affectsAll && client && timeUntilDown(site, client)]);
+
+	const bad = visits.filter(({ isGood }) => !isGood);
+	const figures = [
+		`${((100 * bad.length) / visits.length).toFixed(1)} % bad`,
+		`requests by replica ${replicas.map(({ received }) => received).join(":")}`,
+		client && (await describeEjections(site, client, bad)),
+		status,
+	];
+	return `  ${title}: ${figures.filter(Boolean).join(", ")}`;
+}
+
+async function describeEjections({ name }: Site, client: Client, bad: readonly Visit[]): Promise<string> {
+	const { Balancers } = await client.consumers.traffic({ Services: [name], View: "history" });
+	const ejections = Balancers[0]?.Routes[0]?.History?.Marks.filter(({ Kind }) => Kind === "ejection");
+	if (ejections === undefined) throw new Error(`the balancer has no history of ${name}`);
+
+	const [first] = ejections;
+	if (first === undefined) return "0 ejections";
+	const before = bad.filter(({ atMs }) => atMs <= first.TimeMs).length;
+	return `${ejections.length} ejections, the first after ${before} bad requests`;
+}
+
+async function timeUntilDown({ name }: Site, client: Client): Promise<string> {
+	for (const startMs = Date.now(); Date.now() - startMs < statusWaitMs; await sleep(1_000)) {
+		const routes = (await client.consumers.tools()).flatMap(({ Routes = [] }) => Routes);
+		if (routes.some(({ Service, State }) => Service === name && State === "down"))
+			return `down in the status after ${Math.round((Date.now() - startMs) / 1_000)} s`;
+	}
+	return "never down in the status";
+}

@@ -1,0 +1,94 @@
+import { once } from "node:events";
+import { Agent, request } from "node:http";
+import type { Socket } from "node:net";
+import { setTimeout as sleep } from "node:timers/promises";
+import { type Behaviour, faults, type Replica, respondsAfter, startReplica } from "../../test/routes/faulty-replica.ts";
+
+export const host = "127.32.0.1";
+const durationMs = 40_000;
+const badMs = 400;
+const patienceMs = 10_000;
+
+interface Scenario {
+	readonly title: string;
+	/** Replaces the behaviour of the first replica, or of all. */
+	readonly fault?: Behaviour;
+	readonly affectsAll?: true;
+	/** A fifth of the requests go to this path, and do not count. */
+	readonly sidePath?: string;
+	readonly weights?: readonly number[];
+	readonly perSecond?: number;
+	readonly webSockets?: number;
+}
+
+const healthy: Behaviour = (given, response) => respondsAfter(given.url === "/poll" ? 5_000 : 20)(given, response);
+const flaky: Behaviour = (given, response) => (Math.random() < 0.3 ? faults["returns 500"] : healthy)(given, response);
+
+export const scenarios: readonly Scenario[] = [
+	{ title: "returns 500", fault: faults["returns 500"] },
+	{ title: "fails 30 % of its requests", fault: flaky },
+	{ title: "resets connections", fault: faults["resets connections"] },
+	{ title: "needs a second", fault: respondsAfter(1_000) },
+	{ title: "hangs", fault: faults.hangs },
+	{ title: "none; a page is broken on all", sidePath: "/broken" },
+	{ title: "none; long polls", sidePath: "/poll" },
+	{ title: "none; 1,000 open WebSockets", webSockets: 1_000 },
+	{ title: "none; weights of 9:1", weights: [9, 1] },
+	{ title: "one of two returns 500, at 2 requests a second", fault: faults["returns 500"], weights: [1, 1], perSecond: 2 },
+	{ title: "all return 500, at 2 requests a second", fault: faults["returns 500"], affectsAll: true, perSecond: 2 },
+];
+
+/** A scenario with its own host name and replicas. */
+export interface Site extends Scenario {
+	readonly name: string;
+	readonly replicas: readonly (Replica & { readonly weight: number })[];
+}
+
+export async function startSite(scenario: Scenario, number: number): Promise<Site> {
+	const { weights = [1, 1, 1] } = scenario;
+	const start = async (weight: number, at: number) => Object.assign(await startReplica(host, String(at), healthy), { weight });
+	return { ...scenario, name: `site${number}`, replicas: await Promise.all(weights.map(start)) };
+}
+
+const agent = new Agent({ keepAlive: true });
+
+/** Returns whether the request has succeeded in time. */
+export function visit({ name }: Site, port: number, path = "/"): Promise<boolean> {
+	const startMs = performance.now();
+	return new Promise((resolve) => {
+		// Some balancers send a GET a second time, which would hide failures.
+		const sent = request({ host, port, path, agent, method: "POST", headers: { host: `${name}.test` }, timeout: patienceMs });
+		sent.on("response", (response) => resolve(response.resume().statusCode === 200 && performance.now() - startMs <= badMs));
+		sent.on("timeout", () => sent.destroy());
+		sent.on("error", () => resolve(false)).end();
+	});
+}
+
+export async function openWebSockets({ name, webSockets = 0 }: Site, port: number): Promise<readonly Socket[]> {
+	const key = Buffer.alloc(16).toString("base64");
+	const headers = { host: `${name}.test`, connection: "upgrade", upgrade: "websocket", "sec-websocket-key": key };
+
+	const sockets: Socket[] = [];
+	while (sockets.length < webSockets) sockets.push((await once(request({ host, port, headers }).end(), "upgrade"))[1]);
+	return sockets;
+}
+
+export interface Visit {
+	readonly atMs: number;
+	readonly isGood: boolean;
+}
+
+/** Sends requests at random times, whether or not earlier ones have been answered. */
+export async function sendLoad(site: Site, port: number, lengthMs = durationMs): Promise<readonly Visit[]> {
+	const { perSecond = 60, sidePath } = site;
+	const endMs = Date.now() + lengthMs;
+	const visits: Promise<Visit>[] = [];
+
+	for (let dueMs = Date.now(); dueMs < endMs; dueMs -= (1_000 * Math.log(1 - Math.random())) / perSecond) {
+		if (dueMs > Date.now()) await sleep(dueMs - Date.now());
+		const atMs = Date.now();
+		if (sidePath !== undefined && Math.random() < 0.2) void visit(site, port, sidePath);
+		else visits.push(visit(site, port).then((isGood) => ({ atMs, isGood })));
+	}
+	return Promise.all(visits);
+}

@@ -1,0 +1,23 @@
+import { type Server, takesRequests } from "../../haproxy/index.ts";
+
+/** The ejected instances of a route, by `serverSuffix`. Each has a text with its figures. */
+export type Ejected = ReadonlyMap<string, string>;
+
+/** Returns the part of a server's name that identifies its instance. */
+export function suffixOf(serverName: string): string {
+	return serverName.slice(serverName.lastIndexOf("."));
+}
+
+/**
+ * Puts the servers of ejected instances into maintenance, where open requests finish and sticky sessions move on. At least half
+ * of the servers stay, also if siblings have left since the ejection.
+ */
+export function withEjections(servers: readonly Server[], ejected: Ejected | undefined): readonly Server[] {
+	if (ejected === undefined) return servers;
+
+	const active = servers.filter(takesRequests);
+	const out = active.filter(({ name }) => ejected.has(suffixOf(name))).slice(0, Math.floor(active.length / 2));
+	return servers.map((server) => (out.includes(server) ? { ...server, state: "maint" } : server));
+}
+
+export const isEjected = ({ state }: Server) => state === "maint";

@@ -1,0 +1,183 @@
+import type { TrafficCounts, TrafficHistory, TrafficMark, TrafficSeries } from "../../../lib/api/index.ts";
+import { failedRequests } from "../../../lib/traffic/index.ts";
+
+const hourMs = 3_600_000;
+const [fineStepMs, coarseStepMs] = [10_000, 60_000];
+/** As the history grows past these sizes, new routes get coarse steps, then no series for instances, and then no history. */
+const limits = { fineBytes: 2e6, instancesBytes: 7e6, allBytes: 18e6 };
+/** The memory of the objects around the values of a series. */
+const overheadBytes = 400;
+const instancesMax = 12;
+const marksMax = 40;
+const allMarksMax = 2_000;
+
+const columns = { requests: 0, clientErrors: 1, errors: 2, responses: 3, responseMs: 4, open: 5 };
+const width = Object.keys(columns).length;
+
+/** The time between two readings, by the wall clock. */
+export interface Period {
+	readonly startMs: number;
+	readonly endMs: number;
+}
+
+/** A ring with the steps of one hour. */
+class Series {
+	readonly stepMs: number;
+	readonly #values: Float32Array;
+	#newest = 0;
+
+	constructor(stepMs: number) {
+		this.stepMs = stepMs;
+		this.#values = new Float32Array((width * hourMs) / stepMs);
+	}
+
+	get bytes(): number {
+		return this.#values.byteLength + overheadBytes;
+	}
+
+	get usedMs(): number {
+		return this.#newest * this.stepMs;
+	}
+
+	/** Spreads the counts evenly over the period, because readings and steps have different rhythms. */
+	add(counts: TrafficCounts, { startMs, endMs }: Period): void {
+		const { stepMs } = this;
+		const sums = [counts.Requests, counts.ClientErrors, failedRequests(counts), counts.Responses, counts.ResponseMs];
+
+		for (let step = Math.floor(Math.max(startMs, endMs - hourMs) / stepMs); step * stepMs < endMs; step++) {
+			this.#advance(step);
+			const row = this.#row(step);
+			const share = (Math.min(endMs, (step + 1) * stepMs) - Math.max(startMs, step * stepMs)) / (endMs - startMs);
+
+			for (const [column, sum] of sums.entries()) row[column] = (row[column] ?? 0) + share * sum;
+			row[columns.open] = Math.max(row[columns.open] ?? 0, counts.Open);
+		}
+	}
+
+	/** `stepMs` is a multiple of the own step. */
+	read({ startMs, endMs }: Period, stepMs: number): TrafficSeries {
+		const ownSteps = stepMs / this.stepMs;
+		const isKept = (step: number) => step <= this.#newest && step > this.#newest - hourMs / this.stepMs;
+		const groups = Array.from({ length: Math.ceil((endMs - startMs) / stepMs) }, (_, at) => {
+			const steps = Array.from({ length: ownSteps }, (__, offset) => startMs / this.stepMs + at * ownSteps + offset);
+			return steps.filter(isKept).map((step) => this.#row(step));
+		});
+
+		const sum = (rows: Float32Array[], column: number) => rows.reduce((total, row) => total + (row[column] ?? 0), 0);
+		const each = (value: (rows: Float32Array[]) => number) => groups.map((rows) => Math.round(10 * value(rows)) / 10);
+		return {
+			Requests: each((rows) => sum(rows, columns.requests)),
+			ClientErrors: each((rows) => sum(rows, columns.clientErrors)),
+			Errors: each((rows) => sum(rows, columns.errors)),
+			MeanMs: each((rows) => sum(rows, columns.responseMs) / (sum(rows, columns.responses) || 1)),
+			Open: each((rows) => Math.max(0, ...rows.map((row) => row[columns.open] ?? 0))),
+		};
+	}
+
+	#advance(step: number): void {
+		// The clock may also have been set back.
+		if (step < this.#newest - 1 || step - this.#newest >= hourMs / this.stepMs) {
+			this.#values.fill(0);
+			this.#newest = step;
+		}
+		while (this.#newest < step) this.#row(++this.#newest).fill(0);
+	}
+
+	#row(step: number): Float32Array {
+		const offset = (step * width) % this.#values.length;
+		return this.#values.subarray(offset, offset + width);
+	}
+}
+
+interface RouteSeries {
+	readonly firstMs: number;
+	readonly total: Series;
+	instances: readonly { readonly name: string; readonly series: Series }[];
+}
+
+/** The last hour of the routes that have had traffic, in bounded memory. */
+export class History {
+	readonly #routes = new Map<string, RouteSeries>();
+	readonly #marks: { readonly route: string; readonly mark: TrafficMark }[] = [];
+	#bytes = 0;
+	#endMs = 0;
+
+	/** Frees the series without traffic in the last hour. Called once for each period, before `add`. */
+	advance(nowMs: number): void {
+		const isCurrent = ({ usedMs }: Series) => Math.abs(nowMs - usedMs) < hourMs;
+		this.#endMs = nowMs;
+		this.#bytes = 0;
+
+		for (const [key, route] of this.#routes) {
+			route.instances = route.instances.filter(({ series }) => isCurrent(series));
+			if (isCurrent(route.total)) this.#bytes += route.total.bytes * (1 + route.instances.length);
+			else this.#routes.delete(key);
+		}
+	}
+
+	add(key: string, period: Period, total: TrafficCounts, instances: ReadonlyMap<string, TrafficCounts>): void {
+		if (isIdle(total)) return;
+		const route = this.#routes.get(key) ?? this.#createRoute(key, period.startMs);
+		if (route === undefined) return;
+
+		route.total.add(total, period);
+		for (const [name, counts] of instances) {
+			if (!isIdle(counts)) this.#instanceSeries(route, name, instances)?.add(counts, period);
+		}
+	}
+
+	mark(route: string, mark: TrafficMark): void {
+		if (this.#marks.push({ route, mark }) > allMarksMax) this.#marks.shift();
+	}
+
+	/** A summary has coarse steps, and neither instances nor marks. */
+	read(key: string, view: "summary" | "history"): TrafficHistory | undefined {
+		const route = this.#routes.get(key);
+		if (route === undefined) return undefined;
+
+		const StepMs = view === "summary" ? coarseStepMs : route.total.stepMs;
+		const StartMs = StepMs * Math.floor(Math.max(route.firstMs, this.#endMs - hourMs + StepMs) / StepMs);
+		const read = (series: Series) => series.read({ startMs: StartMs, endMs: this.#endMs }, StepMs);
+		const summary = { StartMs, EndMs: this.#endMs, StepMs, Total: read(route.total), Instances: [], Marks: [] };
+		if (view === "summary") return summary;
+
+		const marks = this.#marks.filter((each) => each.route === key && each.mark.TimeMs >= StartMs);
+		return {
+			...summary,
+			Instances: route.instances.map(({ name, series }) => ({ Name: name, Series: read(series) })),
+			Marks: marks.slice(-marksMax).map(({ mark }) => mark),
+		};
+	}
+
+	#createRoute(key: string, firstMs: number): RouteSeries | undefined {
+		if (this.#bytes >= limits.allBytes) return undefined;
+
+		const total = this.#allocate(this.#bytes < limits.fineBytes ? fineStepMs : coarseStepMs);
+		const route = { firstMs, total, instances: [] };
+		this.#routes.set(key, route);
+		return route;
+	}
+
+	#instanceSeries(route: RouteSeries, name: string, present: ReadonlyMap<string, unknown>): Series | undefined {
+		const known = route.instances.find((each) => each.name === name);
+		if (known !== undefined || this.#bytes >= limits.instancesBytes) return known?.series;
+
+		if (route.instances.length >= instancesMax) {
+			const departed = route.instances.findIndex((each) => !present.has(each.name));
+			if (departed < 0) return undefined;
+			route.instances = route.instances.toSpliced(departed, 1);
+		}
+
+		const series = this.#allocate(route.total.stepMs);
+		route.instances = [...route.instances, { name, series }];
+		return series;
+	}
+
+	#allocate(stepMs: number): Series {
+		const series = new Series(stepMs);
+		this.#bytes += series.bytes;
+		return series;
+	}
+}
+
+const isIdle = ({ Requests, Responses, Broken, Open }: TrafficCounts) => Requests + Responses + Broken + Open === 0;

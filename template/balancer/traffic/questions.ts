@@ -1,0 +1,91 @@
+import type { InstanceTraffic, RouteTrafficDetail, TrafficQuestion } from "../../../lib/api/index.ts";
+import { DiscoError } from "../../../lib/errors.ts";
+import { oldWorkers } from "../../../lib/process/haproxy-master.ts";
+import { routeAddressText } from "../../../lib/routes/index.ts";
+import { noCounts } from "../../../lib/traffic/index.ts";
+import { type Counters, countersCommand, parseCounters } from "../../haproxy/index.ts";
+import { numberOf, serverSuffix } from "../proxy/backends.ts";
+import type { Snapshot } from "../proxy/snapshot.ts";
+import type { Route } from "../routes/types.ts";
+import { instanceSuffix, isHttp } from "./route-meter.ts";
+import type { RouteWatch } from "./route-watch.ts";
+import type { TrafficWatch } from "./watch.ts";
+
+/** These keep a response below the megabyte that the agent accepts. */
+const routesMax = { summary: 200, history: 4 };
+const instancesMax = 2_000;
+
+interface Sources {
+	readonly traffic: TrafficWatch;
+	readonly snapshot: Snapshot | undefined;
+	readonly masterSocket: string;
+}
+
+/** Answers `GET /v1/disco/traffic` for this balancer. Errors: `TRAFFIC_UNKNOWN`, `HAPROXY_REFUSED`. */
+export async function answerTraffic(
+	{ Routes, Services, View }: TrafficQuestion,
+	{ traffic, snapshot, masterSocket }: Sources,
+): Promise<readonly RouteTrafficDetail[]> {
+	if (snapshot === undefined) throw unknown("the routes have not been read yet");
+	const [addresses, services] = [new Set(Routes), new Set(Services.map((name) => name.toLowerCase()))];
+	const routes = [...snapshot.table.routes.values()].filter(
+		({ address, service }) => addresses.has(routeAddressText(address)) || services.has(service.toLowerCase()),
+	);
+
+	if (View !== "counts") {
+		return routes.slice(0, routesMax[View]).map((route) => {
+			const History = traffic.history.read(route.key, View);
+			return { ...identify(route), ...(History && { History }) };
+		});
+	}
+
+	const proxied = routes.filter(({ redirectTo }) => redirectTo === undefined);
+	if (proxied.flatMap(({ claims }) => claims).length > instancesMax)
+		throw unknown(`the routes have more than ${instancesMax} instances`);
+
+	// The running process comes first, so that a reload in between cannot hide its requests.
+	const watches = await Promise.all(proxied.map((route) => traffic.read(route)));
+	const previous = await openInPreviousProcesses(masterSocket);
+	return watches.map((watch) => {
+		if (watch === undefined) throw unknown("HAProxy has sent no counters");
+		return { ...identify(watch.served.route), Instances: instanceCounts(watch, previous) };
+	});
+}
+
+function identify({ address, service }: Route): RouteTrafficDetail {
+	return {
+		Address: routeAddressText(address),
+		...(address.scope !== undefined && { Project: address.scope }),
+		Service: service,
+	};
+}
+
+async function openInPreviousProcesses(masterSocket: string): Promise<readonly Counters[]> {
+	const rows: Counters[] = [];
+	for (const ask of await oldWorkers(masterSocket))
+		rows.push(...parseCounters(await ask(countersCommand)).filter(({ open }) => open > 0));
+	return rows;
+}
+
+function instanceCounts({ served, meter, ejected }: RouteWatch, previous: readonly Counters[]): readonly InstanceTraffic[] {
+	const { route, backend } = served;
+	const ofRoute = previous.filter((row) => numberOf(row.backend) === route.number);
+
+	return route.claims.map(({ instance }) => {
+		const suffix = serverSuffix(instance);
+		const { tally, inRotation = false } = meter.instances.get(suffix) ?? {};
+		const counts = tally?.total.counts ?? noCounts;
+
+		const own = ofRoute.filter(({ server = "" }) => instanceSuffix(server, backend.servers) === suffix);
+		const Open = own.reduce((sum, { open }) => sum + open, counts.Open);
+		return {
+			ID: instance.ID,
+			Node: instance.Node,
+			InRotation: inRotation,
+			Ejected: ejected?.has(suffix) ?? false,
+			Counts: { ...counts, Open, Waiting: isHttp(route) ? counts.Waiting : 0 },
+		};
+	});
+}
+
+const unknown = (reason: string) => new DiscoError("TRAFFIC_UNKNOWN", reason);

@@ -1,0 +1,104 @@
+import type { TrafficCounts } from "../../../lib/api/index.ts";
+import { type Counters, endpointText, type Server } from "../../haproxy/index.ts";
+import { type RouteBackend, serverSuffix } from "../proxy/backends.ts";
+import { suffixOf } from "../proxy/ejected-servers.ts";
+import { shortInstanceName } from "../requests/describe.ts";
+import type { Route } from "../routes/types.ts";
+import { type Increase, ServerMeter } from "./server-meter.ts";
+import { addIncreases, noIncrease, Tally } from "./tally.ts";
+
+export interface ServedRoute {
+	readonly route: Route;
+	readonly backend: RouteBackend;
+}
+
+export interface MeteredInstance {
+	/** `NAME@NODE` */
+	readonly name: string;
+	/** Differs for a container that has replaced one with the same name. */
+	readonly id: string;
+	readonly tally: Tally;
+	inRotation: boolean;
+}
+
+/** Sums HAProxy's counters for one route and its instances. */
+export class RouteMeter {
+	readonly total = new Tally();
+	/** By `serverSuffix`. */
+	instances: ReadonlyMap<string, MeteredInstance> = new Map();
+	#route: Route | undefined;
+
+	/** Takes the current instances of the route, and returns the new ones. */
+	follow(route: Route): readonly MeteredInstance[] {
+		if (route === this.#route) return [];
+		const previous = this.instances;
+		this.#route = route;
+
+		this.instances = new Map(
+			route.claims.map(({ instance }) => {
+				const suffix = serverSuffix(instance);
+				const { tally = new Tally(), inRotation = false } = previous.get(suffix) ?? {};
+				return [suffix, { name: shortInstanceName(instance), id: `${suffix} ${instance.CreateIndex}`, tally, inRotation }];
+			}),
+		);
+		return [...this.instances].flatMap(([suffix, each]) => (previous.get(suffix)?.id === each.id ? [] : each));
+	}
+
+	take(rows: readonly MeteredRow[], { route, backend }: ServedRoute): void {
+		const increases = new Map<string, Increase>();
+		const inRotation = new Set<string>();
+		for (const { counters, increase } of rows) {
+			if (counters.server === undefined) continue;
+			const suffix = instanceSuffix(counters.server, backend.servers);
+			increases.set(suffix, addIncreases(increases.get(suffix) ?? noIncrease, increase));
+			if (counters.inRotation) inRotation.add(suffix);
+		}
+
+		for (const [suffix, instance] of this.instances) {
+			instance.tally.add(increases.get(suffix) ?? noIncrease);
+			instance.inRotation = inRotation.has(suffix);
+		}
+
+		const own = rows.find(({ counters }) => counters.server === undefined)?.increase ?? noIncrease;
+		const servers = [...increases.values()].reduce(addIncreases, noIncrease);
+		this.total.add({ ...own, counts: routeCounts(route, own.counts, servers.counts) });
+	}
+}
+
+/** A backend also counts the balancer's own responses, such as 502 for a reset. Response times are those of the instances. */
+function routeCounts(route: Route, backend: TrafficCounts, { Responses, ResponseMs }: TrafficCounts): TrafficCounts {
+	return isHttp(route) ? { ...backend, Broken: 0, Responses, ResponseMs } : backend;
+}
+
+export const isHttp = ({ address }: Route) => address.scheme.startsWith("http");
+
+/** Returns the `serverSuffix` of a server's instance. The additional server for gRPC has only the address in common with it. */
+export function instanceSuffix(name: string, servers: readonly Server[]): string {
+	const grpc = name.startsWith("grpc.") ? servers.find((server) => server.name === name) : undefined;
+	const main = grpc && servers.find((server) => endpointText(server) === endpointText(grpc));
+	return suffixOf(main?.name ?? name);
+}
+
+export interface MeteredRow {
+	readonly counters: Counters;
+	readonly increase: Increase;
+}
+
+/** Remembers the last counters of a backend in one HAProxy process. It outlives a route, because backends are used again. */
+export class BackendMeter {
+	#meters = new Map<string | undefined, ServerMeter>();
+
+	take(rows: readonly Counters[]): readonly MeteredRow[] {
+		const previous = this.#meters;
+		this.#meters = new Map();
+
+		return rows.map((counters) => {
+			if (counters.requests === 0) return { counters, increase: noIncrease };
+
+			const known = previous.get(counters.server);
+			const meter = known?.continues(counters) ? known : new ServerMeter();
+			this.#meters.set(counters.server, meter);
+			return { counters, increase: meter.take(counters) };
+		});
+	}
+}

@@ -1,0 +1,87 @@
+import type { TrafficCounts } from "../../../lib/api/index.ts";
+import type { Counters } from "../../haproxy/index.ts";
+
+/** HAProxy averages this many response times, and rounds the result to milliseconds. */
+const averagedResponses = 1_024;
+const roundingErrorMs = 2 * averagedResponses;
+/** Above this mean response time, a server probably has long polls. */
+const longPollMs = 500;
+
+/** The traffic between two readings. */
+export interface Increase {
+	readonly counts: TrafficCounts;
+	/** Requests that a cookie has sent to the server. */
+	readonly pinned: number;
+	readonly failedConnections: number;
+}
+
+type Counter = { [Name in keyof Counters]: Counters[Name] extends number ? Name : never }[keyof Counters];
+
+/** Turns the readings of one row of HAProxy's counters into increases. */
+export class ServerMeter {
+	#last: Counters | undefined;
+	#delivered = 0;
+	#waiting = 0;
+	/** Follows HAProxy's average, but ignores changes by one millisecond, which may be due to rounding. */
+	#steadyMs = 0;
+	#carriedMs = 0;
+
+	/** Returns whether a reading continues the previous one. It does not if the server was deleted and added again. */
+	continues({ requests, responses }: Counters): boolean {
+		return requests >= (this.#last?.requests ?? 0) && responses >= (this.#last?.responses ?? 0);
+	}
+
+	take(now: Counters): Increase {
+		const added = (name: Counter) => Math.max(0, now[name] - (this.#last?.[name] ?? 0));
+
+		const delivered = now.server === undefined ? now.requests : now.requests - now.retries;
+		const Requests = Math.max(0, delivered - this.#delivered);
+		this.#delivered += Requests;
+
+		// The balancer at the other end of the link reports a reset with the status 902.
+		const remoteResets = now.server?.includes(".link-") ? added("otherStatuses") : 0;
+		const Responses = Math.max(0, added("responses") - remoteResets);
+		const Broken = added("broken") + remoteResets;
+
+		// HAProxy does not say whether a client left before the headers. With long polls, too high a number is the safe error.
+		const abandoned = now.averageMs < longPollMs ? added("clientAborts") : 0;
+		this.#waiting = clamp(this.#waiting + Requests - Responses - Broken - abandoned, 0, now.open);
+
+		const counts = {
+			Requests,
+			Responses,
+			ClientErrors: added("clientErrors"),
+			ServerErrors: added("serverErrors"),
+			Broken,
+			ResponseMs: this.#estimateResponseMs(now, added("responses")),
+			SlowestMs: now.slowestMs,
+			Open: now.open,
+			Waiting: this.#waiting,
+		};
+		const pinned = Math.max(0, added("requests") - added("balanced"));
+		const failedConnections = added("failedConnections");
+
+		this.#last = now;
+		return { counts, pinned, failedConnections };
+	}
+
+	/** Derives the sum of the new response times from how far they have moved HAProxy's average. */
+	#estimateResponseMs({ averageMs, slowestMs }: Counters, count: number): number {
+		const previous = this.#last?.responses ?? 0;
+		const steadyMs = previous === 0 ? averageMs : clamp(this.#steadyMs, averageMs - 1, averageMs + 1);
+		const movedMs = steadyMs - this.#steadyMs;
+		this.#steadyMs = steadyMs;
+
+		// The weight that the previous responses still have in the average, if each new one has the weight 1.
+		const decayed = count === 0 ? averagedResponses : count / Math.expm1(count / averagedResponses);
+		const estimateMs = count * averageMs + Math.min(previous, decayed) * movedMs + this.#carriedMs;
+
+		const possibleMs = clamp(estimateMs, 0, count * slowestMs);
+		this.#carriedMs = clamp(estimateMs - possibleMs, -roundingErrorMs, 0);
+		return Math.round(possibleMs);
+	}
+}
+
+function clamp(value: number, min: number, max: number): number {
+	return Math.min(Math.max(value, min), max);
+}

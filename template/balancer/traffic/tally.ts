@@ -1,0 +1,47 @@
+import type { RouteTraffic, TrafficCounts } from "../../../lib/api/index.ts";
+import { addCounts, countsSince, failedRequests, meanResponseMs, noCounts } from "../../../lib/traffic/index.ts";
+import type { Increase } from "./server-meter.ts";
+
+export const noTraffic: RouteTraffic = { Requests: 0, Errors: 0, RequestsPerSecond: 0, ErrorsPerSecond: 0 };
+export const noIncrease: Increase = { counts: noCounts, pinned: 0, failedConnections: 0 };
+
+export function addIncreases(a: Increase, b: Increase): Increase {
+	return {
+		counts: addCounts(a.counts, b.counts),
+		pinned: a.pinned + b.pinned,
+		failedConnections: a.failedConnections + b.failedConnections,
+	};
+}
+
+/** The traffic of a route or an instance since the balancer has known it, across reloads of HAProxy. */
+export class Tally {
+	total = noIncrease;
+	/** The figures for `disco routes` and the metrics, as of the end of the last period. */
+	report = noTraffic;
+	#periodStart = noCounts;
+
+	add(increase: Increase): void {
+		const withoutGauges = { ...this.total.counts, Open: 0, Waiting: 0, SlowestMs: 0 };
+		this.total = addIncreases({ ...this.total, counts: withoutGauges }, increase);
+	}
+
+	/** Updates the report, and returns the counts of the period. */
+	endPeriod(seconds: number): TrafficCounts {
+		const { counts } = this.total;
+		const period = countsSince(this.#periodStart, counts);
+		this.#periodStart = counts;
+
+		const rate = (count: number) => Math.round((10 * count) / seconds) / 10;
+		const MeanMs = period.Responses > 0 ? Math.round(meanResponseMs(period)) : this.report.MeanMs;
+		this.report = {
+			Requests: counts.Requests,
+			Errors: failedRequests(counts),
+			RequestsPerSecond: rate(period.Requests),
+			ErrorsPerSecond: rate(failedRequests(period)),
+			...(counts.ClientErrors > 0 && { ClientErrors: counts.ClientErrors }),
+			...(counts.Open > 0 && { Open: counts.Open }),
+			...(MeanMs !== undefined && { MeanMs }),
+		};
+		return period;
+	}
+}

@@ -1,0 +1,209 @@
+import type { RouteTraffic } from "../../../lib/api/index.ts";
+import { type Clock, pause } from "../../../lib/env/index.ts";
+import { DiscoError } from "../../../lib/errors.ts";
+import { groupBy } from "../../../lib/group-by.ts";
+import { InOrder } from "../../../lib/in-order.ts";
+import type { Logger } from "../../../lib/log/index.ts";
+import { routeAddressText } from "../../../lib/routes/index.ts";
+import { backendCountersCommand, type Counters, countersCommand, parseCounters } from "../../haproxy/index.ts";
+import { numberOf } from "../proxy/backends.ts";
+import type { RouteDriver } from "../proxy/driver.ts";
+import { type Ejected, suffixOf } from "../proxy/ejected-servers.ts";
+import type { Snapshot } from "../proxy/snapshot.ts";
+import type { LogLine } from "../requests/log-line.ts";
+import type { Route } from "../routes/types.ts";
+import { History } from "./history.ts";
+import { BackendMeter } from "./route-meter.ts";
+import { type RouteEvent, RouteWatch } from "./route-watch.ts";
+import { noTraffic } from "./tally.ts";
+
+/** The pause after each early reading, which limits the CPU time that a flood of failures takes. */
+const earlyPauseMs = 20;
+
+/** Returns how often all counters are read. HAProxy sends more than a kilobyte for each backend, so many are read less often. */
+export function regularReadingMs(snapshot: Snapshot | undefined): number {
+	return Math.max(3_000, 3 * (snapshot?.backends.size ?? 0));
+}
+
+interface Dependencies {
+	readonly snapshot: () => Snapshot | undefined;
+	/** Undefined for nginx, which has no counters. */
+	readonly driver: Pick<RouteDriver, "ask" | "status" | "loadedBackend"> | undefined;
+	readonly clock: Clock;
+	readonly log: Logger;
+	readonly onEjections: () => void;
+}
+
+/** Reads all of HAProxy's counters regularly, and those of single routes when their log lines suggest trouble. */
+export class TrafficWatch {
+	readonly history = new History();
+	/** Changes with each regular reading. */
+	version = 0;
+	readonly #dependencies: Dependencies;
+	readonly #readings = new InOrder();
+	/** The routes that have had traffic, by key. */
+	readonly #routes = new Map<string, RouteWatch>();
+	readonly #backends = new Map<string, BackendMeter>();
+	#unconnectable = new Set<string>();
+	#pid: number | undefined;
+	#periodStartMs = -Infinity;
+	#sleep = { untilMs: -Infinity, ended: new AbortController() };
+
+	constructor(dependencies: Dependencies) {
+		this.#dependencies = dependencies;
+	}
+
+	async run(signal: AbortSignal): Promise<void> {
+		const { clock, snapshot, onEjections } = this.#dependencies;
+		signal.addEventListener("abort", () => this.#sleep.ended.abort());
+
+		try {
+			while (!signal.aborted) {
+				await this.#readEarlyUntil(clock.monotonicMs() + regularReadingMs(snapshot()), signal);
+				if (!signal.aborted && (await this.#read(countersCommand))) this.#endPeriod();
+			}
+		} catch (error) {
+			// Nothing would readmit the ejected instances.
+			this.#routes.clear();
+			onEjections();
+			throw error;
+		}
+	}
+
+	async #readEarlyUntil(endMs: number, signal: AbortSignal): Promise<void> {
+		const { clock } = this.#dependencies;
+
+		while (!signal.aborted && clock.monotonicMs() < endMs) {
+			let next: RouteWatch | undefined;
+			for (const watch of this.#routes.values()) if (watch.dueMs < (next?.dueMs ?? endMs)) next = watch;
+
+			if (next !== undefined && next.dueMs <= clock.monotonicMs()) {
+				next.dueMs = Infinity;
+				await this.read(next.served.route);
+				await pause(earlyPauseMs, clock, signal);
+			} else {
+				this.#sleep = { untilMs: next?.dueMs ?? endMs, ended: new AbortController() };
+				await pause(Math.max(1, Math.ceil(this.#sleep.untilMs - clock.monotonicMs())), clock, this.#sleep.ended.signal);
+			}
+		}
+	}
+
+	/** Takes a line of HAProxy's log. */
+	requestLogged(line: LogLine, hasFailed: boolean): void {
+		const watch = line.server === "" ? undefined : this.#watchOf(line.backend);
+		if (watch === undefined) return;
+
+		const nowMs = this.#dependencies.clock.monotonicMs();
+		if (hasFailed) watch.requestFailed(line, nowMs);
+		else watch.openRequestsSeen(line.backendOpen, nowMs);
+		if (watch.dueMs < this.#sleep.untilMs) this.#sleep.ended.abort();
+	}
+
+	/** Reads the counters of a route now. Returns undefined if they are unknown. */
+	async read({ number }: Route): Promise<RouteWatch | undefined> {
+		const backend = this.#dependencies.driver?.loadedBackend(number);
+		if (backend === undefined) return undefined;
+
+		const watch = this.#watchOf(backend);
+		return (await this.#read(backendCountersCommand(backend))) ? watch : undefined;
+	}
+
+	/** Returns whether HAProxy has sent counters. */
+	#read(command: string): Promise<boolean> {
+		const { driver, log } = this.#dependencies;
+
+		return this.#readings.run(async () => {
+			const pid = driver?.status().process?.pid;
+			if (driver === undefined || pid === undefined) return false;
+
+			try {
+				const all = parseCounters(await driver.ask(command));
+				if (pid !== this.#pid) this.#backends.clear();
+				this.#pid = pid;
+				for (const [backend, rows] of groupBy(all, (row) => row.backend)) this.#take(backend, rows);
+				return true;
+			} catch (error) {
+				if (!(error instanceof DiscoError)) throw error;
+				// The driver warns if HAProxy does not answer.
+				log.debug(`routes: ${error.message}`);
+				return false;
+			}
+		});
+	}
+
+	#take(backend: string, counters: readonly Counters[]): void {
+		const { clock, onEjections } = this.#dependencies;
+		const isUsed = counters.some(({ requests }) => requests > 0);
+		const watch = this.#watchOf(backend, isUsed);
+		if (!isUsed && watch === undefined) return;
+
+		const meter = this.#backends.get(backend) ?? new BackendMeter();
+		this.#backends.set(backend, meter);
+		const rows = meter.take(counters);
+		if (watch === undefined) return;
+
+		for (const row of rows) if (row.increase.failedConnections > 0) this.#unconnectable.add(row.counters.server ?? "");
+		const { ejected } = watch;
+		watch.take(rows, clock.monotonicMs());
+		if (watch.ejected !== ejected) onEjections();
+		if (watch.dueMs < this.#sleep.untilMs) this.#sleep.ended.abort();
+	}
+
+	#watchOf(backendName: string, mayCreate = true): RouteWatch | undefined {
+		const { route, backend } = this.#dependencies.snapshot()?.backends.get(numberOf(backendName) ?? 0) ?? {};
+		if (route === undefined || backend === undefined) return undefined;
+
+		const known = this.#routes.get(route.key);
+		known?.follow({ route, backend });
+		if (known !== undefined || !mayCreate) return known;
+
+		const watch: RouteWatch = new RouteWatch({ route, backend }, (event) => this.#record(watch.served.route, event));
+		this.#routes.set(route.key, watch);
+		return watch;
+	}
+
+	#record({ key, address }: Route, event: RouteEvent): void {
+		const { clock, log } = this.#dependencies;
+		this.history.mark(key, { ...event, TimeMs: Math.round(clock.nowMs()) });
+		if (event.Kind !== "deployment") log.info(`route ${routeAddressText(address)}: ${event.Instance} ${event.Text}`);
+	}
+
+	#endPeriod(): void {
+		const { clock, snapshot } = this.#dependencies;
+		const [nowMs, endMs] = [clock.monotonicMs(), Math.round(clock.nowMs())];
+		// The first period has no known length, because HAProxy may be older than this process.
+		const lengthMs = nowMs - this.#periodStartMs;
+		this.#periodStartMs = nowMs;
+		this.history.advance(endMs);
+
+		for (const [key, watch] of this.#routes) {
+			const { total, instances } = watch.endPeriod(lengthMs / 1_000, nowMs);
+			if (Number.isFinite(lengthMs)) this.history.add(key, { startMs: endMs - lengthMs, endMs }, total, instances);
+			if (snapshot()?.table.routes.has(key) === false) this.#routes.delete(key);
+		}
+		this.version++;
+	}
+
+	/** Returns the figures of a route, or of the instance with this server. */
+	of(route: string, server?: string): RouteTraffic {
+		const meter = this.#routes.get(route)?.meter;
+		const tally = server === undefined ? meter?.total : meter?.instances.get(suffixOf(server))?.tally;
+		return tally?.report ?? noTraffic;
+	}
+
+	/** Describes how a route fails most of its requests; undefined if it does not. */
+	failure(route: string): string | undefined {
+		return this.#routes.get(route)?.failure.text;
+	}
+
+	ejected(route: string): Ejected | undefined {
+		return this.#routes.get(route)?.ejected;
+	}
+
+	/** Returns the names of the servers to which a connection has failed since the last call. */
+	takeUnconnectable(): ReadonlySet<string> {
+		const servers = this.#unconnectable;
+		this.#unconnectable = new Set();
+		return servers;
+	}
+}

@@ -1,0 +1,64 @@
+import type { TrafficCounts } from "../../../lib/api/index.ts";
+import { countsSince, failedRequests, finishedRequests, unansweredRequests } from "../../../lib/traffic/index.ts";
+import type { Increase } from "./server-meter.ts";
+
+/** The judge sees at most this much of the past. */
+export const windowMsMax = 120_000;
+
+/** The traffic of some instances from an earlier reading until the newest one. */
+export interface Window {
+	readonly startMs: number;
+	readonly traffic: readonly Increase[];
+}
+
+/**
+ * Keeps a few readings of the same instances, with wider gaps between older ones. A busy route is then judged by its last
+ * second, and a quiet one by its last minutes.
+ */
+export class Windows {
+	#readings: { readonly atMs: number; readonly totals: readonly Increase[] }[] = [];
+
+	add(totals: readonly Increase[], nowMs: number): void {
+		const recent = this.#readings.filter(({ atMs }) => nowMs - atMs <= windowMsMax);
+		this.#readings = [];
+
+		for (const [at, reading] of recent.entries()) {
+			const gapMs = (recent[at + 1]?.atMs ?? nowMs) - (this.#readings.at(-1)?.atMs ?? -Infinity);
+			if (gapMs > (nowMs - reading.atMs) / 2) this.#readings.push(reading);
+		}
+		this.#readings.push({ atMs: nowMs, totals });
+	}
+
+	/** Yields the longest window first. */
+	*[Symbol.iterator](): Generator<Window> {
+		const newest = this.#readings.at(-1)?.totals ?? [];
+
+		for (const { atMs, totals } of this.#readings.slice(0, -1)) {
+			const traffic = newest.map(({ counts, pinned, failedConnections }, at) => ({
+				counts: countsSince(totals[at]?.counts, counts),
+				pinned: pinned - (totals[at]?.pinned ?? 0),
+				failedConnections: failedConnections - (totals[at]?.failedConnections ?? 0),
+			}));
+			yield { startMs: atMs, traffic };
+		}
+	}
+}
+
+/**
+ * Removes the symptoms that a few visitors with sticky cookies may have caused, because their requests never reach the siblings.
+ * Each of the `failedClients` counts once.
+ */
+export function withoutPinnedVisitors({ counts, pinned }: Increase, failedClients: number): TrafficCounts {
+	const proven = (symptoms: number) => Math.min(symptoms, Math.max(symptoms - pinned, failedClients));
+
+	const failed = proven(failedRequests(counts));
+	const Responses = finishedRequests(counts) - failedRequests(counts) + failed;
+	return {
+		...counts,
+		Requests: Responses + proven(unansweredRequests(counts)),
+		Responses,
+		ServerErrors: failed,
+		Broken: 0,
+		ResponseMs: Math.max(0, counts.ResponseMs - pinned * counts.SlowestMs),
+	};
+}
