@@ -6,7 +6,9 @@ import type {
 	RequestLog,
 	Tool,
 	Trace,
-TrafficQuestion,TrafficReport,} from "../lib/api/index.ts";
+	TrafficQuestion,
+	TrafficReport,
+} from "../lib/api/index.ts";
 import { type CallOptions, type Requester, v1 } from "./http/request.ts";
 
 /** `/v1/disco`: the programs that use the registry. Only disco has this. */
@@ -60,7 +62,11 @@ export function createConsumersClient(requester: Requester): ConsumersClient {
 			return JSON.parse(body.toString("utf8")) as RequestLog;
 		},
 		async traffic({ Routes: route, Services: service, View: view }, options) {
-			const { body } = await requester.call({ ...options, path: v1("disco", "traffic"), query: { route, service, view } });
+			const { body } = await requester.call({
+				...options,
+				path: v1("disco", "traffic"),
+				query: { route, service, view },
+			});
 			return JSON.parse(body.toString("utf8")) as TrafficReport;
 		},
 		async balancerTurn(turn, options) {

@@ -4,6 +4,7 @@ import type { Logger } from "../lib/log/index.ts";
 import { type Balancer, balancersOf } from "./balancers.ts";
 import { guarded } from "./boundary.ts";
 import type { ContainerTimes } from "./container-times.ts";
+import { CrashLoops } from "./crash-loops.ts";
 import { type DeregistrationPolicy, keepsServices } from "./deregistration.ts";
 import type { Docker, DockerEvent, DockerListing } from "./docker.ts";
 import { createInspections } from "./inspections.ts";
@@ -65,11 +66,13 @@ export function createContainerWatch(options: ContainerWatchOptions): ContainerW
 	let balancers: readonly Balancer[] = [];
 	const neighbourhood = new Neighbourhood();
 	const sharedNetworks = new SharedNetworks();
+	if (repair) status.crashLoops = new CrashLoops(clock);
 	const inspections = createInspections({
 		...options,
 		news,
 		neighbourhood,
 		sharedNetworks,
+		crashLoops: status.crashLoops,
 		balancers: () => balancers,
 	});
 
@@ -117,6 +120,7 @@ export function createContainerWatch(options: ContainerWatchOptions): ContainerW
 				void inspections.add(reconciler.started(containerId, event.containerName, timeMs));
 				return;
 			case "die":
+				status.crashLoops?.died(containerId, event.exitCode ?? 0, timeMs);
 				reconciler.died(containerId, timeMs, keepsServices(options.deregistration, event.exitCode));
 				inspectAgain(sharedNetworks.dependents(containerId));
 				break;
@@ -135,6 +139,7 @@ export function createContainerWatch(options: ContainerWatchOptions): ContainerW
 				// The original registrator ignores this event, so the services of a failed container remain forever.
 				if (repair) reconciler.destroyed(containerId);
 				sharedNetworks.forget(containerId);
+				status.crashLoops?.forget(containerId);
 				news.say(containerId, []);
 				break;
 		}

@@ -77,6 +77,16 @@ export function findNetwork({ addresses, addresses6, labels }: Container, name: 
 	return candidates.find((each) => Object.hasOwn(addresses, each) || Object.hasOwn(addresses6, each));
 }
 
+/** Returns how often the restart policy has restarted a container, and how its last run ended if it is not running. */
+export function restartState({ inspect }: Container): { restarts: number; exitCode: number; finishedAtMs: number } {
+	const state = field(inspect, "State");
+	return {
+		restarts: Number(field(inspect, "RestartCount")) || 0,
+		exitCode: Number(field(state, "ExitCode")) || 0,
+		finishedAtMs: timestampMs(text(field(state, "FinishedAt"))),
+	};
+}
+
 /** Returns the further names that a container has in a network. */
 export function networkAliases({ inspect }: Container, network: string): readonly string[] {
 	return list(field(field(field(field(inspect, "NetworkSettings"), "Networks"), network), "Aliases")).map(text);

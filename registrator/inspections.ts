@@ -2,8 +2,10 @@ import { errorCode, errorMessage } from "../lib/errors.ts";
 import type { Logger } from "../lib/log/index.ts";
 import type { Balancer } from "./balancers.ts";
 import { guarded } from "./boundary.ts";
-import { type Container, parseContainer, signalNumber } from "./container.ts";
+import { type Container, parseContainer, restartState, signalNumber } from "./container.ts";
 import type { ContainerTimes } from "./container-times.ts";
+import type { CrashLoops } from "./crash-loops.ts";
+import type { MappingResult } from "./services-from-container.ts";
 import type { Docker } from "./docker.ts";
 import type { Neighbourhood } from "./labels/index.ts";
 import type { NewsLog } from "./news-log.ts";
@@ -13,6 +15,8 @@ import type { SharedNetworks } from "./shared-networks.ts";
 
 /** Maximum number of inspections in progress. Further ones wait, at most one for each container. */
 const inspectionsMax = 8;
+/** A stopped container has no address, but needs one to be mapped to services. Only their names are used. */
+const placeholderAddresses = { bridge: "192.0.2.1" };
 
 /** Reads containers from Docker, and passes their services to the reconciler. */
 export interface Inspections {
@@ -30,6 +34,7 @@ export function createInspections(options: {
 	readonly balancers: () => readonly Balancer[];
 	readonly neighbourhood: Neighbourhood;
 	readonly sharedNetworks: SharedNetworks;
+	readonly crashLoops: CrashLoops | undefined;
 	/** Receives messages with the container as their subject. */
 	readonly news: NewsLog;
 	/** Measures how long changes take; absent if nobody reads it. */
@@ -43,21 +48,31 @@ export function createInspections(options: {
 	const { docker, reconciler, news, logger } = options;
 	const unfinished = new Set<string>();
 
+	const countRestarts = (container: Container, { services, isExcluded }: MappingResult) => {
+		const instances = services.map(({ id, name }) => ({ Service: name, ID: id }));
+		if (!isExcluded) options.crashLoops?.inspected(container, instances);
+	};
+
 	const inspect = async (inspection: Inspection) => {
 		const { containerId } = inspection;
 		try {
-			const container = await running(docker, containerId);
-			if (container === undefined) {
+			const container = await existing(docker, containerId);
+			if (!container?.running) {
 				reconciler.inspected(inspection, undefined);
+				// A container that crashes at its start is never seen running.
+				if (container !== undefined && options.crashLoops !== undefined && restartState(container).restarts > 0)
+					countRestarts(container, await options.servicesOf({ ...container, addresses: placeholderAddresses }, undefined));
 				return;
 			}
 			const peer = await options.sharedNetworks.findOwner(container, (id) => running(docker, id));
-			const { services, warnings, skipped, incomplete } = await options.servicesOf(
+			const mapped = await options.servicesOf(
 				container,
 				peer,
 				options.balancers(),
 				options.neighbourhood,
 			);
+			const { services, warnings, skipped, incomplete } = mapped;
+			countRestarts(container, mapped);
 			if (incomplete === true) unfinished.add(containerId);
 			news.say(containerId, [
 				...warnings.map((text) => ({ level: "warn", text }) as const),
@@ -97,10 +112,14 @@ export function createInspections(options: {
 	};
 }
 
+async function existing(docker: Docker, containerId: string): Promise<Container | undefined> {
+	const answer = await docker.inspect(containerId);
+	return answer === undefined ? undefined : parseContainer(answer);
+}
+
 /** Returns the container if it is running. */
 async function running(docker: Docker, containerId: string): Promise<Container | undefined> {
-	const answer = await docker.inspect(containerId);
-	const container = answer === undefined ? undefined : parseContainer(answer);
+	const container = await existing(docker, containerId);
 	return container?.running === true ? container : undefined;
 }
 

@@ -44,6 +44,8 @@ export interface MappingResult {
 	readonly warnings: readonly string[];
 	/** Why the container has no services, with its name; undefined if it has some. */
 	readonly skipped?: string;
+	/** Set if `-only` or `-exclude` leaves the container to another registrator. */
+	readonly isExcluded?: true;
 	/** Set if some information is temporarily missing, so that another attempt is useful. */
 	readonly incomplete?: true;
 }
@@ -66,7 +68,7 @@ export function servicesFromContainer(
 	const container = withLoginNames(inspected, options.traefik);
 	const skipped = (reason: string) => `container ${container.name} is skipped: ${reason}`;
 	if (!isSelected(container, options.only, options.exclude)) {
-		return { services: [], warnings: [], skipped: skipped("-only or -exclude does not select it") };
+		return { services: [], warnings: [], skipped: skipped("-only or -exclude does not select it"), isExcluded: true };
 	}
 	const routes = options.compat ? undefined : containerRoutes(inspected, options);
 	const warnings = [...(routes?.warnings ?? [])];

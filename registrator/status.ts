@@ -1,4 +1,5 @@
 import { BoundedMap } from "../lib/bounded-map.ts";
+import type { CrashLoops } from "./crash-loops.ts";
 
 const refusalsMax = 10_000;
 
@@ -13,6 +14,8 @@ export interface SyncStatus {
 	registryReachable: boolean;
 	/** Why the registry has refused the last registration of a service, by its ID. */
 	readonly refusals: BoundedMap<string, string>;
+	/** Absent until containers are followed, and with `-compat`. */
+	crashLoops?: CrashLoops;
 	readonly counts: Record<CountName, number>;
 }
 

@@ -6,7 +6,9 @@ import type {
 	RequestLogQuestion,
 	Tool,
 	Trace,
-TrafficQuestion,TrafficReport,	Use,
+	TrafficQuestion,
+	TrafficReport,
+	Use,
 } from "../../lib/api/index.ts";
 import type { Answer, ReadOptions, WriteOptions } from "./options.ts";
 

@@ -103,7 +103,15 @@ const methodKinds = {
 	timeline: { changes: "read" },
 	authority: { roots: "read", signService: "write", signAgent: "write" },
 	agents: { act: "write", take: "write", report: "write" },
-	consumers: { report: "write", list: "read", tools: "read", traces: "read", requests: "read", traffic: "read", balancerTurn: "read" },
+	consumers: {
+		report: "write",
+		list: "read",
+		tools: "read",
+		traces: "read",
+		requests: "read",
+		traffic: "read",
+		balancerTurn: "read",
+	},
 	enrollment: {
 		createToken: "write",
 		tokens: "write",

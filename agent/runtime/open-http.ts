@@ -45,7 +45,8 @@ export async function openHttp(context: AgentContext, parts: HttpParts): Promise
 	const { pool } = parts.datacenter;
 	const audit = config.audit && openAudit(config.audit, { clock, logger: logger.named("agent.audit") });
 	if (audit !== undefined) opened.push(audit.close);
-	const judge = openVerdict(context, parts);
+	const notifyFailures = new Map<string, string>();
+	const judge = openVerdict(context, parts, () => [...notifyFailures.values()]);
 	const notify = config.notify.length === 0 ? undefined : await import("./notify/index.ts");
 	const server = createHttpServer({
 		config: Object.assign(
@@ -70,7 +71,7 @@ export async function openHttp(context: AgentContext, parts: HttpParts): Promise
 		ui: config.ui ? uiOptions(config) : undefined,
 		dnsLookup: parts.dns.lookUp,
 		judge,
-		sendSample: await notify?.startNotifying(context, parts.datacenter, judge),
+		sendSample: await notify?.startNotifying(context, parts.datacenter, judge, notifyFailures),
 		devStatus: parts.devStatus,
 		metrics: {
 			metrics: context.metrics,
@@ -115,7 +116,7 @@ export async function openHttp(context: AgentContext, parts: HttpParts): Promise
 }
 
 /** Returns the function that makes verdicts, and starts their metrics on a server. */
-function openVerdict(context: AgentContext, parts: HttpParts): Judge {
+function openVerdict(context: AgentContext, parts: HttpParts, notifyFailures: () => readonly string[]): Judge {
 	const { config, active, consumers, metrics, clock, logger, opened } = context;
 	const { server } = parts.datacenter;
 	const judge = createJudge({
@@ -127,6 +128,7 @@ function openVerdict(context: AgentContext, parts: HttpParts): Judge {
 			rpc: parts.rpcTls.certificate(),
 			https: config.https.port < 0 ? undefined : active.current().httpTls.files.cert,
 		}),
+notifyFailures,
 		leadership: server?.engine.leadership,
 		clock,
 	});

@@ -20,10 +20,12 @@ type Start = (sites: readonly Site[], directory: string) => Running | Promise<Ru
 /** The tuned ones prefer idle replicas, and have passive checks of five failures in ten seconds. */
 export const contenders: Readonly<Record<string, Start>> = {
 	disco: startDisco,
-	traefik: (sites, directory) =>
-		startTraefik(sites, directory, {}),
+	traefik: (sites, directory) => startTraefik(sites, directory, {}),
 	"traefik-tuned": (sites, directory) =>
-		startTraefik(sites, directory, { strategy: "p2c", passiveHealthCheck: { failureWindow: "10s", maxFailedAttempts: 5 } }),
+		startTraefik(sites, directory, {
+			strategy: "p2c",
+			passiveHealthCheck: { failureWindow: "10s", maxFailedAttempts: 5 },
+		}),
 	caddy: (sites, directory) => startCaddy(sites, directory, []),
 	"caddy-tuned": (sites, directory) =>
 		startCaddy(sites, directory, ["lb_policy least_conn", "fail_duration 10s", "max_fails 5", "unhealthy_status 5xx"]),
@@ -39,7 +41,13 @@ async function startDisco(sites: readonly Site[], directory: string): Promise<Ru
 	}
 
 	const args = [`-program=${programPath("haproxy-3.2")}`];
-	const balancer = await startBalancer({ host, httpPort: port, agent: agent.address, dataFolder: join(directory, "data"), args });
+	const balancer = await startBalancer({
+		host,
+		httpPort: port,
+		agent: agent.address,
+		dataFolder: join(directory, "data"),
+		args,
+	});
 	return { programs: [balancer, agent], client: agent.client };
 }
 
@@ -47,7 +55,10 @@ function startTraefik(sites: readonly Site[], directory: string, tuning: object)
 	const each = (entry: (site: Site) => object) => Object.fromEntries(sites.map((site) => [site.name, entry(site)]));
 	const routers = each(({ name }) => ({ rule: `Host(\`${name}.test\`)`, service: name }));
 	const services = each(({ replicas }) => ({
-		loadBalancer: { ...tuning, servers: replicas.map(({ Port, weight }) => ({ url: `http://${host}:${Port}`, weight })) },
+		loadBalancer: {
+			...tuning,
+			servers: replicas.map(({ Port, weight }) => ({ url: `http://${host}:${Port}`, weight })),
+		},
 	}));
 	const file = join(directory, "traefik.yaml");
 	writeFileSync(file, JSON.stringify({ http: { routers, services } }));

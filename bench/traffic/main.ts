@@ -47,7 +47,10 @@ async function measure(site: Site, client: Client | undefined): Promise<string> 
 	await sendLoad(site, port, warmUpMs + 3_000 * Math.random());
 
 	for (const replica of affectsAll ? replicas : replicas.slice(0, 1)) replica.behaviour = fault ?? replica.behaviour;
-	const [visits, status] = await Promise.all([sendLoad(site, port), affectsAll && client && timeUntilDown(site, client)]);
+	const [visits, status] = await Promise.all([
+		sendLoad(site, port),
+		affectsAll && client && timeUntilDown(site, client),
+	]);
 
 	const bad = visits.filter(({ isGood }) => !isGood);
 	const figures = [

@@ -34,7 +34,12 @@ export const scenarios: readonly Scenario[] = [
 	{ title: "none; long polls", sidePath: "/poll" },
 	{ title: "none; 1,000 open WebSockets", webSockets: 1_000 },
 	{ title: "none; weights of 9:1", weights: [9, 1] },
-	{ title: "one of two returns 500, at 2 requests a second", fault: faults["returns 500"], weights: [1, 1], perSecond: 2 },
+	{
+		title: "one of two returns 500, at 2 requests a second",
+		fault: faults["returns 500"],
+		weights: [1, 1],
+		perSecond: 2,
+	},
 	{ title: "all return 500, at 2 requests a second", fault: faults["returns 500"], affectsAll: true, perSecond: 2 },
 ];
 
@@ -46,7 +51,8 @@ export interface Site extends Scenario {
 
 export async function startSite(scenario: Scenario, number: number): Promise<Site> {
 	const { weights = [1, 1, 1] } = scenario;
-	const start = async (weight: number, at: number) => Object.assign(await startReplica(host, String(at), healthy), { weight });
+	const start = async (weight: number, at: number) =>
+		Object.assign(await startReplica(host, String(at), healthy), { weight });
 	return { ...scenario, name: `site${number}`, replicas: await Promise.all(weights.map(start)) };
 }
 
@@ -57,8 +63,18 @@ export function visit({ name }: Site, port: number, path = "/"): Promise<boolean
 	const startMs = performance.now();
 	return new Promise((resolve) => {
 		// Some balancers send a GET a second time, which would hide failures.
-		const sent = request({ host, port, path, agent, method: "POST", headers: { host: `${name}.test` }, timeout: patienceMs });
-		sent.on("response", (response) => resolve(response.resume().statusCode === 200 && performance.now() - startMs <= badMs));
+		const sent = request({
+			host,
+			port,
+			path,
+			agent,
+			method: "POST",
+			headers: { host: `${name}.test` },
+			timeout: patienceMs,
+		});
+		sent.on("response", (response) =>
+			resolve(response.resume().statusCode === 200 && performance.now() - startMs <= badMs),
+		);
 		sent.on("timeout", () => sent.destroy());
 		sent.on("error", () => resolve(false)).end();
 	});
@@ -84,7 +100,7 @@ export async function sendLoad(site: Site, port: number, lengthMs = durationMs):
 	const endMs = Date.now() + lengthMs;
 	const visits: Promise<Visit>[] = [];
 
-	for (let dueMs = Date.now(); dueMs < endMs; dueMs -= (1_000 * Math.log(1 - Math.random())) / perSecond) {
+	for (let dueMs = Date.now(); dueMs < endMs; dueMs += (-1_000 * Math.log(1 - Math.random())) / perSecond) {
 		if (dueMs > Date.now()) await sleep(dueMs - Date.now());
 		const atMs = Date.now();
 		if (sidePath !== undefined && Math.random() < 0.2) void visit(site, port, sidePath);

@@ -74,6 +74,8 @@ export const toolProblemCodes = [
 	"docker-unreachable",
 	/** The registry refuses a service of the registrator. */
 	"registration-refused",
+	/** Docker keeps restarting a container. */
+	"crash-loop",
 ] as const;
 
 /** Something that keeps a tool as a whole from doing its job. */
@@ -83,6 +85,9 @@ export interface ToolProblem {
 	readonly Text: string;
 	/** The next step for the operator. */
 	readonly Advice?: string;
+	/** For `crash-loop`: the name of the container, and the instances that it has when it runs. */
+	readonly Container?: string;
+	readonly Instances?: readonly { readonly Service: string; readonly ID: string }[];
 }
 
 /** The body of `PUT /v1/disco/announce`, with which a tool reports its state. */

@@ -62,13 +62,13 @@ export async function openStreams(path: string): Promise<Record<"requests" | "we
 }
 
 /** Returns a function that sends a command for each worker from before a reload. These still serve their open connections. */
-export async function oldWorkers(path: string): Promise<readonly ((command: string) => Promise<string>)[]> {
+export async function oldWorkers(path: string, timeoutMs = patienceMs): Promise<readonly ((command: string) => Promise<string>)[]> {
 	const [, old = ""] = (await tell(path, "show proc")).split("# old workers");
 	return Array.from(
 		old.matchAll(/^(\d+) +worker/gm),
 		([, pid]) =>
 			(command) =>
-				tell(path, `@!${pid} ${command}`),
+				tell(path, `@!${pid} ${command}`, timeoutMs),
 	);
 }
 
@@ -82,14 +82,14 @@ export function reloadCounts(answer: string): { readonly reloads: number; readon
 const interruptions = new Set(["ENOENT", "ECONNREFUSED", "ECONNRESET", "EPIPE"]);
 
 /** Sends a command to a socket of HAProxy. Returns the reply, which is empty if no process listens there. */
-export function tell(path: string, command: string): Promise<string> {
+export function tell(path: string, command: string, timeoutMs = patienceMs): Promise<string> {
 	return new Promise((resolve, reject) => {
 		let answer = "";
 		const socket = connect(path, () => socket.write(`${command}; quit\n`));
 		socket.setEncoding("utf8").on("data", (text: string) => {
 			answer += text;
 		});
-		socket.setTimeout(patienceMs, () => socket.destroy());
+		socket.setTimeout(timeoutMs, () => socket.destroy());
 		socket.on("error", (error) => {
 			if (!interruptions.has(errorCode(error) ?? "")) reject(error);
 		});

@@ -4,3 +4,4 @@ export { type Bans, bannedNetwork, bansText, networkOf, networksOverlap, parseBa
 export { externalNode, routeKeys } from "./keys.ts";
 export { balancersOf, certificateText, compareRoutes, type MergedRoute, mergeRoutes, waysOf } from "./merge.ts";
 export { namedNetworks, parseNetwork } from "./network.ts";
+export { withCrashLoops } from "./crash-loops.ts";

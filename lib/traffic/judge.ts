@@ -30,19 +30,18 @@ const margins = { errors: 0.1, unanswered: 0.4, slow: 0.2, slowMs: 250 };
 const chances = { firstFailures: 2.5e-4, delays: 1e-6, usualFailures: 1e-9 };
 
 /**
- * Judges each instance of a route by comparing it with all others, so that a page that fails everywhere counts against none.
+ * Judges each instance of a route by comparing it with the others, so that a page that fails everywhere counts against none.
  * All counts must cover the same period. Missing counts give `unknown`.
  */
 export function judge(instances: readonly (TrafficCounts | undefined)[], options: Options = {}): readonly Judgement[] {
 	const known = instances.filter(isValid);
 	const byHealth = known.filter(hasTraffic).sort((a, b) => troubleShare(a) - troubleShare(b));
-	// Several bad instances would hide each other, so the worst ones are left out of the comparison while a majority remains.
-	const majority = byHealth.slice(0, Math.floor(byHealth.length / 2) + 1);
-	const baseline = sum(majority);
+	// Several bad instances would hide each other, so a larger group is compared with its better half.
+	const betterHalf = sum(byHealth.slice(0, Math.ceil(byHealth.length / 2)));
 
 	return instances.map((own) => {
 		if (!isValid(own)) return { state: "unknown" };
-		if (byHealth.length > 3) return judgeAgainst(own, baseline, { expectsFailures: true });
+		if (byHealth.length > 3) return judgeAgainst(own, betterHalf, { expectsFailures: true });
 		return judgeAgainst(own, sum(byHealth.filter((_, at) => at !== byHealth.indexOf(own))), options);
 	});
 }

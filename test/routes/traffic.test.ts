@@ -39,26 +39,29 @@ describe.each(routeHaproxies())("HAProxy %#", (program) => {
 		return { route, first, second, instances, untilRotation, statuses, ejection };
 	}
 
-	test.each(Object.entries(faults))("ejects a replica that %s, without a reload or a second delivery", async (title, fault) => {
-		const { balancer } = site;
-		const { route, first, second, untilRotation, statuses, ejection } = await startRoute(title.replace(" ", "-"));
-		const [reloads, received] = [await balancer.reloads(), first.received + second.received];
+	test.each(Object.entries(faults))(
+		"ejects a replica that %s, without a reload or a second delivery",
+		async (title, fault) => {
+			const { balancer } = site;
+			const { route, first, second, untilRotation, statuses, ejection } = await startRoute(title.replace(" ", "-"));
+			const [reloads, received] = [await balancer.reloads(), first.received + second.received];
 
-		first.behaviour = fault;
-		const visits = repeat(() => balancer.ask(route, { method: "POST" }), 20);
-		const report = await ejection();
-		await untilRotation(false, true);
-		const stopped = visits.stop();
+			first.behaviour = fault;
+			const visits = repeat(() => balancer.ask(route, { method: "POST" }), 20);
+			const report = await ejection();
+			await untilRotation(false, true);
+			const stopped = visits.stop();
 
-		expect(report).toMatchObject({ State: "degraded", Ready: 1, Total: 2, Instances: [{ Ejected: true }, {}] });
-		expect(report.Problems).toEqual([expect.stringMatching(/-1: ejected: it (failed|left) \d+ of \d+ requests/)]);
-		expect(await statuses(10)).toEqual([200]);
-		expect(await balancer.reloads()).toBe(reloads);
+			expect(report).toMatchObject({ State: "degraded", Ready: 1, Total: 2, Instances: [{ Ejected: true }, {}] });
+			expect(report.Problems).toEqual([expect.stringMatching(/-1: ejected: it (failed|left) \d+ of \d+ requests/)]);
+			expect(await statuses(10)).toEqual([200]);
+			expect(await balancer.reloads()).toBe(reloads);
 
-		await first.close();
-		const sent = (await stopped).length + 10;
-		expect(first.received + second.received - received).toBeLessThanOrEqual(sent);
-	});
+			await first.close();
+			const sent = (await stopped).length + 10;
+			expect(first.received + second.received - received).toBeLessThanOrEqual(sent);
+		},
+	);
 
 	test("readmits an instance when its sibling leaves", async () => {
 		const { route, first, untilRotation, statuses, ejection } = await startRoute("last");
@@ -83,7 +86,9 @@ describe.each(routeHaproxies())("HAProxy %#", (program) => {
 	});
 
 	test("a sticky visitor ejects nothing with a broken page, and leaves an ejected instance", async () => {
-		const { route, first, second, instances, untilRotation, statuses } = await startRoute("cart", { route_sticky: "true" });
+		const { route, first, second, instances, untilRotation, statuses } = await startRoute("cart", {
+			route_sticky: "true",
+		});
 		const { headers } = await site.balancer.ask(route);
 		const pinned = { headers: { cookie: headers["set-cookie"]?.[0]?.split(";")[0] ?? "" } };
 

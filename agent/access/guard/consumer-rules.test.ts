@@ -84,3 +84,24 @@ test("the request log reveals no other services, nodes and proxies", async () =>
 	expect(shown).toMatchObject({ filteredByAcls: true, value: { Requests: [{ Service: "shop", Instance: "web" }] } });
 	expect(JSON.stringify(shown)).not.toMatch(/n1|n2|10\.0/);
 });
+
+test("the traffic reveals no other services and nodes", async () => {
+	const { store } = await startServer();
+	const Traffic = [
+		{ Service: "shop" },
+		{ Service: "secret" },
+		{ Service: "shop", Instances: [{ Node: "n2" }] },
+		{ Service: "shop", History: { Instances: [{ Name: "web@n2" }] } },
+	];
+	const Routes = turnOf({ Balancer: "b", Log: { Traffic } }).Log?.Traffic ?? [];
+	const answer = { value: { Balancers: [{ Node: "n1", Routes }], Silent: ["n2"] }, index: 1, knownLeader: true, lastContactMs: 0 };
+
+	const rights = compileRights([parsePolicy('service "shop" { policy = "read" }', "test")], "deny");
+	const by = new Requester({ accessorId: "", rights }, true, { state: store } as RuleParts);
+	const { traffic } = consumerRules;
+	if (!("shows" in traffic) || traffic.shows === undefined) throw new Error("the rule shows a part of the answer");
+	const shown = await traffic.shows(by, answer, { Routes: ["a"], Services: [], View: "counts" }, read);
+
+	expect(shown).toMatchObject({ filteredByAcls: true, value: { Balancers: [{ Routes: [{ Service: "shop" }] }] } });
+	expect(JSON.stringify(shown)).not.toMatch(/n1|n2|secret/);
+});

@@ -58,7 +58,9 @@ function requireAnyService(by: Requester): void {
 }
 
 function mayReadTraffic(by: Requester, { Service, Instances = [], History }: RouteTrafficDetail): boolean {
-	const names = History ? [...History.Instances.map(({ Name }) => Name), ...History.Marks.map(({ Instance }) => Instance)] : [];
+	const names = History
+		? [...History.Instances.map(({ Name }) => Name), ...History.Marks.map(({ Instance }) => Instance)]
+		: [];
 	const nodes = [...Instances.map(({ Node }) => Node), ...names.map((name) => name.slice(name.lastIndexOf("@") + 1))];
 	return by.may(serviceRead, Service) && nodes.every((node) => by.may(nodeRead, node));
 }

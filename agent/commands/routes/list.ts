@@ -125,9 +125,11 @@ function table(routes: readonly MergedRoute[], { columns: width }: CommandIo): s
 			route.State === "refused" ? "refused" : `${route.Ready}/${route.Total}`,
 			certificateText(route, nowMs) || "-",
 			String(route.Traffic.RequestsPerSecond),
+			String(route.Traffic.ErrorsPerSecond),
+			route.Traffic.MeanMs === undefined ? "-" : `${route.Traffic.MeanMs} ms`,
 			more.length === 0 ? problem : `${problem} (and ${more.length} more)`,
 		].map(showInvisible);
 	});
-	const titles = ["ROUTE", "SERVICE", "INSTANCES", "CERTIFICATE", "REQ/S", "PROBLEM"];
-	return fittedColumns([titles, ...rows], { width, expendable: ["REQ/S"] });
+	const titles = ["ROUTE", "SERVICE", "INSTANCES", "CERTIFICATE", "REQ/S", "ERR/S", "MEAN", "PROBLEM"];
+	return fittedColumns([titles, ...rows], { width, expendable: ["MEAN", "ERR/S", "REQ/S"] });
 }

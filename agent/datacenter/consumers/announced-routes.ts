@@ -4,12 +4,30 @@ import { boolean, integer, listOf, number, objectOf, text } from "../../../lib/j
 const lenient = { ignoreUnknown: true };
 
 const traffic = objectOf(
-	{ Requests: integer, Errors: integer, RequestsPerSecond: number, ErrorsPerSecond: number, ClientErrors: integer, Open: integer, MeanMs: number },
+	{
+		Requests: integer,
+		Errors: integer,
+		RequestsPerSecond: number,
+		ErrorsPerSecond: number,
+		ClientErrors: integer,
+		Open: integer,
+		MeanMs: number,
+	},
 	lenient,
 );
 
 const instance = objectOf(
-	{ ID: text, Node: text, Address: text, State: text, Reachable: boolean, Ejected: boolean, Way: text, Problem: text, Traffic: traffic },
+	{
+		ID: text,
+		Node: text,
+		Address: text,
+		State: text,
+		Reachable: boolean,
+		Ejected: boolean,
+		Way: text,
+		Problem: text,
+		Traffic: traffic,
+	},
 	lenient,
 );
 
@@ -73,5 +91,13 @@ function wayOf(given: string | undefined): Pick<RouteInstanceReport, "Way"> {
 
 function trafficOf(given: ReturnType<typeof traffic> = {}): RouteTraffic {
 	const { Requests = 0, Errors = 0, RequestsPerSecond = 0, ErrorsPerSecond = 0, ClientErrors, Open, MeanMs } = given;
-	return { Requests, Errors, RequestsPerSecond, ErrorsPerSecond, ...(ClientErrors && { ClientErrors }), ...(Open && { Open }), ...(MeanMs !== undefined && { MeanMs }) };
+	return {
+		Requests,
+		Errors,
+		RequestsPerSecond,
+		ErrorsPerSecond,
+		...(ClientErrors && { ClientErrors }),
+		...(Open && { Open }),
+		...(MeanMs !== undefined && { MeanMs }),
+	};
 }

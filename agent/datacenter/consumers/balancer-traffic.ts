@@ -15,7 +15,10 @@ const numbers = listOf(number);
 
 const counts = objectOf(Object.fromEntries(Object.keys(noCounts).map((name) => [name, number])), lenient);
 const instance = objectOf({ ID: text, Node: text, InRotation: boolean, Ejected: boolean, Counts: counts }, lenient);
-const series = objectOf({ Requests: numbers, ClientErrors: numbers, Errors: numbers, MeanMs: numbers, Open: numbers }, lenient);
+const series = objectOf(
+	{ Requests: numbers, ClientErrors: numbers, Errors: numbers, MeanMs: numbers, Open: numbers },
+	lenient,
+);
 const history = objectOf(
 	{
 		StartMs: number,
@@ -74,7 +77,11 @@ function seriesOf(given: ReturnType<typeof series> = {}): TrafficSeries {
 }
 
 /** Error: `JSON_FIELD_INVALID`. */
-export function trafficQuestionOf(Routes: readonly string[], Services: readonly string[], View: string): TrafficQuestion {
+export function trafficQuestionOf(
+	Routes: readonly string[],
+	Services: readonly string[],
+	View: string,
+): TrafficQuestion {
 	if (View !== "counts" && View !== "summary" && View !== "history")
 		throw new DiscoError("JSON_FIELD_INVALID", "Invalid value for view; give counts, summary or history");
 

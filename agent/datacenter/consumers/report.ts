@@ -67,6 +67,9 @@ const problemsMax = 20;
 
 const use = objectOf({ Kind: text, Name: text }, { ignoreUnknown: true });
 
+const instance = objectOf({ Service: text, ID: text }, { ignoreUnknown: true });
+const problem = objectOf({ Code: text, Text: text, Advice: text, Container: text, Instances: listOf(instance) }, { ignoreUnknown: true });
+
 const file = objectOf(
 	{
 		Name: text,
@@ -103,7 +106,7 @@ const announcementFields = {
 	Ready: boolean,
 	Summary: text,
 	Files: listOf(file),
-	Problems: listOf(objectOf({ Code: text, Text: text, Advice: text }, { ignoreUnknown: true })),
+	Problems: listOf(problem),
 	Changes: listOf(change),
 	Routes: listOf(routeBody),
 	RoutesLeftOut: integer,
@@ -213,10 +216,12 @@ export function announcementOf(given: ReturnType<typeof announcementBody>): Rece
 			Diff: (each.Diff ?? "").slice(0, diffMax),
 		})),
 		...(given.Problems && {
-			Problems: given.Problems.slice(0, problemsMax).map(({ Code, Text, Advice }) => ({
+			Problems: given.Problems.slice(0, problemsMax).map(({ Code, Text, Advice, Container, Instances }) => ({
 				Code: short(Code),
 				Text: short(Text),
 				...(Advice && { Advice: short(Advice) }),
+...(Container && { Container: short(Container) }),
+...(Instances && { Instances: Instances.slice(0, problemsMax).map(({ Service, ID }) => ({ Service: short(Service), ID: short(ID) })) }),
 			})),
 		}),
 		...(given.Changes === undefined ? {} : { Changes: given.Changes.slice(-changesMax).map(changeOf) }),

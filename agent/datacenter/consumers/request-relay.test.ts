@@ -27,6 +27,18 @@ it("joins the answers by time, names silent balancers, and keeps their place in 
 	});
 });
 
+it("the traffic of a balancer that ignores the question is unknown", async () => {
+	const relay = new RequestRelay(new FakeClock());
+	const [turn] = ["new", "old"].map((Balancer) => relay.turn(Balancer, { Balancer }, waits));
+	const report = relay.traffic({ Routes: [], Services: ["web"], View: "counts" }, ["new", "gone"]);
+
+	const Question = (await turn)?.ID ?? 0;
+	void relay.turn("new", turnOf({ Balancer: "new", Question, Log: { Traffic: [{ Service: "web" }] } }), waits);
+	void relay.turn("old", turnOf({ Balancer: "old", Question, Log: {} }), waits);
+
+	expect(await report).toMatchObject({ Balancers: [{ Node: "new", Routes: [{ Service: "web" }] }], Silent: ["gone", "old"] });
+});
+
 it("limits the readers", async () => {
 	const relay = new RequestRelay(new FakeClock());
 	void relay.turn("a", { Balancer: "a" }, waits);

@@ -5,7 +5,9 @@ import {
 	loggedRequestsMax,
 	type RequestLog,
 	type RequestLogQuestion,
-type TrafficQuestion, type TrafficReport,} from "../../../lib/api/index.ts";
+	type TrafficQuestion,
+	type TrafficReport,
+} from "../../../lib/api/index.ts";
 import { type Clock, pause } from "../../../lib/env/index.ts";
 import { DiscoError } from "../../../lib/errors.ts";
 import type { ReadOptions } from "../../endpoints/index.ts";

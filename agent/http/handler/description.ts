@@ -92,6 +92,7 @@ export const parameters = {
 	values: ["flag", "search the values, too"],
 	type: ["string", "A (default), AAAA, ANY, SRV or TXT"],
 	wait: ["string", "maximum time to wait, such as 5m"],
+	view: ["string", "counts (the default), summary or history"],
 	wan: ["flag", "use the WAN pool"],
 } as const;
 

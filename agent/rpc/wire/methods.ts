@@ -50,9 +50,11 @@ import {
 	reportConsumersRequest,
 	requestLogRequest,
 	requestLogResponse,
-trafficRequest,trafficResponse,	toolsResponse,
+	toolsResponse,
 	tracesRequest,
 	tracesResponse,
+	trafficRequest,
+	trafficResponse,
 } from "./consumer-structs.ts";
 import { enrollmentReply, enrollmentRequest, followReply, followRequest } from "./enrollment-structs.ts";
 import type { Method } from "./rpc.ts";

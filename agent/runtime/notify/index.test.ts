@@ -21,10 +21,13 @@ const down: Problem = {
 	Since: "",
 	Text: "shop is down",
 };
-const datacenter = { server: { engine: {}, unguarded: () => ({}) }, members: () => [] } as unknown as OwnDatacenter;
+const tags: string[] = [];
+const pool = { setTag: (_: string, value: string) => tags.push(value) };
+const datacenter = { pool, server: { engine: {}, unguarded: () => ({}) }, members: () => [] } as unknown as OwnDatacenter;
 
 it("the next agent sends a message that no receiver has accepted, and no other one", async () => {
 	const dataFolder = mkdtempSync(join(tmpdir(), "disco-notify-"));
+	const failures = new Map<string, string>();
 	const received: string[] = [];
 	const receiver = createServer((request, answer) => {
 		const status = request.url === "/away" ? 503 : 200;
@@ -46,14 +49,21 @@ it("the next agent sends a message that no receiver has accepted, and no other o
 		const opened: AgentContext["opened"] = [];
 		const context = { config: { notify, nodeName: "m1", dataFolder }, clock, logger: silentLogger, opened };
 		const verdict = { Status: "failure", Headline: "", Unchecked: [], Problems, Counts: {} } as const;
-		await startNotifying(context as unknown as AgentContext, datacenter, async () => verdict);
+		await startNotifying(context as unknown as AgentContext, datacenter, async () => verdict, failures);
 		await expect.poll(() => clock.advanceAsync(5_000).then(isDone), { interval: 5, timeout: 20_000 }).toBe(true);
 		for (const close of opened) await close();
 	}
 	const accepted = () => received.filter((line) => line.startsWith("200"));
 
-	await run("away", [down], () => received.length > 0);
+	await run("away", [down], () => tags.includes("failing"));
+	expect([...failures.values()]).toEqual([expect.stringMatching(/did not reach URL 1 .* 503/)]);
+	// A claim would keep the other servers from reporting the problem.
+	expect(tags.filter((tag) => !/^failing$|\.\.$/.test(tag))).toEqual([]);
+
 	await run("back", [down], () => existsSync(join(dataFolder, "notified.json")));
+	expect(failures.size).toBe(0);
+	expect(tags.at(-1)).toMatch(/^.{4}\..{4}\.$/);
+
 	await run("back", [], () => accepted().at(-1)?.includes("Ended") === true);
 	expect(accepted()).toEqual(["200 Failure: shop is down\n  Next: disco status", "200 Ended: shop is down"]);
 }, 60_000);

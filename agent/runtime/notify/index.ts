@@ -17,11 +17,15 @@ import { Tracker } from "./tracker.ts";
 
 const intervalMs = 5_000;
 
-/** Follows the verdict until the agent stops. Returns a function that sends a sample. */
+/**
+ * Follows the verdict until the agent stops. Returns a function that sends a sample. `failures` gets a text for each receiver
+ * whose last message was not delivered.
+ */
 export async function startNotifying(
 	context: AgentContext,
 	datacenter: OwnDatacenter,
 	judge: Judge,
+	failures: Map<string, string>,
 ): Promise<() => Promise<readonly NotifyResult[]>> {
 	const { config, clock, opened } = context;
 	const { notify: receivers, nodeName: node } = config;
@@ -33,7 +37,11 @@ export async function startNotifying(
 	const outboxes = receivers.map((receiver) =>
 		createOutbox({
 			name: receiver.name,
-			send: (content) => sendMessage(receiver, { Node: node, ...content }, surroundings),
+			async send(content) {
+				const failure = await sendMessage(receiver, { Node: node, ...content }, surroundings);
+				recordDelivery({ Receiver: receiver.name, Error: failure?.reason ?? "" });
+				return failure;
+			},
 			onEmpty: save,
 			clock,
 			logger,
@@ -48,13 +56,24 @@ export async function startNotifying(
 	);
 	const file = await openReportedFile(config.dataFolder, logger);
 	const tracker = new Tracker(node, file.stored);
-	const announce = () => datacenter.pool?.setTag(notifyTag, tagOf(group, tracker.claims()));
 	let saved = Promise.resolve();
 	/** While no receiver has the last changes, the file stays as it was, so that the next agent finds them again. */
 	let hasUnsent = false;
 
+	function recordDelivery({ Receiver, Error: reason }: NotifyResult): void {
+		if (reason === "") failures.delete(Receiver);
+		else failures.set(Receiver, `a notification did not reach ${Receiver} of DISCO_NOTIFY: ${reason}`);
+	}
+
+	/** The other agents learn only of delivered messages. While all receivers are out of reach, they report as if this agent were gone. */
+	function announce(): void {
+		if (failures.size === receivers.length) datacenter.pool?.setTag(notifyTag, "failing");
+		else if (!hasUnsent) datacenter.pool?.setTag(notifyTag, tagOf(group, tracker.claims()));
+	}
+
 	function save(): void {
 		hasUnsent = false;
+		announce();
 		const reported = tracker.reported();
 		saved = saved.then(() => file.save(reported));
 	}
@@ -75,8 +94,8 @@ export async function startNotifying(
 		const changes = tracker.update(verdict, peersOf(members, node, group, leader?.name), clock.monotonicMs());
 		for (const post of outboxes) post(changes);
 		hasUnsent ||= changes.length > 0;
-		if (!hasUnsent) save();
-		announce();
+		if (hasUnsent) announce();
+		else save();
 		await saved;
 	}
 
@@ -92,7 +111,11 @@ export async function startNotifying(
 		stopped.abort();
 		return saved;
 	});
-	return () => sendSample(receivers, node, surroundings);
+	return async () => {
+		const results = await sendSample(receivers, node, surroundings);
+		for (const result of results) recordDelivery(result);
+		return results;
+	};
 }
 
 /** The leader reads its own state. Other agents use the token with which `disco status` works on their machine, or the agent's token. */

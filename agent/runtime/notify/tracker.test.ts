@@ -41,10 +41,18 @@ function cluster(...names: string[]) {
 
 it("a cluster reports a problem once after 30 seconds, and its end once", () => {
 	const { run } = cluster("m2", "m1", "m3");
-	expect([...run(25, [a]), ...run(5), ...run(30, [a])]).toEqual([]);
+	expect([...run(25, [a]), ...run(65), ...run(30, [a])]).toEqual([]);
 	expect(run(5, [a])).toEqual(["m2: began a"]);
 	expect([...run(300, [a]), ...run(5), ...run(60, [a])]).toEqual([]);
 	expect(run(300)).toEqual(["m2: ended a"]);
+});
+
+it("reports a problem that keeps returning for a moment", () => {
+	const { run } = cluster("m1", "m2");
+	const crash = () => [...run(15), ...run(5, [a])];
+
+	expect([...crash(), ...crash()]).toEqual([]);
+	expect(crash()).toEqual(["m1: began a"]);
 });
 
 it("joins problems that begin or end together, and leaves out details and maintenance", () => {

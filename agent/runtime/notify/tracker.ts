@@ -23,6 +23,9 @@ const turnMs = 25_000;
 /** A problem flaps if it is reported for the third time within this time. It then ends only after `quietMs`. */
 const flapMs = 3_600_000;
 const quietMs = 1_800_000;
+/** A problem that returns within this time continues, and each return counts as `returnMs`, so that the third occurrence is reported. */
+const lapseMs = 60_000;
+const returnMs = 10_000;
 const problemsMax = 5_000;
 
 interface Entry {
@@ -42,6 +45,8 @@ export class Tracker {
 	readonly #node: string;
 	readonly #entries = new Map<string, Entry>();
 	readonly #reportedAtMs = new BoundedMap<string, readonly number[]>({ entriesMax: problemsMax });
+	/** The problems that disappeared before they were reported. */
+	readonly #lapsed = new BoundedMap<string, { lastedMs: number; atMs: number }>({ entriesMax: problemsMax });
 	#closed: readonly string[] = [];
 
 	/** `reported` has the result of `reported()` from before a restart. */
@@ -83,15 +88,25 @@ export class Tracker {
 			if (known?.owner === undefined && !isWorthReporting(problem, verdict, this.#node, rank)) continue;
 			present.add(key);
 			if (known === undefined) {
-				if (this.#entries.size < problemsMax) this.#entries.set(key, { problem, mark: markOf(key), firstMs: nowMs });
+				const firstMs = nowMs - this.#takeLastedMs(key, nowMs);
+				if (this.#entries.size < problemsMax) this.#entries.set(key, { problem, mark: markOf(key), firstMs });
 			} else if (known.owner === undefined) known.problem = problem;
 			else if (known.origin === "restored" && hasLeader(verdict)) known.origin = undefined;
 		}
 		for (const [key, entry] of this.#entries) {
-			if (entry.owner === undefined && !present.has(key)) this.#entries.delete(key);
-			else if (present.has(key) || mayBeHidden(entry.problem, verdict)) entry.absentSinceMs = undefined;
+			if (entry.owner === undefined && !present.has(key)) {
+this.#entries.delete(key);
+this.#lapsed.set(key, { lastedMs: nowMs - entry.firstMs, atMs: nowMs });
+}			else if (present.has(key) || mayBeHidden(entry.problem, verdict)) entry.absentSinceMs = undefined;
 			else entry.absentSinceMs ??= nowMs;
 		}
+	}
+
+	/** Returns for how long a new problem counts as having lasted already. */
+	#takeLastedMs(key: string, nowMs: number): number {
+		const lapsed = this.#lapsed.get(key);
+		this.#lapsed.delete(key);
+		return lapsed !== undefined && nowMs - lapsed.atMs <= lapseMs ? lapsed.lastedMs + returnMs : 0;
 	}
 
 	#followPeers({ claims, rank }: Peers, mayAdopt: boolean, nowMs: number): void {

@@ -6,7 +6,7 @@ import { diskOf } from "../../../lib/api/verdict/machine/disk.ts";
 import { processOf } from "../../../lib/api/verdict/machine/process.ts";
 import { verdictOf } from "../../../lib/api/verdict/verdict.ts";
 import type { Clock } from "../../../lib/env/index.ts";
-import { balancersOf, mergeRoutes } from "../../../lib/routes/index.ts";
+import { balancersOf, mergeRoutes, withCrashLoops } from "../../../lib/routes/index.ts";
 import { withReadableRoutes } from "../../access/index.ts";
 import { type Authorizer, allowAll } from "../../acl/index.ts";
 import type { RuntimeConfig } from "../../config/index.ts";
@@ -27,6 +27,7 @@ interface JudgeParts {
 	readonly certificates: Parameters<typeof certificateReader>[0]["own"];
 	/** Only servers with a replicated log have it. */
 	readonly leadership: Leadership | undefined;
+	readonly notifyFailures: () => readonly string[];
 	readonly clock: Clock;
 }
 
@@ -102,7 +103,8 @@ export function createJudge(parts: JudgeParts): Judge {
 			services: isAgentShown ? ownServices(local, rights) : [],
 			tools,
 			balancers,
-			routes: mergeRoutes(balancers),
+			routes: withCrashLoops(mergeRoutes(balancers), tools),
+notifyFailures: isAgentShown ? parts.notifyFailures() : [],
 			knowsAllTools: consumers !== undefined && read.knowsAllTools && !hidesRoutes && (mayReadAgent || isRemote),
 			isFiltered: read.isFiltered || hidesRoutes || members.length < pool.length || !mayReadAgent,
 			unchecked: [...agent.unchecked, ...read.unchecked],

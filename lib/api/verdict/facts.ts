@@ -152,6 +152,8 @@ export interface Facts {
 	readonly unhealthy: readonly CheckFact[];
 	/** The services of the datacenter; undefined if the catalog cannot be read. */
 	readonly summaries: readonly BriefServiceSummary[] | undefined;
+	/** Why the last message to a receiver of `DISCO_NOTIFY` was not delivered. Only the agent itself knows this. */
+	readonly notifyFailures?: readonly string[];
 	/** The tools whose agents the token may read, and the balancers among them. */
 	readonly tools: readonly Tool[];
 	readonly balancers: readonly Tool[];

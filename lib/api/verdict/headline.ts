@@ -19,6 +19,7 @@ const kinds: readonly Kind[] = [
 	[["service-down"], "a service is down", "services are down"],
 	[["route-down", "route-refused"], "a route is down", "routes are down"],
 	["failure", "a problem needs attention", "problems need attention"],
+	[["crash-loop"], "a container keeps crashing", "containers keep crashing"],
 	[["service-degraded"], "a service is degraded", "services are degraded"],
 	[["route-degraded"], "a route is degraded", "routes are degraded"],
 	[["starting"], "something is still starting"],

@@ -44,7 +44,7 @@ export function backendOf(route: Route, context: OptionContext, ejected?: Ejecte
 	return {
 		name: `${spareName(number)}${checksum("a", route, options, context)}${checksum("o", route, options, context)}`,
 		servers: claimServers(serving, route, ejected),
-...(ejected && { ejected }),
+		...(ejected && { ejected }),
 		serverLine: serverLines[options.protocol ?? "http"],
 	};
 }

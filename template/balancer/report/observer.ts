@@ -5,9 +5,9 @@ import { isLinked } from "../link/servers.ts";
 import type { RouteDriver } from "../proxy/driver.ts";
 import type { PartialFault } from "../proxy/partial-check.ts";
 import type { Snapshot } from "../proxy/snapshot.ts";
+import { regularReadingMs, type TrafficWatch } from "../traffic/watch.ts";
 import { Reachability } from "./reachability.ts";
 import { routeReports } from "./report.ts";
-import { regularReadingMs, type TrafficWatch } from "../traffic/watch.ts";
 
 /** How often new and unreachable instances are tried. */
 const probeMs = 500;

@@ -6,6 +6,7 @@ import { endpointText, instancesOf, type Server, takesRequests } from "../../hap
 import { optionsIn } from "../options/list.ts";
 import { serverSuffix } from "../proxy/backends.ts";
 import type { RouteDriver } from "../proxy/driver.ts";
+import { isEjected, suffixOf } from "../proxy/ejected-servers.ts";
 import type { PartialFault } from "../proxy/partial-check.ts";
 import type { Snapshot } from "../proxy/snapshot.ts";
 import { inUse } from "../routes/in-use.ts";
@@ -14,11 +15,10 @@ import { describePin, failsOver, findPrimary } from "../routes/primary.ts";
 import { isPrivate } from "../routes/private-names.ts";
 import { describeDisagreement, isProtectedBy } from "../routes/protection.ts";
 import type { Route } from "../routes/types.ts";
-import { bypassWarnings } from "./bypasses.ts";
-import type { Reachability } from "./reachability.ts";
 import { noTraffic } from "../traffic/tally.ts";
 import type { TrafficWatch } from "../traffic/watch.ts";
-import { isEjected, suffixOf } from "../proxy/ejected-servers.ts";
+import { bypassWarnings } from "./bypasses.ts";
+import type { Reachability } from "./reachability.ts";
 
 /** What the balancer has observed. */
 export interface Observations {
@@ -103,7 +103,11 @@ function routeReport(route: Route, snapshot: Snapshot, seen: Observations): Rout
 		primaryFindings(route),
 		(options.forwardAuth ?? []).flatMap(({ service }) => loginFinding(service, snapshot, seen)),
 		instances.flatMap(({ ID, State, Problem, Ejected }) =>
-			finding(Ejected ? "ejected" : instanceCauses[State], Problem === "" ? undefined : `${ID}: ${Problem}`, ready === 0),
+			finding(
+				Ejected ? "ejected" : instanceCauses[State],
+				Problem === "" ? undefined : `${ID}: ${Problem}`,
+				ready === 0,
+			),
 		),
 		ready === 0 &&
 		instances.length > 0 &&

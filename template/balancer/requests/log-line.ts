@@ -28,7 +28,8 @@ const methodLengthMax = 20;
 
 /** Returns undefined for other lines, such as HAProxy's notices. */
 export function parseLogLine(line: string): LogLine | undefined {
-	const [, time = "", record = "", open = 0] = /^<\d+>1 (\S+) \S+ \S+ \S+ \S+ \[disco r="((?:[^"\\]|\\.)*)(?:" open="(\d+))?/.exec(line) ?? [];
+	const [, time = "", record = "", open = 0] =
+		/^<\d+>1 (\S+) \S+ \S+ \S+ \S+ \[disco r="((?:[^"\\]|\\.)*)(?:" open="(\d+))?/.exec(line) ?? [];
 	const fields = record.split(" ").map((field) => (/^(?:-|<BADREQ>|<NOSRV>)$/.test(field) ? "" : field));
 	if (fields.length < 12 || Number.isNaN(Date.parse(time))) return undefined;
 	const at = (position: number) => fields[position] ?? "";

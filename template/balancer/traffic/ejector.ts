@@ -77,7 +77,9 @@ export class Ejector {
 		for (const [standing, outlier] of outliers) this.#eject(standing, outlier, nowMs);
 		this.#restartWindows(nowMs);
 
-		return new Map(this.#standings.flatMap(({ candidate, ejection }) => (ejection ? [[candidate.id, ejection.text]] : [])));
+		return new Map(
+			this.#standings.flatMap(({ candidate, ejection }) => (ejection ? [[candidate.id, ejection.text]] : [])),
+		);
 	}
 
 	/** Returns when the next reading is needed; infinity while nothing is suspicious. */
@@ -106,7 +108,9 @@ export class Ejector {
 
 	#findOutliers(windows: readonly Window[], nowMs: number): ReadonlyMap<Standing, Outlier> {
 		const outliers = new Map<Standing, Outlier>();
-		const options = { expectsFailures: this.#active.filter(({ failedMs }) => nowMs - failedMs < windowMsMax).length > 1 };
+		const options = {
+			expectsFailures: this.#active.filter(({ failedMs }) => nowMs - failedMs < windowMsMax).length > 1,
+		};
 
 		for (const window of windows) {
 			const counts = window.traffic.map((each) => each.counts);
@@ -129,7 +133,8 @@ export class Ejector {
 		const fewest = Math.min(...this.#active.map(waiting));
 
 		for (const standing of this.#active) {
-			const hasBacklog = waiting(standing) >= 2 * fewest + 4 || outliers.get(standing)?.judgement.reason === "unanswered";
+			const hasBacklog =
+				waiting(standing) >= 2 * fewest + 4 || outliers.get(standing)?.judgement.reason === "unanswered";
 			standing.backlogSinceMs = hasBacklog ? Math.min(standing.backlogSinceMs, nowMs) : Infinity;
 		}
 	}

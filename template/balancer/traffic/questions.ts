@@ -14,6 +14,8 @@ import type { TrafficWatch } from "./watch.ts";
 /** These keep a response below the megabyte that the agent accepts. */
 const routesMax = { summary: 200, history: 4 };
 const instancesMax = 2_000;
+/** A process that is just exiting never responds. */
+const oldWorkerTimeoutMs = 1_000;
 
 interface Sources {
 	readonly traffic: TrafficWatch;
@@ -62,12 +64,15 @@ function identify({ address, service }: Route): RouteTrafficDetail {
 
 async function openInPreviousProcesses(masterSocket: string): Promise<readonly Counters[]> {
 	const rows: Counters[] = [];
-	for (const ask of await oldWorkers(masterSocket))
+	for (const ask of await oldWorkers(masterSocket, oldWorkerTimeoutMs))
 		rows.push(...parseCounters(await ask(countersCommand)).filter(({ open }) => open > 0));
 	return rows;
 }
 
-function instanceCounts({ served, meter, ejected }: RouteWatch, previous: readonly Counters[]): readonly InstanceTraffic[] {
+function instanceCounts(
+	{ served, meter, ejected }: RouteWatch,
+	previous: readonly Counters[],
+): readonly InstanceTraffic[] {
 	const { route, backend } = served;
 	const ofRoute = previous.filter((row) => numberOf(row.backend) === route.number);
 

@@ -9,7 +9,7 @@ import {
 } from "../../../lib/traffic/index.ts";
 
 /** Requests must keep failing for this long, which a restart or a scanner's burst does not. */
-const lastsMs = 18_000;
+const lastsMs = 20_000;
 const requestsMin = 10;
 /** A failure ends after this time without a failed request, or after this many requests that have mostly succeeded. */
 const quietMs = 120_000;
@@ -19,6 +19,8 @@ const recoveryRequests = 5;
 interface Streak {
 	readonly startMs: number;
 	lastMs: number;
+	/** The length of the periods in which most requests failed. */
+	losingMs: number;
 	counts: TrafficCounts;
 	/** The requests since the last reading in which most failed. */
 	since: TrafficCounts;
@@ -39,17 +41,21 @@ export class RouteFailure {
 	}
 
 	/** Takes the sum of the instances' counts since the previous call. */
-	update(period: TrafficCounts, nowMs: number): void {
+	update(period: TrafficCounts, lengthMs: number, nowMs: number): void {
 		const isLosing = lostRequests(period) > Math.max(period.Requests, finishedRequests(period)) / 2;
-		if (isLosing) this.#streak ??= { startMs: nowMs, lastMs: nowMs, counts: noCounts, since: noCounts };
+		if (isLosing) this.#streak ??= { startMs: nowMs - lengthMs, lastMs: nowMs, losingMs: 0, counts: noCounts, since: noCounts };
 		const streak = this.#streak;
 		if (streak === undefined) return;
 
 		streak.counts = addCounts(streak.counts, period);
 		streak.since = isLosing ? noCounts : addCounts(streak.since, period);
-		if (isLosing) streak.lastMs = nowMs;
+		if (isLosing) {
+streak.lastMs = nowMs;
+streak.losingMs += lengthMs;
+}
 
-		const hasRecovered = streak.since.Requests >= recoveryRequests && lostRequests(streak.since) < streak.since.Requests / 3;
+		const hasRecovered =
+			streak.since.Requests >= recoveryRequests && lostRequests(streak.since) < streak.since.Requests / 3;
 		const isMinority = lostRequests(streak.counts) <= streak.counts.Requests / 2;
 		if (hasRecovered || isMinority || nowMs - streak.lastMs > quietMs) this.reset();
 		// The text keeps its first figures, so that it is logged once.
@@ -61,8 +67,8 @@ export class RouteFailure {
 		this.text = undefined;
 	}
 
-	#describe({ startMs, lastMs, counts }: Streak): string | undefined {
-		if (lastMs - startMs < lastsMs || lostRequests(counts) < requestsMin) return undefined;
+	#describe({ startMs, lastMs, losingMs, counts }: Streak): string | undefined {
+		if (losingMs < lastsMs || lostRequests(counts) < requestsMin) return undefined;
 		const period = `within ${Math.round((lastMs - startMs) / 1_000)} s`;
 
 		if (failsMostRequests(counts)) {
@@ -73,7 +79,7 @@ export class RouteFailure {
 
 		// Long polls are unanswered, too, so the wait must be longer than for any response so far.
 		const unanswered = unansweredRequests(counts);
-		if (unanswered < 0.9 * counts.Requests || lastMs - startMs < counts.SlowestMs) return undefined;
+		if (unanswered < 0.9 * counts.Requests || lastMs - startMs <= counts.SlowestMs) return undefined;
 		return `most requests get no response: ${unanswered} of ${counts.Requests} ${period}`;
 	}
 }

@@ -38,7 +38,10 @@ export class RouteMeter {
 			route.claims.map(({ instance }) => {
 				const suffix = serverSuffix(instance);
 				const { tally = new Tally(), inRotation = false } = previous.get(suffix) ?? {};
-				return [suffix, { name: shortInstanceName(instance), id: `${suffix} ${instance.CreateIndex}`, tally, inRotation }];
+				return [
+					suffix,
+					{ name: shortInstanceName(instance), id: `${suffix} ${instance.CreateIndex}`, tally, inRotation },
+				];
 			}),
 		);
 		return [...this.instances].flatMap(([suffix, each]) => (previous.get(suffix)?.id === each.id ? [] : each));

@@ -96,7 +96,7 @@ export class RouteWatch {
 
 		this.#usualPeak = Math.max(total.Open, this.#usualPeak + peakDecay * (total.Open - this.#usualPeak));
 		if (isHttp(this.#served.route) && Number.isFinite(seconds))
-			this.failure.update([...instances.values()].reduce(addCounts, noCounts), nowMs);
+			this.failure.update([...instances.values()].reduce(addCounts, noCounts), 1_000 * seconds, nowMs);
 		return { total, instances };
 	}
 
@@ -114,7 +114,8 @@ export class RouteWatch {
 			if (instance === undefined || !(takesRequests(server) || isEjected(server))) return [];
 
 			const failedClients = (sinceMs: number) =>
-				[...(this.#failedClients?.values() ?? [])].filter((each) => each.suffix === suffix && each.atMs >= sinceMs).length;
+				[...(this.#failedClients?.values() ?? [])].filter((each) => each.suffix === suffix && each.atMs >= sinceMs)
+					.length;
 			const { id, tally, inRotation } = instance;
 			return { id, total: tally.total, inRotation, failedClients: route.options.sticky && failedClients };
 		});

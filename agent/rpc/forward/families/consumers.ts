@@ -1,7 +1,22 @@
-import type { BalancerQuestion, Consumer, RequestLog, Tool, Trace, TrafficQuestion, TrafficReport } from "../../../../lib/api/index.ts";
+import type {
+	BalancerQuestion,
+	Consumer,
+	RequestLog,
+	Tool,
+	Trace,
+	TrafficQuestion,
+	TrafficReport,
+} from "../../../../lib/api/index.ts";
 import { DiscoError, errorCode, errorMessage } from "../../../../lib/errors.ts";
 import { boolean, listOf, number, parseFirstJson, text } from "../../../../lib/json/index.ts";
-import { routeTrafficBody, trafficQuestionOf, subjectOf, turnBody, turnBytesMax, turnOf } from "../../../datacenter/index.ts";
+import {
+	routeTrafficBody,
+	subjectOf,
+	trafficQuestionOf,
+	turnBody,
+	turnBytesMax,
+	turnOf,
+} from "../../../datacenter/index.ts";
 import type { ConsumerEndpoints, Endpoints } from "../../../endpoints/index.ts";
 import { methods } from "../../wire/methods.ts";
 import { type ServedMethod, served } from "../../wire/rpc.ts";
@@ -30,7 +45,7 @@ const tool = recordOf(
 	},
 	{
 		Changes: listOf(recordOf({ Service: text })),
-		Problems: listOf(recordOf({ Code: text, Text: text }, { Advice: text })),
+		Problems: listOf(recordOf({ Code: text, Text: text }, { Advice: text, Container: text, Instances: listOf(recordOf({ Service: text, ID: text })) })),
 	},
 );
 const step = recordOf({
@@ -63,7 +78,10 @@ const trafficReport = recordOf({
 	Balancers: listOf(recordOf({ Node: text, Routes: listOf(routeTrafficBody) })),
 	Silent: listOf(text),
 });
-const question = recordOf({ Address: text, Route: text, Follow: boolean, ...fieldsOf(number, "ID", "After", "Limit") }, { Traffic: trafficQuestion });
+const question = recordOf(
+	{ Address: text, Route: text, Follow: boolean, ...fieldsOf(number, "ID", "After", "Limit") },
+	{ Traffic: trafficQuestion },
+);
 
 export function consumersClient(caller: Caller): ConsumerEndpoints {
 	return {

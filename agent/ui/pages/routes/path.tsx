@@ -141,8 +141,8 @@ interface TargetProps {
 }
 
 function Target({ instance, service, failure }: TargetProps) {
-	const { ID, Node, Address, State, Problem, Traffic } = instance;
-	const state = serves(instance) ? "passing" : State === "draining" ? "maintenance" : "critical";
+	const { ID, Node, Address, State, Problem, Traffic, Ejected } = instance;
+	const state = serves(instance) ? "passing" : State === "draining" && !Ejected ? "maintenance" : "critical";
 	return (
 		<li class={state === "passing" ? "" : `out ${state}`} title={`${Address} ${Problem}`}>
 			<StateIcon state={state} />
@@ -155,7 +155,7 @@ function Target({ instance, service, failure }: TargetProps) {
 					<span class="number">{rate(Traffic)}</span> <span class="number quiet">{errorShare(Traffic)}</span>
 				</>
 			) : (
-				<span class="ink">{State === "critical" ? failure : causeOf(Problem).lead || "Draining"}</span>
+				<span class="ink">{State === "critical" ? failure : Ejected ? "Ejected" : causeOf(Problem).lead || "Draining"}</span>
 			)}
 		</li>
 	);

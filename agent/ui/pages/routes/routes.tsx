@@ -11,6 +11,8 @@ import { Ink, Reason, StateIcon } from "../../parts/state.tsx";
 import { linkTo } from "../../router.ts";
 import { capitalized } from "../../words.ts";
 import { summaryOf } from "../summary.ts";
+import { Charts } from "./charts.tsx";
+import { Sparkline, useSummaries } from "./sparkline.tsx";
 import { FailedRequests } from "./failed-requests.tsx";
 import { Path } from "./path.tsx";
 import { RouteLink } from "./route-link.tsx";
@@ -74,6 +76,7 @@ function explain(): void {
 }
 
 function Routes() {
+	const summaries = useSummaries();
 	return (
 		<List
 			label="Routes"
@@ -83,6 +86,7 @@ function Routes() {
 			details={({ route, reason, followsService }) => (
 				<>
 					<Path route={route} reason={followsService ? reason : ""} />
+					{route.State !== "refused" && <Charts route={route} />}
 					{route.State !== "refused" && (
 						<FailedRequests key={route.Address} route={route.Address} service={route.Service} />
 					)}
@@ -105,6 +109,7 @@ function Routes() {
 				},
 				{ label: "Instances", width: 84, class: "beside", cell: ({ route }) => <Instances {...route} /> },
 				{ label: "Certificate", width: 112, cell: ({ route }) => <Certificate route={route} /> },
+				{ label: "Last hour", width: 88, cell: ({ route }) => <Sparkline route={route} report={summaries} /> },
 				{ label: "Req/s", width: 64, class: "end", cell: ({ route }) => rate(route.Traffic) },
 				{
 					label: "Problem",

@@ -14,6 +14,7 @@ const renewal = "make a new one (disco tls cert create), put it in place of the 
 
 /** Rules about the agent's machine, its DNS and certificates. */
 export const machineRules: readonly ((facts: Facts, nowMs: number) => readonly Found[])[] = [
+	({ notifyFailures = [] }) => notifyFailures.map((text) => warning("notify-failed", text, "disco notify test")),
 	({ dns, node, domain, leader, deniesByDefault, revision }) => {
 		if (dns === "silent")
 			return [

@@ -41,8 +41,8 @@ function routeProblem(
 		return warning("route-degraded", `${route} is not in use: ${reason}`, advice, more);
 	if (State === "refused") return failure("route-refused", `${route} is refused: ${reason}`, advice, more);
 	if (State === "down") return failure("route-down", `${route} is down: ${reason}`, advice, more);
-	// The route answers, and the problem of its service has the reason.
-	const detail = Cause === "check-failing" && { IsDetail: true as const };
+	// The route answers, and the problem of its service or container has the reason.
+	const detail = (Cause === "check-failing" || Cause === "crash-loop") && { IsDetail: true as const };
 	return warning("route-degraded", `${route} has a problem: ${reason}`, advice, { ...more, ...detail });
 }
 

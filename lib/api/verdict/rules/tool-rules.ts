@@ -20,6 +20,7 @@ const severities = new Map<ProblemCode, Problem["Severity"]>([
 	["http3-unavailable", "warning"],
 	["link-down", "warning"],
 	["routes-stale", "warning"],
+	["crash-loop", "warning"],
 	["docker-unreachable", "warning"],
 	["balancer-silent", "warning"],
 	["registrator-silent", "warning"],
@@ -43,7 +44,10 @@ function toolProblems(tool: Tool, nowMs: number): readonly Found[] {
 	const subject = about("tool", `${Name} on ${Host}`);
 	const look = `look in the log of ${who}`;
 	if (Problems.length > 0) {
-		return Problems.map(({ Code, Text, Advice = look }) => {
+		return Problems.map(({ Code, Text, Advice = look, Container }) => {
+			if (Code === "crash-loop" && Container !== undefined)
+				return warning(Code, `on ${Host}, ${Text}`, Advice, { ...about("tool", `${Container} on ${Host}`), Reason: Text });
+
 			const more = { ...subject, Reason: Text };
 			const [code, severity] = [...severities].find(([known]) => known === Code) ?? [];
 			if (code === undefined)

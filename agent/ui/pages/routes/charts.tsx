@@ -1,0 +1,125 @@
+import { type Signal, useSignal } from "@preact/signals";
+import type { TrafficReport } from "../../../../lib/api/index.ts";
+import type { MergedRoute } from "../../../../lib/routes/merge.ts";
+import { usePolled } from "../../api/consumers.ts";
+import { ask } from "../../api/request.ts";
+import { axisTop, type Chart, chartOf, lineOf, type Point } from "./history.ts";
+
+const panels = [
+	["Requests", "Requests per second"],
+	["Errors", "Errors per second"],
+	["MeanMs", "Mean response time in ms"],
+	["Open", "Open requests"],
+	["ClientErrors", "4xx responses per second"],
+] as const;
+
+const markStates = { deployment: "maintenance", ejection: "critical", readmission: "none" };
+const marksShownMax = 8;
+
+const timeOf = (timeMs: number) => new Date(timeMs).toLocaleTimeString("en-GB");
+const figure = (value = 0) => value.toLocaleString("en", { maximumSignificantDigits: 2 });
+
+/** The last hour of a route, with a line for each instance. */
+export function Charts({ route }: { readonly route: MergedRoute }) {
+	const query = new URLSearchParams({ route: route.Address, view: "history" });
+	const { value, failure } = usePolled((signal) => ask<TrafficReport>(`v1/disco/traffic?${query}`, signal));
+	const cursor = useSignal<number | undefined>(undefined);
+	const chart = chartOf(value, route);
+
+	const silent = value?.Silent.join(", ");
+	const absence = value ? "No traffic in the last hour." : "Loading";
+	const notice = failure?.message ?? (silent ? `The traffic at ${silent} is unknown.` : !chart && absence);
+	if (chart === undefined) return <p class="charts quiet">{notice}</p>;
+
+	const lines = linesOf(chart);
+	return (
+		<div class="charts">
+			<p>
+				{lines.map(({ name, color }) => (
+					<b key={name} style={{ borderColor: color }}>
+						{name}
+					</b>
+				))}
+				{notice}
+			</p>
+			{panels.map(([column, title]) => (
+				<Panel key={column} {...{ chart, column, title, cursor }} />
+			))}
+			<ul aria-label="Events">
+				{chart.marks.slice(-marksShownMax).map(({ TimeMs, Kind, Instance, Text }, at) => (
+					<li key={at} class={markStates[Kind]}>
+						<span class="quiet">{timeOf(TimeMs)}</span> <b class="ink">{Instance}</b> {Text}
+					</li>
+				))}
+			</ul>
+		</div>
+	);
+}
+
+/** Instances that were ejected are red, and the others take turns with the remaining colours. */
+function linesOf({ total, instances, marks }: Chart) {
+	const colors = ["accent", "passing-bar", "maintenance-bar", "warning-bar", "text"];
+	const ofInstances = instances.map((instance, at) => {
+		const wasEjected = marks.some(({ Kind, Instance }) => Kind === "ejection" && Instance === instance.name);
+		return { ...instance, color: `var(--${wasEjected ? "critical-bar" : colors[at % colors.length]})` };
+	});
+	return [{ name: "All", points: total, color: "var(--border)" }, ...ofInstances];
+}
+
+interface PanelProps {
+	readonly chart: Chart;
+	readonly column: keyof Point;
+	readonly title: string;
+	/** The step under the pointer, in all panels. */
+	readonly cursor: Signal<number | undefined>;
+}
+
+function Panel({ chart, column, title, cursor }: PanelProps) {
+	const { startMs, stepMs, total, marks } = chart;
+	const lines = linesOf(chart);
+	const top = axisTop(lines.flatMap(({ points }) => points), column);
+
+	const lengthMs = total.length * stepMs;
+	const step = cursor.value ?? total.length - 1;
+	const stepAtMs = startMs + step * stepMs;
+	const rule = (timeMs: number) => `M${(100 * (timeMs - startMs)) / lengthMs} 0v100`;
+
+	return (
+		<figure>
+			<figcaption>
+				<span>
+					{title} {cursor.value !== undefined && `at ${timeOf(stepAtMs)}`}
+				</span>
+				<b>{figure(total[step]?.[column])}</b>
+			</figcaption>
+			<span>{figure(top)}</span>
+			<svg
+				class="chart"
+				viewBox="0 0 100 100"
+				preserveAspectRatio="none"
+				role="img"
+				aria-label={title}
+				onPointerMove={({ offsetX, currentTarget }) => {
+					cursor.value = Math.floor((total.length * offsetX) / currentTarget.clientWidth);
+				}}
+				onPointerLeave={() => {
+					cursor.value = undefined;
+				}}
+			>
+				<polygon points={`0,100 ${lineOf(total, column, top)} 100,100`} />
+				{marks.map(({ TimeMs, Kind }, at) => (
+					<path key={at} class={markStates[Kind]} d={rule(TimeMs)} />
+				))}
+				{lines.map(({ name, points, color }) => (
+					<polyline key={name} stroke={color} points={lineOf(points, column, top)} />
+				))}
+				{cursor.value !== undefined && <path class="none" d={rule(stepAtMs + stepMs / 2)} />}
+			</svg>
+			<div>
+				{[0, 0.5, 1].map((share) => (
+					<span key={share}>{timeOf(startMs + share * lengthMs)}</span>
+				))}
+			</div>
+		</figure>
+	);
+}

@@ -1,0 +1,78 @@
+import type { TrafficHistory, TrafficReport, TrafficSeries } from "../../../../lib/api/index.ts";
+import type { MergedRoute } from "../../../../lib/routes/merge.ts";
+
+/** One step of a chart. Requests and errors are per second. */
+export type Point = Record<keyof TrafficSeries, number>;
+
+/** The history of a route at all balancers together. */
+export type Chart = NonNullable<ReturnType<typeof chartOf>>;
+
+const hourMs = 3_600_000;
+
+/** Sums the balancers, in the longest step that one of them has. Returns undefined if the route has had no traffic. */
+export function chartOf(report: TrafficReport | undefined, route: Pick<MergedRoute, "Address" | "Project">) {
+	const histories = (report?.Balancers ?? [])
+		.flatMap(({ Routes }) => Routes)
+		.flatMap(({ Address, Project, History }) => (Address === route.Address && Project === route.Project && History?.StepMs ? History : []));
+	if (histories.length === 0) return undefined;
+
+	const stepMs = Math.max(...histories.map(({ StepMs }) => StepMs));
+	const endMs = Math.max(...histories.map(({ EndMs }) => EndMs));
+	const firstMs = Math.max(endMs - hourMs, Math.min(...histories.map(({ StartMs }) => StartMs)));
+	const startMs = firstMs - (firstMs % stepMs);
+
+	const sum = (pick: (history: TrafficHistory) => TrafficSeries | undefined) =>
+		Array.from({ length: Math.ceil((endMs - startMs) / stepMs) }, (_, at) => {
+			const point = { Requests: 0, ClientErrors: 0, Errors: 0, MeanMs: 0, Open: 0 };
+			for (const history of histories) addStep(point, history, pick(history), startMs + at * stepMs, stepMs);
+			return point;
+		});
+
+	const names = new Set(histories.flatMap(({ Instances }) => Instances.map(({ Name }) => Name)).sort());
+	return {
+		startMs,
+		stepMs,
+		total: sum(({ Total }) => Total),
+		instances: [...names].map((name) => ({
+			name,
+			points: sum(({ Instances }) => Instances.find(({ Name }) => Name === name)?.Series),
+		})),
+		marks: histories.flatMap(({ Marks }) => Marks).sort((a, b) => a.TimeMs - b.TimeMs),
+	};
+}
+
+function addStep(point: Point, history: TrafficHistory, series: TrafficSeries | undefined, fromMs: number, stepMs: number): void {
+	const { StartMs, EndMs, StepMs } = history;
+	const lengthMs = Math.min(stepMs, EndMs - fromMs);
+	let open = 0;
+
+	for (let offsetMs = 0; offsetMs < lengthMs; offsetMs += StepMs) {
+		const value = (column: keyof Point) => series?.[column][(fromMs + offsetMs - StartMs) / StepMs] ?? 0;
+		const rate = (column: keyof Point) => (1_000 * value(column)) / lengthMs;
+
+		point.Requests += rate("Requests");
+		point.ClientErrors += rate("ClientErrors");
+		point.Errors += rate("Errors");
+		point.MeanMs += ((value("MeanMs") - point.MeanMs) * rate("Requests")) / (point.Requests || 1);
+		open = Math.max(open, value("Open"));
+	}
+	point.Open += open;
+}
+
+/** Returns the points of an SVG line in a box of 100 by 100. Each step is a level part. */
+export function lineOf(points: readonly Point[], column: keyof Point, top: number): string {
+	const width = 100 / points.length;
+	return points
+		.map((point, at) => {
+			const y = 100 - (100 * point[column]) / top;
+			return `${at * width},${y} ${(at + 1) * width},${y}`;
+		})
+		.join(" ");
+}
+
+/** Returns a round number for the top of an axis. */
+export function axisTop(points: readonly Point[], column: keyof Point): number {
+	const highest = Math.max(...points.map((point) => point[column])) || 1;
+	const unit = 10 ** Math.floor(Math.log10(highest));
+	return unit * Math.ceil(highest / unit);
+}

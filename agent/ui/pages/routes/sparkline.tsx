@@ -1,0 +1,40 @@
+import { useEffect } from "preact/hooks";
+import type { TrafficReport } from "../../../../lib/api/index.ts";
+import { trafficSubjectsMax } from "../../../../lib/api/traffic.ts";
+import type { MergedRoute } from "../../../../lib/routes/merge.ts";
+import { usePolled } from "../../api/consumers.ts";
+import { ask } from "../../api/request.ts";
+import { axisTop, chartOf, lineOf } from "./history.ts";
+
+/** The routes whose rows are drawn. A long list draws only those near the window. */
+const drawn = new Set<MergedRoute>();
+
+/** Reads the summaries of all drawn rows with one request. */
+export function useSummaries(): TrafficReport | undefined {
+	return usePolled((signal) => {
+		// The agent refuses a question without a route.
+		const addresses = drawn.size === 0 ? [""] : [...drawn].slice(-trafficSubjectsMax).map(({ Address }) => Address);
+		const query = new URLSearchParams(addresses.map((address) => ["route", address]));
+		return ask<TrafficReport>(`v1/disco/traffic?view=summary&${query}`, signal);
+	}).value;
+}
+
+/** The requests of a route in the last hour, with its errors in red. */
+export function Sparkline({ route, report }: { readonly route: MergedRoute; readonly report: TrafficReport | undefined }) {
+	useEffect(() => {
+		drawn.add(route);
+		return () => drawn.delete(route);
+	}, [route]);
+
+	const total = chartOf(report, route)?.total;
+	if (total === undefined || route.State === "refused") return null;
+
+	const top = axisTop(total, "Requests");
+	return (
+		<svg class="chart" viewBox="0 0 100 100" preserveAspectRatio="none" role="img" aria-label="Requests in the last hour">
+			<polygon points={`0,100 ${lineOf(total, "Requests", top)} 100,100`} />
+			<polygon class="critical" points={`0,100 ${lineOf(total, "Errors", top)} 100,100`} />
+			<polyline stroke="var(--accent)" points={lineOf(total, "Requests", top)} />
+		</svg>
+	);
+}

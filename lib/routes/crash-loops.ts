@@ -1,0 +1,37 @@
+import type { MergedRoute, RouteInstanceReport, Tool } from "../api/index.ts";
+import { groupBy } from "../group-by.ts";
+import { compareRoutes } from "./merge.ts";
+
+const noTraffic = { Requests: 0, Errors: 0, RequestsPerSecond: 0, ErrorsPerSecond: 0 };
+
+/** Adds the containers that keep crashing to the routes of their services. They are not in the catalog, so no balancer counts them. */
+export function withCrashLoops(routes: readonly MergedRoute[], tools: readonly Tool[]): readonly MergedRoute[] {
+	const crashing = tools.flatMap(({ Node, Problems = [] }) =>
+		Problems.flatMap(({ Code, Text, Instances = [] }) =>
+			Code === "crash-loop" ? Instances.map((instance) => ({ ...instance, Node, Text })) : [],
+		),
+	);
+	if (crashing.length === 0) return routes;
+
+	const byService = groupBy(crashing, ({ Service }) => Service.toLowerCase());
+	const amended = routes.map((route): MergedRoute => {
+		const own = byService.get(route.Service.toLowerCase());
+		if (own === undefined || route.State === "refused") return route;
+
+		const absent = own
+			.filter(({ ID, Node }) => !route.Instances.some((each) => each.ID === ID && each.Node === Node))
+			.map(({ ID, Node, Text }): RouteInstanceReport => ({ ID, Node, Address: "", State: "invalid", Problem: Text, Traffic: noTraffic }));
+		const texts = own.map(({ Text }) => Text);
+		const isMainCause = route.State === "ok" || route.Cause === "no-instance";
+
+		return {
+			...route,
+			State: route.State === "ok" ? "degraded" : route.State,
+			...(isMainCause && { Cause: "crash-loop" }),
+			Problems: isMainCause ? [...texts, ...route.Problems] : [...route.Problems, ...texts],
+			Total: route.Total + absent.length,
+			Instances: [...route.Instances, ...absent],
+		};
+	});
+	return amended.sort(compareRoutes);
+}

@@ -1,0 +1,56 @@
+import { expect, it, onTestFinished } from "vitest";
+import { FakeClock } from "../../../lib/env/testing/index.ts";
+import { silentLogger } from "../../../lib/log/index.ts";
+import { countersCommand } from "../../haproxy/index.ts";
+import type { RouteDriver } from "../proxy/driver.ts";
+import type { Snapshot } from "../proxy/snapshot.ts";
+import type { LogLine } from "../requests/log-line.ts";
+import { TrafficWatch } from "./watch.ts";
+
+/** Runs a watch over routes with two instances for ten seconds, in which each logs a line every 50 ms. Returns its commands. */
+async function commandsFor(routeCount: number, hasFailed: boolean): Promise<readonly string[]> {
+	const claims = ["a", "b"].map((ID) => ({ instance: { ID, Node: "m1" } }));
+	const routes = Array.from({ length: routeCount }, (_, at) => ({ key: String(at), number: at + 1, claims, options: {}, address: { scheme: "http", path: "" } }));
+	const snapshot = {
+		backends: new Map(routes.map((route) => [route.number, { route, backend: { servers: [] } }])),
+		table: { routes: new Map(routes.map((route) => [route.key, route])) },
+	} as unknown as Snapshot;
+
+	const commands: string[] = [];
+	const driver = {
+		status: () => ({ process: { pid: 1 } }),
+		loadedBackend: (number: number) => `route_${number}`,
+		async ask(command: string) {
+			commands.push(command);
+			return "# pxname,svname,scur,stot\nroute_1,BACKEND,1000,1000\n";
+		},
+	} as unknown as RouteDriver;
+
+	const [clock, ended] = [new FakeClock(), new AbortController()];
+	const watch = new TrafficWatch({ snapshot: () => snapshot, driver, clock, log: silentLogger, onEjections() {} });
+	const running = watch.run(ended.signal);
+	onTestFinished(() => {
+		ended.abort();
+		return running;
+	});
+
+	await clock.advanceAsync(3_500);
+	commands.length = 0;
+	for (let tick = 0; tick < 200; tick++) {
+		const line = { server: "a", path: "/", backendOpen: 1_000 + (tick % 3) } as LogLine;
+		for (const { number } of routes) watch.requestLogged({ ...line, backend: `route_${number}` }, hasFailed);
+		await clock.advanceAsync(50);
+	}
+	return commands;
+}
+
+it("a healthy route with many open requests gets only the regular readings", async () => {
+	expect(await commandsFor(1, false)).toEqual([countersCommand, countersCommand, countersCommand]);
+});
+
+it("a flood of failures leads to at most 50 readings a second, in which all routes take turns", async () => {
+	const commands = await commandsFor(100, true);
+
+	expect(commands.length).toBeLessThanOrEqual(504);
+	expect(new Set(commands).size).toBe(101);
+});
