@@ -29,7 +29,12 @@ export function announcedState(sources: readonly AnnouncedSource[]): ReturnType<
 	const Problems = [...sources.flatMap(({ status }) => dockerProblems(status)), ...refusalProblems(refusals)];
 	const isListed = sources.some(({ status }) => status.dockerListed);
 	const crashLoops = sources.flatMap(({ status }) => status.crashLoops?.problems() ?? []);
-	return { Ready: isListed && pending === 0 && Problems.length === 0, Summary: parts.join(", "), Files: [], Problems: [...Problems, ...crashLoops] };
+	return {
+		Ready: isListed && pending === 0 && Problems.length === 0,
+		Summary: parts.join(", "),
+		Files: [],
+		Problems: [...Problems, ...crashLoops],
+	};
 }
 
 function dockerProblems({ dockerProblem, dockerListed }: SyncStatus): readonly ToolProblem[] {

@@ -11,7 +11,9 @@ async function afterRuns(runMs: number, exitCode: number) {
 	const loops = new CrashLoops(clock);
 	const start = (RestartCount: number) => {
 		const State = { Running: true, StartedAt: new Date(clock.nowMs()).toISOString() };
-		loops.inspected(parseContainer({ Id: "c", Name: "/web-2", RestartCount, State }), [{ Service: "web", ID: "web-2" }]);
+		loops.inspected(parseContainer({ Id: "c", Name: "/web-2", RestartCount, State }), [
+			{ Service: "web", ID: "web-2" },
+		]);
 	};
 
 	for (let restarts = 0; restarts < 4; restarts++) {
@@ -25,10 +27,22 @@ async function afterRuns(runMs: number, exitCode: number) {
 
 it("a container that keeps crashing is a problem, and counts in its routes", async () => {
 	const { loops } = await afterRuns(100, 137);
-	const route = { Service: "web", State: "ok", Ready: 1, Total: 1, Problems: [], Instances: [] } as unknown as MergedRoute;
+	const route = {
+		Service: "web",
+		State: "ok",
+		Ready: 1,
+		Total: 1,
+		Problems: [],
+		Instances: [],
+	} as unknown as MergedRoute;
 
 	expect(withCrashLoops([route], [{ Node: "m1", Problems: loops.problems() } as Tool])).toMatchObject([
-		{ State: "degraded", Ready: 1, Total: 2, Problems: ["container web-2 keeps crashing with exit code 137 (3 restarts)"] },
+		{
+			State: "degraded",
+			Ready: 1,
+			Total: 2,
+			Problems: ["container web-2 keeps crashing with exit code 137 (3 restarts)"],
+		},
 	]);
 });
 

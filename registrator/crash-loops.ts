@@ -57,7 +57,16 @@ export class CrashLoops {
 		const isSameState = known?.startedAtMs === startedAtMs && known.isRunning === isRunning;
 		const changedMs = isSameState ? known.changedMs : this.#clock.monotonicMs();
 		const services = instances.length > 0 ? instances : (known?.instances ?? []);
-		this.#containers.set(id, { name, restarts, crashes, instances: services, startedAtMs, lastRun, isRunning, changedMs });
+		this.#containers.set(id, {
+			name,
+			restarts,
+			crashes,
+			instances: services,
+			startedAtMs,
+			lastRun,
+			isRunning,
+			changedMs,
+		});
 	}
 
 	died(id: string, exitCode: number, timeMs: number): void {

@@ -5,12 +5,12 @@ import { guarded } from "./boundary.ts";
 import { type Container, parseContainer, restartState, signalNumber } from "./container.ts";
 import type { ContainerTimes } from "./container-times.ts";
 import type { CrashLoops } from "./crash-loops.ts";
-import type { MappingResult } from "./services-from-container.ts";
 import type { Docker } from "./docker.ts";
 import type { Neighbourhood } from "./labels/index.ts";
 import type { NewsLog } from "./news-log.ts";
 import type { Inspection, Reconciler } from "./reconcile/types.ts";
 import type { ServiceSource } from "./service-source.ts";
+import type { MappingResult } from "./services-from-container.ts";
 import type { SharedNetworks } from "./shared-networks.ts";
 
 /** Maximum number of inspections in progress. Further ones wait, at most one for each container. */
@@ -61,16 +61,14 @@ export function createInspections(options: {
 				reconciler.inspected(inspection, undefined);
 				// A container that crashes at its start is never seen running.
 				if (container !== undefined && options.crashLoops !== undefined && restartState(container).restarts > 0)
-					countRestarts(container, await options.servicesOf({ ...container, addresses: placeholderAddresses }, undefined));
+					countRestarts(
+						container,
+						await options.servicesOf({ ...container, addresses: placeholderAddresses }, undefined),
+					);
 				return;
 			}
 			const peer = await options.sharedNetworks.findOwner(container, (id) => running(docker, id));
-			const mapped = await options.servicesOf(
-				container,
-				peer,
-				options.balancers(),
-				options.neighbourhood,
-			);
+			const mapped = await options.servicesOf(container, peer, options.balancers(), options.neighbourhood);
 			const { services, warnings, skipped, incomplete } = mapped;
 			countRestarts(container, mapped);
 			if (incomplete === true) unfinished.add(containerId);

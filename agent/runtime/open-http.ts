@@ -128,7 +128,7 @@ function openVerdict(context: AgentContext, parts: HttpParts, notifyFailures: ()
 			rpc: parts.rpcTls.certificate(),
 			https: config.https.port < 0 ? undefined : active.current().httpTls.files.cert,
 		}),
-notifyFailures,
+		notifyFailures,
 		leadership: server?.engine.leadership,
 		clock,
 	});

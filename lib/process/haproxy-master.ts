@@ -62,7 +62,10 @@ export async function openStreams(path: string): Promise<Record<"requests" | "we
 }
 
 /** Returns a function that sends a command for each worker from before a reload. These still serve their open connections. */
-export async function oldWorkers(path: string, timeoutMs = patienceMs): Promise<readonly ((command: string) => Promise<string>)[]> {
+export async function oldWorkers(
+	path: string,
+	timeoutMs = patienceMs,
+): Promise<readonly ((command: string) => Promise<string>)[]> {
 	const [, old = ""] = (await tell(path, "show proc")).split("# old workers");
 	return Array.from(
 		old.matchAll(/^(\d+) +worker/gm),

@@ -20,7 +20,16 @@ export function withCrashLoops(routes: readonly MergedRoute[], tools: readonly T
 
 		const absent = own
 			.filter(({ ID, Node }) => !route.Instances.some((each) => each.ID === ID && each.Node === Node))
-			.map(({ ID, Node, Text }): RouteInstanceReport => ({ ID, Node, Address: "", State: "invalid", Problem: Text, Traffic: noTraffic }));
+			.map(
+				({ ID, Node, Text }): RouteInstanceReport => ({
+					ID,
+					Node,
+					Address: "",
+					State: "invalid",
+					Problem: Text,
+					Traffic: noTraffic,
+				}),
+			);
 		const texts = own.map(({ Text }) => Text);
 		const isMainCause = route.State === "ok" || route.Cause === "no-instance";
 

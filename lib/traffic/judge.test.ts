@@ -9,11 +9,13 @@ function served(count: number, more: Partial<TrafficCounts> = {}): TrafficCounts
 }
 
 const amount = fc.oneof(fc.constant(0), fc.nat(20), fc.nat(1e6));
-const anyCounts = fc.tuple(amount, amount, amount, amount, fc.nat(5_000)).map(([good, ServerErrors, Broken, Waiting, meanMs]) => {
-	const Responses = good + ServerErrors;
-	const times = { ResponseMs: meanMs * Responses, SlowestMs: meanMs };
-	return served(Responses + Broken + Waiting, { Responses, ServerErrors, Broken, Waiting, Open: Waiting, ...times });
-});
+const anyCounts = fc
+	.tuple(amount, amount, amount, amount, fc.nat(5_000))
+	.map(([good, ServerErrors, Broken, Waiting, meanMs]) => {
+		const Responses = good + ServerErrors;
+		const times = { ResponseMs: meanMs * Responses, SlowestMs: meanMs };
+		return served(Responses + Broken + Waiting, { Responses, ServerErrors, Broken, Waiting, Open: Waiting, ...times });
+	});
 const anyRoute = fc.array(anyCounts, { minLength: 1, maxLength: 8 });
 const states = (route: readonly (TrafficCounts | undefined)[]) => judge(route).map(({ state }) => state);
 
@@ -23,7 +25,11 @@ it.each([
 	["unanswered", served(20, { Responses: 0, Waiting: 20, Open: 20 })],
 	["slow", served(20, { ResponseMs: 20_000, SlowestMs: 1_050 })],
 ])("finds an instance that is bad because of: %s", (reason, own) => {
-	expect(judge([served(20), own, served(20)])).toMatchObject([{ state: "good" }, { state: "bad", reason }, { state: "good" }]);
+	expect(judge([served(20), own, served(20)])).toMatchObject([
+		{ state: "good" },
+		{ state: "bad", reason },
+		{ state: "good" },
+	]);
 });
 
 it("describes a new version next to the previous one", () => {
@@ -76,7 +82,11 @@ it("never calls a flawless instance bad", () => {
 it("ignores 4xx responses, open streams and idle siblings", () => {
 	fc.assert(
 		fc.property(anyRoute, (route) => {
-			const noisy = route.map((each, at) => ({ ...each, ClientErrors: each.Responses - each.ServerErrors, Open: each.Open + 1_000 * at }));
+			const noisy = route.map((each, at) => ({
+				...each,
+				ClientErrors: each.Responses - each.ServerErrors,
+				Open: each.Open + 1_000 * at,
+			}));
 			expect(judge([noCounts, ...noisy]).slice(1)).toEqual(judge(route));
 		}),
 	);

@@ -18,8 +18,13 @@ export interface Counters {
 	readonly serverErrors: number;
 	/** Responses with a status from 600. */
 	readonly otherStatuses: number;
-	/** Resets, time-outs, invalid responses, and failed connections that were not retried. TCP has only the last kind. */
-	readonly broken: number;
+	readonly upgrades: number;
+	/** Failed connections that were not retried. */
+	readonly connectErrors: number;
+	/** Resets, time-outs and invalid data before the response headers. HAProxy counts some of them twice. */
+	readonly headerErrors: number;
+	/** Responses and WebSockets that the server broke off after the headers. */
+	readonly serverAborts: number;
 	readonly clientAborts: number;
 	/** Requests in progress. */
 	readonly open: number;
@@ -68,7 +73,10 @@ function parseRow(cells: readonly string[], columns: ReadonlyMap<string, number>
 		clientErrors: number("hrsp_4xx"),
 		serverErrors: number("hrsp_5xx"),
 		otherStatuses: number("hrsp_other"),
-		broken: number("econ") + (isHttp ? number("eresp") : 0),
+		upgrades: number("hrsp_1xx"),
+		connectErrors: number("econ"),
+		headerErrors: isHttp ? number("eresp") - number("srv_abrt") : 0,
+		serverAborts: isHttp ? number("srv_abrt") : 0,
 		clientAborts: number("cli_abrt"),
 		open: number("scur"),
 		failedConnections: number("econ") + retries,

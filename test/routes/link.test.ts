@@ -11,9 +11,9 @@ import { nodeRandom } from "../../lib/node/index.ts";
 import { routeKeys } from "../../lib/routes/index.ts";
 import { Secret } from "../../template/balancer/certificates/secret.ts";
 import { createIdentity } from "../../template/balancer/link/identity.ts";
-import { faults, startReplica } from "./faulty-replica.ts";
 import { ask, countersCommand, parseCounters } from "../../template/haproxy/index.ts";
 import { childrenOf } from "../support/balancer.ts";
+import { faults, startReplica } from "./faulty-replica.ts";
 import { type LinkedMachine, received, useMachines } from "./machines.ts";
 import { repeat, startApplication, writeCertificate } from "./support.ts";
 
@@ -191,23 +191,28 @@ test("h2c, HTTPS, TCP and a login service work across the link", async () => {
 	expect(await waiting).toBe("ready");
 });
 
-test.each(["returns 500", "resets connections"] as const)("a balancer ejects an instance of another machine that %s", async (fault) => {
-	const name = fault.replace(" ", "-");
-	const route = `http://${name}.test`;
-	const far = await startReplica(host, "far");
-	servers.push(far.server);
-	await m2.run(`${name}/${name}-far`, far, { route });
-	await m1.balancer.until(route, 200);
-	await m1.run(`${name}/${name}-near`, await application("near"), { route });
-	await m1.balancer.until(route, "near");
+test.each(["returns 500", "resets connections"] as const)(
+	"a balancer ejects an instance of another machine that %s",
+	async (fault) => {
+		const name = fault.replace(" ", "-");
+		const route = `http://${name}.test`;
+		const far = await startReplica(host, "far");
+		servers.push(far.server);
+		await m2.run(`${name}/${name}-far`, far, { route });
+		await m1.balancer.until(route, 200);
+		await m1.run(`${name}/${name}-near`, await application("near"), { route });
+		await m1.balancer.until(route, "near");
 
-	far.behaviour = faults[fault];
-	const visits = repeat(() => m1.balancer.ask(route));
-	const { Instances } = await m1.balancer.report(route, name, ({ Cause }) => Cause === "ejected").finally(() => visits.stop());
+		far.behaviour = faults[fault];
+		const visits = repeat(() => m1.balancer.ask(route));
+		const { Instances } = await m1.balancer
+			.report(route, name, ({ Cause }) => Cause === "ejected")
+			.finally(() => visits.stop());
 
-	expect(Instances.filter(({ Ejected }) => Ejected)).toMatchObject([{ Way: "linked" }]);
-	expect((await m2.balancer.report(route, name)).Cause).toBeUndefined();
-});
+		expect(Instances.filter(({ Ejected }) => Ejected)).toMatchObject([{ Way: "linked" }]);
+		expect((await m2.balancer.report(route, name)).Cause).toBeUndefined();
+	},
+);
 
 test("a sticky client keeps its instance at every entrance, and ROUTE_PREFER keeps requests on theirs", async () => {
 	const labels = {

@@ -6,8 +6,8 @@ import { blocksOf } from "../documents/pages.ts";
 import { newHost } from "../support/addresses.ts";
 import { eventually, outcome } from "../support/programs.ts";
 import { inEachView, openBrowser, type UiBrowser } from "../ui/browser.ts";
-import { useSite } from "./site.ts";
 import { faults, startReplica } from "./faulty-replica.ts";
+import { useSite } from "./site.ts";
 import { register, repeat } from "./support.ts";
 
 describe("-access-log=haproxy", () => {
@@ -58,35 +58,49 @@ describe("-access-log=json", () => {
 		expect(JSON.parse(line)).toMatchObject({ method: "GET", host: "shop.example.com", path, status: 404 });
 	});
 
-	inEachView("the charts show which instance was ejected", () => ui, "dc1/routes", async (page, view) => {
-		const { agent, balancer, host, shop } = site;
-		const name = `${view.scheme}${view.width}`;
-		const route = `http://${name}.example.com`;
-		const bad = await startReplica(host, "bad");
-		await register(agent.client, `${name}/${name}-bad`, bad, { route });
-		await register(agent.client, `${name}/${name}-good`, shop, { route });
-		await balancer.until(route, "shop");
-		const visits = repeat(() => balancer.ask(route), 1);
-		onTestFinished(() => visits.stop().then(() => bad.close()));
+	inEachView(
+		"the charts show which instance was ejected",
+		() => ui,
+		"dc1/routes",
+		async (page, view) => {
+			const { agent, balancer, host, shop } = site;
+			const name = `${view.scheme}${view.width}`;
+			const route = `http://${name}.example.com`;
+			const bad = await startReplica(host, "bad");
+			await register(agent.client, `${name}/${name}-bad`, bad, { route });
+			await register(agent.client, `${name}/${name}-good`, shop, { route });
+			await balancer.until(route, "shop");
+			const visits = repeat(() => balancer.ask(route), 1);
+			onTestFinished(() => visits.stop().then(() => bad.close()));
 
-		await balancer.report(route, name, ({ Traffic }) => Traffic.MeanMs !== undefined);
-		bad.behaviour = faults["returns 500"];
-		await page.getByRole("button", { name: route }).click();
+			await balancer.report(route, name, ({ Traffic }) => Traffic.MeanMs !== undefined);
+			bad.behaviour = faults["returns 500"];
+			await page.getByRole("button", { name: route }).click();
 
-		await page.getByRole("list", { name: "Events" }).getByText(/-bad@\S+ was ejected because it failed \d+ of/).first().waitFor();
-		const errors = page.getByRole("img", { name: "Errors per second" });
-		const peaks = async () => {
-			const lines = await Promise.all((await errors.locator("polyline").all()).map((line) => line.getAttribute("points")));
-			return lines.map((points) => /,(?!100\b)/.test(points ?? ""));
-		};
-		// The lines are those of the route, the bad instance and the good one.
-		await expect.poll(peaks, { timeout: 30_000 }).toEqual([true, true, false]);
-		expect(await errors.locator("path.critical").count()).toBeGreaterThan(0);
+			await page
+				.getByRole("list", { name: "Events" })
+				.getByText(/-bad@\S+ was ejected because it failed \d+ of/)
+				.first()
+				.waitFor();
+			const errors = page.getByRole("img", { name: "Errors per second" });
+			const peaks = async () => {
+				const lines = await Promise.all(
+					(await errors.locator("polyline").all()).map((line) => line.getAttribute("points")),
+				);
+				return lines.map((points) => /,(?!100\b)/.test(points ?? ""));
+			};
+			// The lines are those of the route, the bad instance and the good one.
+			await expect.poll(peaks, { timeout: 30_000 }).toEqual([true, true, false]);
+			expect(await errors.locator("path.critical").count()).toBeGreaterThan(0);
 
-		await errors.hover();
-		await page.getByText(/^Mean response time in ms at \d\d:/).waitFor();
-		await page.locator("tr", { hasText: route }).getByLabel("Requests in the last hour").waitFor({ state: "attached" });
-	});
+			await errors.hover();
+			await page.getByText(/^Mean response time in ms at \d\d:/).waitFor();
+			await page
+				.locator("tr", { hasText: route })
+				.getByLabel("Requests in the last hour")
+				.waitFor({ state: "attached" });
+		},
+	);
 
 	inEachView(
 		"the web UI shows failed requests",

@@ -94,7 +94,12 @@ test("the traffic reveals no other services and nodes", async () => {
 		{ Service: "shop", History: { Instances: [{ Name: "web@n2" }] } },
 	];
 	const Routes = turnOf({ Balancer: "b", Log: { Traffic } }).Log?.Traffic ?? [];
-	const answer = { value: { Balancers: [{ Node: "n1", Routes }], Silent: ["n2"] }, index: 1, knownLeader: true, lastContactMs: 0 };
+	const answer = {
+		value: { Balancers: [{ Node: "n1", Routes }], Silent: ["n2"] },
+		index: 1,
+		knownLeader: true,
+		lastContactMs: 0,
+	};
 
 	const rights = compileRights([parsePolicy('service "shop" { policy = "read" }', "test")], "deny");
 	const by = new Requester({ accessorId: "", rights }, true, { state: store } as RuleParts);

@@ -68,7 +68,10 @@ const problemsMax = 20;
 const use = objectOf({ Kind: text, Name: text }, { ignoreUnknown: true });
 
 const instance = objectOf({ Service: text, ID: text }, { ignoreUnknown: true });
-const problem = objectOf({ Code: text, Text: text, Advice: text, Container: text, Instances: listOf(instance) }, { ignoreUnknown: true });
+const problem = objectOf(
+	{ Code: text, Text: text, Advice: text, Container: text, Instances: listOf(instance) },
+	{ ignoreUnknown: true },
+);
 
 const file = objectOf(
 	{
@@ -220,8 +223,13 @@ export function announcementOf(given: ReturnType<typeof announcementBody>): Rece
 				Code: short(Code),
 				Text: short(Text),
 				...(Advice && { Advice: short(Advice) }),
-...(Container && { Container: short(Container) }),
-...(Instances && { Instances: Instances.slice(0, problemsMax).map(({ Service, ID }) => ({ Service: short(Service), ID: short(ID) })) }),
+				...(Container && { Container: short(Container) }),
+				...(Instances && {
+					Instances: Instances.slice(0, problemsMax).map(({ Service, ID }) => ({
+						Service: short(Service),
+						ID: short(ID),
+					})),
+				}),
 			})),
 		}),
 		...(given.Changes === undefined ? {} : { Changes: given.Changes.slice(-changesMax).map(changeOf) }),

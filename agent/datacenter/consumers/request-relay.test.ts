@@ -36,7 +36,10 @@ it("the traffic of a balancer that ignores the question is unknown", async () =>
 	void relay.turn("new", turnOf({ Balancer: "new", Question, Log: { Traffic: [{ Service: "web" }] } }), waits);
 	void relay.turn("old", turnOf({ Balancer: "old", Question, Log: {} }), waits);
 
-	expect(await report).toMatchObject({ Balancers: [{ Node: "new", Routes: [{ Service: "web" }] }], Silent: ["gone", "old"] });
+	expect(await report).toMatchObject({
+		Balancers: [{ Node: "new", Routes: [{ Service: "web" }] }],
+		Silent: ["gone", "old"],
+	});
 });
 
 it("limits the readers", async () => {

@@ -23,7 +23,11 @@ const down: Problem = {
 };
 const tags: string[] = [];
 const pool = { setTag: (_: string, value: string) => tags.push(value) };
-const datacenter = { pool, server: { engine: {}, unguarded: () => ({}) }, members: () => [] } as unknown as OwnDatacenter;
+const datacenter = {
+	pool,
+	server: { engine: {}, unguarded: () => ({}) },
+	members: () => [],
+} as unknown as OwnDatacenter;
 
 it("the next agent sends a message that no receiver has accepted, and no other one", async () => {
 	const dataFolder = mkdtempSync(join(tmpdir(), "disco-notify-"));

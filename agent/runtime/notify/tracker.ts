@@ -95,9 +95,9 @@ export class Tracker {
 		}
 		for (const [key, entry] of this.#entries) {
 			if (entry.owner === undefined && !present.has(key)) {
-this.#entries.delete(key);
-this.#lapsed.set(key, { lastedMs: nowMs - entry.firstMs, atMs: nowMs });
-}			else if (present.has(key) || mayBeHidden(entry.problem, verdict)) entry.absentSinceMs = undefined;
+				this.#entries.delete(key);
+				this.#lapsed.set(key, { lastedMs: nowMs - entry.firstMs, atMs: nowMs });
+			} else if (present.has(key) || mayBeHidden(entry.problem, verdict)) entry.absentSinceMs = undefined;
 			else entry.absentSinceMs ??= nowMs;
 		}
 	}

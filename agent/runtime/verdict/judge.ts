@@ -104,7 +104,7 @@ export function createJudge(parts: JudgeParts): Judge {
 			tools,
 			balancers,
 			routes: withCrashLoops(mergeRoutes(balancers), tools),
-notifyFailures: isAgentShown ? parts.notifyFailures() : [],
+			notifyFailures: isAgentShown ? parts.notifyFailures() : [],
 			knowsAllTools: consumers !== undefined && read.knowsAllTools && !hidesRoutes && (mayReadAgent || isRemote),
 			isFiltered: read.isFiltered || hidesRoutes || members.length < pool.length || !mayReadAgent,
 			unchecked: [...agent.unchecked, ...read.unchecked],

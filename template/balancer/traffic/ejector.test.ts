@@ -6,12 +6,20 @@ import { Ejector } from "./ejector.ts";
 import { addIncreases, noIncrease } from "./tally.ts";
 
 type Outcome = Partial<TrafficCounts>;
-const [works, fails, hangs]: readonly [Outcome, Outcome, Outcome] = [{ Responses: 1 }, { Responses: 1, ServerErrors: 1 }, { Waiting: 1 }];
+const [works, fails, hangs]: readonly [Outcome, Outcome, Outcome] = [
+	{ Responses: 1 },
+	{ Responses: 1, ServerErrors: 1 },
+	{ Waiting: 1 },
+];
 
 /** Simulates a route with round robin, which gets some requests between two readings. */
 function simulate(size: number, { perReading = 6, readingMs = 100 } = {}) {
 	const ejector = new Ejector();
-	const instances = Array.from({ length: size }, (_, at) => ({ id: "abcdefgh".charAt(at), total: noIncrease, inRotation: true }));
+	const instances = Array.from({ length: size }, (_, at) => ({
+		id: "abcdefgh".charAt(at),
+		total: noIncrease,
+		inRotation: true,
+	}));
 	let [nowMs, sent] = [0, 0];
 	let ejected = ejector.update(structuredClone(instances), nowMs);
 
@@ -28,7 +36,10 @@ function simulate(size: number, { perReading = 6, readingMs = 100 } = {}) {
 
 			const before = [...ejected.keys()].join("");
 			nowMs += readingMs;
-			ejected = ejector.update(instances.map((each) => ({ ...each })), nowMs);
+			ejected = ejector.update(
+				instances.map((each) => ({ ...each })),
+				nowMs,
+			);
 			const ids = [...ejected.keys()].join("");
 			if (ids !== before) changes.push([ids, Math.floor(nowMs / 1_000)]);
 		}

@@ -17,7 +17,13 @@ it("shows steady traffic as steady, for one hour", () => {
 
 	const { Total, Instances = [], StartMs } = history.read("shop", "history") ?? {};
 	expect(StartMs).toBe(310_000);
-	expect(Object.values(Total ?? {}).map((column) => [...new Set(column as number[])])).toEqual([[100], [0], [10], [20], [2]]);
+	expect(Object.values(Total ?? {}).map((column) => [...new Set(column as number[])])).toEqual([
+		[100],
+		[0],
+		[10],
+		[20],
+		[2],
+	]);
 	expect(Instances).toEqual([{ Name: "web-1@m1", Series: Total }]);
 	expect(new Set(history.read("shop", "summary")?.Total.Requests)).toEqual(new Set([600]));
 

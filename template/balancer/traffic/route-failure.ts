@@ -43,16 +43,17 @@ export class RouteFailure {
 	/** Takes the sum of the instances' counts since the previous call. */
 	update(period: TrafficCounts, lengthMs: number, nowMs: number): void {
 		const isLosing = lostRequests(period) > Math.max(period.Requests, finishedRequests(period)) / 2;
-		if (isLosing) this.#streak ??= { startMs: nowMs - lengthMs, lastMs: nowMs, losingMs: 0, counts: noCounts, since: noCounts };
+		if (isLosing)
+			this.#streak ??= { startMs: nowMs - lengthMs, lastMs: nowMs, losingMs: 0, counts: noCounts, since: noCounts };
 		const streak = this.#streak;
 		if (streak === undefined) return;
 
 		streak.counts = addCounts(streak.counts, period);
 		streak.since = isLosing ? noCounts : addCounts(streak.since, period);
 		if (isLosing) {
-streak.lastMs = nowMs;
-streak.losingMs += lengthMs;
-}
+			streak.lastMs = nowMs;
+			streak.losingMs += lengthMs;
+		}
 
 		const hasRecovered =
 			streak.since.Requests >= recoveryRequests && lostRequests(streak.since) < streak.since.Requests / 3;

@@ -15,7 +15,7 @@ const earlyReadingMs = 100;
 const peakMargin = 4;
 const [peakMsMin, peakMsMax] = [80, 1_000];
 /** Each regular reading moves the usual peak this far towards the present number. */
-const peakDecay = 0.05;
+const peakDecay = 0.15;
 const failedClientsMax = 64;
 
 export type RouteEvent = Omit<TrafficMark, "TimeMs">;

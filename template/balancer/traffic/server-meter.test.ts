@@ -3,7 +3,9 @@ import { parseCounters } from "../../haproxy/index.ts";
 import { ServerMeter } from "./server-meter.ts";
 
 function row(cells: Record<string, number | string>, server = "web.1") {
-	const [counters] = parseCounters(`# pxname,svname,${Object.keys(cells).join()}\nroute_1,${server},${Object.values(cells).join()}`);
+	const [counters] = parseCounters(
+		`# pxname,svname,${Object.keys(cells).join()}\nroute_1,${server},${Object.values(cells).join()}`,
+	);
 	return counters ?? expect.unreachable();
 }
 
@@ -12,14 +14,26 @@ it("recovers the recent response time from HAProxy's moving average", () => {
 	let [count, averageMs] = [5_000, 20];
 	function meanOfHundred(timeMs: number): number {
 		for (const last = count + 100; count < last; count++) averageMs += (timeMs - averageMs) / 1_024;
-		const { counts } = meter.take(row({ stot: count, hrsp_2xx: count, rtime: Math.round(averageMs), rtime_max: 1_100 }));
+		const { counts } = meter.take(
+			row({ stot: count, hrsp_2xx: count, rtime: Math.round(averageMs), rtime_max: 1_100 }),
+		);
 		return counts.ResponseMs / counts.Responses;
 	}
 
-	for (const timeMs of [20, 20, 1_000, 1_000, 20, 20]) expect(Math.abs(meanOfHundred(timeMs) - timeMs)).toBeLessThan(30);
+	for (const timeMs of [20, 20, 1_000, 1_000, 20, 20])
+		expect(Math.abs(meanOfHundred(timeMs) - timeMs)).toBeLessThan(30);
 });
 
 it("counts neither WebSockets nor retried connections as waiting", () => {
 	const { counts } = new ServerMeter().take(row({ last_chk: '"a, b"', stot: 15, scur: 12, hrsp_1xx: 10, wredis: 3 }));
 	expect(counts).toMatchObject({ Requests: 12, Open: 12, Waiting: 2, Broken: 0 });
+});
+
+it.each([
+	["resets that HAProxy counts twice", { eresp: 20 }, 10],
+	["time-outs", { eresp: 10 }, 10],
+	["truncated responses", { hrsp_2xx: 10, eresp: 10, srv_abrt: 10 }, 10],
+	["WebSockets that end with a reset", { hrsp_1xx: 10, eresp: 10, srv_abrt: 10 }, 0],
+])("counts ten %s", (_, cells, broken) => {
+	expect(new ServerMeter().take(row({ stot: 10, hrsp_5xx: 0, ...cells })).counts.Broken).toBe(broken);
 });

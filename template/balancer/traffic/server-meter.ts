@@ -41,11 +41,17 @@ export class ServerMeter {
 		// The balancer at the other end of the link reports a reset with the status 902.
 		const remoteResets = now.server?.includes(".link-") ? added("otherStatuses") : 0;
 		const Responses = Math.max(0, added("responses") - remoteResets);
-		const Broken = added("broken") + remoteResets;
+		const withoutResponse = this.#waiting + Requests - added("responses") - added("connectErrors");
+
+		// The number of requests that have ended without a response shows whether HAProxy has counted them twice.
+		const headerErrors = clamp(withoutResponse - now.open, Math.ceil(added("headerErrors") / 2), added("headerErrors"));
+		// Many applications end a WebSocket with a reset.
+		const truncated = now.upgrades > 0 ? 0 : added("serverAborts");
+		const Broken = added("connectErrors") + headerErrors + truncated + remoteResets;
 
 		// HAProxy does not say whether a client left before the headers. With long polls, too high a number is the safe error.
 		const abandoned = now.averageMs < longPollMs ? added("clientAborts") : 0;
-		this.#waiting = clamp(this.#waiting + Requests - Responses - Broken - abandoned, 0, now.open);
+		this.#waiting = clamp(withoutResponse - headerErrors - abandoned, 0, now.open);
 
 		const counts = {
 			Requests,

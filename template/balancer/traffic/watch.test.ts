@@ -10,7 +10,13 @@ import { TrafficWatch } from "./watch.ts";
 /** Runs a watch over routes with two instances for ten seconds, in which each logs a line every 50 ms. Returns its commands. */
 async function commandsFor(routeCount: number, hasFailed: boolean): Promise<readonly string[]> {
 	const claims = ["a", "b"].map((ID) => ({ instance: { ID, Node: "m1" } }));
-	const routes = Array.from({ length: routeCount }, (_, at) => ({ key: String(at), number: at + 1, claims, options: {}, address: { scheme: "http", path: "" } }));
+	const routes = Array.from({ length: routeCount }, (_, at) => ({
+		key: String(at),
+		number: at + 1,
+		claims,
+		options: {},
+		address: { scheme: "http", path: "" },
+	}));
 	const snapshot = {
 		backends: new Map(routes.map((route) => [route.number, { route, backend: { servers: [] } }])),
 		table: { routes: new Map(routes.map((route) => [route.key, route])) },

@@ -45,7 +45,12 @@ const tool = recordOf(
 	},
 	{
 		Changes: listOf(recordOf({ Service: text })),
-		Problems: listOf(recordOf({ Code: text, Text: text }, { Advice: text, Container: text, Instances: listOf(recordOf({ Service: text, ID: text })) })),
+		Problems: listOf(
+			recordOf(
+				{ Code: text, Text: text },
+				{ Advice: text, Container: text, Instances: listOf(recordOf({ Service: text, ID: text })) },
+			),
+		),
 	},
 );
 const step = recordOf({

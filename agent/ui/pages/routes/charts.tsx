@@ -77,7 +77,10 @@ interface PanelProps {
 function Panel({ chart, column, title, cursor }: PanelProps) {
 	const { startMs, stepMs, total, marks } = chart;
 	const lines = linesOf(chart);
-	const top = axisTop(lines.flatMap(({ points }) => points), column);
+	const top = axisTop(
+		lines.flatMap(({ points }) => points),
+		column,
+	);
 
 	const lengthMs = total.length * stepMs;
 	const step = cursor.value ?? total.length - 1;

@@ -2,7 +2,13 @@ import { expect, it } from "vitest";
 import { chartOf } from "./history.ts";
 
 function balancer(StartMs: number, StepMs: number, Requests: number[], meanMs: number) {
-	const Total = { Requests, ClientErrors: [], Errors: [], MeanMs: Requests.map(() => meanMs), Open: Requests.map(() => 2) };
+	const Total = {
+		Requests,
+		ClientErrors: [],
+		Errors: [],
+		MeanMs: Requests.map(() => meanMs),
+		Open: Requests.map(() => 2),
+	};
 	const History = { StartMs, EndMs: 80_000, StepMs, Total, Instances: [], Marks: [] };
 	return { Node: "", Routes: [{ Address: "shop", Service: "web", History }] };
 }

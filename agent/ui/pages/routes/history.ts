@@ -13,7 +13,9 @@ const hourMs = 3_600_000;
 export function chartOf(report: TrafficReport | undefined, route: Pick<MergedRoute, "Address" | "Project">) {
 	const histories = (report?.Balancers ?? [])
 		.flatMap(({ Routes }) => Routes)
-		.flatMap(({ Address, Project, History }) => (Address === route.Address && Project === route.Project && History?.StepMs ? History : []));
+		.flatMap(({ Address, Project, History }) =>
+			Address === route.Address && Project === route.Project && History?.StepMs ? History : [],
+		);
 	if (histories.length === 0) return undefined;
 
 	const stepMs = Math.max(...histories.map(({ StepMs }) => StepMs));
@@ -41,7 +43,13 @@ export function chartOf(report: TrafficReport | undefined, route: Pick<MergedRou
 	};
 }
 
-function addStep(point: Point, history: TrafficHistory, series: TrafficSeries | undefined, fromMs: number, stepMs: number): void {
+function addStep(
+	point: Point,
+	history: TrafficHistory,
+	series: TrafficSeries | undefined,
+	fromMs: number,
+	stepMs: number,
+): void {
 	const { StartMs, EndMs, StepMs } = history;
 	const lengthMs = Math.min(stepMs, EndMs - fromMs);
 	let open = 0;

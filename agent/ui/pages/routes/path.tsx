@@ -155,7 +155,9 @@ function Target({ instance, service, failure }: TargetProps) {
 					<span class="number">{rate(Traffic)}</span> <span class="number quiet">{errorShare(Traffic)}</span>
 				</>
 			) : (
-				<span class="ink">{State === "critical" ? failure : Ejected ? "Ejected" : causeOf(Problem).lead || "Draining"}</span>
+				<span class="ink">
+					{State === "critical" ? failure : Ejected ? "Ejected" : causeOf(Problem).lead || "Draining"}
+				</span>
 			)}
 		</li>
 	);

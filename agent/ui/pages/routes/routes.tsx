@@ -12,10 +12,10 @@ import { linkTo } from "../../router.ts";
 import { capitalized } from "../../words.ts";
 import { summaryOf } from "../summary.ts";
 import { Charts } from "./charts.tsx";
-import { Sparkline, useSummaries } from "./sparkline.tsx";
 import { FailedRequests } from "./failed-requests.tsx";
 import { Path } from "./path.tsx";
 import { RouteLink } from "./route-link.tsx";
+import { Sparkline, useSummaries } from "./sparkline.tsx";
 import { rate } from "./traffic.ts";
 
 const example = "docker run -d -e SERVICE_80_ROUTE=shop.example.com IMAGE";

@@ -20,7 +20,13 @@ export function useSummaries(): TrafficReport | undefined {
 }
 
 /** The requests of a route in the last hour, with its errors in red. */
-export function Sparkline({ route, report }: { readonly route: MergedRoute; readonly report: TrafficReport | undefined }) {
+export function Sparkline({
+	route,
+	report,
+}: {
+	readonly route: MergedRoute;
+	readonly report: TrafficReport | undefined;
+}) {
 	useEffect(() => {
 		drawn.add(route);
 		return () => drawn.delete(route);
@@ -31,7 +37,13 @@ export function Sparkline({ route, report }: { readonly route: MergedRoute; read
 
 	const top = axisTop(total, "Requests");
 	return (
-		<svg class="chart" viewBox="0 0 100 100" preserveAspectRatio="none" role="img" aria-label="Requests in the last hour">
+		<svg
+			class="chart"
+			viewBox="0 0 100 100"
+			preserveAspectRatio="none"
+			role="img"
+			aria-label="Requests in the last hour"
+		>
 			<polygon points={`0,100 ${lineOf(total, "Requests", top)} 100,100`} />
 			<polygon class="critical" points={`0,100 ${lineOf(total, "Errors", top)} 100,100`} />
 			<polyline stroke="var(--accent)" points={lineOf(total, "Requests", top)} />

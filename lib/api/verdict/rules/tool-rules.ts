@@ -46,7 +46,10 @@ function toolProblems(tool: Tool, nowMs: number): readonly Found[] {
 	if (Problems.length > 0) {
 		return Problems.map(({ Code, Text, Advice = look, Container }) => {
 			if (Code === "crash-loop" && Container !== undefined)
-				return warning(Code, `on ${Host}, ${Text}`, Advice, { ...about("tool", `${Container} on ${Host}`), Reason: Text });
+				return warning(Code, `on ${Host}, ${Text}`, Advice, {
+					...about("tool", `${Container} on ${Host}`),
+					Reason: Text,
+				});
 
 			const more = { ...subject, Reason: Text };
 			const [code, severity] = [...severities].find(([known]) => known === Code) ?? [];
