@@ -50,7 +50,6 @@ export async function buildUi() {
 		plugins: [withoutParsers],
 		splitting: true,
 		minify: true,
-		charset: "utf8",
 		platform: "browser",
 		format: "esm",
 		target: ["chrome123", "firefox125", "safari17.5"],

@@ -130,4 +130,14 @@ export type {
 } from "./summaries.ts";
 export type { Timeline, TimelineEntry, TimelineKind } from "./timeline.ts";
 export type { ToolChange, Trace, TraceStep, TraceStepName } from "./trace.ts";
-export * from "./traffic.ts";
+export {
+	type InstanceTraffic,
+	type RouteTrafficDetail,
+	type TrafficCounts,
+	type TrafficHistory,
+	type TrafficMark,
+	type TrafficQuestion,
+	type TrafficReport,
+	type TrafficSeries,
+	trafficSubjectsMax,
+} from "./traffic.ts";

@@ -1,13 +1,14 @@
 import { messageOf } from "../../api/request.ts";
 import { notify } from "../../parts/notices.tsx";
+import * as actions from "./editor/editor-actions.tsx";
 
-type Actions = typeof import("./editor/editor-actions.tsx");
-
-/** Returns a handler that loads the dialogs for changes when they are first needed. */
-export function withActions(run: (actions: Actions) => unknown): () => void {
+/** Returns a handler that runs one of the dialogs for changes, and shows its error. */
+export function withActions(run: (all: typeof actions) => unknown): () => void {
 	return () => {
-		import("./editor/editor-actions.tsx").then(run).catch((error: unknown) => {
-			notify(`This did not work: ${messageOf(error)}`);
-		});
+		Promise.resolve(actions)
+			.then(run)
+			.catch((error: unknown) => {
+				notify(`This did not work: ${messageOf(error)}`);
+			});
 	};
 }

@@ -7,6 +7,7 @@ import { Diff } from "../../../parts/diff.tsx";
 import { notify } from "../../../parts/notices.tsx";
 import { linkToKey } from "../link.ts";
 import { shownText, textOf } from "../text.ts";
+import { Author, reportWrite } from "./editor-actions.tsx";
 import { formatJson } from "./format-json.ts";
 import { merge } from "./merge.ts";
 import { openTextEditor, type TextEditor } from "./text-editor.ts";
@@ -221,7 +222,6 @@ interface Saving {
 
 /** Shows the changed lines and the mistakes in the text before it is written. */
 async function askToSave({ name, latest, language, saved }: Saving): Promise<void> {
-	const { Author, reportWrite } = await import("./editor-actions.tsx");
 	let text: string;
 	let mistakes: Awaited<ReturnType<typeof mistakesIn>>;
 	// The user can type while the text is checked.
