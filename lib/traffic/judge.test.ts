@@ -2,7 +2,7 @@ import fc from "fast-check";
 import { expect, it } from "vitest";
 import type { TrafficCounts } from "../api/index.ts";
 import { countsSince, noCounts } from "./counts.ts";
-import { failsMostRequests, judge, judgeAgainst } from "./judge.ts";
+import { failsMostRequests, hasSymptoms, judge, judgeAgainst } from "./judge.ts";
 
 function served(count: number, more: Partial<TrafficCounts> = {}): TrafficCounts {
 	return { ...noCounts, Requests: count, Responses: count, ResponseMs: 20 * count, SlowestMs: 30, ...more };
@@ -77,6 +77,16 @@ it("never calls one of equal instances bad, whatever their weights", () => {
 
 it("never calls a flawless instance bad", () => {
 	fc.assert(fc.property(anyRoute, amount, (route, count) => states([served(count), ...route])[0] !== "bad"));
+});
+
+it("calls only instances with symptoms bad", () => {
+	fc.assert(
+		fc.property(
+			anyCounts,
+			amount,
+			(own, count) => hasSymptoms(own) || judgeAgainst(own, served(count)).state !== "bad",
+		),
+	);
 });
 
 it("ignores 4xx responses, open streams and idle siblings", () => {

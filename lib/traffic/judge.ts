@@ -57,6 +57,15 @@ export function judgeAgainst(own: TrafficCounts, siblings: TrafficCounts, option
 	return { state: finishedRequests(own) < requestsMin || isSuspect ? "unknown" : "good" };
 }
 
+/** Returns false if an instance cannot be `bad`, whatever its siblings do. This is much faster than judging it. */
+export function hasSymptoms(counts: TrafficCounts): boolean {
+	return (
+		failedRequests(counts) >= failuresMin ||
+		unansweredRequests(counts) >= delaysMin ||
+		meanResponseMs(counts) > margins.slowMs
+	);
+}
+
 /** Returns whether most requests have failed. It needs no siblings, so it also judges a whole route or its only instance. */
 export function failsMostRequests(counts: TrafficCounts): boolean {
 	const { hits, total } = failures(counts);

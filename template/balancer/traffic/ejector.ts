@@ -3,6 +3,7 @@ import {
 	addCounts,
 	type BadJudgement,
 	failedRequests,
+	hasSymptoms,
 	judge,
 	judgeAgainst,
 	noCounts,
@@ -114,6 +115,8 @@ export class Ejector {
 
 		for (const window of windows) {
 			const counts = window.traffic.map((each) => each.counts);
+			if (!counts.some(hasSymptoms)) continue;
+
 			for (const [at, judgement] of judge(counts, options).entries()) {
 				const [standing, own] = [this.#active[at], window.traffic[at]];
 				if (judgement.state !== "bad" || standing === undefined || own === undefined) continue;
