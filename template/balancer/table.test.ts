@@ -295,6 +295,7 @@ describe("backends", () => {
 		expect(
 			Object.fromEntries(mapEntries(snapshot, { backends, entries: new Map() }, { httpPort: 80, httpsPort: 443 })),
 		).toEqual({
+			"guarded://a.test/": "guarded",
 			"https://a.test/admin/": "unavailable",
 			"http://a.test/admin/": "https",
 			"http://a.test/api/": "https",
