@@ -123,7 +123,7 @@ describe("command line", () => {
 		expect(short).toMatch(
 			/^Usage: disco COMMAND \[OPTIONS\]\n\nStart here\n {2}dev {12}Try disco with sample services\n/,
 		);
-		expect(names(short)).toHaveLength(16);
+		expect(names(short)).toHaveLength(17);
 		const all = (await run(["help", "-all"])).stdout;
 		expect(names(all).sort()).toEqual(await allCommands());
 		expect(all.split("\n").filter((line) => line.length > 80)).toEqual([]);

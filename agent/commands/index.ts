@@ -34,6 +34,10 @@ const commands: Readonly<Record<string, CommandEntry>> = {
 		summary: "Collect diagnostics in an archive",
 		load: async () => (await import("./debug.ts")).debug,
 	},
+	deploy: {
+		summary: "Deploy a Compose project without downtime",
+		load: async () => (await import("./deploy.ts")).deploy,
+	},
 	dev: {
 		summary: "Try disco with sample services",
 		load: async () => (await import("./dev.ts")).dev,

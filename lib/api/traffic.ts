@@ -38,6 +38,10 @@ export interface InstanceTraffic {
 	/** Whether the running HAProxy would send it a new request. */
 	readonly InRotation: boolean;
 	readonly Ejected: boolean;
+	/** Set if it is healthy, but is meant to get no requests from this balancer, as with the weight 0. */
+	readonly StandsBy?: boolean;
+	/** Whether the balancer can connect to it; absent if it has not tried, as across the link. */
+	readonly Reachable?: boolean;
 	/** Since the balancer has known the instance. `Open` includes the previous HAProxy processes. */
 	readonly Counts: TrafficCounts;
 }

@@ -4,8 +4,8 @@ import type { Receiver } from "./receivers.ts";
 
 /** The beginning or the end of a problem. */
 export interface Change extends Pick<Problem, "Code" | "Severity" | "Subject" | "Since" | "Text" | "Advice"> {
-	/** `flapping`: it began once more. `removed`: it ended only because its route no longer exists. */
-	readonly Event: "began" | "flapping" | "ended" | "removed";
+	/** `flapping`: it began once more. `removed`: it ended only because its route no longer exists. `occurred`: a deployment failed, which has no end. */
+	readonly Event: "began" | "flapping" | "ended" | "removed" | "occurred";
 }
 
 /** A message without changes is the sample of `disco notify test`. */
@@ -67,6 +67,7 @@ function titleOf({ Node, Changes }: Message): string {
 		counted(Changes.filter(hasBegun).length, "problem", "began"),
 		counted(Changes.filter(({ Event }) => Event === "ended").length, "problem", "ended"),
 		counted(Changes.filter(({ Event }) => Event === "removed").length, "route", "disappeared"),
+		counted(Changes.filter(({ Event }) => Event === "occurred").length, "deployment", "failed"),
 	];
 	return `disco on ${oneLine(Node)}: ${parts.flat().join(", ") || "test"}`;
 }

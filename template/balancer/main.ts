@@ -121,6 +121,7 @@ export class Balancer {
 		const edge = this.#edge;
 		const { driver, files } = this.#proxy;
 		const { sources, certificates, link, traffic } = this.#inputs;
+		const { reachability } = this.#observer;
 		const using = (signal: AbortSignal) => ({ ...this.#dependencies, signal, driver, snapshot: this.#snapshot });
 
 		const jobs = new Map<string, SideJob>([["route reports", (signal) => this.#observer.run(signal)]]);
@@ -137,7 +138,9 @@ export class Balancer {
 			Bans: this.#bans?.isActive === true,
 		});
 		jobs.set("certificates", (signal) => certificates.run(signal));
-		jobs.set("request log", (signal) => new RequestLog(config, { ...using(signal), abilities, traffic }).run());
+		jobs.set("request log", (signal) =>
+			new RequestLog(config, { ...using(signal), abilities, traffic, reachability }).run(),
+		);
 		if (driver === undefined) return jobs;
 
 		const containers = { table: () => this.#snapshot()?.table, local: () => sources.local };

@@ -5,7 +5,11 @@ const groups: readonly {
 	readonly more: readonly string[];
 }[] = [
 	{ title: "Start here", main: ["dev", "status", "ui", "cluster init"], more: ["completion", "version"] },
-	{ title: "Services and traffic", main: ["services", "routes", "dns", "maint"], more: ["catalog", "connect"] },
+	{
+		title: "Services and traffic",
+		main: ["services", "routes", "deploy", "dns", "maint"],
+		more: ["catalog", "connect"],
+	},
 	{ title: "Keys", main: ["kv", "lock"], more: ["watch"] },
 	{
 		title: "Find a fault",

@@ -14,7 +14,18 @@ const lenient = { ignoreUnknown: true };
 const numbers = listOf(number);
 
 const counts = objectOf(Object.fromEntries(Object.keys(noCounts).map((name) => [name, number])), lenient);
-const instance = objectOf({ ID: text, Node: text, InRotation: boolean, Ejected: boolean, Counts: counts }, lenient);
+const instance = objectOf(
+	{
+		ID: text,
+		Node: text,
+		InRotation: boolean,
+		Ejected: boolean,
+		StandsBy: boolean,
+		Reachable: boolean,
+		Counts: counts,
+	},
+	lenient,
+);
 const series = objectOf(
 	{ Requests: numbers, ClientErrors: numbers, Errors: numbers, MeanMs: numbers, Open: numbers },
 	lenient,
@@ -38,13 +49,17 @@ export const routeTrafficBody = objectOf(
 
 /** Completes a route in a balancer's response. */
 export function routeTrafficOf(given: ReturnType<typeof routeTrafficBody>): RouteTrafficDetail {
-	const Instances = given.Instances?.map(({ ID, Node, InRotation = false, Ejected = false, Counts }) => ({
-		ID: short(ID),
-		Node: short(Node),
-		InRotation,
-		Ejected,
-		Counts: { ...noCounts, ...Counts },
-	}));
+	const Instances = given.Instances?.map(
+		({ ID, Node, InRotation = false, Ejected = false, StandsBy, Reachable, Counts }) => ({
+			ID: short(ID),
+			Node: short(Node),
+			InRotation,
+			Ejected,
+			...(StandsBy && { StandsBy }),
+			...(Reachable !== undefined && { Reachable }),
+			Counts: { ...noCounts, ...Counts },
+		}),
+	);
 
 	return {
 		Address: short(given.Address),

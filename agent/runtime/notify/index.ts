@@ -10,6 +10,7 @@ import { allowAll, anonymousToken } from "../../acl/index.ts";
 import type { Judge } from "../../http/index.ts";
 import type { AgentContext } from "../agent-context.ts";
 import type { OwnDatacenter } from "../own-datacenter.ts";
+import { FailedDeployments } from "./deployments.ts";
 import { createOutbox } from "./outbox.ts";
 import { markOf, notifyTag, peersOf, tagOf } from "./peers.ts";
 import { openReportedFile } from "./reported-file.ts";
@@ -56,6 +57,7 @@ export async function startNotifying(
 	);
 	const file = await openReportedFile(config.dataFolder, logger);
 	const tracker = new Tracker(node, file.stored);
+	const deployments = new FailedDeployments(context, datacenter);
 	let saved = Promise.resolve();
 	/** While no receiver has the last changes, the file stays as it was, so that the next agent finds them again. */
 	let hasUnsent = false;
@@ -91,12 +93,16 @@ export async function startNotifying(
 		const leader = members.find(
 			({ address, tags }) => hostPort(address, Number(tags["port"])) === verdict.Overview?.Leader,
 		);
-		const changes = tracker.update(verdict, peersOf(members, node, group, leader?.name), clock.monotonicMs());
+		const peers = peersOf(members, node, group, leader?.name);
+		const changes = tracker.update(verdict, peers, clock.monotonicMs());
 		for (const post of outboxes) post(changes);
 		hasUnsent ||= changes.length > 0;
 		if (hasUnsent) announce();
 		else save();
 		await saved;
+
+		const failed = await deployments.readNew(verdict, signal);
+		if (peers.rank === 0) for (const post of outboxes) post(failed);
 	}
 
 	async function follow(): Promise<void> {

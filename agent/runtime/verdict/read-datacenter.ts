@@ -2,13 +2,20 @@ import { isMaintenanceCheck, type ProblemCode } from "../../../lib/api/index.ts"
 import { serverFacts } from "../../../lib/api/verdict/agent-facts.ts";
 import type { CheckFact, Facts, MemberFact } from "../../../lib/api/verdict/facts.ts";
 import { problemsPerCodeMax } from "../../../lib/api/verdict/found.ts";
+import {
+	type DeploymentProgress,
+	deploymentKeysMax,
+	deploymentPrefix,
+	parseProgress,
+	projectOfKey,
+} from "../../../lib/deployments.ts";
 import type { Clock } from "../../../lib/env/index.ts";
 import { DiscoError, errorCode, errorMessage } from "../../../lib/errors.ts";
 import { inSlices } from "../../../lib/in-slices.ts";
 import { forEachInSteps, type Steps } from "../../../lib/steps.ts";
 import type { Answer, AutopilotHealth, Endpoints, ReadOptions } from "../../endpoints/index.ts";
 import { memberStatusNumbers } from "../../http/index.ts";
-import type { CheckRecord } from "../../state/index.ts";
+import type { CheckRecord, KvRecord } from "../../state/index.ts";
 
 /** Longest waits for the leader's address, and then for all other answers. */
 const leaderMsMax = 2_000;
@@ -40,13 +47,14 @@ export async function readDatacenter(reading: Reading) {
 	// A client agent that reaches no server would wait for one in each request.
 	const any = asked instanceof Error ? undefined : options;
 	const ofLeader = leader === "" ? undefined : options;
-	const [configuration, autopilot, summaries, critical, warning, tools] = await Promise.all([
+	const [configuration, autopilot, summaries, critical, warning, tools, deployKeys] = await Promise.all([
 		read(any && operator?.raftConfiguration(any)),
 		read(ofLeader && operator?.autopilotHealth(ofLeader)),
 		read(any && internal?.serviceSummaries(any)),
 		read(any && health.state("critical", any)),
 		read(any && health.state("warning", any)),
 		read(ofLeader && consumers?.tools(ofLeader)),
+		read(any && endpoints.kv.list(deploymentPrefix, any)),
 	]).finally(() => ended.abort());
 
 	const unanswered: Facts["unanswered"][number][] = [];
@@ -89,11 +97,25 @@ export async function readDatacenter(reading: Reading) {
 		summaries: services?.value,
 		unhealthy: await inSlices(firstChecks([failing?.value ?? [], warned?.value ?? []]), clock),
 		tools: announced?.value ?? [],
+		// Most tokens that may read the status may read no keys, which must not make it unknown.
+		deployments: idleDeployments(deployKeys instanceof Error ? [] : deployKeys.value),
 		knowsAllTools: announced !== undefined && announced.filteredByAcls !== true,
 		isFiltered: [services, failing, warned, announced].some((answer) => answer?.filteredByAcls === true),
 		unanswered,
 		unchecked: isUnsupported ? ["routes"] : [],
 	} satisfies Partial<Facts>;
+}
+
+function idleDeployments(records: readonly KvRecord[]): ReadonlyMap<string, DeploymentProgress> {
+	const idle = new Map<string, DeploymentProgress>();
+	for (const { key, value, session } of records.slice(0, deploymentKeysMax)) {
+		const project = projectOfKey(key, "lock");
+		if (project === undefined || session) continue;
+
+		const progress = parseProgress(Buffer.from(value).toString());
+		if (progress !== undefined) idle.set(project, progress);
+	}
+	return idle;
 }
 
 /** Returns the answer, or the error if it fails or takes too long. */

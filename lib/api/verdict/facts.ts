@@ -1,3 +1,4 @@
+import type { DeploymentProgress } from "../../deployments.ts";
 import type {
 	AgentCheck,
 	AgentMember,
@@ -160,6 +161,8 @@ export interface Facts {
 	/** Whether the leader has listed the tools, and has hidden none of them and none of their routes. */
 	readonly knowsAllTools: boolean;
 	readonly routes: readonly MergedRoute[];
+	/** The progress of the projects whose locks no `disco deploy` holds. */
+	readonly deployments?: ReadonlyMap<string, DeploymentProgress>;
 	/** Whether access control has hidden agents, nodes or services. */
 	readonly isFiltered: boolean;
 	readonly unanswered: readonly Unanswered[];

@@ -6,6 +6,7 @@ import { overviewOf } from "./overview.ts";
 import { accessRules } from "./rules/access-rules.ts";
 import { backupRules } from "./rules/backup-rules.ts";
 import { conditionRules } from "./rules/condition-rules.ts";
+import { unfinishedDeployments } from "./rules/deploy-rules.ts";
 import { etcdRules } from "./rules/etcd-rules.ts";
 import { healthProblems } from "./rules/health-rules.ts";
 import { machineRules } from "./rules/machine-rules.ts";
@@ -30,6 +31,7 @@ const rules: readonly Rule[] = [
 	...toolRules,
 	...routeRules,
 	...serviceRules,
+	unfinishedDeployments,
 	...networkRules,
 	...[...accessRules, ...machineRules].map(aboutOwnNode),
 ];

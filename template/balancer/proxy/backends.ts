@@ -112,7 +112,8 @@ export function serversOf(instances: readonly RouteInstance[], protocol: LinkPro
 			const instance = byKey.get(key) as RouteInstance;
 			const { mark, ...options } = serverWay(instance, protocol);
 			const name = `${label}${mark}.${keyChecksum(key)}`;
-			const server: Server = { name, address, port, weight, state: draining ? "drain" : "ready", ...options };
+			const idleState = instance.IsReplaced ? "maint" : "drain";
+			const server: Server = { name, address, port, weight, state: draining ? idleState : "ready", ...options };
 			return { server, createIndex: instance.CreateIndex };
 		},
 	);

@@ -26,7 +26,7 @@ interface Options {
 /** Tries the instances, and reports the state of the routes. It logs problems that last. */
 export class RouteObserver {
 	readonly #options: Options;
-	readonly #reachability = new Reachability();
+	readonly reachability = new Reachability();
 	#cache: { readonly sources: readonly unknown[]; readonly reports: readonly RouteReport[] } | undefined;
 	/** In how many rounds in a row each problem was seen. */
 	#rounds = new Map<string, number>();
@@ -46,11 +46,11 @@ export class RouteObserver {
 			if (isRound) roundAtMs = clock.monotonicMs();
 
 			const failing = traffic.takeUnconnectable();
-			const hasNews = snapshot !== probed || failing.size > 0 || this.#reachability.hasFailures;
+			const hasNews = snapshot !== probed || failing.size > 0 || this.reachability.hasFailures;
 			if (snapshot === undefined || !(isRound || hasNews)) continue;
 
 			const servers = [...snapshot.backends.values()].flatMap(({ backend }) => backend.servers);
-			await this.#reachability.probe(
+			await this.reachability.probe(
 				servers.filter((server) => !isLinked(server)),
 				failing,
 			);
@@ -70,7 +70,7 @@ export class RouteObserver {
 		if (snapshot === undefined) return [];
 		const sources = [snapshot, outage, partialFaults, driver?.version, traffic.version];
 		if (this.#cache?.sources.every((source, at) => source === sources[at])) return this.#cache.reports;
-		const seen = { traffic, reachability: this.#reachability, driver, outage, partialFaults };
+		const seen = { traffic, reachability: this.reachability, driver, outage, partialFaults };
 		this.#cache = { sources, reports: routeReports(snapshot, seen) };
 		return this.#cache.reports;
 	}

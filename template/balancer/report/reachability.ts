@@ -34,6 +34,8 @@ export class Reachability {
 		const results = new Map<string, string>();
 		const due = new Map<string, Server>();
 		for (const server of servers) {
+			// Its successor can get the same name and address.
+			if (server.state === "maint") continue;
 			if (this.of(server) === "" && !failing.has(server.name)) results.set(keyOf(server), "");
 			else if (server.state === "ready") due.set(keyOf(server), server);
 		}

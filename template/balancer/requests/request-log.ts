@@ -9,6 +9,7 @@ import { refused } from "../../haproxy/index.ts";
 import type { RouteDriver } from "../proxy/driver.ts";
 import { routePaths } from "../proxy/files.ts";
 import type { Snapshot } from "../proxy/snapshot.ts";
+import type { Reachability } from "../report/reachability.ts";
 import { answerTraffic } from "../traffic/questions.ts";
 import type { TrafficWatch } from "../traffic/watch.ts";
 import { describeRequest } from "./describe.ts";
@@ -34,6 +35,7 @@ interface World {
 	readonly driver: RouteDriver | undefined;
 	readonly snapshot: () => Snapshot | undefined;
 	readonly traffic: TrafficWatch;
+	readonly reachability: Reachability;
 	/** Returns whether the template has the lines for the log, and those for bans. */
 	readonly abilities: () => Pick<BalancerLog, "Logs" | "Bans">;
 }
@@ -149,14 +151,16 @@ export class RequestLog {
 	}
 
 	async #answerTraffic({ Traffic: question }: BalancerQuestion): Promise<BalancerLog["Traffic"]> {
-		const { driver, traffic, snapshot, log } = this.#world;
+		const { driver, traffic, reachability, snapshot, log } = this.#world;
 		if (question === undefined || driver === undefined) return undefined;
 
 		const masterSocket = routePaths(this.#config.dataFolder).master;
-		return answerTraffic(question, { traffic, snapshot: snapshot(), masterSocket }).catch((error: unknown) => {
-			// The reader learns that this balancer's traffic is unknown.
-			log.debug(`routes: failed to read the traffic: ${errorMessage(error)}`);
-			return undefined;
-		});
+		return answerTraffic(question, { traffic, reachability, snapshot: snapshot(), masterSocket }).catch(
+			(error: unknown) => {
+				// The reader learns that this balancer's traffic is unknown.
+				log.debug(`routes: failed to read the traffic: ${errorMessage(error)}`);
+				return undefined;
+			},
+		);
 	}
 }

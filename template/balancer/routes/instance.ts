@@ -1,5 +1,6 @@
 import type { ServiceEntry } from "../../../lib/api/index.ts";
 import { containerKey, unconfirmedPrefix } from "../../../lib/container-instances.ts";
+import { replacementReason } from "../../../lib/deployments.ts";
 import { type ServiceInstanceRecord, worstStatus } from "../../dependencies/index.ts";
 
 /** An instance of a service, as routes need it. */
@@ -12,6 +13,8 @@ export interface RouteInstance
 	readonly Failing: string;
 	/** Its agent waits for the registrator. `Status` leaves that check out, because `trusted` may know better. */
 	readonly IsUnconfirmed?: true;
+	/** `disco deploy` is about to stop it, so that even sticky sessions must move. */
+	readonly IsReplaced?: true;
 	/** The result of its other checks while gossip has declared its agent failed. */
 	readonly WithoutAgent?: Pick<RouteInstance, "Status" | "Failing">;
 	/** Only containers have this, and only at a balancer with a link. */
@@ -49,6 +52,7 @@ export function routeInstance({ Node: node, Service: service, Checks: all }: Ser
 		CreateIndex: service.CreateIndex,
 		ModifyIndex: service.ModifyIndex,
 		...(own.length < checks.length && { WithoutAgent: healthOf(own) }),
+		...(checks.some(({ Notes }) => Notes === replacementReason) && { IsReplaced: true }),
 		...(checks.length < all.length && { IsUnconfirmed: true }),
 	};
 }

@@ -5,7 +5,9 @@ import { routeAddressText } from "../../../lib/routes/index.ts";
 import { noCounts } from "../../../lib/traffic/index.ts";
 import { type Counters, countersCommand, parseCounters } from "../../haproxy/index.ts";
 import { numberOf, serverSuffix } from "../proxy/backends.ts";
+import { suffixOf } from "../proxy/ejected-servers.ts";
 import type { Snapshot } from "../proxy/snapshot.ts";
+import type { Reachability } from "../report/reachability.ts";
 import type { Route } from "../routes/types.ts";
 import { instanceSuffix, isHttp } from "./route-meter.ts";
 import type { RouteWatch } from "./route-watch.ts";
@@ -19,6 +21,7 @@ const oldWorkerTimeoutMs = 1_000;
 
 interface Sources {
 	readonly traffic: TrafficWatch;
+	readonly reachability: Reachability;
 	readonly snapshot: Snapshot | undefined;
 	readonly masterSocket: string;
 }
@@ -26,7 +29,7 @@ interface Sources {
 /** Answers `GET /v1/disco/traffic` for this balancer. Errors: `TRAFFIC_UNKNOWN`, `HAPROXY_REFUSED`. */
 export async function answerTraffic(
 	{ Routes, Services, View }: TrafficQuestion,
-	{ traffic, snapshot, masterSocket }: Sources,
+	{ traffic, reachability, snapshot, masterSocket }: Sources,
 ): Promise<readonly RouteTrafficDetail[]> {
 	if (snapshot === undefined) throw unknown("the routes have not been read yet");
 	const [addresses, services] = [new Set(Routes), new Set(Services.map((name) => name.toLowerCase()))];
@@ -50,7 +53,7 @@ export async function answerTraffic(
 	const previous = await openInPreviousProcesses(masterSocket);
 	return watches.map((watch) => {
 		if (watch === undefined) throw unknown("HAProxy has sent no counters");
-		return { ...identify(watch.served.route), Instances: instanceCounts(watch, previous) };
+		return { ...identify(watch.served.route), Instances: instanceCounts(watch, previous, reachability) };
 	});
 }
 
@@ -72,9 +75,11 @@ async function openInPreviousProcesses(masterSocket: string): Promise<readonly C
 function instanceCounts(
 	{ served, meter, ejected }: RouteWatch,
 	previous: readonly Counters[],
+	reachability: Reachability,
 ): readonly InstanceTraffic[] {
 	const { route, backend } = served;
 	const ofRoute = previous.filter((row) => numberOf(row.backend) === route.number);
+	const servers = new Map(backend.servers.map((server) => [suffixOf(server.name), server]));
 
 	return route.claims.map(({ instance }) => {
 		const suffix = serverSuffix(instance);
@@ -83,11 +88,18 @@ function instanceCounts(
 
 		const own = ofRoute.filter(({ server = "" }) => instanceSuffix(server, backend.servers) === suffix);
 		const Open = own.reduce((sum, { open }) => sum + open, counts.Open);
+
+		const wanted = servers.get(suffix);
+		// A redirect needs no connection to its instance.
+		const isRedirect = route.options.redirect !== undefined;
+		const problem = isRedirect ? "" : wanted && reachability.of(wanted);
 		return {
 			ID: instance.ID,
 			Node: instance.Node,
 			InRotation: inRotation,
 			Ejected: ejected?.has(suffix) ?? false,
+			StandsBy: isRedirect || (wanted?.state === "ready" && wanted.weight === 0 && !ejected?.has(suffix)),
+			...(problem !== undefined && { Reachable: problem === "" }),
 			Counts: { ...counts, Open, Waiting: isHttp(route) ? counts.Waiting : 0 },
 		};
 	});

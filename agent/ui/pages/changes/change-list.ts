@@ -1,4 +1,5 @@
 import { isMaintenanceCheck, type Timeline, type TimelineEntry } from "../../../../lib/api/index.ts";
+import { projectOfKey } from "../../../../lib/deployments.ts";
 
 /** The changes that the page has read, newest first. */
 export interface ChangeList {
@@ -29,6 +30,18 @@ function isNewer(a: TimelineEntry | undefined, b: TimelineEntry | undefined): bo
 	const [index = 0, order = 0] = (a?.ID ?? "").split(".").map(Number);
 	const [otherIndex = 0, otherOrder = 0] = (b?.ID ?? "").split(".").map(Number);
 	return index > otherIndex || (index === otherIndex && order >= otherOrder);
+}
+
+/** Returns the project if a change records the result of `disco deploy`. Its note then says what happened. */
+export function deployedProject({ Kind: kind, Key: key = "", Note: note }: TimelineEntry): string | undefined {
+	return kind === "key" && note ? projectOfKey(key, "result") : undefined;
+}
+
+/** Returns whether a change only concerns the lock of `disco deploy`. */
+export function isDeploymentLock({ Kind: kind, Key: key = "", Before: before, After: after }: TimelineEntry): boolean {
+	return kind === "session"
+		? (after ?? before ?? "").startsWith("disco deploy ")
+		: projectOfKey(key, "lock") !== undefined;
 }
 
 const minuteMs = 60_000;

@@ -16,7 +16,7 @@ import { linkTo } from "../../router.ts";
 import { serversService } from "../../situation.ts";
 import { count, shortId, some } from "../../words.ts";
 import { linkToKey } from "../keys/link.ts";
-import { type Group, grouped } from "./change-list.ts";
+import { deployedProject, type Group, grouped, isDeploymentLock } from "./change-list.ts";
 import { describeChange } from "./change-words.ts";
 
 interface ChangeRowsProps {
@@ -30,7 +30,8 @@ interface ChangeRowsProps {
 export function ChangeRows({ entries, rowsMax, children }: ChangeRowsProps) {
 	const revealed = useSignal<ReadonlySet<string>>(new Set());
 	const isShown = ({ ID: id }: TimelineEntry) => revealed.value.has(id);
-	const rows = grouped(entries.filter(({ ServiceName }) => ServiceName !== serversService)).slice(0, rowsMax);
+	const listed = entries.filter((entry) => entry.ServiceName !== serversService && !isDeploymentLock(entry));
+	const rows = grouped(listed).slice(0, rowsMax);
 	if (rows.length === 0) return <>{children}</>;
 	return (
 		<Table
@@ -58,7 +59,8 @@ export function ChangeRows({ entries, rowsMax, children }: ChangeRowsProps) {
 					width: 152,
 					class: "after end",
 					cell: ([entry]) =>
-						entry.Kind === "key" && (
+						entry.Kind === "key" &&
+						deployedProject(entry) === undefined && (
 							<>
 								{isShown(entry) && entry.FirstTime === undefined && <Undo entry={entry} />}
 								<RevealButton
@@ -84,6 +86,9 @@ export function ChangeRows({ entries, rowsMax, children }: ChangeRowsProps) {
 /** The changed object, or the names of several. */
 function Subject({ group }: { readonly group: Group }) {
 	const [{ Kind: kind, Node: node = "", ServiceName: service, Key: key, After: after }] = group;
+	const project = deployedProject(group[0]);
+	if (project !== undefined)
+		return <Name icon="services" text={project} kind="deployment" href={linkToKey(key ?? "")} />;
 	if (key !== undefined) {
 		const href = linkToKey(key.replace(/\*$/, ""));
 		return <Name icon={kind === "lock" ? "locks" : "kv"} before={folderOf(key)} text={lastPartOf(key)} href={href} />;
@@ -116,6 +121,8 @@ function Change({ group, isShown }: { readonly group: Group; readonly isShown: b
 		Note: note,
 		Output: output,
 	} = entry;
+	if (deployedProject(entry) !== undefined) return <span title={note}>{note}</span>;
+
 	const state = stateOfCheck(check, after ?? "passing");
 	const origin = [kind !== "check" && author && `by ${author}`, note && `“${note}”`].filter(Boolean).join(": ");
 	return (

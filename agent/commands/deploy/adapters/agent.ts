@@ -1,0 +1,146 @@
+import { type Client, isClientError, isHttpStatus, kvText } from "../../../../client/index.ts";
+import type { TrafficReport } from "../../../../lib/api/index.ts";
+import { containerKey } from "../../../../lib/container-instances.ts";
+import {
+	type DeploymentProgress,
+	type DeploymentResult,
+	deploymentKey,
+	parseProgress,
+	replacementReason,
+} from "../../../../lib/deployments.ts";
+import { hasAddress } from "../../../../registrator/route-keys.ts";
+import { deployError } from "../errors.ts";
+import type { Instance } from "../plan/container.ts";
+
+const sessionTtl = "15s";
+const renewMs = 4_000;
+const aliveStatus = 1;
+const reading = { consistency: "consistent" } as const;
+
+/** The calls that a deployment makes at the agent of one host. Their arguments and results are JSON. */
+export type DeployAgent = Pick<DirectAgent, keyof DirectAgent>;
+
+export class DirectAgent {
+	readonly #client: Client;
+	readonly #maintainer: Client;
+	/** The instances whose requests wait, because no other version runs. */
+	readonly #held = new Set<string>();
+	#session: string | undefined;
+	#renewal: NodeJS.Timeout | undefined;
+
+	/** `maintainer` needs `service:write`, and `client` the permissions of a balancer. */
+	constructor(client: Client, maintainer: Client) {
+		this.#client = client;
+		this.#maintainer = maintainer;
+	}
+
+	/** Returns the node, and the IDs of all nodes in its cluster. Fails without a quorum. */
+	async identify(): Promise<{ node: string; id: string; clusterIds: readonly string[] }> {
+		const { value: nodes } = await this.#client.catalog.nodes(reading).catch((error: unknown) => {
+			if (!isClientError(error) || !/leader|quorum/i.test(error.message)) throw error;
+			throw deployError("the cluster has no quorum, so no server leads; disco status says which servers are missing");
+		});
+
+		const { NodeName, NodeID } = (await this.#client.agent.self()).Config;
+		return { node: NodeName, id: NodeID, clusterIds: [NodeID, ...nodes.map(({ ID }) => ID)] };
+	}
+
+	async instances(): Promise<readonly Instance[]> {
+		const services = Object.values(await this.#client.agent.services());
+		const critical = Object.values(await this.#client.agent.checks()).filter(({ Status }) => Status === "critical");
+
+		return services.map(({ ID, Service, Meta, Tags }) => {
+			const checks = critical.filter(({ ServiceID }) => ServiceID === ID);
+			const failing = checks.find(({ Notes }) => Notes !== replacementReason);
+			return {
+				id: ID,
+				service: Service,
+				container: Meta?.[containerKey]?.split(":").at(-1) ?? ID.split(":")[1] ?? "",
+				hasRoute:
+					hasAddress(new Map(Object.entries(Meta ?? {}))) || (Tags ?? []).some((tag) => tag.startsWith("urlprefix-")),
+				isDraining: checks.some(({ Notes }) => Notes === replacementReason),
+				...(failing && { failingCheck: `${failing.Name}: ${failing.Output || failing.Notes}` }),
+			};
+		});
+	}
+
+	/** `hold` is like `drain`, but ends with `close`, so that a killed command leaves no route without an instance. */
+	async setMaintenance(ids: readonly string[], mode: "drain" | "hold" | "off"): Promise<void> {
+		for (const id of ids) {
+			if (mode === "hold") this.#held.add(id);
+			await this.#maintainer.agent
+				.serviceMaintenance(id, mode !== "off", { reason: replacementReason })
+				.catch((error: unknown) => {
+					// Its container has exited meanwhile.
+					if (!isHttpStatus(error, 404)) throw error;
+				});
+		}
+	}
+
+	/** Asks all balancers. The silence of a machine that has failed or left does not count. */
+	async traffic(services: readonly string[]): Promise<TrafficReport> {
+		const report = await this.#client.consumers.traffic({ Services: services });
+		if (report.Silent.length === 0) return report;
+
+		const gone = (await this.#client.agent.members()).filter(({ Status }) => Status !== aliveStatus);
+		return { ...report, Silent: report.Silent.filter((node) => !gone.some(({ Name }) => Name === node)) };
+	}
+
+	async routeProblems(services: readonly string[]): Promise<readonly string[]> {
+		const routes = (await this.#client.consumers.tools()).flatMap(({ Routes = [] }) => Routes);
+		const own = routes.filter(({ Service }) => services.includes(Service));
+		return [...new Set(own.flatMap(({ Address, Problems }) => Problems.map((text) => `${Address}: ${text}`)))];
+	}
+
+	async readLock(
+		project: string,
+	): Promise<{ holder: "none" | "self" | "other"; progress: DeploymentProgress | undefined }> {
+		const { value: pair } = await this.#client.kv.get(deploymentKey(project, "lock"), reading);
+		const progress = pair && parseProgress(kvText(pair));
+		if (!pair?.Session) return { holder: "none", progress };
+		return { holder: pair.Session === this.#session ? "self" : "other", progress };
+	}
+
+	/** Takes or keeps the lock, and stores the progress in it. Returns false if another command has the lock. */
+	async writeLock(project: string, progress: DeploymentProgress): Promise<boolean> {
+		this.#session ??= await this.#openSession(`disco deploy ${project}`);
+		return this.#client.kv.put(deploymentKey(project, "lock"), JSON.stringify(progress), { acquire: this.#session });
+	}
+
+	async writeResult(project: string, result: DeploymentResult, author: string): Promise<void> {
+		await this.#client.kv.put(deploymentKey(project, "result"), JSON.stringify(result), { note: result.Text, author });
+	}
+
+	/** Ends the holds, and releases the lock. */
+	async close(): Promise<void> {
+		clearInterval(this.#renewal);
+
+		const instances = this.#held.size === 0 ? [] : await this.instances();
+		const held = instances.filter(({ id, isDraining }) => isDraining && this.#held.has(id));
+		await this.setMaintenance(
+			held.map(({ id }) => id),
+			"off",
+		);
+		this.#held.clear();
+
+		if (this.#session !== undefined) await this.#client.session.destroy(this.#session);
+		this.#session = undefined;
+	}
+
+	async #openSession(name: string): Promise<string> {
+		const session = await this.#client.session.create({
+			Name: name,
+			TTL: sessionTtl,
+			LockDelay: "1ms",
+			NodeChecks: [],
+		});
+
+		// The next renewal is the retry. If the session expires, the deployment notices that it has lost the lock.
+		const renew = () =>
+			this.#client.session.renew(session).catch((error: unknown) => {
+				if (!isClientError(error)) throw error;
+			});
+		this.#renewal = setInterval(() => void renew(), renewMs);
+		return session;
+	}
+}

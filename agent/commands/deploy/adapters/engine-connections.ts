@@ -1,0 +1,33 @@
+import { Agent } from "node:http";
+import { Duplex } from "node:stream";
+import { signalGroup } from "../../../../lib/process/group.ts";
+import type { DockerCli } from "./docker-cli.ts";
+
+/** Reaches Docker's API through `docker system dial-stdio`, and keeps the connections, so that polling needs no new SSH login. */
+export class EngineConnections extends Agent {
+	readonly #cli: DockerCli;
+
+	constructor(cli: DockerCli) {
+		// By default, sshd drops logins when more than ten are in progress.
+		super({ keepAlive: true, maxSockets: 4 });
+		this.#cli = cli;
+	}
+
+	override createConnection(): Duplex {
+		const child = this.#cli.open(["system", "dial-stdio"], (reason) => connection.destroy(new Error(reason)));
+		const connection: Duplex = new Duplex({
+			read: () => child.stdout.resume(),
+			// A write fails only if the process has ended, which is reported with its reason.
+			write: (chunk: Buffer, _encoding, done) => child.stdin.write(chunk, () => done()),
+			destroy(error, done) {
+				if (child.pid !== undefined && child.exitCode === null) signalGroup(child.pid, "SIGKILL");
+				done(error);
+			},
+		});
+		child.stdout.on("data", (chunk: Buffer) => connection.push(chunk));
+
+		// Node calls these methods of a TCP socket when it keeps a connection.
+		const ignore = () => connection;
+		return Object.assign(connection, { setKeepAlive: ignore, setTimeout: ignore, ref: ignore, unref: ignore });
+	}
+}

@@ -1,0 +1,131 @@
+import { type IncomingMessage, request } from "node:http";
+import { buffer } from "node:stream/consumers";
+import { DiscoError, errorCode, errorMessage } from "../../../../lib/errors.ts";
+import { deployError } from "../errors.ts";
+import type { Container, Image } from "../plan/container.ts";
+import type { Hook } from "../plan/project.ts";
+import type { DockerCli } from "./docker-cli.ts";
+import { EngineConnections } from "./engine-connections.ts";
+
+const responseMs = 60_000;
+const logLines = 30;
+
+/** The calls of Docker's API for what Compose cannot do: act on single containers. None of them deletes a volume. */
+export class Engine {
+	readonly #name: string;
+	readonly #connections: EngineConnections;
+
+	constructor(cli: DockerCli, name: string) {
+		this.#name = name;
+		this.#connections = new EngineConnections(cli);
+	}
+
+	/** Returns the containers with all these labels, also stopped ones, in the order of their names. */
+	async containers(labels: readonly string[]): Promise<readonly Container[]> {
+		const filters = encodeURIComponent(JSON.stringify({ label: labels }));
+		const listed = await this.#json<{ Id: string }[]>("GET", `/containers/json?all=1&filters=${filters}`);
+
+		const containers: Container[] = [];
+		for (const { Id } of listed) {
+			const found = await this.#json<Container>("GET", `/containers/${Id}/json`).catch(unlessMissing);
+			if (found !== undefined) containers.push({ ...found, Name: found.Name.replace(/^\//, "") });
+		}
+		return containers.sort((a, b) => a.Name.localeCompare(b.Name, "en", { numeric: true }));
+	}
+
+	image(name: string): Promise<Image | undefined> {
+		return this.#json<Image>("GET", `/images/${encodeURIComponent(name)}/json`).catch(unlessMissing);
+	}
+
+	async lastLogLines(id: string): Promise<readonly string[]> {
+		let rest = await this.#call("GET", `/containers/${id}/logs?stdout=1&stderr=1&tail=${logLines}`);
+
+		// Without a terminal, each part has a header of eight bytes with its stream and length.
+		const parts: Buffer[] = [];
+		while (rest.length >= 8 && rest.readUInt32LE(0) <= 2) {
+			const end = 8 + rest.readUInt32BE(4);
+			parts.push(rest.subarray(8, end));
+			rest = rest.subarray(end);
+		}
+		return Buffer.concat([...parts, rest])
+			.toString()
+			.split(/\r?\n/)
+			.filter((line) => line.trim() !== "");
+	}
+
+	async create(name: string, description: object): Promise<string> {
+		return (await this.#json<{ Id: string }>("POST", `/containers/create?name=${name}`, description)).Id;
+	}
+
+	async rename(id: string, name: string): Promise<void> {
+		await this.#call("POST", `/containers/${id}/rename?name=${name}`);
+	}
+
+	async start(id: string): Promise<void> {
+		await this.#call("POST", `/containers/${id}/start`);
+	}
+
+	async stopAndRemove({ Id, Config }: Container): Promise<void> {
+		const timeoutMs = responseMs + 1_000 * Math.max(0, Config.StopTimeout ?? 0);
+		await this.#call("POST", `/containers/${Id}/stop`, undefined, timeoutMs).catch(unlessMissing);
+		await this.#call("DELETE", `/containers/${Id}`).catch(unlessMissing);
+	}
+
+	/** Returns a tar archive with the file. */
+	download(id: string, path: string): Promise<Buffer | undefined> {
+		return this.#call("GET", `/containers/${id}/archive?path=${encodeURIComponent(path)}`).catch(unlessMissing);
+	}
+
+	async upload(id: string, directory: string, archive: Uint8Array): Promise<void> {
+		await this.#call("PUT", `/containers/${id}/archive?path=${encodeURIComponent(directory)}`, archive);
+	}
+
+	/** Starts a hook. Returns a function that reads its exit code, which is null while it runs. */
+	async startHook(id: string, hook: Hook): Promise<() => Promise<number | null>> {
+		const { Id } = await this.#json<{ Id: string }>("POST", `/containers/${id}/exec`, {
+			Cmd: hook.command,
+			User: hook.user,
+			Privileged: hook.privileged,
+			WorkingDir: hook.working_dir,
+			Env: Object.entries(hook.environment ?? {}).map(([name, value]) => (value === null ? name : `${name}=${value}`)),
+		});
+
+		await this.#call("POST", `/exec/${Id}/start`, { Detach: true });
+		return async () => (await this.#json<{ ExitCode: number | null }>("GET", `/exec/${Id}/json`)).ExitCode;
+	}
+
+	close(): void {
+		this.#connections.destroy();
+	}
+
+	async #json<Result>(method: string, path: string, body?: object): Promise<Result> {
+		return JSON.parse((await this.#call(method, path, body)).toString()) as Result;
+	}
+
+	async #call(method: string, path: string, body?: object, timeoutMs = responseMs): Promise<Buffer> {
+		const isArchive = body instanceof Uint8Array;
+		const headers = { "Content-Type": isArchive ? "application/x-tar" : "application/json" };
+		const signal = AbortSignal.timeout(timeoutMs);
+		const unreachable = (error: unknown) => {
+			const reason = signal.aborted ? `no response within ${timeoutMs / 1_000} s` : errorMessage(error);
+			throw deployError(`cannot reach ${this.#name}: ${reason}`);
+		};
+
+		const response = await new Promise<IncomingMessage>((resolve, reject) => {
+			const sent = request({ agent: this.#connections, method, path, headers, signal }, resolve);
+			sent.on("error", reject).end(isArchive ? body : body && JSON.stringify(body));
+		}).catch(unreachable);
+		const content = await buffer(response).catch(unreachable);
+
+		const { statusCode = 500, statusMessage } = response;
+		if (statusCode < 400) return content;
+		const isJson = response.headers["content-type"] === "application/json";
+		const reason = isJson ? (JSON.parse(content.toString()) as { message: string }).message : statusMessage;
+		throw new DiscoError(statusCode === 404 ? "DOCKER_NOT_FOUND" : "DOCKER_REFUSED", `${this.#name}: ${reason}`);
+	}
+}
+
+function unlessMissing(error: unknown): undefined {
+	if (errorCode(error) !== "DOCKER_NOT_FOUND") throw error;
+	return undefined;
+}

@@ -1,0 +1,94 @@
+import { type Context, polls } from "../context.ts";
+import { deployError } from "../errors.ts";
+import { type Container, isRunning } from "../plan/container.ts";
+import type { DeployAgent } from "./agent.ts";
+import { Compose } from "./compose.ts";
+import { DockerCli } from "./docker-cli.ts";
+import { Engine } from "./engine.ts";
+import { openTunnel } from "./tunnel.ts";
+
+/** A Docker engine with its agent. */
+export interface Host {
+	readonly node: string;
+	readonly engine: Engine;
+	readonly compose: Compose;
+	readonly agent: DeployAgent;
+	/** The container of disco-edge or disco-all; undefined with a separate agent. */
+	readonly disco: Container | undefined;
+	/** Returns the containers of the project or of one service, without those of `docker compose run`. */
+	containers(service?: string): Promise<readonly Container[]>;
+}
+
+interface HostOptions {
+	readonly project: string;
+	readonly context: Context;
+	readonly composeOptions: readonly string[];
+	readonly env: Readonly<Record<string, string | undefined>>;
+	readonly separateAgent: DeployAgent | undefined;
+	/** Receives everything that the caller must close, also after a failure. */
+	readonly opened: { close(): unknown }[];
+}
+
+/** Connects to all hosts, or without an address to Docker's default one. They must be different machines of one cluster. */
+export async function connectHosts(
+	addresses: readonly string[],
+	options: HostOptions,
+): Promise<readonly [Host, ...Host[]]> {
+	const attempts = [
+		connect(addresses[0], options),
+		...addresses.slice(1).map((each) => connect(each, options)),
+	] as const;
+	await Promise.allSettled(attempts);
+	const hosts = await Promise.all(attempts);
+
+	const [first] = hosts;
+	for (const host of hosts) {
+		if (!first.clusterIds.includes(host.id))
+			throw deployError(`${first.name} and ${host.name} belong to different clusters; deploy to one after the other`);
+
+		const twin = hosts.find((other) => other !== host && other.id === host.id);
+		if (twin !== undefined) throw deployError(`${host.name} and ${twin.name} are the same machine`);
+	}
+	return hosts;
+}
+
+async function connect(
+	address: string | undefined,
+	{ project, composeOptions, env, separateAgent, opened, context }: HostOptions,
+) {
+	const name = address ?? (env["DOCKER_HOST"] || "Docker");
+	const cli = new DockerCli(address, env);
+	const engine = new Engine(cli, name);
+	opened.push(engine);
+
+	const disco = await findDisco(engine, context);
+	const agent = separateAgent ?? (disco && openTunnel(cli, disco.Id, name));
+	if (agent === undefined)
+		throw deployError(
+			`${name} runs neither disco-edge nor disco-all; start one, or name the host's agent with -http-addr`,
+		);
+	opened.push(agent);
+
+	const labels = [`com.docker.compose.project=${project}`, "com.docker.compose.oneoff=False"];
+	const containers = (service?: string) =>
+		engine.containers(service === undefined ? labels : [...labels, `com.docker.compose.service=${service}`]);
+	return {
+		...(await agent.identify()),
+		name,
+		engine,
+		agent,
+		disco,
+		containers,
+		compose: new Compose(cli, composeOptions),
+	};
+}
+
+/** Waits for a container that has only just started, because its agent and tokens may not exist yet. */
+async function findDisco(engine: Engine, context: Context): Promise<Container | undefined> {
+	let disco: Container | undefined;
+	for await (const _ of polls(context)) {
+		disco = (await engine.containers(["disco.balancer=true", "SERVICE_IGNORE=true"])).find(isRunning);
+		if (disco?.State.Health?.Status !== "starting") break;
+	}
+	return disco;
+}

@@ -1,0 +1,74 @@
+export interface ContainerConfig {
+	readonly Env?: readonly string[] | null;
+	readonly Labels?: Readonly<Record<string, string>> | null;
+	readonly Volumes?: Readonly<Record<string, unknown>> | null;
+}
+
+export interface Image {
+	readonly Id: string;
+	readonly Config?: ContainerConfig | null;
+}
+
+/** The fields that we read from `docker inspect`. `Name` has no leading slash. */
+export interface Container {
+	readonly Id: string;
+	readonly Name: string;
+	readonly Image: string;
+	readonly RestartCount: number;
+	readonly State: {
+		readonly Status: string;
+		readonly ExitCode: number;
+		readonly OOMKilled: boolean;
+		readonly Health?: { readonly Status: string; readonly Log: readonly { readonly Output: string }[] | null };
+	};
+	readonly Config: ContainerConfig & {
+		readonly Image: string;
+		readonly Hostname: string;
+		readonly StopTimeout?: number;
+	};
+	readonly HostConfig: {
+		readonly NetworkMode: string;
+		readonly PidMode: string;
+		readonly IpcMode: string;
+		readonly Binds?: readonly string[] | null;
+		readonly VolumesFrom?: readonly string[] | null;
+		readonly Mounts?: readonly { Type: string; Source?: string; Target: string }[] | null;
+	};
+	readonly Mounts: readonly { Type: string; Name?: string; Destination: string; RW: boolean }[];
+	readonly NetworkSettings: { readonly Networks: Readonly<Record<string, Readonly<Record<string, unknown>>>> };
+}
+
+/** A port of a container, as the agent has registered it. */
+export interface Instance {
+	readonly id: string;
+	readonly service: string;
+	readonly container: string;
+	readonly hasRoute: boolean;
+	/** Whether a deployment has put it into maintenance. */
+	readonly isDraining: boolean;
+	/** The name and the output of another check that is critical. */
+	readonly failingCheck?: string;
+}
+
+export const isRunning = ({ State }: Container) => State.Status === "running";
+export const hasCompleted = ({ State }: Container) => State.Status === "exited" && State.ExitCode === 0;
+export const shortId = ({ Id }: Container) => Id.slice(0, 12);
+export const serviceName = ({ Config }: Container) => Config.Labels?.["com.docker.compose.service"] ?? "";
+export const listNames = (containers: readonly Container[]) => containers.map(({ Name }) => Name).join(", ");
+export const isAmong = (containers: readonly Container[], { Id }: Container) =>
+	containers.some((each) => each.Id === Id);
+
+export function instancesOf(containers: readonly Container[], instances: readonly Instance[]): readonly Instance[] {
+	return instances.filter(({ container }) => containers.some(({ Name }) => Name === container));
+}
+
+export function variablesOf(config: ContainerConfig | null | undefined): Readonly<Record<string, string>> {
+	const pairs = (config?.Env ?? []).map((line) => line.split(/=(.*)/s));
+	return Object.fromEntries(pairs.map(([name = "", value = ""]) => [name, value]));
+}
+
+/** Names the images of containers. One that was restored after its tag had moved has only an ID. */
+export function listImages(containers: readonly Container[]): string {
+	const names = containers.map(({ Config }) => Config.Image.replace(/^sha256:(\w{12})\w+$/, "$1"));
+	return [...new Set(names)].join(" and ");
+}

@@ -1,0 +1,115 @@
+import { parseDurationMs } from "../../../../lib/duration.ts";
+import { deployError } from "../errors.ts";
+
+export type Variables = Readonly<Record<string, string | null>>;
+
+export interface Hook {
+	readonly command: readonly string[];
+	readonly user?: string;
+	readonly privileged?: boolean;
+	readonly working_dir?: string;
+	readonly environment?: Variables;
+}
+
+type FileReferences = readonly { readonly source: string; readonly target?: string }[];
+
+/** The fields that we read from a service in `docker compose config`. */
+export interface Definition {
+	readonly image?: string;
+	readonly build?: { readonly args?: Variables };
+	readonly pull_policy?: string;
+	readonly provider?: unknown;
+	readonly scale?: number;
+	readonly container_name?: string;
+	readonly network_mode?: string;
+	readonly mac_address?: string;
+	readonly environment?: Variables;
+	readonly labels?: Variables;
+	readonly ports?: readonly { readonly published?: string }[];
+	readonly networks?: Readonly<Record<string, Partial<Record<`${"ipv4" | "ipv6" | "mac"}_address`, string>> | null>>;
+	readonly volumes?: readonly { type: string; source?: string; target: string; read_only?: boolean }[];
+	readonly volumes_from?: readonly string[];
+	readonly tmpfs?: readonly string[];
+	readonly configs?: FileReferences;
+	readonly secrets?: FileReferences;
+	readonly depends_on?: Readonly<Record<string, { condition: string; restart?: boolean; required?: boolean }>>;
+	readonly stop_grace_period?: string;
+	readonly pre_start?: readonly unknown[];
+	readonly post_start?: readonly Hook[];
+	readonly pre_stop?: readonly Hook[];
+	readonly deploy?: {
+		readonly replicas?: number;
+		readonly update_config?: { order?: string; monitor?: string; parallelism?: number; failure_action?: string };
+	};
+}
+
+export interface Service {
+	readonly name: string;
+	readonly image: string;
+	readonly replicas: number;
+	/** Whether another service waits for it to exit, as for a migration. */
+	readonly isJob: boolean;
+	readonly order: "start-first" | "stop-first" | undefined;
+	readonly failureAction: "rollback" | "pause" | "continue" | undefined;
+	readonly monitorMs: number;
+	readonly parallelism: number;
+	readonly graceMs: number;
+	readonly definition: Definition;
+}
+
+export interface Project {
+	readonly name: string;
+	/** Each service follows those that it depends on. */
+	readonly services: readonly Service[];
+}
+
+interface Config {
+	readonly name: string;
+	readonly services?: Readonly<Record<string, Definition>>;
+}
+
+/** Reads the output of `docker compose config --format json`, which doubles each dollar sign. */
+export function parseProject(json: string): Project {
+	const config = JSON.parse(json.replaceAll("$$", "$")) as Config;
+	const definitions = new Map(Object.entries(config.services ?? {}));
+	if (definitions.size === 0) throw deployError("the Compose file has no active service");
+
+	// Compose has already refused cycles.
+	const ordered = new Map<string, Service>();
+	const visit = (name: string) => {
+		const definition = definitions.get(name);
+		if (definition === undefined || ordered.has(name)) return;
+		for (const dependency of Object.keys(definition.depends_on ?? {})) visit(dependency);
+		ordered.set(name, parseService(name, definition, config));
+	};
+	for (const name of definitions.keys()) visit(name);
+
+	return { name: config.name, services: [...ordered.values()] };
+}
+
+function parseService(name: string, definition: Definition, config: Config): Service {
+	if (definition.provider !== undefined)
+		throw deployError(`service ${name} has a provider instead of containers; start it with docker compose up -d`);
+
+	const settings = definition.deploy?.update_config ?? {};
+	const choice = <Word extends string>(key: "order" | "failure_action", words: readonly Word[]) => {
+		const word = words.find((each) => each === settings[key]);
+		if (word === undefined && settings[key] !== undefined)
+			throw deployError(`service ${name}: deploy.update_config.${key} must be one of ${words.join(", ")}`);
+		return word;
+	};
+	const awaitsExit = ({ depends_on }: Definition) => depends_on?.[name]?.condition === "service_completed_successfully";
+
+	return {
+		name,
+		image: definition.image ?? `${config.name}-${name}`,
+		replicas: definition.scale ?? definition.deploy?.replicas ?? 1,
+		isJob: Object.values(config.services ?? {}).some(awaitsExit),
+		order: choice("order", ["start-first", "stop-first"]),
+		failureAction: choice("failure_action", ["rollback", "pause", "continue"]),
+		monitorMs: parseDurationMs(settings.monitor ?? "10s", `monitor of ${name}`),
+		parallelism: settings.parallelism === 0 ? Number.POSITIVE_INFINITY : (settings.parallelism ?? 1),
+		graceMs: parseDurationMs(definition.stop_grace_period ?? "10s", `stop_grace_period of ${name}`),
+		definition,
+	};
+}

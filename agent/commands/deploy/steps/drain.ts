@@ -1,0 +1,146 @@
+import { DiscoError } from "../../../../lib/errors.ts";
+import { type Context, polls } from "../context.ts";
+import { seconds } from "../output.ts";
+import { type Container, instancesOf, isRunning, listNames } from "../plan/container.ts";
+import { balancersWithout, readingsOf } from "../plan/traffic.ts";
+import type { Target } from "./target.ts";
+
+/** Templates and DNS clients cannot confirm that they have dropped an instance, so they get this time. */
+const unroutedMs = 2_000;
+const returnMs = 15_000;
+const hookMsMin = 60_000;
+
+interface DrainOptions {
+	readonly mode: "drain" | "hold";
+	readonly deadlineMs: number;
+	/** When the maintenance began (default: now). */
+	readonly startMs?: number;
+	/** Is called during the wait, and ends it by failing. */
+	readonly meanwhile?: () => Promise<void>;
+}
+
+/** Starts or ends the maintenance of containers, and returns their instances. An operator's maintenance is not ended. */
+export async function setMaintenance(
+	{ host }: Target,
+	containers: readonly Container[],
+	mode: "drain" | "hold" | "off",
+) {
+	const instances = instancesOf(containers, await host.agent.instances());
+	const differing = instances.filter(({ isDraining }) => isDraining === (mode === "off"));
+	if (differing.length > 0)
+		await host.agent.setMaintenance(
+			differing.map(({ id }) => id),
+			mode,
+		);
+	return instances;
+}
+
+/**
+ * Takes containers out of rotation, and waits until they have no open request, or until the deadline. Returns the
+ * balancers that have not confirmed that they send no new requests.
+ */
+export async function drain(
+	target: Target,
+	containers: readonly Container[],
+	options: DrainOptions,
+	context: Context,
+): Promise<readonly string[]> {
+	const { host, where } = target;
+	const { mode, deadlineMs, startMs = context.clock.monotonicMs(), meanwhile } = options;
+	let unconfirmed: readonly string[] = [];
+	context.output.waiting(`draining ${listNames(containers)}`);
+
+	for await (const _ of polls(context)) {
+		const elapsedMs = context.clock.monotonicMs() - startMs;
+
+		// This is repeated, because a restarted registrator ends the maintenance.
+		const instances = await setMaintenance(target, containers, mode);
+		if (instances.length === 0) return [];
+		if (!instances.some(({ hasRoute }) => hasRoute)) {
+			if (elapsedMs >= unroutedMs || mode === "hold") return [];
+			continue;
+		}
+
+		const report = await host.agent.traffic(instances.map(({ service }) => service));
+		const readings = readingsOf(
+			report,
+			host.node,
+			instances.map(({ id }) => id),
+		);
+		const sending = readings.filter(({ InRotation }) => InRotation).map(({ balancer }) => balancer);
+		unconfirmed = report.Balancers.length === 0 ? [host.node] : [...new Set([...report.Silent, ...sending])];
+
+		const open = readings.reduce((sum, { Counts }) => sum + Counts.Open, 0);
+		if (unconfirmed.length === 0 && open === 0) break;
+		if (elapsedMs < deadlineMs) {
+			await meanwhile?.();
+			continue;
+		}
+
+		if (open > 0)
+			context.output.line(
+				`  requests or connections still open at ${listNames(containers)}${where} after ${seconds(deadlineMs)}: ${open}`,
+			);
+		break;
+	}
+	return unconfirmed;
+}
+
+/** Ends the maintenance of containers, and gives the balancers time to use them again. */
+export async function returnToRotation(
+	target: Target,
+	containers: readonly Container[],
+	context: Context,
+): Promise<void> {
+	const { agent, node } = target.host;
+	const instances = await setMaintenance(target, containers, "off");
+	const returning = instances.filter(
+		({ isDraining, hasRoute, failingCheck }) => isDraining && hasRoute && !failingCheck,
+	);
+	if (returning.length === 0) return;
+
+	for await (const elapsedMs of polls(context)) {
+		const report = await agent.traffic(returning.map(({ service }) => service));
+		if (elapsedMs > returnMs || returning.every(({ id }) => balancersWithout(report, node, id).length === 0)) return;
+	}
+}
+
+/** A hook that fails is only a warning, because the container has to stop or start anyway. */
+export async function runHooks(
+	kind: "pre_stop" | "post_start",
+	{ host, service, where }: Target,
+	container: Container,
+	context: Context,
+): Promise<void> {
+	if (!isRunning(container)) return;
+	const limitMs = Math.max(hookMsMin, service.graceMs);
+	const warn = (problem: string) => context.output.warn(`${kind} of ${container.Name}${where} ${problem}`);
+
+	for (const hook of service.definition[kind] ?? []) {
+		try {
+			const readExitCode = await host.engine.startHook(container.Id, hook);
+			for await (const elapsedMs of polls(context)) {
+				const code = await readExitCode();
+				if (code === null && elapsedMs < limitMs) continue;
+				if (code !== 0) warn(code === null ? `still runs after ${seconds(limitMs)}` : `exited with code ${code}`);
+				break;
+			}
+		} catch (error) {
+			if (!(error instanceof DiscoError) || context.signal.aborted) throw error;
+			warn(`failed: ${error.message}`);
+		}
+	}
+}
+
+export async function removeContainers(
+	target: Target,
+	containers: readonly Container[],
+	context: Context,
+): Promise<void> {
+	if (containers.length > 0) context.output.waiting(`stopping ${listNames(containers)}`);
+	const removals = containers.map(async (container) => {
+		await runHooks("pre_stop", target, container, context);
+		await target.host.engine.stopAndRemove(container);
+	});
+	await Promise.all(removals);
+}

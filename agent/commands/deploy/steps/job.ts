@@ -1,0 +1,38 @@
+import { polls } from "../context.ts";
+import { seconds } from "../output.ts";
+import { type Container, hasCompleted, isRunning, listNames } from "../plan/container.ts";
+import { Rollout } from "./rollout.ts";
+
+/** Runs a service to its end, such as a migration. It has no time limit, and is never stopped or undone. */
+export class Job extends Rollout {
+	async apply(): Promise<void> {
+		const { clock, output } = this.context;
+		const { containers: before, obsolete, where } = this.target;
+		const startMs = clock.monotonicMs();
+
+		// An interrupted deployment may have left it running.
+		const earlier = before.some(isRunning) ? await this.#awaitExit() : undefined;
+		const isDone = obsolete.length === 0 && earlier?.every(hasCompleted) === true;
+		if (!isDone) await this.composeUp(...(obsolete.length > 0 ? ["--force-recreate"] : []));
+
+		const ended = await this.#awaitExit();
+		const failed = ended.find((container) => !hasCompleted(container));
+		if (failed !== undefined) throw await this.monitor.failure(failed, `exited with code ${failed.State.ExitCode}`);
+		output.line(`  ${listNames(ended)}${where} completed in ${seconds(clock.monotonicMs() - startMs)}`);
+	}
+
+	async rollBack(): Promise<string> {
+		return "the work of a job cannot be undone";
+	}
+
+	async #awaitExit(): Promise<readonly Container[]> {
+		let containers: readonly Container[] = [];
+		this.context.output.waiting(`running ${this.target.service.name}`);
+
+		for await (const _ of polls(this.context)) {
+			containers = await this.containers();
+			if (!containers.some(isRunning)) break;
+		}
+		return containers;
+	}
+}

@@ -1,0 +1,92 @@
+import { randomBytes } from "node:crypto";
+import { posix } from "node:path";
+import { encodeTar } from "../../../../lib/tar.ts";
+import { type Container, shortId } from "../plan/container.ts";
+import type { Target } from "./target.ts";
+
+const tarNameBytesMax = 100;
+
+/** Everything that is needed to create a container again. It has secrets, so it stays in memory. */
+export interface SavedContainer {
+	readonly container: Container;
+	/** The configs and secrets that Compose has copied into it, as a tar archive for each path. */
+	readonly files: ReadonlyMap<string, Buffer>;
+}
+
+export async function saveContainer({ host, service }: Target, container: Container): Promise<SavedContainer> {
+	const { configs = [], secrets = [] } = service.definition;
+	const paths = [
+		...configs.map(({ source, target = source }) => posix.resolve("/", target)),
+		...secrets.map(({ source, target = source }) => posix.resolve("/run/secrets", target)),
+	];
+
+	const files = new Map<string, Buffer>();
+	for (const path of paths) {
+		const isMounted = container.Mounts.some(({ Destination }) => Destination === path);
+		const archive = isMounted ? undefined : await host.engine.download(container.Id, path);
+		if (archive !== undefined) files.set(path, archive);
+	}
+	return { container, files };
+}
+
+/** Creates a stopped copy under a temporary name of Compose's form, and returns its ID. */
+export async function restoreContainer(
+	{ host: { engine }, neighbours }: Target,
+	{ container, files }: SavedContainer,
+): Promise<string> {
+	const { Config, HostConfig, NetworkSettings } = container;
+	const hasSameTag = (await engine.image(Config.Image))?.Id === container.Image;
+	const hasOwnHostname = Config.Hostname !== shortId(container) && !HostConfig.NetworkMode.startsWith("container:");
+
+	// A container whose network or volumes it shares may have been recreated, too.
+	const byName = (reference: string) =>
+		reference.replace(/[0-9a-f]{64}/, (id) => neighbours.find(({ Id }) => Id === id)?.Name ?? id);
+	const endpoints = Object.entries(NetworkSettings.Networks).map(
+		([network, { IPAMConfig, Links, Aliases, DriverOpts, GwPriority, MacAddress }]) =>
+			[network, { IPAMConfig, Links, Aliases, DriverOpts, GwPriority, MacAddress: unlessDerived(MacAddress) }] as const,
+	);
+
+	const id = await engine.create(`${randomBytes(6).toString("hex")}_${container.Name}`, {
+		...Config,
+		Image: hasSameTag ? Config.Image : container.Image,
+		Hostname: hasOwnHostname ? Config.Hostname : "",
+		HostConfig: {
+			...HostConfig,
+			NetworkMode: byName(HostConfig.NetworkMode),
+			PidMode: byName(HostConfig.PidMode),
+			IpcMode: byName(HostConfig.IpcMode),
+			VolumesFrom: HostConfig.VolumesFrom?.map(byName),
+			Mounts: mountsWithVolumeNames(container),
+		},
+		NetworkingConfig: { EndpointsConfig: Object.fromEntries(endpoints) },
+	});
+
+	for (const [path, archive] of files) {
+		// The empty file makes Docker create the directories above it.
+		if (Buffer.byteLength(path) <= tarNameBytesMax)
+			await engine.upload(id, "/", Buffer.concat([...encodeTar([{ name: path.slice(1), pieces: [] }], 0)]));
+		await engine.upload(id, posix.dirname(path), archive);
+	}
+	return id;
+}
+
+/** Before version 28, Docker derived these MAC addresses from the IP address, which another container may have now. */
+function unlessDerived(macAddress: unknown): unknown {
+	return String(macAddress).startsWith("02:42:") ? undefined : macAddress;
+}
+
+/** Names each anonymous volume, because Docker would otherwise create an empty one. */
+function mountsWithVolumeNames({ HostConfig, Mounts }: Container) {
+	const named = (HostConfig.Mounts ?? []).filter(({ Type, Source }) => Type !== "volume" || Source);
+	const targets = [
+		...named.map(({ Target }) => Target),
+		...(HostConfig.Binds ?? []).map((bind) => bind.split(":")[1] ?? ""),
+	];
+	const covered = new Set(targets.map((path) => posix.resolve("/", path)));
+
+	const anonymous = Mounts.filter(({ Type, Destination }) => Type === "volume" && !covered.has(Destination));
+	return [
+		...named,
+		...anonymous.map(({ Type, Name, Destination, RW }) => ({ Type, Source: Name, Target: Destination, ReadOnly: !RW })),
+	];
+}

@@ -1,0 +1,120 @@
+/**
+ * Compares `disco deploy` with `docker compose up -d` under 100 POSTs a second. Needs root, `npm run tools` and a build.
+ *
+ *   npm run bench:deploy [-- one three bad]
+ */
+import { readFileSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { setTimeout as sleep } from "node:timers/promises";
+import { applicationMount, DeployProject, startVisitors } from "../test/docker/deploy-project.ts";
+import { ThreeMachines } from "../test/docker/edge-cluster.ts";
+import { edgeMachine } from "../test/docker/edge-machine.ts";
+import { eventually, succeed } from "../test/support/programs.ts";
+import { insidePrivateEngine, isInsideEngine } from "./private-engine.ts";
+import { formatSpread, spread } from "./statistics.ts";
+
+const rounds = Number(process.env["BENCH_ROUNDS"] ?? 20);
+const parts = process.argv.length > 2 ? process.argv.slice(2) : ["one", "bad", "three"];
+const startMs = 1_000;
+const monitorMs = 1_000;
+/** With plain Compose, a bad version stays until somebody notices it. */
+const noticeMs = 20_000;
+
+if (!isInsideEngine()) {
+	insidePrivateEngine(9, ["scripts/docker-images.sh", "scripts/image.sh"], ["bench/deploy.ts", ...parts]);
+	process.exit(0);
+}
+
+const project = new DeployProject("bench");
+const deliveries = join(project.directory, "deliveries");
+writeFileSync(deliveries, "");
+
+function write(version: string, monitor = `${monitorMs}ms`): void {
+	const web = project.web(version, {
+		update: { monitor, order: "start-first" },
+		volumes: [applicationMount, `${deliveries}:/deliveries`],
+		environment: { START_MS: String(startMs), DELIVERIES: "/deliveries" },
+	});
+	project.write({ web });
+}
+
+/** Prints how many requests fail or arrive twice during some work. */
+async function measure(
+	title: string,
+	addresses: readonly string[],
+	work: (see: (version: string) => boolean) => Promise<unknown>,
+) {
+	writeFileSync(deliveries, "");
+	const visitors = startVisitors("bench.test", 100, addresses);
+	await work(visitors.see);
+	const { sent, failures } = await visitors.stop();
+
+	const paths = readFileSync(deliveries, "utf8").split("\n");
+	console.log(
+		`${title}: ${failures.length} of ${sent} failed, ${paths.length - new Set(paths).size} doubled`,
+		...new Set(failures),
+	);
+}
+
+async function goodVersions(title: string, hosts: readonly string[], addresses: readonly string[]): Promise<void> {
+	const deploy = () => project.deploy(...hosts);
+	const composeUp = async () => {
+		for (const host of hosts) await project.docker(host, "compose", "up", "-d");
+	};
+	write("first");
+	await deploy();
+
+	for (const [name, update] of Object.entries({ disco: deploy, Compose: composeUp })) {
+		const overheads: number[] = [];
+		await measure(`${title}, ${rounds} good versions, ${name}`, addresses, async (see) => {
+			for (let round = 0; round < rounds; round++) {
+				write(`${name}-${round}`);
+				const beganMs = performance.now();
+				await update();
+				await eventually("the new version", () => see(`${name}-${round}`));
+				overheads.push((performance.now() - beganMs - startMs - (update === deploy ? monitorMs : 0)) / 1_000);
+			}
+		});
+		if (hosts.length === 1) console.log(`  seconds beyond the start and the watch: ${formatSpread(spread(overheads))}`);
+	}
+}
+
+async function badVersions(): Promise<void> {
+	write("good");
+	await project.deploy();
+
+	for (const version of ["crashes", "deaf", "fails"]) {
+		write(version, "10s");
+		await measure(`${version}, disco`, ["127.0.0.1"], () => project.failToDeploy(`-timeout=${noticeMs}ms`));
+		await measure(`${version}, Compose`, ["127.0.0.1"], async (see) => {
+			await project.docker("compose", "up", "-d");
+			await sleep(noticeMs);
+			write(`after-${version}`);
+			await project.docker("compose", "up", "-d");
+			await eventually("the good version", () => see(`after-${version}`));
+		});
+	}
+}
+
+const [machine, cluster] = [edgeMachine(), new ThreeMachines("203.0.113")];
+try {
+	await machine.start();
+	if (parts.includes("one")) await goodVersions("one machine", [`-H=${process.env["DOCKER_HOST"]}`], ["127.0.0.1"]);
+	if (parts.includes("bad")) await badVersions();
+	await machine.remove();
+
+	if (parts.includes("three")) {
+		await cluster.start("node:24-trixie-slim");
+		await cluster.formCluster();
+		await cluster.allVote();
+		const sockets = await Promise.all(cluster.all.map(({ command }) => succeed(...command("printenv", "DOCKER_HOST"))));
+		await goodVersions(
+			"three machines",
+			sockets.map((socket) => `-H=${socket.trim()}`),
+			[0, 1, 2].map(cluster.addressOf),
+		);
+	}
+} finally {
+	if (cluster.all.length > 0) await cluster.stop();
+	await project.remove();
+}

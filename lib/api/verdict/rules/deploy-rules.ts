@@ -1,0 +1,21 @@
+import { deploymentKey } from "../../../deployments.ts";
+import type { Facts } from "../facts.ts";
+import { about, type Found, warning } from "../found.ts";
+import { shellWord } from "../shell-word.ts";
+
+const namesMax = 5;
+
+export function unfinishedDeployments({ deployments }: Facts): readonly Found[] {
+	return [...(deployments ?? [])].flatMap(([project, { Author, Since, Pending }]) => {
+		const pending = Object.keys(Pending);
+		if (pending.length === 0) return [];
+
+		const names = pending.slice(0, namesMax).join(", ") + (pending.length > namesMax ? ", ..." : "");
+		return warning(
+			"deploy-unfinished",
+			`the deployment of ${project} by ${Author} is unfinished: ${names}`,
+			`run disco deploy again; if these services no longer exist, run disco kv delete ${shellWord(deploymentKey(project, "lock"))}`,
+			{ ...about("cluster", project), Since },
+		);
+	});
+}

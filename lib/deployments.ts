@@ -1,0 +1,69 @@
+/** The keys that `disco deploy` shares with the status, the notifications and the web UI (docs/reference/deploy.md). */
+
+/** The token of every machine's balancer may write here. */
+export const deploymentPrefix = "disco/routes/state/deploy/";
+
+/** The status and the notifications read this many keys, which are two for each project. */
+export const deploymentKeysMax = 2_000;
+
+/** `lock` is held during a deployment, and has its `DeploymentProgress`. `result` has the last `DeploymentResult`. */
+type KeyKind = "lock" | "result";
+
+export interface DeploymentProgress {
+	/** `USER@MACHINE` */
+	readonly Author: string;
+	readonly Since: string;
+	/** For each unfinished `SERVICE@NODE`, the short IDs of the containers that a rollback keeps. */
+	readonly Pending: Readonly<Record<string, readonly string[]>>;
+}
+
+export interface DeploymentResult {
+	readonly Outcome: "deployed" | "rolled-back" | "failed";
+	readonly Time: string;
+	/** Names services, images and containers, but has no variables or log lines. */
+	readonly Text: string;
+}
+
+/**
+ * The reason of the maintenance of a container that is being replaced. Balancers then also move its sticky sessions.
+ * It begins like the registrator's own reason, so that the registrator ends it after a reboot.
+ */
+export const replacementReason = "draining until disco deploy has replaced it";
+
+export function deploymentKey(project: string, kind: KeyKind): string {
+	return `${deploymentPrefix}${project}/${kind}`;
+}
+
+/** Returns undefined for all other keys. */
+export function projectOfKey(key: string, kind: KeyKind): string | undefined {
+	const [project = ""] = key.slice(deploymentPrefix.length).split("/");
+	return key === deploymentKey(project, kind) ? project : undefined;
+}
+
+/** Returns undefined if another program wrote the value. */
+export function parseProgress(text: string): DeploymentProgress | undefined {
+	const { Author, Since, Pending } = parseObject(text);
+	if (typeof Author !== "string" || !isTime(Since) || typeof Pending !== "object" || Pending === null) return undefined;
+
+	const lists = Object.entries(Pending).filter(([, ids]) => Array.isArray(ids));
+	return { Author, Since, Pending: Object.fromEntries(lists) };
+}
+
+/** Returns undefined if another program wrote the value. */
+export function parseResult(text: string): DeploymentResult | undefined {
+	const { Outcome, Time, Text } = parseObject(text);
+	const isKnown = Outcome === "deployed" || Outcome === "rolled-back" || Outcome === "failed";
+	return isKnown && isTime(Time) && typeof Text === "string" ? { Outcome, Time, Text } : undefined;
+}
+
+function isTime(value: unknown): value is string {
+	return typeof value === "string" && !Number.isNaN(Date.parse(value));
+}
+
+function parseObject(text: string): Readonly<Record<string, unknown>> {
+	try {
+		return { ...(JSON.parse(text) as object) };
+	} catch {
+		return {};
+	}
+}

@@ -1,0 +1,131 @@
+import { randomUUID } from "node:crypto";
+import { once } from "node:events";
+import { mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
+import { type IncomingMessage, request } from "node:http";
+import { tmpdir } from "node:os";
+import { join, resolve } from "node:path";
+import { text } from "node:stream/consumers";
+import { background, outcome, succeed } from "../support/programs.ts";
+import { programPath } from "../support/tools.ts";
+
+const deployCommand = [resolve("dist/disco.js"), "deploy"];
+export const applicationMount = `${resolve("test/docker/deploy-application.cjs")}:/app.cjs:ro`;
+
+interface ServiceOptions {
+	readonly replicas?: number;
+	readonly update?: object;
+	readonly environment?: object;
+	readonly [field: string]: unknown;
+}
+
+/** A Compose project in its own directory, whose route is `http://NAME.test`. */
+export class DeployProject {
+	readonly name: string;
+	readonly directory = mkdtempSync(join(tmpdir(), "disco-deploy-"));
+	readonly #options = { cwd: this.directory, env: { DOCKER_CONFIG: this.directory }, timeoutMs: 240_000 };
+
+	constructor(name: string) {
+		this.name = name;
+		mkdirSync(join(this.directory, "cli-plugins"));
+		symlinkSync(programPath("docker-compose"), join(this.directory, "cli-plugins/docker-compose"));
+	}
+
+	/** Returns a service that runs deploy-application.cjs with a route. */
+	web(version: string, { replicas = 1, update, environment, ...fields }: ServiceOptions = {}) {
+		return {
+			image: "node:24-trixie-slim",
+			command: ["node", "/app.cjs"],
+			restart: "unless-stopped",
+			volumes: [applicationMount],
+			environment: { VERSION: version, SERVICE_5000_ROUTE: `http://${this.name}.test`, ...environment },
+			deploy: { replicas, update_config: { monitor: "1s", ...update } },
+			...fields,
+		};
+	}
+
+	write(services: object, more: object = {}): void {
+		writeFileSync(join(this.directory, "compose.yaml"), JSON.stringify({ name: this.name, services, ...more }));
+	}
+
+	readonly docker = (...words: string[]) => succeed("docker", words, this.#options);
+	readonly deploy = (...words: string[]) => succeed(process.execPath, [...deployCommand, ...words], this.#options);
+	readonly start = (...words: string[]) => background(process.execPath, [...deployCommand, ...words], this.#options);
+
+	/** Runs a deployment that must exit with 1, and returns its output. */
+	async failToDeploy(...words: string[]): Promise<string> {
+		const { exitCode, stdout, stderr } = await outcome(process.execPath, [...deployCommand, ...words], this.#options);
+		if (exitCode !== 1) throw new Error(`disco deploy exited with ${exitCode}\n${stdout}${stderr}`);
+		return stdout + stderr;
+	}
+
+	/** Returns `NAME ID` of each container. */
+	async containers(): Promise<readonly string[]> {
+		const listed = await this.docker(
+			"ps",
+			"-a",
+			"--format={{.Names}} {{.ID}}",
+			`--filter=label=com.docker.compose.project=${this.name}`,
+		);
+		return listed.split("\n").filter(Boolean).sort();
+	}
+
+	async remove(): Promise<void> {
+		await this.docker("compose", "-p", this.name, "down", "-v", "-t0");
+		rmSync(this.directory, { recursive: true });
+	}
+}
+
+/** Sends POSTs with unique paths at a fixed rate, and keeps cookies. It retries nothing, and ends by itself after 20 minutes. */
+export function startVisitors(host: string, perSecond = 20, addresses: readonly string[] = ["127.0.0.1"]) {
+	const pending: Promise<void>[] = [];
+	const failures: string[] = [];
+	const bodies: string[] = [];
+	let cookie = "";
+
+	async function post(address: string | undefined): Promise<void> {
+		const options = { host: address, method: "POST", path: `/${randomUUID()}`, headers: { host, cookie } };
+		const sent = request({ ...options, signal: AbortSignal.timeout(30_000) }).end("order");
+		const [response] = (await once(sent, "response")) as [IncomingMessage];
+		cookie = response.headers["set-cookie"]?.[0]?.split(";")[0] ?? cookie;
+
+		const body = await text(response);
+		if (response.statusCode !== 200) throw new Error(`status ${response.statusCode}`);
+		bodies.push(body);
+	}
+
+	const startMs = performance.now();
+	const timer = setInterval(() => {
+		const due = (Math.min(performance.now() - startMs, 1_200_000) * perSecond) / 1_000;
+		while (pending.length < due) {
+			const address = addresses[pending.length % addresses.length];
+			pending.push(post(address).catch((error: Error) => void failures.push(error.message)));
+		}
+	}, 10).unref();
+
+	return {
+		/** Returns whether the last responses all came from this version. */
+		see: (version: string) => bodies.length >= 6 && bodies.slice(-6).every((body) => body === version),
+		async stop() {
+			clearInterval(timer);
+			await Promise.all(pending);
+			return { sent: pending.length, failures };
+		},
+	};
+}
+
+/** Starts a request that stays open. The returned function completes it, and returns whether its response was complete. */
+export async function openStream(host: string): Promise<() => Promise<boolean>> {
+	const sent = request({ host: "127.0.0.1", method: "PUT", path: "/stream", headers: { host }, agent: false });
+	sent.write("first ");
+	const [response] = (await once(sent, "response")) as [IncomingMessage];
+	sent.on("error", (error) => response.destroy(error));
+
+	const isComplete = text(response).then(
+		(body) => body === "first last",
+		() => false,
+	);
+	return () => {
+		sent.end("last");
+		return isComplete;
+	};
+}

@@ -1,0 +1,383 @@
+import { once } from "node:events";
+import { writeFileSync } from "node:fs";
+import { createServer } from "node:http";
+import type { AddressInfo } from "node:net";
+import { join } from "node:path";
+import { text } from "node:stream/consumers";
+import { afterAll, beforeAll, expect, it, onTestFinished } from "vitest";
+import { longIt } from "../support/long.ts";
+import { type Background, eventually, outcome, whileRunning } from "../support/programs.ts";
+import { applicationMount, DeployProject, openStream, startVisitors } from "./deploy-project.ts";
+import { edgeMachine } from "./edge-machine.ts";
+
+// Runs disco deploy with the real docker-compose on one machine.
+
+const timeoutMs = 600_000;
+const machine = edgeMachine();
+const messages: string[] = [];
+const receiver = createServer((request, response) => {
+	void text(request).then((body) => response.end(String(messages.push(body))));
+});
+
+beforeAll(async () => {
+	await once(receiver.listen(0, "127.0.0.1"), "listening");
+	const { port } = receiver.address() as AddressInfo;
+	await machine.start([], [...machine.socketOptions, "-e", `DISCO_NOTIFY=http://127.0.0.1:${port}/`]);
+}, timeoutMs);
+afterAll(async () => {
+	await machine.remove();
+	receiver.close();
+}, timeoutMs);
+
+function newProject(name: string): DeployProject {
+	const project = new DeployProject(name);
+	onTestFinished(() => project.remove(), timeoutMs);
+	return project;
+}
+
+function visit({ name }: DeployProject) {
+	const visitors = startVisitors(`${name}.test`);
+	onTestFinished(async () => void (await visitors.stop()), timeoutMs);
+	return {
+		get: (version: string) => eventually(`visitors get ${version}`, () => visitors.see(version)),
+		failures: async () => (await visitors.stop()).failures,
+	};
+}
+
+const status = async () => (await outcome(...machine.command("docker", "exec", "disco", "disco", "status"))).stdout;
+const prints = (run: Background, pattern: RegExp) =>
+	whileRunning([run], String(pattern), () => pattern.test(run.output()), 90_000);
+const isDraining = async () => (await machine.disco("maint")).includes("disco deploy");
+const noRoute = { SERVICE_5000_ROUTE: undefined };
+const afterMigration = { migrate: { condition: "service_completed_successfully" } };
+const migration = (script: string) => ({
+	image: "node:24-trixie-slim",
+	command: ["sh", "-c", script],
+	stop_signal: "SIGKILL",
+});
+
+async function expectComposeAgrees(project: DeployProject): Promise<void> {
+	const before = await project.containers();
+	await project.docker("compose", "up", "-d");
+	expect(await project.containers()).toEqual(before);
+}
+
+it(
+	"rolls back a crash, and finishes a killed deployment, without a failed request",
+	async () => {
+		const shop = newProject("shop");
+		const write = (version: string) => shop.write({ web: shop.web(version, { environment: { PASSWORD: "hunter2" } }) });
+		write("one");
+		expect(await shop.deploy()).toContain("too little traffic");
+		const [visitors, first] = [visit(shop), await shop.containers()];
+
+		write("crashes");
+		const output = await shop.failToDeploy();
+		expect(output).toMatch(/\| no table "orders" with the password \$\{PASSWORD\}[ -~]*\n.*Rolled back/s);
+		expect(await shop.containers()).toEqual(first);
+
+		write("two");
+		const endStream = await openStream("shop.test");
+		const killed = shop.start();
+		await prints(killed, /watched/);
+		await visitors.get("two");
+		await killed.stop("SIGKILL");
+		expect(await endStream()).toBe(true);
+		await eventually("the status reports it", async () => /deployment of shop .* is unfinished/.test(await status()));
+
+		expect(await shop.deploy()).toMatch(/Continuing the unfinished.*drained and removed shop-web-1\n/s);
+		expect(await visitors.failures()).toEqual([]);
+		expect(await status()).not.toContain("unfinished");
+		await expectComposeAgrees(shop);
+		await eventually("a message", () => messages.some((body) => body.includes("deployment of shop: Rolled back")));
+		expect(
+			messages.join() + (await machine.disco("kv", "get", "-recurse", "disco/routes/state/deploy/")),
+		).not.toContain("hunter2");
+	},
+	timeoutMs,
+);
+
+longIt(
+	"rolls back each kind of bad version",
+	async () => {
+		const shop = newProject("bad");
+		shop.write({ web: shop.web("one") });
+		await shop.deploy();
+		const first = await shop.containers();
+
+		const update = { monitor: "1m" };
+		const healthcheck = { test: "echo not well; exit 1", interval: "200ms", retries: 2 };
+		for (const [web, cause, failuresMax] of [
+			[shop.web("fails", { update }), /returned 5xx for \d+ of \d+ requests \(previous version: 0 of/, 20],
+			[shop.web("hangs", { update }), /unanswered|responded to none/, 100],
+			[shop.web("deaf"), /does not listen after 8 s/, 0],
+			[shop.web("two", { healthcheck }), /is unhealthy.*not well/s, 0],
+			[shop.web("two", { command: ["nothing"] }), /Compose failed to start web|exited/, 0],
+			[shop.web("two", { environment: noRoute }), /has no route/, 0],
+			[shop.web("two", { environment: { SERVICE_5000_ROUTE_LIMIT: "many" } }), /is not used.*LIMIT/s, 0],
+		] as const) {
+			const visitors = visit(shop);
+			shop.write({ web });
+			expect(await shop.failToDeploy("-timeout=8s")).toMatch(cause);
+			expect(await shop.containers()).toEqual(first);
+			expect((await visitors.failures()).length, String(cause)).toBeLessThanOrEqual(failuresMax);
+		}
+	},
+	timeoutMs,
+);
+
+longIt(
+	"moves sticky clients, waits for requests from before a reload, and makes a second run wait",
+	async () => {
+		const shop = newProject("sticky");
+		const environment = { SERVICE_5000_ROUTE_STICKY: "true" };
+		shop.write({ web: shop.web("one", { environment }) });
+		await shop.deploy();
+		const [visitors, endStream] = [visit(shop), await openStream("sticky.test")];
+
+		// The new option reloads HAProxy.
+		const fields = {
+			stop_grace_period: "5m",
+			pre_stop: [{ command: ["sh", "-c", "exit $$CODE"], environment: { CODE: "7" } }],
+		};
+		shop.write({
+			web: shop.web("two", { ...fields, environment: { ...environment, SERVICE_5000_ROUTE_COMPRESS: "true" } }),
+		});
+		const first = shop.start();
+		await prints(first, /watched/);
+		await visitors.get("two");
+
+		const second = shop.start();
+		await prints(second, /Waiting for the deployment of sticky that .+@.+ began/);
+		expect(await endStream()).toBe(true);
+		expect(await Promise.all([first.exited, second.exited])).toMatchObject([{ code: 0 }, { code: 0 }]);
+		expect(first.output()).toContain("pre_stop of sticky-web-1 exited with code 7");
+		expect(second.output()).toContain("Everything is up to date");
+		expect(await visitors.failures()).toEqual([]);
+	},
+	timeoutMs,
+);
+
+longIt(
+	"stops first without losing data, and rolls that back only on request",
+	async () => {
+		const shop = newProject("data");
+		const fields = {
+			volumes: [applicationMount, "/anonymous", "named:/named"],
+			configs: [{ source: "text", target: "/new/dir/text" }],
+		};
+		const write = (version: string, update = {}) =>
+			shop.write(
+				{ web: shop.web(version, { ...fields, update, image: "deploy-data", build: "." }) },
+				{ volumes: { named: { labels: { version } } }, configs: { text: { content: version } } },
+			);
+		const dockerfile = (label: string) =>
+			writeFileSync(join(shop.directory, "Dockerfile"), `FROM node:24-trixie-slim\nVOLUME /image\nLABEL v=${label}\n`);
+		const shell = (script: string) => shop.docker("exec", "data-web-1", "sh", "-c", script);
+		const files = () => shell("cat /anonymous/x /named/x /image/x /new/dir/text");
+		const imageId = () => shop.docker("inspect", "--format={{.Image}}", "data-web-1");
+
+		write("one");
+		dockerfile("1");
+		await shop.deploy("-build");
+		await shell("printf a >/anonymous/x; printf n >/named/x; printf i >/image/x");
+		const [visitors, firstImage] = [visit(shop), await imageId()];
+
+		write("crashes", { failure_action: "rollback" });
+		dockerfile("2");
+		expect(await shop.failToDeploy("-build")).toMatch(/stop first, because .* anonymous volume.*Rolled back/s);
+		expect([await files(), await imageId()]).toEqual(["anione", firstImage]);
+
+		write("two");
+		await shop.deploy();
+		await visitors.get("two");
+		expect(await visitors.failures()).toEqual([]);
+
+		write("crashes");
+		expect(await shop.failToDeploy()).toContain("not rolled back, because the new version may have migrated the data");
+		await shop.failToDeploy();
+		write("three");
+		await shop.deploy();
+		expect(await files()).toBe("anithree");
+	},
+	timeoutMs,
+);
+
+longIt(
+	"runs a migration first, rolls back across services, and follows failure_action",
+	async () => {
+		const shop = newProject("whole");
+		const write = (script: string, api: string, web: string, update = {}) =>
+			shop.write({
+				migrate: migration(script),
+				api: shop.web(api, { environment: { SERVICE_5000_ROUTE: "http://api.test" }, depends_on: afterMigration }),
+				queue: shop.web(api, { environment: noRoute, depends_on: afterMigration }),
+				sidecar: {
+					...migration("sleep 999"),
+					network_mode: "service:queue",
+					deploy: { update_config: { monitor: "1s" } },
+				},
+				web: shop.web(web, { update, depends_on: ["api", "sidecar"], links: ["api"] }),
+			});
+		write("true", "one", "one");
+		await shop.deploy();
+		await expectComposeAgrees(shop);
+		const visitors = visit(shop);
+
+		write("echo no such column; exit 1", "two", "two");
+		expect(await shop.failToDeploy()).toMatch(/no such column.*api: whole-api-1 .* untouched/s);
+
+		write("true", "two", "crashes");
+		expect(await shop.failToDeploy()).toMatch(
+			/api: whole-api-1 \S+ running\); rolled back.*sidecar: .* running\); rolled back.*Rolled back/s,
+		);
+		expect(await shop.docker("exec", "whole-queue-1", "env")).toContain("VERSION=one");
+		expect(await isDraining()).toBe(false);
+
+		write("true", "one", "crashes", { failure_action: "pause" });
+		expect(await shop.failToDeploy()).toMatch(/web: whole-web-1 .* whole-web-2 .*Paused/s);
+		write("true", "one", "one");
+		expect(await shop.deploy()).toContain("removed whole-web-2");
+		expect(await visitors.failures()).toEqual([]);
+
+		write("true", "one", "crashes", { failure_action: "continue" });
+		expect(await shop.failToDeploy()).toMatch(/removed whole-web-1.*Deployed, although/s);
+	},
+	timeoutMs,
+);
+
+longIt(
+	"restores a container together with those in its network",
+	async () => {
+		const shop = newProject("shared");
+		const write = (version: string) =>
+			shop.write({
+				vpn: shop.web(version, { environment: noRoute }),
+				web: shop.web("one", { network_mode: "service:vpn" }),
+			});
+		write("deaf");
+		await shop.deploy();
+
+		write("crashes");
+		expect(await shop.failToDeploy()).toMatch(/restoring shared-vpn-1.*restoring shared-web-1.*Rolled back/s);
+		await visit(shop).get("one");
+	},
+	timeoutMs,
+);
+
+longIt(
+	"changes nothing after bad input or in a dry run, and scales without a failed request",
+	async () => {
+		const shop = newProject("input");
+		shop.write({ web: shop.web("one") });
+		await shop.deploy();
+		const [visitors, first, web] = [visit(shop), await shop.containers(), shop.web("two")];
+		writeFileSync(join(shop.directory, ".env"), "PASSWORD=hunter2\n");
+		writeFileSync(join(shop.directory, "wrong.env"), 'A="hunter3\nB=hunter4\n');
+		const own = `-H=${process.env["DOCKER_HOST"]}`;
+
+		for (const [services, words, cause, more] of [
+			[{ web: { ...web, imagee: "x" } }, [], /imagee/],
+			[{ web: { ...web, ports: ["$PASSWORD:80"] } }, [], /PASSWORD/],
+			[{ web: { ...web, env_file: "wrong.env" } }, [], /wrong\.env/],
+			[{ web: shop.web("two", { update: { failure_action: "undo" } }) }, [], /failure_action must be one of/],
+			[{ web, worker: { image: "127.0.0.1:1/missing" } }, [], /failed to pull/],
+			[{ web, worker: { image: "missing", pull_policy: "never" } }, [], /image missing of worker is missing/],
+			[{ web }, ["wbe"], /no such service: wbe/],
+			[{ web }, [own, `-H=unix://${shop.directory}/none.sock`], /cannot reach unix:/],
+			[{ web }, [own, own], /the same machine/],
+			[{ web }, [], /network input_default has changed/, { networks: { default: { labels: { a: "b" } } } }],
+		] as const) {
+			shop.write(services, more);
+			const output = await shop.failToDeploy(...words);
+			expect(output).toMatch(cause);
+			expect(output).not.toContain("hunter");
+		}
+
+		shop.write({ web });
+		expect(JSON.parse(await shop.deploy("-dry-run", "-format=json"))).toMatchObject({
+			Outcome: "planned",
+			Services: [{ Action: "start-first" }],
+		});
+		expect(await shop.containers()).toEqual(first);
+
+		const { token } = JSON.parse(await machine.docker("exec", "disco", "cat", "/data/agent/config/disco/profile.json"));
+		for (const replicas of [3, 1]) {
+			shop.write({ web: shop.web("one", { replicas }) });
+			await shop.deploy("-http-addr=127.0.0.1:8500", `-token=${token}`);
+			expect(await shop.containers()).toHaveLength(replicas);
+		}
+		expect(await shop.containers()).toEqual(first);
+		expect(await visitors.failures()).toEqual([]);
+	},
+	timeoutMs,
+);
+
+for (const order of ["start-first", "stop-first"]) {
+	longIt(
+		`survives Ctrl-C and kill -9 at each step of ${order}`,
+		async () => {
+			const shop = newProject(order);
+			const fields = { replicas: 2, depends_on: afterMigration, environment: { STOP_MS: "1500" } };
+			const write = (version: string) =>
+				shop.write({
+					migrate: migration("sleep 1"),
+					web: shop.web(version, { ...fields, update: { order, monitor: "2s" } }),
+				});
+			write("v0");
+			await shop.deploy();
+			const visitors = visit(shop);
+
+			const hasSuccessor = async () => (await shop.containers()).length > 3;
+			const isMigrating = async () => (await shop.docker("ps")).includes(`${order}-migrate`);
+			const steps = [
+				isMigrating,
+				hasSuccessor,
+				isDraining,
+				/started/,
+				...(order === "start-first" ? [/watched/] : [/stopping/]),
+			];
+
+			async function interrupt(step: (typeof steps)[number], signal: NodeJS.Signals): Promise<Background> {
+				// An open request keeps the command from passing the draining.
+				const endStream =
+					order === "start-first" || step === isDraining ? await openStream(`${order}.test`) : undefined;
+				const run = shop.start();
+				await (step instanceof RegExp ? prints(run, step) : whileRunning([run], step.name, step, 90_000));
+				run.child.kill(signal);
+				await run.exited;
+				await endStream?.();
+				return run;
+			}
+
+			for (const [at, step] of steps.entries()) {
+				write(`v${at + 1}`);
+				const interrupted = await interrupt(step, "SIGINT");
+				expect(interrupted.output()).toMatch(/interrupted.*(?:Rolled back|before any service)/s);
+				await visitors.get(`v${at}`);
+				await eventually("the migration ends", async () => !(await isMigrating()));
+
+				await interrupt(step, "SIGKILL");
+				expect(await shop.deploy()).toContain("Continuing the unfinished deployment");
+				await visitors.get(`v${at + 1}`);
+				expect(await shop.containers()).toHaveLength(3);
+			}
+
+			// The last two steps are the removal of the old containers, and a rollback.
+			for (const version of order === "start-first" ? ["last", "crashes"] : []) {
+				write(version);
+				const since = `--since=${Date.now() / 1_000}`;
+				const isStopping = async () => (await shop.docker("events", since, "--until=0s", "--filter=event=kill")) !== "";
+				const run = shop.start();
+				await eventually("the step", version === "last" ? isStopping : () => run.output().includes("exited"), 90_000);
+				await run.stop("SIGKILL");
+				write("last");
+				await shop.deploy();
+				await visitors.get("last");
+			}
+			await expectComposeAgrees(shop);
+			expect(await visitors.failures()).toEqual([]);
+		},
+		timeoutMs,
+	);
+}
