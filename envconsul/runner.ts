@@ -65,6 +65,8 @@ class ChildRunner implements Runner {
 	#isUpdating = false;
 	/** Whether the child was asked to end, so that a new process can replace it. */
 	#isRestarting = false;
+	/** Whether SIGTERM was passed on to the child, which a change must not restart while it finishes its work. */
+	#isTerminating = false;
 	/** The exit code, once it is decided that the program ends. After that nothing is started any more. */
 	#endCode: number | undefined;
 	#resolveFinished: (code: number) => void = () => {};
@@ -294,7 +296,7 @@ class ChildRunner implements Runner {
 		const splayMs = (this.#config.command?.splayMs ?? 0) * random.next();
 		if (splayMs > 0) await pause(splayMs, clock);
 		// The child has ended by itself, or the program is ending. Other code handles both.
-		if (child.program.hasExited || this.#endCode !== undefined) return false;
+		if (child.program.hasExited || this.#isTerminating || this.#endCode !== undefined) return false;
 		logger.info(`restarting ${programName(this.#config.command)} because ${reason}`, { pid: child.program.pid });
 		this.#isRestarting = true;
 		this.#changeCommand.forgetFailure();
@@ -321,7 +323,10 @@ class ChildRunner implements Runner {
 			// envconsul ignores this signal and continues to wait.
 			if (!compat && endsProcesses.has(signal)) void this.#stop(exitCode.interrupted);
 		} else if (compat && signal === command?.killSignal) void this.#stop(127);
-		else this.#child.program.forward(signal);
+		else {
+			this.#isTerminating ||= signal === "SIGTERM" && !compat;
+			this.#child.program.forward(signal);
+		}
 	}
 
 	reload(config: Config): void {

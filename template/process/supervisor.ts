@@ -12,6 +12,8 @@ import { shownCommand } from "../report/progress-log.ts";
 
 /** Changes wait this long for a command with the word `reload` that has never ended. After that, a change restarts it like a program. */
 const patienceMs = 5_000;
+/** The exit status after a signal that has found no program to pass its status on. */
+const interruptedStatus = 12;
 
 /** How a program has ended by itself. */
 interface ChildExit {
@@ -121,6 +123,17 @@ export function createSupervisor(
 		return undefined;
 	}
 
+	function forward(signal: NodeJS.Signals): void {
+		if (child === undefined) return;
+
+		// After SIGTERM, neither a restart in progress nor a later change may start a successor. consul-template only passes it on.
+		const isFinal = signal === "SIGTERM" && config?.scope !== "group";
+		if (isFinal) stopping.abort();
+
+		if (isFinal && child === stopped) onEnded(interruptedStatus);
+		else child.forward(signal);
+	}
+
 	async function stopChild(): Promise<void> {
 		stopped = child;
 		await (child?.hasExited === true ? child.cleanUp() : child?.stop());
@@ -132,8 +145,10 @@ export function createSupervisor(
 			if (config === undefined || (hasRun && !changed)) return undefined;
 			if (hasRun && config.splayMs > 0) await pause(nodeRandom.next() * config.splayMs, nodeClock, stopping.signal);
 			hasRun = true;
+			if (stopping.signal.aborted) return undefined;
+
 			if (child !== undefined && config.reloadSignal !== undefined) {
-				if (config.reloadSignal === "none" || stopping.signal.aborted) return undefined;
+				if (config.reloadSignal === "none") return undefined;
 				await child.reload(config.reloadSignal);
 				log.info(`sent ${config.reloadSignal} to program: ${shownCommand(config.command)}`);
 				return undefined;
@@ -142,7 +157,7 @@ export function createSupervisor(
 			return start(config);
 		},
 		started: () => child !== undefined,
-		signal: (name) => child?.forward(name),
+		signal: forward,
 		async stop() {
 			stopping.abort();
 			await stopChild();

@@ -12,7 +12,7 @@ import { freePort } from "../agent/support.ts";
 import { newHost } from "../support/addresses.ts";
 import { type DevAgent, discoWords, startDevAgent } from "../support/dev-agents.ts";
 import { isLong } from "../support/long.ts";
-import { whileRunning } from "../support/programs.ts";
+import { eventually, whileRunning } from "../support/programs.ts";
 import { reloadSignals, type ServerName, servers } from "./servers.ts";
 
 /** Tests that both tools restart, reload and stop real servers, however these are started. */
@@ -81,7 +81,7 @@ function startTool(tool: "env" | "template", way: Way, config: object, files: Re
 		for (const { pid, parent } of processes()) if ((isWrapped ? parent : pid) === child.pid) process.kill(pid, name);
 	}
 
-	return { child, processes, signal, exited: once(child, "exit"), output: () => output };
+	return { child, processes, signal, output: () => output };
 }
 
 async function served(port: number): Promise<string> {
@@ -116,11 +116,19 @@ test.each(isLong ? longTable : shortTable)("%s %s, started as %s", async (action
 	await whileRunning([tool], "the old value", async () => (await served(port)) === "old");
 
 	await agent.client.kv.put("app/VALUE", "new");
+	// A worker of the old server that starts late also reads the new file.
+	await whileRunning(
+		[tool],
+		"the restart or reload",
+		() => tool.output().match(/\[INFO\].* (started|sent) /g)?.length === 2,
+	);
 	await whileRunning([tool], "the new value", async () => (await served(port)) === "new");
 
 	if (way === "a terminal") tool.child.stdin.write("\x03");
 	else tool.signal("SIGTERM");
-	await tool.exited;
+	await eventually("the end of the tool", () => tool.child.exitCode !== null).catch((cause: unknown) => {
+		throw new Error(`${tool.output()}\nstill running: ${JSON.stringify(tool.processes())}`, { cause });
+	});
 
 	await expect(served(port)).rejects.toThrow("ECONNREFUSED");
 	await expect.poll(tool.processes).toEqual([]);

@@ -40,7 +40,10 @@ export function servers(host: string, port: number, value: string): Readonly<Rec
 
 	return {
 		flask: { command: `flask run --reload --host ${host} --port ${port}`, files: { "app.py": flaskApp } },
-		gunicorn: { command: `gunicorn --workers 2 --bind ${host}:${port} app:app`, files: { "app.py": wsgiApp } },
+		gunicorn: {
+			command: `gunicorn --workers 2 --graceful-timeout 2 --bind ${host}:${port} app:app`,
+			files: { "app.py": wsgiApp },
+		},
 		uvicorn: { command: `uvicorn --lifespan off --host ${host} --port ${port} app:app`, files: { "app.py": asgiApp } },
 		npm: { command: "npm start", files: { "package.json": '{"scripts":{"start":"node app.js"}}', "app.js": nodeApp } },
 		nginx: {

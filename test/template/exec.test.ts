@@ -95,3 +95,13 @@ test("an empty reload signal leaves the program alone", async () => {
 	await started.stop();
 	expect(started.output().match(/started program/g)).toHaveLength(1);
 });
+
+test("SIGTERM during a restart ends disco-template instead of getting lost", async () => {
+	const script = `trap 'kill $PPID' INT; trap : TERM; printf . >>runs; while :; do sleep 0.02; done`;
+	const started = await start("app", script, "-exec-kill-timeout=1s");
+	await shows("runs", "1.");
+
+	await put("2");
+	expect(await started.exited).toMatchObject({ code: 12 });
+	expect(content("runs")).toBe("1.");
+});
