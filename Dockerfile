@@ -90,12 +90,13 @@ CMD ["node", "/opt/demo/walkthrough.mjs"]
 # Agent, registrator, disco-template and HAProxy in one container. images/ starts and supervises them.
 FROM haproxy-with-node AS together
 COPY --from=build /src/dist /src/images/health-check.cjs /opt/disco/
+# /var/run becomes a relative link, because some versions of Docker refuse `docker cp` if the socket is mounted below an absolute one.
 RUN ln -s /opt/disco/disco.js /usr/local/bin/disco \
 	&& ln -s /opt/disco/disco-template.js /usr/local/bin/disco-template \
 	&& ln -s /opt/disco/disco-registrator.js /usr/local/bin/disco-registrator \
 	&& ln -s /opt/disco/disco-env.js /usr/local/bin/disco-env \
 	&& echo 'disco:x:1000:1000::/data:/bin/sh' >>/etc/passwd && echo 'disco:x:1000:' >>/etc/group \
-	&& mkdir -p /data
+	&& mkdir -p /data && ln -sfn ../run /var/run
 # This container must never become a service, because HAProxy would then serve the agent's API on its public port.
 LABEL SERVICE_IGNORE=true disco.balancer=true
 ENV NODE_ENV=production
