@@ -10,6 +10,7 @@ if [ -e /etc/disco/haproxy.ctmpl ]; then
 	echo 'haproxy { socket = "/run/disco/haproxy.sock" config = "/run/disco/haproxy.cfg" backend "api_backend" { service = "api" } }' >/run/disco/own.hcl
 	set -- "$@" -names-only -source=/etc/disco/haproxy.ctmpl -config=/run/disco/own.hcl
 fi
+# One arena saves Node memory. It saves HAProxy none, and would make its threads share a lock.
 export MALLOC_ARENA_MAX=1
 exec node --optimize-for-size --max-semi-space-size=1 --v8-pool-size=1 /opt/disco/disco-template.js "$@" \
-	-http-port="${HAPROXY_PORT:-8080}" -destination=/run/disco/haproxy.cfg
+	-http-port="${HAPROXY_PORT:-8080}" -destination=/run/disco/haproxy.cfg -exec-env-denylist=MALLOC_ARENA_MAX

@@ -1,4 +1,4 @@
-import { writeFileSync } from "node:fs";
+import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, it, onTestFailed } from "vitest";
 import { temporaryFolder } from "../agent/support.ts";
@@ -53,6 +53,13 @@ describe("disco-all", () => {
 		expect(await succeed("curl", redirect)).toBe("http://plain.test/a");
 		const processes = await succeed("docker", ["top", "all-in-one", "-eo", "pid,args"]);
 		expect(processes.match(/disco-template\.js/g)).toHaveLength(1);
+	});
+
+	it("does not limit the arenas of HAProxy's allocator", async () => {
+		const processes = await succeed("docker", ["top", "all-in-one", "-eo", "pid,args"]);
+		const master = /^(\d+) .*haproxy .*-W/m.exec(processes)?.[1];
+
+		expect(readFileSync(`/proc/${master}/environ`, "utf8")).not.toContain("MALLOC_ARENA_MAX");
 	});
 
 	it.each(["the built-in template", "a mounted template of 0.3.0"])(
