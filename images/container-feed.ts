@@ -46,7 +46,7 @@ export class ContainerFeed extends EventEmitter<{ change: [LocalContainers]; con
 			send({ kind: "containers", containers: sent });
 		};
 
-		this.on("change", offer);
+		this.prependListener("change", offer);
 		balancer.once("exit", () => this.off("change", offer));
 		balancer.on("message", ({ kind }: FromBalancer) => {
 			if (kind !== "next-containers") return;
