@@ -73,7 +73,8 @@ beforeAll(async () => {
 	for (const { entrance, name } of sites) {
 		for (const each of [traefik, entrance.balancer]) {
 			const isServed = async () =>
-				(await send(each, `https://${name}/MyApp`, question)).status === 200 && recording.facts["url"] === "/";
+				(await send(each, `https://${name}/MyApp`, question)).status === 200 &&
+				"request header x-forwarded-prefix" in recording.facts;
 			await whileRunning([each], name, isServed);
 		}
 	}
