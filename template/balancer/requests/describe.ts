@@ -2,6 +2,7 @@ import type { BalancerLog } from "../../../lib/api/index.ts";
 import { routeAddressText } from "../../../lib/routes/index.ts";
 import { numberOf, serverSuffix } from "../proxy/backends.ts";
 import type { Snapshot } from "../proxy/snapshot.ts";
+import { shortInstanceName } from "../routes/instance.ts";
 import { lookupPath, matchRoute } from "../routes/match.ts";
 import type { Route } from "../routes/types.ts";
 import { causeOf } from "./causes.ts";
@@ -60,9 +61,4 @@ function instanceOf(server: string, route: Route | undefined): string {
 	// The instance may have left the catalog already.
 	if (instance === undefined) return server.replace(/(?:\.link-[0-9a-f]{16}|\.checked\d*)?\.[0-9a-f]{8}$/, "");
 	return shortInstanceName(instance);
-}
-
-/** Returns `NAME@NODE`. The registrator's IDs have the form HOST:CONTAINER:PORT. */
-export function shortInstanceName({ ID, Node }: { readonly ID: string; readonly Node: string }): string {
-	return `${/^[^:]+:([^:]+):\d+$/.exec(ID)?.[1] ?? ID}@${Node}`;
 }

@@ -62,3 +62,8 @@ export function instanceName({ Node, ID, Meta }: Pick<RouteInstance, "Node" | "I
 	const container = Meta[containerKey]?.split(":").at(-1);
 	return `${container ?? ID}@${Node}`;
 }
+
+/** Returns `NAME@NODE`. The registrator's IDs have the form HOST:CONTAINER:PORT. */
+export function shortInstanceName({ ID, Node }: RouteInstance): string {
+	return `${/^[^:]+:([^:]+):\d+$/.exec(ID)?.[1] ?? ID}@${Node}`;
+}

@@ -2,7 +2,7 @@ import type { TrafficCounts } from "../../../lib/api/index.ts";
 import { type Counters, endpointText, type Server } from "../../haproxy/index.ts";
 import { type RouteBackend, serverSuffix } from "../proxy/backends.ts";
 import { suffixOf } from "../proxy/ejected-servers.ts";
-import { shortInstanceName } from "../requests/describe.ts";
+import { shortInstanceName } from "../routes/instance.ts";
 import type { Route } from "../routes/types.ts";
 import { type Increase, ServerMeter } from "./server-meter.ts";
 import { addIncreases, noIncrease, Tally } from "./tally.ts";

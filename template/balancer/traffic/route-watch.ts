@@ -4,7 +4,6 @@ import { BoundedMap } from "../../../lib/bounded-map.ts";
 import { addCounts, noCounts } from "../../../lib/traffic/index.ts";
 import { takesRequests } from "../../haproxy/index.ts";
 import { type Ejected, isEjected, suffixOf } from "../proxy/ejected-servers.ts";
-import type { LogLine } from "../requests/log-line.ts";
 import { type Candidate, Ejector } from "./ejector.ts";
 import { RouteFailure } from "./route-failure.ts";
 import { isHttp, type MeteredRow, RouteMeter, type ServedRoute } from "./route-meter.ts";
@@ -17,6 +16,15 @@ const [peakMsMin, peakMsMax] = [80, 1_000];
 /** Each regular reading moves the usual peak this far towards the present number. */
 const peakDecay = 0.15;
 const failedClientsMax = 64;
+
+/** The part of a line in HAProxy's log that can trigger a reading. */
+export interface RequestSample {
+	readonly client: string;
+	readonly path: string;
+	readonly backend: string;
+	readonly server: string;
+	readonly backendOpen: number;
+}
 
 export type RouteEvent = Omit<TrafficMark, "TimeMs">;
 
@@ -55,7 +63,7 @@ export class RouteWatch {
 		if (added.length > 0 && added.length === this.meter.instances.size) this.failure.reset();
 	}
 
-	requestFailed({ client, path, server }: LogLine, nowMs: number): void {
+	requestFailed({ client, path, server }: RequestSample, nowMs: number): void {
 		const { address, options } = this.#served.route;
 		this.failure.requestFailed(client, path.length <= address.path.length + 1, nowMs);
 		if (!this.#mayEject) return;

@@ -4,7 +4,6 @@ import { silentLogger } from "../../../lib/log/index.ts";
 import { countersCommand } from "../../haproxy/index.ts";
 import type { RouteDriver } from "../proxy/driver.ts";
 import type { Snapshot } from "../proxy/snapshot.ts";
-import type { LogLine } from "../requests/log-line.ts";
 import { TrafficWatch } from "./watch.ts";
 
 /** Runs a watch over routes with two instances for ten seconds, in which each logs a line every 50 ms. Returns its commands. */
@@ -43,7 +42,7 @@ async function commandsFor(routeCount: number, hasFailed: boolean): Promise<read
 	await clock.advanceAsync(3_500);
 	commands.length = 0;
 	for (let tick = 0; tick < 200; tick++) {
-		const line = { server: "a", path: "/", backendOpen: 1_000 + (tick % 3) } as LogLine;
+		const line = { client: "", server: "a", path: "/", backendOpen: 1_000 + (tick % 3) };
 		for (const { number } of routes) watch.requestLogged({ ...line, backend: `route_${number}` }, hasFailed);
 		await clock.advanceAsync(50);
 	}

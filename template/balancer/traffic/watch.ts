@@ -10,11 +10,10 @@ import { numberOf } from "../proxy/backends.ts";
 import type { RouteDriver } from "../proxy/driver.ts";
 import { type Ejected, suffixOf } from "../proxy/ejected-servers.ts";
 import type { Snapshot } from "../proxy/snapshot.ts";
-import type { LogLine } from "../requests/log-line.ts";
 import type { Route } from "../routes/types.ts";
 import { History } from "./history.ts";
 import { BackendMeter } from "./route-meter.ts";
-import { type RouteEvent, RouteWatch } from "./route-watch.ts";
+import { type RequestSample, type RouteEvent, RouteWatch } from "./route-watch.ts";
 import { noTraffic } from "./tally.ts";
 
 /** The pause after each early reading, which limits the CPU time that a flood of failures takes. */
@@ -89,7 +88,7 @@ export class TrafficWatch {
 	}
 
 	/** Takes a line of HAProxy's log. */
-	requestLogged(line: LogLine, hasFailed: boolean): void {
+	requestLogged(line: RequestSample, hasFailed: boolean): void {
 		const watch = line.server === "" ? undefined : this.#watchOf(line.backend);
 		if (watch === undefined) return;
 
