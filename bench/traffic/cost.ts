@@ -13,8 +13,8 @@ import { cpuMs } from "../process-figures.ts";
 import { formatSpread, spread } from "../statistics.ts";
 import { host } from "./scenarios.ts";
 
-const rounds = 11;
-const requests = 30_000;
+const rounds = 7;
+const requests = 15_000;
 const route = "http://shop.test/";
 const haproxy = programPath("haproxy-3.2");
 const directory = newFolder();

@@ -3,11 +3,10 @@ import { DiscoError } from "../../../lib/errors.ts";
 import { oldWorkers } from "../../../lib/process/haproxy-master.ts";
 import { routeAddressText } from "../../../lib/routes/index.ts";
 import { noCounts } from "../../../lib/traffic/index.ts";
-import { type Counters, countersCommand, parseCounters } from "../../haproxy/index.ts";
+import { type Counters, countersCommand, parseCounters, type Server } from "../../haproxy/index.ts";
 import { numberOf, serverSuffix } from "../proxy/backends.ts";
 import { suffixOf } from "../proxy/ejected-servers.ts";
 import type { Snapshot } from "../proxy/snapshot.ts";
-import type { Reachability } from "../report/reachability.ts";
 import type { Route } from "../routes/types.ts";
 import { instanceSuffix, isHttp } from "./route-meter.ts";
 import type { RouteWatch } from "./route-watch.ts";
@@ -18,6 +17,11 @@ const routesMax = { summary: 200, history: 4 };
 const instancesMax = 2_000;
 /** A process that is just exiting never responds. */
 const oldWorkerTimeoutMs = 1_000;
+
+/** Returns an empty text for a server that accepts connections, and undefined for one that was not tried. */
+interface Reachability {
+	of(server: Server): string | undefined;
+}
 
 interface Sources {
 	readonly traffic: TrafficWatch;
