@@ -1,10 +1,10 @@
 /**
  * Compares `disco deploy` with `docker compose up -d` under 100 POSTs a second. Needs root, `npm run tools` and a build.
  *
- *   npm run bench:deploy [-- one three bad]
+ *   npm run bench:deploy [-- one three bad compose]
  */
-import { readFileSync, writeFileSync } from "node:fs";
-import { join } from "node:path";
+import { readFileSync, rmSync, writeFileSync } from "node:fs";
+import { basename, join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { applicationMount, DeployProject, startVisitors } from "../test/docker/deploy-project.ts";
 import { ThreeMachines } from "../test/docker/edge-cluster.ts";
@@ -14,7 +14,7 @@ import { insidePrivateEngine, isInsideEngine } from "./private-engine.ts";
 import { formatSpread, spread } from "./statistics.ts";
 
 const rounds = Number(process.env["BENCH_ROUNDS"] ?? 20);
-const parts = process.argv.length > 2 ? process.argv.slice(2) : ["one", "bad", "three"];
+const parts = process.argv.length > 2 ? process.argv.slice(2) : ["one", "bad", "three", "compose"];
 const startMs = 1_000;
 const monitorMs = 1_000;
 /** With plain Compose, a bad version stays until somebody notices it. */
@@ -26,7 +26,8 @@ if (!isInsideEngine()) {
 }
 
 const project = new DeployProject("bench");
-const deliveries = join(project.directory, "deliveries");
+/** In memory, so that a busy disk does not block the application. */
+const deliveries = join("/dev/shm", basename(project.directory));
 writeFileSync(deliveries, "");
 
 function write(version: string, monitor = `${monitorMs}ms`): void {
@@ -52,7 +53,7 @@ async function measure(
 	const paths = readFileSync(deliveries, "utf8").split("\n");
 	console.log(
 		`${title}: ${failures.length} of ${sent} failed, ${paths.length - new Set(paths).size} doubled`,
-		...new Set(failures),
+		...[...new Set(failures)].map((kind) => `(${failures.filter((each) => each === kind).length} ${kind})`),
 	);
 }
 
@@ -64,7 +65,10 @@ async function goodVersions(title: string, hosts: readonly string[], addresses: 
 	write("first");
 	await deploy();
 
-	for (const [name, update] of Object.entries({ disco: deploy, Compose: composeUp })) {
+	for (const [name, update] of Object.entries({
+		disco: deploy,
+		...(parts.includes("compose") && { Compose: composeUp }),
+	})) {
 		const overheads: number[] = [];
 		await measure(`${title}, ${rounds} good versions, ${name}`, addresses, async (see) => {
 			for (let round = 0; round < rounds; round++) {
@@ -73,6 +77,8 @@ async function goodVersions(title: string, hosts: readonly string[], addresses: 
 				await update();
 				await eventually("the new version", () => see(`${name}-${round}`));
 				overheads.push((performance.now() - beganMs - startMs - (update === deploy ? monitorMs : 0)) / 1_000);
+				// Held requests must not run into the next update.
+				if (update === composeUp) await sleep(3_000);
 			}
 		});
 		if (hosts.length === 1) console.log(`  seconds beyond the start and the watch: ${formatSpread(spread(overheads))}`);
@@ -86,6 +92,8 @@ async function badVersions(): Promise<void> {
 	for (const version of ["crashes", "deaf", "fails"]) {
 		write(version, "10s");
 		await measure(`${version}, disco`, ["127.0.0.1"], () => project.failToDeploy(`-timeout=${noticeMs}ms`));
+		if (!parts.includes("compose")) continue;
+
 		await measure(`${version}, Compose`, ["127.0.0.1"], async (see) => {
 			await project.docker("compose", "up", "-d");
 			await sleep(noticeMs);
@@ -117,4 +125,5 @@ try {
 } finally {
 	if (cluster.all.length > 0) await cluster.stop();
 	await project.remove();
+	rmSync(deliveries);
 }

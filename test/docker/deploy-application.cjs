@@ -16,4 +16,6 @@ const server = require("node:http").createServer((request, response) => {
 		.resume()
 		.on("end", () => setTimeout(() => response.writeHead(version === "fails" ? 500 : 200).end(version), 20));
 });
+// Closing an idle connection can fail a POST at any time, which is not what the tests count.
+server.keepAliveTimeout = 0;
 setTimeout(() => server.listen(version === "deaf" ? 5001 : 5000), Number(START_MS));
