@@ -85,8 +85,7 @@ export class Balancer {
 
 	readonly #snapshot = () => this.#reconciler.desired?.snapshot;
 
-	readonly functions: FunctionContext["routes"] = (data) =>
-		templateFunctions(() => data(this.#proxy.publisher.dependency));
+	readonly functions: FunctionContext["routes"] = (data) => templateFunctions(() => this.#proxy.publisher.read(data));
 
 	/** Creates the data directory, and reads what was saved there. */
 	async prepare(): Promise<void> {

@@ -60,6 +60,8 @@ export class RouteDriver {
 	/** The snapshot whose servers are the goals, and the one that HAProxy has completely. */
 	#current: Snapshot | undefined;
 	#applied: Snapshot | undefined;
+	/** The last snapshot whose servers have reached HAProxy. */
+	#served: Snapshot | undefined;
 	#entries: ReadonlyMap<string, string> = new Map();
 	#loaded: ReadonlyMap<number, string> = new Map();
 	#backendNames: ReadonlySet<string> | undefined;
@@ -146,12 +148,12 @@ export class RouteDriver {
 		if (delayMs > 0) await pause(delayMs, clock, this.#ended.signal);
 
 		const ask = (command: string) => this.ask(command);
-		const hasWaited = await heldRequestsEnded(() => this.#current, ask, clock, this.#ended.signal).catch(
-			(error: unknown) => {
-				log.warn(`reloading although requests may be waiting: ${errorMessage(error)}`);
-				return true;
-			},
-		);
+		// A held request needs a server that HAProxy already has, and that is not about to leave.
+		const snapshots = () => [...new Set([this.#served, this.#wanted])];
+		const hasWaited = await heldRequestsEnded(snapshots, ask, clock, this.#ended.signal).catch((error: unknown) => {
+			log.warn(`reloading although requests may be waiting: ${errorMessage(error)}`);
+			return true;
+		});
 		return hasWaited || delayMs > 0;
 	}
 
@@ -253,6 +255,7 @@ export class RouteDriver {
 	async #open(): Promise<void> {
 		this.#failure = undefined;
 		const snapshot = this.#current;
+		this.#served = snapshot;
 		if (snapshot === undefined || snapshot === this.#applied || this.#isReloading) return;
 		await this.#mayFail(async () => {
 			const changed = this.#map.differing(this.#entries);

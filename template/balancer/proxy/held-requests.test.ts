@@ -9,7 +9,7 @@ function waits(way: string) {
 	const snapshot = { backends: new Map([[1, { route, backend: { name: "route_1_a0", servers: [] } }]]) };
 	const open = [1, 0];
 	const ask = async () => `# pxname,svname,scur,hrsp_5xx\nroute_1,BACKEND,${open.shift()},0\n`;
-	return heldRequestsEnded(() => snapshot as unknown as Snapshot, ask, nodeClock, new AbortController().signal);
+	return heldRequestsEnded(() => [snapshot as unknown as Snapshot], ask, nodeClock, new AbortController().signal);
 }
 
 it("a reload waits for a request whose instance may return", async () => {

@@ -11,7 +11,7 @@ const patienceMs = 15_000;
  * would stay with the old process, which gets no new servers. Resolves with whether it has waited. Errors: those of `ask`.
  */
 export async function heldRequestsEnded(
-	snapshot: () => Snapshot | undefined,
+	snapshots: () => readonly (Snapshot | undefined)[],
 	ask: (command: string) => Promise<string>,
 	clock: Clock,
 	signal: AbortSignal,
@@ -21,7 +21,7 @@ export async function heldRequestsEnded(
 	while (!signal.aborted && clock.monotonicMs() < endMs) {
 		// The running process may have the backend under the name of its previous rules.
 		const holding = new Set<number | undefined>();
-		for (const { route, backend } of snapshot()?.backends.values() ?? []) {
+		for (const { route, backend } of snapshots().flatMap((each) => [...(each?.backends.values() ?? [])])) {
 			if (!route?.isAvailable || route.redirectTo !== undefined || backend.servers.some(takesRequests)) continue;
 			// The link to a new machine needs this very reload, so waiting would only fail further requests.
 			if (!route.claims.some(({ instance }) => instance.Link?.way === "down")) holding.add(numberOf(backend.name));

@@ -50,6 +50,8 @@ export class ManagedProxy {
 	#desired: DesiredState | undefined;
 	/** The state of the rendered file. `due`: it is loaded after the next rendering, even if that changes nothing. */
 	#file: "unstarted" | "loaded" | "loading" | "due" | "refused" = "unstarted";
+	/** Returns false while the runner still renders data from before a wait. */
+	#isRenderingFresh = () => true;
 	#reloadError: string | undefined;
 
 	constructor(config: RoutesConfig, dependencies: PartDependencies) {
@@ -104,6 +106,7 @@ export class ManagedProxy {
 	async rendered(changed: boolean, process: ProxyProcess): Promise<DiscoError | undefined> {
 		const { driver } = this;
 		if (driver !== undefined && process.started()) {
+			if (!this.#isRenderingFresh()) return undefined;
 			if (changed || this.#file === "due") await this.#reload(driver);
 			else await this.#attempt(() => driver.rendered());
 			return undefined;
@@ -125,7 +128,8 @@ export class ManagedProxy {
 		if (mayWait && (await driver.heldRequestsEnded()) && this.#desired !== undefined) {
 			// The file has the servers from before the wait, and other containers may have their addresses by now.
 			this.#file = "due";
-			this.apply(this.#desired, true);
+			this.#isRenderingFresh = this.publisher.repeat();
+			this.apply(this.#desired, false);
 		} else if (await this.#attempt(() => this.#load(driver))) this.#loaded();
 	}
 

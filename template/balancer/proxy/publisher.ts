@@ -43,6 +43,7 @@ export class RoutePublisher {
 	#record: (RoutesRecord & { readonly repetition: number }) | undefined;
 	/** The runner skips a record that equals the last one, unless this number differs. */
 	#repetition = 0;
+	#renderedRepetition = 0;
 	#version = 1;
 
 	constructor(options: Options) {
@@ -51,7 +52,7 @@ export class RoutePublisher {
 		this.#waiters = createWaiters(options.clock);
 	}
 
-	readonly dependency: Dependency = {
+	readonly #dependency: Dependency = {
 		id: "routes",
 		local: true,
 		fetch: async (_context, { index, waitMs, signal }) => {
@@ -60,6 +61,13 @@ export class RoutePublisher {
 		},
 	};
 
+	/** Returns the record for a rendering. `data` looks up the runner's copy, which may be older than the last publication. */
+	read<Value>(data: (dependency: Dependency) => Value): Value {
+		const record = data(this.#dependency);
+		this.#renderedRepetition = (record as { repetition: number } | undefined)?.repetition ?? 0;
+		return record;
+	}
+
 	/** `isUrgent`: the change takes effect only when the file has been rendered. */
 	publish(publication: Publication, isUrgent: boolean): void {
 		this.#next = { ...publication, repetition: this.#repetition };
@@ -67,9 +75,10 @@ export class RoutePublisher {
 		this.#schedule(isUrgent ? 0 : relaxedMs, isUrgent);
 	}
 
-	/** Makes the templates render the next publication even if it changes nothing. */
-	repeat(): void {
-		this.#repetition++;
+	/** Makes the templates render the next publication even if it changes nothing. Returns a test of whether they have. */
+	repeat(): () => boolean {
+		const repetition = ++this.#repetition;
+		return () => this.#renderedRepetition >= repetition;
 	}
 
 	#schedule(delayMs: number, isUrgent: boolean): void {
