@@ -1,4 +1,4 @@
-import { readdirSync, readFileSync, statSync, writeFileSync } from "node:fs";
+import { lstatSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
 import { kvText } from "../../client/index.ts";
@@ -48,7 +48,7 @@ test("a wrong secret costs no order, the right one brings certificates by DNS, a
 		balancer.output(),
 		...ofChildren,
 		...(await site.agent.client.kv.list("")).value.map(kvText),
-		...files.filter((path) => statSync(path).isFile()).map(read),
+		...files.filter((path) => lstatSync(path).isFile()).map(read),
 	].join();
 	expect(["RFC2136_NAMESERVER=", zoneSecret, binding.DISCO_ACME_EAB_HMAC].map((text) => shown.includes(text))).toEqual([
 		true,
