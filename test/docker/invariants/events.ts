@@ -149,7 +149,8 @@ export const edgeEvents = {
 
 	async "refused reload"(system, { machine }) {
 		const edge = system.edgeOf({ machine });
-		const needed = join(edge.volume, "balancer/bans.map");
+		// Without HTTPS routes, the balancer writes this file only before it starts HAProxy.
+		const needed = join(edge.volume, "balancer/run/certificates.txt");
 
 		renameSync(needed, `${needed}.away`);
 		const added = await addProtectedSite(system, machine);
