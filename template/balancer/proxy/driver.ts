@@ -216,7 +216,11 @@ export class RouteDriver {
 				const opens = numberOf(value) !== undefined || value.startsWith("acme:") || value === "known";
 				if (!opens) await this.#map.set(key, value);
 			}
-			for (const key of this.#map.entries.keys()) if (!entries.has(key)) await this.#map.delete(key);
+
+			// An entry `known` goes first, so that the next container at its address waits instead of being refused.
+			const obsolete = [...this.#map.entries.keys()].filter((key) => !entries.has(key));
+			const rank = (key: string) => (this.#map.entries.get(key) === "known" ? 0 : 1);
+			for (const key of obsolete.sort((a, b) => rank(a) - rank(b))) await this.#map.delete(key);
 		});
 		this.#entries = entries;
 		this.#current = snapshot;
