@@ -436,7 +436,9 @@ describe.each(routeHaproxies())("the rules and options of routes with %s", (prog
 		const report = await balancer.report(
 			"http://count.example.com",
 			"count",
-			({ Traffic, Ready }) => Traffic.Requests === 2 && Ready === 1,
+			// The 500 causes an early reading, which can see the second request before its instance has it.
+			({ Traffic, Ready, Instances }) =>
+				Traffic.Requests === 2 && Ready === 1 && Instances.some((each) => each.Traffic.Requests === 2),
 		);
 		expect(report).toMatchObject({ State: "degraded", Total: 2, Traffic: { Errors: 1 } });
 		expect(report.Problems).toEqual([expect.stringMatching(/^down: the balancer cannot connect to .*nothing listens/)]);
