@@ -17,10 +17,12 @@ describe.each(routeHaproxies())("HAProxy %#", (program) => {
 		return application;
 	}
 
+	async function readCounters() {
+		return parseCounters(await ask({ path: join(site.folder, "data/run/haproxy.sock") }, countersCommand, 10_000));
+	}
+
 	async function isRequestHeld(): Promise<boolean> {
-		const counters = parseCounters(
-			await ask({ path: join(site.folder, "data/run/haproxy.sock") }, countersCommand, 10_000),
-		);
+		const counters = await readCounters();
 		return counters.some(({ backend, open }) => backend.startsWith("route_") && open > 0);
 	}
 
@@ -34,6 +36,11 @@ describe.each(routeHaproxies())("HAProxy %#", (program) => {
 		// When a later route works, HAProxy has the replicas too.
 		await register(site.agent.client, `${name}/last`, site.shop, { route: `http://last${count}.test` });
 		await site.balancer.until(`http://last${count}.test`, "shop");
+
+		// Each replica that has not had its first check costs one of the 15 retries (docs/reference/routes.md).
+		const unchecked = async () =>
+			(await readCounters()).filter(({ server, inRotation }) => server?.startsWith(`${name}-`) && inRotation).length;
+		await expect.poll(unchecked).toBeLessThanOrEqual(2);
 
 		const reply = site.balancer.ask(route);
 		await whileRunning([site.balancer], "a held request", isRequestHeld);
