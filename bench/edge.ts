@@ -183,7 +183,7 @@ async function measureThroughput(): Promise<void> {
 				);
 			}
 		}
-		report(`requests per processor second, ${scheme}`, running, rates);
+		report(`requests per CPU second, ${scheme}`, running, rates);
 	}
 	await running.pop()?.programs[0]?.stop();
 }

@@ -180,7 +180,7 @@ async function throughput(): Promise<void> {
 		}
 	}
 	for (const { name, rates } of contenders)
-		console.log(`requests per processor second, ${name}: ${formatSpread(spread(rates))}`);
+		console.log(`requests per CPU second, ${name}: ${formatSpread(spread(rates))}`);
 	await at(1).docker("rm", "-f", "traefik");
 }
 

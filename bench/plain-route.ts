@@ -48,7 +48,7 @@ try {
 		for (let round = 0; round < rounds; round++)
 			ratios.push((await usedMs(peer, protocol)) / (await usedMs(ours, protocol)));
 		const percent = formatSpread(spread(ratios.map((ratio) => 100 * ratio)));
-		console.log(`${protocol}: requests per processor second, in percent of the minimal configuration's: ${percent}`);
+		console.log(`${protocol}: requests per CPU second, in percent of the minimal configuration's: ${percent}`);
 	}
 } finally {
 	for (const program of running.toReversed()) await program.stop();

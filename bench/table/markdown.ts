@@ -14,7 +14,7 @@ export function markdownTable(rows: readonly Row[], coreCounts: readonly number[
 	const descending = [...coreCounts].sort((a, b) => b - a);
 	const titles = descending.flatMap((count) => {
 		const cores = count === 1 ? "1 core" : `${count} cores`;
-		return [`ratio, ${cores}`, `per processor second, ${cores}`];
+		return [`ratio, ${cores}`, `per CPU second, ${cores}`];
 	});
 	const lines = rows.flatMap((row) => {
 		const figures = find(row, most);
@@ -36,7 +36,7 @@ export function latencyTable(rows: readonly Row[], cores: number, find: Find): s
 		const { disco, peer } = figures;
 		return [[row.label, median(disco, row), median(peer, row), ...ratioCells(row, figures), p99(disco), p99(peer)]];
 	});
-	return tableText(["", "disco", "Consul", "ratio", "per processor second", "p99 disco, ms", "p99 Consul, ms"], lines);
+	return tableText(["", "disco", "Consul", "ratio", "per CPU second", "p99 disco, ms", "p99 Consul, ms"], lines);
 }
 
 function tableText(head: readonly string[], lines: readonly (readonly string[])[]): string {

@@ -71,7 +71,7 @@ const changesTrial: Trial = {
 			[
 				"processor",
 				"ms",
-				"`disco-template`, processor time per change among 10,000 instances, two a second, Consul agent",
+				"`disco-template`, CPU time per change among 10,000 instances, two a second, Consul agent",
 			],
 			["time", "ms", "the same, from the change to the file"],
 			["memory", "MB", "the same, resident memory afterwards"],
