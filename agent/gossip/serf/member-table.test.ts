@@ -53,6 +53,24 @@ it("who announced its leave has left, who did not has failed", () => {
 	expect(lamport.time).toBe(6);
 });
 
+it("a full exchange does not report the time of a leave as that of a join", () => {
+	table.onJoin(node("a"));
+	join("a", 2);
+	expect(table.statusTimes().get("a")).toBe(2);
+	leave("a", 5);
+	expect(table.statusTimes().has("a")).toBe(false);
+	table.onLeave("a");
+	expect(table.statusTimes().get("a")).toBe(5);
+});
+
+it("a member that says goodbye has left, although a full exchange overtook its intent", () => {
+	table.onJoin(node("a"));
+	join("a", 5);
+	leave("a", 5);
+	table.onLeave("a", true);
+	expect(events).toEqual(["join a", "leave a"]);
+});
+
 it("an intent counts once, and the newer one wins", () => {
 	table.onJoin(node("a"));
 	expect([leave("a", 5), leave("a", 5), leave("a", 4)]).toEqual([true, false, false]);

@@ -75,9 +75,13 @@ export class MemberTable {
 		return count;
 	}
 
-	/** Returns the Lamport time of each member's status, by name. */
+	/**
+	 * Returns the Lamport time of each member's status for a full exchange, by name. Members that are leaving are omitted: the
+	 * receiver would take their time for a join, ignore the leave intent with the same time, and report them as failed.
+	 */
 	statusTimes(): ReadonlyMap<string, number> {
-		return new Map(this.#numbers().map((number) => [this.#nameOf(number), this.#statusTimes[number] as number]));
+		const settled = this.#numbers().filter((number) => this.#statusAt(number) !== "leaving");
+		return new Map(settled.map((number) => [this.#nameOf(number), this.#statusTimes[number] as number]));
 	}
 
 	/** Returns the names of the members with that status. */
@@ -153,12 +157,13 @@ export class MemberTable {
 		this.#emit({ kind: "join", member: this.#member(number) });
 	}
 
-	onLeave(name: string): void {
+	/** `isVoluntary`: the member has sent the dead message itself, so it has left even if its intent did not arrive. */
+	onLeave(name: string, isVoluntary = false): void {
 		const number = this.#numberOf(name);
 		if (number === undefined) return;
 		const status = this.#statusAt(number);
 		if (status !== "alive" && status !== "leaving") return;
-		const isLeave = status === "leaving";
+		const isLeave = status === "leaving" || isVoluntary;
 		this.#setStatus(number, isLeave ? "left" : "failed");
 		this.#goneSinceMs.set(number, this.#clock.monotonicMs());
 		this.#emit({ kind: isLeave ? "leave" : "failed", member: this.#member(number) });

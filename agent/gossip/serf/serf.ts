@@ -285,7 +285,7 @@ export class Serf {
 			localState: () => this.#localState(),
 			mergeRemoteState: (state, join) => this.#mergeRemoteState(state, join),
 			onJoin: (node) => this.#table.onJoin(node.announcement),
-			onLeave: (node) => this.#table.onLeave(node.name),
+			onLeave: (node) => this.#table.onLeave(node.name, node.status === "left"),
 			onUpdate: (node) => this.#table.onUpdate(node.announcement),
 			onConflict: (known, { address }) => {
 				this.nameConflicts.add(known.name, known.announcement.address, address);
