@@ -35,7 +35,7 @@ export {
 } from "./identity.ts";
 export { decodeJoinToken, encodeJoinToken, type JoinToken } from "./join-token.ts";
 export { joinedIdentity } from "./joined-identity.ts";
-export { loginProofPath } from "./login-proof.ts";
+export { loginProofPath, loginTokenDescription } from "./login-proof.ts";
 export {
 	type Admission,
 	addressProof,

@@ -8,3 +8,8 @@ import { join } from "node:path";
 export function loginProofPath(dataFolder: string, proof: string): string {
 	return join(dataFolder, "cluster", `login-${createHash("sha256").update(proof).digest("hex")}`);
 }
+
+/** Returns the description by which the token of `disco login -server` is found again. */
+export function loginTokenDescription(node: string): string {
+	return `Management token of server ${node}`;
+}

@@ -266,6 +266,8 @@ describe("a cluster from disco cluster init and join", () => {
 		const voters = async () =>
 			(await survivor.operator.raftConfiguration()).Servers.filter(({ Voter }) => Voter).map(({ Node }) => Node);
 		await eventually("three voters", async () => (await voters()).length === 3);
+		const onThird = { ...env(), HOME: join(folder, "third"), CONSUL_HTTP_ADDR: `${hosts.s3}:8500` };
+		await succeed(process.execPath, [program, "login", "-server", `-data-dir=${join(folder, "s3")}`], { env: onThird });
 		await running.get("s3")?.stop("SIGKILL");
 
 		for (const name of ["s3", "s1"]) {
@@ -279,6 +281,9 @@ describe("a cluster from disco cluster init and join", () => {
 		expect(await voters()).toEqual(["s2"]);
 		await eventually("one node", async () => (await survivor.catalog.nodes()).value.length === 1);
 		await survivor.kv.put("alone", "1");
+		const tokens = (await survivor.acl.tokens()).value.map(({ Description }) => Description);
+		expect(tokens).toContain("Management token of server s2");
+		expect(tokens).not.toContain("Management token of server s3");
 		survivor.close();
 	});
 });

@@ -3,6 +3,7 @@ import { pause } from "../../../lib/env/index.ts";
 import { DiscoError, errorMessage } from "../../../lib/errors.ts";
 import { nodeClock } from "../../../lib/node/index.ts";
 import { routeKeys } from "../../../lib/routes/index.ts";
+import { loginTokenDescription } from "../../identity/index.ts";
 import { type CommandIo, requireArguments, simpleCommand } from "../command.ts";
 import { clientFlags, withClient } from "../input/client-flags.ts";
 import { forceFlags, guardQuorum } from "../pool/quorum-guard.ts";
@@ -39,6 +40,7 @@ datacenter dc2 with all its agents.`,
 			// This comes last, because an agent that still runs and has the gossip key can return to the pool.
 			await forceOut(client, node);
 			await releaseNames(client, node, io);
+			await deleteLoginToken(client, node, io);
 			await warnAboutToken(client, node, io);
 			await warnAboutAuthority(client, node, io);
 		});
@@ -76,6 +78,25 @@ async function releaseNames(client: Client, node: string, io: CommandIo): Promis
 		await releasePrimaries(client, (each) => each === node);
 	} catch (error) {
 		io.stderr(`Failed to free the internal names of its containers: ${errorMessage(error)}. Use disco routes move\n`);
+	}
+}
+
+/** Deletes the token that `disco login -server` created on the node, unless that would lock the caller out. */
+async function deleteLoginToken({ acl }: Client, node: string, io: CommandIo): Promise<void> {
+	const description = loginTokenDescription(node);
+	const warn = (reason: string) =>
+		io.stderr(`If there is a "${description}", it is still valid: ${reason}. Remove it with disco acl token delete\n`);
+
+	try {
+		const { value: tokens } = await acl.tokens();
+		const token = tokens.find((each) => each.Description === description);
+		if (token === undefined) return;
+
+		const { value: own } = await acl.selfToken();
+		if (own.AccessorID === token.AccessorID) warn("you are using it, so first run disco login on another server");
+		else await acl.deleteToken(token.AccessorID);
+	} catch (error) {
+		warn(errorMessage(error));
 	}
 }
 

@@ -3,7 +3,7 @@ import { type Clock, pause } from "../../../lib/env/index.ts";
 import { DiscoError, errorCode } from "../../../lib/errors.ts";
 import { globalManagement } from "../../acl/index.ts";
 import type { AclEndpoints, AclToken } from "../../endpoints/index.ts";
-import { loginProofPath } from "../../identity/index.ts";
+import { loginProofPath, loginTokenDescription } from "../../identity/index.ts";
 import type { AclTokenContent } from "../../state/index.ts";
 import type { AgentContext } from "../agent-context.ts";
 import type { RunningServer } from "../server.ts";
@@ -33,7 +33,7 @@ export async function serverLogin(
 	const sponsor = await replicated(() => localTokens().list().value.find(isLastingManager), clock);
 	if (sponsor === undefined) throw denied("this server knows no management token; see disco acl bootstrap -h");
 
-	const token = await ownToken(acl, `Management token of server ${config.nodeName}`, sponsor.secretId);
+	const token = await ownToken(acl, loginTokenDescription(config.nodeName), sponsor.secretId);
 	logger.warn("gave a management token to disco login", { accessor: token.accessorId });
 
 	await replicated(() => localTokens().get(token.accessorId).value, clock);
