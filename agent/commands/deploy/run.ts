@@ -1,7 +1,4 @@
-import { readFileSync, statSync } from "node:fs";
 import { hostname } from "node:os";
-import { dirname, join } from "node:path";
-import { parseEnv } from "node:util";
 import { DiscoError, errorMessage } from "../../../lib/errors.ts";
 import { nodeClock } from "../../../lib/node/index.ts";
 import type { CommandIo } from "../command.ts";
@@ -13,6 +10,7 @@ import type { Context } from "./context.ts";
 import { Deployment } from "./deployment.ts";
 import { describeTarget, reportService } from "./describe.ts";
 import { deployError } from "./errors.ts";
+import { interpolatedVariables } from "./interpolation.ts";
 import { Output, type Report } from "./output.ts";
 import type { Project } from "./plan/project.ts";
 import { fetchImages, type ImageOptions } from "./steps/images.ts";
@@ -99,27 +97,17 @@ async function deployProject(
 
 async function readProject(options: DeployOptions, { output }: Context): Promise<Project> {
 	const { env, files, envFiles, hosts, composeOptions, services } = options;
-
-	// Compose's errors can quote the values that it has filled in. Hiding paths and hosts would make them useless.
-	const isPrivate = ([name, value]: [string, string | undefined]) =>
-		!/^(?:DOCKER|COMPOSE)_/.test(name) && !value?.startsWith("/");
-	output.redactor.add(Object.fromEntries(Object.entries(env).filter(isPrivate)));
-	for (const path of [...envFiles, join(dirname(files[0] ?? "."), ".env")]) output.redactor.add(readVariables(path));
+	for (const variables of interpolatedVariables(env, files, envFiles)) output.redactor.add(variables);
 
 	const { project, warnings } = await new Compose(new DockerCli(hosts[0], env), composeOptions).read(services);
-	for (const { definition } of project.services)
-		output.redactor.add({ ...definition.build?.args, ...definition.environment });
+	for (const { definition } of project.services) {
+		const { build, pre_stop = [], post_start = [] } = definition;
+		output.redactor.add(build?.args);
+		for (const { environment } of [definition, ...pre_stop, ...post_start]) output.redactor.add(environment);
+	}
+
 	for (const warning of warnings) output.warn(warning);
 	return project;
-}
-
-function readVariables(path: string): Partial<Record<string, string>> {
-	try {
-		return statSync(path).isFile() ? parseEnv(readFileSync(path, "utf8")) : {};
-	} catch {
-		// Compose reports this if it needs the file.
-		return {};
-	}
 }
 
 /** Returns the updates in their order: each service on all hosts, before the next service. */
