@@ -29,8 +29,12 @@ export class Job extends Rollout {
 		let containers: readonly Container[] = [];
 		this.context.output.waiting(`running ${this.target.service.name}`);
 
-		for await (const _ of polls(this.context)) {
+		for await (const elapsedMs of polls(this.context)) {
 			containers = await this.containers();
+
+			// With `restart: on-failure`, a migration tries again until its database accepts connections.
+			const willRetry = containers.some(({ State }) => State.Status === "restarting" && State.ExitCode !== 0);
+			if (willRetry && elapsedMs < this.context.readyMs) continue;
 			if (!containers.some(isRunning)) break;
 		}
 		return containers;
