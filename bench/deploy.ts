@@ -17,6 +17,8 @@ const rounds = Number(process.env["BENCH_ROUNDS"] ?? 20);
 const parts = process.argv.length > 2 ? process.argv.slice(2) : ["one", "bad", "three", "compose"];
 const startMs = 1_000;
 const monitorMs = 1_000;
+/** Node's default. */
+const keepAliveMs = 5_000;
 /** With plain Compose, a bad version stays until somebody notices it. */
 const noticeMs = 20_000;
 
@@ -34,7 +36,7 @@ function write(version: string, monitor = `${monitorMs}ms`): void {
 	const web = project.web(version, {
 		update: { monitor, order: "start-first" },
 		volumes: [applicationMount, `${deliveries}:/deliveries`],
-		environment: { START_MS: String(startMs), DELIVERIES: "/deliveries" },
+		environment: { START_MS: String(startMs), KEEP_ALIVE_MS: String(keepAliveMs), DELIVERIES: "/deliveries" },
 	});
 	project.write({ web });
 }

@@ -26,7 +26,7 @@ export interface DeploymentResult {
 
 /**
  * The reason of the maintenance of a container that is being replaced. Balancers then also move its sticky sessions.
- * It begins like the registrator's own reason, so that the registrator ends it after a reboot.
+ * It begins like the registrator's own reason, so that the registrator ends it when its TTL has expired.
  */
 export const replacementReason = "draining until disco deploy has replaced it";
 

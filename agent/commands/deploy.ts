@@ -1,6 +1,7 @@
 import { DiscoError } from "../../lib/errors.ts";
 import { simpleCommand } from "./command.ts";
 import { DirectAgent } from "./deploy/adapters/agent.ts";
+import { Maintenance } from "./deploy/adapters/maintenance.ts";
 import { serveTunnel } from "./deploy/adapters/tunnel.ts";
 import { clientFlags, withClient } from "./input/client-flags.ts";
 import { formatFlags, wantsJson } from "./output/format.ts";
@@ -76,7 +77,7 @@ It needs only access to Docker, where it finds disco-edge or disco-all. With -ht
 		const { runDeploy } = await import("./deploy/run.ts");
 		if (!hasAgent) return runDeploy({ ...options, separateAgent: undefined }, io);
 		return withClient(values, io, (client) =>
-			runDeploy({ ...options, separateAgent: new DirectAgent(client, client) }, io),
+			runDeploy({ ...options, separateAgent: new DirectAgent(client, new Maintenance(client)) }, io),
 		);
 	},
 });

@@ -75,8 +75,11 @@ export function createConsulBackend(client: Client, { isLasting } = { isLasting:
 				}),
 			draining: async () => {
 				const filter = `Notes matches "^${drainingReason}" and CheckID matches "^${serviceMaintenancePrefix}"`;
-				const checks = await client.agent.checks({ filter });
-				return new Set(Object.keys(checks).map((checkId) => checkId.slice(serviceMaintenancePrefix.length)));
+				const checks = Object.values(await client.agent.checks({ filter }));
+
+				// A maintenance with a TTL belongs to `disco deploy` for as long as that renews it.
+				const own = checks.filter(({ Type, Output }) => Type !== "ttl" || Output.startsWith("TTL expired"));
+				return new Set(own.map(({ CheckID }) => CheckID.slice(serviceMaintenancePrefix.length)));
 			},
 		},
 		entryOf: (service) => entry(service, { hasHealth: service.health !== undefined, isConfirmed: true }),

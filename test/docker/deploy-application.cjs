@@ -1,6 +1,6 @@
 // Responds with $VERSION, logs each POST to $DELIVERIES, and exits immediately at the stop signal. Some versions are broken.
 const fs = require("node:fs");
-const { VERSION: version, START_MS = "0", STOP_MS = "0", DELIVERIES, PASSWORD } = process.env;
+const { VERSION: version, START_MS = "0", STOP_MS = "0", KEEP_ALIVE_MS = "0", DELIVERIES, PASSWORD } = process.env;
 
 process.on("SIGTERM", () => (STOP_MS === "0" ? process.exit() : setTimeout(process.exit, Number(STOP_MS))));
 if (version === "crashes") {
@@ -16,6 +16,6 @@ const server = require("node:http").createServer((request, response) => {
 		.resume()
 		.on("end", () => setTimeout(() => response.writeHead(version === "fails" ? 500 : 200).end(version), 20));
 });
-// Closing an idle connection can fail a POST at any time, which is not what the tests count.
-server.keepAliveTimeout = 0;
+// Closing an idle connection can fail a POST at any time, so only the benchmark sets a timeout.
+server.keepAliveTimeout = Number(KEEP_ALIVE_MS);
 setTimeout(() => server.listen(version === "deaf" ? 5001 : 5000), Number(START_MS));

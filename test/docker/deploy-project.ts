@@ -2,8 +2,10 @@ import { randomUUID } from "node:crypto";
 import { once } from "node:events";
 import { mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
 import { type IncomingMessage, request } from "node:http";
+import { connect, createServer, type Socket } from "node:net";
 import { tmpdir } from "node:os";
 import { join, resolve } from "node:path";
+import { pipeline } from "node:stream";
 import { text } from "node:stream/consumers";
 import { background, outcome, succeed } from "../support/programs.ts";
 import { programPath } from "../support/tools.ts";
@@ -73,6 +75,24 @@ export class DeployProject {
 		await this.docker("compose", "-p", this.name, "down", "-v", "-t0");
 		rmSync(this.directory, { recursive: true });
 	}
+}
+
+/** Relays a socket to the test's engine, as SSH does. `cut` closes all its connections, and refuses new ones. */
+export async function relayDocker(path: string): Promise<{ cut(): void }> {
+	const enginePath = (process.env["DOCKER_HOST"] ?? "").replace("unix://", "");
+	const clients: Socket[] = [];
+	const server = createServer({ allowHalfOpen: true }, (client) => {
+		clients.push(client);
+		pipeline(client, connect({ path: enginePath, allowHalfOpen: true }), client, () => client.destroy());
+	});
+	await once(server.listen(path).unref(), "listening");
+
+	return {
+		cut() {
+			server.close();
+			for (const client of clients) client.destroy();
+		},
+	};
 }
 
 /** Sends POSTs with unique paths at a fixed rate, and keeps cookies. It retries nothing, and ends by itself after 20 minutes. */

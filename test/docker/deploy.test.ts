@@ -7,7 +7,7 @@ import { text } from "node:stream/consumers";
 import { afterAll, beforeAll, expect, it, onTestFinished } from "vitest";
 import { longIt } from "../support/long.ts";
 import { type Background, eventually, outcome, whileRunning } from "../support/programs.ts";
-import { applicationMount, DeployProject, openStream, startVisitors } from "./deploy-project.ts";
+import { applicationMount, DeployProject, openStream, relayDocker, startVisitors } from "./deploy-project.ts";
 import { edgeMachine } from "./edge-machine.ts";
 
 // Runs disco deploy with the real docker-compose on one machine.
@@ -308,6 +308,62 @@ longIt(
 			expect(await shop.containers()).toHaveLength(replicas);
 		}
 		expect(await shop.containers()).toEqual(first);
+		expect(await visitors.failures()).toEqual([]);
+	},
+	timeoutMs,
+);
+
+longIt(
+	"keeps a drained container out of rotation while the registrator compares, and awaits a migration's retry",
+	async () => {
+		const shop = newProject("lease");
+		// The hook outlasts the registrator's interval, and fails if a request arrives meanwhile.
+		const pre_stop = [{ command: ["sh", "-c", "rm /deliveries; sleep 27; test ! -e /deliveries"] }];
+		const fields = { pre_stop, depends_on: afterMigration, environment: { DELIVERIES: "/deliveries" } };
+		const migrate = { ...migration("echo >>/tries; test $$(wc -l </tries) -ge 5"), restart: "on-failure" };
+		shop.write({ migrate, web: shop.web("one", fields) });
+		await shop.deploy();
+		const visitors = visit(shop);
+
+		shop.write({ migrate, web: shop.web("two", fields) });
+		expect(await shop.deploy()).not.toContain("pre_stop");
+		expect(await visitors.failures()).toEqual([]);
+
+		shop.write({ web: shop.web("three") });
+		const [endStream, killed] = [await openStream("lease.test"), shop.start()];
+		await whileRunning([killed], "the draining", isDraining, 90_000);
+		await killed.stop("SIGKILL");
+		await endStream();
+		await eventually("the maintenance expires", async () => !(await isDraining()), 90_000);
+	},
+	timeoutMs,
+);
+
+longIt(
+	"starts the service again if the connection is lost between stop and start",
+	async () => {
+		const shop = newProject("cut");
+		const environment = { STOP_MS: "5000", SERVICE_5000_ROUTE_HOLD: "30s" };
+		const fields = { environment, volumes: [applicationMount, "/anonymous"] };
+		shop.write({ web: shop.web("one", fields) });
+		await shop.deploy();
+		await shop.docker("exec", "cut-web-1", "touch", "/anonymous/x");
+		const [visitors, first] = [visit(shop), await shop.containers()];
+
+		shop.write({ web: shop.web("two", fields) });
+		const socket = join(shop.directory, "relay.sock");
+		const relay = await relayDocker(socket);
+		const events = ["events", `--since=${Date.now() / 1_000}`, "--until=0s", "--filter=event=kill"];
+		const run = shop.start(`-H=unix://${socket}`);
+		await whileRunning([run], "the stop signal", async () => (await shop.docker(...events)) !== "", 90_000);
+		relay.cut();
+		expect(await run.exited).toMatchObject({ code: 1 });
+
+		await eventually("the successor is removed", async () => (await shop.containers()).join() === first.join(), 90_000);
+		await visit(shop).get("one");
+		expect(await shop.deploy()).toContain("Continuing the unfinished deployment");
+		await visitors.get("two");
+		expect(await shop.docker("exec", "cut-web-1", "ls", "/anonymous")).toContain("x");
 		expect(await visitors.failures()).toEqual([]);
 	},
 	timeoutMs,

@@ -168,7 +168,7 @@ export class Deployment {
 			await setMaintenance(
 				target,
 				containers.filter((container) => !previous.includes(container)),
-				"drain",
+				"pause",
 			);
 		}
 	}

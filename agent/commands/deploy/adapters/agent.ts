@@ -1,4 +1,4 @@
-import { type Client, isClientError, isHttpStatus, kvText } from "../../../../client/index.ts";
+import { type Client, isClientError, kvText } from "../../../../client/index.ts";
 import type { TrafficReport } from "../../../../lib/api/index.ts";
 import { containerKey } from "../../../../lib/container-instances.ts";
 import {
@@ -11,6 +11,7 @@ import {
 import { hasAddress } from "../../../../registrator/route-keys.ts";
 import { deployError } from "../errors.ts";
 import type { Instance } from "../plan/container.ts";
+import type { Maintenance, MaintenanceMode } from "./maintenance.ts";
 
 const sessionTtl = "15s";
 const renewMs = 4_000;
@@ -22,16 +23,14 @@ export type DeployAgent = Pick<DirectAgent, keyof DirectAgent>;
 
 export class DirectAgent {
 	readonly #client: Client;
-	readonly #maintainer: Client;
-	/** The instances whose requests wait, because no other version runs. */
-	readonly #held = new Set<string>();
+	readonly #maintenance: Maintenance;
 	#session: string | undefined;
 	#renewal: NodeJS.Timeout | undefined;
 
-	/** `maintainer` needs `service:write`, and `client` the permissions of a balancer. */
-	constructor(client: Client, maintainer: Client) {
+	/** `maintenance` needs `service:write`, and `client` the permissions of a balancer. */
+	constructor(client: Client, maintenance: Maintenance) {
 		this.#client = client;
-		this.#maintainer = maintainer;
+		this.#maintenance = maintenance;
 	}
 
 	/** Returns the node, and the IDs of all nodes in its cluster. Fails without a quorum. */
@@ -64,17 +63,8 @@ export class DirectAgent {
 		});
 	}
 
-	/** `hold` is like `drain`, but ends with `close`, so that a killed command leaves no route without an instance. */
-	async setMaintenance(ids: readonly string[], mode: "drain" | "hold" | "off"): Promise<void> {
-		for (const id of ids) {
-			if (mode === "hold") this.#held.add(id);
-			await this.#maintainer.agent
-				.serviceMaintenance(id, mode !== "off", { reason: replacementReason })
-				.catch((error: unknown) => {
-					// Its container has exited meanwhile.
-					if (!isHttpStatus(error, 404)) throw error;
-				});
-		}
+	setMaintenance(ids: readonly string[], mode: MaintenanceMode): Promise<void> {
+		return this.#maintenance.set(ids, mode);
 	}
 
 	/** Asks all balancers. The silence of a machine that has failed or left does not count. */
@@ -114,14 +104,7 @@ export class DirectAgent {
 	/** Ends the holds, and releases the lock. */
 	async close(): Promise<void> {
 		clearInterval(this.#renewal);
-
-		const instances = this.#held.size === 0 ? [] : await this.instances();
-		const held = instances.filter(({ id, isDraining }) => isDraining && this.#held.has(id));
-		await this.setMaintenance(
-			held.map(({ id }) => id),
-			"off",
-		);
-		this.#held.clear();
+		await this.#maintenance.close();
 
 		if (this.#session !== undefined) await this.#client.session.destroy(this.#session);
 		this.#session = undefined;

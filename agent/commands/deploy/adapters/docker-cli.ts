@@ -19,6 +19,11 @@ export class DockerCli {
 		this.#env = host === undefined ? env : { ...env, DOCKER_HOST: host, DOCKER_CONTEXT: undefined };
 	}
 
+	/** Is aborted when the host has stopped responding. */
+	get lost(): AbortSignal {
+		return this.#lost.signal;
+	}
+
 	/** Gives the command no input, so that Compose's offer to delete a changed volume is declined. */
 	async run(args: readonly string[], signal?: AbortSignal): Promise<{ stdout: string; stderr: string }> {
 		const cancelSignal = AbortSignal.any([this.#lost.signal, ...(signal ? [signal] : [])]);

@@ -1,11 +1,9 @@
-import { type IncomingMessage, request } from "node:http";
+import { type Agent, type IncomingMessage, request } from "node:http";
 import { buffer } from "node:stream/consumers";
 import { DiscoError, errorCode, errorMessage } from "../../../../lib/errors.ts";
 import { deployError } from "../errors.ts";
 import type { Container, Image } from "../plan/container.ts";
 import type { Hook } from "../plan/project.ts";
-import type { DockerCli } from "./docker-cli.ts";
-import { EngineConnections } from "./engine-connections.ts";
 
 const responseMs = 60_000;
 const logLines = 30;
@@ -13,11 +11,14 @@ const logLines = 30;
 /** The calls of Docker's API for what Compose cannot do: act on single containers. None of them deletes a volume. */
 export class Engine {
 	readonly #name: string;
-	readonly #connections: EngineConnections;
+	readonly #connections: Agent;
+	readonly #lost: AbortSignal;
 
-	constructor(cli: DockerCli, name: string) {
+	/** `lost` fails all calls, so that the rollback of other hosts does not wait for this one. */
+	constructor(connections: Agent, name: string, lost = new AbortController().signal) {
 		this.#name = name;
-		this.#connections = new EngineConnections(cli);
+		this.#connections = connections;
+		this.#lost = lost;
 	}
 
 	/** Returns the containers with all these labels, also stopped ones, in the order of their names. */
@@ -105,13 +106,17 @@ export class Engine {
 	async #call(method: string, path: string, body?: object, timeoutMs = responseMs): Promise<Buffer> {
 		const isArchive = body instanceof Uint8Array;
 		const headers = { "Content-Type": isArchive ? "application/x-tar" : "application/json" };
-		const signal = AbortSignal.timeout(timeoutMs);
+		const timeout = AbortSignal.timeout(timeoutMs);
+		const signal = AbortSignal.any([timeout, this.#lost]);
 		const unreachable = (error: unknown) => {
-			const reason = signal.aborted ? `no response within ${timeoutMs / 1_000} s` : errorMessage(error);
+			const reason = timeout.aborted
+				? `no response within ${timeoutMs / 1_000} s`
+				: errorMessage(this.#lost.reason ?? error);
 			throw deployError(`cannot reach ${this.#name}: ${reason}`);
 		};
 
 		const response = await new Promise<IncomingMessage>((resolve, reject) => {
+			signal.throwIfAborted();
 			const sent = request({ agent: this.#connections, method, path, headers, signal }, resolve);
 			sent.on("error", reject).end(isArchive ? body : body && JSON.stringify(body));
 		}).catch(unreachable);

@@ -1,10 +1,12 @@
 import { type Context, polls } from "../context.ts";
 import { deployError } from "../errors.ts";
 import { type Container, isRunning } from "../plan/container.ts";
+import type { Recreation } from "../plan/rescue.ts";
 import type { DeployAgent } from "./agent.ts";
 import { Compose } from "./compose.ts";
 import { DockerCli } from "./docker-cli.ts";
 import { Engine } from "./engine.ts";
+import { EngineConnections } from "./engine-connections.ts";
 import { openTunnel } from "./tunnel.ts";
 
 /** A Docker engine with its agent. */
@@ -17,6 +19,9 @@ export interface Host {
 	readonly disco: Container | undefined;
 	/** Returns the containers of the project or of one service, without those of `docker compose run`. */
 	containers(service?: string): Promise<readonly Container[]>;
+	/** Lets the host start the service again if it loses this command before `endGuard`. A separate agent cannot do that. */
+	guard(service: string, recreation: Omit<Recreation, "labels">): Promise<void>;
+	endGuard(): Promise<void>;
 }
 
 interface HostOptions {
@@ -58,11 +63,12 @@ async function connect(
 ) {
 	const name = address ?? (env["DOCKER_HOST"] || "Docker");
 	const cli = new DockerCli(address, env);
-	const engine = new Engine(cli, name);
+	const engine = new Engine(new EngineConnections(cli), name, cli.lost);
 	opened.push(engine);
 
 	const disco = await findDisco(engine, context);
-	const agent = separateAgent ?? (disco && openTunnel(cli, disco.Id, name));
+	const tunnel = separateAgent === undefined && disco !== undefined ? openTunnel(cli, disco.Id, name) : undefined;
+	const agent = separateAgent ?? tunnel;
 	if (agent === undefined)
 		throw deployError(
 			`${name} runs neither disco-edge nor disco-all; start one, or name the host's agent with -http-addr`,
@@ -70,15 +76,18 @@ async function connect(
 	opened.push(agent);
 
 	const labels = [`com.docker.compose.project=${project}`, "com.docker.compose.oneoff=False"];
-	const containers = (service?: string) =>
-		engine.containers(service === undefined ? labels : [...labels, `com.docker.compose.service=${service}`]);
+	const labelsOf = (service?: string) =>
+		service === undefined ? labels : [...labels, `com.docker.compose.service=${service}`];
 	return {
 		...(await agent.identify()),
 		name,
 		engine,
 		agent,
 		disco,
-		containers,
+		containers: (service?: string) => engine.containers(labelsOf(service)),
+		guard: async (service: string, recreation: Omit<Recreation, "labels">) =>
+			tunnel?.guard({ ...recreation, labels: labelsOf(service) }),
+		endGuard: async () => tunnel?.guard(null),
 		compose: new Compose(cli, composeOptions),
 	};
 }

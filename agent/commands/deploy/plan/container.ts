@@ -51,12 +51,16 @@ export interface Instance {
 }
 
 export const isRunning = ({ State }: Container) => State.Status === "running";
+export const isUnstarted = ({ State }: Container) => State.Status === "created";
 export const hasCompleted = ({ State }: Container) => State.Status === "exited" && State.ExitCode === 0;
 export const shortId = ({ Id }: Container) => Id.slice(0, 12);
 export const serviceName = ({ Config }: Container) => Config.Labels?.["com.docker.compose.service"] ?? "";
 export const listNames = (containers: readonly Container[]) => containers.map(({ Name }) => Name).join(", ");
 export const isAmong = (containers: readonly Container[], { Id }: Container) =>
 	containers.some((each) => each.Id === Id);
+
+/** Returns the name without the prefix that a successor has until its predecessor is removed. */
+export const finalName = ({ Name }: Container) => Name.replace(/^[0-9a-f]{12}_/, "");
 
 export function instancesOf(containers: readonly Container[], instances: readonly Instance[]): readonly Instance[] {
 	return instances.filter(({ container }) => containers.some(({ Name }) => Name === container));

@@ -3,6 +3,7 @@ import { noCounts } from "../../../../lib/traffic/index.ts";
 import { type Container, listNames } from "./container.ts";
 import { type HostState, planHost } from "./plan.ts";
 import { type Definition, parseProject } from "./project.ts";
+import { planRescue } from "./rescue.ts";
 import { assess, balancersWithout } from "./traffic.ts";
 
 const routed = { image: "shop", environment: { SERVICE_5000_ROUTE: "shop.test" } };
@@ -89,6 +90,29 @@ describe("the planner", () => {
 			expect(updates.flatMap(({ obsolete, previous }) => [obsolete, previous].map(listNames))).toEqual([name, "web-1"]);
 		},
 	);
+});
+
+describe("a recreation that was cut off", () => {
+	it.each([
+		[{ old1: "running", new1: "created" }, {}, ""],
+		[{ old1: "exited", new1: "created" }, {}, "old1"],
+		[{ new1: "created" }, {}, "new1"],
+		[{ new1: "created" }, { mayStartSuccessors: false }, ""],
+		[{ old2: "exited", new1: "created", new2: "created" }, {}, "old2"],
+		[{ old2: "exited", new1: "exited", new2: "created" }, {}, "new2"],
+		[{ old1: "exited", new1: "created" }, { mayStartReplaced: false }, "new1"],
+		[{ old1: "restarting", new1: "created" }, { mayStartReplaced: false }, ""],
+	])("with %j and %j starts %j", (states, choices, started) => {
+		const recreation = {
+			labels: [],
+			replaced: ["old1", "old2"],
+			graceMs: 0,
+			mayStartReplaced: true,
+			mayStartSuccessors: true,
+		};
+		const containers = Object.entries(states).map(([name, status]) => container(name, status));
+		expect(listNames(planRescue({ ...recreation, ...choices }, containers))).toBe(started);
+	});
 });
 
 describe("the traffic of a new version", () => {

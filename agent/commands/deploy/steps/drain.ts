@@ -1,4 +1,5 @@
 import { DiscoError } from "../../../../lib/errors.ts";
+import type { MaintenanceMode } from "../adapters/maintenance.ts";
 import { type Context, polls } from "../context.ts";
 import { seconds } from "../output.ts";
 import { type Container, instancesOf, isRunning, listNames } from "../plan/container.ts";
@@ -20,18 +21,10 @@ interface DrainOptions {
 }
 
 /** Starts or ends the maintenance of containers, and returns their instances. An operator's maintenance is not ended. */
-export async function setMaintenance(
-	{ host }: Target,
-	containers: readonly Container[],
-	mode: "drain" | "hold" | "off",
-) {
+export async function setMaintenance({ host }: Target, containers: readonly Container[], mode: MaintenanceMode) {
 	const instances = instancesOf(containers, await host.agent.instances());
-	const differing = instances.filter(({ isDraining }) => isDraining === (mode === "off"));
-	if (differing.length > 0)
-		await host.agent.setMaintenance(
-			differing.map(({ id }) => id),
-			mode,
-		);
+	const ids = instances.map(({ id }) => id);
+	if (ids.length > 0) await host.agent.setMaintenance(ids, mode);
 	return instances;
 }
 
@@ -53,7 +46,7 @@ export async function drain(
 	for await (const _ of polls(context)) {
 		const elapsedMs = context.clock.monotonicMs() - startMs;
 
-		// This is repeated, because a restarted registrator ends the maintenance.
+		// This is repeated, because a container that restarts loses its maintenance.
 		const instances = await setMaintenance(target, containers, mode);
 		if (instances.length === 0) return [];
 		if (!instances.some(({ hasRoute }) => hasRoute)) {
@@ -84,6 +77,19 @@ export async function drain(
 		break;
 	}
 	return unconfirmed;
+}
+
+/** Drains containers before a rollback removes them. It must not fail, because a bad version would then stay. */
+export async function drainForRollback(
+	target: Target,
+	containers: readonly Container[],
+	options: DrainOptions,
+	context: Context,
+): Promise<void> {
+	await drain(target, containers, options, context).catch((error: unknown) => {
+		if (!(error instanceof DiscoError)) throw error;
+		context.output.warn(`failed to drain ${listNames(containers)}${target.where}: ${error.message}`);
+	});
 }
 
 /** Ends the maintenance of containers, and gives the balancers time to use them again. */

@@ -1,6 +1,6 @@
 import type { Context } from "../context.ts";
 import { type Container, isAmong, isRunning, listNames } from "../plan/container.ts";
-import { drain, removeContainers, returnToRotation, setMaintenance } from "./drain.ts";
+import { drainForRollback, removeContainers, returnToRotation, setMaintenance } from "./drain.ts";
 import { Rollout } from "./rollout.ts";
 
 const rollbackDrainMs = 10_000;
@@ -53,7 +53,7 @@ export class StartFirst extends Rollout {
 		if (added.length === 0)
 			return target.action === "start" && target.obsolete.length === 0 ? "it has no other version" : undefined;
 
-		await drain(target, added, { mode: "drain", deadlineMs: rollbackDrainMs }, context);
+		await drainForRollback(target, added, { mode: "drain", deadlineMs: rollbackDrainMs }, context);
 		await removeContainers(target, added, context);
 		context.output.line(`  removed ${listNames(added)}${target.where}`);
 		return undefined;

@@ -1,13 +1,15 @@
 import type { Context } from "../context.ts";
 import { deployError } from "../errors.ts";
-import { type Container, isAmong, isRunning, listNames } from "../plan/container.ts";
-import { drain, removeContainers, returnToRotation, runHooks, setMaintenance } from "./drain.ts";
+import { type Container, isAmong, isRunning, isUnstarted, listNames } from "../plan/container.ts";
+import type { Recreation } from "../plan/rescue.ts";
+import { drain, drainForRollback, removeContainers, returnToRotation, runHooks, setMaintenance } from "./drain.ts";
 import { Monitor } from "./monitor.ts";
 import { Rollout } from "./rollout.ts";
 import { restoreContainer, type SavedContainer, saveContainer } from "./saved-container.ts";
 
 /** New requests wait meanwhile, by default for 15 seconds at most, so most of that time must remain for the start. */
 const holding = { mode: "hold", deadlineMs: 5_000 } as const;
+const defaultStopSeconds = 10;
 
 /** Holds new requests, and lets Compose recreate the containers. A rollback creates the previous ones again. */
 export class StopFirst extends Rollout {
@@ -18,6 +20,12 @@ export class StopFirst extends Rollout {
 		await monitor.recordPreviousVersion();
 		await this.#save();
 
+		// Only Compose can run these hooks, and copy these files into a successor.
+		const { configs, secrets, pre_start, post_start } = target.service.definition;
+		const needsCompose = (configs ?? secrets ?? pre_start ?? post_start) !== undefined;
+		const mayStartReplaced = target.containers.some(isRunning);
+		await this.#guard(target.containers, { mayStartReplaced, mayStartSuccessors: !needsCompose });
+
 		const unconfirmed = await drain(target, target.containers, holding, context);
 		if (unconfirmed.length > 0)
 			throw deployError(`the balancer on ${unconfirmed.join(", ")} has not confirmed the draining`);
@@ -26,6 +34,7 @@ export class StopFirst extends Rollout {
 
 		const startMs = context.clock.monotonicMs();
 		await this.composeUp("--force-recreate");
+		await target.host.endGuard();
 
 		// A successor has the same name, and can inherit the maintenance.
 		const containers = await this.containers();
@@ -39,16 +48,17 @@ export class StopFirst extends Rollout {
 		const containers = await this.containers();
 		const added = containers.filter((container) => !isAmong(target.containers, container));
 		if (added.length === 0 && containers.length === target.containers.length && containers.every(isRunning)) {
+			await target.host.endGuard();
 			await returnToRotation(target, containers, context);
 			return undefined;
 		}
 
 		if (!target.previous.some(isRunning)) return "the previous version was not running";
-		const hasRun = added.some(({ State }) => State.Status !== "created");
+		const hasRun = !added.every(isUnstarted);
 		if (hasRun && target.dataPath !== undefined && target.service.failureAction !== "rollback")
 			return `the new version may have migrated the data in ${target.dataPath} (failure_action: rollback overrides this)`;
 
-		await drain(target, added, holding, context);
+		await drainForRollback(target, added, holding, context);
 		await this.#restore(containers, context);
 		return undefined;
 	}
@@ -65,6 +75,19 @@ export class StopFirst extends Rollout {
 		await this.#restore(await this.containers(), context);
 	}
 
+	#guard(
+		replaced: readonly Container[],
+		choices: Pick<Recreation, "mayStartReplaced" | "mayStartSuccessors">,
+	): Promise<void> {
+		const { host, service } = this.target;
+		const stopTimesMs = replaced.map(({ Config }) => 1_000 * (Config.StopTimeout ?? defaultStopSeconds));
+		return host.guard(service.name, {
+			...choices,
+			replaced: replaced.map(({ Id }) => Id),
+			graceMs: Math.max(0, ...stopTimesMs),
+		});
+	}
+
 	async #save(): Promise<void> {
 		for (const container of this.target.previous) this.#saved.push(await saveContainer(this.target, container));
 	}
@@ -78,11 +101,14 @@ export class StopFirst extends Rollout {
 		// The copies come first, so that each anonymous volume belongs to a container at all times.
 		const copies = new Map<string, string>();
 		for (const saved of this.#saved) copies.set(await restoreContainer(target, saved), saved.container.Name);
+
+		await this.#guard(present, { mayStartReplaced: false, mayStartSuccessors: true });
 		await removeContainers(target, present, context);
 		for (const [id, name] of copies) {
 			await engine.rename(id, name);
 			await engine.start(id);
 		}
+		await target.host.endGuard();
 
 		const restored = await this.containers();
 		await setMaintenance(target, restored, "off");

@@ -1,7 +1,15 @@
 import type { Host } from "../adapters/hosts.ts";
 import { type Context, polls } from "../context.ts";
 import { deployError } from "../errors.ts";
-import { type Container, type Image, isAmong, serviceName, variablesOf } from "../plan/container.ts";
+import {
+	type Container,
+	finalName,
+	type Image,
+	isAmong,
+	isUnstarted,
+	serviceName,
+	variablesOf,
+} from "../plan/container.ts";
 import { type HostState, planHost, type Update } from "../plan/plan.ts";
 import type { Project } from "../plan/project.ts";
 
@@ -22,6 +30,7 @@ export async function surveyHost(
 
 	const images = new Map<string, Image | undefined>();
 	for (const { image } of project.services) images.set(image, await host.engine.image(image));
+	for (const image of images.values()) output.redactor.add(variablesOf(image?.Config));
 
 	const outdated = await host.compose.findOutdated(project, containers);
 	const instances = await host.agent.instances();
@@ -56,15 +65,13 @@ export async function settleRecreations(project: Project, host: Host, context: C
 		const containers = await host.containers();
 		const successors = project.services.flatMap(({ name, graceMs }) =>
 			containers
-				.filter(
-					(each) => serviceName(each) === name && each.State.Status === "created" && /^[0-9a-f]{12}_/.test(each.Name),
-				)
+				.filter((each) => serviceName(each) === name && isUnstarted(each) && each.Name !== finalName(each))
 				.map((container) => ({ container, graceMs })),
 		);
 		if (successors.some(({ graceMs }) => elapsedMs < graceMs + renameMs)) continue;
 
 		for (const { container } of successors) {
-			const name = container.Name.slice(container.Name.indexOf("_") + 1);
+			const name = finalName(container);
 			if (containers.some(({ Name }) => Name === name)) await host.engine.stopAndRemove(container);
 			else await host.engine.rename(container.Id, name);
 		}

@@ -1,0 +1,78 @@
+import { type Client, isClientError, isHttpStatus } from "../../../../client/index.ts";
+import { serviceMaintenancePrefix } from "../../../../lib/api/index.ts";
+import { replacementReason } from "../../../../lib/deployments.ts";
+
+/** `drain` expires soon after the command has ended, `hold` ends with the command, and `pause` lasts until the next run. */
+export type MaintenanceMode = "drain" | "hold" | "pause" | "off";
+
+const ttls = { drain: "15s", hold: "15s", pause: "480h" };
+const renewMs = 3_000;
+
+/**
+ * Takes instances out of rotation with a maintenance check that has a TTL. The registrator leaves that check alone while
+ * we renew it, and removes it when it has expired, so that a killed command leaves no route without an instance.
+ */
+export class Maintenance {
+	readonly #agent: Client["agent"];
+	readonly #modes = new Map<string, MaintenanceMode>();
+	#renewal: NodeJS.Timeout | undefined;
+
+	constructor(client: Client) {
+		this.#agent = client.agent;
+	}
+
+	/** Leaves an operator's maintenance as it is, and takes over that of an interrupted run. */
+	async set(ids: readonly string[], mode: MaintenanceMode): Promise<void> {
+		const checks = await this.#agent.checks();
+
+		for (const id of ids) {
+			const check = checks[checkIdOf(id)];
+			if (check !== undefined && check.Notes !== replacementReason) continue;
+
+			if (mode === "off") {
+				this.#modes.delete(id);
+				if (check !== undefined) await this.#agent.deregisterCheck(check.CheckID).catch(unlessGone);
+			} else if (check === undefined || this.#modes.get(id) !== mode) {
+				this.#modes.set(id, mode);
+				await this.#start(id, ttls[mode]);
+			}
+		}
+	}
+
+	/** Ends the holds, and lets the rest expire. */
+	async close(): Promise<void> {
+		clearInterval(this.#renewal);
+
+		const held = [...this.#modes.keys()].filter((id) => this.#modes.get(id) === "hold");
+		if (held.length > 0) await this.set(held, "off");
+	}
+
+	async #start(id: string, TTL: string): Promise<void> {
+		this.#renewal ??= setInterval(() => this.#renew(), renewMs);
+
+		const check = { ID: checkIdOf(id), ServiceID: id, Name: "Service Maintenance Mode", Notes: replacementReason, TTL };
+		try {
+			await this.#agent.registerCheck({ ...check, Status: "critical" });
+			// A check that is registered again keeps its output, which may say that it has expired.
+			await this.#agent.failCheck(check.ID);
+		} catch (error) {
+			// Its container may have exited meanwhile.
+			if (!isHttpStatus(error, 404) && id in (await this.#agent.services())) throw error;
+		}
+	}
+
+	#renew(): void {
+		for (const id of this.#modes.keys()) {
+			// The next renewal is the retry, and a removed container needs none.
+			void this.#agent.failCheck(checkIdOf(id)).catch((error: unknown) => {
+				if (!isClientError(error)) throw error;
+			});
+		}
+	}
+}
+
+const checkIdOf = (id: string) => `${serviceMaintenancePrefix}${id}`;
+
+function unlessGone(error: unknown): void {
+	if (!isHttpStatus(error, 404)) throw error;
+}
