@@ -12,7 +12,7 @@ const document = "docs/reference/labels.md";
 const marker = "<!-- What follows is written by scripts/labels-document.ts. -->";
 const words: Readonly<Record<Outcome, string>> = {
 	translated: "translated",
-	closes: "closes",
+	closes: "fails closed",
 	warns: "warning",
 	ignored: "ignored",
 };

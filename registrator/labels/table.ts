@@ -22,7 +22,7 @@ const off = { unless: ["false"] };
 const container: Section = {
 	title: "Traefik: containers",
 	introduction:
-		"These labels begin with `traefik.`. An unknown label that looks like a mistyped label of a router or middleware closes the router that it names, or else all routers of the container.",
+		"These labels begin with `traefik.`. An unknown label that looks like a mistyped label of a router or middleware disables the router that it names, or else all routers of the container.",
 	unknown: "warns",
 	rows: [
 		translated("enable", "`false` leaves the container out. A container without this label is not left out"),
@@ -49,25 +49,25 @@ const router: Section = {
 	rows: [
 		translated(
 			"rule",
-			"`Host`, `Path`, `PathPrefix`, `&&`, `||` and parentheses become `ROUTE`, and a `HostRegexp` for any one label becomes a wildcard if the rule has no path. Alternatives without a host are left out with a warning. `Path` matches one path, and leaves longer ones to other routes. Other matchers and `!` close the route. A router without a rule needs `DISCO_TRAEFIK_DEFAULT_RULE`",
+			"`Host`, `Path`, `PathPrefix`, `&&`, `||` and parentheses become `ROUTE`, and a `HostRegexp` for any one label becomes a wildcard if the rule has no path. Alternatives without a host are left out with a warning. `Path` matches one path, and leaves longer ones to other routes. Other matchers and `!` disable the route. A router without a rule needs `DISCO_TRAEFIK_DEFAULT_RULE`",
 		),
 		translated("priority", "see [priorities](#priorities)"),
 		translated(
 			"entrypoints",
-			"`web` and `http` mean HTTP, and `websecure` and `https` mean HTTPS. With both, HTTP is redirected with a warning, until the import has found out whether Traefik served it. Other names close the route, because they may be private, unless they are in `DISCO_TRAEFIK_ENTRY_POINTS`",
+			"`web` and `http` mean HTTP, and `websecure` and `https` mean HTTPS. With both, HTTP is redirected with a warning, until the import has found out whether Traefik served it. Other names disable the route, because they may be private, unless they are in `DISCO_TRAEFIK_ENTRY_POINTS`",
 		),
 		translated(
 			"tls tls.certresolver tls.domains*",
-			"turn on HTTPS, with a certificate for each host. They close a route whose only entry point is that of HTTP",
+			"turn on HTTPS, with a certificate for each host. They disable a route whose only entry point is that of HTTP",
 		),
 		translated("middlewares", "see [middlewares](#traefik-middlewares)"),
 		translated(
 			"service",
-			"chooses a service of the same container. A router for a part of Traefik, such as `api@internal`, is left out. Any other service closes the route",
+			"chooses a service of the same container. A router for a part of Traefik, such as `api@internal`, is left out. Any other service disables the route",
 		),
 		translated(
 			"tls.options",
-			"becomes `ROUTE_USE=tls-NAME`. The route is closed until the import has found that the options demand no client certificates",
+			"becomes `ROUTE_USE=tls-NAME`. The route is disabled until the import has found that the options demand no client certificates",
 		),
 		closes("parentrefs", "the parent router may protect it"),
 		translated(
@@ -113,7 +113,7 @@ const service: Section = {
 		warns("loadbalancer.passhostheader", "the container always gets the client's `Host`", { unless: ["true"] }),
 		warns("loadbalancer.strategy", "instances take turns by their weights", { unless: ["wrr"] }),
 		warns("loadbalancer.serverstransport", "the balancer connects with its own time-outs, and without certificates"),
-		ignored("loadbalancer.responseforwarding.flushinterval", "answers are passed on immediately"),
+		ignored("loadbalancer.responseforwarding.flushinterval", "responses are forwarded immediately"),
 		ignored("loadbalancer.server.preservepath", "it concerns only `url`"),
 	],
 };
@@ -121,8 +121,8 @@ const service: Section = {
 const middleware: Section = {
 	title: "Traefik: middlewares",
 	introduction: `These labels begin with \`traefik.http.middlewares.NAME.\`. Middlewares of files have the same outcomes, and so have those of other running containers.
-A middleware that closes its route, that is not known, or that sets an option a second time becomes \`ROUTE_USE=NAME\`. The route answers 503 until [the import](traefik-import.md) or you have
-written a set of options or a [partial](balancer.md#extending-the-template) of that name.`,
+A middleware that fails closed, that is not known, or that sets an option a second time becomes \`ROUTE_USE=NAME\`. The route returns 503 until [the import](traefik-import.md) or you have
+written an option set or a [partial](balancer.md#extending-the-template) of that name.`,
 	unknown: "closes",
 	rows: [
 		translated("chain.middlewares", "is replaced by its members"),
@@ -154,12 +154,12 @@ written a set of options or a [partial](balancer.md#extending-the-template) of t
 		}),
 		translated(
 			"forwardauth.{address,authresponseheaders,authrequestheaders}",
-			"become `ROUTE_FORWARD_AUTH`, `ROUTE_FORWARD_AUTH_HEADERS` and `ROUTE_FORWARD_AUTH_SENDS`. The address must begin with `http://` and the name of a service, or of a container that has a route at that port. A login after `stripprefix` sees the stripped path, and a login after `addprefix` closes the route",
+			"become `ROUTE_FORWARD_AUTH`, `ROUTE_FORWARD_AUTH_HEADERS` and `ROUTE_FORWARD_AUTH_SENDS`. The address must begin with `http://` and the name of a service, or of a container that has a route at that port. Forward auth after `stripprefix` sees the stripped path, and after `addprefix` it disables the route",
 			{ options: loginService },
 		),
 		translated(
 			"forwardauth.{trustforwardheader,addauthcookiestoresponse}",
-			"need no option: the login service always sees the route's host and the client's address, and its cookies always reach the client",
+			"need no option: the forward auth service always sees the route's host and the client's address, and its cookies always reach the client",
 			{ options: loginService },
 		),
 		translated("ratelimit.{average,period}", "become `ROUTE_LIMIT`", { options: rateLimit }),
@@ -183,7 +183,7 @@ written a set of options or a [partial](balancer.md#extending-the-template) of t
 		),
 		translated(
 			"headers.accesscontrol{alloworiginlist,allowcredentials,allowmethods,allowheaders,exposeheaders,maxage} headers.addvaryheader",
-			"become `ROUTE_CORS` and its headers. Without an origin, the container answers preflights itself",
+			"become `ROUTE_CORS` and its headers. Without an origin, the container handles preflights itself",
 			{ options: crossOrigin },
 		),
 		translated("compress", "becomes `ROUTE_COMPRESS`", { options: ({ value }) => ({ compress: value }) }),
@@ -273,7 +273,7 @@ written a set of options or a [partial](balancer.md#extending-the-template) of t
 		ignored("stripprefix.forceslash", "the rest of the path always begins with a slash"),
 		ignored(
 			"forwardauth.{headerfield,maxbodysize,maxresponsebodysize,preservelocationheader}",
-			"the login service's answer reaches the client unchanged, and users are not logged",
+			"the forward auth response reaches the client unchanged, and users are not logged",
 		),
 	],
 };
@@ -320,7 +320,7 @@ const nginxVariables: Section = {
 		translated("VIRTUAL_DEST", "becomes `ROUTE_REWRITE`"),
 		translated(
 			"VIRTUAL_PROTO",
-			"becomes `ROUTE_PROTOCOL`. Other values than `http`, `https` and `grpc` close the route",
+			"becomes `ROUTE_PROTOCOL`. Other values than `http`, `https` and `grpc` disable the route",
 		),
 		translated("NETWORK_ACCESS", "`internal` becomes `ROUTE_ALLOW` with the private networks"),
 		translated("ACME_HOST LETSENCRYPT_HOST CERT_NAME HTTPS_METHOD", "choose HTTPS, HTTP or both for each host"),
@@ -376,12 +376,12 @@ const nginxLabels: Section = {
 
 const nginxFiles: Section = {
 	title: "nginx-proxy: its own configuration",
-	introduction: `The balancer looks for the folders \`certs\`, \`htpasswd\` and \`vhost.d\` in \`/etc/nginx\`. The folder of \`-certificates\` counts as \`certs\`, and the other two may be next to it.
-Only the names of up to 10,000 files in each folder count. While it finds neither \`htpasswd\` nor \`vhost.d\`, each route has a warning. An empty folder ends that warning.`,
+	introduction: `The balancer looks for the directories \`certs\`, \`htpasswd\` and \`vhost.d\` in \`/etc/nginx\`. The directory of \`-certificates\` counts as \`certs\`, and the other two may be next to it.
+Only the names of up to 10,000 files in each directory count. While it finds neither \`htpasswd\` nor \`vhost.d\`, each route has a warning. An empty directory ends that warning.`,
 	rows: [
 		translated(
 			"certs/HOST.{crt,key,chain.pem}",
-			"are used for HTTPS routes if `-certificates` names their folder. A route with only HTTP gets a warning",
+			"are used for HTTPS routes if `-certificates` names their directory. A route with only HTTP gets a warning",
 		),
 		closes("certs/HOST.ca.crt certs/ca.crt", "nginx-proxy demands client certificates if one of them exists"),
 		closes("htpasswd/HOST htpasswd/HOST_HASH", "the route opens when it has `ROUTE_AUTH` or `ROUTE_FORWARD_AUTH`"),

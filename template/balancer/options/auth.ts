@@ -9,7 +9,7 @@ import { both, namedValues, nameOf } from "./values.ts";
 export const auth: RouteOption<readonly string[]> = {
 	label: "AUTH",
 	example: "staff",
-	meaning: "asks for a [user](logins.md#users) from the key `disco/routes/users/staff`",
+	meaning: "requires [basic auth](logins.md#basic-auth) with the users in the key `disco/routes/users/staff`",
 	read: (text) => [nameOf(text, "the name of a list of users")],
 	add: both,
 	refuses: "clients",

@@ -5,7 +5,7 @@ import { listOf, wrong } from "./values.ts";
 export const cors: RouteOption<readonly string[]> = {
 	label: "CORS",
 	example: "https://shop.example.com",
-	meaning: "lets pages of these origins, or of all with `*`, [read the answers](#security-headers-and-cors)",
+	meaning: "lets pages of these origins, or of all with `*`, [read the responses](#security-headers-and-cors)",
 	read: (text) => (text === "*" ? [text] : listOf(text).map(originOf)),
 	describe: (origins) => `CORS for ${origins.join(", ")}`,
 	fields: (origins = []) => ({ Origins: origins }),

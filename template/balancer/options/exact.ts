@@ -5,7 +5,7 @@ import { plainPath, wrong } from "./values.ts";
 export const exact: RouteOption<string> = {
 	label: "EXACT",
 	example: "/health",
-	meaning: "answers 404 to all paths but this one, also to longer ones and to other spellings",
+	meaning: "returns 404 for all paths but this one, including longer ones and other spellings",
 	read(text) {
 		if (plainPath.test(text)) return text;
 		throw wrong("a path such as /health");

@@ -5,7 +5,7 @@ import { both, listOf, plainPath, wrong } from "./values.ts";
 export const except: RouteOption<readonly string[]> = {
 	label: "EXCEPT",
 	example: "/admin",
-	meaning: "answers 404 to paths that begin with one of these texts, also to `/admin.php`",
+	meaning: "returns 404 for paths that begin with one of these texts, including `/admin.php`",
 	read(text) {
 		const paths = listOf(text.toLowerCase());
 		if (paths.every((path) => plainPath.test(path) && !path.includes("//"))) return paths.toSorted();

@@ -8,7 +8,7 @@ const balancerHeaders = /^(?:host|x-real-ip|x-forwarded-(?:for|host|proto))$/;
 export const forwardAuthHeaders: RouteOption<readonly string[]> = {
 	label: "FORWARD_AUTH_HEADERS",
 	example: "Authorization,X-Tenant",
-	meaning: "passes these headers of the login service on, too",
+	meaning: "also passes on these response headers of the forward auth service",
 	read(text) {
 		const names = listOf(text.toLowerCase());
 		if (names.length > headersMax) throw wrong(`a list of at most ${headersMax} headers`);

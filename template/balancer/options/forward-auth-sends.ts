@@ -4,7 +4,7 @@ import { listOf, wrong } from "./values.ts";
 export const forwardAuthSends: RouteOption<readonly string[]> = {
 	label: "FORWARD_AUTH_SENDS",
 	example: "Cookie,Accept",
-	meaning: "sends only these headers of the client to the route's login services",
+	meaning: "sends only these headers of the client to the route's forward auth services",
 	read(text) {
 		const names = listOf(text.toLowerCase());
 		if (names.some((name) => !/^[a-z0-9][\w-]{0,99}$/.test(name))) throw wrong("a list of names of headers");

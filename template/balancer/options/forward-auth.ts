@@ -12,7 +12,7 @@ interface Login {
 export const forwardAuth: RouteOption<readonly Login[]> = {
 	label: "FORWARD_AUTH",
 	example: "authelia/api/authz/forward-auth",
-	meaning: "asks this [login service](logins.md#logins) and path first",
+	meaning: "asks this [forward auth service](logins.md#forward-auth) and path first",
 	read(text) {
 		const [, service, path = "/", without] = /^([\w.-]+)(\/[\w.~@:+=/?&%-]*)?(?: without (\S+))?$/.exec(text) ?? [];
 		if (service === undefined) throw wrong("SERVICE/PATH, such as authelia/api/authz/forward-auth");

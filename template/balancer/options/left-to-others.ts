@@ -2,7 +2,7 @@ import template from "./left-to-others.ctmpl";
 import type { RouteOption } from "./option.ts";
 
 export const leftToOthers: RouteOption<Readonly<Record<"except" | "only", readonly string[]>>> = {
-	meaning: "answers 404 to the paths that Traefik gave to other routers or to none",
+	meaning: "returns 404 for the paths that Traefik gave to other routers or to none",
 	refuses: "requests",
 	describe: (lists) =>
 		Object.entries(lists).flatMap(([word, paths]) => (paths.length > 0 ? `${word} ${paths.join(", ")}` : [])),

@@ -6,7 +6,7 @@ import { secondsOf, wrong } from "./values.ts";
 export const limit: RouteOption<{ readonly requests: number; readonly seconds: number }> = {
 	label: "LIMIT",
 	example: "100/10s",
-	meaning: "limits the requests of a client at each balancer; more get 429",
+	meaning: "rate-limits each client at each balancer; more get 429",
 	read(text) {
 		const [, requests = "0", period = ""] =
 			/^(\d{1,9})\s*(?:(?:r|req|requests?)\s*)?(?:\/|per )\s*(\S.*)$/i.exec(text) ?? [];

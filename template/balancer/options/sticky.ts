@@ -5,7 +5,7 @@ import { onOrOff } from "./values.ts";
 export const sticky: RouteOption<true> = {
 	label: "STICKY",
 	example: "true",
-	meaning: "binds clients to an instance by a cookie",
+	meaning: "enables sticky sessions with a cookie",
 	read: onOrOff,
 	describe: () => "sticky",
 	fields: (isOn) => ({ Sticky: isOn === true }),

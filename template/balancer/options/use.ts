@@ -6,7 +6,7 @@ export const use: RouteOption<readonly string[]> = {
 	label: "USE",
 	example: "home",
 	meaning:
-		"applies the [set of options](#sets-of-options) `home`, or includes the [partial](balancer.md#extending-the-template) `home.tpl`",
+		"applies the [option set](#option-sets) `home`, or includes the [partial](balancer.md#extending-the-template) `home.tpl`",
 	read: (text) => listOf(text).map((name) => nameOf(name, "a list of names of sets or partials")),
 	add: both,
 	refuses: "clients",
