@@ -42,7 +42,7 @@ const specs = {
 	cache: {
 		kind: "string",
 		placeholder: "file",
-		usage: "Keep the last variables in this file, and start with them if the agent does not answer",
+		usage: "Keep the last variables in this file, and start with them if the agent is unavailable",
 	},
 	"cache-secrets": { kind: "bool", usage: "Keep the variables from Vault in the -cache file, too" },
 	file: {
@@ -63,15 +63,15 @@ const specs = {
 	"restart-lock": {
 		kind: "string",
 		placeholder: "key",
-		usage: "Restart one after the other with all programs that have the same lock (a KV path)",
+		usage: "Do a rolling restart with all programs that have the same lock (a KV path)",
 	},
 	"restart-limit": { kind: "int", usage: "Number of these programs that may restart at the same time (default: 1)" },
 	ready: {
 		kind: "string",
 		placeholder: "url",
-		usage: "Address that must answer before the next program restarts: http://:8080/health or tcp://:5432",
+		usage: "Address that must respond before the next program restarts: http://:8080/health or tcp://:5432",
 	},
-	"ready-timeout": { kind: "duration", usage: "Time that the restarted command has to answer there (default: 1m)" },
+	"ready-timeout": { kind: "duration", usage: "Time that the restarted command has to become ready (default: 1m)" },
 	"abort-after": { kind: "int", usage: "Number of failed restarts that stops all others (default: 1)" },
 	separator: {
 		kind: "string",
@@ -108,7 +108,7 @@ const specs = {
 	config: {
 		kind: "list",
 		placeholder: "path",
-		usage: "Configuration file or folder (HCL or JSON). May be repeated; later ones win",
+		usage: "Configuration file or directory (HCL or JSON). May be repeated; later ones win",
 	},
 	exec: {
 		kind: "string",
@@ -161,14 +161,14 @@ const specs = {
 		usage: "User and password for basic authentication",
 		aliases: ["auth"],
 	},
-	"consul-retry": { kind: "bool", usage: "Try again if the agent does not answer (default: true)" },
+	"consul-retry": { kind: "bool", usage: "Retry failed requests to the agent (default: true)" },
 	"consul-retry-attempts": {
 		kind: "int",
 		usage: "Retries before -once fails (default: 12, 0: no limit). Without -once there is no limit",
 	},
 	"consul-retry-backoff": {
 		kind: "duration",
-		usage: "First pause between retries; each further one is twice as long (default: 250ms)",
+		usage: "First pause between retries; doubles with each retry (default: 250ms)",
 		aliases: ["retry"],
 	},
 	"consul-retry-max-backoff": { kind: "duration", usage: "Longest pause between retries (default: 1m)" },
@@ -179,7 +179,7 @@ const specs = {
 		aliases: ["ssl-verify"],
 	},
 	"consul-ssl-ca-cert": { kind: "string", placeholder: "file", usage: "CA certificate", aliases: ["ssl-ca-cert"] },
-	"consul-ssl-ca-path": { kind: "string", placeholder: "folder", usage: "Folder of CA certificates" },
+	"consul-ssl-ca-path": { kind: "string", placeholder: "dir", usage: "Directory of CA certificates" },
 	"consul-ssl-cert": { kind: "string", placeholder: "file", usage: "Client certificate", aliases: ["ssl-cert"] },
 	"consul-ssl-key": { kind: "string", placeholder: "file", usage: "Key of the client certificate" },
 	"consul-ssl-server-name": {
@@ -198,7 +198,7 @@ const specs = {
 	...vaultFlags,
 	"max-stale": {
 		kind: "duration",
-		usage: "Accept answers of servers that are up to this far behind the leader (default: 2s)",
+		usage: "Accept responses from servers that are up to this far behind the leader (default: 2s)",
 	},
 	"log-level": {
 		kind: "string",

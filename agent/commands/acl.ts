@@ -6,7 +6,7 @@ export const acl = commandGroup("Manage access control: tokens, policies and rol
 		load: async () => (await import("./acl/auth-method.ts")).authMethod,
 	},
 	"binding-rule": {
-		summary: "Grant rights to programs that log in",
+		summary: "Grant permissions to programs that log in",
 		load: async () => (await import("./acl/binding-rule.ts")).bindingRule,
 	},
 	bootstrap: {
@@ -19,7 +19,7 @@ export const acl = commandGroup("Manage access control: tokens, policies and rol
 	},
 	policy: { summary: "Manage sets of rules", load: async () => (await import("./acl/policy.ts")).policy },
 	role: {
-		summary: "Manage sets of rights that several tokens share",
+		summary: "Manage sets of permissions that several tokens share",
 		load: async () => (await import("./acl/role.ts")).role,
 	},
 	"set-agent-token": {

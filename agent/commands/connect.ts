@@ -32,7 +32,7 @@ export const connect = simpleCommand({
 		service: { kind: "list", usage: "Service for the -listen in front of it", placeholder: "name" },
 		"max-connections": {
 			kind: "int",
-			usage: "Connections per port; further ones are closed immediately (default: 1024)",
+			usage: "Connections per port; additional ones are closed immediately (default: 1024)",
 		},
 		"connect-timeout": {
 			kind: "duration",

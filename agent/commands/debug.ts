@@ -35,7 +35,7 @@ export const debug = simpleCommand({
 	usage: "[options]",
 	about: `Collect diagnostics in one archive: the agent's configuration, host, members, services and checks, the findings of disco doctor, metrics,
 and the log at debug level. Values of keys are not in it; passwords and tokens are hidden.`,
-	examples: ["disco debug -duration 1m -output fault"],
+	examples: ["disco debug -duration 1m -output incident"],
 	flags: {
 		duration: { kind: "duration", usage: "How long to collect metrics and log (default: 10s)" },
 		interval: { kind: "duration", usage: "Pause between two readings of the metrics (default: 2s)" },

@@ -10,7 +10,7 @@ const exitCodeFaults = 1;
 
 export const doctor = simpleCommand({
 	usage: "[options]",
-	about: `Look for faults of the agent, the servers, the services, the catalog, DNS and this machine. Each finding has a code, which stays the
+	about: `Diagnose problems with the agent, the servers, the services, the catalog, DNS and this machine. Each finding has a code, which stays the
 same between versions, and the safe next step. The exit code is 0 when nothing is wrong and 1 otherwise.`,
 	examples: [
 		"disco doctor",

@@ -60,7 +60,7 @@ const commands: Readonly<Record<string, CommandEntry>> = {
 		load: async () => (await import("./pool/keygen.ts")).keygen,
 	},
 	keyring: {
-		summary: "Manage the keys of gossip encryption",
+		summary: "Manage the gossip encryption keys",
 		load: async () => (await import("./pool/keyring.ts")).keyring,
 	},
 	kv: { summary: "Read, write and restore keys", load: async () => (await import("./kv.ts")).kv },
@@ -91,7 +91,7 @@ const commands: Readonly<Record<string, CommandEntry>> = {
 		summary: "Follow the agent's log",
 		load: async () => (await import("./monitor.ts")).monitor,
 	},
-	notify: { summary: "Test the messages about problems", load: async () => (await import("./notify.ts")).notify },
+	notify: { summary: "Test the notifications", load: async () => (await import("./notify.ts")).notify },
 	operator: {
 		summary: "Manage the servers",
 		load: async () => (await import("./operator.ts")).operator,

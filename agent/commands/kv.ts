@@ -18,7 +18,7 @@ export const kv = commandGroup("Read and write the key-value store.", {
 	mv: { summary: "Rename a key, or everything below a prefix", load: async () => (await import("./kv/cp.ts")).kvMv },
 	put: { summary: "Write a key", load: async () => (await import("./kv/put.ts")).kvPut },
 	rollback: {
-		summary: "Bring an earlier value of a key back",
+		summary: "Restore an earlier value of a key",
 		load: async () => (await import("./kv/rollback.ts")).kvRollback,
 	},
 	search: {

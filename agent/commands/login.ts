@@ -38,7 +38,7 @@ commands use it with -token-file. "disco logout" deletes the token.`,
 		"data-dir": {
 			kind: "string",
 			usage: "Data directory of that server (default: that of disco cluster join)",
-			placeholder: "folder",
+			placeholder: "dir",
 		},
 		method: { kind: "string", usage: "Name of the auth method", placeholder: "name" },
 		"bearer-token-file": {

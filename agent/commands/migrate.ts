@@ -42,7 +42,7 @@ whether the move can begin, and prints its steps. -from is the HTTP address of t
 		run: { kind: "bool", usage: "Move the datacenter" },
 		"trusts-both": {
 			kind: "bool",
-			usage: "Accept another authority for the certificates of the new servers, because all agents trust both",
+			usage: "Accept another CA for the certificates of the new servers, because all agents trust both",
 		},
 		stop: {
 			kind: "string",

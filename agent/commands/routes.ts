@@ -19,7 +19,7 @@ const commands: Readonly<Record<string, CommandEntry>> = {
 		load: async () => (await import("./routes/ban.ts")).routesBans,
 	},
 	ca: {
-		summary: "Print the certificate of the authority for .localhost, .test and .internal",
+		summary: "Print the certificate of the local CA for .localhost, .test and .internal",
 		load: async () => (await import("./routes/ca.ts")).routesCa,
 	},
 	import: {

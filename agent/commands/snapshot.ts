@@ -15,7 +15,7 @@ export const snapshot = commandGroup("Save and restore the whole replicated stat
 	},
 	save: { summary: "Write a snapshot file", load: async () => (await import("./snapshot/save.ts")).snapshotSave },
 	verify: {
-		summary: "Try a backup without any network, and print what it holds",
+		summary: "Verify a backup offline, and print its contents",
 		load: async () => (await import("./snapshot/verify.ts")).snapshotVerify,
 	},
 });

@@ -2,7 +2,7 @@ import { commandGroup } from "./command.ts";
 
 const ca = commandGroup("Create a certificate authority.", {
 	create: {
-		summary: "Create the certificate and key of an authority",
+		summary: "Create the certificate and key of a CA",
 		load: async () => (await import("./tls/ca-create.ts")).caCreate,
 	},
 });

@@ -6,12 +6,12 @@ import { simpleCommand } from "./command.ts";
 import { existingFiles } from "./input/late-options.ts";
 
 export const validate = simpleCommand({
-	usage: "[options] FILE or FOLDER ...",
-	about: "Checks configuration files as an agent would read them.",
+	usage: "[options] FILE or DIR ...",
+	about: "Check configuration files as an agent would read them.",
 	examples: ["disco validate /etc/disco.d"],
 	flags: {
-		"config-format": { kind: "string", usage: "Format of files with another ending: hcl or json" },
-		quiet: { kind: "bool", usage: "Say nothing when all is well" },
+		"config-format": { kind: "string", usage: "Format of files with another extension: hcl or json" },
+		quiet: { kind: "bool", usage: "Print nothing if the configuration is valid" },
 	},
 	literal: existingFiles,
 	async run({ values, rest }, io) {

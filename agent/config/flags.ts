@@ -4,7 +4,7 @@ import type { Fragment } from "./keys.ts";
 /** The options of `disco agent`. `flagsFragment` converts those that have a configuration key. */
 export const agentFlags = {
 	"config-file": { kind: "list", usage: "Configuration file in HCL or JSON; may be repeated", placeholder: "path" },
-	"config-dir": { kind: "list", usage: "Folder of configuration files; may be repeated", placeholder: "path" },
+	"config-dir": { kind: "list", usage: "Directory of configuration files; may be repeated", placeholder: "path" },
 	"config-format": { kind: "string", usage: "Syntax of the files, hcl or json (default: detected from the content)" },
 	hcl: {
 		kind: "list",
@@ -21,14 +21,14 @@ export const agentFlags = {
 		usage: "Keep the servers' log in etcd instead of Raft, for example etcd://10.0.0.1:2379,10.0.0.2:2379/disco",
 		placeholder: "address",
 	},
-	"read-replica": { kind: "bool", usage: "Run as a server that answers stale reads and never votes" },
+	"read-replica": { kind: "bool", usage: "Run as a server that serves stale reads and never votes" },
 	"non-voting-server": { kind: "bool", usage: "Older name of -read-replica" },
-	"data-dir": { kind: "string", usage: "Folder for the data", placeholder: "path" },
+	"data-dir": { kind: "string", usage: "Data directory", placeholder: "path" },
 	datacenter: { kind: "string", usage: "Name of the datacenter (default: dc1)" },
 	node: { kind: "string", usage: "Name of this node (default: the host name)" },
 	"node-id": {
 		kind: "string",
-		usage: "UUID of this node (default: created at the first start and stored in the data folder)",
+		usage: "UUID of this node (default: created at the first start and stored in the data directory)",
 	},
 	"node-meta": { kind: "list", usage: "Metadata of the node; may be repeated", placeholder: "key:value" },
 	bind: { kind: "string", usage: "Address for traffic between agents (default: 0.0.0.0)", placeholder: "address" },
@@ -57,7 +57,7 @@ export const agentFlags = {
 	},
 	"grpc-port": { kind: "int", usage: "Accepted for compatibility; disco has no gRPC port", placeholder: "port" },
 	"grpc-tls-port": { kind: "int", usage: "Accepted for compatibility; disco has no gRPC port", placeholder: "port" },
-	"server-port": { kind: "int", usage: "Port for calls between agents (default: 8300)", placeholder: "port" },
+	"server-port": { kind: "int", usage: "Port for RPC between agents (default: 8300)", placeholder: "port" },
 	"serf-lan-port": { kind: "int", usage: "Port for gossip in the datacenter (default: 8301)", placeholder: "port" },
 	"serf-wan-port": {
 		kind: "int",
@@ -108,7 +108,7 @@ export const agentFlags = {
 	"ui-content-path": { kind: "string", usage: "Path of the web UI (default: /ui/)", placeholder: "path" },
 	"ui-dir": {
 		kind: "string",
-		usage: "Serve the web UI in this folder instead of disco's",
+		usage: "Serve the web UI in this directory instead of disco's",
 		placeholder: "path",
 	},
 	encrypt: {

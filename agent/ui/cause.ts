@@ -8,7 +8,7 @@ export interface Cause {
 
 /** Removes the request from the beginning of a check's output, and finds the message in a JSON body. */
 export function causeOf(reason: string): Cause {
-	if (reason === "Agent not live or unreachable") return { code: "", lead: "The agent does not answer", rest: "" };
+	if (reason === "Agent not live or unreachable") return { code: "", lead: "The agent does not respond", rest: "" };
 	const text = reason.replace(/^(?:(?:HTTP )?[A-Z]{3,7} (?:\/|http)\S*|\w+ "[^"]*"): /, "").trim();
 	const [, address, failure] = /(?:^dial \w+|cannot connect to) (\S+): (?:connect: )?(.+)/.exec(text) ?? [];
 	if (failure !== undefined) return { code: "", lead: failure, rest: `at ${address}` };

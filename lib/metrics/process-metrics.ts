@@ -3,7 +3,7 @@ import type { MetricTable, Readings } from "./family.ts";
 
 /** Metrics that every program has, with the names that Prometheus' own clients use. */
 export const processMetrics = {
-	process_cpu_seconds_total: { type: "counter", unit: "seconds", help: "Processor time of the process." },
+	process_cpu_seconds_total: { type: "counter", unit: "seconds", help: "CPU time of the process." },
 	process_open_fds: { type: "gauge", help: "Open files and connections of the process (Linux)." },
 	process_resident_memory_bytes: { type: "gauge", unit: "bytes", help: "Memory of the process." },
 	process_start_time_seconds: { type: "gauge", unit: "seconds", help: "Unix time at which the process started." },

@@ -11,11 +11,11 @@ import { RouteFiles } from "./proxy/files.ts";
 const own = {
 	...routeSettings,
 	source: { kind: "string", placeholder: "path", usage: "Template to use instead of the built-in one" },
-	destination: { kind: "string", placeholder: "path", usage: "The rendered file (default: in the data folder)" },
+	destination: { kind: "string", placeholder: "path", usage: "The rendered file (default: in the data directory)" },
 	eject: {
 		kind: "string",
-		placeholder: "folder",
-		usage: "Write the template and its configuration to this folder, and exit",
+		placeholder: "dir",
+		usage: "Write the template and its configuration to this directory, and exit",
 	},
 } as const satisfies FlagSpecs;
 
@@ -122,7 +122,7 @@ function routesKeys(values: Readonly<Record<string, unknown>>): RoutesLayer {
 		Object.entries(routeSettings).map(([name, { placeholder }]) => {
 			const value = values[name] ?? defaults[name];
 			if (Array.isArray(value)) return [name, value.join(",").match(/[^\s,]+/g) ?? []];
-			const isPath = typeof value === "string" && (placeholder === "path" || placeholder === "folder");
+			const isPath = typeof value === "string" && (placeholder === "path" || placeholder === "dir");
 			return [name, isPath ? resolve(value) : value];
 		}),
 	);

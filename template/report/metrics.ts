@@ -32,7 +32,7 @@ export const templateMetrics = {
 	disco_route_client_errors_total: { type: "counter", help: "Responses of a route with a 4xx status." },
 	disco_route_errors_total: {
 		type: "counter",
-		help: "Answers of a route with a status from 500, or its failed TCP connections.",
+		help: "5xx responses of a route, or its failed TCP connections.",
 	},
 	disco_route_instance_client_errors_total: { type: "counter", help: "Responses of one instance with a 4xx status." },
 	disco_route_instance_ejected: { type: "gauge", help: "1 while outlier ejection keeps requests from an instance." },

@@ -82,7 +82,7 @@ describe("the page of a cluster in Chromium", () => {
 	it("checks which members answer, and shows a gossip key only on request", async () => {
 		const page = await ui.open("dc1/cluster");
 		await page.getByRole("button", { name: "Check reachability" }).click();
-		await page.getByRole("row", { name: new RegExp(`${stopped.name}.*Failed.*disco \\d.*No answer`) }).waitFor();
+		await page.getByRole("row", { name: new RegExp(`${stopped.name}.*Failed.*disco \\d.*No response`) }).waitFor();
 		await page.getByRole("row", { name: new RegExp(`${alive[1]?.name}.*Alive.*after .* ms`) }).waitFor();
 		await page.getByRole("button", { name: "Show the keys in use" }).click();
 		await page.getByRole("button", { name: "Show the gossip key" }).waitFor();

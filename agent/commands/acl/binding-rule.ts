@@ -114,7 +114,7 @@ const list = simpleCommand({
 	},
 });
 
-export const bindingRule = commandGroup("Manage binding rules, which grant rights to programs that log in.", {
+export const bindingRule = commandGroup("Manage binding rules, which grant permissions to programs that log in.", {
 	create: { summary: "Create a binding rule", load: async () => create },
 	delete: { summary: "Delete a binding rule", load: async () => remove },
 	list: { summary: "Print the binding rules", load: async () => list },

@@ -19,11 +19,11 @@ export const bootstrap = simpleCommand({
 	about: `Create the first token, which may do everything, and print it with its secret. It works once in a cluster. FILE contains the secret that the
 token gets, a UUID; - is standard input.
 
-If all management tokens are lost, run it with -reset on the leader's machine, as a user that may write its data folder.`,
+If all management tokens are lost, run it with -reset on the leader's machine, as a user that may write its data directory.`,
 	examples: ["disco acl bootstrap", "disco acl bootstrap -reset -data-dir /var/lib/disco"],
 	flags: {
 		reset: { kind: "bool", usage: "Create another management token although a first one exists" },
-		"data-dir": { kind: "string", usage: "Data folder of the leader, for -reset", placeholder: "folder" },
+		"data-dir": { kind: "string", usage: "Data directory of the leader, for -reset", placeholder: "dir" },
 		...formatFlags,
 		...clientFlags,
 	},

@@ -17,7 +17,7 @@ const selectFlags = {
 
 const create = simpleCommand({
 	usage: "-name NAME [options]",
-	about: "Create a role: a set of rights that several tokens share.",
+	about: "Create a role: a set of permissions that several tokens share.",
 	examples: ["disco acl role create -name web -policy-name web-read -service-identity web"],
 	flags: {
 		name: { kind: "string", usage: "Name of the new role", placeholder: "name" },
@@ -78,7 +78,7 @@ const update = simpleCommand({
 
 const remove = simpleCommand({
 	usage: "-id ID | -name NAME [options]",
-	about: "Delete a role. Tokens lose its rights immediately.",
+	about: "Delete a role. Tokens lose its permissions immediately.",
 	flags: { ...selectFlags, ...serverFlags },
 	async run({ values, rest }, io) {
 		requireArguments(rest, 0, 0, "options only");
@@ -103,7 +103,7 @@ const list = simpleCommand({
 	},
 });
 
-export const role = commandGroup("Manage roles, which are sets of rights that several tokens share.", {
+export const role = commandGroup("Manage roles, which are sets of permissions that several tokens share.", {
 	create: { summary: "Create a role", load: async () => create },
 	delete: { summary: "Delete a role", load: async () => remove },
 	list: { summary: "Print all roles", load: async () => list },

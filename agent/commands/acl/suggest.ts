@@ -10,7 +10,7 @@ export const aclSuggest = simpleCommand({
 	about: `Print a policy for each token that does something which no rule allows yet. Servers and agents observe this while acl.default_policy is
 allow, and in stage "counted" of disco cluster secure, where they also name the machine whose programs do it. After the tokens have these policies, the default policy can be deny.
 
-The policies allow what was observed since the agents started, and similar names: other keys of a folder, and all services if there were many. Check
+The policies allow what was observed since the agents started, and similar names: other keys under the same prefix, and all services if there were many. Check
 them before you create them.`,
 	examples: ["disco acl suggest", "disco acl suggest -accessor-id 7090591a > web.hcl"],
 	flags: {

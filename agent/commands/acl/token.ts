@@ -107,7 +107,7 @@ const mergeOptions: Readonly<Record<GrantKind, keyof typeof mergeFlags | undefin
 
 const update = simpleCommand({
 	usage: "-accessor-id ID [options]",
-	about: `Change a token. -policy-name and similar options replace the rights of the same kind, -append-policy-name and similar ones add to
+	about: `Change a token. -policy-name and similar options replace the permissions of the same kind, -append-policy-name and similar ones add to
 them. Everything else stays as it is.`,
 	examples: [
 		"disco acl token update -accessor-id 7090591a -append-policy-name web-write",
@@ -167,7 +167,7 @@ function withoutGrants({ SecretID, Name, Local, ExpirationTime, AuthMethod }: Ac
 
 const clone = simpleCommand({
 	usage: "-accessor-id ID [options]",
-	about: "Create a token with the rights of another one, and print it with its secret.",
+	about: "Create a token with the permissions of another one, and print it with its secret.",
 	flags: { ...accessorFlag, description: descriptionFlag, ...shownFlags },
 	async run({ values, rest }, io) {
 		requireArguments(rest, 0, 0, "options only");
@@ -209,7 +209,7 @@ const list = simpleCommand({
 });
 
 export const token = commandGroup("Manage tokens, which programs send with their requests.", {
-	clone: { summary: "Create a token with the rights of another one", load: async () => clone },
+	clone: { summary: "Create a token with the permissions of another one", load: async () => clone },
 	create: { summary: "Create a token", load: async () => create },
 	delete: { summary: "Delete a token", load: async () => remove },
 	list: { summary: "Print all tokens", load: async () => list },

@@ -27,7 +27,7 @@ export const passedFlags: FlagSpecs = {
 	),
 	"data-dir": {
 		...agentFlags["data-dir"],
-		usage: "Folder for the data (default: /var/lib/disco, or ~/.local/share/disco for other users than root)",
+		usage: "Data directory (default: /var/lib/disco, or ~/.local/share/disco for other users than root)",
 	},
 };
 

@@ -30,7 +30,7 @@ export const restoreFlags = {
 			"With -restore: cluster/identity.json of a lost server, so that the clients of its cluster return by themselves",
 		placeholder: "file",
 	},
-	force: { kind: "bool", usage: "With -restore-identity: continue although a former server can be reached" },
+	force: { kind: "bool", usage: "With -restore-identity: continue although a previous server can be reached" },
 } as const;
 
 /** Writes the files of a new cluster, unless they exist. An interrupted call can be repeated with the same options. */

@@ -15,17 +15,17 @@ import { machineLines } from "./machine-lines.ts";
 import { portsNote } from "./network-notes.ts";
 
 const own = {
-	prepare: { kind: "bool", usage: "Only write the files; then disco agent -data-dir=FOLDER runs the server" },
+	prepare: { kind: "bool", usage: "Only write the files; then disco agent -data-dir=DIR runs the server" },
 	balancers: {
 		kind: "bool",
-		usage: "Give every machine a token for disco-template balancer, and the secret that seals the keys of certificates",
+		usage: "Give every machine a token for disco-template balancer, and the secret that encrypts the private keys of certificates",
 	},
 	...restoreFlags,
 	"no-profile": { kind: "bool", usage: "Do not keep the management token for this user's commands" },
 } as const satisfies FlagSpecs;
 
 const about = `Create a cluster, and run its first server. Connections between agents use TLS, gossip is encrypted, and access control denies by default. The
-command prints the line with which other machines join. If the data folder already belongs to a cluster, it only runs the agent.`;
+command prints the line with which other machines join. If the data directory already belongs to a cluster, it only runs the agent.`;
 
 export const init: Command = {
 	flags: { ...own, ...passedFlags },

@@ -23,12 +23,12 @@ import { completeDatacenter, newDatacenter } from "./new-datacenter.ts";
 import { keepReadingProfile } from "./reading-profile.ts";
 
 const own = {
-	prepare: { kind: "bool", usage: "Only write the files; then disco agent -data-dir=FOLDER runs the agent" },
+	prepare: { kind: "bool", usage: "Only write the files; then disco agent -data-dir=DIR runs the agent" },
 	"token-file": { kind: "string", usage: "File with the join token; - is standard input", placeholder: "file" },
 } as const satisfies FlagSpecs;
 
 const about = `Add this machine to a cluster, and run its agent. A server prints the token with "disco cluster init" or "disco cluster token create"; it can also be in
-DISCO_JOIN_TOKEN. If the agent runs already, and its cluster is becoming secure, it continues without a restart. If the data folder already belongs to a cluster, the token is not used, and the command only runs the agent.`;
+DISCO_JOIN_TOKEN. If the agent runs already, and its cluster is becoming secure, it continues without a restart. If the data directory already belongs to a cluster, the token is not used, and the command only runs the agent.`;
 
 /** Limits the file with the token. */
 const tokenBytesMax = 16 * 1024;

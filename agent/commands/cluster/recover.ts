@@ -8,7 +8,7 @@ import { outputWidth } from "../output/wrap.ts";
 import { agentArguments, passedFlags } from "./agent-arguments.ts";
 
 const own = {
-	prepare: { kind: "bool", usage: "Only write the files; then disco agent -data-dir=FOLDER runs the server" },
+	prepare: { kind: "bool", usage: "Only write the files; then disco agent -data-dir=DIR runs the server" },
 	force: { kind: "bool", usage: "Continue although another server can be reached" },
 } as const satisfies FlagSpecs;
 

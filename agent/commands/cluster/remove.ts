@@ -16,7 +16,7 @@ const retryMs = 500;
 export const remove = simpleCommand({
 	usage: "[options] NODE",
 	about: `Remove an agent from the cluster, also while it runs: servers close its connections and refuse its certificate, its tokens are deleted, and the others
-replace the gossip key, which it knows. Run this on another machine. To add the machine again, empty its data folder and join with a new token. '*.dc2' removes
+replace the gossip key, which it knows. Run this on another machine. To add the machine again, empty its data directory and join with a new token. '*.dc2' removes
 datacenter dc2 with all its agents.`,
 	flags: {
 		"keep-gossip-key": { kind: "bool", usage: "Do not replace the gossip key" },

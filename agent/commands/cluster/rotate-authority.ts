@@ -15,14 +15,14 @@ const failuresMax = 30;
 
 export const rotateAuthority = simpleCommand({
 	usage: "[options]",
-	about: `Replace the authority that signs the agents' certificates, and the key with which the servers protect it. The agents learn the new authority and get new
-certificates without an interruption. The old authority is removed when no agent needs it any more; agents that are off renew their certificates
+	about: `Replace the CA that signs the agents' certificates, and the key with which the servers protect it. The agents learn the new CA and get new
+certificates without an interruption. The old CA is removed when no agent needs it any more; agents that are off renew their certificates
 when they return.
 
-After the theft of a server's data folder, run "disco cluster remove NODE" first, and then this command with -now. The new authority then has no
+After the theft of a server's data directory, run "disco cluster remove NODE" first, and then this command with -now. The new CA then has no
 connection with the old one, agents that are off have to join again, and all join tokens are revoked.`,
 	flags: {
-		now: { kind: "bool", usage: "Remove the old authority in about three minutes, because its key was stolen" },
+		now: { kind: "bool", usage: "Remove the old CA in about three minutes, because its key was stolen" },
 		...clientFlags,
 	},
 	async run({ values, rest }, io) {

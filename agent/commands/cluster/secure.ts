@@ -31,12 +31,12 @@ const meanings: Readonly<Record<ClusterStage, string>> = {
 
 export const secure = simpleCommand({
 	usage: "[options]",
-	about: `Make an open cluster secure, in six stages and without a restart. The first call creates the authority of the cluster, and has to run on the server
-that leads. Later calls print the present stage, and which agents are not ready for the next one.`,
+	about: `Make an open cluster secure, in six stages and without a restart. The first call creates the cluster's CA, and has to run on the
+leader. Later calls print the current stage, and which agents are not ready for the next one.`,
 	examples: ["disco cluster secure", "disco cluster secure -next", "disco cluster secure -back"],
 	flags: {
 		next: { kind: "bool", usage: "Begin the next stage, if all agents are ready for it" },
-		back: { kind: "bool", usage: "Go back to the stage before" },
+		back: { kind: "bool", usage: "Go back to the previous stage" },
 		force: {
 			kind: "bool",
 			usage:
@@ -47,10 +47,10 @@ that leads. Later calls print the present stage, and which agents are not ready 
 		"ca-file": {
 			kind: "string",
 			usage:
-				"With -ca-key-file: the authority to keep, because agents have certificates of it. Otherwise: CA certificates to trust",
+				"With -ca-key-file: the existing CA that issued the agents' certificates. Otherwise: CA certificates to trust",
 			placeholder: "path",
 		},
-		"ca-key-file": { kind: "string", usage: "Private key of the authority to keep", placeholder: "path" },
+		"ca-key-file": { kind: "string", usage: "Private key of the CA to keep", placeholder: "path" },
 	},
 	async run({ values, rest }, io) {
 		requireArguments(rest, 0, 0, "options only");

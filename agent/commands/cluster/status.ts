@@ -8,7 +8,7 @@ import { progressText } from "./authority-progress.ts";
 export const status = simpleCommand({
 	usage: "[options]",
 	about:
-		"Print the agents of the cluster, until when their certificates are valid, and how far a replacement of the authority is. Agents renew their certificates after 30 of 90 days.",
+		"Print the agents of the cluster, when their certificates expire, and the progress of a CA rotation. Agents renew their certificates after 30 of 90 days.",
 	flags: { ...formatFlags, ...clientFlags },
 	async run({ values, rest }, io) {
 		requireArguments(rest, 0, 0, "options only");

@@ -35,8 +35,8 @@ Client agents of Consul cannot join with a token. With -consul, the command prin
 		},
 		"config-dir": {
 			kind: "string",
-			usage: "Folder of the Consul agent's configuration (default: /etc/consul.d)",
-			placeholder: "folder",
+			usage: "Directory of the Consul agent's configuration (default: /etc/consul.d)",
+			placeholder: "dir",
 		},
 		...formatFlags,
 		...clientFlags,

@@ -17,7 +17,7 @@ export const devFlags = {
 	template: { kind: "string", usage: "Template of HAProxy's file (default: the balancer's)", placeholder: "path" },
 	folder: {
 		kind: "string",
-		usage: "Folder for the rendered file, removed at the end (default: .disco)",
+		usage: "Directory for the rendered file, removed at the end (default: .disco)",
 		placeholder: "path",
 	},
 	haproxy: {

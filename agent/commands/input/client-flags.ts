@@ -16,7 +16,7 @@ export { clientFlags };
 export const serverFlags = {
 	...clientFlags,
 	datacenter: { kind: "string", usage: "Datacenter to query (default: the agent's own)", placeholder: "name" },
-	stale: { kind: "bool", usage: "Accept the answer of any server; it may be slightly out of date" },
+	stale: { kind: "bool", usage: "Accept a response from any server; it may be slightly out of date" },
 } as const satisfies FlagSpecs;
 
 type ClientFlagValues = { readonly [Name in keyof typeof clientFlags]?: string } & {

@@ -6,7 +6,7 @@ export const clientFlags = {
 	token: { kind: "string", usage: "ACL token", placeholder: "token" },
 	"token-file": { kind: "string", usage: "File that contains the ACL token", placeholder: "path" },
 	"ca-file": { kind: "string", usage: "CA certificates to trust", placeholder: "path" },
-	"ca-path": { kind: "string", usage: "Folder of CA certificates to trust", placeholder: "path" },
+	"ca-path": { kind: "string", usage: "Directory of CA certificates to trust", placeholder: "path" },
 	"client-cert": { kind: "string", usage: "Client certificate", placeholder: "path" },
 	"client-key": { kind: "string", usage: "Client key", placeholder: "path" },
 	"tls-server-name": { kind: "string", usage: "Name that the agent's certificate must contain", placeholder: "name" },

@@ -8,7 +8,7 @@ const neighboursShownMax = 20;
 export const kvDelete = simpleCommand({
 	usage: "[options] KEY or PREFIX",
 	about: `Remove a key, or with -recurse all keys that begin with a prefix. End the prefix with a slash to remove one directory, because "app" also
-matches "app-old/". It is no error if nothing is there.`,
+matches "app-old/". It is not an error if nothing is there.`,
 	examples: ["disco kv delete app/version", "disco kv delete -recurse app/"],
 	flags: {
 		cas: { kind: "bool", usage: "Remove only if the key's ModifyIndex is -modify-index" },

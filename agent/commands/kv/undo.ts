@@ -5,7 +5,7 @@ import { clientFlags, withClient } from "../input/client-flags.ts";
 
 export const kvUndo = simpleCommand({
 	usage: "[options] INDEX",
-	about: `Restore all keys that were written at an index to their state before, for example after a folder was copied or deleted. kv log prints the
+	about: `Restore all keys that were written at an index to their previous state, for example after a prefix was copied or deleted. kv log prints the
 index. This is a new write, so it can be undone, too. It fails if one of the keys was written again, and then changes nothing.`,
 	examples: ["disco kv undo 81204", "disco kv undo -dry-run 81204"],
 	flags: {

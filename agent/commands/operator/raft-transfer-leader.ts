@@ -3,7 +3,7 @@ import { clientFlags, withClient } from "../input/client-flags.ts";
 
 export const raftTransferLeader = simpleCommand({
 	usage: "[options]",
-	about: "Make another server the leader, for example before you stop the present one.",
+	about: "Make another server the leader, for example before you stop the current one.",
 	examples: [
 		"disco operator raft transfer-leader",
 		"disco operator raft transfer-leader -id 3c1f2c5e-1c1a-4d0e-8f3a-6b9f6b1f0d57",

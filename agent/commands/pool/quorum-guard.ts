@@ -10,7 +10,7 @@ import { ifUnanswered } from "../unanswered.ts";
 
 /** The option of commands that remove a server from the cluster. */
 export const forceFlags = {
-	force: { kind: "bool", usage: "Do it even if nothing can be written afterwards" },
+	force: { kind: "bool", usage: "Continue even if the servers lose quorum" },
 } as const satisfies FlagSpecs;
 
 const limit = { timeoutMs: 5_000 };

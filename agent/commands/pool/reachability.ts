@@ -14,7 +14,7 @@ that means. The exit code is 0 if exactly the living agents acknowledged it, and
 	examples: ["disco reachability", "disco reachability -timeout=10s -verbose"],
 	flags: {
 		...formatFlags,
-		timeout: { kind: "duration", usage: "Time to wait for the answers (default: by the size of the pool)" },
+		timeout: { kind: "duration", usage: "Time to wait for the responses (default: by the size of the pool)" },
 		verbose: { kind: "bool", usage: "Print the agents that acknowledged it, with the time that it took" },
 		wan: { kind: "bool", usage: "Use the servers of all datacenters" },
 		...clientFlags,

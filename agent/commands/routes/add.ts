@@ -14,7 +14,7 @@ const flags = { datacenter: serverFlags.datacenter, ...clientFlags };
 export const routesAdd = simpleCommand({
 	usage: "[options] ADDRESS URL... [OPTION=VALUE...]",
 	about:
-		"Put a host outside Docker on a domain. Several URLs share the requests. Adding the address again replaces its URLs and options.",
+		"Put a host outside Docker on a domain. Requests are balanced across the URLs. Adding the address again replaces its URLs and options.",
 	examples: [
 		"disco routes add nas.example.com https://192.168.1.20:5001",
 		"disco routes add printer.example.com http://printer.lan allow=lan",

@@ -14,7 +14,7 @@ const permission = { Name: "disco routes adopt", TTL: "60s", LockDelay: "0s", Be
 export const routesAdopt = simpleCommand({
 	usage: "[options] HOST...",
 	about:
-		"Replace the A, AAAA and CNAME records of these hosts by records that follow the machines (DISCO_DNS_RECORDS). The balancer logs the former values.",
+		"Replace the A, AAAA and CNAME records of these hosts by records that follow the machines (DISCO_DNS_RECORDS). The balancer logs the previous values.",
 	examples: ["disco routes adopt shop.example.com", "disco routes adopt '*.example.com'"],
 	flags: clientFlags,
 	async run({ values, rest }, io) {

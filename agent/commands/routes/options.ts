@@ -74,7 +74,7 @@ const set = simpleCommand({
 
 const remove = simpleCommand({
 	usage: "[options] NAME",
-	about: "Delete a set of options. Routes that still name it answer 503.",
+	about: "Delete a set of options. Routes that still name it return 503.",
 	examples: ["disco routes options delete home"],
 	flags,
 	async run({ values, rest }, io) {

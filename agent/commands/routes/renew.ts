@@ -8,7 +8,7 @@ import { clientFlags, withClient } from "../input/client-flags.ts";
 export const routesRenew = simpleCommand({
 	usage: "[options] HOST",
 	about:
-		"Order a new certificate with a new private key for a host, as soon as the CA's rate limits allow. The present one is served until then.",
+		"Order a new certificate with a new private key for a host, as soon as the CA's rate limits allow. The current one is served until then.",
 	examples: ["disco routes renew shop.example.com"],
 	flags: clientFlags,
 	async run({ values, rest }, io) {

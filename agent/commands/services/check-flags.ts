@@ -18,7 +18,7 @@ export const checkFlags = {
 		placeholder: "port or host:port",
 	},
 	"check-interval": { kind: "duration", usage: "Pause between two checks (default: 10s)" },
-	"check-timeout": { kind: "duration", usage: "Longest wait for an answer (default: 10s)" },
+	"check-timeout": { kind: "duration", usage: "Timeout of each check (default: 10s)" },
 } as const satisfies FlagSpecs;
 
 /**

@@ -7,7 +7,7 @@ import { unknownService } from "../output/unknown-service.ts";
 import { readDefinitions, requireFiles, tokenOptions } from "./files.ts";
 
 export const servicesDeregister = simpleCommand({
-	usage: "[options] [FILE or FOLDER ...]",
+	usage: "[options] [FILE or DIR ...]",
 	about: "Deregister a service by its ID, or the services in files, from the local agent or from that of another node.",
 	examples: [
 		"disco services deregister -id api-1",

@@ -11,7 +11,7 @@ import { applyFileChecks } from "./file-checks.ts";
 import { type FileService, readDefinitions, requireFiles, tokenOptions } from "./files.ts";
 
 export const servicesRegister = simpleCommand({
-	usage: "[options] [FILE or FOLDER ...]",
+	usage: "[options] [FILE or DIR ...]",
 	about: "Register a service from options, or the services and checks in files, at the local agent.",
 	examples: [
 		"disco services register -name api -port 8080 -tag v1",
@@ -28,7 +28,7 @@ export const servicesRegister = simpleCommand({
 		port: { kind: "int", usage: "Port of the service", placeholder: "port" },
 		socket: { kind: "string", usage: "Unix socket of the service", placeholder: "path" },
 		tag: { kind: "list", usage: "Tag; may be repeated", placeholder: "tag" },
-		"tagged-address": { kind: "list", usage: "Further address; may be repeated", placeholder: "name=address:port" },
+		"tagged-address": { kind: "list", usage: "Additional address; may be repeated", placeholder: "name=address:port" },
 		...checkFlags,
 		...clientFlags,
 	},

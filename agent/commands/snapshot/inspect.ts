@@ -14,7 +14,7 @@ const kvDepthDefault = 2;
 
 export const snapshotInspect = simpleCommand({
 	usage: "[options] FILE",
-	about: "Check a snapshot file and print how much of what it contains. No agent is asked.",
+	about: "Check a snapshot file and print the number and size of its records by type. No agent is asked.",
 	examples: ["disco snapshot inspect -kvdetails backup.snap"],
 	flags: {
 		...formatFlags,

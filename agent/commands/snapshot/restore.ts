@@ -15,7 +15,7 @@ import { saveState } from "./save-state.ts";
 export const snapshotRestore = simpleCommand({
 	usage: "[options] FILE",
 	about:
-		"Replace the whole state of the datacenter with that of a snapshot, also of Consul. All changes since the snapshot are undone. The command first saves the present state to a file, from which you can restore it. The agents of a secure cluster, and its join tokens, stay as they are.",
+		"Replace the whole state of the datacenter with that of a snapshot, also of Consul. All changes since the snapshot are undone. The command first saves the current state to a file, from which you can restore it. The agents of a secure cluster, and its join tokens, stay as they are.",
 	examples: ["disco snapshot restore backup.snap", "disco snapshot restore -dry-run from-consul.snap"],
 	flags: {
 		"dry-run": { kind: "bool", usage: "Only check the file, and print what would be left out or would not work" },

@@ -10,7 +10,7 @@ import { readSnapshot } from "./read-snapshot.ts";
 export const snapshotVerify = simpleCommand({
 	usage: "[options] FILE",
 	about:
-		"Try a backup: load it as a server would, and print what it holds. The command uses no network and writes nothing, so it cannot disturb a cluster.",
+		"Verify a backup: load it as a server would, and print what it holds. The command uses no network and writes nothing, so it cannot disturb a cluster.",
 	examples: ["disco snapshot verify backup.snap", "disco snapshot verify -identity=identity.json backup.snap"],
 	flags: {
 		identity: {

@@ -7,20 +7,20 @@ import { certificateMode, keyMode, requireAbsent, writeNew } from "./files.ts";
 
 export const caCreate = simpleCommand({
 	usage: "[options]",
-	about: `Create a certificate authority in the current folder: DOMAIN-agent-ca.pem and its key DOMAIN-agent-ca-key.pem.
+	about: `Create a certificate authority in the current directory: DOMAIN-agent-ca.pem and its key DOMAIN-agent-ca-key.pem.
 
   disco tls ca create -days=3650`,
 	flags: {
 		"additional-name-constraint": {
 			kind: "list",
-			usage: "Further DNS domain to sign for, with -name-constraint; may be repeated",
+			usage: "Additional DNS domain to sign for, with -name-constraint; may be repeated",
 			placeholder: "domain",
 		},
 		"cluster-id": { kind: "string", usage: "Accepted for compatibility", hidden: true },
-		"common-name": { kind: "string", usage: "Name of the authority (default: generated)", placeholder: "name" },
+		"common-name": { kind: "string", usage: "Name of the CA (default: generated)", placeholder: "name" },
 		days: { kind: "int", usage: "Days until it expires (default: 1825)" },
 		domain: { kind: "string", usage: "Domain of the agents (default: consul)" },
-		"name-constraint": { kind: "bool", usage: "Sign only for the domain, localhost and the further domains" },
+		"name-constraint": { kind: "bool", usage: "Sign only for the domain, localhost and the additional domains" },
 	},
 	async run({ values, rest }, io) {
 		requireArguments(rest, 0, 0, "options only");

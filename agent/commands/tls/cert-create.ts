@@ -13,20 +13,20 @@ import { certificateMode, keyMode, requireAbsent, writeNew } from "./files.ts";
 
 export const certCreate = simpleCommand({
 	usage: "[options]",
-	about: `Create a certificate in the current folder, signed by the authority of "tls ca create": DC-server-DOMAIN-N.pem and its key.
+	about: `Create a certificate in the current directory, signed by the CA of "tls ca create": DC-server-DOMAIN-N.pem and its key.
 
   disco tls cert create -server -dc=dc1
   disco tls cert create -client`,
 	flags: {
-		"additional-dnsname": { kind: "list", usage: "Further DNS name; may be repeated", placeholder: "name" },
-		"additional-ipaddress": { kind: "list", usage: "Further IP address; may be repeated", placeholder: "address" },
-		ca: { kind: "string", usage: "Certificate of the authority (default: DOMAIN-agent-ca.pem)", placeholder: "path" },
+		"additional-dnsname": { kind: "list", usage: "Additional DNS name; may be repeated", placeholder: "name" },
+		"additional-ipaddress": { kind: "list", usage: "Additional IP address; may be repeated", placeholder: "address" },
+		ca: { kind: "string", usage: "CA certificate (default: DOMAIN-agent-ca.pem)", placeholder: "path" },
 		cli: { kind: "bool", usage: "Make a certificate for the command line" },
 		client: { kind: "bool", usage: "Make a certificate for a client agent" },
 		days: { kind: "int", usage: "Days until it expires (default: 365)" },
 		dc: { kind: "string", usage: "Datacenter of the agent (default: dc1)" },
 		domain: { kind: "string", usage: "Domain of the agents (default: consul)" },
-		key: { kind: "string", usage: "Key of the authority (default: DOMAIN-agent-ca-key.pem)", placeholder: "path" },
+		key: { kind: "string", usage: "CA private key (default: DOMAIN-agent-ca-key.pem)", placeholder: "path" },
 		node: { kind: "string", usage: "Name of the server's node (with -server)" },
 		server: { kind: "bool", usage: "Make a certificate for a server" },
 	},

@@ -38,7 +38,7 @@ export const agentMetrics = {
 	"api.http": {
 		type: "summary",
 		unit: "milliseconds",
-		help: "Time to answer HTTP requests, by method and by path without names.",
+		help: "Time to serve HTTP requests, by method and by path without names.",
 	},
 	"autopilot.failure_tolerance": { type: "gauge", help: "Servers that may fail without an outage (leader)." },
 	"autopilot.healthy": { type: "gauge", help: "1 if all servers are healthy (leader)." },
@@ -107,11 +107,11 @@ export const agentMetrics = {
 	"mesh.active-root-ca.expiry": {
 		type: "gauge",
 		unit: "seconds",
-		help: "Time until the certificate of the datacenter's authority expires (servers).",
+		help: "Time until the certificate of the datacenter's CA expires (servers).",
 	},
 	problems: {
 		type: "gauge",
-		help: "Problems of the verdict with the code in the label code; absent for a code without problems (leader, and servers without one).",
+		help: "Problems with the code in the label code; absent for a code without problems (leader, and servers without one).",
 	},
 	"raft.applied_index": { type: "gauge", help: "Index of the last entry that this server has applied." },
 	"raft.apply": { type: "counter", help: "Writes that this server has proposed as the leader." },
@@ -122,7 +122,7 @@ export const agentMetrics = {
 	"raft.commitTime": {
 		type: "summary",
 		unit: "milliseconds",
-		help: "Time until a write is stored by a majority and applied (leader).",
+		help: "Time until a write is stored by a quorum and applied (leader).",
 	},
 	"raft.disk_free_bytes": {
 		type: "gauge",
@@ -158,7 +158,7 @@ export const agentMetrics = {
 	"rpc.request": { type: "counter", help: "Calls that this server has received from other agents." },
 	"rpc.queries_blocking": { type: "gauge", help: "Blocking queries that wait at this server." },
 	"runtime.alloc_bytes": { type: "gauge", unit: "bytes", help: "Memory in use by JavaScript objects." },
-	"runtime.cpu_seconds": { type: "counter", unit: "seconds", help: "Processor time of the agent." },
+	"runtime.cpu_seconds": { type: "counter", unit: "seconds", help: "CPU time of the agent." },
 	"runtime.event_loop_delay_max_ms": {
 		type: "gauge",
 		unit: "milliseconds",
@@ -207,7 +207,7 @@ export const agentMetrics = {
 	"txn.apply": { type: "summary", unit: "milliseconds", help: "Time to apply a transaction (leader)." },
 	"verdict.ok": {
 		type: "gauge",
-		help: "1 if the verdict has no problem, otherwise 0 (leader, and servers without one).",
+		help: "1 if the cluster has no problem, otherwise 0 (leader, and servers without one).",
 	},
 	version: { type: "gauge", help: "Always 1; the label version has the agent's version." },
 } as const satisfies MetricTable;

@@ -35,7 +35,7 @@ export function LoginPage() {
 			<footer>
 				<p>Your browser sends the token only to this agent.</p>
 				<button type="button" class="plain small" onClick={decline}>
-					{isAnonymous() ? "Continue without a token" : "Keep the present token"}
+					{isAnonymous() ? "Continue without a token" : "Keep the current token"}
 				</button>
 			</footer>
 		</main>

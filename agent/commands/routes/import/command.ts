@@ -11,7 +11,7 @@ import { changesOf, commit } from "./store.ts";
 const traefik = simpleCommand({
 	usage: "[options] FILE...",
 	about:
-		'Import the middlewares, routers, entry points and certificates of Traefik 2 or 3. A FILE is a dynamic or static file, acme.json, a folder of these, the output of "docker inspect", or - for standard input.',
+		'Import the middlewares, routers, entry points and certificates of Traefik 2 or 3. A FILE is a dynamic or static file, acme.json, a directory of these, the output of "docker inspect", or - for standard input.',
 	examples: [
 		"disco routes import traefik -dry /etc/traefik",
 		"disco routes import traefik traefik.yml dynamic.yml acme.json",
@@ -23,7 +23,7 @@ const traefik = simpleCommand({
 		split: { kind: "bool", usage: "Use several transactions if one is too small; repeat the import if it fails" },
 		"key-file": {
 			kind: "string",
-			usage: "The balancer's key file, for acme.json (default: in its data folder)",
+			usage: "The balancer's key file, for acme.json (default: in its data directory)",
 			placeholder: "file",
 		},
 		datacenter: serverFlags.datacenter,

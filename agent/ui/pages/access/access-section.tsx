@@ -35,7 +35,7 @@ export function AccessSection() {
 				text="Access"
 				about={kind === undefined ? "A token decides what a person or program may read and write." : uses[kind]}
 			>
-				{kind !== undefined && <SearchField label="Filter by name or rights" />}
+				{kind !== undefined && <SearchField label="Filter by name or permissions" />}
 				{kind !== undefined && (
 					<a class="button" aria-keyshortcuts="n" href={linkTo("acls", [part, "new"])}>
 						New {kind}

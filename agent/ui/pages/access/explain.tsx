@@ -132,7 +132,7 @@ function Remedy({ title, rules }: { readonly title: string; readonly rules: stri
 function Entries({ Permission: permission, Shown: shown, Hidden: hidden, HiddenNames: names = [] }: AclExplainedList) {
 	return (
 		<p>
-			The answer has entries that need {permission}: {shown} shown, {hidden} hidden
+			The response has entries that need {permission}: {shown} shown, {hidden} hidden
 			{names.length > 0 && ` (${names.join(", ")}${names.length < hidden ? " …" : ""})`}.
 		</p>
 	);

@@ -33,7 +33,7 @@ export function fieldsOf(kind: Kind, { object, policies, roles }: Editable): rea
 			name: "services",
 			label: "Services that it may register",
 			initial: object?.ServiceIdentities?.map(({ ServiceName: service }) => service).join(", "),
-			hint: "Names, separated by commas. They include the right to find all other services.",
+			hint: "Names, separated by commas. They include permission to find all other services.",
 		},
 		{
 			name: "nodes",

@@ -57,7 +57,7 @@ function List({ objects, kind, path }: ObjectListProps & { readonly objects: rea
 				},
 				...(kind === "policy"
 					? []
-					: [{ label: "Rights", class: "below", cell: ({ rights }: { readonly rights: string }) => rights }]),
+					: [{ label: "Permissions", class: "below", cell: ({ rights }: { readonly rights: string }) => rights }]),
 			]}
 		/>
 	);

@@ -115,8 +115,8 @@ function Definition({ kind, id, list, editable, refusal }: DefinitionProps) {
 
 const effects: Readonly<Record<Kind, string>> = {
 	token: "Programs that send this token are refused from now on.",
-	policy: "All tokens and roles lose the rights of this policy.",
-	role: "All tokens lose the rights of this role.",
+	policy: "All tokens and roles lose the permissions of this policy.",
+	role: "All tokens lose the permissions of this role.",
 };
 
 function askToDelete(kind: Kind, id: string, name: string, list: string): void {

@@ -14,7 +14,7 @@ export function OwnToken() {
 				<LoggedIn />
 			) : (
 				<p class="actions">
-					You are not logged in, so you have the rights of the anonymous token.{" "}
+					You are not logged in, so you have the permissions of the anonymous token.{" "}
 					<button type="button" onClick={openLogin}>
 						Log in
 					</button>

@@ -8,7 +8,7 @@ export function TokenFacts({ token }: { readonly token: AclObject }) {
 	const facts = {
 		Description: about,
 		"Accessor ID": <code>{id}</code>,
-		Rights: grantsText(token) || "only what the default policy allows",
+		Permissions: grantsText(token) || "only what the default policy allows",
 		Created: created === undefined ? "" : clock(created),
 		Ends: end === undefined ? "" : clock(end),
 		"Created by": token.AuthMethod === undefined ? "" : `a login with ${token.AuthMethod}`,

@@ -109,7 +109,7 @@ interface Texts {
 const install: Texts = {
 	title: "Create a gossip key",
 	effect:
-		"Sends a new random key to all members. They continue to encrypt with the present one until you choose “Use”.",
+		"Sends a new random key to all members. They continue to encrypt with the current one until you choose “Use”.",
 	verb: "Create",
 	done: "All members have the new key.",
 };

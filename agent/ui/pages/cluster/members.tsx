@@ -31,14 +31,14 @@ export function Members({ members }: { readonly members: readonly AgentMember[] 
 		try {
 			answers.value = await measureReachability();
 			const missing = [...answers.value.values()].filter((each) => each === null).length;
-			notify(missing === 0 ? "All members answered." : `${missing} of ${answers.value.size} members did not answer.`);
+			notify(missing === 0 ? "All members responded." : `${missing} of ${answers.value.size} members did not respond.`);
 		} catch (error) {
 			notify(`The members could not be asked: ${messageOf(error)}`);
 		}
 	};
 	const answerOf = ({ Name: name }: AgentMember) => {
 		const ms = answers.value?.get(name);
-		return answers.value && (typeof ms === "number" ? `Answered after ${ms.toFixed(1)} ms` : "No answer");
+		return answers.value && (typeof ms === "number" ? `Responded after ${ms.toFixed(1)} ms` : "No response");
 	};
 	const refusal = refusalOf({ Resource: "operator", Access: "read" }).value;
 	return (
@@ -80,7 +80,7 @@ export function Members({ members }: { readonly members: readonly AgentMember[] 
 						cell: ({ Addr, Port }) => <code>{Addr.includes(":") ? `[${Addr}]:${Port}` : `${Addr}:${Port}`}</code>,
 					},
 					{ label: "Version", width: 112, class: "quiet", cell: programOf },
-					{ label: "Answer", head: "", class: answers.value ? "below quiet" : "", cell: answerOf },
+					{ label: "Response", head: "", class: answers.value ? "below quiet" : "", cell: answerOf },
 					{
 						label: "Actions",
 						head: "",

@@ -89,7 +89,7 @@ function askForTransfer(id: string, name: string): void {
 	askFor({
 		title: `Make ${name} the leader`,
 		effect:
-			"The present leader becomes a follower. Writes wait until the change is done, which usually takes less than a second.",
+			"The current leader becomes a follower. Writes wait until the change is done, which usually takes less than a second.",
 		verb: "Make leader",
 		run: async () => {
 			await transferLeadership(id);

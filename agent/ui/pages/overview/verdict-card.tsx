@@ -34,7 +34,7 @@ export function VerdictCard() {
 }
 
 function explanationOf(state: State): string {
-	if (verdict.value === undefined) return `The agent did not return its verdict: ${liveVerdict.value.failure?.message}`;
+	if (verdict.value === undefined) return `The agent did not return its status: ${liveVerdict.value.failure?.message}`;
 	if (state === "none") return "No problem was found in what the agent could read, but the rest may have some.";
 	const tolerance = liveServers.value.value?.FailureTolerance;
 	const servers =

@@ -33,11 +33,11 @@ export function fieldsOf(query: PreparedQuery | undefined): readonly Field[] {
 			name: "ttl",
 			label: "DNS TTL",
 			initial: dns?.TTL,
-			hint: "How long clients may remember the answer, such as 10s.",
+			hint: "How long clients may cache the answer, such as 10s.",
 		},
 		{
 			name: "template",
-			label: "Answer all names that begin with this name (template)",
+			label: "Match all names that begin with this name (template)",
 			kind: "check",
 			initial: template?.Type ? "on" : "",
 		},
