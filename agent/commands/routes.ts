@@ -35,7 +35,7 @@ const commands: Readonly<Record<string, CommandEntry>> = {
 		load: async () => (await import("./routes/move.ts")).routesMove,
 	},
 	options: {
-		summary: "List, write or delete sets of options",
+		summary: "List, write or delete option sets",
 		load: async () => (await import("./routes/options.ts")).routesOptions,
 	},
 	release: {

@@ -124,7 +124,7 @@ export function explanationText({ URL: url, Route: route, Redirected, Others }: 
 			route.Instances.map((one) => [`${one.ID} on ${one.Node}`, one.Address, stateText(one), trafficText(one.Traffic)]),
 		),
 		section(
-			"Ways across the machines:",
+			"Request paths:",
 			route.Instances.flatMap((one) => waysOf(one).map((way) => [one.ID, way])),
 		),
 		others,

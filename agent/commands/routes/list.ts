@@ -17,7 +17,7 @@ const localRoutesAgeMsMax = 10_000;
 export const routesList = simpleCommand({
 	usage: "[options] [URL]",
 	about: `Print the routes of all balancers with their certificates, problems and warnings, or explain which route matches a URL. Exits with 2
-if there is a problem. The subcommands add and remove serve hosts outside Docker, options defines sets of options, import reads
+if there is a problem. The subcommands add and remove serve hosts outside Docker, options defines option sets, import reads
 the files of Traefik, reserve and release decide who may use a host, and ca prints the CA for local names. log shows why requests
 failed, and ban, unban and bans keep clients out. move gives the internal name of a database to another instance.`,
 	examples: [

@@ -13,7 +13,7 @@ const imported = /^(?:traefik-entry-points|traefik-catch-all|tls-default)$/;
 
 const list = simpleCommand({
 	usage: "[options]",
-	about: "Print the sets of options. Exits with 2 if one of them cannot be used.",
+	about: "Print the option sets. Exits with 2 if one of them cannot be used.",
 	examples: ["disco routes options list"],
 	flags,
 	async run({ values, rest }, io) {
@@ -44,7 +44,7 @@ const list = simpleCommand({
 const set = simpleCommand({
 	usage: "[options] NAME OPTION=VALUE...",
 	about:
-		"Create or replace a set of options. Routes use it with ROUTE_USE=NAME, and the set default applies to all routes.",
+		"Create or replace an option set. Routes use it with ROUTE_USE=NAME, and the set default applies to all routes.",
 	examples: [
 		"disco routes options set home allow=lan secure_headers=true",
 		"disco routes options set default compress=true",
@@ -74,7 +74,7 @@ const set = simpleCommand({
 
 const remove = simpleCommand({
 	usage: "[options] NAME",
-	about: "Delete a set of options. Routes that still name it return 503.",
+	about: "Delete an option set. Routes that still name it return 503.",
 	examples: ["disco routes options delete home"],
 	flags,
 	async run({ values, rest }, io) {

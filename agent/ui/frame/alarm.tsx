@@ -15,7 +15,7 @@ export function Alarm() {
 			<span>
 				<b>{second === undefined ? `Server ${names} is lost.` : `Servers ${names} are lost.`}</b>{" "}
 				<span class="wide">
-					{second === undefined && first.sinceMs > 0 && `It stopped answering ${age(first.sinceMs)} ago. `}
+					{second === undefined && first.sinceMs > 0 && `It stopped responding ${age(first.sinceMs)} ago. `}
 					{liveServers.value.value?.FailureTolerance === 0 && "The cluster cannot lose another server."}
 				</span>
 			</span>

@@ -197,7 +197,7 @@ function askToDrain(instance: Instance): void {
 				<RemainingWithout instance={instance} />
 			</>
 		),
-		field: { label: "Time for open connections", initial: "10s" },
+		field: { label: "Drain timeout", initial: "10s" },
 		verb: "Drain",
 		run: async (time) => {
 			await drain(node, id, time);

@@ -9,7 +9,7 @@ import { TokenFacts } from "./token-facts.tsx";
 export function OwnToken() {
 	return (
 		<section class="card" aria-labelledby="own-token">
-			<h2 id="own-token">Who you are</h2>
+			<h2 id="own-token">Your token</h2>
 			{token.value !== "" ? (
 				<LoggedIn />
 			) : (

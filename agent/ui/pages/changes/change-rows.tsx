@@ -160,7 +160,7 @@ function Undo({ entry: { ID: id, Key: key = "" } }: { readonly entry: TimelineEn
 			await undoChange(index);
 		});
 	};
-	const effect = "Takes back everything that this write changed. It fails if one of its keys was changed since.";
+	const effect = "Reverts everything that this write changed. It fails if one of its keys was changed since.";
 	return (
 		<Button isSmall refusal={refusal} label={title} onClick={() => askFor({ title, effect, verb: "Undo", run })}>
 			Undo…

@@ -46,7 +46,7 @@ export function describeChange(group: Group): string {
 		case "service":
 		case "node":
 			if (isGone && isLoss(entry))
-				return kind === "node" ? "Stopped answering, and was removed" : `Lost with ${entry.Node}`;
+				return kind === "node" ? "Stopped responding, and was removed" : `Lost with ${entry.Node}`;
 			if (isGone) return kind === "node" ? "Left the catalog" : "Deregistered";
 			if (!isNew) return group.length === 1 ? `${before} → ${after}` : "Registered again with changes";
 			return group.length === 1 ? `Registered at ${after}` : "Registered";

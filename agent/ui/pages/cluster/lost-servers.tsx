@@ -22,7 +22,7 @@ export function LostServerCard({ server: { name, address, sinceMs, services, ins
 			<div class="words">
 				<StateIcon state="critical" isSilent />
 				<h2>
-					{name} stopped answering at {clock(sinceMs)}
+					{name} stopped responding at {clock(sinceMs)}
 				</h2>
 				<p>
 					Its address was {address}. {instances > 0 && `It ran ${count(instances, "instance")}. `}

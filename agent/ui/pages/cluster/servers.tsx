@@ -9,7 +9,7 @@ import { Name, Table } from "../../parts/table.tsx";
 import { linkTo } from "../../router.ts";
 import { lagOf } from "./tolerance.ts";
 
-const roles: Readonly<Record<string, string>> = { leader: "Leader", voter: "Follower", "non-voter": "No vote yet" };
+const roles: Readonly<Record<string, string>> = { leader: "Leader", voter: "Follower", "non-voter": "Non-voter" };
 
 export function roleOf({ ReadReplica: isReplica, Status: status }: Server): string {
 	return isReplica ? "Read replica" : (roles[status] ?? status);

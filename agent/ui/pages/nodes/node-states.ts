@@ -27,7 +27,7 @@ export function nodesOf(summaries: readonly BriefNodeSummary[], lost: readonly L
 				name,
 				address: address.replace(/:\d+$/, ""),
 				state: "critical",
-				reason: "Stopped answering",
+				reason: "Stopped responding",
 				changedAt: sinceMs,
 				isLost: true,
 			}),

@@ -21,7 +21,7 @@ export function VerdictCard() {
 				<StateIcon state={state} isSilent />
 				<Heading text={text} tab={`${text} · Overview`} />
 				{hasNoLeader ? (
-					<p>Nothing can be changed until a server leads. The list below has the cause and the next steps.</p>
+					<p>Nothing can be changed until the cluster has a leader. The list below has the cause and the next steps.</p>
 				) : first !== undefined && verdict.value !== undefined ? (
 					<Loss first={first} />
 				) : (
@@ -55,7 +55,7 @@ function Loss({ first: { name, sinceMs } }: { readonly first: Lost }) {
 	return (
 		<>
 			<p>
-				<b>{some(lost.value.map((server) => server.name))}</b> stopped answering{sinceMs > 0 && ` ${age(sinceMs)} ago`}
+				<b>{some(lost.value.map((server) => server.name))}</b> stopped responding{sinceMs > 0 && ` ${age(sinceMs)} ago`}
 				{instances > 0 && `, with ${count(instances, "instance")} on ${them}`}. The cluster still works
 				{liveServers.value.value?.FailureTolerance === 0 && (
 					<>

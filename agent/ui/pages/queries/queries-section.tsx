@@ -74,7 +74,7 @@ function List({ queries }: { readonly queries: readonly PreparedQuery[] }) {
 					),
 				},
 				{ label: "Finds", class: "below", cell: ruleOf },
-				{ label: "If there is none here", class: "quiet", cell: failoverOf },
+				{ label: "Failover", class: "quiet", cell: failoverOf },
 			]}
 		/>
 	);

@@ -169,7 +169,7 @@ function effectsOf({ New: created, Changed: changed, Equal: equal, Deleted: dele
 		["Creates", created],
 		["Overwrites", changed],
 		["Deletes", deleted],
-		["Leaves as they are:", equal],
+		["Leaves unchanged:", equal],
 	] as const;
 	return effects
 		.filter(([, names]) => names.length > 0)
