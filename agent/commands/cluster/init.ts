@@ -18,7 +18,8 @@ const own = {
 	prepare: { kind: "bool", usage: "Only write the files; then disco agent -data-dir=DIR runs the server" },
 	balancers: {
 		kind: "bool",
-		usage: "Give every machine a token for disco-template balancer, and the secret that encrypts the private keys of certificates",
+		usage:
+			"Give every machine a token for disco-template balancer, and the secret that encrypts the private keys of certificates",
 	},
 	...restoreFlags,
 	"no-profile": { kind: "bool", usage: "Do not keep the management token for this user's commands" },
