@@ -89,7 +89,9 @@ CMD ["node", "/opt/demo/walkthrough.mjs"]
 
 # Agent, registrator, disco-template and HAProxy in one container. images/ starts and supervises them.
 FROM haproxy-with-node AS together
-COPY --from=build /src/dist /src/images/health-check.cjs /opt/disco/
+COPY --from=build /src/dist /src/images/health-check.sh /opt/disco/
+# The health check needs socat, which older images of HAProxy lack.
+RUN command -v socat || { apt-get update && apt-get install -y --no-install-recommends socat && rm -rf /var/lib/apt/lists/*; }
 # /var/run becomes a relative link, because some versions of Docker refuse `docker cp` if the socket is mounted below an absolute one.
 RUN ln -s /opt/disco/disco.js /usr/local/bin/disco \
 	&& ln -s /opt/disco/disco-template.js /usr/local/bin/disco-template \
@@ -111,7 +113,8 @@ COPY --from=build /src/LICENSE* /opt/
 ENV XDG_CONFIG_HOME=/data/agent/config MALLOC_ARENA_MAX=1
 VOLUME /data
 # Fails if a program of this container or its HAProxy does not work, but not for the faults of applications (docs/start/install.md).
-HEALTHCHECK --interval=5s --timeout=4s --retries=2 --start-period=30s CMD ["node", "/opt/disco/health-check.cjs", "/dev/disco-health.sock"]
+# The timeout is long because the check is a long poll (images/held-checks.ts). It has its own, short timeouts.
+HEALTHCHECK --interval=5s --timeout=150s --retries=2 --start-period=30s CMD ["sh", "/opt/disco/health-check.sh", "/dev/disco-health.sock"]
 ENTRYPOINT ["node", "--max-semi-space-size=1", "--v8-pool-size=1", "/opt/disco/disco-start.js", "edge"]
 CMD []
 
@@ -123,6 +126,6 @@ RUN ln -s disco /opt/dist && mkdir -p /run/disco && ln -s /data/balancer/run/hap
 ENV HAPROXY_PORT=80
 VOLUME /data
 EXPOSE 80 443 8500 8600 8600/udp
-HEALTHCHECK --interval=5s --timeout=4s --retries=2 --start-period=30s CMD ["node", "/opt/disco/health-check.cjs", "/run/disco/health.sock"]
+HEALTHCHECK --interval=5s --timeout=150s --retries=2 --start-period=30s CMD ["sh", "/opt/disco/health-check.sh", "/run/disco/health.sock"]
 ENTRYPOINT ["node", "/opt/examples/all-in-one/start.mjs"]
 CMD []

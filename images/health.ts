@@ -1,21 +1,28 @@
 import { rmSync } from "node:fs";
 import { connect, createServer, type Server } from "node:net";
-import { createClient, isClientError } from "../client/index.ts";
 import { errorCode, errorMessage } from "../lib/errors.ts";
+import { nodeClock } from "../lib/node/index.ts";
 import { agentAddress } from "./child.ts";
+import { HeldChecks } from "./held-checks.ts";
 import type { Probe } from "./supervisor.ts";
 
-/** Docker waits four seconds for the whole check. */
+/** This is shorter than the silence that health-check.sh accepts. */
 const timeoutMs = 2_500;
 
-/** Answers each connection to a Unix socket with `ok`, or with one line for each problem. health-check.cjs is its client. */
+/** Answers each connection to a Unix socket with `ok`, or with one line for each problem. health-check.sh is its client. */
 export function serveHealth(path: string, probes: () => readonly Probe[], log: (line: string) => void): Server {
+	const checks = new HeldChecks(async () => {
+		const found = await Promise.all(probes().map((probe) => probe().catch(errorMessage)));
+		return found.filter((problem) => problem !== undefined).join("\n");
+	}, nodeClock);
+
 	rmSync(path, { force: true });
 	return createServer((socket) => {
-		socket.on("error", () => socket.destroy());
-		void Promise.all(probes().map((probe) => probe().catch(errorMessage))).then((found) =>
-			socket.end(`${found.filter((problem) => problem !== undefined).join("\n") || "ok"}\n`),
-		);
+		const gone = new AbortController();
+		socket.on("error", () => socket.destroy()).on("close", () => gone.abort());
+
+		const client = { signal: gone.signal, keepAlive: () => void socket.write(".") };
+		void checks.run(client).then((problems) => socket.end(`${problems || "ok"}\n`));
 	})
 		.on("error", (error) => log(`the health check will fail, because its socket cannot be opened: ${error.message}`))
 		.listen(path);
@@ -26,18 +33,17 @@ export function endedProbe(failures: ReadonlyMap<string, string>): Probe {
 	return async () => [...failures].map(([name, reason]) => `the ${name} has ended (${reason})`).join("\n") || undefined;
 }
 
-/** Any answer counts, because this request needs neither a token nor a leader. */
-export async function agentProblem(address = agentAddress): Promise<string | undefined> {
-	const client = createClient({ address, timeoutMs });
-	try {
-		await client.request({ path: "/" });
-		return undefined;
-	} catch (error) {
-		if (isClientError(error)) return `the agent does not answer at ${address}`;
-		throw error;
-	} finally {
-		client.close();
-	}
+/** Any response counts, because this request needs neither a token nor a leader. An HTTP client would cost several times as much. */
+export function agentProblem(): Promise<string | undefined> {
+	const { hostname: host, port } = new URL(`http://${agentAddress}`);
+
+	return new Promise((resolve) => {
+		const socket = connect({ host, port: Number(port), timeout: timeoutMs });
+		socket.write(`GET / HTTP/1.1\r\nHost: ${agentAddress}\r\nConnection: close\r\n\r\n`);
+		socket.once("data", () => resolve(undefined));
+		socket.on("timeout", () => socket.destroy()).on("error", () => socket.destroy());
+		socket.once("close", () => resolve(`the agent does not answer at ${agentAddress}`));
+	});
 }
 
 /** Asks HAProxy's own socket, because another program may have its ports. HAProxy answers there only after it has opened all of them. */

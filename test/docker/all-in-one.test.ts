@@ -137,10 +137,10 @@ describe("disco-all", () => {
 			},
 			120_000,
 		);
-		// Docker runs the HEALTHCHECK as root every five seconds.
-		await eventually("two processes of root between two health checks", async () => {
+		// Docker runs the HEALTHCHECK as root.
+		await eventually("two processes of root besides the health check", async () => {
 			const processes = await succeed("docker", ["top", "all-in-one", "-eo", "uid,pid,args"]);
-			const asRoot = processes.split("\n").filter((line) => /^\s*0\s/.test(line));
+			const asRoot = processes.split("\n").filter((line) => /^\s*0\s/.test(line) && !line.includes("health.sock"));
 			expect(asRoot.map((line) => /(start|disco-registrator)\.js|start\.mjs/.test(line))).toEqual([true, true]);
 			return true;
 		});
