@@ -1,0 +1,170 @@
+/**
+ * Measures the CPU time of idle machines with disco-edge and with Traefik. Each machine is a private Docker engine, and all
+ * run at the same time. Needs root and `npm run tools`.
+ *
+ *   npm run bench:idle [-- ten many cluster]
+ *
+ * BENCH_IMAGE names an archive of `docker save disco-edge` to use instead of a build. BENCH_SECONDS sets the duration.
+ */
+import { writeFileSync } from "node:fs";
+import { dirname, join } from "node:path";
+import { setTimeout as sleep } from "node:timers/promises";
+import { ThreeMachines } from "../../test/docker/edge-cluster.ts";
+import { type EdgeMachine, edgeMachine } from "../../test/docker/edge-machine.ts";
+import { type DockerEngine, startEngine } from "../../test/support/docker-engine.ts";
+import { succeed } from "../../test/support/programs.ts";
+import { programPath } from "../../test/support/tools.ts";
+import { insidePrivateEngine, isInsideEngine } from "../private-engine.ts";
+import { type ProcessSample, processTrees, pssMb, sampleProcesses } from "./processes.ts";
+
+const settleMs = 90_000;
+const measureMs = 1_000 * Number(process.env["BENCH_SECONDS"] ?? 120);
+const containerCount = 10;
+const baseImage = "haproxy:3.2-trixie";
+const slow = { timeoutMs: 600_000 };
+
+/** The columns of the result. Docker and the applications are the remainder. */
+const programs = {
+	"process 1": /disco-start\.js/,
+	agent: /\/disco\.js/,
+	balancer: /disco-template\.js/,
+	proxy: /^\S*?(?:haproxy|traefik)\0/,
+};
+
+interface Setup {
+	readonly name: string;
+	readonly machine: EdgeMachine;
+	readonly container: "disco" | "traefik";
+}
+
+if (!isInsideEngine()) {
+	insidePrivateEngine(9, ["scripts/docker-images.sh"], ["bench/idle/main.ts", ...process.argv.slice(2)]);
+	process.exit(0);
+}
+
+const isWanted = (name: string) => process.argv.length === 2 || process.argv.includes(name);
+const engines: DockerEngine[] = [];
+const cluster = new ThreeMachines("203.0.113");
+try {
+	const archive = process.env["BENCH_IMAGE"];
+	const build = ["build", "--network=host", "--target=edge", "-t", "disco-edge", "."];
+	await succeed("docker", archive === undefined ? build : ["load", "-i", archive], slow);
+
+	const starts = [
+		startTraefik(),
+		...(isWanted("ten") ? [startDisco(1)] : []),
+		...(isWanted("many") ? [startDisco(50)] : []),
+		...(isWanted("cluster") ? [startCluster()] : []),
+	];
+	await Promise.allSettled(starts);
+	await measure((await Promise.all(starts)).flat());
+} finally {
+	await Promise.all([...engines.map(stopEngine), cluster.all.length > 0 && cluster.stop()]);
+}
+
+async function startMachine(...images: readonly string[]): Promise<EdgeMachine> {
+	const engine = await startEngine();
+	engines.push(engine);
+
+	await succeed("sh", ["-ec", `docker save ${images.join(" ")} | ${engine.inside.join(" ")} docker load`], slow);
+	return edgeMachine(engine.inside, join(engine.folder, "docker.sock"));
+}
+
+async function stopEngine({ inside: [program, ...args], stop }: DockerEngine): Promise<void> {
+	await succeed(program, [...args, "sh", "-c", "docker ps -q | xargs -r docker rm -f"]).finally(stop);
+}
+
+async function startTraefik(): Promise<readonly Setup[]> {
+	const machine = await startMachine(baseImage);
+	const options = ["--name=traefik", "--network=host", "-u0", `-v${programPath("traefik")}:/traefik:ro`];
+	const flags = [
+		"--global.checkNewVersion=false",
+		"--global.sendAnonymousUsage=false",
+		"--entryPoints.web.address=:80",
+		"--entryPoints.secure.address=:443",
+		"--entryPoints.secure.http.tls=true",
+		"--providers.docker.exposedByDefault=false",
+	];
+	await machine.docker("run", "-d", ...options, ...machine.socketOptions, baseImage, "/traefik", ...flags);
+
+	await startApplications(machine, 1, (name, port) => [
+		"-ltraefik.enable=true",
+		`-ltraefik.http.routers.${name}.rule=Host(\`${name}.test\`)`,
+		`-ltraefik.http.services.${name}.loadbalancer.server.port=${port}`,
+	]);
+	return [{ name: "Traefik, 10 routes", machine, container: "traefik" }];
+}
+
+async function startDisco(routesPerContainer: number): Promise<readonly Setup[]> {
+	const machine = await startMachine(baseImage, "disco-edge");
+	await machine.start();
+
+	await startApplications(machine, routesPerContainer, discoLabels);
+	return [{ name: `disco-edge, ${containerCount * routesPerContainer} routes`, machine, container: "disco" }];
+}
+
+/** Each machine runs one replica of each of the ten services. */
+async function startCluster(): Promise<readonly Setup[]> {
+	await cluster.start(baseImage);
+	await cluster.formCluster();
+
+	await Promise.all(cluster.all.map((machine) => startApplications(machine, 1, discoLabels)));
+	await cluster.allVote();
+	return cluster.all.map((machine, at) => ({ name: `machine ${at + 1} of 3`, machine, container: "disco" }));
+}
+
+function discoLabels(name: string, port: number): readonly string[] {
+	return [`-lSERVICE_${port}_NAME=${name}`, `-lSERVICE_${port}_ROUTE=${name}.test`];
+}
+
+/** Starts ten containers with a service on each of their ports, and waits until each container has served a request. */
+async function startApplications(machine: EdgeMachine, portCount: number, labels: typeof discoLabels): Promise<void> {
+	const ports = Array.from({ length: portCount }, (_, at) => 8_000 + at);
+	const file = join(engineDirectory(machine), "app.cfg");
+	const frontend = `mode http\n timeout client 5m\n bind :8000-${ports.at(-1)}\n http-request return content-type text/plain string served`;
+	writeFileSync(file, `global\n maxconn 100\n nbthread 1\nfrontend app\n ${frontend}\n`);
+
+	for (let at = 0; at < containerCount; at++) {
+		const options = ports.flatMap((port) => labels(`app${at}-${port}`, port));
+		await machine.docker("run", "-d", ...options, `-v${file}:/app.cfg`, baseImage, "haproxy", "-db", "-f", "/app.cfg");
+	}
+	for (let at = 0; at < containerCount; at++) await machine.answers(`app${at}-${ports.at(-1)}.test`, "served");
+}
+
+/** dockerd, containerd and the shims have this directory in their arguments. */
+function engineDirectory({ socketOptions: [, mount = ""] }: EdgeMachine): string {
+	return dirname(mount.replace(/:.*/, ""));
+}
+
+async function measure(setups: readonly Setup[]): Promise<void> {
+	console.log(`all routes work; measuring for ${measureMs / 1_000} s, after ${settleMs / 1_000} s`);
+	await sleep(settleMs);
+	const before = sampleProcesses();
+	await sleep(measureMs);
+	const after = sampleProcesses();
+
+	const percent = (select: (all: readonly ProcessSample[]) => readonly ProcessSample[]) => {
+		const usedMs = (all: readonly ProcessSample[]) => select(all).reduce((sum, { cpuMs }) => sum + cpuMs, 0);
+		return (100 * (usedMs(after) - usedMs(before))) / measureMs;
+	};
+
+	let traefikPercent: number | undefined;
+	for (const { name, machine, container } of setups) {
+		const total = percent((all) => processTrees(all, ({ command }) => command.includes(engineDirectory(machine))));
+		traefikPercent ??= total;
+
+		const top = await machine.docker("top", container, "-o", "pid");
+		const pids = new Set(top.split("\n").map(Number));
+		const inContainer = (all: readonly ProcessSample[]) => all.filter(({ pid }) => pids.has(pid));
+		const memoryMb = inContainer(after).reduce((sum, sample) => sum + pssMb(sample), 0);
+		const shares = Object.entries(programs).map(([program, pattern]) => {
+			const share = percent((all) => inContainer(all).filter(({ command }) => pattern.test(command)));
+			return `${program} ${share.toFixed(2)}`;
+		});
+
+		const ratio = (total / traefikPercent).toFixed(1);
+		console.log(
+			`${name}: ${total.toFixed(2)} % of a core, ratio ${ratio} (${shares.join(", ")}); container ${memoryMb.toFixed(0)} MB PSS`,
+		);
+	}
+}
