@@ -1,8 +1,12 @@
 import { createServer } from "node:http";
 import type { AddressInfo } from "node:net";
-import { afterEach, expect, it } from "vitest";
+import { afterEach, expect, it, vi } from "vitest";
 import type { ToolFile } from "../lib/api/index.ts";
+import { Activity } from "../lib/env/index.ts";
+import { nodeClock } from "../lib/node/index.ts";
 import { eventually } from "../test/support/programs.ts";
+import { withAnnouncements } from "./announcements.ts";
+import type { Requester, RequestOptions } from "./http/request.ts";
 import { type AnnouncedTool, type Client, createClient } from "./index.ts";
 
 const opened: (() => void)[] = [];
@@ -103,4 +107,39 @@ it("also reports a problem in the fields that agents of 0.3.0 pass on", async ()
 	await client.status.leader();
 	const body = await eventually("an announcement", () => JSON.parse(bodies[1] ?? ""));
 	expect(body).toMatchObject({ Ready: false, Summary: "no Docker", Problems });
+});
+
+it("an idle tool only renews its state, until it has an event or the agent has lost it", async () => {
+	vi.useFakeTimers({ toFake: ["setTimeout", "clearTimeout", "performance"] });
+	opened.push(() => vi.useRealTimers());
+	const sent: string[] = [];
+	let renewalStatus = 200;
+	const request = async ({ query, body }: RequestOptions) => {
+		if (body !== undefined) sent.push(query ? "renewal" : JSON.parse(String(body)).Summary);
+		return {
+			status: query ? renewalStatus : 200,
+			headers: { "x-disco-announce": "true", "x-disco-renewable": "true" },
+		};
+	};
+	const sentIn = async (ms: number) => {
+		await vi.advanceTimersByTimeAsync(ms);
+		return sent.splice(0);
+	};
+
+	const activity = new Activity(nodeClock);
+	const state = vi.fn(() => ({ Ready: true, Summary: "first", Files: [] }));
+	const tool = { name: "tool", version: async () => "1.0", state, activity };
+	await withAnnouncements({ request, call: request } as unknown as Requester, tool).request({ path: "/" });
+	await sentIn(12_500);
+
+	state.mockClear();
+	expect((await sentIn(60_000)).sort()).toEqual(["first", ...Array(29).fill("renewal")]);
+	expect(state).toHaveBeenCalledTimes(30);
+
+	state.mockReturnValue({ Ready: true, Summary: "second", Files: [] });
+	activity.wakeOnce();
+	expect(await sentIn(200)).toEqual(["second"]);
+
+	renewalStatus = 409;
+	expect(await sentIn(2_000)).toEqual(["renewal", "second"]);
 });

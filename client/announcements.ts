@@ -1,5 +1,8 @@
 import { hostname } from "node:os";
+import { isDeepStrictEqual } from "node:util";
 import type { Announcement } from "../lib/api/index.ts";
+import { untilBeatMs } from "../lib/env/beat.ts";
+import { nodeClock } from "../lib/node/clock.ts";
 import { HttpStatusError, isHttpStatus } from "./errors.ts";
 import type { Requester } from "./http/request.ts";
 import type { AnnouncedTool } from "./options.ts";
@@ -8,8 +11,11 @@ import type { AnnouncedTool } from "./options.ts";
 const checkMs = 200;
 /** A large state is looked at less often, so that this takes at most one part in this many of the tool's time. */
 const pauseFactor = 50;
-/** An unchanged state is sent again after this time. */
+/** An unchanged state is renewed after this time, or at the next beat of an idle tool. */
 const repeatMs = 1_500;
+const idleBeatMs = 2_000;
+/** The whole state is sent this often, because the agent compares the clocks with it. */
+const wholeMs = 60_000;
 /** The agent treats the tool as gone after this time. */
 const validMs = 5_000;
 const timeoutMs = 5_000;
@@ -37,9 +43,12 @@ export function withAnnouncements(requester: Requester, tool: AnnouncedTool): Re
 	};
 	const header = `${name};${process.pid};${host.replaceAll(/[^!-~]|;/g, "")}`;
 	let timer: NodeJS.Timeout | undefined;
-	let sent = "";
-	let sentAtMs = 0;
+	let unsubscribe: (() => void) | undefined;
+	let encoded: { readonly rest: string; readonly routes: unknown; readonly body: string } | undefined;
+	let sent: { readonly body: string; readonly atMs: number; readonly isRenewable: boolean } | undefined;
+	let confirmedAtMs = 0;
 	let deniedMs = reconnectMs;
+	let version: string | undefined;
 	let isOver = false;
 
 	const named = <Options extends Parameters<Requester["request"]>[0]>(options: Options): Options => ({
@@ -52,25 +61,62 @@ export function withAnnouncements(requester: Requester, tool: AnnouncedTool): Re
 	};
 
 	function next(pauseMs: number): void {
+		clearTimeout(timer);
 		if (!isOver) timer = setTimeout(() => void announce(), pauseMs).unref();
 	}
 
+	/** Routes can be many, so they are encoded only when they have changed. */
+	function encode(announcement: Announcement): string {
+		const { Routes: routes, ...others } = announcement;
+		const rest = JSON.stringify(others);
+		const known = encoded?.rest === rest && isDeepStrictEqual(encoded.routes, routes) ? encoded.body : undefined;
+
+		encoded = { rest, routes: routes?.slice(), body: known ?? shortened(announcement) };
+		return encoded.body;
+	}
+
+	async function send(body: string, nowMs: number): Promise<void> {
+		const request = { method: "PUT", path: "/v1/disco/announce", timeoutMs };
+		confirmedAtMs = nowMs;
+
+		if (sent?.body === body && sent.isRenewable && nowMs - sent.atMs < wholeMs) {
+			// A renewal can be repeated like a read. An agent that has lost the state refuses it.
+			const query = { renew: `${own.ID}-${Date.parse(own.StartedAt)}` };
+			const { status } = await requester.request(named({ ...request, query, body: "", isRead: true }));
+			if (status === 200) return;
+		}
+
+		// The agent needs the time to compare this clock with its own.
+		const timed = `${body.slice(0, -1)},"Clock":${Date.now()}}`;
+		const { headers } = await requester.call(named({ ...request, body: timed }));
+		sent = { body, atMs: nowMs, isRenewable: headers["x-disco-renewable"] !== undefined };
+		deniedMs = reconnectMs;
+	}
+
 	async function announce(): Promise<void> {
+		unsubscribe?.();
 		try {
-			const version = await tool.version();
+			version ??= await tool.version();
 			const startMs = performance.now();
-			const body = shortened({ ...own, Version: version, ValidMs: validMs, ...forOlderAgents(tool.state()) });
+			const state = forOlderAgents(tool.state());
+			const body = encode({ ...own, Version: version, ValidMs: validMs, ...state });
 			const pauseMs = Math.min(Math.max(checkMs, pauseFactor * (performance.now() - startMs)), repeatMs);
-			if (body !== sent || startMs - sentAtMs >= repeatMs) {
-				// The agent needs the time to compare this clock with its own.
-				const timed = `${body.slice(0, -1)},"Clock":${Date.now()}}`;
-				await requester.call(named({ method: "PUT", path: "/v1/disco/announce", body: timed, timeoutMs }));
-				[sent, sentAtMs, deniedMs] = [body, startMs, reconnectMs];
-			}
-			next(pauseMs);
+
+			// Problems can end without an event.
+			const isIdle = () => tool.activity?.isIdle === true && state.Ready && !state.Problems?.length;
+			let hadEvent = false;
+			unsubscribe = tool.activity?.onNextEvent(() => {
+				hadEvent = true;
+			});
+			if (body !== sent?.body || startMs - confirmedAtMs >= repeatMs || isIdle()) await send(body, startMs);
+			unsubscribe?.();
+
+			if (hadEvent || !isIdle()) return next(pauseMs);
+			next(untilBeatMs(idleBeatMs, nodeClock));
+			unsubscribe = tool.activity?.onNextEvent(() => next(checkMs));
 		} catch (error) {
 			// The tool works without its announcements, and the verdict reports that they are missing.
-			sent = "";
+			sent = undefined;
 			// Consul may have taken the agent's place, so wait for an answer that asks for announcements.
 			if (isHttpStatus(error, 404)) timer = undefined;
 			else if (isHttpStatus(error, 403)) {
@@ -89,6 +135,7 @@ export function withAnnouncements(requester: Requester, tool: AnnouncedTool): Re
 		close() {
 			isOver = true;
 			clearTimeout(timer);
+			unsubscribe?.();
 			requester.close();
 		},
 	};

@@ -36,6 +36,12 @@ export interface AnnouncedTool {
 	readonly version: () => Promise<string>;
 	/** Returns the current state. It is sent to the agent, so it must not contain secrets. */
 	readonly state: () => Pick<Announcement, "Ready" | "Summary" | "Files" | "Problems" | "Changes" | "Routes">;
+	/** Lets a tool that knows its events say so. While it is idle, its state is read only after the next event and for renewals. */
+	readonly activity?: {
+		readonly isIdle: boolean;
+		/** Calls `wake` once, unless the returned function is called first. */
+		onNextEvent(wake: () => void): () => void;
+	};
 }
 
 /** Options of a client. All have defaults. */

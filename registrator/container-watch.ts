@@ -1,4 +1,4 @@
-import { type Clock, pause } from "../lib/env/index.ts";
+import { type Activity, type Clock, pause } from "../lib/env/index.ts";
 import { DiscoError, errorCode, errorMessage } from "../lib/errors.ts";
 import type { Logger } from "../lib/log/index.ts";
 import { type Balancer, balancersOf } from "./balancers.ts";
@@ -31,6 +31,7 @@ interface ContainerWatchOptions {
 	readonly status: SyncStatus;
 	/** Measures how long changes take; absent if nobody reads it. */
 	readonly times?: ContainerTimes;
+	readonly activity?: Activity;
 	/** Whether to follow the health of containers. */
 	readonly conditions: boolean;
 	/** Whether to open the stream again when it ends. */
@@ -103,6 +104,7 @@ export function createContainerWatch(options: ContainerWatchOptions): ContainerW
 		guarded(logger, `event ${event.kind} of container ${event.containerName}`, () => takeEvent(event));
 
 	const takeEvent = (event: DockerEvent) => {
+		options.activity?.notify();
 		if (repair) listSoon();
 		const { kind, containerId, timeMs } = event;
 		if (kind === "network") {

@@ -1,4 +1,5 @@
 import { networkInterfaces } from "node:os";
+import { Activity } from "../lib/env/index.ts";
 import { errorCode, errorMessage } from "../lib/errors.ts";
 import { createLogger } from "../lib/log/index.ts";
 import { nodeClock } from "../lib/node/index.ts";
@@ -81,7 +82,11 @@ async function start(
 	const isLasting = kind === "run" && !options.once && !options.dry && !options.compat;
 	const times = new ContainerTimes(nodeClock);
 	const announced: AnnouncedSource[] = [];
+	const activity = new Activity(nodeClock);
+	// Registrations and failures are logged, and change the state.
+	logger.tap?.({ level: "info", json: false }, () => activity.notify());
 	const tool = {
+		activity,
 		name: "disco-registrator",
 		version: async () => version,
 		state: () => ({ ...announcedState(announced), Changes: times.log.changes }),
@@ -131,7 +136,7 @@ async function start(
 			(site): SyncOptions => ({
 				...site,
 				backend,
-				...(isLasting ? { times } : {}),
+				...(isLasting ? { times, activity } : {}),
 				clock: nodeClock,
 				logger,
 				servicesOf: servicesOf(site),

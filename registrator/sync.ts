@@ -1,4 +1,4 @@
-import { type Clock, pause } from "../lib/env/index.ts";
+import { type Activity, type Clock, pause } from "../lib/env/index.ts";
 import { DiscoError, errorMessage } from "../lib/errors.ts";
 import type { Logger } from "../lib/log/index.ts";
 import type { Backend } from "./backends/backend.ts";
@@ -67,6 +67,8 @@ export interface SyncOptions {
 	readonly status: SyncStatus;
 	/** Measures how long changes take; absent if nobody reads it. */
 	readonly times?: ContainerTimes;
+	/** Learns of the events that can change the announced state. */
+	readonly activity?: Activity;
 	/** Log writes without making them; the given backend does not write either. */
 	readonly dry: boolean;
 	/** Called when Docker is followed, with a function that returns the current state. */
@@ -189,7 +191,7 @@ export async function runSync(options: SyncOptions, signal: AbortSignal): Promis
 
 /** Keeps a request open at the registry, and compares when it ends, because a restarted agent waits for the services to be registered again. */
 async function watchRegistry(
-	{ backend, clock, logger, status }: SyncOptions,
+	{ backend, clock, logger, status, activity }: SyncOptions,
 	reconciler: Reconciler,
 	compare: () => Promise<void>,
 	signal: AbortSignal,
@@ -198,7 +200,10 @@ async function watchRegistry(
 		const registered = reconciler.overview().services.find(({ state }) => state === "registered");
 		if (registered !== undefined && status.registryReachable) {
 			// The comparison reports failures of the registry.
-			await backend.watch(registered.id, signal).catch((error: unknown) => logger.debug(errorMessage(error)));
+			await backend.watch(registered.id, signal).catch((error: unknown) => {
+				logger.debug(errorMessage(error));
+				activity?.notify();
+			});
 			if (!signal.aborted) await compare();
 		}
 		await pause(watchPauseMs, clock, signal);

@@ -10,6 +10,7 @@ export {
 	ConsumerLog,
 	consumerEndpoints,
 	type LookupPeriod,
+	renewalOf,
 	routeTrafficBody,
 	subjectOf,
 	trafficQuestionOf,

@@ -1,5 +1,5 @@
 import { setMaxListeners } from "node:events";
-import { type Clock, pause } from "../../lib/env/index.ts";
+import { type Clock, pause, untilBeatMs } from "../../lib/env/index.ts";
 import { errorMessage } from "../../lib/errors.ts";
 import { hostPort } from "../../lib/ip-address.ts";
 import type { Logger } from "../../lib/log/index.ts";
@@ -40,7 +40,11 @@ export function checkExternalServices({ endpoints, leads, clock, logger }: Parts
 	const { signal } = stopped;
 	setMaxListeners(2 * probesAtOnce, signal);
 	void (async () => {
-		for (await pause(intervalMs, clock, signal); !signal.aborted; await pause(intervalMs, clock, signal)) {
+		for (
+			await pause(intervalMs, clock, signal);
+			!signal.aborted;
+			await pause(untilBeatMs(intervalMs, clock), clock, signal)
+		) {
 			if (!leads()) continue;
 			await checkAll(endpoints(), signal).catch((error: unknown) => {
 				if (!signal.aborted) logger.warn("failed to check the hosts outside Docker", { error: errorMessage(error) });

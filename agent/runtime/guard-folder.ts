@@ -21,6 +21,11 @@ const keptFiles = [
 	"serf/remote.snapshot",
 ] as const;
 
+/** Deleting or replacing any guarded file changes one of these. The snapshot is listed because it grows in place. */
+const watchedPaths = [".", "cluster", "serf", "serf/local.snapshot", "raft", "services", "checks"];
+/** Without such a change, only one look in this many reads the files. */
+const looksPerReading = 12;
+
 /** Returns whether a file has a service or check (see `agent/local/local-store.ts`). */
 const isRegistration = (name: string) => /^[0-9a-f]{64}$/.test(name);
 
@@ -52,6 +57,7 @@ export function guardFolder(parts: GuardParts): { readonly look: () => Promise<v
 	let wasMissing = false;
 	let timer: Timer | undefined;
 	let isStopped = false;
+	let seen = { version: "", looks: 0 };
 
 	/** Returns false if the folder's disk is not mounted. Its files are then not lost, and must not be written elsewhere. */
 	async function isMounted(): Promise<boolean> {
@@ -122,8 +128,20 @@ export function guardFolder(parts: GuardParts): { readonly look: () => Promise<v
 		}
 	}
 
+	/** Reads the files twice after each change, because time stamps are coarse and lost registrations need a second look. */
+	async function lookIfChanged(): Promise<void> {
+		const results = await Promise.allSettled([
+			lock.isHeld(),
+			...watchedPaths.map(async (path) => (await stat(join(folder, path))).ctimeMs),
+		]);
+		const version = results.map((result) => (result.status === "fulfilled" ? result.value : "failed")).join();
+		seen = { version, looks: version === seen.version ? seen.looks + 1 : 0 };
+
+		if (seen.looks === 1 || seen.looks % looksPerReading === 0 || wasMissing || lastError !== "") await look();
+	}
+
 	function again(): void {
-		void look().finally(() => {
+		void lookIfChanged().finally(() => {
 			if (!isStopped) timer = afterAbout(lookMs, clock, again);
 		});
 	}

@@ -1,7 +1,7 @@
 import { expect, it } from "vitest";
 import { FakeClock } from "../../lib/env/testing/index.ts";
 import { silentLogger } from "../../lib/log/index.ts";
-import { ConsumerLog } from "../datacenter/consumers/index.ts";
+import { ConsumerLog, renewalOf } from "../datacenter/consumers/index.ts";
 import type { Endpoints } from "../endpoints/index.ts";
 import { reportConsumers } from "./report-consumers.ts";
 
@@ -14,14 +14,15 @@ const watching = {
 } as const;
 
 /** Starts reports whose attempts are counted. `failure` is the error of each one. */
-function start(build: string, failure?: string) {
+function start(build: string, failure?: string, refusesRenewals = false) {
 	const clock = new FakeClock();
 	const log = new ConsumerLog(clock, "n1");
 	const sent: string[] = [];
-	const reports: { Clients?: unknown[]; Tools: unknown[]; ToolsValidMs: number }[] = [];
+	const reports: { Clients?: unknown[]; Tools: unknown[]; ToolsValidMs: number; SentMs: number }[] = [];
 	const report = async (node: string, encoded: string) => {
 		sent.push(node);
 		reports.push(JSON.parse(encoded));
+		if (refusesRenewals && !encoded.includes("SentMs")) throw new Error("Tools must be a list");
 		if (failure !== undefined) throw new Error(failure);
 	};
 	const stop = reportConsumers({
@@ -77,5 +78,39 @@ it("does not let many clients delay a balancer's state, and repeats it for a new
 	expect(reports[1]).not.toHaveProperty("Clients");
 	await clock.advanceAsync(4_000);
 	expect(reports).toHaveLength(4);
+	stop();
+});
+
+const idleBalancer = {
+	Name: "b",
+	ID: "1",
+	Host: "",
+	Version: "",
+	StartedAt: "",
+	Summary: "",
+	Ready: true,
+	Files: [],
+	Routes: [],
+};
+
+it("renews an unchanged report, and sends all of it to a leader that refuses that", async () => {
+	for (const refuses of [false, true]) {
+		const { clock, log, reports, stop } = start("1.14.4:0.4.0:disco", undefined, refuses);
+		log.announced(idleBalancer, "127.0.0.1");
+		await clock.advanceAsync(6_000);
+
+		expect(JSON.stringify(reports[1])).toBe(renewalOf(reports[0]?.SentMs));
+		const areWhole = reports.map(({ Tools }) => Array.isArray(Tools));
+		expect(areWhole).toEqual(refuses ? [true, false, true, true, true] : [true, false, false, false]);
+		stop();
+	}
+});
+
+it("reports within 0.2 seconds that an announcement has expired", async () => {
+	const { clock, log, reports, stop } = start("1.14.4:0.4.0:disco");
+	log.announced({ ...idleBalancer, ValidMs: 5_300 }, "127.0.0.1");
+
+	await clock.advanceAsync(5_500);
+	expect(reports.at(-1)?.Tools).toEqual([]);
 	stop();
 });

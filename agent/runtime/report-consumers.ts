@@ -1,14 +1,16 @@
 import type { Tool } from "../../lib/api/index.ts";
-import { afterAbout, type Clock } from "../../lib/env/index.ts";
+import { type Clock, untilBeatMs } from "../../lib/env/index.ts";
 import { errorCode, errorMessage } from "../../lib/errors.ts";
 import type { Logger } from "../../lib/log/index.ts";
-import type { ConsumerLog } from "../datacenter/index.ts";
+import { type ConsumerLog, renewalOf } from "../datacenter/index.ts";
 import type { Endpoints } from "../endpoints/index.ts";
 import type { AgentMemberRecord } from "../local/index.ts";
 
 const tickMs = 1_000;
-/** The tick of an agent that has tools, whose changes people wait for. */
-const toolsTickMs = 200;
+/** Changes of tools are reported after this time, because people wait for them. */
+const toolsDelayMs = 100;
+/** A tick can be this early, and still repeats a report. */
+const toleranceMs = 100;
 const urgentRepeatMs = 2_000;
 /** Up to this number, the clients are part of every report. A longer list is left out while its pause lasts, so that it does not delay the tools. */
 const shortListMax = 200;
@@ -49,9 +51,22 @@ export function reportConsumers(parts: {
 	let prunedAtMs = startMs;
 	let notBeforeMs = 0;
 	let hasEnded = false;
+	/** Extends the last report. It is not used for a while after a leader has refused one. */
+	let renewal = "";
+	let noRenewalUntilMs = 0;
+	/** Whether the next tick is soon, or one is running. */
+	let isHurried = false;
 	let timer = clock.after(tickMs, next);
 
+	log.onToolChanged = () => {
+		if (isHurried || hasEnded) return;
+		isHurried = true;
+		timer.cancel();
+		timer = clock.after(toolsDelayMs, next);
+	};
+
 	function next(): void {
+		isHurried = true;
 		const nowMs = clock.monotonicMs();
 		if (nowMs - prunedAtMs >= pruneMs) {
 			prunedAtMs = nowMs;
@@ -61,13 +76,40 @@ export function reportConsumers(parts: {
 		const toolsRepeatMs = repeatMsOf(present);
 		const maySendClients = nowMs - clients.atMs >= Math.min(clients.count * pauseMsPerEntry, repeatMs);
 		const areClientsDue = maySendClients && (log.version !== clients.version || nowMs - clients.atMs >= repeatMs);
-		const areToolsDue = log.toolsVersion !== tools.version || nowMs - tools.atMs >= toolsRepeatMs;
+		const areToolsDue = log.toolsVersion !== tools.version || nowMs - tools.atMs >= toolsRepeatMs - toleranceMs;
 		const isDue =
 			log.version > 0 && nowMs >= notBeforeMs && (areClientsDue || areToolsDue) && members().some(isDiscoServer);
 		const withClients = maySendClients || clients.count <= shortListMax;
-		void (isDue ? report(nowMs, withClients, 3 * toolsRepeatMs) : Promise.resolve()).finally(() => {
-			if (!hasEnded) timer = present.length > 0 ? clock.after(toolsTickMs, next) : afterAbout(tickMs, clock, next);
-		});
+		const { toolsVersion } = log;
+		const mayRenew = !areClientsDue && toolsVersion === tools.version && renewal !== "" && nowMs >= noRenewalUntilMs;
+
+		const send = async () => {
+			if (!isDue || (mayRenew && (await renew(nowMs)))) return;
+			await report(nowMs, withClients, 3 * toolsRepeatMs);
+		};
+		void send().finally(() => schedule(log.toolsVersion !== toolsVersion));
+	}
+
+	function schedule(hasNews: boolean): void {
+		if (hasEnded) return;
+
+		isHurried = hasNews || log.toolsExpireAtMs - clock.monotonicMs() < tickMs;
+		timer = clock.after(isHurried ? toolsDelayMs : untilBeatMs(tickMs, clock), next);
+	}
+
+	/** Returns false if the leader needs the whole report. */
+	async function renew(nowMs: number): Promise<boolean> {
+		try {
+			await endpoints.consumers?.report(node, renewal, { datacenter: "", token: token() });
+			tools = { ...tools, atMs: nowMs };
+			return true;
+		} catch (error) {
+			noRenewalUntilMs = nowMs + repeatMs;
+			logger.debug("failed to renew the report of this agent's tools; sending all of it", {
+				error: errorMessage(error),
+			});
+			return false;
+		}
 	}
 
 	async function report(nowMs: number, withClients: boolean, validMs: number): Promise<void> {
@@ -77,6 +119,7 @@ export function reportConsumers(parts: {
 		try {
 			const encoded = JSON.stringify({ ...list, ToolsValidMs: validMs });
 			await endpoints.consumers?.report(node, encoded, { datacenter: "", token: token() });
+			renewal = renewalOf(list.SentMs);
 			if (withClients) clients = { ...clients, version };
 			tools = { version: toolsVersion, atMs: nowMs };
 		} catch (error) {

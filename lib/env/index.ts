@@ -4,7 +4,8 @@
  * `lib/node` implements them with Node. `lib/env/testing/index.ts` (and `agent/sim`, which uses it) simulates them from one seed, so that
  * a whole cluster runs in one process, faster than real time, and a failure can be repeated exactly.
  */
-export { afterAbout } from "./beat.ts";
+export { Activity } from "./activity.ts";
+export { afterAbout, untilBeatMs } from "./beat.ts";
 export type { Clock, Timer } from "./clock.ts";
 export type { AppendFile, Disk } from "./disk.ts";
 export type { Address, Connection, DatagramSocket, Listener, Network, StreamOptions } from "./network.ts";

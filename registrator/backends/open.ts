@@ -52,7 +52,7 @@ export function openBackend(uri: string, environment: Environment, options: Back
 	const [, scheme = "", host = "", path = ""] = match;
 	const fromEnvironment = {
 		...clientOptions(environment, options.tokenFile),
-		...(options.tool === undefined ? {} : { tool: options.tool }),
+		...(options.tool === undefined ? {} : { tool: options.tool, quickReads: true }),
 		timeoutMs: answerMsMax,
 	};
 	const at = (options: ClientOptions) => (host === "" ? fromEnvironment : { ...fromEnvironment, ...options });

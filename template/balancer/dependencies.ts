@@ -1,5 +1,5 @@
 import type { Client } from "../../client/index.ts";
-import type { Clock, Random } from "../../lib/env/index.ts";
+import type { Activity, Clock, Random } from "../../lib/env/index.ts";
 import type { Logger } from "../../lib/log/index.ts";
 
 /** The things that disco-template gives to a balancer. */
@@ -7,6 +7,8 @@ export interface BalancerDependencies {
 	/** Fails instead of returning lists that are empty because of the token. */
 	readonly client: Client;
 	readonly clock: Clock;
+	/** Learns of every event after which the polling loops have work. */
+	readonly activity: Activity;
 	readonly random: Random;
 	readonly log: Logger;
 	readonly waitMs: number;

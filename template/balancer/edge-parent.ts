@@ -1,5 +1,4 @@
 import type { RouteReport } from "../../lib/api/index.ts";
-import { pause } from "../../lib/env/index.ts";
 import { DiscoError } from "../../lib/errors.ts";
 import { type EdgeStart, messageFromParent, sendToParent } from "../../lib/process/edge-start.ts";
 import type { RoutesConfig } from "../config/index.ts";
@@ -10,7 +9,7 @@ import type { ProxyProcess } from "./proxy/managed-proxy.ts";
 import type { PartialFault } from "./proxy/partial-check.ts";
 import { portsText, routeLines } from "./report/start-lines.ts";
 
-const routesPollMs = 1_000;
+const routesPoll = { activeMs: 1_000, idleMs: 60_000 };
 
 /** The balancer's side of its channel to process 1 of disco-edge, which runs HAProxy (docs/internals/handover.md). */
 export class EdgeParent implements ProxyProcess {
@@ -65,7 +64,7 @@ export class EdgeParent implements ProxyProcess {
 
 		while (!signal.aborted) {
 			const wasStarted = this.#isStarted;
-			await pause(routesPollMs, this.#dependencies.clock, signal);
+			await this.#dependencies.activity.pause(routesPoll, signal);
 			if (!wasStarted || signal.aborted) continue;
 
 			const all = routeLines(reports());

@@ -71,12 +71,12 @@ export class Inputs {
 
 	/** Resolves after the balancer's signal has been aborted. */
 	async follow(): Promise<void> {
-		const { clock, signal, onChange } = this.#dependencies;
+		const { activity, signal, onChange } = this.#dependencies;
 		await Promise.all([
 			this.sources.run(),
 			this.machine.run(signal),
 			this.link?.run(),
-			this.#inside?.run(clock, signal, onChange),
+			this.#inside?.run(activity, signal, onChange),
 		]);
 	}
 

@@ -45,7 +45,7 @@ export class Balancer {
 
 	/** Error: `CONFIG_UNREADABLE`. */
 	constructor(config: RoutesConfig, given: BalancerDependencies) {
-		const { clock, log, passive, environment } = given;
+		const { clock, activity, log, passive, environment } = given;
 		const dependencies = { ...given, signal: this.#closing.signal };
 		// Each loop waits for this signal, and Node warns above ten.
 		setMaxListeners(0, dependencies.signal);
@@ -58,11 +58,17 @@ export class Balancer {
 			register?.();
 		};
 		this.#proxy = new ManagedProxy(config, { ...dependencies, onLoaded });
-		this.#inputs = new Inputs(config, this.#proxy, dependencies, () => this.#reconciler.inputChanged());
+		this.#inputs = new Inputs(config, this.#proxy, dependencies, () => {
+			this.#reconciler.inputChanged();
+			activity.notify();
+		});
 		this.#reconciler = new Reconciler(
 			{
 				desiredState: () => this.#inputs.desiredState(),
-				apply: (desired, isRetry) => this.#proxy.apply(desired, isRetry),
+				apply: (desired, isRetry) => {
+					this.#proxy.apply(desired, isRetry);
+					activity.notify();
+				},
 				difference: (desired) => this.#proxy.difference(desired),
 			},
 			clock,
@@ -76,6 +82,7 @@ export class Balancer {
 			outage: () => this.#outage()?.Text,
 			partialFaults: () => this.#proxy.partialFaults,
 			clock,
+			activity,
 			log,
 		});
 
@@ -99,7 +106,11 @@ export class Balancer {
 	 * reconcile loop has failed. The program must then exit, because it would serve old routes.
 	 */
 	async run(): Promise<void> {
-		const { signal } = this.#dependencies;
+		const { activity, log, signal } = this.#dependencies;
+		// Failures and recoveries of all parts are logged, and change the status.
+		const untap = log.tap?.({ level: "info", json: false }, () => activity.notify());
+		if (untap) signal.addEventListener("abort", untap);
+
 		this.#loops = [
 			this.#inputs.follow(),
 			this.#reconciler.run(signal),
@@ -186,6 +197,7 @@ export class Balancer {
 	async rendered(changed: boolean, child: ProxyProcess): Promise<DiscoError | undefined> {
 		const error = await this.#proxy.rendered(changed, this.#edge ?? child);
 		this.#reconciler.wake();
+		this.#dependencies.activity.notify();
 		return error;
 	}
 

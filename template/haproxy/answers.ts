@@ -13,20 +13,15 @@ export interface ProcessInfo {
 
 /** Reads the answer to `show info`. Error: `HAPROXY_ANSWER`. */
 export function parseInfo(text: string): ProcessInfo {
-	const fields = new Map(
-		text.split("\n").flatMap((line): [string, string][] => {
-			const colon = line.indexOf(": ");
-			return colon < 0 ? [] : [[line.slice(0, colon), line.slice(colon + 2)]];
-		}),
-	);
+	const field = (name: string) => new RegExp(`^${name}: (.*)`, "m").exec(text)?.[1];
 	const number = (name: string) => {
-		const value = fields.get(name) ?? "";
+		const value = field(name) ?? "";
 		if (!/^\d+$/.test(value)) throw unexpected("show info", `a line "${name}: NUMBER"`, text);
 		return Number(value);
 	};
-	const version = fields.get("Version");
+	const version = field("Version");
 	if (version === undefined) throw unexpected("show info", 'a line "Version: ..."', text);
-	const stopping = fields.get("Stopping");
+	const stopping = field("Stopping");
 	return {
 		version,
 		pid: number("Pid"),

@@ -41,6 +41,8 @@ export const backendCountersCommand = (backend: string) => `show stat ${backend}
 /** Asks for all backends and servers, but not for frontends. */
 export const countersCommand = backendCountersCommand("-1");
 
+export const frontendCountersCommand = "show stat -1 1 -1";
+
 const statusColumns = ["hrsp_1xx", "hrsp_2xx", "hrsp_3xx", "hrsp_4xx", "hrsp_5xx", "hrsp_other"];
 
 /** Reads the answer to `countersCommand`. Error: `HAPROXY_REFUSED`. */

@@ -2,7 +2,13 @@
 
 export { parseServers } from "./answers.ts";
 export { RuntimeCertificates } from "./certificate-list.ts";
-export { backendCountersCommand, type Counters, countersCommand, parseCounters } from "./counters.ts";
+export {
+	backendCountersCommand,
+	type Counters,
+	countersCommand,
+	frontendCountersCommand,
+	parseCounters,
+} from "./counters.ts";
 export { EmptyHold } from "./empty-hold.ts";
 export { createHaproxy, type Haproxy, serversId } from "./haproxy.ts";
 export { instancesOf } from "./instances.ts";

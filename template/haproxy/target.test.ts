@@ -1,4 +1,5 @@
-import { describe, expect, it } from "vitest";
+import { describe, expect, it, vi } from "vitest";
+import { Activity } from "../../lib/env/index.ts";
 import { FakeClock } from "../../lib/env/testing/index.ts";
 import { silentLogger } from "../../lib/log/index.ts";
 import type { Server } from "./server.ts";
@@ -11,7 +12,7 @@ const a: Server = { name: "a", address: "10.0.0.1", port: 80, weight: 1, state: 
 const b: Server = { ...a, name: "b", port: 81 };
 
 /** Starts a target for a HAProxy that has an empty backend `api`. */
-function started(model: Model = createModel()) {
+function started(model: Model = createModel(), slowsDown = false) {
 	const clock = new FakeClock();
 	const goals = new Map<string, BackendGoal>();
 	const told: string[] = [];
@@ -27,6 +28,7 @@ function started(model: Model = createModel()) {
 			return model.ask(command);
 		},
 		pollMs: 1_000,
+		...(slowsDown && { idle: { activity: new Activity(clock), pollMs: 6_000 } }),
 		goals: () => goals,
 		onServers: () => {},
 		onProcess: ({ pid }) => told.push(`process ${pid}`),
@@ -47,6 +49,7 @@ function started(model: Model = createModel()) {
 		}
 	};
 	return {
+		clock,
 		model,
 		target,
 		told,
@@ -213,4 +216,23 @@ describe("a HAProxy whose servers are kept equal to the goals", () => {
 		expect(servers()).toEqual(["a ready"]);
 		await target.close();
 	});
+});
+
+it("an idle target sends 20 commands a minute, still undoes manual changes, and applies new goals immediately", async () => {
+	const { clock, model, target, want } = started(createModel(), true);
+	Object.defineProperty(model, "uptimeS", { get: () => Math.floor(clock.monotonicMs() / 1_000) });
+	await want([a]);
+	await clock.advanceAsync(13_000);
+
+	const ask = vi.spyOn(model, "ask");
+	await clock.advanceAsync(60_000);
+	expect(ask).toHaveBeenCalledTimes(20);
+
+	model.backends.set("api", []);
+	await clock.advanceAsync(6_000);
+	expect(model.backends.get("api")).toHaveLength(1);
+
+	await want([a, b]);
+	expect(model.backends.get("api")).toHaveLength(2);
+	await target.close();
 });

@@ -1,4 +1,4 @@
-import { type Clock, pause } from "../../lib/env/index.ts";
+import { type Activity, type Clock, pause } from "../../lib/env/index.ts";
 import { DiscoError, errorCode, errorMessage } from "../../lib/errors.ts";
 import type { Logger } from "../../lib/log/index.ts";
 import type { ProcessInfo } from "./answers.ts";
@@ -28,6 +28,8 @@ export interface TargetSettings {
 	readonly ask: (command: string) => Promise<string>;
 	/** How often to check whether the process is still the same. */
 	readonly pollMs: number;
+	/** Slows the polls down while nothing happens, for a caller that learns of reloads in another way. */
+	readonly idle?: { readonly activity: Activity; readonly pollMs: number };
 	readonly goals: () => ReadonlyMap<string, BackendGoal>;
 	/** Returns the servers that are not ours, by backend. Called when another process is found. */
 	readonly others?: (backends: readonly string[]) => Promise<ReadonlyMap<string, ReadonlySet<string>>>;
@@ -111,7 +113,7 @@ class PolledTarget implements Target {
 	}
 
 	async #run(): Promise<void> {
-		const { clock, log, socket, pollMs } = this.#settings;
+		const { clock, log, socket, pollMs, idle } = this.#settings;
 		while (!this.#isClosed) {
 			let pauseMs = pollMs;
 			try {
@@ -129,19 +131,21 @@ class PolledTarget implements Target {
 			} else if (this.#handoverUntilMs > 0 && this.#error === undefined) this.#handoverEnded();
 			if (this.#isClosed || (this.#hasNews() && this.#error === undefined)) continue;
 			this.#idle = new AbortController();
-			await pause(pauseMs, clock, this.#idle.signal);
+			if (idle === undefined) await pause(pauseMs, clock, this.#idle.signal);
+			else await idle.activity.pause({ activeMs: pauseMs, idleMs: idle.pollMs }, this.#idle.signal);
 		}
 	}
 
 	/** Checks the process if a poll is due, and brings all changed backends to their goals. Error: `HAPROXY_REFUSED`. */
 	async #pass(): Promise<void> {
-		const { clock, goals: goalsNow, pollMs, onLacking } = this.#settings;
+		const { clock, goals: goalsNow, pollMs, idle, onLacking } = this.#settings;
 		const isDue = this.#process.info === undefined || clock.monotonicMs() >= this.#pollAtMs;
 		if (isDue) {
 			await this.#lookAtProcess();
 			this.#pollAtMs = clock.monotonicMs() + pollMs;
 			this.#polls++;
-			if (this.#polls >= Math.max(pollsPerComparison, this.#backends.size / backendsPerPoll)) {
+			const pollsMin = idle?.activity.isIdle ? 1 : pollsPerComparison;
+			if (this.#polls >= Math.max(pollsMin, this.#backends.size / backendsPerPoll)) {
 				this.#polls = 0;
 				this.#isAllDirty = true;
 			}

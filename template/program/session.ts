@@ -1,6 +1,6 @@
 import type { AnnouncedTool, Client } from "../../client/index.ts";
 import { formatDuration } from "../../lib/duration.ts";
-import type { Random } from "../../lib/env/index.ts";
+import { Activity, type Random } from "../../lib/env/index.ts";
 import { errorMessage } from "../../lib/errors.ts";
 import { hiddenEntriesLog } from "../../lib/hidden-entries.ts";
 import type { Logger } from "../../lib/log/index.ts";
@@ -127,7 +127,11 @@ export async function prepareSession(config: RuntimeConfig, log: Logger, options
 
 	let parts: Parts | undefined;
 	const times = isAnnounced(config) && config.etcdAddress === undefined ? new ChangeTimes(nodeClock) : undefined;
+	const activity = new Activity(nodeClock);
+	// Only the balancer reports its events, so the state of other templates must be polled.
+	const isOnlyBalancer = config.routes?.byName === false && config.templates.length === 1;
 	const tool: AnnouncedTool = {
+		...(isOnlyBalancer && { activity }),
 		name: "disco-template",
 		// Most programs start faster without this file.
 		version: async () => (await import("../../lib/version.ts")).version,
@@ -149,6 +153,7 @@ export async function prepareSession(config: RuntimeConfig, log: Logger, options
 	const haproxy = haproxyOf({ config, log, client, checked, times }, variablesFor);
 	const balancer = await balancerOf(config, variablesFor, {
 		client: checked(client),
+		activity,
 		log,
 		onPartials: () => parts?.hotReload?.reloadAll(),
 		onLoaded: (file) => haproxy?.reloaded([file]),
@@ -234,7 +239,7 @@ function isPassive({ dry, parseOnly, exec }: RuntimeConfig): boolean {
 async function balancerOf(
 	config: RuntimeConfig,
 	variablesFor: VariablesFor,
-	world: Pick<BalancerDependencies, "client" | "log" | "onPartials" | "onLoaded">,
+	world: Pick<BalancerDependencies, "client" | "activity" | "log" | "onPartials" | "onLoaded">,
 ): Promise<Balancer | undefined> {
 	if (config.routes === undefined) return undefined;
 	const { Balancer } = await import("../balancer/main.ts");

@@ -13,7 +13,7 @@ import {
 	type StateStore,
 } from "../../state/index.ts";
 import type { CommitTimes } from "./commit-times.ts";
-import { type ConsumerReport, clockDifference, decodeReport, type SeenClient, shifted } from "./report.ts";
+import { type ConsumerReport, clockDifference, decodeReport, renewalOf, type SeenClient, shifted } from "./report.ts";
 import { RequestRelay } from "./request-relay.ts";
 import { type ReportedChange, traceOf } from "./traces.ts";
 
@@ -32,6 +32,7 @@ interface Reported {
 	readonly size: number;
 	readonly fullSize: number;
 	readonly toolsValidMs: number;
+	readonly renewal: string;
 	/** Difference between this server's clock and that of the agent. */
 	readonly byMs: number;
 	readonly atMs: number;
@@ -82,6 +83,12 @@ export function consumerEndpoints(server: Server, parts: ConsumerParts): Consume
 	return {
 		async report(node, encoded, options) {
 			await server.admit(options);
+			const known = reports.get(node);
+			if (known?.renewal === encoded) {
+				reports.set(node, { ...known, atMs: clock.monotonicMs() });
+				return;
+			}
+
 			requireRoom(node, encoded);
 			const report = await inSlices(decodeReport(encoded), nodeClock);
 			// Other reports may have been stored meanwhile.
@@ -102,6 +109,7 @@ export function consumerEndpoints(server: Server, parts: ConsumerParts): Consume
 				size: keptSize + encoded.length,
 				fullSize: report.Clients === undefined ? keptSize : encoded.length,
 				toolsValidMs: report.ToolsValidMs ?? reportKeptMs,
+				renewal: renewalOf(report.SentMs),
 				byMs,
 				atMs: clock.monotonicMs(),
 			});

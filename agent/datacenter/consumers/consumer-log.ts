@@ -48,6 +48,8 @@ export class ConsumerLog {
 	readonly #lookups = new BoundedMap<string, SeenClient>({ entriesMax: lookupsMax });
 	readonly #tools: ToolList;
 	#clientsVersion = 0;
+	/** Called when a tool has announced another state. */
+	onToolChanged: (() => void) | undefined;
 	/** Replaced every 10 s by `prune`. */
 	period: LookupPeriod = { left: lookupsMax };
 
@@ -109,7 +111,18 @@ export class ConsumerLog {
 
 	/** Stores the state of a tool. `owner` is the accessor ID of its token, or empty. Returns false if there are too many tools. */
 	announced(announcement: ReceivedAnnouncement, address: string, owner = ""): boolean {
-		return this.#tools.announced(announcement, address, owner);
+		const { version } = this.#tools;
+		const isStored = this.#tools.announced(announcement, address, owner);
+		if (this.#tools.version !== version) this.onToolChanged?.();
+		return isStored;
+	}
+
+	renew(stamp: string, owner: string): boolean {
+		return this.#tools.renew(stamp, owner);
+	}
+
+	get toolsExpireAtMs(): number {
+		return this.#tools.expiresAtMs;
 	}
 
 	tools(): readonly Tool[] {

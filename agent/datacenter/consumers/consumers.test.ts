@@ -4,6 +4,7 @@ import { FakeClock } from "../../../lib/env/testing/index.ts";
 import { checkContent, read, registration, serviceContent, startServer, write } from "../testing/test-server.ts";
 import { concerns } from "./consumer-endpoints.ts";
 import { ConsumerLog } from "./consumer-log.ts";
+import { renewalOf } from "./report.ts";
 
 const watching = {
 	use: { Kind: "service", Name: "web" },
@@ -180,4 +181,18 @@ it("passes problems, causes and warnings on, keeps the clients after a report wi
 	await clock.advanceAsync(7_000);
 	expect((await endpoints.consumers.tools(read)).value).toEqual([]);
 	expect((await endpoints.consumers.list(watching.use, read)).value).toHaveLength(1);
+});
+
+it("the leader extends only the report that a renewal names", async () => {
+	const { endpoints, clock } = await startServer();
+	const report = async (encoded: string) => endpoints.consumers?.report("n1", encoded, write);
+	await expect(report(renewalOf(1))).rejects.toThrow();
+	await report(JSON.stringify({ SentMs: 1, Tools: [tool], ToolsValidMs: 6_000 }));
+
+	clock.advance(5_000);
+	await expect(report(renewalOf(2))).rejects.toThrow();
+	await report(renewalOf(1));
+
+	clock.advance(5_000);
+	expect((await endpoints.consumers?.tools(read))?.value).toHaveLength(1);
 });

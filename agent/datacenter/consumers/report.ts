@@ -156,6 +156,14 @@ const reportLimits = { ...bodyLimits, valuesMax: 1_048_576 };
 /** Number of clients that are decoded between two pauses. */
 const clientsPerStep = 512;
 
+/**
+ * Returns the message that extends the report with this `SentMs`. It is no valid report, so a leader refuses it if it is
+ * older or lacks that report.
+ */
+export function renewalOf(sentMs: number | undefined): string {
+	return `{"Tools":"unchanged since ${sentMs}"}`;
+}
+
 /** Reads a report that another agent has encoded as JSON. Fails with `JSON_INVALID` and `JSON_FIELD_INVALID`. */
 export function* decodeReport(encoded: string): Steps<ReceivedReport> {
 	const given = decodeBody(yield* parseBody(encoded, reportLimits), reportBody);

@@ -59,3 +59,22 @@ it.each([{}, { ID: "8", Host: "new-container" }])("stops missing a balancer when
 it("does not miss a registrator that ran once", () => {
 	expect(reported({ Name: "disco-registrator", ValidMs: 5_000 }, 1).after(6_000)).toEqual([]);
 });
+
+it("renews only a valid announcement of the same process and token", () => {
+	const clock = new FakeClock();
+	const list = new ToolList(clock, "n1");
+	list.announced({ ...base, StartedAt: new Date(9).toISOString(), ValidMs: 5_000 }, "127.0.0.1", "own");
+
+	clock.advance(4_000);
+	expect([list.renew("7-9", "other"), list.renew("7-8", "own"), list.renew("7-9", "own")]).toEqual([
+		false,
+		false,
+		true,
+	]);
+
+	clock.advance(5_000);
+	expect([list.current().length, list.version]).toEqual([1, 1]);
+
+	clock.advance(1);
+	expect(list.renew("7-9", "own")).toBe(false);
+});

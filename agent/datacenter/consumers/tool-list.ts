@@ -63,6 +63,25 @@ export class ToolList {
 		return true;
 	}
 
+	/** Extends a valid announcement of this owner. `stamp` is `ID-START`, in Unix milliseconds. Returns false if there is none. */
+	renew(stamp: string, owner: string): boolean {
+		const nowMs = this.#clock.monotonicMs();
+		const found = [...this.#entries].filter(
+			([, entry]) => entry.owner === owner && `${entry.tool.ID}-${Date.parse(entry.tool.StartedAt)}` === stamp,
+		);
+		const [key, entry] = found[0] ?? [];
+		if (key === undefined || entry === undefined || found.length > 1 || entry.isSilent || nowMs > entry.untilMs)
+			return false;
+
+		this.#entries.set(key, { ...entry, lastMs: nowMs, untilMs: nowMs + entry.untilMs - entry.lastMs });
+		return true;
+	}
+
+	/** The monotonic time at which the first announcement expires. */
+	get expiresAtMs(): number {
+		return Math.min(...[...this.#entries.values()].map(({ untilMs }) => untilMs));
+	}
+
 	/** Returns the tools, after it has removed or marked those whose announcements have expired. */
 	current(): readonly Tool[] {
 		const nowMs = this.#clock.monotonicMs();

@@ -1,10 +1,10 @@
 import {
 	type Address,
 	type AppendFile,
-	afterAbout,
 	type Clock,
 	type Disk,
 	type Timer,
+	untilBeatMs,
 } from "../../../lib/env/index.ts";
 import { errorMessage } from "../../../lib/errors.ts";
 import type { Logger } from "../../../lib/log/index.ts";
@@ -115,7 +115,9 @@ export async function openSnapshot(parts: {
 	}
 
 	function later(): void {
-		timer = afterAbout(flushIntervalMs, clock, () => {
+		// An agent that is alone needs no wake-up of its own for this.
+		const intervalMs = alive.size === 1 ? 2 * flushIntervalMs : flushIntervalMs;
+		timer = clock.after(untilBeatMs(intervalMs, clock), () => {
 			if (closed) return;
 			writing = flush().catch(warn);
 			void writing.then(later);

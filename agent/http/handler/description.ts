@@ -70,6 +70,7 @@ export const parameters = {
 	prefix: ["string", "beginning of the names of keys"],
 	"relay-factor": ["integer", "number of members that relay the message, 0 to 5"],
 	release: ["string", "release the lock of this session"],
+	renew: ["string", "extend the announcement with this ID and start time, instead of sending it again"],
 	"replace-existing-checks": ["flag", "remove the checks that are not in the request"],
 	route: ["string", "address of a route"],
 	routes: ["flag", "also return the routes of the balancers"],

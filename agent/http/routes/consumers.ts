@@ -48,7 +48,8 @@ export const consumerRoutes: readonly Route[] = [
 	},
 	{
 		path: "/v1/disco/announce",
-		about: { PUT: { summary: "Report the state of a tool, which is shown for up to 30 seconds" } },
+		about: { PUT: { summary: "Report the state of a tool, which is shown for up to 30 seconds", query: ["renew"] } },
+		isQuick: true,
 		bodyBytesMax: announcementBytesMax,
 		methods: { PUT: { permission: "filtered", handle: announce, body: announcementBody } },
 	},
@@ -92,17 +93,23 @@ function subjectOf({ query }: ApiRequest): Use {
 }
 
 function announce(request: ApiRequest, { consumers: log, config }: Context): Reply {
+	const { accessorId } = request.caller;
+	const isAnonymous = accessorId === anonymousToken.accessorId;
+	const owner = isAnonymous ? "" : accessorId;
+
+	const renewed = request.query.first("renew");
+	if (renewed !== undefined)
+		return log?.renew(renewed, owner) ? empty() : plainText(409, "This agent has no such announcement; send it again");
+
 	const announcement = announcementOf(
 		decodeBodyOr("Failed to decode request body", jsonBody(request), announcementBody),
 	);
 	if (announcement.Name === "" || announcement.ID === "") throw badRequest("Missing Name or ID");
-	const { accessorId } = request.caller;
-	const isAnonymous = accessorId === anonymousToken.accessorId;
 	// Announcements decide the verdict, so the right to read is not enough.
 	if (isAnonymous && config.defaultAclPolicy === "deny")
 		return plainText(403, "Permission denied: a tool needs a token to announce itself");
-	if (log?.announced(announcement, request.clientAddress(), isAnonymous ? "" : accessorId) === false) {
+	if (log?.announced(announcement, request.clientAddress(), owner) === false) {
 		return plainText(429, "This agent already lists its maximum number of tools");
 	}
-	return empty();
+	return empty(200, { "X-Disco-Renewable": "true" });
 }

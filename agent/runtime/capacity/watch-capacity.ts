@@ -1,6 +1,6 @@
 import { statfs } from "node:fs/promises";
 import { conditionTags, freeBytesMin, type ServerFault, stateWarningPercent } from "../../../lib/api/index.ts";
-import { afterAbout, type Clock, type Timer } from "../../../lib/env/index.ts";
+import { type Clock, type Timer, untilBeatMs } from "../../../lib/env/index.ts";
 import { errorMessage } from "../../../lib/errors.ts";
 import type { Logger } from "../../../lib/log/index.ts";
 import type { Metrics } from "../../../lib/metrics/index.ts";
@@ -93,7 +93,7 @@ export function watchCapacity(parts: CapacityParts): Capacity {
 			tags = next;
 			onTags();
 		}
-		timer = afterAbout(intervalMs, clock, () => void measure());
+		timer = clock.after(untilBeatMs(intervalMs, clock), () => void measure());
 	}
 	async function measure(): Promise<void> {
 		if (engine.raft !== undefined) freeBytes = await freeBytesOf(config.dataFolder);

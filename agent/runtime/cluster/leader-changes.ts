@@ -1,4 +1,4 @@
-import { afterAbout, type Clock, type Timer } from "../../../lib/env/index.ts";
+import { type Clock, type Timer, untilBeatMs } from "../../../lib/env/index.ts";
 
 const lookMs = 1_000;
 const rememberedMs = 10 * 60_000;
@@ -23,7 +23,7 @@ export function countLeaderChanges(
 			if (last !== undefined && now !== last) changedMs = [...recent(), clock.monotonicMs()];
 			last = now;
 		}
-		timer = afterAbout(lookMs, clock, look);
+		timer = clock.after(untilBeatMs(lookMs, clock), look);
 	};
 	look();
 	return { count: () => recent().length, close: () => timer?.cancel() };

@@ -1,4 +1,4 @@
-import type { Clock, Timer } from "../../../lib/env/index.ts";
+import { type Clock, type Timer, untilBeatMs } from "../../../lib/env/index.ts";
 import { errorCode, errorMessage } from "../../../lib/errors.ts";
 import type { Logger } from "../../../lib/log/index.ts";
 import type { Leadership } from "../../endpoints/index.ts";
@@ -96,7 +96,7 @@ export function leaderDuties(parts: {
 				});
 		}
 		running = false;
-		if (!closed && leadership.leads()) soon(changed.size > 0 && !failed ? 0 : lookMs);
+		if (!closed && leadership.leads()) soon(failed ? lookMs : changed.size > 0 ? 0 : untilBeatMs(lookMs, clock));
 	}
 
 	async function pass(): Promise<void> {

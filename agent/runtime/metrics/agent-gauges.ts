@@ -57,9 +57,12 @@ export function registerGauges(metrics: Metrics<AgentMetricName>, { local, pool,
 /** Registers metrics for the event loop's delay since the last reading and for garbage collection pauses. */
 function observeEventLoop(metrics: Metrics<AgentMetricName>, clock: Clock): void {
 	const delay = monitorEventLoopDelay({ resolution: delayResolutionMs });
-	delay.enable();
 	// The histogram contains the time from one sample to the next, so the sampling interval is subtracted.
-	const delayMs = (ns: number) => Math.max(0, ns / 1e6 - delayResolutionMs);
+	const delayMs = (ns: number) => {
+		// Sampling is the largest cost of an idle agent, so it begins with the first reading.
+		delay.enable();
+		return Math.max(0, ns / 1e6 - delayResolutionMs);
+	};
 	// Register this gauge before the maximum: gauges are read in this order, and reading the maximum resets the histogram.
 	metrics.gauge("runtime.event_loop_delay_p99_ms", () => delayMs(delay.percentile(99)));
 	const takeMaxMs = () => {

@@ -1,9 +1,11 @@
-import { afterAbout, type Clock } from "../../../lib/env/index.ts";
+import { afterAbout, type Clock, untilBeatMs } from "../../../lib/env/index.ts";
 import type { Metrics } from "../../../lib/metrics/index.ts";
 import type { LogState } from "../../raft/index.ts";
 import type { AgentMetricName } from "./table.ts";
 
 const lookMs = 500;
+/** A leader without followers has no elections to miss. */
+const aloneLookMs = 2_000;
 
 export interface RaftSources {
 	readonly state: () => Pick<LogState, "role" | "term">;
@@ -19,15 +21,18 @@ export function watchRaft(metrics: Metrics<AgentMetricName>, sources: RaftSource
 	let timer = clock.after(0, look);
 
 	function look(): void {
-		timer = afterAbout(lookMs, clock, look);
 		const { role, term } = sources.state();
+		const overdueMs = role === "leader" ? sources.overdueMs() : undefined;
+		timer =
+			overdueMs?.length === 0 ? clock.after(untilBeatMs(aloneLookMs, clock), look) : afterAbout(lookMs, clock, look);
+
 		// A follower that learns of a new term stays a follower.
 		const isNew = role !== last.role || (role === "leader" && term !== last.term);
 		// Most elections end between two looks.
 		if (isNew && role === "leader" && last.role !== "candidate") metrics.count("raft.state.candidate");
 		if (isNew && role !== "stopped" && role !== "failed") metrics.count(`raft.state.${role}`);
 		last = { role, term };
-		if (role === "leader") for (const ms of sources.overdueMs()) metrics.sample("raft.leader.lastContact", ms);
+		for (const ms of overdueMs ?? []) metrics.sample("raft.leader.lastContact", ms);
 		const busy = sources.busyPart();
 		metrics.sample("raft.thread.main.saturation", busy);
 		metrics.sample("raft.thread.fsm.saturation", busy);

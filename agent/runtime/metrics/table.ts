@@ -162,7 +162,7 @@ export const agentMetrics = {
 	"runtime.event_loop_delay_max_ms": {
 		type: "gauge",
 		unit: "milliseconds",
-		help: "Longest time for which the main thread was blocked in the last minute.",
+		help: "Longest time for which the main thread was blocked in the last minute. Sampling begins with the first scrape.",
 	},
 	"runtime.event_loop_delay_p99_ms": {
 		type: "gauge",

@@ -1,3 +1,4 @@
+import { isDeepStrictEqual } from "node:util";
 import type { Tool } from "../../../lib/api/index.ts";
 import { isOnEtcd, type SelfBody, selfFacts, unexamined } from "../../../lib/api/verdict/agent-facts.ts";
 import type { Facts, MemberFact } from "../../../lib/api/verdict/facts.ts";
@@ -56,6 +57,14 @@ export function createJudge(parts: JudgeParts): Judge {
 		if (leads) startedMs = clock.monotonicMs();
 	});
 
+	// The leader makes a verdict every few seconds, and the reports of idle balancers stay the same objects.
+	let merged: { readonly balancers: readonly Tool[]; readonly routes: ReturnType<typeof mergeRoutes> } | undefined;
+	function mergedRoutes(balancers: readonly Tool[]) {
+		const known = isDeepStrictEqual(balancers, merged?.balancers) ? merged?.routes : undefined;
+		merged = { balancers, routes: known ?? mergeRoutes(balancers) };
+		return merged.routes;
+	}
+
 	async function readAgent(members: readonly MemberFact[]) {
 		const own = selfFacts(parts.self());
 		const folder = own.dataFolder;
@@ -103,7 +112,7 @@ export function createJudge(parts: JudgeParts): Judge {
 			services: isAgentShown ? ownServices(local, rights) : [],
 			tools,
 			balancers,
-			routes: withCrashLoops(mergeRoutes(balancers), tools),
+			routes: withCrashLoops(mergedRoutes(balancers), tools),
 			notifyFailures: isAgentShown ? parts.notifyFailures() : [],
 			knowsAllTools: consumers !== undefined && read.knowsAllTools && !hidesRoutes && (mayReadAgent || isRemote),
 			isFiltered: read.isFiltered || hidesRoutes || members.length < pool.length || !mayReadAgent,

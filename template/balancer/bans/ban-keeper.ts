@@ -1,7 +1,7 @@
 import { readFile } from "node:fs/promises";
 import { kvBytes } from "../../../client/index.ts";
 import type { KvPair, ToolProblem } from "../../../lib/api/index.ts";
-import { pause } from "../../../lib/env/index.ts";
+import { type Activity, pause } from "../../../lib/env/index.ts";
 import { errorCode, errorMessage } from "../../../lib/errors.ts";
 import type { Logger } from "../../../lib/log/index.ts";
 import { writeFileAtomic } from "../../../lib/node/index.ts";
@@ -12,14 +12,18 @@ import type { RouteDriver } from "../proxy/driver.ts";
 import { answers, type Following } from "../sources/following.ts";
 import { type BanList, type BanPart, banChanges, banPart, networksIn, withoutEnded } from "./ban-list.ts";
 
-const tickMs = 200;
+const poll = { activeMs: 200, idleMs: 6_000 };
 const retryMs = 2_000;
 /** With more changes the whole map is replaced, because older versions of HAProxy search all of it for each removal. */
 const changesMax = 50;
 /** This many networks fit into one command. */
 const batchSize = 300;
 
-type World = Omit<Following, "onChange" | "onError"> & { readonly log: Logger; readonly driver: RouteDriver };
+type World = Omit<Following, "onChange" | "onError"> & {
+	readonly activity: Activity;
+	readonly log: Logger;
+	readonly driver: RouteDriver;
+};
 
 /** Keeps HAProxy's map of banned networks equal to the keys. The map's file keeps the bans active after a start without the agent. */
 export class BanKeeper {
@@ -70,6 +74,8 @@ export class BanKeeper {
 			} catch (error) {
 				if (errorCode(error) === "READ_DENIED") this.#hasHiddenKeys = true;
 				throw error;
+			} finally {
+				if (this.#hasHiddenKeys) this.#world.activity.wakeOnce();
 			}
 		});
 		for await (const pairs of lists) await this.#take(pairs);
@@ -95,11 +101,12 @@ export class BanKeeper {
 			list.set(pair.Key, part);
 		}
 		this.#wanted = list;
+		this.#world.activity.notify();
 		this.#indexes = new Map(pairs.map(({ Key, ModifyIndex }) => [Key, ModifyIndex]));
 	}
 
 	async #apply(): Promise<void> {
-		const { clock, signal, log } = this.#world;
+		const { clock, activity, signal, log } = this.#world;
 		while (!signal.aborted) {
 			this.#wanted = withoutEnded(this.#wanted, clock.nowMs());
 			// A full disk must not keep a ban from HAProxy.
@@ -109,7 +116,10 @@ export class BanKeeper {
 			const lasts = error !== undefined && this.#error !== undefined;
 			if (lasts && error !== this.#error) log.warn(`routes: failed to update the bans: ${error}; trying again`);
 			this.#error = error === undefined || lasts ? error : "";
-			await pause(lasts ? retryMs : tickMs, clock, signal);
+
+			const endsSoon = [...this.#wanted.values()].some(({ changesAtMs }) => changesAtMs <= clock.nowMs() + poll.idleMs);
+			if (lasts) await pause(retryMs, clock, signal);
+			else await activity.pause(poll, signal, endsSoon || error !== undefined);
 		}
 	}
 

@@ -1,5 +1,5 @@
 import { join } from "node:path";
-import { pause } from "../../../lib/env/index.ts";
+import { pause, untilBeatMs } from "../../../lib/env/index.ts";
 import { errorMessage } from "../../../lib/errors.ts";
 import { textOf } from "../../../lib/json-object.ts";
 import { AcmeSource } from "./acme-source.ts";
@@ -22,6 +22,8 @@ import { UserFolder } from "./user-folder.ts";
 const pollMs = 2_000;
 /** Each poll looks at every host and every file, so thousands of them are polled less often. */
 const pollMsPerHost = 2;
+/** While the balancer is idle and nothing fails, only files are checked more often than this. */
+const idleWorkMs = 30_000;
 
 export function createCertificates(settings: CertificateSettings, world: CertificateWorld): Certificates {
 	return new BalancerCertificates(settings, world);
@@ -153,12 +155,21 @@ class BalancerCertificates implements Certificates {
 	}
 
 	async #poll(signal: AbortSignal): Promise<void> {
-		for (;;) {
-			await pause(Math.max(pollMs, pollMsPerHost * (this.#wanted?.size ?? 0)), this.#world.clock, signal);
+		const { clock, activity } = this.#world;
+
+		for (let workedMs = clock.monotonicMs(); ; ) {
+			const intervalMs = Math.max(pollMs, pollMsPerHost * (this.#wanted?.size ?? 0));
+			await pause(activity?.isIdle ? untilBeatMs(intervalMs, clock) : intervalMs, clock, signal);
 			if (signal.aborted) return;
 			await this.#folder?.scan();
+
+			const isQuiet = activity?.isIdle === true && this.#failures.size === 0;
+			const isWorkDue = !isQuiet || clock.monotonicMs() - workedMs >= idleWorkMs;
 			// The work may be waiting for the agent, and files must not wait with it.
-			this.#publish();
+			if (isWorkDue || this.#folder !== undefined) this.#publish();
+			if (!isWorkDue) continue;
+
+			workedMs = clock.monotonicMs();
 			this.#wake(true);
 		}
 	}

@@ -1,5 +1,5 @@
 import type { Client } from "../../../client/index.ts";
-import type { Clock, Random } from "../../../lib/env/index.ts";
+import type { Activity, Clock, Random } from "../../../lib/env/index.ts";
 import type { Logger } from "../../../lib/log/index.ts";
 import type { ProviderName } from "../dns/providers.ts";
 
@@ -36,6 +36,8 @@ export interface CertificateSettings {
 export interface CertificateWorld {
 	readonly client: Client;
 	readonly clock: Clock;
+	/** Without it, the background work never slows down. */
+	readonly activity?: Activity;
 	readonly random: Random;
 	readonly log: Logger;
 	/** Called after `Certificates.state` has changed. */

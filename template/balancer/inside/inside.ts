@@ -1,10 +1,10 @@
-import { type Clock, pause } from "../../../lib/env/index.ts";
+import type { Activity } from "../../../lib/env/index.ts";
 import type { RouteTable } from "../routes/types.ts";
 import { FreePorts, type RunningProxy } from "../sources/free-ports.ts";
 import type { LocalView } from "../sources/local-containers.ts";
 import { type Access, accessOf } from "./callers.ts";
 
-const retryMs = 2_000;
+const retry = { activeMs: 2_000, idleMs: 60_000 };
 const portsMax = 1_000;
 
 /** The names inside as this machine offers them. */
@@ -30,12 +30,12 @@ export class Inside {
 	}
 
 	/** Resolves after the signal has been aborted. */
-	async run(clock: Clock, signal: AbortSignal, onChange: () => void): Promise<void> {
+	async run(activity: Activity, signal: AbortSignal, onChange: () => void): Promise<void> {
 		signal.addEventListener("abort", () => this.#wake.abort());
 		while (!signal.aborted) {
 			this.#wake = new AbortController();
 			if (await this.#ports.check(this.#wanted)) onChange();
-			await pause(retryMs, clock, this.#wake.signal);
+			await activity.pause(retry, this.#wake.signal, this.#ports.free.length < this.#wanted.length);
 		}
 	}
 

@@ -1,5 +1,5 @@
 import type { Client } from "../../../client/index.ts";
-import { type Clock, pause } from "../../../lib/env/index.ts";
+import type { Activity, Clock } from "../../../lib/env/index.ts";
 import type { Logger } from "../../../lib/log/index.ts";
 import { holdSecondsDefault } from "../options/hold.ts";
 import { ownedAddress } from "../routes/ownership.ts";
@@ -8,13 +8,14 @@ import type { Owner, RouteTable } from "../routes/types.ts";
 import type { LocalView } from "../sources/local-containers.ts";
 import { placeOfKey, readOwners } from "../sources/owner-records.ts";
 
-const pollMs = 1_000;
+const poll = { activeMs: 1_000, idleMs: 60_000 };
 /** An update removes a container before its successor has the name. This part of the hold time allows for that, and the rest for the move. */
 const graceShare = 2 / 3;
 
 interface Dependencies {
 	readonly client: Client;
 	readonly clock: Clock;
+	readonly activity: Activity;
 	readonly log: Logger;
 	readonly signal: AbortSignal;
 	readonly table: () => RouteTable | undefined;
@@ -23,10 +24,10 @@ interface Dependencies {
 
 /** Frees the internal names of this machine's removed containers. The catalog cannot tell those from stopped ones, which keep their names. */
 export async function releaseRemovedPrimaries(dependencies: Dependencies): Promise<void> {
-	const { clock, signal, table, local } = dependencies;
+	const { clock, activity, signal, table, local } = dependencies;
 	let deadlines = new Map<string, number>();
 
-	for (; !signal.aborted; await pause(pollMs, clock, signal)) {
+	for (; !signal.aborted; await activity.pause(poll, signal, deadlines.size > 0)) {
 		const nowMs = clock.monotonicMs();
 		const previous = deadlines;
 		deadlines = new Map();

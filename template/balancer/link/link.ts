@@ -1,7 +1,7 @@
 import { networkInterfaces } from "node:os";
 import type { ToolProblem } from "../../../lib/api/index.ts";
 import { isContainerOf } from "../../../lib/container-instances.ts";
-import { pause } from "../../../lib/env/index.ts";
+import type { Activity } from "../../../lib/env/index.ts";
 import { errorMessage } from "../../../lib/errors.ts";
 import { hostPort } from "../../../lib/ip-address.ts";
 import type { Logger } from "../../../lib/log/index.ts";
@@ -15,7 +15,7 @@ import { endConnections } from "./lost-connections.ts";
 import { PeerWatch } from "./peer-watch.ts";
 import { type Peer, PeerDirectory } from "./peers.ts";
 
-const passMs = 1_000;
+const poll = { activeMs: 1_000, idleMs: 6_000 };
 
 /** What HAProxy needs for the link. */
 export interface LinkState {
@@ -29,6 +29,7 @@ export interface LinkState {
 
 interface World extends Omit<Following, "onError"> {
 	readonly log: Logger;
+	readonly activity: Activity;
 	readonly runFolder: string;
 	readonly masterSocket: string;
 	readonly proxy: RunningProxy;
@@ -62,19 +63,28 @@ export class Link {
 	/** Resolves after the signal has been aborted. */
 	async run(): Promise<void> {
 		this.#world.signal.addEventListener("abort", () => this.#close());
-		const onError = (what: string, message: string | undefined) => this.#errors.set(what, message);
-		const directory = new PeerDirectory({ ...this.#world, onError, onChange: () => this.#wake.abort() });
+		const onError = (what: string, message: string | undefined) => {
+			if (message !== undefined) this.#world.activity.notify();
+			this.#errors.set(what, message);
+		};
+		const onChange = () => {
+			this.#world.activity.notify();
+			this.#wake.abort();
+		};
+		const directory = new PeerDirectory({ ...this.#world, onError, onChange });
 
 		await Promise.all([directory.run(), this.#follow(directory)]);
 		this.#close();
 	}
 
 	async #follow(directory: PeerDirectory): Promise<void> {
-		const { clock, signal } = this.#world;
+		const { activity, signal } = this.#world;
 		while (!signal.aborted) {
 			this.#wake = new AbortController();
 			this.#errors.set("the link", await this.#pass(directory).then(() => undefined, errorMessage));
-			await pause(passMs, clock, this.#wake.signal);
+
+			const hasFailed = this.#errors.get("the link") !== undefined || this.#ports.problemOf("link") !== undefined;
+			await activity.pause(poll, this.#wake.signal, hasFailed);
 		}
 	}
 

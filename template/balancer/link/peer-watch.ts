@@ -1,5 +1,5 @@
 import type { ToolProblem } from "../../../lib/api/index.ts";
-import { type Clock, pause } from "../../../lib/env/index.ts";
+import { type Clock, pause, untilBeatMs } from "../../../lib/env/index.ts";
 import { hostPort } from "../../../lib/ip-address.ts";
 import type { LinkIdentity } from "./identity.ts";
 import type { Peer } from "./peers.ts";
@@ -46,7 +46,7 @@ export class PeerWatch {
 	async run(): Promise<void> {
 		const { clock, isLoaded, isProven, onChange, onLost } = this.#options;
 		const { signal } = this.#ended;
-		for (let wasLost = false; !signal.aborted; await pause(probeMs, clock, signal)) {
+		for (let wasLost = false; !signal.aborted; await pause(untilBeatMs(probeMs, clock), clock, signal)) {
 			const wasUp = this.isUp;
 			this.#fault = (isLoaded() ?? isProven) ? await this.#probe.fault() : "unloaded";
 			if (signal.aborted) return;

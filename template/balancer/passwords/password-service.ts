@@ -3,7 +3,7 @@ import { once } from "node:events";
 import { chmodSync, renameSync, statSync } from "node:fs";
 import { createServer, type Socket } from "node:net";
 import { join } from "node:path";
-import { type Clock, pause } from "../../../lib/env/index.ts";
+import { type Clock, pause, untilBeatMs } from "../../../lib/env/index.ts";
 import { DiscoError, errorMessage } from "../../../lib/errors.ts";
 import type { Logger } from "../../../lib/log/index.ts";
 import { answerOfThread, threadProgram } from "../../../lib/node/one-answer-thread.ts";
@@ -53,7 +53,7 @@ export class PasswordService {
 			const { ino } = statSync(temporary);
 			renameSync(temporary, path);
 
-			do await pause(socketCheckMs, clock, signal);
+			do await pause(untilBeatMs(socketCheckMs, clock), clock, signal);
 			while (!signal.aborted && statSync(path, { throwIfNoEntry: false })?.ino === ino);
 		} finally {
 			server.close();

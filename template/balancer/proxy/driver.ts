@@ -1,6 +1,6 @@
 import { readFile } from "node:fs/promises";
 import { isDeepStrictEqual } from "node:util";
-import { type Clock, pause } from "../../../lib/env/index.ts";
+import { type Activity, type Clock, pause } from "../../../lib/env/index.ts";
 import { errorCode, errorMessage } from "../../../lib/errors.ts";
 import type { Logger } from "../../../lib/log/index.ts";
 import { reloadMaster } from "../../../lib/process/haproxy-master.ts";
@@ -26,6 +26,7 @@ import { mapEntries, numberedBackends } from "./map-entries.ts";
 import type { Snapshot } from "./snapshot.ts";
 
 const pollMs = 1_000;
+const idlePollMs = 6_000;
 const timeoutMs = 10_000;
 const silenceMs = 2_000;
 /** If a route's rules change because one replica has left, the others may be stopping, too. The reload waits this long for that. */
@@ -43,6 +44,7 @@ interface Options {
 	readonly config: RoutesConfig;
 	readonly files: RouteFiles;
 	readonly clock: Clock;
+	readonly activity: Activity;
 	readonly log: Logger;
 }
 
@@ -79,7 +81,7 @@ export class RouteDriver {
 	#failure: { readonly code: string | undefined; readonly sinceMs: number } | undefined;
 
 	constructor(options: Options) {
-		const { files, clock, log } = options;
+		const { files, clock, activity, log } = options;
 		this.#options = options;
 		const tell = async (command: string) => (await this.ask(command)).trim();
 		this.#map = new RuntimeMap(files.paths.map, tell);
@@ -90,12 +92,15 @@ export class RouteDriver {
 			log,
 			ask: (command) => this.ask(command),
 			pollMs,
+			idle: { activity, pollMs: idlePollMs },
+			onProcess: () => activity.notify(),
 			goals: () => this.#goals,
 			others: (backends) => this.#found(backends),
 			canReload: false,
 			beforeServers: () => this.#close(),
 			afterServers: () => this.#open(),
 			onFailed: (error) => {
+				activity.notify();
 				this.#failure = { code: errorCode(error), sinceMs: this.#failure?.sinceMs ?? clock.monotonicMs() };
 			},
 		});
@@ -270,6 +275,7 @@ export class RouteDriver {
 			else this.#target.wake();
 		});
 		this.#version++;
+		this.#options.activity.notify();
 	}
 
 	/** Returns whether all were sent. */

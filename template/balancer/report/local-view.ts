@@ -1,22 +1,22 @@
 import { rm } from "node:fs/promises";
 import { hostname } from "node:os";
 import { join } from "node:path";
-import { type Clock, pause } from "../../../lib/env/index.ts";
+import type { Activity } from "../../../lib/env/index.ts";
 import { errorMessage } from "../../../lib/errors.ts";
 import type { Logger } from "../../../lib/log/index.ts";
 import { writeFileAtomic } from "../../../lib/node/index.ts";
 import { type LocalRoutes, localRoutesFile } from "../../../lib/routes/local-routes.ts";
 
-const writeMs = 2_000;
+const poll = { activeMs: 2_000, idleMs: 60_000 };
 
 /** Keeps the report in a file while `read` returns one. Resolves after the signal has been aborted. */
 export async function keepLocalView(
 	dataFolder: string,
 	read: () => Omit<LocalRoutes, "Host"> | undefined,
-	{ clock, log, signal }: { readonly clock: Clock; readonly log: Logger; readonly signal: AbortSignal },
+	{ activity, log, signal }: { readonly activity: Activity; readonly log: Logger; readonly signal: AbortSignal },
 ): Promise<void> {
 	const path = join(dataFolder, localRoutesFile);
-	for (let mayExist = true; !signal.aborted; await pause(writeMs, clock, signal)) {
+	for (let mayExist = true; !signal.aborted; await activity.pause(poll, signal, mayExist)) {
 		const report = read();
 		try {
 			if (report !== undefined)

@@ -1,5 +1,5 @@
 import type { RouteReport } from "../../../lib/api/index.ts";
-import { type Clock, pause } from "../../../lib/env/index.ts";
+import type { Activity, Clock } from "../../../lib/env/index.ts";
 import type { Logger } from "../../../lib/log/index.ts";
 import { isLinked } from "../link/servers.ts";
 import type { RouteDriver } from "../proxy/driver.ts";
@@ -10,7 +10,7 @@ import { Reachability } from "./reachability.ts";
 import { routeReports } from "./report.ts";
 
 /** How often new and unreachable instances are tried. */
-const probeMs = 500;
+const poll = { activeMs: 500, idleMs: 6_000 };
 
 interface Options {
 	readonly snapshot: () => Snapshot | undefined;
@@ -20,6 +20,7 @@ interface Options {
 	readonly partialFaults: () => readonly PartialFault[];
 	readonly traffic: TrafficWatch;
 	readonly clock: Clock;
+	readonly activity: Activity;
 	readonly log: Logger;
 }
 
@@ -37,25 +38,29 @@ export class RouteObserver {
 
 	async run(signal: AbortSignal): Promise<void> {
 		let probed: Snapshot | undefined;
-		const { clock, traffic } = this.#options;
+		let hasFailures = false;
+		const { clock, activity, traffic } = this.#options;
 		for (let roundAtMs = clock.monotonicMs(); ; ) {
-			await pause(probeMs, clock, signal);
+			await activity.pause(poll, signal, hasFailures);
 			if (signal.aborted) return;
 			const snapshot = this.#options.snapshot();
 			const isRound = clock.monotonicMs() - roundAtMs >= regularReadingMs(snapshot);
 			if (isRound) roundAtMs = clock.monotonicMs();
 
 			const failing = traffic.takeUnconnectable();
-			const hasNews = snapshot !== probed || failing.size > 0 || this.reachability.hasFailures;
-			if (snapshot === undefined || !(isRound || hasNews)) continue;
+			if (snapshot === undefined) continue;
 
-			const servers = [...snapshot.backends.values()].flatMap(({ backend }) => backend.servers);
-			await this.reachability.probe(
-				servers.filter((server) => !isLinked(server)),
-				failing,
-			);
-			probed = snapshot;
-			this.#cache = undefined;
+			if (snapshot !== probed || failing.size > 0 || hasFailures) {
+				const servers = [...snapshot.backends.values()].flatMap(({ backend }) => backend.servers);
+				await this.reachability.probe(
+					servers.filter((server) => !isLinked(server)),
+					failing,
+				);
+				probed = snapshot;
+				hasFailures = this.reachability.hasFailures;
+				this.#cache = undefined;
+				activity.notify();
+			}
 			if (isRound) this.#logProblems();
 		}
 	}

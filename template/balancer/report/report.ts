@@ -62,7 +62,7 @@ function currentReport(route: Route, snapshot: Snapshot, seen: Observations): Ro
 	if (backend === undefined || options.forwardAuth !== undefined || driver?.hasBackend(backend.name) === false)
 		return routeReport(route, snapshot, seen);
 	const facts: unknown[] = [backend, outage, partialFaults, inside?.problems.get(key), traffic.of(key)];
-	facts.push(bypassWarnings(snapshot.table).get(route));
+	facts.push(traffic.failure(key), bypassWarnings(snapshot.table).get(route));
 	for (const server of backend.servers) facts.push(reachability.of(server), traffic.of(key, server.name));
 	const { scheme, host } = address;
 	if (scheme === "https")

@@ -21,6 +21,8 @@ interface Options {
 	readonly onLine: (line: string) => void;
 	/** Called when lines were skipped. */
 	readonly onMissed: () => void;
+	/** Called when a process has connected or disconnected. */
+	readonly onConnections?: () => void;
 }
 
 /** The socket to which HAProxy's processes send their lines. Two balancers may share its folder for a while. */
@@ -54,10 +56,14 @@ export class LogSocket {
 	}
 
 	#read(socket: Socket): void {
-		const { clock, log, onMissed } = this.#options;
+		const { clock, log, onMissed, onConnections } = this.#options;
 		let rest = "";
 		this.#connections.add(socket);
-		socket.on("close", () => this.#connections.delete(socket));
+		onConnections?.();
+		socket.on("close", () => {
+			this.#connections.delete(socket);
+			onConnections?.();
+		});
 		socket.on("error", (error) => log.debug(`routes: request log: ${error.message}`));
 		socket.setEncoding("latin1").on("data", (text: string) => {
 			const lines = (rest + text).split("\n");

@@ -1,7 +1,7 @@
 import { join } from "node:path";
 import { type Client, HttpStatusError } from "../../../client/index.ts";
 import type { BalancerLog, BalancerQuestion, BalancerTurn } from "../../../lib/api/index.ts";
-import { type Clock, pause, type Random } from "../../../lib/env/index.ts";
+import { type Activity, type Clock, pause, type Random } from "../../../lib/env/index.ts";
 import { DiscoError, errorMessage } from "../../../lib/errors.ts";
 import type { Logger } from "../../../lib/log/index.ts";
 import type { RoutesConfig } from "../../config/index.ts";
@@ -20,6 +20,7 @@ import { RecentRequests } from "./recent-requests.ts";
 /** Successful requests are logged for this long after the last question of a follower. */
 const followMs = 6_000;
 const tickMs = 500;
+const socketPoll = { activeMs: tickMs, idleMs: 6_000 };
 const idleMs = 100;
 /** The pause after a refusal doubles up to this, because the agent logs each one. */
 const refusedMsMax = 30_000;
@@ -28,6 +29,7 @@ const turnTimeoutMs = 15_000;
 interface World {
 	readonly client: Client;
 	readonly clock: Clock;
+	readonly activity: Activity;
 	readonly random: Random;
 	readonly log: Logger;
 	readonly signal: AbortSignal;
@@ -62,6 +64,8 @@ export class RequestLog {
 			path,
 			id: this.#id,
 			onLine: (line) => this.#take(line),
+			// This is the first sign of an HAProxy that has exited, or that another program has reloaded.
+			onConnections: () => world.activity.notify(),
 			onMissed: () => this.#recent.missed(),
 		});
 	}
@@ -87,7 +91,7 @@ export class RequestLog {
 	}
 
 	async #listen(): Promise<void> {
-		const { driver, clock, log, signal } = this.#world;
+		const { driver, activity, log, signal } = this.#world;
 		if (driver === undefined) return;
 		while (!signal.aborted) {
 			await this.#socket.ensure().catch((error: unknown) => {
@@ -96,7 +100,7 @@ export class RequestLog {
 				this.#socketError = text;
 			});
 			await this.#setFollowing();
-			await pause(tickMs, clock, signal);
+			await activity.pause(socketPoll, signal, this.#followed !== undefined);
 		}
 		this.#socket.close();
 	}
@@ -123,11 +127,12 @@ export class RequestLog {
 		const idle: BalancerTurn = { Balancer: this.#id };
 		for (let [turn, retryMs] = [idle, tickMs]; !signal.aborted; ) {
 			try {
+				const askedMs = clock.monotonicMs();
 				const question = await client.consumers.balancerTurn(turn, { signal, timeoutMs: turnTimeoutMs });
 				turn = question === null ? idle : { ...idle, Question: question.ID, Log: await this.#answer(question) };
 				retryMs = tickMs;
 				// An agent that is stopping does not wait for a question.
-				if (question === null) await pause(idleMs, clock, signal);
+				if (question === null && clock.monotonicMs() - askedMs < tickMs) await pause(idleMs, clock, signal);
 			} catch (error) {
 				// Consul and older agents lack the endpoint. Readers learn which balancers do not answer.
 				log.debug(`routes: failed to offer the request log: ${errorMessage(error)}`);
@@ -139,8 +144,9 @@ export class RequestLog {
 	}
 
 	async #answer(question: BalancerQuestion): Promise<BalancerLog> {
-		const { clock, abilities } = this.#world;
+		const { clock, activity, abilities } = this.#world;
 		if (question.Follow) {
+			activity.notify();
 			this.#followsUntilMs = clock.monotonicMs() + followMs;
 			await this.#setFollowing();
 		}

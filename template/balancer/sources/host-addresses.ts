@@ -1,8 +1,10 @@
-import { type Clock, pause } from "../../../lib/env/index.ts";
+import { type Clock, pause, untilBeatMs } from "../../../lib/env/index.ts";
 import { hostAddressReader } from "../../dependencies/index.ts";
 import type { RouteInstance } from "../routes/instance.ts";
 
 const pollMs = 5_000;
+/** Without hosts, the loop wakes together with the other polls. */
+const idleMs = 4_000;
 const hostName = /^[\w.-]{1,253}$/;
 
 interface Host {
@@ -41,7 +43,7 @@ export class HostAddresses {
 			for (const name of this.#hosts.keys()) if (!names.has(name)) this.#hosts.delete(name);
 			// A silent name server must delay neither other hosts nor the end of the program.
 			for (const host of this.#hosts.values()) if (!host.isBusy) void this.#lookUp(host);
-			await pause(pollMs, clock, signal);
+			await pause(this.#hosts.size > 0 ? pollMs : untilBeatMs(idleMs, clock), clock, signal);
 		}
 	}
 

@@ -1,7 +1,7 @@
 import { fstatSync } from "node:fs";
 import { networkInterfaces } from "node:os";
 import type { ToolProblem } from "../../../lib/api/index.ts";
-import { type Clock, pause } from "../../../lib/env/index.ts";
+import { type Activity, type Clock, pause, untilBeatMs } from "../../../lib/env/index.ts";
 import { errorCode, errorMessage } from "../../../lib/errors.ts";
 import type { Logger } from "../../../lib/log/index.ts";
 import type { RoutesConfig } from "../../config/index.ts";
@@ -11,6 +11,8 @@ import { listNginxProxyFiles, type NginxProxyFiles } from "./nginx-proxy-files.t
 import { type PartialFolder, readPartialFolder } from "./partials.ts";
 
 const pollMs = 2_000;
+/** Listing the addresses takes long with many containers, so an idle balancer does it only at every third poll. */
+const idlePollsPerListing = 3;
 const portPollMs = 500;
 
 /** The facts on which the rendered file depends, besides routes and settings. */
@@ -23,6 +25,7 @@ export interface MachineState {
 
 interface World {
 	readonly clock: Clock;
+	readonly activity: Activity;
 	readonly log: Logger;
 	readonly onChange: () => void;
 }
@@ -59,7 +62,7 @@ export class Machine {
 
 	/** Resolves after the signal has been aborted. */
 	async run(signal: AbortSignal): Promise<void> {
-		const { clock, onChange } = this.#world;
+		const { clock, activity, onChange } = this.#world;
 		this.quicProblem = await quicProblem(this.#config);
 		if (this.quicProblem !== undefined) this.#world.log.error(`${this.quicProblem.Text}; ${this.quicProblem.Advice}`);
 		while (!this.#hasPorts && !signal.aborted) {
@@ -68,24 +71,25 @@ export class Machine {
 			if (this.#hasPorts) onChange();
 			else await pause(portPollMs, clock, signal);
 		}
-		while (!signal.aborted) {
-			this.#look();
-			await pause(pollMs, clock, signal);
+		for (let polls = 0; !signal.aborted; polls++) {
+			const keepsNetworks = activity.isIdle && polls % idlePollsPerListing > 0;
+			this.#look(keepsNetworks ? this.#state.privateNetworks : undefined);
+			await pause(untilBeatMs(pollMs, clock), clock, signal);
 		}
 	}
 
-	#read(): MachineState {
+	#read(networks: readonly string[] = privateNetworks(networkInterfaces())): MachineState {
 		return {
 			partials: readPartialFolder(this.#config.partialsFolder),
-			privateNetworks: privateNetworks(networkInterfaces()),
+			privateNetworks: networks,
 			outputIsSocket: fstatSync(1).isSocket(),
 			nginxProxyFiles: listNginxProxyFiles(this.#config.certificatesFolder),
 		};
 	}
 
-	#look(): void {
+	#look(networks: readonly string[] | undefined): void {
 		try {
-			const state = this.#read();
+			const state = this.#read(networks);
 			this.#report(undefined);
 			if (JSON.stringify(state) === JSON.stringify(this.#state)) return;
 			this.#state = state;

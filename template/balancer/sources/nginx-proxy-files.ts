@@ -1,4 +1,4 @@
-import { readdirSync } from "node:fs";
+import { readdirSync, statSync } from "node:fs";
 import { dirname, join, resolve } from "node:path";
 import { errorCode, errorMessage } from "../../../lib/errors.ts";
 import type { RouteAddress } from "../../../lib/routes/index.ts";
@@ -30,6 +30,9 @@ export function listNginxProxyFiles(certificatesFolder: string | undefined): Ngi
 	let problem: string | undefined;
 	for (const [kind, folder] of folders) {
 		try {
+			// Most machines lack these directories, and an exception at each poll is expensive.
+			if (statSync(folder, { throwIfNoEntry: false }) === undefined) continue;
+
 			const names = readdirSync(folder);
 			if (names.length > entriesMax) throw new Error(`it has more than ${entriesMax} entries`);
 			for (const name of names) paths[`${kind}/${name.toLowerCase()}`] = join(folder, name);

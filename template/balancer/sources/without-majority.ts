@@ -6,14 +6,15 @@ import {
 	projectKey,
 	unconfirmedPrefix,
 } from "../../../lib/container-instances.ts";
-import { pause } from "../../../lib/env/index.ts";
+import type { Activity } from "../../../lib/env/index.ts";
 import { groupBy } from "../../../lib/group-by.ts";
 import { worstStatus } from "../../dependencies/index.ts";
 import type { RouteInstance } from "../routes/instance.ts";
 import type { Following } from "./following.ts";
 import type { LocalView } from "./local-containers.ts";
 
-const pollMs = 1_000;
+const poll = { activeMs: 1_000, idleMs: 2_000 };
+const timeoutMs = 2_000;
 /** A cluster that has a leader again needs some time until its catalog has this machine's changes. */
 const catchUpMs = 60_000;
 
@@ -26,15 +27,18 @@ export class Majority {
 	checks: Checks | undefined;
 
 	/** Resolves after the signal has been aborted. `isBehind` returns whether the catalog lacks containers of this machine. */
-	async run({ client, clock, signal, onChange }: Omit<Following, "onError">, isBehind: () => boolean): Promise<void> {
-		const limit = () => ({ signal: AbortSignal.timeout(2 * pollMs) });
-		for (let lostAtMs = Number.NEGATIVE_INFINITY; !signal.aborted; await pause(pollMs, clock, signal)) {
+	async run(
+		{ client, clock, activity, signal, onChange }: Omit<Following, "onError"> & { readonly activity: Activity },
+		isBehind: () => boolean,
+	): Promise<void> {
+		const nextPoll = () => activity.pause(poll, signal, this.checks !== undefined);
+		for (let lostAtMs = Number.NEGATIVE_INFINITY; !signal.aborted; await nextPoll()) {
 			const before = JSON.stringify(this.checks);
-			this.isLost = !(await client.status.leader(limit()).catch(unknown));
+			this.isLost = !(await client.status.leader({ timeoutMs }).catch(unknown));
 			if (this.isLost) lostAtMs = clock.monotonicMs();
 			const catchesUp = this.checks !== undefined && clock.monotonicMs() - lostAtMs < catchUpMs && isBehind();
 			if (this.isLost || catchesUp) {
-				const read = await client.agent.checks(limit()).catch(unknown);
+				const read = await client.agent.checks({ timeoutMs }).catch(unknown);
 				this.checks = Object.values<Checks[number]>(read ?? this.checks ?? [])
 					.filter(({ CheckID }) => !CheckID.startsWith(unconfirmedPrefix))
 					.map(({ CheckID, ServiceID, Name, Status }) => ({ CheckID, ServiceID, Name, Status }));

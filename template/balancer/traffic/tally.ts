@@ -1,3 +1,4 @@
+import { isDeepStrictEqual } from "node:util";
 import type { RouteTraffic, TrafficCounts } from "../../../lib/api/index.ts";
 import { addCounts, countsSince, failedRequests, meanResponseMs, noCounts } from "../../../lib/traffic/index.ts";
 import type { Increase } from "./server-meter.ts";
@@ -16,7 +17,7 @@ export function addIncreases(a: Increase, b: Increase): Increase {
 /** The traffic of a route or an instance since the balancer has known it, across reloads of HAProxy. */
 export class Tally {
 	total = noIncrease;
-	/** The figures for `disco routes` and the metrics, as of the end of the last period. */
+	/** The figures for `disco routes` and the metrics, as of the end of the last period. It stays the same object until they change. */
 	report = noTraffic;
 	#periodStart = noCounts;
 
@@ -33,7 +34,7 @@ export class Tally {
 
 		const rate = (count: number) => Math.round((10 * count) / seconds) / 10;
 		const MeanMs = period.Responses > 0 ? Math.round(meanResponseMs(period)) : this.report.MeanMs;
-		this.report = {
+		const report = {
 			Requests: counts.Requests,
 			Errors: failedRequests(counts),
 			RequestsPerSecond: rate(period.Requests),
@@ -42,6 +43,7 @@ export class Tally {
 			...(counts.Open > 0 && { Open: counts.Open }),
 			...(MeanMs !== undefined && { MeanMs }),
 		};
+		if (!isDeepStrictEqual(report, this.report)) this.report = report;
 		return period;
 	}
 }

@@ -1,7 +1,8 @@
 import { expect, it, onTestFinished } from "vitest";
+import { Activity } from "../../../lib/env/index.ts";
 import { FakeClock } from "../../../lib/env/testing/index.ts";
 import { silentLogger } from "../../../lib/log/index.ts";
-import { countersCommand } from "../../haproxy/index.ts";
+import { countersCommand, frontendCountersCommand } from "../../haproxy/index.ts";
 import type { RouteDriver } from "../proxy/driver.ts";
 import type { Snapshot } from "../proxy/snapshot.ts";
 import { TrafficWatch } from "./watch.ts";
@@ -32,7 +33,15 @@ async function commandsFor(routeCount: number, hasFailed: boolean): Promise<read
 	} as unknown as RouteDriver;
 
 	const [clock, ended] = [new FakeClock(), new AbortController()];
-	const watch = new TrafficWatch({ snapshot: () => snapshot, driver, clock, log: silentLogger, onEjections() {} });
+	const activity = new Activity(clock);
+	const watch = new TrafficWatch({
+		snapshot: () => snapshot,
+		driver,
+		clock,
+		activity,
+		log: silentLogger,
+		onEjections() {},
+	});
 	const running = watch.run(ended.signal);
 	onTestFinished(() => {
 		ended.abort();
@@ -41,6 +50,7 @@ async function commandsFor(routeCount: number, hasFailed: boolean): Promise<read
 
 	await clock.advanceAsync(3_500);
 	commands.length = 0;
+	activity.notify();
 	for (let tick = 0; tick < 200; tick++) {
 		const line = { client: "", server: "a", path: "/", backendOpen: 1_000 + (tick % 3) };
 		for (const { number } of routes) watch.requestLogged({ ...line, backend: `route_${number}` }, hasFailed);
@@ -58,4 +68,46 @@ it("a flood of failures leads to at most 50 readings a second, in which all rout
 
 	expect(commands.length).toBeLessThanOrEqual(504);
 	expect(new Set(commands).size).toBe(101);
+});
+
+it("an idle balancer reads the backends only while clients connect or stay connected", async () => {
+	const [clock, ended] = [new FakeClock(), new AbortController()];
+	const http = { open: 0, total: 7 };
+	let readings = 0;
+	const driver = {
+		status: () => ({ process: { pid: 1 } }),
+		async ask(command: string) {
+			const header = "# pxname,svname,scur,stot\n";
+			if (command === frontendCountersCommand)
+				return `${header}http,FRONTEND,${http.open},${http.total}\nlink,FRONTEND,2,${clock.monotonicMs()}\n`;
+			readings++;
+			return header;
+		},
+	} as unknown as RouteDriver;
+	const activity = new Activity(clock);
+	const watch = new TrafficWatch({
+		snapshot: () => undefined,
+		driver,
+		clock,
+		activity,
+		log: silentLogger,
+		onEjections() {},
+	});
+	const running = watch.run(ended.signal);
+	const readingsIn = async (ms: number) => {
+		readings = 0;
+		await clock.advanceAsync(ms);
+		return readings;
+	};
+
+	await clock.advanceAsync(15_000);
+	expect(await readingsIn(60_000)).toBe(0);
+
+	http.total++;
+	expect([await readingsIn(3_000), await readingsIn(30_000)]).toEqual([1, 0]);
+
+	http.open = 1;
+	expect(await readingsIn(30_000)).toBe(10);
+	ended.abort();
+	await running;
 });

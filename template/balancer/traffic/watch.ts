@@ -1,17 +1,25 @@
+import { isDeepStrictEqual } from "node:util";
 import type { RouteTraffic } from "../../../lib/api/index.ts";
-import { type Clock, pause } from "../../../lib/env/index.ts";
+import { type Activity, type Clock, pause, untilBeatMs } from "../../../lib/env/index.ts";
 import { DiscoError } from "../../../lib/errors.ts";
 import { groupBy } from "../../../lib/group-by.ts";
 import { InOrder } from "../../../lib/in-order.ts";
 import type { Logger } from "../../../lib/log/index.ts";
 import { routeAddressText } from "../../../lib/routes/index.ts";
-import { backendCountersCommand, type Counters, countersCommand, parseCounters } from "../../haproxy/index.ts";
+import {
+	backendCountersCommand,
+	type Counters,
+	countersCommand,
+	frontendCountersCommand,
+	parseCounters,
+} from "../../haproxy/index.ts";
 import { numberOf } from "../proxy/backends.ts";
 import type { RouteDriver } from "../proxy/driver.ts";
 import { type Ejected, suffixOf } from "../proxy/ejected-servers.ts";
 import type { Snapshot } from "../proxy/snapshot.ts";
 import type { Route } from "../routes/types.ts";
 import { History } from "./history.ts";
+import { closedConnections } from "./quiet.ts";
 import { BackendMeter } from "./route-meter.ts";
 import { type RequestSample, type RouteEvent, RouteWatch } from "./route-watch.ts";
 import { noTraffic } from "./tally.ts";
@@ -24,11 +32,14 @@ export function regularReadingMs(snapshot: Snapshot | undefined): number {
 	return Math.max(3_000, 3 * (snapshot?.backends.size ?? 0));
 }
 
+type AskCounters = (command: string) => Promise<readonly Counters[]>;
+
 interface Dependencies {
 	readonly snapshot: () => Snapshot | undefined;
 	/** Undefined for nginx, which has no counters. */
 	readonly driver: Pick<RouteDriver, "ask" | "status" | "loadedBackend"> | undefined;
 	readonly clock: Clock;
+	readonly activity: Activity;
 	readonly log: Logger;
 	readonly onEjections: () => void;
 }
@@ -36,7 +47,7 @@ interface Dependencies {
 /** Reads all of HAProxy's counters regularly, and those of single routes when their log lines suggest trouble. */
 export class TrafficWatch {
 	readonly history = new History();
-	/** Changes with each regular reading. */
+	/** Changes with each regular reading that changes the figures of a route. */
 	version = 0;
 	readonly #dependencies: Dependencies;
 	readonly #readings = new InOrder();
@@ -45,6 +56,8 @@ export class TrafficWatch {
 	readonly #backends = new Map<string, BackendMeter>();
 	#unconnectable = new Set<string>();
 	#pid: number | undefined;
+	/** The last regular reading, and the number of connections before it. */
+	#last: { readonly connections: number | undefined; readonly counters: readonly Counters[] } | undefined;
 	#periodStartMs = -Infinity;
 	#sleep = { untilMs: -Infinity, ended: new AbortController() };
 
@@ -53,13 +66,19 @@ export class TrafficWatch {
 	}
 
 	async run(signal: AbortSignal): Promise<void> {
-		const { clock, snapshot, onEjections } = this.#dependencies;
+		const { clock, activity, snapshot, onEjections } = this.#dependencies;
 		signal.addEventListener("abort", () => this.#sleep.ended.abort());
 
 		try {
 			while (!signal.aborted) {
-				await this.#readEarlyUntil(clock.monotonicMs() + regularReadingMs(snapshot()), signal);
-				if (!signal.aborted && (await this.#read(countersCommand))) this.#endPeriod();
+				const intervalMs = regularReadingMs(snapshot());
+				// Joining the beat shortens one period, so it waits until no client is connected.
+				const isQuiet = activity.isIdle && this.#last?.connections !== undefined;
+				await this.#readEarlyUntil(
+					clock.monotonicMs() + (isQuiet ? untilBeatMs(intervalMs, clock) : intervalMs),
+					signal,
+				);
+				if (!signal.aborted && (await this.#read((ask) => this.#allCounters(ask)))) this.#endPeriod();
 			}
 		} catch (error) {
 			// Nothing would readmit the ejected instances.
@@ -104,11 +123,24 @@ export class TrafficWatch {
 		if (backend === undefined) return undefined;
 
 		const watch = this.#watchOf(backend);
-		return (await this.#read(backendCountersCommand(backend))) ? watch : undefined;
+		return (await this.#read((ask) => ask(backendCountersCommand(backend)))) ? watch : undefined;
+	}
+
+	/** An idle balancer asks the few frontends first, and reads the backends only if a client has connected. */
+	async #allCounters(ask: AskCounters): Promise<readonly Counters[]> {
+		const { isIdle } = this.#dependencies.activity;
+		const connections = isIdle ? closedConnections(await ask(frontendCountersCommand)) : undefined;
+		if (connections !== undefined && connections === this.#last?.connections) return this.#last.counters;
+
+		const all = await ask(countersCommand);
+		const watched = all.filter(({ backend, requests }) => requests > 0 || this.#watchOf(backend, false) !== undefined);
+		const names = new Set(watched.map(({ backend }) => backend));
+		this.#last = { connections, counters: all.filter(({ backend }) => names.has(backend)) };
+		return this.#last.counters;
 	}
 
 	/** Returns whether HAProxy has sent counters. */
-	#read(command: string): Promise<boolean> {
+	#read(select: (ask: AskCounters) => Promise<readonly Counters[]>): Promise<boolean> {
 		const { driver, log } = this.#dependencies;
 
 		return this.#readings.run(async () => {
@@ -116,7 +148,8 @@ export class TrafficWatch {
 			if (driver === undefined || pid === undefined) return false;
 
 			try {
-				const all = parseCounters(await driver.ask(command));
+				if (pid !== this.#pid) this.#last = undefined;
+				const all = await select(async (command) => parseCounters(await driver.ask(command)));
 				if (pid !== this.#pid) this.#backends.clear();
 				this.#pid = pid;
 				for (const [backend, rows] of groupBy(all, (row) => row.backend)) this.#take(backend, rows);
@@ -131,7 +164,7 @@ export class TrafficWatch {
 	}
 
 	#take(backend: string, counters: readonly Counters[]): void {
-		const { clock, onEjections } = this.#dependencies;
+		const { clock, activity, onEjections } = this.#dependencies;
 		const isUsed = counters.some(({ requests }) => requests > 0);
 		const watch = this.#watchOf(backend, isUsed);
 		if (!isUsed && watch === undefined) return;
@@ -142,6 +175,8 @@ export class TrafficWatch {
 		if (watch === undefined) return;
 
 		for (const row of rows) if (row.increase.failedConnections > 0) this.#unconnectable.add(row.counters.server ?? "");
+		if (this.#unconnectable.size > 0) activity.notify();
+
 		const { ejected } = watch;
 		watch.take(rows, clock.monotonicMs());
 		if (watch.ejected !== ejected) onEjections();
@@ -168,19 +203,32 @@ export class TrafficWatch {
 	}
 
 	#endPeriod(): void {
-		const { clock, snapshot } = this.#dependencies;
+		const { clock, activity, snapshot } = this.#dependencies;
 		const [nowMs, endMs] = [clock.monotonicMs(), Math.round(clock.nowMs())];
 		// The first period has no known length, because HAProxy may be older than this process.
 		const lengthMs = nowMs - this.#periodStartMs;
 		this.#periodStartMs = nowMs;
 		this.history.advance(endMs);
 
+		const before = this.#figures();
 		for (const [key, watch] of this.#routes) {
 			const { total, instances } = watch.endPeriod(lengthMs / 1_000, nowMs);
 			if (Number.isFinite(lengthMs)) this.history.add(key, { startMs: endMs - lengthMs, endMs }, total, instances);
 			if (snapshot()?.table.routes.has(key) === false) this.#routes.delete(key);
 		}
+
+		if (isDeepStrictEqual(before, this.#figures())) return;
 		this.version++;
+		activity.wakeOnce();
+	}
+
+	/** Returns everything that the reports show. */
+	#figures(): readonly unknown[] {
+		return [...this.#routes.values()].flatMap(({ meter, failure }) => [
+			failure.text,
+			meter.total.report,
+			...[...meter.instances.values()].map(({ tally }) => tally.report),
+		]);
 	}
 
 	/** Returns the figures of a route, or of the instance with this server. */

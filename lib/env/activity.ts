@@ -1,0 +1,64 @@
+import { untilBeatMs } from "./beat.ts";
+import type { Clock } from "./clock.ts";
+import { pause } from "./pause.ts";
+
+/** An event has consequences for about this long, such as a reload, probes and reports. */
+const settleMs = 10_000;
+
+/** How often a loop polls shortly after an event, and while nothing happens. */
+interface PollIntervals {
+	readonly activeMs: number;
+	readonly idleMs: number;
+}
+
+/** Lets the loops of a process poll rarely and together while it is idle. An event wakes them all immediately. */
+export class Activity {
+	readonly #clock: Clock;
+	readonly #sleepers = new Set<() => void>();
+	#activeUntilMs: number;
+
+	constructor(clock: Clock) {
+		this.#clock = clock;
+		this.#activeUntilMs = clock.monotonicMs() + settleMs;
+	}
+
+	get isIdle(): boolean {
+		return this.#clock.monotonicMs() >= this.#activeUntilMs;
+	}
+
+	/** Reports an event. */
+	notify(): void {
+		this.#activeUntilMs = this.#clock.monotonicMs() + settleMs;
+		this.wakeOnce();
+	}
+
+	/** Ends the idle pauses, for an event that has no later consequences. */
+	wakeOnce(): void {
+		const sleepers = [...this.#sleepers];
+		this.#sleepers.clear();
+		for (const wake of sleepers) wake();
+	}
+
+	/** Calls `wake` at the next event, unless the returned function is called first. */
+	onNextEvent(wake: () => void): () => void {
+		this.#sleepers.add(wake);
+		return () => void this.#sleepers.delete(wake);
+	}
+
+	/** Resolves when the next poll is due, or when the signal is aborted. A loop that `hasWork` does not slow down. */
+	pause({ activeMs, idleMs }: PollIntervals, signal: AbortSignal, hasWork = false): Promise<void> {
+		if (hasWork || !this.isIdle || signal.aborted) return pause(activeMs, this.#clock, signal);
+
+		return new Promise((resolve) => {
+			const end = () => {
+				timer.cancel();
+				unsubscribe();
+				signal.removeEventListener("abort", end);
+				resolve();
+			};
+			const timer = this.#clock.after(untilBeatMs(idleMs, this.#clock), end);
+			const unsubscribe = this.onNextEvent(end);
+			signal.addEventListener("abort", end);
+		});
+	}
+}

@@ -1,0 +1,56 @@
+import { once } from "node:events";
+import { mkdtempSync, rmSync } from "node:fs";
+import { createServer } from "node:net";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { expect, it, onTestFinished } from "vitest";
+import { createClient } from "../../client/index.ts";
+import { Activity, type Clock } from "../../lib/env/index.ts";
+import { FakeClock } from "../../lib/env/testing/index.ts";
+import { silentLogger } from "../../lib/log/index.ts";
+import { nodeRandom } from "../../lib/node/index.ts";
+import { routesConfig } from "../config/index.ts";
+import { Balancer } from "./main.ts";
+
+it("the inputs and side jobs wake an idle balancer at most 40 times a minute", async () => {
+	const directory = mkdtempSync(join(tmpdir(), "disco-idle-"));
+	// Like an agent whose data does not change, it leaves all queries open.
+	const agent = createServer((socket) => socket.on("error", () => socket.destroy()).resume());
+	await once(agent.listen(join(directory, "agent.sock")), "listening");
+	const client = createClient({ address: `unix://${directory}/agent.sock` });
+
+	const simulated = new FakeClock();
+	const firedMs: number[] = [];
+	const clock: Clock = {
+		nowMs: () => simulated.nowMs(),
+		monotonicMs: () => simulated.monotonicMs(),
+		after: (delayMs, callback) =>
+			simulated.after(delayMs, () => {
+				firedMs.push(simulated.monotonicMs());
+				callback();
+			}),
+	};
+	const activity = new Activity(clock);
+	const balancer = new Balancer(routesConfig({ config: join(directory, "haproxy.cfg"), "data-dir": directory }), {
+		...{ client, clock, activity, random: nodeRandom, log: silentLogger },
+		...{ waitMs: 300_000, passive: false, environment: {}, onPartials() {}, onLoaded() {} },
+	});
+	await balancer.prepare();
+	const running = balancer.run();
+	onTestFinished(async () => {
+		await Promise.all([balancer.close(), running]);
+		client.close();
+		agent.close();
+		rmSync(directory, { recursive: true });
+	});
+
+	// The loops open real files and sockets first. Then each of them has a timer.
+	await expect.poll(() => simulated.pendingCount, { timeout: 20_000 }).toBeGreaterThanOrEqual(18);
+	await simulated.advanceAsync(120_000);
+	firedMs.length = 0;
+	await simulated.advanceAsync(60_000);
+
+	expect(activity.isIdle).toBe(true);
+	expect(new Set(firedMs).size).toBeLessThanOrEqual(40);
+	expect(firedMs.length).toBeLessThanOrEqual(170);
+}, 30_000);
