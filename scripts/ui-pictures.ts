@@ -1,6 +1,7 @@
 // Makes the pictures of the web UI in docs/images/. Run it after a build: npm run pictures
 import { chromium, type Page } from "playwright-core";
 import { type Scene, startScene } from "./ui-scene.ts";
+import { sampleFailures, sampleTraffic } from "./ui-traffic.ts";
 
 const button = (page: Page, name: string) => page.getByRole("button", { name }).first();
 
@@ -13,7 +14,16 @@ const pictures: readonly (readonly [name: string, path: string, ready: (page: Pa
 			await page.getByText("req/s").waitFor();
 		},
 	],
-	["routes", "dc1/routes", (page) => button(page, "Details of api.example.com").click()],
+	[
+		"routes",
+		"dc1/routes",
+		async (page) => {
+			await button(page, "Details of api.example.com").click();
+			await page.getByRole("list", { name: "Events" }).waitFor();
+			await page.getByRole("list", { name: "Failed and refused requests" }).waitFor();
+			await page.getByRole("img", { name: "Requests in the last hour" }).first().waitFor();
+		},
+	],
 	["key", "dc1/kv/app/web.json", (page) => button(page, "Show value").click()],
 	[
 		"overview",
@@ -50,11 +60,20 @@ async function stretchTime(page: Page, { startMs }: Scene): Promise<void> {
 	);
 }
 
+async function serveSampleTraffic(page: Page): Promise<void> {
+	await page.route(/\/v1\/disco\/traffic\?/, (route) => {
+		const addresses = new URL(route.request().url()).searchParams.getAll("route");
+		return route.fulfill({ json: sampleTraffic(addresses) });
+	});
+	await page.route(/\/v1\/disco\/requests\?/, (route) => route.fulfill({ json: sampleFailures() }));
+}
+
 const scene = await startScene("127.0.86");
 try {
 	const browser = await chromium.launch({ executablePath: "/usr/bin/chromium-headless-shell", args: ["--no-sandbox"] });
 	const page = await browser.newPage({ viewport: { width: 1360, height: 720 }, colorScheme: "light" });
 	await stretchTime(page, scene);
+	await serveSampleTraffic(page);
 	for (const [name, path, ready] of pictures) {
 		await page.setViewportSize({ width: 1360, height: 600 });
 		await page.goto(`http://${scene.host}:8500/ui/${path}`);
