@@ -6,6 +6,7 @@
  *   npm run bench                     measure what is missing, and print the tables
  *   npm run bench -- server client    measure the first table again: different requests at a server and through a client agent
  *   npm run bench -- large            measure the second table again: 500,000 keys and 100,000 instances
+ *   npm run bench -- large-key        measure one of its rows again; also `large-health`, `server-key` and so on
  *   npm run bench -- kv-get dns-a     measure these rows again; `kv-get` stands for `kv-get-1`, `kv-get-16` and `kv-get-64`
  *   npm run bench -- new              forget all figures and begin again
  *   npm run bench -- write            replace each table in docs/reference/benchmarks.md of which every row is measured
@@ -16,7 +17,7 @@
  *   npm run bench -- dns-details      DNS compared with an empty UDP echo, 5,000 instances, TCP, under HTTP load
  *   npm run bench -- docker-path      from docker start to the replaced haproxy.cfg, step by step (needs root and dockerd)
  *
- * BENCH_ROUNDS (3) and BENCH_SECONDS (2) change the length, BENCH_MINUTES (8) the end of a run, BENCH_CORES (all; also 1 and 2) the numbers of cores,
+ * BENCH_ROUNDS (3; tripled in the first two tables) and BENCH_SECONDS (2) change the length, BENCH_MINUTES (8) the end of a run, BENCH_CORES (all; also 1 and 2) the numbers of cores,
  * and BENCH_RESULTS (.disco/bench-table.json) the file with the figures.
  */
 import { errorMessage } from "../lib/errors.ts";

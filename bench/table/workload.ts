@@ -1,9 +1,12 @@
 import type { Agent } from "../agents.ts";
 import { fill, largeSize, type Size, usualSize } from "../workload/data.ts";
 import { measurer } from "../workload/measure.ts";
-import { allRequests } from "../workload/requests.ts";
+import { largeRequests, type Requests, usualRequests } from "../workload/requests.ts";
 import { type SetUp, startSecureCluster, startServer } from "../workload/set-ups.ts";
 import { inTurns, type Stage } from "./rows.ts";
+
+/** A snapshot or a full garbage collection of either program slows one or two rounds, which would decide the median of three. */
+const roundsFactor = 3;
 
 /** Different requests with a token while the catalog changes, at a server and through a client agent. */
 export const workload: readonly Stage[] = [
@@ -12,19 +15,20 @@ export const workload: readonly Stage[] = [
 ];
 
 /** The same requests at a server with ten times the data. */
-export const largeWorkload: Stage = stage("large", "server", startServer, largeSize);
+export const largeWorkload: Stage = stage("large", "server", startServer, largeSize, largeRequests);
 
 function stage(
 	prefix: string,
 	place: string,
 	start: (name: Agent["name"]) => Promise<SetUp>,
 	size: Size = usualSize,
+	kinds: readonly Requests[] = usualRequests,
 ): Stage {
-	const rows = allRequests.map((requests) => ({
+	const rows = kinds.map((requests) => ({
 		name: `${prefix}-${requests.name}`,
 		label: `${place}: ${requests.label}`,
 		unit: "per second" as const,
-		durationS: 20,
+		durationS: 45,
 		requests,
 	}));
 	return {
@@ -47,7 +51,7 @@ function stage(
 					await run.measure(row, async () => {
 						// The first round is not counted, because Node compiles the code while it runs.
 						await inTurns(1, sides, (measure) => measure(run.seconds));
-						return inTurns(run.rounds, sides, (measure) => measure(run.seconds));
+						return inTurns(run.rounds * roundsFactor, sides, (measure) => measure(run.seconds));
 					});
 				}
 			} finally {

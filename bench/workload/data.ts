@@ -86,6 +86,16 @@ function registration({ nodeCount }: Size, service: number, instance: number, po
 	return registrationTemplate.replaceAll(/\$(\w+)/g, (_, name: string) => String(values[name]));
 }
 
+/** Changes the node of each service's first instance, and changes it back. The data is then the same, but all cached responses are outdated. */
+export async function touchAllServices({ host, token, size }: Target): Promise<void> {
+	for (const NodeMeta of [{ touched: "true" }, undefined]) {
+		await putAll(host, size.nodeCount / instancesPerService, (service) => {
+			const { Node, Address } = JSON.parse(registration(size, service, 0, 0)) as { Node: string; Address: string };
+			return { path: `/v1/catalog/register?token=${token}`, body: JSON.stringify({ Node, Address, NodeMeta }) };
+		});
+	}
+}
+
 /** Counts the changes of all measurements, so that each one sets a new port. */
 let changes = 0;
 

@@ -1,3 +1,4 @@
+import { constants } from "node:os";
 import { runScript } from "../load.ts";
 import { cpuMs } from "../process-figures.ts";
 import type { Sample } from "../table/rows.ts";
@@ -22,6 +23,8 @@ export function measurer(
 	const usedMs = () => processes.reduce((sum, { pid }) => sum + cpuMs(pid), 0);
 	let next = 0;
 	return async (seconds) => {
+		await requests.prepare?.(target);
+
 		const first = next;
 		const beforeMs = usedMs();
 		const output = await whileCatalogChanges(target, () =>
@@ -51,15 +54,24 @@ interface Summary {
 }
 
 /** The script joins each request itself, because `wrk.format` would take processor time from the agents. */
-function script({ lua }: Requests, { host, token, size }: Target, first: number): string {
+function script({ lua, countMax }: Requests, { host, token, size }: Target, first: number): string {
 	return String.raw`
 local function make(n)
 	${lua(size)}
 end
+-- wrk has no limit for the number of requests, but it prints its summary at SIGINT.
+local function finish()
+	local ffi = require("ffi")
+	ffi.cdef("int getpid(void); int kill(int, int);")
+	wrk.thread:stop()
+	ffi.C.kill(ffi.C.getpid(), ${constants.signals.SIGINT})
+end
 local n = ${first} - 1
+local last = n + ${countMax?.(size) ?? "math.huge"} - ${connections}
 local headers = " HTTP/1.1\r\nHost: ${host}:8500\r\nX-Consul-Token: ${token}\r\n"
 request = function()
 	n = n + 1
+	if n == last then finish() end
 	local method, path, body = make(n)
 	if body == nil then return method .. " " .. path .. headers .. "\r\n" end
 	return method .. " " .. path .. headers .. "Content-Length: " .. #body .. "\r\n\r\n" .. body

@@ -1,4 +1,4 @@
-import { call, instancesPerService, keyName, registrationTemplate, type Size, type Target } from "./data.ts";
+import { call, instancesPerService, keyName, registrationTemplate, type Size, type Target, touchAllServices } from "./data.ts";
 
 /** A kind of request. The requests are numbered, and consecutive numbers ask for different things. */
 export interface Requests {
@@ -8,6 +8,10 @@ export interface Requests {
 	readonly lua: (size: Size) => string;
 	/** An answer with the data has more bytes than this, with its headers, and an empty answer has fewer. */
 	readonly answerBytesMin: number;
+	/** Runs before each round, and is not measured. */
+	readonly prepare?: (target: Target) => Promise<void>;
+	/** Returns the number of requests after which a round ends early. */
+	readonly countMax?: (size: Size) => number;
 	/** Returns whether request `n` gets the expected data, or whether its write is stored. */
 	isReal(target: Target, n: number): Promise<boolean>;
 }
@@ -32,6 +36,15 @@ const health: Requests = {
 	lua: ({ serviceCount }) => `return "GET", "/v1/health/service/svc-" .. n * ${stride} % ${serviceCount} .. "?passing"`,
 	answerBytesMin: 3_400,
 	isReal: async (target, n) => (await instances(target, n, "")).length === instancesPerService,
+};
+
+/** No response comes from a cache, because every service changes before a round and is read at most once in it. */
+const firstHealth: Requests = {
+	...health,
+	name: "health-first",
+	label: "health of a service, first read after a change",
+	prepare: touchAllServices,
+	countMax: ({ serviceCount }) => serviceCount,
 };
 
 /** Removes one of the five instances. No instance has the port, which makes each expression a new one. */
@@ -97,7 +110,9 @@ const registration: Requests = {
 	},
 };
 
-export const allRequests: readonly Requests[] = [key, health, filter, transaction, registration];
+export const usualRequests: readonly Requests[] = [key, health, filter, transaction, registration];
+/** Only the large catalog has enough services for a round of first reads. */
+export const largeRequests: readonly Requests[] = [key, firstHealth, health, filter, transaction, registration];
 
 /** Returns the value of a key in base64. */
 async function storedValue(target: Target, number: number): Promise<string> {
