@@ -105,5 +105,5 @@ function readRevision(reader: ByteReader): KvRevision {
 	if (reader.leftBytes === 0) return revision;
 	const note = reader.text();
 	const replacedAt = reader.number();
-	return { ...revision, ...(note === "" ? {} : { note }), ...(replacedAt === 0 ? {} : { replacedAt }) };
+	return Object.assign(revision, note === "" ? {} : { note }, replacedAt === 0 ? {} : { replacedAt });
 }

@@ -91,7 +91,8 @@ function loadRecord(
 function withSharedValue(revision: KvRevision, kv: KvTable): KvRevision {
 	const value = kv.get(revision.key, undefined).value?.value;
 	if (value === undefined || revision.value === undefined || !sameBytes(value, revision.value)) return revision;
-	return { ...revision, value };
+	// V8 gives each frozen copy from a spread its own hidden class, which costs memory and slows the next snapshot.
+	return Object.assign({}, revision, { value });
 }
 
 /** Copies the tables now, and yields the records as the consumer asks for them. */
