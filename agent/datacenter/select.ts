@@ -1,5 +1,5 @@
 import type { Selections } from "../endpoints/index.ts";
-import type { InstanceRecord, QueryResult, StringMap } from "../state/index.ts";
+import type { CheckRecord, InstanceRecord, QueryResult, StringMap } from "../state/index.ts";
 
 /** The criteria for a service's instances. An instance must meet all that are given. */
 interface InstanceCriteria {
@@ -20,10 +20,16 @@ export function instanceSelector(selections: Selections, criteria: InstanceCrite
 	if (tags.length === 0 && nodeMeta.length === 0 && !passing) return (result) => result;
 	const question = tags.length === 0 && nodeMeta.length === 0 ? "passing" : JSON.stringify([tags, nodeMeta, passing]);
 	const keep = ({ node, service, checks }: InstanceRecord) =>
-		hasTags(service.tags ?? [], tags) &&
+		(tags.length === 0 || hasTags(service.tags ?? [], tags)) &&
 		nodeMeta.every(([name, value]) => node.meta?.[name] === value) &&
-		(!passing || checks.every((check) => check.status === "passing"));
+		(!passing || allPass(checks));
 	return ({ index, value }) => ({ index, value: selections.select(value, question, keep) });
+}
+
+/** A loop with an index is several times faster than `every` for frozen arrays. */
+function allPass(checks: readonly CheckRecord[]): boolean {
+	for (let at = 0; at < checks.length; at++) if (checks[at]?.status !== "passing") return false;
+	return true;
 }
 
 function hasTags(present: readonly string[], wanted: readonly string[]): boolean {

@@ -122,8 +122,11 @@ export function createServerEndpoints(options: ServerEndpointsOptions): Endpoint
 		protection: options.protection ?? noProtection,
 		async read(readOptions, query) {
 			requireDatacenter(readOptions, datacenter);
-			await requireConsistency(readOptions, options);
-			const { index, value } = await blocking.run(query, readOptions);
+			const confirmation = requireConsistency(readOptions, options);
+			if (confirmation !== undefined) await confirmation;
+
+			const result = blocking.run(query, readOptions);
+			const { index, value } = result instanceof Promise ? await result : result;
 			const { knownLeader, lastContactMs } = log.state();
 			return { index, value, knownLeader, lastContactMs };
 		},
@@ -270,13 +273,13 @@ function requireDatacenter({ datacenter }: Pick<WriteOptions, "datacenter">, own
 
 /**
  * Refuses a request that this server may not answer. `stale` needs no leader, `default` needs this server to lead, and `consistent`
- * needs a majority to confirm that it does.
+ * needs a majority to confirm that it does. Returns a promise only if the caller has to wait for that confirmation.
  */
-async function requireConsistency(
+function requireConsistency(
 	{ consistency }: Pick<ReadOptions, "consistency">,
 	{ log, leadership }: Pick<ServerEndpointsOptions, "log" | "leadership">,
-): Promise<void> {
-	if (consistency === "stale") return;
+): Promise<void> | undefined {
+	if (consistency === "stale") return undefined;
 	const { knownLeader, isLeaseOver = false } = log.state();
 	if (!knownLeader) {
 		throw new DiscoError("NO_LEADER", "the cluster has no leader at the moment; try again, or read with ?stale", {
@@ -284,7 +287,7 @@ async function requireConsistency(
 		});
 	}
 	requireLeads(leadership);
-	if (consistency === "consistent" || isLeaseOver) await log.verifyLeader();
+	return consistency === "consistent" || isLeaseOver ? log.verifyLeader() : undefined;
 }
 
 /** A new leader knows the size of the state only after it has applied its predecessor's entries. A stopped log reports its own error. */

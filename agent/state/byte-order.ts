@@ -33,6 +33,14 @@ export function compositeKey(...parts: readonly string[]): string {
 	return key;
 }
 
+/**
+ * Copies a text before it is searched for. V8 stores a part of a string, such as the key in a request, as a reference
+ * to the whole, and leaves its compiled code for each comparison with it.
+ */
+export function flatCopy(text: string): string {
+	return [text.slice(0, 1), text.slice(1)].join("");
+}
+
 /** Folds the case of a name or ID. Names and IDs of nodes, services and checks are compared without regard to case, as in Consul. */
 export function foldCase(name: string): string {
 	return name.toLowerCase();

@@ -1,4 +1,12 @@
-import { call, instancesPerService, keyName, registrationTemplate, type Size, type Target, touchAllServices } from "./data.ts";
+import {
+	call,
+	instancesPerService,
+	keyName,
+	registrationTemplate,
+	type Size,
+	type Target,
+	touchAllServices,
+} from "./data.ts";
 
 /** A kind of request. The requests are numbered, and consecutive numbers ask for different things. */
 export interface Requests {

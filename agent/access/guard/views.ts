@@ -10,7 +10,8 @@ export interface View<Value> {
 	readonly isPartial: boolean;
 }
 
-const views = new WeakMap<object, WeakMap<Authorizer, MaybeLater<View<unknown>>>>();
+/** By rights first, because there are far fewer of them than values, and each weak map slows garbage collection. */
+const views = new WeakMap<Authorizer, WeakMap<object, MaybeLater<View<unknown>>>>();
 
 /**
  * Returns the part of a value that these rights allow to read. `make` is called once for all tokens with the same rights, and its result is
@@ -21,21 +22,21 @@ export function viewOf<Value extends object>(
 	rights: Authorizer,
 	make: () => MaybeLater<View<Value>>,
 ): MaybeLater<View<Value>> {
-	let byRights = views.get(whole);
-	if (byRights === undefined) {
-		byRights = new WeakMap();
-		views.set(whole, byRights);
+	let byValue = views.get(rights);
+	if (byValue === undefined) {
+		byValue = new WeakMap();
+		views.set(rights, byValue);
 	}
 	// Views that are stored for a value were made from it, so they have its type.
-	const known = byRights.get(rights) as MaybeLater<View<Value>> | undefined;
+	const known = byValue.get(whole) as MaybeLater<View<Value>> | undefined;
 	if (known !== undefined) return known;
 	const made = make();
-	byRights.set(rights, made);
+	byValue.set(whole, made);
 	if (made instanceof Promise) {
-		const stored = byRights;
+		const stored = byValue;
 		made.then(
-			(view) => stored.set(rights, view),
-			() => stored.delete(rights),
+			(view) => stored.set(whole, view),
+			() => stored.delete(whole),
 		);
 	}
 	return made;

@@ -133,7 +133,7 @@ export function createDispatcher(
 	return {
 		options,
 		context: contextOf(options, ownCertificates),
-		encoded: new WeakMap(),
+		encoded: new Map(),
 		open,
 		turns: createTurns(),
 		recent: createRecentAnswers(),

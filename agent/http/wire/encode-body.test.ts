@@ -21,7 +21,7 @@ it.each([false, true])(
 			charactersOfTurn[turn] = (charactersOfTurn[turn] ?? 0) + text.length;
 			return text;
 		};
-		const answer = await encodePieces({ open: "[", items, encode }, { pretty, gzip: false }, new WeakMap(), nodeClock);
+		const answer = await encodePieces({ open: "[", items, encode }, { pretty, gzip: false }, new Map(), nodeClock);
 		open = false;
 		const text = piecesOf(answer.content)
 			.map((piece) => Buffer.from(piece).toString())
@@ -38,14 +38,14 @@ it("a large answer is valid JSON on a machine that lets the agent wait", async (
 	const items = Array.from({ length: 1_000 }, (_, at) => at);
 	const encode = (item: unknown) => JSON.stringify(item);
 	const pieces = { open: "[", items, encode } as const;
-	const { content } = await encodePieces(pieces, { pretty: false, gzip: false }, new WeakMap(), busyClock);
+	const { content } = await encodePieces(pieces, { pretty: false, gzip: false }, new Map(), busyClock);
 	expect(JSON.parse(piecesOf(content).map(String).join(""))).toEqual(items);
 });
 
 it("a small list is there at once", () => {
 	const encode = (item: unknown) => JSON.stringify(item);
 	const pieces = { open: "[", items: [1, "two"], encode } as const;
-	expect(encodePieces(pieces, { pretty: false, gzip: false }, new WeakMap(), nodeClock)).toMatchObject({
+	expect(encodePieces(pieces, { pretty: false, gzip: false }, new Map(), nodeClock)).toMatchObject({
 		content: '[1,"two"]',
 		byteLength: 9,
 	});

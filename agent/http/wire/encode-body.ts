@@ -51,8 +51,8 @@ export interface SentAnswer {
 	bytes: Buffer | undefined;
 }
 
-/** Encoded answers by the object that they were made from. They are freed when the state no longer uses that object. */
-export type EncodedAnswers = WeakMap<object, Map<string, EncodedBody | Promise<EncodedBody>>>;
+/** Encoded answers by their variant, of which there are few, and by the object that they were made from. They are freed with that object. */
+export type EncodedAnswers = Map<string, WeakMap<object, EncodedBody | Promise<EncodedBody>>>;
 
 /**
  * Returns the bytes of a list or object. Large ones are encoded in slices, once for all clients that ask in the meantime. Others, and
@@ -66,25 +66,29 @@ export function encodePieces(
 ): EncodedBody | Promise<EncodedBody> {
 	const { shared } = pieces;
 	if (shared === undefined) return made(pieces, options, clock);
-	let kept = encoded.get(shared.source);
+
+	const { source, view } = shared;
+	const variant = `${view}${options.pretty ? " pretty" : ""}${options.gzip ? " gzip" : ""}`;
+	let kept = encoded.get(variant);
 	if (kept === undefined) {
-		kept = new Map();
-		encoded.set(shared.source, kept);
+		kept = new WeakMap();
+		encoded.set(variant, kept);
 	}
-	const variant = `${shared.view}${options.pretty ? " pretty" : ""}${options.gzip ? " gzip" : ""}`;
-	const cached = kept.get(variant);
+
+	const cached = kept.get(source);
 	if (cached !== undefined) return cached;
+
 	const answer = made(pieces, options, clock);
 	if (!(answer instanceof Promise)) {
 		const body = forMany(answer);
-		kept.set(variant, body);
+		kept.set(source, body);
 		return body;
 	}
 	const later = answer.then(forMany);
-	kept.set(variant, later);
+	kept.set(source, later);
 	later.then(
-		(body) => kept.set(variant, body),
-		() => kept.delete(variant),
+		(body) => kept.set(source, body),
+		() => kept.delete(source),
 	);
 	return later;
 }

@@ -14,7 +14,7 @@ function encoder() {
 		count++;
 		return pretty ? JSON.stringify(item, null, "    ").replaceAll("\n", "\n    ") : JSON.stringify(item);
 	};
-	const encoded = new WeakMap();
+	const encoded = new Map();
 	return async (items: readonly Item[], pretty: boolean) => {
 		count = 0;
 		const pieces = { open: "[", items, encode, shared: { source: items, view: "items" } } as const;

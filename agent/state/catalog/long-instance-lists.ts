@@ -14,17 +14,25 @@ export interface InstanceTables {
 	readonly nodes: OrderedMap<NodeRecord>;
 	/** Keyed by service name, node, service ID. */
 	readonly instances: OrderedMap<ServiceRecord>;
-	/** Keyed by node, service ID (empty for checks of the node), check ID. */
-	readonly checks: OrderedMap<CheckRecord>;
+	/** The checks without a service, keyed by node, an empty service ID, check ID. */
+	readonly nodeChecks: OrderedMap<CheckRecord>;
+	/** Keyed by node, service ID, check ID. */
+	readonly serviceChecks: OrderedMap<CheckRecord>;
 }
 
 /** Returns a service with its node and the checks that count for it. */
-export function instanceOf({ nodes, checks }: InstanceTables, service: ServiceRecord): InstanceRecord {
+export function instanceOf(
+	{ nodes, nodeChecks, serviceChecks }: InstanceTables,
+	service: ServiceRecord,
+): InstanceRecord {
 	const name = foldCase(service.node);
-	const node = nodes.get(compositeKey(name));
+	const nodeKey = compositeKey(name);
+	const node = nodes.get(nodeKey);
 	if (node === undefined) throw new Error(`invariant broken: service ${service.id} without its node ${service.node}`);
-	const all = checks.prefixed(compositeKey(name, "")).concat(checks.prefixed(compositeKey(name, foldCase(service.id))));
-	return Object.freeze({ node, service, checks: Object.freeze(all) });
+
+	const ofNode = nodeChecks.prefixed(nodeKey);
+	const ofService = serviceChecks.prefixed(compositeKey(name, foldCase(service.id)));
+	return Object.freeze({ node, service, checks: Object.freeze(ofNode.concat(ofService)) });
 }
 
 /** Reads services with many instances in steps. It makes one list of a service at a time, however often the service changes. */
@@ -61,8 +69,13 @@ export class LongInstanceLists {
 	}
 
 	*#collect(prefix: string): Steps<InstanceRecord[]> {
-		const { nodes, instances, checks } = this.#tables;
-		const copy = { nodes: nodes.clone(), instances: instances.clone(), checks: checks.clone() };
+		const { nodes, instances, nodeChecks, serviceChecks } = this.#tables;
+		const copy = {
+			nodes: nodes.clone(),
+			instances: instances.clone(),
+			nodeChecks: nodeChecks.clone(),
+			serviceChecks: serviceChecks.clone(),
+		};
 		const found: InstanceRecord[] = [];
 		let after: string | undefined;
 		do {

@@ -26,8 +26,6 @@ import type { CatalogTables } from "./tables.ts";
 /** Limits how many records all cached results may refer to in total. */
 const cachedRecordsMax = 1_000_000;
 
-/** Maximum number of results in `CatalogReads.#latest`. */
-const latestMax = 1_024;
 /** Number of checks that are read in one step, which takes about a millisecond. */
 const checksPerStep = 2_048;
 /** Up to this number, the failing checks are read from their own index without a pause, which is quicker than walking all checks. */
@@ -57,9 +55,6 @@ export class CatalogReads {
 	readonly #cache = new BoundedMap<string, { readonly index: number; readonly value: unknown }>({
 		weightMax: cachedRecordsMax,
 	});
-	/** The instances of services that were read since the last change of the state. */
-	readonly #latest = new BoundedMap<string, QueryResult<readonly InstanceRecord[]>>({ entriesMax: latestMax });
-	#latestChanges = -1;
 
 	constructor(tables: CatalogTables, watches: Watches) {
 		this.#tables = tables;
@@ -100,32 +95,26 @@ export class CatalogReads {
 	}
 
 	*serviceInstances(name: string, watchSet?: WatchSet): Steps<QueryResult<readonly InstanceRecord[]>> {
-		const latest = watchSet === undefined ? this.#latestResults().peek(name) : undefined;
-		if (latest !== undefined) return latest;
+		watchSet?.add(this.#watches, "service", foldCase(name));
 		const question = instancesKey(name);
+
 		for (;;) {
 			const index = this.#tables.serviceIndex(name);
-			if (index === undefined || this.#cache.peek(question)?.index === index || !this.#longLists.isLong(name)) break;
-			watchSet?.add(this.#watches, "service", foldCase(name));
+			// Counting this as a use would cost more than reading an evicted service again.
+			const cached = this.#cache.peek(question);
+			if (cached !== undefined && cached.index === index)
+				return { index: atLeastOne(index), value: cached.value as readonly InstanceRecord[] };
+			if (index === undefined || !this.#longLists.isLong(name)) return this.#serviceInstances(name, watchSet);
+
 			const found = yield* this.#longLists.read(name, index);
 			if (found === undefined) continue;
+
 			const isCurrent = this.#tables.serviceIndex(name) === index;
 			return isCurrent ? this.#list(question, index, () => found) : { index, value: Object.freeze(found) };
 		}
-		const result = this.#serviceInstances(name, watchSet);
-		if (watchSet === undefined) this.#latestResults().set(name, result);
-		return result;
-	}
-
-	/** DNS reads the same services tens of thousands of times a second. */
-	#latestResults(): BoundedMap<string, QueryResult<readonly InstanceRecord[]>> {
-		if (this.#latestChanges !== this.#watches.changes) this.#latest.clear();
-		this.#latestChanges = this.#watches.changes;
-		return this.#latest;
 	}
 
 	#serviceInstances(name: string, watchSet: WatchSet | undefined): QueryResult<readonly InstanceRecord[]> {
-		watchSet?.add(this.#watches, "service", foldCase(name));
 		const index = this.#tables.serviceIndex(name);
 		if (index === undefined) {
 			followAll(watchSet);

@@ -68,8 +68,10 @@ export class CatalogTables {
 	readonly #nodeNamesById: OrderedMap<string>;
 	/** Keyed by service name, node, service ID. */
 	readonly #instances: OrderedMap<ServiceRecord>;
-	/** Keyed by node, service ID (empty for checks of the node), check ID. */
-	readonly #checksOfInstance: OrderedMap<CheckRecord>;
+	/** Keyed by node, service ID, check ID. */
+	readonly #serviceChecks: OrderedMap<CheckRecord>;
+	/** The same for checks with an empty service ID. Each read of an instance searches them, which is faster in a small map. */
+	readonly #nodeChecks: OrderedMap<CheckRecord>;
 	/** Keyed by service name, node, check ID. */
 	readonly #namedChecks: OrderedMap<CheckRecord>;
 	/** The instances that have an address, keyed by address, service name, node, service ID. */
@@ -93,7 +95,8 @@ export class CatalogTables {
 		this.#serviceIndexes = new OrderedMap(journal);
 		this.#nodeNamesById = new OrderedMap(journal);
 		this.#instances = new OrderedMap(journal);
-		this.#checksOfInstance = new OrderedMap(journal);
+		this.#serviceChecks = new OrderedMap(journal);
+		this.#nodeChecks = new OrderedMap(journal);
 		this.#namedChecks = new OrderedMap(journal);
 		this.#addressed = new OrderedMap(journal);
 		this.#failingChecks = new OrderedMap(journal);
@@ -196,7 +199,7 @@ export class CatalogTables {
 
 	/** Returns the checks of one service instance, or the node's own if `serviceId` is empty, ordered by check ID. */
 	checksOfInstance(node: string, serviceId: string): CheckRecord[] {
-		return this.#checksOfInstance.prefixed(compositeKey(foldCase(node), foldCase(serviceId)));
+		return this.#checksFor(serviceId).prefixed(compositeKey(foldCase(node), foldCase(serviceId)));
 	}
 
 	/** Returns the checks that have the service's name but belong to a node, ordered by node, then check ID. */
@@ -205,7 +208,12 @@ export class CatalogTables {
 	}
 
 	get instanceTables(): InstanceTables {
-		return { nodes: this.#nodes, instances: this.#instances, checks: this.#checksOfInstance };
+		return {
+			nodes: this.#nodes,
+			instances: this.#instances,
+			nodeChecks: this.#nodeChecks,
+			serviceChecks: this.#serviceChecks,
+		};
 	}
 
 	/** All checks, keyed by node, then check ID. Clone the map to read it in slices. */
@@ -382,16 +390,20 @@ export class CatalogTables {
 		if (record.address !== "") this.#addressed.delete(compositeKey(record.address) + instanceKey(record));
 	}
 
+	#checksFor(serviceId: string): OrderedMap<CheckRecord> {
+		return serviceId === "" ? this.#nodeChecks : this.#serviceChecks;
+	}
+
 	#indexCheck(record: CheckRecord): void {
 		this.#checks.set(compositeKey(foldCase(record.node), foldCase(record.checkId)), record);
-		this.#checksOfInstance.set(checkKey(record), record);
+		this.#checksFor(record.serviceId).set(checkKey(record), record);
 		if (isNamed(record)) this.#namedChecks.set(namedCheckKey(record), record);
 		if (isFailing(record))
 			this.#failingChecks.set(compositeKey(foldCase(record.node), foldCase(record.checkId)), record);
 	}
 
 	#unindexCheck(record: CheckRecord): void {
-		this.#checksOfInstance.delete(checkKey(record));
+		this.#checksFor(record.serviceId).delete(checkKey(record));
 		if (isNamed(record)) this.#namedChecks.delete(namedCheckKey(record));
 		if (isFailing(record)) this.#failingChecks.delete(compositeKey(foldCase(record.node), foldCase(record.checkId)));
 	}

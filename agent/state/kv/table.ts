@@ -1,7 +1,7 @@
 import { assert, DiscoError } from "../../../lib/errors.ts";
 import { sameBytes } from "../../../lib/same-bytes.ts";
 import type { Steps } from "../../../lib/steps.ts";
-import { byteOrderKey, compositeKey } from "../byte-order.ts";
+import { byteOrderKey, compositeKey, flatCopy } from "../byte-order.ts";
 import { DeletedTree } from "../deleted-tree.ts";
 import type { Journal } from "../journal.ts";
 import { OrderedMap } from "../ordered-map.ts";
@@ -98,7 +98,7 @@ export class KvTable {
 	/** Returns the record of a key. For a missing key the index is the table's, but its waiters wake only when the key is created. */
 	get(key: string, watchSet: WatchSet | undefined): QueryResult<KvRecord | undefined> {
 		watchSet?.add(this.#watches, "key", key);
-		const record = this.#records.get(byteOrderKey(key));
+		const record = this.#records.get(byteOrderKey(flatCopy(key)));
 		if (record === undefined) followAll(watchSet);
 		return { index: record?.modifyIndex ?? this.tableIndex(), value: record };
 	}
