@@ -1,4 +1,5 @@
 import { describe, expect, onTestFinished, test } from "vitest";
+import { replacementReason } from "../../lib/deployments.ts";
 import { routeHaproxies } from "../support/balancer.ts";
 import { whileRunning } from "../support/programs.ts";
 import { faults, respondsAfter, startReplica } from "./faulty-replica.ts";
@@ -62,6 +63,16 @@ describe.each(routeHaproxies())("HAProxy %#", (program) => {
 			expect(first.received + second.received - received).toBeLessThanOrEqual(sent);
 		},
 	);
+
+	test("an instance that a deployment drains is not reported as ejected", async () => {
+		const { route } = await startRoute("replaced");
+
+		await site.agent.client.agent.serviceMaintenance("replaced-1", true, { reason: replacementReason });
+		const report = await site.balancer.report(route, "replaced", ({ Instances }) => Instances.some(({ State }) => State === "draining"));
+
+		expect(report.Problems).toEqual([]);
+		expect(report.Instances.filter(({ Ejected }) => Ejected)).toEqual([]);
+	});
 
 	test("readmits an instance when its sibling leaves", async () => {
 		const { route, first, untilRotation, statuses, ejection } = await startRoute("last");

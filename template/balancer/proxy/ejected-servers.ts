@@ -20,4 +20,7 @@ export function withEjections(servers: readonly Server[], ejected: Ejected | und
 	return servers.map((server) => (out.includes(server) ? { ...server, state: "maint" } : server));
 }
 
-export const isEjected = ({ state }: Server) => state === "maint";
+/** The state alone does not show an ejection, because `disco deploy` also puts servers into maintenance. */
+export function isEjected({ name, state }: Server, ejected: Ejected | undefined): boolean {
+	return state === "maint" && ejected?.has(suffixOf(name)) === true;
+}

@@ -83,7 +83,7 @@ function routeReport(route: Route, snapshot: Snapshot, seen: Observations): Rout
 		const suffix = serverSuffix(claim.instance);
 		const server = bySuffix.get(suffix);
 		const report = instanceReport(claim, route, server, seen);
-		if (server !== undefined && isEjected(server))
+		if (server !== undefined && isEjected(server, ejected))
 			return { ...report, Ejected: true, Problem: `ejected: it ${ejected?.get(suffix)}` };
 
 		const standsBy = report.State === "draining" && claim.instance.Status === "passing" && !isUsed(claim.instance);

@@ -119,7 +119,7 @@ export class RouteWatch {
 		return backend.servers.flatMap((server) => {
 			const suffix = suffixOf(server.name);
 			const instance = this.meter.instances.get(suffix);
-			if (instance === undefined || !(takesRequests(server) || isEjected(server))) return [];
+			if (instance === undefined || !(takesRequests(server) || isEjected(server, backend.ejected))) return [];
 
 			const failedClients = (sinceMs: number) =>
 				[...(this.#failedClients?.values() ?? [])].filter((each) => each.suffix === suffix && each.atMs >= sinceMs)
