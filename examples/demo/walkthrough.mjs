@@ -93,9 +93,9 @@ async function tour() {
 		return answer.instances.length >= wantedInstances ? answer : undefined;
 	});
 	for (const instance of instances) say(`   ${shown(instance)}`);
-	say("   disco-registrator put them there: SERVICE_5000_NAME=api, SERVICE_5000_CHECK_HTTP=/health\n");
+	say("   disco-registrator registered them: SERVICE_5000_NAME=api, SERVICE_5000_CHECK_HTTP=/health\n");
 
-	say(bold("2. DNS: the same answer for whoever knows only names"));
+	say(bold("2. DNS: the same instances, for any program with a resolver"));
 	const resolver = new Resolver();
 	const agent = await until("the agent's address", () => discover("consul"));
 	resolver.setServers([`${agent.address}:8600`]);
@@ -108,7 +108,7 @@ async function tour() {
 	const addresses = await resolver.resolve4("api.service.consul");
 	say(`   api.service.consul A ${addresses.join(", ")}\n`);
 
-	say(bold("3. The load balancer: HAProxy with a configuration that disco-template keeps"));
+	say(bold("3. The load balancer: HAProxy with a configuration that disco-template renders"));
 	const seen = new Map();
 	await until("an answer from every instance through HAProxy", async () => {
 		const answer = await viaProxy("/hello");
@@ -145,7 +145,7 @@ function whatNext() {
 
 /** Prints a line for every instance that comes or goes, until the container stops. */
 async function follow() {
-	say(bold("Following api (Ctrl-C ends):"));
+	say(bold("Following api (to stop the demo and free its ports: Ctrl-C, then docker compose down):"));
 	let known = new Map();
 	let index = 0;
 	for (;;) {
