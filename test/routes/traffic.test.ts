@@ -68,7 +68,9 @@ describe.each(routeHaproxies())("HAProxy %#", (program) => {
 		const { route } = await startRoute("replaced");
 
 		await site.agent.client.agent.serviceMaintenance("replaced-1", true, { reason: replacementReason });
-		const report = await site.balancer.report(route, "replaced", ({ Instances }) => Instances.some(({ State }) => State === "draining"));
+		const report = await site.balancer.report(route, "replaced", ({ Instances }) =>
+			Instances.some(({ State }) => State === "draining"),
+		);
 
 		expect(report.Problems).toEqual([]);
 		expect(report.Instances.filter(({ Ejected }) => Ejected)).toEqual([]);
