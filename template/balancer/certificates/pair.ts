@@ -7,17 +7,30 @@ const pemBytesMax = 14_000;
 
 /** Returns a chain and its key as one text. Throws if a balancer could not load it, because that would cost all other hosts, too. */
 export function checkedPem(chain: readonly X509Certificate[], key: KeyObject): string {
+	const pem = pairText(chain, key);
+	const refusal = opensslRefusal([pem]);
+	if (refusal !== undefined) throw unusable(refusal);
+	return pem;
+}
+
+/** Like `checkedPem`, for callers that pass the result to `opensslRefusal` themselves. */
+export function pairText(chain: readonly X509Certificate[], key: KeyObject): string {
 	if (chain[0]?.checkPrivateKey(key) !== true) throw unusable("its private key does not match");
-	const cert = chain.map((each) => each.toString()).join("");
-	const keyText = privateKeyText(key);
-	if (cert.length + keyText.length > pemBytesMax) throw unusable(`chain and key have more than ${pemBytesMax} bytes`);
+
+	const pem = chain.map((each) => each.toString()).join("") + privateKeyText(key);
+	if (pem.length > pemBytesMax) throw unusable(`chain and key have more than ${pemBytesMax} bytes`);
+	return pem;
+}
+
+/** Loads the chains of these pairs into one TLS context, and returns why OpenSSL refuses one of them. */
+export function opensslRefusal(pems: readonly string[]): string | undefined {
 	try {
 		// Debian and others run OpenSSL at this level, which refuses SHA-1 and RSA keys with less than 2,048 bits.
-		createSecureContext({ cert, key: keyText, ca: [], ciphers: "DEFAULT:@SECLEVEL=2" });
+		createSecureContext({ cert: [...pems], ca: [], ciphers: "DEFAULT:@SECLEVEL=2" });
+		return undefined;
 	} catch (error) {
-		throw unusable(`OpenSSL refuses it (${errorMessage(error).split("::").at(-1)})`);
+		return `OpenSSL refuses it (${errorMessage(error).split("::").at(-1)})`;
 	}
-	return cert + keyText;
 }
 
 export function privateKeyText(key: KeyObject): string {

@@ -143,6 +143,25 @@ test.each<[string, string | Buffer]>([
 	expect(`${folder.find("shop.example.com", nowMs).problem} ${folder.problem}`).toContain(reason);
 });
 
+test("refuses only the weak pairs among many, also at the next scan", async () => {
+	const hosts = Array.from({ length: 70 }, (_, index) => `host${index + 100}.example.com`);
+	const weakHosts = hosts.filter((_, index) => index === 31 || index === 66);
+	const files = hosts.map((host) => [`${host}.pem`, issue([host], 10, weakHosts.includes(host) ? weakKey : key).pem]);
+	const unserved = () => hosts.filter((host) => served(host) === undefined);
+
+	await save(Object.fromEntries(files));
+	expect(unserved()).toEqual(weakHosts);
+
+	await save({ "shop.pem": pem });
+	expect(unserved()).toEqual(weakHosts);
+	for (const host of weakHosts) expect(folder.find(host, nowMs).problem).toContain("key too small");
+});
+
+test("finds the key of a certificate whose own file has another one", async () => {
+	await save({ "a.pem": chain + weakKey, "b.key": key });
+	expect(served()).toBe(pem);
+});
+
 test("a balancer has nothing before its start, and reports a file that has expired", async () => {
 	await save({ "user/site.pem": pem, "user/locked.key": lockedKey });
 	const client = createClient({ address: `unix://${path}/no-agent` });

@@ -1,9 +1,10 @@
-import { readdir, stat } from "node:fs/promises";
+import { readdirSync, statSync } from "node:fs";
 import { join } from "node:path";
 import { errorCode, errorMessage } from "../../../lib/errors.ts";
 import { inSlices } from "../../../lib/in-slices.ts";
-import { readBytes } from "../../../lib/node/index.ts";
+import { readBytesSync } from "../../../lib/node/index.ts";
 import { wildcardOf } from "../../../lib/routes/index.ts";
+import type { Steps } from "../../../lib/steps.ts";
 import { type PemFile, parsePemFile } from "./pem-file.ts";
 import type { CertificateWorld } from "./types.ts";
 import { pairFiles, type UserPair, type UserPairs } from "./user-pairs.ts";
@@ -12,14 +13,15 @@ const entriesMax = 10_000;
 /** Reaches `live/NAME/fullchain.pem` in certbot's folder. */
 const depthMax = 2;
 const fileBytesMax = 1024 * 1024;
-const readsAtOnce = 32;
 const extension = /\.(?:pem|crt|cer|cert|key|ca-bundle|der|pfx|p12)$/i;
+
+type VersionedFile = PemFile & { readonly version: string };
 
 /** The certificates in the folder of `-certificates`. */
 export class UserFolder {
 	readonly #folder: string;
 	readonly #world: Pick<CertificateWorld, "clock" | "log">;
-	#files = new Map<string, PemFile & { readonly version: string }>();
+	#files = new Map<string, VersionedFile>();
 	#found: UserPairs = { pairs: new Map(), problems: new Map() };
 	/** Pairs that are still used although their files are broken now. */
 	#retained = new Set<UserPair>();
@@ -53,7 +55,7 @@ export class UserFolder {
 		const formerProblem = this.#problem;
 		const versions = new Map<string, string>();
 		try {
-			await list(this.#folder, 0, { versions, entries: 0 });
+			await inSlices(list(this.#folder, 0, { versions, entries: 0 }), this.#world.clock);
 			this.#problem = undefined;
 		} catch (error) {
 			this.#problem = `cannot read the folder of -certificates: ${errorMessage(error)}`;
@@ -62,25 +64,33 @@ export class UserFolder {
 		}
 		const isSame = ([path, version]: readonly [string, string]) => this.#files.get(path)?.version === version;
 		if (versions.size === this.#files.size && [...versions].every(isSame)) return;
-		const files = new Map<string, PemFile & { readonly version: string }>();
-		const current = async ([path, version]: readonly [string, string]) => {
-			const known = this.#files.get(path);
-			return [path, known?.version === version ? known : { ...(await this.#read(path)), version }] as const;
-		};
-		for (const waiting = [...versions]; waiting.length > 0; )
-			for (const [path, file] of await Promise.all(waiting.splice(0, readsAtOnce).map(current))) files.set(path, file);
+
+		const files = await inSlices(this.#readChanged(versions), this.#world.clock);
 		this.#found = this.#merge(await inSlices(pairFiles(files), this.#world.clock), files);
 		this.#files = files;
 		const broken = [...files].find(([, { problem }]) => problem !== undefined);
 		this.#fileProblem = broken && `cannot use ${broken[0]}: ${broken[1].problem}`;
 	}
 
-	async #read(path: string): Promise<PemFile> {
-		const file = await readBytes(path, { maxBytes: fileBytesMax }).then(parsePemFile, (error: unknown) => ({
-			certificates: [],
-			keys: [],
-			problem: errorMessage(error),
-		}));
+	/** Reads synchronously, because the thread pool costs several times as much as reading such small files. */
+	*#readChanged(versions: ReadonlyMap<string, string>): Steps<Map<string, VersionedFile>> {
+		const files = new Map<string, VersionedFile>();
+		for (const [path, version] of versions) {
+			const known = this.#files.get(path);
+			files.set(path, known?.version === version ? known : { ...this.#read(path), version });
+			yield;
+		}
+		return files;
+	}
+
+	#read(path: string): PemFile {
+		let file: PemFile;
+		try {
+			file = parsePemFile(readBytesSync(path, { maxBytes: fileBytesMax }));
+		} catch (error) {
+			file = { certificates: [], keys: [], problem: errorMessage(error) };
+		}
+
 		if (file.problem !== undefined) this.#world.log.warn(`cannot use ${path}: ${file.problem}`);
 		return file;
 	}
@@ -109,18 +119,18 @@ function byPreference({ certificate: one }: UserPair, { certificate: other }: Us
 }
 
 /** Collects the files with a text that changes with their content. Links are followed, and hidden names are left out. */
-async function list(
+function* list(
 	folder: string,
 	depth: number,
 	found: { readonly versions: Map<string, string>; entries: number },
-): Promise<void> {
-	for (const name of (await readdir(folder)).sort()) {
+): Steps<void> {
+	for (const name of readdirSync(folder).sort()) {
 		if (name.startsWith(".")) continue;
 		if (++found.entries > entriesMax) throw new Error(`it has more than ${entriesMax} entries`);
 		const path = join(folder, name);
 		try {
-			const stats = await stat(path);
-			if (stats.isDirectory() && depth < depthMax) await list(path, depth + 1, found);
+			const stats = statSync(path);
+			if (stats.isDirectory() && depth < depthMax) yield* list(path, depth + 1, found);
 			else if (stats.isFile() && extension.test(name))
 				found.versions.set(path, `${stats.ino} ${stats.size} ${stats.ctimeMs}`);
 		} catch (error) {
@@ -128,5 +138,6 @@ async function list(
 			// Reading the path fails again, and reports it as one file's problem.
 			found.versions.set(path, errorMessage(error));
 		}
+		yield;
 	}
 }

@@ -2,7 +2,7 @@ import { createPublicKey, type KeyObject, type X509Certificate } from "node:cryp
 import { dirname } from "node:path";
 import { errorMessage } from "../../../lib/errors.ts";
 import type { Steps } from "../../../lib/steps.ts";
-import { checkedPem, namesOf } from "./pair.ts";
+import { namesOf, opensslRefusal, pairText } from "./pair.ts";
 import type { PemFile } from "./pem-file.ts";
 import type { HostCertificate } from "./types.ts";
 
@@ -20,40 +20,98 @@ export interface UserPairs {
 	readonly problems: ReadonlyMap<string, string>;
 }
 
+/** A certificate with its chain and key, which OpenSSL may still refuse. */
+interface Candidate {
+	readonly path: string;
+	readonly leaf: X509Certificate;
+	readonly pem: string;
+}
+
 const chainLengthMax = 8;
-/** Exporting and checking take about a millisecond each, so they are not repeated for files that have not changed. */
+/** Creating a TLS context costs six times as much as loading a chain into it, so this many chains share one. */
+const chainsPerCheck = 32;
+/** Exporting and checking are slow, so they are not repeated for files that have not changed. */
 const publicKeys = new WeakMap<KeyObject | X509Certificate, string>();
-const checked = new WeakMap<X509Certificate, { readonly chain: string; readonly pem: string }>();
+const texts = new WeakMap<X509Certificate, { readonly chain: string; readonly pem: string }>();
+const accepted = new WeakMap<X509Certificate, string>();
 
 /** Finds the key and the chain of each certificate. Keys are matched by their content, so the files may have any names. */
 export function* pairFiles(files: ReadonlyMap<string, PemFile>): Steps<UserPairs> {
-	const keys = new Map<string, KeyObject>();
+	const problems = new Map<string, string>();
+	const refuse = (path: string, leaf: X509Certificate, reason: string) => {
+		for (const name of namesOf(leaf)) problems.set(name, `cannot use ${path}: ${reason}`);
+	};
+
+	const candidates = yield* findCandidates(files, refuse);
+	const unchecked = candidates.filter(({ leaf, pem }) => accepted.get(leaf) !== pem);
+	while (unchecked.length > 0) {
+		const batch = unchecked.splice(0, chainsPerCheck);
+		const areAllUsable = opensslRefusal(batch.map(({ pem }) => pem)) === undefined;
+		for (const { path, leaf, pem } of batch) {
+			const refusal = areAllUsable ? undefined : opensslRefusal([pem]);
+			if (refusal === undefined) accepted.set(leaf, pem);
+			else refuse(path, leaf, refusal);
+			yield;
+		}
+	}
+
+	const pairs = new Map<string, UserPair[]>();
+	for (const { path, leaf, pem } of candidates) {
+		if (accepted.get(leaf) !== pem) continue;
+		const certificate = { source: "file", pem, notAfterMs: Date.parse(leaf.validTo) } as const;
+		const notBeforeMs = Date.parse(leaf.validFrom);
+		for (const name of namesOf(leaf)) append(pairs, name, { path, notBeforeMs, certificate });
+		yield;
+	}
+	return { pairs, problems };
+}
+
+function* findCandidates(
+	files: ReadonlyMap<string, PemFile>,
+	refuse: (path: string, leaf: X509Certificate, reason: string) => void,
+): Steps<readonly Candidate[]> {
 	const authorities = new Map<string, X509Certificate[]>();
 	for (const [path, file] of files) {
-		for (const key of file.keys) keys.set(publicKeyText(key), key);
 		for (const certificate of file.certificates) if (certificate.ca) append(authorities, dirname(path), certificate);
 		yield;
 	}
-	const pairs = new Map<string, UserPair[]>();
-	const problems = new Map<string, string>();
-	for (const [path, { certificates }] of files) {
+
+	// The index exports every key, so it is built only if a certificate lacks the key in its own file.
+	let index: ReadonlyMap<string, KeyObject> | undefined;
+	function* findKey(leaf: X509Certificate, [ownKey]: readonly KeyObject[]): Steps<KeyObject> {
+		if (ownKey !== undefined && leaf.checkPrivateKey(ownKey)) return ownKey;
+
+		index ??= yield* indexKeys(files);
+		const key = index.get(publicKeyText(leaf));
+		if (key === undefined) throw new Error("no private key in the folder matches it");
+		return key;
+	}
+
+	const candidates: Candidate[] = [];
+	for (const [path, { certificates, keys }] of files) {
+		const issuers = certificates.length > 1 ? certificates : (authorities.get(dirname(path)) ?? []);
 		for (const leaf of certificates) {
-			const names = namesOf(leaf);
-			if (names.length === 0) continue;
+			if (namesOf(leaf).length === 0) continue;
 			try {
-				const key = keys.get(publicKeyText(leaf));
-				if (key === undefined) throw new Error("no private key in the folder matches it");
-				const issuers = certificates.length > 1 ? certificates : (authorities.get(dirname(path)) ?? []);
-				const pem = pemOf(leaf, chainOf(leaf, issuers), key);
-				const certificate = { source: "file", pem, notAfterMs: Date.parse(leaf.validTo) } as const;
-				for (const name of names) append(pairs, name, { path, notBeforeMs: Date.parse(leaf.validFrom), certificate });
+				const key = yield* findKey(leaf, keys);
+				candidates.push({ path, leaf, pem: pemOf(leaf, chainOf(leaf, issuers), key) });
 			} catch (error) {
-				for (const name of names) problems.set(name, `cannot use ${path}: ${errorMessage(error)}`);
+				refuse(path, leaf, errorMessage(error));
 			}
 			yield;
 		}
 	}
-	return { pairs, problems };
+	return candidates;
+}
+
+/** Returns all private keys by their public keys. */
+function* indexKeys(files: ReadonlyMap<string, PemFile>): Steps<ReadonlyMap<string, KeyObject>> {
+	const index = new Map<string, KeyObject>();
+	for (const { keys } of files.values()) {
+		for (const key of keys) index.set(publicKeyText(key), key);
+		yield;
+	}
+	return index;
 }
 
 /** Returns the certificate and its issuers in order, without the root, which clients have. */
@@ -72,10 +130,10 @@ function chainOf(leaf: X509Certificate, candidates: readonly X509Certificate[]):
 
 function pemOf(leaf: X509Certificate, certificates: readonly X509Certificate[], key: KeyObject): string {
 	const chain = certificates.map((each) => each.fingerprint256).join();
-	const known = checked.get(leaf);
+	const known = texts.get(leaf);
 	if (known?.chain === chain) return known.pem;
-	const pem = checkedPem(certificates, key);
-	checked.set(leaf, { chain, pem });
+	const pem = pairText(certificates, key);
+	texts.set(leaf, { chain, pem });
 	return pem;
 }
 
