@@ -62,11 +62,8 @@ const commonFlags = isNode20 ? ["--interrupt-budget=600000"] : [];
  * Keeps the heap small. In Node 20, `--optimize-for-size` collects the whole heap so often that changes cost up to half as much again. Newer
  * versions need it to stay below the memory of consul-template.
  */
-const daemonFlags = [
-	...commonFlags,
-	"--semi-space-growth-factor=1",
-	isNode20 ? "--heap-growing-percent=30" : "--optimize-for-size",
-];
+const smallHeapFlag = isNode20 ? "--heap-growing-percent=30" : "--optimize-for-size";
+const daemonFlags = [...commonFlags, "--semi-space-growth-factor=1"];
 
 /** Runs the whole program and resolves with its exit status (RUNNER.md "Exit codes"). */
 export async function runProgram(args: readonly string[]): Promise<number> {
@@ -129,9 +126,14 @@ async function supervise(commandLine: CommandLine, first: RuntimeConfig, secrets
 	const signals = createSignals(first);
 	try {
 		writePidFile(config);
-		session = await prepareSession(config, log, { strict: config.compat, secrets });
+		// A balancer's heap grows until its proxy runs. Keeping it small meanwhile would cost a quarter of a large start.
+		const keepHeapSmall = () => setFlagsFromString(smallHeapFlag);
+		session = await prepareSession(config, log, { strict: config.compat, secrets, onProxyLoaded: keepHeapSmall });
+
 		// V8 refuses stored functions of parts that are loaded after a change of its flags. By now, the usual ones are loaded.
 		for (const flag of config.once ? commonFlags : daemonFlags) setFlagsFromString(flag);
+		if (!config.once && config.routes === undefined) keepHeapSmall();
+
 		const { http } = config;
 		if (http !== undefined) {
 			const { startStatusServer } = await import("../report/status-server.ts");

@@ -73,6 +73,8 @@ export interface SessionOptions {
 	readonly print?: (text: string) => void;
 	/** Called with all data that arrives. */
 	readonly onData?: (dependency: Dependency, value: unknown) => void;
+	/** Called when a balancer has started or reloaded its proxy. */
+	readonly onProxyLoaded?: () => void;
 }
 
 /** How long `-once` waits until HAProxy has the servers of the catalog. */
@@ -156,7 +158,10 @@ export async function prepareSession(config: RuntimeConfig, log: Logger, options
 		activity,
 		log,
 		onPartials: () => parts?.hotReload?.reloadAll(),
-		onLoaded: (file) => haproxy?.reloaded([file]),
+		onLoaded(file) {
+			haproxy?.reloaded([file]);
+			options.onProxyLoaded?.();
+		},
 	});
 	const surroundings: Surroundings = { config, log, client, secrets, checked, haproxy, balancer, times };
 	const world: RenderingWorld = {

@@ -49,6 +49,8 @@ export class RouteObserver {
 
 			const failing = traffic.takeUnconnectable();
 			if (snapshot === undefined) continue;
+			// Thousands of probes would delay the rendering of the first file.
+			if (probed === undefined && this.#options.outage() !== undefined) continue;
 
 			if (snapshot !== probed || failing.size > 0 || hasFailures) {
 				const servers = [...snapshot.backends.values()].flatMap(({ backend }) => backend.servers);
