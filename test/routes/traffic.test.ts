@@ -94,8 +94,16 @@ describe.each(routeHaproxies())("HAProxy %#", (program) => {
 		const { first, instances, statuses } = await startRoute("plain", { route_eject: "false" });
 		first.behaviour = faults["resets connections"];
 
+		const receivedBefore = first.received;
 		expect(await statuses(40)).toEqual([200, 502]);
-		expect(await instances()).toMatchObject([{ Ejected: false, Counts: { Broken: 20 } }, { Counts: { Broken: 0 } }]);
+
+		// The split need not be exact just after the replicas were added.
+		const resets = first.received - receivedBefore;
+		expect(resets).toBeGreaterThanOrEqual(15);
+		expect(await instances()).toMatchObject([
+			{ Ejected: false, Counts: { Broken: resets } },
+			{ Counts: { Broken: 0 } },
+		]);
 	});
 
 	test("a sticky visitor ejects nothing with a broken page, and leaves an ejected instance", async () => {
