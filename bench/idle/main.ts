@@ -99,7 +99,9 @@ async function startDisco(routesPerContainer: number): Promise<readonly Setup[]>
 	const machine = await startMachine(baseImage, "disco-edge");
 	await machine.start();
 
-	await startApplications(machine, routesPerContainer, discoLabels);
+	await startApplications(machine, routesPerContainer, discoLabels).catch(async (cause: unknown) => {
+		throw new Error(`disco-edge does not serve its routes:\n${await machine.logs()}`, { cause });
+	});
 	return [{ name: `disco-edge, ${containerCount * routesPerContainer} routes`, machine, container: "disco" }];
 }
 
