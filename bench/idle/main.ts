@@ -12,7 +12,7 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { ThreeMachines } from "../../test/docker/edge-cluster.ts";
 import { type EdgeMachine, edgeMachine } from "../../test/docker/edge-machine.ts";
 import { type DockerEngine, startEngine } from "../../test/support/docker-engine.ts";
-import { succeed } from "../../test/support/programs.ts";
+import { eventually, succeed } from "../../test/support/programs.ts";
 import { programPath } from "../../test/support/tools.ts";
 import { insidePrivateEngine, isInsideEngine } from "../private-engine.ts";
 import { type ProcessSample, processTrees, pssMb, sampleProcesses } from "./processes.ts";
@@ -130,7 +130,10 @@ async function startApplications(machine: EdgeMachine, portCount: number, labels
 		const options = ports.flatMap((port) => labels(`app${at}-${port}`, port));
 		await machine.docker("run", "-d", ...options, `-v${file}:/app.cfg`, baseImage, "haproxy", "-db", "-f", "/app.cfg");
 	}
-	for (let at = 0; at < containerCount; at++) await machine.answers(`app${at}-${ports.at(-1)}.test`, "served");
+	for (let at = 0; at < containerCount; at++) {
+		const host = `app${at}-${ports.at(-1)}.test`;
+		await eventually(`${host} is served`, async () => (await machine.get(host)) === "served", slow.timeoutMs);
+	}
 }
 
 /** dockerd, containerd and the shims have this directory in their arguments. */
