@@ -115,7 +115,7 @@ VOLUME /data
 # Fails if a program of this container or its HAProxy does not work, but not for the faults of applications (docs/start/install.md).
 # The timeout is long because the check is a long poll (images/held-checks.ts). It has its own, short timeouts.
 HEALTHCHECK --interval=5s --timeout=150s --retries=2 --start-period=30s CMD ["sh", "/opt/disco/health-check.sh", "/dev/disco-health.sock"]
-ENTRYPOINT ["node", "--max-semi-space-size=1", "--v8-pool-size=1", "/opt/disco/disco-start.js", "edge"]
+ENTRYPOINT ["node", "--max-semi-space-size=1", "--v8-pool-size=1", "--no-maglev", "/opt/disco/disco-start.js", "edge"]
 CMD []
 
 # Everything for one machine, with each named container at NAME.localhost (examples/all-in-one).

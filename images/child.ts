@@ -20,7 +20,8 @@ export const agentAddress = `127.0.0.1:${agentPort}`;
 export const waitingForDocker = { DISCO_REGISTRATOR_WAIT_FOR_DOCKER: "true" };
 export const waitingForPorts = { DISCO_BALANCER_WAIT_FOR_PORTS: "true" };
 
-export const smallNode = ["--optimize-for-size", "--max-semi-space-size=1", "--v8-pool-size=1"];
+/** The Maglev compiler costs memory, and TurboFan still optimizes hot functions. Sparkplug stays, because it saves idle CPU time. */
+export const smallNode = ["--max-semi-space-size=1", "--v8-pool-size=1", "--no-maglev"];
 
 /** A program that hangs is killed this long after it was asked to stop. Docker kills the whole container after 10 s. */
 const stopMs = 7_000;

@@ -47,7 +47,8 @@ export function edgePrograms(settings: EdgeSettings, surroundings: Surroundings)
 		name: "agent",
 		async run(stop) {
 			const variables = { ...agentEnv, DISCO_CONTAINER_OWNER: owner, [edgeStartVariable]: await start() };
-			return childProgram("agent", agentCommand, { env: variables, user, nodeOptions: smallNode }).run(stop);
+			const nodeOptions = ["--optimize-for-size", ...smallNode];
+			return childProgram("agent", agentCommand, { env: variables, user, nodeOptions }).run(stop);
 		},
 	};
 
