@@ -1,6 +1,6 @@
 import { readFile } from "node:fs/promises";
 import { isDeepStrictEqual } from "node:util";
-import { type Activity, type Clock, pause } from "../../../lib/env/index.ts";
+import { type Clock, type Activity, pause } from "../../../lib/env/index.ts";
 import { errorCode, errorMessage } from "../../../lib/errors.ts";
 import type { Logger } from "../../../lib/log/index.ts";
 import { reloadMaster } from "../../../lib/process/haproxy-master.ts";
@@ -203,6 +203,8 @@ export class RouteDriver {
 		const isCertain = ([filter, certificate]: [string, HostCertificate]) =>
 			this.#list.files.has(files.certificateFile(filter)) && files.written.get(filter) === certificate;
 		this.#sent = new Map([...this.#atStart].filter(isCertain));
+		// A reload between two commands makes HAProxy refuse a certificate that the new process has read from disk.
+		for (const filter of this.#sent.keys()) this.#refusals.delete(filter);
 		this.#atStart = new Map();
 		this.#current = undefined;
 		this.#applied = undefined;
