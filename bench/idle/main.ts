@@ -25,7 +25,7 @@ const slow = { timeoutMs: 600_000 };
 
 /** The columns of the result. Docker and the applications are the remainder. */
 const programs = {
-	"process 1": /disco-start\.js/,
+	"process 1": /disco-start/,
 	agent: /\/disco\.js/,
 	balancer: /disco-template\.js/,
 	proxy: /^\S*?(?:haproxy|traefik)\0/,
