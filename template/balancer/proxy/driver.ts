@@ -1,6 +1,6 @@
 import { readFile } from "node:fs/promises";
 import { isDeepStrictEqual } from "node:util";
-import { type Clock, type Activity, pause } from "../../../lib/env/index.ts";
+import { type Activity, type Clock, pause } from "../../../lib/env/index.ts";
 import { errorCode, errorMessage } from "../../../lib/errors.ts";
 import type { Logger } from "../../../lib/log/index.ts";
 import { reloadMaster } from "../../../lib/process/haproxy-master.ts";
