@@ -1,7 +1,9 @@
 import { type Clock, pause } from "../../../lib/env/index.ts";
 import type { Output } from "./output.ts";
 
-const pollMs = 200;
+/** The pauses double, because most waits, such as that for the draining, end almost immediately. */
+const pollMsFirst = 25;
+const pollMsMax = 200;
 
 export interface Context {
 	readonly clock: Clock;
@@ -15,7 +17,7 @@ export interface Context {
 /** Yields the elapsed milliseconds, immediately and after each pause, until the caller leaves the loop or Ctrl-C is pressed. */
 export async function* polls({ clock, signal }: Context): AsyncGenerator<number, never> {
 	const startMs = clock.monotonicMs();
-	for (;;) {
+	for (let pollMs = pollMsFirst; ; pollMs = Math.min(2 * pollMs, pollMsMax)) {
 		signal.throwIfAborted();
 		yield clock.monotonicMs() - startMs;
 		await pause(pollMs, clock, signal);

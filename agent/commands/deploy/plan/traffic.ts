@@ -89,9 +89,14 @@ function describeFailures(own: TrafficCounts, previous: TrafficCounts): string {
 	return `${verb} ${share(own)} requests${previous.Requests === 0 ? "" : ` (previous version: ${share(previous)})`}`;
 }
 
+const counted = (count: number, noun: string) => `${count} ${noun}${count === 1 ? "" : "s"}`;
+
 export function describeSample({ own, previous }: Sample): string {
 	const quality = (counts: TrafficCounts) =>
-		`${failedRequests(counts)} errors${counts.Responses === 0 ? "" : `, ${Math.round(meanResponseMs(counts))} ms`}`;
+		`${counted(failedRequests(counts), "error")}${counts.Responses === 0 ? "" : `, ${Math.round(meanResponseMs(counts))} ms`}`;
 	const comparison = previous.Requests === 0 ? "" : ` (previous version: ${quality(previous)})`;
-	return `${own.Requests} requests, ${quality(own)}${comparison}`;
+
+	// Requests from just before the watch are judged, too, if they end during it.
+	const requests = Math.max(own.Requests, finishedRequests(own));
+	return `${counted(requests, "request")}, ${quality(own)}${comparison}`;
 }
