@@ -89,7 +89,7 @@ CMD ["node", "/opt/demo/walkthrough.mjs"]
 
 # Agent, registrator, disco-template and HAProxy in one container. images/ starts and supervises them.
 FROM haproxy-with-node AS together
-COPY --from=build /src/dist /src/images/health-check.sh /opt/disco/
+COPY --from=build /src/dist /src/images/health-check.sh /src/images/health-check.cjs /opt/disco/
 # The health check needs socat, which older images of HAProxy lack.
 RUN command -v socat || { apt-get update && apt-get install -y --no-install-recommends socat && rm -rf /var/lib/apt/lists/*; }
 # /var/run becomes a relative link, because some versions of Docker refuse `docker cp` if the socket is mounted below an absolute one.
