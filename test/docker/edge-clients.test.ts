@@ -111,8 +111,10 @@ beforeAll(async () => {
 	await machine.answers("dav.test", "<html");
 	copyFileSync(await machine.authority(), path("ca.pem"));
 
-	// Its gateway listens before its volume server has joined.
-	await eventually("SeaweedFS stores files", () => rclone("copy", "ca.pem", "s3:ready").then(() => true), 90_000);
+	// Its gateway listens before its volume server has joined, and can return 500 for the first parallel uploads to a bucket.
+	for (const bucket of ["s3:ready", "s3:one", "s3:two"])
+		await eventually(`${bucket} stores files`, () => rclone("copy", "ca.pem", bucket).then(() => true), 90_000);
+	for (const bucket of ["s3:one", "s3:two"]) await rclone("delete", bucket);
 }, 240_000);
 
 afterEach(async ({ task }) => {

@@ -62,7 +62,8 @@ it("Prometheus has all three programs, and data for each panel about routes", as
 	const { panels } = JSON.parse(dashboard) as { panels: { targets: { expr: string }[] }[] };
 	const queries = panels.flatMap(({ targets }) => targets.map(({ expr }) => expr.replaceAll("$__rate_interval", "1m")));
 	for (const query of [
-		...queries,
+		// The panel of ejections hides instances that are not ejected.
+		...queries.map((query) => query.replace(/(_ejected\)) > 0$/, "$1 == 0")),
 		"sum(disco_edge_program_up) == 3",
 		"count(process_resident_memory_bytes) == 3",
 		'consul_problems{code="route-down"}',
