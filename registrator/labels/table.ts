@@ -105,7 +105,7 @@ const service: Section = {
 		closes("weighted.* mirroring.* failover.* highestrandomweight.*", "a route has only one service"),
 		warns("loadbalancer.healthcheck.headers.*", "a check sends no further headers, because they may be secrets"),
 		warns("loadbalancer.healthcheck.unhealthyinterval", "a check has only one interval"),
-		warns("loadbalancer.passivehealthcheck.*", "only failed connections go to another instance"),
+		warns("loadbalancer.passivehealthcheck.*", "the balancer ejects outliers by its own rules"),
 		warns(
 			"loadbalancer.sticky.cookie.{name,domain,path,maxage,samesite}",
 			"the cookie of `ROUTE_STICKY` has its own name and attributes",
@@ -258,7 +258,7 @@ written an option set or a [partial](balancer.md#extending-the-template) of that
 		),
 		warns(
 			"circuitbreaker.{expression,checkperiod,fallbackduration,recoveryduration,responsecode}",
-			"only checks take an instance out of its route",
+			"only checks and outlier ejection take an instance out of its route",
 		),
 		warns(
 			"errors.{status,service,query,statusrewrites.*,errorrequestheaders}",
@@ -364,7 +364,7 @@ const nginxLabels: Section = {
 		closes("ssl_verify_client", "the balancer does not ask for client certificates", { unless: ["off"] }),
 		warns("loadbalance", "instances take turns; `SERVICE_ROUTE_STICKY` binds clients to one"),
 		warns("http2.enable", "HTTPS always offers HTTP/2", { unless: ["true"] }),
-		warns("http3.enable", "the balancer does not offer HTTP/3", off),
+		warns("http3.enable", "HTTP/3 is a setting of the whole balancer: DISCO_HTTP3", off),
 		warns("non-get-redirect", "the redirect to HTTPS has status 308", { unless: ["308"] }),
 		warns("debug-endpoint", "use `disco routes URL`", off),
 		ignored(
