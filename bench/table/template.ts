@@ -68,11 +68,7 @@ const changesTrial: Trial = {
 	measure: changes,
 	rows: (
 		[
-			[
-				"processor",
-				"ms",
-				"`disco-template`, CPU time per change among 10,000 instances, two a second, Consul agent",
-			],
+			["processor", "ms", "`disco-template`, CPU time per change among 10,000 instances, two a second, Consul agent"],
 			["time", "ms", "the same, from the change to the file"],
 			["memory", "MB", "the same, resident memory afterwards"],
 		] as const
