@@ -12,11 +12,11 @@ import { dockerAddress } from "../../../../registrator/docker-address.ts";
 import type { CommandIo } from "../../command.ts";
 import { deployError } from "../errors.ts";
 import type { Recreation } from "../plan/rescue.ts";
-import { rescue } from "../steps/rescue.ts";
 import { type DeployAgent, DirectAgent } from "./agent.ts";
 import type { DockerCli } from "./docker-cli.ts";
 import { Engine } from "./engine.ts";
 import { Maintenance } from "./maintenance.ts";
+import { rescue } from "./rescue.ts";
 
 /** Changes with each incompatible change of `Tunnel`. */
 const protocol = 2;

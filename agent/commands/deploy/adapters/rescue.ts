@@ -1,7 +1,7 @@
 import { type Clock, pause } from "../../../../lib/env/index.ts";
-import type { Engine } from "../adapters/engine.ts";
 import { type Container, finalName, isUnstarted } from "../plan/container.ts";
 import { planRescue, type Recreation } from "../plan/rescue.ts";
+import type { Engine } from "./engine.ts";
 
 const pollMs = 200;
 /** The Compose of a killed command continues its work. It counts as gone when no container changes for this long. */
