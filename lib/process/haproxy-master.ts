@@ -61,12 +61,18 @@ export async function openStreams(path: string): Promise<Record<"requests" | "we
 	return counts;
 }
 
-/** Returns a function that sends a command for each worker from before a reload. These still serve their open connections. */
+/**
+ * Returns a function that sends a command for each worker from before a reload. These still serve their open connections.
+ * Returns undefined if the master does not reply, as during a reload.
+ */
 export async function oldWorkers(
 	path: string,
 	timeoutMs = patienceMs,
-): Promise<readonly ((command: string) => Promise<string>)[]> {
-	const [, old = ""] = (await tell(path, "show proc")).split("# old workers");
+): Promise<readonly ((command: string) => Promise<string>)[] | undefined> {
+	const processes = await tell(path, "show proc");
+	if (reloadCounts(processes) === undefined) return undefined;
+
+	const [, old = ""] = processes.split("# old workers");
 	return Array.from(
 		old.matchAll(/^(\d+) +worker/gm),
 		([, pid]) =>

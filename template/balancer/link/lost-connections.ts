@@ -14,7 +14,7 @@ export async function endConnections(proxy: RunningProxy, master: string, peer: 
 				await proxy.ask(`shutdown sessions server ${backend}/${name}`);
 	}
 	// An old worker refuses commands for its servers, but ends single streams.
-	for (const ask of await oldWorkers(master)) {
+	for (const ask of (await oldWorkers(master)) ?? []) {
 		for (const stream of (await ask("show sess all")).split(/^(?=0x)/m))
 			if (/^ {2}server=.* addr=(\S+)/m.exec(stream)?.[1] === `${peer.address}:${peer.port}`)
 				await ask(`shutdown session ${stream.slice(0, stream.indexOf(":"))}`);

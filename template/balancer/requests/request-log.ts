@@ -157,11 +157,11 @@ export class RequestLog {
 	}
 
 	async #answerTraffic({ Traffic: question }: BalancerQuestion): Promise<BalancerLog["Traffic"]> {
-		const { driver, traffic, reachability, snapshot, log } = this.#world;
+		const { driver, traffic, reachability, snapshot, clock, log } = this.#world;
 		if (question === undefined || driver === undefined) return undefined;
 
 		const masterSocket = routePaths(this.#config.dataFolder).master;
-		return answerTraffic(question, { traffic, reachability, snapshot: snapshot(), masterSocket }).catch(
+		return answerTraffic(question, { traffic, reachability, snapshot: snapshot(), masterSocket, clock }).catch(
 			(error: unknown) => {
 				// The reader learns that this balancer's traffic is unknown.
 				log.debug(`routes: failed to read the traffic: ${errorMessage(error)}`);

@@ -1,13 +1,14 @@
 import type { InstanceTraffic, RouteTrafficDetail, TrafficQuestion } from "../../../lib/api/index.ts";
+import type { Clock } from "../../../lib/env/index.ts";
 import { DiscoError } from "../../../lib/errors.ts";
-import { oldWorkers } from "../../../lib/process/haproxy-master.ts";
 import { routeAddressText } from "../../../lib/routes/index.ts";
 import { noCounts } from "../../../lib/traffic/index.ts";
-import { type Counters, countersCommand, parseCounters, type Server } from "../../haproxy/index.ts";
+import type { Counters, Server } from "../../haproxy/index.ts";
 import { numberOf, serverSuffix } from "../proxy/backends.ts";
 import { suffixOf } from "../proxy/ejected-servers.ts";
 import type { Snapshot } from "../proxy/snapshot.ts";
 import type { Route } from "../routes/types.ts";
+import { openInPreviousProcesses } from "./previous-processes.ts";
 import { instanceSuffix, isHttp } from "./route-meter.ts";
 import type { RouteWatch } from "./route-watch.ts";
 import type { TrafficWatch } from "./watch.ts";
@@ -15,8 +16,6 @@ import type { TrafficWatch } from "./watch.ts";
 /** These keep a response below the megabyte that the agent accepts. */
 const routesMax = { summary: 200, history: 4 };
 const instancesMax = 2_000;
-/** A process that is just exiting never responds. */
-const oldWorkerTimeoutMs = 1_000;
 
 /** Returns an empty text for a server that accepts connections, and undefined for one that was not tried. */
 interface Reachability {
@@ -28,12 +27,13 @@ interface Sources {
 	readonly reachability: Reachability;
 	readonly snapshot: Snapshot | undefined;
 	readonly masterSocket: string;
+	readonly clock: Clock;
 }
 
 /** Answers `GET /v1/disco/traffic` for this balancer. Errors: `TRAFFIC_UNKNOWN`, `HAPROXY_REFUSED`. */
 export async function answerTraffic(
 	{ Routes, Services, View }: TrafficQuestion,
-	{ traffic, reachability, snapshot, masterSocket }: Sources,
+	{ traffic, reachability, snapshot, masterSocket, clock }: Sources,
 ): Promise<readonly RouteTrafficDetail[]> {
 	if (snapshot === undefined) throw unknown("the routes have not been read yet");
 	const [addresses, services] = [new Set(Routes), new Set(Services.map((name) => name.toLowerCase()))];
@@ -54,7 +54,7 @@ export async function answerTraffic(
 
 	// The running process comes first, so that a reload in between cannot hide its requests.
 	const watches = await Promise.all(proxied.map((route) => traffic.read(route)));
-	const previous = await openInPreviousProcesses(masterSocket);
+	const previous = await openInPreviousProcesses(masterSocket, clock);
 	return watches.map((watch) => {
 		if (watch === undefined) throw unknown("HAProxy has sent no counters");
 		return { ...identify(watch.served.route), Instances: instanceCounts(watch, previous, reachability) };
@@ -67,13 +67,6 @@ function identify({ address, service }: Route): RouteTrafficDetail {
 		...(address.scope !== undefined && { Project: address.scope }),
 		Service: service,
 	};
-}
-
-async function openInPreviousProcesses(masterSocket: string): Promise<readonly Counters[]> {
-	const rows: Counters[] = [];
-	for (const ask of await oldWorkers(masterSocket, oldWorkerTimeoutMs))
-		rows.push(...parseCounters(await ask(countersCommand)).filter(({ open }) => open > 0));
-	return rows;
 }
 
 function instanceCounts(
