@@ -100,10 +100,11 @@ describe.each(routeHaproxies())("HAProxy %#", (program) => {
 		// The split need not be exact just after the replicas were added.
 		const resets = first.received - receivedBefore;
 		expect(resets).toBeGreaterThanOrEqual(15);
-		expect(await instances()).toMatchObject([
-			{ Ejected: false, Counts: { Broken: resets } },
-			{ Counts: { Broken: 0 } },
-		]);
+		const [bad, good] = await instances();
+		expect([bad?.Ejected, good?.Counts.Broken]).toEqual([false, 0]);
+
+		// HAProxy can count a reset twice. The correction is an estimate if a reading falls into the middle of a request.
+		expect(Math.abs((bad?.Counts.Broken ?? 0) - resets)).toBeLessThanOrEqual(3);
 	});
 
 	test("a sticky visitor ejects nothing with a broken page, and leaves an ejected instance", async () => {
