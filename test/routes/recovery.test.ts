@@ -1,3 +1,4 @@
+import { execFileSync } from "node:child_process";
 import { once } from "node:events";
 import { renameSync, writeFileSync } from "node:fs";
 import { Agent, get } from "node:http";
@@ -78,10 +79,14 @@ describe.each(routeHaproxies())("HAProxy %#", (program) => {
 		expect((await fetch(`http://${site.host}:${other.Port}/`)).status).toBe(404);
 	});
 
-	test("a refused reload is reported, and retried without a new change", async () => {
+	test("a refused reload is reported and retried without a new change, and the listeners stay open", async () => {
 		const { agent, balancer, shop } = site;
 		const needed = join(site.folder, "data/bans.map");
 		const codes = async () => (await balancer.status()).Balancer?.Causes?.map(({ Code }) => Code);
+		const listeners = () =>
+			`${execFileSync("ss", ["-Hltne", "src", `${site.host}:${balancer.httpPort}`])}`.match(/ino:\d+/g);
+		const before = listeners();
+		expect(before).toHaveLength(1);
 
 		renameSync(needed, `${needed}.away`);
 		await register(agent.client, "late", shop, { route: "http://late.example.com", route_compress: "true" });
@@ -90,5 +95,6 @@ describe.each(routeHaproxies())("HAProxy %#", (program) => {
 
 		await balancer.until("http://late.example.com/", "shop");
 		await expect.poll(codes).toEqual([]);
+		expect(listeners()).toEqual(before);
 	});
 });

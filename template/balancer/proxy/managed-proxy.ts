@@ -123,9 +123,14 @@ export class ManagedProxy {
 
 	async #reload(driver: RouteDriver): Promise<void> {
 		const mayWait = this.#file !== "due";
+		const snapshot = this.#desired?.snapshot;
 		this.#file = "loading";
 
-		if (mayWait && (await driver.heldRequestsEnded()) && this.#desired !== undefined) {
+		const isChecked = !mayWait && this.#reloadError === undefined;
+		if (!isChecked && !(await this.#attempt(() => this.#check()))) return;
+
+		const isOutdated = mayWait && ((await driver.heldRequestsEnded()) || this.#desired?.snapshot !== snapshot);
+		if (isOutdated && this.#desired !== undefined) {
 			// The file has the servers from before the wait, and other containers may have their addresses by now.
 			this.#file = "due";
 			this.#isRenderingFresh = this.publisher.repeat();
@@ -133,15 +138,20 @@ export class ManagedProxy {
 		} else if (await this.#attempt(() => this.#load(driver))) this.#loaded();
 	}
 
+	/**
+	 * Checks the file in a separate process, because a failed reload does harm. It counts for mworker-max-reloads, and HAProxy 3.2
+	 * then replaces its listeners at the next reload, which resets waiting connections. Error: `HAPROXY_REFUSED`.
+	 */
+	async #check(): Promise<void> {
+		const text = await readFile(this.#config.file, "utf8");
+		if ((await this.#checkFile(text)) !== undefined) throw refusedFile();
+	}
+
 	/** Errors: `HAPROXY_REFUSED`, and those of the driver. */
 	async #load(driver: RouteDriver): Promise<void> {
-		const text = await readFile(this.#config.file, "utf8");
-		const ports = boundPorts(text);
+		const ports = boundPorts(await readFile(this.#config.file, "utf8"));
 		const portProblem = await newPortProblem(ports, this.#loadedPorts);
 		if (portProblem !== undefined) throw new DiscoError("HAPROXY_REFUSED", portProblem);
-
-		// Failed reloads count for mworker-max-reloads, too, so a retry checks the file first.
-		if (this.#reloadError !== undefined && (await this.#checkFile(text)) !== undefined) throw refusedFile();
 
 		await driver.reload();
 		this.#loadedPorts = ports;
