@@ -112,11 +112,17 @@ export class HaproxyProcesses {
 		const hasSuccessor = await accepts({ path: haproxySocket });
 		const tunnelsEndMs = clock.monotonicMs() + tunnelMs;
 
+		const isBusy = async (socket: string) => {
+			const open = await openStreams(socket);
+			if (open === undefined) return true;
+
+			const waitsForTunnels = open.webSockets + open.tcp > 0 && clock.monotonicMs() < tunnelsEndMs;
+			return open.requests > 0 || waitsForTunnels || (hasSuccessor && open.tcp > 0);
+		};
+
 		for (const { socket, exited } of this.#retired) {
 			for (let busyMs = clock.monotonicMs(); !exited.aborted && clock.monotonicMs() - busyMs < quietMs; ) {
-				const { requests, webSockets, tcp } = await openStreams(socket);
-				const waitsForTunnels = webSockets + tcp > 0 && clock.monotonicMs() < tunnelsEndMs;
-				if (requests > 0 || waitsForTunnels || (hasSuccessor && tcp > 0)) busyMs = clock.monotonicMs();
+				if (await isBusy(socket)) busyMs = clock.monotonicMs();
 				await pause(pollMs, clock);
 			}
 			rmSync(socket, { force: true });

@@ -4,7 +4,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect, it, onTestFinished } from "vitest";
 import { nodeClock } from "../node/index.ts";
-import { reloadCounts, reloadMaster } from "./haproxy-master.ts";
+import { openStreams, reloadCounts, reloadMaster } from "./haproxy-master.ts";
 
 it("repeats a reload that a starting master declines", async () => {
 	const answers = ["Success=0\n--\nAnother reload is still in progress.\n\n", "Success=1\n"];
@@ -16,6 +16,10 @@ it("repeats a reload that a starting master declines", async () => {
 	onTestFinished(() => void master.close());
 	await reloadMaster(path, nodeClock, new AbortController().signal);
 	expect(answers).toEqual([]);
+});
+
+it("does not know the streams of a silent master", async () => {
+	expect(await openStreams(join(tmpdir(), `disco-no-master-${process.pid}.sock`))).toBeUndefined();
 });
 
 it.each([

@@ -46,10 +46,18 @@ export async function workerRuns(path: string, clock: Clock, signal: AbortSignal
 	while (!signal.aborted && !(await runs())) await pause(pollMs, clock, signal);
 }
 
-/** Counts the HTTP requests in progress, and the WebSockets and TCP connections, of all workers. Idle HTTP connections are neither. */
-export async function openStreams(path: string): Promise<Record<"requests" | "webSockets" | "tcp", number>> {
+/**
+ * Counts the HTTP requests in progress, and the WebSockets and TCP connections, of all workers. Idle HTTP connections are neither.
+ * Returns undefined if the master does not reply, as during a reload.
+ */
+export async function openStreams(
+	path: string,
+): Promise<Record<"requests" | "webSockets" | "tcp", number> | undefined> {
+	const processes = await tell(path, "show proc");
+	if (reloadCounts(processes) === undefined) return undefined;
+
 	const counts = { requests: 0, webSockets: 0, tcp: 0 };
-	for (const [, pid] of (await tell(path, "show proc")).matchAll(/^(\d+) +worker/gm)) {
+	for (const [, pid] of processes.matchAll(/^(\d+) +worker/gm)) {
 		for (const stream of (await tell(path, `@!${pid} show sess all`)).split(/^0x/m)) {
 			// The Runtime API and HAProxy's own tasks have streams, too.
 			if (!/^ {2}frontend=(?!GLOBAL ).*listener=\S+ \(id=[1-9]/m.test(stream)) continue;

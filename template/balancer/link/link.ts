@@ -144,7 +144,7 @@ export class Link {
 					log[watch.isUp ? "info" : "warn"](`the link to ${peer.node} ${watch.isUp ? "works" : "has failed"}`);
 					onChange();
 				},
-				onLost: () => void endConnections(proxy, masterSocket, peer).catch(failed),
+				onLost: () => void endConnections(proxy, masterSocket, peer, this.#world).catch(failed),
 			});
 			this.#watches.set(peer.node, watch);
 			watch.run().catch(failed);
