@@ -4,7 +4,7 @@ import { expect, onTestFinished, test } from "vitest";
 import { routeKeys } from "../../lib/routes/index.ts";
 import { storeKeys } from "../../template/balancer/certificates/store-keys.ts";
 import { ask } from "../../template/haproxy/index.ts";
-import { childrenOf } from "../support/balancer.ts";
+import { freezeTree } from "../support/balancer.ts";
 import { eventually, whileRunning } from "../support/programs.ts";
 import { programPath } from "../support/tools.ts";
 import { problemOf, startDnsSite } from "./dns-site.ts";
@@ -43,9 +43,7 @@ test.each(["finishes the order", "no longer wants it"])(
 		const texts = () => site.texts("_acme-challenge.example.org");
 		const killed = await site.balancer({ ...wildcard, DISCO_DNS_WAIT: "3600" });
 		await whileRunning([killed], "both values", async () => (await texts()).length === 3);
-		const children = childrenOf(killed.child.pid).flatMap((pid) => [pid, ...childrenOf(pid)]);
-		killed.child.kill("SIGKILL");
-		for (const pid of children.reverse()) process.kill(pid, "SIGKILL");
+		freezeTree(killed.child.pid)("SIGKILL");
 		const isWanted = kind === "finishes the order";
 		const balancer = await site.balancer(isWanted ? wildcard : {});
 		const isDone = async () =>

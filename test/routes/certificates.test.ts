@@ -14,6 +14,7 @@ import { Secret } from "../../template/balancer/certificates/secret.ts";
 import { storeKeys } from "../../template/balancer/certificates/store-keys.ts";
 import { freePort } from "../agent/support.ts";
 import { newNetwork } from "../support/addresses.ts";
+import { freezeTree } from "../support/balancer.ts";
 import { type DevAgent, discoWords, startDevAgent } from "../support/dev-agents.ts";
 import { type Pebble, pebbleName, startPebble } from "../support/pebble.ts";
 import { eventually, outcome, succeed, whileRunning } from "../support/programs.ts";
@@ -346,13 +347,7 @@ if (isLong) {
 		const holder = await eventually("the order", () =>
 			site.balancers.find(({ child }) => child.pid === Number(readFileSync(holderFile, "utf8"))),
 		);
-		const childrenOf = (pid: number | undefined): number[] =>
-			(readFileSync(`/proc/${pid}/task/${pid}/children`, "utf8").match(/\d+/g) ?? [])
-				.map(Number)
-				.flatMap((each) => [each, ...childrenOf(each)]);
-		const children = childrenOf(holder.child.pid);
-		holder.child.kill("SIGKILL");
-		for (const pid of children.reverse()) process.kill(pid, "SIGKILL");
+		freezeTree(holder.child.pid)("SIGKILL");
 		for (const balancer of site.balancers.filter((each) => each !== holder)) {
 			await whileRunning([balancer], "the certificate", () => site.serial(balancer, "x.apps.example.com"), 120_000);
 		}

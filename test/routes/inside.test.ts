@@ -1,7 +1,7 @@
 import { once } from "node:events";
 import { type AddressInfo, connect, createServer, type Server } from "node:net";
 import { afterAll, beforeAll, expect, test } from "vitest";
-import { childrenOf } from "../support/balancer.ts";
+import { freezeTree } from "../support/balancer.ts";
 import { isLong } from "../support/long.ts";
 import { outcome, whileRunning } from "../support/programs.ts";
 import { received, useMachines } from "./machines.ts";
@@ -229,13 +229,12 @@ test("connections to a lost machine end, also those from before a reload, and if
 	await m1.balancer.until("http://packed.test/", "packed");
 	await expect.poll(() => m1.balancer.reloads()).toBeGreaterThan(reloads);
 	const newer = await open();
-	const workers = childrenOf(m2.balancer.child.pid).flatMap(childrenOf);
-	for (const pid of workers) process.kill(pid, "SIGSTOP");
+	const signalM2 = freezeTree(m2.balancer.child.pid);
 	try {
 		await m1.balancer.report("tcp://queue.internal:15672", "queue", ({ State }) => State === "down");
 		await agent().client.catalog.deregister({ Node: "m2" });
 		await expect.poll(() => [older, newer].map((socket) => socket.closed)).toEqual([true, true]);
 	} finally {
-		for (const pid of workers) process.kill(pid, "SIGCONT");
+		signalM2("SIGCONT");
 	}
 });

@@ -12,7 +12,7 @@ import { routeKeys } from "../../lib/routes/index.ts";
 import { Secret } from "../../template/balancer/certificates/secret.ts";
 import { createIdentity } from "../../template/balancer/link/identity.ts";
 import { ask, countersCommand, parseCounters } from "../../template/haproxy/index.ts";
-import { childrenOf } from "../support/balancer.ts";
+import { freezeTree } from "../support/balancer.ts";
 import { faults, startReplica } from "./faulty-replica.ts";
 import { type LinkedMachine, received, useMachines } from "./machines.ts";
 import { repeat, startApplication, writeCertificate } from "./support.ts";
@@ -136,8 +136,7 @@ test("a silent machine is left out and reported, and the requests that wait for 
 		() => "closed",
 	);
 	await once(slow, "request");
-	const workers = childrenOf(m2.balancer.child.pid).flatMap(childrenOf);
-	for (const pid of workers) process.kill(pid, "SIGSTOP");
+	const signalM2 = freezeTree(m2.balancer.child.pid);
 	try {
 		expect([502, 503, "closed"]).toContain(await waiting);
 		expect((await m1.balancer.status()).Balancer?.Causes).toContainEqual({
@@ -152,7 +151,7 @@ test("a silent machine is left out and reported, and the requests that wait for 
 		// A published port in a private network takes the link's place.
 		await m1.balancer.until("http://old.test/", "old");
 	} finally {
-		for (const pid of workers) process.kill(pid, "SIGCONT");
+		signalM2("SIGCONT");
 	}
 	await m1.balancer.until("http://shop.test/", "shop");
 }, 120_000);

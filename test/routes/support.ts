@@ -4,7 +4,7 @@ import { chmodSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:f
 import { createServer, request as httpRequest, type IncomingHttpHeaders, type Server } from "node:http";
 import { request as httpsRequest } from "node:https";
 import type { AddressInfo } from "node:net";
-import { tmpdir } from "node:os";
+import { cpus, tmpdir } from "node:os";
 import { join, resolve } from "node:path";
 import type { Client } from "../../client/index.ts";
 import type { ContainerFeed } from "../../images/container-feed.ts";
@@ -13,7 +13,7 @@ import { edgeContainersVariable } from "../../lib/process/edge-start.ts";
 import { createAuthority, createKeyPair, signCertificate } from "../../lib/x509/index.ts";
 import type { Status } from "../../template/report/status.ts";
 import { freePort } from "../agent/support.ts";
-import { childrenOf } from "../support/balancer.ts";
+import { childrenOf, listeningAmong } from "../support/balancer.ts";
 import { type Background, background, whileRunning } from "../support/programs.ts";
 
 export const templateProgram = resolve("dist/disco-template.js");
@@ -125,7 +125,7 @@ export interface TestBalancer extends Background {
 	readonly httpsPort: number;
 	/** Sends one request on a new connection. The path is sent as it is. */
 	ask(url: string, question?: Question): Promise<Reply>;
-	/** Waits until this application, or an answer with this status, comes back. */
+	/** Waits until this application, or an answer with this status, comes back, and no worker from before a reload accepts connections. */
 	until(url: string, wanted: string | number, question?: Question): Promise<Reply>;
 	status(): Promise<Status>;
 	/** Waits until the report for an address and a service passes the test. */
@@ -168,6 +168,12 @@ export async function startBalancer(options: BalancerOptions): Promise<TestBalan
 	const ask = (url: string, question: Question = {}) =>
 		send({ host, httpPort, httpsPort }, url, { ca: options.ca ?? "", ...question });
 	const status = async () => (await (await fetch(`http://${http}/v1/templates`)).json()) as Status;
+
+	const workers = () => childrenOf(running.child.pid).flatMap(childrenOf);
+	const workerCount = args.includes("-kind=nginx") ? cpus().length : 1;
+	const onlyNewWorkersListen = () =>
+		workers().length <= workerCount || listeningAmong(workers(), httpsPort).length <= workerCount;
+
 	const balancer: TestBalancer = {
 		...running,
 		host,
@@ -175,12 +181,15 @@ export async function startBalancer(options: BalancerOptions): Promise<TestBalan
 		httpsPort,
 		ask,
 		status,
-		until: (url, wanted, question) =>
-			whileRunning([running], `${wanted} at ${url}`, async () => {
+		async until(url, wanted, question) {
+			const found = await whileRunning([running], `${wanted} at ${url}`, async () => {
 				const reply = await ask(url, question);
 				if (reply.status === wanted || reply.echo?.instance === wanted) return reply;
 				throw new Error(`${reply.status} ${reply.text}`);
-			}),
+			});
+			await whileRunning([running], "the end of the reload", onlyNewWorkersListen);
+			return found;
+		},
 		report: (address, service, test = () => true) =>
 			whileRunning([running], `the report of ${address}`, async () => {
 				const found = (await status()).Balancer?.Routes.find(
@@ -191,7 +200,6 @@ export async function startBalancer(options: BalancerOptions): Promise<TestBalan
 			}),
 		reloads: async () => (await status()).Balancer?.Reloads ?? Number.NaN,
 		async oldWorkersEnded() {
-			const workers = () => childrenOf(running.child.pid).flatMap(childrenOf);
 			await whileRunning([running], "the end of the old workers", () => workers().length === 1);
 		},
 	};

@@ -1,7 +1,10 @@
+import { execFileSync } from "node:child_process";
 import { readFileSync, writeFileSync } from "node:fs";
 import { createServer, type Server } from "node:http";
 import { type AddressInfo, connect } from "node:net";
 import { join } from "node:path";
+import { errorCode } from "../../lib/errors.ts";
+import { signalProcess } from "../../lib/process/group.ts";
 import { isLong } from "./long.ts";
 import { type Background, background, eventually } from "./programs.ts";
 import { programPath } from "./tools.ts";
@@ -66,7 +69,27 @@ export function routeHaproxies(): readonly string[] {
 
 /** Returns the processes that the main thread of a process has started, and has not collected yet. */
 export function childrenOf(pid: number | undefined): readonly number[] {
-	return (readFileSync(`/proc/${pid}/task/${pid}/children`, "utf8").match(/\d+/g) ?? []).map(Number);
+	try {
+		return (readFileSync(`/proc/${pid}/task/${pid}/children`, "utf8").match(/\d+/g) ?? []).map(Number);
+	} catch (error) {
+		if (["ENOENT", "ESRCH"].includes(errorCode(error) ?? "")) return [];
+		throw error;
+	}
+}
+
+/**
+ * Stops a process and its descendants, as if their machine were lost. Parents stop first, so that a pending reload cannot start
+ * another worker. Returns a function that sends a signal to all of them.
+ */
+export function freezeTree(pid: number | undefined): (signal: NodeJS.Signals) => void {
+	if (pid === undefined) throw new Error("the process has not started");
+	signalProcess(pid, "SIGSTOP");
+	const children = childrenOf(pid).map(freezeTree);
+
+	return (signal) => {
+		for (const send of children) send(signal);
+		signalProcess(pid, signal);
+	};
 }
 
 /** A HAProxy in its own folder, with everything that a template and a reload need. */
@@ -212,4 +235,10 @@ ${servers}
 		pid: () => running?.child.pid,
 		output: () => running?.output() ?? "",
 	};
+}
+
+/** Returns those of the processes that listen at a TCP port. */
+export function listeningAmong(pids: readonly number[], port: number): readonly number[] {
+	const sockets = execFileSync("ss", ["-Hltnp", "sport", `:${port}`], { encoding: "utf8" });
+	return pids.filter((pid) => sockets.includes(`pid=${pid},`));
 }
