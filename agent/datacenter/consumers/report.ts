@@ -157,8 +157,8 @@ const reportLimits = { ...bodyLimits, valuesMax: 1_048_576 };
 const clientsPerStep = 512;
 
 /**
- * Returns the message that extends the report with this `SentMs`. It is no valid report, so a leader refuses it if it is
- * older or lacks that report.
+ * Returns the message that says that the report sent at `sentMs` still holds. It cannot be decoded as a report, so a leader
+ * that lacks that report, or runs an older release, rejects it.
  */
 export function renewalOf(sentMs: number | undefined): string {
 	return `{"Tools":"unchanged since ${sentMs}"}`;

@@ -63,7 +63,10 @@ export class ToolList {
 		return true;
 	}
 
-	/** Extends a valid announcement of this owner. `stamp` is `ID-START`, in Unix milliseconds. Returns false if there is none. */
+	/**
+	 * Keeps a tool in the list without a new announcement. `stamp` is `ID-START`: its ID, and its start in Unix milliseconds.
+	 * Returns false if the tool must announce itself again, because its entry has expired or has another owner.
+	 */
 	renew(stamp: string, owner: string): boolean {
 		const nowMs = this.#clock.monotonicMs();
 		const found = [...this.#entries].filter(
