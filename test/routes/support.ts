@@ -170,7 +170,8 @@ export async function startBalancer(options: BalancerOptions): Promise<TestBalan
 	const status = async () => (await (await fetch(`http://${http}/v1/templates`)).json()) as Status;
 
 	const workers = () => childrenOf(running.child.pid).flatMap(childrenOf);
-	const workerCount = args.includes("-kind=nginx") ? cpus().length : 1;
+	const isNginx = args.includes("-kind=nginx") || env["DISCO_BALANCER_KIND"] === "nginx";
+	const workerCount = isNginx ? cpus().length : 1;
 	const onlyNewWorkersListen = () =>
 		workers().length <= workerCount || listeningAmong(workers(), httpsPort).length <= workerCount;
 
