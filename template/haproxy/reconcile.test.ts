@@ -44,6 +44,31 @@ function carriedOut(before: readonly ModelServer[], wanted: readonly Server[], c
 }
 
 describe("plan", () => {
+	it("never has two active servers without a check in a backend that holds requests", () => {
+		const isChecked = ({ name }: Server) => name > "c";
+		const unchecked = (all: readonly Server[]) => all.filter((one) => takesRequests(one) && !isChecked(one)).length;
+		const backends = wantedServers
+			.filter((all) => unchecked(all) <= 1)
+			.map((all) => all.map((one) => ({ ...one, options: isChecked(one) ? "check" : "" })));
+
+		fc.assert(
+			fc.property(backends, backends, (before, wanted) => {
+				const model = createModel();
+				model.backends.set("api", []);
+				const running = () => parseServers(model.ask("show servers state api")).get("api") ?? [];
+
+				for (const servers of [before, wanted]) {
+					const goal = { servers, canAdd: true, checked: false, agentChecked: false, holdsRequests: true };
+					for (const step of plan(running(), goal).steps) {
+						model.ask(commandOf("api", step, () => ""));
+						expect(unchecked(running())).toBeLessThanOrEqual(1);
+					}
+					expect(plan(running(), goal).steps).toEqual([]);
+				}
+			}),
+		);
+	});
+
 	it("leads from any state to any other one, and then needs no more steps", () => {
 		fc.assert(
 			fc.property(runningServers, wantedServers, (before, wanted) => {

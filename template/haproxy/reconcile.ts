@@ -21,6 +21,8 @@ export interface Goal {
 	readonly agentChecked: boolean;
 	/** The backend has dynamic cookies, which HAProxy does not compute for an added server by itself. */
 	readonly hasCookies?: boolean;
+	/** The backend holds requests by retrying them while no server accepts connections. */
+	readonly holdsRequests?: boolean;
 	/** The balancing algorithm accepts only the weight 0 and the initial weight of a server. */
 	readonly staticWeights?: boolean;
 	/**
@@ -43,7 +45,7 @@ export interface Plan {
 
 /**
  * Returns the steps from `running` to `goal`. Steps that let servers receive requests come before steps that stop others. So if
- * both states have a server that receives requests, there is also one after each step.
+ * both states have a server that receives requests, there is also one after each step. `withoutOverlap` is the exception.
  *
  * A server that is no longer wanted is put into maintenance, where its current requests can finish.
  */
@@ -64,16 +66,44 @@ export function plan(running: readonly RunningServer[], goal: Goal): Plan {
 	const wantedNames = new Set(goal.servers.map(({ name }) => name));
 	const removable = running.filter(({ name }) => !wantedNames.has(name));
 	for (const has of removable) stop(has, "maint", losing);
-	return { steps: [...gaining, ...losing], missing, weights, removable: removable.map(({ name }) => name) };
+
+	const steps = goal.holdsRequests ? withoutOverlap(gaining, losing, running, goal) : [...gaining, ...losing];
+	return { steps, missing, weights, removable: removable.map(({ name }) => name) };
+}
+
+/**
+ * Stops the only active server without a check just before its successor starts. HAProxy does not pause between retries while
+ * two servers are up, so a held request would fail at once if neither listens. In the gap, a request waits for its next retry.
+ */
+function withoutOverlap(
+	gaining: readonly Step[],
+	losing: readonly Step[],
+	running: readonly RunningServer[],
+	goal: Goal,
+): readonly Step[] {
+	const before = running.filter((server) => takesRequests(server) && server.checks === "none");
+	const after = goal.servers.filter((server) => takesRequests(server) && !hasCheck(server, goal));
+	if (before.length !== 1 || after.length !== 1) return [...gaining, ...losing];
+
+	const stops = losing.filter((step) => serverOf(step) === before[0]?.name);
+	const starts = gaining.filter((step) => serverOf(step) === after[0]?.name).slice(-1);
+	const swap = [...stops, ...starts];
+
+	const isOther = (step: Step) => !swap.includes(step);
+	return [...gaining.filter(isOther), ...swap, ...losing.filter(isOther)];
+}
+
+function hasCheck({ options }: Server, goal: Goal): boolean {
+	return options?.split(" ").includes("check") ?? goal.checked;
 }
 
 /** HAProxy adds servers in maintenance and with disabled checks. */
-function afterAdding({ name, state, options }: Server, goal: Goal): readonly Step[] {
+function afterAdding(server: Server, goal: Goal): readonly Step[] {
+	const { name, state } = server;
 	const { agentChecked, hasCookies } = goal;
-	const checked = options?.split(" ").includes("check") ?? goal.checked;
 	return [
 		...(hasCookies ? [{ kind: "cookie", name } as const] : []),
-		...(checked ? [{ kind: "check", name } as const] : []),
+		...(hasCheck(server, goal) ? [{ kind: "check", name } as const] : []),
 		...(agentChecked && state === "ready" ? [{ kind: "agent", name, enabled: true } as const] : []),
 		...(state === "maint" ? [] : [{ kind: "state", name, state } as const]),
 	];

@@ -6,7 +6,7 @@ import type { RunningServer } from "./server.ts";
 import type { ServerOptions } from "./server-options.ts";
 
 /** The wanted state of a backend, from the driver. */
-export interface BackendGoal extends Pick<Goal, "servers" | "hasCookies"> {
+export interface BackendGoal extends Pick<Goal, "servers" | "hasCookies" | "holdsRequests"> {
 	/** Increases with each change. */
 	readonly generation: number;
 	/** Servers may be added to and removed from this backend, if HAProxy supports it. */
@@ -126,6 +126,7 @@ export class TargetBackend {
 			servers: goal.servers,
 			canAdd,
 			hasCookies: goal.hasCookies === true,
+			holdsRequests: goal.holdsRequests === true,
 			checked: goal.options.checked,
 			agentChecked: goal.options.agentChecked,
 			staticWeights: this.#hasStaticWeights,

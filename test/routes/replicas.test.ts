@@ -6,7 +6,7 @@ import { newHost } from "../support/addresses.ts";
 import { routeHaproxies } from "../support/balancer.ts";
 import { whileRunning } from "../support/programs.ts";
 import { useSite } from "./site.ts";
-import { register, repeat, startApplication } from "./support.ts";
+import { type Reply, register, repeat, startApplication } from "./support.ts";
 
 describe.each(routeHaproxies())("HAProxy %#", (program) => {
 	const site = useSite(`-program=${program}`);
@@ -47,6 +47,32 @@ describe.each(routeHaproxies())("HAProxy %#", (program) => {
 		for (const { server, Port } of replicas.slice(-1)) await once(server.listen(Port, site.host), "listening");
 
 		expect((await reply).echo?.instance).toBe(`${name}-${count - 1}`);
+	});
+
+	test("no held request fails while replicas that do not listen succeed each other", async () => {
+		const { balancer, agent } = site;
+		const labels = { route: "http://relay.test", route_hold: "60s" };
+		const replica = await start("relay");
+		await register(agent.client, "relay/relay-0", replica, labels);
+		await balancer.until(labels.route, "relay");
+		await replica.close();
+
+		const replies: Promise<Reply>[] = [];
+		const visit = () => replies.length < 500 && replies.push(balancer.ask(labels.route));
+		const visitors = setInterval(visit, 2);
+		onTestFinished(() => clearInterval(visitors));
+
+		const active = async () =>
+			(await readCounters()).filter(({ inRotation }) => inRotation).map(({ server }) => server);
+		for (let next = 1; next <= 10; next++) {
+			await register(agent.client, `relay/relay-${next}`, { ...replica, Address: newHost() }, labels);
+			await agent.client.agent.deregisterService(`relay-${next - 1}`);
+			await expect.poll(active).toContainEqual(expect.stringMatching(`^relay-${next}\\.\\w+$`));
+		}
+		clearInterval(visitors);
+
+		await register(agent.client, "relay/relay-10", await start("relay"), labels);
+		expect((await Promise.all(replies)).filter(({ status }) => status !== 200)).toHaveLength(0);
 	});
 
 	test("an allow list outlasts a stale replica, and a rolling update removes it without a failed request", async () => {

@@ -256,6 +256,8 @@ export class RouteDriver {
 				options: served?.serverLine ? parseServerOptions(served.serverLine) : noOptions,
 				mayAdd: true,
 				hasCookies: served === backend ? Boolean(route?.options.sticky) : before?.hasCookies === true,
+				holdsRequests:
+					served === backend ? route !== undefined && route.options.hold !== 0 : before?.holdsRequests === true,
 				generation: (before?.generation ?? 0) + 1,
 			});
 			this.#target.wake(name);
