@@ -165,6 +165,8 @@ export class EtcdLog<Result> implements ReplicatedLog<Result> {
 	async propose(command: Uint8Array): Promise<Committed<Result>> {
 		assertEntrySize(command, etcdEntryBytesMax);
 		this.#assertRunning();
+		// The lease ends by the clock, possibly before its timer has stopped the appender.
+		if (this.#election.term === undefined) throw noLeader();
 		return this.#appender.propose({ type: "command", data: command });
 	}
 

@@ -1,4 +1,4 @@
-import { describe, expect, it } from "vitest";
+import { describe, expect, it, vi } from "vitest";
 import { FakeClock, fakeRandom } from "../../lib/env/testing/index.ts";
 import { silentLogger } from "../../lib/log/index.ts";
 import { bytes, foreign, List } from "../raft/testing/shared-tests.ts";
@@ -53,6 +53,16 @@ async function pair() {
 	expect(first.log.state().role).toBe("leader");
 	return { ...world, first, second };
 }
+
+it("a leader whose lease has ended refuses a write, also before its timer fires", async () => {
+	const { clock, first } = await pair();
+	const late = vi.spyOn(clock, "monotonicMs").mockReturnValue(clock.monotonicMs() + 2_000);
+	const outcome = first.propose("a");
+	late.mockRestore();
+
+	await clock.advanceAsync(100);
+	expect(outcome()).toBe("NO_LEADER");
+});
 
 describe("a leader whose batch gets no answer", () => {
 	it("finds its batch in the log, and acknowledges it once", async () => {
