@@ -1,4 +1,4 @@
-import { mkdir, readdir, readFile, writeFile } from "node:fs/promises";
+import { mkdir, readdir, readFile, rename, writeFile } from "node:fs/promises";
 import { join, resolve } from "node:path";
 import type { Machine } from "./machine.ts";
 import type { MachineCluster } from "./machine-cluster.ts";
@@ -34,18 +34,27 @@ export async function replayOpenWithToken(cluster: MachineCluster, machine: Mach
 		const text = await readFile(join(scenarios, name), "utf8");
 		await writeFile(join(folder, name), text.replaceAll(/("X-Consul-Default-ACL-Policy": *)"allow"/g, '$1"deny"'));
 	}
-	const failures = await run(cluster, machine, "dev", folder);
+
+	// `block-kv-missing` fails next to other writes, also with the real Consul, so its file runs one scenario at a time.
+	const serial = join(cluster.folder, "serial-scenarios");
+	await mkdir(serial);
+	await rename(join(folder, "blocking.json"), join(serial, "blocking.json"));
+
+	const failures = [
+		...(await run(cluster, machine, "dev", serial, 1)),
+		...(await run(cluster, machine, "dev", folder)),
+	];
 	return failures.filter((failure) => !needOpenCluster.test(failure));
 }
 
-async function run(cluster: MachineCluster, machine: Machine, profile: string, folder: string) {
+async function run(cluster: MachineCluster, machine: Machine, profile: string, folder: string, jobs = 8) {
 	const file = join(cluster.folder, `${profile}.json`);
 	const options = {
 		base: "http://127.0.0.1:8500",
 		token: cluster.token,
 		profile,
 		role: "client",
-		jobs: "8",
+		jobs: String(jobs),
 		json: file,
 	};
 	const words = Object.entries(options).flatMap(([name, value]) => [`--${name}`, value]);
