@@ -4,7 +4,7 @@ import { dirname, join } from "node:path";
 import { afterAll, beforeAll, describe, expect, it, onTestFinished, vi } from "vitest";
 import { blocksOf, commandOf } from "../documents/pages.ts";
 import { startEngine } from "../support/docker-engine.ts";
-import { outcome, succeed } from "../support/programs.ts";
+import { eventually, outcome, succeed } from "../support/programs.ts";
 import { composeEnvironment, installComposePlugin } from "./compose-project.ts";
 import { edgeMachine } from "./edge-machine.ts";
 import { logged, runEcho, withoutFailedRequest } from "./edge-upgrade.ts";
@@ -162,5 +162,6 @@ it("the Compose file starts disco-edge, hands over without a failed request, and
 	});
 	await follow(`${finish}docker compose down -v && docker compose up -d`);
 	await machine.answers("echo.test", "echo");
-	expect(await machine.disco("kv", "get", "kept")).toBe("yes\n");
+	// The balancer serves its saved routes before the agent listens.
+	expect(await eventually("the agent responds", () => machine.disco("kv", "get", "kept"))).toBe("yes\n");
 });
