@@ -6,6 +6,8 @@ import { get as getSecurely, Agent as SecureAgent } from "node:https";
 import { join } from "node:path";
 import { json } from "node:stream/consumers";
 import { afterAll, describe, expect, onTestFinished, test } from "vitest";
+import { boundPorts, newPortProblem } from "../../template/balancer/proxy/new-ports.ts";
+import { ask } from "../../template/haproxy/index.ts";
 import { newHost } from "../support/addresses.ts";
 import { routeHaproxies } from "../support/balancer.ts";
 import { useSite } from "./site.ts";
@@ -77,6 +79,16 @@ describe.each(routeHaproxies())("HAProxy %#", (program) => {
 		await other.close();
 		await expect.poll(problems).toEqual([]);
 		expect((await fetch(`http://${site.host}:${other.Port}/`)).status).toBe(404);
+	});
+
+	test("a port that HAProxy has from a newer file than expected is not taken for another program's", async () => {
+		const path = join(site.folder, "data/run/haproxy.sock");
+		const proxy = { ask: (command: string) => ask({ path }, command, 10_000), knowsBackend: () => undefined };
+		const problem = (frontend: string) =>
+			newPortProblem(boundPorts(`frontend ${frontend}\nbind ${site.host}:${site.balancer.httpPort}`), new Map(), proxy);
+
+		await expect.poll(() => problem("web")).toBeUndefined();
+		expect(await problem("other")).toContain("another program");
 	});
 
 	test("a refused reload is reported and retried without a new change, and the listeners stay open", async () => {

@@ -150,7 +150,7 @@ export class ManagedProxy {
 	/** Errors: `HAPROXY_REFUSED`, and those of the driver. */
 	async #load(driver: RouteDriver): Promise<void> {
 		const ports = boundPorts(await readFile(this.#config.file, "utf8"));
-		const portProblem = await newPortProblem(ports, this.#loadedPorts);
+		const portProblem = await newPortProblem(ports, this.#loadedPorts, driver);
 		if (portProblem !== undefined) throw new DiscoError("HAPROXY_REFUSED", portProblem);
 
 		await driver.reload();

@@ -1,15 +1,27 @@
+import { hasFrontend, type RunningProxy } from "../sources/free-ports.ts";
 import { listeningFailure } from "../sources/listeners.ts";
 
+interface Binding {
+	readonly host: string;
+	readonly frontend: string;
+}
+
 /** The TCP ports in the `bind` lines of HAProxy's file, each with one of its addresses. */
-export type BoundPorts = ReadonlyMap<number, string>;
+export type BoundPorts = ReadonlyMap<number, Binding>;
 
 export function boundPorts(text: string): BoundPorts {
-	const addresses = [...text.matchAll(/^[ \t]*bind[ \t]+(\S+)/gm)].flatMap(([, list = ""]) => list.split(","));
+	const ports = new Map<number, Binding>();
+	let frontend = "";
 
-	const ports = new Map<number, string>();
-	for (const address of addresses) {
-		const [, host, port] = /^(?:ipv[46]@)?\*?\[?([\w.:-]*)\]?:(\d+)$/.exec(address) ?? [];
-		if (port !== undefined) ports.set(Number(port), host || "0.0.0.0");
+	for (const [, keyword, value = ""] of text.matchAll(/^[ \t]*(bind|frontend|listen)[ \t]+(\S+)/gm)) {
+		if (keyword !== "bind") {
+			frontend = value;
+			continue;
+		}
+		for (const address of value.split(",")) {
+			const [, host, port] = /^(?:ipv[46]@)?\*?\[?([\w.:-]*)\]?:(\d+)$/.exec(address) ?? [];
+			if (port !== undefined) ports.set(Number(port), { host: host || "0.0.0.0", frontend });
+		}
 	}
 	return ports;
 }
@@ -18,11 +30,21 @@ export function boundPorts(text: string): BoundPorts {
  * Returns why a port that a file adds cannot be opened. HAProxy must not try such a file, because it pauses all listeners of
  * the running process for two seconds while it waits for a port.
  */
-export async function newPortProblem(wanted: BoundPorts, loaded: BoundPorts): Promise<string | undefined> {
-	for (const [port, host] of wanted) {
+export async function newPortProblem(
+	wanted: BoundPorts,
+	loaded: BoundPorts,
+	proxy: RunningProxy,
+): Promise<string | undefined> {
+	for (const [port, { host, frontend }] of wanted) {
 		const failure = loaded.has(port) ? undefined : await listeningFailure(host, port);
 		// HAProxy may have permissions that this process lacks.
-		if (failure === "EADDRINUSE") return `HAProxy keeps its old file, because another program has the new port ${port}`;
+		if (failure !== "EADDRINUSE") continue;
+
+		// A starting HAProxy may have read a newer file than the one that it was started for.
+		const isNewFrontend = ![...loaded.values()].some((binding) => binding.frontend === frontend);
+		if (isNewFrontend && (await hasFrontend(proxy, frontend))) continue;
+
+		return `HAProxy keeps its old file, because another program has the new port ${port}`;
 	}
 	return undefined;
 }

@@ -48,17 +48,17 @@ export class FreePorts {
 	async #problem({ frontend, host, port }: Listener): Promise<string | undefined> {
 		const failure = await listeningFailure(host, port);
 		if (failure !== "EADDRINUSE") return failure && `${hostPort(host, port)} cannot be opened (${failure})`;
-		if (await this.#isOurs(frontend)) return undefined;
+		if (await hasFrontend(this.#proxy, frontend)) return undefined;
 		return `${hostPort(host, port)} is in use by another program, which "ss -ltnp sport = :${port}" names`;
 	}
+}
 
-	async #isOurs(frontend: string): Promise<boolean> {
-		try {
-			return (await this.#proxy.ask("show stat -1 1 -1")).includes(`\n${frontend},`);
-		} catch (error) {
-			// No HAProxy runs yet.
-			if (error instanceof DiscoError) return false;
-			throw error;
-		}
+export async function hasFrontend(proxy: RunningProxy, frontend: string): Promise<boolean> {
+	try {
+		return (await proxy.ask("show stat -1 1 -1")).includes(`\n${frontend},`);
+	} catch (error) {
+		// No HAProxy runs yet.
+		if (error instanceof DiscoError) return false;
+		throw error;
 	}
 }
