@@ -226,6 +226,7 @@ longIt(
 
 		write("echo no such column; exit 1", "two", "two");
 		expect(await shop.failToDeploy()).toMatch(/no such column.*api: whole-api-1 .* untouched/s);
+		expect((await shop.failToDeploy()).match(/no such column/g)).toHaveLength(1);
 
 		write("true", "two", "crashes");
 		expect(await shop.failToDeploy()).toMatch(

@@ -38,8 +38,14 @@ export class Engine {
 		return this.#json<Image>("GET", `/images/${encodeURIComponent(name)}/json`).catch(unlessMissing);
 	}
 
-	async lastLogLines(id: string): Promise<readonly string[]> {
-		let rest = await this.#call("GET", `/containers/${id}/logs?stdout=1&stderr=1&tail=${logLines}`);
+	/** Returns the host's time, by which Docker dates log lines. */
+	async nowMs(): Promise<number> {
+		return Date.parse((await this.#json<{ SystemTime: string }>("GET", "/info")).SystemTime);
+	}
+
+	async lastLogLines(id: string, sinceMs = 0): Promise<readonly string[]> {
+		const query = `stdout=1&stderr=1&tail=${logLines}&since=${sinceMs / 1_000}`;
+		let rest = await this.#call("GET", `/containers/${id}/logs?${query}`);
 
 		// Without a terminal, each part has a header of eight bytes with its stream and length.
 		const parts: Buffer[] = [];

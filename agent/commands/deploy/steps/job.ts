@@ -7,17 +7,20 @@ import { Rollout } from "./rollout.ts";
 export class Job extends Rollout {
 	async apply(): Promise<void> {
 		const { clock, output } = this.context;
-		const { containers: before, obsolete, where } = this.target;
+		const { containers: before, host, obsolete, where } = this.target;
 		const startMs = clock.monotonicMs();
 
 		// An interrupted deployment may have left it running.
 		const earlier = before.some(isRunning) ? await this.#awaitExit() : undefined;
 		const isDone = obsolete.length === 0 && earlier?.every(hasCompleted) === true;
+		// Compose starts an unchanged container again, and its log still has the earlier runs.
+		const sinceMs = await host.engine.nowMs();
 		if (!isDone) await this.composeUp(...(obsolete.length > 0 ? ["--force-recreate"] : []));
 
 		const ended = await this.#awaitExit();
 		const failed = ended.find((container) => !hasCompleted(container));
-		if (failed !== undefined) throw await this.monitor.failure(failed, `exited with code ${failed.State.ExitCode}`);
+		if (failed !== undefined)
+			throw await this.monitor.failure(failed, `exited with code ${failed.State.ExitCode}`, [], sinceMs);
 		output.line(`  ${listNames(ended)}${where} completed in ${seconds(clock.monotonicMs() - startMs)}`);
 	}
 

@@ -142,10 +142,10 @@ export class Monitor {
 	}
 
 	/** Returns an error with the container's last log lines. */
-	async failure(container: Container, text: string, details: readonly string[] = []): Promise<BadVersion> {
+	async failure(container: Container, text: string, details: readonly string[] = [], sinceMs = 0): Promise<BadVersion> {
 		const { host, service, where } = this.#target;
 		const log = await host.engine
-			.lastLogLines(container.Id)
+			.lastLogLines(container.Id, sinceMs)
 			.catch((error: unknown) => [`failed to read its log: ${errorMessage(error)}`]);
 		return new BadVersion(service.name, `${container.Name}${where} ${text}`, [...details, ...log]);
 	}
