@@ -59,10 +59,11 @@ it("follows the guide on three machines over SSH, and changes nothing without a 
 mkdir -p .docker/cli-plugins; ln -s ${programPath("docker-compose")} .docker/cli-plugins/
 ${commands("Start it").join("")}
 shows 'shop:1 EUR' visit
-(set +x; while sleep 0.1; do visit; done >>visits) &
+# curl writes the body and the status separately, and half a line would count as a failure.
+(set +x; while sleep 0.1; do echo "$(date +%T.%3N) $(visit 2>&1 | tr -d '\\n')"; done >>visits) &
 ${commands("Deploy a good version").join("")}
 shows 'shop:2 EUR' visit
-test "$(grep -vc ' 200$' visits)" = 0
+test -s visits; test -z "$(grep -v ' 200$' visits)"
 
 ${bad.trim()} >bad.log && exit 1
 grep 'column "vat" does not exist' bad.log
@@ -81,7 +82,7 @@ soon grep EUR shop.env
 ${goodValue}
 for _ in 1 2 3 4; do soon grep 'Deployed in' env.log && break; done
 shows 'shop:2 USD' visit
-test "$(grep -vc ' 200$' visits)" = 0
+test -s visits; test -z "$(grep -v ' 200$' visits)"
 
 for host in m1 m3; do docker -H ssh://$host kill disco; done
 shows 'no quorum' disco deploy -H ssh://m2
@@ -101,7 +102,7 @@ shows 'no quorum' disco deploy -H ssh://m2
 				}),
 				"bin/ssh": `#!/bin/sh\nexec ${programPath("ssh")} -F ${config} "$@"\n`,
 				"bin/visit":
-					"#!/bin/sh\ncurl -ks -m 30 -w ' %{http_code}\\n' --resolve shop.test:443:127.0.0.1 https://shop.test/ || true\n",
+					"#!/bin/sh\ncurl -ksS -m 30 -w ' %{http_code}\\n' --resolve shop.test:443:127.0.0.1 https://shop.test/ || true\n",
 			},
 		},
 	);
