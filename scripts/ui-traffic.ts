@@ -85,7 +85,7 @@ export function sampleFailures(): RequestLog {
 		Service: "api",
 		Instance: "api-6@fra-2",
 		Termination: "--",
-		Cause: "the application itself answered with this status",
+		Cause: "the application itself returned this status",
 	}));
 
 	const balancer = { Node: "fra-1", Logs: true, Bans: true, TrustedProxies: [] };

@@ -208,7 +208,7 @@ function planOf(from: Side, to: Side): string {
 }
 
 function doneText(to: Side): string {
-	return `Done: the datacenter uses the new servers. Keep the data folders of the old ones until you are sure.
+	return `Done: the datacenter uses the new servers. Keep the data directories of the old ones until you are sure.
 Change retry_join of the other agents to the new servers: ${to.joinAddresses.join(", ")}
 `;
 }

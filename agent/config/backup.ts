@@ -29,7 +29,7 @@ export function backupConfig(
 		throw invalid(`backup.retain: ${retain} is not from 1 to ${retainMax}; write the number of files to keep`);
 	if (!enabled || !isServer) return undefined;
 	if (path === "" && dataFolder === "")
-		throw invalid("backup.path is missing, and this server has no data_dir; write the folder for the backups");
+		throw invalid("backup.path is missing, and this server has no data_dir; set a directory for the backups");
 	return { folder: resolve(path || join(dataFolder, "backups")), intervalMs, retain, command };
 }
 

@@ -18,13 +18,13 @@ export function withIdentity(given: Fragment, identity: Identity | undefined, wa
 	const { datacenter, domain, node, nodeId, kind, gossipKey, join: addresses, founding, stage, primary } = identity;
 	const file = join("cluster", "identity.json");
 	if (given.datacenter !== undefined && given.datacenter !== datacenter)
-		warn(`datacenter: "${given.datacenter}" differs from "${datacenter}" in ${file} of the data folder; remove it`);
+		warn(`datacenter: "${given.datacenter}" differs from "${datacenter}" in ${file} of the data directory; remove it`);
 	if (given.node_name !== undefined && given.node_name !== node)
 		warn(
-			`node_name: "${given.node_name}" differs from "${node}" in ${file} of the data folder, for which the agent's token is valid; remove it`,
+			`node_name: "${given.node_name}" differs from "${node}" in ${file} of the data directory, for which the agent's token is valid; remove it`,
 		);
 	if (given.encrypt !== undefined && given.encrypt !== gossipKey)
-		warn(`encrypt: the key differs from the one in ${file} of the data folder; remove it`);
+		warn(`encrypt: the key differs from the one in ${file} of the data directory; remove it`);
 	const below: Fragment = {
 		datacenter,
 		domain,

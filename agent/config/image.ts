@@ -88,12 +88,12 @@ function dataFolder(
 	}
 	const folder = chosen || "/consul/data";
 	if (!folderFacts(folder).isWritable) {
-		const advice = `give the mounted folder to the container's user with chown -R ${process.getuid?.()}, or use a named volume`;
-		throw new DiscoError("CONFIG_INVALID", `cannot write to the data folder ${folder}; ${advice}`);
+		const advice = `give the mounted directory to the container's user with chown -R ${process.getuid?.()}, or use a named volume`;
+		throw new DiscoError("CONFIG_INVALID", `cannot write to the data directory ${folder}; ${advice}`);
 	}
 	if (configured !== undefined && resolve(configured) !== resolve(folder))
 		warn(
-			`data_dir: ${folder} is used instead of ${configured}, as in Consul's image; choose another folder with -data-dir`,
+			`data_dir: ${folder} is used instead of ${configured}, as in Consul's image; choose another one with -data-dir`,
 		);
 	return folder;
 }

@@ -25,7 +25,7 @@ export function roleConfig(
 	if (!server && expect > 0) throw invalid("bootstrap_expect works only on servers; set server = true (-server)");
 	if (!dev && (given.data_dir ?? "") === "" && (!server || usesRaft(given))) {
 		throw invalid(
-			"data_dir is missing; set a folder for the data (-data-dir), or run disco agent -dev to try disco in memory",
+			"data_dir is missing; set a directory for the data (-data-dir), or run disco agent -dev to try disco in memory",
 		);
 	}
 	// With another engine, the servers need no agreement about the first leader.

@@ -77,7 +77,7 @@ export function askToRenew(
 		} catch (error) {
 			if (!foreignFaults.has(errorCode(error) ?? "")) throw error;
 			throw new Error(
-				"the authority was replaced after a theft while this agent was off, or the server belongs to another cluster; join again with a new token and an empty data folder",
+				"the authority was replaced after a theft while this agent was off, or the server belongs to another cluster; join again with a new token and an empty data directory",
 			);
 		}
 	});

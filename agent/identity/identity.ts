@@ -123,7 +123,8 @@ export function parseIdentity(path: string, text: string): Identity {
 	} catch (error) {
 		throw invalid(path, "it is damaged; remove it, and join the cluster again with a new token", error);
 	}
-	if (identity.format !== 1) throw invalid(path, "a newer version of disco wrote it; run that one on this data folder");
+	if (identity.format !== 1)
+		throw invalid(path, "a newer version of disco wrote it; run that one on this data directory");
 	return identity as Identity;
 }
 

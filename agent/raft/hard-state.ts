@@ -53,7 +53,7 @@ export function hardStateWithoutFile(
 	throw new DiscoError(
 		"LOG_CORRUPT",
 		`${folder}/${fileName} is missing or damaged, and without it this server could vote twice. If the other servers have a leader, remove ` +
-			"this server there (disco operator raft remove-peer -id=ID), move its data folder away and start it again; it gets the state from the others",
+			"this server there (disco operator raft remove-peer -id=ID), move its data directory away and start it again; it gets the state from the others",
 	);
 }
 

@@ -66,7 +66,7 @@ export function logFailed(folder: string, cause: unknown): DiscoError {
 	if (isNewerData(cause))
 		return new DiscoError(
 			"DATA_NEWER",
-			`${folder}: ${errorMessage(cause)}. Install the newer version again, and start it with the same data folder`,
+			`${folder}: ${errorMessage(cause)}. Install the newer version again, and start it with the same data directory`,
 			{ cause },
 		);
 	return new DiscoError(

@@ -115,7 +115,7 @@ export async function layoutOf(disk: Disk, folder: string): Promise<string | und
 	if (found.length <= layoutBytesMax && /^disco-[a-z]+ \d+\n$/.test(line)) return line.trim();
 	throw new DiscoError(
 		"LOG_FORMAT_UNKNOWN",
-		`${path} is not a disco log: it is Consul's database, or it is damaged. Start with an empty data folder; to take over Consul's data, use ` +
+		`${path} is not a disco log: it is Consul's database, or it is damaged. Start with an empty data directory; to take over Consul's data, use ` +
 			"`disco migrate` while its servers run, or `disco snapshot restore` with a snapshot of Consul",
 	);
 }

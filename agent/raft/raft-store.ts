@@ -303,7 +303,7 @@ function requireNewestSegment(
 	throw new DiscoError(
 		"LOG_CORRUPT",
 		`${segmentPath(folder, newest)} is missing. It has the newest writes, and is not a log file that can be deleted. Bring it back. If it is lost: in a cluster, ` +
-			"remove this server on another one (disco operator raft remove-peer -id=ID), move its data folder away and start it again; it gets the state from the others. " +
+			"remove this server on another one (disco operator raft remove-peer -id=ID), move its data directory away and start it again; it gets the state from the others. " +
 			`To start a single server without these writes, remove ${folder}/vote`,
 	);
 }

@@ -110,7 +110,7 @@ function repeatedHeader(bytes: Uint8Array, offset: number): SegmentHead | undefi
 export function corrupt(path: string, offset: number, why: string): DiscoError {
 	return new DiscoError(
 		"LOG_CORRUPT",
-		`${path}, offset ${offset}: ${why}. In a cluster, move the data folder away, remove this server on another one (disco operator raft remove-peer -id=ID) and start it again; a single server needs a backup of the folder`,
+		`${path}, offset ${offset}: ${why}. In a cluster, move the data directory away, remove this server on another one (disco operator raft remove-peer -id=ID) and start it again; a single server needs a backup of the folder`,
 	);
 }
 

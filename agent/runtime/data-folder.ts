@@ -108,6 +108,6 @@ async function keptNodeId(
 function unusable(path: string, error: unknown): DiscoError {
 	return new DiscoError(
 		"DATA_FOLDER_UNUSABLE",
-		`data folder ${path} cannot be used: ${errorMessage(error)}; use a folder that this user can write to (-data-dir)`,
+		`data directory ${path} cannot be used: ${errorMessage(error)}; use one that this user can write to (-data-dir)`,
 	);
 }

@@ -92,7 +92,7 @@ function inUse(path: string, holder: LockHolder | undefined): DiscoError {
 	const who = holder === undefined ? "another agent" : `the agent with process id ${holder.pid}${where}`;
 	return new DiscoError(
 		"DATA_FOLDER_IN_USE",
-		`data folder ${path} is in use by ${who}; stop that agent, or use another folder (-data-dir)`,
+		`data directory ${path} is in use by ${who}; stop that agent, or use another directory (-data-dir)`,
 	);
 }
 
@@ -118,7 +118,7 @@ async function takeFile(path: string, file: string): Promise<string> {
 	}
 	throw new DiscoError(
 		"DATA_FOLDER_IN_USE",
-		`data folder ${path}: another agent is starting with it; stop one of them`,
+		`data directory ${path}: another agent is starting with it; stop one of them`,
 	);
 }
 

@@ -115,16 +115,16 @@ export function guardFolder(parts: GuardParts): { readonly look: () => Promise<v
 			const restored = [...(await restoreKept()), ...inLog, ...(await restoreRegistrations())];
 			if (restored.length > 0)
 				logger.error(
-					"files of the data folder were deleted while this agent runs. It has written them again from memory. To begin with an empty data folder, stop the agent before you delete the files",
+					"files of the data directory were deleted while this agent runs. It has written them again from memory. To begin with an empty data directory, stop the agent before you delete the files",
 					{ folder, files: restored.join(" ") },
 				);
 			lastError = "";
 		} catch (error) {
 			if (errorCode(error) === "DATA_FOLDER_IN_USE") {
 				stop();
-				logger.error(`another agent uses the data folder of this one, which stops now: ${errorMessage(error)}`);
+				logger.error(`another agent uses the data directory of this one, which stops now: ${errorMessage(error)}`);
 				parts.onTaken();
-			} else logOnce(`failed to look for deleted files in the data folder: ${errorMessage(error)}`);
+			} else logOnce(`failed to look for deleted files in the data directory: ${errorMessage(error)}`);
 		}
 	}
 

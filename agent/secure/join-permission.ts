@@ -28,7 +28,7 @@ export async function permitJoin(
 		const isOwn = await isOwnToken(applicant.agentToken, known, acl);
 		if (!isSameAgent || known.node !== node || !isOwn)
 			throw refused(
-				"this agent was removed from the cluster; to add it again, join with a new token and an empty data folder",
+				"this agent was removed from the cluster; to add it again, join with a new token and an empty data directory",
 			);
 		return undefined;
 	}
@@ -47,7 +47,7 @@ export async function permitJoin(
 	if (!keepsName && !isIdentityName(node)) throw refused(nodeNameInvalid(node));
 	if (known !== undefined && !isSameAgent)
 		throw refused(
-			`another agent has or had the node ID ${nodeId}; start with an empty data folder and without -node-id`,
+			`another agent has or had the node ID ${nodeId}; start with an empty data directory and without -node-id`,
 		);
 	if (table.isNameTaken(node, nodeId))
 		throw refused(

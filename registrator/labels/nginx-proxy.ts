@@ -93,7 +93,7 @@ export function nginxProxyRoutes(container: Container): Translation {
 			ignoresAuthorities: labels.get("ssl_verify_client")?.toLowerCase() === "off",
 		}),
 		notes: [
-			`if nginx-proxy's files in certs, htpasswd or vhost.d protected ${first}, mount these folders in /etc/nginx of the balancer`,
+			`if nginx-proxy's files in certs, htpasswd or vhost.d protected ${first}, mount these directories in /etc/nginx of the balancer`,
 		],
 	};
 }

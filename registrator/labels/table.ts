@@ -103,7 +103,7 @@ const service: Section = {
 		translated("middlewares", "are added to those of each router"),
 		closes("loadbalancer.server.url", "a route leads only to its own container"),
 		closes("weighted.* mirroring.* failover.* highestrandomweight.*", "a route has only one service"),
-		warns("loadbalancer.healthcheck.headers.*", "a check sends no further headers, because they may be secrets"),
+		warns("loadbalancer.healthcheck.headers.*", "a check sends no additional headers, because they may be secrets"),
 		warns("loadbalancer.healthcheck.unhealthyinterval", "a check has only one interval"),
 		warns("loadbalancer.passivehealthcheck.*", "the balancer ejects outliers by its own rules"),
 		warns(
@@ -217,9 +217,13 @@ written an option set or a [partial](balancer.md#extending-the-template) of that
 		closes("ipallowlist.ipstrategy* ipwhitelist.ipstrategy*", "only `-trusted-proxies` decides who the client is"),
 		closes("basicauth.headerfield", "clients could set this header"),
 		closes("digestauth.*", "the balancer has only basic authentication"),
-		closes("forwardauth.authresponseheadersregex", "the login service may set only named headers"),
-		closes("forwardauth.{forwardbody,preserverequestmethod}", "the login service gets a GET without a body", off),
-		closes("forwardauth.tls.*", "the login service is asked with plain HTTP"),
+		closes("forwardauth.authresponseheadersregex", "the forward auth service may set only named headers"),
+		closes(
+			"forwardauth.{forwardbody,preserverequestmethod}",
+			"the forward auth service gets a GET without a body",
+			off,
+		),
+		closes("forwardauth.tls.*", "the balancer calls the forward auth service over plain HTTP"),
 		closes(
 			"passtlsclientcert.*",
 			"the balancer does not ask for client certificates, and clients could set the header",
@@ -235,8 +239,8 @@ written an option set or a [partial](balancer.md#extending-the-template) of that
 		closes("plugin.*", "the balancer has no plug-ins"),
 		warns("ipallowlist.rejectstatuscode", "refused clients get 403", { unless: ["403"] }),
 		warns("headers.sslhost", "the redirect to HTTPS keeps the host"),
-		warns("buffering.maxresponsebodybytes", "the balancer does not limit answers", { unless: ["0"] }),
-		warns("forwardauth.authsigninurl", "the client gets the login service's own answer"),
+		warns("buffering.maxresponsebodybytes", "the balancer does not limit the size of responses", { unless: ["0"] }),
+		warns("forwardauth.authsigninurl", "the client gets the forward auth service's own response"),
 		warns(
 			"ratelimit.burst",
 			"the burst is the average, unless a smaller one covers at least half a second at that rate",
@@ -283,7 +287,7 @@ const traefikFiles: Section = {
 	introduction:
 		"[The import](traefik-import.md) reads Traefik's files, options and variables. Without it, disco reports the places where they may have mattered.",
 	rows: [
-		closes("http.* tls.options.NAME", "a router that names a middleware, service or TLS option of a file is closed"),
+		closes("http.* tls.options.NAME", "a router that names a middleware, service or TLS option of a file is disabled"),
 		warns(
 			"entryPoints.NAME.http.{tls,redirections}",
 			"a router with neither `tls` nor `entrypoints` serves plain HTTP, with a warning",
@@ -333,7 +337,7 @@ const nginxVariables: Section = {
 		closes("EXTERNAL_HTTPS_PORT", "another port may be private", { unless: ["443"] }),
 		warns("SSL_POLICY", "all hosts accept TLS 1.2 and 1.3", { unless: ["mozilla-intermediate"] }),
 		warns("ENABLE_HTTP_ON_MISSING_CERT", "an HTTPS route never falls back to HTTP", off),
-		warns("ACME_HTTP_CHALLENGE_LOCATION", "the balancer answers the challenges of HTTPS routes itself", {
+		warns("ACME_HTTP_CHALLENGE_LOCATION", "the balancer handles the ACME challenges of HTTPS routes itself", {
 			unless: ["true", "legacy"],
 		}),
 		warns(

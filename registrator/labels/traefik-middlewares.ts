@@ -123,7 +123,7 @@ export function translateMiddleware(context: Context): Outcome {
 		if (target !== undefined) return { options: { dav_target: target }, warnings: [] };
 		return {
 			options: {},
-			warnings: [`${kind} is not translated: the container itself answers /.well-known/caldav and carddav`],
+			warnings: [`${kind} is not translated: the container itself serves /.well-known/caldav and carddav`],
 		};
 	}
 	const { problems, warnings } = findingsOf(table.middleware, settings);

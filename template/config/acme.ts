@@ -48,7 +48,7 @@ function dnsOf(layer: AcmeLayer) {
 	const wildcards = wildcardsOf(layer);
 	if (wildcards.length > wildcardsMax) throw invalid("acme_wildcards", `the limit is ${wildcardsMax} domains`);
 	if (wildcards.length > 0 && (dnsProvider ?? dnsCommand) === undefined)
-		throw invalid("dns_provider", "is missing, and authorities validate wildcards only by DNS");
+		throw invalid("dns_provider", "is missing, and CAs validate wildcards only with the DNS-01 challenge");
 	return { dnsProvider, dnsCommand, wildcards, dnsWaitMs: seconds === undefined ? undefined : seconds * 1_000 };
 }
 

@@ -65,6 +65,6 @@ it.each([
 		]);
 		expect(await agent.ended).toBe(1);
 		expect(agent.output()).toContain(`a newer version of disco wrote ${what}`);
-		expect(agent.output()).toContain("Install the newer version again, and start it with the same data folder");
+		expect(agent.output()).toContain("Install the newer version again, and start it with the same data directory");
 	},
 );

@@ -34,7 +34,7 @@ async function beginRequest(): Promise<() => Promise<string>> {
 }
 
 it("logs only the version, the ports, the routes and the next command", async () => {
-	await logged(machine, "disco", "route echo.test -> echo, certificate from the local authority until");
+	await logged(machine, "disco", "route echo.test -> echo, certificate from the local CA until");
 	await logged(machine, "disco", "next:");
 	const lines = (await machine.logs()).trim().split("\n");
 	expect(lines.filter((line) => !/^disco-edge: (route echo|no routes yet)/.test(line))).toEqual([

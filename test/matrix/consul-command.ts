@@ -161,7 +161,7 @@ export const consulCommandRows: readonly Row[] = [
 		async (consul) => {
 			await consul("config", "list", "-kind=service-defaults");
 		},
-		"disco has no service mesh and answers 404",
+		"disco has no service mesh and returns 404",
 	),
 ];
 

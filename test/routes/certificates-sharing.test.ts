@@ -209,7 +209,7 @@ describe.each(agents)("certificates that are shared through $name", ({ words }) 
 		const certificate = await certificateOf(first, name);
 		await first.close();
 		const balancer = await start("a", [name], { acme: acme({ directory: `https://${host}:1/dir` }) });
-		await problemOf(balancer, name, `cannot reach the authority at ${host}:1`);
+		await problemOf(balancer, name, `cannot reach the CA at ${host}:1`);
 		expect(balancer.state().certificates.get(name)).toEqual(certificate);
 		aheadMs = 91 * 86_400_000;
 		await problemOf(balancer, name, "its certificate expired on");
@@ -235,7 +235,7 @@ describe.each(agents)("certificates that are shared through $name", ({ words }) 
 		await pebble.resolve(name, host);
 		const { orders } = pebble.counts();
 		balancer = await start("a", [name], { acme: acme({ httpPort: 5003 }) });
-		await problemOf(balancer, name, "the authority could not validate the host: ");
+		await problemOf(balancer, name, "the CA could not validate the host: ");
 		expect(balancer.state().problems.get(name)).toMatch(/connection refused; the next attempt is at /);
 		await eventually("the order in Pebble's log", () => pebble.counts().orders === orders + 1);
 	});

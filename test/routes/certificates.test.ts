@@ -184,7 +184,7 @@ describe("several balancers with an ACME authority", () => {
 		const wrong = `${site.network}.99`;
 		const before = site.pebble.counts();
 		await site.route("blog.example.com", [wrong]);
-		const problem = `resolves to ${wrong}, where no balancer answers`;
+		const problem = `resolves to ${wrong}, where no balancer responds`;
 		for (const balancer of balancers)
 			await balancer.report("blog.example.com", "blog", ({ Problems }) => Problems.includes(problem));
 		expect(site.pebble.counts()).toEqual(before);
@@ -286,7 +286,7 @@ test("orders through the proxy in HTTPS_PROXY, and without a contact that the au
 	await site.route("shop.example.com");
 	await balancer.until("https://shop.example.com/", "app");
 	expect([...asked]).toEqual([`${pebbleName}:14000`]);
-	expect(balancer.output()).toMatch(/registering without a contact, because the authority answered 400: .*ASCII/);
+	expect(balancer.output()).toMatch(/registering without a contact, because the CA returned 400: .*ASCII/);
 	expect(site.pebble.counts()).toEqual({ orders: 1, certificates: 1 });
 });
 
@@ -315,7 +315,7 @@ test("orders nothing for a host that is added during a reload, until the new HAP
 	await site.route("shop.example.com");
 	await balancer.until("http://shop.example.com/", 308);
 	await whileRunning([balancer], "the end of the first checks", () =>
-		/no balancer answers|got a certificate/.test(balancer.output()),
+		/no balancer responds|got a certificate/.test(balancer.output()),
 	);
 	expect(site.pebble.counts().orders).toBe(0);
 	rmSync(hold);

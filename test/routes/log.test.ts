@@ -51,13 +51,13 @@ describe.each(routeHaproxies())("%s", { timeout: 60_000 }, (program) => {
 
 	test("the command shows a failure without its query string, and the visitor gets a plain page", async () => {
 		const reply = await site.balancer.ask("http://shop.example.com/pay?card=4111", { method: "POST", from: visitor });
-		expect(reply.text).toContain("<h1>This site could not answer</h1>");
+		expect(reply.text).toContain("<h1>This site could not respond</h1>");
 		expect(JSON.stringify(reply)).not.toMatch(/haproxy|disco|127\./i);
 		await logged("shop.example.com/pay", "closed");
 		const { stdout, stderr } = await site.routes("log", "shop.example.com");
 		expect(stdout).toMatch(
 			new RegExp(
-				`${visitor} +POST /pay +502 +\\d+ ms +shop@\\S+ +the application closed the connection without an answer\n$`,
+				`${visitor} +POST /pay +502 +\\d+ ms +shop@\\S+ +the application closed the connection without a response\n$`,
 			),
 		);
 		expect(stderr).toBe("");
@@ -65,14 +65,14 @@ describe.each(routeHaproxies())("%s", { timeout: 60_000 }, (program) => {
 
 	test.each<[string, string, Question?]>([
 		["shop.example.com/500", "the application itself"],
-		["shop.example.com/slow", "did not answer in time"],
+		["shop.example.com/slow", "did not respond in time"],
 		["shop.example.com/garbage", "not valid HTTP"],
 		["shop.example.com/half", "the application closed the connection"],
 		["shop.example.com/secret", "ROUTE_EXCEPT"],
 		["shop.example.com/large", "ROUTE_BODY_MAX", { method: "POST", body: "x".repeat(11) }],
 		["admin.example.com", "not in ROUTE_ALLOW"],
 		["staff.example.com", "ROUTE_AUTH"],
-		["login.example.com", "refused by the login service"],
+		["login.example.com", "refused by the forward auth service"],
 		["dead.example.com", "refused the connection"],
 		["none.example.com", "no route"],
 		["a.internal", "the name is private", { from: site.host, headers: { "x-forwarded-for": "198.51.100.7" } }],

@@ -113,13 +113,15 @@ describe.each(variants)("a mistake costs only its own routes, with $program", ({
 		write("backend.tpl", lines.header("x-shared", "one"));
 		await expect.poll(async () => (await balancer.ask(url("plain"))).headers["x-shared"]).toBe("one");
 		write("backend.tpl", "http-respons x;\n");
-		await expect.poll(causes).toEqual([{ Code: "partial-invalid", Text: expect.stringContaining("its former text") }]);
+		await expect
+			.poll(causes)
+			.toEqual([{ Code: "partial-invalid", Text: expect.stringContaining("its previous version") }]);
 		await add("later", { route_compress: "true" });
 		expect((await balancer.until(url("later"), "a")).headers["x-shared"]).toBe("one");
 		await restart();
 		expect((await balancer.ask(url("plain"))).status).toBe(503);
 		expect((await balancer.report(url("plain"), "plain")).State).toBe("down");
-		await expect.poll(causes).toEqual([{ Code: "partial-invalid", Text: expect.stringContaining("are closed") }]);
+		await expect.poll(causes).toEqual([{ Code: "partial-invalid", Text: expect.stringContaining("are disabled") }]);
 		rmSync(join(partials, "backend.tpl"));
 		await balancer.until(url("plain"), "a");
 	});

@@ -179,11 +179,11 @@ describe.each(["haproxy", "nginx"])("translated routes with %s", (kind) => {
 
 	test("routes of nginx-proxy warn until its folders are visible, and if a certificate turned on HTTPS", async () => {
 		await addSite("blog", { CERT_NAME: "" });
-		await says("http://blog.example.com", "blog", "mount its folders");
+		await says("http://blog.example.com", "blog", "mount its directories");
 		write("htpasswd/another.example.com");
 		write("certs/blog.example.com.crt");
 		const report = await says("http://blog.example.com", "blog", "turned on HTTPS");
-		await balancer.report(report.Address, "blog", (each) => !JSON.stringify(each).includes("mount its folders"));
+		await balancer.report(report.Address, "blog", (each) => !JSON.stringify(each).includes("mount its directories"));
 		await balancer.until("http://blog.example.com/", "app");
 	});
 

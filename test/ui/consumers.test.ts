@@ -129,7 +129,7 @@ describe("programs that depend on something, in Chromium", () => {
 				Traffic,
 				Instances,
 			} as const;
-			const problem = "resolves to 203.0.113.9, where no balancer answers";
+			const problem = "resolves to 203.0.113.9, where no balancer responds";
 			const blog = {
 				...shop,
 				Address: "blog.example.com",

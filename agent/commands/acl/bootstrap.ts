@@ -51,7 +51,7 @@ async function reset(client: Client, folder: string | undefined, create: () => P
 	);
 	if (typeof index !== "string") return index;
 	if (folder === undefined) {
-		throw new DiscoError("ARGUMENT_INVALID", "-reset needs -data-dir, the data folder of the leader");
+		throw new DiscoError("ARGUMENT_INVALID", "-reset needs -data-dir, the data directory of the leader");
 	}
 	const path = join(folder, resetFile);
 	await writeFileAtomic(path, index, { mode: 0o600 }).catch((error: unknown) => {
@@ -66,7 +66,7 @@ async function reset(client: Client, folder: string | undefined, create: () => P
 		const leader = await client.status.leader();
 		throw new DiscoError(
 			"ACL_RESET_REFUSED",
-			`${path} has no effect: it must be in the data folder of the leader, ${leader}`,
+			`${path} has no effect: it must be in the data directory of the leader, ${leader}`,
 		);
 	}
 }

@@ -51,7 +51,7 @@ export function agentArguments(
 function load(args: readonly string[], io: CommandIo): RuntimeConfig {
 	const config = loadAgentConfig(args, { hostName: nodeNameOf(hostname()), env: io.env });
 	if (config === undefined || config.dev)
-		throw new DiscoError("ARGUMENT_INVALID", "a secure cluster needs a data folder; leave out -dev");
+		throw new DiscoError("ARGUMENT_INVALID", "a secure cluster needs a data directory; leave out -dev");
 	return config;
 }
 

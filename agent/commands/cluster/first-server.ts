@@ -21,7 +21,7 @@ export function requireNewServer({ dataFolder, nodeName }: RuntimeConfig, owner:
 	if (existsSync(join(dataFolder, "raft")))
 		throw new DiscoError(
 			"CLUSTER_EXISTS",
-			`${dataFolder} has the data of a server ${owner}; choose another folder with -data-dir`,
+			`${dataFolder} has the data of a server ${owner}; choose another one with -data-dir`,
 		);
 	requireNodeName(nodeName);
 }

@@ -160,7 +160,7 @@ function uncheckedHere(
 		.filter(({ Name, Tags, Status }) => Tags["role"] === "consul" && Status === 1 && !read.has(Name))
 		.map(({ Name }) => Name);
 	return [
-		...(isHere ? [] : ["the agent's data folder and open files; run disco doctor on its machine, as its user"]),
+		...(isHere ? [] : ["the agent's data directory and open files; run disco doctor on its machine, as its user"]),
 		...(unread.length === 0 ? [] : [`the clocks of ${unread.join(", ")}; run disco doctor there`]),
 		...(self.Config.Server ? [] : ["how often the leader changes; run disco doctor on a server"]),
 	];

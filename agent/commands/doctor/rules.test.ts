@@ -173,7 +173,7 @@ it.each([
 	const found = findings(facts, nowMs);
 	expect(found.map(({ code }) => code)).toEqual(["NO_LEADER"]);
 	const advice = found[0]?.advice ?? "";
-	expect(advice).toContain("keep the data folders of n1");
+	expect(advice).toContain("keep the data directories of n1");
 	expect(advice).toContain("/data/raft/peers.json");
 	expect(advice).toContain('[{"id":"n1","address":"n1:8300","non_voter":false}]');
 	// The text names these only to say that they must not be used.
@@ -184,7 +184,7 @@ it("names a server that started without its data", () => {
 	const { servers, ...rest } = cluster(["n1", "n2", "n3"], ["n2", "n3"]);
 	const replaced = servers?.map((server) => ({ ...server, isReplaced: server.id === "n3" }));
 	const [found] = findings({ ...healthy, ...rest, servers: replaced ?? [] }, nowMs);
-	expect(found?.advice).toContain("n3 runs without its former data");
+	expect(found?.advice).toContain("n3 runs without its previous data");
 	expect(found?.advice).toContain("disco cluster recover -force");
 });
 
@@ -226,7 +226,7 @@ it("says that any server can lead on etcd", () => {
 	const lost = { ...cluster(["n1", "n2", "n3"], ["n2", "n3"]), leader: "n1:8300", isOnEtcd: true, etcd };
 	const found = findings({ ...healthy, ...lost }, nowMs);
 	expect(found.map(({ code }) => code)).toEqual(["SERVER_FAILED", "SERVER_FAILED", "NO_SPARE_SERVER"]);
-	expect(findingsText(found, 80)).not.toContain("data folder");
+	expect(findingsText(found, 80)).not.toContain("data directory");
 });
 
 it("hides passwords in the output of checks", () => {
@@ -271,7 +271,7 @@ it.each<[string, Partial<Facts>]>([
 	];
 	const found = findings({ ...healthy, members, servers }, nowMs);
 	const { advice } = found.find(({ code }) => code === (isAlive ? "SERVER_UNHEALTHY" : "SERVER_FAILED")) ?? {};
-	expect(advice).toContain("install disco 0.3.0 on it and start it with its data folder");
+	expect(advice).toContain("install disco 0.3.0 on it and start it with its data directory");
 	const [own] = findings({ ...healthy, members, servers, leader: "", nodeId: "n3", isLogStopped: true }, nowMs);
 	expect(own).toMatchObject({ code: "NO_LEADER", advice: expect.stringContaining("install disco 0.3.0 on it") });
 });

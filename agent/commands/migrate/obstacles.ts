@@ -77,7 +77,7 @@ function* serversOf(from: Side, to: Side): Generator<Finding> {
 	if (same.length > 0) {
 		const text = `old and new servers have the same names: ${same.join(", ")}`;
 		const advice =
-			"give the address of a new server with -http-addr, and start the new servers with other names (-node) and empty data folders";
+			"give the address of a new server with -http-addr, and start the new servers with other names (-node) and empty data directories";
 		yield critical("NAMES_TAKEN", text, advice);
 	}
 	if ((to.hasData && !from.hasData) || (to.clients.length > 0 && from.clients.length === 0)) {
@@ -89,7 +89,7 @@ function* serversOf(from: Side, to: Side): Generator<Finding> {
 		const who = shared.length > 0 ? `these agents (${shared.join(", ")})` : "servers of other datacenters";
 		const text = `${who} already know the new servers, and writes that the new servers accept before the move would be lost`;
 		const advice =
-			"stop the new servers, and start them with other names, empty data folders, retry_join with only each other's addresses, and no retry_join_wan (docs/start/move.md)";
+			"stop the new servers, and start them with other names, empty data directories, retry_join with only each other's addresses, and no retry_join_wan (docs/start/move.md)";
 		yield critical("AGENTS_USE_BOTH", text, advice);
 	}
 	if (to.servers.length === 0 || !to.servers.some(({ Leader }) => Leader)) {

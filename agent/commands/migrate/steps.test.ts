@@ -133,7 +133,7 @@ it("restores nothing if an agent has found the new servers meanwhile, because th
 	const { done, printed, error } = await tried({ leaders: [led, led], stopCommand: "true", strangers });
 	expect(error).toMatchObject({ code: "AGENTS_USE_BOTH", message: expect.stringContaining(": app") });
 	expect(done).toEqual([]);
-	expect(printed).toContain("nothing is lost. Empty the data folders");
+	expect(printed).toContain("nothing is lost. Empty the data directories");
 });
 
 it("copies nothing while a server is still stopping, because the old leader can be elected again until then", async () => {

@@ -45,7 +45,7 @@ export async function move(parts: Move): Promise<void> {
 	} catch (error) {
 		const first = hasStopped ? `Now ${back}. ` : "";
 		print(
-			`The move failed, and nothing is lost. ${first}Empty the data folders of the new servers before you try again.\n`,
+			`The move failed, and nothing is lost. ${first}Empty the data directories of the new servers before you try again.\n`,
 		);
 		throw error;
 	}

@@ -12,7 +12,7 @@ const groups: readonly {
 	},
 	{ title: "Keys", main: ["kv", "lock"], more: ["watch"] },
 	{
-		title: "Find a fault",
+		title: "Troubleshoot",
 		main: ["doctor", "trace", "monitor"],
 		more: ["log-level", "info", "debug", "troubleshoot", "reachability", "rtt"],
 	},

@@ -111,7 +111,7 @@ async function checkWithBalancers(client: Client, networks: readonly string[]): 
 			return undefined;
 		throw error;
 	});
-	if (log === undefined || log.Balancers.length === 0) return [`no balancer has answered, ${unchecked}`];
+	if (log === undefined || log.Balancers.length === 0) return [`no balancer has responded, ${unchecked}`];
 	const parsed = networks.map(networkOf);
 	for (const proxy of new Set(log.Balancers.flatMap(({ TrustedProxies }) => TrustedProxies))) {
 		const trusted = networkOf(proxy);
@@ -124,7 +124,7 @@ async function checkWithBalancers(client: Client, networks: readonly string[]): 
 	}
 	return [
 		...log.Silent.map(
-			(node) => `the balancer on ${node} did not answer, ${unchecked} there; versions up to 0.3.0 ignore bans`,
+			(node) => `the balancer on ${node} did not respond, ${unchecked} there; versions up to 0.3.0 ignore bans`,
 		),
 		...log.Balancers.filter(({ Bans }) => !Bans).map(
 			({ Node }) => `the balancer on ${Node} ignores bans, because it runs nginx or an older template`,

@@ -15,7 +15,7 @@ export const routesCa = simpleCommand({
 		if (value === undefined) {
 			throw new DiscoError(
 				"NO_AUTHORITY",
-				"there is no authority yet; a balancer creates it for the first route with such a name",
+				"the local CA does not exist yet; a balancer creates it for the first route with such a name",
 			);
 		}
 		io.stdout(`${value.toString().trimEnd()}\n`);

@@ -76,7 +76,7 @@ function askedAddress(url: string): RouteAddress {
 	const [, origin = "", path = ""] = /^((?:\w+:\/\/)?[^/?#]*)([^?#]*)/s.exec(url) ?? [];
 	const plain = lookupPath(path || "/");
 	if (/\/\.\.?(?:\/|$)/.test(plain))
-		throw new DiscoError("ROUTE_INVALID", 'balancers answer a path with ".." or an encoded "." with 400');
+		throw new DiscoError("ROUTE_INVALID", 'balancers return 400 for a path with ".." or an encoded "."');
 	return { ...parseRouteAddress(origin.replace(/:\d+$/, "")), path: plain };
 }
 

@@ -49,7 +49,7 @@ failed, and ban, unban and bans keep clients out. move gives the internal name o
 			const match = await checked(matchRoutes(url, routes), io);
 			if (json) io.stdout(jsonText(match));
 			// The route may exist although no balancer reports it.
-			else if (match.Route === null && !isFine) io.stdout(`It is unknown which route answers ${oneLine(url)}.\n`);
+			else if (match.Route === null && !isFine) io.stdout(`It is unknown which route serves ${oneLine(url)}.\n`);
 			else io.stdout(explanationText(match, Date.now()));
 			return isFine && match.Route?.State === "ok" ? 0 : problemsCode;
 		}

@@ -33,7 +33,7 @@ const list = simpleCommand({
 			const all = [
 				pair.Key.slice(routeKeys.options.length),
 				...lines,
-				...(problem ? [`Closes its routes: ${problem}`] : []),
+				...(problem ? [`Disables its routes: ${problem}`] : []),
 			];
 			io.stdout(`${all.map(showInvisible).join("\n  ")}\n`);
 		}
@@ -85,7 +85,7 @@ const remove = simpleCommand({
 				throw new DiscoError("SET_UNKNOWN", `no set is named ${name}`);
 			await kv.delete(keyOf(name));
 		});
-		io.stdout(`Deleted the set ${name}${name === defaultSet ? "" : "; routes that still use it answer 503"}\n`);
+		io.stdout(`Deleted the set ${name}${name === defaultSet ? "" : "; routes that still use it return 503"}\n`);
 		return 0;
 	},
 });

@@ -73,7 +73,7 @@ describe("whom a cluster takes in", () => {
 		}
 		expect([member("4"), member("5")].map(mayJoin)).toEqual([false, false]);
 		expect(lines).toHaveLength(2);
-		expect(lines[0]).toMatch(/s4.*another cluster.*Keep both data folders/);
+		expect(lines[0]).toMatch(/s4.*another cluster.*Keep both data directories/);
 	});
 
 	it("not a new server with a cluster of its own at the address of one of ours", async () => {

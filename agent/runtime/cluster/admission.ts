@@ -59,7 +59,7 @@ export function admission(parts: {
 				refuse(
 					id,
 					name,
-					"it has the data of another cluster. Either it or this server was started with an empty data folder and -bootstrap. Keep both data folders: disco doctor says how to find the right one",
+					"it has the data of another cluster. Either it or this server was started with an empty data directory and -bootstrap. Keep both data directories: disco doctor says how to find the right one",
 				);
 		} catch (error) {
 			answers.delete(id);

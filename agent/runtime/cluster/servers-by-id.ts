@@ -37,7 +37,7 @@ export function reportCopiedServers(logger: Logger): (servers: readonly ServerMe
 			if (other === undefined || named.has(pair)) continue;
 			named.add(pair);
 			logger.error(
-				"two servers have the same ID, because the data folder of one is a copy of the other's. Only the one that was in the cluster first takes part in it. Stop the copy, and start it with an empty data folder",
+				"two servers have the same ID, because the data directory of one is a copy of the other's. Only the one that was in the cluster first takes part in it. Stop the copy, and start it with an empty data directory",
 				{ servers: `${other.name} at ${other.address}, ${server.name} at ${server.address}`, id: server.id },
 			);
 		}

@@ -25,19 +25,19 @@ const causes: readonly (readonly [RegExp, string, (match: RegExpExecArray) => st
 		/Member '([^']*)' has conflicting node ID/,
 		"NODE_ID_DOUBLE",
 		([, member]) =>
-			`the data folder of this agent is a copy of that of ${member}. Stop this agent, move its data folder away, and start it with an empty one. Do not recover a cluster from the copy`,
+			`the data directory of this agent is a copy of that of ${member}. Stop this agent, move its data directory away, and start it with an empty one. Do not recover a cluster from the copy`,
 	],
 	[
 		/none of our keys opens|Remote state is encrypted/,
 		"GOSSIP_KEY_DIFFERS",
 		() =>
-			"start this agent with the gossip key of the others (-encrypt). If its data folder has an old key, stop the agent and remove serf/local.keyring there first",
+			"start this agent with the gossip key of the others (-encrypt). If its data directory has an old key, stop the agent and remove serf/local.keyring there first",
 	],
 	[
 		/remote state is not encrypted/,
 		"GOSSIP_KEY_DIFFERS",
 		() =>
-			"the other agents do not encrypt gossip: stop this agent, remove encrypt from its configuration and serf/local.keyring from its data folder, and start it again",
+			"the other agents do not encrypt gossip: stop this agent, remove encrypt from its configuration and serf/local.keyring from its data directory, and start it again",
 	],
 	[
 		/refused|timed out|ETIMEDOUT|EHOSTUNREACH|ENETUNREACH|ENOTFOUND/i,

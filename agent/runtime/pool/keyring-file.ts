@@ -45,7 +45,7 @@ export async function openKeyring(
 	};
 	if (isKeyOfUser && kept !== undefined && given !== undefined && !kept.has(given))
 		logger.warn(
-			"the configured gossip key is ignored, because the data folder has other keys; change keys with `disco keyring`",
+			"the configured gossip key is ignored, because the data directory has other keys; change keys with `disco keyring`",
 			{ file },
 		);
 	if (kept === undefined) await save();

@@ -61,7 +61,7 @@ function combined({ tokens }: AclConfig, kept: KeptTokens, logger: Logger): Toke
 			const { [name]: found = "" } = kept;
 			if (found !== "" && configured !== "" && found !== configured) {
 				logger.warn(
-					`acl.tokens.${name} is ignored, because another token was set later and is in the data folder; change it with \`disco acl set-agent-token ${name}\``,
+					`acl.tokens.${name} is ignored, because another token was set later and is in the data directory; change it with \`disco acl set-agent-token ${name}\``,
 				);
 			}
 			return [name, found || configured];

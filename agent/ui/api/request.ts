@@ -19,7 +19,7 @@ export class StatusError extends Error {
 export function messageOf(error: unknown): string {
 	if (error instanceof StatusError) return error.message;
 	// Browsers explain neither why a connection failed nor that a request took too long.
-	if (error instanceof TypeError || error instanceof DOMException) return "The agent did not answer.";
+	if (error instanceof TypeError || error instanceof DOMException) return "The agent did not respond.";
 	return error instanceof Error ? error.message : String(error);
 }
 
@@ -80,7 +80,7 @@ export async function request(
 	const response = await fetch(url, { ...options, headers: all, signal });
 	if (response.ok) return response;
 	const text = (await response.text()).trim().slice(0, errorTextMax);
-	const message = text || `The agent answered with status ${response.status}`;
+	const message = text || `The agent returned status ${response.status}`;
 	throw new StatusError(response.status, message, indexOf(response));
 }
 

@@ -56,7 +56,7 @@ export function verdictOf(facts: Facts, nowMs: number): Verdict {
 
 const adviceWithoutFacts: Readonly<Record<NoFacts["code"], string>> = {
 	"agent-unreachable":
-		"start it (disco agent), or give its address with -http-addr. If it ended by itself, the last lines of its log say why. Keep its data folder",
+		"start it (disco agent), or give its address with -http-addr. If it ended by itself, the last lines of its log say why. Keep its data directory",
 	"agent-silent": "it hangs, or a firewall drops the packets; look at its log and at the machine's load",
 	"not-an-agent": "another program has the port; give the agent's address with -http-addr",
 	"port-taken": "stop the other program (ss -lntup shows it), or choose another port in the agent's configuration",

@@ -130,7 +130,7 @@ export class AcmeSource implements Source {
 
 	#obstacle(host: string): string | undefined {
 		const { settings } = this.#parts;
-		const file = "put a certificate into the folder of -certificates";
+		const file = "put a certificate into the directory of -certificates";
 		if (isIP(host) !== 0 || host.includes("_"))
 			return `certificates are not ordered for IP addresses and names with _; ${file}`;
 		if (settings === undefined) return `no certificate is ordered without -acme-email; set it, or ${file}`;

@@ -44,7 +44,7 @@ export class LocalSource implements Source {
 			this.#hosts.set(host, this.#immediate <= immediateMax ? this.#authority?.issue(host, nowMs) : undefined);
 		}
 		const certificate = this.#hosts.get(host);
-		return certificate === undefined ? { problem: "waiting for disco's local authority" } : { certificate };
+		return certificate === undefined ? { problem: "waiting for disco's local CA" } : { certificate };
 	}
 
 	drop(host: string): void {

@@ -16,5 +16,5 @@ export function orderProblem(state: OrderState, nowMs: number, ownProblem: strin
 	if (dnsProblem !== undefined) return dnsProblem;
 	if (checkProblem !== undefined) return failure === undefined ? checkProblem : `${checkProblem}; ${failure}`;
 	if (problem !== undefined || failure !== undefined) return `${problem ?? failure}${next}`;
-	return limitedMs > nowMs ? `waiting because of the authority's rate limits${next}` : undefined;
+	return limitedMs > nowMs ? `waiting because of the CA's rate limits${next}` : undefined;
 }

@@ -52,13 +52,12 @@ function certificateOf(entry: unknown, nowMs: number): ImportedCertificate {
 	const [[leaf], [key]] = [chain, read("key").keys];
 	if (leaf === undefined || problem !== undefined) throw new Error("its chain is missing or damaged");
 	if (key === undefined) throw new Error("its private key is missing or damaged");
-	if (/\(STAGING\)|Fake LE /.test(leaf.issuer))
-		throw new Error("it is from a staging authority, which browsers do not trust");
+	if (/\(STAGING\)|Fake LE /.test(leaf.issuer)) throw new Error("it is from a staging CA, which browsers do not trust");
 	const certificate = importedCertificate(checkedPem(chain, key));
 	const notBeforeMs = Date.parse(leaf.validFrom);
 	if (certificate.notAfterMs <= nowMs) throw new Error(`it expired on ${timeText(certificate.notAfterMs)}`);
 	if (nowMs < notBeforeMs) throw new Error(`it is not valid before ${timeText(notBeforeMs)}`);
 	if (certificate.names.every((name) => isLocalName(name) || isIP(name) !== 0))
-		throw new Error("it has no public name, and local names use disco's own authority");
+		throw new Error("it has no public name, and local names use disco's local CA");
 	return certificate;
 }

@@ -106,7 +106,7 @@ test("keeps a pair while it is half replaced or the folder is gone, and forgets 
 	await save({ "a.crt": next.cert + middle.certificate });
 	expect([served(), folder.find("shop.example.com", nowMs).problem]).toEqual([
 		pem,
-		expect.stringContaining("no private key in the folder matches"),
+		expect.stringContaining("no private key in the directory matches"),
 	]);
 	await save({ "a.key": next.key });
 	expect([served(), folder.find("shop.example.com", nowMs).problem]).toEqual([next.pem, undefined]);
@@ -114,7 +114,7 @@ test("keeps a pair while it is half replaced or the folder is gone, and forgets 
 	expect(served()).toBe(next.pem);
 	rmSync(path, { recursive: true });
 	await folder.scan();
-	expect([served(), folder.problem]).toEqual([next.pem, expect.stringContaining("cannot read the folder")]);
+	expect([served(), folder.problem]).toEqual([next.pem, expect.stringContaining("cannot read the directory")]);
 	await save({ README: "" });
 	expect([served(), folder.problem]).toEqual([undefined, undefined]);
 });

@@ -58,7 +58,7 @@ export class UserFolder {
 			await inSlices(list(this.#folder, 0, { versions, entries: 0 }), this.#world.clock);
 			this.#problem = undefined;
 		} catch (error) {
-			this.#problem = `cannot read the folder of -certificates: ${errorMessage(error)}`;
+			this.#problem = `cannot read the directory of -certificates: ${errorMessage(error)}`;
 			if (this.#problem !== formerProblem) this.#world.log.error(this.#problem);
 			return;
 		}

@@ -83,7 +83,7 @@ function* findCandidates(
 
 		index ??= yield* indexKeys(files);
 		const key = index.get(publicKeyText(leaf));
-		if (key === undefined) throw new Error("no private key in the folder matches it");
+		if (key === undefined) throw new Error("no private key in the directory matches it");
 		return key;
 	}
 

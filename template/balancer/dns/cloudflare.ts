@@ -152,7 +152,7 @@ async function call({ method, path, body, harmless = [] }: Call, world: Provider
 		.map(objectOf);
 	if (errors.some(({ code }) => harmless.includes(code))) return json;
 	const reasons = errors.map(({ message, code }) => `${textOf(message)} (${numberOf(code)})`);
-	const text = `the API answered ${status}: ${reasons.join(", ") || "no result and no reason"}`;
+	const text = `the API returned ${status}: ${reasons.join(", ") || "no result and no reason"}`;
 	if (status === 429)
 		throw new DnsError(text, retryAtMsOf(reply, clock.nowMs(), 12 * limitMs) ?? clock.nowMs() + limitMs);
 	if (status >= 500) throw outage(text, clock);

@@ -44,7 +44,7 @@ export async function callRoute53(world: ProviderWorld, action: string, path: st
 			textIn(document, "Code") ?? elements(document, "InvalidChangeBatch")[0]?.name ?? "no result and no reason";
 		// The further lines about a wrong signature repeat the request with its session token.
 		const reason = textIn(document, "Message")?.split(/\n|The Canonical String/)[0];
-		const message = `the API answered ${status} to ${action}: ${code}${reason ? `: ${reason}` : ""}`;
+		const message = `the API returned ${status} to ${action}: ${code}${reason ? `: ${reason}` : ""}`;
 		if (code === "InvalidChangeBatch") throw new RefusedChange(message);
 		if (status < 500 && status !== 429 && !/^(?:Throttling|PriorRequestNotComplete)/.test(code))
 			throw new DnsError(message);

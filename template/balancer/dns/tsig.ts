@@ -58,7 +58,7 @@ export function verifyReply(reply: Buffer, key: TsigKey, requestMac: Buffer, now
 function refusal(error: number, { algorithm }: TsigKey): string {
 	if (error === 16) return "BADSIG: it refuses the signature; check RFC2136_TSIG_SECRET";
 	if (error === 17)
-		return `BADKEY: it does not accept this key with ${algorithm}; check RFC2136_TSIG_KEY, RFC2136_TSIG_ALGORITHM and the key's rights`;
+		return `BADKEY: it does not accept this key with ${algorithm}; check RFC2136_TSIG_KEY, RFC2136_TSIG_ALGORITHM and the key's permissions`;
 	return error === 18 ? wrongTime : `it refuses the signature with the TSIG error ${error}`;
 }
 

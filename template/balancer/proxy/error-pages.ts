@@ -1,7 +1,7 @@
 const titles = {
-	502: "This site could not answer",
+	502: "This site could not respond",
 	503: "This site is not available right now",
-	504: "This site took too long to answer",
+	504: "This site took too long to respond",
 };
 
 const style =

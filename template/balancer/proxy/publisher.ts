@@ -105,7 +105,7 @@ export class RoutePublisher {
 			this.#waiters.wake();
 			if (!passive && publication.saved !== undefined) await saveRoutes(files.paths.saved, publication.saved());
 		} catch (error) {
-			log.error(`routes: cannot write to the data folder: ${errorMessage(error)}`);
+			log.error(`routes: cannot write to the data directory: ${errorMessage(error)}`);
 			this.#next ??= publication;
 			this.#schedule(retryMs, false);
 		}

@@ -185,9 +185,9 @@ export function sharedPartialProblems(faults: readonly PartialFault[]): readonly
 	return faults.flatMap(({ name, reason, closes, keepsFormer }) => {
 		if (closes !== "all" && closes.size > 0) return [];
 		const effect = keepsFormer
-			? "its former text stays active until the balancer is restarted"
+			? "its previous version stays active until the balancer is restarted"
 			: closes === "all"
-				? "all routes with HTTP or HTTPS are closed, because it may protect them"
+				? "all routes with HTTP or HTTPS are disabled, because it may protect them"
 				: "the balancer runs without it";
 		return { Code: "partial-invalid", Text: `the partial ${name} is wrong: ${reason}; ${effect}` };
 	});
@@ -200,7 +200,7 @@ function loginFinding(service: string, { backends, table }: Snapshot, seen: Obse
 	const text =
 		first === undefined
 			? `the service ${service} has no instance that can authenticate clients`
-			: `the balancer cannot connect to the login service ${service} at ${endpointText(first)}: ${seen.reachability.of(first)}`;
+			: `the balancer cannot connect to the forward auth service ${service} at ${endpointText(first)}: ${seen.reachability.of(first)}`;
 	return finding("login-service", text, true);
 }
 

@@ -1,7 +1,7 @@
 import type { RouteReport } from "../../../lib/api/index.ts";
 import type { RoutesConfig } from "../../config/index.ts";
 
-const sources = { file: "from your files", local: "from the local authority", acme: "by ACME" } as const;
+const sources = { file: "from your files", local: "from the local CA", acme: "by ACME" } as const;
 
 export function portsText({ httpPort, httpsPort, http3, tcpPorts }: RoutesConfig): string {
 	const tcp = tcpPorts.length > 5 ? `${tcpPorts.length} ports` : tcpPorts.join(", ");

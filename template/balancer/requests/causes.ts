@@ -6,20 +6,20 @@ import type { LogLine } from "./log-line.ts";
 const states: Readonly<Record<string, string>> = {
 	SC: "the instance refused the connection, or its TLS handshake failed",
 	sC: "the connection to the instance timed out",
-	SH: "the application closed the connection without an answer",
-	sH: "the application did not answer in time (ROUTE_TIMEOUT)",
-	SD: "the application closed the connection before its answer was complete",
-	SL: "the application closed the connection before its answer was complete",
+	SH: "the application closed the connection without a response",
+	sH: "the application did not respond in time (ROUTE_TIMEOUT)",
+	SD: "the application closed the connection before its response was complete",
+	SL: "the application closed the connection before its response was complete",
 	sD: "the application stalled during the transfer (ROUTE_TIMEOUT)",
 	sQ: "no instance became free in time",
-	PH: "the application's answer is not valid HTTP, or its headers are too large; check ROUTE_PROTOCOL",
-	PD: "the body of the request or the answer is not valid HTTP",
+	PH: "the application's response is not valid HTTP, or its headers are too large; check ROUTE_PROTOCOL",
+	PD: "the body of the request or the response is not valid HTTP",
 	PC: "the balancer has reached its limit of connections",
 	CR: "the client left before its request was complete",
 	cR: "the client did not send its request in time",
 	CC: "the client left while the balancer was connecting to the instance",
 	CQ: "the client left while it was waiting for an instance",
-	CH: "the client left before the application answered",
+	CH: "the client left before the application responded",
 	cH: "the client stopped sending its request",
 	R: "the balancer ran out of memory, sockets or ports",
 	I: "HAProxy had an internal error",
@@ -32,15 +32,15 @@ const linkStates: Readonly<Record<string, string>> = {
 	"SC 503": "the balancer of the instance's machine refused the link",
 	"sC 503": "the link to the instance's machine timed out; check that port 8303 is open",
 	"PH 503": "the balancer of the instance's machine could not connect to the instance",
-	"SH 502": "the link or the application closed the connection without an answer",
+	"SH 502": "the link or the application closed the connection without a response",
 };
 
 const rules: Readonly<Record<string, string>> = {
 	banned: "the client is banned (disco routes bans)",
-	link: "the application closed the connection without a valid answer",
+	link: "the application closed the connection without a valid response",
 	password: "the password could not be verified: too many logins wait, or the balancer is restarting (ROUTE_AUTH)",
 	allow: "not in ROUTE_ALLOW",
-	login: "refused by the login service (ROUTE_FORWARD_AUTH)",
+	login: "refused by the forward auth service (ROUTE_FORWARD_AUTH)",
 };
 
 const noRoute = "no route has this address";
@@ -49,7 +49,8 @@ const noRoute = "no route has this address";
 export function causeOf(line: LogLine, route: Route | undefined): string {
 	const { termination, status, server, backend, rule } = line;
 	if (rule === "login" && status < 400) return "";
-	if (rule === "login" && status >= 500) return "the login service failed or did not answer (ROUTE_FORWARD_AUTH)";
+	if (rule === "login" && status >= 500)
+		return "the forward auth service failed or did not respond (ROUTE_FORWARD_AUTH)";
 	if (rule !== "") return rules[rule] ?? `refused by the rule ${rule}`;
 	if (line.scheme === "https" && line.method === "" && status === 0)
 		return "the TLS handshake failed: no certificate has the name, or the client rejected it, left or does not speak TLS";
@@ -65,7 +66,7 @@ export function causeOf(line: LogLine, route: Route | undefined): string {
 	if (linkCause !== undefined) return linkCause;
 	// Clients end streams and downloads whenever they like, and either side ends a WebSocket.
 	if (/^(?:--|L.|[Cc][DL])$/.test(termination) || status === 101)
-		return status >= 500 ? "the application itself answered with this status" : "";
+		return status >= 500 ? "the application itself returned this status" : "";
 	return (
 		states[termination] ?? states[termination.charAt(0)] ?? `HAProxy ended the request in the state ${termination}`
 	);

@@ -65,7 +65,7 @@ export function withNginxProxyFiles(claim: Claim, files: NginxProxyFiles): Claim
 			!hasHttps &&
 			`it has only plain HTTP, although ${certificate} turned on HTTPS in nginx-proxy; set CERT_NAME`,
 		!files.hasFolders &&
-			`nginx-proxy's files may have protected it; mount its folders certs, htpasswd and vhost.d in ${usualFolder}, or empty ones if it had none`,
+			`nginx-proxy's files may have protected it; mount its directories certs, htpasswd and vhost.d in ${usualFolder}, or empty ones if it had none`,
 	];
 
 	const sendsHsts = marks.hasDefaultHsts && scheme === "https";

@@ -31,7 +31,7 @@ function addStates(folder: string, states: string[]): void {
 	for (const name of namesIn(folder)) {
 		const path = join(folder, name);
 		const found = statSync(path, { throwIfNoEntry: false });
-		if (states.length === filesMax) throw new Error(`the folder has more than ${filesMax} files`);
+		if (states.length === filesMax) throw new Error(`the directory has more than ${filesMax} files`);
 		states.push(found?.isFile() ? `${path} ${found.size} ${found.mtimeMs} ${found.ctimeMs}` : path);
 		if (found?.isDirectory()) addStates(path, states);
 	}

@@ -62,7 +62,7 @@ export function entryPointOptions(all: Settings, setUp: SetUp, leftOut: string[]
 function untranslated({ name, role, settings }: EntryPoint): readonly string[] {
 	const named = (text: string) => `entry point ${shownName(name)}: ${text}`;
 	if (role === undefined)
-		return [named("the balancer has one port for HTTP and one for HTTPS, so routers that name it are closed")];
+		return [named("the balancer has one port for HTTP and one for HTTPS, so routers that name it are disabled")];
 	const texts = [...settings.keys()].flatMap((key) =>
 		translatedKey.test(key) ? [] : `${shownName(key)} is not translated`,
 	);

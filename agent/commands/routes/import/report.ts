@@ -20,7 +20,7 @@ export function reportOf(plan: Plan, outcome: Outcome): string {
 		[dry ? "Would import" : "Imported"]: imported.length > 0 ? imported : ["nothing"],
 		[dry ? "Would remove" : "Removed"]: changes.removed.map((name) => `service ${name}`),
 		"Kept, because you have written them": [...changes.kept],
-		"These close the routes that use them": closingLines(plan, outcome),
+		"These disable the routes that use them": closingLines(plan, outcome),
 		"Left out": [
 			...[...plan.sets].flatMap(([name, { options }]) =>
 				options["warning"] ? `set ${name}: ${options["warning"]}` : [],
@@ -67,7 +67,7 @@ function closingLines({ sets, missing, logins }: Plan, { changes, services }: Ou
 			return `set ${name}: ${options["problem"]}; "disco routes options set ${name} ..." replaces it`;
 		const login = options["forward_auth"]?.replace(/\/.*/, "");
 		if (login === undefined || services.has(login) || logins.includes(login)) return [];
-		return `set ${name}: the login service ${login} is not registered; give its container SERVICE_<port>_NAME=${login}, or add the output of "docker inspect"`;
+		return `set ${name}: the forward auth service ${login} is not registered; give its container SERVICE_<port>_NAME=${login}, or add the output of "docker inspect"`;
 	});
 	const unknown = missing.filter((name) => !changes.stored.has(routeKeys.options + name));
 	return [

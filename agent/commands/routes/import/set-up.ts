@@ -19,7 +19,7 @@ const sections = {
 const reasons: readonly (readonly [section: RegExp, reason: string])[] = [
 	[/^tcp\./, "give each service a tcp:// or tls:// route"],
 	[/^udp\./, "the balancer does not forward UDP"],
-	[/^tls\.(?:certificates|stores)$/, "name the folder of your certificates in DISCO_CERTIFICATES"],
+	[/^tls\.(?:certificates|stores)$/, "name the directory of your certificates in DISCO_CERTIFICATES"],
 ];
 const dynamicKey = /^(?:http|tcp|udp|tls)$/i;
 const staticKey = /^(?:entrypoints|providers|certificatesresolvers|serverstransport|api|log|accesslog|global)$/i;

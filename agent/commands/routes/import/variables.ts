@@ -27,7 +27,7 @@ export function balancerVariables(all: Settings, setUp: SetUp, leftOut: string[]
 		);
 	if (acme.has("acme.eab.kid")) leftOut.push("the secret eab.hmacEncoded: set DISCO_ACME_EAB_HMAC to it");
 	if (isOn(acme, "acme.tlschallenge"))
-		leftOut.push("tlsChallenge: the balancer answers challenges at port 80, which must be open");
+		leftOut.push("tlsChallenge: the balancer uses the HTTP-01 challenge on port 80, which must be open");
 	const proxies = joined(served.flatMap((each) => listOf(each.get("forwardedheaders.trustedips"))));
 	if (proxies !== "")
 		leftOut.push(

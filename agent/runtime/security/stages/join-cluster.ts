@@ -29,7 +29,7 @@ export async function joinCluster(
 	const { active, nodeId, enrollment, pool } = parts;
 	const { config } = active.current();
 	const { dataFolder, nodeName: node, server } = config;
-	if (dataFolder === "") throw refused("it has no data folder");
+	if (dataFolder === "") throw refused("it has no data directory");
 	const token = decodeJoinToken(text);
 	const kind = server ? "server" : "client";
 	if (token.kind !== kind)

@@ -39,7 +39,7 @@ export async function secureCluster(
 	const { config } = active.current();
 	const { nodeName: node, datacenter, dns, advertiseAddress, gossip, tls } = config;
 	if (server?.engine.leadership === undefined || config.dataFolder === "")
-		throw refused("this agent is not a server with a data folder; run the command on a server");
+		throw refused("this agent is not a server with a data directory; run the command on a server");
 	const { store, leadership } = server.engine;
 	if (store.enrollment.get().value !== undefined)
 		throw refused("the cluster has an authority already; disco cluster secure -next begins the next stage");

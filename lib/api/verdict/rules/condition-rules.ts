@@ -4,7 +4,7 @@ import { about, type Found, failure, warning } from "../found.ts";
 
 const alive = 1;
 export const diskAdvice =
-	"remove other files (old logs, images) or enlarge the disk. Do not remove files of the data folder";
+	"remove other files (old logs, images) or enlarge the disk. Do not remove files of the data directory";
 const memoryAdvice =
 	"delete keys or services, or restart one server after the other with more memory (docs/operate/capacity.md)";
 
@@ -71,6 +71,6 @@ function faultOf(
 	return failure(
 		"server-stopped",
 		`server ${name} cannot write: it stopped its log`,
-		"its log file says why, for example a disk that can only be read. Remove the cause, then restart the server with its data folder",
+		"its log file says why, for example a disk that can only be read. Remove the cause, then restart the server with its data directory",
 	);
 }

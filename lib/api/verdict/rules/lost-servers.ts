@@ -32,7 +32,7 @@ export function lostServers({ lostServers: all, isOnEtcd, serversError, leader }
 		(lost.Instances === 0 ? warning : failure)(
 			"server-lost",
 			`server ${lost.Name} failed, and was removed at ${lost.Removed.slice(0, 19).replace("T", " ")} UTC${instancesText(lost)}`,
-			`start it again${isOnEtcd ? "" : " with its data folder"}. If it is permanently gone: add a new server (${joinHint}), ` +
+			`start it again${isOnEtcd ? "" : " with its data directory"}. If it is permanently gone: add a new server (${joinHint}), ` +
 				`${lost.Instances === 0 ? "" : "start its services elsewhere, "}then run disco force-leave ${shellWord(lost.Name)}`,
 			{
 				...about("node", lost.Name),

@@ -75,7 +75,7 @@ export const machineRules: readonly ((facts: Facts, nowMs: number) => readonly F
 						failure(
 							"folder-unwritable",
 							`this user cannot write to ${folder}`,
-							"run disco doctor as the agent's user; if the agent cannot write either, give it the folder (chown)",
+							"run disco doctor as the agent's user; if the agent cannot write either, make it the directory's owner (chown)",
 						),
 					]),
 			...((mode & 0o022) === 0

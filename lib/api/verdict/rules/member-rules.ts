@@ -66,8 +66,8 @@ export const memberRules: readonly ((facts: Facts) => readonly Found[])[] = [
 			.map((all) =>
 				failure(
 					"node-id-double",
-					`two agents have the same ID, because the data folder of one is a copy of the other's: ${all.sort().join(" and ")}`,
-					"stop the copy, move its data folder away, and start it with an empty one",
+					`two agents have the same ID, because the data directory of one is a copy of the other's: ${all.sort().join(" and ")}`,
+					"stop the copy, move its data directory away, and start it with an empty one",
 				),
 			);
 	},
@@ -115,13 +115,13 @@ function lastReason(text: string): string {
 
 function failedAgent(name: string): Found {
 	const advice = `start it again. If it is permanently gone: disco force-leave ${shellWord(name)}`;
-	return failure("member-failed", `agent ${name} does not answer the others`, advice, about("node", name));
+	return failure("member-failed", `agent ${name} does not respond to the other agents`, advice, about("node", name));
 }
 
 /** A server keeps its vote after gossip has forgotten it, and `force-leave` then cannot find it. */
 function forgottenServer(name: string): Found {
-	const advice = `start it again with its data folder. If it is permanently gone: disco cluster remove ${shellWord(name)}, or in an open cluster disco operator raft remove-peer`;
-	return failure("server-failed", `server ${name} does not answer the others`, advice, about("node", name));
+	const advice = `start it again with its data directory. If it is permanently gone: disco cluster remove ${shellWord(name)}, or in an open cluster disco operator raft remove-peer`;
+	return failure("server-failed", `server ${name} does not respond to the other agents`, advice, about("node", name));
 }
 
 function failedMembers(facts: Facts): readonly Found[] {
@@ -137,8 +137,8 @@ function failedMembers(facts: Facts): readonly Found[] {
 			return [
 				failure(
 					"server-failed",
-					`server ${Name} does not answer the others`,
-					`${upgradeAdvice(Tags["id"] ?? "", members) ?? `start it again${isOnEtcd ? "" : " with its data folder"}`}. ` +
+					`server ${Name} does not respond to the other agents`,
+					`${upgradeAdvice(Tags["id"] ?? "", members) ?? `start it again${isOnEtcd ? "" : " with its data directory"}`}. ` +
 						`If it is permanently gone: add a new server (${joinHint}) first, then run disco force-leave ${shellWord(Name)}`,
 					about("node", Name),
 				),

@@ -50,7 +50,7 @@ function routeProblem(
 function routeCertificate({ Address, State, Certificate }: MergedRoute, nowMs: number): readonly Found[] {
 	if (State !== "ok" || Certificate?.Source !== "file") return [];
 	const notAfterMs = Date.parse(Certificate.NotAfter);
-	const renew = "replace its file in the balancer's folder of certificates";
+	const renew = "replace its file in the balancer's certificate directory";
 	return certificateProblems({ source: `the certificate of ${Address}`, notBeforeMs: 0, notAfterMs }, renew, nowMs).map(
 		(found) => ({ ...found, ...about("route", Address) }),
 	);

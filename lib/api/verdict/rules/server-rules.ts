@@ -62,7 +62,7 @@ function noLeader(facts: Facts, nowMs: number): readonly Found[] {
 				"no-leader",
 				`server ${facts.node} stopped its log, so it neither leads nor follows`,
 				upgradeAdvice(facts.nodeId, facts.members) ??
-					"its log file says why, for example a disk that can only be read. Remove the cause, then restart the server with its data folder",
+					"its log file says why, for example a disk that can only be read. Remove the cause, then restart the server with its data directory",
 			),
 		];
 	}
@@ -123,10 +123,10 @@ export function recoveryAdvice(
 	const withoutData =
 		replaced.length === 0
 			? ""
-			: ` ${names(replaced)} ${replaced.length === 1 ? "runs without its" : "run without their"} former data. The others must return before the cluster continues, because only they may have the newest writes.`;
-	const path = isHere ? shellWord(`${facts.dataFolder}/raft/peers.json`) : "raft/peers.json in its data folder";
+			: ` ${names(replaced)} ${replaced.length === 1 ? "runs without its" : "run without their"} previous data. The others must return before the cluster continues, because only they may have the newest writes.`;
+	const path = isHere ? shellWord(`${facts.dataFolder}/raft/peers.json`) : "raft/peers.json in its data directory";
 	return [
-		`keep the data folders of ${left.length === 0 ? "all servers" : names(left)}: they may have the only copy of the data. Do not use force-leave, remove-peer or -bootstrap.`,
+		`keep the data directories of ${left.length === 0 ? "all servers" : names(left)}: they may have the only copy of the data. Do not use force-leave, remove-peer or -bootstrap.`,
 		`1. Start ${names(lost)} again with ${lost.length === 1 ? "its" : "their"} data ${lost.length === 1 ? "folder" : "folders"}. That is all if it works.${withoutData}`,
 		`2. Only if ${lost.length === 1 ? "it is" : "they are"} permanently lost: stop ${left.length === 1 ? `${names(left)}, and run disco cluster recover${replaced.length > 0 ? " -force" : ""} on its machine with the same options. Or` : "the servers that are left,"} write this to ${path}${left.length > 1 ? " on each of them" : ""}, and start ${left.length === 1 ? "it" : "them"} again:`,
 		`   ${JSON.stringify(peers)}`,
@@ -174,7 +174,7 @@ function noSpareServer(facts: Facts): readonly Found[] {
 	];
 	if (spare <= 0 && (voters.length > 1 || lost.length > 0)) {
 		const text = lost.length === 0 ? `${voters.length} servers` : `${lost.join(", ")} ${isOrAre(lost)} lost`;
-		const folder = isOnEtcd ? "" : " with the old data folder";
+		const folder = isOnEtcd ? "" : " with the old data directory";
 		return [
 			warning(
 				"no-spare-server",
@@ -230,7 +230,7 @@ function separateServers({ servers, members, leader, node }: Facts): readonly Fo
 				[
 					`find out which data you want to keep: compare disco catalog services and disco kv get -keys at ${Name} and at ${names(servers)}.`,
 					"1. Save both: run disco snapshot save at each.",
-					"2. Stop the server whose data you do not need, and move its data folder away. Do not delete it.",
+					"2. Stop the server whose data you do not need, and move its data directory away. Do not delete it.",
 					"3. Start that server without -bootstrap and with -retry-join.",
 				].join("\n"),
 				about("node", Name),

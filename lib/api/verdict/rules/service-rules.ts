@@ -109,7 +109,7 @@ const causes: readonly (readonly [RegExp, ProblemCode | undefined, string])[] = 
 	[
 		/timed out|i\/o timeout|deadline exceeded|DeadlineExceeded/i,
 		"check-timeout",
-		"the program answers too late, or a firewall drops the packets. Try the check by hand; raise its timeout only if that long an answer is normal",
+		"the program responds too late, or a firewall drops the packets. Try the check by hand; raise its timeout only if such slow responses are normal",
 	],
 	[/connection refused/i, undefined, "no program listens there: start it, or correct the check's address and port"],
 	[

@@ -17,7 +17,7 @@ export function upgradeAdvice(id: string, members: readonly MemberFact[]): strin
 		.filter(({ Tags }) => Tags["role"] === "consul")
 		.sort((a, b) => dataFormatOf(b.Tags) - dataFormatOf(a.Tags));
 	if (newest === undefined || dataFormatOf(newest.Tags) === dataFormatOf(member.Tags)) return undefined;
-	return `install ${buildOf(newest.Tags)} on it and start it with its data folder: its older version may be unable to read what newer ones have written, and its log then says so`;
+	return `install ${buildOf(newest.Tags)} on it and start it with its data directory: its older version may be unable to read what newer ones have written, and its log then says so`;
 }
 
 /** Returns the newest data format that a server knows (docs/internals/raft.md). Version 0.1.0 does not name itself, and formats up to 3 were not announced. */

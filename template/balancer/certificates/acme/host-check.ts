@@ -30,7 +30,7 @@ export async function checkHost(host: string, options: HostCheckOptions): Promis
 	const answers = await Promise.all(addresses.map((address) => ask(host, address, token, options)));
 	const strangers = addresses.filter((_, index) => answers[index] === "other");
 	if (strangers.length === 0 && answers.includes("balancer")) return undefined;
-	return `resolves to ${(strangers.length > 0 ? strangers : addresses).join(" and ")}, where no balancer answers`;
+	return `resolves to ${(strangers.length > 0 ? strangers : addresses).join(" and ")}, where no balancer responds`;
 }
 
 /** Waits until the balancers at a host's addresses respond to a token. It does not fail, because the CA may see other addresses. */

@@ -20,6 +20,6 @@ export function readIssued(host: string, text: string): IssuedCertificate {
 			renewalId: renewalId(leaf.raw),
 		};
 	} catch (error) {
-		throw new AcmeError("host", `cannot use what the authority has issued: ${errorMessage(error)}`);
+		throw new AcmeError("host", `cannot use the certificate that the CA has issued: ${errorMessage(error)}`);
 	}
 }

@@ -12,7 +12,7 @@ import { AcmeError, type Authority, type Challenge, type RenewalWindow } from ".
 import { Orderer } from "./orderer.ts";
 
 const shop = "shop.example.com";
-const wrong = "resolves to 203.0.113.9, where no balancer answers";
+const wrong = "resolves to 203.0.113.9, where no balancer responds";
 
 /** Simulates the agent, DNS and an authority for one balancer, which can be restarted. */
 class World {
@@ -223,7 +223,7 @@ test("many new hosts stay within the limit of orders, also across restarts, and 
 	expect(world.orders.length).toBe(250 + 18);
 	expect(world.issued.filter(({ host }) => host === shop).length).toBe(2);
 	expect(world.problem(`site${count - 1}.com`)).toContain(
-		"waiting because of the authority's rate limits; the next attempt is at",
+		"waiting because of the CA's rate limits; the next attempt is at",
 	);
 });
 
@@ -251,13 +251,13 @@ test("hosts with wrong records do not delay a right one", async () => {
 
 test("an authority that is down is asked with growing pauses for all hosts together", async () => {
 	const world = new World(Array.from({ length: 40 }, (_, index) => `site${index}.com`));
-	world.onOrder = failing("authority", "cannot reach the authority");
+	world.onOrder = failing("authority", "cannot reach the CA");
 	await world.run(20 * minuteMs);
 	await world.restart();
 	await world.run(20 * minuteMs);
 	expect([...new Set(world.orderTimes(1_000))]).toEqual([0, 10, 40, 100, 400, 1_300, 2_200]);
 	expect(world.orders.length).toBeLessThanOrEqual(7 * 4);
-	expect(world.problem("site39.com")).toContain("cannot reach the authority; the next attempt");
+	expect(world.problem("site39.com")).toContain("cannot reach the CA; the next attempt");
 	world.onOrder = () => {};
 	await world.run(15 * minuteMs);
 	expect(world.issued.length).toBe(40);

@@ -103,7 +103,7 @@ test.each<[string, Answer, number | undefined]>([
 	await expect(connect().order(shop, undefined)).rejects.toMatchObject({
 		scope,
 		retryAtMs: seconds && clock.nowMs() + seconds * 1_000,
-		message: expect.stringMatching(/^the authority answered \P{Cc}{3,420}$/u),
+		message: expect.stringMatching(/^the CA returned \P{Cc}{3,420}$/u),
 	});
 });
 
@@ -215,7 +215,7 @@ describe("the check before an order", () => {
 		answer = (path) => [200, `${path.split("/").at(-1)}.print`];
 		expect(await check(["127.0.0.1"])).toBeUndefined();
 		answer = (path) => [200, `${path.split("/").at(-1)}.other${"x".repeat(100_000)}`];
-		expect(await check(["127.0.0.1"])).toBe("resolves to 127.0.0.1, where no balancer answers");
+		expect(await check(["127.0.0.1"])).toBe("resolves to 127.0.0.1, where no balancer responds");
 	});
 
 	test("prefers the hosts file", async ({ onTestFinished }) => {
@@ -226,7 +226,7 @@ describe("the check before an order", () => {
 			`# ::1 ${shop}\r\n::1 my${shop}\r\n127.0.0.1\tother Shop.example.com # ours\r\n`,
 		);
 		answer = () => [404, ""];
-		expect(await check("ENOTFOUND", join(folder, "hosts"))).toBe("resolves to 127.0.0.1, where no balancer answers");
+		expect(await check("ENOTFOUND", join(folder, "hosts"))).toBe("resolves to 127.0.0.1, where no balancer responds");
 	});
 
 	test("distinguishes a missing record from a failing resolver", async () => {

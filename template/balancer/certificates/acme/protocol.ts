@@ -53,7 +53,7 @@ export class AcmeAuthority implements Authority {
 			const identifiers = namesIn(host).map((value) => ({ type: "dns", value }));
 			const payload = { identifiers, profile: await this.#profile(), ...named };
 			const { headers } = await session.post(await session.resource("newOrder"), payload);
-			if (headers.location === undefined) throw new AcmeError("host", "the authority has not named the order");
+			if (headers.location === undefined) throw new AcmeError("host", "the CA's response has no URL for the order");
 			return { url: headers.location, privateKey: privateKeyText(newKey()) };
 		} catch (error) {
 			if (!(error instanceof AcmeError)) throw error;
@@ -94,8 +94,7 @@ export class AcmeAuthority implements Authority {
 		const { json, retryAtMs } = await this.#session.get(`${base.replace(/\/$/, "")}/${renewalId}`);
 		const time = (field: string) => Date.parse(textOf(objectOf(json["suggestedWindow"])[field]) ?? "");
 		const [startMs, endMs] = [time("start"), time("end")];
-		if (!(startMs < endMs))
-			throw new AcmeError("host", "the authority's renewal information is not valid", { retryAtMs });
+		if (!(startMs < endMs)) throw new AcmeError("host", "the CA's renewal information is not valid", { retryAtMs });
 		return { startMs, endMs, retryAtMs };
 	}
 
@@ -107,7 +106,7 @@ export class AcmeAuthority implements Authority {
 		if (offered.includes(profile)) return profile;
 		throw new AcmeError(
 			"authority",
-			`the authority has no profile "${profile}"; it offers ${offered.join(", ") || "none"} for -acme-profile`,
+			`the CA has no profile "${profile}"; it offers ${offered.join(", ") || "none"} for -acme-profile`,
 		);
 	}
 
@@ -124,18 +123,14 @@ export class AcmeAuthority implements Authority {
 				.find((each) => each["type"] === type);
 		const requireValid = (reply: AcmeReply) => {
 			if (reply.json["status"] === "valid") return;
-			throw new AcmeError(
-				"host",
-				`the authority could not validate the host: ${problemText(challengeOf(reply)?.["error"])}`,
-			);
+			throw new AcmeError("host", `the CA could not validate the host: ${problemText(challengeOf(reply)?.["error"])}`);
 		};
 		const pending: { readonly url: unknown; readonly reply: AcmeReply; readonly challenge: JsonObject }[] = [];
 		for (const url of urls) {
 			const reply = await this.#post(url);
 			const challenge = challengeOf(reply);
 			if (reply.json["status"] !== "pending") requireValid(reply);
-			else if (challenge === undefined)
-				throw new AcmeError("host", `the authority does not offer the challenge ${type}`);
+			else if (challenge === undefined) throw new AcmeError("host", `the CA does not offer the challenge ${type}`);
 			else pending.push({ url, reply, challenge });
 		}
 		const validate = async () => {
@@ -184,7 +179,7 @@ export class AcmeAuthority implements Authority {
 			const waitMs = hintMs > hintMsMax ? pauseMs : Math.max(pauseMs, hintMs);
 
 			if (clock.monotonicMs() + waitMs > endMs)
-				throw new AcmeError("pending", "the authority has not finished the order yet", {
+				throw new AcmeError("pending", "the CA has not finished the order yet", {
 					retryAtMs: clock.nowMs() + waitMs,
 				});
 			await pause(waitMs, clock, signal);

@@ -107,7 +107,7 @@ export class AcmeSession {
 			log.warn(`registering without a contact, because ${error.message}; set -acme-email to an address of yours`);
 			return send({});
 		});
-		if (headers.location === undefined) throw new Error("the authority has not named the account");
+		if (headers.location === undefined) throw new Error("the CA's response has no URL for the account");
 		return headers.location;
 	}
 
@@ -180,7 +180,7 @@ export class AcmeSession {
 		const type = typeOf(json);
 		const isGeneral = status >= 500 || status === 429 || type === "rateLimited" || accountProblems.has(type);
 		if (isGeneral) this.#forget();
-		const message = `the authority answered ${status}${type === undefined ? "" : `: ${problemText(json)}`}`;
+		const message = `the CA returned ${status}${type === undefined ? "" : `: ${problemText(json)}`}`;
 		throw new AcmeError(isGeneral ? "authority" : "host", message, {
 			type: status === 404 && !isGeneral ? "notFound" : type,
 			retryAtMs,
@@ -191,7 +191,7 @@ export class AcmeSession {
 		const { directory, variables, signal, clock } = this.#options;
 		const url = typeof target === "string" && URL.canParse(target) ? new URL(target) : undefined;
 		if (url === undefined || (url.protocol !== "https:" && url.origin !== new URL(directory).origin)) {
-			throw new AcmeError("host", "the answer of the authority lacks an HTTPS URL");
+			throw new AcmeError("host", "the CA's response lacks an HTTPS URL");
 		}
 		const headers = body === undefined ? {} : { "content-type": "application/jose+json" };
 		const ca = this.#trusted();
@@ -206,10 +206,7 @@ export class AcmeSession {
 			this.#forget();
 			const code = errorCode(error) ?? "";
 			const advice = /SELF_SIGNED|UNABLE_TO_/.test(code) ? "; set -acme-ca-file" : "";
-			throw new AcmeError(
-				"authority",
-				`cannot reach the authority at ${url.host}: ${errorMessage(error) || code}${advice}`,
-			);
+			throw new AcmeError("authority", `cannot reach the CA at ${url.host}: ${errorMessage(error) || code}${advice}`);
 		}
 	}
 
