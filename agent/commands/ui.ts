@@ -17,7 +17,7 @@ const browserMaxMs = 30_000;
 export const ui = simpleCommand({
 	usage: "[options]",
 	about: `Open the agent's web UI in a browser, and log in there with the token of the options or of the environment. The variable BROWSER names another
-browser. On a machine without one, such as a container, print the line for ssh and the address with the token instead.`,
+browser. On a machine without a desktop, such as a server, print the line for ssh and the address with the token instead.`,
 	examples: ["disco ui", "CONSUL_HTTP_TOKEN=... disco ui -http-addr http://10.0.0.5:8500"],
 	flags: { print: { kind: "bool", usage: "Print the addresses with the token, and open no browser" }, ...clientFlags },
 	async run({ values, rest }, io) {
@@ -73,9 +73,12 @@ function directions(url: URL, env: Environment): string {
 
 function hasBrowser(env: Environment): boolean {
 	const [program] = browserCommand(env);
-	return (
-		program !== "xdg-open" || (env["PATH"] ?? "").split(delimiter).some((folder) => existsSync(join(folder, program)))
-	);
+	if (program !== "xdg-open") return true;
+
+	// Servers often have xdg-open as a dependency of another package. WSL opens the browser of Windows without a display.
+	const hasDesktop = ["DISPLAY", "WAYLAND_DISPLAY", "WSL_DISTRO_NAME"].some((name) => (env[name] ?? "") !== "");
+	const isInstalled = (env["PATH"] ?? "").split(delimiter).some((folder) => existsSync(join(folder, program)));
+	return hasDesktop && isInstalled;
 }
 
 /**
@@ -90,7 +93,9 @@ async function openWithToken(url: string, env: Environment): Promise<void> {
 	try {
 		const opened = new Promise<void>((resolve, reject) => {
 			const late = setTimeout(() => {
-				reject(new DiscoError("BROWSER_SILENT", "the browser did not open the page; open it yourself and log in"));
+				reject(
+					new DiscoError("BROWSER_SILENT", "the browser did not open the page; disco ui -print shows its address"),
+				);
 			}, browserMaxMs);
 			server.on("request", (request, answer) => {
 				if (request.url !== path) answer.writeHead(404).end();
@@ -111,7 +116,10 @@ async function openBrowser(url: string, env: Environment): Promise<void> {
 	const child = spawn(program, [...args, url], { stdio: "ignore" });
 	const [exitCode] = (await once(child, "exit").catch(() => [undefined])) as [number | null | undefined];
 	if (exitCode !== 0) {
-		throw new DiscoError("BROWSER_FAILED", `no browser could be opened with ${program}; open the page yourself`);
+		throw new DiscoError(
+			"BROWSER_FAILED",
+			`no browser could be opened with ${program}; disco ui -print shows the address`,
+		);
 	}
 }
 

@@ -1,4 +1,4 @@
-import { chmodSync, readFileSync, writeFileSync } from "node:fs";
+import { chmodSync, readFileSync, symlinkSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { newHost } from "../support/addresses.ts";
@@ -35,6 +35,17 @@ describe("disco ui", () => {
 		expect(readFileSync(opened, "utf8")).toMatch(
 			new RegExp(String.raw`^http://127\.0\.0\.1:\d+/[\w-]+ http://${host}:\d+/#token=secret$`),
 		);
+	});
+
+	it("uses xdg-open only on a desktop, and prints the tunnel on a server", async () => {
+		symlinkSync(browser, join(folder, "xdg-open"));
+		const server = { PATH: folder, BROWSER: "", DISPLAY: "", WAYLAND_DISPLAY: "", WSL_DISTRO_NAME: "" };
+
+		expect(await ui(server)).toMatchObject({ exitCode: 0, stdout: expect.stringContaining("ssh -L") });
+		for (const name of ["DISPLAY", "WAYLAND_DISPLAY", "WSL_DISTRO_NAME"]) {
+			const desktop = { ...server, [name]: "set" };
+			expect(await ui(desktop), name).toMatchObject({ exitCode: 0, stdout: expect.stringContaining("Opening") });
+		}
 	});
 
 	it("reports a browser that cannot be started", async () => {
