@@ -73,7 +73,7 @@ function directions(url: URL, env: Environment): string {
 
 function hasBrowser(env: Environment): boolean {
 	const [program] = browserCommand(env);
-	if (program !== "xdg-open") return true;
+	if (program !== "xdg-open" || env["BROWSER"] === program) return true;
 
 	// Servers often have xdg-open as a dependency of another package. WSL opens the browser of Windows without a display.
 	const hasDesktop = ["DISPLAY", "WAYLAND_DISPLAY", "WSL_DISTRO_NAME"].some((name) => (env[name] ?? "") !== "");

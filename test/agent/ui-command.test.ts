@@ -37,13 +37,13 @@ describe("disco ui", () => {
 		);
 	});
 
-	it("uses xdg-open only on a desktop, and prints the tunnel on a server", async () => {
+	it("uses xdg-open only on a desktop or if BROWSER names it, and prints the tunnel on a server", async () => {
 		symlinkSync(browser, join(folder, "xdg-open"));
 		const server = { PATH: folder, BROWSER: "", DISPLAY: "", WAYLAND_DISPLAY: "", WSL_DISTRO_NAME: "" };
 
 		expect(await ui(server)).toMatchObject({ exitCode: 0, stdout: expect.stringContaining("ssh -L") });
-		for (const name of ["DISPLAY", "WAYLAND_DISPLAY", "WSL_DISTRO_NAME"]) {
-			const desktop = { ...server, [name]: "set" };
+		for (const name of ["DISPLAY", "WAYLAND_DISPLAY", "WSL_DISTRO_NAME", "BROWSER"]) {
+			const desktop = { ...server, [name]: name === "BROWSER" ? "xdg-open" : "set" };
 			expect(await ui(desktop), name).toMatchObject({ exitCode: 0, stdout: expect.stringContaining("Opening") });
 		}
 	});
