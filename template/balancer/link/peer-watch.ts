@@ -9,6 +9,8 @@ const probeMs = 1_000;
 /** A link may fail for this long before it is a problem, and before the connections across it are given up. */
 const patienceMs = 5_000;
 
+type Fault = LinkFault | "starting" | "unloaded";
+
 interface Options {
 	readonly identity: LinkIdentity;
 	readonly clock: Clock;
@@ -27,14 +29,14 @@ export class PeerWatch {
 	readonly #options: Options;
 	readonly #probe: LinkProbe;
 	readonly #ended = new AbortController();
-	#fault: LinkFault | "unloaded" | undefined;
+	#fault: Fault | undefined;
 	#sinceMs: number;
 
 	constructor(peer: Peer, options: Options) {
 		this.peer = peer;
 		this.#options = options;
 		this.#probe = new LinkProbe(options.identity, peer);
-		this.#fault = options.isProven ? undefined : "unloaded";
+		this.#fault = options.isProven ? undefined : "starting";
 		this.#sinceMs = options.clock.monotonicMs();
 	}
 
@@ -44,11 +46,11 @@ export class PeerWatch {
 
 	/** Resolves after `close`. */
 	async run(): Promise<void> {
-		const { clock, isLoaded, isProven, onChange, onLost } = this.#options;
+		const { clock, onChange, onLost } = this.#options;
 		const { signal } = this.#ended;
 		for (let wasLost = false; !signal.aborted; await pause(untilBeatMs(probeMs, clock), clock, signal)) {
 			const wasUp = this.isUp;
-			this.#fault = (isLoaded() ?? isProven) ? await this.#probe.fault() : "unloaded";
+			this.#fault = await this.#check();
 			if (signal.aborted) return;
 			if (wasUp !== this.isUp) {
 				this.#sinceMs = clock.monotonicMs();
@@ -61,6 +63,12 @@ export class PeerWatch {
 		}
 	}
 
+	async #check(): Promise<Fault | undefined> {
+		const isLoaded = this.#options.isLoaded();
+		if (isLoaded ?? this.#options.isProven) return this.#probe.fault();
+		return isLoaded === undefined ? "starting" : "unloaded";
+	}
+
 	get #hasLasted(): boolean {
 		return this.#options.clock.monotonicMs() - this.#sinceMs > patienceMs;
 	}
@@ -71,11 +79,12 @@ export class PeerWatch {
 		const open = `if disco runs on ${node}, open the port there: ufw allow from ${own.address ?? "ADDRESS"} to any port ${port} proto tcp`;
 		const [reason, Advice] = {
 			silent: ["no answer", open] as const,
-			closed: ["the connection is refused", open] as const,
+			closed: ["the connection is refused", `if ${node} has just started, wait; otherwise, ${open}`] as const,
 			refused: [
 				"it does not accept this balancer",
 				`look in the log of ${node}, which may be cut off from the cluster`,
 			] as const,
+			starting: ["HAProxy has not started yet", "wait; if this lasts, look in the log"] as const,
 			unloaded: [
 				"HAProxy has not loaded its certificate",
 				"look in the log; an older template must be ejected again",
