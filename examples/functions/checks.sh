@@ -3,7 +3,7 @@
 set -eu
 . "$(dirname "$0")/../common/example.sh"
 agent -enable-local-script-checks -config-file "$here/web-app.json" -hcl "services = [{ name = \"job\", check = {
-	id = \"job\", interval = \"200ms\", args = [\"sh\", \"-c\", \"cat $work/text; exit \$(cat $work/code)\"] } }]"
+	id = \"job\", interval = \"200ms\", args = [\"sh\", \"$work/job.sh\"] } }]"
 status() { ask "/agent/checks" ".[\"$1\"].Status" | tr -d '"'; }
 becomes() { eventually "$1 $2" "[ \"\$(status $1)\" = $2 ]" && printf '%-10s %s\n' "$1" "$2"; }
 
@@ -37,8 +37,9 @@ becomes web-tcp critical
 
 step "A script check: exit code 0 is passing, 1 a warning, any other critical."
 for result in "0 passing" "1 warning" "2 critical"; do
-	echo "it went ${result#* }" >"$work/text"
-	echo "${result% *}" >"$work/code"
+	# The check may run at any moment, so its output and its exit code change in one step.
+	echo "echo it went ${result#* }; exit ${result% *}" >"$work/next.sh"
+	mv "$work/next.sh" "$work/job.sh"
 	becomes job "${result#* }"
 	show_api /agent/checks '.job.Output'
 done
