@@ -100,3 +100,8 @@ test("the help names every option that is not hidden", () => {
 	expect(parse("-h").action).toBe("help");
 	expect(parse("-version").action).toBe("version");
 });
+
+test("-consul causes a warning that names its replacement", () => {
+	expect(parse("-consul", "a:1", "env").warnings).toEqual(["option -consul is deprecated; write -consul-addr"]);
+	expect(parse("-consul-addr", "a:1", "env").warnings).toEqual([]);
+});

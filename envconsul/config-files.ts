@@ -1,7 +1,13 @@
 import { statSync } from "node:fs";
 import { join } from "node:path";
 import { DiscoError, errorCode, errorMessage } from "../lib/errors.ts";
-import { decodeObject, ignoredTransportKeys, normalizeToolFile, readConfig, tunesGoClient } from "../lib/hcl/index.ts";
+import {
+	decodeObject,
+	ignoredTransportKeys,
+	normalizeToolFile,
+	readLenientConfig,
+	tunesGoClient,
+} from "../lib/hcl/index.ts";
 import { configNames } from "../lib/node/config-directory.ts";
 import { readTextFileSync } from "../lib/node/read-text.ts";
 import { withoutPause } from "../lib/steps.ts";
@@ -32,7 +38,7 @@ export function readConfigFiles(paths: readonly string[], warnings: string[] = [
 	const layers: Layer[] = [];
 	for (const path of paths.flatMap(filesBelow)) {
 		const text = readable(path, () => readTextFileSync(path, { maxBytes: fileBytesMax }));
-		const file = normalizeToolFile(withoutPause(readConfig(text, path)), { ignored, warn });
+		const file = normalizeToolFile(withoutPause(readLenientConfig(text, path)), { ignored, warn });
 		layers.push(decodeObject(file, configSchema));
 	}
 	return layers;

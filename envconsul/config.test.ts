@@ -148,3 +148,8 @@ test("names a missing file", () => {
 		expect.objectContaining({ code: "CONFIG_UNREADABLE", message: "configuration /no/such: no such file" }),
 	);
 });
+
+test("a JSON file may have trailing commas", () => {
+	const path = file("commas.json", '{"prefix": [{"path": "a,]",},], "upcase": true,\n}');
+	expect(readConfigFiles([path])).toEqual([{ prefix: [{ path: "a,]" }], upcase: true }]);
+});

@@ -35,7 +35,7 @@ export interface ParsedFlags<Specs extends FlagSpecs> {
 	/** The options that were given. A repeated one has its last value; a `list` has all of them in order. */
 	readonly values: { readonly [Name in keyof Specs]?: FlagValue<Specs[Name]> };
 	/** Every option in the given order, for the few whose effect depends on the options before them. */
-	readonly inOrder: readonly { readonly name: keyof Specs & string; readonly text: string }[];
+	readonly inOrder: readonly { readonly name: keyof Specs & string; readonly text: string; readonly alias?: string }[];
 	/** The words that are not options or their values. */
 	readonly rest: readonly string[];
 	/** Whether `-h`, `-help` or `--help` was given, unless `specs` defines them. */
@@ -59,7 +59,7 @@ export function parseFlags<const Specs extends FlagSpecs>(
 		for (const spelling of [name, ...(spec.aliases ?? [])]) names.set(spelling, name);
 	}
 	const values: Record<string, unknown> = {};
-	const inOrder: { name: string; text: string }[] = [];
+	const inOrder: { name: string; text: string; alias?: string }[] = [];
 	const passed: string[] = [];
 	let position = 0;
 	let help = false;
@@ -96,7 +96,7 @@ export function parseFlags<const Specs extends FlagSpecs>(
 				position++;
 			}
 		}
-		inOrder.push({ name, text });
+		inOrder.push({ name, text, ...(spelling === name ? {} : { alias: spelling }) });
 		const value = parseValue(spec, spelling, text);
 		if (spec.kind === "list") values[name] = [...((values[name] as string[] | undefined) ?? []), value];
 		else values[name] = value;

@@ -4,14 +4,16 @@ import type { FlagSpecs } from "./flags.ts";
 const goTransportOption =
 	/-transport-(?:dial-keep-alive|max-idle-conns|tls-handshake-timeout)|^consul-transport-max-conns/;
 
-/** Returns a warning for each given option that has no effect. It names no values, which can be secret. */
+/** Returns a warning for each given option that is outdated or has no effect. It omits values, which can be secret. */
 export function ignoredOptions(
-	given: readonly { readonly name: string; readonly text: string }[],
+	given: readonly { readonly name: string; readonly text: string; readonly alias?: string }[],
 	specs: FlagSpecs,
 ): readonly string[] {
 	const lastTexts = new Map(given.map(({ name, text }) => [name, text]));
 
-	const warnings = given.flatMap(({ name, text }) => {
+	const warnings = given.flatMap(({ name, text, alias }) => {
+		if (alias === "consul") return `option -${alias} is deprecated; write -${name}`;
+
 		const spec = specs[name];
 		if (goTransportOption.test(name) || spec?.usage === noEffect)
 			return `option -${name} has no effect: it tunes Go's HTTP client`;

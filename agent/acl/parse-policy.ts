@@ -4,7 +4,7 @@ import {
 	type ConfigNode,
 	type ConfigObject,
 	type Position,
-	readConfig,
+	readLenientConfig,
 } from "../../lib/hcl/index.ts";
 import { nearest } from "../../lib/nearest.ts";
 import { type Steps, withoutPause } from "../../lib/steps.ts";
@@ -40,31 +40,13 @@ export function parsePolicy(text: string, name: string): Policy {
 /** Works like `parsePolicy`, in steps. */
 export function* readPolicy(text: string, name: string): Steps<Policy> {
 	const reader = new RuleReader(name);
-	if (/\S/.test(text)) yield* reader.readAll(yield* readConfig(yield* withoutLastCommas(text), name));
+	if (/\S/.test(text)) yield* reader.readAll(yield* readLenientConfig(text, name));
 	if (reader.faults.length > 0) {
 		const { faults } = reader;
 		const lines = faults.length > faultsMax ? [...faults.slice(0, faultsMax), "and more"] : faults;
 		throw new DiscoError("CONFIG_VALUE_INVALID", lines.join("\n"));
 	}
 	return { name, rules: reader.rules, warnings: reader.warnings };
-}
-
-/**
- * Replaces commas before a closing bracket in JSON with blanks, because Consul accepts them in policies. Positions in errors stay correct.
- */
-function* withoutLastCommas(text: string): Steps<string> {
-	if (!/^\ufeff?\s*\{/.test(text)) return text;
-	const pieces: string[] = [];
-	let from = 0;
-	let count = 0;
-	// A string without its end reaches to the end of the text, so that no part of a text is read twice.
-	for (const found of text.matchAll(/"(?:[^"\\]|\\[\s\S])*(?:"|\\?$)|,(?=\s*[}\]])/g)) {
-		if (++count % perStep === 0) yield;
-		if (found[0] !== ",") continue;
-		pieces.push(text.slice(from, found.index));
-		from = found.index + 1;
-	}
-	return [...pieces, text.slice(from)].join(" ");
 }
 
 class RuleReader {

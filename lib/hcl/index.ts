@@ -6,6 +6,6 @@ export { type Cursor, createCursor, found } from "./cursor.ts";
 export { parseHcl, readHcl } from "./hcl.ts";
 export { parseJsonConfig } from "./json.ts";
 export { type ConfigEntry, type ConfigNode, type ConfigObject, type Position, plainValue } from "./node.ts";
-export { parseConfig, readConfig } from "./parse.ts";
+export { parseConfig, readConfig, readLenientConfig } from "./parse.ts";
 export { type Decoded, decodeObject, type Field, type Fields, field, invalidValue, isConfigError } from "./schema.ts";
 export { ignoredTransportKeys, normalizeToolFile, tunesGoClient } from "./tool-file.ts";

@@ -2,6 +2,7 @@ import { type Steps, withoutPause } from "../steps.ts";
 import { readHcl } from "./hcl.ts";
 import { readJsonConfig } from "./json.ts";
 import type { ConfigObject } from "./node.ts";
+import { withoutTrailingCommas } from "./trailing-commas.ts";
 
 /**
  * Reads a configuration file of either syntax. A file that begins with a brace is JSON, because HCL 1 cannot begin with one.
@@ -23,4 +24,9 @@ export function* readConfig(text: string, file: string): Steps<ConfigObject> {
 		if (file.toLowerCase().endsWith(".json")) yield* readJsonConfig(text, file);
 		throw error;
 	}
+}
+
+/** Works like `readConfig`, but accepts a comma after the last element of a list or object in JSON. */
+export function* readLenientConfig(text: string, file: string): Steps<ConfigObject> {
+	return yield* readConfig(yield* withoutTrailingCommas(text), file);
 }

@@ -97,7 +97,9 @@ export async function balancerCommand(
 		print(`Wrote ${source}. Run it with:\n\n  disco-template -config ${configuration}\n`);
 		return 0;
 	}
-	const others = inOrder.filter(({ name }) => !Object.hasOwn(own, name)).map(({ name, text }) => `-${name}=${text}`);
+	const others = inOrder
+		.filter(({ name }) => !Object.hasOwn(own, name))
+		.map(({ name, alias = name, text }) => `-${alias}=${text}`);
 	return render(["-config", configuration, ...others]);
 }
 

@@ -7,7 +7,7 @@ import {
 	ignoredTransportKeys,
 	invalidValue,
 	normalizeToolFile,
-	readConfig,
+	readLenientConfig,
 	tunesGoClient,
 } from "../../lib/hcl/index.ts";
 import type { Command } from "../../lib/process/command.ts";
@@ -290,7 +290,7 @@ function refuseElsewhere({ entries }: ConfigObject): void {
  */
 export function parseConfigLayer(source: string, file: string, warnings: string[] = []): ConfigLayer {
 	const warn = (message: string) => warnings.push(message);
-	const config = normalizeToolFile(withoutPause(readConfig(source, file)), { ignored, warn });
+	const config = normalizeToolFile(withoutPause(readLenientConfig(source, file)), { ignored, warn });
 	refuseElsewhere(config);
 
 	const entries = config.entries.filter(({ key }) => key !== "once");

@@ -55,7 +55,10 @@ export const optionSpecs = {
 	"exec-env-allowlist": list("Pass on only variables whose names match; may be repeated", "glob"),
 	"exec-env-denylist": list("Do not pass on variables whose names match; may be repeated", "glob"),
 	source: string("Read keys from etcd instead of an agent; TLS as in the -consul-ssl options", "etcd=HOST:PORT"),
-	"consul-addr": string("HTTP address of the agent (default: $CONSUL_HTTP_ADDR or 127.0.0.1:8500)", "host:port"),
+	"consul-addr": {
+		...string("HTTP address of the agent (default: $CONSUL_HTTP_ADDR or 127.0.0.1:8500)", "host:port"),
+		aliases: ["consul"],
+	},
 	"consul-token": string("ACL token; other users can see it, so prefer -consul-token-file", "token"),
 	"consul-token-file": string("File with the ACL token (default: $CONSUL_HTTP_TOKEN_FILE)", "path"),
 	"consul-auth": string("User and password for HTTP basic authentication", "USER[:PASSWORD]"),

@@ -1,0 +1,24 @@
+import type { Steps } from "../steps.ts";
+
+const matchesPerStep = 512;
+
+/**
+ * Replaces commas before a closing bracket in JSON with blanks, so that positions in errors stay correct. HCL 1 accepts
+ * these commas, and it reads Consul's policies and the configuration of consul-template and envconsul.
+ */
+export function* withoutTrailingCommas(text: string): Steps<string> {
+	if (!/^\ufeff?\s*\{/.test(text)) return text;
+
+	const pieces: string[] = [];
+	let from = 0;
+	let count = 0;
+
+	// A string without its end reaches to the end of the text, so that no part of a text is read twice.
+	for (const found of text.matchAll(/"(?:[^"\\]|\\[\s\S])*(?:"|\\?$)|,(?=\s*[}\]])/g)) {
+		if (++count % matchesPerStep === 0) yield;
+		if (found[0] !== ",") continue;
+		pieces.push(text.slice(from, found.index));
+		from = found.index + 1;
+	}
+	return [...pieces, text.slice(from)].join(" ");
+}
