@@ -26,13 +26,22 @@ describe("disco kv", () => {
 	const keys = async (prefix: string) => (await agent.client.kv.keys(prefix)).value;
 
 	it("imports a .env file from Windows into a directory", async () => {
-		const lines = ["\uFEFF# settings", "export A=1 # one", "B='x $y #z'", 'C="$A\\n2"', "D=pa$word"];
+		const lines = ["\uFEFF# settings", "export A=1 # one", "B='x $y #z'", 'C="$A\\n2"'];
 		const path = file(".env", Buffer.from(lines.join("\r\n"), "utf16le")).slice(1);
 		const { stderr } = await kv(["import", "-format", "env", "-prefix", "dotenv", path]);
 
 		const { stdout } = await kv(["get", "-recurse", "dotenv/"]);
-		expect(stdout).toBe("dotenv/A:1\ndotenv/B:x $y #z\ndotenv/C:1\n2\ndotenv/D:pa\n");
-		expect(stderr).toMatch(/^Warning: \S+ uses word, which is not set.*\n$/);
+		expect(stdout).toBe("dotenv/A:1\ndotenv/B:x $y #z\ndotenv/C:1\n2\n");
+		expect(stderr).toMatch(/^Warning: \S+ line 4: .* value of C was replaced.*\n$/);
+	});
+
+	it("imports nothing if a dollar sign would shorten a value, and does not print it", async () => {
+		const path = file("dollar.env", "A=1\nPASSWORD=ab$cd9\n");
+		const { exitCode, stdout, stderr } = await kv(["import", "-format", "env", "-prefix", "dollar", path]);
+
+		expect([exitCode, stdout, await keys("dollar/")]).toEqual([1, "", []]);
+		expect(stderr).toMatch(/line 2: the value of PASSWORD .* single quotes; nothing was written/);
+		expect(stderr).not.toContain("cd9");
 	});
 
 	it("names the neighbours that a prefix removes", async () => {

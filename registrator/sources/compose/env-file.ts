@@ -3,57 +3,93 @@ import { controlEscapes } from "../../../lib/text/escapes.ts";
 import { invalid } from "./files.ts";
 import { fillIn, type Lookup } from "./variables.ts";
 
+/** A variable as it is written in a file. */
+export interface Assignment {
+	readonly name: string;
+	readonly line: number;
+	/** The value without its quotes and escapes, but with its variables; undefined if the line has only a name. */
+	readonly text: string | undefined;
+	/** The value is in single quotes, so it has no variables. */
+	readonly isLiteral: boolean;
+	/** More than a comment follows the closing quote. Compose reads it as the next variable. */
+	readonly hasTail: boolean;
+}
+
 /** A value and the position after it. */
-interface Value {
-	readonly value: string;
+interface Value extends Omit<Assignment, "name" | "line"> {
 	readonly end: number;
 }
 
 /**
  * Reads a file with variables (`.env`, `env_file`) in the same way as Compose.
  *
- * A line is `NAME=value` or `NAME: value`, optionally after `export`, or only `NAME`, which gets its value from `lookup`. Values
- * in single quotes are kept unchanged. In other values variables are replaced, with values from `lookup` first and then from the
- * lines above. Quoted values can have several lines. ` #` begins a comment after a value without quotes. The variables are added
- * to `found`, which can already contain those of other files. Error: `SOURCE_INVALID`, with the line.
+ * A name without a value gets its value from `lookup`. Values in single quotes are kept unchanged. In other values
+ * variables are replaced, with values from `lookup` first and then from the lines above. The variables are added to
+ * `found`, which can already contain those of other files. Error: `SOURCE_INVALID`.
  */
 export function parseEnvFile(text: string, lookup: Lookup, found: Map<string, string>): void {
 	const known: Lookup = (name) => lookup(name) ?? found.get(name);
-	const line = /[ \t\v\f\r]*(?:#[^\n]*|(?:export[ \t]+)?([^\n=:]*)([=:]?)[ \t]*)/y;
+
+	for (const { name, text: written, isLiteral } of readAssignments(text)) {
+		const value = written === undefined ? lookup(name) : isLiteral ? written : fillIn(written, known);
+		if (value !== undefined) found.set(name, value);
+	}
+}
+
+/**
+ * Yields the variables of a file. A line is `NAME=value` or `NAME: value`, optionally after `export`, or only `NAME`.
+ * Quoted values can have several lines. ` #` begins a comment after a value without quotes.
+ *
+ * Error: `SOURCE_INVALID`, with the line's number but without its text, which can be a part of a secret.
+ */
+export function* readAssignments(text: string): Iterable<Assignment> {
+	const start = /[ \t\v\f\r]*(?:#[^\n]*|(?:export[ \t]+)?([^\n=:]*)([=:]?)[ \t]*)/y;
+	let line = 1;
+	const fail = (problem: string) => invalid(`line ${line}: ${problem}`);
+
 	for (let position = 0; position < text.length; ) {
-		line.lastIndex = position;
-		const match = line.exec(text);
+		start.lastIndex = position;
+		const match = start.exec(text);
 		if (match === null) break;
-		const at = line.lastIndex;
+
 		const name = match[1]?.trim() ?? "";
-		const fail = (problem: string) => invalid(`line ${text.slice(0, position).split("\n").length}: ${problem}`);
-		if (name !== "" && !/^[\p{L}\p{N}_.[\]-]+$/u.test(name)) throw fail(`"${name}" is not a variable name`);
-		if (match[2] === "" || match[2] === undefined) {
-			const inherited = name === "" ? undefined : lookup(name);
-			if (inherited !== undefined) found.set(name, inherited);
-			position = endOfLine(text, at) + 1;
-			continue;
-		}
-		if (name === "") throw fail("the name before = is missing");
-		const { value, end } = valueAt(text, at, known, fail);
-		found.set(name, value);
+		const hasValue = Boolean(match[2]);
+		if (name === "" && hasValue) throw fail("the name before = is missing");
+		if (!/^[\p{L}\p{N}_.[\]-]*$/u.test(name))
+			throw fail("the name of the variable is invalid; write NAME=value, with quotes around a value of several lines");
+
+		const { end, ...value } = hasValue
+			? valueAt(text, start.lastIndex, fail)
+			: { text: undefined, isLiteral: false, hasTail: false, end: endOfLine(text, start.lastIndex) + 1 };
+		if (name !== "") yield { name, line, ...value };
+
+		line += text.slice(position, end).split("\n").length - 1;
 		position = end;
 	}
 }
 
-function valueAt(text: string, start: number, lookup: Lookup, fail: (problem: string) => DiscoError): Value {
+function valueAt(text: string, start: number, fail: (problem: string) => DiscoError): Value {
 	const quote = text[start];
 	if (quote !== '"' && quote !== "'") {
 		const end = endOfLine(text, start);
 		const plain = text.slice(start, end).replace(/ #.*$/s, "").trimEnd();
-		return { value: fillIn(plain, lookup), end: end + 1 };
+		return { text: plain, isLiteral: false, hasTail: false, end: end + 1 };
 	}
+
 	let end = start + 1;
 	while (end < text.length && text[end] !== quote) end += text[end] === "\\" ? 2 : 1;
-	if (end >= text.length) throw fail(`the quoted value has no end: ${text.slice(start, endOfLine(text, start))}`);
+	if (end >= text.length) throw fail(`the quoted value has no end; add the closing ${quote}`);
+
 	const inner = text.slice(start + 1, end);
-	const value = quote === "'" ? inner.replaceAll("\\'", "'") : fillIn(unescaped(inner), lookup);
-	return { value, end: end + 1 };
+	const isLiteral = quote === "'";
+	const tail = /[ \t\v\f\r]*[^\s#]/y;
+	tail.lastIndex = end + 1;
+	return {
+		text: isLiteral ? inner.replaceAll("\\'", "'") : unescaped(inner),
+		isLiteral,
+		hasTail: tail.test(text),
+		end: end + 1,
+	};
 }
 
 const escapes: Readonly<Record<string, string>> = {

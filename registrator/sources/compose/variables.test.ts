@@ -23,7 +23,7 @@ test("refuses more than 20 levels of nested defaults", () => {
 });
 
 test.each([
-	["A=1\nB C=2", 'line 2: "B C" is not a variable name'],
+	["A=1\nB C=2", "line 2: the name of the variable is invalid"],
 	['A=1\n\nB="x', "line 3: the quoted value has no end"],
 	["=x", "line 1: the name before = is missing"],
 ])("%j: %s", (text, message) => {

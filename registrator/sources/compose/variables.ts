@@ -1,7 +1,10 @@
 import { invalid } from "./files.ts";
 
+/** How a text refers to a variable: `$NAME`, `${NAME}`, or with an operator, as in `${NAME:-default}`. */
+export type Reference = "bare" | "braced" | "conditional";
+
 /** Returns the value of a variable; undefined if it is not set. */
-export type Lookup = (name: string) => string | undefined;
+export type Lookup = (name: string, reference?: Reference) => string | undefined;
 
 /** Maximum nesting of defaults; deeper nesting is an error. */
 const nestingMax = 20;
@@ -34,7 +37,7 @@ export function fillIn(text: string, lookup: Lookup, depth = 0): string {
 		} else {
 			const name = /^[a-z_]\w*/i.exec(text.slice(dollar + 1))?.[0];
 			// A dollar sign before any other character is kept.
-			result += name === undefined ? "$" : (lookup(name) ?? "");
+			result += name === undefined ? "$" : (lookup(name, "bare") ?? "");
 			position = dollar + 1 + (name?.length ?? 0);
 		}
 	}
@@ -47,7 +50,7 @@ function expanded(inner: string, lookup: Lookup, depth: number): string {
 		throw invalid(`"\${${inner}}" is not a variable; write $$ for a dollar sign`);
 	}
 	const [, name, colon, operator, word = ""] = match;
-	const value = lookup(name);
+	const value = lookup(name, operator === undefined ? "braced" : "conditional");
 	const isSet = value !== undefined && (colon !== ":" || value !== "");
 	if (operator === undefined) return value ?? "";
 	if (isSet && operator !== "+") return value;
