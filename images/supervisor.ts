@@ -1,5 +1,7 @@
+import { Backoff } from "../lib/backoff.ts";
 import { type Clock, pause } from "../lib/env/index.ts";
 import { errorMessage } from "../lib/errors.ts";
+import { keepRunning } from "../lib/restart-loop.ts";
 
 /** A program of an image. */
 export interface Program {
@@ -36,8 +38,7 @@ interface Surroundings {
 
 /** A program counts as running again after this time, so that one that ends after each start does not look healthy. */
 const recoveredMs = 3_000;
-const firstPauseMs = 500;
-const pauseMaxMs = 15_000;
+const restartDelay = { firstMs: 500, maxMs: 15_000 };
 
 /**
  * Runs the programs of an image until `stop` is aborted, and starts each one again when it ends. The agent is stopped last, so that the tools can
@@ -47,20 +48,21 @@ export async function supervise(
 	{ agent, tools }: Programs,
 	{ clock, log, stop, failures }: Surroundings,
 ): Promise<void> {
-	const keep = async (program: Program, end: AbortSignal) => {
-		let pauseMs = firstPauseMs;
-		while (!stop.aborted) {
-			const startedMs = clock.monotonicMs();
-			const recovery = clock.after(recoveredMs, () => failures.delete(program.name));
-			const reason = await program.run(end).catch(errorMessage);
-			recovery.cancel();
-			if (stop.aborted) return;
+	const keep = (program: Program, end: AbortSignal) => {
+		const backoff = new Backoff(restartDelay);
+		// Only a program that has run for long gets the shortest delay.
+		backoff.nextMs();
+
+		const onFailure = (reason: string, delayMs: number) => {
 			failures.set(program.name, reason);
-			pauseMs = clock.monotonicMs() - startedMs > pauseMaxMs ? firstPauseMs : Math.min(pauseMs * 2, pauseMaxMs);
-			log(`${program.name} ended (${reason}); it starts again in ${pauseMs / 1000} s`);
-			await pause(pauseMs, clock, stop);
-		}
+			log(`${program.name} ended (${reason}); it starts again in ${delayMs / 1000} s`);
+		};
+		const recovery = { afterMs: recoveredMs, onRecovered: () => failures.delete(program.name) };
+
+		const run = () => program.run(end).catch(errorMessage);
+		return keepRunning({ run, onFailure, backoff, stableMs: restartDelay.maxMs, recovery }, clock, stop);
 	};
+
 	const agentEnd = new AbortController();
 	const agentEnded = keep(agent, agentEnd.signal);
 	await Promise.all(tools.map((tool) => keep(tool, stop)));

@@ -1,9 +1,10 @@
 import { spawnSync } from "node:child_process";
 import { existsSync, readFileSync } from "node:fs";
 import { join } from "node:path";
-import { pause } from "../../../lib/env/index.ts";
+import { Backoff } from "../../../lib/backoff.ts";
 import { hostPort } from "../../../lib/ip-address.ts";
 import { nodeClock } from "../../../lib/node/index.ts";
+import { keepRunning } from "../../../lib/restart-loop.ts";
 import { type Child, startChild } from "./child.ts";
 import type { Guard } from "./guard.ts";
 import type { Journal } from "./journal.ts";
@@ -12,8 +13,7 @@ import type { DevOptions } from "./options.ts";
 export type DevProxy = ReturnType<typeof createProxy>;
 
 /** First and longest pause before the balancer is restarted after it ended by itself. The pause doubles each time. */
-const restartMs = 500;
-const restartMsMax = 10_000;
+const restartDelay = { firstMs: 500, maxMs: 10_000 };
 
 /** Runs `disco-template balancer`, and reports the events in its log. Without HAProxy, it only renders the file. */
 export function createProxy(options: DevOptions, dataFolder: string, guard: Guard, journal: Journal) {
@@ -48,17 +48,18 @@ export function createProxy(options: DevOptions, dataFolder: string, guard: Guar
 		}
 	}
 
-	async function run(): Promise<void> {
-		for (let pauseMs = restartMs; !stopping.signal.aborted; pauseMs = Math.min(restartMsMax, pauseMs * 2)) {
-			const startedAtMs = nodeClock.monotonicMs();
-			child = startChild({ command: process.execPath, args, env, guard, onLine });
-			const ended = `the balancer ended (${(await child?.ended) ?? "it cannot be started"})`;
-			[isRunning, problem] = [false, problem || ended];
-			if (stopping.signal.aborted) return;
-			if (nodeClock.monotonicMs() - startedAtMs > restartMsMax) pauseMs = restartMs;
-			journal.tell("note", `${ended}; restarting in ${pauseMs / 1000} s`);
-			await pause(pauseMs, nodeClock, stopping.signal);
-		}
+	async function runOnce(): Promise<string> {
+		child = startChild({ command: process.execPath, args, env, guard, onLine });
+		const ended = `the balancer ended (${(await child?.ended) ?? "it cannot be started"})`;
+		[isRunning, problem] = [false, problem || ended];
+		return ended;
+	}
+
+	function run(): Promise<void> {
+		const onFailure = (ended: string, delayMs: number) =>
+			journal.tell("note", `${ended}; restarting in ${delayMs / 1000} s`);
+		const backoff = new Backoff(restartDelay);
+		return keepRunning({ run: runOnce, onFailure, backoff, stableMs: restartDelay.maxMs }, nodeClock, stopping.signal);
 	}
 
 	return {
