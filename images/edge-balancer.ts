@@ -96,7 +96,7 @@ async function run(settings: Settings, stop: AbortSignal): Promise<string> {
 	// The next balancer would not find an HAProxy that is still starting, and would wait for its ports.
 	await starting;
 	fence.balancerExited();
-	haproxies.retire();
+	await haproxies.retire();
 	return failure ?? reason;
 }
 

@@ -1,10 +1,10 @@
 import { closeSync, existsSync, readFileSync, readlinkSync, rmSync } from "node:fs";
 import { pause } from "../lib/env/index.ts";
 import { DiscoError } from "../lib/errors.ts";
+import { nodeHaproxyClient } from "../lib/haproxy/index.ts";
 import { nodeClock } from "../lib/node/index.ts";
 import { type EdgeStart, handedChecksFile } from "../lib/process/edge-start.ts";
 import { tryFlock } from "../lib/process/flock.ts";
-import { tell } from "../lib/process/haproxy-master.ts";
 import { version } from "../lib/version.ts";
 import { accepts, agentListens, type Environment } from "./child.ts";
 import { edgePrograms } from "./edge.ts";
@@ -15,6 +15,7 @@ import { containerId } from "./handover/history.ts";
 import { type Turn, Turns } from "./handover/turns.ts";
 import { Fence } from "./haproxy/fence.ts";
 import { HaproxyProcesses, haproxySocket } from "./haproxy/processes.ts";
+import { nodeHaproxySystem } from "./haproxy/system.ts";
 import { agentProblem, endedProbe, haproxyProblem, serveHealth } from "./health.ts";
 import { handoverReason, type Probe, supervise, waitFor } from "./supervisor.ts";
 
@@ -33,7 +34,11 @@ export class EdgeContainer {
 	readonly #env: Environment;
 	readonly #log: (line: string) => void;
 	readonly #id = containerId(readFileSync("/proc/self/mountinfo", "utf8"));
-	readonly #haproxies = new HaproxyProcesses(`${folder}/master-${this.#id}`, nodeClock);
+	readonly #haproxies = new HaproxyProcesses(`${folder}/master-${this.#id}`, {
+		client: nodeHaproxyClient,
+		system: nodeHaproxySystem,
+		log: (line) => this.#log(line),
+	});
 	#probes = waiting;
 
 	constructor(args: readonly string[], env: Environment, log: (line: string) => void) {
@@ -94,7 +99,7 @@ export class EdgeContainer {
 		const fence = new Fence({
 			clock: nodeClock,
 			isCluster: settings.mode !== "single",
-			ask: (command) => tell(haproxySocket, command),
+			ask: (command, timeoutMs) => nodeHaproxyClient.ask({ path: haproxySocket }, command, timeoutMs),
 			stopServing: () => this.#stopUnattendedHaproxy(),
 			log,
 		});

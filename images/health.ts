@@ -1,6 +1,7 @@
 import { rmSync } from "node:fs";
 import { connect, createServer, type Server } from "node:net";
 import { errorCode, errorMessage } from "../lib/errors.ts";
+import { nodeHaproxyClient } from "../lib/haproxy/index.ts";
 import { nodeClock } from "../lib/node/index.ts";
 import { agentAddress } from "./child.ts";
 import { HeldChecks } from "./held-checks.ts";
@@ -47,18 +48,15 @@ export function agentProblem(): Promise<string | undefined> {
 }
 
 /** Asks HAProxy's own socket, because another program may have its ports. HAProxy answers there only after it has opened all of them. */
-export function haproxyProblem(path: string): Promise<string | undefined> {
-	return new Promise((resolve) => {
-		const socket = connect({ path, timeout: timeoutMs }, () => socket.write("show info\n"));
-		const end = (problem?: string) => {
-			socket.destroy();
-			resolve(problem);
-		};
-		socket.once("data", () => end());
-		socket.once("timeout", () => end("HAProxy does not answer"));
-		socket.once("end", () => end("HAProxy has closed its socket"));
-		socket.on("error", (error) =>
-			end(`HAProxy does not listen (${errorCode(error)}); "disco status" or the container's log says why`),
-		);
-	});
+export async function haproxyProblem(path: string): Promise<string | undefined> {
+	try {
+		await nodeHaproxyClient.ask({ path }, "show info", timeoutMs);
+		return undefined;
+	} catch (error) {
+		if (errorCode(error) === "HAPROXY_TIMEOUT") return "HAProxy does not answer";
+
+		const code = errorCode((error as Error).cause);
+		if (code === undefined) return "HAProxy has closed its socket";
+		return `HAProxy does not listen (${code}); "disco status" or the container's log says why`;
+	}
 }

@@ -1,5 +1,6 @@
 import { expect, test, vi } from "vitest";
 import { FakeClock } from "../../lib/env/testing/index.ts";
+import { DiscoError } from "../../lib/errors.ts";
 import { Fence } from "./fence.ts";
 
 // test/docker/edge-invariants.test.ts checks the fence with the real HAProxy. These tests are about its timing.
@@ -13,15 +14,21 @@ function attachedFence(isCluster = false) {
 	const clock = new FakeClock();
 	const [kill, stopServing] = [vi.fn(), vi.fn(async () => {})];
 	const disabled = new Set<string>();
+	const haproxy = { pid: 7, silentFor: undefined as RegExp | undefined };
 	const ask = async (command: string) => {
+		if (haproxy.silentFor?.test(command)) throw new DiscoError("HAPROXY_UNREACHABLE", "cut off", { retryable: true });
+		if (command === "show info") return `Pid: ${haproxy.pid}\n\n`;
+
 		for (const [, server = ""] of command.matchAll(/\/(\w+) state maint/g)) disabled.add(server);
-		return [shop, blog].map(({ id, address }) => `1 route_1 1 ${id} ${address} ${"0 ".repeat(13)}80`).join("\n");
+		const rows = [shop, blog].map(({ id, address }) => `1 route_1 1 ${id} ${address} ${"0 ".repeat(13)}80\n`);
+		return command === "show servers state" ? `1\n${rows.join("")}\n` : "\n";
 	};
-	const fence = new Fence({ clock, isCluster, ask, stopServing, log: expect.unreachable });
+	const log = vi.fn();
+	const fence = new Fence({ clock, isCluster, ask, stopServing, log });
 	fence.containersChanged([shop, blog]);
 	fence.confirmed();
 	fence.balancerAttached(kill);
-	return { clock, fence, kill, stopServing, disabled };
+	return { clock, fence, kill, stopServing, disabled, haproxy, log };
 }
 
 test("leaves HAProxy alone if the balancer had confirmed the last change", async () => {
@@ -61,3 +68,31 @@ test.each([true, false])(
 		expect(stopServing).toHaveBeenCalledOnce();
 	},
 );
+
+test.each([/^show info/, /^show servers/, /^set server/])("retries until HAProxy replies to %s", async (command) => {
+	const { clock, fence, disabled, haproxy, log } = attachedFence();
+	haproxy.silentFor = command;
+	fence.containersChanged([blog]);
+	fence.confirmed();
+	await clock.advanceAsync(60_000);
+	expect([[...disabled], log.mock.calls]).toEqual([[], [["failed to guard HAProxy: cut off; retrying"]]]);
+
+	haproxy.silentFor = undefined;
+	await clock.advanceAsync(1_000);
+	expect([...disabled]).toEqual(["shop"]);
+});
+
+test("disables the address again in a process that was loading the previous file, and stops polling later", async () => {
+	const { clock, fence, disabled, haproxy } = attachedFence();
+	fence.containersChanged([blog]);
+	fence.confirmed();
+	await clock.advanceAsync(1_000);
+
+	disabled.clear();
+	haproxy.pid++;
+	await clock.advanceAsync(1_000);
+	expect([...disabled]).toEqual(["shop"]);
+
+	await clock.advanceAsync(60_000);
+	expect(clock.pendingCount).toBe(0);
+});

@@ -1,21 +1,21 @@
 import type { ContainerService } from "../../lib/container-instances.ts";
-import type { Clock, Timer } from "../../lib/env/index.ts";
+import type { Timer } from "../../lib/env/index.ts";
 import { errorMessage } from "../../lib/errors.ts";
-import { InOrder } from "../../lib/in-order.ts";
+import { StaleServers, type StaleServersDependencies } from "./stale-servers.ts";
 
 /** A balancer that has not confirmed a change after this time hangs. */
 const hangMs = 30_000;
 /** HAProxy may serve this long with routes that can be out of date. */
 const unattendedMs = 300_000;
+/** Released endpoints are guarded for this long after the balancer has confirmed the last change. */
+const forgetMs = 15_000;
 
-export interface FenceDependencies {
-	readonly clock: Clock;
+type TimerName = "kill" | "stop" | "forget";
+
+export interface FenceDependencies extends StaleServersDependencies {
 	/** Whether routes can also change on other machines, where this process does not see it. */
 	readonly isCluster: boolean;
-	/** Sends a command to HAProxy's Runtime API. The reply is empty if no HAProxy runs. */
-	readonly ask: (command: string) => Promise<string>;
 	readonly stopServing: () => Promise<void>;
-	readonly log: (line: string) => void;
 }
 
 /**
@@ -27,15 +27,15 @@ export class Fence {
 	/** The endpoint of each usable container, by its identity and labels. */
 	#owned: ReadonlyMap<string, string> = new Map();
 	/** Endpoints that HAProxy may still use for a previous owner. */
-	readonly #stale = new Set<string>();
-	readonly #work = new InOrder();
+	readonly #stale: StaleServers;
 	/** Set while a balancer controls HAProxy. */
 	#killBalancer: (() => void) | undefined;
 	#isConfirmed = true;
-	readonly #timers = new Map<"kill" | "stop", Timer>();
+	readonly #timers = new Map<TimerName, Timer>();
 
 	constructor(dependencies: FenceDependencies) {
 		this.#dependencies = dependencies;
+		this.#stale = new StaleServers(dependencies);
 	}
 
 	containersChanged(services: readonly ContainerService[]): void {
@@ -46,7 +46,7 @@ export class Fence {
 		const kept = new Set([...owned].flatMap(([owner, endpoint]) => (this.#owned.has(owner) ? endpoint : [])));
 		const released = [...this.#owned.values()].filter((endpoint) => !kept.has(endpoint));
 		this.#owned = owned;
-		this.#disable(released);
+		this.#stale.add(released);
 
 		this.#isConfirmed = false;
 		this.#update();
@@ -60,7 +60,7 @@ export class Fence {
 
 	balancerAttached(kill: () => void): void {
 		this.#killBalancer = kill;
-		this.close();
+		this.#cancel("kill", "stop");
 		this.#update();
 	}
 
@@ -70,25 +70,28 @@ export class Fence {
 	}
 
 	close(): void {
-		for (const timer of this.#timers.values()) timer.cancel();
-		this.#timers.clear();
+		this.#cancel("kill", "stop", "forget");
+		this.#stale.clear();
 	}
 
 	#update(): void {
+		this.#cancel("forget");
+
 		if (this.#killBalancer === undefined) {
 			if (this.#dependencies.isCluster || !this.#isConfirmed)
 				this.#schedule("stop", unattendedMs, this.#dependencies.stopServing);
 		} else if (this.#isConfirmed) {
 			// The balancer may already have enabled a server for the new owner.
 			for (const endpoint of this.#owned.values()) this.#stale.delete(endpoint);
-			this.close();
+			this.#cancel("kill", "stop");
+			this.#forgetSoon();
 		} else {
 			this.#schedule("kill", hangMs, async () => this.#killBalancer?.());
 		}
 	}
 
 	/** Keeps an earlier timer of the same name, so that constant changes cannot postpone it. */
-	#schedule(name: "kill" | "stop", delayMs: number, action: () => Promise<void>): void {
+	#schedule(name: TimerName, delayMs: number, action: () => Promise<void>): void {
 		const { clock } = this.#dependencies;
 		if (this.#timers.has(name)) return;
 
@@ -99,22 +102,18 @@ export class Fence {
 		this.#timers.set(name, timer);
 	}
 
-	/** Endpoints that are released while HAProxy is being read share the next reading. */
-	#disable(endpoints: readonly string[]): void {
-		for (const endpoint of endpoints) this.#stale.add(endpoint);
-		this.#work.run(() => this.#disableStaleServers()).catch(this.#failed);
+	/** A reload that had begun before the balancer knew of a change ends soon, and the balancer then corrects its servers. */
+	#forgetSoon(): void {
+		this.#schedule("forget", forgetMs, async () => {
+			if (!this.#stale.deleteDisabled()) this.#forgetSoon();
+		});
 	}
 
-	async #disableStaleServers(): Promise<void> {
-		const { ask } = this.#dependencies;
-		const due = [...this.#stale];
-		if (due.length === 0) return;
-
-		for (const row of (await ask("show servers state")).split("\n")) {
-			const { 1: backend, 3: server, 4: address, 18: port } = row.split(" ");
-			if (this.#stale.has(`${address}:${port}`)) await ask(`set server ${backend}/${server} state maint`);
+	#cancel(...names: readonly TimerName[]): void {
+		for (const name of names) {
+			this.#timers.get(name)?.cancel();
+			this.#timers.delete(name);
 		}
-		for (const endpoint of due) this.#stale.delete(endpoint);
 	}
 
 	readonly #failed = (error: unknown) => this.#dependencies.log(`failed to guard HAProxy: ${errorMessage(error)}`);

@@ -1,18 +1,16 @@
-import { spawn } from "node:child_process";
-import { once } from "node:events";
-import { existsSync, renameSync, rmSync } from "node:fs";
-import { type Clock, pause } from "../../lib/env/index.ts";
-import { DiscoError } from "../../lib/errors.ts";
+import { pause } from "../../lib/env/index.ts";
+import { DiscoError, errorMessage } from "../../lib/errors.ts";
+import { type HaproxyClient, HaproxyMaster, ignoreSilence } from "../../lib/haproxy/index.ts";
 import type { HaproxyCommand } from "../../lib/process/edge-start.ts";
-import { signalGroup, signalProcess } from "../../lib/process/group.ts";
-import { openStreams, workerRuns } from "../../lib/process/haproxy-master.ts";
 import { edgeBalancerFolder } from "../../lib/routes/local-routes.ts";
-import { accepts } from "../child.ts";
-import { copyUnlessRoutine } from "../edge-log.ts";
+import type { HaproxySystem } from "./system.ts";
 
 export const haproxySocket = `${edgeBalancerFolder}/run/haproxy.sock`;
 const masterSocket = `${edgeBalancerFolder}/run/master.sock`;
 
+/** Thousands of certificates take long to load on a small machine. */
+const startMs = 300_000;
+const reloadMs = 60_000;
 const pollMs = 100;
 /** HAProxy closes its listeners in its next loop after the signal. */
 const signalMs = 100;
@@ -20,6 +18,12 @@ const signalMs = 100;
 const quietMs = 1_000;
 /** WebSockets get this long, because they never end by themselves, and their clients reconnect. */
 const tunnelMs = 3_000;
+
+export interface ProcessesDependencies {
+	readonly client: HaproxyClient;
+	readonly system: HaproxySystem;
+	readonly log: (line: string) => void;
+}
 
 /** An HAProxy master process with its workers. */
 interface Master {
@@ -36,54 +40,62 @@ interface Master {
  */
 export class HaproxyProcesses {
 	readonly #socketPrefix: string;
-	readonly #clock: Clock;
+	readonly #dependencies: ProcessesDependencies;
 	readonly #retired = new Set<Master>();
 	#current: Master | undefined;
 
-	constructor(socketPrefix: string, clock: Clock) {
+	constructor(socketPrefix: string, dependencies: ProcessesDependencies) {
 		this.#socketPrefix = socketPrefix;
-		this.#clock = clock;
+		this.#dependencies = dependencies;
 	}
 
 	/**
 	 * Starts HAProxy, with the listeners of the one that serves now. Resolves when it listens, with a signal that reports
-	 * its exit. Error: `HAPROXY_EXITED`.
+	 * its exit. Errors: `HAPROXY_EXITED`, `HAPROXY_TIMEOUT`.
 	 */
 	async start({ argv: [program = "", ...args], env }: HaproxyCommand, isQuiet: boolean): Promise<AbortSignal> {
-		const takeover = (await accepts({ path: haproxySocket })) ? ["-x", haproxySocket] : [];
-		const child = spawn(program, [...takeover, ...args], {
-			// One arena saves memory in Node, but HAProxy's threads would wait for each other.
-			env: { ...env, MALLOC_ARENA_MAX: undefined },
-			stdio: ["ignore", "inherit", isQuiet ? "pipe" : "inherit"],
-			detached: true,
-		});
-		await once(child, "spawn");
-		copyUnlessRoutine(child.stderr);
+		const { client, system } = this.#dependencies;
+		const takeover = (await system.accepts(haproxySocket)) ? ["-x", haproxySocket] : [];
 
 		const exited = new AbortController();
-		const master = { pid: child.pid as number, exited: exited.signal, socket: masterSocket, isListening: true };
+		const pid = await system.spawn({ argv: [program, ...takeover, ...args], env }, isQuiet, (reason) =>
+			exited.abort(`HAProxy has exited with ${reason}`),
+		);
+		const master = { pid, exited: exited.signal, socket: masterSocket, isListening: true };
 		this.#current = master;
-		child.once("exit", (code, signal) => {
-			// A worker without its master would keep the ports, and serve old routes.
-			signalGroup(master.pid, "SIGKILL");
-			if (this.#retired.delete(master)) rmSync(master.socket, { force: true });
-			exited.abort(`HAProxy has exited with ${signal ?? `code ${code}`}`);
-		});
+		exited.signal.addEventListener("abort", () => this.#retired.delete(master) && system.remove(master.socket));
 
-		await workerRuns(masterSocket, this.#clock, exited.signal);
+		try {
+			// The previous master may still have this socket, and would report the success of its own start.
+			await new HaproxyMaster(client, masterSocket).settled({ timeoutMs: startMs, signal: exited.signal, pid });
+		} catch (error) {
+			this.#current = undefined;
+			system.signal(pid, "SIGKILL");
+			throw error;
+		}
+
 		if (exited.signal.aborted) throw new DiscoError("HAPROXY_EXITED", exited.signal.reason);
 		return exited.signal;
 	}
 
-	/** Called when the balancer has exited. Moves the master's socket, so that the next HAProxy can have its path. */
-	retire(): void {
+	/**
+	 * Called when the balancer has exited. Moves the master's socket, so that the next HAProxy can have its path. It first
+	 * waits for a reload to end, because a master that reloads opens that path again, and ignores signals.
+	 */
+	async retire(): Promise<void> {
+		const { client, system, log } = this.#dependencies;
 		const master = this.#current;
 		this.#current = undefined;
 		if (master === undefined || master.exited.aborted) return;
 
-		master.socket = `${this.#socketPrefix}-${master.pid}.sock`;
 		this.#retired.add(master);
-		if (existsSync(masterSocket)) renameSync(masterSocket, master.socket);
+		await new HaproxyMaster(client, masterSocket)
+			.settled({ timeoutMs: reloadMs, signal: master.exited })
+			.catch((error: unknown) => log(`failed to wait for the end of HAProxy's reload: ${errorMessage(error)}`));
+		if (master.exited.aborted) return;
+
+		master.socket = `${this.#socketPrefix}-${master.pid}.sock`;
+		system.move(masterSocket, master.socket);
 	}
 
 	/** Whether a retired HAProxy accepts connections. */
@@ -93,12 +105,13 @@ export class HaproxyProcesses {
 
 	/** Closes the listeners of the retired processes. Open connections continue. */
 	async stopListening(): Promise<void> {
+		const { client, system } = this.#dependencies;
 		for (const master of this.#retired) {
 			// The master passes the signal on, and a second one can kill a worker that is exiting.
 			if (!master.isListening) continue;
 			master.isListening = false;
-			signalProcess(master.pid, "SIGUSR1");
-			await pause(signalMs, this.#clock);
+			system.signal(master.pid, "SIGUSR1");
+			await pause(signalMs, client.clock);
 		}
 	}
 
@@ -108,12 +121,13 @@ export class HaproxyProcesses {
 	 */
 	async drain(): Promise<void> {
 		await this.stopListening();
-		const clock = this.#clock;
-		const hasSuccessor = await accepts({ path: haproxySocket });
+		const { client, system } = this.#dependencies;
+		const { clock } = client;
+		const hasSuccessor = await system.accepts(haproxySocket);
 		const tunnelsEndMs = clock.monotonicMs() + tunnelMs;
 
 		const isBusy = async (socket: string) => {
-			const open = await openStreams(socket);
+			const open = await new HaproxyMaster(client, socket).openStreams().catch(ignoreSilence);
 			if (open === undefined) return true;
 
 			const waitsForTunnels = open.webSockets + open.tcp > 0 && clock.monotonicMs() < tunnelsEndMs;
@@ -125,7 +139,7 @@ export class HaproxyProcesses {
 				if (await isBusy(socket)) busyMs = clock.monotonicMs();
 				await pause(pollMs, clock);
 			}
-			rmSync(socket, { force: true });
+			system.remove(socket);
 		}
 	}
 }

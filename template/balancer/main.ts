@@ -12,6 +12,7 @@ import { EdgeParent } from "./edge-parent.ts";
 import { Inputs } from "./inputs.ts";
 import { releaseRemovedPrimaries } from "./inside/removed-primaries.ts";
 import { PasswordService } from "./passwords/password-service.ts";
+import { nodeProxyDependencies } from "./proxy/dependencies.ts";
 import { type DesiredState, ManagedProxy, type ProxyProcess } from "./proxy/managed-proxy.ts";
 import { templateFunctions } from "./proxy/template-functions.ts";
 import { Reconciler } from "./reconcile.ts";
@@ -57,7 +58,7 @@ export class Balancer {
 			given.onLoaded(file);
 			register?.();
 		};
-		this.#proxy = new ManagedProxy(config, { ...dependencies, onLoaded });
+		this.#proxy = new ManagedProxy(config, nodeProxyDependencies(config, { ...dependencies, onLoaded }));
 		this.#inputs = new Inputs(config, this.#proxy, dependencies, () => {
 			this.#reconciler.inputChanged();
 			activity.notify();

@@ -1,3 +1,4 @@
+import type { SocketAddress } from "../../lib/haproxy/index.ts";
 import type { SyslogConfig } from "../../lib/log/syslog.ts";
 import type { Command } from "../../lib/process/command.ts";
 import type { EnvironmentFilter } from "../../lib/process/environment.ts";
@@ -169,7 +170,7 @@ export interface DedupConfig {
 }
 
 /** Address at which HAProxy accepts commands. */
-export type SocketAddress = { readonly path: string } | { readonly host: string; readonly port: number };
+export type { SocketAddress };
 
 /** HAProxy processes with the same configuration, whose servers are kept equal to the catalog (docs/reference/load-balancing.md). */
 export interface HaproxyConfig {

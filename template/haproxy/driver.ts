@@ -2,6 +2,7 @@ import { readFile } from "node:fs/promises";
 import type { Client } from "../../client/index.ts";
 import type { Clock, Random } from "../../lib/env/index.ts";
 import { DiscoError, errorMessage } from "../../lib/errors.ts";
+import { nodeHaproxyClient, socketText } from "../../lib/haproxy/index.ts";
 import type { Logger } from "../../lib/log/index.ts";
 import type { HaproxyBackendConfig, HaproxyConfig } from "../config/index.ts";
 import type { Dependency } from "../dependencies/index.ts";
@@ -11,7 +12,6 @@ import { followInstances } from "./catalog.ts";
 import { featuresOf } from "./features.ts";
 import { type AppliedChange, PublishedBackend, type ServerLines } from "./published-backend.ts";
 import { createReloader, type Reloader } from "./reloader.ts";
-import { ask, socketText } from "./runtime-socket.ts";
 import { otherServers, parseSections, type Section } from "./section.ts";
 import { type Server, takesRequests } from "./server.ts";
 import { instancesDependency, namedInstancesDependency } from "./service-name.ts";
@@ -108,7 +108,7 @@ class BlockDriver implements Driver {
 		this.#isOwned = config.file !== undefined;
 		this.#sockets = config.sockets.map((address) => ({
 			name: socketText(address),
-			ask: (command: string) => ask(address, command, config.timeoutMs),
+			ask: (command: string) => nodeHaproxyClient.ask(address, command, config.timeoutMs),
 		}));
 		for (const backend of config.backends) this.#add(backend, instancesDependency(backend.service));
 		this.#waiters = createWaiters(clock);

@@ -13,7 +13,6 @@ export { EmptyHold } from "./empty-hold.ts";
 export { createHaproxy, type Haproxy, serversId } from "./haproxy.ts";
 export { instancesOf } from "./instances.ts";
 export { mapText, RuntimeMap, refused } from "./map.ts";
-export { ask } from "./runtime-socket.ts";
 export { otherServers, sectionText, structureOf } from "./section.ts";
 export { endpointText, type Server, takesRequests } from "./server.ts";
 export { parseServerOptions } from "./server-options.ts";

@@ -5,8 +5,8 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { FakeClock } from "../../lib/env/testing/index.ts";
+import { nodeHaproxyClient } from "../../lib/haproxy/index.ts";
 import { silentLogger } from "../../lib/log/index.ts";
-import { ask } from "./runtime-socket.ts";
 import type { Server } from "./server.ts";
 import { parseServerOptions } from "./server-options.ts";
 import { createTarget } from "./target.ts";
@@ -113,7 +113,7 @@ if (recorded !== undefined) {
 		try {
 			while (!existsSync(socket)) await new Promise((resolve) => setTimeout(resolve, 20));
 			const { exchanges } = await conversation(async (command) => {
-				const reply = await ask({ path: socket }, command, 60_000);
+				const reply = await nodeHaproxyClient.ask({ path: socket }, command, 60_000);
 				if (command !== "show info") return reply;
 				// Keep only the lines that we read. The uptime is fixed, because this conversation uses a simulated clock.
 				return reply
@@ -152,7 +152,11 @@ describe.each(readdirSync(folder).map((name) => name.replace(".json", "")))(
 		});
 
 		it("gets the same commands, and a refused one does not stop the others", async () => {
-			const { told, error, exchanges: now } = await conversation((command) => ask({ path: socket }, command, 5_000));
+			const {
+				told,
+				error,
+				exchanges: now,
+			} = await conversation((command) => nodeHaproxyClient.ask({ path: socket }, command, 5_000));
 			expect(now).toEqual(exchanges);
 			expect(error).toBeUndefined();
 			const adds = !version.startsWith("2.4.");

@@ -1,9 +1,9 @@
 import { readdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
+import { nodeHaproxyClient } from "../../lib/haproxy/index.ts";
 import { routeKeys } from "../../lib/routes/index.ts";
 import { storeKeys } from "../../template/balancer/certificates/store-keys.ts";
-import { ask } from "../../template/haproxy/index.ts";
 import { freezeTree } from "../support/balancer.ts";
 import { eventually, whileRunning } from "../support/programs.ts";
 import { programPath } from "../support/tools.ts";
@@ -32,7 +32,11 @@ test("1,000 hosts need one order, one file and one entry in HAProxy", async () =
 	expect(site.pebble.counts()).toEqual({ orders: 1, certificates: 1 });
 	const run = join(site.dataFolder, "run");
 	await expect.poll(() => readdirSync(join(run, "certificates"))).toEqual(["+.example.org.pem"]);
-	const list = await ask({ path: join(run, "haproxy.sock") }, `show ssl crt-list ${run}/certificates.txt`, 30_000);
+	const list = await nodeHaproxyClient.ask(
+		{ path: join(run, "haproxy.sock") },
+		`show ssl crt-list ${run}/certificates.txt`,
+		30_000,
+	);
 	expect(new Set(list.match(/\.pem.*/g))).toEqual(new Set([".pem *.example.org"]));
 });
 

@@ -4,7 +4,8 @@ import { connect, type Socket } from "node:net";
 import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from "vitest";
 import { type Client, createClient } from "../../client/index.ts";
-import { ask, countersCommand, parseCounters } from "../../template/haproxy/index.ts";
+import { nodeHaproxyClient } from "../../lib/haproxy/index.ts";
+import { countersCommand, parseCounters } from "../../template/haproxy/index.ts";
 import { freePort } from "../agent/support.ts";
 import { newHost } from "../support/addresses.ts";
 import { haproxyPrograms } from "../support/balancer.ts";
@@ -146,7 +147,7 @@ describe.each(variants)("routes that change, %#", ({ program, words }) => {
 			held.push(socket);
 			socket.write("GET / HTTP/1.1\r\nHost: drained.example.com\r\n\r\n");
 			const counters = parseCounters(
-				await ask({ path: join(dataFolder, "run/haproxy.sock") }, countersCommand, 10_000),
+				await nodeHaproxyClient.ask({ path: join(dataFolder, "run/haproxy.sock") }, countersCommand, 10_000),
 			);
 			return counters.some(({ backend, open }) => backend.startsWith("route_") && open > 0);
 		});

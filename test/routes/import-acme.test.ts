@@ -4,9 +4,10 @@ import { join } from "node:path";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { importAcme } from "../../agent/commands/routes/import-acme.ts";
 import { type Client, kvText } from "../../client/index.ts";
+import { nodeHaproxyClient } from "../../lib/haproxy/index.ts";
 import { type TestPair, testAuthority } from "../../lib/x509/testing/test-authority.ts";
 import { storeKeys } from "../../template/balancer/certificates/store-keys.ts";
-import { ask, RuntimeCertificates } from "../../template/haproxy/index.ts";
+import { RuntimeCertificates } from "../../template/haproxy/index.ts";
 import { freePort } from "../agent/support.ts";
 import { newHost } from "../support/addresses.ts";
 import { type DevAgent, discoWords, startDevAgent } from "../support/dev-agents.ts";
@@ -122,7 +123,7 @@ test("a host below a wildcard keeps its own certificate with an RSA key", async 
 
 test("an entry that a reload has already loaded is not added again, and a double one can be deleted", async () => {
 	const tell = async (command: string) =>
-		(await ask({ path: join(dataFolder, "run/haproxy.sock") }, command, 30_000)).trim();
+		(await nodeHaproxyClient.ask({ path: join(dataFolder, "run/haproxy.sock") }, command, 30_000)).trim();
 	const [path, file] = [join(dataFolder, "run/certificates.txt"), join(dataFolder, "twice.pem")];
 	const count = async () => (await tell(`show ssl crt-list ${path}`)).split(file).length - 1;
 	const { cert, key } = former.issue(["twice.example.org"]);

@@ -7,11 +7,12 @@ import { Agent, createServer as createTlsServer, get } from "node:https";
 import { type AddressInfo, createServer as createTcpServer, type Server } from "node:net";
 import { join } from "node:path";
 import { afterAll, expect, test } from "vitest";
+import { nodeHaproxyClient } from "../../lib/haproxy/index.ts";
 import { nodeRandom } from "../../lib/node/index.ts";
 import { routeKeys } from "../../lib/routes/index.ts";
 import { Secret } from "../../template/balancer/certificates/secret.ts";
 import { createIdentity } from "../../template/balancer/link/identity.ts";
-import { ask, countersCommand, parseCounters } from "../../template/haproxy/index.ts";
+import { countersCommand, parseCounters } from "../../template/haproxy/index.ts";
 import { freezeTree } from "../support/balancer.ts";
 import { faults, startReplica } from "./faulty-replica.ts";
 import { type LinkedMachine, received, useMachines } from "./machines.ts";
@@ -38,7 +39,9 @@ async function application(name: string) {
 
 /** Returns the number of connections that a machine has failed to deliver. */
 async function undelivered({ folder }: LinkedMachine, backend: string): Promise<number> {
-	const all = parseCounters(await ask({ path: join(folder, "run/haproxy.sock") }, countersCommand, 10_000));
+	const all = parseCounters(
+		await nodeHaproxyClient.ask({ path: join(folder, "run/haproxy.sock") }, countersCommand, 10_000),
+	);
 	return all.find((each) => each.backend === backend && each.server === undefined)?.failedConnections ?? 0;
 }
 

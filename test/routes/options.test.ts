@@ -7,7 +7,7 @@ import { type AddressInfo, connect, createServer as createTcpServer, type Server
 import { join } from "node:path";
 import { connect as connectTls } from "node:tls";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
-import { ask } from "../../template/haproxy/index.ts";
+import { nodeHaproxyClient } from "../../lib/haproxy/index.ts";
 import { freePort, startAgent, type TestAgent } from "../agent/support.ts";
 import { newNetwork } from "../support/addresses.ts";
 import { routeHaproxies } from "../support/balancer.ts";
@@ -343,7 +343,11 @@ describe.each(routeHaproxies())("the rules and options of routes with %s", (prog
 		const url = "http://slow.example.com/";
 		// A process hands its counts on only after it has stopped waiting for those of its predecessor, which these two flags show.
 		await eventually("the end of the wait for counts", async () => {
-			const peers = await ask({ path: join(folder.path, "data/run/haproxy.sock") }, "show peers", 10_000);
+			const peers = await nodeHaproxyClient.ask(
+				{ path: join(folder.path, "data/run/haproxy.sock") },
+				"show peers",
+				10_000,
+			);
 			return Number(/flags=(0x\w+)/.exec(peers)?.[1]) % 4 === 3;
 		});
 		await balancer.until(url, 429);

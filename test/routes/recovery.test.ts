@@ -6,8 +6,9 @@ import { get as getSecurely, Agent as SecureAgent } from "node:https";
 import { join } from "node:path";
 import { json } from "node:stream/consumers";
 import { afterAll, describe, expect, onTestFinished, test } from "vitest";
+import { nodeHaproxyClient } from "../../lib/haproxy/index.ts";
 import { boundPorts, newPortProblem } from "../../template/balancer/proxy/new-ports.ts";
-import { ask } from "../../template/haproxy/index.ts";
+import { listeningFailure } from "../../template/balancer/sources/listeners.ts";
 import { newHost } from "../support/addresses.ts";
 import { routeHaproxies } from "../support/balancer.ts";
 import { useSite } from "./site.ts";
@@ -83,9 +84,17 @@ describe.each(routeHaproxies())("HAProxy %#", (program) => {
 
 	test("a port that HAProxy has from a newer file than expected is not taken for another program's", async () => {
 		const path = join(site.folder, "data/run/haproxy.sock");
-		const proxy = { ask: (command: string) => ask({ path }, command, 10_000), knowsBackend: () => undefined };
+		const proxy = {
+			ask: (command: string) => nodeHaproxyClient.ask({ path }, command, 10_000),
+			knowsBackend: () => undefined,
+		};
 		const problem = (frontend: string) =>
-			newPortProblem(boundPorts(`frontend ${frontend}\nbind ${site.host}:${site.balancer.httpPort}`), new Map(), proxy);
+			newPortProblem(
+				boundPorts(`frontend ${frontend}\nbind ${site.host}:${site.balancer.httpPort}`),
+				new Map(),
+				proxy,
+				{ listeningFailure },
+			);
 
 		await expect.poll(() => problem("web")).toBeUndefined();
 		expect(await problem("other")).toContain("another program");

@@ -1,7 +1,8 @@
 import { once } from "node:events";
 import { join } from "node:path";
 import { describe, expect, onTestFinished, test } from "vitest";
-import { ask, countersCommand, parseCounters } from "../../template/haproxy/index.ts";
+import { nodeHaproxyClient } from "../../lib/haproxy/index.ts";
+import { countersCommand, parseCounters } from "../../template/haproxy/index.ts";
 import { newHost } from "../support/addresses.ts";
 import { routeHaproxies } from "../support/balancer.ts";
 import { whileRunning } from "../support/programs.ts";
@@ -18,7 +19,9 @@ describe.each(routeHaproxies())("HAProxy %#", (program) => {
 	}
 
 	async function readCounters() {
-		return parseCounters(await ask({ path: join(site.folder, "data/run/haproxy.sock") }, countersCommand, 10_000));
+		return parseCounters(
+			await nodeHaproxyClient.ask({ path: join(site.folder, "data/run/haproxy.sock") }, countersCommand, 10_000),
+		);
 	}
 
 	async function isRequestHeld(): Promise<boolean> {

@@ -1,13 +1,14 @@
+import { Backoff } from "../../../lib/backoff.ts";
 import { pause } from "../../../lib/env/index.ts";
 import { DiscoError } from "../../../lib/errors.ts";
-import { oldWorkers } from "../../../lib/process/haproxy-master.ts";
+import { HaproxyMaster, ignoreSilence, nodeHaproxyClient } from "../../../lib/haproxy/index.ts";
 import { parseServers } from "../../haproxy/index.ts";
 import type { Following } from "../sources/following.ts";
 import type { RunningProxy } from "../sources/free-ports.ts";
 import type { Peer } from "./peers.ts";
 
-/** A worker that is just exiting never responds. */
-const workerTimeoutMs = 1_000;
+/** A worker that is just exiting never responds, while one with many streams needs longer. */
+const workerTimeout = { firstMs: 1_000, maxMs: 8_000 };
 const patienceMs = 60_000;
 const retryMs = 250;
 
@@ -28,7 +29,8 @@ export async function endConnections(
 	}
 
 	const endMs = clock.monotonicMs() + patienceMs;
-	while (!signal.aborted && !(await endInOldWorkers(master, peer))) {
+	const timeout = new Backoff(workerTimeout);
+	while (!signal.aborted && !(await endInOldWorkers(master, peer, timeout.nextMs()).catch(ignoreSilence))) {
 		if (clock.monotonicMs() > endMs)
 			throw new DiscoError("HAPROXY_TIMEOUT", "HAProxy's previous processes may still have connections to it");
 		await pause(retryMs, clock, signal);
@@ -36,19 +38,16 @@ export async function endConnections(
 }
 
 /** An old worker refuses commands for its servers, but ends single streams. Returns true once all confirm that they have none. */
-async function endInOldWorkers(master: string, { address, port }: Peer): Promise<boolean> {
-	const workers = await oldWorkers(master, workerTimeoutMs);
-	if (workers === undefined) return false;
+async function endInOldWorkers(master: string, { address, port }: Peer, timeoutMs: number): Promise<boolean> {
+	const workers = await new HaproxyMaster(nodeHaproxyClient, master).oldWorkers(timeoutMs);
 
 	let isConfirmed = true;
 	for (const ask of workers) {
-		// A reply always has the stream of this command.
-		const reply = await ask("show sess all");
-		const streams = reply.split(/^(?=0x)/m);
+		const streams = (await ask("show sess all")).split(/^(?=0x)/m);
 		const lost = streams.filter((stream) => /^ {2}server=.* addr=(\S+)/m.exec(stream)?.[1] === `${address}:${port}`);
 
 		for (const stream of lost) await ask(`shutdown session ${stream.slice(0, stream.indexOf(":"))}`);
-		if (reply === "" || lost.length > 0) isConfirmed = false;
+		if (lost.length > 0) isConfirmed = false;
 	}
 	return isConfirmed;
 }

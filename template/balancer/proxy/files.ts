@@ -1,5 +1,6 @@
 import { hash } from "node:crypto";
 import { appendFileSync, chmodSync, readdirSync, renameSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
+import { readFile } from "node:fs/promises";
 import { dirname, join, relative, sep } from "node:path";
 import { inSlices } from "../../../lib/in-slices.ts";
 import { makeFolders, nodeClock, writeFileAtomic } from "../../../lib/node/index.ts";
@@ -40,17 +41,21 @@ function linkInsideJail(jail: string, socket: string): void {
 	if (!readdirSync(mirror).includes(socket)) symlinkSync(relative(mirror, join(jail, socket)), link);
 }
 
+export type ProxyFiles = Pick<RouteFiles, keyof RouteFiles>;
+
 /** The files next to the rendered one that the balancer reads when it starts or reloads. */
 export class RouteFiles {
 	readonly paths: ReturnType<typeof routePaths>;
 	readonly #isJailed: boolean;
+	readonly #rendered: string;
 	#written = new Map<string, HostCertificate>();
 	/** The last certificates that were written with their list. */
 	#complete: ReadonlyMap<string, HostCertificate> | undefined;
 	#list: string | undefined;
 	#map: string | undefined;
 
-	constructor({ dataFolder, user }: Pick<RoutesConfig, "dataFolder" | "user">) {
+	constructor({ dataFolder, user, file }: Pick<RoutesConfig, "dataFolder" | "user" | "file">) {
+		this.#rendered = file;
 		this.#isJailed = user !== undefined;
 		this.paths = routePaths(dataFolder);
 	}
@@ -64,6 +69,11 @@ export class RouteFiles {
 		// The first check of the rendered file comes before the first map.
 		appendFileSync(this.paths.map, "", privately);
 		appendFileSync(this.paths.bans, "", privately);
+	}
+
+	/** Returns the configuration file that the template has written. */
+	readRendered(): Promise<string> {
+		return readFile(this.#rendered, "utf8");
 	}
 
 	/** The certificates that are on disk, by filter. */

@@ -1,15 +1,13 @@
-import { readFile } from "node:fs/promises";
 import type { ToolProblem } from "../../../lib/api/index.ts";
 import { DiscoError, errorMessage } from "../../../lib/errors.ts";
-import { refusedFile } from "../../../lib/process/haproxy-master.ts";
+import { refusedFile } from "../../../lib/haproxy/index.ts";
 import { routeAddressText } from "../../../lib/routes/index.ts";
 import type { RoutesConfig } from "../../config/index.ts";
 import type { Template } from "../../runner/index.ts";
-import type { PartDependencies } from "../dependencies.ts";
 import { builtIns, builtInTemplate } from "./built-in.ts";
+import type { ProxyDependencies } from "./dependencies.ts";
 import { RouteDriver } from "./driver.ts";
-import { fileCheck } from "./file-check.ts";
-import { RouteFiles } from "./files.ts";
+import type { ProxyFiles } from "./files.ts";
 import { type BoundPorts, boundPorts, newPortProblem } from "./new-ports.ts";
 import { mendedTemplate, PartialCheck, type PartialFault } from "./partial-check.ts";
 import { type Publication, RoutePublisher } from "./publisher.ts";
@@ -36,14 +34,13 @@ export interface ProxyProcess {
  * is also rendered into the configuration file, which is reloaded if anything else in it has changed.
  */
 export class ManagedProxy {
-	readonly files: RouteFiles;
+	readonly files: ProxyFiles;
 	readonly publisher: RoutePublisher;
 	/** Undefined for nginx, and for a passive balancer. */
 	readonly driver: RouteDriver | undefined;
 	readonly #config: RoutesConfig;
-	readonly #dependencies: PartDependencies;
+	readonly #dependencies: ProxyDependencies;
 	readonly #partialCheck: PartialCheck;
-	readonly #checkFile: ReturnType<typeof fileCheck>;
 	readonly #builtIn: string;
 	#template: Template | undefined;
 	#loadedPorts: BoundPorts = new Map();
@@ -54,18 +51,16 @@ export class ManagedProxy {
 	#isRenderingFresh = () => true;
 	#reloadError: string | undefined;
 
-	constructor(config: RoutesConfig, dependencies: PartDependencies) {
-		const files = new RouteFiles(config);
-		const options = { ...dependencies, config, files };
+	constructor(config: RoutesConfig, dependencies: ProxyDependencies) {
 		this.#config = config;
 		this.#dependencies = dependencies;
 		this.#builtIn = builtInTemplate(config);
 
-		this.files = files;
-		this.publisher = new RoutePublisher(options);
-		this.driver = config.kind === "haproxy" && !dependencies.passive ? new RouteDriver(options) : undefined;
-		this.#checkFile = fileCheck({ ...options, path: files.paths.check });
-		this.#partialCheck = new PartialCheck(this.#checkFile);
+		this.files = dependencies.files;
+		this.publisher = new RoutePublisher({ ...dependencies, config });
+		this.driver =
+			config.kind === "haproxy" && !dependencies.passive ? new RouteDriver(config, dependencies) : undefined;
+		this.#partialCheck = new PartialCheck(dependencies.checkFile);
 	}
 
 	/** Returns the template of the configuration file such that it leaves out wrong partials. */
@@ -113,7 +108,7 @@ export class ManagedProxy {
 		}
 
 		await this.publisher.fileWork.run(async () => driver?.rendered());
-		if (driver !== undefined) this.#loadedPorts = boundPorts(await readFile(this.#config.file, "utf8"));
+		if (driver !== undefined) this.#loadedPorts = boundPorts(await this.files.readRendered());
 		await driver?.announceSuccessor();
 		const error = await process.rendered(changed);
 		if (!this.#config.namesOnly) driver?.started();
@@ -143,14 +138,14 @@ export class ManagedProxy {
 	 * then replaces its listeners at the next reload, which resets waiting connections. Error: `HAPROXY_REFUSED`.
 	 */
 	async #check(): Promise<void> {
-		const text = await readFile(this.#config.file, "utf8");
-		if ((await this.#checkFile(text)) !== undefined) throw refusedFile();
+		const text = await this.files.readRendered();
+		if ((await this.#dependencies.checkFile(text)) !== undefined) throw refusedFile();
 	}
 
 	/** Errors: `HAPROXY_REFUSED`, and those of the driver. */
 	async #load(driver: RouteDriver): Promise<void> {
-		const ports = boundPorts(await readFile(this.#config.file, "utf8"));
-		const portProblem = await newPortProblem(ports, this.#loadedPorts, driver);
+		const ports = boundPorts(await this.files.readRendered());
+		const portProblem = await newPortProblem(ports, this.#loadedPorts, driver, this.#dependencies);
 		if (portProblem !== undefined) throw new DiscoError("HAPROXY_REFUSED", portProblem);
 
 		await driver.reload();

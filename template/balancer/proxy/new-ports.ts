@@ -1,5 +1,5 @@
 import { hasFrontend, type RunningProxy } from "../sources/free-ports.ts";
-import { listeningFailure } from "../sources/listeners.ts";
+import type { ProxyDependencies } from "./dependencies.ts";
 
 interface Binding {
 	readonly host: string;
@@ -34,6 +34,7 @@ export async function newPortProblem(
 	wanted: BoundPorts,
 	loaded: BoundPorts,
 	proxy: RunningProxy,
+	{ listeningFailure }: Pick<ProxyDependencies, "listeningFailure">,
 ): Promise<string | undefined> {
 	for (const [port, { host, frontend }] of wanted) {
 		const failure = loaded.has(port) ? undefined : await listeningFailure(host, port);

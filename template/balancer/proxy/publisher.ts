@@ -7,7 +7,7 @@ import type { Dependency } from "../../dependencies/index.ts";
 import { createWaiters, type Waiters } from "../../haproxy/index.ts";
 import type { MachineState } from "../sources/machine.ts";
 import { type SavedRoutes, saveRoutes } from "../sources/saved.ts";
-import type { RouteFiles } from "./files.ts";
+import type { ProxyFiles } from "./files.ts";
 import type { Snapshot } from "./snapshot.ts";
 import { type RoutesRecord, TemplateData } from "./template-data.ts";
 
@@ -17,7 +17,7 @@ const retryMs = 5_000;
 
 interface Options {
 	readonly config: RoutesConfig;
-	readonly files: RouteFiles;
+	readonly files: ProxyFiles;
 	readonly clock: Clock;
 	readonly log: Logger;
 	/** Writes no files. */

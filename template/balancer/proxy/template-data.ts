@@ -12,7 +12,7 @@ import { readPartialFolder } from "../sources/partials.ts";
 import { type RouteBackend, spareName } from "./backends.ts";
 import { certificateEntries } from "./certificate-entries.ts";
 import { errorPages } from "./error-pages.ts";
-import { type RouteFiles, routePaths } from "./files.ts";
+import { type ProxyFiles, routePaths } from "./files.ts";
 import { hostRecords } from "./hosts.ts";
 import { publicUrl } from "./map-entries.ts";
 import { type RouteRecord, routeRecord } from "./route-record.ts";
@@ -29,11 +29,11 @@ const certificateFields = onceForEach(({ source, notAfterMs, pem }: HostCertific
 /** Makes the records that templates see. Those of unchanged backends stay the same objects, so that templates need not execute them again. */
 export class TemplateData {
 	readonly #config: RoutesConfig;
-	readonly #files: RouteFiles;
+	readonly #files: ProxyFiles;
 	readonly #cache = new WeakMap<RouteBackend, RouteRecord>();
 	readonly #spares: RouteRecord[] = [];
 
-	constructor(config: RoutesConfig, files: RouteFiles) {
+	constructor(config: RoutesConfig, files: ProxyFiles) {
 		this.#config = config;
 		this.#files = files;
 	}

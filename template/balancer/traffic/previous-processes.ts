@@ -1,6 +1,6 @@
 import { type Clock, pause } from "../../../lib/env/index.ts";
 import { DiscoError } from "../../../lib/errors.ts";
-import { oldWorkers } from "../../../lib/process/haproxy-master.ts";
+import { HaproxyMaster, ignoreSilence, nodeHaproxyClient } from "../../../lib/haproxy/index.ts";
 import { type Counters, countersCommand, parseCounters } from "../../haproxy/index.ts";
 
 /** A process that is just exiting never responds. */
@@ -17,19 +17,17 @@ export async function openInPreviousProcesses(masterSocket: string, clock: Clock
 	const endMs = clock.monotonicMs() + patienceMs;
 
 	while (clock.monotonicMs() < endMs) {
-		const counters = await readCounters(masterSocket);
+		const counters = await readCounters(masterSocket).catch(ignoreSilence);
 		if (counters !== undefined) return counters.filter(({ open }) => open > 0);
 		await pause(retryMs, clock);
 	}
 	throw new DiscoError("TRAFFIC_UNKNOWN", "HAProxy's previous processes have sent no counters");
 }
 
-async function readCounters(masterSocket: string): Promise<readonly Counters[] | undefined> {
-	const workers = await oldWorkers(masterSocket, workerTimeoutMs);
-	if (workers === undefined) return undefined;
+async function readCounters(masterSocket: string): Promise<readonly Counters[]> {
+	const workers = await new HaproxyMaster(nodeHaproxyClient, masterSocket).oldWorkers(workerTimeoutMs);
 
 	const replies: string[] = [];
 	for (const ask of workers) replies.push(await ask(countersCommand));
-
-	return replies.some((reply) => reply.trim() === "") ? undefined : replies.flatMap((reply) => parseCounters(reply));
+	return replies.flatMap((reply) => parseCounters(reply));
 }

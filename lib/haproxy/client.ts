@@ -1,0 +1,100 @@
+import { formatDuration } from "../duration.ts";
+import type { Clock } from "../env/index.ts";
+import { DiscoError, errorCode, errorMessage } from "../errors.ts";
+import { nodeClock } from "../node/index.ts";
+import { nodeTransport, type SocketAddress, type Transport } from "./transport.ts";
+
+/** Maximum length of a command. HAProxy reads a command line into one buffer (tune.bufsize, 16 KiB by default). */
+const commandBytesMax = 15_000;
+
+/** Reasons why HAProxy cannot be reached, with advice. */
+const unreachable: Readonly<Record<string, string>> = {
+	ENOENT: "the socket does not exist; is HAProxy running?",
+	ECONNREFUSED: "connection refused; is HAProxy running?",
+	EACCES: "permission denied; run disco-template as a user who can write to the socket",
+};
+
+/**
+ * Sends commands to HAProxy's Runtime API and to its master. A call returns a complete reply or throws, so that silence
+ * never looks like success or an empty list. After an error, the command may or may not have had its effect.
+ *
+ * Each command has its own connection, because no separator between the replies to several commands is reliable.
+ * Errors: `HAPROXY_UNREACHABLE` (retryable), `HAPROXY_TIMEOUT` (retryable), `HAPROXY_ANSWER`; each names the command.
+ */
+export class HaproxyClient {
+	readonly clock: Clock;
+	readonly #transport: Transport;
+
+	constructor(clock: Clock, transport: Transport) {
+		this.clock = clock;
+		this.#transport = transport;
+	}
+
+	ask(address: SocketAddress, command: string, timeoutMs: number): Promise<string> {
+		return this.#exchange(address, command, `${command}\n`, timeoutMs);
+	}
+
+	/** Unlike a worker, the master keeps the connection open after its reply unless it is told to quit. */
+	askMaster(path: string, command: string, timeoutMs: number): Promise<string> {
+		return this.#exchange({ path }, command, `${command}; quit\n`, timeoutMs);
+	}
+
+	#exchange(address: SocketAddress, command: string, request: string, timeoutMs: number): Promise<string> {
+		if (Buffer.byteLength(command) > commandBytesMax)
+			return Promise.reject(commandError(command, "HAPROXY_ANSWER", "the command is too long"));
+
+		return new Promise((resolve, reject) => {
+			const end = () => {
+				timer.cancel();
+				close();
+			};
+			const fail = (code: string, reason: string, cause?: unknown) => {
+				end();
+				reject(commandError(command, code, reason, cause));
+			};
+
+			const close = this.#transport(address, request, {
+				onEnd(reply) {
+					if (!isComplete(command, reply))
+						return fail("HAPROXY_UNREACHABLE", "the connection was closed without an answer");
+					end();
+					resolve(reply);
+				},
+				onError(error) {
+					if (error instanceof DiscoError) fail(error.code, error.message);
+					else fail("HAPROXY_UNREACHABLE", unreachable[errorCode(error) ?? ""] ?? errorMessage(error), error);
+				},
+			});
+			const timer = this.clock.after(timeoutMs, () =>
+				fail("HAPROXY_TIMEOUT", `no answer within ${formatDuration(timeoutMs)}`),
+			);
+		});
+	}
+}
+
+export const nodeHaproxyClient = new HaproxyClient(nodeClock, nodeTransport);
+
+/** Returns whether the client has thrown this error because no reply came, so that another attempt can succeed. */
+export function isSilence(error: unknown): boolean {
+	return error instanceof DiscoError && error.retryable && error.code.startsWith("HAPROXY_");
+}
+
+/** Returns whether the client has thrown this error because no process listens at the socket. */
+export function isNotListening(error: unknown): boolean {
+	return error instanceof DiscoError && ["ENOENT", "ECONNREFUSED"].includes(errorCode(error.cause) ?? "");
+}
+
+/**
+ * A reply ends with an empty line, so a list that was cut off after one of its rows is recognized. HAProxy 2.6 omits that
+ * line after some changes, such as `del server`, so one line is enough for these.
+ */
+function isComplete(command: string, reply: string): boolean {
+	const isList = /^(?:@\S+ )?show /.test(command);
+	return isList ? reply === "\n" || reply.endsWith("\n\n") : reply.endsWith("\n");
+}
+
+function commandError(command: string, code: string, reason: string, cause?: unknown): DiscoError {
+	// Additional lines are a payload, which may be a private key.
+	const message = `"${command.split("\n")[0]}" failed: ${reason}`;
+	return new DiscoError(code, message, { cause, retryable: code !== "HAPROXY_ANSWER" });
+}

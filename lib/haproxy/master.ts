@@ -1,0 +1,168 @@
+import { pause } from "../env/index.ts";
+import { DiscoError, errorMessage } from "../errors.ts";
+import { type HaproxyClient, isSilence } from "./client.ts";
+
+/** How long HAProxy may take to reload. */
+const reloadMs = 60_000;
+/** The master replies immediately or refuses the connection, unless the machine is very busy. */
+const replyMs = 5_000;
+const pollMs = 10;
+/** The pause before a reload is requested again, if the master has not received or has declined it. */
+const resendMs = 250;
+
+/** The master's description of itself. */
+export interface MasterStatus {
+	readonly pid: number;
+	/** Counts the failed reloads, too. */
+	readonly reloads: number;
+	/** The outcome of the last start or reload. */
+	readonly load: "running" | "succeeded" | "failed";
+}
+
+/** The HAProxy master process at a socket. It refuses connections or closes them while it reloads. */
+export class HaproxyMaster {
+	readonly #client: HaproxyClient;
+	readonly #path: string;
+
+	constructor(client: HaproxyClient, path: string) {
+		this.#client = client;
+		this.#path = path;
+	}
+
+	/**
+	 * Resolves when the new process runs, or when the signal is aborted. SIGUSR2 would be lost while the master starts or
+	 * reloads. Errors: `HAPROXY_REFUSED` (the old process keeps running), `HAPROXY_TIMEOUT`.
+	 */
+	async reload(signal: AbortSignal): Promise<void> {
+		const { clock } = this.#client;
+		const endMs = clock.monotonicMs() + reloadMs;
+		const remainingMs = () => Math.max(0, endMs - clock.monotonicMs());
+
+		const before = await this.settled({ timeoutMs: reloadMs, signal });
+		while (before !== undefined && !signal.aborted) {
+			const reply = await this.#client.askMaster(this.#path, "reload", remainingMs()).catch(ignoreSilence);
+			if (reply?.startsWith("Success=1")) return;
+
+			// HAProxy 2.6 never replies to that command, and any reply can be lost, so the master's counter decides.
+			const after = await this.settled({ timeoutMs: remainingMs(), signal });
+			if (after === undefined) return;
+			if (after.reloads > before.reloads) {
+				if (after.load === "failed") throw refusedFile();
+				return;
+			}
+
+			if (remainingMs() === 0) throw this.#timeout("it does not reload");
+			await pause(resendMs, clock, signal);
+		}
+	}
+
+	/**
+	 * Waits until the master is neither starting nor reloading, and returns its status; undefined if the signal is aborted.
+	 * With `pid`, it ignores another master at the socket. Error: `HAPROXY_TIMEOUT`.
+	 */
+	async settled(options: {
+		readonly timeoutMs: number;
+		readonly signal: AbortSignal;
+		readonly pid?: number;
+	}): Promise<MasterStatus | undefined> {
+		const { timeoutMs, signal, pid } = options;
+		const { clock } = this.#client;
+		const endMs = clock.monotonicMs() + timeoutMs;
+
+		while (!signal.aborted) {
+			let reason: string;
+			try {
+				const status = await this.#status();
+				const isOther = pid !== undefined && status.pid !== pid;
+				if (!isOther && status.load !== "running") return status;
+				reason = isOther ? `another master (pid ${status.pid}) has its socket` : "it is still loading its file";
+			} catch (error) {
+				if (!isSilence(error)) throw error;
+				reason = errorMessage(error);
+			}
+
+			if (clock.monotonicMs() >= endMs) throw this.#timeout(reason);
+			await pause(pollMs, clock, signal);
+		}
+		return undefined;
+	}
+
+	/** Both commands share a connection, so that one process replies to them. */
+	async #status(): Promise<MasterStatus> {
+		return parseMasterStatus(await this.#client.askMaster(this.#path, "show proc; show startup-logs", replyMs));
+	}
+
+	/**
+	 * Counts the HTTP requests in progress, and the WebSockets and TCP connections, of all workers. Idle HTTP connections are
+	 * neither. Errors: those of the client.
+	 */
+	async openStreams(): Promise<Record<"requests" | "webSockets" | "tcp", number>> {
+		const processes = await this.#client.askMaster(this.#path, "show proc", replyMs);
+		const counts = { requests: 0, webSockets: 0, tcp: 0 };
+
+		for (const ask of this.#workers(processes, replyMs)) {
+			for (const stream of (await ask("show sess all")).split(/^0x/m)) {
+				// The Runtime API and HAProxy's own tasks have streams, too.
+				if (!/^ {2}frontend=(?!GLOBAL ).*listener=\S+ \(id=[1-9]/m.test(stream)) continue;
+				const status = /^ {2}txn=.* status=(\S+)/m.exec(stream)?.[1];
+				if (status === undefined) counts.tcp++;
+				else counts[status === "101" ? "webSockets" : "requests"]++;
+			}
+		}
+		return counts;
+	}
+
+	/**
+	 * Returns a function that sends a command for each worker from before a reload. These still serve their open
+	 * connections. Errors: those of the client.
+	 */
+	async oldWorkers(timeoutMs: number): Promise<readonly ((command: string) => Promise<string>)[]> {
+		const processes = await this.#client.askMaster(this.#path, "show proc", replyMs);
+		const [, old = ""] = processes.split("# old workers");
+		return this.#workers(old, timeoutMs);
+	}
+
+	#workers(processes: string, timeoutMs: number): readonly ((command: string) => Promise<string>)[] {
+		return Array.from(
+			processes.matchAll(/^(\d+) +worker/gm),
+			([, pid]) =>
+				(command) =>
+					this.#client.askMaster(this.#path, `@!${pid} ${command}`, timeoutMs),
+		);
+	}
+
+	#timeout(reason: string): DiscoError {
+		return new DiscoError("HAPROXY_TIMEOUT", `HAProxy's master at ${this.#path} does not answer: ${reason}`);
+	}
+}
+
+export function refusedFile(): DiscoError {
+	return new DiscoError("HAPROXY_REFUSED", "HAProxy refuses its new file and keeps the old one; its log says why");
+}
+
+/** For `catch`: turns a missing reply into undefined, which the caller must treat as unknown. Throws other errors. */
+export function ignoreSilence(error: unknown): undefined {
+	if (!isSilence(error)) throw error;
+	return undefined;
+}
+
+/** HAProxy 2.4 has another number before that of the reloads, and does not count failed ones. */
+const masterLine = /^(\d+) +master +(?:\d+ +)?(\d+) +(?:\[failed: (\d+)\] +)?\d+d\S+ +(\d+)\.(\d+)/m;
+
+/** Reads the reply to `show proc; show startup-logs`. Error: `HAPROXY_ANSWER`. */
+export function parseMasterStatus(reply: string): MasterStatus {
+	const [, pid, reloads, failed = 0, major, minor] = masterLine.exec(reply) ?? [];
+	if (pid === undefined)
+		throw new DiscoError("HAPROXY_ANSWER", `unexpected answer to "show proc": ${JSON.stringify(reply.slice(0, 200))}`);
+	const counts = { pid: Number(pid), reloads: Number(reloads) };
+
+	// Before HAProxy 3.1, the master replies only after the load has ended.
+	const repliesEarly = Number(major) * 1000 + Number(minor) >= 3001;
+	if (!repliesEarly) return { ...counts, load: Number(failed) > 0 ? "failed" : "succeeded" };
+
+	// Later ones do not count every failure, but then list the remaining worker as an old one.
+	if (reply.includes("Loading success")) return { ...counts, load: "succeeded" };
+	const hasNewWorker = /^# workers\n\d/m.test(reply);
+	const hasFailed = /Failed to load worker|Loading failure/.test(reply) || (!hasNewWorker && counts.reloads > 0);
+	return { ...counts, load: hasFailed ? "failed" : "running" };
+}

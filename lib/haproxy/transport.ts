@@ -1,0 +1,40 @@
+import { connect } from "node:net";
+import { DiscoError } from "../errors.ts";
+
+/** Maximum length of a reply: enough for `show sess all` with 30,000 connections. */
+const replyBytesMax = 128 * 1024 * 1024;
+
+export type SocketAddress = { readonly path: string } | { readonly host: string; readonly port: number };
+
+/** Gets the outcome of one connection. */
+export interface Receiver {
+	/** Called with all that the peer has sent, when it closes the connection. */
+	onEnd(text: string): void;
+	onError(error: unknown): void;
+}
+
+/** Sends a request on a new connection, and returns a function that closes it. It never calls the receiver synchronously. */
+export type Transport = (address: SocketAddress, request: string, receiver: Receiver) => () => void;
+
+export const nodeTransport: Transport = (address, request, { onEnd, onError }) => {
+	const socket = connect({ ...address }, () => socket.write(request));
+	const chunks: Buffer[] = [];
+	let sizeBytes = 0;
+
+	socket.on("data", (chunk: Buffer) => {
+		chunks.push(chunk);
+		sizeBytes += chunk.length;
+		if (sizeBytes > replyBytesMax)
+			onError(new DiscoError("HAPROXY_ANSWER", `the answer is longer than ${replyBytesMax} bytes`));
+	});
+	socket.on("error", onError);
+	socket.on("end", () => onEnd(Buffer.concat(chunks).toString("utf8")));
+
+	return () => void socket.destroy();
+};
+
+export function socketText(address: SocketAddress): string {
+	return "path" in address
+		? address.path
+		: `${address.host.includes(":") ? `[${address.host}]` : address.host}:${address.port}`;
+}

@@ -1,0 +1,24 @@
+import type { HaproxyClient } from "../../../lib/haproxy/index.ts";
+import { nodeHaproxyClient } from "../../../lib/haproxy/index.ts";
+import type { RoutesConfig } from "../../config/index.ts";
+import type { BalancerDependencies } from "../dependencies.ts";
+import { listeningFailure } from "../sources/listeners.ts";
+import { fileCheck } from "./file-check.ts";
+import { type ProxyFiles, RouteFiles } from "./files.ts";
+
+/** Everything through which `ManagedProxy` and its driver reach the machine, so that a simulation can replace it. */
+export interface ProxyDependencies
+	extends Pick<BalancerDependencies, "clock" | "activity" | "log" | "passive" | "onLoaded"> {
+	readonly files: ProxyFiles;
+	readonly haproxy: HaproxyClient;
+	/** Returns why the proxy's program refuses a configuration; undefined if it accepts it. */
+	readonly checkFile: (text: string) => Promise<string | undefined>;
+	/** Returns the code of the error if a TCP port cannot be opened. */
+	readonly listeningFailure: (host: string, port: number) => Promise<string | undefined>;
+}
+
+export function nodeProxyDependencies(config: RoutesConfig, given: BalancerDependencies): ProxyDependencies {
+	const files = new RouteFiles(config);
+	const checkFile = fileCheck({ ...given, config, path: files.paths.check });
+	return { ...given, files, haproxy: nodeHaproxyClient, checkFile, listeningFailure };
+}
