@@ -5,12 +5,20 @@ import type { PartDependencies } from "./dependencies.ts";
 import { Inside } from "./inside/inside.ts";
 import { Link } from "./link/link.ts";
 import type { DesiredState, ManagedProxy } from "./proxy/managed-proxy.ts";
-import { hostsOf, type Snapshot, snapshotOf } from "./proxy/snapshot.ts";
+import { hostsOf, type Snapshot, type SnapshotInput, snapshotOf } from "./proxy/snapshot.ts";
 import { numbersOf } from "./routes/table.ts";
+import type { RouteTable } from "./routes/types.ts";
 import { Machine } from "./sources/machine.ts";
 import { usablePartials } from "./sources/partials.ts";
-import { RouteSources } from "./sources/sources.ts";
+import { type RouteInput, RouteSources } from "./sources/sources.ts";
 import { TrafficWatch } from "./traffic/watch.ts";
+
+interface CompiledRoutes {
+	readonly input: RouteInput;
+	readonly table: RouteTable;
+}
+
+type Needs = Pick<SnapshotInput, "certificates" | "link" | "inside">;
 
 /** Follows everything that the routes depend on, and turns it into the desired state. */
 export class Inputs {
@@ -81,30 +89,46 @@ export class Inputs {
 	}
 
 	/** Returns undefined until the inputs are known. */
-	desiredState(): DesiredState | undefined {
-		const { clock, passive } = this.#dependencies;
+	compileRoutes(): CompiledRoutes | undefined {
+		const { clock } = this.#dependencies;
 		const { kind, tcpPorts } = this.#config;
-		const { state: machine, hasPorts } = this.machine;
+		const machine = this.machine.state;
 		const input = this.sources.input();
 		if (input === undefined) return undefined;
 
-		const { claims, records, numbers, backendCount, instancesOf } = input;
+		const { claims, records, numbers, backendCount } = input;
 		const settings = { kind, tcpPorts, partials: usablePartials(machine.partials.files) };
 		const files = { nginxProxyFiles: machine.nginxProxyFiles, template: this.#proxy.template };
 		const nowMs = clock.monotonicMs();
 		this.#compiled = compile({ claims, records, settings, ...files, numbers, backendCount, nowMs }, this.#compiled);
-		const { table } = this.#compiled;
+		return { input, table: this.#compiled.table };
+	}
 
-		// The table decides which certificates, ports and services are needed. No CA can reach us without our ports.
-		if (!passive && hasPorts) this.certificates.want(hostsOf(table));
+	/**
+	 * Asks for the certificates, ports and services that a table needs, and records its owners. Returns what is available
+	 * now; undefined if the first file has to wait. The rest arrives as new input.
+	 */
+	requestNeeds(table: RouteTable): Needs | undefined {
+		const { passive } = this.#dependencies;
+
+		// No CA can reach us without our ports.
+		if (!passive && this.machine.hasPorts) this.certificates.want(hostsOf(table));
+
 		const inside = this.#inside?.stateOf(table, this.sources.local);
 		// The first file must have all ports, or it would close those of the previous HAProxy.
 		if (inside?.isPending && this.#snapshot === undefined) return undefined;
-		this.sources.decided(table, !passive);
 
-		const parts = { certificates: this.certificates.state(), link: this.link?.state, inside };
+		this.sources.decided(table, !passive);
+		return { certificates: this.certificates.state(), link: this.link?.state, inside };
+	}
+
+	/** Combines the results of the two steps above. It starts no work. */
+	desiredState({ input, table }: CompiledRoutes, needs: Needs): DesiredState {
+		const { state: machine, hasPorts } = this.machine;
+		const { records, instancesOf } = input;
+
 		const ejectedOf = (key: string) => this.traffic.ejected(key);
-		const snapshot = snapshotOf({ table, users: records.users, instancesOf, ejectedOf, ...parts }, this.#snapshot);
+		const snapshot = snapshotOf({ table, users: records.users, instancesOf, ejectedOf, ...needs }, this.#snapshot);
 		this.#snapshot = snapshot;
 
 		const saved = () => ({

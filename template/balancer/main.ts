@@ -65,7 +65,7 @@ export class Balancer {
 		});
 		this.#reconciler = new Reconciler(
 			{
-				desiredState: () => this.#inputs.desiredState(),
+				desiredState: () => this.#desiredState(),
 				apply: (desired, isRetry) => {
 					this.#proxy.apply(desired, isRetry);
 					activity.notify();
@@ -75,7 +75,7 @@ export class Balancer {
 			clock,
 		);
 
-		this.#jobs = new SideJobs(clock, log);
+		this.#jobs = new SideJobs(dependencies);
 		this.#observer = new RouteObserver({
 			snapshot: this.#snapshot,
 			driver: this.#proxy.driver,
@@ -89,6 +89,14 @@ export class Balancer {
 
 		const start = passive ? undefined : edgeStartOf(environment);
 		this.#edge = start && new EdgeParent(start, config, dependencies, () => this.#proxy.partialFaults);
+	}
+
+	#desiredState(): DesiredState | undefined {
+		const routes = this.#inputs.compileRoutes();
+		if (routes === undefined) return undefined;
+
+		const needs = this.#inputs.requestNeeds(routes.table);
+		return needs && this.#inputs.desiredState(routes, needs);
 	}
 
 	readonly #snapshot = () => this.#reconciler.desired?.snapshot;
@@ -107,11 +115,7 @@ export class Balancer {
 	 * reconcile loop has failed. The program must then exit, because it would serve old routes.
 	 */
 	async run(): Promise<void> {
-		const { activity, log, signal } = this.#dependencies;
-		// Failures and recoveries of all parts are logged, and change the status.
-		const untap = log.tap?.({ level: "info", json: false }, () => activity.notify());
-		if (untap) signal.addEventListener("abort", untap);
-
+		const { signal } = this.#dependencies;
 		this.#loops = [
 			this.#inputs.follow(),
 			this.#reconciler.run(signal),

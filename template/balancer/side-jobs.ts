@@ -1,44 +1,50 @@
 import { setMaxListeners } from "node:events";
 import type { ToolProblem } from "../../lib/api/index.ts";
-import { type Clock, pause } from "../../lib/env/index.ts";
+import { Backoff } from "../../lib/backoff.ts";
 import { errorMessage } from "../../lib/errors.ts";
-import type { Logger } from "../../lib/log/index.ts";
+import { keepRunning } from "../../lib/restart-loop.ts";
+import type { BalancerDependencies } from "./dependencies.ts";
 
-const firstPauseMs = 1_000;
-const pauseMaxMs = 30_000;
+const restartDelay = { firstMs: 1_000, maxMs: 30_000 };
 /** A job counts as working again after this time, so that one that fails after each start stays in the status. */
 const recoveredMs = 10_000;
 
 /** Work that routing does not depend on. It runs until its signal is aborted. */
 export type SideJob = (signal: AbortSignal) => Promise<unknown>;
 
+type SideJobsDependencies = Pick<BalancerDependencies, "clock" | "activity" | "log">;
+
+interface Failure {
+	readonly error: unknown;
+}
+
 /** Runs side jobs so that each one fails alone, is restarted with backoff, and is a problem in the status meanwhile. */
 export class SideJobs {
-	readonly #clock: Clock;
-	readonly #log: Logger;
+	readonly #dependencies: SideJobsDependencies;
 	readonly #failures = new Map<string, string>();
 
-	constructor(clock: Clock, log: Logger) {
-		this.#clock = clock;
-		this.#log = log;
+	constructor(dependencies: SideJobsDependencies) {
+		this.#dependencies = dependencies;
 	}
 
 	/** Resolves after the signal has been aborted, and never rejects. */
 	async run(name: string, job: SideJob, signal: AbortSignal): Promise<void> {
-		let pauseMs = firstPauseMs;
+		const { clock, activity, log } = this.#dependencies;
 
-		while (!signal.aborted) {
-			const recovery = this.#clock.after(recoveredMs, () => this.#failures.delete(name));
-			const failure = await attempt(job, signal);
-			recovery.cancel();
-			if (failure === undefined) break;
+		const onFailure = ({ error }: Failure) => {
+			const text = `the job "${name}" has failed and is restarted: ${errorMessage(error)}`;
+			// Jobs handle the errors that they expect, so this is probably a bug.
+			const stack = error instanceof Error ? error.stack : undefined;
+			if (this.#failures.get(name) !== text) log.error(text, stack === undefined ? undefined : { stack });
 
-			pauseMs = this.#failures.has(name) ? Math.min(pauseMs * 2, pauseMaxMs) : firstPauseMs;
-			const text = `the job "${name}" has failed and is restarted: ${failure}`;
-			if (this.#failures.get(name) !== text) this.#log.error(text);
 			this.#failures.set(name, text);
-			await pause(pauseMs, this.#clock, signal);
-		}
+			activity.notify();
+		};
+		const recovery = { afterMs: recoveredMs, onRecovered: () => this.#failures.delete(name) };
+		const backoff = new Backoff(restartDelay);
+
+		const run = () => attempt(job, signal);
+		await keepRunning({ run, onFailure, backoff, stableMs: recoveredMs, recovery }, clock, signal);
 		this.#failures.delete(name);
 	}
 
@@ -48,7 +54,7 @@ export class SideJobs {
 }
 
 /** Returns why the job has failed. It gets its own signal, so that its other loops end with the one that has failed. */
-async function attempt(job: SideJob, signal: AbortSignal): Promise<string | undefined> {
+async function attempt(job: SideJob, signal: AbortSignal): Promise<Failure | undefined> {
 	const own = new AbortController();
 	const end = () => own.abort();
 	setMaxListeners(0, own.signal);
@@ -58,7 +64,7 @@ async function attempt(job: SideJob, signal: AbortSignal): Promise<string | unde
 		await job(own.signal);
 		return undefined;
 	} catch (error) {
-		return errorMessage(error);
+		return { error };
 	} finally {
 		signal.removeEventListener("abort", end);
 		end();

@@ -114,7 +114,10 @@ export class BanKeeper {
 			const [error] = results.flatMap((result) => (result.status === "rejected" ? errorMessage(result.reason) : []));
 			// A reload can interrupt one attempt.
 			const lasts = error !== undefined && this.#error !== undefined;
-			if (lasts && error !== this.#error) log.warn(`routes: failed to update the bans: ${error}; trying again`);
+			if (lasts && error !== this.#error) {
+				log.warn(`routes: failed to update the bans: ${error}; trying again`);
+				activity.notify();
+			}
 			this.#error = error === undefined || lasts ? error : "";
 
 			const endsSoon = [...this.#wanted.values()].some(({ changesAtMs }) => changesAtMs <= clock.nowMs() + poll.idleMs);

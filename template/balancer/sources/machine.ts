@@ -103,6 +103,7 @@ export class Machine {
 	#report(problem: ToolProblem | undefined): void {
 		if (problem !== undefined && problem.Text !== this.#problem?.Text)
 			this.#world.log.error([problem.Text, problem.Advice ?? []].flat().join("; "));
+		if (problem?.Text !== this.#problem?.Text) this.#world.activity.notify();
 		this.#problem = problem;
 	}
 }

@@ -207,6 +207,7 @@ export class RouteSources {
 		}
 		// When the agent is away, all reads fail for the same reason.
 		if (this.#errors.size === 0) this.#warn(`routes: ${what}: ${message}`);
+		if (!this.#errors.has(what)) this.#world.activity.notify();
 		this.#errors.set(what, message);
 		this.#stopWaiting();
 	}

@@ -197,8 +197,9 @@ export class TrafficWatch {
 	}
 
 	#record({ key, address }: Route, event: RouteEvent): void {
-		const { clock, log } = this.#dependencies;
+		const { clock, activity, log } = this.#dependencies;
 		this.history.mark(key, { ...event, TimeMs: Math.round(clock.nowMs()) });
+		activity.notify();
 		if (event.Kind !== "deployment") log.info(`route ${routeAddressText(address)}: ${event.Instance} ${event.Text}`);
 	}
 
