@@ -16,6 +16,8 @@ export interface AddressOptions {
 	readonly isBridged?: ((address: string) => boolean) | undefined;
 	/** The address that the host's name resolves to; empty if it does not resolve. */
 	readonly hostAddress: string;
+	/** Why `hostAddress` is probably not the address of the host; undefined if there is no such sign. */
+	readonly hostAddressDoubt?: string | undefined;
 	/** Only this machine can reach its containers, so a loopback address is correct. */
 	readonly localOnly: boolean;
 	readonly compat: boolean;
@@ -77,38 +79,38 @@ function ipv6OfPort(
 }
 
 /**
- * Returns the network through which a service is reached: the one in its metadata, or else `-network`. Returns undefined if the
- * container is in neither of them. It warns about the one in the metadata, because that was set for this container.
+ * Returns the network through which a service is reached: the one in its metadata, or else `-network`. Returns undefined
+ * if the container is in neither of them.
  */
 export function networkOfPort(
 	container: Container,
 	named: string | undefined,
 	options: AddressOptions,
-): { readonly network: string | undefined; readonly warnings: readonly string[] } {
+): string | undefined {
 	const fullName = named === undefined ? undefined : findNetwork(container, named);
-	if (fullName !== undefined) return { network: fullName, warnings: [] };
+	if (fullName !== undefined) return fullName;
 
-	const isIn = (network: string) => addressIn(container, network) !== undefined;
-	const network = options.network !== "" && isIn(options.network) ? options.network : undefined;
+	return options.network !== "" && addressIn(container, options.network) !== undefined ? options.network : undefined;
+}
+
+/** Returns a warning if the container is not in the network that its metadata names, or if nothing chooses among several. */
+export function networkWarnings(
+	container: Container,
+	named: string | undefined,
+	options: AddressOptions,
+): readonly string[] {
+	const networks = networksOf(container);
+	const list = networks.join(", ") || "none";
 	if (named !== undefined) {
-		const found = networksOf(container).join(", ") || "none";
-		return {
-			network,
-			warnings: [`SERVICE_NETWORK: the container is not in the network "${named}"; its networks: ${found}`],
-		};
+		if (findNetwork(container, named) !== undefined) return [];
+		return [`SERVICE_NETWORK: the container is not in the network "${named}"; its networks: ${list}`];
 	}
-	const mode = container.networkMode;
-	const inNetworks = networksOf(container);
-	const isChosen = network !== undefined || isIn(options.preferredNetwork ?? "");
-	const unclear = options.internal && !isChosen && inNetworks.length > 1 && !mode.startsWith("container:");
-	return {
-		network,
-		warnings: unclear
-			? [
-					`registered in the network ${mainNetwork(container, options)}, one of ${inNetworks.join(", ")}; choose another with SERVICE_NETWORK or -network`,
-				]
-			: [],
-	};
+
+	const isChosen = networks.includes(options.network) || networks.includes(options.preferredNetwork ?? "");
+	if (!options.internal || isChosen || networks.length < 2 || container.networkMode.startsWith("container:")) return [];
+
+	const used = mainNetwork(container, options);
+	return [`registered in the network ${used}, one of ${list}; choose another with SERVICE_NETWORK or -network`];
 }
 
 /**

@@ -5,7 +5,7 @@ function check(settings: Readonly<Record<string, string>>, compat: boolean) {
 	const values = new Map(Object.entries(settings).map(([key, value]) => [`check_${key}`, value]));
 	return checkOfService(
 		{
-			metadata: { values, ofPort: new Set() },
+			metadata: { values, ofPort: new Set(), ofLabels: new Set() },
 			endpoint: { address: "10.9.8.7", port: 8001 },
 			containerId: "0123456789abcdef0123",
 			innerPort: 80,

@@ -15,6 +15,8 @@ export interface Metadata {
 	readonly values: ReadonlyMap<string, string>;
 	/** Keys that were set for specific ports (`SERVICE_80_NAME`), which some rules treat differently. */
 	readonly ofPort: ReadonlySet<string>;
+	/** Keys whose values come from labels, which the application cannot read. */
+	readonly ofLabels: ReadonlySet<string>;
 }
 
 /** How metadata is written in variables and labels. */
@@ -61,64 +63,116 @@ interface NamedPort {
 	readonly protocol: string;
 }
 
-/**
- * Returns the metadata of a port. Variables are read first, then labels, and then labels in reverse-DNS notation. The later value
- * is used, so a label overrides a variable, even if the label comes from the image. Regardless of this order, a key for the port
- * with its protocol overrides one for the port, which overrides one for several ports, which overrides the general one.
- */
-export function metadataOfPort(container: Container, port: NamedPort, spelling: MetadataSpelling): Metadata {
-	const values = new Map<string, string>();
-	const closest = new Map<string, Closeness>();
-	for (const [key, value] of metadataPairs(container, spelling)) {
-		const { name, closeness } = keyForPort(key, port, spelling);
-		if (name === undefined || closeness < (closest.get(name) ?? 0)) continue;
-		values.set(name, spelling.portSets ? intended(name, value) : value);
-		closest.set(name, closeness);
-	}
-	const ofPort = [...closest].filter(([, closeness]) => closeness > 0).map(([name]) => name);
-	return { values, ofPort: new Set(ofPort) };
-}
-
-/** Returns the metadata that names no port. */
-export function generalMetadata(container: Container, spelling: MetadataSpelling): ReadonlyMap<string, string> {
-	return new Map([...metadataPairs(container, spelling)].filter(([key]) => !portsKey.test(key)));
-}
-
-/** A variable or label with a value. */
+/** A variable or label that has the prefix. */
 export interface WrittenSetting {
 	/** Its name as a variable, for messages: `SERVICE_80_NAME`. */
 	readonly variable: string;
+	/** Its name in lower case, without the prefix: `80_name`. */
+	readonly fullKey: string;
 	/** Its key in `Metadata`: `name`. */
 	readonly key: string;
 	/** The ports as they are written; undefined if it applies to all. */
 	readonly ports: string | undefined;
-	appliesTo(port: NamedPort): boolean;
+	readonly protocol: string | undefined;
+	readonly value: string;
+	readonly isLabel: boolean;
 }
 
-export function writtenSettings(container: Container, spelling: MetadataSpelling): readonly WrittenSetting[] {
-	const withValue = [...metadataPairs(container, spelling)].filter(([, value]) => value !== "");
-	return withValue.map(([written]) => {
-		const [, ports, , key = written] = portsKey.exec(written) ?? [];
-		return {
-			variable: spelling.prefix + written.toUpperCase(),
-			key,
-			ports,
-			appliesTo: (port) => keyForPort(written, port, spelling).name !== undefined,
-		};
-	});
+/** The variables and labels of one container that have the prefix. The constructor is their only reader. */
+export class ContainerMetadata {
+	readonly spelling: MetadataSpelling;
+	/** In the order in which later ones override earlier ones. */
+	readonly written: readonly WrittenSetting[];
+	/**
+	 * The text after the prefix of each variable without `=`. Docker keeps these if the shell did not have the variable,
+	 * or if a Compose list had `NAME:value`.
+	 */
+	readonly withoutValue: readonly string[];
+	/** The keys that name no port. */
+	readonly generalKeys: ReadonlySet<string>;
+	readonly #byPort = new Map<string, Metadata>();
+
+	constructor(container: Container, spelling: MetadataSpelling) {
+		const { prefix } = spelling;
+		const variables = container.environment.flatMap((each) =>
+			each.startsWith(prefix) ? each.slice(prefix.length) : [],
+		);
+
+		this.spelling = spelling;
+		this.written = [...readVariables(variables, spelling), ...readLabels(container.labels, spelling)];
+		this.withoutValue = variables.filter((each) => !each.includes("="));
+		this.generalKeys = new Set(this.written.flatMap(({ key, ports }) => (ports === undefined ? key : [])));
+	}
+
+	/**
+	 * Returns the metadata of a port. A key for the port with its protocol overrides one for the port, which overrides one
+	 * for several ports, which overrides the general one. Among equal ones a label overrides a variable, even if the label
+	 * comes from the image.
+	 */
+	forPort(innerPort: number, protocol = "tcp"): Metadata {
+		const name = `${innerPort}/${protocol}`;
+		const metadata = this.#byPort.get(name) ?? this.#merge({ innerPort, protocol });
+		this.#byPort.set(name, metadata);
+		return metadata;
+	}
+
+	appliesTo({ fullKey }: WrittenSetting, port: NamedPort): boolean {
+		return keyForPort(fullKey, port, this.spelling).name !== undefined;
+	}
+
+	/** Returns the TCP ports that the wanted keys name one by one. Most ports of a range do not exist, so ranges do not count. */
+	namedPorts(isWanted: (key: string) => boolean): number[] {
+		return this.written.flatMap(({ key, ports = "", protocol = "tcp" }) => {
+			if (protocol !== "tcp" || !isWanted(key)) return [];
+			return ports.split(",").flatMap((port) => (/^0*[1-9]\d*$/.test(port) ? [Number(port)] : []));
+		});
+	}
+
+	#merge(port: NamedPort): Metadata {
+		const winners = new Map<string, { readonly setting: WrittenSetting; readonly closeness: Closeness }>();
+		for (const setting of this.written) {
+			const { name, closeness } = keyForPort(setting.fullKey, port, this.spelling);
+			if (name !== undefined && closeness >= (winners.get(name)?.closeness ?? 0))
+				winners.set(name, { setting, closeness });
+		}
+
+		const metadata = { values: new Map<string, string>(), ofPort: new Set<string>(), ofLabels: new Set<string>() };
+		for (const [name, { setting, closeness }] of winners) {
+			metadata.values.set(name, this.spelling.portSets ? intended(name, setting.value) : setting.value);
+			if (closeness > 0) metadata.ofPort.add(name);
+			if (setting.isLabel) metadata.ofLabels.add(name);
+		}
+		return metadata;
+	}
 }
 
-/** Returns the TCP ports that the wanted keys name one by one. Ranges do not count, because most of their ports do not exist. */
-export function namedPorts(
-	container: Container,
-	spelling: MetadataSpelling,
-	isWanted: (key: string) => boolean,
-): number[] {
-	return [...metadataPairs(container, spelling)].flatMap(([key]) => {
-		const [, ports = "", protocol = "tcp", name = ""] = portsKey.exec(key) ?? [];
-		if (protocol !== "tcp" || !isWanted(name)) return [];
-		return ports.split(",").flatMap((port) => (/^0*[1-9]\d*$/.test(port) ? [Number(port)] : []));
-	});
+/** `variables` are the texts after the prefix. */
+function* readVariables(variables: readonly string[], { prefix }: MetadataSpelling): Iterable<WrittenSetting> {
+	for (const variable of variables) {
+		const equals = variable.indexOf("=");
+		if (equals >= 0)
+			yield { ...parseName(variable.slice(0, equals), prefix), value: variable.slice(equals + 1), isLabel: false };
+	}
+}
+
+function* readLabels(labels: Container["labels"], { prefix, labelPrefix }: MetadataSpelling): Iterable<WrittenSetting> {
+	const entries = Object.entries(labels);
+	for (const [label, value] of entries) {
+		if (label.startsWith(prefix)) yield { ...parseName(label.slice(prefix.length), prefix), value, isLabel: true };
+	}
+
+	// `disco.service.5000.check.http` means `SERVICE_5000_CHECK_HTTP`.
+	for (const [label, value] of labelPrefix === "" ? [] : entries) {
+		if (!label.startsWith(labelPrefix)) continue;
+		const name = label.slice(labelPrefix.length).replaceAll(".", "_");
+		yield { ...parseName(name, prefix), value, isLabel: true };
+	}
+}
+
+function parseName(name: string, prefix: string): Omit<WrittenSetting, "value" | "isLabel"> {
+	const fullKey = name.toLowerCase();
+	const [, ports, protocol, key = fullKey] = portsKey.exec(fullKey) ?? [];
+	return { variable: prefix + fullKey.toUpperCase(), fullKey, key, ports, protocol };
 }
 
 /**
@@ -172,28 +226,6 @@ function holdsPort(set: string, port: number): boolean {
 		const [first, last = first] = part.split("-").map(Number);
 		return first !== undefined && last !== undefined && first <= port && port <= last;
 	});
-}
-
-/** Yields all keys with their ports, in the order in which later ones override earlier ones. */
-export function* metadataPairs(
-	container: Container,
-	{ prefix, labelPrefix }: MetadataSpelling,
-): Iterable<readonly [string, string]> {
-	for (const variable of container.environment) {
-		const equals = variable.indexOf("=");
-		if (equals > 0 && variable.startsWith(prefix)) {
-			yield [variable.slice(prefix.length, equals).toLowerCase(), variable.slice(equals + 1)];
-		}
-	}
-	const labels = Object.entries(container.labels);
-	for (const [label, value] of labels) {
-		if (label.startsWith(prefix)) yield [label.slice(prefix.length).toLowerCase(), value];
-	}
-	for (const [label, value] of labelPrefix === "" ? [] : labels) {
-		// `disco.service.5000.check.http` means `SERVICE_5000_CHECK_HTTP`.
-		if (label.startsWith(labelPrefix))
-			yield [label.slice(labelPrefix.length).toLowerCase().replaceAll(".", "_"), value];
-	}
 }
 
 /** Returns whether a value of `SERVICE_*` means "no": `false`, `no`, `off` or `0`, in upper or lower case. */

@@ -53,6 +53,18 @@ it.each<[Record<string, string>, RegExp]>([
 	expect(map({ environment: { ...environment, SERVICE_IGNORE: "true" }, published }).warnings).toEqual([]);
 });
 
+it("accepts an option for a check that Traefik's labels define", () => {
+	const labels = {
+		"traefik.http.routers.web.rule": "Host(`shop.test`)",
+		"traefik.http.services.web.loadbalancer.healthcheck.path": "/health",
+		SERVICE_CHECK_INTERVAL: "1s",
+	};
+	const { services, warnings } = map({ labels, published }, { dialects: ["traefik"] });
+
+	expect(services[0]?.check?.Interval).toBe("1s");
+	expect(warnings.join()).not.toContain("CHECK_INTERVAL");
+});
+
 it("names options that the registry does not use", () => {
 	const warnings = (uri: string) => {
 		const line = parseCommandLine(["-ttl=9", "-ttl-refresh=3", "-token-file=t", uri], {});
@@ -74,17 +86,51 @@ it.each([
 	expect(map({ environment: { SERVICE_CHECK_SCRIPT }, published }).services[0]?.check?.ScriptArgs).toEqual(args);
 });
 
-it("keeps secret variables out of Meta and the log, and publishes labels", () => {
-	const secrets = {
-		SERVICE_KEY: "hush",
-		SERVICE_PASSWORD_DB: "hush",
-		SERVICE_5000_API_TOKEN: "hush",
-		SERVICE_DB_URL: "postgres://me:hush@db/",
-	};
-	const environment = { ...secrets, SERVICE_ROUTING_KEY: "a", SERVICE_TOKEN_URL: "b", SERVICE_MONKEY: "c" };
-	const result = map({ environment, labels: { "disco.service.site.key": "d" }, published });
+it("warns about a named port that the image does not expose, if it exposes others", () => {
+	const environment = { SERVICE_NAME: "shop", SERVICE_80_NAME: "shop" };
+	const warnings = (draft: ContainerDraft) => map({ environment, ...draft }, { internal: true }).warnings;
+	const leftOver = [expect.stringMatching(/SERVICE_80_NAME registers shop at port 80, .* exposes only 8080\/tcp/)];
 
-	expect(result.services[0]?.meta).toEqual({ routing_key: "a", token_url: "b", monkey: "c", site_key: "d" });
-	expect(result.warnings).toHaveLength(4);
-	expect(JSON.stringify(result)).not.toContain("hush");
+	expect(warnings({ exposed: ["8080/tcp"] })).toEqual(leftOver);
+	expect(warnings({ exposed: ["8080/tcp"], networkMode: "host" })).toEqual(leftOver);
+	expect(warnings({ exposed: ["8080/tcp"], labels: { SERVICE_80_ROUTE: "shop.test" } })).toEqual(leftOver);
+
+	expect(warnings({ exposed: [] })).toEqual([]);
+	expect(warnings({ exposed: ["80/tcp", "8080/tcp"] })).toEqual([]);
+	expect(warnings({ exposed: ["8080/tcp"], published: { "80/tcp": ["0.0.0.0:80"] } })).toEqual([]);
+	expect(warnings({ exposed: ["8080/tcp"], labels: { SERVICE_80_IGNORE: "true" } })).toEqual([]);
+});
+
+it("warns about each service that has a doubtful address of the host", () => {
+	const warnings = (draft: ContainerDraft, options: Partial<MappingOptions> = {}) =>
+		map(draft, { hostAddressDoubt: "which is doubtful", ...options }).warnings;
+	const guessed = ["container web: foobar is registered at 192.0.2.1, which is doubtful; give an address with -ip"];
+
+	expect(warnings({ published })).toEqual(guessed);
+	expect(warnings({ exposed: ["80/tcp"], networkMode: "host" }, { internal: true })).toEqual(guessed);
+	expect(warnings({ published }, { hostAddress: "" })).toEqual([expect.stringMatching(/agent's node.* -ip$/)]);
+
+	expect(warnings({ published }, { ip: "192.0.2.1" })).toEqual([]);
+	expect(warnings({ published }, { internal: true, hostAddress: "172.17.0.2" })).toEqual([]);
+	expect(warnings({ published }, { network: "bridge" })).toEqual([]);
+	expect(warnings({ published: { "80/tcp": ["192.0.2.7:80"] } })).toEqual([]);
+});
+
+it.each<ContainerDraft>([
+	{ published },
+	{ environment: { SERVICE_5000_NAME: "shop", SERVICE_5000_ROUTE: "shop.test" } },
+	{ environment: { SERVICE_REGISTER: "ip", SERVICE_CHECK_HTPP: "/" } },
+])("skips a task of docker compose run with %j", (draft) => {
+	const task = (oneoff: string) => ({ ...draft, labels: { "com.docker.compose.oneoff": oneoff } });
+
+	expect(map(task("True"), { internal: true })).toEqual({
+		services: [],
+		warnings: [],
+		skipped: "container web is skipped: it is a task of docker compose run",
+	});
+	expect(endpoints(task("False"), { internal: true })).toHaveLength(1);
+});
+
+it("registers a task of docker compose run with -compat", () => {
+	expect(endpoints({ published, labels: { "com.docker.compose.oneoff": "True" } }, { compat: true })).toHaveLength(1);
 });

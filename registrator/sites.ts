@@ -4,6 +4,7 @@ import { nodeClock } from "../lib/node/index.ts";
 import type { Docker } from "./docker.ts";
 import { dockerAddress, namedDockerAddresses } from "./docker-address.ts";
 import { connectDocker } from "./docker-events.ts";
+import { doubtHostAddress } from "./host-address-doubt.ts";
 import type { Options } from "./options.ts";
 import type { SourceOption } from "./sources/source-option.ts";
 import { addressOfHost, thisHost } from "./this-host.ts";
@@ -15,6 +16,8 @@ export interface Site {
 	readonly owner: string;
 	/** Address at which its published ports are reached; empty if it is not known. */
 	readonly hostAddress: string;
+	/** Why `hostAddress` is probably not the address of the host. */
+	readonly hostAddressDoubt?: string | undefined;
 	/** Only this machine can reach its containers, so a loopback address is correct. */
 	readonly localOnly: boolean;
 }
@@ -23,6 +26,19 @@ const files = { exists: existsSync, readText: (path: string) => readFileSync(pat
 
 /** Returns the sources that the options configure, at least one. Errors: those of addresses and certificates. */
 export async function openSites(
+	options: Options,
+	environment: Readonly<Record<string, string | undefined>>,
+	logger: Logger,
+): Promise<readonly Site[]> {
+	const sites = await connectSites(options, environment, logger);
+
+	// The other sources describe programs that run next to the registrator, so its own address is the right one.
+	const hasContainers = options.source.kind === "docker" || options.source.kind === "compose";
+	if (!hasContainers || options.compat || options.ip !== "") return sites;
+	return sites.map((site) => ({ ...site, hostAddressDoubt: doubtHostAddress(site.hostAddress) }));
+}
+
+async function connectSites(
 	options: Options,
 	environment: Readonly<Record<string, string | undefined>>,
 	logger: Logger,

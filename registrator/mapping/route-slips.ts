@@ -1,8 +1,7 @@
 /** Finds slips that would otherwise drop the protection of a route in silence. */
-import type { Container } from "./container.ts";
-import type { NearLabel } from "./labels/index.ts";
-import { generalMetadata, type MetadataSpelling, metadataOfPort, metadataPairs } from "./metadata.ts";
-import { unquoted } from "./route-keys.ts";
+import type { NearLabel } from "../labels/index.ts";
+import type { ContainerMetadata } from "../metadata.ts";
+import { unquoted } from "../route-keys.ts";
 
 /** Groups: ports, number of the route, option, and what follows the name. */
 const bareVariable = /^(?:(\d[\d,-]*)_(?:tcp_)?)?route(?![a-z0-9])(?:_(\d+))?([\w.-]*)(.*)$/is;
@@ -26,27 +25,18 @@ const protectingValues = new Map([
 	["body_max", /^\d/],
 ]);
 
-export function routeSlips(container: Container, spelling: MetadataSpelling): readonly NearLabel[] {
-	return [...variablesWithoutValue(container, spelling), ...optionsWithoutRoute(container, spelling)];
+export function routeSlips(metadata: ContainerMetadata): readonly NearLabel[] {
+	return [...variablesWithoutValue(metadata), ...optionsWithoutRoute(metadata)];
 }
 
 /** Returns whether a container has a variable or label for addresses without a value, as after `${DOMAIN}` was not set. */
-export function hasEmptyRoute(container: Container, spelling: MetadataSpelling): boolean {
-	const emptyKeys = [...metadataPairs(container, spelling)].flatMap(([key, value]) =>
-		unquoted(value) === "" ? key : [],
-	);
-	return [...emptyKeys, ...bareKeys(container, spelling)].some((key) => /^(?:\d+_)?route(?:_\d+)?$/i.test(key));
+export function hasEmptyRoute(metadata: ContainerMetadata): boolean {
+	const emptyKeys = metadata.written.flatMap(({ fullKey, value }) => (unquoted(value) === "" ? fullKey : []));
+	return [...emptyKeys, ...metadata.withoutValue].some((key) => /^(?:\d+_)?route(?:_\d+)?$/i.test(key));
 }
 
-/** Docker keeps a variable without `=` if the shell did not have it, or if a Compose list had `NAME:value`. */
-function bareKeys({ environment }: Container, { prefix }: MetadataSpelling): readonly string[] {
-	return environment.flatMap((each) =>
-		each.startsWith(prefix) && !each.includes("=") ? each.slice(prefix.length) : [],
-	);
-}
-
-function variablesWithoutValue(container: Container, spelling: MetadataSpelling): readonly NearLabel[] {
-	return bareKeys(container, spelling).flatMap((text) => {
+function variablesWithoutValue(metadata: ContainerMetadata): readonly NearLabel[] {
+	return metadata.withoutValue.flatMap((text) => {
 		const [, ports, number, option, tail = ""] = bareVariable.exec(text) ?? [];
 		if (option === undefined) return [];
 		if (tail === "" && (option === "" || harmless.test(option))) return [];
@@ -54,26 +44,24 @@ function variablesWithoutValue(container: Container, spelling: MetadataSpelling)
 		// A label may have the value.
 		const port = Number(ports) || undefined;
 		const route = number === undefined ? "route" : `route_${number}`;
-		const given = port
-			? metadataOfPort(container, { innerPort: port, protocol: "tcp" }, spelling).ofPort
-			: generalMetadata(container, spelling);
+		const given = port ? metadata.forPort(port).ofPort : metadata.generalKeys;
 		if (tail === "" && given.has(route + option.toLowerCase())) return [];
 
 		// The message leaves the tail out, because it may be a secret.
-		const name = spelling.prefix + text.slice(0, text.length - tail.length);
+		const name = metadata.spelling.prefix + text.slice(0, text.length - tail.length);
 		const problem = `${name} has no value; write ${name}=VALUE`;
 		const addresses = option === "" ? unquoted(tail.replace(/^[:\s]+/, "")) : undefined;
 		return { problem, metaKey: undefined, port, route: number === undefined ? undefined : route, addresses };
 	});
 }
 
-function optionsWithoutRoute(container: Container, spelling: MetadataSpelling): readonly NearLabel[] {
-	return [...metadataPairs(container, spelling)].flatMap(([key, value]) => {
-		const [, ports, metaKey, number, option = ""] = shortKey.exec(key) ?? [];
+function optionsWithoutRoute(metadata: ContainerMetadata): readonly NearLabel[] {
+	return metadata.written.flatMap(({ variable, fullKey, value }) => {
+		const [, ports, metaKey, number, option = ""] = shortKey.exec(fullKey) ?? [];
 		if (!protectingValues.get(option)?.test(unquoted(value))) return [];
 
 		const meant = [ports, "route", metaKey].filter((part) => part !== undefined).join("_");
-		const problem = `${spelling.prefix}${key.toUpperCase()} is not a label of a route; write ${spelling.prefix}${meant.toUpperCase()}`;
+		const problem = `${variable} is not a label of a route; write ${metadata.spelling.prefix}${meant.toUpperCase()}`;
 		return {
 			problem,
 			metaKey,

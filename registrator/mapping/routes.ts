@@ -1,5 +1,5 @@
-import { isLoopback } from "./addresses.ts";
-import type { Container } from "./container.ts";
+import { isLoopback } from "../addresses.ts";
+import type { Container } from "../container.ts";
 import {
 	type LabelDialect,
 	metaByPort,
@@ -10,10 +10,10 @@ import {
 	type TranslatedCheck,
 	translateLabels,
 	withNearLabels,
-} from "./labels/index.ts";
-import { generalMetadata, type MetadataSpelling, metadataOfPort, namedPorts } from "./metadata.ts";
-import { nameFromImage } from "./names.ts";
-import { type ServicePort, tcpPorts } from "./ports.ts";
+} from "../labels/index.ts";
+import type { ContainerMetadata } from "../metadata.ts";
+import { nameFromImage } from "../names.ts";
+import { type ServicePort, tcpPorts } from "../ports.ts";
 import {
 	hasAddress,
 	isAddressKey,
@@ -23,13 +23,12 @@ import {
 	type RouteMeta,
 	unquoted,
 	withProblem,
-} from "./route-keys.ts";
+} from "../route-keys.ts";
 import { hasEmptyRoute, routeSlips } from "./route-slips.ts";
 
 const emptyRoute = "ROUTE is empty, so the container has no route; is a variable of the Compose file not set?";
 
 export interface RouteOptions {
-	readonly spelling: MetadataSpelling;
 	/** Other load balancers whose labels are translated (`-labels`). */
 	readonly dialects: readonly LabelDialect[];
 	readonly internal: boolean;
@@ -62,27 +61,29 @@ export interface ContainerRoutes {
 }
 
 /** Reads the routes of a container from its own keys, or else from the labels of other load balancers. */
-export function containerRoutes(container: Container, options: RouteOptions): ContainerRoutes {
-	const { spelling, dialects } = options;
-	const own = new Map([...ownRoutes(container, spelling)].filter(([, meta]) => hasAddress(meta)));
+export function containerRoutes(
+	container: Container,
+	metadata: ContainerMetadata,
+	options: RouteOptions,
+): ContainerRoutes {
+	const own = new Map([...ownRoutes(container, metadata)].filter(([, meta]) => hasAddress(meta)));
+
 	const hasCheck = (innerPort: number) =>
-		[...metadataOfPort(container, { innerPort, protocol: "tcp" }, spelling).values].some(
+		[...metadata.forPort(innerPort).values].some(
 			([key, value]) => /^check_(https?|cmd|script|ttl|tcp|grpc)$/.test(key) && value !== "",
 		);
-	const translation = translateLabels(container, own.size > 0 ? [] : dialects, { ...options, hasCheck });
+	const translation = translateLabels(container, own.size > 0 ? [] : options.dialects, { ...options, hasCheck });
 	const translated = metaByPort(translation);
+	const warnings = [...translation.routes.flatMap((route) => route.warnings), ...(translation.notes ?? [])];
+
 	const routed = new Map(own);
 	for (const [port, { meta }] of translated) {
-		if (hasAddress(meta)) routed.set(port, withOptions(meta, routeMetaOfPort(container, port, spelling)));
+		if (hasAddress(meta)) routed.set(port, withOptions(meta, routeMetaOfPort(metadata, port)));
 	}
-	const near = [...nearLabels(container, spelling), ...routeSlips(container, spelling)];
-	const warnings = [...translation.routes.flatMap((route) => route.warnings), ...(translation.notes ?? [])];
-	// `docker compose run` gives a task the labels of the service.
-	if (container.labels["com.docker.compose.oneoff"] === "True") {
-		return { ports: routed.size > 0 ? new Map() : undefined, name: undefined, replaces: isRouteKey, warnings: [] };
-	}
+
+	const near = [...nearLabels(container, metadata.spelling), ...routeSlips(metadata)];
 	if (routed.size === 0) {
-		const isEmpty = hasEmptyRoute(container, spelling);
+		const isEmpty = hasEmptyRoute(metadata);
 		if (isEmpty) warnings.push(emptyRoute);
 
 		const misspelt = near.find(({ addresses }) => addresses !== undefined);
@@ -90,7 +91,8 @@ export function containerRoutes(container: Container, options: RouteOptions): Co
 		const ports = translated.size > 0 ? translated : mistake && problemWithoutAddress(container, mistake);
 		return { ports, name: undefined, replaces: () => false, warnings };
 	}
-	const stray = strayOption(container, new Set(routed.keys()), spelling);
+
+	const stray = strayOption(metadata, new Set(routed.keys()));
 	const ports = [...withNearLabels(routed, near)].map(([port, meta]): [number, PortRoutes] => [
 		port,
 		{
@@ -99,6 +101,7 @@ export function containerRoutes(container: Container, options: RouteOptions): Co
 			check: translation.checks?.get(port),
 		},
 	]);
+
 	const nearKeys = new Set(near.map(({ metaKey }) => metaKey));
 	return {
 		ports: new Map(ports),
@@ -119,22 +122,22 @@ function problemWithoutAddress(
 }
 
 /** Returns the route keys of each port. Addresses without a port apply to the only port, or else to 80. */
-function ownRoutes(container: Container, spelling: MetadataSpelling): ReadonlyMap<number, RouteMeta> {
+function ownRoutes(container: Container, metadata: ContainerMetadata): ReadonlyMap<number, RouteMeta> {
 	const exposed = tcpPorts(container);
 	const main = (exposed.length === 1 ? exposed[0] : undefined) ?? 80;
-	const hasGeneral = [...generalMetadata(container, spelling).keys()].some(isAddressKey);
-	const ports = new Set([...exposed, ...namedPorts(container, spelling, isRouteKey), ...(hasGeneral ? [main] : [])]);
+	const hasGeneral = [...metadata.generalKeys].some(isAddressKey);
+	const ports = new Set([...exposed, ...metadata.namedPorts(isRouteKey), ...(hasGeneral ? [main] : [])]);
 	return new Map(
 		[...ports].map((port) => {
-			const { ofPort } = metadataOfPort(container, { innerPort: port, protocol: "tcp" }, spelling);
+			const { ofPort } = metadata.forPort(port);
 			const applies = (key: string) => port === main || ofPort.has(key) || !isAddressKey(key);
-			return [port, new Map([...routeMetaOfPort(container, port, spelling)].filter(([key]) => applies(key)))];
+			return [port, new Map([...routeMetaOfPort(metadata, port)].filter(([key]) => applies(key)))];
 		}),
 	);
 }
 
-function routeMetaOfPort(container: Container, innerPort: number, spelling: MetadataSpelling): RouteMeta {
-	const { values } = metadataOfPort(container, { innerPort, protocol: "tcp" }, spelling);
+function routeMetaOfPort(metadata: ContainerMetadata, innerPort: number): RouteMeta {
+	const { values } = metadata.forPort(innerPort);
 	// Only the value of a header may need its quotes. Empty quotes are meant to remove the header.
 	const intended = (key: string, value: string) =>
 		key.includes("_header_") && unquoted(value) !== "" ? value : unquoted(value);
@@ -158,16 +161,10 @@ function withOptions(translated: RouteMeta, own: RouteMeta): RouteMeta {
 }
 
 /** Returns a problem if an option names a port without a route, because it was probably meant to protect another port. */
-function strayOption(
-	container: Container,
-	routed: ReadonlySet<number>,
-	spelling: MetadataSpelling,
-): string | undefined {
+function strayOption(metadata: ContainerMetadata, routed: ReadonlySet<number>): string | undefined {
 	const isOption = (key: string) => isRouteKey(key) && !isAddressKey(key);
-	const hasEmptyAddress = new Set(namedPorts(container, spelling, isAddressKey));
-	const port = namedPorts(container, spelling, isOption).find(
-		(each) => !routed.has(each) && !hasEmptyAddress.has(each),
-	);
+	const hasEmptyAddress = new Set(metadata.namedPorts(isAddressKey));
+	const port = metadata.namedPorts(isOption).find((each) => !routed.has(each) && !hasEmptyAddress.has(each));
 	return port === undefined
 		? undefined
 		: `port ${port} has options of a route, but no route; the routed ports are ${[...routed].join(", ")}`;

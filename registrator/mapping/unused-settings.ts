@@ -1,36 +1,27 @@
-import { nearest } from "../lib/nearest.ts";
-import { checkKinds, checkOptions } from "./checks.ts";
-import type { Metadata, WrittenSetting } from "./metadata.ts";
-import type { ServicePort } from "./ports.ts";
-import { isRouteKey } from "./route-keys.ts";
-
-interface PortMetadata {
-	readonly port: ServicePort;
-	readonly metadata: Metadata;
-}
+import { nearest } from "../../lib/nearest.ts";
+import { checkKinds, checkOptions } from "../checks.ts";
+import type { ContainerMetadata, WrittenSetting } from "../metadata.ts";
+import { isRouteKey } from "../route-keys.ts";
+import type { Candidate, PortSelection } from "./select-ports.ts";
 
 const checkKeys = [...checkKinds, ...checkOptions.keys(), "check_docker"];
 
-/** Returns a warning for each setting that has no effect. `usable` are the ports among `all` that can be registered. Routes report their own keys. */
-export function unusedSettings(
-	settings: readonly WrittenSetting[],
-	all: readonly PortMetadata[],
-	usable: readonly PortMetadata[],
-): readonly string[] {
-	return settings.flatMap((setting) => {
-		if (isRouteKey(setting.key) || setting.key === "ignore") return [];
-		const problem = portProblem(setting, all, usable) ?? checkProblem(setting, usable);
+/** Returns a warning for each setting that has no effect. Routes report their own keys. */
+export function unusedSettings(metadata: ContainerMetadata, selection: PortSelection): readonly string[] {
+	return metadata.written.flatMap((setting) => {
+		if (setting.value === "" || isRouteKey(setting.key) || setting.key === "ignore") return [];
+
+		const applies = ({ port }: Candidate) => metadata.appliesTo(setting, port);
+		const problem = portProblem(setting, applies, selection) ?? checkProblem(setting, selection.usable.filter(applies));
 		return problem === undefined ? [] : [`${setting.variable} ${problem}`];
 	});
 }
 
 function portProblem(
-	setting: WrittenSetting,
-	all: readonly PortMetadata[],
-	usable: readonly PortMetadata[],
+	{ ports, variable, key }: WrittenSetting,
+	applies: (candidate: Candidate) => boolean,
+	{ all, usable }: PortSelection,
 ): string | undefined {
-	const { ports, variable, key } = setting;
-	const applies = ({ port }: PortMetadata) => setting.appliesTo(port);
 	if (ports === undefined || usable.some(applies)) return undefined;
 
 	if (all.some(applies)) {
@@ -46,8 +37,7 @@ function portProblem(
 	return `is ignored, because ${ports} is the host's port; name the container's port: ${meant}`;
 }
 
-function checkProblem(setting: WrittenSetting, usable: readonly PortMetadata[]): string | undefined {
-	const { key } = setting;
+function checkProblem({ key }: WrittenSetting, concerned: readonly Candidate[]): string | undefined {
 	if (!checkKeys.includes(key)) {
 		const meant = nearest(key, checkKeys);
 		if (meant !== undefined) return `is not a setting of a check; did you mean ${meant.toUpperCase()}?`;
@@ -56,8 +46,10 @@ function checkProblem(setting: WrittenSetting, usable: readonly PortMetadata[]):
 	}
 
 	const needed = checkOptions.get(key);
-	const concerned = usable.filter(({ port }) => setting.appliesTo(port));
 	if (needed === undefined || concerned.length === 0) return undefined;
-	if (concerned.some(({ metadata }) => needed.some((kind) => metadata.values.has(kind)))) return undefined;
+
+	const hasNeededCheck = ({ metadata, portRoutes }: Candidate) =>
+		needed.some((kind) => metadata.values.has(kind) || Object.hasOwn(portRoutes?.check?.settings ?? {}, kind));
+	if (concerned.some(hasNeededCheck)) return undefined;
 	return `is ignored, because it needs a check such as ${needed[0]?.toUpperCase()}`;
 }

@@ -1,0 +1,29 @@
+import { existsSync, readdirSync, readFileSync } from "node:fs";
+import { networkInterfaces } from "node:os";
+import { join } from "node:path";
+
+/**
+ * Returns why the address that a host's name resolves to is probably not the host's, as a clause that can follow the
+ * address in a warning. Returns undefined if there is no such sign. `root` and `interfaces` are for tests.
+ */
+export function doubtHostAddress(address: string, root = "/", interfaces = networkInterfaces): string | undefined {
+	if (address === "") return "because the host's name does not resolve";
+
+	const isInContainer = [".dockerenv", "run/.containerenv"].some((path) => existsSync(join(root, path)));
+	const devices = join(root, "sys/class/net");
+	if (!isInContainer || !existsSync(devices)) return undefined;
+
+	// A container in the host's network sees Docker's bridges.
+	if (readdirSync(devices).some((name) => existsSync(join(devices, name, "bridge")))) return undefined;
+
+	const isOwn = Object.entries(interfaces()).some(
+		([name, addresses = []]) => addresses.some((each) => each.address === address) && isVirtual(join(devices, name)),
+	);
+	return isOwn ? "which belongs to the registrator's own container and not to the host" : undefined;
+}
+
+/** Returns whether a device is linked to another one, as a veth or macvlan device is. */
+function isVirtual(device: string): boolean {
+	const read = (name: string) => readFileSync(join(device, name), "utf8");
+	return existsSync(device) && read("iflink") !== read("ifindex");
+}

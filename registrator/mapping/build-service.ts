@@ -1,0 +1,120 @@
+import { checkOfService } from "../checks.ts";
+import type { Container } from "../container.ts";
+import { serviceHealth } from "../health.ts";
+import { fittingRoutes, pairsMax, serviceMeta } from "../meta.ts";
+import { isOff, type Metadata, metadataValue, serviceDrain } from "../metadata.ts";
+import type { WantedService } from "../registration.ts";
+import { withProblem } from "../route-keys.ts";
+import type { NamedPort } from "./name-services.ts";
+import type { MappingOptions } from "./options.ts";
+import { publishingProblem } from "./routes.ts";
+import { withoutSecrets } from "./secrets.ts";
+
+export interface BuiltService extends NamedPort {
+	readonly service: WantedService;
+}
+
+/** Completes the service of a port with its tags, Meta, checks and draining time. */
+export function buildService(
+	named: NamedPort,
+	container: Container,
+	forcedTags: string,
+	options: MappingOptions,
+): BuiltService {
+	const { id, name, port, endpoint } = named;
+	const { compat } = options;
+
+	const { metadata, warnings: secretWarnings } = compat
+		? { metadata: named.metadata, warnings: [] }
+		: publishedMetadata(named, options);
+	const { meta, warnings: metaWarnings } = serviceMeta(metadata, compat);
+
+	const { check, warnings: checkWarnings } = buildCheck(named, metadata, container, compat);
+	const health = compat ? undefined : serviceHealth(container, metadata);
+	const { drainMs, warnings: drainWarnings } = compat
+		? { drainMs: 0, warnings: [] }
+		: serviceDrain(metadata, options.drainMs);
+
+	const override = metadataValue(metadata, "enable_tag_override");
+	const tagOverride = !compat && override !== undefined && !isOff(override);
+	const tags = serviceTags(metadata.values.get("tags") ?? "", forcedTags, named.protocolTag, compat);
+
+	const service: WantedService = {
+		id,
+		name,
+		tags,
+		meta,
+		...endpoint,
+		...(check === undefined ? {} : { check }),
+		...(health === undefined ? {} : { health }),
+		...(tagOverride ? { tagOverride } : {}),
+		drainMs,
+		innerPort: port.innerPort,
+		containerHostName: container.hostName,
+	};
+	const warnings = [...named.warnings, ...secretWarnings, ...metaWarnings, ...checkWarnings, ...drainWarnings];
+	return { ...named, service, warnings };
+}
+
+/**
+ * Returns the metadata of a port without secrets, and with the route keys that apply to it instead of the written ones.
+ * The route keys come first, so that Meta has room for them, and the warnings of routes come last.
+ */
+function publishedMetadata(
+	named: NamedPort,
+	options: MappingOptions,
+): { readonly metadata: Metadata; readonly warnings: readonly string[] } {
+	const { metadata, routes, portRoutes } = named;
+	const { meta = new Map<string, string>(), warnings: routeWarnings = [], check } = portRoutes ?? {};
+	const problem = findPublishingProblem(named, options);
+	const routeKeys = fittingRoutes(problem === undefined ? meta : withProblem(meta, problem));
+
+	const written = [...metadata.values].filter(([key]) => !routes?.replaces(key) && !routeKeys.has(key));
+	const { kept, warnings } = withoutSecrets(written, metadata.ofLabels, options.spelling.prefix);
+
+	// The log has the warnings that do not fit.
+	const shown = [...routeWarnings].slice(0, Math.max(0, pairsMax - routeKeys.size - kept.length));
+	const values = new Map([...routeKeys, ...Object.entries(check?.settings ?? {}), ...kept, ...shown]);
+	return { metadata: { ...metadata, values }, warnings };
+}
+
+/** Returns why balancers on other machines cannot reach a port, if they depend on its being published. */
+function findPublishingProblem({ port, network }: NamedPort, options: MappingOptions): string | undefined {
+	if (options.internal || options.hasLink || network !== undefined) return undefined;
+	if (options.ip === "" && port.binding !== undefined) return undefined;
+	return publishingProblem(port, options.ip || options.hostAddress);
+}
+
+/** Returns the check of a service. Translated labels can give it another port and a Host header. */
+function buildCheck(
+	{ port, endpoint, portRoutes }: NamedPort,
+	metadata: Metadata,
+	container: Container,
+	compat: boolean,
+): ReturnType<typeof checkOfService> {
+	const { port: checkPort = endpoint.port, hostHeader } = portRoutes?.check ?? {};
+	const target = { ...endpoint, port: checkPort };
+	const subject = { metadata, endpoint: target, containerId: container.id, innerPort: port.innerPort };
+
+	const { check, warnings } = checkOfService(subject, compat);
+	if (check === undefined || !hostHeader) return { check, warnings };
+	return { check: { ...check, Header: { Host: [hostHeader], ...check.Header } }, warnings };
+}
+
+/** Splits a list at its commas, and drops empty elements. `\,` means a comma. `compat` keeps spaces around elements. */
+function splitTags(text: string, compat: boolean): string[] {
+	return text
+		.split(/(?<!\\),/)
+		.map((tag) => (compat ? tag : tag.trim()).replaceAll("\\,", ","))
+		.filter((tag) => tag !== "");
+}
+
+/**
+ * Returns the tags of a service: its own, then those of `-tags`, then that of its protocol.
+ *
+ * Each list keeps its order; `compat` reverses both, as the original registrator does.
+ */
+function serviceTags(own: string, forced: string, protocolTag: string | undefined, compat: boolean): string[] {
+	const ordered = (text: string) => (compat ? splitTags(text, compat).reverse() : splitTags(text, compat));
+	return [...ordered(own), ...ordered(forced), ...(protocolTag === undefined ? [] : [protocolTag])];
+}

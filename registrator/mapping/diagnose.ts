@@ -1,0 +1,78 @@
+import { metadataValue } from "../metadata.ts";
+import { problemsOf } from "../route-keys.ts";
+import type { BuiltService } from "./build-service.ts";
+import type { MappingOptions } from "./options.ts";
+import type { Candidate, PortSelection } from "./select-ports.ts";
+import { findOptOut, type Settings } from "./settings.ts";
+import { unusedSettings } from "./unused-settings.ts";
+
+/** Returns all warnings about a container. Each appears once, even if several ports cause it. */
+export function diagnose(
+	settings: Settings,
+	ports: PortSelection,
+	services: readonly BuiltService[],
+	options: MappingOptions,
+): readonly string[] {
+	const ofServices = services.flatMap((service) => [
+		...service.warnings,
+		...addressWarnings(service),
+		...declaredPortWarnings(service, ports, options),
+		...disabledRouteWarnings(service),
+	]);
+
+	const ofRoutes = settings.routes?.warnings ?? [];
+	return [...new Set([...ofRoutes, ...settingWarnings(settings, ports, options), ...ofServices])];
+}
+
+/** Returns why a container has no service. `refusals` has the reasons of its usable ports. */
+export function explainAbsence({ all, usable }: PortSelection, refusals: readonly string[]): string {
+	if (usable.length > 0) return [...new Set(refusals)].join("; ");
+	if (all.length === 0) return "it exposes no port; SERVICE_REGISTER=ip registers it without one";
+	return `it publishes none of its ports (${listPorts(all)}); publish one, or register its own address with -internal or -network`;
+}
+
+/** Returns the warnings about settings without an effect, unless the container has opted out. */
+function settingWarnings({ metadata }: Settings, ports: PortSelection, options: MappingOptions): readonly string[] {
+	const general = metadata.forPort(0);
+	if (options.compat || findOptOut(general, false) !== undefined) return [];
+
+	const unused = unusedSettings(metadata, ports);
+
+	// With -explicit, most containers are skipped, and disco-edge does not log them.
+	const hasNoPort = ports.all.length + ports.usable.length === 0;
+	if (!options.explicit || !hasNoPort || metadataValue(general, "name") === undefined) return unused;
+
+	const { prefix } = options.spelling;
+	return [...unused, `${prefix}NAME is ignored, because the container exposes no port; write ${prefix}<port>_NAME`];
+}
+
+function addressWarnings({ name, endpoint, addressProblem }: BuiltService): readonly string[] {
+	if (addressProblem === undefined) return [];
+
+	const address = endpoint.address || "the address of the agent's node";
+	return [`${name} is registered at ${address}, ${addressProblem}; give an address with -ip`];
+}
+
+/** A setting for a port that the image does not expose is often left over from a previous version of the image. */
+function declaredPortWarnings(
+	{ name, port, metadata, isDeclared }: BuiltService,
+	{ all }: PortSelection,
+	{ spelling }: MappingOptions,
+): readonly string[] {
+	const exposed = all.filter((candidate) => !candidate.isDeclared);
+	const key = ["name", "register"].find((each) => metadata.ofPort.has(each));
+	if (!isDeclared || exposed.length === 0 || key === undefined) return [];
+
+	const variable = `${spelling.prefix}${port.innerPort}_${key.toUpperCase()}`;
+	return [
+		`${variable} registers ${name} at port ${port.innerPort}, but the container exposes only ${listPorts(exposed)}; correct the port, or expose ${port.innerPort} if the application listens there`,
+	];
+}
+
+function disabledRouteWarnings({ service, isRouted }: BuiltService): readonly string[] {
+	return isRouted ? problemsOf(service.meta).map((problem) => `its route is disabled: ${problem}`) : [];
+}
+
+function listPorts(candidates: readonly Candidate[]): string {
+	return candidates.map(({ port }) => `${port.innerPort}/${port.protocol}`).join(", ");
+}

@@ -1,0 +1,98 @@
+import { type Endpoint, endpointOfPort, fallbackBridge, isLoopback, networkWarnings } from "../addresses.ts";
+import type { Container } from "../container.ts";
+import { metadataValue } from "../metadata.ts";
+import type { MappingOptions } from "./options.ts";
+import { publishingProblem } from "./routes.ts";
+import type { SelectedPort } from "./select-ports.ts";
+import { findOptOut } from "./settings.ts";
+
+const portMax = 65_535;
+
+export interface ResolvedPort extends SelectedPort {
+	readonly endpoint: Endpoint;
+	/** Why clients probably cannot use the address, as a clause that follows it. */
+	readonly addressProblem: string | undefined;
+	readonly warnings: readonly string[];
+}
+
+interface Refusal {
+	readonly refusal: string;
+}
+
+/** Returns the ports that get a service with their addresses, and the reasons why the others get none. */
+export function resolveAddresses(
+	ports: readonly SelectedPort[],
+	container: Container,
+	peer: Container | undefined,
+	options: MappingOptions,
+): { readonly resolved: readonly ResolvedPort[]; readonly refusals: readonly string[] } {
+	const results = ports.map((port) => refuseUnwanted(port, options) ?? resolveAddress(port, container, peer, options));
+	return {
+		resolved: results.flatMap((result) => ("refusal" in result ? [] : result)),
+		refusals: results.flatMap((result) => ("refusal" in result ? result.refusal : [])),
+	};
+}
+
+/** With `-explicit`, a port needs a name, a route or `SERVICE_REGISTER`. */
+function refuseUnwanted(
+	{ metadata, isRouted }: SelectedPort,
+	{ compat, explicit }: MappingOptions,
+): Refusal | undefined {
+	const optOut = findOptOut(metadata, compat);
+	if (optOut !== undefined) return { refusal: optOut };
+
+	const hasName = metadataValue(metadata, "name") !== undefined;
+	const hasRegister = !compat && metadataValue(metadata, "register") !== undefined;
+	if (!explicit || hasName || hasRegister || isRouted) return undefined;
+	return { refusal: "-explicit is set, and it has no SERVICE_NAME" };
+}
+
+function resolveAddress(
+	selected: SelectedPort,
+	container: Container,
+	peer: Container | undefined,
+	given: MappingOptions,
+): ResolvedPort | Refusal {
+	const { port, metadata, network, routes, isRouted } = selected;
+	const preferredNetwork = isRouted ? (routes?.network ?? fallbackBridge(peer ?? container, given)) : undefined;
+	const options = { ...given, preferredNetwork, internal: given.internal || needsOwnAddress(selected, given) };
+
+	const endpoint = endpointOfPort(container, port, peer, network, options);
+	if (endpoint === undefined)
+		return { refusal: `port ${port.innerPort} has no address, because ${explainMissingNetwork(container)}` };
+
+	const highest = Math.max(endpoint.port, port.innerPort);
+	if (!options.compat && highest > portMax) return { refusal: `port ${highest} is greater than ${portMax}` };
+
+	const named = metadataValue(metadata, "network");
+	const warnings = options.compat ? [] : networkWarnings(container, named, { ...given, preferredNetwork });
+	const addressProblem = findAddressProblem(endpoint, selected, container, options);
+	return { ...selected, endpoint, addressProblem, warnings };
+}
+
+/** Returns whether a service has no usable published port, so that it is registered with the container's own address. */
+function needsOwnAddress({ port, isRouted }: SelectedPort, { hasLink, ip }: MappingOptions): boolean {
+	if (port.innerPort === 0) return true;
+	if (isRouted && hasLink) return publishingProblem(port, ip) !== undefined;
+	return (isRouted || hasLink === true) && port.binding === undefined;
+}
+
+function findAddressProblem(
+	{ address }: Endpoint,
+	{ network, isRouted }: SelectedPort,
+	{ networkMode }: Container,
+	options: MappingOptions,
+): string | undefined {
+	const hasIp = options.ip !== "";
+	if (isLoopback(address) && !options.localOnly && !(isRouted && hasIp)) return "which other machines cannot reach";
+
+	const meansHost = networkMode === "host" || (!options.internal && network === undefined);
+	const isGuess = meansHost && !hasIp && address === options.hostAddress;
+	return isGuess ? options.hostAddressDoubt : undefined;
+}
+
+function explainMissingNetwork({ networkMode }: Container): string {
+	return networkMode.startsWith("container:")
+		? "the container whose network it uses does not run, or has no address; if that one was restarted, restart this one too"
+		: "the container has no network";
+}

@@ -1,0 +1,89 @@
+import { isSetting } from "../metadata.ts";
+
+type Pair = readonly [key: string, value: string];
+
+/** Longer names and values never become Meta, so the rest needs no search. */
+const searchedLengthMax = 512;
+
+/** Words that mean a secret, even as a part of a longer word such as `dbpassword`. */
+const secretWord = /password|passwd|passphrase|secret(?!ar)|credential/;
+/** Words that usually mean a secret. They must end there, because of `keycloak`, `tokenizer` and `passive`. */
+const likelySecretWord =
+	/(?:^|_)(?:[a-z]*tokens?|(?:api|access|account|admin|app|auth|client|crypto|encryption|license|master|priv|private|service|session|shared|sign|signing|ssh|ssl|tls)?keys?|(?:admin|db|ftp|mail|root|smtp|user|[a-z]*sql|redis)?(?:pass|pwd|pw)|salt|pepper|creds|psk|jwt|bearer|authorization)\d*(?:_|$)/;
+
+/** Keys that unlock nothing. */
+const harmlessKey = /(?<=^|_)(?:public|routing|partition|shard|sort|cache|idempotency|foreign)_keys?(?=_|$)/g;
+/** Endings of names that only describe a secret. */
+const describingEnd =
+	/_(?:file|path|dir|url|uri|endpoint|name|ttl|length|enabled|required|policy|algorithm|rotation|expiry|expiration|lifetime|timeout)$/;
+/** Names in which a word such as `key` or `token` only describes something, as in `key_prefix` and `max_tokens`. */
+const describingName =
+	/_(?:id|alg|audience|bits|count|days|field|format|header|host|hours|interval|issuer|limit|method|minutes|mode|ms|port|prefix|provider|rate|scopes?|seconds|server|service|size|store|type|version)$|(?:^|_)(?:max|min|num)_/;
+
+const secretValues = [
+	// A URL with a password, or with a token as its user.
+	/:\/\/[^\s/:@]*:(?!\d+[/?#,;])\S+@|:\/\/[\w-]{20,}@/,
+	// `user:password@host` without a scheme. Mail addresses and images with a digest look alike.
+	/(?:^|[\s,;="'])(?!(?:mailto|sips?|xmpp|acct|npm):)[\w.%+-]*:(?!\/\/)[^\s@]+@(?!sha\d+:)/,
+	// Oracle's `user/password@host`.
+	/^jdbc:oracle:\w+:[^\s/@]+\/\S+@/,
+	// The value of an Authorization header.
+	/(?:^|[:="'])\s*bearer\s+[^\s"']+\s*(?:["',;]|$)/i,
+	// A private key in PEM, and a JWT.
+	/PRIVATE KEY(?: BLOCK)?-----|(?<![\w-])eyJ[\w-]+\.[\w-]+\./,
+	// Tokens of GitHub, GitLab, Slack, Stripe and Vault, and webhooks whose path is the secret.
+	/\b(?:gh[opsur]_|github_pat_|glpat-|xox[abprs]-|[rs]k_(?:live|test)_|hvs\.)[\w-]{10}/,
+	/hooks\.slack\.com\/services\/|discord(?:app)?\.com\/api\/webhooks\//,
+];
+
+/**
+ * Removes the variables that are evidently an application's own secrets, because every reader of the catalog sees Meta.
+ * Applications cannot read labels, so the keys in `ofLabels` are always meant for the catalog.
+ */
+export function withoutSecrets(
+	pairs: readonly Pair[],
+	ofLabels: ReadonlySet<string>,
+	prefix: string,
+): { readonly kept: readonly Pair[]; readonly warnings: readonly string[] } {
+	const secrets = new Set(pairs.filter(([key, value]) => !ofLabels.has(key) && isSecret(key, value)));
+
+	const warnings = [...secrets].map(
+		([key]) =>
+			`${prefix}${key.toUpperCase()} looks like a secret, so it is not registered as Meta; to publish it, set it as a label instead of a variable`,
+	);
+	return { kept: pairs.filter((pair) => !secrets.has(pair)), warnings };
+}
+
+function isSecret(key: string, value: string): boolean {
+	if (isSetting(key)) return false;
+
+	const text = value.slice(0, searchedLengthMax);
+	if (isSecretPair(key.slice(0, searchedLengthMax), text)) return true;
+	return secretValues.some((form) => form.test(text)) || hasSecretField(text) || hasBasicAuth(text);
+}
+
+function isSecretPair(name: string, value: string): boolean {
+	if (/^(?:true|false|)$/i.test(value)) return false;
+
+	const words = name.replaceAll(/[^a-z0-9]/g, "_").replaceAll(harmlessKey, "");
+	if (describingEnd.test(words)) return false;
+	return secretWord.test(words) || (likelySecretWord.test(words) && !describingName.test(words));
+}
+
+/** Returns whether a connection string, a query, a list of options or JSON has a field with a secret. */
+function hasSecretField(text: string): boolean {
+	const fields = text.matchAll(/(?<![\w.-])([\w.-]+)(?:\s*=|["']\s*:|:\s)\s*["']?(?=([^\s;&,"']*))/g);
+
+	return [...fields].some(({ 1: name = "", 2: value = "", index }) => {
+		const words = name.replaceAll(/(?<=[a-z])(?=[A-Z])/g, "_").toLowerCase();
+		// Outside of a query, these are ordinary words, as in `key=value`.
+		if (/^(?:key|sig|signature)$/.test(words)) return value !== "" && /[?&]/.test(text[index - 1] ?? "");
+		return isSecretPair(words, value);
+	});
+}
+
+/** Returns whether a text has `Basic` and a user and password in base64. */
+function hasBasicAuth(text: string): boolean {
+	const encoded = /\bbasic\s+([\w+/]{4,}=*)/i.exec(text)?.[1] ?? "";
+	return /^[ -~]*:/.test(Buffer.from(encoded, "base64").toString("latin1"));
+}

@@ -1,0 +1,104 @@
+import { networkOfPort } from "../addresses.ts";
+import type { Container } from "../container.ts";
+import { type ContainerMetadata, isOff, type Metadata, metadataValue } from "../metadata.ts";
+import { type ServicePort, servicePorts } from "../ports.ts";
+import type { MappingOptions } from "./options.ts";
+import type { ContainerRoutes, PortRoutes } from "./routes.ts";
+import type { Settings } from "./settings.ts";
+
+/** A port that may become a service. */
+export interface Candidate {
+	readonly port: ServicePort;
+	readonly metadata: Metadata;
+	/** The network that `SERVICE_NETWORK` or `-network` selects for it. */
+	readonly network: string | undefined;
+	/** The routes of the container. */
+	readonly routes: ContainerRoutes | undefined;
+	/** The routes of this port. */
+	readonly portRoutes: PortRoutes | undefined;
+	readonly isRouted: boolean;
+	/** Only the settings say that this port exists. */
+	readonly isDeclared: boolean;
+}
+
+export interface SelectedPort extends Candidate {
+	/** The container has several services, so the name gets the port unless the port has its own name. */
+	readonly needsSuffix: boolean;
+}
+
+export interface PortSelection {
+	readonly all: readonly Candidate[];
+	/** The ports that clients can reach. */
+	readonly usable: readonly SelectedPort[];
+}
+
+/** Finds the ports of a container, and selects those that clients can reach. */
+export function selectPorts(container: Container, settings: Settings, options: MappingOptions): PortSelection {
+	const { metadata, routes, exposedPorts } = settings;
+	const portsWith = (numbers: readonly number[]) => {
+		const declared = numbers.map((port) => `${port}/tcp`);
+		return servicePorts({ ...container, exposedPorts: [...exposedPorts, ...declared] }, options.compat);
+	};
+
+	const routed = [...(routes?.ports?.keys() ?? [])];
+	const implied = options.compat ? [] : impliedPorts(metadata, portsWith(routed));
+	const all = portsWith([...routed, ...implied]).map((port) => toCandidate(port, container, settings, options));
+
+	const reachable = all.filter(
+		({ port, network, isRouted }) => options.internal || isRouted || (network ?? port.binding) !== undefined,
+	);
+	const direct = reachable.length > 0 ? reachable : portlessCandidates(container, settings, options);
+	const linked = options.hasLink ? linkedCandidates(all, direct) : [];
+
+	// Names must stay the same when a port is ignored, linked or implied, or when the new image of a routed service
+	// exposes another port. So ignored ports count, and the others do not.
+	const isCounted = ({ port }: Candidate) => !implied.includes(port.innerPort);
+	const count = direct.filter(isCounted).length || all.filter(isCounted).length;
+	const usable = [...direct, ...linked].map((candidate) => {
+		const hasRouteName = candidate.isRouted && routes?.name !== undefined;
+		return { ...candidate, needsSuffix: (hasRouteName ? routed.length : count) > 1 };
+	});
+
+	return { all, usable };
+}
+
+function toCandidate(port: ServicePort, container: Container, settings: Settings, options: MappingOptions): Candidate {
+	const { innerPort, protocol } = port;
+	const { routes, exposedPorts } = settings;
+	const metadata = settings.metadata.forPort(innerPort, protocol);
+	const network = options.compat ? undefined : networkOfPort(container, metadataValue(metadata, "network"), options);
+
+	const isKnown = (name: string) => exposedPorts.includes(name) || container.bindings[name] !== undefined;
+	const isDeclared = !isKnown(`${innerPort}/${protocol}`) && !isKnown(String(innerPort));
+	const portRoutes = protocol === "tcp" ? routes?.ports?.get(innerPort) : undefined;
+	return { port, metadata, network, routes, portRoutes, isRouted: portRoutes !== undefined, isDeclared };
+}
+
+/**
+ * Returns the TCP ports that exist only because `SERVICE_<port>_NAME` or `_REGISTER` names them. The host's side of a
+ * published port does not count, because nothing listens at that number in the container.
+ */
+function impliedPorts(metadata: ContainerMetadata, known: readonly ServicePort[]): number[] {
+	const taken = new Set(known.flatMap(({ innerPort, binding }) => [innerPort, binding?.hostPort]));
+	const named = metadata.namedPorts((key) => key === "name" || key === "register");
+
+	return named.filter((innerPort) => {
+		const merged = metadata.forPort(innerPort);
+		const own = (key: string) => (merged.ofPort.has(key) ? metadataValue(merged, key) : undefined);
+		const isWanted = own("name") !== undefined || !isOff(own("register") ?? "false");
+		return isWanted && !taken.has(innerPort);
+	});
+}
+
+/** Implements `SERVICE_REGISTER=ip`, which registers a container without a usable port at its own address and port 0. */
+function portlessCandidates(container: Container, settings: Settings, options: MappingOptions): readonly Candidate[] {
+	const register = metadataValue(settings.metadata.forPort(0), "register");
+	if (options.compat || register?.toLowerCase() !== "ip") return [];
+	return [toCandidate({ innerPort: 0, protocol: "tcp", binding: undefined }, container, settings, options)];
+}
+
+/** Returns the unpublished ports for the link between balancers: those with their own name, or all if none is published. */
+function linkedCandidates(all: readonly Candidate[], direct: readonly Candidate[]): readonly Candidate[] {
+	if (direct.length === 0) return all;
+	return all.filter((candidate) => !direct.includes(candidate) && candidate.metadata.ofPort.has("name"));
+}
