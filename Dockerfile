@@ -48,6 +48,8 @@ CMD ["agent", "-server", "-bootstrap", "-data-dir=/data", "-client=0.0.0.0", "-u
 # Takes the arguments of gliderlabs/registrator, so its published `docker run` lines work with the image name replaced.
 # It runs as root because Docker's socket belongs to root.
 FROM programs AS registrator
+# Definitions that wait for the agent in a script start the program by the original's path.
+RUN ln -s /opt/disco/disco-registrator.js /bin/registrator
 ENTRYPOINT ["disco-registrator"]
 CMD []
 
