@@ -144,7 +144,7 @@ export function withAnnouncements(requester: Requester, tool: AnnouncedTool): Re
 /** Agents up to 0.3.0 drop `Problems`, so a tool that has one also says so in the fields that they pass on. */
 function forOlderAgents(state: ReturnType<AnnouncedTool["state"]>): typeof state {
 	// A crashing container does not keep the registrator from working.
-	const problem = state.Problems?.find(({ Code }) => Code !== "crash-loop");
+	const problem = state.Problems?.find(({ Code }) => Code !== "crash-loop" && Code !== "container-crashed");
 	return problem === undefined || !state.Ready ? state : { ...state, Ready: false, Summary: problem.Text };
 }
 

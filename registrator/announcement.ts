@@ -28,13 +28,19 @@ export function announcedState(sources: readonly AnnouncedSource[]): ReturnType<
 	];
 	const Problems = [...sources.flatMap(({ status }) => dockerProblems(status)), ...refusalProblems(refusals)];
 	const isListed = sources.some(({ status }) => status.dockerListed);
-	const crashLoops = sources.flatMap(({ status }) => status.crashLoops?.problems() ?? []);
 	return {
 		Ready: isListed && pending === 0 && Problems.length === 0,
 		Summary: parts.join(", "),
 		Files: [],
-		Problems: [...Problems, ...crashLoops],
+		Problems: [...Problems, ...sources.flatMap(({ status }) => containerProblems(status))],
 	};
+}
+
+/** Returns one problem for each crashed container, although a loop that has used up its restarts is found twice. */
+function containerProblems({ crashLoops, crashes }: SyncStatus): readonly ToolProblem[] {
+	const down = crashes?.problems() ?? [];
+	const loops = crashLoops?.problems() ?? [];
+	return [...loops.filter((loop) => !down.some(({ Container }) => Container === loop.Container)), ...down];
 }
 
 function dockerProblems({ dockerProblem, dockerListed }: SyncStatus): readonly ToolProblem[] {

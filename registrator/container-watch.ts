@@ -5,6 +5,7 @@ import { type Balancer, balancersOf } from "./balancers.ts";
 import { guarded } from "./boundary.ts";
 import type { ContainerTimes } from "./container-times.ts";
 import { CrashLoops } from "./crash-loops.ts";
+import { Crashes } from "./crashes.ts";
 import { type DeregistrationPolicy, keepsServices } from "./deregistration.ts";
 import type { Docker, DockerEvent, DockerListing } from "./docker.ts";
 import { createInspections } from "./inspections.ts";
@@ -68,12 +69,15 @@ export function createContainerWatch(options: ContainerWatchOptions): ContainerW
 	const neighbourhood = new Neighbourhood();
 	const sharedNetworks = new SharedNetworks();
 	if (repair) status.crashLoops = new CrashLoops(clock);
+	// Without an activity, the registrator announces nothing, as with -once.
+	if (repair && options.activity !== undefined) status.crashes = new Crashes();
 	const inspections = createInspections({
 		...options,
 		news,
 		neighbourhood,
 		sharedNetworks,
 		crashLoops: status.crashLoops,
+		crashes: status.crashes,
 		balancers: () => balancers,
 	});
 
@@ -119,6 +123,7 @@ export function createContainerWatch(options: ContainerWatchOptions): ContainerW
 		logger.debug("docker event", { kind, container: event.containerName });
 		switch (kind) {
 			case "start":
+				status.crashes?.started(containerId);
 				void inspections.add(reconciler.started(containerId, event.containerName, timeMs));
 				return;
 			case "die":
@@ -127,6 +132,7 @@ export function createContainerWatch(options: ContainerWatchOptions): ContainerW
 				inspectAgain(sharedNetworks.dependents(containerId));
 				break;
 			case "kill":
+				status.crashes?.signalled(containerId, event.signal, timeMs);
 				if (event.signal !== undefined) reconciler.signalled(containerId, event.signal, timeMs);
 				break;
 			case "replace":
@@ -142,6 +148,7 @@ export function createContainerWatch(options: ContainerWatchOptions): ContainerW
 				if (repair) reconciler.destroyed(containerId);
 				sharedNetworks.forget(containerId);
 				status.crashLoops?.forget(containerId);
+				status.crashes?.forget(containerId);
 				news.say(containerId, []);
 				break;
 		}
@@ -151,10 +158,15 @@ export function createContainerWatch(options: ContainerWatchOptions): ContainerW
 	const listDocker = async () => {
 		try {
 			const keepsFailed = repair && options.deregistration === "on-success";
-			if (options.onExisting === undefined) return await docker.list({ ended: keepsFailed });
+			const needsEnded = keepsFailed || options.onExisting !== undefined || status.crashes !== undefined;
+			const all = await docker.list({ ended: needsEnded });
+			options.onExisting?.(all.map(({ name }) => name).sort());
 
-			const all = await docker.list({ ended: true });
-			options.onExisting(all.map(({ name }) => name).sort());
+			const failed = status.crashes?.listed(all) ?? [];
+			if (failed.length > 0)
+				guarded(logger, "looking for crashes", () =>
+					inspections.addEnded(failed).then(() => options.activity?.notify()),
+				);
 			return all.filter(({ running }) => running || keepsFailed);
 		} catch (error) {
 			status.dockerProblem = errorMessage(error);
@@ -199,6 +211,7 @@ export function createContainerWatch(options: ContainerWatchOptions): ContainerW
 			onOpen: () => {
 				status.dockerConnected = true;
 				status.counts.dockerConnections++;
+				status.crashes?.streamOpened();
 				onOpen();
 				const listed = list({ missedEvents: true });
 				guarded(logger, "comparing with the registry", () => listed.then(options.onListed, onFailed));

@@ -87,6 +87,16 @@ export function restartState({ inspect }: Container): { restarts: number; exitCo
 	};
 }
 
+/** Returns whether Docker starts the container again if it exits with a failure now. */
+export function restartsAfterFailure(container: Container): boolean {
+	const policy = field(field(container.inspect, "HostConfig"), "RestartPolicy");
+	const name = text(field(policy, "Name"));
+	if (name !== "on-failure") return name === "always" || name === "unless-stopped";
+
+	const restartsMax = Number(field(policy, "MaximumRetryCount")) || Infinity;
+	return restartState(container).restarts < restartsMax;
+}
+
 /** Returns the further names that a container has in a network. */
 export function networkAliases({ inspect }: Container, network: string): readonly string[] {
 	return list(field(field(field(field(inspect, "NetworkSettings"), "Networks"), network), "Aliases")).map(text);
@@ -96,6 +106,23 @@ export function networkAliases({ inspect }: Container, network: string): readonl
 export function extraHosts({ inspect }: Container): readonly string[] {
 	const entries = list(field(field(inspect, "HostConfig"), "ExtraHosts")).map(text);
 	return entries.map((entry) => entry.replace(/[:=].*/, "").toLowerCase());
+}
+
+export function ranOutOfMemory({ inspect }: Container): boolean {
+	return field(field(inspect, "State"), "OOMKilled") === true;
+}
+
+/**
+ * Returns an ended container with placeholders for the address and the published ports that it has lost, so that it can
+ * be mapped to services. Only their names and IDs are valid.
+ */
+export function withPlaceholders(container: Container): Container {
+	const host = field(container.inspect, "HostConfig");
+	const requested = entries(field(host, "PortBindings")).map(([port]) => port);
+	const published = field(host, "PublishAllPorts") === true ? [...requested, ...container.exposedPorts] : requested;
+
+	const bindings = Object.fromEntries(published.map((port) => [port, [{ hostAddress: "0.0.0.0", hostPort: 1 }]]));
+	return { ...container, addresses: { bridge: "192.0.2.1" }, bindings };
 }
 
 function parseHealth(health: unknown): Container["health"] {

@@ -2,9 +2,10 @@ import { errorCode, errorMessage } from "../lib/errors.ts";
 import type { Logger } from "../lib/log/index.ts";
 import type { Balancer } from "./balancers.ts";
 import { guarded } from "./boundary.ts";
-import { type Container, parseContainer, restartState, signalNumber } from "./container.ts";
+import { type Container, parseContainer, restartState, signalNumber, withPlaceholders } from "./container.ts";
 import type { ContainerTimes } from "./container-times.ts";
 import type { CrashLoops } from "./crash-loops.ts";
+import type { Crashes } from "./crashes.ts";
 import type { Docker } from "./docker.ts";
 import type { Neighbourhood } from "./labels/index.ts";
 import type { NewsLog } from "./news-log.ts";
@@ -15,13 +16,13 @@ import type { SharedNetworks } from "./shared-networks.ts";
 
 /** Maximum number of inspections in progress. Further ones wait, at most one for each container. */
 const inspectionsMax = 8;
-/** A stopped container has no address, but needs one to be mapped to services. Only their names are used. */
-const placeholderAddresses = { bridge: "192.0.2.1" };
 
 /** Reads containers from Docker, and passes their services to the reconciler. */
 export interface Inspections {
 	/** Inspects a container when it is its turn. Resolves when this inspection, or a newer one that replaced it, is complete. */
 	add(inspection: Inspection): Promise<void>;
+	/** Finds out how these containers have ended, one after the other. */
+	addEnded(containerIds: readonly string[]): Promise<void>;
 	/** Returns the containers whose tags are incomplete, so that they are inspected again. Forgets them. */
 	takeUnfinished(): readonly string[];
 }
@@ -35,6 +36,7 @@ export function createInspections(options: {
 	readonly neighbourhood: Neighbourhood;
 	readonly sharedNetworks: SharedNetworks;
 	readonly crashLoops: CrashLoops | undefined;
+	readonly crashes: Crashes | undefined;
 	/** Receives messages with the container as their subject. */
 	readonly news: NewsLog;
 	/** Measures how long changes take; absent if nobody reads it. */
@@ -48,9 +50,25 @@ export function createInspections(options: {
 	const { docker, reconciler, news, logger } = options;
 	const unfinished = new Set<string>();
 
-	const countRestarts = (container: Container, { services, isExcluded }: MappingResult) => {
-		const instances = services.map(({ id, name }) => ({ Service: name, ID: id }));
-		if (!isExcluded) options.crashLoops?.inspected(container, instances);
+	const countRestarts = (container: Container, mapped: MappingResult) => {
+		if (!mapped.isExcluded) options.crashLoops?.inspected(container, listInstances(mapped));
+	};
+
+	/** The ended containers that wait for their inspection, or are being inspected. */
+	const ended = new Set<string>();
+	const inspectEnded = async (containerId: string) => {
+		try {
+			const container = await existing(docker, containerId);
+			if (container === undefined || container.running) return;
+
+			const presumed = await options.servicesOf(withPlaceholders(container), undefined);
+			options.crashes?.ended(container, listInstances(presumed));
+		} catch (error) {
+			const text = `${problemOf(containerId, error)}; whether it has crashed is unknown until the next listing`;
+			news.say(containerId, [{ level: "warn", text }]);
+		} finally {
+			ended.delete(containerId);
+		}
 	};
 
 	const inspect = async (inspection: Inspection) => {
@@ -61,16 +79,14 @@ export function createInspections(options: {
 				reconciler.inspected(inspection, undefined);
 				// A container that crashes at its start is never seen running.
 				if (container !== undefined && options.crashLoops !== undefined && restartState(container).restarts > 0)
-					countRestarts(
-						container,
-						await options.servicesOf({ ...container, addresses: placeholderAddresses }, undefined),
-					);
+					countRestarts(container, await options.servicesOf(withPlaceholders(container), undefined));
 				return;
 			}
 			const peer = await options.sharedNetworks.findOwner(container, (id) => running(docker, id));
 			const mapped = await options.servicesOf(container, peer, options.balancers(), options.neighbourhood);
 			const { services, warnings, skipped, incomplete } = mapped;
 			countRestarts(container, mapped);
+			options.crashes?.running(containerId, listInstances(mapped));
 			if (incomplete === true) unfinished.add(containerId);
 			news.say(containerId, [
 				...warnings.map((text) => ({ level: "warn", text }) as const),
@@ -102,12 +118,21 @@ export function createInspections(options: {
 
 	return {
 		add: createInspectionQueue({ inspect, onDone: options.onNews, logger }).add,
+		async addEnded(containerIds) {
+			const added = containerIds.filter((id) => !ended.has(id));
+			for (const id of added) ended.add(id);
+			for (const id of added) await inspectEnded(id);
+		},
 		takeUnfinished() {
 			const ids = [...unfinished];
 			unfinished.clear();
 			return ids;
 		},
 	};
+}
+
+function listInstances({ services }: MappingResult) {
+	return services.map(({ id, name }) => ({ Service: name, ID: id }));
 }
 
 async function existing(docker: Docker, containerId: string): Promise<Container | undefined> {

@@ -74,7 +74,7 @@ export class JoinedNetworks {
 		return async (container, peer, balancers, neighbourhood) => {
 			const mapped = await servicesOf(container, peer, [], neighbourhood);
 			const routed = mapped.services.filter(({ meta }) => Object.keys(meta).some(isAddressKey));
-			if (routed.length === 0) return servicesOf(container, peer, balancers, neighbourhood);
+			if (routed.length === 0 || !container.running) return servicesOf(container, peer, balancers, neighbourhood);
 			const networks = Object.entries((peer ?? container).addresses).flatMap(([network, address]) =>
 				routed.some((service) => service.address === address) ? [network] : [],
 			);

@@ -1,5 +1,6 @@
 import { BoundedMap } from "../lib/bounded-map.ts";
 import type { CrashLoops } from "./crash-loops.ts";
+import type { Crashes } from "./crashes.ts";
 
 const refusalsMax = 10_000;
 
@@ -16,6 +17,7 @@ export interface SyncStatus {
 	readonly refusals: BoundedMap<string, string>;
 	/** Absent until containers are followed, and with `-compat`. */
 	crashLoops?: CrashLoops;
+	crashes?: Crashes;
 	readonly counts: Record<CountName, number>;
 }
 

@@ -76,7 +76,14 @@ export const toolProblemCodes = [
 	"registration-refused",
 	/** Docker keeps restarting a container. */
 	"crash-loop",
+	/** A container has ended with an error, and Docker does not restart it. */
+	"container-crashed",
 ] as const;
+
+/** Returns whether a problem is about a container of the registrator, which itself still works. */
+export function isCrashCode(code: string | undefined): code is "crash-loop" | "container-crashed" {
+	return code === "crash-loop" || code === "container-crashed";
+}
 
 /** Something that keeps a tool as a whole from doing its job. */
 export interface ToolProblem {
@@ -85,7 +92,7 @@ export interface ToolProblem {
 	readonly Text: string;
 	/** The next step for the operator. */
 	readonly Advice?: string;
-	/** For `crash-loop`: the name of the container, and the instances that it has when it runs. */
+	/** For a crash: the name of the container, and the instances that it has when it runs. */
 	readonly Container?: string;
 	readonly Instances?: readonly { readonly Service: string; readonly ID: string }[];
 }

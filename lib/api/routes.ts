@@ -49,6 +49,8 @@ export const routeCauses = [
 	"ejected",
 	/** Docker keeps restarting a container of the service. */
 	"crash-loop",
+	/** A container of the service has crashed, and stays down. */
+	"container-crashed",
 ] as const;
 
 export type RouteCause = (typeof routeCauses)[number];

@@ -1,14 +1,14 @@
-import type { MergedRoute, RouteInstanceReport, Tool } from "../api/index.ts";
+import { isCrashCode, type MergedRoute, type RouteInstanceReport, type Tool } from "../api/index.ts";
 import { groupBy } from "../group-by.ts";
 import { compareRoutes } from "./merge.ts";
 
 const noTraffic = { Requests: 0, Errors: 0, RequestsPerSecond: 0, ErrorsPerSecond: 0 };
 
-/** Adds the containers that keep crashing to the routes of their services. They are not in the catalog, so no balancer counts them. */
+/** Adds crashed containers to the routes of their services. They are not in the catalog, so no balancer counts them. */
 export function withCrashLoops(routes: readonly MergedRoute[], tools: readonly Tool[]): readonly MergedRoute[] {
 	const crashing = tools.flatMap(({ Node, Problems = [] }) =>
 		Problems.flatMap(({ Code, Text, Instances = [] }) =>
-			Code === "crash-loop" ? Instances.map((instance) => ({ ...instance, Node, Text })) : [],
+			isCrashCode(Code) ? Instances.map((instance) => ({ ...instance, Node, Code, Text })) : [],
 		),
 	);
 	if (crashing.length === 0) return routes;
@@ -36,7 +36,7 @@ export function withCrashLoops(routes: readonly MergedRoute[], tools: readonly T
 		return {
 			...route,
 			State: route.State === "ok" ? "degraded" : route.State,
-			...(isMainCause && { Cause: "crash-loop" }),
+			...(isMainCause && { Cause: own[0]?.Code ?? "crash-loop" }),
 			Problems: isMainCause ? [...texts, ...route.Problems] : [...route.Problems, ...texts],
 			Total: route.Total + absent.length,
 			Instances: [...route.Instances, ...absent],

@@ -2,9 +2,10 @@ import { readFileSync } from "node:fs";
 import { hostname } from "node:os";
 import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
+import type { Verdict } from "../../lib/api/index.ts";
 import { newHost } from "../support/addresses.ts";
-import { type Background, background, eventually } from "../support/programs.ts";
-import { agents, countOf, removeContainers, run, start } from "./registrator-world.ts";
+import { type Background, background, eventually, succeed } from "../support/programs.ts";
+import { agents, countOf, label, removeContainers, run, start } from "./registrator-world.ts";
 
 // Tests a real engine that stops answering, and ports that differ only in their protocol.
 
@@ -40,6 +41,53 @@ describe("disco-registrator and its engine", () => {
 		await eventually("the log names it", () =>
 			registrator.output().includes("container rt-none is skipped: it exposes no port"),
 		);
+	});
+
+	it("a crash stays a warning until the container is started or removed, and a stop is none", async () => {
+		const docker = (...words: readonly string[]) => succeed("docker", words);
+		const expectCrashed = (...texts: readonly string[]) =>
+			eventually(`the warnings are: ${texts.join()}`, async () => {
+				const { Problems } = (await (await fetch(`http://${disco.address}:8500/v1/disco/verdict`)).json()) as Verdict;
+				const found = Problems.flatMap(({ Code, Reason }) => (Code === "container-crashed" ? (Reason ?? "") : []));
+				return found.sort().join() === texts.join();
+			});
+
+		// Each container fails when the file exists, and runs again after a start.
+		const script = "until rm /fail 2>/dev/null; do sleep 0.2; done; exit 3";
+		const launch = (name: string, ...options: readonly string[]) =>
+			docker(
+				"run",
+				"-d",
+				"--name",
+				name,
+				"--expose=80",
+				"--label",
+				label,
+				...options,
+				"busybox:static",
+				"sh",
+				"-c",
+				script,
+			);
+		const fail = (name: string) => docker("exec", "-d", name, "touch", "/fail").then(() => docker("wait", name));
+		await launch("rt-task", "--label=com.docker.compose.oneoff=True");
+		for (const name of ["rt-stopped", "rt-failed", "rt-killed"]) await launch(name);
+		await countOf(disco.address, 6);
+
+		await fail("rt-task");
+		await docker("stop", "-t", "0", "rt-stopped");
+		await fail("rt-failed");
+		process.kill(Number(await docker("inspect", "-f", "{{ .State.Pid }}", "rt-killed")), "SIGKILL");
+
+		const failed = "container rt-failed has crashed (exit code 3)";
+		await expectCrashed(failed, "container rt-killed has crashed (exit code 137)");
+		await countOf(disco.address, 3);
+
+		await docker("rm", "rt-killed");
+		await expectCrashed(failed);
+		await docker("start", "rt-failed");
+		await expectCrashed();
+		await docker("rm", "-f", "rt-failed");
 	});
 
 	it("/ready reports an engine that accepts connections and never answers", async () => {

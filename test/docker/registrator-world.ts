@@ -2,7 +2,7 @@ import type { WantedService } from "../../registrator/registration.ts";
 import { newHost } from "../support/addresses.ts";
 import { type Background, background, eventually, succeed } from "../support/programs.ts";
 
-const label = "disco-registrator-test";
+export const label = "disco-registrator-test";
 
 /** A registry that tests can start. */
 export interface Agent {

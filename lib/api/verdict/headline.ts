@@ -20,6 +20,7 @@ const kinds: readonly Kind[] = [
 	[["route-down", "route-refused"], "a route is down", "routes are down"],
 	["failure", "a problem needs attention", "problems need attention"],
 	[["crash-loop"], "a container keeps crashing", "containers keep crashing"],
+	[["container-crashed"], "a container has crashed", "containers have crashed"],
 	[["service-degraded"], "a service is degraded", "services are degraded"],
 	[["route-degraded"], "a route is degraded", "routes are degraded"],
 	[["starting"], "something is still starting"],

@@ -1,3 +1,4 @@
+import { isCrashCode } from "../../consumers.ts";
 import type { MergedRoute } from "../../routes.ts";
 import type { Facts } from "../facts.ts";
 import { about, type Found, failure, warning } from "../found.ts";
@@ -42,7 +43,7 @@ function routeProblem(
 	if (State === "refused") return failure("route-refused", `${route} is refused: ${reason}`, advice, more);
 	if (State === "down") return failure("route-down", `${route} is down: ${reason}`, advice, more);
 	// The route answers, and the problem of its service or container has the reason.
-	const detail = (Cause === "check-failing" || Cause === "crash-loop") && { IsDetail: true as const };
+	const detail = (Cause === "check-failing" || isCrashCode(Cause)) && { IsDetail: true as const };
 	return warning("route-degraded", `${route} has a problem: ${reason}`, advice, { ...more, ...detail });
 }
 

@@ -1,4 +1,4 @@
-import type { Tool } from "../../consumers.ts";
+import { isCrashCode, type Tool } from "../../consumers.ts";
 import type { Problem, ProblemCode } from "../../problems.ts";
 import type { Facts } from "../facts.ts";
 import { about, type Found, failure, warning } from "../found.ts";
@@ -21,6 +21,7 @@ const severities = new Map<ProblemCode, Problem["Severity"]>([
 	["link-down", "warning"],
 	["routes-stale", "warning"],
 	["crash-loop", "warning"],
+	["container-crashed", "warning"],
 	["docker-unreachable", "warning"],
 	["balancer-silent", "warning"],
 	["registrator-silent", "warning"],
@@ -45,7 +46,7 @@ function toolProblems(tool: Tool, nowMs: number): readonly Found[] {
 	const look = `look in the log of ${who}`;
 	if (Problems.length > 0) {
 		return Problems.map(({ Code, Text, Advice = look, Container }) => {
-			if (Code === "crash-loop" && Container !== undefined)
+			if (isCrashCode(Code) && Container !== undefined)
 				return warning(Code, `on ${Host}, ${Text}`, Advice, {
 					...about("tool", `${Container} on ${Host}`),
 					Reason: Text,
