@@ -10,6 +10,7 @@ import type {
 import { pause } from "../lib/env/index.ts";
 import { DiscoError } from "../lib/errors.ts";
 import { nodeClock } from "../lib/node/clock.ts";
+import { quietMsMin } from "./cut-off.ts";
 import type { EventClient } from "./event.ts";
 import { parseWithFlags } from "./flags-json.ts";
 import { callOptions, parseJson, readAnswer, result } from "./http/read.ts";
@@ -161,6 +162,7 @@ async function* streamed<T>(
 			...callOptions(options),
 			signal: ending.signal,
 		});
+		const openedAtMs = options.clock.monotonicMs();
 		try {
 			if (answer.status >= 400 && answer.status !== 404) throw await streamError(requester, path, answer);
 			if (!/^text\/event-stream\b/.test(answer.headers["content-type"] ?? "")) return "no stream";
@@ -180,6 +182,10 @@ async function* streamed<T>(
 			}
 		} finally {
 			answer.cancel();
+
+			// A proxy that cuts off quiet streams must not cause a growing pause.
+			const hasLasted = options.clock.monotonicMs() - openedAtMs >= quietMsMin;
+			if (answer.status === 200 && hasLasted) state.failures = 0;
 		}
 		throw new DiscoError("STREAM_ENDED", `the stream of ${path} has ended`, { retryable: true });
 	} catch (thrown) {

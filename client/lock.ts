@@ -1,6 +1,7 @@
 import { pause } from "../lib/env/index.ts";
 import { DiscoError, errorMessage } from "../lib/errors.ts";
 import { nodeClock } from "../lib/node/clock.ts";
+import { mayBeCutOff } from "./cut-off.ts";
 import type { KvClient } from "./kv.ts";
 import { cleanKey } from "./kv-path.ts";
 import type { SessionClient } from "./session.ts";
@@ -144,8 +145,12 @@ async function takeLock({ client, key, session, signal, tell }: Taking): Promise
 	while (!signal.aborted) {
 		const { value: pair, index: seen } = await client.kv
 			.get(key, { signal, index, waitMs, consistency: "consistent" })
-			.catch(unlessAborted(signal));
+			.catch(unlessInterrupted(signal, index));
 		if (signal.aborted) return false;
+		if (seen === undefined) {
+			index = 0;
+			continue;
+		}
 		if (pair !== undefined && BigInt(pair.Flags) !== lockFlags) throw conflict(key, "a lock");
 		if (pair?.Session !== undefined && pair.Session !== "") {
 			if (index === 0) tell("Another one holds the lock, waiting ...");
@@ -176,8 +181,12 @@ async function takeSemaphore(taking: Taking): Promise<boolean> {
 	while (!signal.aborted) {
 		const { value: pairs, index: seen } = await client.kv
 			.list(`${prefix}/`, { signal, index, waitMs, consistency: "consistent" })
-			.catch(unlessAborted(signal));
+			.catch(unlessInterrupted(signal, index));
 		if (signal.aborted) return false;
+		if (seen === undefined) {
+			index = 0;
+			continue;
+		}
 		const pair = pairs?.find((each) => each.Key === key);
 		if (pair !== undefined && BigInt(pair.Flags) !== semaphoreFlags) throw conflict(key, "a semaphore");
 		const state = parseState(pair?.Value ?? null, holders);
@@ -263,9 +272,13 @@ function parseState(value: string | null, limit: number): SemaphoreState {
 	}
 }
 
-function unlessAborted(signal: AbortSignal): (error: unknown) => { readonly value: undefined; readonly index: 0 } {
-	return (error) => {
-		if (signal.aborted) return { value: undefined, index: 0 };
+/** Returns the error handler of a blocking query that starts now. An abort or a proxy's timeout gives an empty result. */
+function unlessInterrupted(signal: AbortSignal, index: number) {
+	const askedAtMs = nodeClock.monotonicMs();
+
+	return (error: unknown) => {
+		const isCutOff = mayBeCutOff(error, index, nodeClock.monotonicMs() - askedAtMs);
+		if (signal.aborted || isCutOff) return { value: undefined, index: undefined };
 		throw error;
 	};
 }

@@ -1,11 +1,12 @@
 import { expect, test } from "vitest";
 import type { Clock } from "../lib/env/index.ts";
 import { DiscoError } from "../lib/errors.ts";
+import { HttpStatusError } from "./errors.ts";
 import { type ReadResult, type WatchFailure, type WatchOptions, type WatchQuery, watch } from "./index.ts";
 
 type Step =
 	| { readonly index: number; readonly value?: string; readonly tookMs?: number }
-	| { readonly error: DiscoError };
+	| { readonly error: DiscoError; readonly tookMs?: number };
 
 /** Creates a clock that jumps to the next timer as soon as one is set; `pauses` are the requested delays. */
 function jumpingClock() {
@@ -51,8 +52,8 @@ async function follow(script: readonly Step[], options: Partial<WatchOptions> = 
 			controller.abort();
 			throw new Error("aborted");
 		}
+		pass(step.tookMs ?? ("error" in step ? 0 : 1000));
 		if ("error" in step) throw step.error;
-		pass(step.tookMs ?? 1000);
 		return { value: step.value ?? "", index: step.index, knownLeader: true, lastContactMs: 0 };
 	};
 	let failure: unknown;
@@ -164,4 +165,22 @@ test("the signal ends a pause immediately", async () => {
 		},
 	});
 	expect(await answers.next()).toEqual({ done: true, value: undefined });
+});
+
+test.each([
+	["504", new HttpStatusError(504, "", "gateway timeout")],
+	["a closed connection", new DiscoError("AGENT_UNREACHABLE", "closed", { retryable: true })],
+])("a quiet query that a proxy ends with %s is no failure, unless the next read fails too", async (_, error) => {
+	const attempts: number[] = [];
+	const onError = ({ attempt }: WatchFailure) => {
+		attempts.push(attempt);
+		return "retry" as const;
+	};
+	const cutOff = { error, tookMs: 30_000 };
+
+	const { asked } = await follow([{ index: 5 }, cutOff, { index: 5 }, cutOff, { index: 5 }, cutOff, cutOff], {
+		onError,
+	});
+	expect(asked.slice(0, 7)).toEqual([0, 5, 0, 5, 0, 5, 0]);
+	expect(attempts).toEqual([1]);
 });

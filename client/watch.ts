@@ -1,5 +1,6 @@
 import { type Clock, pause, type Random } from "../lib/env/index.ts";
 import { DiscoError, errorMessage } from "../lib/errors.ts";
+import { mayBeCutOff } from "./cut-off.ts";
 import type { ReadResult } from "./http/read.ts";
 
 /** The options that the loop sets for each read; pass them to the read. */
@@ -57,7 +58,7 @@ const pollPauseMs = 2_000;
  *
  * Follows the rules of the API's documentation: if the index goes backwards, the loop starts again from 0. The first read after an
  * outage does not block, because an agent that has lost its data would not answer for the old index until the wait is over. Agents that
- * answer without waiting, and failures, make the loop pause.
+ * answer without waiting, and failures, make the loop pause. A quiet query that a proxy cuts off is not a failure.
  */
 export async function* watch<T>(
 	read: (query: WatchQuery) => Promise<ReadResult<T>>,
@@ -72,22 +73,28 @@ export async function* watch<T>(
 	let filtered = false;
 	/** The agent was unreachable and may have lost its data. Its indexes would then take a long time to reach ours. */
 	let wasGone = false;
+	let wasCutOff = false;
 	while (!signal.aborted) {
 		const askedAtMs = options.clock.monotonicMs();
+		const askedIndex: number = wasGone || wasCutOff ? 0 : index;
+		wasCutOff = false;
 		let answer: ReadResult<T>;
 		try {
 			answer = await read({
-				index: wasGone ? 0 : index,
+				index: askedIndex,
 				waitMs: filtered ? Math.min(waitMs, filteredWaitMs) : waitMs,
 				signal,
 			});
 			failures = 0;
 		} catch (thrown) {
 			if (signal.aborted) return;
-			failures++;
-			const retryInMs = backoffMs(failures, options);
 			const error = asDiscoError(thrown);
 			wasGone ||= error.code === "AGENT_UNREACHABLE";
+			wasCutOff = mayBeCutOff(error, askedIndex, options.clock.monotonicMs() - askedAtMs);
+			if (wasCutOff) continue;
+
+			failures++;
+			const retryInMs = backoffMs(failures, options);
 			const verdict =
 				options.onError?.({ error, attempt: failures, retryInMs }) ?? (error.retryable ? "retry" : "stop");
 			if (verdict === "stop") throw error;
