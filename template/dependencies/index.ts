@@ -1,5 +1,6 @@
 /** The data that templates use: one file for each kind of dependency, and the records that templates see. */
 export { datacentersDependency } from "./datacenters.ts";
+export { type DefaultProtection, defaultProtectionDependency, defaultSetKey } from "./default-protection.ts";
 export type { Dependency, Fetched, FetchOptions, NomadRead } from "./dependency.ts";
 export { fileDependency } from "./file.ts";
 export { hostAddressDependency, hostAddressReader } from "./host-address.ts";

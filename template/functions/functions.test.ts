@@ -229,6 +229,31 @@ describe("API functions", () => {
 		]);
 	});
 
+	it.each([
+		["open", "plain public "],
+		["protects", "plain "],
+		["unknown", "plain "],
+	])("leave out protected instances of proxies if the default set is %s", async (byDefault, served) => {
+		const instance = (ID: string, ServiceMeta: object) => ({ ID, Address: "10.0.0.1", Port: 80, ServiceMeta });
+		const data = {
+			"routes.default-protection": byDefault,
+			"health.service(api|passing)": [
+				instance("plain", {}),
+				instance("public", { route: "shop.example.com" }),
+				instance("admin", { route: "admin.example.com", route_auth: "team" }),
+			],
+		};
+		const ids = (target: string) =>
+			render(`{{ range instances "api" | entriesFor "${target}" }}{{ .ID }} {{ end }}`, data);
+
+		for (const target of ["haproxy", "nginx", "iptables", "nftables", "f5"]) {
+			const { text, warnings } = await ids(target);
+			expect(text).toBe(served);
+			expect(warnings.at(-1)).toMatch(/"admin" .* is left out: its route asks for protection \(ROUTE_AUTH\)/);
+		}
+		expect((await ids("prometheus")).text).toBe("plain public admin ");
+	});
+
 	it("treat missing maps like Go's nil maps", async () => {
 		const lists = { "health.service(api|passing)": [{ ID: "a", Checks: [{ Status: "passing", CheckID: "c" }] }] };
 		const each = async (text: string) => (await render(`{{ range service "api" }}${text}{{ end }}`, lists)).text;

@@ -1,10 +1,10 @@
 import { BlockList } from "node:net";
 import type { NetworkInterfaceInfo } from "node:os";
 import { namedNetworks } from "../../../lib/routes/index.ts";
+import { privateDomains } from "../../../lib/routes/protection.ts";
 import type { Route } from "./types.ts";
 
-/** Names below these domains sound private, so they are. */
-export const privateDomains: readonly string[] = ["internal", "localhost"];
+export { privateDomains };
 
 /** Loopback, the private and link-local networks, and the shared addresses that Tailscale uses. */
 const privateRanges = ["lan", "tailscale"].flatMap((name) => namedNetworks.get(name) ?? []);

@@ -25,6 +25,7 @@ import { recordTypes } from "../record-types.ts";
 import { elementsOf, textMap, textOf, typeName } from "../values.ts";
 import { type AddressKind, connectionOf, hostPort, splitHostPort } from "./addresses.ts";
 import { hostNames, type Named, type NameRule, uniqueNames } from "./names.ts";
+import { hasRoute, mayServe } from "./protected.ts";
 import { quotes } from "./quoting.ts";
 import { reported, targetOf } from "./targets.ts";
 
@@ -118,16 +119,18 @@ export function entryFunctions(context: FunctionContext): FunctionFamily {
 	}
 
 	function instances(target: string, list: readonly ServiceInstanceRecord[]): GoValue {
-		const { address, instances: rule } = targetOf(target);
+		const { address, serves, instances: rule } = targetOf(target);
 		const places = new Map<ServiceInstanceRecord, string>();
 		const describe = ({ ID = "", Name = "", Node = "" }: Partial<ServiceInstanceRecord>) =>
 			`instance ${JSON.stringify(ID)} of service ${JSON.stringify(Name)} on node ${JSON.stringify(Node)}`;
 		for (const instance of list) {
+			const leaveOut = (reason: string) => context.warnOnce(`${target}: ${describe(instance)} is left out: ${reason}`);
+			if (serves === true && !mayServe(instance, context.data, leaveOut)) continue;
+
 			// Fields can be missing in the data of tests.
 			const connection = connect(address, instance.Address ?? "", instance.Port ?? 0);
 			if (connection === undefined) continue;
-			if ("problem" in connection)
-				context.warnOnce(`${target}: ${describe(instance)} is left out: ${connection.problem}`);
+			if ("problem" in connection) leaveOut(connection.problem);
 			else places.set(instance, hostPort(connection.host, connection.port));
 		}
 		const entries = named(target, rule, [...places.keys()], (instance) => ({
@@ -172,7 +175,7 @@ export function entryFunctions(context: FunctionContext): FunctionFamily {
 
 	return {
 		entriesFor: goFunc("func(string, any) (any, error)", (target: string, list: GoValue) => {
-			const { address } = targetOf(target);
+			const { address, serves } = targetOf(target);
 			const { elem, raw } = listOf(list);
 			switch (elem) {
 				case "<nil>":
@@ -182,7 +185,8 @@ export function entryFunctions(context: FunctionContext): FunctionFamily {
 				case "*dependency.HealthService": {
 					const records = raw as readonly ServiceInstanceRecord[];
 					const looksUp = address === "resolved" && records.some(({ Address }) => isIP(Address ?? "") === 0);
-					return looksUp ? instances(target, records) : remembered(target, raw, () => instances(target, records));
+					const needsData = looksUp || (serves === true && records.some(hasRoute));
+					return needsData ? instances(target, records) : remembered(target, raw, () => instances(target, records));
 				}
 				case "*dependency.KeyPair":
 					return pairs(target, pairType, raw as readonly KeyPairRecord[]);

@@ -15,10 +15,12 @@ export interface Target {
 	readonly quote?: QuoteTarget;
 	/** Set if keys are nested by their slashes. Lists of keys then keep their type, so that `byKey` and `explode` accept them. */
 	readonly nests?: true;
+	/** Set if the target lets clients reach the instances, so that those with protected routes are left out. */
+	readonly serves?: true;
 }
 
 const all = (rule: NameRule) => ({ services: rule, instances: rule, keys: rule });
-const proxy = { services: hostNames, instances: anyNames, keys: hostNames } as const;
+const proxy = { services: hostNames, instances: anyNames, keys: hostNames, serves: true } as const;
 const environment: Target = { ...all(variables), address: "host", omitsClashes: true };
 const document: Target = { ...all(anyNames), address: "host", omitsClashes: true, nests: true };
 
@@ -27,7 +29,7 @@ const targets: Readonly<Record<string, Target>> = {
 	nginx: { ...proxy, address: "resolved" },
 	iptables: { ...proxy, address: "ipv4" },
 	nftables: { ...proxy, address: "ipv4" },
-	f5: { services: properties, instances: serverNames, keys: properties, address: "ip" },
+	f5: { services: properties, instances: serverNames, keys: properties, address: "ip", serves: true },
 	prometheus: { services: anyNames, instances: anyNames, keys: labels, address: "host" },
 	dotenv: { ...environment, quote: "dotenv" },
 	compose: { ...environment, quote: "compose" },
