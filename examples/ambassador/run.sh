@@ -2,6 +2,7 @@
 # Ambassador: a program knows only 127.0.0.1:PORT. disco connect listens there and forwards the connections to healthy instances.
 set -eu
 . "$(dirname "$0")/../common/example.sh"
+needs curl
 agent
 
 step "Two instances of web start, and disco connect in front of them. The program asks only $HOST:9100."

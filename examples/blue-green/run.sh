@@ -2,6 +2,7 @@
 # Blue/green and canary: tags tell two versions of a service apart, and keys set how many requests each one gets from HAProxy.
 set -eu
 . "$(dirname "$0")/../common/example.sh"
+needs curl dig haproxy
 agent
 
 step "Version 1 runs as blue (two instances). disco-template configures HAProxy."

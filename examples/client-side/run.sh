@@ -2,6 +2,7 @@
 # Client-side discovery: the program itself chooses an instance, with the typed client or with SRV records.
 set -eu
 . "$(dirname "$0")/../common/example.sh"
+needs curl jq dig
 agent
 
 step "Three instances of web start. web-3 has three times the weight of the others."

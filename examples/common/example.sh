@@ -21,6 +21,13 @@ done
 # Debian installs HAProxy, nginx and the monitoring plugins in folders that are not on every user's PATH.
 PATH=$work/bin:$PATH:/usr/sbin:/usr/lib/nagios/plugins
 
+# needs PROGRAM...: ends the example if a program is missing, because a check that cannot run must not count as a "no".
+needs() {
+	for program in "$@"; do
+		command -v "$program" >/dev/null || { echo "this example needs $program; install it" >&2 && exit 1; }
+	done
+}
+
 # Examples that change something outside of $work redefine this function.
 undo() { :; }
 
@@ -139,7 +146,10 @@ show() {
 }
 
 # look NAME [TYPE]: prints the agent's DNS answer, sorted. show_dns also prints the command.
-look() { dig +short +time=2 +tries=2 "@$HOST" -p 8600 "$@" | sort; }
+look() {
+	records=$(dig +short +time=2 +tries=2 "@$HOST" -p 8600 "$@") || { echo "dig has failed with status $?" && return 1; }
+	[ -z "$records" ] || printf '%s\n' "$records" | sort
+}
 show_dns() {
 	printf '$ dig +short @%s -p 8600 %s\n' "$HOST" "$*"
 	look "$@"

@@ -3,6 +3,7 @@
 # balances the load.
 set -eu
 . "$(dirname "$0")/../common/example.sh"
+needs curl jq haproxy etcd
 export ETCD="http://$HOST:2379"
 peer=http://$HOST:2380
 start etcd etcd --data-dir "$work/etcd" --listen-client-urls "$ETCD" --advertise-client-urls "$ETCD" --listen-peer-urls "$peer" \

@@ -5,6 +5,7 @@
 #
 # Environment: ETCD (URL), PAUSE (seconds between two checks), TTL (seconds until the entry expires).
 set -eu
+command -v curl >/dev/null || { echo "sidekick.sh needs curl" >&2 && exit 1; }
 name=$1 address=$2 port=$3
 etcd=${ETCD:-http://127.0.0.1:2379} pause=${PAUSE:-20} ttl=${TTL:-30}
 base64_of() { printf %s "$1" | base64 | tr -d '\n'; }

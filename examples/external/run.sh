@@ -2,6 +2,7 @@
 # External services, such as a managed database or a partner's host: they have no agent, but are found like all others.
 set -eu
 . "$(dirname "$0")/../common/example.sh"
+needs curl dig
 agent
 api=http://$HOST:8500/v1
 

@@ -2,6 +2,7 @@
 # A feature flag: a key switches a new function on while the program runs, first for some customers.
 set -eu
 . "$(dirname "$0")/../common/example.sh"
+needs curl
 agent
 start shop node "$here/shop.mjs" "$HOST" 9001
 shop=$pid

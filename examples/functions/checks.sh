@@ -2,6 +2,7 @@
 # Script, HTTP, TCP and TTL checks: each one passes and fails, and DNS follows.
 set -eu
 . "$(dirname "$0")/../common/example.sh"
+needs curl jq dig
 agent -enable-local-script-checks -config-file "$here/web-app.json" -hcl "services = [{ name = \"job\", check = {
 	id = \"job\", interval = \"200ms\", args = [\"sh\", \"$work/job.sh\"] } }]"
 status() { ask "/agent/checks" ".[\"$1\"].Status" | tr -d '"'; }

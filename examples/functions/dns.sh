@@ -2,6 +2,7 @@
 # DNS: services, tags, ports, nodes and addresses; only healthy instances are in the answers.
 set -eu
 . "$(dirname "$0")/../common/example.sh"
+needs curl dig
 agent
 
 step "Two instances of web start, with the tags v1 and v2 and a check each."

@@ -2,6 +2,7 @@
 # The HTTP API: register a service, query each group of paths, and wait for a change.
 set -eu
 . "$(dirname "$0")/../common/example.sh"
+needs curl jq
 agent
 api=http://$HOST:8500/v1
 

@@ -2,6 +2,7 @@
 # Keys: write, read, list, check-and-set, transactions, and history.
 set -eu
 . "$(dirname "$0")/../common/example.sh"
+needs curl jq
 agent -hcl 'kv_history { "service/" = "20" }'
 api=http://$HOST:8500/v1
 

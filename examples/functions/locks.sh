@@ -2,6 +2,7 @@
 # Locks: one holder in the whole cluster, two holders, and a holder that dies.
 set -eu
 . "$(dirname "$0")/../common/example.sh"
+needs curl jq
 agent
 
 step "Five programs add 1 to the same number, one after the other, because each one holds the lock:"

@@ -2,6 +2,7 @@
 # Watches run a command after each change. Events and disco exec reach all agents.
 set -eu
 . "$(dirname "$0")/../common/example.sh"
+needs curl jq
 agent -hcl 'disable_remote_exec = false'
 
 step "A watch runs a command for the first result and after each change, with the result as standard input."

@@ -3,6 +3,7 @@
 # such as REDIS_MASTER_SERVICE_HOST.
 set -eu
 . "$(dirname "$0")/../common/example.sh"
+needs curl jq dig
 agent -enable-script-checks
 
 step "1. Pods with labels are instances with metadata. The selector app: MyApp is a filter:"

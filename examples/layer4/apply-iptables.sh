@@ -6,7 +6,13 @@ iptables=${IPTABLES:-iptables}
 
 "$iptables-restore" --wait --noflush "$1"
 
-hook() { "$iptables" --wait -t "$1" -C "$2" -j DISCO 2>/dev/null || "$iptables" --wait -t "$1" -I "$2" -j DISCO; }
+# Only the status 1 means that the jump is missing. After any other failure, another one would pile up.
+hook() {
+	status=0
+	message=$("$iptables" --wait -t "$1" -C "$2" -j DISCO 2>&1) || status=$?
+	[ $status -le 1 ] || { echo "$message" >&2 && exit $status; }
+	[ $status = 0 ] || "$iptables" --wait -t "$1" -I "$2" -j DISCO
+}
 hook nat PREROUTING
 hook nat OUTPUT
 hook filter FORWARD

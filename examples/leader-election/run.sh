@@ -2,6 +2,7 @@
 # Leader election: one of several equal workers leads. When it exits or dies, another one takes over.
 set -eu
 . "$(dirname "$0")/../common/example.sh"
+needs curl jq
 agent
 
 step "1. For any program: disco lock runs it only while it holds the lock."

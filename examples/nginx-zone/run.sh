@@ -2,6 +2,7 @@
 # nginx follows the catalog through DNS, without a template or a reload. NGINX_PROGRAM selects another nginx than the one on the PATH.
 set -eu
 . "$(dirname "$0")/../common/example.sh"
+needs curl jq "${NGINX_PROGRAM:-nginx}"
 # An answer over UDP has at most three instances; nginx asks for the others when the answer says that it is truncated.
 agent -hcl 'dns_config { enable_truncate = true }'
 nginx=${NGINX_PROGRAM:-nginx}
@@ -23,7 +24,7 @@ expect() {
 	eventually "$wanted" '[ "$(answers)" = "$wanted " ]'
 	echo "$wanted"
 }
-workers() { pgrep -P "$nginx_pid" | sort | tr '\n' ' '; }
+workers() { ps -A -o pid= -o ppid= | awk -v parent="$nginx_pid" '$2 == parent { print $1 }' | sort | grep .; }
 
 variant=$(sh "$here/variant.sh")
 step "$("$nginx" -v 2>&1): $variant"

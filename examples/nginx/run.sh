@@ -2,6 +2,7 @@
 # nginx as the load balancer: disco-template writes its configuration, tests it, and reloads nginx after each change.
 set -eu
 . "$(dirname "$0")/../common/example.sh"
+needs curl jq nginx
 agent
 export NGINX_LISTEN="$HOST:8080" NGINX_PID="$work/nginx.pid"
 

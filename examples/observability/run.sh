@@ -2,6 +2,7 @@
 # Prometheus reads the metrics of all four programs, and checks the alert rules.
 set -eu
 . "$(dirname "$0")/../common/example.sh"
+needs curl jq prometheus
 agent -hcl 'telemetry { prometheus_retention_time = "60s" }'
 
 # Three programs use the agent. Declared services stand for containers.

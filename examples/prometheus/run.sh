@@ -2,6 +2,7 @@
 # Prometheus finds its targets in a file from disco-template, or asks the agent (consul_sd_configs).
 set -eu
 . "$(dirname "$0")/../common/example.sh"
+needs curl jq prometheus promtool
 agent -hcl 'telemetry { prometheus_retention_time = "60s" }'
 register() {
 	web "shop-$1" "900$1"

@@ -2,6 +2,7 @@
 # Four ways to register a service: by HTTP, by file, by the service itself, and by a third party.
 set -eu
 . "$(dirname "$0")/../common/example.sh"
+needs curl jq python3
 # The published file expects the check in /usr/local/bin, but here it is next to this script. A shorter interval saves time.
 sed "s#/usr/local/bin#$here#; s/10s/500ms/" "$here/redis.json" >"$work/redis.json"
 export REDIS_HOST="$HOST"

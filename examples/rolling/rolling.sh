@@ -22,6 +22,9 @@ patience=${PATIENCE:-60}
 say() { printf 'rolling: %s\n' "$*"; }
 fail() { say "$*" >&2; exit 1; }
 
+# Without curl, every new container would look unhealthy.
+command -v curl >/dev/null || fail "curl is missing; install it"
+
 # ask PATH: prints the registry's answer. curl reads the token from standard input, so that it is not in the process list.
 ask() {
 	{ [ -z "${CONSUL_HTTP_TOKEN:-}" ] || printf 'header = "X-Consul-Token: %s"\n' "$CONSUL_HTTP_TOKEN"; } |

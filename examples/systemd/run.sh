@@ -3,6 +3,7 @@
 # The example uses units of your user (systemctl --user) and removes them at the end.
 set -eu
 . "$(dirname "$0")/../common/example.sh"
+needs curl dig systemctl
 user="systemctl --user"
 $user show --property=Version >/dev/null || { echo "systemd does not answer for your user (systemctl --user); log in with a session, or run loginctl enable-linger" >&2; exit 1; }
 agent

@@ -2,6 +2,7 @@
 # A watch runs a handler when the checks of a service change: from the command line, and from the agent's configuration.
 set -eu
 . "$(dirname "$0")/../common/example.sh"
+needs curl jq
 export ALERTS="$work/alerts"
 # The configured handlers are a program and an HTTP call.
 start hook node -e "require('http').createServer((q, s) => q.on('data', (d) => console.log(String(d))).on('end', () => s.end())).listen(9100, '$HOST')"

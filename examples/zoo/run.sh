@@ -2,6 +2,7 @@
 # Two servers and a client on one machine, each with its own ports, and a service that registers with the client.
 set -eu
 . "$(dirname "$0")/../common/example.sh"
+needs curl jq dig
 if curl -s -o /dev/null "http://$HOST:8500/"; then
 	port_is_taken
 fi

@@ -1,7 +1,8 @@
-import { readdirSync, readFileSync } from "node:fs";
-import { resolve } from "node:path";
+import { readdirSync, readFileSync, symlinkSync } from "node:fs";
+import { join, resolve } from "node:path";
 import { expect, test } from "vitest";
 import { newHost } from "../support/addresses.ts";
+import { busyboxDirectory, findProgram } from "../support/busybox.ts";
 import { isLong } from "../support/long.ts";
 import { outcome } from "../support/programs.ts";
 
@@ -16,12 +17,16 @@ export interface Example {
 	readonly isSlow?: true;
 }
 
-/** Runs the examples like a reader would. Each must succeed, print what its page promises, and leave no process behind. */
+/**
+ * Runs the examples like a reader would, with dash and with BusyBox alone. Each must succeed, print what its page promises,
+ * and leave no process behind.
+ */
 export function testExamples(list: readonly Example[]): void {
 	for (const { script, shows, wrapper = [] } of list.filter(({ isSlow }) => isLong || !isSlow)) {
-		test(script, async () => {
+		test.each(["dash", "BusyBox"])(`${script} with %s`, async (shell) => {
 			const host = newHost();
-			const [program = "sh", ...args] = [...wrapper, "sh", resolve("examples", script)];
+			const path = resolve("examples", script);
+			const [program = "sh", ...args] = [...wrapper, ...shellWords(shell, path), path];
 			const { exitCode, stdout, stderr } = await outcome(program, args, { env: { HOST: host }, timeoutMs: 110_000 });
 			expect(exitCode, `${stdout}\n${stderr}`).toBe(0);
 			for (const text of shows) {
@@ -32,6 +37,20 @@ export function testExamples(list: readonly Example[]): void {
 			await expect.poll(() => processesWith(`HOST=${host}`), { timeout: 10_000 }).toEqual([]);
 		});
 	}
+}
+
+/** With BusyBox, the script finds only the programs that its line `needs` names. */
+function shellWords(shell: string, script: string): readonly string[] {
+	if (shell === "dash") return [findProgram("dash")];
+
+	const needs = /^needs (.*)$/m.exec(readFileSync(script, "utf8"))?.[1] ?? "";
+	const programs = needs.replace(/"\$\{\w+:-(\w+)\}"/g, "$1").split(" ");
+
+	// The Python on the PATH can be a version manager's script, which needs Bash.
+	const directory = busyboxDirectory(programs.filter((name) => name !== "python3"));
+	if (programs.includes("python3")) symlinkSync("/usr/bin/python3", join(directory, "python3"));
+
+	return ["env", `PATH=${directory}`, join(directory, "sh")];
 }
 
 /** Returns the command lines of the processes that have this variable. */
