@@ -1,3 +1,4 @@
+import { becomeReaper } from "../lib/process/process-one.ts";
 import { mayRunServer, sizeHeap } from "../lib/start/heap.ts";
 import { runCommandLine } from "./commands/index.ts";
 import { titleWithoutSecrets } from "./commands/process-title.ts";
@@ -6,6 +7,10 @@ if (mayRunServer(process.argv.slice(2))) sizeHeap();
 
 const title = titleWithoutSecrets(process.argv);
 if (title !== undefined) process.title = title;
+
+// The children of these commands can leave orphans. The arguments of a shell as process 1 would show the secrets.
+const runsChildren = ["lock", "watch", "dev"].includes(process.argv[2] ?? "");
+if (runsChildren && title === undefined) becomeReaper("disco", { repeatsInterrupt: true });
 
 runCommandLine(process.argv.slice(2)).then(
 	(exitCode) => {

@@ -2,6 +2,7 @@ import { formatDuration } from "../lib/duration.ts";
 import { type Clock, pause } from "../lib/env/index.ts";
 import { errorMessage } from "../lib/errors.ts";
 import type { Logger } from "../lib/log/index.ts";
+import { CommandAttempts, type CommandOutcome, exhaustedText } from "../lib/process/attempts.ts";
 import { invocationOf } from "../lib/process/command.ts";
 import { exitAdvice } from "../lib/process/start-failure.ts";
 import type { SupervisedProgram } from "../lib/process/supervisor.ts";
@@ -9,10 +10,8 @@ import { startProgram } from "./child.ts";
 import type { Config } from "./config.ts";
 import type { Variables } from "./environment.ts";
 import type { Outputs } from "./outputs.ts";
+import { checkVariables } from "./start-check.ts";
 import type { Wanted } from "./wanted.ts";
-
-/** The pauses before the retries. There are only a few, because each attempt with a bad value can cost requests. */
-const retryPausesMs = [2_000, 6_000];
 
 interface Dependencies {
 	readonly path: string | undefined;
@@ -31,19 +30,27 @@ interface Change {
 
 type Outcome = "applied" | "failed" | "abandoned";
 
+/** The outcome of one run, with the reason if it has not succeeded. */
+interface Run {
+	readonly outcome: CommandOutcome;
+	readonly reason: string;
+}
+
 /** Applies changes with the command of `-on-change exec=...`. */
 export class ChangeCommand {
 	readonly #dependencies: Dependencies;
-	readonly #closing = new AbortController();
+	#isClosing = false;
 	#running: SupervisedProgram | undefined;
 	#applying: Promise<Outcome> | undefined;
+	/** Ends the pause before a retry if the retry has become pointless. */
+	#review: (() => void) | undefined;
 	#hasFailed = false;
 
 	constructor(dependencies: Dependencies) {
 		this.#dependencies = dependencies;
 	}
 
-	/** Whether the last run has failed. */
+	/** Whether the last run has not succeeded. */
 	get hasFailed(): boolean {
 		return this.#hasFailed;
 	}
@@ -53,58 +60,88 @@ export class ChangeCommand {
 		this.#hasFailed = false;
 	}
 
-	/** Writes the file and runs the command. After each failure, it restores the previous file. Errors: those of `Outputs.write`. */
+	/**
+	 * Writes the file and runs the command. After each failure, it restores the previous file. Errors: those of
+	 * `Outputs.write` and `checkVariables`.
+	 */
 	apply(change: Change): Promise<Outcome> {
 		this.#applying = this.#apply(change);
 		return this.#applying;
+	}
+
+	/** Reports new data, so that a newer change does not wait for the next retry of an older one. */
+	dataArrived(): void {
+		this.#review?.();
 	}
 
 	kill(): void {
 		this.#running?.kill();
 	}
 
-	/** Stops a running command, which may need time to undo its work, and resolves when the previous file is restored. */
+	/** Stops a running command, which may need time to undo its work, and resolves when it has ended. */
 	async close(): Promise<void> {
-		this.#closing.abort();
+		this.#isClosing = true;
+		this.#review?.();
 		await Promise.allSettled([this.#running?.stop(), this.#applying]);
 	}
 
 	async #apply({ line, next, config, isSuperseded }: Change): Promise<Outcome> {
 		const { outputs, clock, logger } = this.#dependencies;
-		const closing = this.#closing.signal;
-		const pausesMs = config.once ? [] : [...retryPausesMs];
+		const isObsolete = () => this.#isClosing || isSuperseded();
+
+		// No retry would help if the command cannot get these variables.
+		checkVariables(next.child);
+
+		const mark = await outputs.attemptsFor(JSON.stringify([line, config.changeLimits.timeoutMs]), next, config);
+		const attempts = new CommandAttempts({ clock, retries: config.retriesCommands, record: mark?.record });
+		if (attempts.isExhausted) {
+			this.#hasFailed = true;
+			logger.error(`the -on-change command does not run, because ${exhaustedText(mark?.path ?? "")}`);
+			return "failed";
+		}
 
 		do {
 			const trial = await outputs.writeOnTrial(next, config);
-			const failure = await this.#run(line, next.child, config.changeLimits);
-			this.#hasFailed = failure !== undefined;
-			if (failure === undefined) {
+			await attempts.begin();
+			const { outcome, reason } = await this.#run(line, next.child, config.changeLimits);
+
+			this.#hasFailed = outcome !== "applied";
+			if (outcome === "applied") {
 				await trial.commit();
 				return "applied";
 			}
 
-			await trial.rollBack();
-			if (closing.aborted) break;
+			// After an unknown outcome, a service manager may still be starting the application with the new file.
+			if (outcome === "failed") await trial.rollBack();
+			const pauseMs = await attempts.end(outcome);
+			if (this.#isClosing) break;
 
-			const pauseMs = pausesMs.shift();
-			if (pauseMs === undefined) {
-				logger.error(`${failure}; the change is not applied${config.once ? "" : ", waiting for the next one"}`);
+			if (pauseMs === undefined || config.once) {
+				const result = outcome === "failed" ? "is not applied" : "may not be applied";
+				logger.error(`${reason}; the change ${result}${config.once ? "" : ", waiting for the next one"}`);
 				return "failed";
 			}
 
-			logger.error(`${failure}; retrying in ${formatDuration(pauseMs)}`);
-			await pause(pauseMs, clock, closing);
-		} while (!closing.aborted && !isSuperseded());
+			logger.error(`${reason}; retrying in ${formatDuration(pauseMs)}`);
+			await this.#pauseUnless(isObsolete, pauseMs);
+		} while (!isObsolete());
 
 		return "abandoned";
 	}
 
-	/** Returns why the command has failed, or undefined after a success. Daemons that it has started keep running. */
-	async #run(
-		line: string,
-		variables: Variables,
-		{ timeoutMs, killTimeoutMs }: Config["changeLimits"],
-	): Promise<string | undefined> {
+	async #pauseUnless(isObsolete: () => boolean, pauseMs: number): Promise<void> {
+		const waiting = new AbortController();
+		this.#review = () => {
+			if (isObsolete()) waiting.abort();
+		};
+
+		this.#review();
+		await pause(pauseMs, this.#dependencies.clock, waiting.signal);
+		this.#review = undefined;
+	}
+
+	/** Runs the command once. Daemons that it has started keep running. */
+	async #run(line: string, variables: Variables, { timeoutMs, killTimeoutMs }: Config["changeLimits"]): Promise<Run> {
 		const { path, clock } = this.#dependencies;
 		const command = { words: [line], killSignal: "SIGTERM", killTimeoutMs, splayMs: 0 } as const;
 
@@ -112,20 +149,25 @@ export class ChangeCommand {
 		try {
 			program = await startProgram({ command, variables, path, scope: "descendants", clock });
 		} catch (error) {
-			return `-on-change: ${errorMessage(error)}`;
+			return { outcome: "failed", reason: `-on-change: ${errorMessage(error)}` };
 		}
 
 		this.#running = program;
-		if (this.#closing.signal.aborted) void program.stop();
+		if (this.#isClosing) void program.stop();
 		const timeout = clock.after(timeoutMs, () => void program.stop());
 		const { code, signal } = await program.exited;
 		timeout.cancel();
 		await program.cleanUp();
 		this.#running = undefined;
 
-		if (program.wasAskedToEnd)
-			return `the -on-change command did not end within ${formatDuration(timeoutMs)} (exec.timeout)`;
-		if (code === 0) return undefined;
-		return `the -on-change command ended with ${signal ?? code}${exitAdvice(invocationOf({ text: line }), code, path)}`;
+		if (program.wasAskedToEnd) {
+			const reason = `the -on-change command did not end within ${formatDuration(timeoutMs)} (exec.timeout)`;
+			return { outcome: "unknown", reason };
+		}
+		if (code === 0) return { outcome: "applied", reason: "" };
+
+		const advice = exitAdvice(invocationOf({ text: line }), code, path);
+		const outcome = signal !== null || this.#isClosing ? "unknown" : "failed";
+		return { outcome, reason: `the -on-change command ended with ${signal ?? code}${advice}` };
 	}
 }

@@ -2,16 +2,19 @@ import type { Clock } from "../lib/env/index.ts";
 import { DiscoError, errorCode, errorMessage } from "../lib/errors.ts";
 import { type Invocation, invocationOf } from "../lib/process/command.ts";
 import { groupEnded } from "../lib/process/group.ts";
-import { startAdvice } from "../lib/process/start-failure.ts";
+import { commandObstacle, startAdvice, startObstacle } from "../lib/process/start-failure.ts";
 import { type ChildEnd, type StopScope, SupervisedProgram } from "../lib/process/supervisor.ts";
 import type { Command } from "./config.ts";
 import type { Variables } from "./environment.ts";
 import { execution } from "./exec-arguments.ts";
 import { findExecutable } from "./executable.ts";
+import { checkSize, checkVariables } from "./start-check.ts";
 
 /** The running command. */
 export interface Child {
 	readonly program: SupervisedProgram;
+	/** The first word of the command, if it named a file at the start. */
+	readonly fileName: string | undefined;
 	/** Resolves when the program has exited, and the processes that must end with it have ended too. */
 	readonly ended: Promise<ChildEnd>;
 }
@@ -25,25 +28,50 @@ interface StartOptions {
 	readonly clock: Clock;
 }
 
-/** Starts a command with exactly these variables. Errors: `COMMAND_NOT_FOUND`, `COMMAND_NOT_EXECUTABLE`, `COMMAND_NOT_STARTED`. */
-export async function startProgram({
-	command,
-	variables,
-	path,
-	scope,
-	clock,
-}: StartOptions): Promise<SupervisedProgram> {
+/** Starts a command with exactly these variables. Errors: those of `prepare`. */
+export async function startProgram(options: StartOptions): Promise<SupervisedProgram> {
+	const { command, variables, path, scope, clock } = options;
 	const { killSignal, killTimeoutMs } = command;
-	const { file: name, args, shell } = commandInvocation(command);
-	checkVariables(variables);
+	const { shell } = commandInvocation(command);
+	const { file, started } = prepare(command, variables, path);
 
-	const file = findExecutable(name.trim(), path);
-	const started = execution(file, args, variables, () => findExecutable("env", path));
 	try {
 		return await SupervisedProgram.start({ ...started, shell, scope, killSignal, killTimeoutMs }, clock);
 	} catch (error) {
 		throw notStarted(file, error);
 	}
+}
+
+/** Checks everything that can be known about a start, before the running child is stopped. Errors: those of `prepare`. */
+export function checkStart(
+	command: Pick<Command, "words">,
+	variables: Variables,
+	path: string | undefined,
+	running?: Child,
+): void {
+	prepare(command, variables, path);
+
+	const invocation = commandInvocation(command);
+	const wasFile = running?.fileName === invocation.program;
+	const obstacle = commandObstacle(invocation, invocation.shell ? pathIn(variables) : path, wasFile);
+	if (obstacle !== undefined) throw new DiscoError("COMMAND_NOT_STARTED", `command ${invocation.program}: ${obstacle}`);
+}
+
+/** Errors: `COMMAND_NOT_FOUND`, `COMMAND_NOT_EXECUTABLE`, `COMMAND_NOT_STARTED`. */
+function prepare(command: Pick<Command, "words">, variables: Variables, path: string | undefined) {
+	const { file: name, args } = commandInvocation(command);
+	checkVariables(variables);
+
+	const file = findExecutable(name.trim(), path);
+	const started = execution(file, args, variables, () => findExecutable("env", path));
+	checkSize(started, variables);
+	return { file, started };
+}
+
+/** Returns the PATH in which the shell searches the programs of a command line. */
+function pathIn(variables: Variables): string | undefined {
+	const path = variables.get("PATH");
+	return typeof path === "string" ? path : undefined;
 }
 
 /** Starts the main command. Errors: those of `startProgram`. */
@@ -59,24 +87,15 @@ export async function startChild(options: StartOptions): Promise<Child> {
 		if (awaitsJobs) await groupEnded(program.pid, command.killTimeoutMs, clock);
 		return end;
 	});
-	return { program, ended };
+
+	const name = commandInvocation(command).program;
+	const isFile = startObstacle(name, pathIn(options.variables)) === undefined;
+	return { program, ended, fileName: isFile ? name : undefined };
 }
 
 /** A single word can be a whole command line. */
-function commandInvocation({ words }: Command): Invocation {
+export function commandInvocation({ words }: Pick<Command, "words">): Invocation {
 	return invocationOf(words.length === 1 ? { text: words[0] ?? "" } : { argv: words });
-}
-
-function checkVariables(variables: Variables): void {
-	for (const [name, value] of variables) {
-		const bytes = typeof value === "string" ? undefined : value;
-		if (`${name}${bytes === undefined ? value : ""}`.includes("\0") || bytes?.includes(0) === true) {
-			throw new DiscoError(
-				"COMMAND_NOT_STARTED",
-				`variable ${JSON.stringify(name)} has a NUL byte, which environment variables cannot contain; change or exclude the key`,
-			);
-		}
-	}
 }
 
 function notStarted(file: string, error: unknown): DiscoError {

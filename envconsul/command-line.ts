@@ -60,6 +60,7 @@ const specs = {
 		placeholder: "action",
 		usage: "After a change: restart (default), signal=NAME, exec=COMMAND or none",
 	},
+	"command-retry": { kind: "bool", usage: "Retry an -on-change command that has failed or timed out (default: true)" },
 	"restart-lock": {
 		kind: "string",
 		placeholder: "key",
@@ -302,6 +303,7 @@ function layerOf(flags: ParsedFlags<typeof specs>, compat: boolean): Layer {
 		file: values.file,
 		format: values.format,
 		on_change: values["on-change"],
+		command_retry: values["command-retry"],
 		restart: restartOf(values),
 		separator: values.separator,
 		keep_existing: values["keep-existing"],

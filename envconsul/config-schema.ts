@@ -96,6 +96,7 @@ export const configSchema = {
 	file: field.text,
 	format: field.text,
 	on_change: field.text,
+	command_retry: field.bool,
 	restart: field.object({
 		lock: field.text,
 		limit: field.int,

@@ -40,6 +40,8 @@ export interface Config {
 	/** The command; undefined if the program only writes a file. */
 	readonly command: Command | undefined;
 	readonly onChange: OnChange;
+	/** Whether the command of `-on-change` may run more than once for one change. */
+	readonly retriesCommands: boolean;
 	/** How long the command of `-on-change` may run, and its time between SIGTERM and SIGKILL. */
 	readonly changeLimits: { readonly timeoutMs: number; readonly killTimeoutMs: number };
 	/** Where to write the variables (`-` is standard output), and in which format; undefined: do not write them. */
@@ -159,6 +161,7 @@ export function configFrom(
 		},
 		command,
 		onChange,
+		retriesCommands: layer.command_retry ?? true,
 		changeLimits: {
 			timeoutMs: layer.exec?.timeout || 300_000,
 			killTimeoutMs: layer.exec?.kill_timeout ?? killTimeoutMsDefault,

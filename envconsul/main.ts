@@ -1,5 +1,6 @@
-import { becomeReaper } from "./process-one.ts";
+import { becomeReaper } from "../lib/process/process-one.ts";
 import { program } from "./program.ts";
 
-becomeReaper();
+// A second SIGINT kills the command, so Ctrl-C must arrive only once.
+becomeReaper("disco-env", { repeatsInterrupt: false });
 void program(process.argv.slice(2)).then((code) => process.exit(code));

@@ -53,6 +53,15 @@ export class Outputs {
 		};
 	}
 
+	/** Returns where the attempts of a command with these variables are stored; undefined without a plain file. */
+	async attemptsFor(command: string, { given }: Wanted, config: Config) {
+		const file = await this.#open(config);
+		if (file === undefined || config.file === undefined || file.isStream()) return undefined;
+
+		const record = file.mark.recordFor([command, formatVariables(given, config.file.format)]);
+		return { record, path: file.mark.path };
+	}
+
 	/** Compares the file that an earlier run has left with the wanted one. It is also outdated if its command has not succeeded. */
 	async compare({ given }: Wanted, config: Config): Promise<"missing" | "outdated" | "current"> {
 		const file = await this.#open(config);

@@ -1,6 +1,6 @@
 import { readFileSync } from "node:fs";
+import { isProcessOne, reaperMark } from "../lib/process/process-one.ts";
 import { textOrBytes, type Value, type Variables } from "./environment.ts";
-import { reaperMark } from "./process-one.ts";
 
 /**
  * Returns the program's own variables. Node replaces bytes that are not valid UTF-8 by U+FFFD. If that character occurs, the real
@@ -8,7 +8,7 @@ import { reaperMark } from "./process-one.ts";
  * process 1 are used, because shells drop variables whose names are not valid in a shell.
  */
 export function ownVariables(): Variables {
-	const own = allVariables(process.env[reaperMark] === undefined ? "self" : "1");
+	const own = allVariables(isProcessOne() && process.pid !== 1 ? "1" : "self");
 	own.delete(reaperMark);
 	return own;
 }

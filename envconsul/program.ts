@@ -5,6 +5,8 @@ import { parseBool } from "../lib/flags.ts";
 import { createLogger, type Logger } from "../lib/log/index.ts";
 import { openSyslog } from "../lib/log/syslog.ts";
 import { nodeClock } from "../lib/node/clock.ts";
+import { zombieWarning } from "../lib/process/process-one.ts";
+import { onSignal } from "../lib/process/terminal-signals.ts";
 import { ProcessSecrets } from "../lib/secrets/process-secrets.ts";
 import { type CommandLine, parseCommandLine, usage } from "./command-line.ts";
 import { type Config, configFrom, mergeLayers } from "./config.ts";
@@ -51,10 +53,7 @@ async function runUntilEnd(commandLine: CommandLine): Promise<number> {
 	const secrets = new ProcessSecrets(config.secrets, { clock: nodeClock, random, log: lines, variables: process.env });
 	const logger = secrets.log;
 	for (const warning of warnings) logger.warn(warning);
-	if (process.pid === 1) {
-		const advice = "start the container with docker run --init, or use Node 22.15 or newer and an image with a shell";
-		logger.warn(`orphaned processes in this container are not removed when they end; ${advice}`);
-	}
+	if (process.pid === 1) logger.warn(zombieWarning);
 	const closePidFile = openPidFile(config.pidFile);
 	let stopReports = async () => {};
 	try {
@@ -146,7 +145,7 @@ function listenToSignals(runner: Runner, config: Config, reload: () => Promise<v
 	const own = [config.killSignal, config.reloadSignal].filter((signal) => signal !== undefined);
 	for (const signal of new Set([...forwardedSignals, ...own])) {
 		try {
-			process.on(signal, () => {
+			onSignal(signal, () => {
 				if (signal === config.reloadSignal) void reload();
 				else runner.signal(signal);
 			});

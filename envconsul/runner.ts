@@ -1,10 +1,11 @@
 import { type Clock, pause, type Random } from "../lib/env/index.ts";
 import { errorMessage } from "../lib/errors.ts";
 import type { Logger } from "../lib/log/index.ts";
+import { mayMeanStop } from "../lib/process/supervisor.ts";
 import type { ProcessSecrets } from "../lib/secrets/process-secrets.ts";
 import { AppliedVariables } from "./applied-variables.ts";
 import { ChangeCommand } from "./change-command.ts";
-import { type Child, startChild } from "./child.ts";
+import { type Child, checkStart, commandInvocation, startChild } from "./child.ts";
 import type { Command, Config } from "./config.ts";
 import { sameVariables, type Variables } from "./environment.ts";
 import { exitCode, exitCodeOfChild, exitCodeOfError } from "./exit-code.ts";
@@ -121,6 +122,7 @@ class ChildRunner implements Runner {
 
 	/** Applies the current variables, and those that arrive in the meantime. */
 	async #update(): Promise<void> {
+		this.#changeCommand.dataArrived();
 		if (this.#isUpdating) return;
 		this.#isUpdating = true;
 		try {
@@ -158,14 +160,29 @@ class ChildRunner implements Runner {
 
 	/** Writes the file and starts the child, if they are configured. Returns false if there is nothing more to do. */
 	async #begin(): Promise<boolean> {
-		const config = this.#config;
-		const isFirst = this.#variables.last === undefined;
-		// Include changes that arrived while the old process was ending.
 		const next = this.#wanted();
 		if (next === undefined) return false;
+
 		this.#variables.force(false);
-		if (isFirst) await this.#outputs.write(next, config);
+		if (this.#variables.last === undefined) await this.#outputs.write(next, this.#config);
 		else if (!(await this.#rewrite(next))) return true;
+
+		return this.#activate(next, this.#config);
+	}
+
+	/** Starts the successor of a stopped child. `checked` has passed all checks with `config`, and is in the files. */
+	async #resume(checked: Wanted, config: Config): Promise<void> {
+		// Include changes that arrived while the old process was ending, unless they would leave us without a child.
+		const newest = this.#wanted();
+		const isUsable = newest !== undefined && this.#canStart(newest, undefined) && (await this.#rewrite(newest));
+
+		if (isUsable || config === this.#config) this.#variables.force(false);
+		await (isUsable ? this.#activate(newest, this.#config) : this.#activate(checked, config));
+		if (!isUsable && newest !== undefined) this.#variables.refuse(newest);
+	}
+
+	/** Starts the child with variables that are already in the files. Returns false if there is nothing more to do. */
+	async #activate(next: Wanted, config: Config): Promise<boolean> {
 		this.#variables.apply(next);
 		this.#deadline.clear();
 		if (this.#endCode !== undefined) return false;
@@ -202,12 +219,14 @@ class ChildRunner implements Runner {
 	async #change(child: Child | undefined): Promise<boolean> {
 		const variables = this.#variables;
 		const due = this.#deadline.signal;
+		if (await this.#isEnding(child)) return false;
+
 		const turn = await this.#restarts.turn(this.#config, due);
 		try {
-			const next = this.#wanted();
-			// The end of the child ends this program.
-			if (child?.program.hasExited === true || this.#endCode !== undefined) return false;
+			if (await this.#isEnding(child)) return false;
+
 			// The change was reverted while other programs had their turn.
+			const next = this.#wanted();
 			if (!variables.differFrom(next)) return true;
 
 			if (!variables.isForced && (await turn.stopped(next.version)) && !due.aborted) {
@@ -225,11 +244,14 @@ class ChildRunner implements Runner {
 			}
 			if (child === undefined) return await this.#begin();
 
+			const config = this.#config;
 			const reason = variables.reasonFor(next);
-			if (!(await this.#rewrite(next))) return true;
-			if (variables.isForced || onChange.kind === "restart") {
+			const restarts = variables.isForced || onChange.kind === "restart";
+			if ((restarts && !this.#canStart(next, child)) || !(await this.#rewrite(next))) return true;
+
+			if (restarts) {
 				if (!(await this.#stopForRestart(child, reason))) return false;
-				await this.#begin();
+				await this.#resume(next, config);
 			} else {
 				variables.apply(next);
 				this.#deadline.clear();
@@ -243,6 +265,25 @@ class ChildRunner implements Runner {
 		}
 	}
 
+	/** Returns whether this program or its child is ending. A change must neither shorten that nor start a successor. */
+	async #isEnding(child: Child | undefined): Promise<boolean> {
+		const program = child?.program;
+		const hasEnded = this.#config.compat ? program?.hasExited === true : (await program?.continues()) === false;
+		return hasEnded || this.#isTerminating || this.#endCode !== undefined;
+	}
+
+	/** Returns whether the child can be started with these variables. If not, they are refused. envconsul does not check. */
+	#canStart(next: Wanted, running: Child | undefined): boolean {
+		const { command, compat } = this.#config;
+		try {
+			if (command !== undefined && !compat) checkStart(command, next.child, this.#options.path, running);
+			return true;
+		} catch (error) {
+			this.#refuse(next, error);
+			return false;
+		}
+	}
+
 	/** Applies the variables with the command of `-on-change`. The turn lasts through its retries, so that a bad value stays on one machine. */
 	async #runChangeCommand(line: string, next: Wanted, turn?: RestartTurn): Promise<void> {
 		const variables = this.#variables;
@@ -250,12 +291,13 @@ class ChildRunner implements Runner {
 		this.#counts.notifications++;
 		variables.force(false);
 
-		const isSuperseded = () => variables.isForced || !sameVariables(next.child, (this.#wanted() ?? next).child);
+		const isSuperseded = () =>
+			variables.isForced || this.#isTerminating || !sameVariables(next.child, (this.#wanted() ?? next).child);
 		const outcome = await this.#changeCommand
 			.apply({ line, next, config: this.#config, isSuperseded })
 			.catch((error: unknown) => {
 				if (variables.last === undefined) throw error;
-				this.#refuseUnwritable(next, error);
+				this.#refuse(next, error);
 			});
 
 		if (this.#changeCommand.hasFailed && outcome !== undefined) variables.invalidate();
@@ -270,7 +312,7 @@ class ChildRunner implements Runner {
 		}
 	}
 
-	#refuseUnwritable(next: Wanted, error: unknown): void {
+	#refuse(next: Wanted, error: unknown): void {
 		this.#variables.refuse(next);
 		this.#counts.refused++;
 		this.#options.logger.error(`${errorMessage(error)}; nothing was changed`);
@@ -285,7 +327,7 @@ class ChildRunner implements Runner {
 			await this.#outputs.write(next, this.#config);
 			return true;
 		} catch (error) {
-			this.#refuseUnwritable(next, error);
+			this.#refuse(next, error);
 			return false;
 		}
 	}
@@ -296,7 +338,7 @@ class ChildRunner implements Runner {
 		const splayMs = (this.#config.command?.splayMs ?? 0) * random.next();
 		if (splayMs > 0) await pause(splayMs, clock);
 		// The child has ended by itself, or the program is ending. Other code handles both.
-		if (child.program.hasExited || this.#isTerminating || this.#endCode !== undefined) return false;
+		if (await this.#isEnding(child)) return false;
 		logger.info(`restarting ${programName(this.#config.command)} because ${reason}`, { pid: child.program.pid });
 		this.#isRestarting = true;
 		this.#changeCommand.forgetFailure();
@@ -313,7 +355,8 @@ class ChildRunner implements Runner {
 		const name = programName(this.#config.command);
 		this.#counts.notifications++;
 		this.#options.logger.info(`sending ${signal} to ${name} because ${reason}`, { pid: program.pid });
-		await program.reload(signal);
+		if (!(await program.reload(signal)))
+			this.#options.logger.warn(`${name} has no handler for ${signal}, so it may not reload`);
 	}
 
 	signal(signal: NodeJS.Signals): void {
@@ -321,7 +364,8 @@ class ChildRunner implements Runner {
 		if (signal === killSignal) void this.#stop(exitCode.interrupted);
 		else if (this.#child === undefined || this.#isRestarting) {
 			// envconsul ignores this signal and continues to wait.
-			if (!compat && endsProcesses.has(signal)) void this.#stop(exitCode.interrupted);
+			const isStop = endsProcesses.has(signal) || mayMeanStop(signal, command?.killSignal);
+			if (!compat && isStop) void this.#stop(exitCode.interrupted);
 		} else if (compat && signal === command?.killSignal) void this.#stop(127);
 		else {
 			this.#isTerminating ||= signal === "SIGTERM" && !compat;
@@ -393,5 +437,5 @@ const endsProcesses: ReadonlySet<NodeJS.Signals> = new Set(["SIGTERM", "SIGINT",
 
 /** Returns the program's name without arguments, because these can be secret. */
 function programName(command: Command | undefined): string {
-	return (command?.words[0] ?? "").trim().split(/\s/, 1)[0] ?? "";
+	return command === undefined ? "" : commandInvocation(command).program || "sh";
 }

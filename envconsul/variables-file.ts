@@ -14,6 +14,15 @@ export class VariablesFile {
 		this.mark = new PendingMark(path, (message) => logger.warn(message));
 	}
 
+	/** Returns whether it is a device or a pipe. */
+	isStream(): boolean {
+		try {
+			return resolveDestination(this.path).isStream;
+		} catch (error) {
+			throw this.#error(error);
+		}
+	}
+
 	/** Returns undefined if the file does not exist, or is a device or a pipe. */
 	read(): Buffer | undefined {
 		try {

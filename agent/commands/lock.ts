@@ -1,13 +1,16 @@
-import { spawn } from "node:child_process";
 import { acquireLock, type Client } from "../../client/index.ts";
 import { formatDuration } from "../../lib/duration.ts";
 import { DiscoError } from "../../lib/errors.ts";
 import { createLimit } from "../../lib/limit.ts";
-import { endWithSignal, shellCommand } from "../watch/index.ts";
+import { nodeClock } from "../../lib/node/clock.ts";
+import { invocationOf } from "../../lib/process/command.ts";
+import { SupervisedProgram } from "../../lib/process/supervisor.ts";
+import { startWatchdog } from "../../lib/process/watchdog.ts";
+import { jobStop, runUntil, shellCommand } from "../watch/index.ts";
 import { type CommandIo, simpleCommand } from "./command.ts";
 import { clientFlags, serverFlags, withClient } from "./input/client-flags.ts";
 import { fileReason } from "./output/file-reason.ts";
-import { untilSignals } from "./signals.ts";
+import { untilFatalSignals } from "./signals.ts";
 
 const exitCodeChildFailed = 2;
 
@@ -22,7 +25,7 @@ if the lock is lost. Its environment contains CONSUL_LOCK_HELD=true.
 		"child-exit-code": { kind: "bool", usage: "Exit with 2 if the command fails" },
 		"monitor-retry": { kind: "int", usage: "Attempts to check the lock before it counts as lost (default: 3)" },
 		n: { kind: "int", usage: "Number of commands that may run at the same time (default: 1)" },
-		name: { kind: "string", usage: "Name of the session (default: made from the command)" },
+		name: { kind: "string", usage: "Name of the session (default: made from the program's name)" },
 		"pass-stdin": { kind: "bool", usage: "Pass standard input to the command" },
 		shell: { kind: "bool", usage: "Run the command with a shell (default: true)" },
 		timeout: { kind: "duration", usage: "Give up after this time (default: never)", aliases: ["try"] },
@@ -46,7 +49,7 @@ if the lock is lost. Its environment contains CONSUL_LOCK_HELD=true.
 			if (values.verbose === true) io.stdout(`${text}\n`);
 		};
 		const run = async (client: Client) => {
-			const signals = untilSignals();
+			const signals = untilFatalSignals();
 			const patience = values.timeout || undefined;
 			const limit = patience === undefined ? undefined : createLimit(signals.signal, patience);
 			try {
@@ -55,7 +58,7 @@ if the lock is lost. Its environment contains CONSUL_LOCK_HELD=true.
 					client,
 					prefix: prefix.replace(/^\/+|\/+$/g, ""),
 					holders,
-					name: values.name ?? `disco lock for "${words.join(" ")}" at ${prefix}`,
+					name: values.name ?? `disco lock for "${invocationOf({ text: words.join(" ") }).shown}" at ${prefix}`,
 					monitorRetries,
 					signal: limit?.signal ?? signals.signal,
 					tell,
@@ -91,29 +94,34 @@ if the lock is lost. Its environment contains CONSUL_LOCK_HELD=true.
 });
 
 /**
- * Runs the command and returns its exit code, undefined if a signal ended it. When `signal` aborts, its process group gets SIGTERM and
- * later SIGKILL.
+ * Runs the command and returns its exit code, or undefined if a signal ended it. When `signal` aborts, all its processes
+ * are stopped.
  */
-function runWhile(
+async function runWhile(
 	command: { readonly words: readonly string[]; readonly shell: boolean; readonly passStdin: boolean },
 	io: CommandIo,
 	signal: AbortSignal,
 ): Promise<number | undefined> {
-	const [program, args] = shellCommand(command, io.env);
-	return new Promise((resolve, reject) => {
-		const child = spawn(program, args, {
-			env: { ...io.env, CONSUL_LOCK_HELD: "true", DISCO_LOCK_HELD: "true" },
-			stdio: [command.passStdin ? "inherit" : "ignore", "inherit", "inherit"],
-			// A separate process group can be ended as a whole, but only this process's group may read from the terminal.
-			detached: !command.passStdin,
-		});
-		const ended = endWithSignal(child, signal, { group: !command.passStdin });
-		child.on("error", (error) => {
-			reject(new DiscoError("CHILD_FAILED", `${program} cannot be started: ${fileReason(error)}`));
-		});
-		child.on("exit", (code) => {
-			ended();
-			resolve(code ?? undefined);
-		});
+	const [file, args] = shellCommand(command, io.env);
+	const env = { ...io.env, CONSUL_LOCK_HELD: "true", DISCO_LOCK_HELD: "true" };
+
+	// A separate process group can be ended as a whole, but only our own group may read from the terminal.
+	const hasOwnGroup = !command.passStdin;
+	const spec = { ...jobStop, file, args, env, shell: hasOwnGroup, stdin: hasOwnGroup ? "ignore" : "inherit" } as const;
+	const job = await SupervisedProgram.start(spec, nodeClock).catch((error: unknown) => {
+		throw new DiscoError("CHILD_FAILED", `${file} cannot be started: ${fileReason(error)}`);
 	});
+
+	const releaseWatchdog = startWatchdog(hasOwnGroup ? -job.pid : job.pid, jobStop.killTimeoutMs, ({ message }) =>
+		io.stderr(`Warning: the command would outlive a killed disco lock: ${message}\n`),
+	);
+
+	// Ctrl-Z would suspend only the renewal of the lock, and not a job in another group.
+	const refuseSuspension = () => io.stderr("Warning: disco lock cannot be suspended while it holds the lock\n");
+	if (hasOwnGroup) process.on("SIGTSTP", refuseSuspension);
+
+	const { code } = await runUntil(job, signal);
+	process.off("SIGTSTP", refuseSuspension);
+	releaseWatchdog();
+	return code ?? undefined;
 }

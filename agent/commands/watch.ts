@@ -4,7 +4,7 @@ import { hideUrlSecrets } from "../../lib/url-secrets.ts";
 import { followWatch, parseWatch, readWatched, runHandlerCommand } from "../watch/index.ts";
 import { simpleCommand } from "./command.ts";
 import { clientFlags, serverFlags, withClient } from "./input/client-flags.ts";
-import { untilSignals } from "./signals.ts";
+import { untilFatalSignals } from "./signals.ts";
 
 export const watch = simpleCommand({
 	usage: "[options] [COMMAND ...]",
@@ -44,7 +44,7 @@ result on standard input and the index in CONSUL_INDEX. If the command fails, th
 				io.stdout(`${hideUrlSecrets(encodeJson(value as Encodable, true))}\n`);
 				return 0;
 			}
-			const signals = untilSignals();
+			const signals = untilFatalSignals();
 			try {
 				await followWatch({
 					client,

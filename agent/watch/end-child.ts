@@ -1,30 +1,20 @@
-import type { ChildProcess } from "node:child_process";
-import { signalGroup, signalProcess } from "../../lib/process/group.ts";
+import type { StopSpec, SupervisedProgram } from "../../lib/process/supervisor.ts";
 
-/** Time that a child has between SIGTERM and SIGKILL. */
-const killAfterMs = 5_000;
+/** Handlers and jobs get 5 seconds between SIGTERM and SIGKILL. Daemons that they have started keep running. */
+export const jobStop = { scope: "descendants", killSignal: "SIGTERM", killTimeoutMs: 5_000 } as const satisfies Omit<
+	StopSpec,
+	"shell"
+>;
 
-/**
- * Ends a child when `signal` is aborted (or immediately, if it already is): sends SIGTERM, and SIGKILL 5 s later. With `group`, signals the
- * child's whole process group, which the child must lead. Returns a function that the caller must call when the child has ended.
- */
-export function endWithSignal(
-	child: ChildProcess,
-	signal: AbortSignal,
-	options: { readonly group: boolean },
-): () => void {
-	const kill = (name: NodeJS.Signals) => {
-		if (child.pid !== undefined) (options.group ? signalGroup : signalProcess)(child.pid, name);
-	};
-	let late: NodeJS.Timeout | undefined;
-	const end = () => {
-		kill("SIGTERM");
-		late = setTimeout(() => kill("SIGKILL"), killAfterMs);
-	};
-	signal.addEventListener("abort", end, { once: true });
-	if (signal.aborted) end();
-	return () => {
-		clearTimeout(late);
-		signal.removeEventListener("abort", end);
-	};
+/** Waits for a program, and stops it when `signal` is aborted. After a stop, resolves only when no process is left. */
+export async function runUntil(program: SupervisedProgram, signal: AbortSignal) {
+	const stop = () => void program.stop();
+	signal.addEventListener("abort", stop, { once: true });
+	if (signal.aborted) stop();
+
+	const end = await program.exited;
+	signal.removeEventListener("abort", stop);
+
+	await program.cleanUp();
+	return end;
 }

@@ -1,7 +1,9 @@
 import { DiscoError, errorCode, errorMessage } from "../../lib/errors.ts";
+import { nodeClock } from "../../lib/node/clock.ts";
 import { startScript } from "../../lib/process/start-script.ts";
+import { SupervisedProgram } from "../../lib/process/supervisor.ts";
 import { processTurns } from "../../lib/process/turns.ts";
-import { endWithSignal } from "./end-child.ts";
+import { jobStop, runUntil } from "./end-child.ts";
 
 /** A command as a list of words. With `shell`, the words are joined with blanks and passed to `$SHELL -c` (default: `/bin/sh -c`). */
 export interface HandlerCommand {
@@ -41,16 +43,15 @@ export async function runHandlerCommand(options: {
 	const release = await processTurns.next();
 	if (signal.aborted) return release();
 	const index = String(options.index);
-	let ended: (() => void) | undefined;
 	try {
 		const script = await startScript(program, args, {
 			env: { ...options.env, CONSUL_INDEX: index, DISCO_INDEX: index },
 			input: `${options.json}\n`,
 			sharesOutput: options.onOutput === undefined,
 		});
-		ended = endWithSignal(script.child, signal, { group: true });
+		const handler = SupervisedProgram.adopt(script.child, jobStop, nodeClock);
 		for (const stream of script.outputs) stream.on("data", (chunk: Buffer) => options.onOutput?.(chunk));
-		const { code, signal: name } = await script.ended;
+		const { code, signal: name } = await runUntil(handler, signal);
 		if (signal.aborted || code === 0) return;
 		throw failed(`handler ${program} ended with ${code === null ? `signal ${name}` : `exit code ${code}`}`);
 	} catch (error) {
@@ -60,7 +61,6 @@ export async function runHandlerCommand(options: {
 		const reason = hasNul ? "one of its words contains a NUL byte" : errorMessage(error);
 		throw failed(`handler ${program} cannot be started: ${reason}`);
 	} finally {
-		ended?.();
 		release();
 	}
 }

@@ -1,38 +1,74 @@
-import { existsSync } from "node:fs";
+import { createHash } from "node:crypto";
+import { existsSync, readFileSync, statSync } from "node:fs";
 import { unlink, writeFile } from "node:fs/promises";
 import { basename, dirname, join } from "node:path";
 import { errorCode, errorMessage } from "../errors.ts";
 
 /**
- * An empty file `.NAME.pending` next to a written file. It exists from before a change until the command for that change has succeeded, so that
- * the next run of the tool knows that the command is still due.
+ * A file `.NAME.pending` next to a written file. It exists from before a change until the command for that change has
+ * succeeded, so that the next run of the tool knows that the command is still due. It is empty until the command starts.
+ * Then it contains a hash of the change and the number of used attempts.
  */
 export class PendingMark {
-	readonly #path: string;
+	readonly path: string;
 	readonly #warn: (message: string) => void;
 	#hasWarned = false;
 
 	constructor(file: string, warn: (message: string) => void) {
-		this.#path = join(dirname(file), `.${basename(file)}.pending`);
+		this.path = join(dirname(file), `.${basename(file)}.pending`);
 		this.#warn = warn;
 	}
 
 	exists(): boolean {
-		return existsSync(this.#path);
+		return existsSync(this.path);
+	}
+
+	/** Returns when the mark was last written, or undefined if it does not exist. */
+	writtenAtMs(): number | undefined {
+		return statSync(this.path, { throwIfNoEntry: false })?.mtimeMs;
 	}
 
 	/** Creates the mark. A failure only causes a warning, because it must not hold back the change. */
-	async set(): Promise<void> {
-		try {
-			await writeFile(this.#path, "", { flag: "wx" });
-		} catch (error) {
-			if (errorCode(error) !== "EEXIST") this.#warnOnce(error, "a failed command is not retried after a restart");
-		}
+	set(): Promise<void> {
+		return this.#write("", "wx");
 	}
 
 	async clear(): Promise<void> {
 		if (!this.exists()) return;
-		await unlink(this.#path).catch((error) => this.#warnOnce(error, "the command runs again after a restart"));
+		await unlink(this.path).catch((error) => this.#warnOnce(error, "the command runs again after a restart"));
+	}
+
+	/** Returns the record of the attempts for one change, which `parts` identify: its command and its content. */
+	recordFor(parts: readonly (string | Uint8Array)[]) {
+		const hash = createHash("sha256");
+		for (const part of parts) hash.update(part).update("\0");
+		const change = hash.digest("hex");
+
+		return {
+			read: (): number => {
+				const [recorded, used] = this.#read().trim().split(" ");
+				return recorded === change ? Number(used) || 0 : 0;
+			},
+			write: (used: number) => this.#write(`${change} ${used}\n`, "w"),
+		};
+	}
+
+	#read(): string {
+		try {
+			return this.exists() ? readFileSync(this.path, "utf8") : "";
+		} catch (error) {
+			this.#warnOnce(error, "the attempts before this start are not counted");
+			return "";
+		}
+	}
+
+	async #write(text: string, flag: "w" | "wx"): Promise<void> {
+		try {
+			// Other users could guess a short secret from its hash.
+			await writeFile(this.path, text, { flag, mode: 0o600 });
+		} catch (error) {
+			if (errorCode(error) !== "EEXIST") this.#warnOnce(error, "a failed command is not retried after a restart");
+		}
 	}
 
 	#warnOnce(error: unknown, consequence: string): void {

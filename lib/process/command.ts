@@ -7,17 +7,25 @@ export interface Invocation {
 	readonly args: readonly string[];
 	/** Run with `sh -c`, in a separate process group, so that the whole group can be ended. */
 	readonly shell: boolean;
-	/** The command as messages show it. */
+	/** The program that it starts first; empty if a command line does not begin with a plain word. */
+	readonly program: string;
+	/** The command as messages show it: without its arguments and variables, because these can be secret. */
 	readonly shown: string;
 }
+
+/** Matches the first word of a command line after `exec` and assignments such as `PASSWORD='a b'`. */
+const firstProgram = /^(?:exec\s+|\w+=(?:'[^']*'|"[^"\\`(]*"|[^\s'"\\`(])*\s+)*([\w./+-]+)(?=[\s;&|]|$)/;
 
 /** Returns how to start a command. A text with spaces is run by a shell; a single word or a list is executed directly. */
 export function invocationOf(command: Command): Invocation {
 	if ("argv" in command) {
 		const [file = "", ...args] = command.argv;
-		return { file, args, shell: false, shown: command.argv.join(" ") };
+		return { file, args, shell: false, program: file, shown: args.length === 0 ? file : `${file} ...` };
 	}
+
 	const text = command.text.trim();
-	if (/\s/.test(text)) return { file: "sh", args: ["-c", command.text], shell: true, shown: text };
-	return { file: text, args: [], shell: false, shown: text };
+	if (!/\s/.test(text)) return { file: text, args: [], shell: false, program: text, shown: text };
+
+	const program = firstProgram.exec(text)?.[1] ?? "";
+	return { file: "sh", args: ["-c", command.text], shell: true, program, shown: `${program || "sh"} ...` };
 }

@@ -12,6 +12,9 @@ export interface ProcessInfo {
 	readonly startTicks: number;
 	/** False for a zombie. In a container without an init process, zombies remain until the container ends. */
 	readonly isAlive: boolean;
+	/** The name of the program, which its workers share. */
+	readonly name: string;
+	readonly blockedMask: number;
 	readonly ignoredMask: number;
 	readonly caughtMask: number;
 }
@@ -46,6 +49,8 @@ export function readProcess(pid: number): ProcessInfo | undefined {
 		startTicks: field(22),
 		// Ports stay open until the last thread has ended.
 		isAlive: !isZombie || hasOtherThreads,
+		name: stat.slice(stat.indexOf("(") + 1, stat.lastIndexOf(")")),
+		blockedMask: field(32),
 		ignoredMask: field(33),
 		caughtMask: field(34),
 	};
@@ -57,6 +62,10 @@ export function catches({ caughtMask }: ProcessInfo, signal: NodeJS.Signals): bo
 
 export function ignores({ ignoredMask }: ProcessInfo, signal: NodeJS.Signals): boolean {
 	return (ignoredMask & signalBit(signal)) !== 0;
+}
+
+export function blocks({ blockedMask }: ProcessInfo, signal: NodeJS.Signals): boolean {
+	return (blockedMask & signalBit(signal)) !== 0;
 }
 
 function signalBit(signal: NodeJS.Signals): number {

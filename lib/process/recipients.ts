@@ -1,9 +1,10 @@
 /**
- * Chooses the processes of a tree that get a signal. A server manages its own workers, so these must not get it from us. Shells and package
- * managers are only wrappers around the server, and do not pass signals on reliably.
+ * Chooses the processes of a tree that get a signal. A server manages its own workers, so these must not get it from us.
+ * Wrappers around the server, such as `flock` and `su`, have no handler for the signal, which `/proc` shows. Only those
+ * that catch signals without passing them on reliably have to be known by name: shells, package managers and runners.
  */
 import { basename } from "node:path";
-import { catches, type ProcessInfo, processFile } from "./process-table.ts";
+import { blocks, catches, ignores, type ProcessInfo, processFile } from "./process-table.ts";
 
 type Tree = readonly ProcessInfo[];
 
@@ -40,6 +41,17 @@ function childrenOf({ pid }: ProcessInfo, tree: Tree): Tree {
 	return tree.filter(({ parent }) => parent === pid);
 }
 
+/** Returns whether the signal has no effect on the process at the moment. */
+function isDeaf(member: ProcessInfo, signal: NodeJS.Signals): boolean {
+	return !catches(member, signal) && (blocks(member, signal) || ignores(member, signal));
+}
+
+/** Returns the children of a program that has no handler, without the workers of a server that is busy with a reload. */
+function wrappedBy(member: ProcessInfo, tree: Tree, signal: NodeJS.Signals): Tree {
+	const children = childrenOf(member, tree);
+	return isDeaf(member, signal) ? children.filter(({ name }) => name !== member.name) : children;
+}
+
 /** Returns the processes without a parent in the tree: the one that we started, orphans and daemons. */
 export function rootsOf(tree: Tree): Tree {
 	const pids = new Set(tree.map(({ pid }) => pid));
@@ -49,7 +61,12 @@ export function rootsOf(tree: Tree): Tree {
 /** Returns the wrappers and the programs directly below them. A script with a trap stops its programs itself. */
 export function stopRecipients(root: ProcessInfo, tree: Tree, signal: NodeJS.Signals): Tree {
 	const kind = kindOf(root);
-	if (kind === "program" || (kind === "shell" && hasTrap(root, signal))) return [root];
+	if (kind === "shell" && hasTrap(root, signal)) return [root];
+	if (kind === "program") {
+		// If the signal kills a wrapper, its programs get the signal as orphans.
+		const wrapped = isDeaf(root, signal) ? wrappedBy(root, tree, signal) : [];
+		return [root, ...wrapped.flatMap((child) => stopRecipients(child, tree, signal))];
+	}
 
 	// A package manager forwards the signal to its child, which is enough unless that is a shell.
 	const children = childrenOf(root, tree).filter((child) => kind !== "package manager" || kindOf(child) === "shell");
@@ -62,15 +79,17 @@ export function reloadRecipients(child: ProcessInfo, tree: Tree, signal: NodeJS.
 
 	function programsOf(member: ProcessInfo): Tree {
 		const kind = kindOf(member);
-		if (kind === "program" || (kind === "shell" && hasTrap(member, signal))) return [member];
+		if (handlesReload(member, signal)) return [member];
 
-		const started = [...childrenOf(member, tree), ...(member === child ? daemons : [])];
+		const children = kind === "program" ? wrappedBy(member, tree, signal) : childrenOf(member, tree);
+		const started = [...children, ...(member === child ? daemons : [])];
 		const programs = started.flatMap(programsOf);
 		const handlers = programs.filter((program) => catches(program, signal));
 		if (handlers.length > 0) return handlers;
 
-		const mayHaveTrap = kind === "shell" && catches(member, signal);
-		return mayHaveTrap || programs.length === 0 ? [member] : programs;
+		// A program may also wait for the signal without a handler.
+		const mayHandle = kind === "program" || (kind === "shell" && catches(member, signal));
+		return mayHandle || programs.length === 0 ? [member] : programs;
 	}
 
 	return programsOf(child);

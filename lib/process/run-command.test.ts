@@ -12,7 +12,7 @@ describe("commands", () => {
 	])("%j", (command, wanted) => expect(invocationOf(command)).toMatchObject(wanted));
 
 	it.each([
-		[{ text: "exit 3" }, 'command "exit 3" ended with the non-zero status 3'],
+		[{ text: "exit 3" }, 'command "exit ..." ended with the non-zero status 3'],
 		[{ text: "no-such-program-xyz" }, "no such program"],
 		[{ text: "kill -9 $$" }, "was ended by SIGKILL"],
 	])("%j fails", async (command, message) => {

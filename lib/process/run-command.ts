@@ -12,8 +12,8 @@ const capturedLengthMax = 1_000_000;
 
 /**
  * Runs a command and waits for its end. It uses the program's own input and output, unless `capture` adds its output to the
- * error's message. Errors: `COMMAND_FAILED` (non-zero status or a signal), `COMMAND_UNKNOWN`, `COMMAND_TIMEOUT` (it was ended
- * with SIGKILL).
+ * error's message. Errors: `COMMAND_FAILED` (non-zero status), `COMMAND_INTERRUPTED` (by a signal), `COMMAND_UNKNOWN`
+ * (it did not start), `COMMAND_TIMEOUT` (it was ended with SIGKILL).
  */
 export async function runCommand(
 	command: Command,
@@ -69,7 +69,7 @@ export async function runCommand(
 		);
 	}
 	if (result.signal !== undefined) {
-		throw new DiscoError("COMMAND_FAILED", `command "${shown}" was ended by ${result.signal}${output}`);
+		throw new DiscoError("COMMAND_INTERRUPTED", `command "${shown}" was ended by ${result.signal}${output}`);
 	}
 	const reason = startFailure(
 		file,

@@ -4,17 +4,20 @@ import type { Invocation } from "./command.ts";
 
 /** Linux reads this much of a script's first line. */
 const firstLineBytes = 256;
+/** Shells search these directories if `PATH` is not set. */
+const defaultPath = "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin";
 
 /** Returns `; CAUSE AND REMEDY` if a usual mistake explains why a program cannot start, and otherwise an empty string. */
 export function startAdvice(program: string, path: string | undefined): string {
-	const isPath = program.includes("/");
-	const candidates = isPath ? [program] : (path ?? "").split(delimiter).map((directory) => join(directory, program));
-	const file = candidates.find(isFile);
+	const file = candidatesFor(program, path).find(isFile);
 	if (file === undefined) {
 		return isFile(program) ? `; write ./${program}, because the current directory is not in PATH` : "";
 	}
 	if (!isAllowed(file, constants.X_OK)) return `; make it executable with chmod +x ${file}`;
+	return interpreterAdvice(file);
+}
 
+function interpreterAdvice(file: string): string {
 	const firstLine = isAllowed(file, constants.R_OK) ? readFirstLine(file) : "";
 	const interpreter = /^#!\s*(\S+)/.exec(firstLine)?.[1];
 	if (interpreter === undefined) return "";
@@ -24,15 +27,38 @@ export function startAdvice(program: string, path: string | undefined): string {
 }
 
 /** Returns the same for an exit status with which a shell or `env` reports that it could not start a program. */
-export function exitAdvice(
-	{ file, shell, shown }: Invocation,
-	status: number | null,
-	path: string | undefined,
-): string {
-	if (status !== 126 && status !== 127) return "";
+export function exitAdvice({ program }: Invocation, status: number | null, path: string | undefined): string {
+	return status === 126 || status === 127 ? startAdvice(program, path) : "";
+}
 
-	const [firstWord = ""] = shown.split(/\s/, 1);
-	return startAdvice(shell ? firstWord : file, path);
+/** Returns why a program evidently cannot start, or undefined if nothing speaks against it. */
+export function startObstacle(program: string, path: string | undefined): string | undefined {
+	if (process.platform === "win32") return undefined;
+
+	const files = candidatesFor(program, path).filter(isFile);
+	const executable = files.find((file) => isAllowed(file, constants.X_OK));
+	if (files.length === 0) return `no such program${startAdvice(program, path)}`;
+	if (executable === undefined) return `permission denied${startAdvice(program, path)}`;
+
+	const advice = interpreterAdvice(executable);
+	return advice === "" ? undefined : `its interpreter is missing${advice}`;
+}
+
+/**
+ * Returns the same for a command. The first word of a command line may be built into the shell, so without a slash it
+ * counts only if `wasFile` says that it was a file at the previous start.
+ */
+export function commandObstacle(
+	{ program, shell }: Invocation,
+	path: string | undefined,
+	wasFile: boolean,
+): string | undefined {
+	return !shell || program.includes("/") || wasFile ? startObstacle(program, path) : undefined;
+}
+
+function candidatesFor(program: string, path: string | undefined): readonly string[] {
+	if (program.includes("/")) return [program];
+	return (path ?? defaultPath).split(delimiter).map((directory) => join(directory, program));
 }
 
 function isFile(path: string): boolean {

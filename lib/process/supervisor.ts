@@ -2,6 +2,8 @@ import { type ChildProcess, spawn } from "node:child_process";
 import { once } from "node:events";
 import { closeSync, openSync } from "node:fs";
 import { type Clock, pause } from "../env/index.ts";
+import { isUnderNohup } from "./nohup.ts";
+import { isMainProcess } from "./process-one.ts";
 import { hasProcessTable, readProcess } from "./process-table.ts";
 import { wasSentByTerminal, watchTerminal } from "./terminal-signals.ts";
 import { childOrGroup, type ProcessSet, ProcessTree, treeMark } from "./tree.ts";
@@ -23,11 +25,8 @@ export type StopScope =
 	/** The same, but only while the child runs, as in envconsul. */
 	| "child";
 
-export interface ProgramSpec {
-	readonly file: string;
-	readonly args: readonly string[];
-	/** The program's whole environment. */
-	readonly env: Readonly<Record<string, string>>;
+/** How a program is signalled and stopped. */
+export interface StopSpec {
 	/** A command line for the shell gets its own process group. Other programs stay in ours, so that they keep the terminal. */
 	readonly shell: boolean;
 	readonly scope: StopScope;
@@ -35,6 +34,15 @@ export interface ProgramSpec {
 	readonly killSignal: NodeJS.Signals | undefined;
 	/** Time between the kill signal and SIGKILL. */
 	readonly killTimeoutMs: number;
+}
+
+export interface ProgramSpec extends StopSpec {
+	readonly file: string;
+	readonly args: readonly string[];
+	/** The program's whole environment. */
+	readonly env: Readonly<Record<string, string | undefined>>;
+	/** The default is our own standard input. */
+	readonly stdin?: "inherit" | "ignore";
 }
 
 /** The system reports neither new signal handlers nor the end of a grandchild, so we poll. */
@@ -53,7 +61,7 @@ export class SupervisedProgram {
 	/** Resolves when the direct child has exited. Other processes of the program may still be running. */
 	readonly exited: Promise<ChildEnd>;
 
-	readonly #spec: ProgramSpec;
+	readonly #spec: StopSpec;
 	readonly #clock: Clock;
 	readonly #processes: ProcessSet;
 	readonly #startedAtMs: number;
@@ -62,17 +70,24 @@ export class SupervisedProgram {
 	#termination: { readonly signal: NodeJS.Signals; readonly sent: Promise<void> } | undefined;
 	#stopped: Promise<void> | undefined;
 	#hadHandler = false;
+	/** Until this time, a signal that we have passed on may still end the program. */
+	#undecidedUntilMs = Number.NEGATIVE_INFINITY;
 
 	/** Starts the program. Fails with Node's error. */
 	static async start(spec: ProgramSpec, clock: Clock): Promise<SupervisedProgram> {
-		if (!spec.shell) watchTerminal();
+		if (!hasOwnSession(spec)) watchTerminal();
 
 		const child = spawnProgram(spec);
 		await once(child, "spawn");
 		return new SupervisedProgram(child, spec, clock);
 	}
 
-	private constructor(child: ChildProcess, spec: ProgramSpec, clock: Clock) {
+	/** Takes over a child that the caller has just started in a session of its own, with other standard streams. */
+	static adopt(child: ChildProcess, spec: Omit<StopSpec, "shell">, clock: Clock): SupervisedProgram {
+		return new SupervisedProgram(child, { ...spec, shell: true }, clock);
+	}
+
+	private constructor(child: ChildProcess, spec: StopSpec, clock: Clock) {
 		this.pid = child.pid as number;
 		this.#spec = spec;
 		this.#clock = clock;
@@ -102,13 +117,36 @@ export class SupervisedProgram {
 
 	/** Passes on a signal that this process has received. */
 	forward(signal: NodeJS.Signals): void {
+		if (mayMeanStop(signal, this.#spec.killSignal)) {
+			this.#undecidedUntilMs = this.#clock.monotonicMs() + this.#spec.killTimeoutMs;
+		}
+
 		if (signal === "SIGKILL") this.kill();
 		else if (endingSignals.has(signal) || signal === this.#spec.killSignal) this.#terminate(signal);
 		else this.#processes.notify(signal);
 	}
 
-	/** Sends a reload signal when the program has a handler for it. Before that, the signal would end the program. */
-	async reload(signal: NodeJS.Signals): Promise<void> {
+	/**
+	 * Waits until a signal that may have asked the program to end has had its time, and returns whether the program still
+	 * runs. SIGQUIT stops nginx, for example, but only makes Java print its threads.
+	 */
+	async continues(): Promise<boolean> {
+		const clock = this.#clock;
+
+		while (!this.hasExited && clock.monotonicMs() < this.#undecidedUntilMs) {
+			const waiting = new AbortController();
+			await Promise.race([this.exited, pause(this.#undecidedUntilMs - clock.monotonicMs(), clock, waiting.signal)]);
+			waiting.abort();
+		}
+
+		return !this.hasExited;
+	}
+
+	/**
+	 * Sends a reload signal when the program has a handler for it. Before that, the signal would end the program. Returns
+	 * false if it had to be sent without one.
+	 */
+	async reload(signal: NodeJS.Signals): Promise<boolean> {
 		const clock = this.#clock;
 		// HAProxy also has no handler while it is still busy with the previous reload.
 		const deadlineMs = (this.#hadHandler ? clock.monotonicMs() : this.#startedAtMs) + handlerMsMax;
@@ -120,6 +158,7 @@ export class SupervisedProgram {
 		}
 
 		this.#processes.notify(signal);
+		return this.#hadHandler;
 	}
 
 	/** Sends the kill signal, and SIGKILL after the timeout. Resolves when no process is left. Can be called several times. */
@@ -140,9 +179,8 @@ export class SupervisedProgram {
 	}
 
 	#terminate(signal: NodeJS.Signals): void {
-		const sent = wasSentByTerminal(signal).then((isFromTerminal) =>
-			this.#processes.terminate(signal, isFromTerminal && !this.#spec.shell),
-		);
+		const hasArrived = hasOwnSession(this.#spec) ? Promise.resolve(false) : wasSentByTerminal(signal);
+		const sent = hasArrived.then((isFromTerminal) => this.#processes.terminate(signal, isFromTerminal));
 		this.#termination = { signal, sent };
 	}
 
@@ -180,19 +218,32 @@ export class SupervisedProgram {
 	}
 }
 
+/** Returns whether a signal for the tool can be a request to stop. SIGUSR1 is the stop signal of HAProxy's image. */
+export function mayMeanStop(signal: NodeJS.Signals, killSignal: NodeJS.Signals | undefined): boolean {
+	return endingSignals.has(signal) || signal === killSignal || (signal === "SIGUSR1" && isMainProcess());
+}
+
+/** Under `nohup`, a program needs its own session, because Node cannot let it inherit the ignored SIGHUP. */
+function hasOwnSession({ shell }: StopSpec): boolean {
+	return shell || isUnderNohup();
+}
+
 function nextPollMs(pollMs: number): number {
 	return Math.min(pollMsMax, Math.ceil(pollMs * 1.2));
 }
 
-function spawnProgram({ file, args, env, shell, scope }: ProgramSpec): ChildProcess {
+function spawnProgram(spec: ProgramSpec): ChildProcess {
+	const { file, args, env, scope, stdin = "inherit" } = spec;
+
 	// Node cannot create only a process group, but `detached` creates a session, which is also a group.
-	const options = { env, detached: shell };
-	if (scope !== "tree" || !hasProcessTable()) return spawn(file, args, { ...options, stdio: "inherit" });
+	const options = { env, detached: hasOwnSession(spec) };
+	if (scope !== "tree" || !hasProcessTable())
+		return spawn(file, args, { ...options, stdio: [stdin, "inherit", "inherit"] });
 
 	const mark = openSync(treeMark.path, "r");
 	const unused = Array.from({ length: treeMark.descriptor - 3 }, () => "ignore" as const);
 	try {
-		return spawn(file, args, { ...options, stdio: ["inherit", "inherit", "inherit", ...unused, mark] });
+		return spawn(file, args, { ...options, stdio: [stdin, "inherit", "inherit", ...unused, mark] });
 	} finally {
 		closeSync(mark);
 	}

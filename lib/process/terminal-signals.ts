@@ -1,39 +1,80 @@
 import { spawn } from "node:child_process";
 import { closeSync, constants, openSync } from "node:fs";
 import { constants as os } from "node:os";
+import { isUnderNohup } from "./nohup.ts";
 
 /**
- * Distinguishes Ctrl-C and Ctrl-\, which the terminal sends to our whole process group, from a `kill` that only we receive. Node does not report
- * the sender of a signal, so an idle shell in our group serves as a witness. It ends with this process, which holds its input open.
+ * Distinguishes Ctrl-C, Ctrl-\ and a hangup, which go to our whole process group, from a `kill` that only we receive.
+ * Node does not report the sender of a signal, so an idle shell in our group serves as a witness. It ends with this
+ * process, which holds its input open.
  */
 let askWitness: (() => Promise<number | null>) | undefined;
 
-const witnessScript = `trap 'exit ${os.signals.SIGINT}' INT; trap 'exit ${os.signals.SIGQUIT}' QUIT; read -r line; exit 0`;
+const traps = (["SIGINT", "SIGQUIT", "SIGHUP"] as const).map(
+	(signal) => `trap 'exit ${os.signals[signal]}' ${signal.slice("SIG".length)}`,
+);
+const witnessScript = `${traps.join("; ")}; read -r line; exit 0`;
+
+/** A closing terminal causes several SIGHUPs, from the kernel and from the shell, before a new witness is ready. */
+const hangupMs = 1_000;
+let lastHangup: { readonly atMs: number; readonly isFromTerminal: Promise<boolean> } | undefined;
 
 /** Starts to watch for signals of the terminal, if this process has one. */
 export function watchTerminal(): void {
-	if (askWitness !== undefined || !hasTerminal()) return;
+	if (askWitness !== undefined || !(hasTerminal() || isUnderNohup())) return;
 
 	const shell = spawn("/bin/sh", ["-c", witnessScript], { env: {}, stdio: ["pipe", "ignore", "ignore"] });
 	// Without a shell, every signal counts as one that only we have received.
-	const exitCode = new Promise<number | null>((resolve) =>
-		shell.once("exit", resolve).on("error", () => resolve(null)),
-	);
+	const signalNumber = new Promise<number | null>((resolve) => {
+		shell.once("exit", (code, signal) => resolve(signal === null ? code : os.signals[signal]));
+		shell.on("error", () => resolve(null));
+	});
 
 	askWitness = () => {
+		shell.ref();
 		shell.stdin.destroy();
-		return exitCode;
+		return signalNumber;
 	};
+
+	// The witness must not keep a command running that has done its work.
+	shell.unref();
 }
 
 /** Returns whether the terminal has sent this signal since the last call. */
 export async function wasSentByTerminal(signal: NodeJS.Signals): Promise<boolean> {
-	const exitCode = askWitness?.();
-	if (exitCode === undefined) return false;
+	const signalNumber = askWitness?.();
+	if (signalNumber === undefined) return false;
 
 	askWitness = undefined;
 	watchTerminal();
-	return (await exitCode) === os.signals[signal];
+	return (await signalNumber) === os.signals[signal];
+}
+
+/**
+ * Calls `listener` for each signal. Under `nohup`, it leaves out the SIGHUP of a closing terminal, but not one that is
+ * sent to this process alone. Returns a function that removes the listener.
+ */
+export function onSignal(signal: NodeJS.Signals, listener: (signal: NodeJS.Signals) => void): () => void {
+	const isFiltered = signal === "SIGHUP" && isUnderNohup();
+	if (isFiltered) watchTerminal();
+
+	const handler = () => {
+		if (!isFiltered) listener(signal);
+		else void isHangup().then((isFromTerminal) => isFromTerminal || listener(signal));
+	};
+
+	process.on(signal, handler);
+	return () => process.off(signal, handler);
+}
+
+async function isHangup(): Promise<boolean> {
+	const atMs = performance.now();
+	const recent = lastHangup !== undefined && atMs - lastHangup.atMs < hangupMs ? lastHangup : undefined;
+
+	const witnessed = wasSentByTerminal("SIGHUP");
+	const isFromTerminal = Promise.all([witnessed, recent?.isFromTerminal]).then((both) => both.includes(true));
+	lastHangup = { atMs, isFromTerminal };
+	return isFromTerminal;
 }
 
 function hasTerminal(): boolean {

@@ -246,6 +246,7 @@ const top: Rows<ConfigLayer> = {
 	source: to("source", text),
 	http: to("http", text),
 	announce: to("announce", text),
+	command_retry: to("retriesCommands", bool),
 	watch_templates: to("watchTemplates", bool),
 	haproxy: to("haproxy", haproxyBlocks(command)),
 	routes: to("routes", routesBlock),

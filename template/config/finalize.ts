@@ -104,6 +104,7 @@ export function finalizeConfig(layer: ConfigLayer, mode: Mode): RuntimeConfig {
 			? {}
 			: { http: parseListenAddress(layer.http) }),
 		announce: announceOf(layer.announce),
+		retriesCommands: layer.retriesCommands ?? true,
 		watchTemplates: layer.watchTemplates ?? false,
 		parseOnly: mode.parseOnly,
 		compat: mode.compat,

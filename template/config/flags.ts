@@ -85,7 +85,8 @@ export const optionSpecs = {
 	dedup: bool("Share the data of equal templates with other running disco-templates"),
 	"default-left-delimiter": string("Left delimiter of Go templates (default: {{)", "text"),
 	"default-right-delimiter": string("Right delimiter of Go templates (default: }})", "text"),
-	"template-error-fatal": bool("Exit when any template fails"),
+	"template-error-fatal": bool("Exit when a template or a command fails"),
+	"command-retry": bool("Retry a command that has failed or timed out (default: true)"),
 	"kill-signal": string("Signal that stops disco-template (default: SIGINT)", "signal"),
 	"reload-signal": string("Signal that reloads configuration and templates (default: SIGHUP)", "signal"),
 	"pid-file": string("File to write the process id to", "path"),
@@ -203,6 +204,7 @@ export function parseCommandLine(args: readonly string[]): CommandLine {
 		logFormat: values["log-format"],
 		maxStaleMs: values["max-stale"],
 		pidFile: values["pid-file"],
+		retriesCommands: values["command-retry"],
 		templateErrorFatal: values["template-error-fatal"],
 	});
 	if (values.template === undefined) templateLayers(inOrder);

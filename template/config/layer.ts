@@ -33,6 +33,7 @@ export interface ConfigLayer {
 	readonly blockQueryWaitMs?: number;
 	readonly errOnFailedLookup?: boolean;
 	readonly templateErrorFatal?: boolean;
+	readonly retriesCommands?: boolean;
 	readonly haproxy?: readonly HaproxyLayer[];
 	readonly routes?: RoutesLayer;
 	/** Partials for all templates. */

@@ -239,6 +239,8 @@ export interface RuntimeConfig {
 	readonly announce: "off" | "state" | "changes";
 	/** Reload a template when its source changes. */
 	readonly watchTemplates: boolean;
+	/** Whether a command may run more than once for one change. */
+	readonly retriesCommands: boolean;
 	readonly parseOnly: boolean;
 	/** Behave like consul-template even where our default is better. */
 	readonly compat: boolean;

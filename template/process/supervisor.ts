@@ -5,8 +5,8 @@ import { nodeClock, nodeRandom } from "../../lib/node/index.ts";
 import { invocationOf } from "../../lib/process/command.ts";
 import type { EnvironmentFilter } from "../../lib/process/environment.ts";
 import { runCommand } from "../../lib/process/run-command.ts";
-import { exitAdvice, startFailure } from "../../lib/process/start-failure.ts";
-import { SupervisedProgram } from "../../lib/process/supervisor.ts";
+import { commandObstacle, exitAdvice, startFailure, startObstacle } from "../../lib/process/start-failure.ts";
+import { mayMeanStop, SupervisedProgram } from "../../lib/process/supervisor.ts";
 import type { ExecConfig } from "../config/index.ts";
 import { shownCommand } from "../report/progress-log.ts";
 
@@ -34,6 +34,8 @@ export interface Supervisor {
 	 * the error of a command that has failed, and rejects if a program cannot be started.
 	 */
 	rendered(changed: boolean): Promise<DiscoError | undefined>;
+	/** Lets the command wait for the next change, instead of running after the first rendering. */
+	skipStart(): void;
 	/** Resolves with the exit status if a supervised program ends by itself. */
 	readonly ended: Promise<number>;
 	/** Returns whether a program was started that is not known to be a command that ends. */
@@ -50,7 +52,7 @@ export interface SupervisorOptions {
 	/** Whether to log why disco-template ends together with its program. */
 	readonly explainsEnd: boolean;
 	/** Called if a slow command fails after `rendered` has stopped waiting for it. */
-	readonly onLateFailure: (error: DiscoError) => void;
+	readonly onLateFailure: (error: DiscoError) => Promise<void>;
 }
 
 /** Creates the supervisor; without `config` it does nothing. */
@@ -62,6 +64,8 @@ export function createSupervisor(
 	/** The last child that we have stopped, whose exit does not end disco-template. */
 	let stopped: SupervisedProgram | undefined;
 	let hasRun = false;
+	/** Whether the first word of the command was a file at the last start. */
+	let wasFile = false;
 	/** The user has said that the command ends, or it has ended successfully before. */
 	let isCommand = config?.mode === "command";
 	const stopping = new AbortController();
@@ -74,7 +78,7 @@ export function createSupervisor(
 		try {
 			await runCommand(exec.command, { environment: variablesFor(exec.environment), timeoutMs: exec.timeoutMs });
 		} catch (error) {
-			return new DiscoError("COMMAND_FAILED", `exec: ${errorMessage(error)}`, { cause: error });
+			return new DiscoError(errorCode(error) ?? "COMMAND_FAILED", `exec: ${errorMessage(error)}`, { cause: error });
 		}
 		log.info(`ran command: ${shownCommand(exec.command)}`);
 		return undefined;
@@ -90,7 +94,10 @@ export function createSupervisor(
 			return undefined;
 		}
 		child = undefined;
-		if (exit.status !== 0) return new DiscoError("COMMAND_FAILED", `exec: command "${shown}" ${howEnded(exit)}`);
+		if (exit.status !== 0) {
+			const code = exit.signal === null ? "COMMAND_FAILED" : "COMMAND_INTERRUPTED";
+			return new DiscoError(code, `exec: command "${shown}" ${howEnded(exit)}`);
+		}
 		isCommand = true;
 		log.info(`ran command: ${shown}; it runs again after each change`);
 		return undefined;
@@ -109,6 +116,7 @@ export function createSupervisor(
 			throw error;
 		}
 		child = program;
+		wasFile = startObstacle(invocationOf(exec.command).program, environment["PATH"]) === undefined;
 		log.info(`started program: ${shownCommand(exec.command)}`);
 
 		const outcome = untilExit(program, exec, environment["PATH"]).then((exit) =>
@@ -117,6 +125,7 @@ export function createSupervisor(
 		if (exec.mode === "reload-word") {
 			// The runner waits, as it does for a template's command, so that the next change does not interrupt a reload.
 			const early = await Promise.race([outcome, pause(patienceMs, nodeClock, stopping.signal).then(() => null)]);
+			if (stopping.signal.aborted && !isCommand) return interruption(exec);
 			if (early !== null) return early;
 		}
 		void outcome.then((error) => error && onLateFailure(error));
@@ -126,8 +135,10 @@ export function createSupervisor(
 	function forward(signal: NodeJS.Signals): void {
 		if (child === undefined) return;
 
-		// After SIGTERM, neither a restart in progress nor a later change may start a successor. consul-template only passes it on.
-		const isFinal = signal === "SIGTERM" && config?.scope !== "group";
+		// After a stop request, neither a restart in progress nor a later change may start a successor. consul-template only
+		// passes the signal on.
+		const isStop = signal === "SIGTERM" || (child === stopped && mayMeanStop(signal, config?.killSignal));
+		const isFinal = isStop && config?.scope !== "group";
 		if (isFinal) stopping.abort();
 
 		if (isFinal && child === stopped) onEnded(interruptedStatus);
@@ -139,22 +150,39 @@ export function createSupervisor(
 		await (child?.hasExited === true ? child.cleanUp() : child?.stop());
 	}
 
+	async function restart(exec: ExecConfig): Promise<DiscoError | undefined> {
+		const invocation = invocationOf(exec.command);
+		const obstacle = commandObstacle(invocation, variablesFor(exec.environment)["PATH"], wasFile);
+		if (obstacle !== undefined) {
+			return new DiscoError("EXEC_FAILED", `exec "${invocation.shown}": ${obstacle}; the running program stays`);
+		}
+
+		await stopChild();
+		return start(exec);
+	}
+
+	async function reload(program: SupervisedProgram, signal: NodeJS.Signals, shown: string): Promise<void> {
+		if (await program.reload(signal)) log.info(`sent ${signal} to program: ${shown}`);
+		else log.warn(`sent ${signal} to program: ${shown}; it has no handler for this signal, so it may not reload`);
+	}
+
 	return {
 		ended,
 		async rendered(changed) {
 			if (config === undefined || (hasRun && !changed)) return undefined;
 			if (hasRun && config.splayMs > 0) await pause(nodeRandom.next() * config.splayMs, nodeClock, stopping.signal);
 			hasRun = true;
-			if (stopping.signal.aborted) return undefined;
 
-			if (child !== undefined && config.reloadSignal !== undefined) {
-				if (config.reloadSignal === "none") return undefined;
-				await child.reload(config.reloadSignal);
-				log.info(`sent ${config.reloadSignal} to program: ${shownCommand(config.command)}`);
-				return undefined;
-			}
-			await stopChild();
-			return start(config);
+			const isEnding = config.scope !== "group" && child !== undefined && !(await child.continues());
+			if (stopping.signal.aborted || (isEnding && child !== undefined)) return undefined;
+
+			if (child === undefined) return start(config);
+			if (config.reloadSignal === undefined) return restart(config);
+			if (config.reloadSignal !== "none") await reload(child, config.reloadSignal, shownCommand(config.command));
+			return undefined;
+		},
+		skipStart() {
+			hasRun = true;
 		},
 		started: () => child !== undefined,
 		signal: forward,
@@ -165,6 +193,10 @@ export function createSupervisor(
 			onEnded(0);
 		},
 	};
+}
+
+function interruption({ command }: ExecConfig): DiscoError {
+	return new DiscoError("COMMAND_INTERRUPTED", `exec: command "${shownCommand(command)}" was interrupted by the stop`);
 }
 
 /** Error: `EXEC_FAILED`. */

@@ -1,7 +1,12 @@
 import { rmSync, writeFileSync } from "node:fs";
+import { resolve } from "node:path";
 import { setFlagsFromString } from "node:v8";
 import { DiscoError, errorMessage } from "../../lib/errors.ts";
 import { nodeClock } from "../../lib/node/index.ts";
+import { invocationOf } from "../../lib/process/command.ts";
+import { stopDaemons } from "../../lib/process/daemons.ts";
+import { isMainProcess, zombieWarning } from "../../lib/process/process-one.ts";
+import { commandObstacle } from "../../lib/process/start-failure.ts";
 import type { ProcessSecrets } from "../../lib/secrets/process-secrets.ts";
 import { startTelemetry } from "../../lib/start-telemetry.ts";
 import {
@@ -15,27 +20,12 @@ import {
 import { createProgramLog } from "./logging.ts";
 import { createSecrets } from "./process-secrets.ts";
 import { exitCodes, prepareSession, type Session } from "./session.ts";
+import { createSignals } from "./signals.ts";
 
 /** Returns the version in consul-template's format, so that scripts can find the number. */
 async function versionLine(): Promise<string> {
 	return `disco-template v${(await import("../../lib/version.ts")).version}\n`;
 }
-
-/**
- * Signals that are passed on to the supervised program. Node does not support SIGPROF and similar signals; SIGCHLD and SIGURG are
- * only for this process.
- */
-const forwarded: readonly NodeJS.Signals[] = [
-	"SIGHUP",
-	"SIGINT",
-	"SIGQUIT",
-	"SIGTERM",
-	"SIGUSR1",
-	"SIGUSR2",
-	"SIGALRM",
-	"SIGCONT",
-	"SIGWINCH",
-];
 
 const commands: Readonly<Record<(typeof commandNames)[number], (args: readonly string[]) => Promise<number>>> = {
 	async balancer(args) {
@@ -51,6 +41,9 @@ const commands: Readonly<Record<(typeof commandNames)[number], (args: readonly s
 	test: async (args) => (await import("../spec/index.ts")).testCommand(args, print),
 	status: async (args) => (await import("../report/status-command.ts")).statusCommand(args, print),
 };
+
+/** Limits the wait for daemons at a stop, if no `exec.kill_timeout` does. */
+const daemonsMsMax = 30_000;
 
 const isNode20 = process.versions.v8.startsWith("11.");
 /**
@@ -123,9 +116,12 @@ async function supervise(commandLine: CommandLine, first: RuntimeConfig, secrets
 	let session: Session | undefined;
 	let server: { close(): Promise<void> } | undefined;
 	let stopTelemetry = async () => {};
+	let isTerminating = false;
 	const signals = createSignals(first);
 	try {
 		writePidFile(config);
+		if (process.pid === 1 && config.routes === undefined && !config.once && !config.compat) log.warn(zombieWarning);
+
 		// A balancer's heap grows until its proxy runs. Keeping it small meanwhile would cost a quarter of a large start.
 		const keepHeapSmall = () => setFlagsFromString(smallHeapFlag);
 		session = await prepareSession(config, log, { strict: config.compat, secrets, onProxyLoaded: keepHeapSmall });
@@ -156,15 +152,18 @@ async function supervise(commandLine: CommandLine, first: RuntimeConfig, secrets
 				const event = await Promise.race([running, signals.next()]);
 				if (typeof event === "number") return event;
 				const terminated = event === "SIGTERM" && !config.compat;
-				if (event === config.killSignal || terminated) await session.leaveDns();
-				if (event === config.killSignal || (terminated && !session.supervises())) {
+				const ends = event === config.killSignal || (isStopRequest(event, config) && !session.supervises());
+				if (ends || terminated) await session.leaveDns();
+				if (ends) {
 					process.stderr.write("Cleaning up...\n");
 					await session.stop();
 					await running;
+					if (!config.compat) await stopDaemons(event, config.exec?.killTimeoutMs ?? daemonsMsMax, nodeClock);
 					return exitCodes.interrupted;
 				}
-				if (event === config.reloadSignal) next = await reloaded(commandLine, config, secrets);
-				else session.forward(event);
+				isTerminating ||= terminated;
+				if (event !== config.reloadSignal) session.forward(event);
+				else if (!isTerminating) next = await reloaded(commandLine, config, secrets);
 				// A child that ignores SIGTERM must not keep a container running until it is killed from outside.
 				if (terminated) nodeClock.after(config.exec?.killTimeoutMs ?? 0, () => session?.forward("SIGKILL"));
 			}
@@ -193,12 +192,33 @@ async function reloaded(commandLine: CommandLine, old: RuntimeConfig, secrets: P
 	const { log } = secrets;
 	try {
 		const config = loadConfig(commandLine, process.env);
+		if (!config.compat) checkProgram(config);
 		return { config, session: await prepareSession(config, log, { strict: true, secrets }) };
 	} catch (error) {
 		if (old.compat) throw new DiscoError("RELOAD_FAILED", errorMessage(error), { cause: error });
 		log.error(`failed to reload: ${errorMessage(error)}; the old configuration stays active`);
 		return undefined;
 	}
+}
+
+/** Checks the program of a new configuration before the running one is stopped. Error: `EXEC_FAILED`. */
+function checkProgram({ exec, templates, groups }: RuntimeConfig): void {
+	if (exec === undefined) return;
+
+	const invocation = invocationOf(exec.command);
+	const all = [...templates, ...groups.flatMap((group) => group.templates)];
+	if (all.some(({ destination }) => resolve(destination) === resolve(invocation.program))) return;
+
+	const customPath = exec.environment.custom.findLast((entry) => entry.startsWith("PATH="))?.slice("PATH=".length);
+	const obstacle = commandObstacle(invocation, customPath ?? process.env["PATH"], false);
+	if (obstacle !== undefined) throw new DiscoError("EXEC_FAILED", `exec "${invocation.shown}": ${obstacle}`);
+}
+
+/** Returns whether a signal asks for a stop. The images of nginx and HAProxy are stopped with SIGQUIT and SIGUSR1. */
+function isStopRequest(signal: NodeJS.Signals, { compat, reloadSignal }: RuntimeConfig): boolean {
+	if (compat) return false;
+	if (signal === "SIGTERM") return true;
+	return signal !== reloadSignal && (signal === "SIGQUIT" || (signal === "SIGUSR1" && isMainProcess()));
 }
 
 function writePidFile(config: RuntimeConfig): void {
@@ -208,43 +228,4 @@ function writePidFile(config: RuntimeConfig): void {
 	} catch (error) {
 		throw new DiscoError("PID_FILE_UNWRITABLE", `cannot write the pid file: ${errorMessage(error)}`, { cause: error });
 	}
-}
-
-/** Creates a queue of signals, so that none is lost while another one is handled. */
-function createSignals({ killSignal, reloadSignal }: RuntimeConfig) {
-	// No program can handle SIGKILL and SIGSTOP.
-	const own = [killSignal, reloadSignal].flatMap((signal) =>
-		signal === "SIGKILL" || signal === "SIGSTOP" ? [] : (signal ?? []),
-	);
-	const handled = new Set([...forwarded, ...own]);
-
-	const queue: NodeJS.Signals[] = [];
-	let wake: ((signal: NodeJS.Signals) => void) | undefined;
-	let waiting: Promise<NodeJS.Signals> | undefined;
-	const onSignal = (signal: NodeJS.Signals) => {
-		if (wake === undefined) queue.push(signal);
-		else {
-			wake(signal);
-			wake = undefined;
-			waiting = undefined;
-		}
-	};
-	for (const signal of handled) process.on(signal, onSignal);
-	// Signal handlers alone do not keep the process running, and a program whose templates use no data has nothing else to wait
-	// for.
-	const alive = setInterval(() => {}, 2 ** 30);
-	return {
-		next(): Promise<NodeJS.Signals> {
-			const first = queue.shift();
-			if (first !== undefined) return Promise.resolve(first);
-			waiting ??= new Promise((resolve) => {
-				wake = resolve;
-			});
-			return waiting;
-		},
-		close() {
-			clearInterval(alive);
-			for (const signal of handled) process.off(signal, onSignal);
-		},
-	};
 }

@@ -16,6 +16,7 @@ import type { Balancer } from "../balancer/main.ts";
 import type { RuntimeConfig, TemplateConfig } from "../config/index.ts";
 import type { Dependency, NomadRead } from "../dependencies/index.ts";
 import { createHaproxy, type Haproxy, isApplied } from "../haproxy/index.ts";
+import { createExecMark } from "../process/exec-mark.ts";
 import { createSupervisor, type Supervisor } from "../process/supervisor.ts";
 import { createLeftovers } from "../publish/leftovers.ts";
 import type { SourceWatch } from "../render/hot-reload.ts";
@@ -184,7 +185,7 @@ export async function prepareSession(config: RuntimeConfig, log: Logger, options
 		variablesFor,
 		log,
 		explainsEnd: !config.once && !config.compat,
-		onLateFailure: (error) => parts?.runner.execFailed(error),
+		onLateFailure: async (error) => parts?.runner.execFailed(error),
 	});
 	const following = follow(surroundings, loaded.units, templates, program, options);
 	const prepared: Parts = { ...surroundings, ...loaded, ...following, world, program };
@@ -308,15 +309,18 @@ function follow(
 		once: config.once,
 		parseOnly: config.parseOnly,
 		commandFatal: config.compat,
+		retriesCommands: config.retriesCommands,
+		execMark: createExecMark(config, nodeClock, (message) => log.warn(message)),
 		awaitsExec: config.exec?.mode === "command" || config.exec?.mode === "reload-word",
 		compat: config.compat,
 		onError: (error) => log.error(error.message),
-		async onRendered(changed) {
+		async onRendered(changed, isSkipped = false) {
 			if (!toldReady)
 				tellSystemdReady(ownVariables(config), ({ message }) => log.warn(`failed to notify systemd: ${message}`));
 			toldReady = true;
 			if (config.once) await haproxy?.settled(settledMs);
 			if (config.dry) return undefined;
+			if (isSkipped) program.skipStart();
 			return balancer === undefined ? program.rendered(changed) : balancer.rendered(changed, program);
 		},
 		onWaiting: (_template, waits) => {

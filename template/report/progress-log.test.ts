@@ -14,7 +14,7 @@ it("logs a line for each file, and one line for many files", () => {
 	expect(lines).toEqual(["rendered /a\n", "rendered /b\n", "rendered 300 files, /sites/0 and others\n"]);
 });
 
-it("shortens long commands", () => {
-	expect(shownCommand({ argv: ["nginx", "-s", "reload"] })).toBe("nginx -s reload");
-	expect(shownCommand({ text: `echo ${"x".repeat(500)}` })).toHaveLength(203);
+it("shows commands without their arguments", () => {
+	expect(shownCommand({ argv: ["nginx", "-s", "reload"] })).toBe("nginx ...");
+	expect(shownCommand({ text: `echo ${"x".repeat(500)}` })).toBe("echo ...");
 });

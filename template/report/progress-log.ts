@@ -3,8 +3,6 @@ import { type Command, invocationOf } from "../../lib/process/command.ts";
 
 /** If more files than this were written, they are reported on one line. */
 const filesMax = 10;
-/** Maximum length of a command in the log. */
-const commandMax = 200;
 
 /** Logs which files were written. */
 export function logRendered(log: Logger, destinations: readonly string[]): void {
@@ -14,6 +12,5 @@ export function logRendered(log: Logger, destinations: readonly string[]): void 
 
 /** Returns a command as it is shown in the log. */
 export function shownCommand(command: Command): string {
-	const { shown } = invocationOf(command);
-	return shown.length <= commandMax ? shown : `${shown.slice(0, commandMax)}...`;
+	return invocationOf(command).shown;
 }

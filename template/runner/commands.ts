@@ -1,74 +1,230 @@
+import { type Clock, pause } from "../../lib/env/index.ts";
 import { DiscoError } from "../../lib/errors.ts";
+import { exhaustedText, outcomeOfError } from "../../lib/process/attempts.ts";
 import type { TemplateState } from "./template-state.ts";
 
+/** Limits the attempts with a file whose command works with the previous file, because each one can cost requests. */
+const rollbacksMax = 3;
+
+/** Commands run one after the other, but one that takes longer than this continues in the background. */
+const patienceMs = 2_000;
+
 interface CommandOptions {
+	readonly clock: Clock;
 	/** Nothing is tried again. */
 	readonly once: boolean;
-	/** Called with each error. */
-	readonly report: (error: DiscoError) => void;
+	/** Whether to wait for every command, however long it takes. */
+	readonly isSequential: boolean;
+	/** Returns whether the tool is stopping, which may be why a command fails. */
+	readonly isStopping: () => boolean;
+	/** Called with each error, and the templates that it concerns. */
+	readonly onError: (error: DiscoError, states: readonly TemplateState[]) => void;
+	/** Called with errors that need no reaction, such as the end of the retries. */
+	readonly onNotice: (error: DiscoError) => void;
+	/** Called when a template's command and `verify` are over. `isKept` says whether its new file has stayed. */
+	readonly onDone: (state: TemplateState, isKept: boolean) => void;
+	/** Called when a command that had continued in the background is over. */
+	readonly onLateEnd: () => void;
 }
 
-/** Runs the commands of templates, equal commands only once. Returns the templates whose new files have stayed. */
-export async function runCommands(
-	due: readonly TemplateState[],
-	options: CommandOptions,
-): Promise<readonly TemplateState[]> {
-	const results = new Map<string | undefined, DiscoError | undefined>();
-	for (const { spec } of due) {
-		if (spec.commandKey === undefined || results.has(spec.commandKey)) continue;
-		results.set(spec.commandKey, await attempt(spec.runCommand, options));
+/** The templates that share one run of a command, or one template without a command. */
+type Batch = readonly TemplateState[];
+
+/** Runs the commands of templates, verifies their files, and decides about rollbacks and retries. */
+export class TemplateCommands {
+	readonly #options: CommandOptions;
+	/** The batches that continue in the background. */
+	readonly #background = new Map<Batch, Promise<void>>();
+
+	constructor(options: CommandOptions) {
+		this.#options = options;
 	}
 
-	const kept: TemplateState[] = [];
-	for (const state of due) {
-		if (await conclude(state, results.get(state.spec.commandKey), options)) kept.push(state);
+	/** The templates whose command or `verify` continues in the background. */
+	get busy(): readonly TemplateState[] {
+		return [...this.#background.keys()].flat();
 	}
-	return kept;
-}
 
-/** Verifies a file after its command. After a failure, rolls it back or schedules a retry. Returns whether the file has stayed. */
-async function conclude(
-	state: TemplateState,
-	commandError: DiscoError | undefined,
-	options: CommandOptions,
-): Promise<boolean> {
-	const { verify, rollBack, settled } = state.spec;
-	const { commandRetry } = state;
+	/** Returns whether a template's file must not change, because its command is running. */
+	blocks(state: TemplateState): boolean {
+		if (this.#background.size === 0) return false;
+		return this.busy.some((other) => batchKey(other) === batchKey(state));
+	}
 
-	const error = commandError ?? (verify && (await attempt(verify, options)));
-	if (error === undefined) {
-		await settled?.();
-		commandRetry.reset();
+	/** Resolves when no command is running. */
+	async idle(): Promise<void> {
+		await Promise.all(this.#background.values());
+	}
+
+	/** Runs all commands, equal ones only once, and then verifies the files. */
+	async run(due: readonly TemplateState[]): Promise<void> {
+		const ended: (readonly [Batch, DiscoError | undefined])[] = [];
+
+		for (const batch of batchesOf(due)) {
+			if (batch.every((state) => state.attempts.isExhausted)) {
+				for (const state of batch) await this.#skip(state);
+				continue;
+			}
+
+			const command = this.#runCommand(batch);
+			if (await this.#endsSoon(command)) ended.push([batch, await command]);
+			else {
+				const concluded = command.then((error) => this.#conclude(batch, error));
+				this.#continueInBackground(batch, concluded);
+			}
+		}
+
+		for (const [batch, error] of ended) {
+			const concluded = this.#conclude(batch, error);
+			if (!(await this.#endsSoon(concluded))) this.#continueInBackground(batch, concluded);
+		}
+	}
+
+	async #endsSoon(work: Promise<unknown>): Promise<boolean> {
+		const { clock, isSequential } = this.#options;
+		const ended = work.then(() => true);
+		if (isSequential) return ended;
+
+		const waiting = new AbortController();
+		const overdue = pause(patienceMs, clock, waiting.signal).then(() => false);
+		return Promise.race([ended, overdue]).finally(() => waiting.abort());
+	}
+
+	#continueInBackground(batch: Batch, work: Promise<void>): void {
+		const over = work
+			.catch((thrown: unknown) => this.#options.onError(asDiscoError(thrown), batch))
+			.then(() => {
+				this.#background.delete(batch);
+				this.#options.onLateEnd();
+			});
+		this.#background.set(batch, over);
+	}
+
+	/** Reports a change whose attempts an earlier run of the tool has used up. */
+	async #skip(state: TemplateState): Promise<void> {
+		const { template, markPath = "", rollBack } = state.spec;
+		const error = new DiscoError(
+			"COMMAND_EXHAUSTED",
+			`${template.name}: the command does not run, because ${exhaustedText(markPath)}`,
+		);
+
+		// Ending with `error_fatal` would only restart the tool again and again.
+		if (this.#options.once) this.#options.onError(error, [state]);
+		else this.#options.onNotice(error);
+
+		const isRolledBack = rollBack !== undefined && state.canRollBack;
+		if (isRolledBack) {
+			await this.#attempt(() => rollBack({ runsCommand: false }), [state]);
+			state.rolledBack(error);
+			if (this.#options.once) state.giveUp(error);
+		}
+
+		state.commandRetry.failed(error, undefined);
+		this.#options.onDone(state, !isRolledBack);
+	}
+
+	async #runCommand(batch: Batch): Promise<DiscoError | undefined> {
+		for (const { commandRetry } of batch) commandRetry.started();
+
+		const spec = batch[0]?.spec;
+		if (spec?.commandKey === undefined) return undefined;
+
+		for (const { attempts } of batch) await attempts.begin();
+		return this.#attempt(spec.runCommand, batch);
+	}
+
+	async #conclude(batch: Batch, commandError: DiscoError | undefined): Promise<void> {
+		for (const state of batch) {
+			const { verify, rollBack } = state.spec;
+			const error = commandError ?? (verify && (await this.#attempt(verify, [state])));
+
+			// During a stop, the error may be an effect of the stop, and the command with the old file could not end either.
+			const isRolledBack =
+				error !== undefined && rollBack !== undefined && state.canRollBack && !this.#options.isStopping();
+
+			if (error === undefined) await this.#succeed(state);
+			else if (isRolledBack) await this.#rollBack(state, rollBack, error, commandError !== undefined);
+			else await this.#keep(state, error, commandError !== undefined);
+
+			this.#options.onDone(state, !isRolledBack);
+		}
+	}
+
+	async #succeed(state: TemplateState): Promise<void> {
+		await state.spec.settled?.();
 		state.applied();
-		return true;
 	}
 
-	if (rollBack !== undefined && state.canRollBack) {
-		const rollbackError = await attempt(rollBack, options);
-		commandRetry.reset();
+	async #keep(state: TemplateState, error: DiscoError, hasCommandFailed: boolean): Promise<void> {
+		const { once, isStopping } = this.#options;
+		const outcome = isStopping() ? "unknown" : hasCommandFailed ? outcomeOfError(error) : "failed";
+		const pauseMs = await state.attempts.end(outcome);
+
+		// A command that has succeeded is not repeated just because `verify` fails.
+		const mayRetry = hasCommandFailed && !once && !isStopping();
+		state.commandRetry.failed(error, mayRetry ? pauseMs : undefined);
+		state.commandFailed();
+
+		if (mayRetry && pauseMs === undefined) this.#options.onNotice(lastAttemptError(state.spec.template.name));
+	}
+
+	async #rollBack(
+		state: TemplateState,
+		rollBack: NonNullable<TemplateState["spec"]["rollBack"]>,
+		error: DiscoError,
+		hasCommandFailed: boolean,
+	): Promise<void> {
+		const { attempts } = state;
+		const isUnknown = hasCommandFailed && outcomeOfError(error) === "unknown";
+		const pauseMs = await attempts.end(isUnknown ? "unknown" : "failed");
+
+		// After an unknown outcome, the run with the old file is the one attempt that may follow.
+		if (isUnknown) await attempts.begin();
+		const rollbackError = await this.#attempt(() => rollBack({ runsCommand: true }), [state]);
+		state.commandRetry.reset();
 		state.rolledBack(error);
 
-		if (options.once) state.giveUp(error);
-		else if (commandError !== undefined) state.retryText(error, rollbackError === undefined);
-		return false;
+		if (this.#options.once) state.giveUp(error);
+		if (this.#options.once || !hasCommandFailed) return;
+
+		// Unless the command works with the old file, the new one is not the cause.
+		const isWorthRetrying =
+			rollbackError === undefined ? state.rollbacks < rollbacksMax : outcomeOfError(rollbackError) === "failed";
+		const nextMs = isWorthRetrying && !isUnknown ? pauseMs : undefined;
+
+		state.retryText(error, nextMs);
+		if (nextMs === undefined) this.#options.onNotice(lastAttemptError(state.spec.template.name));
 	}
 
-	// A command that has succeeded is not repeated just because `verify` fails.
-	const isFinal = options.once || commandError === undefined;
-	commandRetry.failed(error, isFinal ? 1 : undefined);
-	state.commandFailed();
-	return true;
+	async #attempt(action: () => Promise<void>, states: Batch): Promise<DiscoError | undefined> {
+		try {
+			await action();
+			return undefined;
+		} catch (thrown) {
+			const error = asDiscoError(thrown);
+			this.#options.onError(error, states);
+			return error;
+		}
+	}
 }
 
-async function attempt(action: () => Promise<void>, { report }: CommandOptions): Promise<DiscoError | undefined> {
-	try {
-		await action();
-		return undefined;
-	} catch (thrown) {
-		const error = asDiscoError(thrown);
-		report(error);
-		return error;
+function batchKey(state: TemplateState): string | TemplateState {
+	return state.spec.commandKey ?? state;
+}
+
+function batchesOf(states: readonly TemplateState[]): readonly Batch[] {
+	const batches = new Map<string | TemplateState, TemplateState[]>();
+	for (const state of states) {
+		const batch = batches.get(batchKey(state)) ?? [];
+		batch.push(state);
+		batches.set(batchKey(state), batch);
 	}
+	return [...batches.values()];
+}
+
+/** Returns the notice that the retries of a command have ended. */
+export function lastAttemptError(name: string): DiscoError {
+	return new DiscoError("COMMAND_EXHAUSTED", `${name}: the command does not run again until the next change`);
 }
 
 /** Returns an error of a template; errors that are not ours get the code `TEMPLATE_FAILED`. */

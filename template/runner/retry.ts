@@ -1,15 +1,11 @@
 import type { Clock, Timer } from "../../lib/env/index.ts";
 import type { DiscoError } from "../../lib/errors.ts";
 
-const pauseMsFirst = 1_000;
-const pauseMsMax = 60_000;
-
 /** Remembers that a command has failed, and says when to run it again. */
 export class Retry {
 	readonly #clock: Clock;
 	readonly #onDue: () => void;
 	#timer: Timer | undefined;
-	#failures = 0;
 	#error: DiscoError | undefined;
 	#isDue = false;
 
@@ -27,16 +23,12 @@ export class Retry {
 		return this.#isDue;
 	}
 
-	/** Schedules the next attempt, with a pause that doubles each time, unless there have been `attemptsMax`. */
-	failed(error: DiscoError, attemptsMax = Number.POSITIVE_INFINITY): void {
-		const pauseMs = Math.min(pauseMsMax, pauseMsFirst * 2 ** this.#failures);
-		const failures = this.#failures + 1;
-
+	/** Keeps the error, and schedules the next attempt unless `pauseMs` is undefined. */
+	failed(error: DiscoError, pauseMs: number | undefined): void {
 		this.reset();
-		this.#failures = failures;
 		this.#error = error;
 
-		if (failures < attemptsMax) this.#timer = this.#clock.after(pauseMs, () => this.retryNow(error));
+		if (pauseMs !== undefined) this.#timer = this.#clock.after(pauseMs, () => this.retryNow(error));
 	}
 
 	retryNow(error: DiscoError): void {
@@ -45,10 +37,14 @@ export class Retry {
 		this.#onDue();
 	}
 
-	reset(): void {
+	/** Records that an attempt starts. The error stays until it has succeeded. */
+	started(): void {
 		this.#timer?.cancel();
-		this.#failures = 0;
-		this.#error = undefined;
 		this.#isDue = false;
+	}
+
+	reset(): void {
+		this.started();
+		this.#error = undefined;
 	}
 }

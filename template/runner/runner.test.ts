@@ -75,6 +75,7 @@ function world(options: Partial<RunnerSettings> = {}) {
 			once: false,
 			parseOnly: false,
 			commandFatal: false,
+			retriesCommands: true,
 			compat: false,
 			onError: (error) => log.push(`error ${error.message}`),
 			onRendered: async (changed) => void log.push(changed ? "rendered" : "unchanged"),
@@ -530,6 +531,90 @@ describe("retries of commands", () => {
 			expect(runner.report()).toMatchObject([{ state: "rendered" }]);
 		},
 	);
+
+	/** Returns the seconds at which a command runs that always ends with this error, and the status after an hour. */
+	async function attemptsWith(kind: string, code: string, options: Partial<RunnerSettings> = {}) {
+		const seconds: number[] = [];
+		const attempt = () => {
+			seconds.push(Math.round(clock.monotonicMs() / 1000));
+			return new DiscoError(code, "no success");
+		};
+		const onRendered = async (changed: boolean) => (changed ? attempt() : undefined);
+		const { clock, template, start } = world({ ...options, ...(kind === "exec" && { onRendered }) });
+		const command = kind === "exec" ? {} : { commandKey: "c", runCommand: () => Promise.reject(attempt()) };
+		const { runner, give } = start([template("t", (key) => key("a").trim(), command)]);
+		await settle();
+
+		await give(["a", "1"]);
+		await clock.advanceAsync(3_600_000);
+		await give(["a", "1 "]);
+		const first = seconds.map((second) => second - (seconds[0] ?? 0));
+		const state = runner.report()[0]?.state;
+
+		await give(["a", "2"]);
+		return { first, state, runsAfterChange: seconds.length - first.length };
+	}
+
+	describe.each(["template", "exec"])("of the kind %s", (kind) => {
+		it("end after ten minutes, and the failure stays until the next change", async () => {
+			const { first, ...rest } = await attemptsWith(kind, "COMMAND_FAILED");
+			expect(first).toEqual([0, 1, 3, 7, 15, 31, 63, 123, 183, 243, 303, 363, 423, 483, 543, 603]);
+			expect(rest).toEqual({ state: "failed", runsAfterChange: 1 });
+		});
+
+		it.each(["COMMAND_TIMEOUT", "COMMAND_INTERRUPTED"])("are only one after %s", async (code) => {
+			expect(await attemptsWith(kind, code)).toEqual({ first: [0, 1], state: "failed", runsAfterChange: 1 });
+		});
+
+		it("can be turned off", async () => {
+			expect(await attemptsWith(kind, "COMMAND_FAILED", { retriesCommands: false })).toMatchObject({ first: [0] });
+		});
+	});
+
+	it("after a timeout, only the command with the restored file follows", async () => {
+		const { clock, log, template, start } = world();
+		const timeout = new DiscoError("COMMAND_TIMEOUT", "slow");
+		const rollBack = async () => void log.push("rollback");
+		start([template("t", () => "new", { commandKey: "c", runCommand: () => Promise.reject(timeout), rollBack })]);
+
+		await clock.advanceAsync(600_000);
+		expect(log.filter((line) => line === "error slow" || line === "rollback")).toEqual(["error slow", "rollback"]);
+	});
+
+	it("a hanging command holds back only the files that it reads", async () => {
+		const { clock, files, log, template, start } = world();
+		const hanging: (() => void)[] = [];
+		const runCommand = () => new Promise<void>((resolve) => hanging.push(resolve));
+		const { give } = start([
+			template("slow", (key) => key("a"), { commandKey: "hangs", runCommand }),
+			template("quick", (key) => key("a"), { commandKey: "ends" }),
+		]);
+		await settle();
+
+		await give(["a", "1"]);
+		await clock.advanceAsync(3_000);
+		await give(["a", "2"]);
+		expect([...files.values(), hanging.length]).toEqual(["1", "2", 1]);
+		expect(log.filter((line) => line === "run quick")).toHaveLength(2);
+
+		hanging[0]?.();
+		await clock.advanceAsync(1);
+		expect([files.get("slow"), hanging.length]).toEqual(["2", 2]);
+	});
+
+	it("error_fatal ends the runner at the first failure of the template's own command", async () => {
+		const { template, start } = world();
+		const runCommand = () => Promise.reject(failure);
+		const { give, end } = start([
+			template("s", () => "1", { commandKey: "a", runCommand }),
+			template("t", (key) => key("a"), { commandKey: "b", runCommand, errorFatal: true }),
+		]);
+		await settle();
+		expect(end()).toBeUndefined();
+
+		await give(["a", "1"]);
+		expect(end()).toMatchObject({ kind: "failed" });
+	});
 
 	it("tries a file three times if the command works only with the previous one", async () => {
 		const { clock, files, template, start } = world();

@@ -1,10 +1,10 @@
 import { pause, type Timer } from "../../lib/env/index.ts";
 import { DiscoError } from "../../lib/errors.ts";
 import type { Dependency } from "../dependencies/index.ts";
-import { asDiscoError, runCommands } from "./commands.ts";
+import { asDiscoError, TemplateCommands } from "./commands.ts";
+import { ExecRuns } from "./exec-runs.ts";
 import { createPacer } from "./pacer.ts";
 import { ReceivedData } from "./received-data.ts";
-import { Retry } from "./retry.ts";
 import type { Pacer, Rendering } from "./template.ts";
 import { TemplateState } from "./template-state.ts";
 import type { Runner, RunnerEnd, RunnerSettings } from "./types.ts";
@@ -44,24 +44,46 @@ class PassRunner implements Runner {
 	#commandError: DiscoError | undefined;
 	/** The templates that have changed since `onRendered` was last called. */
 	readonly #changedForExec = new Set<TemplateState>();
-	readonly #execRetry: Retry;
-	#execRuns: "none" | "first" | "done" = "none";
+	/** The templates that have changed, and whose command is not over yet. */
+	readonly #changed = new Set<TemplateState>();
+	readonly #commands: TemplateCommands;
+	readonly #exec: ExecRuns;
+	#isStopping = false;
 
 	constructor(settings: RunnerSettings) {
-		const { clock, compat, once, parseOnly } = settings;
+		const { clock, compat, once, parseOnly, retriesCommands } = settings;
 		this.#settings = settings;
 		this.#pacer = createPacer(clock);
-		this.#execRetry = new Retry(clock, () => this.#requestPass());
 		this.#data = new ReceivedData({ clock, reportEqual: compat, onChange: (id) => this.#dataChanged(id) });
 		const options = {
 			clock,
 			data: this.#data,
+			retriesCommands,
 			isBusy: settings.watches.isBusy,
 			ages: !once && !parseOnly,
 			onDue: () => this.#requestPass(),
 			onStale: (state: TemplateState, stale: boolean) => this.#aged(state, stale),
 		};
 		this.#states = settings.templates.map((spec, position) => new TemplateState(spec, position, options));
+
+		const isStopping = () => this.#isStopping;
+		this.#commands = new TemplateCommands({
+			clock,
+			once,
+			isSequential: once || compat,
+			isStopping,
+			onError: (error, states) => this.#commandFailed(error, states),
+			onNotice: settings.onError,
+			onDone: (state, isKept) => {
+				if (this.#changed.delete(state) && isKept) this.#changedForExec.add(state);
+			},
+			onLateEnd: options.onDue,
+		});
+		this.#exec = new ExecRuns(settings, {
+			isStopping,
+			onDue: options.onDue,
+			onError: (error) => this.#commandFailed(error, this.#states),
+		});
 	}
 
 	async run(): Promise<RunnerEnd> {
@@ -80,7 +102,8 @@ class PassRunner implements Runner {
 			await pause(0, clock);
 		}
 		this.#waitingNotice?.cancel();
-		this.#execRetry.reset();
+		await this.#commands.idle();
+		this.#exec.close();
 		for (const state of this.#states) state.close();
 		await watches.close();
 		return this.#end;
@@ -97,30 +120,39 @@ class PassRunner implements Runner {
 	}
 
 	async #pass(): Promise<void> {
-		const { compat, once, parseOnly, commandFatal, onError } = this.#settings;
-		const changed = new Set<TemplateState>();
+		const { compat, once, parseOnly } = this.#settings;
 		let executed = false;
 		for (const state of this.#states) {
 			if (this.#end !== undefined) return;
 			const settled = state.dead !== undefined || (once && state.text !== undefined);
-			if (settled || !(state.dirty || compat)) continue;
+			if (settled || !(state.dirty || compat) || this.#commands.blocks(state)) continue;
 			executed = true;
-			if (await this.#render(state)) changed.add(state);
+			if (await this.#render(state)) this.#changed.add(state);
 		}
 		if (executed && !parseOnly) this.#releaseUnused();
-		let fatal: DiscoError | undefined;
-		const report = (error: DiscoError) => {
-			if (commandFatal) fatal ??= error;
-			else onError(error);
-			this.#commandError ??= error;
-		};
 
-		const due = this.#states.filter((state) => changed.has(state) || state.commandRetry.isDue);
-		const kept = await runCommands(due, { once, report });
-		for (const state of kept) if (changed.has(state)) this.#changedForExec.add(state);
-
-		if (fatal !== undefined) this.#finish({ kind: "failed", error: fatal, reported: false });
+		await this.#commands.run(this.#dueForCommands());
 		if (this.#end === undefined) await this.#afterPass();
+	}
+
+	/** Returns the templates whose command must run. Such a run also applies other files whose equal command has failed. */
+	#dueForCommands(): readonly TemplateState[] {
+		const isDue = (state: TemplateState) =>
+			(this.#changed.has(state) || state.commandRetry.isDue) && !this.#commands.blocks(state);
+		const keys = new Set(this.#states.filter(isDue).flatMap(({ spec }) => spec.commandKey ?? []));
+
+		const benefits = ({ spec, commandRetry, text }: TemplateState) =>
+			commandRetry.error !== undefined && text !== undefined && keys.has(spec.commandKey ?? "");
+		return this.#states.filter((state) => isDue(state) || benefits(state));
+	}
+
+	#commandFailed(error: DiscoError, states: readonly TemplateState[]): void {
+		const { commandFatal, onError } = this.#settings;
+		const isFatal = commandFatal || states.some(({ spec }) => spec.errorFatal);
+
+		if (isFatal && this.#end === undefined) this.#finish({ kind: "failed", error, reported: false });
+		else onError(error);
+		this.#commandError ??= error;
 	}
 
 	/** Executes a template, follows its data, and writes its text. Returns whether its file changed, so that its command must run. */
@@ -137,7 +169,7 @@ class PassRunner implements Runner {
 		if (rendering.missing.length > 0 || !("text" in rendering.result)) return false;
 		const text = state.stale && aging?.onStale === "empty" ? "" : rendering.result.text;
 		if (sharing?.leads(state.position) === true) sharing.publish(state.position, this.#shareable(state));
-		if (state.waitsForCalm(text)) return false;
+		if (state.refuses(text) || state.waitsForCalm(text)) return false;
 		if (text !== state.text && !(await this.#isOfOneMoment(state))) return false;
 		return this.#write(state, text);
 	}
@@ -245,26 +277,22 @@ class PassRunner implements Runner {
 		this.#finish(failed === undefined ? { kind: "done" } : { kind: "failed", error: failed, reported: true });
 	}
 
-	/** Informs the command or program for all templates. A retry counts as a change. */
+	/** Informs the command or program for all templates. */
 	async #runExec(): Promise<void> {
+		// It must neither start before the commands of the templates, nor load a file that may still be rolled back.
+		const { busy } = this.#commands;
+		if (busy.some(({ spec }) => !this.#exec.hasStarted || spec.rollBack !== undefined)) return;
+
 		const changed = [...this.#changedForExec];
-		const isDue = changed.length > 0 || this.#execRetry.isDue;
 		this.#changedForExec.clear();
 
-		if (this.#execRuns === "none") this.#execRuns = "first";
-		const error = await this.#settings.onRendered(isDue);
-		this.#execRuns = "done";
-
-		if (error !== undefined) {
-			for (const state of changed) state.commandFailed();
-			this.execFailed(error);
-		} else if (isDue) this.#execRetry.reset();
+		const texts = this.#states.map(({ text = "" }) => text);
+		if (await this.#exec.run(changed.length > 0, texts)) return;
+		for (const state of changed) state.commandFailed();
 	}
 
-	execFailed(error: DiscoError): void {
-		this.#settings.onError(error);
-		this.#commandError ??= error;
-		this.#execRetry.failed(error);
+	execFailed(error: DiscoError): Promise<void> {
+		return this.#exec.failed(error);
 	}
 
 	#startWaitingNotice(): void {
@@ -325,8 +353,8 @@ class PassRunner implements Runner {
 	}
 
 	report() {
-		const isAwaited = this.#settings.awaitsExec === true && this.#execRuns === "first";
-		return this.#states.map((state) => state.report({ error: this.#execRetry.error, isAwaited }));
+		const exec = this.#exec.report();
+		return this.#states.map((state) => state.report(exec));
 	}
 
 	expire(): void {
@@ -334,6 +362,7 @@ class PassRunner implements Runner {
 	}
 
 	stop(): void {
+		this.#isStopping = true;
 		this.#finish({ kind: "stopped" });
 	}
 }

@@ -1,5 +1,6 @@
 import { type Clock, createQuiescence, type Quiescence, type Timer } from "../../lib/env/index.ts";
 import type { DiscoError } from "../../lib/errors.ts";
+import { CommandAttempts } from "../../lib/process/attempts.ts";
 import type { Dependency } from "../dependencies/index.ts";
 import type { ReceivedData } from "./received-data.ts";
 import { Retry } from "./retry.ts";
@@ -12,12 +13,10 @@ const partialShare = 5;
 /** Pause before looking again whether reads wait for their turn. */
 const busyPauseMs = 5;
 
-/** Limits the attempts with a file whose command works with the previous file, because each attempt can cost requests. */
-const rollbacksMax = 3;
-
 interface StateOptions {
 	readonly clock: Clock;
 	readonly data: ReceivedData;
+	readonly retriesCommands: boolean;
 	/** Returns whether reads wait for their turn, so that reads of further data would have to wait, too. */
 	readonly isBusy: () => boolean;
 	/** Whether the template's data can become too old. */
@@ -38,7 +37,9 @@ export class TemplateState {
 	/** Retries a text that was rolled back because its command has failed. */
 	readonly #textRetry: Retry;
 	#rolledBackText: string | undefined;
+	#rollbacks = 0;
 	#canRollBack = false;
+	#attempts: CommandAttempts | undefined;
 	readonly #options: StateOptions;
 
 	/** The dependencies that the last execution used. */
@@ -110,6 +111,18 @@ export class TemplateState {
 	/** Whether the last write has changed a file. */
 	get canRollBack(): boolean {
 		return this.#canRollBack;
+	}
+
+	/** How often the last text was rolled back. */
+	get rollbacks(): number {
+		return this.#rollbacks;
+	}
+
+	/** The attempts of the command for the last change. */
+	get attempts(): CommandAttempts {
+		const { clock, retriesCommands: retries } = this.#options;
+		this.#attempts ??= new CommandAttempts({ clock, retries, record: this.spec.recordFor?.(this.#text ?? "") });
+		return this.#attempts;
 	}
 
 	/** Whether its data is too old. */
@@ -213,7 +226,14 @@ export class TemplateState {
 
 	/** Records a successful write; `changed` says whether it changed a file, and `change` describes how. */
 	written(text: string, changed: boolean, change?: () => string): void {
-		if (text !== this.#rolledBackText) this.#textRetry.reset();
+		const isRetry = text === this.#rolledBackText;
+		if (!isRetry) {
+			this.#textRetry.reset();
+			this.#rolledBackText = undefined;
+			this.#rollbacks = 0;
+			if (text !== this.#text) this.#attempts = undefined;
+		}
+
 		this.#formerText = this.#text;
 		this.#text = text;
 		this.#error = undefined;
@@ -239,20 +259,29 @@ export class TemplateState {
 
 	/** Records that the command and `verify` have succeeded. */
 	applied(): void {
+		this.commandRetry.reset();
 		this.#textRetry.reset();
+		this.#attempts = undefined;
 	}
 
 	/** Records that the text before the last one was restored. */
 	rolledBack(error: DiscoError): void {
 		this.#error = error;
 		this.#counts.rolledBack++;
+		this.#rollbacks++;
 		this.#rolledBackText = this.#text;
 		this.#text = this.#formerText;
 	}
 
-	/** Schedules another attempt with the text that was rolled back. Unless the command works with the old text, the new one is not the cause. */
-	retryText(error: DiscoError, oldTextWorks: boolean): void {
-		this.#textRetry.failed(error, oldTextWorks ? rollbacksMax : undefined);
+	/** Schedules another attempt with the text that was rolled back, unless `pauseMs` is undefined. */
+	retryText(error: DiscoError, pauseMs: number | undefined): void {
+		this.#textRetry.failed(error, pauseMs);
+	}
+
+	/** Returns whether this text was rolled back after a failed command, and is not due for another attempt. */
+	refuses(text: string): boolean {
+		const retry = this.#textRetry;
+		return text === this.#rolledBackText && retry.error !== undefined && !retry.isDue;
 	}
 
 	/** Stops executing the template, until `revive` is called. */

@@ -1,5 +1,6 @@
 import type { Clock } from "../../lib/env/index.ts";
 import type { DiscoError } from "../../lib/errors.ts";
+import type { AttemptRecord } from "../../lib/process/attempts.ts";
 import type { Dependency } from "../dependencies/index.ts";
 import type { Template } from "./template.ts";
 import type { Watches } from "./watches.ts";
@@ -7,7 +8,7 @@ import type { Watches } from "./watches.ts";
 /** A template, and how its text is written and activated. */
 export interface RunnerTemplate {
 	readonly template: Template;
-	/** Whether a failing execution or write ends the runner. */
+	/** Whether a failing execution, write or command ends the runner. */
 	readonly errorFatal: boolean;
 	/** Quiescence timer for all renderings after the first; undefined: no wait. */
 	readonly wait?: { readonly minMs: number; readonly maxMs: number } | undefined;
@@ -33,6 +34,10 @@ export interface RunnerTemplate {
 		readonly isPending?: boolean;
 		readonly change?: () => string;
 	}>;
+	/** Returns the record of the command's attempts for a text; absent if they are not stored. */
+	readonly recordFor?: (text: string) => AttemptRecord;
+	/** The file that stores these records. */
+	readonly markPath?: string;
 	/** Runs the command of a changed template. Throws a DiscoError. */
 	readonly runCommand: () => Promise<void>;
 	/** Checks after the command whether the new file works. Throws a DiscoError if not. */
@@ -40,7 +45,14 @@ export interface RunnerTemplate {
 	/** Called when the command and `verify` have succeeded after a change. */
 	readonly settled?: () => Promise<void>;
 	/** Undoes the last `write` after the command or `verify` failed; undefined: the new text stays. Throws a DiscoError. */
-	readonly rollBack?: () => Promise<void>;
+	readonly rollBack?: (options: { readonly runsCommand: boolean }) => Promise<void>;
+}
+
+/** Stores the attempts of the command for all templates. */
+export interface ExecMark {
+	readonly path: string;
+	recordFor(texts: readonly string[]): AttemptRecord;
+	clear(): Promise<void>;
 }
 
 export interface RunnerSettings {
@@ -54,6 +66,9 @@ export interface RunnerSettings {
 	readonly parseOnly: boolean;
 	/** Whether a failing command ends the runner. */
 	readonly commandFatal: boolean;
+	/** Whether a command may run more than once for one change. */
+	readonly retriesCommands: boolean;
+	readonly execMark?: ExecMark | undefined;
 	/** Whether `onRendered` runs a command that ends. Templates count as waiting during its first run. */
 	readonly awaitsExec?: boolean;
 	/**
@@ -66,9 +81,9 @@ export interface RunnerSettings {
 	readonly onError: (error: DiscoError) => void;
 	/**
 	 * Called after a pass in which all templates are rendered; `changed` says whether this pass changed a file. Resolves with an
-	 * error if a command for all templates has failed.
+	 * error if a command for all templates has failed. With `isSkipped`, that command must wait for the next change.
 	 */
-	readonly onRendered: (changed: boolean) => Promise<DiscoError | undefined>;
+	readonly onRendered: (changed: boolean, isSkipped?: boolean) => Promise<DiscoError | undefined>;
 	/** Called when a template has been waiting for data for a while. */
 	readonly onWaiting: (template: Template, waits: readonly Waiting[]) => void;
 	/** Called when a template's data has become too old, and with `stale` false when it is confirmed again. */
@@ -142,7 +157,7 @@ export interface Runner {
 	/** Reports a dependency that will not be read again. */
 	watchFailed(dependency: Dependency, error: DiscoError): void;
 	/** Reports that the command for all templates has failed, so that it is retried. */
-	execFailed(error: DiscoError): void;
+	execFailed(error: DiscoError): Promise<void>;
 	/** Ends `run` with `expired`, because data has not arrived in time. */
 	expire(): void;
 	/** Returns the status of every template, in order. */

@@ -1,7 +1,8 @@
 import { readFile } from "node:fs/promises";
-import { DiscoError, errorMessage } from "../../lib/errors.ts";
+import { DiscoError, errorCode, errorMessage } from "../../lib/errors.ts";
 import type { Logger } from "../../lib/log/index.ts";
 import { PendingMark } from "../../lib/node/pending-mark.ts";
+import type { AttemptRecord } from "../../lib/process/attempts.ts";
 import type { Command } from "../../lib/process/command.ts";
 import type { EnvironmentFilter } from "../../lib/process/environment.ts";
 import { runCommand } from "../../lib/process/run-command.ts";
@@ -107,7 +108,9 @@ export function runnerTemplate(given: Unit, world: UnitWorld): RunnerTemplate {
 		if (action === undefined) return;
 		const capture = what === "verify: ";
 		await runCommand(action, { environment: variables(), timeoutMs, capture }).catch((error: unknown) => {
-			throw new DiscoError("COMMAND_FAILED", `${place}: ${what}${errorMessage(error)}`, { cause: error });
+			throw new DiscoError(errorCode(error) ?? "COMMAND_FAILED", `${place}: ${what}${errorMessage(error)}`, {
+				cause: error,
+			});
 		});
 		if (!capture) world.log.info(`ran command: ${shownCommand(action)}`);
 	}
@@ -179,6 +182,7 @@ export function runnerTemplate(given: Unit, world: UnitWorld): RunnerTemplate {
 				throw new DiscoError(code, `${template.name}: ${errorMessage(error)}`, { cause: error });
 			}
 		},
+		...(mark && { markPath: mark.path, recordFor: (text: string) => attemptRecord(mark, actions, text) }),
 		runCommand: () => run("", command, actions.commandTimeoutMs),
 		async settled() {
 			if (!runsCommands) return;
@@ -194,13 +198,15 @@ export function runnerTemplate(given: Unit, world: UnitWorld): RunnerTemplate {
 		...(actions.onFail === "keep" || !runsCommands
 			? {}
 			: {
-					async rollBack() {
+					async rollBack({ runsCommand: reloads }) {
 						if (latest === undefined) return;
 						const { publication, files } = latest;
 						const { changed } = publication;
 						await publication.rollBack();
 						latest = undefined;
 						world.log.warn(`${place}: restored the old ${changed.length === 1 ? "file" : "files"}`);
+						if (!reloads) return;
+
 						// Without a previous file, the command does not have to run again.
 						if (changed.some(({ former }) => former !== undefined)) {
 							await run("after restoring the old file: ", command, actions.commandTimeoutMs);
@@ -210,6 +216,14 @@ export function runnerTemplate(given: Unit, world: UnitWorld): RunnerTemplate {
 					},
 				}),
 	};
+}
+
+/** Returns the record of a change. A corrected command or time limit gets new attempts. */
+function attemptRecord(mark: PendingMark, { command, commandTimeoutMs }: ActionsConfig, text: string): AttemptRecord {
+	const record = mark.recordFor([JSON.stringify([command, commandTimeoutMs]), text]);
+
+	// Streams have no mark, because they get their text and their command at every start anyway.
+	return { read: record.read, write: async (used) => (mark.exists() ? record.write(used) : undefined) };
 }
 
 /** Returns the path after which a unit's pending mark is named: its first destination, with the variable part of `for_each` as one name. */

@@ -148,34 +148,76 @@ describe("functions that only disco-env has", () => {
 		expect(await apply("echo $A")).toMatchObject({ exitCode: 0, stdout: "" });
 	});
 
-	test("rolling: a value with which the command fails is tried three times, and only on one machine", async () => {
+	test("rolling: a value with which the command fails is tried on only one machine", async () => {
 		const files = ["1.env", "2.env"].map((name) => join(folder, name));
 		await agent.client.kv.put("app/A", "bad");
 		const fleet = files.map((file) => {
 			writeFileSync(file, "A=good\n");
 			const command = `exec=echo $A >>${report}; test $A = good`;
-			return start(["-prefix", "app", "-file", file, "-restart-lock", "svc/app", "-on-change", command]);
+			const options = ["-restart-lock", "svc/app", "-command-retry=false", "-on-change", command];
+			return start(["-prefix", "app", "-file", file, ...options]);
 		});
 
 		await eventually("the refusal", () => fleet.some((one) => one.output().includes("not restarted")));
 		expect(files.map((file) => readFileSync(file, "utf8"))).toEqual(["A=good\n", "A=good\n"]);
 
 		await agent.client.kv.put("app/A", "good");
-		await expect.poll(() => readFileSync(report, "utf8")).toBe("bad\nbad\nbad\ngood\n");
+		await expect.poll(() => readFileSync(report, "utf8")).toBe("bad\ngood\n");
 	});
 
-	test("a stop lets the command undo its work, and restores the file", async () => {
+	test("a stop lets the command undo its work, and the next start runs it only once more", async () => {
 		const file = join(folder, "stopped.env");
 		writeFileSync(file, "A=old\n");
 		await agent.client.kv.put("app/A", "new");
 
 		const command = "exec=trap 'echo undone; exit 1' TERM; echo working; sleep 1000 & wait";
-		const program = start(["-prefix", "app", "-file", file, "-on-change", command]);
-		await eventually("the command", () => program.output().includes("working"));
+		const words = ["-prefix", "app", "-file", file, "-on-change", command];
+		for (const attempt of ["first", "second"]) {
+			const program = start(words);
+			await eventually(`the ${attempt} attempt`, () => program.output().includes("working"));
 
-		await program.stop();
-		expect(program.output()).toContain("undone");
-		expect(readFileSync(file, "utf8")).toBe("A=old\n");
+			await program.stop();
+			expect(program.output()).toContain("undone");
+			expect(readFileSync(file, "utf8")).toBe("A=new\n");
+		}
+
+		const third = start(words);
+		await eventually("the refusal", () => third.output().includes("attempts for this change are used up"));
+		expect(third.output()).not.toContain("working");
+
+		await agent.client.kv.put("app/A", "newer");
+		await eventually("the next change", () => third.output().includes("working"));
+	});
+
+	test.each([
+		["a NUL byte", { BLOB: Buffer.from("PK\0") }, /"BLOB" has a NUL byte/],
+		["too many bytes", { TEXT: "x".repeat(140_000) }, /"TEXT" has 140005 bytes/],
+		["too many bytes that are not UTF-8", { RAW: Buffer.alloc(40_000, 0xff) }, /"RAW" is not UTF-8/],
+	])("a value with %s does not stop the program", async (_, values, message) => {
+		await agent.client.kv.put("app/A", "1");
+		const program = start(["-prefix", "app", ...childWords()]);
+		await seen("start", 1);
+
+		for (const [name, value] of Object.entries(values)) await agent.client.kv.put(`app/${name}`, value);
+		await eventually("the report", () => message.test(program.output()));
+		expect(events().map(({ what }) => what)).toEqual(["start"]);
+
+		await agent.client.kv.put("app/A", "2");
+		for (const name of Object.keys(values)) await agent.client.kv.delete(`app/${name}`);
+		await seen("start", 2);
+	});
+
+	test.each(["", " argument"])("a program that has been deleted is not stopped for a restart%s", async (rest) => {
+		const script = join(folder, "deleted.sh");
+		writeFileSync(script, "#!/bin/sh\necho running\nexec sleep 1000\n", { mode: 0o755 });
+		await agent.client.kv.put("app/A", "1");
+		const program = start(["-prefix", "app", "-exec", script + rest]);
+		await eventually("the start", () => program.output().includes("running"));
+
+		rmSync(script);
+		await agent.client.kv.put("app/A", "2");
+		await eventually("the report", () => /deleted.sh: no such.*nothing was changed/.test(program.output()));
+		expect(program.output()).not.toContain("restarting");
 	});
 
 	test("names settings that have no effect", async () => {

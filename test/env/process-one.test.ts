@@ -2,7 +2,7 @@ import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from "n
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
-import { reaperMark, reaperScript } from "../../envconsul/process-one.ts";
+import { reaperMark, reaperScript } from "../../lib/process/process-one.ts";
 import { newHost } from "../support/addresses.ts";
 import { type DevAgent, discoWords, startDevAgent } from "../support/dev-agents.ts";
 import { background, eventually, outcome } from "../support/programs.ts";
@@ -12,7 +12,7 @@ const folder = mkdtempSync(join(tmpdir(), "disco-env-one-"));
 const discoEnv = join(folder, "disco-env.mjs");
 /** Runs disco-env as process 1 of a new PID namespace, like in a container. Node 22.15 and later replaces itself with the shell. */
 const { execve } = process as { readonly execve?: unknown };
-const reaper = execve === undefined ? ["env", `${reaperMark}=1`, "sh", "-c", reaperScript, "disco-env"] : [];
+const reaper = execve === undefined ? ["env", `${reaperMark}=1`, "sh", "-c", reaperScript(false), "disco-env"] : [];
 const inNamespace = ["--pid", "--fork", "--mount-proc", "--kill-child", ...reaper, process.execPath, discoEnv];
 
 describe("disco-env as process 1", () => {

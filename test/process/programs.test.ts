@@ -10,6 +10,7 @@ import { signalProcess } from "../../lib/process/group.ts";
 import { listProcesses, processLink } from "../../lib/process/process-table.ts";
 import { freePort } from "../agent/support.ts";
 import { newHost } from "../support/addresses.ts";
+import { busyboxDirectory } from "../support/busybox.ts";
 import { type DevAgent, discoWords, startDevAgent } from "../support/dev-agents.ts";
 import { isLong } from "../support/long.ts";
 import { eventually, whileRunning } from "../support/programs.ts";
@@ -17,7 +18,7 @@ import { reloadSignals, type ServerName, servers } from "./servers.ts";
 
 /** Tests that both tools restart, reload and stop real servers, however these are started. */
 
-const ways = ["words", "one string", "a script", "process 1", "a terminal"] as const;
+const ways = ["words", "one string", "a script", "process 1", "a terminal", "nohup", "flock", "su", "no ps"] as const;
 type Way = (typeof ways)[number];
 type Action = "env restarts" | "template restarts" | "template reloads";
 type Row = readonly [Action, ServerName, Way];
@@ -29,6 +30,10 @@ const shortTable: readonly Row[] = [
 	["template reloads", "gunicorn", "a script"],
 	["template reloads", "nginx", "one string"],
 	["template restarts", "haproxy", "a script"],
+	["template reloads", "haproxy", "flock"],
+	["template reloads", "nginx", "su"],
+	["template reloads", "nginx", "no ps"],
+	["env restarts", "flask", "nohup"],
 ];
 
 const longTable = (Object.keys(reloadSignals) as ServerName[]).flatMap((name) => {
@@ -61,9 +66,13 @@ function startTool(tool: "env" | "template", way: Way, config: object, files: Re
 	let words = [process.execPath, resolve(`dist/disco-${tool}.js`), "-config=tool.json"];
 	if (way === "process 1") words = ["unshare", "--pid", "--fork", "--mount-proc", "--kill-child", ...words];
 	if (way === "a terminal") words = ["script", "-qec", `exec ${words.join(" ")}`, "/dev/null"];
+	if (way === "nohup") words = ["setsid", "nohup", ...words];
 
+	const programs = ["flask", "gunicorn", "uvicorn", "npm", "nginx", "haproxy"];
 	const env = {
-		PATH: process.env["PATH"],
+		PATH: way === "no ps" ? busyboxDirectory(programs) : process.env["PATH"],
+		// Bash sets this variable to the program that it starts.
+		...(way === "nohup" && { _: "/usr/bin/nohup" }),
 		HOME: cwd,
 		CONSUL_HTTP_ADDR: agent.address,
 		npm_config_update_notifier: "false",
@@ -84,6 +93,15 @@ function startTool(tool: "env" | "template", way: Way, config: object, files: Re
 	return { child, processes, signal, output: () => output };
 }
 
+function commandFor(way: Way, command: string): string | readonly string[] {
+	if (way === "one string") return command;
+	if (way === "a script") return "./start.sh";
+
+	if (way === "flock") return ["flock", "lock", ...command.split(" ")];
+	if (way === "su") return ["su", "--preserve-environment", "-c", `PATH=${process.env["PATH"]} exec ${command}`];
+	return command.split(" ");
+}
+
 async function served(port: number): Promise<string> {
 	const [response] = await once(get({ host, port, agent: false }), "response");
 	return text(response);
@@ -95,7 +113,7 @@ test.each(isLong ? longTable : shortTable)("%s %s, started as %s", async (action
 	const { command, files, template = expression } = servers(host, port, expression)[name];
 
 	const exec = {
-		command: way === "one string" ? command : way === "a script" ? "./start.sh" : command.split(" "),
+		command: commandFor(way, command),
 		// The test must not pass because of SIGKILL.
 		kill_timeout: "1h",
 		...(name === "gunicorn" && { kill_signal: "SIGTERM" }),
@@ -114,6 +132,9 @@ test.each(isLong ? longTable : shortTable)("%s %s, started as %s", async (action
 		{ ...files, "start.sh": `#!/bin/sh\n${command}\n` },
 	);
 	await whileRunning([tool], "the old value", async () => (await served(port)) === "old");
+
+	// A shell sends this signal to the groups of its jobs when its terminal closes.
+	if (way === "nohup") process.kill(-(tool.child.pid as number), "SIGHUP");
 
 	await agent.client.kv.put("app/VALUE", "new");
 	// A worker of the old server that starts late also reads the new file.

@@ -84,6 +84,50 @@ test("a failed command runs again after a restart, until it has succeeded", asyn
 	expect(await render("echo reloaded")).toMatchObject({ exitCode: 0, stdout: "" });
 });
 
+test.each(["template", "exec"])("a %s command that stops disco-template runs twice for one change", async (kind) => {
+	file("t", "text");
+	const command = `echo run >>${path("runs")}; kill $PPID; sleep 0.2; exit 1`;
+	const template = `${path("t")}:${path("out")}`;
+	const args = kind === "exec" ? [template, "-exec-mode=command", "-exec", command] : [`${template}:${command}`];
+
+	for (const _ of ["first", "second"]) expect(await run("-template", ...args)).toMatchObject({ exitCode: 12 });
+
+	const third = daemon("-template", ...args);
+	await eventually("the refusal", () => third.output().includes("attempts for this change are used up"));
+	expect(content("runs")).toBe("run\nrun\n");
+});
+
+test("the log shows no argument of a command", async () => {
+	file("t", "text");
+	const command = "PASSWORD='a hidden1' false -phidden2";
+	const { stderr } = await run("-once", "-template", `${path("t")}:${path("out")}:${command}`, "-exec", "true hidden3");
+
+	expect(stderr).toContain('command "false ..." ended');
+	expect(stderr).not.toContain("hidden");
+});
+
+test("a program that has been deleted is not stopped for a restart", async () => {
+	const started = await start("app", "exec sleep 60");
+	await shows("runs", "1");
+
+	rmSync(path("app"));
+	await put("2");
+	await eventually("the report", () => started.output().includes("no such program; the running program stays"));
+	expect(started.child.exitCode).toBeNull();
+});
+
+test("after SIGQUIT, a change neither interrupts the program's shutdown nor starts a successor", async () => {
+	const draining = "printf q >>runs; until [ $(cat out) = 2 ]; do sleep 0.02; done; sleep 0.3; exit 5";
+	const started = await start("app", `trap '${draining}' QUIT; printf . >>runs; while :; do sleep 0.02; done`);
+	await shows("runs", "1.");
+
+	started.child.kill("SIGQUIT");
+	await shows("runs", "1.q");
+	await put("2");
+	expect(await started.exited).toMatchObject({ code: 5 });
+	expect(content("runs")).toBe("1.q");
+});
+
 test("an empty reload signal leaves the program alone", async () => {
 	const started = await start("app", "exec sleep 60", "-exec-reload-signal=");
 	await shows("runs", "1");

@@ -1,6 +1,7 @@
 import { type ChildProcess, spawn } from "node:child_process";
 import { errorMessage } from "../../../lib/errors.ts";
-import { signalGroup } from "../../../lib/process/group.ts";
+import { nodeClock } from "../../../lib/node/clock.ts";
+import { SupervisedProgram } from "../../../lib/process/supervisor.ts";
 import type { Guard } from "./guard.ts";
 
 /** A program that `disco dev` runs, with its process group. */
@@ -8,11 +9,11 @@ export interface Child {
 	readonly pid: number;
 	/** Resolves when it has ended, with a text such as `signal SIGKILL` or `exit code 1`. */
 	readonly ended: Promise<string>;
-	/** Sends SIGTERM to the process group, and SIGKILL after `killAfterMs`. Resolves when the program has ended. */
+	/** Sends SIGTERM to its processes, and SIGKILL after 3 seconds. Resolves when the program has ended. */
 	stop(): Promise<void>;
 }
 
-const killAfterMs = 3_000;
+const stopSpec = { scope: "descendants", killSignal: "SIGTERM", killTimeoutMs: 3_000 } as const;
 
 export interface ChildOptions {
 	readonly command: string;
@@ -37,24 +38,22 @@ export function startChild(options: ChildOptions): Child | undefined {
 	options.guard.watch(pid);
 	child.stdin?.on("error", () => {});
 	for (const stream of [child.stdout, child.stderr]) readLines(stream, options.onLine);
-	const ended = new Promise<string>((resolve) => {
-		child.on("exit", (code, signal) => {
-			// End the processes that it started and left behind.
-			signalGroup(pid, "SIGKILL");
-			options.guard.unwatch(pid);
-			resolve(signal === null ? `exit code ${code}` : `signal ${signal}`);
-		});
+
+	const program = SupervisedProgram.adopt(child, stopSpec, nodeClock);
+	const ended = program.exited.then(({ code, signal }) => {
+		// End the processes that it started and left behind.
+		program.kill();
+		options.guard.unwatch(pid);
+		return signal === null ? `exit code ${code}` : `signal ${signal}`;
 	});
+
 	return {
 		pid,
 		ended,
 		async stop() {
-			if (child.exitCode !== null || child.signalCode !== null) return;
+			if (program.hasExited) return;
 			child.stdin?.end();
-			signalGroup(pid, "SIGTERM");
-			const timer = setTimeout(() => signalGroup(pid, "SIGKILL"), killAfterMs);
-			await ended;
-			clearTimeout(timer);
+			await Promise.all([program.stop(), ended]);
 		},
 	};
 }

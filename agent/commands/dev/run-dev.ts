@@ -8,6 +8,7 @@ import { nodeClock } from "../../../lib/node/index.ts";
 import { loadAgentConfig } from "../../config/index.ts";
 import { startAgent } from "../../runtime/index.ts";
 import type { CommandIo } from "../command.ts";
+import { untilFatalSignals } from "../signals.ts";
 import { answersSoon } from "./answers.ts";
 import { takeFolder } from "./folder.ts";
 import { startGuard } from "./guard.ts";
@@ -166,7 +167,7 @@ const parentLookMs = 500;
 /** Resolves at the first signal. The handlers stay until the process ends, so that a second Ctrl-C does not interrupt the clean-up. */
 function untilSignal(env: CommandIo["env"]): Promise<void> {
 	return new Promise((resolve) => {
-		for (const signal of ["SIGINT", "SIGTERM", "SIGHUP"] as const) process.on(signal, () => resolve());
+		untilFatalSignals().signal.addEventListener("abort", () => resolve());
 		// npm runs this program in a shell that ends at SIGTERM without passing the signal on.
 		if (env["npm_lifecycle_event"] === undefined) return;
 		const parent = process.ppid;

@@ -1,0 +1,51 @@
+import { DiscoError } from "../lib/errors.ts";
+import { stringBytesMax, totalBytes, totalBytesMax } from "../lib/process/limits.ts";
+import type { Value, Variables } from "./environment.ts";
+import type { Execution } from "./exec-arguments.ts";
+
+/** The kernel also stores the program's path, and a script's interpreter. */
+const reservedBytes = 4096;
+
+/** Checks that the system can pass each variable to a program. Error: `COMMAND_NOT_STARTED`. */
+export function checkVariables(variables: Variables): void {
+	for (const [name, value] of variables) {
+		if (name.includes("\0") || Buffer.from(value).includes(0)) {
+			throw refusal(name, "has a NUL byte, which environment variables cannot contain");
+		}
+
+		const bytes = sizeOf(name, value);
+		if (process.platform === "linux" && bytes >= stringBytesMax) {
+			throw refusal(name, `has ${bytes} bytes with its name, but the limit for one variable is 128 KiB`);
+		}
+	}
+}
+
+/** Checks that the arguments and variables fit together. Error: `COMMAND_NOT_STARTED`. */
+export function checkSize({ file, args, env }: Execution, variables: Variables): void {
+	// Values that are not UTF-8 are passed in one argument.
+	const binary = [...variables].filter(([, value]) => typeof value !== "string");
+	if (binary.length > 0 && args.some((argument) => Buffer.byteLength(argument) >= stringBytesMax)) {
+		throw refusal(largestName(binary), "is not UTF-8 text, and such values can have only about 30 KB together");
+	}
+
+	const entries = Object.entries(env).map(([name, value]) => `${name}=${value}`);
+	const bytes = totalBytes([file, ...args, ...entries]) + reservedBytes;
+	const limit = totalBytesMax();
+	if (bytes > limit) {
+		const reason = `is the largest in an environment of ${bytes} bytes, but the limit for all variables is ${limit}`;
+		throw refusal(largestName([...variables]), reason);
+	}
+}
+
+function sizeOf(name: string, value: Value): number {
+	return Buffer.byteLength(name) + "=".length + Buffer.byteLength(value);
+}
+
+function largestName(variables: readonly (readonly [string, Value])[]): string {
+	const sizes = variables.map(([name, value]) => ({ name, bytes: sizeOf(name, value) }));
+	return sizes.sort((left, right) => right.bytes - left.bytes)[0]?.name ?? "";
+}
+
+function refusal(name: string, reason: string): DiscoError {
+	return new DiscoError("COMMAND_NOT_STARTED", `variable ${JSON.stringify(name)} ${reason}; change or exclude the key`);
+}

@@ -1,0 +1,76 @@
+import { Backoff } from "../backoff.ts";
+import type { Clock } from "../env/index.ts";
+import { errorCode } from "../errors.ts";
+
+/**
+ * The result of a command. It is `unknown` if the command was killed or the tool was stopped meanwhile, because a
+ * service manager finishes a restart even then.
+ */
+export type CommandOutcome = "applied" | "failed" | "unknown";
+
+/** Stores how many of a change's limited attempts are used, so that a restart of the tool does not grant new ones. */
+export interface AttemptRecord {
+	read(): number;
+	write(used: number): Promise<void>;
+}
+
+export interface AttemptSettings {
+	readonly clock: Clock;
+	/** Whether a command may run more than once for one change. */
+	readonly retries: boolean;
+	readonly record?: AttemptRecord | undefined;
+}
+
+const pauses = { firstMs: 1_000, maxMs: 60_000 };
+/** A failed command is retried until this time after its first failure. */
+const retryPeriodMs = 600_000;
+
+/** Returns the outcome of a command that has thrown this error, while the tool continues to run. */
+export function outcomeOfError(error: unknown): "failed" | "unknown" {
+	const code = errorCode(error);
+	return code === "COMMAND_TIMEOUT" || code === "COMMAND_INTERRUPTED" ? "unknown" : "failed";
+}
+
+/**
+ * Decides whether and when the command for one change runs again. A failure is retried with backoff for ten minutes.
+ * After an unknown outcome, only one more attempt follows.
+ */
+export class CommandAttempts {
+	readonly #settings: AttemptSettings;
+	readonly #backoff = new Backoff(pauses);
+	#firstFailureMs: number | undefined;
+	/** The number of attempts from the first unknown outcome on. Without retries, every attempt counts. */
+	#used: number;
+
+	constructor(settings: AttemptSettings) {
+		this.#settings = settings;
+		this.#used = settings.record?.read() ?? 0;
+	}
+
+	/** Whether the command must not run again for this change, not even after a restart of the tool. */
+	get isExhausted(): boolean {
+		return this.#used >= (this.#settings.retries ? 2 : 1);
+	}
+
+	/** Records an attempt as unknown before it starts, because the tool may not live to see its end. */
+	async begin(): Promise<void> {
+		await this.#settings.record?.write(this.#used + 1);
+	}
+
+	/** Records an attempt that has not succeeded. Returns the pause before the next one, or undefined after the last. */
+	async end(outcome: "failed" | "unknown"): Promise<number | undefined> {
+		const { clock, retries, record } = this.#settings;
+
+		if (outcome === "unknown" || this.#used > 0 || !retries) this.#used++;
+		else await record?.write(0);
+
+		this.#firstFailureMs ??= clock.monotonicMs();
+		const isOverdue = clock.monotonicMs() - this.#firstFailureMs >= retryPeriodMs;
+		return this.isExhausted || isOverdue ? undefined : this.#backoff.nextMs();
+	}
+}
+
+/** Explains why a command does not run at the start of a tool. `mark` is the path of the record. */
+export function exhaustedText(mark: string): string {
+	return `its attempts for this change are used up, and it may not have worked; run it yourself and delete ${mark}, or wait for the next change`;
+}

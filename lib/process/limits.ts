@@ -1,0 +1,24 @@
+import { processFile } from "./process-table.ts";
+
+/** Linux limits each argument and each `NAME=VALUE` to 32 pages, including the final NUL. */
+export const stringBytesMax = 128 * 1024;
+
+/** Each argument and variable also needs a pointer. */
+const pointerBytes = 8;
+const linuxTotalBytesMax = 6 * 1024 * 1024;
+const macosTotalBytesMax = 1024 * 1024;
+
+/** Returns the space that the system needs for these arguments and variables. */
+export function totalBytes(strings: readonly string[]): number {
+	return strings.reduce((sum, text) => sum + Buffer.byteLength(text) + 1 + pointerBytes, 0);
+}
+
+/** Returns the limit for all arguments and variables of a new program. On Linux, that is a quarter of the stack's size. */
+export function totalBytesMax(): number {
+	if (process.platform === "darwin") return macosTotalBytesMax;
+	if (process.platform !== "linux") return Number.POSITIVE_INFINITY;
+
+	const stackBytes = /^Max stack size\s+(\d+)/m.exec(processFile("self", "limits"))?.[1];
+	if (stackBytes === undefined) return linuxTotalBytesMax;
+	return Math.max(stringBytesMax, Math.min(linuxTotalBytesMax, Number(stackBytes) / 4));
+}

@@ -1,0 +1,57 @@
+import { onSignal } from "../../lib/process/terminal-signals.ts";
+import type { RuntimeConfig } from "../config/index.ts";
+
+/**
+ * Signals that are passed on to the supervised program. Node does not support SIGPROF and similar signals; SIGCHLD and SIGURG are
+ * only for this process.
+ */
+const forwarded: readonly NodeJS.Signals[] = [
+	"SIGHUP",
+	"SIGINT",
+	"SIGQUIT",
+	"SIGTERM",
+	"SIGUSR1",
+	"SIGUSR2",
+	"SIGALRM",
+	"SIGCONT",
+	"SIGWINCH",
+];
+
+/** Creates a queue of signals, so that none is lost while another one is handled. */
+export function createSignals({ killSignal, reloadSignal }: RuntimeConfig) {
+	// No program can handle SIGKILL and SIGSTOP.
+	const own = [killSignal, reloadSignal].flatMap((signal) =>
+		signal === "SIGKILL" || signal === "SIGSTOP" ? [] : (signal ?? []),
+	);
+	const handled = new Set([...forwarded, ...own]);
+
+	const queue: NodeJS.Signals[] = [];
+	let wake: ((signal: NodeJS.Signals) => void) | undefined;
+	let waiting: Promise<NodeJS.Signals> | undefined;
+	const receive = (signal: NodeJS.Signals) => {
+		if (wake === undefined) queue.push(signal);
+		else {
+			wake(signal);
+			wake = undefined;
+			waiting = undefined;
+		}
+	};
+	const removers = [...handled].map((signal) => onSignal(signal, receive));
+	// Signal handlers alone do not keep the process running, and a program whose templates use no data has nothing else to wait
+	// for.
+	const alive = setInterval(() => {}, 2 ** 30);
+	return {
+		next(): Promise<NodeJS.Signals> {
+			const first = queue.shift();
+			if (first !== undefined) return Promise.resolve(first);
+			waiting ??= new Promise((resolve) => {
+				wake = resolve;
+			});
+			return waiting;
+		},
+		close() {
+			clearInterval(alive);
+			for (const remove of removers) remove();
+		},
+	};
+}

@@ -1,0 +1,85 @@
+import { DiscoError } from "../../lib/errors.ts";
+import { CommandAttempts, exhaustedText, outcomeOfError } from "../../lib/process/attempts.ts";
+import { lastAttemptError } from "./commands.ts";
+import { Retry } from "./retry.ts";
+import type { RunnerSettings } from "./types.ts";
+
+interface ExecOptions {
+	readonly onDue: () => void;
+	readonly isStopping: () => boolean;
+	readonly onError: (error: DiscoError) => void;
+}
+
+/** Informs the command or program of `-exec` about changes, and retries a command that has failed. */
+export class ExecRuns {
+	readonly #settings: RunnerSettings;
+	readonly #options: ExecOptions;
+	readonly #retry: Retry;
+	#attempts: CommandAttempts | undefined;
+	#stage: "none" | "first" | "done" = "none";
+
+	constructor(settings: RunnerSettings, options: ExecOptions) {
+		this.#settings = settings;
+		this.#options = options;
+		this.#retry = new Retry(settings.clock, options.onDue);
+	}
+
+	get hasStarted(): boolean {
+		return this.#stage !== "none";
+	}
+
+	/** Returns the state for the status. Templates count as waiting during the first run of a command. */
+	report(): { readonly error: DiscoError | undefined; readonly isAwaited: boolean } {
+		return { error: this.#retry.error, isAwaited: this.#settings.awaitsExec === true && this.#stage === "first" };
+	}
+
+	/** Called after each pass. A retry counts as a change. Returns false if the command has not succeeded. */
+	async run(hasChanged: boolean, texts: readonly string[]): Promise<boolean> {
+		const { clock, retriesCommands, execMark, onRendered } = this.#settings;
+		const isFirst = this.#stage === "none";
+		const isDue = hasChanged || this.#retry.isDue;
+
+		if (isFirst || hasChanged) {
+			this.#attempts = new CommandAttempts({ clock, retries: retriesCommands, record: execMark?.recordFor(texts) });
+			if (this.#attempts.isExhausted) return this.#skip();
+		}
+		if (isFirst || isDue) await this.#attempts?.begin();
+
+		if (isFirst) this.#stage = "first";
+		const error = await onRendered(isDue);
+		this.#stage = "done";
+
+		if (error !== undefined) await this.failed(error);
+		else if (isFirst || isDue) {
+			this.#retry.reset();
+			await execMark?.clear();
+		}
+		return error === undefined;
+	}
+
+	/** Reports a command that has not succeeded, and schedules its next attempt. */
+	async failed(error: DiscoError): Promise<void> {
+		const isStopping = this.#options.isStopping();
+		this.#options.onError(error);
+
+		const pauseMs = await this.#attempts?.end(isStopping ? "unknown" : outcomeOfError(error));
+		this.#retry.failed(error, isStopping ? undefined : pauseMs);
+		if (pauseMs === undefined && !isStopping) this.#settings.onError(lastAttemptError("exec"));
+	}
+
+	async #skip(): Promise<false> {
+		const reason = exhaustedText(this.#settings.execMark?.path ?? "");
+		const error = new DiscoError("COMMAND_EXHAUSTED", `exec: the command does not run, because ${reason}`);
+
+		this.#stage = "done";
+		this.#retry.failed(error, undefined);
+		this.#settings.onError(error);
+
+		await this.#settings.onRendered(false, true);
+		return false;
+	}
+
+	close(): void {
+		this.#retry.reset();
+	}
+}

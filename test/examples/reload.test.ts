@@ -1,0 +1,63 @@
+import { spawn } from "node:child_process";
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join, resolve } from "node:path";
+import { expect, onTestFinished, test } from "vitest";
+import { signalProcess } from "../../lib/process/group.ts";
+import { readProcess } from "../../lib/process/process-table.ts";
+import { freePort } from "../agent/support.ts";
+import { newHost } from "../support/addresses.ts";
+import { busyboxDirectory, findProgram } from "../support/busybox.ts";
+import { eventually, succeed } from "../support/programs.ts";
+
+/** Tests the script of the README's second line where `ps` is missing or has no `-p`. */
+
+const isAlive = (pid: number) => readProcess(pid)?.isAlive === true;
+
+async function prepare(shell: string) {
+	const cwd = mkdtempSync(join(tmpdir(), "disco-reload-"));
+	const host = newHost();
+	const bind = `${host}:${await freePort(host)}`;
+	writeFileSync(join(cwd, "haproxy.cfg"), `frontend web\n\tmode http\n\ttimeout client 5s\n\tbind ${bind}\n`);
+
+	const bin = busyboxDirectory(["haproxy"]);
+	if (shell === "dash") rmSync(join(bin, "ps"));
+	const program = shell === "dash" ? findProgram("dash") : join(bin, "sh");
+
+	const pids: number[] = [];
+	onTestFinished(() => {
+		for (const pid of pids) signalProcess(pid, "SIGKILL");
+		rmSync(cwd, { recursive: true });
+	});
+
+	async function reload(): Promise<number> {
+		await succeed(program, [resolve("examples/haproxy/reload")], { cwd, env: { PATH: bin } });
+		const pid = Number(readFileSync(join(cwd, "haproxy.pid"), "utf8"));
+		pids.push(pid);
+		return pid;
+	}
+	return { cwd, reload };
+}
+
+test.each(["dash", "BusyBox"])("with %s, a reload ends the previous HAProxy", async (shell) => {
+	const { reload } = await prepare(shell);
+
+	const first = await reload();
+	const second = await reload();
+
+	await eventually("the end of the first HAProxy", () => !isAlive(first));
+	expect(isAlive(second)).toBe(true);
+});
+
+test("another program with the saved process ID gets no signal", async () => {
+	const { cwd, reload } = await prepare("dash");
+	const other = spawn("sleep", ["1000"]);
+	onTestFinished(() => void other.kill("SIGKILL"));
+	const ended = new Promise((resolve) => other.once("exit", (_, signal) => resolve(signal)));
+
+	writeFileSync(join(cwd, "haproxy.pid"), `${other.pid}\n`);
+	await reload();
+
+	other.kill("SIGTERM");
+	expect(await ended).toBe("SIGTERM");
+});

@@ -1,0 +1,67 @@
+import { spawn } from "node:child_process";
+import { once } from "node:events";
+import { afterAll, beforeAll, expect, onTestFinished, test } from "vitest";
+import { signalProcess } from "../../lib/process/group.ts";
+import { readProcess } from "../../lib/process/process-table.ts";
+import { newHost } from "../support/addresses.ts";
+import { type DevAgent, discoWords, startDevAgent } from "../support/dev-agents.ts";
+import { eventually } from "../support/programs.ts";
+
+/** Tests that the children of `disco lock` and `disco watch` do not outlive them. */
+
+let agent: DevAgent;
+beforeAll(async () => {
+	agent = await startDevAgent(discoWords, newHost());
+});
+afterAll(() => agent.stop());
+
+/** The shell ends at SIGTERM, while the process that it has started needs a moment. */
+const job = `sh -c 'trap "sleep 0.3; exit" TERM; echo $$; while :; do sleep 0.02; done' & wait`;
+
+async function start(args: readonly string[], variables: Readonly<Record<string, string>> = {}) {
+	const [program = "", ...words] = [...discoWords, ...args, job];
+	const env = { PATH: process.env["PATH"], CONSUL_HTTP_ADDR: agent.address, ...variables };
+	const command = spawn(program, words, { env, detached: true, stdio: ["ignore", "pipe", "ignore"] });
+	const exited = once(command, "exit");
+
+	const [line] = await once(command.stdout, "data");
+	const pid = Number(String(line));
+	onTestFinished(() => {
+		command.kill("SIGKILL");
+		signalProcess(pid, "SIGKILL");
+	});
+
+	const signal = (name: NodeJS.Signals) => process.kill(-(command.pid as number), name);
+	return { signal, exited, isJobAlive: () => readProcess(pid)?.isAlive === true };
+}
+
+test.each([
+	["lock", "SIGHUP"],
+	["lock", "SIGQUIT"],
+	["watch", "SIGHUP"],
+] as const)("after %s gets %s, it ends only when all processes of its job have ended", async (name, signal) => {
+	const started = await start(name === "lock" ? ["lock", `jobs/${signal}`] : ["watch", "-type=nodes"]);
+
+	started.signal(signal);
+	expect(await started.exited).toEqual([0, null]);
+	expect(started.isJobAlive()).toBe(false);
+});
+
+test("the job of a killed disco lock is ended", async () => {
+	const started = await start(["lock", "jobs/killed"]);
+
+	started.signal("SIGKILL");
+	expect(await eventually("the end of the job", () => !started.isJobAlive())).toBe(true);
+});
+
+test("under nohup, the job keeps running with its lock", async () => {
+	const started = await start(["lock", "jobs/nohup"], { _: "/usr/bin/nohup" });
+
+	started.signal("SIGHUP");
+	const held = (await agent.client.kv.get("jobs/nohup/.lock")).value?.Session ?? "";
+	const { value: sessions } = await agent.client.session.list();
+
+	expect(sessions.find(({ ID }) => ID === held)?.Name).toBe('disco lock for "sh ..." at jobs/nohup');
+	await expect(agent.client.lock("jobs/nohup", { signal: AbortSignal.timeout(1_000) })).rejects.toThrow("stopped");
+	expect(started.isJobAlive()).toBe(true);
+});
