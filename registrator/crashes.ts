@@ -35,7 +35,7 @@ interface Exit {
 	readonly wasWatched: boolean;
 }
 
-/** Finds the containers with services that have ended with an error although nobody stopped them, and that stay down. */
+/** Finds the containers with services that have ended with an error without being stopped, and that stay down. */
 export class Crashes {
 	readonly #exits = new Map<string, Exit>();
 	readonly #signals = new BoundedMap<string, Signals>({ entriesMax: containersMax });

@@ -105,9 +105,9 @@ export class ContainerMetadata {
 	}
 
 	/**
-	 * Returns the metadata of a port. A key for the port with its protocol overrides one for the port, which overrides one
-	 * for several ports, which overrides the general one. Among equal ones a label overrides a variable, even if the label
-	 * comes from the image.
+	 * Returns the metadata of a port. A key for the port with its protocol overrides one for the port, which overrides
+	 * one for several ports, which overrides the general one. Among equal ones a label overrides a variable, even if the
+	 * label comes from the image.
 	 */
 	forPort(innerPort: number, protocol = "tcp"): Metadata {
 		const name = `${innerPort}/${protocol}`;
@@ -120,7 +120,7 @@ export class ContainerMetadata {
 		return keyForPort(fullKey, port, this.spelling).name !== undefined;
 	}
 
-	/** Returns the TCP ports that the wanted keys name one by one. Most ports of a range do not exist, so ranges do not count. */
+	/** Returns the TCP ports that the wanted keys name one by one, because most ports of a range do not exist. */
 	namedPorts(isWanted: (key: string) => boolean): number[] {
 		return this.written.flatMap(({ key, ports = "", protocol = "tcp" }) => {
 			if (protocol !== "tcp" || !isWanted(key)) return [];

@@ -70,7 +70,7 @@ function resolveAddress(
 	return { ...selected, endpoint, addressProblem, warnings };
 }
 
-/** Returns whether a service has no usable published port, so that it is registered with the container's own address. */
+/** Returns whether a service has no usable published port, so that it gets the container's own address. */
 function needsOwnAddress({ port, isRouted }: SelectedPort, { hasLink, ip }: MappingOptions): boolean {
 	if (port.innerPort === 0) return true;
 	if (isRouted && hasLink) return publishingProblem(port, ip) !== undefined;

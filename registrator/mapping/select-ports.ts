@@ -90,14 +90,14 @@ function impliedPorts(metadata: ContainerMetadata, known: readonly ServicePort[]
 	});
 }
 
-/** Implements `SERVICE_REGISTER=ip`, which registers a container without a usable port at its own address and port 0. */
+/** Implements `SERVICE_REGISTER=ip`, which gives a container without a usable port a service with port 0. */
 function portlessCandidates(container: Container, settings: Settings, options: MappingOptions): readonly Candidate[] {
 	const register = metadataValue(settings.metadata.forPort(0), "register");
 	if (options.compat || register?.toLowerCase() !== "ip") return [];
 	return [toCandidate({ innerPort: 0, protocol: "tcp", binding: undefined }, container, settings, options)];
 }
 
-/** Returns the unpublished ports for the link between balancers: those with their own name, or all if none is published. */
+/** Returns the unpublished ports that balancers link to: those with their own name, or all if none is published. */
 function linkedCandidates(all: readonly Candidate[], direct: readonly Candidate[]): readonly Candidate[] {
 	if (direct.length === 0) return all;
 	return all.filter((candidate) => !direct.includes(candidate) && candidate.metadata.ofPort.has("name"));

@@ -45,6 +45,6 @@ it("the lines for Alpine need only BusyBox and a Node on the PATH", async () => 
 }, 120_000);
 
 it("the registrator's image has the original's path", async () => {
-	const words = ["run", "--rm", "--network=none", "--entrypoint=/bin/registrator", "disco-registrator", "-version"];
+	const words = ["run", "--rm", "--network=none", "--entrypoint=/bin/registrator", "disco-registrator", "--version"];
 	expect(await succeed("docker", words)).toMatch(/^disco-registrator /);
 });

@@ -61,6 +61,7 @@ describe("disco-registrator and its engine", () => {
 				"--name",
 				name,
 				"--expose=80",
+				"--env=SERVICE_NAME=rt-api",
 				"--label",
 				label,
 				...options,

@@ -25,8 +25,8 @@ export async function readEnvEntries(given: string, io: CommandIo): Promise<read
 }
 
 /**
- * Reads a `.env` file like Compose, but refuses the lines from which Compose would drop a part of a value. Messages name
- * only lines and keys, because even the name of a variable after a dollar sign can be the rest of a password.
+ * Reads a `.env` file like Compose, but refuses the lines from which Compose would drop a part of a value. Messages
+ * name only lines and keys, because even the name after a dollar sign can be the rest of a password.
  */
 export function parseVariables(
 	text: string,
