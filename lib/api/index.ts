@@ -46,7 +46,6 @@ export { type ClusterStage, clusterStages, includesStage } from "./cluster-stage
 export {
 	type Announcement,
 	type Consumer,
-	isCrashCode,
 	type ReceivedAnnouncement,
 	type Tool,
 	type ToolFile,
