@@ -1,3 +1,4 @@
+import { execFileSync } from "node:child_process";
 import { readdirSync, readFileSync, symlinkSync } from "node:fs";
 import { join, resolve } from "node:path";
 import { expect, test } from "vitest";
@@ -48,7 +49,10 @@ function shellWords(shell: string, script: string): readonly string[] {
 
 	// The Python on the PATH can be a version manager's script, which needs Bash.
 	const directory = busyboxDirectory(programs.filter((name) => name !== "python3"));
-	if (programs.includes("python3")) symlinkSync("/usr/bin/python3", join(directory, "python3"));
+	if (programs.includes("python3")) {
+		const python = execFileSync("python3", ["-c", "import sys; print(sys.executable)"], { encoding: "utf8" });
+		symlinkSync(python.trim(), join(directory, "python3"));
+	}
 
 	return ["env", `PATH=${directory}`, join(directory, "sh")];
 }
