@@ -1,0 +1,111 @@
+import { cpSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { expect, it, onTestFinished } from "vitest";
+import { freePort } from "../agent/support.ts";
+import { blocksOf } from "../documents/pages.ts";
+import { startLoad } from "../support/load.ts";
+import { background, eventually, outcome, succeed } from "../support/programs.ts";
+
+/** Runs the README's three lines in slim containers. disco-template is process 1 of one that has no `ps`. */
+
+const image = "three-lines";
+const docker = async (...args: string[]) => (await succeed("docker", args, { timeoutMs: 120_000 })).trim();
+
+async function buildImage(): Promise<void> {
+	const directory = mkdtempSync(join(tmpdir(), "disco-three-lines-"));
+	onTestFinished(() => rmSync(directory, { recursive: true }));
+
+	for (const file of ["haproxy/haproxy.ctmpl", "haproxy/reload", "demo/api/server.mjs"]) {
+		cpSync(join("examples", file), join(directory, "app", file.split("/").at(-1) ?? ""));
+	}
+
+	const [base = ""] = blocksOf("docs/start/move.md", "dockerfile", "In your own nginx or HAProxy image");
+	const own =
+		"RUN ln -s /opt/disco/disco-env.js /usr/local/bin/disco-env\nCOPY app /app\nWORKDIR /app\nENV PATH=$PATH:/app";
+	writeFileSync(join(directory, "Dockerfile"), `${base}${own}\n`);
+	await docker("build", "--network=none", "-t", image, directory);
+}
+
+/** Starts the agent and the registrator at the bridge's address, which containers can reach. */
+async function startRegistry(): Promise<{ readonly bridge: string; readonly address: string }> {
+	const bridge = /inet ([\d.]+)/.exec(await succeed("ip", ["-4", "-o", "addr", "show", "docker0"]))?.[1] ?? "";
+	const port = await freePort(bridge);
+	const address = `${bridge}:${port}`;
+
+	const start = (name: string, ...args: string[]) => {
+		const program = background(process.execPath, [`dist/${name}.js`, ...args]);
+		onTestFinished(async () => void (await program.stop("SIGKILL")));
+	};
+	start("disco", "agent", "-dev", `-bind=${bridge}`, `-client=${bridge}`, `-http-port=${port}`, "-dns-port=-1");
+
+	const key = `http://${address}/v1/kv/service/api/prod/GREETING`;
+	await eventually("the agent", async () => (await fetch(key, { method: "PUT", body: "Hello" })).ok);
+	start("disco-registrator", "-internal", `consul://${address}`);
+	return { bridge, address };
+}
+
+it("ten changes leave one HAProxy and no zombie, and no request fails", async () => {
+	const containers: string[] = [];
+	onTestFinished(async () => {
+		await outcome("docker", ["rm", "-f", ...containers]);
+		await outcome("docker", ["rmi", image]);
+	});
+	const [{ address }] = await Promise.all([startRegistry(), buildImage()]);
+
+	const run = async (options: readonly string[], line: string) => {
+		const id = await docker("run", "-d", "-e", `CONSUL_HTTP_ADDR=${address}`, ...options, image, ...line.split(" "));
+		containers.push(id);
+		return id;
+	};
+	const labels = [
+		"-e",
+		"SERVICE_5000_NAME=api",
+		"-e",
+		"SERVICE_5000_CHECK_HTTP=/health",
+		"-e",
+		"SERVICE_5000_CHECK_INTERVAL=200ms",
+	];
+	const startApi = () => run(labels, "disco-env -prefix service/api/prod node server.mjs");
+
+	const balancer = await run(
+		["-e", "HAPROXY_BIND=:8080", "--stop-signal=SIGUSR1"],
+		"disco-template -template haproxy.ctmpl:haproxy.cfg -exec reload",
+	);
+	const inBalancer = (script: string) => docker("exec", balancer, "sh", "-c", script);
+	const untilServers = (count: number) =>
+		eventually(`${count} servers`, async () => {
+			const loaded = "[ ! -e .haproxy.cfg.exec.pending ] && [ haproxy.pid -nt haproxy.cfg ]";
+			return (await inBalancer(`${loaded} && grep -c '^.server ' haproxy.cfg`)) === String(count);
+		});
+
+	let previous = await startApi();
+	await untilServers(1);
+	const host = await docker(
+		"inspect",
+		"-f",
+		"{{ range .NetworkSettings.Networks }}{{ .IPAddress }}{{ end }}",
+		balancer,
+	);
+	const load = startLoad({ address: `${host}:8080`, host: "api.localhost", requestsPerSecond: 100 });
+	onTestFinished(async () => void (await load.stop()));
+
+	for (let round = 0; round < 5; round++) {
+		const next = await startApi();
+		await untilServers(2);
+		await docker("stop", previous);
+		await untilServers(1);
+		previous = next;
+	}
+
+	const { failures, instances } = await load.stop();
+	expect(failures).toEqual({});
+	expect(instances).toBeGreaterThanOrEqual(5);
+
+	// A zombie still has its name.
+	const countHaproxies = () => inBalancer("cat /proc/[0-9]*/comm | grep -c haproxy");
+	await eventually("one HAProxy", async () => (await countHaproxies()) === "1", 60_000);
+
+	await docker("stop", "-t", "60", balancer);
+	expect(await docker("inspect", "-f", "{{ .State.ExitCode }}", balancer)).toBe("12");
+}, 300_000);
