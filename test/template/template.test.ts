@@ -144,7 +144,7 @@ describe.each(agentKinds)("with %s", (_name, start) => {
 		await agent.client.kv.put("e2e/value", "1");
 		file("t", '{{ key "e2e/value" }}');
 		const started = daemon(...at, "-template", `${path("t")}:${path("out")}:exit 3`);
-		await eventually("report", () => started.output().includes('command "exit 3" ended with the non-zero status 3'));
+		await eventually("report", () => started.output().includes('command "exit ..." ended with the non-zero status 3'));
 		await agent.client.kv.put("e2e/value", "2");
 		await shows("out", "2");
 	});
@@ -288,8 +288,8 @@ describe("errors are one line with the problem and its place", () => {
 		expect(await logged(...to("a"), ...to("b"))).toEqual([
 			`[INFO]  rendered ${path("a")}`,
 			`[INFO]  rendered ${path("b")}`,
-			"[INFO]  ran command: true a",
-			"[INFO]  ran command: true b",
+			"[INFO]  ran command: true ...",
+			"[INFO]  ran command: true ...",
 			"",
 		]);
 		expect(await logged(...to("a"))).toEqual([""]);
@@ -305,7 +305,7 @@ describe("errors are one line with the problem and its place", () => {
 			...["-template", `${path("t.ctmpl")}:${path("b")}:echo ran > ${path("log")}`],
 		);
 		expect(result).toMatchObject({ exitCode: 14 });
-		expect(result.stderr).toContain('command "exit 3" ended with the non-zero status 3');
+		expect(result.stderr).toContain('command "exit ..." ended with the non-zero status 3');
 		expect([content("a"), content("b"), content("log")]).toEqual(["new", "new", "ran\n"]);
 	});
 });
