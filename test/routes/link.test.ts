@@ -1,12 +1,12 @@
 import { randomBytes, randomUUID } from "node:crypto";
 import { once } from "node:events";
 import { readFileSync, writeFileSync } from "node:fs";
-import { createServer, type RequestListener, request } from "node:http";
+import { createServer, Agent as HttpAgent, type RequestListener, request } from "node:http";
 import { createServer as createH2Server } from "node:http2";
 import { Agent, createServer as createTlsServer, get } from "node:https";
 import { type AddressInfo, createServer as createTcpServer, type Server } from "node:net";
 import { join } from "node:path";
-import { afterAll, expect, test } from "vitest";
+import { afterAll, expect, onTestFinished, test } from "vitest";
 import { nodeHaproxyClient } from "../../lib/haproxy/index.ts";
 import { nodeRandom } from "../../lib/node/index.ts";
 import { routeKeys } from "../../lib/routes/index.ts";
@@ -16,6 +16,7 @@ import { countersCommand, parseCounters } from "../../template/haproxy/index.ts"
 import { freezeTree } from "../support/balancer.ts";
 import { faults, startReplica } from "./faulty-replica.ts";
 import { type LinkedMachine, received, useMachines } from "./machines.ts";
+import { startShop } from "./order-shop.ts";
 import { repeat, startApplication, writeCertificate } from "./support.ts";
 
 const { m1, m2, network, agent, causes } = useMachines();
@@ -105,6 +106,42 @@ test.each([m1, m2])("no request is repeated after it has reached an application 
 	await expect.poll(() => causes(`${name}.test/close`)).toEqual([expect.stringContaining("closed the connection")]);
 	await expect.poll(() => causes(`${name}.test/502`)).toEqual([expect.stringContaining("the application itself")]);
 });
+
+test.each([m1, m2])(
+	"a POST gets a new connection to an instance on $node.Node, but not on the link",
+	async (machine) => {
+		const [name, shop] = [`orders-${machine.node.Node}`, await startShop(host)];
+		onTestFinished(() => shop.close());
+		await machine.run(name, shop, { route: `http://${name}.test` });
+		await m1.balancer.until(`http://${name}.test/`, 200);
+		await m1.balancer.oldWorkersEnded();
+
+		const agent = new HttpAgent({ keepAlive: true, maxSockets: 1 });
+		onTestFinished(() => agent.destroy());
+		const send = async (method: string, path = "/") => {
+			const where = { host: m1.balancer.host, port: m1.balancer.httpPort, headers: { host: `${name}.test` } };
+			const [response] = await once(request({ ...where, agent, method, path }).end(), "response");
+			await response.toArray();
+			return response.statusCode;
+		};
+		const linkConnections = async () => {
+			const lines = await nodeHaproxyClient.ask(
+				{ path: join(m2.folder, "run/haproxy.sock") },
+				"show stat link 1 -1 typed",
+				10_000,
+			);
+			return Number(/[.]conn_tot[.].*:(\d+)$/m.exec(lines)?.[1]);
+		};
+
+		const before = await linkConnections();
+		for (const method of ["GET", "GET", ...Array(30).fill("POST")]) expect(await send(method)).toBe(200);
+		expect((await linkConnections()) - before).toBeLessThan(15);
+		expect(await send("POST", "/die")).toBe(502);
+		expect(shop.arrivals.filter(({ method }) => method === "POST").map(({ isReused }) => isReused)).toEqual(
+			Array(31).fill(false),
+		);
+	},
+);
 
 test("a POST for an instance that has gone waits, and reaches its successor on another machine once", async () => {
 	const [first, second, labels] = [

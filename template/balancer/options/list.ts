@@ -25,6 +25,7 @@ import { protocol } from "./protocol.ts";
 import { redirect } from "./redirect.ts";
 import { redirectFrom } from "./redirect-from.ts";
 import { requestHeaders } from "./request-headers.ts";
+import { reuseConnections } from "./reuse-connections.ts";
 import { rewrite } from "./rewrite.ts";
 import { secureHeaders } from "./secure-headers.ts";
 import { sticky } from "./sticky.ts";
@@ -68,6 +69,7 @@ const list = {
 	balance,
 	failover,
 	eject,
+	reuseConnections,
 	protocol,
 };
 

@@ -16,6 +16,8 @@ import headerCase from "./header-case.ctmpl";
 import nginx from "./nginx.ctmpl";
 import requests from "./requests.ctmpl";
 import successor from "./successor.ctmpl";
+import unanswered from "./unanswered.lua";
+import unsafeMethods from "./unsafe-methods.ctmpl";
 
 interface ProxyPaths {
 	readonly program: string;
@@ -44,7 +46,7 @@ export interface BuiltIn {
 /** Returns the whole template. Each place in it, such as `template "haproxy backend"`, gets the lines that the options define for it. */
 export function builtInTemplate({ kind, byName, namesOnly }: RoutesConfig): string {
 	const parts = [link, inside, ...allOptions.map(({ template = "" }) => template), byName ? names : ""];
-	parts.push(accessLog, errorPages, ...(namesOnly ? [] : [successor, requests, bans, headerCase]));
+	parts.push(unsafeMethods, accessLog, errorPages, ...(namesOnly ? [] : [successor, requests, bans, headerCase]));
 	const definitions = parts.flatMap((part) => part.split(/^\{\{- define /m));
 	const filled = (text: string): string =>
 		text.replace(/^\{\{- template ("(?:haproxy|nginx) [a-z ]+") \. \}\}\r?\n/gm, (_, place: string) => {
@@ -71,6 +73,7 @@ export const builtIns: Readonly<Record<RoutesConfig["kind"], BuiltIn>> = {
 			"forward-auth.lua": forwardAuth,
 			"await-entry.lua": awaitEntry,
 			"link.lua": linkLua,
+			"unanswered.lua": unanswered,
 			"undelivered.http": "HTTP/1.1 425 Too Early\r\ncontent-length: 0\r\nconnection: close\r\n\r\n",
 		},
 		check: (program, file) => [program, "-c", "-f", file],

@@ -121,6 +121,9 @@ export function balancerRecord(config: RoutesConfig, machine?: MachineState, sna
 		Thumbprint: snapshot?.certificates.thumbprint ?? "",
 		ForwardsTLS: [...(snapshot?.table.routes.values() ?? [])].some(({ address }) => address.scheme === "tls"),
 		LimitsRates: [...(snapshot?.table.routes.values() ?? [])].some(({ options }) => options.limit !== undefined),
+		ReusesConnections: [...(snapshot?.table.routes.values() ?? [])].some(
+			({ options }) => options.reuseConnections !== undefined || options.protocol !== undefined,
+		),
 		ChecksHtpasswd: [...(snapshot?.context.users.values() ?? [])].some(
 			(list) => "users" in list && list.users.some(([, each]) => isHtpasswdHash(each)),
 		),

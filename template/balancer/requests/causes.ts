@@ -38,6 +38,7 @@ const linkStates: Readonly<Record<string, string>> = {
 const rules: Readonly<Record<string, string>> = {
 	banned: "the client is banned (disco routes bans)",
 	link: "the application closed the connection without a valid response",
+	unanswered: "the application closed the connection without a response",
 	password: "the password could not be verified: too many logins wait, or the balancer is restarting (ROUTE_AUTH)",
 	allow: "not in ROUTE_ALLOW",
 	login: "refused by the forward auth service (ROUTE_FORWARD_AUTH)",

@@ -26,6 +26,7 @@ export const documented: Readonly<Record<string, (difference: Difference) => boo
 	"hop-by-hop headers": ({ exchange, fact }) =>
 		exchange === "hop-by-hop headers" &&
 		/^request header (?:connection|keep-alive|x-hop|proxy-authorization)$/.test(fact),
+	"connection for a `POST`": ({ fact, ours }) => fact === "request header connection" && ours === "close",
 	"letter case of header names": ({ fact, ours = "" }) =>
 		fact.endsWith(" header trailer")
 			? ours !== ""

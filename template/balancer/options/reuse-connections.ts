@@ -1,0 +1,13 @@
+import type { RouteOption } from "./option.ts";
+import { onOrOff } from "./values.ts";
+
+/** Its lines are in proxy/unsafe-methods.ctmpl. nginx needs none, because it always reuses connections. */
+export const reuseConnections: RouteOption<true> = {
+	label: "REUSE_CONNECTIONS",
+	example: "true",
+	meaning:
+		"also sends POST and other [unsafe methods](proxying.md#unsafe-methods) on reused connections, for busy APIs",
+	read: onOrOff,
+	describe: () => "reuse connections",
+	fields: (isOn) => ({ ReuseConnections: isOn === true }),
+};
