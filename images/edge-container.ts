@@ -24,6 +24,8 @@ const folder = "/data/handover";
 const healthSocket = "/dev/disco-health.sock";
 /** A new container gives up if its HAProxy does not listen after this time. */
 const trialMs = 60_000;
+/** The ports are closed while requests finish before a restart, and no `docker stop -t` limits this wait. */
+const restartPatienceMs = 5_000;
 const lockPollMs = 200;
 
 const waiting: readonly Probe[] = [async () => "another container still serves with this volume"];
@@ -39,6 +41,7 @@ export class EdgeContainer {
 		system: nodeHaproxySystem,
 		log: (line) => this.#log(line),
 	});
+	readonly #restart = new AbortController();
 	#probes = waiting;
 
 	constructor(args: readonly string[], env: Environment, log: (line: string) => void) {
@@ -58,7 +61,7 @@ export class EdgeContainer {
 			serve: (turn) => this.#serve(turn),
 			clock: nodeClock,
 			log: this.#log,
-			stop,
+			stop: AbortSignal.any([stop, this.#restart.signal]),
 		});
 		serveHealth(healthSocket, () => (turns.isIdle ? [] : this.#probes), this.#log);
 		await turns.run().finally(() => this.#haproxies.drain());
@@ -103,7 +106,9 @@ export class EdgeContainer {
 			stopServing: () => this.#stopUnattendedHaproxy(),
 			log,
 		});
-		const programs = edgePrograms(settings, { start, fence, haproxies: this.#haproxies, onListening, log });
+		const haproxies = this.#haproxies;
+		const selfRestart = (reason: DiscoError) => this.#exitForRestart(reason);
+		const programs = edgePrograms(settings, { start, fence, haproxies, selfRestart, onListening, log });
 		const givenUp = new AbortController();
 		const stop = AbortSignal.any([turn.stop, givenUp.signal]);
 		const ended = supervise(programs, { clock: nodeClock, log, stop, failures });
@@ -113,6 +118,14 @@ export class EdgeContainer {
 		fence.close();
 		this.#probes = waiting;
 		if (failure !== undefined) throw new DiscoError("HANDOVER_FAILED", failure);
+	}
+
+	/** Stops like `docker stop`, but with a failure, so that every restart policy applies. */
+	#exitForRestart(reason: DiscoError): void {
+		this.#log(reason.message);
+		process.exitCode = 1;
+		nodeClock.after(restartPatienceMs, () => process.exit());
+		this.#restart.abort();
 	}
 
 	async #stopUnattendedHaproxy(): Promise<void> {

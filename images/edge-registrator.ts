@@ -6,6 +6,7 @@ import { gatewayAddress, isBridged } from "../lib/node/bridges.ts";
 import { nodeClock, writeFileAtomic } from "../lib/node/index.ts";
 import { Callers } from "../registrator/callers.ts";
 import { isOff } from "../registrator/metadata.ts";
+import type { SelfRestart } from "../registrator/outage/index.ts";
 import { main as runRegistrator } from "../registrator/program.ts";
 import type { Embedding } from "../registrator/sync.ts";
 import { withHiddenAddresses } from "../registrator/unpublished.ts";
@@ -29,6 +30,7 @@ interface Settings {
 	readonly level: string;
 	readonly env: Environment;
 	readonly containers: ContainerFeed;
+	readonly selfRestart: SelfRestart;
 	/** Called when `containers` has all that Docker runs. */
 	readonly onListed: () => void;
 	readonly log: (line: string) => void;
@@ -43,7 +45,7 @@ export function edgeRegistrator(settings: Settings): Program {
 }
 
 async function run(
-	{ isSingle, agentCommand, labels, level, env, containers, onListed, log }: Settings,
+	{ isSingle, agentCommand, labels, level, env, containers, selfRestart, onListed, log }: Settings,
 	stop: AbortSignal,
 ): Promise<string> {
 	const owner = nodeName();
@@ -74,6 +76,7 @@ async function run(
 	let gateway = env["DISCO_GATEWAY"];
 	const hooks: Embedding = {
 		registryReady,
+		selfRestart,
 		hasLink,
 		isBridged,
 		adapt: (source) => callers.recording(hasLink ? withHiddenAddresses(source, address, isBridged) : source),

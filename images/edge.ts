@@ -2,6 +2,7 @@ import { chownSync, existsSync, mkdirSync } from "node:fs";
 import { localContainersFile } from "../lib/container-instances.ts";
 import { nodeClock } from "../lib/node/index.ts";
 import { type EdgeStart, edgeStartVariable } from "../lib/process/edge-start.ts";
+import type { SelfRestart } from "../registrator/outage/index.ts";
 import { agentListens, childProgram, smallNode, userOf } from "./child.ts";
 import { ContainerFeed } from "./container-feed.ts";
 import { containersFile } from "./containers-file.ts";
@@ -21,6 +22,7 @@ interface Surroundings {
 	readonly start: () => Promise<EdgeStart>;
 	readonly haproxies: HaproxyProcesses;
 	readonly fence: Fence;
+	readonly selfRestart: SelfRestart;
 	readonly onListening: () => Promise<void>;
 	readonly log: (line: string) => void;
 }
@@ -28,7 +30,7 @@ interface Surroundings {
 /** Returns the programs of the image disco-edge. Every user of the machine can reach the agent's port, so even a single agent is a secure cluster. */
 export function edgePrograms(settings: EdgeSettings, surroundings: Surroundings): Programs {
 	const { env, labels, level, isNew, mode, agentCommand, agentEnv } = settings;
-	const { start, fence, log } = surroundings;
+	const { start, fence, selfRestart, log } = surroundings;
 	const user = userOf("disco");
 	mkdirSync(agentFolder, { recursive: true, mode: 0o700 });
 	chownSync(agentFolder, user.uid, user.gid);
@@ -70,7 +72,17 @@ export function edgePrograms(settings: EdgeSettings, surroundings: Surroundings)
 	return {
 		agent,
 		tools: [
-			edgeRegistrator({ isSingle: mode === "single", agentCommand, labels, level, env, containers, onListed, log }),
+			edgeRegistrator({
+				isSingle: mode === "single",
+				agentCommand,
+				labels,
+				level,
+				env,
+				containers,
+				selfRestart,
+				onListed,
+				log,
+			}),
 			whenReady(edgeBalancer({ ...surroundings, containers, env, level }), isBalancerDue, nodeClock),
 			...settings.monitoring.tools(log),
 		],

@@ -38,7 +38,7 @@ async function run(): Promise<void> {
 }
 
 run().then(
-	() => process.exit(0),
+	() => process.exit(),
 	(error: unknown) => {
 		log(errorMessage(error));
 		process.exit(1);

@@ -108,6 +108,7 @@ export function createContainerWatch(options: ContainerWatchOptions): ContainerW
 		guarded(logger, `event ${event.kind} of container ${event.containerName}`, () => takeEvent(event));
 
 	const takeEvent = (event: DockerEvent) => {
+		if (event.kind === "update") return;
 		options.activity?.notify();
 		if (repair) listSoon();
 		const { kind, containerId, timeMs } = event;

@@ -97,6 +97,10 @@ export function restartsAfterFailure(container: Container): boolean {
 	return restartState(container).restarts < restartsMax;
 }
 
+export function macAddress({ inspect }: Container, network: string): string {
+	return text(field(field(field(field(inspect, "NetworkSettings"), "Networks"), network), "MacAddress")).toLowerCase();
+}
+
 /** Returns the further names that a container has in a network. */
 export function networkAliases({ inspect }: Container, network: string): readonly string[] {
 	return list(field(field(field(field(inspect, "NetworkSettings"), "Networks"), network), "Aliases")).map(text);

@@ -12,7 +12,7 @@ const eventBytesMax = 1024 * 1024;
 const callMsMax = 30_000;
 /** Time-out of `answers`. A working engine answers a ping within a few milliseconds. */
 const pingMsMax = 2_000;
-const kinds = ["start", "die", "destroy", "kill"] as const;
+const kinds = ["start", "die", "destroy", "kill", "update"] as const;
 const healthActions = ["health_status", "pause", "unpause"];
 const eventFilters = JSON.stringify({
 	type: ["container", "network"],

@@ -3,8 +3,9 @@ export interface DockerEvent {
 	/**
 	 * `kill`: a signal was sent to the container. `health`: the state of its HEALTHCHECK has changed, or it was paused or unpaused.
 	 * `replace`: Compose has created its successor; `containerId` then has only the first 12 digits. `network`: it has left a network.
+	 * `update`: its limits or its restart policy have changed.
 	 */
-	readonly kind: "start" | "die" | "destroy" | "kill" | "health" | "replace" | "network";
+	readonly kind: "start" | "die" | "destroy" | "kill" | "health" | "replace" | "network" | "update";
 	readonly containerId: string;
 	readonly containerName: string;
 	/** Time of the event in Docker, in milliseconds since the epoch with fractions. */

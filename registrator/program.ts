@@ -14,6 +14,7 @@ import { JoinedNetworks } from "./join-networks.ts";
 import { isOff } from "./metadata.ts";
 import { difference, runOnce } from "./once.ts";
 import { helpText, type Options, parseCommandLine, unusedOptions } from "./options.ts";
+import { protectFromOutages, type SelfRestart } from "./outage/index.ts";
 import type { Overview } from "./reconcile/types.ts";
 import { type ForcedTags, serviceSource } from "./service-source.ts";
 import { openSites, type Site } from "./sites.ts";
@@ -93,7 +94,14 @@ async function start(
 	};
 	const opened = openBackend(options.uri, environment, { ...options, ...(isLasting ? { tool } : {}) });
 	const backend = options.dry ? dryBackend(opened) : opened;
-	const sites = (await openSites(options, environment, logger)).map((site) => ({ ...site, status: createStatus() }));
+
+	const exit = new AbortController();
+	const selfRestart: SelfRestart = embedding?.selfRestart ?? ((reason) => exit.abort(reason));
+	const sites = (await openSites(options, environment, logger)).map((site) => {
+		const socketPath = isLasting ? site.socketPath : undefined;
+		const protection = { socketPath, isLocal: embedding !== undefined, selfRestart, clock: nodeClock, logger, signal };
+		return { ...site, ...protectFromOutages(site.docker, protection), status: createStatus() };
+	});
 	const sources = sites.map((site) => {
 		const { owner, status } = site;
 		const { address, answers } = site.docker;
@@ -139,7 +147,7 @@ async function start(
 				...(isLasting ? { times, activity } : {}),
 				clock: nodeClock,
 				logger,
-				servicesOf: servicesOf(site),
+				servicesOf: site.recording(servicesOf(site)),
 				deregistration: options.deregistration,
 				resyncMs: options.resyncMs,
 				refreshMs: /^consul/i.test(options.uri) ? 0 : options.ttlRefreshMs,
@@ -155,7 +163,10 @@ async function start(
 		);
 		if (kind === "diff") return await diff(syncs, signal);
 		if (options.once) return await once(syncs, signal);
-		await (options.joinsNetworks ? runJoining(syncs[0] as SyncOptions, signal) : runAll(syncs, signal));
+
+		const stop = AbortSignal.any([signal, exit.signal]);
+		await (options.joinsNetworks ? runJoining(syncs[0] as SyncOptions, stop) : runAll(syncs, stop));
+		exit.signal.throwIfAborted();
 		return 0;
 	} finally {
 		await stopTelemetry();

@@ -12,6 +12,8 @@ import { addressOfHost, thisHost } from "./this-host.ts";
 /** A source of containers: a Docker host, or files or units instead. */
 export interface Site {
 	readonly docker: Docker;
+	/** Absent unless the source is the only Docker host, and is reached through a Unix socket. */
+	readonly socketPath?: string | undefined;
 	/** First part of its services' ids. */
 	readonly owner: string;
 	/** Address at which its published ports are reached; empty if it is not known. */
@@ -49,7 +51,8 @@ async function connectSites(
 	if (options.source.kind !== "docker") return [{ ...here, docker: await openSource(options, environment) }];
 	if (options.dockerHosts.length === 0) {
 		const address = dockerAddress(environment, files, options.compat);
-		return [{ ...here, docker: await connectDocker(address, { logger }) }];
+		const socketPath = address.kind === "socket" ? address.path : undefined;
+		return [{ ...here, socketPath, docker: await connectDocker(address, { logger }) }];
 	}
 	return Promise.all(
 		namedDockerAddresses(options.dockerHosts, environment).map(async ({ owner, address }) => ({

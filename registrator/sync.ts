@@ -9,6 +9,7 @@ import { createContainerWatch } from "./container-watch.ts";
 import type { DeregistrationPolicy } from "./deregistration.ts";
 import type { Docker } from "./docker.ts";
 import { createNewsLog } from "./news-log.ts";
+import type { SelfRestart } from "./outage/index.ts";
 import { createReconciler } from "./reconcile/reconciler.ts";
 import type { Overview, Reconciler } from "./reconcile/types.ts";
 import { createRegistryWriter, type RegistryWriter } from "./registry-writer.ts";
@@ -21,6 +22,8 @@ export interface Embedding {
 	readonly registryReady: Promise<void>;
 	/** Called whenever the services may have changed, before the registry is written. */
 	readonly onChange: (known: Pick<Reconciler, "wanted" | "overview">) => void;
+	/** Restarts the whole container. */
+	readonly selfRestart?: SelfRestart;
 	/** Whether balancers reach the ports that are not published. */
 	readonly hasLink?: boolean;
 	/** Returns whether an address is on a bridge of this machine, where its balancer reaches it. */

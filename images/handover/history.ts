@@ -2,11 +2,11 @@ import { randomBytes } from "node:crypto";
 import { existsSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { writeFileAtomic } from "../../lib/node/index.ts";
+import { containerIdIn } from "../../lib/node/own-container.ts";
 
 /** Returns the container's short ID, which Docker and Podman have in the paths of its mounts. With other engines, each start is a new container. */
 export function containerId(mountInfo: string): string {
-	const found = /\/([0-9a-f]{12})[0-9a-f]{52}\/\S+ \/etc\/(?:hostname|hosts|resolv\.conf) /.exec(mountInfo);
-	return found?.[1] ?? randomBytes(6).toString("hex");
+	return containerIdIn(mountInfo)?.slice(0, 12) ?? randomBytes(6).toString("hex");
 }
 
 /** Records which containers have used the volume. Their order decides which one is newer, because clocks can be wrong after a reboot. */

@@ -11,6 +11,7 @@ const severities = new Map<ProblemCode, Problem["Severity"]>([
 	["port-in-use", "failure"],
 	["balancer-down", "failure"],
 	["registration-refused", "failure"],
+	["docker-unreachable", "failure"],
 	["reload-failed", "warning"],
 	["side-job-failed", "warning"],
 	["dns-record-foreign", "warning"],
@@ -22,7 +23,6 @@ const severities = new Map<ProblemCode, Problem["Severity"]>([
 	["routes-stale", "warning"],
 	["crash-loop", "warning"],
 	["container-crashed", "warning"],
-	["docker-unreachable", "warning"],
 	["balancer-silent", "warning"],
 	["registrator-silent", "warning"],
 ]);

@@ -1,0 +1,92 @@
+import { createSocket } from "node:dgram";
+import { closeSync, existsSync, openSync, readdirSync, readFileSync, readSync } from "node:fs";
+import { errorCode } from "../../lib/errors.ts";
+import { isBridged } from "../../lib/node/bridges.ts";
+
+/** The kernel's view of the containers in this process's network, which does not depend on Docker. */
+export interface HostNetwork {
+	isBridged(address: string): boolean;
+	/** Returns the names of all interfaces. A container on a bridge has its own, which ends with it. */
+	interfaces(): ReadonlySet<string>;
+	/** Returns the interface behind which a bridge has recently seen each MAC address. */
+	interfacesByMac(): ReadonlyMap<string, string>;
+	/** Makes containers send a packet, so that their bridges see them. */
+	probe(addresses: readonly string[]): Promise<void>;
+	/** Returns the inodes of the listening TCP sockets by port. */
+	listeners(): ReadonlyMap<number, readonly string[]>;
+}
+
+const interfacesDirectory = "/sys/class/net";
+/** The size of the kernel's `struct __fdb_entry`. */
+const entryBytes = 16;
+const discardPort = 9;
+const listenState = "0A";
+
+export const hostNetwork: HostNetwork = {
+	isBridged,
+	interfaces: () => new Set(readdirSync(interfacesDirectory)),
+	interfacesByMac: () => new Map(readdirSync(interfacesDirectory).flatMap(forwardingEntries)),
+	probe,
+	listeners() {
+		const byPort = new Map<number, string[]>();
+		for (const cells of ["/proc/net/tcp", "/proc/net/tcp6"].filter(existsSync).flatMap(listeningRows)) {
+			const port = Number.parseInt(cells[1]?.split(":")[1] ?? "", 16);
+			byPort.set(port, [...(byPort.get(port) ?? []), cells[9] ?? ""]);
+		}
+		return byPort;
+	},
+};
+
+/** Returns nothing for an interface that is not a bridge, or that changes while it is read. */
+function forwardingEntries(bridge: string): (readonly [mac: string, port: string])[] {
+	const directory = `${interfacesDirectory}/${bridge}`;
+
+	try {
+		const numberOf = (port: string) => Number(readFileSync(`${directory}/brif/${port}/port_no`, "utf8"));
+		const ports = new Map(readdirSync(`${directory}/brif`).map((port) => [numberOf(port), port]));
+		return parseForwardingTable(readFileSync(`${directory}/brforward`), ports);
+	} catch (error) {
+		if (["ENOENT", "ENOTDIR", "ENODEV", "EINVAL"].includes(errorCode(error) ?? "")) return [];
+		throw error;
+	}
+}
+
+export function parseForwardingTable(table: Buffer, ports: ReadonlyMap<number, string>) {
+	const entries: (readonly [mac: string, port: string])[] = [];
+
+	for (let at = 0; at + entryBytes <= table.length; at += entryBytes) {
+		const mac = table.toString("hex", at, at + 6).replace(/..(?!$)/g, "$&:");
+		const port = ports.get(table.readUInt8(at + 6) + 256 * table.readUInt8(at + 12));
+		if (port !== undefined) entries.push([mac, port]);
+	}
+	return entries;
+}
+
+/** The container's kernel answers an empty datagram with ARP or ICMP. An address that it cannot be sent to stays unseen. */
+async function probe(addresses: readonly string[]): Promise<void> {
+	const socket = createSocket("udp4");
+	const failure = new Promise<never>((_, reject) => socket.on("error", reject));
+	const sent = addresses.map((address) => new Promise((resolve) => socket.send("", discardPort, address, resolve)));
+
+	await Promise.race([Promise.all(sent), failure]).finally(() => socket.close());
+}
+
+/** The kernel lists the listeners first, so the connections of a busy machine are not read. */
+function listeningRows(path: string): string[][] {
+	const file = openSync(path, "r");
+	const buffer = Buffer.alloc(4096);
+
+	try {
+		for (let text = ""; ; ) {
+			const length = readSync(file, buffer);
+			text += buffer.toString("latin1", 0, length);
+
+			const complete = text.split("\n").slice(1, -1);
+			const rows = complete.map((row) => row.trim().split(/ +/));
+			const listening = rows.filter((cells) => cells[3] === listenState);
+			if (length === 0 || listening.length < rows.length) return listening;
+		}
+	} finally {
+		closeSync(file);
+	}
+}

@@ -1,0 +1,130 @@
+import { type Clock, pause } from "../../lib/env/index.ts";
+import { errorMessage } from "../../lib/errors.ts";
+import type { Logger } from "../../lib/log/index.ts";
+import { type Container, macAddress } from "../container.ts";
+import type { Docker, DockerEvent } from "../docker.ts";
+import type { WantedService } from "../registration.ts";
+import type { ServiceSource } from "../service-source.ts";
+import type { HostNetwork } from "./host-network.ts";
+import { type Footprint, Outage } from "./outage.ts";
+
+/** Docker needs longer than this to remove a container and start another one at its address. */
+const pollMs = 50;
+/** The polls at which containers that no bridge has seen are probed. A stale ARP entry is refreshed within five seconds. */
+const probingPolls = new Set([0, 1, 2, 20, 120, 140]);
+
+interface OutageGuardOptions {
+	readonly network: HostNetwork;
+	readonly clock: Clock;
+	readonly logger: Logger;
+	readonly signal: AbortSignal;
+}
+
+/**
+ * Deregisters the containers that end while Docker is unreachable, because the next container may get their addresses.
+ * All others keep their services. It polls only from the end of the event stream until the next listing.
+ */
+export class OutageGuard {
+	readonly #docker: Docker;
+	readonly #options: OutageGuardOptions;
+	readonly #footprints = new Map<string, Footprint>();
+	#isFollowing = false;
+	/** Ends the polling; undefined while Docker is reachable. */
+	#polling: AbortController | undefined;
+
+	constructor(docker: Docker, options: OutageGuardOptions) {
+		this.#docker = docker;
+		this.#options = options;
+	}
+
+	/** Returns the same Docker, which reports a lost container as destroyed. A listing brings it back if it still runs. */
+	get docker(): Docker {
+		const docker = this.#docker;
+
+		return {
+			...docker,
+			list: async (options) => {
+				const [known, wasFollowing] = [[...this.#footprints.keys()], this.#isFollowing];
+				const listing = await docker.list(options);
+
+				const running = new Set(listing.flatMap((each) => (each.running ? each.id : [])));
+				for (const id of known) if (!running.has(id)) this.#footprints.delete(id);
+				if (wasFollowing && this.#isFollowing) this.#stopPolling();
+				return listing;
+			},
+			follow: (options) => this.#follow(options),
+		};
+	}
+
+	/** Returns the same source, but remembers where each container gets its requests. */
+	recording(servicesOf: ServiceSource): ServiceSource {
+		return async (container, peer, ...others) => {
+			const mapped = await servicesOf(container, peer, ...others);
+			this.#footprints.set(container.id, this.#footprintOf(container.name, peer ?? container, mapped.services));
+			return mapped;
+		};
+	}
+
+	#footprintOf(name: string, owner: Container, services: readonly WantedService[]): Footprint {
+		const endpoints = Object.entries(owner.addresses)
+			.filter(([, address]) => this.#options.network.isBridged(address))
+			.map(([network, address]) => ({ address, mac: macAddress(owner, network) }));
+		const hostPorts = owner.networkMode === "host" ? services.map(({ port }) => port) : [];
+
+		return { name, endpoints, hostPorts };
+	}
+
+	async #follow({ signal, onOpen, onEvent }: Parameters<Docker["follow"]>[0]): Promise<void> {
+		const opened = () => {
+			this.#isFollowing = true;
+			onOpen();
+		};
+
+		try {
+			await this.#docker.follow({ signal, onOpen: opened, onEvent });
+		} finally {
+			if (this.#isFollowing) this.#startPolling(onEvent);
+			this.#isFollowing = false;
+		}
+	}
+
+	#startPolling(onEvent: (event: DockerEvent) => void): void {
+		const { signal, logger } = this.#options;
+		if (this.#polling !== undefined || signal.aborted) return;
+
+		this.#polling = new AbortController();
+		this.#poll(onEvent, AbortSignal.any([signal, this.#polling.signal])).catch((error: unknown) => {
+			logger.error(`failed to watch the containers without Docker: ${errorMessage(error)}`);
+			for (const id of [...this.#footprints.keys()]) this.#reportLost(id, onEvent);
+		});
+	}
+
+	#stopPolling(): void {
+		this.#polling?.abort();
+		this.#polling = undefined;
+	}
+
+	async #poll(onEvent: (event: DockerEvent) => void, signal: AbortSignal): Promise<void> {
+		const { network, clock } = this.#options;
+		const outage = new Outage(this.#footprints, network);
+
+		for (let count = 0; !signal.aborted; count++) {
+			const isProbing = probingPolls.has(count);
+			const unlocated = isProbing || probingPolls.has(count - 1) ? outage.locate() : [];
+			for (const id of outage.takeLost()) this.#reportLost(id, onEvent);
+
+			if (isProbing && unlocated.length > 0) await network.probe(unlocated);
+			await pause(pollMs, clock, signal);
+		}
+	}
+
+	#reportLost(containerId: string, onEvent: (event: DockerEvent) => void): void {
+		const { logger, clock } = this.#options;
+		const containerName = this.#footprints.get(containerId)?.name ?? containerId;
+		this.#footprints.delete(containerId);
+
+		logger.warn(`container ${containerName} may have ended while Docker is unreachable; removing its services`);
+		const details = { timeMs: clock.nowMs(), exitCode: undefined, signal: undefined };
+		onEvent({ kind: "destroy", containerId, containerName, ...details });
+	}
+}

@@ -1,0 +1,77 @@
+import type { HostNetwork } from "./host-network.ts";
+
+/** The places at which a container gets requests. */
+export interface Footprint {
+	readonly name: string;
+	/** Its addresses on the bridges of this machine. */
+	readonly endpoints: readonly { readonly address: string; readonly mac: string }[];
+	/** The ports of its services, if it uses the host's network. */
+	readonly hostPorts: readonly number[];
+}
+
+/**
+ * Finds the containers that end while Docker cannot be asked. Neither an address nor a MAC address identifies a
+ * container, because old engines derive the one from the other. But each start creates a new interface on the bridge,
+ * and in the host's network a new listening socket. So this class records these when the outage begins.
+ */
+export class Outage {
+	readonly #network: HostNetwork;
+	readonly #footprints: Map<string, Footprint>;
+	readonly #interfaces: ReadonlySet<string>;
+	readonly #listeners: ReadonlyMap<number, readonly string[]>;
+	readonly #interfaceByMac = new Map<string, string>();
+
+	/** `footprints` has the running containers by ID. */
+	constructor(footprints: ReadonlyMap<string, Footprint>, network: HostNetwork) {
+		this.#network = network;
+		this.#footprints = new Map(footprints);
+		this.#interfaces = network.interfaces();
+		this.#listeners = this.#readListeners();
+	}
+
+	/** Looks up the interfaces that are still unknown, and returns the addresses whose interfaces it has not found. */
+	locate(): readonly string[] {
+		const unlocated = () =>
+			[...this.#footprints.values()]
+				.flatMap(({ endpoints }) => endpoints)
+				.filter(({ mac }) => !this.#interfaceByMac.has(mac));
+		const wanted = unlocated();
+		if (wanted.length === 0) return [];
+
+		const seen = this.#network.interfacesByMac();
+		for (const { mac } of wanted) {
+			const name = seen.get(mac);
+			// A newer interface belongs to a successor with the same MAC address.
+			if (name !== undefined && this.#interfaces.has(name)) this.#interfaceByMac.set(mac, name);
+		}
+		return unlocated().map(({ address }) => address);
+	}
+
+	/** Returns the IDs of the containers whose addresses can no longer be trusted, each of them once. */
+	takeLost(): readonly string[] {
+		const interfaces = this.#network.interfaces();
+		const hasNewInterface = [...interfaces].some((name) => !this.#interfaces.has(name));
+		const hasLeft = ({ mac }: Footprint["endpoints"][number]) => {
+			const name = this.#interfaceByMac.get(mac);
+			// An address without a known interface is safe only until another container could have got it.
+			return name === undefined ? hasNewInterface : !interfaces.has(name);
+		};
+
+		const listeners = this.#readListeners();
+		const hasChangedHands = (port: number) => {
+			const [before, now] = [this.#listeners.get(port) ?? [], listeners.get(port) ?? []];
+			return before.length + now.length > 0 && !now.some((inode) => before.includes(inode));
+		};
+
+		const lost = [...this.#footprints]
+			.filter(([, { endpoints, hostPorts }]) => endpoints.some(hasLeft) || hostPorts.some(hasChangedHands))
+			.map(([id]) => id);
+		for (const id of lost) this.#footprints.delete(id);
+		return lost;
+	}
+
+	#readListeners(): ReadonlyMap<number, readonly string[]> {
+		const isNeeded = [...this.#footprints.values()].some(({ hostPorts }) => hostPorts.length > 0);
+		return isNeeded ? this.#network.listeners() : new Map();
+	}
+}

@@ -1,0 +1,35 @@
+import type { Clock } from "../../lib/env/index.ts";
+import type { Logger } from "../../lib/log/index.ts";
+import type { Docker } from "../docker.ts";
+import type { ServiceSource } from "../service-source.ts";
+import { hostNetwork } from "./host-network.ts";
+import { OutageGuard } from "./outage-guard.ts";
+import { ReplacedSocket, type SelfRestart } from "./replaced-socket.ts";
+import { findSocketMount } from "./socket-mount.ts";
+
+interface ProtectionOptions {
+	/** Undefined unless Docker is reached through a Unix socket. */
+	readonly socketPath: string | undefined;
+	/** Whether Docker is known to run its containers on this machine. */
+	readonly isLocal: boolean;
+	readonly selfRestart: SelfRestart;
+	readonly clock: Clock;
+	readonly logger: Logger;
+	readonly signal: AbortSignal;
+}
+
+/** A connection to Docker, and a function through which its source of services must pass. */
+interface ProtectedDocker {
+	readonly docker: Docker;
+	readonly recording: (servicesOf: ServiceSource) => ServiceSource;
+}
+
+/** Adds the recovery from a replaced socket and the guard against stale addresses, each where it can work. */
+export function protectFromOutages(plain: Docker, options: ProtectionOptions): ProtectedDocker {
+	const mount = options.socketPath === undefined ? undefined : findSocketMount(options.socketPath);
+	const docker = mount === undefined ? plain : new ReplacedSocket(plain, { ...options, mount }).docker;
+	if (!options.isLocal) return { docker, recording: (servicesOf) => servicesOf };
+
+	const guard = new OutageGuard(docker, { ...options, network: hostNetwork });
+	return { docker: guard.docker, recording: (servicesOf) => guard.recording(servicesOf) };
+}

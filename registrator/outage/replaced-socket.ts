@@ -1,0 +1,133 @@
+import type { Clock } from "../../lib/env/index.ts";
+import { DiscoError, errorCode, errorMessage } from "../../lib/errors.ts";
+import type { Logger } from "../../lib/log/index.ts";
+import { parseContainer, restartsAfterFailure } from "../container.ts";
+import type { Docker } from "../docker.ts";
+import type { DaemonListeners, SocketMount } from "./socket-mount.ts";
+
+/** A daemon counts as started when its sockets have listened for this long. */
+const settleMs = 2_000;
+/** The same for an engine that has no socket which shows the end of its start. */
+const blindSettleMs = 15_000;
+
+/** Makes the container of this process exit with a failure. */
+export type SelfRestart = (reason: DiscoError) => void;
+
+interface ReplacedSocketOptions {
+	readonly mount: SocketMount;
+	readonly selfRestart: SelfRestart;
+	readonly clock: Clock;
+	readonly logger: Logger;
+}
+
+/**
+ * Notices that Docker has restarted with live-restore. The daemon then has a new socket, and only a new start of this
+ * container mounts it. Exiting helps only if the daemon runs again and a restart policy applies, and both must be known.
+ * A process that has never reached Docker does not know its policy, so a restart that did not help is not repeated.
+ */
+export class ReplacedSocket {
+	readonly #docker: Docker;
+	readonly #options: ReplacedSocketOptions;
+	#name: string;
+	#hasRestartPolicy = false;
+	/** The listeners while Docker could be reached. */
+	#previous: DaemonListeners = { api: [], controller: [] };
+	#successor: { readonly inodes: string; readonly sinceMs: number } | undefined;
+	#isRestarting = false;
+
+	constructor(docker: Docker, options: ReplacedSocketOptions) {
+		this.#docker = docker;
+		this.#options = options;
+		this.#name = options.mount.containerId.slice(0, 12);
+	}
+
+	/** Returns the same Docker. Its errors name the deleted socket, and each failed reconnection may lead to the restart. */
+	get docker(): Docker {
+		const docker = this.#docker;
+		const explain = (error: unknown): never => {
+			throw this.#explained(error);
+		};
+
+		return {
+			...docker,
+			ping: () => docker.ping().catch(explain),
+			list: (options) => docker.list(options).catch(explain),
+			follow: (options) =>
+				this.#follow(options).catch((error: unknown) => {
+					this.#restartIfItHelps();
+					return explain(error);
+				}),
+		};
+	}
+
+	#follow({ signal, onOpen, onEvent }: Parameters<Docker["follow"]>[0]): Promise<void> {
+		const { mount } = this.#options;
+
+		return this.#docker.follow({
+			signal,
+			onOpen: () => {
+				this.#previous = mount.listeners();
+				void this.#readPolicy();
+				onOpen();
+			},
+			onEvent: (event) => {
+				if (event.kind === "update" && event.containerId === mount.containerId) void this.#readPolicy();
+				onEvent(event);
+			},
+		});
+	}
+
+	async #readPolicy(): Promise<void> {
+		const { mount, logger } = this.#options;
+		this.#hasRestartPolicy = false;
+
+		try {
+			const container = parseContainer(await this.#docker.inspect(mount.containerId));
+			this.#name = container.name || this.#name;
+			this.#hasRestartPolicy = restartsAfterFailure(container);
+		} catch (error) {
+			logger.warn(`failed to read the restart policy of this container: ${errorMessage(error)}`);
+		}
+	}
+
+	#restartIfItHelps(): void {
+		const { mount, selfRestart } = this.#options;
+		if (this.#isRestarting || !this.#hasRestartPolicy || !mount.isDeleted() || !this.#isDaemonBack()) return;
+
+		this.#isRestarting = true;
+		selfRestart(
+			new DiscoError(
+				"DOCKER_SOCKET_REPLACED",
+				"Docker has restarted with a new socket; exiting, so that the restart policy starts this container with it",
+			),
+		);
+	}
+
+	#isDaemonBack(): boolean {
+		const { mount, clock } = this.#options;
+		const [before, now] = [this.#previous, mount.listeners()];
+		const known = new Set([...before.api, ...before.controller].map(({ inode }) => inode));
+		const api = now.api.find(({ path, inode }) => !known.has(inode) && before.api.some((each) => each.path === path));
+		const controller = now.controller.find(({ inode }) => !known.has(inode));
+
+		// The API's socket also listens while the daemon is still starting, and systemd's listens without any daemon.
+		const needsController = before.controller.length > 0;
+		if (api === undefined || (needsController && controller === undefined)) return false;
+
+		// A daemon that fails at each start gets new sockets each time.
+		const inodes = `${api.inode} ${controller?.inode}`;
+		if (this.#successor?.inodes !== inodes) this.#successor = { inodes, sinceMs: clock.monotonicMs() };
+		return clock.monotonicMs() - this.#successor.sinceMs >= (needsController ? settleMs : blindSettleMs);
+	}
+
+	#explained(error: unknown): unknown {
+		if (errorCode(error) !== "DOCKER_UNREACHABLE" || !this.#options.mount.isDeleted()) return error;
+
+		const cause = "the daemon has stopped or restarted, and this container still has its previous socket";
+		const remedy = `when Docker runs, restart the container with "docker restart ${this.#name}"`;
+		return new DiscoError("DOCKER_UNREACHABLE", `cannot reach Docker at ${this.#docker.address}: ${cause}; ${remedy}`, {
+			cause: error,
+			retryable: true,
+		});
+	}
+}
