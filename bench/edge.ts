@@ -2,7 +2,7 @@
  * Compares disco's balancer with Traefik and Caddy, in the network namespace of a private Docker engine. disco and Traefik follow the same
  * containers at the same time, and Traefik repeats failed requests. Needs root, wrk, and `traefik` and `caddy` from conda-forge on the PATH.
  *
- *   npm run bench:edge [-- starts replacements throughput memory many]
+ *   npm run bench:edge [-- starts replacements throughput posts ports memory many]
  */
 import { once } from "node:events";
 import { chmodSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
@@ -25,6 +25,7 @@ import {
 	startDisco,
 	startTraefik,
 } from "./edge/balancers.ts";
+import { localPortsReport } from "./edge/local-ports.ts";
 import { insidePrivateEngine, isInsideEngine } from "./private-engine.ts";
 import { formatSpread, spread } from "./statistics.ts";
 
@@ -60,6 +61,8 @@ try {
 		starts: measureStarts,
 		replacements: measureReplacements,
 		throughput: measureThroughput,
+		posts: measurePosts,
+		ports: measureLocalPorts,
 		memory: measureMemory,
 		many: measureManyRoutes,
 	};
@@ -71,12 +74,17 @@ try {
 }
 
 /** Creates a container with the labels of both. */
-async function create(service: string, host: string, route = `http://${host}`): Promise<Docker.Container> {
+async function create(
+	service: string,
+	host: string,
+	route = `http://${host}`,
+	...options: string[]
+): Promise<Docker.Container> {
 	created++;
 	return docker.createContainer({
 		Image: "haproxy:3.2-trixie",
 		Cmd: ["haproxy", "-db", "-f", "/app.cfg"],
-		Env: [`SERVICE_8000_NAME=${service}`, `SERVICE_8000_ROUTE=${route}`],
+		Env: [`SERVICE_8000_NAME=${service}`, `SERVICE_8000_ROUTE=${route}`, ...options],
 		StopSignal: "SIGUSR1",
 		ExposedPorts: { "8000/tcp": {} },
 		Labels: {
@@ -175,17 +183,50 @@ async function measureThroughput(): Promise<void> {
 		for (let round = 0; round < rounds; round++) {
 			for (const [at, contender] of running.entries()) {
 				const url = `${scheme}://localhost:${scheme === "http" ? contender.httpPort : contender.httpsPort}/`;
-				const beforeMs = contenderCpuMs(contender);
-				const output = await succeed("wrk", ["-t1", "-c32", `-d${seconds}s`, "-s", script, url]);
-				if (/Non-2xx|Socket errors/.test(output)) throw new Error(`${contender.name} has failed requests:\n${output}`);
-				rates[at]?.push(
-					(1_000 * Number(/(\d+) requests in/.exec(output)?.[1])) / (contenderCpuMs(contender) - beforeMs),
-				);
+				rates[at]?.push(await requestsPerCpuSecond(contender, script, url));
 			}
 		}
 		report(`requests per CPU second, ${scheme}`, running, rates);
 	}
 	await running.pop()?.programs[0]?.stop();
+}
+
+async function requestsPerCpuSecond(contender: Contender, script: string, url: string): Promise<number> {
+	const beforeMs = contenderCpuMs(contender);
+	const output = await succeed("wrk", ["-t1", "-c32", `-d${seconds}s`, "-s", script, url]);
+	if (/Non-2xx|Socket errors/.test(output)) throw new Error(`${contender.name} has failed requests:\n${output}`);
+
+	return (1_000 * Number(/(\d+) requests in/.exec(output)?.[1])) / (contenderCpuMs(contender) - beforeMs);
+}
+
+/** disco opens a connection for each POST unless the route has `ROUTE_REUSE_CONNECTIONS`. Traefik always reuses them. */
+async function measurePosts(): Promise<void> {
+	const script = join(folder, "post.lua");
+	const variants = { default: [], reuse: ["SERVICE_8000_ROUTE_REUSE_CONNECTIONS=true"] };
+
+	for (const [name, options] of Object.entries(variants)) {
+		const host = `${name}.example.com`;
+		await (await create(name, host, undefined, ...options)).start();
+		await Promise.all(running.map((one) => firstAnswer(one, host)));
+		await sleep(calmMs);
+		writeFileSync(script, `wrk.method = "POST"\nwrk.body = string.rep("x", 200)\nwrk.headers["Host"] = "${host}"\n`);
+
+		const rates = running.map((): number[] => []);
+		for (let round = 0; round < rounds; round++)
+			for (const [at, one] of running.entries())
+				rates[at]?.push(await requestsPerCpuSecond(one, script, `http://127.0.0.1:${one.httpPort}/order`));
+		report(`POSTs per CPU second, ${name}`, running, rates);
+	}
+}
+
+async function measureLocalPorts(): Promise<void> {
+	const host = "ports.example.com";
+	const container = await create("ports", host);
+	await container.start();
+	await firstAnswer(disco, host);
+
+	const { IPAddress = "" } = (await container.inspect()).NetworkSettings.Networks["bridge"] ?? {};
+	console.log(await localPortsReport(disco.httpPort, host, IPAddress));
 }
 
 async function measureMemory(): Promise<void> {
