@@ -38,6 +38,11 @@ export class Engine {
 		return this.#json<Image>("GET", `/images/${encodeURIComponent(name)}/json`).catch(unlessMissing);
 	}
 
+	/** Does nothing if the image no longer exists. */
+	async tagImage(id: string, repository: string, tag: string): Promise<void> {
+		await this.#call("POST", `/images/${id}/tag?repo=${repository}&tag=${tag}`).catch(unlessMissing);
+	}
+
 	/** Returns the host's time, by which Docker dates log lines. */
 	async nowMs(): Promise<number> {
 		return Date.parse((await this.#json<{ SystemTime: string }>("GET", "/info")).SystemTime);

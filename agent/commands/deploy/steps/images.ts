@@ -2,6 +2,7 @@ import { errorMessage } from "../../../../lib/errors.ts";
 import type { Host } from "../adapters/hosts.ts";
 import type { Context } from "../context.ts";
 import { deployError } from "../errors.ts";
+import { isRunning, serviceName } from "../plan/container.ts";
 import type { Project, Service } from "../plan/project.ts";
 
 export interface ImageOptions {
@@ -24,6 +25,7 @@ export async function fetchImages(
 		if (fetched.has(`${how} ${image}`)) return;
 		fetched.add(`${how} ${image}`);
 
+		await keepRunningImage(project, name, host);
 		output.line(`${how === "pull" ? "Pulling" : "Building"} ${image} on ${host.node}.`);
 		output.waiting("waiting for images");
 		await host.compose.fetchImages(how, [name], signal).catch((error: unknown) => {
@@ -46,4 +48,12 @@ export async function fetchImages(
 		if (await isMissing(service))
 			throw deployError(`the image ${service.image} of ${service.name} is missing on ${host.node}`);
 	}
+}
+
+/** Tags the image that a service runs, because containerd's image store drops an image when its last tag moves. A rollback needs it. */
+async function keepRunningImage(project: Project, service: string, host: Host): Promise<void> {
+	const running = (await host.containers()).find((each) => isRunning(each) && serviceName(each) === service);
+	if (running === undefined) return;
+
+	await host.engine.tagImage(running.Image, "disco-previous", `${project.name}.${service}`.slice(0, 128));
 }
