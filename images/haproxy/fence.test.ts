@@ -13,14 +13,16 @@ const successor = { ...shop, id: "admin" };
 function attachedFence(isCluster = false) {
 	const clock = new FakeClock();
 	const [kill, stopServing] = [vi.fn(), vi.fn(async () => {})];
+	/** The IDs of the containers whose servers are in maintenance. */
 	const disabled = new Set<string>();
-	const haproxy = { pid: 7, silentFor: undefined as RegExp | undefined };
+	const haproxy = { containers: [shop, blog], silentFor: undefined as RegExp | undefined };
 	const ask = async (command: string) => {
 		if (haproxy.silentFor?.test(command)) throw new DiscoError("HAPROXY_UNREACHABLE", "cut off", { retryable: true });
-		if (command === "show info") return `Pid: ${haproxy.pid}\n\n`;
 
-		for (const [, server = ""] of command.matchAll(/\/(\w+) state maint/g)) disabled.add(server);
-		const rows = [shop, blog].map(({ id, address }) => `1 route_1 1 ${id} ${address} ${"0 ".repeat(13)}80\n`);
+		for (const [, id = ""] of command.matchAll(/\/(\w+)\S* state maint/g)) disabled.add(id);
+		const rows = haproxy.containers.map(
+			({ id, address }) => `1 route_1 1 ${id}.0123abcd ${address} 2 ${Number(disabled.has(id))} ${"0 ".repeat(11)}80\n`,
+		);
 		return command === "show servers state" ? `1\n${rows.join("")}\n` : "\n";
 	};
 	const log = vi.fn();
@@ -31,14 +33,15 @@ function attachedFence(isCluster = false) {
 	return { clock, fence, kill, stopServing, disabled, haproxy, log };
 }
 
-test("leaves HAProxy alone if the balancer had confirmed the last change", async () => {
-	const { clock, fence, kill, stopServing, disabled } = attachedFence();
+test("leaves the server of a new owner alone if the balancer had confirmed the last change", async () => {
+	const { clock, fence, kill, stopServing, disabled, haproxy } = attachedFence();
+	haproxy.containers.push(successor);
 	fence.containersChanged([successor, blog]);
 	fence.confirmed();
 	await clock.advanceAsync(600_000);
 	fence.balancerExited();
 	await clock.advanceAsync(600_000);
-	expect([[...disabled], kill.mock.calls, stopServing.mock.calls]).toEqual([[], [], []]);
+	expect([[...disabled], kill.mock.calls, stopServing.mock.calls]).toEqual([["shop"], [], []]);
 });
 
 test.each([[[blog]], [[successor, blog]], [[{ ...shop, meta: { route_allow: "lan" } }, blog]]])(
@@ -69,7 +72,7 @@ test.each([true, false])(
 	},
 );
 
-test.each([/^show info/, /^show servers/, /^set server/])("retries until HAProxy replies to %s", async (command) => {
+test.each([/^show servers/, /^set server/])("retries until HAProxy replies to %s", async (command) => {
 	const { clock, fence, disabled, haproxy, log } = attachedFence();
 	haproxy.silentFor = command;
 	fence.containersChanged([blog]);
@@ -82,14 +85,13 @@ test.each([/^show info/, /^show servers/, /^set server/])("retries until HAProxy
 	expect([...disabled]).toEqual(["shop"]);
 });
 
-test("disables the address again in a process that was loading the previous file, and stops polling later", async () => {
-	const { clock, fence, disabled, haproxy } = attachedFence();
+test("disables a server again that a reload or a lagging balancer has enabled, and stops polling later", async () => {
+	const { clock, fence, disabled } = attachedFence();
 	fence.containersChanged([blog]);
 	fence.confirmed();
 	await clock.advanceAsync(1_000);
 
 	disabled.clear();
-	haproxy.pid++;
 	await clock.advanceAsync(1_000);
 	expect([...disabled]).toEqual(["shop"]);
 

@@ -8,7 +8,7 @@ const hangMs = 30_000;
 /** HAProxy may serve this long with routes that can be out of date. */
 const unattendedMs = 300_000;
 /** Released endpoints are guarded for this long after the balancer has confirmed the last change. */
-const forgetMs = 15_000;
+const forgetMs = 12_000;
 
 type TimerName = "kill" | "stop" | "forget";
 
@@ -25,7 +25,7 @@ export interface FenceDependencies extends StaleServersDependencies {
 export class Fence {
 	readonly #dependencies: FenceDependencies;
 	/** The endpoint of each usable container, by its identity and labels. */
-	#owned: ReadonlyMap<string, string> = new Map();
+	#owned: ReadonlyMap<string, { readonly id: string; readonly endpoint: string }> = new Map();
 	/** Endpoints that HAProxy may still use for a previous owner. */
 	readonly #stale: StaleServers;
 	/** Set while a balancer controls HAProxy. */
@@ -41,12 +41,15 @@ export class Fence {
 	containersChanged(services: readonly ContainerService[]): void {
 		const usable = services.filter(({ status }) => status !== "critical");
 		const owned = new Map(
-			usable.map(({ id, address, port, meta }) => [JSON.stringify([id, address, port, meta]), `${address}:${port}`]),
+			usable.map(({ id, address, port, meta }) => [
+				JSON.stringify([id, address, port, meta]),
+				{ id, endpoint: `${address}:${port}` },
+			]),
 		);
-		const kept = new Set([...owned].flatMap(([owner, endpoint]) => (this.#owned.has(owner) ? endpoint : [])));
-		const released = [...this.#owned.values()].filter((endpoint) => !kept.has(endpoint));
+
+		const kept = new Set([...owned].flatMap(([owner, { endpoint }]) => (this.#owned.has(owner) ? endpoint : [])));
+		for (const { id, endpoint } of this.#owned.values()) if (!kept.has(endpoint)) this.#stale.release(endpoint, id);
 		this.#owned = owned;
-		this.#stale.add(released);
 
 		this.#isConfirmed = false;
 		this.#update();
@@ -71,7 +74,7 @@ export class Fence {
 
 	close(): void {
 		this.#cancel("kill", "stop", "forget");
-		this.#stale.clear();
+		this.#stale.close();
 	}
 
 	#update(): void {
@@ -82,7 +85,7 @@ export class Fence {
 				this.#schedule("stop", unattendedMs, this.#dependencies.stopServing);
 		} else if (this.#isConfirmed) {
 			// The balancer may already have enabled a server for the new owner.
-			for (const endpoint of this.#owned.values()) this.#stale.delete(endpoint);
+			for (const { id, endpoint } of this.#owned.values()) this.#stale.handOver(endpoint, id);
 			this.#cancel("kill", "stop");
 			this.#forgetSoon();
 		} else {
@@ -105,7 +108,7 @@ export class Fence {
 	/** A reload that had begun before the balancer knew of a change ends soon, and the balancer then corrects its servers. */
 	#forgetSoon(): void {
 		this.#schedule("forget", forgetMs, async () => {
-			if (!this.#stale.deleteDisabled()) this.#forgetSoon();
+			if (!this.#stale.forgetDisabled()) this.#forgetSoon();
 		});
 	}
 

@@ -4,11 +4,17 @@ import { DiscoError, errorCode, errorMessage } from "../../lib/errors.ts";
 import { isNotListening } from "../../lib/haproxy/index.ts";
 
 /** Docker needs about this long to start another container. */
-const pollMs = 200;
+const pollMs = 250;
+/** With thousands of servers, the pause grows so that no more than this is read. */
+const bytesPerMs = 500;
 /** A lost reply is soon retried, and a busy HAProxy still gets enough time in the end. */
 const replyTimeout = { firstMs: 1_000, maxMs: 16_000 };
 /** A reload can cut a connection off, so only repeated failures are logged. */
 const failuresToLog = 3;
+/** The bit of `srv_admin_state` that `state maint` sets. */
+const maintenanceBit = 1;
+/** Follows the ID of the service in the name of a route's server (template/balancer/proxy/backends.ts). */
+const nameEnd = /^(?:\.checked\d*)?\.[0-9a-f]{8}$/;
 
 export interface StaleServersDependencies {
 	readonly clock: Clock;
@@ -17,14 +23,24 @@ export interface StaleServersDependencies {
 	readonly log: (line: string) => void;
 }
 
+/** An endpoint that has lost its owner. */
+interface Release {
+	/** The IDs of the services that had it. */
+	readonly previousIds: Set<string>;
+	/** Whether the balancer knows a new owner, and may have added servers for it. */
+	isHandedOver: boolean;
+	/** Whether HAProxy has confirmed that no stale server is enabled. */
+	wasDisabled: boolean;
+}
+
 /**
- * Disables the servers at a set of endpoints. It retries until HAProxy has confirmed that, and repeats it for each new
- * process, because a reload that is in progress reads a file that still has these servers.
+ * Keeps the servers at released endpoints disabled. One command is not enough: its reply can be lost, a reload in progress
+ * reads a file that still has these servers, and a balancer that lags behind enables them again. So this polls HAProxy
+ * for as long as it has endpoints.
  */
 export class StaleServers {
 	readonly #dependencies: StaleServersDependencies;
-	/** Each endpoint, with the pid of the last process in which its servers were disabled. */
-	readonly #endpoints = new Map<string, { disabledIn?: string }>();
+	readonly #releases = new Map<string, Release>();
 	/** Set while the loop runs. It ends the pause between two rounds. */
 	#wake: AbortController | undefined;
 
@@ -32,26 +48,32 @@ export class StaleServers {
 		this.#dependencies = dependencies;
 	}
 
-	add(endpoints: readonly string[]): void {
-		if (endpoints.length === 0) return;
-		for (const endpoint of endpoints) this.#endpoints.set(endpoint, {});
+	release(endpoint: string, serviceId: string): void {
+		const previousIds = new Set(this.#releases.get(endpoint)?.previousIds).add(serviceId);
+		this.#releases.set(endpoint, { previousIds, isHandedOver: false, wasDisabled: false });
 
 		if (this.#wake === undefined) void this.#run();
 		else this.#wake.abort();
 	}
 
-	delete(endpoint: string): void {
-		this.#endpoints.delete(endpoint);
+	/** From now on, only those servers at the endpoint are stale that are named after another, previous service. */
+	handOver(endpoint: string, serviceId: string): void {
+		const release = this.#releases.get(endpoint);
+		if (release === undefined) return;
+
+		release.isHandedOver = true;
+		release.previousIds.delete(serviceId);
+		if (release.previousIds.size === 0) this.#releases.delete(endpoint);
 	}
 
 	/** Forgets the endpoints for which HAProxy has confirmed the change. Returns whether none is left. */
-	deleteDisabled(): boolean {
-		for (const [endpoint, { disabledIn }] of this.#endpoints) if (disabledIn !== undefined) this.delete(endpoint);
-		return this.#endpoints.size === 0;
+	forgetDisabled(): boolean {
+		for (const [endpoint, { wasDisabled }] of this.#releases) if (wasDisabled) this.#releases.delete(endpoint);
+		return this.#releases.size === 0;
 	}
 
-	clear(): void {
-		this.#endpoints.clear();
+	close(): void {
+		this.#releases.clear();
 		this.#wake?.abort();
 	}
 
@@ -61,42 +83,48 @@ export class StaleServers {
 		let timeoutMs = timeout.nextMs();
 		let failures = 0;
 
-		while (this.#endpoints.size > 0) {
+		while (this.#releases.size > 0) {
 			if (this.#wake?.signal.aborted !== false) this.#wake = new AbortController();
+			let readBytes = 0;
 			try {
-				await this.#disable(timeoutMs);
+				readBytes = await this.#disable(timeoutMs);
 				failures = 0;
 			} catch (error) {
 				if (errorCode(error) === "HAPROXY_TIMEOUT") timeoutMs = timeout.nextMs();
 				if (!isNotListening(error) && ++failures === failuresToLog)
 					log(`failed to guard HAProxy: ${errorMessage(error)}; retrying`);
 			}
-			await pause(pollMs, clock, this.#wake.signal);
+			await pause(Math.max(pollMs, readBytes / bytesPerMs), clock, this.#wake.signal);
 		}
 		this.#wake = undefined;
 	}
 
-	/** Errors: `HAPROXY_REFUSED`, and those of `ask`. */
-	async #disable(timeoutMs: number): Promise<void> {
+	/** Returns the size of HAProxy's list of servers. Errors: `HAPROXY_REFUSED`, and those of `ask`. */
+	async #disable(timeoutMs: number): Promise<number> {
 		const ask = async (command: string, expected: RegExp) => {
 			const reply = await this.#dependencies.ask(command, timeoutMs);
-			const match = expected.exec(reply);
-			if (match === null) throw new DiscoError("HAPROXY_REFUSED", `refused "${command}": ${reply.split("\n")[0]}`);
-			return match;
+			if (expected.test(reply)) return reply;
+			throw new DiscoError("HAPROXY_REFUSED", `refused "${command}": ${reply.split("\n")[0]}`);
 		};
+		const due = [...this.#releases.values()];
 
-		const [pid] = await ask("show info", /^Pid: \d+$/m);
-		const due = new Map([...this.#endpoints].filter(([, { disabledIn }]) => disabledIn !== pid));
-		if (due.size === 0) return;
-
-		const { input: state } = await ask("show servers state", /^1\n/);
+		const state = await ask("show servers state", /^1\n/);
 		for (const row of state.split("\n")) {
-			const { 1: backend, 3: server, 4: address, 18: port } = row.split(" ");
-			const endpoint = `${address}:${port}`;
-			if (!due.has(endpoint) || !this.#endpoints.has(endpoint)) continue;
+			const { 1: backend, 3: server = "", 4: address, 6: adminState, 18: port } = row.split(" ");
+			if (Number(adminState) & maintenanceBit || !this.#isStale(`${address}:${port}`, server)) continue;
 			// The balancer may have removed the server meanwhile.
 			await ask(`set server ${backend}/${server} state maint`, /^\n|^No such (?:server|backend)/);
 		}
-		for (const record of due.values()) record.disabledIn = pid;
+
+		for (const release of due) release.wasDisabled = true;
+		return state.length;
+	}
+
+	#isStale(endpoint: string, server: string): boolean {
+		const release = this.#releases.get(endpoint);
+		if (release === undefined) return false;
+		if (!release.isHandedOver) return true;
+
+		return [...release.previousIds].some((id) => server.startsWith(id) && nameEnd.test(server.slice(id.length)));
 	}
 }

@@ -1,3 +1,4 @@
+import { Backoff } from "../backoff.ts";
 import { pause } from "../env/index.ts";
 import { DiscoError, errorMessage } from "../errors.ts";
 import { type HaproxyClient, isSilence } from "./client.ts";
@@ -6,7 +7,7 @@ import { type HaproxyClient, isSilence } from "./client.ts";
 const reloadMs = 60_000;
 /** The master replies immediately or refuses the connection, unless the machine is very busy. */
 const replyMs = 5_000;
-const pollMs = 10;
+const pollDelay = { firstMs: 10, maxMs: 40 };
 /** The pause before a reload is requested again, if the master has not received or has declined it. */
 const resendMs = 250;
 
@@ -40,10 +41,10 @@ export class HaproxyMaster {
 
 		const before = await this.settled({ timeoutMs: reloadMs, signal });
 		while (before !== undefined && !signal.aborted) {
-			const reply = await this.#client.askMaster(this.#path, "reload", remainingMs()).catch(ignoreSilence);
+			const reply = await this.#client.askMaster(this.#path, "reload", replyMs).catch(ignoreSilence);
 			if (reply?.startsWith("Success=1")) return;
 
-			// HAProxy 2.6 never replies to that command, and any reply can be lost, so the master's counter decides.
+			// HAProxy 2.6 never replies to that command, and a reply can be late or lost, so the master's counter decides.
 			const after = await this.settled({ timeoutMs: remainingMs(), signal });
 			if (after === undefined) return;
 			if (after.reloads > before.reloads) {
@@ -68,6 +69,7 @@ export class HaproxyMaster {
 		const { timeoutMs, signal, pid } = options;
 		const { clock } = this.#client;
 		const endMs = clock.monotonicMs() + timeoutMs;
+		const backoff = new Backoff(pollDelay);
 
 		while (!signal.aborted) {
 			let reason: string;
@@ -82,7 +84,7 @@ export class HaproxyMaster {
 			}
 
 			if (clock.monotonicMs() >= endMs) throw this.#timeout(reason);
-			await pause(pollMs, clock, signal);
+			await backoff.wait(clock, signal);
 		}
 		return undefined;
 	}

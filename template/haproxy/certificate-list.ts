@@ -35,7 +35,7 @@ export class RuntimeCertificates {
 		if (created.includes("already exists")) await this.read();
 		const isListed = this.#files.has(file);
 		try {
-			await this.#expect(`set ssl cert ${name} <<\n${pem.trim()}\n`, /^Transaction (?:created|updated)/);
+			await this.#beginTransaction(`set ssl cert ${name} <<\n${pem.trim()}\n`);
 			await this.#expect(`commit ssl cert ${name}`, /Success!$/);
 		} catch (error) {
 			// An open transaction would block all other certificates.
@@ -61,6 +61,18 @@ export class RuntimeCertificates {
 		if (answers.includes("default certificate")) return;
 		this.#files.delete(file);
 		await this.#expect(`del ssl cert ${name}`, /deleted/);
+	}
+
+	/** HAProxy has only one transaction. That of another file is left over if its `abort` was lost, too. */
+	async #beginTransaction(command: string): Promise<void> {
+		const begun = /^Transaction (?:created|updated)/;
+		const reply = await this.#tell(command);
+		if (begun.test(reply)) return;
+
+		const other = /ongoing transaction is about '(.+?)' but/.exec(reply)?.[1];
+		if (other === undefined) throw refused(command, reply);
+		await this.#tell(`abort ssl cert ${socketWord(other)}`);
+		await this.#expect(command, begun);
 	}
 
 	async #expect(command: string, success: RegExp): Promise<string> {

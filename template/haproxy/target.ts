@@ -60,6 +60,8 @@ export interface Target {
 	wake(backend?: string): void;
 	/** Called after a reload was requested: checks immediately, and then often until another process answers. */
 	reloaded(): void;
+	/** Whether the process has not been checked since `reloaded`, so that the current pass may know the previous one. */
+	readonly isCheckDue: boolean;
 	status(): TargetStatus;
 	/** Resolves when no command is in progress. */
 	close(): Promise<void>;
@@ -92,6 +94,7 @@ class PolledTarget implements Target {
 	readonly #dirty = new Set<string>();
 	#isAllDirty = true;
 	#isPassDue = false;
+	#isCheckDue = false;
 	#polls = 0;
 	#pollAtMs = Number.NEGATIVE_INFINITY;
 	/** Until then another process is expected to answer, because a reload was requested. */
@@ -139,8 +142,9 @@ class PolledTarget implements Target {
 	/** Checks the process if a poll is due, and brings all changed backends to their goals. Error: `HAPROXY_REFUSED`. */
 	async #pass(): Promise<void> {
 		const { clock, goals: goalsNow, pollMs, idle, onLacking } = this.#settings;
-		const isDue = this.#process.info === undefined || clock.monotonicMs() >= this.#pollAtMs;
+		const isDue = this.#process.info === undefined || this.#isCheckDue || clock.monotonicMs() >= this.#pollAtMs;
 		if (isDue) {
+			this.#isCheckDue = false;
 			await this.#lookAtProcess();
 			this.#pollAtMs = clock.monotonicMs() + pollMs;
 			this.#polls++;
@@ -269,7 +273,12 @@ class PolledTarget implements Target {
 		this.#idle.abort();
 	}
 
+	get isCheckDue(): boolean {
+		return this.#isCheckDue;
+	}
+
 	reloaded(): void {
+		this.#isCheckDue = true;
 		this.#isAllDirty = true;
 		this.#pollAtMs = Number.NEGATIVE_INFINITY;
 		this.#handoverUntilMs = this.#settings.clock.monotonicMs() + handoverMs;

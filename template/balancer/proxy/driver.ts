@@ -27,6 +27,13 @@ interface Rollout {
 	isComplete: boolean;
 }
 
+/** Lasts from writing the map for a reload until a pass has checked which process runs. Commands can reach either one meanwhile. */
+interface Reload {
+	isRunning: boolean;
+	/** Whether addresses were closed that may be open in the new process. */
+	hasClosed: boolean;
+}
+
 /**
  * Brings a running HAProxy to the newest snapshot through its Runtime API. Each pass first closes addresses, then changes servers, and
  * only then opens addresses, so that an instance is never reachable by a path that should be protected.
@@ -45,7 +52,7 @@ export class RouteDriver {
 	#served: Snapshot | undefined;
 	/** Whether the map and the certificates of the running process are known. */
 	#isRead = false;
-	#isReloading = false;
+	#reload: Reload | undefined;
 	#reloads = 0;
 	#version = 0;
 	/** Why the last pass has failed, and since when HAProxy has not completed one. */
@@ -144,7 +151,9 @@ export class RouteDriver {
 	 */
 	async reload(): Promise<void> {
 		const { files, haproxy, log } = this.#dependencies;
-		this.#isReloading = true;
+		const reload = { isRunning: true, hasClosed: this.#reload?.hasClosed === true };
+		this.#reload = reload;
+
 		try {
 			await this.rendered();
 			this.#certificates.beforeReload();
@@ -155,7 +164,7 @@ export class RouteDriver {
 			log.info("reloaded HAProxy");
 			this.#target.reloaded();
 		} finally {
-			this.#isReloading = false;
+			reload.isRunning = false;
 			this.#target.wake();
 		}
 	}
@@ -181,7 +190,9 @@ export class RouteDriver {
 
 	/** Sends the entries that lead to no instance, and sets the goals of the backends. */
 	async #close(): Promise<void> {
+		if (this.#reload?.isRunning === false && !this.#target.isCheckDue) this.#reload = undefined;
 		if (!this.#isRead) await this.#read();
+
 		const snapshot = this.#wanted;
 		if (snapshot === undefined || snapshot === this.#rollout?.snapshot) return;
 
@@ -190,17 +201,25 @@ export class RouteDriver {
 			for (const [key, value] of this.#map.differing(entries)) {
 				// An order begins as soon as a challenge is answered, so that entry waits for the end of a reload, too.
 				const opens = numberOf(value) !== undefined || value.startsWith("acme:") || value === "known";
-				if (!opens) await this.#map.set(key, value);
+				if (!opens) await this.#closing(() => this.#map.set(key, value));
 			}
 
 			// An entry `known` goes first, so that the next container at its address waits instead of being refused.
 			const obsolete = [...this.#map.entries.keys()].filter((key) => !entries.has(key));
 			const rank = (key: string) => (this.#map.entries.get(key) === "known" ? 0 : 1);
-			for (const key of obsolete.sort((a, b) => rank(a) - rank(b))) await this.#map.delete(key);
+			for (const key of obsolete.sort((a, b) => rank(a) - rank(b))) await this.#closing(() => this.#map.delete(key));
 		});
+
+		// A new server could be reached in the new process by a path that was closed only in the previous one.
+		if (this.#reload?.hasClosed) return;
 
 		this.#rollout = { snapshot, entries, isComplete: false };
 		for (const backend of this.#goals.update(snapshot)) this.#target.wake(backend);
+	}
+
+	#closing(change: () => Promise<void>): Promise<void> {
+		if (this.#reload !== undefined) this.#reload.hasClosed = true;
+		return change();
 	}
 
 	/** Sends the entries that lead to instances, and the certificates. */
@@ -208,13 +227,16 @@ export class RouteDriver {
 		const rollout = this.#rollout;
 		this.#failure = undefined;
 		this.#served = rollout?.snapshot;
-		if (rollout === undefined || rollout.isComplete || this.#isReloading) return;
+		if (rollout === undefined || rollout.isComplete || this.#reload !== undefined) return;
 
 		await this.#mayFail(async () => {
 			const changed = this.#map.differing(rollout.entries);
 			// Requests wait for the entries `known`, and then need the others.
 			const rank = ([key, value]: readonly [string, string]) => (value === "known" ? 0 : key.length);
-			for (const [key, value] of changed.sort((a, b) => rank(b) - rank(a))) await this.#map.set(key, value);
+			for (const [key, value] of changed.sort((a, b) => rank(b) - rank(a))) {
+				if (this.#reload !== undefined) return;
+				await this.#map.set(key, value);
+			}
 
 			rollout.isComplete = await this.#certificates.send(rollout.snapshot.certificates.certificates);
 			if (!rollout.isComplete) this.#target.wake();
