@@ -1,5 +1,5 @@
-import { request as httpRequest } from "node:http";
 import { DiscoError, errorMessage } from "../../lib/errors.ts";
+import { sendRequest } from "../../lib/fetch/send-request.ts";
 import { createLimit } from "../../lib/limit.ts";
 
 /** An HTTP endpoint that receives the results. */
@@ -24,45 +24,30 @@ export async function sendToHandler(
 	signal: AbortSignal,
 ): Promise<void> {
 	const url = new URL(handler.url);
-	const start = url.protocol === "https:" ? (await import("node:https")).request : httpRequest;
-	const tls = url.protocol === "https:" ? (await import("../../lib/tls/client.ts")).clientTls() : {};
-	const body = Buffer.from(`${change.json}\n`);
+	const { method, timeoutMs, verify: verifies } = handler;
 	const failed = (reason: string) =>
-		new DiscoError("HANDLER_FAILED", `handler ${handler.method} ${url.origin}${url.pathname}: ${reason}`);
-	const limit = createLimit(signal, handler.timeoutMs);
-	await new Promise<void>((resolve, reject) => {
-		const outgoing = start(url, {
-			...tls,
-			method: handler.method,
-			signal: limit.signal,
-			headers: {
-				...handler.headers,
-				"content-type": "application/json",
-				"content-length": body.length,
-				"x-consul-index": String(change.index),
-			},
-			...(handler.verify ? {} : { rejectUnauthorized: false }),
-		});
-		outgoing.on("response", (incoming) => {
-			const status = incoming.statusCode ?? 0;
-			incoming.resume();
-			incoming.on("error", () => {});
-			if (status >= 200 && status < 300) resolve();
-			else reject(failed(`answered ${status}, not 2xx`));
-		});
-		// For a 101 response, Node emits no other event than this one.
-		outgoing.on("close", () => reject(failed("the connection was closed without an answer")));
-		outgoing.on("error", (error) => {
-			if (signal.aborted) resolve();
-			else if (error.name === "TimeoutError" || error.name === "AbortError")
-				reject(failed(`no answer within ${handler.timeoutMs} ms`));
-			else reject(failed(errorMessage(error)));
-		});
-		outgoing.end(body);
-	})
-		.catch((error: unknown) => {
-			// Node throws immediately for some invalid methods and headers.
-			throw error instanceof DiscoError ? error : failed(errorMessage(error));
-		})
-		.finally(limit.end);
+		new DiscoError("HANDLER_FAILED", `handler ${method} ${url.origin}${url.pathname}: ${reason}`);
+
+	const body = Buffer.from(`${change.json}\n`);
+	const headers = {
+		...Object.fromEntries(Object.entries(handler.headers).map(([name, values]) => [name, [...values]])),
+		"content-type": "application/json",
+		"content-length": body.length,
+		"x-consul-index": String(change.index),
+	};
+
+	const limit = createLimit(signal, timeoutMs);
+	let status: number;
+	try {
+		const response = await sendRequest(url, { method, headers, body, verifies, timeoutMs, signal: limit.signal });
+		status = response.statusCode ?? 0;
+		response.on("error", () => response.destroy()).resume();
+	} catch (error) {
+		if (signal.aborted) return;
+		throw failed(limit.signal.aborted ? `no answer within ${timeoutMs} ms` : errorMessage(error));
+	} finally {
+		limit.end();
+	}
+
+	if (status < 200 || status >= 300) throw failed(`answered ${status}, not 2xx`);
 }

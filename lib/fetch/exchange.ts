@@ -6,7 +6,10 @@ export interface Reply {
 	readonly status: number;
 	readonly headers: IncomingHttpHeaders;
 	/** At most `bytesMax` bytes of the body. */
+	readonly body: Buffer;
 	readonly text: string;
+	/** Whether the body was longer. */
+	readonly isCut: boolean;
 }
 
 /** Sends one HTTP request, and follows no redirect. `timeoutMs` limits the whole exchange. */
@@ -22,8 +25,10 @@ export async function exchange(url: URL, options: SendOptions & { readonly bytes
 			length += chunk.length;
 			if (length > bytesMax) break;
 		}
-		const text = Buffer.concat(chunks).toString("utf8", 0, bytesMax);
-		return { status: response.statusCode ?? 0, headers: response.headers, text };
+
+		const { statusCode: status = 0, headers } = response;
+		const body = Buffer.concat(chunks).subarray(0, bytesMax);
+		return { status, headers, body, text: body.toString(), isCut: length > bytesMax };
 	} catch (error) {
 		throw limit.signal.aborted ? new Error(`no answer within ${timeoutMs / 1_000} s`) : error;
 	} finally {
@@ -32,7 +37,7 @@ export async function exchange(url: URL, options: SendOptions & { readonly bytes
 }
 
 /** Reads `Retry-After`, which has seconds or a date. */
-export function retryAtMsOf({ headers }: Reply, nowMs: number, waitMsMax: number): number | undefined {
+export function retryAtMsOf({ headers }: Pick<Reply, "headers">, nowMs: number, waitMsMax: number): number | undefined {
 	const header = headers["retry-after"] ?? "";
 	const atMs = /^\d+$/.test(header) ? nowMs + 1_000 * Number(header) : Date.parse(header);
 	return Number.isNaN(atMs) ? undefined : Math.min(atMs, nowMs + waitMsMax);

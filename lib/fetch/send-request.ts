@@ -1,14 +1,16 @@
-import { type IncomingMessage, request as requestHttp } from "node:http";
+import { type IncomingMessage, type OutgoingHttpHeaders, request as requestHttp } from "node:http";
 import { isIP } from "node:net";
 import { type ProxyTarget, proxyFor, tunnel } from "../http-proxy.ts";
 
 export interface SendOptions {
 	/** Default: `GET`. */
 	readonly method?: string;
-	readonly headers: Readonly<Record<string, string>>;
-	readonly body?: string | undefined;
+	readonly headers: Readonly<OutgoingHttpHeaders>;
+	readonly body?: string | Buffer | undefined;
 	/** The authorities to trust, in PEM (default: those of the system). */
 	readonly ca?: readonly string[] | undefined;
+	/** Whether the certificate of the server is verified (default: true). */
+	readonly verifies?: boolean;
 	/** The variables that can name a proxy (default: none). */
 	readonly variables?: Readonly<Record<string, string | undefined>> | undefined;
 	/** Limits the wait for a proxy. `signal` must limit the rest. */
@@ -33,11 +35,21 @@ export async function sendRequest(url: URL, options: SendOptions): Promise<Incom
 	if (protocol === "http") request = requestHttp(url, { ...common, agent: false });
 	else {
 		const [https, { clientTls }] = await Promise.all([import("node:https"), import("../tls/client.ts")]);
-		const tls = { ...clientTls({ ca: options.ca }), servername: isIP(host) === 0 ? host : "" };
+		const trust = {
+			...clientTls({ ca: options.ca }),
+			...(options.verifies === false && { rejectUnauthorized: false }),
+		};
+		const tls = { ...trust, servername: isIP(host) === 0 ? host : "" };
 		const under = isTunnel ? { socket: await tunnel(proxy, target, options.timeoutMs, signal) } : {};
 		request = https.request(url, { ...common, agent: new https.Agent({ ...tls, ...under }) });
 	}
-	return new Promise((resolve, reject) => void request.on("response", resolve).on("error", reject).end(body));
+
+	return new Promise((resolve, reject) => {
+		request.on("response", resolve).on("error", reject);
+		// For a 101 response, Node emits no other event than this one.
+		request.on("close", () => reject(new Error("the connection was closed without an answer")));
+		request.end(body);
+	});
 }
 
 function targetOf({ protocol, hostname, port }: URL): ProxyTarget {

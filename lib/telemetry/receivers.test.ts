@@ -43,6 +43,24 @@ async function finish(work: Promise<void>, clock: FakeClock): Promise<void> {
 	while (!(await Promise.race([work.then(() => true), turn()]))) clock.advance(100);
 }
 
+it("reaches a receiver with TLS through HTTPS_PROXY", async () => {
+	const { clock, logger } = await receiver();
+	const tunnels: unknown[] = [];
+	const proxy = createServer().on("connect", ({ url }, socket) => {
+		tunnels.push(url);
+		socket.end("HTTP/1.1 403 Forbidden\r\n\r\n");
+	});
+	await once(proxy.listen(0, "127.0.0.1"), "listening");
+	onTestFinished(() => void proxy.close());
+
+	const variables = { HTTPS_PROXY: `127.0.0.1:${(proxy.address() as AddressInfo).port}` };
+	const [destination] = parseDestinations("https://collector.invalid:4318");
+	const sender = createOtlpSender(destination as OtlpDestination, "metrics", { clock, logger, variables });
+
+	await expect(sender.send({}, signal)).rejects.toMatchObject({ code: "PROXY_FAILED" });
+	expect(tunnels).toEqual(["collector.invalid:4318"]);
+});
+
 describe("a receiver's answer", () => {
 	it.each([
 		["JSON", status(200, {}, '{"partialSuccess":{"rejectedDataPoints":"3","errorMessage":"old"}}')],

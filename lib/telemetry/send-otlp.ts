@@ -1,10 +1,8 @@
-import { type IncomingMessage, request as requestHttp } from "node:http";
-import { request as requestHttps } from "node:https";
 import type { Clock } from "../env/index.ts";
 import { DiscoError } from "../errors.ts";
+import { exchange } from "../fetch/exchange.ts";
 import type { Logger } from "../log/index.ts";
 import type { OtlpDestination } from "../telemetry-destinations.ts";
-import { clientTls } from "../tls/index.ts";
 import { explanationOf, partialSuccessOf, retryAfterMs } from "./otlp-answer.ts";
 import { metricsRequest, tracesRequest } from "./otlp-messages.ts";
 import { encodeMessage } from "./protobuf.ts";
@@ -29,23 +27,33 @@ export interface OtlpSender {
 	waitMs(): number;
 }
 
+interface OtlpDependencies {
+	readonly clock: Clock;
+	readonly logger: Logger;
+	/** The variables that can name a proxy for HTTPS (default: those of this process). */
+	readonly variables?: Readonly<Record<string, string | undefined>>;
+}
+
 export function createOtlpSender(
 	destination: OtlpDestination,
 	kind: keyof typeof messages,
-	{ clock, logger }: { readonly clock: Clock; readonly logger: Logger },
+	{ clock, logger, variables = process.env }: OtlpDependencies,
 ): OtlpSender {
 	const url = new URL(`${destination.url}/v1/${kind}`);
 	const isJson = destination.encoding === "json";
 	const headers = { ...destination.headers, "content-type": isJson ? "application/json" : "application/x-protobuf" };
+	// A receiver without TLS is usually next to the program, where the proxy could not reach it.
+	const proxy = url.protocol === "https:" ? { variables } : {};
+	const request = { method: "POST", headers, timeoutMs, bytesMax: answerBytesMax, ...proxy };
 	let untilMs = Number.NEGATIVE_INFINITY;
 	let hasWarned = false;
 	return {
 		waitMs: () => Math.max(0, untilMs - clock.monotonicMs()),
 		async send(body, signal) {
 			const bytes = isJson ? Buffer.from(JSON.stringify(body)) : encodeMessage(messages[kind], body);
-			const incoming = await post(url, { headers, bytes, signal });
-			const answer = { contentType: incoming.headers["content-type"] ?? "", body: await beginningOf(incoming) };
-			const { statusCode = 0 } = incoming;
+			const incoming = await exchange(url, { ...request, body: bytes, signal });
+			const answer = { contentType: incoming.headers["content-type"] ?? "", body: incoming.body };
+			const { status: statusCode } = incoming;
 			if (statusCode >= 300) {
 				const retryable = temporary.has(statusCode);
 				const waitMs = retryable ? retryAfterMs(incoming.headers["retry-after"], clock.nowMs()) : 0;
@@ -59,38 +67,4 @@ export function createOtlpSender(
 			logger.warn(`the receiver has objections to some ${kind}`, { to: destination.url, answer: partial });
 		},
 	};
-}
-
-function post(
-	url: URL,
-	{ headers, bytes, signal }: { readonly headers: object; readonly bytes: Buffer; readonly signal: AbortSignal },
-): Promise<IncomingMessage> {
-	const isTls = url.protocol === "https:";
-	return new Promise((resolve, reject) => {
-		const options = {
-			method: "POST",
-			headers: { ...headers, "content-length": bytes.length },
-			timeout: timeoutMs,
-			signal,
-		};
-		const request = isTls
-			? requestHttps(url, { ...options, ...clientTls() }, resolve)
-			: requestHttp(url, options, resolve);
-		request.once("timeout", () =>
-			request.destroy(new Error(`${url.host} did not answer within ${timeoutMs / 1000} s`)),
-		);
-		request.on("error", reject);
-		request.end(bytes);
-	});
-}
-
-async function beginningOf(incoming: AsyncIterable<Buffer>): Promise<Buffer> {
-	const chunks: Buffer[] = [];
-	let size = 0;
-	for await (const chunk of incoming) {
-		chunks.push(chunk);
-		size += chunk.length;
-		if (size >= answerBytesMax) break;
-	}
-	return Buffer.concat(chunks);
 }

@@ -98,6 +98,9 @@ const proxy = createServer().on("connect", (request, socket) => {
 await once(proxy.listen(9002, "127.0.0.1").unref(), "listening");
 await finds(["provider=aws tag_key=role tag_value=server"], "127.0.0.1 by instance", {
 	HTTPS_PROXY: "http://127.0.0.1:9002",
+	// Metadata never goes through a proxy, and none listens here. 0.0.0.0 reaches the stand-in without being exempt as loopback.
+	HTTP_PROXY: "http://127.0.0.1:9003",
+	AWS_EC2_METADATA_SERVICE_ENDPOINT: "http://0.0.0.0:9000",
 });
 
 const running: Background[] = [];
