@@ -1,6 +1,7 @@
 import { hostname } from "node:os";
 import { isDeepStrictEqual } from "node:util";
 import type { Announcement } from "../lib/api/index.ts";
+import { Backoff } from "../lib/backoff.ts";
 import { untilBeatMs } from "../lib/env/beat.ts";
 import { nodeClock } from "../lib/node/clock.ts";
 import { HttpStatusError, isHttpStatus } from "./errors.ts";
@@ -47,7 +48,7 @@ export function withAnnouncements(requester: Requester, tool: AnnouncedTool): Re
 	let encoded: { readonly rest: string; readonly routes: unknown; readonly body: string } | undefined;
 	let sent: { readonly body: string; readonly atMs: number; readonly isRenewable: boolean } | undefined;
 	let confirmedAtMs = 0;
-	let deniedMs = reconnectMs;
+	const denials = new Backoff({ firstMs: 2 * reconnectMs, maxMs: deniedMsMax });
 	let version: string | undefined;
 	let isOver = false;
 
@@ -90,7 +91,7 @@ export function withAnnouncements(requester: Requester, tool: AnnouncedTool): Re
 		const timed = `${body.slice(0, -1)},"Clock":${Date.now()}}`;
 		const { headers } = await requester.call(named({ ...request, body: timed }));
 		sent = { body, atMs: nowMs, isRenewable: headers["x-disco-renewable"] !== undefined };
-		deniedMs = reconnectMs;
+		denials.reset();
 	}
 
 	async function announce(): Promise<void> {
@@ -121,8 +122,7 @@ export function withAnnouncements(requester: Requester, tool: AnnouncedTool): Re
 			if (isHttpStatus(error, 404)) timer = undefined;
 			else if (isHttpStatus(error, 403)) {
 				// An agent that is starting may refuse a token that it accepts a moment later.
-				deniedMs = Math.min(2 * deniedMs, deniedMsMax);
-				next(deniedMs);
+				next(denials.nextMs());
 			} else next(error instanceof HttpStatusError ? retryMs : reconnectMs);
 		}
 	}

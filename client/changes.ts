@@ -18,7 +18,7 @@ import { type QueryValue, type Requester, v1 } from "./http/request.ts";
 import { eventsOf } from "./http/server-sent-events.ts";
 import { streamError } from "./http/stream.ts";
 import { kvPath } from "./kv-path.ts";
-import { asDiscoError, backoffMs, type WatchOptions, watch } from "./watch.ts";
+import { asDiscoError, retryDelayMs, type WatchOptions, watch } from "./watch.ts";
 
 /** A new state of the followed data. A slow reader misses states in between, but never the last one. */
 export interface Change<T> {
@@ -133,7 +133,7 @@ async function* changes<T>(
 		} catch (thrown) {
 			if (signal.aborted) return;
 			const error = asDiscoError(thrown);
-			const retryInMs = backoffMs(++state.failures, loop);
+			const retryInMs = retryDelayMs(++state.failures, loop);
 			const verdict =
 				options.onError?.({ error, attempt: state.failures, retryInMs }) ?? (error.retryable ? "retry" : "stop");
 			if (verdict === "stop") throw error;

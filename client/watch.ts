@@ -1,3 +1,4 @@
+import { backoffMs } from "../lib/backoff.ts";
 import { type Clock, pause, type Random } from "../lib/env/index.ts";
 import { DiscoError, errorMessage } from "../lib/errors.ts";
 import { mayBeCutOff } from "./cut-off.ts";
@@ -94,7 +95,7 @@ export async function* watch<T>(
 			if (wasCutOff) continue;
 
 			failures++;
-			const retryInMs = backoffMs(failures, options);
+			const retryInMs = retryDelayMs(failures, options);
 			const verdict =
 				options.onError?.({ error, attempt: failures, retryInMs }) ?? (error.retryable ? "retry" : "stop");
 			if (verdict === "stop") throw error;
@@ -121,10 +122,10 @@ export async function* watch<T>(
 }
 
 /** Returns the pause after this number of failures in a row. A random part of up to one half is subtracted. */
-export function backoffMs(failures: number, options: Pick<WatchOptions, "backoff" | "random">): number {
+export function retryDelayMs(failures: number, options: Pick<WatchOptions, "backoff" | "random">): number {
 	const firstMs = options.backoff?.firstMs ?? backoffFirstMsDefault;
 	const maxMs = options.backoff?.maxMs ?? backoffMaxMsDefault;
-	const wholeMs = Math.min(maxMs, firstMs * 2 ** Math.min(failures - 1, 30));
+	const wholeMs = backoffMs({ firstMs, maxMs }, failures);
 	return wholeMs / 2 + (wholeMs / 2) * options.random.next();
 }
 

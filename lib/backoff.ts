@@ -16,7 +16,7 @@ export function backoffMs({ firstMs, maxMs }: BackoffLimits, failures: number): 
 }
 
 /** Shortens a delay by a random part of up to `share` (0 to 1), so that many clients do not retry together. */
-export function withJitter(delayMs: number, share: number, random: Random): number {
+export function withJitter(delayMs: number, share: number, random: Pick<Random, "next">): number {
 	return delayMs * (1 - share * random.next());
 }
 

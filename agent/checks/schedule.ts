@@ -1,4 +1,5 @@
 import type { CheckStatus } from "../../lib/api/index.ts";
+import { Backoff } from "../../lib/backoff.ts";
 import type { Clock, Random, Timer } from "../../lib/env/index.ts";
 import { errorMessage } from "../../lib/errors.ts";
 import type { Logger } from "../../lib/log/index.ts";
@@ -103,7 +104,10 @@ export function createCheckSchedule(options: CheckScheduleOptions): CheckSchedul
 		const threshold = createThreshold(plan);
 		const eager = options.eagerStart && !restored;
 		let isSpread = !eager;
-		let eagerPauseMs = eager && plan.content.status === "critical" ? eagerPauseMsFirst : intervalMs;
+		let eagerness =
+			eager && plan.content.status === "critical"
+				? new Backoff({ firstMs: eagerPauseMsFirst, maxMs: intervalMs })
+				: undefined;
 		const attempt = async (): Promise<void> => {
 			const outcome = await inTurn(check, () => {
 				check.probe = new AbortController();
@@ -113,9 +117,8 @@ export function createCheckSchedule(options: CheckScheduleOptions): CheckSchedul
 			if (outcome === undefined || check.isStopped) return;
 			const counted = threshold(outcome);
 			if (counted !== undefined) report(plan.content.checkId, counted.status, counted.output);
-			if (counted?.status === "passing") eagerPauseMs = intervalMs;
-			const pauseMs = Math.min(intervalMs, eagerPauseMs);
-			eagerPauseMs = Math.min(intervalMs, eagerPauseMs * 2);
+			if (counted?.status === "passing") eagerness = undefined;
+			const pauseMs = eagerness?.nextMs() ?? intervalMs;
 			// Checks that were registered together would otherwise always be probed at the same moment.
 			const isFirstRegular = !isSpread && pauseMs === intervalMs;
 			isSpread ||= isFirstRegular;

@@ -1,3 +1,4 @@
+import { Backoff } from "../../lib/backoff.ts";
 import { type Clock, pause, type Random, type Timer } from "../../lib/env/index.ts";
 import { DiscoError, errorMessage } from "../../lib/errors.ts";
 import type { Logger } from "../../lib/log/index.ts";
@@ -144,7 +145,8 @@ export class EtcdLog<Result> implements ReplicatedLog<Result> {
 
 	async start(): Promise<void> {
 		const { clock, logger } = this.#options;
-		for (let pauseMs = 250; this.#closing === undefined; pauseMs = Math.min(2 * pauseMs, 5_000)) {
+		const backoff = new Backoff({ firstMs: 250, maxMs: 5_000 });
+		while (this.#closing === undefined) {
 			try {
 				await prepareLog(this.#options, this.#keys);
 				await this.#replica.catchUp();
@@ -152,7 +154,7 @@ export class EtcdLog<Result> implements ReplicatedLog<Result> {
 			} catch (error) {
 				if (!(error instanceof DiscoError && error.retryable)) throw error;
 				logger.warn("waiting for etcd; this server starts when etcd answers", { error: error.message });
-				await pause(pauseMs, clock, this.#end.signal);
+				await backoff.wait(clock, this.#end.signal);
 			}
 		}
 		if (this.#closing !== undefined) throw logClosed();

@@ -1,3 +1,4 @@
+import { backoffMs } from "../../lib/backoff.ts";
 import type { Clock, Random, Timer } from "../../lib/env/index.ts";
 import { errorMessage } from "../../lib/errors.ts";
 import type { Endpoints } from "../endpoints/index.ts";
@@ -14,8 +15,7 @@ export interface RemoteAliasOptions {
 /** Longest wait of a blocking query, as for the agent's other queries. */
 const waitMsMax = 5 * 60_000;
 /** Pause after a failed query. It doubles up to `retryMsMax`, with jitter. */
-const retryMsFirst = 1_000;
-const retryMsMax = 60_000;
+const retryDelay = { firstMs: 1_000, maxMs: 60_000 };
 
 /**
  * Follows the checks of another node, or of one of its services, in the catalog. Reports the status of the alias check immediately and
@@ -50,7 +50,7 @@ export function followRemoteAlias(target: AliasTarget, self: string, options: Re
 				status: "critical",
 				output: `Failure checking aliased node or service: ${errorMessage(error)}`,
 			});
-			const pauseMs = Math.min(retryMsMax, retryMsFirst * 2 ** Math.min(failures++, 16));
+			const pauseMs = backoffMs(retryDelay, ++failures);
 			timer = clock.after(pauseMs * (0.5 + random.next()), () => void ask(0));
 		}
 	}

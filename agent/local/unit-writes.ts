@@ -1,3 +1,4 @@
+import { backoffMs } from "../../lib/backoff.ts";
 import type { Clock, Random, Timer } from "../../lib/env/index.ts";
 import { DiscoError, errorMessage } from "../../lib/errors.ts";
 import type { Logger } from "../../lib/log/index.ts";
@@ -42,10 +43,8 @@ const retryMsMax = 15_000;
 
 /** With `isUrgent`, the pause does not grow. */
 export function retryPauseMs(failures: number, random: Random, isUrgent: boolean): number {
-	return (
-		Math.min(isUrgent ? 2 * retryMsFirst : retryMsMax, retryMsFirst * 2 ** Math.min(failures - 1, 16)) *
-		(0.5 + random.next())
-	);
+	const maxMs = isUrgent ? 2 * retryMsFirst : retryMsMax;
+	return backoffMs({ firstMs: retryMsFirst, maxMs }, failures) * (0.5 + random.next());
 }
 
 export function createUnitWrites(

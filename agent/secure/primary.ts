@@ -1,3 +1,4 @@
+import { backoffMs } from "../../lib/backoff.ts";
 import { type Clock, pause } from "../../lib/env/index.ts";
 import { DiscoError, errorMessage } from "../../lib/errors.ts";
 import type { Logger } from "../../lib/log/index.ts";
@@ -23,10 +24,8 @@ const settleMs = 10_000;
  * because an agent can be off for months.
  */
 const waitMs = 300_000;
-const firstMovingMs = 1_000;
-const movingMsMax = 30_000;
-const firstPauseMs = 1_000;
-const pauseMsMax = 60_000;
+const movingWait = { firstMs: 1_000, maxMs: 30_000 };
+const retryDelay = { firstMs: 1_000, maxMs: 60_000 };
 /** Failures in a row after which one is logged. The primary datacenter may be away for days. */
 const failuresQuiet = 8;
 const own: WriteOptions = { datacenter: "", token: "" };
@@ -108,7 +107,7 @@ export function followPrimary(
 	async function run(signal: AbortSignal): Promise<void> {
 		let index = 0;
 		let failures = 0;
-		let movingMs = firstMovingMs;
+		let movingRounds = 1;
 		await pause(settleMs, clock, signal);
 		while (!signal.aborted) {
 			try {
@@ -122,10 +121,10 @@ export function followPrimary(
 						token,
 					} = connection;
 					const options = { datacenter: name, token, consistency: "default", minIndex: index, signal } as const;
-					const maxWaitMs = isMoving ? movingMs : waitMs;
+					const maxWaitMs = isMoving ? backoffMs(movingWait, movingRounds) : waitMs;
 					const answer = await connection.enrollment().follow(report, { ...options, maxWaitMs });
 					await adopt(record, answer.value, connection);
-					movingMs = isMoving && answer.index === index ? Math.min(movingMs * 2, movingMsMax) : firstMovingMs;
+					movingRounds = isMoving && answer.index === index ? movingRounds + 1 : 1;
 					index = answer.index < index ? 0 : answer.index;
 					failures = 0;
 					continue;
@@ -139,7 +138,7 @@ export function followPrimary(
 					error: errorMessage(error),
 				});
 			}
-			await pause(Math.min(firstPauseMs * 2 ** failures, pauseMsMax), clock, signal);
+			await pause(backoffMs(retryDelay, failures + 1), clock, signal);
 		}
 	}
 

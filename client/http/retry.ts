@@ -1,6 +1,6 @@
 import { pause } from "../../lib/env/index.ts";
 import { nodeClock } from "../../lib/node/clock.ts";
-import { asDiscoError, backoffMs, type WatchOptions } from "../watch.ts";
+import { asDiscoError, retryDelayMs, type WatchOptions } from "../watch.ts";
 
 export interface RetryOptions extends Partial<Pick<WatchOptions, "clock" | "random" | "signal" | "backoff">> {
 	/** Number of attempts (default: 5). */
@@ -23,7 +23,11 @@ export async function retry<T>(call: () => Promise<T>, options: RetryOptions = {
 		} catch (thrown) {
 			const error = asDiscoError(thrown);
 			if (!error.retryable || attempt >= attemptsMax || signal.aborted) throw error;
-			await pause(backoffMs(attempt, { random, ...(options.backoff && { backoff: options.backoff }) }), clock, signal);
+			await pause(
+				retryDelayMs(attempt, { random, ...(options.backoff && { backoff: options.backoff }) }),
+				clock,
+				signal,
+			);
 			if (signal.aborted) throw error;
 		}
 	}

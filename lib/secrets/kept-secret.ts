@@ -1,3 +1,4 @@
+import { backoffMs, withJitter } from "../backoff.ts";
 import type { Timer } from "../env/index.ts";
 import { DiscoError, errorCode, errorMessage } from "../errors.ts";
 import type { Logger } from "../log/index.ts";
@@ -211,7 +212,7 @@ export class KeptSecret {
 		causes.failed(id, error, "retrying");
 		const leftMs = (this.endMs ?? 0) - clock.monotonicMs();
 		const limitMs = leftMs > 0 ? Math.min(maxMs, Math.max(firstMs, leftMs / 2)) : maxMs;
-		this.#later(Math.min(limitMs, firstMs * 2 ** Math.min(retries, 30)) * (1 - random.next() / 4));
+		this.#later(withJitter(backoffMs({ firstMs, maxMs: limitMs }, retries + 1), 1 / 4, random));
 		for (const listener of this.listeners) {
 			// A listener that came with a reload has no value yet.
 			if (this.#fetched !== undefined && !this.#served.has(listener)) this.#serve(listener, undefined);

@@ -1,3 +1,4 @@
+import { backoffMs } from "../backoff.ts";
 import type { Clock, Timer } from "../env/index.ts";
 import { hasStatus, requestMsMax } from "./api.ts";
 
@@ -20,8 +21,7 @@ export interface Step {
 	readonly atMs: number;
 }
 
-const retryMsFirst = 250;
-const retryMsMax = 60_000;
+const retryDelay = { firstMs: 250, maxMs: 60_000 };
 
 /**
  * Returns the next step of a lease. It is renewed after two thirds of each grant, and failed renewals are repeated. It is replaced
@@ -33,8 +33,8 @@ export function nextStep(lease: Lease, canReplace: boolean): Step {
 	const replaceAtMs = failed !== undefined && !canReplace ? endMs : endMs - fullMs / 5;
 	let renewAtMs = grantedAtMs + ((endMs - grantedAtMs) * 2) / 3;
 	if (failed !== undefined) {
-		const pauseMs = Math.min(retryMsFirst * 2 ** (failed.count - 1), retryMsMax, (replaceAtMs - failed.atMs) / 2);
-		renewAtMs = failed.atMs + Math.max(pauseMs, retryMsFirst);
+		const pauseMs = Math.min(backoffMs(retryDelay, failed.count), (replaceAtMs - failed.atMs) / 2);
+		renewAtMs = failed.atMs + Math.max(pauseMs, retryDelay.firstMs);
 	}
 	return renewAtMs < replaceAtMs ? { action: "renew", atMs: renewAtMs } : { action: "replace", atMs: replaceAtMs };
 }

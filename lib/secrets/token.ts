@@ -1,3 +1,4 @@
+import { Backoff } from "../backoff.ts";
 import { formatDuration } from "../duration.ts";
 import type { Clock, Timer } from "../env/index.ts";
 import { DiscoError, errorCode } from "../errors.ts";
@@ -12,8 +13,7 @@ const subject = "vault.token";
 /** How often to look at the token file. */
 const filePollMs = 1_000;
 const examineAfterMs = 1_000;
-const retryMsFirst = 250;
-const retryMsMax = 15_000;
+const retryDelay = { firstMs: 250, maxMs: 15_000 };
 
 export interface TokenOptions {
 	readonly settings: VaultSettings;
@@ -152,7 +152,7 @@ export class TokenKeeper {
 	}
 
 	/** Repeats a task until it succeeds or the token is replaced. */
-	#persist(task: () => Promise<unknown>, pauseMs = retryMsFirst): void {
+	#persist(task: () => Promise<unknown>, backoff = new Backoff(retryDelay)): void {
 		const { clock, causes } = this.#options;
 		const token = this.#token;
 		task().then(
@@ -160,7 +160,7 @@ export class TokenKeeper {
 			(error: unknown) => {
 				if (this.#isClosed || this.#token !== token) return;
 				causes.failed(subject, error, "retrying");
-				this.#retry = clock.after(pauseMs, () => this.#persist(task, Math.min(2 * pauseMs, retryMsMax)));
+				this.#retry = clock.after(backoff.nextMs(), () => this.#persist(task, backoff));
 			},
 		);
 	}

@@ -1,3 +1,4 @@
+import { backoffMs } from "../../lib/backoff.ts";
 import type { Clock } from "../../lib/env/index.ts";
 
 /**
@@ -22,12 +23,11 @@ interface Attempt {
 	readonly lacking: readonly string[];
 	/** When to reload again if the same process still answers, because it did not receive the reload. */
 	readonly againAtMs: number;
-	readonly pauseMs: number;
+	readonly count: number;
 	isReloaded: boolean;
 }
 
-const firstPauseMs = 10_000;
-const pauseMsMax = 600_000;
+const retryDelay = { firstMs: 10_000, maxMs: 600_000 };
 
 /**
  * Creates the decision logic. `onUseless` is called with the things that the new process lacks, too; no further reload is made
@@ -60,9 +60,9 @@ export function createReloads(clock: Clock, onUseless: (socket: string, lacking:
 			return lacking.filter((one) => !known.has(one));
 		},
 		begin(socket, lacking) {
-			const before = attempts.get(socket);
-			const pauseMs = before === undefined ? firstPauseMs : Math.min(pauseMsMax, before.pauseMs * 2);
-			attempts.set(socket, { lacking, pauseMs, againAtMs: clock.monotonicMs() + pauseMs, isReloaded: false });
+			const count = (attempts.get(socket)?.count ?? 0) + 1;
+			const againAtMs = clock.monotonicMs() + backoffMs(retryDelay, count);
+			attempts.set(socket, { lacking, count, againAtMs, isReloaded: false });
 		},
 	};
 }

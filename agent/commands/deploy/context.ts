@@ -1,9 +1,9 @@
-import { type Clock, pause } from "../../../lib/env/index.ts";
+import { Backoff } from "../../../lib/backoff.ts";
+import type { Clock } from "../../../lib/env/index.ts";
 import type { Output } from "./output.ts";
 
 /** The pauses double, because most waits, such as that for the draining, end almost immediately. */
-const pollMsFirst = 25;
-const pollMsMax = 200;
+const pollDelay = { firstMs: 25, maxMs: 200 };
 
 export interface Context {
 	readonly clock: Clock;
@@ -17,9 +17,10 @@ export interface Context {
 /** Yields the elapsed milliseconds, immediately and after each pause, until the caller leaves the loop or Ctrl-C is pressed. */
 export async function* polls({ clock, signal }: Context): AsyncGenerator<number, never> {
 	const startMs = clock.monotonicMs();
-	for (let pollMs = pollMsFirst; ; pollMs = Math.min(2 * pollMs, pollMsMax)) {
+	const backoff = new Backoff(pollDelay);
+	for (;;) {
 		signal.throwIfAborted();
 		yield clock.monotonicMs() - startMs;
-		await pause(pollMs, clock, signal);
+		await backoff.wait(clock, signal);
 	}
 }

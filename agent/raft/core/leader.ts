@@ -1,3 +1,4 @@
+import { backoffMs } from "../../../lib/backoff.ts";
 import { assert } from "../../../lib/errors.ts";
 import { endCatchUp } from "./catch-up.ts";
 import { isVoter, voters } from "./configuration.ts";
@@ -225,11 +226,10 @@ export function leaderCallFailed(state: RaftState, { call }: CallContext): void 
 	backOff(state, progress);
 }
 
-const backOffMsMin = 10;
-const backOffMsMax = 1_000;
+const retryDelay = { firstMs: 10, maxMs: 1_000 };
 
 function backOff(state: RaftState, progress: Progress): void {
-	progress.retryAtMs = state.nowMs + Math.min(backOffMsMax, backOffMsMin * 2 ** progress.failureCount);
+	progress.retryAtMs = state.nowMs + backoffMs(retryDelay, progress.failureCount + 1);
 	progress.failureCount = Math.min(progress.failureCount + 1, 10);
 }
 

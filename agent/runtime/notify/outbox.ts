@@ -1,3 +1,4 @@
+import { backoffMs } from "../../../lib/backoff.ts";
 import { type Clock, pause } from "../../../lib/env/index.ts";
 import type { Logger } from "../../../lib/log/index.ts";
 import type { Change, Message } from "../../../lib/notify/message.ts";
@@ -8,8 +9,7 @@ const changesMax = 200;
 const burstMax = 20;
 const refillMs = 420_000;
 /** ntfy sends no `Retry-After`, and allows another request after this time. Slack allows one a second. */
-const firstPauseMs = 5_000;
-const pauseMsMax = 300_000;
+const retryDelay = { firstMs: 5_000, maxMs: 300_000 };
 
 interface Parts {
 	readonly name: string;
@@ -61,11 +61,8 @@ export function createOutbox({
 				leftOut += content.LeftOut;
 				keep(content.Changes, waiting);
 			}
-			await pause(
-				Math.max(failure?.waitMs ?? 0, Math.min(firstPauseMs * 2 ** (failures - 1), pauseMsMax)),
-				clock,
-				signal,
-			);
+			const delayMs = failures === 0 ? retryDelay.firstMs / 2 : backoffMs(retryDelay, failures);
+			await pause(Math.max(failure?.waitMs ?? 0, delayMs), clock, signal);
 		}
 		isSending = false;
 	}

@@ -1,3 +1,4 @@
+import { backoffMs } from "../../../lib/backoff.ts";
 import type { Clock, Timer } from "../../../lib/env/index.ts";
 import { errorMessage } from "../../../lib/errors.ts";
 import type { Logger } from "../../../lib/log/index.ts";
@@ -56,7 +57,7 @@ export function retryJoin(parts: {
 						return;
 					}
 					const isShort = beginsSoon && attemptsMax === 0;
-					const pauseMs = isShort ? Math.min(intervalMs, firstPauseMs * 2 ** (attempts - 1)) : intervalMs;
+					const pauseMs = isShort ? backoffMs({ firstMs: firstPauseMs, maxMs: intervalMs }, attempts) : intervalMs;
 					const { code, advice } = joinFailure(error);
 					// The advice is logged once, and the error each time, as Consul does.
 					const isNew = code !== lastCode && code !== "JOIN_UNREACHABLE";

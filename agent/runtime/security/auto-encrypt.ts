@@ -1,5 +1,6 @@
 import { createPrivateKey, X509Certificate } from "node:crypto";
 import { createSecureContext } from "node:tls";
+import { Backoff } from "../../../lib/backoff.ts";
 import { discoverAddresses } from "../../../lib/cloud/index.ts";
 import type { Clock, Random } from "../../../lib/env/index.ts";
 import { DiscoError, errorMessage } from "../../../lib/errors.ts";
@@ -11,7 +12,7 @@ import type { RuntimeConfig } from "../../config/index.ts";
 import { askForCertificate, firstBytes } from "../../rpc/index.ts";
 
 const connectMsMax = 5_000;
-const firstPauseMs = 1_000;
+const firstPauseMs = 2_000;
 const pauseMsMax = 60_000;
 /** The certificate is renewed after this part of its time, at the earliest and at the latest. */
 const renewedPart = { first: 0.5, last: 0.8 };
@@ -38,7 +39,7 @@ export function startAutoEncrypt(
 ): AutoEncrypt {
 	const { token, onChange, clock, random, logger } = parts;
 	let present: { readonly texts: Texts; readonly verifyServerHostname: boolean } | undefined;
-	let pauseMs = firstPauseMs;
+	const backoff = new Backoff({ firstMs: firstPauseMs, maxMs: pauseMsMax });
 	let isStopped = false;
 	let timer = clock.after(0, run);
 
@@ -57,13 +58,12 @@ export function startAutoEncrypt(
 	function run(): void {
 		void renew()
 			.then((nextMs) => {
-				pauseMs = firstPauseMs;
+				backoff.reset();
 				return nextMs;
 			})
 			.catch((error: unknown) => {
 				logger.warn("failed to get a certificate (auto_encrypt); trying again", { error: errorMessage(error) });
-				pauseMs = Math.min(pauseMs * 2, pauseMsMax);
-				return pauseMs;
+				return backoff.nextMs();
 			})
 			.then((nextMs) => {
 				if (!isStopped) timer = clock.after(nextMs, run);

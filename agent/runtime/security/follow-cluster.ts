@@ -1,3 +1,4 @@
+import { backoffMs } from "../../../lib/backoff.ts";
 import { type Clock, pause, type Random } from "../../../lib/env/index.ts";
 import { errorMessage } from "../../../lib/errors.ts";
 import type { Logger } from "../../../lib/log/index.ts";
@@ -16,8 +17,7 @@ import {
 const waitMsMax = 300_000;
 const plainWaitMsMax = 5_000;
 /** Pause after the first failure. It doubles each time, up to the maximum. */
-const firstPauseMs = 1_000;
-const pauseMsMax = 60_000;
+const retryDelay = { firstMs: 1_000, maxMs: 60_000 };
 /** Number of failures in a row after which one is logged as a warning. */
 const failuresQuiet = 8;
 /** Number of failures in a row after which the agent may have missed a change without which no server understands it. */
@@ -100,7 +100,7 @@ export function followCluster(
 				const level = failures === failuresQuiet ? "warn" : "debug";
 				logger[level]("failed to follow the changes of the cluster; trying again", { error: why });
 			}
-			const pauseMs = Math.min(firstPauseMs * 2 ** failures, pauseMsMax);
+			const pauseMs = backoffMs(retryDelay, failures + 1);
 			await pause(pauseMs * (0.5 + random.next()), clock, stopped);
 		}
 	}

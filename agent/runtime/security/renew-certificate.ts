@@ -1,4 +1,5 @@
 import { createPrivateKey, X509Certificate } from "node:crypto";
+import { Backoff } from "../../../lib/backoff.ts";
 import type { Clock, Random } from "../../../lib/env/index.ts";
 import { DiscoError, errorCode, errorMessage } from "../../../lib/errors.ts";
 import { hostPort } from "../../../lib/ip-address.ts";
@@ -23,8 +24,7 @@ const checkMs = 60_000;
 /** An agent that reaches no server by gossip this long after its start asks the servers that it knows. */
 const joinMs = 1_000;
 /** Pause after the first failure. It doubles each time, up to the maximum. */
-const firstPauseMs = 5_000;
-const pauseMsMax = 300_000;
+const retryDelay = { firstMs: 5_000, maxMs: 300_000 };
 /** Time until the other servers know a new authority, too. */
 const renewalPauseMs = 1_000;
 /** The certificate is renewed when this part of its time has passed. */
@@ -79,7 +79,7 @@ export function renewCertificate(
 	let isRunning = false;
 	let isStopped = false;
 	let isStarting = true;
-	let pauseMs = firstPauseMs;
+	const backoff = new Backoff(retryDelay);
 
 	/** Returns whether the agent is connected to the other servers, as far as it knows any. */
 	async function check(): Promise<boolean> {
@@ -136,8 +136,8 @@ export function renewCertificate(
 			.then((isWell) => {
 				isRunning = false;
 				if (isStopped) return;
-				const nextMs = isWell ? checkMs : isStarting ? joinMs : pauseMs;
-				pauseMs = isWell || isStarting ? firstPauseMs : Math.min(pauseMs * 2, pauseMsMax);
+				const nextMs = isWell ? checkMs : isStarting ? joinMs : backoff.nextMs();
+				if (isWell || isStarting) backoff.reset();
 				isStarting = false;
 				timer = clock.after(soonMs ?? nextMs * (0.5 + random.next()), run);
 			});

@@ -1,7 +1,8 @@
 import { readFileSync } from "node:fs";
 import { hostname, networkInterfaces } from "node:os";
 import type { Client } from "../../../client/index.ts";
-import { type Clock, pause } from "../../../lib/env/index.ts";
+import { Backoff } from "../../../lib/backoff.ts";
+import type { Clock } from "../../../lib/env/index.ts";
 import { errorMessage } from "../../../lib/errors.ts";
 import { InOrder } from "../../../lib/in-order.ts";
 import { hostPort } from "../../../lib/ip-address.ts";
@@ -14,15 +15,15 @@ type World = Readonly<{ client: Client; clock: Clock; log: Logger; signal: Abort
 export function ownService(config: RoutesConfig, { client, clock, log, signal }: World): () => void {
 	const work = new InOrder();
 	let newest = 0;
-	async function attempt(turn: number, pauseMs: number): Promise<void> {
+	async function attempt(turn: number, backoff: Backoff): Promise<void> {
 		try {
 			await work.run(async () => turn === newest && !signal.aborted && register(config, client));
 		} catch (error) {
 			log.warn(`failed to register the service haproxy: ${errorMessage(error)}`);
-			void pause(pauseMs, clock, signal).then(() => attempt(turn, Math.min(pauseMs * 2, 60_000)));
+			void backoff.wait(clock, signal).then(() => attempt(turn, backoff));
 		}
 	}
-	return () => void attempt(++newest, 1_000);
+	return () => void attempt(++newest, new Backoff({ firstMs: 1_000, maxMs: 60_000 }));
 }
 
 /** Registers the service `haproxy` with a tag for each name in its file, so that `api.haproxy.service.consul` resolves to it. */

@@ -1,6 +1,7 @@
 import { join } from "node:path";
 import { type Client, HttpStatusError } from "../../../client/index.ts";
 import type { BalancerLog, BalancerQuestion, BalancerTurn } from "../../../lib/api/index.ts";
+import { Backoff } from "../../../lib/backoff.ts";
 import { type Activity, type Clock, pause, type Random } from "../../../lib/env/index.ts";
 import { DiscoError, errorMessage } from "../../../lib/errors.ts";
 import type { Logger } from "../../../lib/log/index.ts";
@@ -125,20 +126,22 @@ export class RequestLog {
 	async #answerQuestions(): Promise<void> {
 		const { client, clock, log, signal } = this.#world;
 		const idle: BalancerTurn = { Balancer: this.#id };
-		for (let [turn, retryMs] = [idle, tickMs]; !signal.aborted; ) {
+		const refusals = new Backoff({ firstMs: 2 * tickMs, maxMs: refusedMsMax });
+		for (let turn = idle; !signal.aborted; ) {
 			try {
 				const askedMs = clock.monotonicMs();
 				const question = await client.consumers.balancerTurn(turn, { signal, timeoutMs: turnTimeoutMs });
 				turn = question === null ? idle : { ...idle, Question: question.ID, Log: await this.#answer(question) };
-				retryMs = tickMs;
+				refusals.reset();
 				// An agent that is stopping does not wait for a question.
 				if (question === null && clock.monotonicMs() - askedMs < tickMs) await pause(idleMs, clock, signal);
 			} catch (error) {
 				// Consul and older agents lack the endpoint. Readers learn which balancers do not answer.
 				log.debug(`routes: failed to offer the request log: ${errorMessage(error)}`);
 				const isRefused = error instanceof HttpStatusError && !/leader/i.test(error.message);
-				[turn, retryMs] = [idle, isRefused ? Math.min(2 * retryMs, refusedMsMax) : tickMs];
-				await pause(retryMs, clock, signal);
+				turn = idle;
+				if (!isRefused) refusals.reset();
+				await pause(isRefused ? refusals.nextMs() : tickMs, clock, signal);
 			}
 		}
 	}

@@ -1,4 +1,5 @@
 import type { TrafficCounts } from "../../../lib/api/index.ts";
+import { backoffMs } from "../../../lib/backoff.ts";
 import {
 	addCounts,
 	type BadJudgement,
@@ -45,7 +46,7 @@ interface Ejection {
 interface Standing {
 	candidate: Candidate;
 	ejection: Ejection | undefined;
-	ejectionMs: number;
+	ejections: number;
 	readmittedMs: number;
 	failedMs: number;
 	backlogSinceMs: number;
@@ -162,13 +163,13 @@ export class Ejector {
 		if (judgement.reason === "unanswered" && nowMs - standing.backlogSinceMs < backlogMsMin) return;
 
 		const isRelapse = nowMs - standing.readmittedMs < ejectionMsMax;
-		standing.ejectionMs = isRelapse ? Math.min(2 * standing.ejectionMs, ejectionMsMax) : firstEjectionMs;
+		standing.ejections = isRelapse ? standing.ejections + 1 : 1;
 		standing.backlogSinceMs = Infinity;
 
 		const all = routeCounts(window);
 		standing.ejection = {
 			text: `${judgement.text} (other instances: ${judgement.siblingsText})`,
-			untilMs: nowMs + standing.ejectionMs,
+			untilMs: nowMs + backoffMs({ firstMs: firstEjectionMs, maxMs: ejectionMsMax }, standing.ejections),
 			failedShare: judgement.reason === "errors" ? failedRequests(all) / all.Requests : undefined,
 		};
 	}
@@ -184,7 +185,7 @@ export class Ejector {
 function updateStanding(known: Standing | undefined, candidate: Candidate, nowMs: number): Standing {
 	if (known === undefined) {
 		const never = { readmittedMs: -Infinity, failedMs: -Infinity, backlogSinceMs: Infinity };
-		return { candidate, ejection: undefined, ejectionMs: firstEjectionMs, ...never };
+		return { candidate, ejection: undefined, ejections: 1, ...never };
 	}
 
 	if (failedRequests(candidate.total.counts) > failedRequests(known.candidate.total.counts)) known.failedMs = nowMs;

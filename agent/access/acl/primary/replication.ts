@@ -1,3 +1,4 @@
+import { backoffMs } from "../../../../lib/backoff.ts";
 import { pause } from "../../../../lib/env/index.ts";
 import { DiscoError, errorMessage } from "../../../../lib/errors.ts";
 import { inSlices } from "../../../../lib/in-slices.ts";
@@ -69,7 +70,7 @@ export function startReplication(
 				}
 				status = { ...status, lastErrorMs: clock.nowMs(), lastError };
 			}
-			await pause(Math.min(pauseMsMax, pauseMs * 2 ** Math.max(0, failures - 1)), clock, signal);
+			await pause(backoffMs({ firstMs: pauseMs, maxMs: pauseMsMax }, failures), clock, signal);
 		}
 	}
 

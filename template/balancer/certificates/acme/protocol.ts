@@ -1,4 +1,5 @@
 import { createHash, createPrivateKey } from "node:crypto";
+import { Backoff } from "../../../../lib/backoff.ts";
 import { pause } from "../../../../lib/env/index.ts";
 import { type JsonObject, listOf, objectOf, textOf } from "../../../../lib/json-object.ts";
 import { createSigningRequest } from "../../../../lib/x509/index.ts";
@@ -173,7 +174,9 @@ export class AcmeAuthority implements Authority {
 		const { clock, signal } = this.#options;
 		const endMs = clock.monotonicMs() + waitMsMax;
 		let reply = first;
-		for (let pauseMs = 250; statuses.includes(reply.json["status"]); pauseMs = Math.min(2 * pauseMs, 5_000)) {
+		const backoff = new Backoff({ firstMs: 250, maxMs: 5_000 });
+		while (statuses.includes(reply.json["status"])) {
+			const pauseMs = backoff.nextMs();
 			const hintMs = (reply.retryAtMs ?? 0) - clock.nowMs();
 			const hintMsMax = reply.json["status"] === "processing" ? processingHintMsMax : pendingHintMsMax;
 			const waitMs = hintMs > hintMsMax ? pauseMs : Math.max(pauseMs, hintMs);

@@ -1,5 +1,6 @@
 import type { Resolver } from "node:dns/promises";
-import { type Clock, pause } from "../../../../lib/env/index.ts";
+import { Backoff } from "../../../../lib/backoff.ts";
+import type { Clock } from "../../../../lib/env/index.ts";
 import { errorCode, errorMessage } from "../../../../lib/errors.ts";
 import type { Logger } from "../../../../lib/log/index.ts";
 import { plainName, valuesIn } from "../../dns/message.ts";
@@ -76,7 +77,8 @@ export function zonePlace(zone: Zone, name: string, { provider, clock, log }: Zo
 			const startMs = clock.monotonicMs();
 			// A server that has lacked the values stays in this set while it is silent.
 			const lacking = new Set<string>();
-			for (let pauseMs = 250; ; pauseMs = Math.min(2 * pauseMs, 3_000)) {
+			const backoff = new Backoff({ firstMs: 250, maxMs: 3_000 });
+			for (;;) {
 				const { replies, failures } = await askServers(zone, name, "TXT");
 				for (const { server, reply } of replies) {
 					if (values.every((value) => valuesIn(reply, name, "TXT").includes(value))) lacking.delete(server);
@@ -90,7 +92,7 @@ export function zonePlace(zone: Zone, name: string, { provider, clock, log }: Zo
 					return;
 				}
 				if (waitedMs >= visibleMsMax) throw notVisible(name, lacking);
-				await pause(pauseMs, clock, signal);
+				await backoff.wait(clock, signal);
 				signal.throwIfAborted();
 			}
 		},
