@@ -34,8 +34,12 @@ export interface Model {
 	ask(command: string): string;
 }
 
-const columns =
-	"be_name srv_name srv_addr srv_port srv_admin_state srv_uweight srv_iweight srv_check_state srv_agent_state";
+/** HAProxy's first 19 columns, because the fence reads them by their positions. */
+const columns = [
+	"be_id be_name srv_id srv_name srv_addr srv_op_state srv_admin_state srv_uweight srv_iweight",
+	"srv_time_since_last_change srv_check_status srv_check_result srv_check_health srv_check_state srv_agent_state",
+	"bk_f_forced_id srv_f_forced_id srv_fqdn srv_port",
+].join(" ");
 const adminBits = { ready: 0, drain: 8, maint: 1 };
 const checkBits = { none: 0, off: 2, on: 6 };
 
@@ -58,13 +62,14 @@ export function createModel(version = "2.6.12"): Model {
 			}
 			if (command === "show backend") return `# name\n${[...model.backends.keys()].join("\n")}\n\n`;
 			const only = /^show servers state(?: (\S+))?$/.exec(command);
+			if (only?.[1] !== undefined && !model.backends.has(only[1])) return "Can't find backend.\n\n";
 			if (only !== null) return state(only[1]);
 			model.log.push(command);
 			const answer = change(command, experimental);
 			for (const servers of model.backends.values()) {
 				model.fewest = Math.min(model.fewest, servers.filter((one) => one.admin === "ready" && one.weight > 0).length);
 			}
-			return `${answer}\n\n`;
+			return answer === "" ? "\n" : `${answer}\n\n`;
 		},
 	};
 
@@ -72,11 +77,9 @@ export function createModel(version = "2.6.12"): Model {
 		const lines = [...model.backends]
 			.filter(([name]) => only === undefined || name === only)
 			.flatMap(([backend, servers]) =>
-				servers.map((one) =>
-					[
-						...[backend, one.name, one.address, one.port, adminBits[one.admin], one.weight, one.initialWeight],
-						...[checkBits[one.checks], checkBits[one.agent]],
-					].join(" "),
+				servers.map(
+					({ name, address, port, admin, weight, initialWeight, checks, agent }) =>
+						`1 ${backend} 1 ${name} ${address} 2 ${adminBits[admin]} ${weight} ${initialWeight} 0 0 0 0 ${checkBits[checks]} ${checkBits[agent]} 0 0 - ${port}`,
 				),
 			);
 		return `1\n# ${columns}\n${lines.map((line) => `${line}\n`).join("")}\n`;

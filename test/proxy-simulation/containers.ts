@@ -1,0 +1,99 @@
+import type { ContainerService } from "../../lib/container-instances.ts";
+import type { World } from "./world.ts";
+
+/** A site has an address, and may protect one path below it. */
+export interface Site {
+	readonly name: string;
+	readonly url: string;
+	readonly protectedUrl?: string;
+}
+
+export const sites: readonly Site[] = [
+	{ name: "shop", url: "https://shop.example.com/" },
+	{ name: "blog", url: "https://blog.example.com/" },
+	{ name: "wiki", url: "http://wiki.example.com/", protectedUrl: "http://wiki.example.com/admin/" },
+];
+
+export interface Labels {
+	readonly isProtected: boolean;
+	/** A change of this option needs a reload. */
+	readonly compresses: boolean;
+}
+
+export interface Container extends Labels {
+	readonly name: string;
+	readonly site: Site;
+	readonly address: string;
+	readonly startedMs: number;
+	readonly listensFromMs: number;
+	stoppedMs: number;
+}
+
+/** The containers of the machine. Like Docker, it gives the lowest free address to a new one. */
+export class Containers {
+	readonly #world: World;
+	readonly #onChange: () => void;
+	readonly byAddress = new Map<string, Container>();
+	/** Also has the containers that have stopped. */
+	readonly history: Container[] = [];
+
+	constructor(world: World, onChange: () => void) {
+		this.#world = world;
+		this.#onChange = onChange;
+	}
+
+	of(site: Site): readonly Container[] {
+		return [...this.byAddress.values()].filter((container) => container.site === site);
+	}
+
+	/** Without a name, it gets the next one. */
+	start(site: Site, { isProtected, compresses }: Labels, name = `${site.name}-${this.history.length}`): void {
+		const world = this.#world;
+		let number = 2;
+		while (this.byAddress.has(`172.17.0.${number}`)) number++;
+
+		const address = `172.17.0.${number}`;
+		const listensFromMs = world.nowMs + world.pick([0, 0, 300, 2_500]);
+		const times = { startedMs: world.nowMs, listensFromMs, stoppedMs: Infinity };
+		const container = { name, site, address, isProtected, compresses, ...times };
+		world.trace?.(`EVENT start ${JSON.stringify({ ...container, site: undefined })}`);
+
+		this.byAddress.set(address, container);
+		this.history.push(container);
+		this.#onChange();
+	}
+
+	stop(container: Container): void {
+		if (container.stoppedMs !== Infinity) return;
+		this.#world.trace?.(`EVENT stop ${container.name} ${container.address}`);
+
+		container.stoppedMs = this.#world.nowMs;
+		this.byAddress.delete(container.address);
+		this.#onChange();
+	}
+
+	/** Returns what the registrator reports. */
+	services(): readonly ContainerService[] {
+		return [...this.byAddress.values()].flatMap(({ name, site, address, isProtected, compresses }) => {
+			const service = (suffix: string, url: string, allows: boolean): ContainerService => ({
+				...{ id: name + suffix, name: site.name + suffix, address, port: 80, status: "passing" },
+				meta: {
+					route: url.slice(0, -1),
+					...(allows && { route_allow: "10.0.0.0/8" }),
+					...(compresses && { route_compress: "true" }),
+				},
+			});
+			const main = service("", site.url, isProtected);
+			return site.protectedUrl === undefined ? [main] : [main, service("-admin", site.protectedUrl, true)];
+		});
+	}
+}
+
+export function urlsOf({ url, protectedUrl }: Site): readonly string[] {
+	return protectedUrl === undefined ? [url] : [url, protectedUrl];
+}
+
+/** Returns whether the container's own labels refuse strangers at this URL. */
+export function protects({ site, isProtected }: Container, url: string): boolean {
+	return isProtected || url === site.protectedUrl;
+}

@@ -1,0 +1,14 @@
+/** The files that the balancer writes and HAProxy reads. */
+export interface Disk {
+	config: string;
+	map: ReadonlyMap<string, string>;
+	/** The lines of the `crt-list`, by the path of each certificate. */
+	certificates: ReadonlyMap<string, { readonly filter: string; readonly pem: string }>;
+}
+
+export interface Paths {
+	readonly socket: string;
+	readonly master: string;
+	readonly map: string;
+	readonly certificateList: string;
+}

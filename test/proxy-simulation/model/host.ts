@@ -1,0 +1,72 @@
+import type { HaproxySystem } from "../../../images/haproxy/system.ts";
+import type { Transport } from "../../../lib/haproxy/index.ts";
+import { Master, type MasterDependencies, type Socket } from "./master.ts";
+import type { Worker } from "./worker.ts";
+
+/** The HAProxy processes of a machine, and their sockets. */
+export class Host implements HaproxySystem {
+	readonly #dependencies: MasterDependencies;
+	readonly #masters = new Set<Master>();
+	readonly #sockets = new Map<string, Socket>();
+
+	/** Counts the commands that may have changed a worker. */
+	changeCount = 0;
+	/** Called once, when the next reload is requested. */
+	onReload: (() => void) | undefined;
+
+	constructor(dependencies: Omit<MasterDependencies, "sockets" | "nextPid">) {
+		let pid = 100;
+		this.#dependencies = { ...dependencies, sockets: this.#sockets, nextPid: () => pid++ };
+	}
+
+	get workers(): readonly Worker[] {
+		const workers: Worker[] = [];
+		for (const master of this.#masters) workers.push(...master.workers);
+		return workers;
+	}
+
+	/** Called when a request has ended. */
+	reap(): void {
+		for (const master of this.#masters) master.reap();
+	}
+
+	/** Executes a request without delay. Its receiver can be called synchronously, so the client needs a delay around it. */
+	readonly deliver = (...[address, request, { onEnd, onError }]: Parameters<Transport>): void => {
+		const socket = "path" in address ? this.#sockets.get(address.path) : undefined;
+		if (!request.startsWith("show ")) this.changeCount++;
+		if (request.startsWith("reload")) {
+			this.onReload?.();
+			this.onReload = undefined;
+		}
+
+		if (socket?.isOpen) socket.handle(request, onEnd);
+		else onError({ code: socket === undefined ? "ENOENT" : "ECONNREFUSED" });
+	};
+
+	readonly spawn: HaproxySystem["spawn"] = async (_command, _isQuiet, onExit) => {
+		const master = new Master(this.#dependencies, (reason) => {
+			this.#masters.delete(master);
+			onExit(reason);
+		});
+		this.#masters.add(master);
+		return master.pid;
+	};
+
+	signal(pid: number, signal: "SIGUSR1" | "SIGKILL"): void {
+		for (const master of this.#masters) if (master.pid === pid) master.signal(signal);
+	}
+
+	async accepts(path: string): Promise<boolean> {
+		return this.#sockets.get(path)?.isOpen === true;
+	}
+
+	move(path: string, to: string): void {
+		const socket = this.#sockets.get(path);
+		if (socket !== undefined) this.#sockets.set(to, socket);
+		this.remove(path);
+	}
+
+	remove(path: string): void {
+		this.#sockets.delete(path);
+	}
+}

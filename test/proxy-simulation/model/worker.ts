@@ -1,0 +1,123 @@
+import type { Clock } from "../../../lib/env/index.ts";
+import { createModel, type ModelServer } from "../../../template/haproxy/testing/runtime-model.ts";
+import { CertificateStore } from "./certificates.ts";
+import type { Disk, Paths } from "./disk.ts";
+
+export const version = "3.2.0";
+
+/** A request that a worker has accepted and not yet answered. */
+export interface Stream {
+	readonly backend: string;
+}
+
+/** An HAProxy worker process. It reads the files once, and changes only through its Runtime API afterwards. */
+export class Worker {
+	readonly pid: number;
+	readonly map: Map<string, string>;
+	readonly certificates: CertificateStore;
+	readonly streams = new Set<Stream>();
+	/** The backends that refuse strangers. */
+	readonly protectedBackends = new Set<string>();
+	readonly #servers = createModel(version);
+	readonly #clock: Clock;
+	readonly #startedMs: number;
+	/** When its listeners were opened, and when the reload that replaces it has begun. */
+	listeningSinceMs: number | undefined;
+	replacedSinceMs: number | undefined;
+
+	constructor(pid: number, disk: Disk, paths: Paths, clock: Clock) {
+		this.pid = pid;
+		this.map = new Map(disk.map);
+		this.certificates = new CertificateStore(paths.certificateList, disk.certificates);
+		this.#clock = clock;
+		this.#startedMs = clock.monotonicMs();
+		this.#servers.pid = pid;
+		this.#load(disk.config);
+	}
+
+	#load(config: string): void {
+		let backend = "";
+		for (const line of config.split("\n")) {
+			const words = line.trim().split(" ");
+			const [keyword, name = "", endpoint = "", , weight = "1"] = words;
+
+			if (keyword === "backend") {
+				backend = name;
+				this.backends.set(name, []);
+			} else if (keyword === "http-request" && name === "deny") this.protectedBackends.add(backend);
+			else if (keyword === "server") {
+				const [address = "", port] = endpoint.split(":");
+				this.backends.get(backend)?.push({
+					...{ name, address, port: Number(port), weight: Number(weight), initialWeight: Number(weight) },
+					admin: words.includes("disabled") ? "maint" : "ready",
+					checks: words.includes("check") ? "on" : "none",
+					agent: "none",
+					connections: 0,
+				});
+			}
+		}
+	}
+
+	get backends(): Map<string, ModelServer[]> {
+		return this.#servers.backends;
+	}
+
+	get isListening(): boolean {
+		return this.listeningSinceMs !== undefined && !this.#servers.stopping;
+	}
+
+	/** It exits when its last request has ended. */
+	get hasExited(): boolean {
+		return this.#servers.stopping && this.streams.size === 0;
+	}
+
+	stop(): void {
+		this.#servers.stopping = true;
+	}
+
+	/** Returns the value of the longest key with which the URL begins. */
+	lookUp(url: string): string | undefined {
+		let longest = "";
+		for (const key of this.map.keys()) if (key.length > longest.length && url.startsWith(key)) longest = key;
+		return this.map.get(longest);
+	}
+
+	/** Executes a command of the Runtime API, and returns the whole reply. */
+	execute(command: string): string {
+		const [verb, subject] = command.split(" ", 2);
+
+		if (subject === "map") return this.#executeForMap(command);
+		if (subject === "ssl") return `${this.certificates.execute(command)}\n\n`;
+		if (subject === "stat") return this.#counters();
+		if (subject === "sess") return this.#sessions();
+		if (verb === "experimental-mode") return "\n\n";
+
+		this.#servers.uptimeS = Math.floor((this.#clock.monotonicMs() - this.#startedMs) / 1000);
+		return this.#servers.ask(command);
+	}
+
+	#executeForMap(command: string): string {
+		const [verb, , , key = "", value = ""] = command.split(" ");
+		if (verb === "show") return `${[...this.map].map((entry) => `0x1 ${entry.join(" ")}\n`).join("")}\n`;
+
+		if (verb === "add") {
+			// HAProxy adds a second entry, which the first one hides.
+			if (!this.map.has(key)) this.map.set(key, value);
+		} else if (!this.map.has(key)) return verb === "set" ? "entry not found.\n\n" : "Key not found.\n\n";
+		else if (verb === "set") this.map.set(key, value);
+		else this.map.delete(key);
+		return "\n";
+	}
+
+	#counters(): string {
+		const open = (name: string) => [...this.streams].filter(({ backend }) => backend === name).length;
+		const rows = [...this.backends.keys()].map((name) => `${name},BACKEND,${open(name)},\n`);
+		return `# pxname,svname,scur,\n${rows.join("")}\n`;
+	}
+
+	#sessions(): string {
+		const own = "0x1: proto=sockpair\n  frontend=GLOBAL (id=0 mode=cli), listener=? (id=0)\n";
+		const request = "0x2: proto=tcpv4\n  frontend=web (id=2 mode=http), listener=? (id=1)\n  txn=0x3 status=-1\n";
+		return `${own}${request.repeat(this.streams.size)}\n`;
+	}
+}

@@ -1,0 +1,110 @@
+import type { ModelServer } from "../../template/haproxy/testing/runtime-model.ts";
+import type { Container, Site } from "./containers.ts";
+import type { Scene } from "./events.ts";
+import type { Worker } from "./model/worker.ts";
+import { activeServers } from "./routing.ts";
+
+/** The default of ROUTE_HOLD. */
+const retries = 15;
+/** The balancer has this long, without a failure, to bring a container into HAProxy and its file. */
+const settleMs = 5_000;
+/** A reload may overtake a request that arrives after the balancer has read the counters. */
+const overtakeMs = 600;
+
+/** Sends requests the way HAProxy does, and checks invariant 3 for each. */
+export class Visitors {
+	readonly #scene: Scene;
+	/** The containers that the balancer has had time for. */
+	readonly #established = new Set<Container>();
+	/** The servers whose check has seen a refused connection. */
+	readonly #down = new WeakSet<ModelServer>();
+	open = 0;
+
+	constructor(scene: Scene) {
+		this.#scene = scene;
+	}
+
+	async visit(site: Site): Promise<void> {
+		const { world, containers } = this.#scene;
+		const startedMs = world.nowMs;
+		this.#noteEstablished();
+		const available = containers.of(site).filter((each) => this.#established.has(each));
+
+		this.open++;
+		const worker = world.pick(world.host.workers.filter(({ isListening }) => isListening));
+		const backend = worker?.lookUp(site.url) ?? "";
+		const isServed = worker !== undefined && (await this.#forward(worker, backend));
+		this.open--;
+		if (isServed) return;
+
+		const request = `the request for ${site.url} at ${startedMs} ms`;
+		const running = available.find(({ stoppedMs }) => stoppedMs === Infinity);
+		if (running !== undefined) world.fail(`available: ${request} has failed although ${running.name} runs`);
+
+		const successor = worker && this.#awaitedContainer(site, startedMs, worker);
+		// The backend with the previous rules must not serve a container that asks for more protection.
+		const lacksProtection = successor?.isProtected && !worker?.protectedBackends.has(backend);
+		if (successor !== undefined && !lacksProtection)
+			world.fail(`available: ${request} was not held for ${successor.name}`);
+	}
+
+	#noteEstablished(): void {
+		const { world, containers } = this.#scene;
+		for (const container of containers.byAddress.values()) {
+			if (Math.max(container.listensFromMs, world.disturbedUntilMs) + settleMs < world.nowMs)
+				this.#established.add(container);
+		}
+	}
+
+	/** Returns a container for which HAProxy had to hold the request. Failures end that promise. */
+	#awaitedContainer(site: Site, startedMs: number, worker: Worker): Container | undefined {
+		const { world, containers } = this.#scene;
+		const isOvertaken = (worker.replacedSinceMs ?? Infinity) < startedMs + overtakeMs;
+		if (isOvertaken || world.disturbedUntilMs + settleMs > startedMs) return undefined;
+
+		// A reload does not wait for a container that is starting. If that one stops, too, the request has no server.
+		const stopped = containers.history.filter(
+			(each) => each.site === site && each.stoppedMs > startedMs - 3_000 && each.stoppedMs !== Infinity,
+		);
+		if (stopped.length === 0 || !stopped.every((each) => this.#established.has(each))) return undefined;
+
+		return containers.of(site).find(({ listensFromMs }) => listensFromMs < startedMs + 8_000);
+	}
+
+	/** Returns whether a container has accepted the request. It stays with its worker and backend while it is retried. */
+	async #forward(worker: Worker, backend: string): Promise<boolean> {
+		const { world } = this.#scene;
+		const stream = { backend };
+		if (!worker.backends.has(backend)) return false;
+
+		worker.streams.add(stream);
+		let isServed = false;
+		let tried: ModelServer | undefined;
+		for (let attempt = 0; attempt <= retries && !isServed; attempt++) {
+			const up = this.#upServers(worker, backend);
+			tried = tried === undefined ? world.pick(up) : up[(up.indexOf(tried) + 1) % up.length];
+			isServed = tried !== undefined && this.#listens(tried);
+			if (isServed) break;
+
+			// HAProxy pauses between retries only while at most one server is up.
+			if (tried?.checks === "on") this.#down.add(tried);
+			if (up.length <= 1) await world.sleep(1_000);
+		}
+
+		worker.streams.delete(stream);
+		if (!worker.isListening) world.host.reap();
+		return isServed;
+	}
+
+	/** A replaced process runs no checks, so its servers stay down. */
+	#upServers(worker: Worker, backend: string): readonly ModelServer[] {
+		const servers = activeServers(worker, backend);
+		if (worker.isListening) for (const server of servers) if (this.#listens(server)) this.#down.delete(server);
+		return servers.filter((server) => !this.#down.has(server));
+	}
+
+	#listens({ address }: ModelServer): boolean {
+		const { world, containers } = this.#scene;
+		return (containers.byAddress.get(address)?.listensFromMs ?? Infinity) <= world.nowMs;
+	}
+}

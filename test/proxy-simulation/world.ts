@@ -1,0 +1,95 @@
+import type { Random } from "../../lib/env/index.ts";
+import { between, FakeClock, fakeRandom } from "../../lib/env/testing/index.ts";
+import { edgeBalancerFolder } from "../../lib/routes/local-routes.ts";
+import { routePaths } from "../../template/balancer/proxy/files.ts";
+import type { Disk } from "./model/disk.ts";
+import { Host } from "./model/host.ts";
+
+export const paths = routePaths(edgeBalancerFolder);
+
+/** The time, the chance and the machine of one run. */
+export class World {
+	readonly clock = new FakeClock();
+	readonly random: Random;
+	readonly disk: Disk = { config: "", map: new Map(), certificates: new Map() };
+	readonly host: Host;
+	/** The longest usual delay of a command or reply, and the share of replies that are late, cut off or missing. */
+	readonly latencyMs: number;
+	faultRate = 0;
+	/** HAProxy refuses every file until then. */
+	refusesUntilMs = 0;
+	/** The commands of the fence that wait in vain, and when the last one has ended. */
+	readonly #silences = { open: 0, endedMs: 0 };
+	/** Until then, a failure keeps the balancer from doing its job. */
+	disturbedUntilMs = 0;
+	/** The first broken invariant. */
+	violation: string | undefined;
+	readonly trace: ((line: string) => void) | undefined;
+
+	constructor(seed: number, trace?: (line: string) => void) {
+		this.random = fakeRandom(seed);
+		this.trace = trace && ((line) => trace(`${String(this.nowMs).padStart(6)} ${line}`));
+		this.latencyMs = this.pick([1, 1, 10, 40]);
+
+		const limitsMs = { exec: 40, read: 40, load: this.pick([50, 400, 1_500]) };
+		this.host = new Host({
+			clock: this.clock,
+			disk: this.disk,
+			paths,
+			durationMs: (step) => this.between(1, limitsMs[step]),
+			refusesFile: () => this.nowMs < this.refusesUntilMs,
+		});
+	}
+
+	get nowMs(): number {
+		return this.clock.monotonicMs();
+	}
+
+	between(low: number, high: number): number {
+		return between(this.random, low, high);
+	}
+
+	chance(share: number): boolean {
+		return this.random.next() < share;
+	}
+
+	pick<Item>(items: readonly Item[]): Item {
+		return items[this.between(0, items.length - 1)] as Item;
+	}
+
+	sleep(lowMs: number, highMs = lowMs): Promise<void> {
+		return new Promise((resolve) => this.clock.after(this.between(lowMs, highMs), resolve));
+	}
+
+	disturb(forMs: number): void {
+		this.disturbedUntilMs = Math.max(this.disturbedUntilMs, this.nowMs + forMs);
+	}
+
+	/** Records a faulty reply. Returns the function to call when its client has given it up. */
+	faultBegins(isForFence: boolean): () => void {
+		// The balancer waits this long for a reply.
+		if (!isForFence) this.disturb(10_000);
+		else this.#silences.open++;
+
+		return () => {
+			if (!isForFence) return;
+			this.#silences.open--;
+			this.#silences.endedMs = this.nowMs;
+		};
+	}
+
+	/** Until then, faulty replies have kept process 1 from changing HAProxy. */
+	get silentUntilMs(): number {
+		return this.#silences.open > 0 ? this.nowMs : this.#silences.endedMs;
+	}
+
+	fail(violation: string): void {
+		this.trace?.(`VIOLATION ${violation}`);
+		this.violation ??= violation;
+	}
+
+	/** Runs a task in the background. An exception ends the run, as it would end the real process. */
+	start(task: Promise<unknown>): void {
+		task.catch((error: unknown) => this.fail(`unexpected ${String(error)}`));
+	}
+}
