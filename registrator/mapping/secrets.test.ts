@@ -12,7 +12,9 @@ function map(draft: ContainerDraft, compat = false) {
 
 const secretNames =
 	`KEY PASSWORD_DB API_KEYS TOKEN_BILLING SECRETKEY DBPASSWORD DBPASS APIKEY_2 AUTHTOKEN PASS_ADMIN PWD
-	AUTHORIZATION CREDENTIALS SECRET_ID PASSWORD_SERVER ACCESSKEY PUBLIC_KEY_SECRET SALT JWT ROUTE_TOKEN`.split(/\s+/);
+	AUTHORIZATION CREDENTIALS SECRET_ID PASSWORD_SERVER ACCESSKEY PUBLIC_KEY_SECRET SALT JWT ROUTE_TOKEN BASE64_64_APP`.split(
+		/\s+/,
+	);
 
 it.each(secretNames)("leaves SERVICE_%s out of Meta, and names it in a warning", (name) => {
 	const { meta, warnings } = map({ environment: { [`SERVICE_${name}`]: "hush" } });
@@ -39,6 +41,12 @@ it.each([
 	"orders:hush@tcp(db:3306)/orders",
 	"orders:hush@db:5432",
 	"--db-password=hush",
+	"--user me --password hush",
+	"--requirepass hush",
+	"-token hush -v",
+	"curl -u me:hush https://api.test",
+	"mysql -h db -phush",
+	"auth=me:hush",
 	'{"user": "me", "password": "hush"}',
 	"X-Api-Key: hush",
 	"Bearer hush",
@@ -53,6 +61,21 @@ it.each([
 
 	expect(meta).toEqual({});
 	expect(warnings).toEqual([expect.stringMatching(/^(?!.*hush).*UPSTREAM_URL looks like a secret/s)]);
+});
+
+it.each([
+	["AUTH", "admin:hush", false],
+	["BASIC_AUTH", "admin:$apr1$hush", false],
+	["LOGIN", "admin:hush", false],
+	["AUTH", "oidc", true],
+	["AUTH", "auth.test:9000", true],
+	["AUTH", "https://auth.test", true],
+	["USER", "1000:1000", true],
+	["ARGS", "--password-file /run/db --token --user 1000:1000 -p 80", true],
+])("keeps SERVICE_%s=%s: %s", (name, value, isKept) => {
+	expect(map({ environment: { [`SERVICE_${name}`]: value } }).meta).toEqual(
+		isKept ? { [name.toLowerCase()]: value } : {},
+	);
 });
 
 const harmlessNames =

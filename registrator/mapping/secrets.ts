@@ -9,7 +9,7 @@ const searchedLengthMax = 512;
 const secretWord = /password|passwd|passphrase|secret(?!ar)|credential/;
 /** Words that usually mean a secret. They must end there, because of `keycloak`, `tokenizer` and `passive`. */
 const likelySecretWord =
-	/(?:^|_)(?:[a-z]*tokens?|(?:api|access|account|admin|app|auth|client|crypto|encryption|license|master|priv|private|service|session|shared|sign|signing|ssh|ssl|tls)?keys?|(?:admin|db|ftp|mail|root|smtp|user|[a-z]*sql|redis)?(?:pass|pwd|pw)|salt|pepper|creds|psk|jwt|bearer|authorization)\d*(?:_|$)/;
+	/(?:^|_)(?:[a-z]*tokens?|(?:api|access|account|admin|app|auth|client|crypto|encryption|license|master|priv|private|service|session|shared|sign|signing|ssh|ssl|tls)?keys?|(?:admin|db|ftp|mail|root|smtp|user|[a-z]*sql|redis|require)?(?:pass|pwd|pw)|salt|pepper|creds|psk|jwt|bearer|authorization)\d*(?:_|$)/;
 
 /** Keys that unlock nothing. */
 const harmlessKey = /(?<=^|_)(?:public|routing|partition|shard|sort|cache|idempotency|foreign)_keys?(?=_|$)/g;
@@ -20,7 +20,15 @@ const describingEnd =
 const describingName =
 	/_(?:id|alg|audience|bits|count|days|field|format|header|host|hours|interval|issuer|limit|method|minutes|mode|ms|port|prefix|provider|rate|scopes?|seconds|server|service|size|store|type|version)$|(?:^|_)(?:max|min|num)_/;
 
+/** Names whose value is a secret if it has the form `user:password`. `AUTH=oidc` only names a method. */
+const loginName = /(?:^|_)(?:[a-z]*auth|logins?|users?|userpass|account)(?:_|$)/;
+const userAndPassword = /^[^\s:/]+:(?!\/\/|\d{1,5}(?:$|[/,]))\S+/;
+/** Coolify generates random secrets under these names. */
+const generatedName = /^(?:real)?base64_|^hex_\d+_/;
+
 const secretValues = [
+	// The options of curl and mysql.
+	/(?:^|\s)(?:-u|--user)[\s=]*["']?[^\s:]+:(?!\d+(?:\s|$))\S|\bmysql\w*\s(?:.*\s)?-p\S/,
 	// A URL with a password, or with a token as its user.
 	/:\/\/[^\s/:@]*:(?!\d+[/?#,;])\S+@|:\/\/[\w-]{20,}@/,
 	// `user:password@host` without a scheme. Mail addresses and images with a digest look alike.
@@ -59,7 +67,9 @@ function isSecret(key: string, value: string): boolean {
 
 	const text = value.slice(0, searchedLengthMax);
 	if (isSecretPair(key.slice(0, searchedLengthMax), text)) return true;
-	return secretValues.some((form) => form.test(text)) || hasSecretField(text) || hasBasicAuth(text);
+	return (
+		secretValues.some((form) => form.test(text)) || hasSecretField(text) || hasSecretOption(text) || hasBasicAuth(text)
+	);
 }
 
 function isSecretPair(name: string, value: string): boolean {
@@ -67,7 +77,16 @@ function isSecretPair(name: string, value: string): boolean {
 
 	const words = name.replaceAll(/[^a-z0-9]/g, "_").replaceAll(harmlessKey, "");
 	if (describingEnd.test(words)) return false;
-	return secretWord.test(words) || (likelySecretWord.test(words) && !describingName.test(words));
+	if (secretWord.test(words) || generatedName.test(words)) return true;
+
+	const isLogin = loginName.test(words) && userAndPassword.test(value);
+	return (isLogin || likelySecretWord.test(words)) && !describingName.test(words);
+}
+
+/** Returns whether a command line has a secret as the word after its option, as in `--password hunter2`. */
+function hasSecretOption(text: string): boolean {
+	const options = text.matchAll(/(?:^|\s)--?([\w.-]+)(?=\s+([^\s-]\S*))/g);
+	return [...options].some(({ 1: name = "", 2: value = "" }) => isSecretPair(name.toLowerCase(), value));
 }
 
 /** Returns whether a connection string, a query, a list of options or JSON has a field with a secret. */
