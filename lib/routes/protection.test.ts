@@ -3,7 +3,7 @@ import { isProtectiveSet, routeProtection } from "./protection.ts";
 
 it.each([
 	[{}, "none"],
-	[{ router: "a", route53_zone: "b", routes_file: "c" }, "none"],
+	[{ router: "a", route53_zone: "b", routes_file: "c", route_prefix: "/api" }, "none"],
 	[{ route: "shop.example.com", route_compress: "true", route_header_x_a: "b" }, "routed"],
 	[{ route: "internal.example.com" }, "routed"],
 	[{ route: "shop.example.com", route_allow: "192.0.2.7" }, "protected"],

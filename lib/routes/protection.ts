@@ -10,8 +10,10 @@ const harmlessOption =
 /** Also matches near misses such as `route2_allow`, but neither `router` nor `route53_zone`. */
 const routeKey = /^route(?!53)s?(?:[\W_]*\d+)?(?:[\W_]+(.*))?$/;
 
-/** A key such as `routes_file` has nothing to do with routes, unless it begins like a protection. */
-const strictRouteKey = /^route(?:_\d+)?(?:_|$)|allow|auth|callers/;
+/** Other tools have keys such as `route_prefix` and `routes`, so these count only next to a route of ours. */
+const addressKey = /^route(?:_\d+)?$/;
+/** These options ask for protection even if their route is missing or misspelled. */
+const evidentProtection = /^(?:allow|auth|forward_auth|callers|problem)$/;
 
 const privateHost = new RegExp(`\\.(?:${privateDomains.join("|")})\\.?(?:[:/,\\s]|$)`, "i");
 
@@ -31,17 +33,20 @@ export type RouteProtection =
 
 /** Returns whether an instance's Meta or its tags for fabio ask for protection. */
 export function routeProtection(meta: Readonly<Record<string, string>>, tags: readonly string[]): RouteProtection {
-	let isRouted = false;
+	const entries = Object.entries(meta).map(
+		([name, value]) => [name.toLowerCase().replaceAll("-", "_"), value] as const,
+	);
+	const addresses = entries.filter(([key, value]) => addressKey.test(key) && value !== "");
+	const isRouted = addresses.length > 0;
 
-	for (const [name, value] of Object.entries(meta)) {
-		const key = name.toLowerCase().replaceAll("-", "_");
-		const match = routeKey.exec(key);
-		if (match === null || !strictRouteKey.test(key)) continue;
+	if (addresses.some(([, value]) => privateHost.test(value))) return { kind: "protected", cause: "a private name" };
 
-		const option = match[1];
-		if (option === undefined && privateHost.test(value)) return { kind: "protected", cause: "a private name" };
-		if (option !== undefined && !isHarmlessOption(option)) return { kind: "protected", cause: key.toUpperCase() };
-		isRouted ||= option === undefined && value !== "";
+	for (const [key] of entries) {
+		const option = routeKey.exec(key)?.[1];
+		if (option === undefined) continue;
+
+		const protects = isRouted ? !isHarmlessOption(option) : evidentProtection.test(option);
+		if (protects) return { kind: "protected", cause: key.toUpperCase() };
 	}
 
 	const isRestricted = tags.some((tag) => /^\s*urlprefix-.*\s(?:allow|deny|auth)=/.test(tag));
