@@ -9,24 +9,25 @@ export function announcedState(
 	{ sources, command, file }: Pick<Config, "sources" | "command" | "file">,
 	answered: { has(id: string): boolean },
 	latest: { readonly atMs: number; readonly cause: string } | undefined,
+	problem?: string,
 ): ReturnType<AnnouncedTool["state"]> {
 	const missing = sources.filter(({ id }) => !answered.has(id));
 	const isReady = missing.length === 0;
 	const program = programOf(command?.words ?? []);
 	const destination = file === undefined || file.path === "-" ? "" : file.path;
 	return {
-		Ready: isReady,
+		Ready: isReady && problem === undefined,
 		Summary: `Sources that have answered: ${sources.length - missing.length} of ${sources.length}`,
 		Files: [
 			{
 				Name: program === "" ? "environment" : `environment of ${program}`,
 				Destination: destination,
-				State: isReady ? "rendered" : "waiting",
+				State: problem !== undefined ? "failed" : isReady ? "rendered" : "waiting",
 				WaitsFor: missing.map(nameOf),
 				Uses: sources.flatMap((source) => useOf(source) ?? []),
 				ChangedAt: latest === undefined ? "" : new Date(latest.atMs).toISOString(),
 				Cause: latest?.cause ?? "",
-				Error: "",
+				Error: problem ?? "",
 				Diff: "",
 			},
 		],

@@ -57,7 +57,7 @@ export function checkStart(
 	if (obstacle !== undefined) throw new DiscoError("COMMAND_NOT_STARTED", `command ${invocation.program}: ${obstacle}`);
 }
 
-/** Errors: `COMMAND_NOT_FOUND`, `COMMAND_NOT_EXECUTABLE`, `COMMAND_NOT_STARTED`. */
+/** Errors: `COMMAND_NOT_FOUND`, `COMMAND_NOT_EXECUTABLE`, `VARIABLE_UNUSABLE`. */
 function prepare(command: Pick<Command, "words">, variables: Variables, path: string | undefined) {
 	const { file: name, args } = commandInvocation(command);
 	checkVariables(variables);

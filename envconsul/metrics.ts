@@ -14,10 +14,10 @@ export const envMetrics = {
 		type: "counter",
 		help: "Changes that the running command was informed of by a signal or a command (-on-change).",
 	},
-	disco_env_ready: { type: "gauge", help: "1 when every source has answered." },
+	disco_env_ready: { type: "gauge", help: "1 when every source has responded and the variables are applied." },
 	disco_env_refused_total: {
 		type: "counter",
-		help: "Changes that were not applied, because files could not be written.",
+		help: "Changes that were not applied, because a file could not be written or a command could not run.",
 	},
 	disco_env_secret_expiry_seconds: {
 		type: "gauge",

@@ -12,6 +12,7 @@ import { exitCode, exitCodeOfChild, exitCodeOfError } from "./exit-code.ts";
 import { LeaseDeadline } from "./lease-deadline.ts";
 import type { EnvStatus } from "./metrics.ts";
 import { Outputs } from "./outputs.ts";
+import { Refusal } from "./refusal.ts";
 import { createRestarts, type Restarts, type RestartTurn } from "./restarts.ts";
 import { openSession, type Session } from "./session.ts";
 import { type Wanted, type WantedSource, wantedFrom } from "./wanted.ts";
@@ -57,6 +58,7 @@ class ChildRunner implements Runner {
 	readonly #restarts: Restarts;
 	readonly #changeCommand: ChangeCommand;
 	readonly #deadline: LeaseDeadline;
+	readonly #refusal: Refusal;
 	readonly #variables = new AppliedVariables();
 	readonly #counts = { starts: 0, notifications: 0, refused: 0 };
 	#config: Config;
@@ -80,6 +82,7 @@ class ChildRunner implements Runner {
 		this.#outputs = new Outputs(logger, options.print);
 		this.#restarts = createRestarts(clock, logger);
 		this.#changeCommand = new ChangeCommand({ ...options, outputs: this.#outputs });
+		this.#refusal = new Refusal(clock);
 		this.#deadline = new LeaseDeadline(clock, () => {
 			this.#variables.reconsider();
 			void this.#update();
@@ -103,6 +106,7 @@ class ChildRunner implements Runner {
 			logger,
 			matters: () => this.#isOutdated(),
 			covered: () => this.#wanted() !== undefined,
+			problem: () => this.#problem(),
 			onChange: () => void this.#update(),
 			onFailure: (error) => this.#fail(error),
 		});
@@ -177,13 +181,15 @@ class ChildRunner implements Runner {
 		const isUsable = newest !== undefined && this.#canStart(newest, undefined) && (await this.#rewrite(newest));
 
 		if (isUsable || config === this.#config) this.#variables.force(false);
+
+		// Newer variables that were refused are checked again next, which then reports them in the status.
 		await (isUsable ? this.#activate(newest, this.#config) : this.#activate(checked, config));
-		if (!isUsable && newest !== undefined) this.#variables.refuse(newest);
 	}
 
 	/** Starts the child with variables that are already in the files. Returns false if there is nothing more to do. */
 	async #activate(next: Wanted, config: Config): Promise<boolean> {
 		this.#variables.apply(next);
+		this.#refusal.clear();
 		this.#deadline.clear();
 		if (this.#endCode !== undefined) return false;
 		if (config.command !== undefined) await this.#start(config.command, next.child);
@@ -254,6 +260,7 @@ class ChildRunner implements Runner {
 				await this.#resume(next, config);
 			} else {
 				variables.apply(next);
+				this.#refusal.clear();
 				this.#deadline.clear();
 				if (onChange.kind === "signal") await this.#notify(child, onChange.signal, reason);
 			}
@@ -303,6 +310,7 @@ class ChildRunner implements Runner {
 		if (this.#changeCommand.hasFailed && outcome !== undefined) variables.invalidate();
 		if (outcome === "applied") {
 			variables.apply(next);
+			this.#refusal.clear();
 			this.#deadline.clear();
 			await turn?.settled(next.version, this.#child);
 		} else if (outcome === "failed") {
@@ -313,9 +321,28 @@ class ChildRunner implements Runner {
 	}
 
 	#refuse(next: Wanted, error: unknown): void {
-		this.#variables.refuse(next);
-		this.#counts.refused++;
-		this.#options.logger.error(`${errorMessage(error)}; nothing was changed`);
+		const variables = this.#variables;
+		const wasForced = variables.isForced;
+		variables.refuse(next);
+
+		if (this.#refusal.reasonFor(next.child) !== errorMessage(error)) {
+			this.#counts.refused++;
+			this.#options.logger.error(`${errorMessage(error)}; nothing was changed`);
+		}
+
+		void this.#refusal.record(next.child, error, this.#config.retriesCommands, () => {
+			if (wasForced) variables.force(true);
+			variables.reconsider();
+			void this.#update();
+		});
+	}
+
+	/** Returns why the current variables are not applied, if that has failed. */
+	#problem(): string | undefined {
+		if (this.#changeCommand.hasFailed) return "the -on-change command has not succeeded; see the log of disco-env";
+
+		const reason = this.#refusal.reasonFor(this.#wanted()?.child);
+		return reason && this.#options.secrets.redactor.redact(reason);
 	}
 
 	/**
@@ -384,7 +411,7 @@ class ChildRunner implements Runner {
 		const isRunning = this.#child !== undefined && !this.#child.program.hasExited;
 		return {
 			isReady:
-				this.#session?.answers() !== undefined && this.#variables.last !== undefined && !this.#changeCommand.hasFailed,
+				this.#session?.answers() !== undefined && this.#variables.last !== undefined && this.#problem() === undefined,
 			isRunning,
 			expiries: this.#options.secrets.expiries(),
 			counts: this.#counts,
@@ -427,6 +454,7 @@ class ChildRunner implements Runner {
 		this.#endCode ??= code;
 		this.#session?.close();
 		this.#deadline.clear();
+		this.#refusal.clear();
 		// Release the lock first, because other programs wait for it.
 		void Promise.all([this.#changeCommand.close(), this.#restarts.close()]).then(() => this.#resolveFinished(code));
 	}

@@ -39,6 +39,8 @@ export function openSession(options: {
 	/** Called when a secret was replaced, with the monotonic time at which the previous one stops working. */
 	readonly onReplaced: (formerEndMs: number) => void;
 	readonly matters: () => boolean;
+	/** Returns why the current variables are not applied, if that has failed. */
+	readonly problem: () => string | undefined;
 	readonly onChange: () => void;
 	readonly onFailure: (error: unknown) => void;
 	/** Returns whether the command can be started although the agent does not answer. */
@@ -58,7 +60,7 @@ export function openSession(options: {
 	const tool = {
 		name: "disco-env",
 		version: async () => (await import("../lib/version.ts")).version,
-		state: () => announcedState(config, answers, latest),
+		state: () => announcedState(config, answers, latest, options.problem()),
 	};
 	const client: Client = createClient({
 		...config.client,

@@ -6,7 +6,7 @@ import type { Execution } from "./exec-arguments.ts";
 /** The kernel also stores the program's path, and a script's interpreter. */
 const reservedBytes = 4096;
 
-/** Checks that the system can pass each variable to a program. Error: `COMMAND_NOT_STARTED`. */
+/** Checks that the system can pass each variable to a program. Error: `VARIABLE_UNUSABLE`. */
 export function checkVariables(variables: Variables): void {
 	for (const [name, value] of variables) {
 		if (name.includes("\0") || Buffer.from(value).includes(0)) {
@@ -20,7 +20,7 @@ export function checkVariables(variables: Variables): void {
 	}
 }
 
-/** Checks that the arguments and variables fit together. Error: `COMMAND_NOT_STARTED`. */
+/** Checks that the arguments and variables fit together. Error: `VARIABLE_UNUSABLE`. */
 export function checkSize({ file, args, env }: Execution, variables: Variables): void {
 	// Values that are not UTF-8 are passed in one argument.
 	const binary = [...variables].filter(([, value]) => typeof value !== "string");
@@ -47,5 +47,5 @@ function largestName(variables: readonly (readonly [string, Value])[]): string {
 }
 
 function refusal(name: string, reason: string): DiscoError {
-	return new DiscoError("COMMAND_NOT_STARTED", `variable ${JSON.stringify(name)} ${reason}; change or exclude the key`);
+	return new DiscoError("VARIABLE_UNUSABLE", `variable ${JSON.stringify(name)} ${reason}; change or exclude the key`);
 }

@@ -207,17 +207,23 @@ describe("functions that only disco-env has", () => {
 		await seen("start", 2);
 	});
 
-	test.each(["", " argument"])("a program that has been deleted is not stopped for a restart%s", async (rest) => {
+	test.each(["", " argument"])("a restart waits for a program that is missing%s", async (rest) => {
 		const script = join(folder, "deleted.sh");
 		writeFileSync(script, "#!/bin/sh\necho running\nexec sleep 1000\n", { mode: 0o755 });
 		await agent.client.kv.put("app/A", "1");
-		const program = start(["-prefix", "app", "-exec", script + rest]);
+		const status = `127.0.0.1:${await freePort("127.0.0.1")}`;
+		const program = start(["-prefix", "app", "-http", status, "-exec", script + rest]);
 		await eventually("the start", () => program.output().includes("running"));
 
 		rmSync(script);
 		await agent.client.kv.put("app/A", "2");
 		await eventually("the report", () => /deleted.sh: no such.*nothing was changed/.test(program.output()));
 		expect(program.output()).not.toContain("restarting");
+		expect((await fetch(`http://${status}/ready`)).status).toBe(503);
+
+		writeFileSync(script, "#!/bin/sh\necho back with $A\nexec sleep 1000\n", { mode: 0o755 });
+		await eventually("the retry", () => program.output().includes("back with 2"));
+		expect((await fetch(`http://${status}/ready`)).status).toBe(200);
 	});
 
 	test("names settings that have no effect", async () => {
