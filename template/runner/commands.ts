@@ -138,9 +138,9 @@ export class TemplateCommands {
 			const { verify, rollBack } = state.spec;
 			const error = commandError ?? (verify && (await this.#attempt(verify, [state])));
 
-			// During a stop, the error may be an effect of the stop, and the command with the old file could not end either.
-			const isRolledBack =
-				error !== undefined && rollBack !== undefined && state.canRollBack && !this.#options.isStopping();
+			// A command that was killed together with the tool may have restarted both, so its file must stay.
+			const isInterrupted = this.#options.isStopping() && outcomeOfError(error) === "unknown";
+			const isRolledBack = error !== undefined && rollBack !== undefined && state.canRollBack && !isInterrupted;
 
 			if (error === undefined) await this.#succeed(state);
 			else if (isRolledBack) await this.#rollBack(state, rollBack, error, commandError !== undefined);
@@ -175,7 +175,7 @@ export class TemplateCommands {
 		hasCommandFailed: boolean,
 	): Promise<void> {
 		const { attempts } = state;
-		const isUnknown = hasCommandFailed && outcomeOfError(error) === "unknown";
+		const isUnknown = hasCommandFailed && (outcomeOfError(error) === "unknown" || this.#options.isStopping());
 		const pauseMs = await attempts.end(isUnknown ? "unknown" : "failed");
 
 		// After an unknown outcome, the run with the old file is the one attempt that may follow.
