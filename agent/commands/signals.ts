@@ -1,6 +1,8 @@
 import { isUnderNohup } from "../../lib/process/nohup.ts";
+import { imageStopSignals } from "../../lib/process/process-one.ts";
 
 interface StopSignals {
+	/** Its reason is an `AbortError` with the name of the signal as its message. */
 	readonly signal: AbortSignal;
 	release(): void;
 }
@@ -15,16 +17,23 @@ export function untilSignals(): StopSignals {
  * stop them first. Under `nohup`, SIGHUP is ignored.
  */
 export function untilFatalSignals(): StopSignals {
-	const fatal: readonly NodeJS.Signals[] = ["SIGINT", "SIGTERM", "SIGQUIT", "SIGUSR2", "SIGALRM"];
+	const fatal: readonly NodeJS.Signals[] = [
+		"SIGINT",
+		"SIGTERM",
+		"SIGQUIT",
+		"SIGUSR2",
+		"SIGALRM",
+		...imageStopSignals(),
+	];
 	return isUnderNohup() ? abortOn(fatal, ["SIGHUP"]) : abortOn([...fatal, "SIGHUP"], []);
 }
 
 function abortOn(aborting: readonly NodeJS.Signals[], ignored: readonly NodeJS.Signals[]): StopSignals {
 	const controller = new AbortController();
-	const handled = [...aborting, ...ignored];
+	const handled = new Set([...aborting, ...ignored]);
 
 	const onSignal = (signal: NodeJS.Signals) => {
-		if (aborting.includes(signal)) controller.abort();
+		if (aborting.includes(signal)) controller.abort(new DOMException(signal, "AbortError"));
 	};
 	for (const signal of handled) process.on(signal, onSignal);
 

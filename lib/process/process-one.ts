@@ -68,6 +68,11 @@ export function isMainProcess(): boolean {
 	return process.ppid === 1 && processFile(1, "cmdline").split("\0")[1] === "--";
 }
 
+/** Returns the signals with which the images of nginx and HAProxy are stopped, if this is a container's main process. */
+export function imageStopSignals(): readonly NodeJS.Signals[] {
+	return isMainProcess() ? ["SIGQUIT", "SIGUSR1"] : [];
+}
+
 /** Copies the variables from process 1 that the shell has dropped, because their names are not valid in a shell. */
 function restoreVariables(): void {
 	const entries = Buffer.from(processFile(1, "environ"), "latin1").toString("utf8").split("\0");

@@ -11,6 +11,8 @@ type Tree = readonly ProcessInfo[];
 const shellName = /^(?:a|ba|da|k|mk|z)?sh$/;
 /** Programs that wait for their child after SIGINT, because they expect the terminal to signal it. */
 const runnerName = /^(?:make|go|time)$/;
+/** Programs that kill their child two seconds after they have got a signal to end. */
+const impatientName = /^(?:su|runuser)$/;
 const packageManagerName = /^(?:npm|npx|pnpm|yarn)(?:-cli)?(?:\.c?js)?$/;
 
 function kindOf({ pid }: ProcessInfo): "shell" | "runner" | "package manager" | "program" {
@@ -20,12 +22,17 @@ function kindOf({ pid }: ProcessInfo): "shell" | "runner" | "package manager" | 
 	const name = first === "node" || first === "busybox" ? second : first;
 
 	if (shellName.test(name)) return "shell";
-	if (runnerName.test(name)) return "runner";
+	if (runnerName.test(name) || impatientName.test(name)) return "runner";
 	return packageManagerName.test(name) ? "package manager" : "program";
 }
 
 export function isWrapper(member: ProcessInfo): boolean {
 	return kindOf(member) !== "program";
+}
+
+/** Returns whether a wrapper must not get a signal to end, because it would not let its program finish. */
+export function isImpatient(member: ProcessInfo, tree: Tree): boolean {
+	return impatientName.test(member.name) && childrenOf(member, tree).length > 0;
 }
 
 /** Returns whether a script evidently has a `trap` for the signal. */
@@ -70,7 +77,8 @@ export function stopRecipients(root: ProcessInfo, tree: Tree, signal: NodeJS.Sig
 
 	// A package manager forwards the signal to its child, which is enough unless that is a shell.
 	const children = childrenOf(root, tree).filter((child) => kind !== "package manager" || kindOf(child) === "shell");
-	return [root, ...children.flatMap((child) => stopRecipients(child, tree, signal))];
+	const below = children.flatMap((child) => stopRecipients(child, tree, signal));
+	return isImpatient(root, tree) ? below : [root, ...below];
 }
 
 /** Returns the programs that handle the signal, without the wrappers and log filters around them, which it would kill. */

@@ -162,8 +162,8 @@ export class SupervisedProgram {
 	}
 
 	/** Sends the kill signal, and SIGKILL after the timeout. Resolves when no process is left. Can be called several times. */
-	stop(): Promise<void> {
-		this.#stopped ??= this.#stop();
+	stop(killSignal = this.#spec.killSignal): Promise<void> {
+		this.#stopped ??= this.#stop(killSignal);
 		return this.#stopped;
 	}
 
@@ -184,8 +184,8 @@ export class SupervisedProgram {
 		this.#termination = { signal, sent };
 	}
 
-	async #stop(): Promise<void> {
-		const { killSignal, killTimeoutMs } = this.#spec;
+	async #stop(killSignal: NodeJS.Signals | undefined): Promise<void> {
+		const { killTimeoutMs } = this.#spec;
 		const processes = this.#processes;
 
 		const isEnding = this.hasExited && this.wasAskedToEnd;

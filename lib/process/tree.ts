@@ -1,6 +1,6 @@
 import { groupRuns, signalGroup, signalProcess } from "./group.ts";
 import { catches, ignores, listProcesses, type ProcessInfo, processLink, readProcess } from "./process-table.ts";
-import { handlesReload, isWrapper, reloadRecipients, rootsOf, stopRecipients } from "./recipients.ts";
+import { handlesReload, isImpatient, isWrapper, reloadRecipients, rootsOf, stopRecipients } from "./recipients.ts";
 
 /**
  * A harmless open file that all processes of a tree inherit. It identifies daemons, which have neither a parent nor a process group that leads to
@@ -113,7 +113,8 @@ export class ProcessTree implements ProcessSet {
 	/** Command lines rely on a signal to their group, as in consul-template. It also interrupts a command that delays a trap. */
 	#askGroup(members: readonly ProcessInfo[], signal: NodeJS.Signals): void {
 		const inGroup = members.filter(({ group }) => group === this.#child.pid);
-		for (const member of inGroup) if (isWrapper(member) || !isWorker(member)) this.#askOnce(member, signal);
+		const patient = inGroup.filter((member) => !isImpatient(member, members));
+		for (const member of patient) if (isWrapper(member) || !isWorker(member)) this.#askOnce(member, signal);
 	}
 
 	terminateRest(signal: NodeJS.Signals, isOverdue: boolean): void {
@@ -127,7 +128,8 @@ export class ProcessTree implements ProcessSet {
 			for (const member of stopRecipients(orphan, members, effective)) this.#askOnce(member, effective);
 		}
 
-		if (isOverdue) for (const member of members) if (!isWorker(member)) this.#askOnce(member, signal);
+		if (!isOverdue) return;
+		for (const member of members) if (!isWorker(member) && !isImpatient(member, members)) this.#askOnce(member, signal);
 	}
 
 	#askOnce(member: ProcessInfo, signal: NodeJS.Signals): void {

@@ -5,7 +5,7 @@ import { signalProcess } from "../../lib/process/group.ts";
 import { readProcess } from "../../lib/process/process-table.ts";
 import { newHost } from "../support/addresses.ts";
 import { type DevAgent, discoWords, startDevAgent } from "../support/dev-agents.ts";
-import { eventually } from "../support/programs.ts";
+import { eventually, outcome } from "../support/programs.ts";
 
 /** Tests that the children of `disco lock` and `disco watch` do not outlive them. */
 
@@ -45,6 +45,17 @@ test.each([
 	started.signal(signal);
 	expect(await started.exited).toEqual([0, null]);
 	expect(started.isJobAlive()).toBe(false);
+});
+
+test.each([
+	["lock jobs/usr1", "USR1"],
+	["watch -type=nodes", "QUIT"],
+])("as process 1, disco %s passes SIG%s on", async (args, signal) => {
+	const script = `trap 'echo graceful; exit' ${signal}; kill -${signal} 1; while :; do sleep 0.02; done`;
+	const words = ["--pid", "--fork", "--mount-proc", "--kill-child", ...discoWords, ...args.split(" "), script];
+
+	const { exitCode, stdout } = await outcome("unshare", words, { env: { CONSUL_HTTP_ADDR: agent.address } });
+	expect({ exitCode, stdout }).toEqual({ exitCode: 0, stdout: "graceful\n" });
 });
 
 test("the job of a killed disco lock is ended", async () => {

@@ -156,6 +156,18 @@ test.each(isLong ? longTable : shortTable)("%s %s, started as %s", async (action
 	expect(tool.output().match(/\[INFO\].* started /g)).toHaveLength(action === "template reloads" ? 1 : 2);
 });
 
+test.each(["su -c", "runuser -u root -- sh -c"])("behind %s, a program gets its time to finish", async (wrapper) => {
+	// These wrappers kill their child two seconds after SIGTERM.
+	const script = "trap 'sleep 2.5; echo finished; exit' TERM; echo working; while :; do sleep 0.05; done";
+	const exec = { command: [...wrapper.split(" "), "exec ./app.sh"] };
+	const tool = startTool("template", "words", { exec }, { "app.sh": `#!/bin/sh\n${script}\n` });
+	await whileRunning([tool], "the start", () => tool.output().includes("working"));
+
+	tool.signal("SIGTERM");
+	await once(tool.child, "close");
+	expect(tool.output()).toContain("finished");
+});
+
 /** Reads a line from the terminal, and then reports who sends it SIGINT. The kernel has the PID 0. */
 const interactive = `import signal
 signal.pthread_sigmask(signal.SIG_BLOCK, [signal.SIGINT])
