@@ -1,6 +1,7 @@
 import { get } from "node:http";
 import { connect } from "node:net";
-import { type Clock, pause } from "../lib/env/index.ts";
+import { Backoff } from "../lib/backoff.ts";
+import type { Clock } from "../lib/env/index.ts";
 import { DiscoError } from "../lib/errors.ts";
 
 /** The address at which a child reports that it is ready. */
@@ -13,8 +14,7 @@ export interface ReadyProbe {
 }
 
 /** Pauses between attempts. The first one is short, because most commands are ready immediately. */
-const pauseMsFirst = 25;
-const pauseMsMax = 400;
+const retryDelay = { firstMs: 25, maxMs: 400 };
 /** Time-out of one attempt. */
 const attemptMs = 5_000;
 
@@ -49,13 +49,12 @@ export async function untilReady(
 	{ timeoutMs, clock, signal }: { readonly timeoutMs: number; readonly clock: Clock; readonly signal: AbortSignal },
 ): Promise<boolean> {
 	const deadlineMs = clock.monotonicMs() + timeoutMs;
-	let pauseMs = pauseMsFirst;
+	const backoff = new Backoff(retryDelay);
 	while (!signal.aborted) {
 		const restMs = deadlineMs - clock.monotonicMs();
 		if (restMs <= 0) return false;
 		if (await (probe.kind === "tcp" ? connects : answers)(probe, Math.min(restMs, attemptMs))) return !signal.aborted;
-		await pause(pauseMs, clock, signal);
-		pauseMs = Math.min(pauseMsMax, pauseMs * 2);
+		await backoff.wait(clock, signal);
 	}
 	return false;
 }

@@ -1,4 +1,5 @@
-import { type Activity, type Clock, pause } from "../lib/env/index.ts";
+import { Backoff } from "../lib/backoff.ts";
+import type { Activity, Clock } from "../lib/env/index.ts";
 import { DiscoError, errorCode, errorMessage } from "../lib/errors.ts";
 import type { Logger } from "../lib/log/index.ts";
 import { type Balancer, balancersOf } from "./balancers.ts";
@@ -225,11 +226,11 @@ export function createContainerWatch(options: ContainerWatchOptions): ContainerW
 	return {
 		list,
 		async run(signal) {
-			let pauseMs = pauseMsFirst;
+			const backoff = new Backoff({ firstMs: pauseMsFirst, maxMs: pauseMsMax });
 			while (!signal.aborted) {
 				const ended = new DiscoError("DOCKER_EVENTS_ENDED", `Docker at ${docker.address} ended its event stream`);
 				const problem = await follow(signal, () => {
-					pauseMs = pauseMsFirst;
+					backoff.reset();
 					news.say("stream", []);
 				}).then(
 					() => ended,
@@ -241,8 +242,7 @@ export function createContainerWatch(options: ContainerWatchOptions): ContainerW
 				if (!repair) throw problem;
 				status.dockerProblem = errorMessage(problem);
 				news.say("stream", [{ level: "warn", text: `${errorMessage(problem)}; reconnecting` }]);
-				await pause(pauseMs, clock, signal);
-				pauseMs = Math.min(pauseMs * 2, pauseMsMax);
+				await backoff.wait(clock, signal);
 			}
 		},
 	};

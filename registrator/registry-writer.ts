@@ -1,3 +1,4 @@
+import { Backoff } from "../lib/backoff.ts";
 import type { Clock, Timer } from "../lib/env/index.ts";
 import { DiscoError, errorMessage } from "../lib/errors.ts";
 import type { Fields, Logger } from "../lib/log/index.ts";
@@ -112,8 +113,9 @@ export function createRegistryWriter(options: RegistryWriterOptions): RegistryWr
 		if (probe !== undefined || closed) return;
 		status.registryReachable = false;
 		logger.warn(`cannot reach ${backend.name}; retrying`);
-		const schedule = (pauseMs: number) => {
-			probe = clock.after(pauseMs, () => {
+		const backoff = new Backoff({ firstMs: pauseMsFirst, maxMs: pauseMsMax });
+		const schedule = () => {
+			probe = clock.after(backoff.nextMs(), () => {
 				guarded(logger, "reaching the registry again", async () => {
 					const back = await comeBack();
 					if (closed) return;
@@ -123,12 +125,12 @@ export function createRegistryWriter(options: RegistryWriterOptions): RegistryWr
 						logger.info(`reached ${backend.name} again`);
 						wake();
 					} else {
-						schedule(Math.min(pauseMs * 2, pauseMsMax));
+						schedule();
 					}
 				});
 			});
 		};
-		schedule(pauseMsFirst);
+		schedule();
 	};
 
 	/** The registry may have lost its data (for example an agent in development mode), so list it before anything is written. */
