@@ -33,6 +33,11 @@ export class CertificateSync {
 		this.#atStart = new Map(this.#files.written);
 	}
 
+	/** The previous process continues, so the next `read` must not assume that it has the files on disk. */
+	reloadFailed(): void {
+		this.#atStart = new Map();
+	}
+
 	/** Finds out which certificates the running process has. Errors: those of the Runtime API. */
 	async read(): Promise<void> {
 		const files = this.#files;

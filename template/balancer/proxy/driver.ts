@@ -1,6 +1,6 @@
 import { pause } from "../../../lib/env/index.ts";
 import { errorCode, errorMessage } from "../../../lib/errors.ts";
-import { HaproxyMaster } from "../../../lib/haproxy/index.ts";
+import { HaproxyMaster, isNotListening } from "../../../lib/haproxy/index.ts";
 import type { RoutesConfig } from "../../config/index.ts";
 import { createTarget, otherServers, RuntimeMap, type Target, type TargetStatus } from "../../haproxy/index.ts";
 import { BackendGoals } from "./backend-goals.ts";
@@ -118,7 +118,7 @@ export class RouteDriver {
 
 		await this.ask("experimental-mode on; set var proc.has_successor bool(true)").catch((error: unknown) => {
 			// No process runs at the first start.
-			if (errorCode(error) !== "HAPROXY_UNREACHABLE") log.warn(`HAProxy: ${errorMessage(error)}`);
+			if (!isNotListening(error)) log.warn(`HAProxy: ${errorMessage(error)}`);
 		});
 	}
 
@@ -158,7 +158,11 @@ export class RouteDriver {
 			await this.rendered();
 			this.#certificates.beforeReload();
 			await this.announceSuccessor();
-			await new HaproxyMaster(haproxy, files.paths.master).reload(this.#ended.signal);
+			await new HaproxyMaster(haproxy, files.paths.master).reload(this.#ended.signal).catch((error: unknown) => {
+				this.#certificates.reloadFailed();
+				this.#isRead = false;
+				throw error;
+			});
 
 			this.#reloads++;
 			log.info("reloaded HAProxy");

@@ -43,7 +43,10 @@ export async function newPortProblem(
 
 		// A starting HAProxy may have read a newer file than the one that it was started for.
 		const isNewFrontend = ![...loaded.values()].some((binding) => binding.frontend === frontend);
-		if (isNewFrontend && (await hasFrontend(proxy, frontend))) continue;
+		const isOurs = isNewFrontend && (await hasFrontend(proxy, frontend));
+		if (isOurs) continue;
+		if (isOurs === undefined)
+			return `HAProxy keeps its old file, because it has not said whether it has the new port ${port}`;
 
 		return `HAProxy keeps its old file, because another program has the new port ${port}`;
 	}

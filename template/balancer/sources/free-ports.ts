@@ -1,4 +1,5 @@
 import { DiscoError } from "../../../lib/errors.ts";
+import { isNotListening } from "../../../lib/haproxy/index.ts";
 import { hostPort } from "../../../lib/ip-address.ts";
 import { listeningFailure } from "./listeners.ts";
 
@@ -48,17 +49,22 @@ export class FreePorts {
 	async #problem({ frontend, host, port }: Listener): Promise<string | undefined> {
 		const failure = await listeningFailure(host, port);
 		if (failure !== "EADDRINUSE") return failure && `${hostPort(host, port)} cannot be opened (${failure})`;
-		if (await hasFrontend(this.#proxy, frontend)) return undefined;
+
+		const isOurs = await hasFrontend(this.#proxy, frontend);
+		if (isOurs) return undefined;
+		if (isOurs === undefined)
+			return `${hostPort(host, port)} is in use, and HAProxy has not said whether it has that port`;
 		return `${hostPort(host, port)} is in use by another program, which "ss -ltnp sport = :${port}" names`;
 	}
 }
 
-export async function hasFrontend(proxy: RunningProxy, frontend: string): Promise<boolean> {
+/** Returns undefined if HAProxy runs, but has not replied. */
+export async function hasFrontend(proxy: RunningProxy, frontend: string): Promise<boolean | undefined> {
 	try {
 		return (await proxy.ask("show stat -1 1 -1")).includes(`\n${frontend},`);
 	} catch (error) {
-		// No HAProxy runs yet.
-		if (error instanceof DiscoError) return false;
+		if (isNotListening(error)) return false;
+		if (error instanceof DiscoError) return undefined;
 		throw error;
 	}
 }
