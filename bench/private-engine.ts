@@ -15,15 +15,10 @@ export function insidePrivateEngine(index: number, images: readonly string[], wo
 		execFileSync("bash", ["scripts/docker-engine.sh", ...args], { stdio: "inherit" });
 	engine("start", folder, String(index));
 	try {
-		const env = {
-			...process.env,
-			DOCKER_HOST: `unix://${folder}/docker.sock`,
-			DISCO_ENGINE: folder,
-			DOCKER_BUILDKIT: "0",
-		};
-		for (const script of images) execFileSync("bash", [script], { env, stdio: "ignore" });
-		const command = ["scripts/docker-engine.sh", "run", folder, process.execPath, "--import", "tsx", ...words];
-		execFileSync("bash", command, { env, stdio: "inherit" });
+		const env = { ...process.env, DISCO_ENGINE: folder };
+		const inside = ["scripts/docker-engine.sh", "run", folder];
+		for (const script of images) execFileSync("bash", [...inside, "bash", script], { env, stdio: "ignore" });
+		execFileSync("bash", [...inside, process.execPath, "--import", "tsx", ...words], { env, stdio: "inherit" });
 	} finally {
 		engine("stop", folder);
 	}

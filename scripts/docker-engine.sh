@@ -1,16 +1,19 @@
 #!/usr/bin/env bash
 # A private Docker engine in its own network namespace, for tests. It uses no image registry and no port of this machine.
 #
-#   scripts/docker-engine.sh start FOLDER [INDEX]   starts it; FOLDER/env then sets DOCKER_HOST and DISCO_NETNS
-#   scripts/docker-engine.sh run FOLDER COMMAND...  runs COMMAND in its network namespace with DOCKER_HOST set
+#   scripts/docker-engine.sh start FOLDER [INDEX]   starts it; FOLDER/env then sets DISCO_NETNS and the variables of its clients
+#   scripts/docker-engine.sh run FOLDER COMMAND...  runs COMMAND in its network namespace with these variables
+#   scripts/docker-engine.sh restart FOLDER         restarts the daemon with live-restore, so that its containers continue
 #   scripts/docker-engine.sh stop FOLDER            stops it and removes the namespace and FOLDER
 #
 # INDEX (0-63, default 0) numbers bridges and namespaces, so that several engines can run. Needs root, dockerd, iproute2.
-# With DISCO_DOCKER=newest, it starts the engine of `npm run tools -- release` instead of the installed one.
+# DISCO_DOCKER chooses the engine (CONTRIBUTING.md): newest (the default), 29 or old.
 set -euo pipefail
 
+tools=${DISCO_TOOLS:-$HOME/.cache/disco-tools}
+
 usage() {
-	sed -n '2,9p' "$0" | sed 's/^# \{0,1\}//'
+	sed -n '2,10p' "$0" | sed 's/^# \{0,1\}//'
 	exit 2
 }
 
@@ -31,21 +34,59 @@ start() {
 		ip addr add 10.77.$index.2/24 dev v0
 		ip link set v0 up && ip link set v1 up
 		ip route add default via 10.77.$index.1 dev v0"
-	local engine=(dockerd) tools=${DISCO_TOOLS:-$HOME/.cache/disco-tools}/bin
-	[ "${DISCO_DOCKER:-}" != newest ] || engine=("$tools/dockerd-newest" --userland-proxy-path "$tools/docker-proxy-newest")
+
+	write_env "$folder" "$namespace" "$index" "${DISCO_DOCKER:-newest}"
+	echo '{}' >"$folder/daemon.json"
+	start_daemon "$folder" || { stop "$folder" && exit 1; }
+}
+
+# The old engine gets the installed client, Compose 2.40 and the legacy builder. The others get current clients and BuildKit.
+write_env() {
+	local folder=$1 namespace=$2 index=$3 version=$4
+	local clients=$tools/compose-newest plugins=(docker-compose docker-buildx) buildkit=1 plugin
+	[ "$version" != old ] || clients=$tools/bin plugins=(docker-compose) buildkit=0
+
+	mkdir -p "$folder/client/cli-plugins"
+	for plugin in "${plugins[@]}"; do ln -s "$clients/$plugin" "$folder/client/cli-plugins/"; done
+
+	cat >"$folder/env" <<-ENV
+		export DOCKER_HOST=unix://$folder/docker.sock DOCKER_CONFIG=$folder/client DOCKER_BUILDKIT=$buildkit
+		export DISCO_NETNS=$namespace DISCO_DOCKER=$version PATH="$clients:\$PATH"
+		bridge=172.30.$index.1/24
+	ENV
+}
+
+# Sets `daemon` to the command of the engine that DISCO_DOCKER names.
+choose_daemon() {
+	local path=PATH=$tools/containerd:$PATH
+	local current=(--userland-proxy-path "$tools/bin/docker-proxy-newest" --feature containerd-snapshotter=true --storage-driver overlayfs)
+
+	case $DISCO_DOCKER in
+	newest) daemon=(env "$path" "$tools/bin/dockerd-newest" "${current[@]}") ;;
+	# Debian's runc 1.1 does not know time namespaces.
+	29) daemon=(env "$path" "$tools/bin/dockerd-29" "${current[@]}" --feature time-namespaces=false) ;;
+	old) daemon=(dockerd --storage-driver overlay2) ;;
+	*) echo "docker-engine: DISCO_DOCKER must be newest, 29 or old" >&2 && return 1 ;;
+	esac
+}
+
+start_daemon() {
+	local folder=$1 daemon bridge
+	# shellcheck disable=SC1091
+	. "$folder/env"
+	choose_daemon || return 1
+
 	# Use nsenter, because `ip netns exec` mounts a new /sys without the cgroups, and dockerd then refuses to start.
-	nsenter --net="/var/run/netns/$namespace" "${engine[@]}" --data-root "$folder/data" --exec-root "$folder/exec" \
-		-H "unix://$folder/docker.sock" --pidfile "$folder/dockerd.pid" --storage-driver overlay2 \
-		--log-level warn --bip "172.30.$index.1/24" >"$folder/dockerd.log" 2>&1 </dev/null &
-	local launched=$!
-	printf 'export DOCKER_HOST=unix://%s/docker.sock\nexport DISCO_NETNS=%s\n' "$folder" "$namespace" >"$folder/env"
-	local waited=0
-	until DOCKER_HOST="unix://$folder/docker.sock" docker version >/dev/null 2>&1; do
+	nsenter --net="/var/run/netns/$DISCO_NETNS" "${daemon[@]}" --data-root "$folder/data" --exec-root "$folder/exec" \
+		-H "$DOCKER_HOST" --pidfile "$folder/dockerd.pid" --log-level warn --bip "$bridge" --config-file "$folder/daemon.json" \
+		>>"$folder/dockerd.log" 2>&1 </dev/null &
+
+	local launched=$! waited=0
+	until docker version >/dev/null 2>&1; do
 		if ! kill -0 "$launched" 2>/dev/null || [ "$waited" -ge 300 ]; then
 			echo "docker-engine: dockerd did not start; the end of its log:" >&2
 			tail -n 20 "$folder/dockerd.log" >&2
-			stop "$folder"
-			exit 1
+			return 1
 		fi
 		waited=$((waited + 1))
 		sleep 0.1
@@ -60,7 +101,7 @@ run() {
 	exec nsenter --net="/var/run/netns/$DISCO_NETNS" "$@"
 }
 
-stop() {
+stop_daemon() {
 	local folder=$1 pid waited=0
 	if [ -f "$folder/dockerd.pid" ]; then
 		pid=$(cat "$folder/dockerd.pid")
@@ -71,6 +112,37 @@ stop() {
 		done
 		kill -9 "$pid" 2>/dev/null || true
 	fi
+}
+
+# set_live_restore FOLDER true|false
+set_live_restore() {
+	local folder=$1 wanted=$2 attempt
+	echo "{\"live-restore\": $wanted}" >"$folder/daemon.json"
+	kill -HUP "$(cat "$folder/dockerd.pid")"
+
+	for attempt in $(seq 100); do
+		[ "$(docker info -f '{{.LiveRestoreEnabled}}')" != "$wanted" ] || return 0
+		sleep 0.1
+	done
+	echo "docker-engine: live-restore is not $wanted after $attempt attempts" >&2
+	return 1
+}
+
+# Turns live-restore off again, because `stop` must end the containers.
+restart() {
+	local folder=$1
+	# shellcheck disable=SC1091
+	. "$folder/env"
+
+	set_live_restore "$folder" true
+	stop_daemon "$folder"
+	start_daemon "$folder"
+	set_live_restore "$folder" false
+}
+
+stop() {
+	local folder=$1
+	stop_daemon "$folder"
 	if [ -f "$folder/netns" ]; then ip netns delete "$(cat "$folder/netns")" 2>/dev/null || true; fi
 	# Unmount the layers of containers that are still mounted; otherwise the folder cannot be removed.
 	awk -v prefix="$folder/" 'index($2, prefix) == 1 { print $2 }' /proc/mounts | sort -r | xargs -r -n 1 umount -l 2>/dev/null || true
@@ -81,6 +153,6 @@ stop() {
 action=$1
 shift
 case $action in
-start | run | stop) "$action" "$@" ;;
+start | run | restart | stop) "$action" "$@" ;;
 *) usage ;;
 esac

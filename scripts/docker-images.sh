@@ -24,7 +24,9 @@ missing() { ! docker image inspect "$1" >/dev/null 2>&1; }
 import() {
 	local tag=$1
 	shift
-	docker import -c 'ENV PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin' "$@" - "$tag" >/dev/null
+	# containerd's image store compresses a plain archive, which takes three times as long as the import. Level 0 only wraps it.
+	node -e 'process.stdin.pipe(zlib.createGzip({ level: 0, chunkSize: 1 << 20 })).pipe(process.stdout)' |
+		docker import -c 'ENV PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin' "$@" - "$tag" >/dev/null
 	echo "made $tag"
 }
 

@@ -5,7 +5,7 @@ cd "$(dirname "$0")/.."
 # shellcheck source=scripts/steps.sh
 source scripts/steps.sh
 
-steps=(long programs containers compose etcd soak node)
+steps=(long programs containers docker29 old_docker etcd soak node)
 # With CI, a skipped test is a failure.
 export DISCO_LONG=1 CI=true
 unset DISCO_EXPLORE PROPERTY_SEED SIM_SEED SIM_SEEDS
@@ -17,11 +17,16 @@ mapfile -t longer < <(tests_with 'DISCO_LONG|isLong|longIt|onlyLong|isSlow|route
 step_programs() { suite programs "${longer[@]}"; }
 step_containers() { suite containers "${longer[@]}" test/packages/; }
 
-# Runs the container tests that use Compose again, with Compose 5 on the newest Docker.
-mapfile -t with_compose < <(tests_with 'docker-compose|installComposePlugin')
-step_compose() (
+# Runs the containers suite again on Docker 29.
+step_docker29() (
 	unset DISCO_LONG
-	DISCO_DOCKER=newest suite containers "${with_compose[@]}"
+	DISCO_DOCKER=29 suite containers test/docker/ test/replays/registrator
+)
+
+# Runs the tests of the registrator and the demo again on Debian 12's Docker 20.10, with Compose 2.40 and the legacy builder.
+step_old_docker() (
+	unset DISCO_LONG
+	DISCO_DOCKER=old suite containers registrator test/docker/{compose,front-page}.test.ts
 )
 
 # Runs the tests of clusters that do not read Raft's files again, with servers whose log is in etcd.
@@ -40,5 +45,5 @@ step_node() {
 
 tools=${DISCO_TOOLS:-$HOME/.cache/disco-tools}
 shipped=$tools/node/bin
-[ -x "$tools/compose-newest/docker-compose" ] || { echo "the release suite needs its tools: npm run tools -- release" >&2 && exit 1; }
+[ -x "$tools/bin/dockerd-29" ] || { echo "the release suite needs its tools: npm run tools -- release" >&2 && exit 1; }
 run_steps "$@"

@@ -3,20 +3,23 @@
 #
 #   apt packages      docker.io haproxy prometheus dnsutils busybox-static iproute2 iptables curl procps zookeeper ... (needs root and apt)
 #   haproxy-VERSION   HAProxy 2.8, 3.0 and 3.2 next to the installed one: from PyPI and newer releases of Debian
-#   peers             consul 1.14.4, serf, consul-template, Docker Compose v2, pebble-newest: built with Go from the Go module proxy
-#   from conda-forge  Vault, Nomad, Traefik, Gitea and oauth2-proxy (needs micromamba)
+#   dockerd-newest    the Docker of Debian's next release, with its containerd and buildx
+#   compose-newest    Compose 5 and the current docker, from conda-forge
+#   peers             consul 1.14.4, serf, consul-template, pebble-newest: built with Go from the Go module proxy
+#   from conda-forge  Vault, Nomad, Traefik, Gitea, oauth2-proxy and Compose 2.40 (needs micromamba)
 #   debian            a clean Debian with systemd, in which the Debian package is tested
 #   images            the files of the base images, with the Node of the packages, which is also node-shipped
 #   disco-0.2.0.deb   the released package, from which that test upgrades
 #
 # `npm run tools -- release` also installs the programs that only the release suite needs: Patroni, ntfy, the newest etcd
-# as etcd-newest, the Docker of Debian's next release as dockerd-newest, Compose 5 in compose-newest, SeaweedFS, rclone and grpcurl.
+# as etcd-newest, Docker 29 as dockerd-29, SeaweedFS, rclone and grpcurl.
 #
 # The peers are built once and kept in DISCO_TOOLS (default ~/.cache/disco-tools). The script fails if something is still missing at the end.
 set -euo pipefail
 
 tools=${DISCO_TOOLS:-$HOME/.cache/disco-tools}
 bin=$tools/bin
+clients=$tools/compose-newest
 go_version=1.26.0
 mkdir -p "$bin"
 case ${1:-} in
@@ -114,7 +117,7 @@ ensure_go() {
 	go_is_recent "$go"
 }
 
-# build NAME IMPORT MODULE@VERSION: builds a program in a temporary module, because `go install` refuses modules with replace
+# build NAME IMPORT MODULE@VERSION [FLAG...]: builds a program in a temporary module, because `go install` refuses modules with replace
 # directives.
 build() {
 	local name=$1 import=$2 module=$3 folder=$tools/src/$1
@@ -133,7 +136,7 @@ build() {
 		)
 	MOD
 	printf '//go:build tools\n\npackage peers\n\nimport _ "%s"\n' "$import" >"$folder/tools.go"
-	if ! (cd "$folder" && "$go" get "$module" && GOFLAGS='-mod=mod -buildvcs=false' "$go" build -o "$bin/$name.new" "$import") >"$tools/$name.log" 2>&1; then
+	if ! (cd "$folder" && "$go" get "$module" && GOFLAGS='-mod=mod -buildvcs=false' "$go" build "${@:4}" -o "$bin/$name.new" "$import") >"$tools/$name.log" 2>&1; then
 		tail -n 20 "$tools/$name.log" >&2
 		return 1
 	fi
@@ -172,8 +175,14 @@ open_newer_debian() {
 
 install_newest_docker() {
 	local folder=$tools/src/docker apt program
-	[ -x "$bin/dockerd-newest" ] && return 0
-	open_newer_debian "$folder" && (cd "$folder" && "${apt[@]}" download docker.io/forky && dpkg-deb -x docker.io_*.deb .) || return 1
+	[ -x "$bin/dockerd-newest" ] && [ -x "$tools/containerd/containerd" ] && [ -x "$clients/docker-buildx" ] && return 0
+	open_newer_debian "$folder" || return 1
+	(cd "$folder" && "${apt[@]}" download {docker.io,containerd,docker-buildx}/forky && for package in *.deb; do dpkg-deb -x "$package" .; done) || return 1
+
+	mkdir -p "$tools/containerd" "$clients"
+	# The buildx of conda-forge does not know its version, so Compose refuses it.
+	mv "$folder"/usr/libexec/docker/cli-plugins/docker-buildx "$clients" || return 1
+	mv "$folder"/usr/bin/{containerd-shim-runc-v2,containerd} "$tools/containerd" || return 1
 	for program in docker-proxy dockerd; do mv "$folder"/usr/*bin/$program "$bin/$program-newest" || return 1; done
 	rm -rf "$folder"
 }
@@ -198,7 +207,8 @@ install_haproxies() {
 		release=${release%:*}
 		libraries=$folder/$version/usr/lib/$(dpkg-architecture -qDEB_HOST_MULTIARCH 2>/dev/null || echo x86_64-linux-gnu)
 		mkdir -p "$folder/$version"
-		(cd "$folder/$version" && "${apt[@]}" download {haproxy,libc6,libcrypt1,libjemalloc2,liblua5.4-0,libopentracing-c-wrapper0t64,libpcre2-8-0,libssl3t64}/$release &&
+		# The series is pinned, because Debian's next release will move on to a newer one.
+		(cd "$folder/$version" && "${apt[@]}" download "haproxy=$version.*" {libc6,libcrypt1,libjemalloc2,liblua5.4-0,libopentracing-c-wrapper0t64,libpcre2-8-0,libssl3t64}/$release &&
 			for package in *.deb; do dpkg-deb -x "$package" .; done && rm -- *.deb) || return 1
 		cp "$folder/$version/usr/sbin/haproxy" "$bin/haproxy-$version.new"
 		"$patchelf" --set-interpreter "$(echo "$libraries"/ld-linux-*.so.*)" --force-rpath \
@@ -302,10 +312,11 @@ install_haproxies >>"$tools/haproxy.log" 2>&1 || {
 # This mostly waits for downloads and the disk, so it runs while Go compiles.
 bash "$(dirname "$0")/docker-roots.sh" >"$tools/images.log" 2>&1 &
 preparing_images=$!
+install_newest_docker >"$tools/docker.log" 2>&1 &
+fetching_docker=$!
 build consul github.com/hashicorp/consul github.com/hashicorp/consul@v1.14.4 || say "consul could not be built"
 build serf github.com/hashicorp/serf/cmd/serf github.com/hashicorp/serf@v0.10.2 || say "serf could not be built"
 build pebble-newest github.com/letsencrypt/pebble/v2/cmd/pebble github.com/letsencrypt/pebble/v2@v2.10.3 || say "the newest Pebble could not be built"
-build docker-compose github.com/docker/compose/v2/cmd github.com/docker/compose/v2@v2.40.3 || say "docker-compose could not be built"
 build consul-template github.com/hashicorp/consul-template github.com/hashicorp/consul-template@v0.42.1 ||
 	build consul-template github.com/hashicorp/consul-template github.com/hashicorp/consul-template@v0.41.1 ||
 	say "consul-template could not be built"
@@ -315,21 +326,25 @@ from_conda nomad=1.11.3 || say "nomad could not be installed"
 from_conda gitea=1.25.5 || say "gitea could not be installed"
 from_conda oauth2-proxy=7.15.1 || say "oauth2-proxy could not be installed"
 from_conda traefik=3.7.1 || say "traefik could not be installed"
+from_conda docker-compose=2.40.1 || say "Compose 2.40 could not be installed"
+from_conda docker-cli=29.5.2 "$clients/docker" || say "Docker's client could not be installed"
+from_conda docker-compose=5.5.1 "$clients/docker-compose" || say "Compose 5 could not be installed"
 
 build_go_client 1.34.5 || say "the Go client's tests could not be built"
 build_discovery || say "prometheus-discovery could not be built"
 
 wait $preparing_images || say "the base images could not be prepared; see $tools/images.log"
+wait $fetching_docker || say "the newest Docker could not be fetched; see $tools/docker.log"
 ln -sfn "$tools/node/bin/node" "$bin/node-shipped"
 
 if [ "$suite" = release ]; then
-	from_conda docker-compose=5.5.1 "$tools/compose-newest/docker-compose" || say "the newest Compose could not be installed"
 	from_conda seaweedfs=4.18 "$bin/weed" || say "SeaweedFS could not be installed"
 	from_conda rclone=1.73.3 || say "rclone could not be installed"
 	from_conda grpcurl=1.9.3 || say "grpcurl could not be installed"
 	from_conda ntfy=2.21.0 || say "ntfy could not be installed"
 	build etcd-newest go.etcd.io/etcd/server/v3 go.etcd.io/etcd/server/v3@v3.7.5 || say "the newest etcd could not be built"
-	install_newest_docker >"$tools/docker.log" 2>&1 || say "the newest Docker could not be fetched; see $tools/docker.log"
+	CGO_ENABLED=0 build dockerd-29 github.com/moby/moby/v2/cmd/dockerd github.com/moby/moby/v2@v2.0.0-beta.18 -tags no_libnftables ||
+		say "Docker 29 could not be built"
 fi
 
 PATH=$bin:$PATH:/usr/sbin:/sbin:/usr/lib/nagios/plugins
@@ -348,8 +363,15 @@ version node node --version
 version dockerd dockerd --version
 version docker docker --version
 version docker-compose docker-compose version
+version dockerd-newest dockerd-newest --version
+version "$tools/containerd/containerd" "$tools/containerd/containerd" --version
+version "$clients/docker" "$clients/docker" --version
+for name in docker-buildx docker-compose; do version "$clients/$name" "$clients/$name" version; done
 version haproxy haproxy -v
-for name in haproxy-2.8 haproxy-3.0 haproxy-3.2; do version "$name" "$name" -v; done
+for series in 2.8 3.0 3.2; do
+	version "haproxy-$series" "haproxy-$series" -v
+	[[ $("haproxy-$series" -v 2>&1) == "HAProxy version $series."* ]] || missing+=("HAProxy of the series $series")
+done
 version dig dig -v
 version busybox busybox --help
 version ip ip -V
@@ -400,8 +422,7 @@ if [ "$suite" = release ]; then
 	version patroni patroni --version
 	version docker-registry docker-registry --version
 	version etcd-newest etcd-newest --version
-	version dockerd-newest dockerd-newest --version
-	version "$tools/compose-newest/docker-compose" "$tools/compose-newest/docker-compose" version
+	version dockerd-29 echo "moby v2.0.0-beta.18"
 	version weed weed version
 	version rclone rclone version
 	version grpcurl grpcurl -version

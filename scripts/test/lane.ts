@@ -2,6 +2,7 @@
 import { existsSync, readFileSync } from "node:fs";
 import { join, resolve } from "node:path";
 import { startEngine } from "../../test/support/docker-engine.ts";
+import { dockerVersion } from "../../test/support/tools.ts";
 import { run } from "./processes.ts";
 import type { FileResult, LaneRun } from "./results.ts";
 import type { Lane } from "./suites.ts";
@@ -14,6 +15,9 @@ export interface LanePlan {
 	/** The folder for the lane's log and results. */
 	readonly logs: string;
 }
+
+/** BuildKit would compress each layer, which doubles the time of a large one. */
+const buildOptions = dockerVersion === "old" ? [] : ["--output=type=image,compression=uncompressed"];
 
 export const logOf = ({ lane, logs }: LanePlan) => join(logs, `${lane.name.replaceAll(/\W+/g, "-")}.log`);
 
@@ -44,10 +48,10 @@ async function runInEngine(
 	environment: Readonly<Record<string, string>>,
 ): Promise<number> {
 	const engine = await startEngine();
-	const variables = { ...environment, DISCO_ENGINE: engine.folder, DOCKER_BUILDKIT: "0" };
+	const variables = { ...environment, DISCO_ENGINE: engine.folder };
 	const scripts =
 		images === "images"
-			? [["scripts/docker-images.sh"], ["scripts/image.sh"]]
+			? [["scripts/docker-images.sh"], ["scripts/image.sh", ...buildOptions]]
 			: [["scripts/docker-images.sh", "--run-only"]];
 	try {
 		for (const script of scripts) {

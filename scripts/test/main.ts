@@ -3,7 +3,7 @@
 import { existsSync, mkdtempSync, readFileSync } from "node:fs";
 import { cpus, tmpdir } from "node:os";
 import { isAbsolute, join } from "node:path";
-import { findProgram, toolsFolder, toolsPath } from "../../test/support/tools.ts";
+import { dockerVersion, findProgram, toolsFolder, toolsPath } from "../../test/support/tools.ts";
 import { type LanePlan, logOf, runLane } from "./lane.ts";
 import { endAll, run } from "./processes.ts";
 import { type FileResult, judge, type Verdict } from "./results.ts";
@@ -71,7 +71,7 @@ function isAvailable(need: string): boolean {
 function checkNeeds(lanes: readonly Lane[]): boolean {
 	const ofEngine = [
 		"root",
-		"dockerd",
+		dockerVersion === "old" ? "dockerd" : `dockerd-${dockerVersion}`,
 		"docker",
 		"busybox",
 		"haproxy",

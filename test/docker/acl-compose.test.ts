@@ -1,12 +1,11 @@
-import { afterAll, beforeAll, expect, it } from "vitest";
+import { afterAll, expect, it } from "vitest";
 import { outcome, succeed } from "../support/programs.ts";
-import { compose, curl, installComposePlugin } from "./compose-project.ts";
+import { compose, curl } from "./compose-project.ts";
 
 // Tests the demo with access control: every program works with its own token, and requests without a token are refused.
 
 const files = ["-f", "compose.yaml", "-f", "examples/demo/acl.compose.yaml"];
 
-beforeAll(installComposePlugin);
 afterAll(() => compose(...files, "down", "-v", "-t", "2"));
 
 it("runs the whole demo, and shows no secret", async () => {

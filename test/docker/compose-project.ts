@@ -1,24 +1,12 @@
-import { mkdirSync, mkdtempSync, symlinkSync } from "node:fs";
-import { tmpdir } from "node:os";
-import { join } from "node:path";
 import { eventually, outcome, succeed } from "../support/programs.ts";
 
 const socket = (process.env["DOCKER_HOST"] ?? "unix:///var/run/docker.sock").replace(/^unix:\/\//, "");
-const folder = mkdtempSync(join(tmpdir(), "disco-compose-"));
 
 /** Environment for programs that run `docker compose` with this project's compose.yaml and the test's engine. */
 export const composeEnvironment: Record<string, string> = {
 	DOCKER_SOCK: socket,
-	DOCKER_CONFIG: folder,
 	DEMO_ONCE: "1",
 };
-
-/** Installs `docker compose` as a plugin of `docker`. Call this before everything else. */
-export async function installComposePlugin(): Promise<void> {
-	mkdirSync(join(folder, "cli-plugins"));
-	const plugin = (await succeed("sh", ["-c", "command -v docker-compose"])).trim();
-	symlinkSync(plugin, join(folder, "cli-plugins", "docker-compose"));
-}
 
 /** Runs `docker compose` with these words and returns its output. */
 export const compose = (...words: string[]) =>

@@ -9,7 +9,6 @@ import {
 	composeEnvironment,
 	curl,
 	healthyCount,
-	installComposePlugin,
 } from "./compose-project.ts";
 import { receiveTelemetry, type TelemetryReceiver } from "./telemetry-receiver.ts";
 
@@ -27,7 +26,6 @@ describe("docker compose up demo", () => {
 	let receiver: TelemetryReceiver;
 
 	beforeAll(async () => {
-		await installComposePlugin();
 		const format = "{{(index .IPAM.Config 0).Gateway}}";
 		receiver = await receiveTelemetry();
 		const host = (await succeed("docker", ["network", "inspect", "bridge", "--format", format])).trim();

@@ -1,6 +1,6 @@
 import { randomUUID } from "node:crypto";
 import { once } from "node:events";
-import { mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
+import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { type IncomingMessage, request } from "node:http";
 import { connect, createServer, type Socket } from "node:net";
 import { tmpdir } from "node:os";
@@ -8,7 +8,6 @@ import { join, resolve } from "node:path";
 import { pipeline } from "node:stream";
 import { text } from "node:stream/consumers";
 import { background, outcome, succeed } from "../support/programs.ts";
-import { programPath } from "../support/tools.ts";
 
 const deployCommand = [resolve("dist/disco.js"), "deploy"];
 export const applicationMount = `${resolve("test/docker/deploy-application.cjs")}:/app.cjs:ro`;
@@ -24,12 +23,10 @@ interface ServiceOptions {
 export class DeployProject {
 	readonly name: string;
 	readonly directory = mkdtempSync(join(tmpdir(), "disco-deploy-"));
-	readonly #options = { cwd: this.directory, env: { DOCKER_CONFIG: this.directory }, timeoutMs: 240_000 };
+	readonly #options = { cwd: this.directory, timeoutMs: 240_000 };
 
 	constructor(name: string) {
 		this.name = name;
-		mkdirSync(join(this.directory, "cli-plugins"));
-		symlinkSync(programPath("docker-compose"), join(this.directory, "cli-plugins/docker-compose"));
 	}
 
 	/** Returns a service that runs deploy-application.cjs with a route. */

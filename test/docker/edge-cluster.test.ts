@@ -5,7 +5,7 @@ import { eventually, outcome, succeed } from "../support/programs.ts";
 import { ThreeMachines } from "./edge-cluster.ts";
 import { runEcho, upgrade, withoutFailedRequest } from "./edge-upgrade.ts";
 
-const cluster = new ThreeMachines("10.78.0", { 1: "newest" });
+const cluster = new ThreeMachines("10.78.0", { 1: "old" });
 const { all: machines, at: machine, addressOf } = cluster;
 const published = (at: number, host: string) => ["-p", `${addressOf(at)}::5000`, "-e", `SERVICE_5000_ROUTE=${host}`];
 const closedLabels = ["ROUTE=closed.test", "ROUTE_2=tcp://db.internal:5432", "ROUTE_2_CALLERS=shop", "NAME=closed"];

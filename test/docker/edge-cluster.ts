@@ -13,7 +13,7 @@ export class ThreeMachines {
 	readonly #cables: ChildProcess[] = [];
 	readonly #network: string;
 
-	/** The versions of Docker that differ from the installed one, by machine. */
+	/** The versions of Docker that differ from that of the suite, by machine. */
 	readonly #versions: Readonly<Record<number, string>>;
 
 	/** `network` has the first three numbers of their addresses. The caller gets the fourth number 100. */

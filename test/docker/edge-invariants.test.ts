@@ -9,6 +9,7 @@ import {
 	killEachProcess,
 	observe,
 	releasedImage,
+	restartDocker,
 	runSequence,
 	startSites,
 } from "./invariants/sequence.ts";
@@ -16,7 +17,7 @@ import { image, System } from "./invariants/system.ts";
 
 // Tests the four invariants of ARCHITECTURE.md. The long form begins with a handover from the last release.
 
-const length = Number(process.env["DISCO_EVENTS"] ?? (isLong ? 300 : 6));
+const length = Number(process.env["DISCO_EVENTS"] ?? (isLong ? 300 : 4));
 
 it(`one machine keeps the invariants through ${length} events`, async (test) => {
 	const edge = new Edge(edgeMachine(), "m0");
@@ -32,6 +33,7 @@ it(`one machine keeps the invariants through ${length} events`, async (test) => 
 	await startSites(system);
 	if (isLong) await observe(system, "upgrade", () => edge.handOver(image));
 	await killEachProcess(system);
+	await restartDocker(system);
 
 	// Containers change twice as often as disco-edge fails.
 	const events = [containerEvents, containerEvents, edgeEvents].flatMap((each) => Object.entries(each));

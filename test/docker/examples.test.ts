@@ -1,4 +1,4 @@
-import { mkdirSync, mkdtempSync, rmSync, symlinkSync } from "node:fs";
+import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
@@ -16,7 +16,7 @@ const socket = (process.env["DOCKER_HOST"] ?? "unix:///var/run/docker.sock").rep
 describe("examples with containers", () => {
 	const running: Background[] = [];
 	const folder = mkdtempSync(join(tmpdir(), "disco-examples-"));
-	const env = { DOCKER_SOCK: socket, DOCKER_CONFIG: folder };
+	const env = { DOCKER_SOCK: socket };
 	const compose = (...args: string[]) =>
 		succeed("docker", ["compose", "--ansi", "never", "-f", "examples/kubernetes/compose.yaml", ...args], {
 			env,
@@ -25,9 +25,6 @@ describe("examples with containers", () => {
 	let bridge = "";
 
 	beforeAll(async () => {
-		mkdirSync(join(folder, "cli-plugins"));
-		const plugin = (await succeed("sh", ["-c", "command -v docker-compose"])).trim();
-		symlinkSync(plugin, join(folder, "cli-plugins", "docker-compose"));
 		const interfaces = await succeed("ip", ["-4", "-o", "addr", "show", "docker0"]);
 		bridge = /inet ([\d.]+)/.exec(interfaces)?.[1] ?? "";
 		expect(bridge).not.toBe("");

@@ -5,7 +5,7 @@ import { afterAll, beforeAll, describe, expect, it, onTestFinished } from "vites
 import { commandOf } from "../documents/pages.ts";
 import { newHost } from "../support/addresses.ts";
 import { type Background, background, eventually, outcome, succeed } from "../support/programs.ts";
-import { answeringExactly, composeEnvironment, curl, installComposePlugin } from "./compose-project.ts";
+import { answeringExactly, composeEnvironment, curl } from "./compose-project.ts";
 
 // Runs the lines of the README and of docs/start/try.md word for word in `git archive` of the commit, with a real engine, HAProxy and Flask. The programs come
 // from the image that these lines build, so changes that are not committed are not tested here.
@@ -17,8 +17,6 @@ const socket = composeEnvironment["DOCKER_SOCK"] ?? "";
 const env = {
 	...composeEnvironment,
 	DEMO_ONCE: "",
-	// scripts/image.sh has filled the cache of this builder.
-	DOCKER_BUILDKIT: "0",
 	PATH: [join(folder, "bin"), process.env["PATH"]].join(delimiter),
 };
 
@@ -46,7 +44,6 @@ const answeredBy = (url: string, containers: readonly string[], ...options: stri
 	});
 
 beforeAll(async () => {
-	await installComposePlugin();
 	mkdirSync(clone);
 	// The modes are those of a checkout, because Docker's cache compares them.
 	await succeed("sh", ["-c", 'git -c tar.umask=022 archive HEAD | tar -x -C "$0"', clone]);

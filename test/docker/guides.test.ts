@@ -1,7 +1,7 @@
 import { afterEach, beforeAll, it } from "vitest";
 import { blocksOf, expectScript, withChecks } from "../documents/pages.ts";
 import { outcome, succeed } from "../support/programs.ts";
-import { composeEnvironment, installComposePlugin } from "./compose-project.ts";
+import { composeEnvironment } from "./compose-project.ts";
 
 // Follows the guides with Docker, with busybox's web server as the application. front-page.test.ts follows docs/start/try.md, and edge-cluster.test.ts
 // docs/start/three-machines.md.
@@ -17,7 +17,7 @@ function follow(script: string): Promise<void> {
 			.replaceAll("shop.example.com", "shop.test")
 			.replace("--target edge .", `--target edge "${process.cwd()}"`);
 	const prelude = `
-		export DOCKER_CONFIG=${composeEnvironment["DOCKER_CONFIG"]} COMPOSE_PROJECT_NAME=guide
+		export COMPOSE_PROJECT_NAME=guide
 		answers() { shows hello curl -sk -m 5 --resolve shop.test:443:127.0.0.1 https://shop.test/; }
 		routed() { answers; soon docker exec disco disco routes; prints shop.test docker exec disco disco routes; }
 	`;
@@ -26,7 +26,6 @@ function follow(script: string): Promise<void> {
 }
 
 beforeAll(async () => {
-	await installComposePlugin();
 	const image = `FROM busybox:static
 		RUN mkdir /site && echo hello >/site/index.html
 		STOPSIGNAL SIGKILL

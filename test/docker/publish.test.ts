@@ -5,7 +5,7 @@ import { afterAll, beforeAll, describe, expect, it, onTestFinished, vi } from "v
 import { blocksOf, commandOf } from "../documents/pages.ts";
 import { startEngine } from "../support/docker-engine.ts";
 import { eventually, outcome, succeed } from "../support/programs.ts";
-import { composeEnvironment, installComposePlugin } from "./compose-project.ts";
+import { composeEnvironment } from "./compose-project.ts";
 import { edgeMachine } from "./edge-machine.ts";
 import { logged, runEcho, withoutFailedRequest } from "./edge-upgrade.ts";
 import { createRegistry } from "./registry.ts";
@@ -45,17 +45,11 @@ async function pushBase(image: string): Promise<void> {
 }
 
 beforeAll(async () => {
-	await installComposePlugin();
 	await registry.serve();
 });
 afterAll(() => registry.remove());
 
 describe("publish:images", () => {
-	beforeAll(() => {
-		// The login must not reach the user's own configuration.
-		process.env["DOCKER_CONFIG"] = composeEnvironment["DOCKER_CONFIG"];
-	});
-
 	it.each([
 		[[], "the first argument must name the registry and the owner"],
 		[[`${registry.address}/Acme`], `must be in lower case; use ${owner}`],

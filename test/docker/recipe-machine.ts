@@ -4,7 +4,6 @@ import { newFolder } from "../routes/support.ts";
 import { startKnot } from "../support/name-servers.ts";
 import { startPebble } from "../support/pebble.ts";
 import { succeed } from "../support/programs.ts";
-import { installComposePlugin } from "./compose-project.ts";
 
 /** The engine's own network namespace gets these addresses, so that clients can use them as their source. */
 export const addresses = {
@@ -21,7 +20,6 @@ export type RecipeMachine = Awaited<ReturnType<typeof startRecipeMachine>>;
 export async function startRecipeMachine(atEnd: (stop: () => unknown) => void) {
 	const { path: folder, remove } = newFolder();
 	atEnd(remove);
-	await installComposePlugin();
 	for (const address of Object.values(addresses)) {
 		await succeed("ip", ["address", "replace", `${address}/32`, "dev", "lo"]);
 		atEnd(() => succeed("ip", ["address", "delete", `${address}/32`, "dev", "lo"]));

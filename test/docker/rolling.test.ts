@@ -10,7 +10,6 @@ import {
 	composeEnvironment,
 	curl,
 	healthy,
-	installComposePlugin,
 } from "./compose-project.ts";
 
 // Replaces, drains and kills containers of the demo while it is used. After the stop signal the registrator changes the catalog,
@@ -46,7 +45,6 @@ async function beginDownload(seconds: number) {
 
 describe("containers of the demo under load", () => {
 	beforeAll(async () => {
-		await installComposePlugin();
 		await compose("up", "--no-build", "-d", "api", "haproxy");
 	});
 	// Also starts containers that a failed test has stopped.

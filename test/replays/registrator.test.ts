@@ -5,11 +5,14 @@ import { background, succeed, whileRunning } from "../support/programs.ts";
 import { compat, divided, dividedCases, replayer, testFolder } from "./support.ts";
 
 /** A case that `needs` a registry other than Consul names it. */
-type Case = { readonly needs?: string };
+type Case = { readonly name: string; readonly needs?: string };
+
+/** The registrator takes a port's first binding. Docker 20.10, with which the cases were recorded, lists them in another order. */
+const needsOldEngine = ({ name }: Case) => name === "address/two-bindings-one-is-registered";
 
 /** Prepares the replay of some cases. It observes all containers, so it gets a Docker engine of its own. */
-async function prepare(cases: string, hasAllRegistries: boolean): Promise<Checker> {
-	const engine = await startEngine();
+async function prepare(cases: string, hasAllRegistries: boolean, version?: string): Promise<Checker> {
+	const engine = await startEngine(version);
 	onTestFinished(() => engine.stop(), 60_000);
 	const [enter, ...inside] = engine.inside;
 	const start = async (command: readonly string[], probe: readonly string[], answer = "") => {
@@ -33,9 +36,10 @@ async function prepare(cases: string, hasAllRegistries: boolean): Promise<Checke
 
 it("the recorded runs of registrator, with Consul, etcd and ZooKeeper", { timeout: checksTimeoutMs }, async () => {
 	const files = dividedCases<Case>("registrator/cases.json", (cases) => {
-		const withConsul = cases.filter(({ needs }) => needs === undefined);
+		const withConsul = cases.filter((each) => each.needs === undefined && !needsOldEngine(each));
 		const [first = [], ...others] = divided(withConsul, 3);
-		return [[...first, ...cases.filter(({ needs }) => needs !== undefined)], ...others];
+		return [[...first, ...cases.filter(({ needs }) => needs !== undefined)], ...others, cases.filter(needsOldEngine)];
 	});
-	await expectChecks({ passed: 141 }, ...(await Promise.all(files.map((file, part) => prepare(file, part === 0)))));
+	const parts = files.map((file, part) => prepare(file, part === 0, file === files.at(-1) ? "old" : undefined));
+	await expectChecks({ passed: 141 }, ...(await Promise.all(parts)));
 });

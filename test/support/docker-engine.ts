@@ -2,6 +2,7 @@ import { mkdtempSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { succeed } from "./programs.ts";
+import { dockerVersion } from "./tools.ts";
 
 /** A private Docker engine in a network namespace of its own. */
 export interface DockerEngine {
@@ -13,8 +14,8 @@ export interface DockerEngine {
 
 const script = "scripts/docker-engine.sh";
 
-/** Starts an engine without images. The version `newest` needs the tools of the release suite. */
-export async function startEngine(version = process.env["DISCO_DOCKER"] ?? "installed"): Promise<DockerEngine> {
+/** Starts an engine without images. The version `29` needs the tools of the release suite. */
+export async function startEngine(version = dockerVersion): Promise<DockerEngine> {
 	const folder = mkdtempSync(join(tmpdir(), "disco-engine-"));
 	await succeed("env", [`DISCO_DOCKER=${version}`, "bash", script, "start", folder]);
 	return {

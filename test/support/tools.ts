@@ -5,13 +5,16 @@ import { delimiter, join } from "node:path";
 /** The folder in which `npm run tools` keeps what it builds. */
 export const toolsFolder = process.env["DISCO_TOOLS"] ?? join(homedir(), ".cache/disco-tools");
 
+/** The engine of the tests: `newest`, `29` or `old` (CONTRIBUTING.md). */
+export const dockerVersion = process.env["DISCO_DOCKER"] ?? "newest";
+
 /**
- * The PATH of tests. Debian installs servers and monitoring plugins in folders that are not on every user's PATH. The newest Docker comes with the
- * newest Compose.
+ * The PATH of tests. Debian installs servers and monitoring plugins in folders that are not on every user's PATH.
+ * Current engines come with current clients.
  */
 export const toolsPath = [
 	...new Set([
-		...(process.env["DISCO_DOCKER"] === "newest" ? [join(toolsFolder, "compose-newest")] : []),
+		...(dockerVersion === "old" ? [] : [join(toolsFolder, "compose-newest")]),
 		join(toolsFolder, "bin"),
 		...(process.env["PATH"] ?? "").split(delimiter),
 		"/usr/sbin",

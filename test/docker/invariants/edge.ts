@@ -1,7 +1,7 @@
 import { mkdtempSync, rmSync, statfsSync } from "node:fs";
 import { connect } from "node:net";
 import { tmpdir } from "node:os";
-import { join } from "node:path";
+import { dirname, join } from "node:path";
 import { text } from "node:stream/consumers";
 import { eventually, outcome, succeed } from "../../support/programs.ts";
 import type { EdgeMachine } from "../edge-machine.ts";
@@ -53,6 +53,12 @@ export class Edge {
 		const count = (await this.machine.logs()).split("serving HTTP").length;
 		await work();
 		await logged(this.machine, "disco", "serving HTTP", count);
+	}
+
+	/** Restarts Docker's daemon with live-restore, which leaves this container with a dead socket. */
+	async restartDocker(): Promise<void> {
+		const address = await succeed(...this.machine.command("printenv", "DOCKER_HOST"));
+		await succeed("bash", ["scripts/docker-engine.sh", "restart", dirname(address.trim().replace("unix://", ""))]);
 	}
 
 	async withFullDisk(work: () => Promise<void>): Promise<void> {

@@ -163,6 +163,32 @@ export const edgeEvents = {
 		await system.remove(added);
 	},
 
+	async "lost address after Docker restarts"(system, replica) {
+		const edge = system.edgeOf(replica);
+		await edge.restartDocker();
+
+		// Without a restart policy, disco-edge keeps serving with the dead socket.
+		await loseAddress(system, replica);
+		await system.converges("the status reports it", async () =>
+			/docker restart disco/.test(`${await edge.problems()}`),
+		);
+
+		for (const { site } of system.model.replicas) system.model.disrupted.add(site);
+		await edge.restarting(() => edge.machine.docker("restart", "disco"));
+	},
+
+	async "Docker restarts with a restart policy"(system, replica) {
+		const edge = system.edgeOf(replica);
+		for (const { site } of system.model.replicas) system.model.disrupted.add(site);
+
+		await edge.machine.docker("update", "--restart=unless-stopped", "disco");
+		await edge.restarting(async () => {
+			await edge.restartDocker();
+			await loseAddress(system, replica);
+		});
+		await edge.machine.docker("update", "--restart=no", "disco");
+	},
+
 	handover: (system, replica) => system.edgeOf(replica).handOver(image),
 } satisfies Record<string, Event>;
 

@@ -46,6 +46,12 @@ export async function killEachProcess(system: System): Promise<void> {
 	}
 }
 
+/** Restarts Docker under a public site, which a short random sequence may miss. */
+export async function restartDocker(system: System): Promise<void> {
+	for (const name of ["lost address after Docker restarts", "Docker restarts with a restart policy"] as const)
+		await observe(system, name, () => edgeEvents[name](system, system.model.of("shop")[0] as Replica));
+}
+
 /** Runs a random sequence of events. A run takes too long to be shrunk, so `DISCO_EVENT_NAMES` narrows it by hand. */
 export async function runSequence(
 	system: System,

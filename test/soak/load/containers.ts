@@ -36,7 +36,7 @@ export async function realEngine(folder: string): Promise<Engine> {
 	const script = (...words: readonly string[]) => succeed("bash", ["scripts/docker-engine.sh", ...words]);
 	await script("start", home, engineNumber);
 	const address = `unix://${home}/docker.sock`;
-	const env = { DOCKER_HOST: address, DOCKER_BUILDKIT: "0" };
+	const env = { DOCKER_HOST: address };
 	const docker = (...words: readonly string[]) => succeed("docker", words, { env });
 	await succeed("bash", ["scripts/docker-images.sh"], { env, timeoutMs: 300_000 });
 	const options = ["-d", "--init", "--env=SERVICE_NAME=api"];
