@@ -35,7 +35,9 @@ const local = (text: string, socket: string) =>
 async function pushBase(image: string): Promise<void> {
 	const list = `${registry.address}/${image}`;
 	await docker("tag", image, `${list}-amd64`);
+	// Without the OCI index, containerd's image store also reads manifest.json.
 	const relabel = `cd "$(mktemp -d)" && trap 'rm -r "$PWD"' EXIT && docker save "$0" | tar -x
+		rm -f index.json oci-layout
 		sed -i 's/"architecture":"amd64"/"architecture":"arm64"/' "$(node -p 'require("./manifest.json")[0].Config')"
 		sed -i "s|$0|$1|" manifest.json && tar -c . | docker load`;
 	await succeed("sh", ["-ec", relabel, `${list}-amd64`, `${list}-arm64`]);
