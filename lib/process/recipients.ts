@@ -35,6 +35,12 @@ export function isImpatient(member: ProcessInfo, tree: Tree): boolean {
 	return impatientName.test(member.name) && childrenOf(member, tree).length > 0;
 }
 
+/** Returns whether a wrapper can be suspended unnoticed. `su` and `sudo` would stop, too, and never continue. */
+export function maySuspend(member: ProcessInfo, tree: Tree): boolean {
+	const parent = tree.find(({ pid }) => pid === member.parent);
+	return isWrapper(member) && (parent === undefined || (isWrapper(parent) && !impatientName.test(parent.name)));
+}
+
 /** Returns whether a script evidently has a `trap` for the signal. */
 function hasTrap(shell: ProcessInfo, signal: NodeJS.Signals): boolean {
 	// With a trap for EXIT, bash catches every fatal signal, and then dies from it.

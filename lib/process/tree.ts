@@ -1,6 +1,14 @@
 import { groupRuns, signalGroup, signalProcess } from "./group.ts";
 import { catches, ignores, listProcesses, type ProcessInfo, processLink, readProcess } from "./process-table.ts";
-import { handlesReload, isImpatient, isWrapper, reloadRecipients, rootsOf, stopRecipients } from "./recipients.ts";
+import {
+	handlesReload,
+	isImpatient,
+	isWrapper,
+	maySuspend,
+	reloadRecipients,
+	rootsOf,
+	stopRecipients,
+} from "./recipients.ts";
 
 /**
  * A harmless open file that all processes of a tree inherit. It identifies daemons, which have neither a parent nor a process group that leads to
@@ -92,7 +100,7 @@ export class ProcessTree implements ProcessSet {
 		}
 
 		// Wrappers are suspended meanwhile. Otherwise one could start its program after our look, and then wait for it.
-		const wrappers = this.#stopRecipients(members, signal).filter(isWrapper);
+		const wrappers = this.#stopRecipients(members, signal).filter((member) => maySuspend(member, members));
 		for (const { pid } of wrappers) signalProcess(pid, "SIGSTOP");
 
 		try {

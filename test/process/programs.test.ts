@@ -32,6 +32,7 @@ const shortTable: readonly Row[] = [
 	["template restarts", "haproxy", "a script"],
 	["template reloads", "haproxy", "flock"],
 	["template reloads", "nginx", "su"],
+	["env restarts", "npm", "su"],
 	["template reloads", "nginx", "no ps"],
 	["env restarts", "flask", "nohup"],
 ];
@@ -98,7 +99,7 @@ function commandFor(way: Way, command: string): string | readonly string[] {
 	if (way === "a script") return "./start.sh";
 
 	if (way === "flock") return ["flock", "lock", ...command.split(" ")];
-	if (way === "su") return ["su", "--preserve-environment", "-c", `PATH=${process.env["PATH"]} exec ${command}`];
+	if (way === "su") return ["su", "--preserve-environment", "-c", `PATH=${process.env["PATH"]} ${command}; exit`];
 	return command.split(" ");
 }
 
