@@ -87,7 +87,7 @@ it.each([
 });
 
 it("warns about a named port that the image does not expose, if it exposes others", () => {
-	const environment = { SERVICE_NAME: "shop", SERVICE_80_NAME: "shop" };
+	const environment = { SERVICE_80_NAME: "shop" };
 	const warnings = (draft: ContainerDraft) => map({ environment, ...draft }, { internal: true }).warnings;
 	const leftOver = [expect.stringMatching(/SERVICE_80_NAME registers shop at port 80, .* exposes only 8080\/tcp/)];
 
@@ -99,6 +99,19 @@ it("warns about a named port that the image does not expose, if it exposes other
 	expect(warnings({ exposed: ["80/tcp", "8080/tcp"] })).toEqual([]);
 	expect(warnings({ exposed: ["8080/tcp"], published: { "80/tcp": ["0.0.0.0:80"] } })).toEqual([]);
 	expect(warnings({ exposed: ["8080/tcp"], labels: { SERVICE_80_IGNORE: "true" } })).toEqual([]);
+});
+
+it("ignores a named port that is not exposed, if the only exposed one has the same name", () => {
+	const environment = { SERVICE_NAME: "shop", SERVICE_80_NAME: "shop" };
+	const mapWith = (more: Record<string, string>) =>
+		map({ environment: { ...environment, ...more }, exposed: ["8080/tcp"] }, { internal: true });
+	const ports = (more: Record<string, string>) => mapWith(more).services.map(({ port }) => port);
+
+	expect(ports({})).toEqual([8080]);
+	expect(mapWith({}).warnings).toEqual([expect.stringMatching(/SERVICE_80_NAME is ignored, .* expose or publish 80/)]);
+
+	expect(ports({ SERVICE_8080_IGNORE: "true" })).toEqual([80]);
+	expect(ports({ SERVICE_80_NAME: "admin" })).toHaveLength(2);
 });
 
 it("warns about each service that has a doubtful address of the host", () => {

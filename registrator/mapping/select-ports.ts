@@ -4,7 +4,7 @@ import { type ContainerMetadata, isOff, type Metadata, metadataValue } from "../
 import { type ServicePort, servicePorts } from "../ports.ts";
 import type { MappingOptions } from "./options.ts";
 import type { ContainerRoutes, PortRoutes } from "./routes.ts";
-import type { Settings } from "./settings.ts";
+import { findOptOut, type Settings } from "./settings.ts";
 
 /** A port that may become a service. */
 export interface Candidate {
@@ -86,8 +86,24 @@ function impliedPorts(metadata: ContainerMetadata, known: readonly ServicePort[]
 		const merged = metadata.forPort(innerPort);
 		const own = (key: string) => (merged.ofPort.has(key) ? metadataValue(merged, key) : undefined);
 		const isWanted = own("name") !== undefined || !isOff(own("register") ?? "false");
-		return isWanted && !taken.has(innerPort);
+		return isWanted && !taken.has(innerPort) && !repeatsOnlyPort(own("name"), metadata, known);
 	});
+}
+
+/**
+ * Returns whether `SERVICE_NAME` already gives this name to the container's only port. The name for another port is then
+ * left over from a previous image, and would add a dead instance to a healthy service.
+ */
+function repeatsOnlyPort(
+	name: string | undefined,
+	metadata: ContainerMetadata,
+	known: readonly ServicePort[],
+): boolean {
+	const [only] = known;
+	if (name === undefined || only?.protocol !== "tcp" || known.length > 1) return false;
+
+	const other = metadata.forPort(only.innerPort);
+	return !other.ofPort.has("name") && metadataValue(other, "name") === name && findOptOut(other, false) === undefined;
 }
 
 /** Implements `SERVICE_REGISTER=ip`, which gives a container without a usable port a service with port 0. */
