@@ -17,7 +17,7 @@ export function announcedState(
 	const destination = file === undefined || file.path === "-" ? "" : file.path;
 	return {
 		Ready: isReady && problem === undefined,
-		Summary: `Sources that have answered: ${sources.length - missing.length} of ${sources.length}`,
+		Summary: problem ?? `Sources that have answered: ${sources.length - missing.length} of ${sources.length}`,
 		Files: [
 			{
 				Name: program === "" ? "environment" : `environment of ${program}`,

@@ -66,6 +66,8 @@ export function createSupervisor(
 	let hasRun = false;
 	/** Whether the first word of the command was a file at the last start. */
 	let wasFile = false;
+	/** Whether the program has got a signal that may explain its end. */
+	let mayBeStopped = false;
 	/** The user has said that the command ends, or it has ended successfully before. */
 	let isCommand = config?.mode === "command";
 	const stopping = new AbortController();
@@ -89,7 +91,7 @@ export function createSupervisor(
 		const shown = shownCommand(exec.command);
 		if (!wasCommand(exec, exit)) {
 			if (exit.advice !== "") log.error(`exec: "${shown}" ${howEnded(exit)}`);
-			else if (explainsEnd && !exit.requested) log.warn(endLine(shown, exit));
+			else if (explainsEnd && !exit.requested && !mayBeStopped) log.warn(endLine(shown, exit));
 			onEnded(exit.status);
 			return undefined;
 		}
@@ -134,6 +136,7 @@ export function createSupervisor(
 
 	function forward(signal: NodeJS.Signals): void {
 		if (child === undefined) return;
+		mayBeStopped ||= mayMeanStop(signal, config?.killSignal);
 
 		// After a stop request, neither a restart in progress nor a later change may start a successor. consul-template only
 		// passes the signal on.
