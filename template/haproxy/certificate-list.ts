@@ -1,3 +1,4 @@
+import { DiscoError } from "../../lib/errors.ts";
 import { refused, socketWord, type Tell } from "./map.ts";
 
 /** A `crt-list` of the running HAProxy. Each certificate is known by the path of its file, which HAProxy does not read for changes. */
@@ -77,7 +78,12 @@ export class RuntimeCertificates {
 
 	async #expect(command: string, success: RegExp): Promise<string> {
 		const answer = await this.#tell(command);
-		if (!success.test(answer)) throw refused(command, answer);
-		return answer;
+		if (success.test(answer)) return answer;
+
+		// These commands report their progress in one line, and their outcome in the next.
+		const isCutOff = /^(?:Committing|Inserting) [^\n]*$/.test(answer) && !answer.includes("Failed");
+		if (!isCutOff) throw refused(command, answer);
+		const message = `"${command.split("\n")[0]}" failed: the answer was cut off`;
+		throw new DiscoError("HAPROXY_UNREACHABLE", message, { retryable: true });
 	}
 }

@@ -16,6 +16,7 @@ export class CertificateSync {
 	/** The certificates that the running process has, and those that the next one reads from disk. */
 	#sent = new Map<string, HostCertificate>();
 	#atStart: ReadonlyMap<string, HostCertificate> = new Map();
+	#mayHaveStarted = false;
 	readonly #refusals = new Map<string, string>();
 
 	constructor(files: ProxyFiles, tell: (command: string) => Promise<string>, log: Logger) {
@@ -26,7 +27,8 @@ export class CertificateSync {
 
 	/** Called whenever the first process may start. It can read the files in any state since the first call. */
 	beforeStart(): void {
-		if (this.#atStart.size === 0) this.beforeReload();
+		if (!this.#mayHaveStarted) this.beforeReload();
+		this.#mayHaveStarted = true;
 	}
 
 	beforeReload(): void {
