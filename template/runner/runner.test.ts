@@ -602,6 +602,25 @@ describe("retries of commands", () => {
 		expect([files.get("slow"), hanging.length]).toEqual(["2", 2]);
 	});
 
+	it.each(["runCommand", "verify"])("a template waits for its first %s, and for a slow one", async (step) => {
+		const { clock, template, start } = world();
+		const hanging: (() => void)[] = [];
+		const hang = () => new Promise<void>((resolve) => hanging.push(resolve));
+		const { runner, give } = start([template("t", (key) => key("a"), { commandKey: "c", [step]: hang })]);
+		const stateAfter = async (action: () => unknown) => {
+			await action();
+			await settle();
+			return runner.report()[0]?.state;
+		};
+		await settle();
+
+		expect(await stateAfter(() => give(["a", "1"]))).toBe("waiting");
+		expect(await stateAfter(() => hanging[0]?.())).toBe("rendered");
+		expect(await stateAfter(() => give(["a", "2"]))).toBe("rendered");
+		expect(await stateAfter(() => clock.advanceAsync(3_000))).toBe("waiting");
+		expect(await stateAfter(() => hanging[1]?.())).toBe("rendered");
+	});
+
 	it("error_fatal ends the runner at the first failure of the template's own command", async () => {
 		const { template, start } = world();
 		const runCommand = () => Promise.reject(failure);

@@ -46,6 +46,8 @@ class PassRunner implements Runner {
 	readonly #changedForExec = new Set<TemplateState>();
 	/** The templates that have changed, and whose command is not over yet. */
 	readonly #changed = new Set<TemplateState>();
+	/** The changed templates for which this is the first change. */
+	readonly #starting = new Set<TemplateState>();
 	readonly #commands: TemplateCommands;
 	readonly #exec: ExecRuns;
 	#isStopping = false;
@@ -75,6 +77,7 @@ class PassRunner implements Runner {
 			onError: (error, states) => this.#commandFailed(error, states),
 			onNotice: settings.onError,
 			onDone: (state, isKept) => {
+				this.#starting.delete(state);
 				if (this.#changed.delete(state) && isKept) this.#changedForExec.add(state);
 			},
 			onLateEnd: options.onDue,
@@ -127,7 +130,11 @@ class PassRunner implements Runner {
 			const settled = state.dead !== undefined || (once && state.text !== undefined);
 			if (settled || !(state.dirty || compat) || this.#commands.blocks(state)) continue;
 			executed = true;
-			if (await this.#render(state)) this.#changed.add(state);
+
+			const isFirst = state.text === undefined;
+			if (!(await this.#render(state))) continue;
+			this.#changed.add(state);
+			if (isFirst) this.#starting.add(state);
 		}
 		if (executed && !parseOnly) this.#releaseUnused();
 
@@ -354,7 +361,10 @@ class PassRunner implements Runner {
 
 	report() {
 		const exec = this.#exec.report();
-		return this.#states.map((state) => state.report(exec));
+
+		// A routine reload does not make the tool unready, but the first command and a slow one do.
+		const unapplied = new Set([...this.#starting, ...this.#commands.busy]);
+		return this.#states.map((state) => state.report({ ...exec, isAwaited: exec.isAwaited || unapplied.has(state) }));
 	}
 
 	expire(): void {
