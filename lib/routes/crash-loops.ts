@@ -1,3 +1,4 @@
+import { isCrashCode } from "../api/consumers.ts";
 import type { MergedRoute, RouteInstanceReport, Tool } from "../api/index.ts";
 import { groupBy } from "../group-by.ts";
 import { compareRoutes } from "./merge.ts";
@@ -8,9 +9,7 @@ const noTraffic = { Requests: 0, Errors: 0, RequestsPerSecond: 0, ErrorsPerSecon
 export function withCrashLoops(routes: readonly MergedRoute[], tools: readonly Tool[]): readonly MergedRoute[] {
 	const crashing = tools.flatMap(({ Node, Problems = [] }) =>
 		Problems.flatMap(({ Code, Text, Instances = [] }) =>
-			Code === "crash-loop" || Code === "container-crashed"
-				? Instances.map((instance) => ({ ...instance, Node, Code, Text }))
-				: [],
+			isCrashCode(Code) ? Instances.map((instance) => ({ ...instance, Node, Code, Text })) : [],
 		),
 	);
 	if (crashing.length === 0) return routes;

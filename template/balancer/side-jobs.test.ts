@@ -13,7 +13,8 @@ test("a job fails alone, is restarted, and is a problem until it has run for a w
 	const attempts: AbortSignal[] = [];
 	const job = (failures: number) => async (signal: AbortSignal) => {
 		attempts.push(signal);
-		if (failures-- > 0) throw new Error("broken");
+		// Simulations that ran before in this process have turned stacks off.
+		if (failures-- > 0) throw Object.assign(new Error("broken"), { stack: "at side-jobs.test.ts" });
 		await once(signal, "abort");
 	};
 	const running = [jobs.run("request log", job(0), stop.signal), jobs.run("bans", job(2), stop.signal)];
