@@ -45,10 +45,9 @@ function containerProblems({ crashLoops, crashes }: SyncStatus): readonly ToolPr
 
 function dockerProblems({ dockerProblem, dockerListed }: SyncStatus): readonly ToolProblem[] {
 	if (dockerProblem === undefined) return [];
-	const effect = dockerListed
-		? "Its services stay as they are, but changes are missed"
-		: "Its services cannot be registered or confirmed";
-	return [{ Code: "docker-unreachable", Text: `${dockerProblem.replace(/\.$/, "")}. ${effect}` }];
+	const effect = dockerListed ? "New containers are not registered" : "Its services cannot be registered or confirmed";
+	const sentence = /[.?]$/.test(dockerProblem) ? dockerProblem : `${dockerProblem}.`;
+	return [{ Code: "docker-unreachable", Text: `${sentence} ${effect}` }];
 }
 
 /** Returns one problem for all refusals, because a missing permission concerns every service. */

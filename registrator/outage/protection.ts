@@ -4,7 +4,7 @@ import type { Docker } from "../docker.ts";
 import type { ServiceSource } from "../service-source.ts";
 import { hostNetwork } from "./host-network.ts";
 import { OutageGuard } from "./outage-guard.ts";
-import { ReplacedSocket, type SelfRestart } from "./replaced-socket.ts";
+import { type LastContact, noContact, ReplacedSocket, type SelfRestart } from "./replaced-socket.ts";
 import { findSocketMount } from "./socket-mount.ts";
 
 interface ProtectionOptions {
@@ -24,10 +24,22 @@ interface ProtectedDocker {
 	readonly recording: (servicesOf: ServiceSource) => ServiceSource;
 }
 
+/** disco-edge starts its registrator again after a rollback, when the mounted socket may already be dead. */
+const contacts = new Map<string | undefined, LastContact>();
+
+function contactWith(socketPath: string | undefined): LastContact {
+	const contact = contacts.get(socketPath) ?? noContact();
+	contacts.set(socketPath, contact);
+	return contact;
+}
+
 /** Adds the recovery from a replaced socket and the guard against stale addresses, each where it can work. */
 export function protectFromOutages(plain: Docker, options: ProtectionOptions): ProtectedDocker {
 	const mount = options.socketPath === undefined ? undefined : findSocketMount(options.socketPath);
-	const docker = mount === undefined ? plain : new ReplacedSocket(plain, { ...options, mount }).docker;
+	const docker =
+		mount === undefined
+			? plain
+			: new ReplacedSocket(plain, { ...options, mount, lastContact: contactWith(options.socketPath) }).docker;
 	if (!options.isLocal) return { docker, recording: (servicesOf) => servicesOf };
 
 	const guard = new OutageGuard(docker, { ...options, network: hostNetwork });

@@ -4,7 +4,7 @@ import { DiscoError } from "../../lib/errors.ts";
 import { silentLogger } from "../../lib/log/index.ts";
 import type { Docker, DockerEvent } from "../docker.ts";
 import { fakeDocker } from "../testing/fake-docker.ts";
-import { ReplacedSocket } from "./replaced-socket.ts";
+import { noContact, ReplacedSocket } from "./replaced-socket.ts";
 import { type DaemonListeners, daemonListeners } from "./socket-mount.ts";
 
 const path = "/run/docker.sock";
@@ -29,12 +29,16 @@ function container(policy: object, { hasController = true } = {}) {
 			return daemon.follow(options);
 		},
 	};
-	const { docker } = new ReplacedSocket(plain, {
-		mount: { containerId: "own", isDeleted: () => host.isDeleted, listeners: () => host.listeners },
-		selfRestart: ({ code }) => void exits.push(code),
-		clock,
-		logger: silentLogger,
-	});
+	const lastContact = noContact();
+	const open = () =>
+		new ReplacedSocket(plain, {
+			mount: { containerId: "own", isDeleted: () => host.isDeleted, listeners: () => host.listeners },
+			lastContact,
+			selfRestart: ({ code }) => void exits.push(code),
+			clock,
+			logger: silentLogger,
+		}).docker;
+	let docker = open();
 	const follow = () => docker.follow({ signal: new AbortController().signal, onOpen() {}, onEvent() {} });
 
 	return {
@@ -47,6 +51,12 @@ function container(policy: object, { hasController = true } = {}) {
 			host.policy = changed;
 			emit({ kind: "update", containerId: "own", containerName: "", timeMs: 0, exitCode: 0, signal: 0 });
 			await clock.advanceAsync(1);
+		},
+		signal(containerId: string) {
+			emit({ kind: "kill", containerId, containerName: "", timeMs: 0, exitCode: 0, signal: 1 });
+		},
+		restartRegistrator() {
+			docker = open();
 		},
 		stopDaemon() {
 			daemon.failing = "everything";
@@ -107,6 +117,27 @@ test.each([
 	expect(own.exits).toHaveLength(count);
 });
 
+test.each([
+	["own", 0],
+	["another", 1],
+])("after docker kill -s HUP of the %s container, a restart of Docker causes %i exits", async (id, count) => {
+	const own = container({ Name: "unless-stopped" });
+	await own.connect();
+	own.signal(id);
+	await restartDaemon(own);
+
+	expect(own.exits).toHaveLength(count);
+});
+
+test("a container that serves again after a rollback exits if Docker has restarted meanwhile", async () => {
+	const own = container({ Name: "unless-stopped" });
+	await own.connect();
+	own.restartRegistrator();
+	await restartDaemon(own);
+
+	expect(own.exits).toHaveLength(1);
+});
+
 test("it stays while the daemon is down, also if a socket listens for it, and names the remedy", async () => {
 	const own = container({ Name: "always" });
 	await own.connect();
@@ -142,7 +173,7 @@ test("it stays while the daemon fails at each start", async () => {
 		own.stopDaemon();
 		own.listen();
 		own.finishStart();
-		await own.retry(1);
+		await own.retry(8);
 	}
 
 	expect(own.exits).toEqual([]);

@@ -5,16 +5,32 @@ import { parseContainer, restartsAfterFailure } from "../container.ts";
 import type { Docker } from "../docker.ts";
 import type { DaemonListeners, SocketMount } from "./socket-mount.ts";
 
-/** A daemon counts as started when its sockets have listened for this long. */
-const settleMs = 2_000;
+/**
+ * A daemon counts as started when its sockets have listened for this long. Upgrades often restart it twice, and a daemon
+ * that stops again cannot start this container.
+ */
+const settleMs = 10_000;
 /** The same for an engine that has no socket which shows the end of its start. */
 const blindSettleMs = 15_000;
 
 /** Makes the container of this process exit with a failure. */
 export type SelfRestart = (reason: DiscoError) => void;
 
+/** The facts from the time when Docker could be reached. They outlast a registrator that its process starts again. */
+export interface LastContact {
+	listeners: DaemonListeners;
+	hasRestartPolicy: boolean;
+	/** After `docker kill` with any signal, Docker treats the container as stopped by hand, and may not restart it. */
+	wasSignalled: boolean;
+}
+
+export function noContact(): LastContact {
+	return { listeners: { api: [], controller: [] }, hasRestartPolicy: false, wasSignalled: false };
+}
+
 interface ReplacedSocketOptions {
 	readonly mount: SocketMount;
+	readonly lastContact: LastContact;
 	readonly selfRestart: SelfRestart;
 	readonly clock: Clock;
 	readonly logger: Logger;
@@ -29,9 +45,6 @@ export class ReplacedSocket {
 	readonly #docker: Docker;
 	readonly #options: ReplacedSocketOptions;
 	#name: string;
-	#hasRestartPolicy = false;
-	/** The listeners while Docker could be reached. */
-	#previous: DaemonListeners = { api: [], controller: [] };
 	#successor: { readonly inodes: string; readonly sinceMs: number } | undefined;
 	#isRestarting = false;
 
@@ -41,10 +54,11 @@ export class ReplacedSocket {
 		this.#name = options.mount.containerId.slice(0, 12);
 	}
 
-	/** Returns the same Docker. Its errors name the deleted socket, and each failed reconnection may lead to the restart. */
+	/** Returns the same Docker. Its errors name the deleted socket, and each failed request may lead to the restart. */
 	get docker(): Docker {
 		const docker = this.#docker;
 		const explain = (error: unknown): never => {
+			this.#restartIfItHelps();
 			throw this.#explained(error);
 		};
 
@@ -52,47 +66,46 @@ export class ReplacedSocket {
 			...docker,
 			ping: () => docker.ping().catch(explain),
 			list: (options) => docker.list(options).catch(explain),
-			follow: (options) =>
-				this.#follow(options).catch((error: unknown) => {
-					this.#restartIfItHelps();
-					return explain(error);
-				}),
+			follow: (options) => this.#follow(options).catch(explain),
 		};
 	}
 
 	#follow({ signal, onOpen, onEvent }: Parameters<Docker["follow"]>[0]): Promise<void> {
-		const { mount } = this.#options;
+		const { mount, lastContact } = this.#options;
 
 		return this.#docker.follow({
 			signal,
 			onOpen: () => {
-				this.#previous = mount.listeners();
+				lastContact.listeners = mount.listeners();
 				void this.#readPolicy();
 				onOpen();
 			},
 			onEvent: (event) => {
-				if (event.kind === "update" && event.containerId === mount.containerId) void this.#readPolicy();
+				const isOwn = event.containerId === mount.containerId;
+				if (isOwn && event.kind === "update") void this.#readPolicy();
+				if (isOwn && event.kind === "kill") lastContact.wasSignalled = true;
 				onEvent(event);
 			},
 		});
 	}
 
 	async #readPolicy(): Promise<void> {
-		const { mount, logger } = this.#options;
-		this.#hasRestartPolicy = false;
+		const { mount, lastContact, logger } = this.#options;
+		lastContact.hasRestartPolicy = false;
 
 		try {
 			const container = parseContainer(await this.#docker.inspect(mount.containerId));
 			this.#name = container.name || this.#name;
-			this.#hasRestartPolicy = restartsAfterFailure(container);
+			lastContact.hasRestartPolicy = restartsAfterFailure(container);
 		} catch (error) {
 			logger.warn(`failed to read the restart policy of this container: ${errorMessage(error)}`);
 		}
 	}
 
 	#restartIfItHelps(): void {
-		const { mount, selfRestart } = this.#options;
-		if (this.#isRestarting || !this.#hasRestartPolicy || !mount.isDeleted() || !this.#isDaemonBack()) return;
+		const { mount, lastContact, selfRestart } = this.#options;
+		const wouldBeStarted = lastContact.hasRestartPolicy && !lastContact.wasSignalled;
+		if (this.#isRestarting || !wouldBeStarted || !mount.isDeleted() || !this.#isDaemonBack()) return;
 
 		this.#isRestarting = true;
 		selfRestart(
@@ -104,8 +117,8 @@ export class ReplacedSocket {
 	}
 
 	#isDaemonBack(): boolean {
-		const { mount, clock } = this.#options;
-		const [before, now] = [this.#previous, mount.listeners()];
+		const { mount, lastContact, clock } = this.#options;
+		const [before, now] = [lastContact.listeners, mount.listeners()];
 		const known = new Set([...before.api, ...before.controller].map(({ inode }) => inode));
 		const api = now.api.find(({ path, inode }) => !known.has(inode) && before.api.some((each) => each.path === path));
 		const controller = now.controller.find(({ inode }) => !known.has(inode));
