@@ -24,12 +24,24 @@ interface ProtectedDocker {
 	readonly recording: (servicesOf: ServiceSource) => ServiceSource;
 }
 
+const reloadSignals = ["SIGHUP", "SIGUSR1", "SIGUSR2"] as const;
+
 /** disco-edge starts its registrator again after a rollback, when the mounted socket may already be dead. */
 const contacts = new Map<string | undefined, LastContact>();
 
 function contactWith(socketPath: string | undefined): LastContact {
-	const contact = contacts.get(socketPath) ?? noContact();
+	const known = contacts.get(socketPath);
+	if (known !== undefined) return known;
+
+	const contact = noContact();
 	contacts.set(socketPath, contact);
+
+	// The event of `docker kill` is missed while the socket is dead. Process 1 ignores these signals even without a listener.
+	for (const signal of process.pid === 1 ? reloadSignals : []) {
+		process.on(signal, () => {
+			contact.wasSignalled = true;
+		});
+	}
 	return contact;
 }
 
