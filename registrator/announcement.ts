@@ -45,7 +45,9 @@ function containerProblems({ crashLoops, crashes }: SyncStatus): readonly ToolPr
 
 function dockerProblems({ dockerProblem, dockerListed }: SyncStatus): readonly ToolProblem[] {
 	if (dockerProblem === undefined) return [];
-	const effect = dockerListed ? "New containers are not registered" : "Its services cannot be registered or confirmed";
+	const effect = dockerListed
+		? "Its services stay while their containers run, but changes are missed"
+		: "Its services cannot be registered or confirmed";
 	const sentence = /[.?]$/.test(dockerProblem) ? dockerProblem : `${dockerProblem}.`;
 	return [{ Code: "docker-unreachable", Text: `${sentence} ${effect}` }];
 }
