@@ -15,7 +15,7 @@ export function checkVariables(variables: Variables): void {
 
 		const bytes = sizeOf(name, value);
 		if (process.platform === "linux" && bytes >= stringBytesMax) {
-			throw refusal(name, `has ${bytes} bytes with its name, but the limit for one variable is 128 KiB`);
+			throw refusal(name, `has ${bytes} bytes with its name, which is too large (the limit is 128 KiB)`);
 		}
 	}
 }
