@@ -61,11 +61,11 @@ export function createConsumersClient(requester: Requester): ConsumersClient {
 			});
 			return JSON.parse(body.toString("utf8")) as RequestLog;
 		},
-		async traffic({ Routes: route, Services: service, View: view }, options) {
+		async traffic({ Routes: route, Services: service, View: view, Probe: probe }, options) {
 			const { body } = await requester.call({
 				...options,
 				path: v1("disco", "traffic"),
-				query: { route, service, view },
+				query: { route, service, view, probe },
 			});
 			return JSON.parse(body.toString("utf8")) as TrafficReport;
 		},

@@ -131,7 +131,9 @@ export type {
 export type { Timeline, TimelineEntry, TimelineKind } from "./timeline.ts";
 export type { ToolChange, Trace, TraceStep, TraceStepName } from "./trace.ts";
 export {
+	type InstanceProbe,
 	type InstanceTraffic,
+	probeTokenLengthMax,
 	type RouteTrafficDetail,
 	type TrafficCounts,
 	type TrafficHistory,

@@ -22,6 +22,7 @@ export interface TrafficCounts {
 
 /** Maximum number of routes and services in a question. */
 export const trafficSubjectsMax = 100;
+export const probeTokenLengthMax = 64;
 
 export interface TrafficQuestion {
 	/** Selects the routes with these addresses, and those of these services. */
@@ -29,6 +30,21 @@ export interface TrafficQuestion {
 	readonly Services: readonly string[];
 	/** `counts` reads HAProxy's counters now. `summary` returns the last hour by minute, and `history` adds the instances and marks. */
 	readonly View: "counts" | "summary" | "history";
+	/**
+	 * A token of the caller, only with `counts`. Each balancer probes each instance once for it. The question does not wait,
+	 * so repeat it with the same token until no probe is pending.
+	 */
+	readonly Probe?: string;
+}
+
+/** A request of the balancer's own to an instance. `responds` is a response that says nothing about the rest, such as 404. */
+export interface InstanceProbe {
+	/** The probe of a critical instance stays pending. */
+	readonly State: "pending" | "works" | "responds" | "fails";
+	readonly Status?: number;
+	/** Such as `GET / returns 500`. */
+	readonly Text: string;
+	readonly DurationMs?: number;
 }
 
 /** An instance of a route at one balancer. */
@@ -44,6 +60,8 @@ export interface InstanceTraffic {
 	readonly Reachable?: boolean;
 	/** Since the balancer has known the instance. `Open` includes the previous HAProxy processes. */
 	readonly Counts: TrafficCounts;
+	/** Absent without a token, and if this balancer does not probe it: TCP, redirects, `ROUTE_PROBE=false`, across the link. */
+	readonly Probe?: InstanceProbe;
 }
 
 /** Columns with one value for each step. */

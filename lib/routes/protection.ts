@@ -5,7 +5,7 @@ export const privateDomains: readonly string[] = ["internal", "localhost"];
 
 /** The options that refuse no request. Every other one counts as a protection, also a misspelled or newer one. */
 const harmlessOption =
-	/^(?:balance|compress|cors|eject|failover|header_.+|hold|prefer|protocol|redirect|redirect_from|request_header_.+|reuse_connections|rewrite|secure_headers|sticky|strip|timeout|traefik|weight)$/;
+	/^(?:balance|compress|cors|eject|failover|header_.+|hold|prefer|probe|protocol|redirect|redirect_from|request_header_.+|reuse_connections|rewrite|secure_headers|sticky|strip|timeout|traefik|weight)$/;
 
 /** Also matches near misses such as `route2_allow`, but neither `router` nor `route53_zone`. */
 const routeKey = /^route(?!53)s?(?:[\W_]*\d+)?(?:[\W_]+(.*))?$/;

@@ -11,6 +11,7 @@ import type { RouteTable } from "./routes/types.ts";
 import { Machine } from "./sources/machine.ts";
 import { usablePartials } from "./sources/partials.ts";
 import { type RouteInput, RouteSources } from "./sources/sources.ts";
+import { sendProbe } from "./traffic/probes/send.ts";
 import { TrafficWatch } from "./traffic/watch.ts";
 
 interface CompiledRoutes {
@@ -58,7 +59,13 @@ export class Inputs {
 		const { dataFolder, keyFile, certificatesFolder: folder, acme, byName: waitsForHosts } = config;
 		this.certificates = createCertificates({ dataFolder, keyFile, folder, acme, waitsForHosts }, dependencies);
 
-		this.traffic = new TrafficWatch({ ...given, driver, snapshot: () => this.#snapshot, onEjections: onChange });
+		this.traffic = new TrafficWatch({
+			...given,
+			driver,
+			sendProbe,
+			snapshot: () => this.#snapshot,
+			onEjections: onChange,
+		});
 		this.#inside = driver && new Inside(driver);
 		if (driver === undefined || config.linkPort === 0) return;
 		this.link = new Link(config, {

@@ -1,4 +1,6 @@
 import {
+	type InstanceProbe,
+	probeTokenLengthMax,
 	type RouteTrafficDetail,
 	type TrafficHistory,
 	type TrafficQuestion,
@@ -14,6 +16,7 @@ const lenient = { ignoreUnknown: true };
 const numbers = listOf(number);
 
 const counts = objectOf(Object.fromEntries(Object.keys(noCounts).map((name) => [name, number])), lenient);
+const probe = objectOf({ State: text, Status: number, Text: text, DurationMs: number }, lenient);
 const instance = objectOf(
 	{
 		ID: text,
@@ -23,6 +26,7 @@ const instance = objectOf(
 		StandsBy: boolean,
 		Reachable: boolean,
 		Counts: counts,
+		Probe: probe,
 	},
 	lenient,
 );
@@ -50,7 +54,7 @@ export const routeTrafficBody = objectOf(
 /** Completes a route in a balancer's response. */
 export function routeTrafficOf(given: ReturnType<typeof routeTrafficBody>): RouteTrafficDetail {
 	const Instances = given.Instances?.map(
-		({ ID, Node, InRotation = false, Ejected = false, StandsBy, Reachable, Counts }) => ({
+		({ ID, Node, InRotation = false, Ejected = false, StandsBy, Reachable, Counts, Probe }) => ({
 			ID: short(ID),
 			Node: short(Node),
 			InRotation,
@@ -58,6 +62,7 @@ export function routeTrafficOf(given: ReturnType<typeof routeTrafficBody>): Rout
 			...(StandsBy && { StandsBy }),
 			...(Reachable !== undefined && { Reachable }),
 			Counts: { ...noCounts, ...Counts },
+			...(Probe && { Probe: probeOf(Probe) }),
 		}),
 	);
 
@@ -67,6 +72,15 @@ export function routeTrafficOf(given: ReturnType<typeof routeTrafficBody>): Rout
 		Service: short(given.Service),
 		...(Instances && { Instances }),
 		...(given.History && { History: historyOf(given.History) }),
+	};
+}
+
+function probeOf({ State, Status, Text, DurationMs }: ReturnType<typeof probe>): InstanceProbe {
+	return {
+		State: State === "works" || State === "responds" || State === "fails" ? State : "pending",
+		...(Status !== undefined && { Status }),
+		Text: short(Text),
+		...(DurationMs !== undefined && { DurationMs }),
 	};
 }
 
@@ -96,6 +110,7 @@ export function trafficQuestionOf(
 	Routes: readonly string[],
 	Services: readonly string[],
 	View: string,
+	Probe?: string,
 ): TrafficQuestion {
 	if (View !== "counts" && View !== "summary" && View !== "history")
 		throw new DiscoError("JSON_FIELD_INVALID", "Invalid value for view; give counts, summary or history");
@@ -104,5 +119,10 @@ export function trafficQuestionOf(
 	if (subjects === 0 || subjects > trafficSubjectsMax)
 		throw new DiscoError("JSON_FIELD_INVALID", `Give 1 to ${trafficSubjectsMax} values for route and service`);
 
-	return { Routes: Routes.map(short), Services: Services.map(short), View };
+	if (Probe !== undefined && (Probe === "" || Probe.length > probeTokenLengthMax))
+		throw new DiscoError("JSON_FIELD_INVALID", `Invalid value for probe; give 1 to ${probeTokenLengthMax} characters`);
+	if (Probe !== undefined && View !== "counts")
+		throw new DiscoError("JSON_FIELD_INVALID", "Invalid value for view; probe needs counts");
+
+	return { Routes: Routes.map(short), Services: Services.map(short), View, ...(Probe !== undefined && { Probe }) };
 }

@@ -68,6 +68,7 @@ export const parameters = {
 	reason: ["string", "reason to show"],
 	recurse: ["flag", "include all keys with this prefix"],
 	prefix: ["string", "beginning of the names of keys"],
+	probe: ["string", "a token of the caller; each balancer probes each instance once for it"],
 	"relay-factor": ["integer", "number of members that relay the message, 0 to 5"],
 	release: ["string", "release the lock of this session"],
 	renew: ["string", "extend the announcement with this ID and start time, instead of sending it again"],

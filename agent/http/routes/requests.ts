@@ -34,7 +34,7 @@ export const requestRoutes: readonly Route[] = [
 		about: {
 			GET: {
 				summary: "Read the current counts or the last hour of some routes from all balancers",
-				query: ["dc", "route", "service", "view"],
+				query: ["dc", "route", "service", "view", "probe"],
 			},
 		},
 		methods: { GET: { permission: "guarded", asks: ["consumers.traffic"], handle: traffic } },
@@ -48,7 +48,8 @@ async function traffic(request: ApiRequest, { endpoints }: Context): Promise<Rep
 
 function trafficQuestion({ query }: ApiRequest): TrafficQuestion {
 	try {
-		return trafficQuestionOf(query.all("route"), query.all("service"), query.first("view") ?? "counts");
+		const view = query.first("view") ?? "counts";
+		return trafficQuestionOf(query.all("route"), query.all("service"), view, query.first("probe"));
 	} catch (error) {
 		throw badRequest(errorMessage(error));
 	}

@@ -21,6 +21,7 @@ import { leftToOthers } from "./left-to-others.ts";
 import { limit } from "./limit.ts";
 import type { RouteOption } from "./option.ts";
 import { prefer } from "./prefer.ts";
+import { probe } from "./probe.ts";
 import { protocol } from "./protocol.ts";
 import { redirect } from "./redirect.ts";
 import { redirectFrom } from "./redirect-from.ts";
@@ -69,6 +70,7 @@ const list = {
 	balance,
 	failover,
 	eject,
+	probe,
 	reuseConnections,
 	protocol,
 };

@@ -1,4 +1,4 @@
-import type { InstanceTraffic, RouteTrafficDetail, TrafficQuestion } from "../../../lib/api/index.ts";
+import type { InstanceProbe, InstanceTraffic, RouteTrafficDetail, TrafficQuestion } from "../../../lib/api/index.ts";
 import type { Clock } from "../../../lib/env/index.ts";
 import { DiscoError } from "../../../lib/errors.ts";
 import { routeAddressText } from "../../../lib/routes/index.ts";
@@ -7,6 +7,7 @@ import type { Counters, Server } from "../../haproxy/index.ts";
 import { numberOf, serverSuffix } from "../proxy/backends.ts";
 import { suffixOf } from "../proxy/ejected-servers.ts";
 import type { Snapshot } from "../proxy/snapshot.ts";
+import type { Claim } from "../routes/labels.ts";
 import type { Route } from "../routes/types.ts";
 import { openInPreviousProcesses } from "./previous-processes.ts";
 import { instanceSuffix, isHttp } from "./route-meter.ts";
@@ -32,7 +33,7 @@ interface Sources {
 
 /** Answers `GET /v1/disco/traffic` for this balancer. Errors: `TRAFFIC_UNKNOWN`, `HAPROXY_REFUSED`. */
 export async function answerTraffic(
-	{ Routes, Services, View }: TrafficQuestion,
+	{ Routes, Services, View, Probe: token }: TrafficQuestion,
 	{ traffic, reachability, snapshot, masterSocket, clock }: Sources,
 ): Promise<readonly RouteTrafficDetail[]> {
 	if (snapshot === undefined) throw unknown("the routes have not been read yet");
@@ -57,7 +58,11 @@ export async function answerTraffic(
 	const previous = await openInPreviousProcesses(masterSocket, clock);
 	return watches.map((watch) => {
 		if (watch === undefined) throw unknown("HAProxy has sent no counters");
-		return { ...identify(watch.served.route), Instances: instanceCounts(watch, previous, reachability) };
+
+		const { route } = watch.served;
+		const probeOf = (claim: Claim) =>
+			token === undefined ? undefined : traffic.requestedProbes.stateOf(token, route, claim);
+		return { ...identify(route), Instances: instanceCounts(watch, previous, reachability, probeOf) };
 	});
 }
 
@@ -73,12 +78,14 @@ function instanceCounts(
 	{ served, meter, ejected }: RouteWatch,
 	previous: readonly Counters[],
 	reachability: Reachability,
+	probeOf: (claim: Claim) => InstanceProbe | undefined,
 ): readonly InstanceTraffic[] {
 	const { route, backend } = served;
 	const ofRoute = previous.filter((row) => numberOf(row.backend) === route.number);
 	const servers = new Map(backend.servers.map((server) => [suffixOf(server.name), server]));
 
-	return route.claims.map(({ instance }) => {
+	return route.claims.map((claim) => {
+		const { instance } = claim;
 		const suffix = serverSuffix(instance);
 		const { tally, inRotation = false } = meter.instances.get(suffix) ?? {};
 		const counts = tally?.total.counts ?? noCounts;
@@ -90,6 +97,7 @@ function instanceCounts(
 		// A redirect needs no connection to its instance.
 		const isRedirect = route.options.redirect !== undefined;
 		const problem = isRedirect ? "" : wanted && reachability.of(wanted);
+		const Probe = probeOf(claim);
 		return {
 			ID: instance.ID,
 			Node: instance.Node,
@@ -98,6 +106,7 @@ function instanceCounts(
 			StandsBy: isRedirect || (wanted?.state === "ready" && wanted.weight === 0 && !ejected?.has(suffix)),
 			...(problem !== undefined && { Reachable: problem === "" }),
 			Counts: { ...counts, Open, Waiting: isHttp(route) ? counts.Waiting : 0 },
+			...(Probe && { Probe }),
 		};
 	});
 }

@@ -37,6 +37,7 @@ async function commandsFor(routeCount: number, hasFailed: boolean): Promise<read
 	const watch = new TrafficWatch({
 		snapshot: () => snapshot,
 		driver,
+		sendProbe: async () => ({ status: 200, isGrpc: false }),
 		clock,
 		activity,
 		log: silentLogger,
@@ -88,6 +89,7 @@ it("an idle balancer reads the backends only while clients connect or stay conne
 	const watch = new TrafficWatch({
 		snapshot: () => undefined,
 		driver,
+		sendProbe: async () => ({ status: 200, isGrpc: false }),
 		clock,
 		activity,
 		log: silentLogger,

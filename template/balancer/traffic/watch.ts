@@ -19,6 +19,9 @@ import { type Ejected, suffixOf } from "../proxy/ejected-servers.ts";
 import type { Snapshot } from "../proxy/snapshot.ts";
 import type { Route } from "../routes/types.ts";
 import { History } from "./history.ts";
+import { Prober } from "./probes/prober.ts";
+import { RequestedProbes } from "./probes/requested-probes.ts";
+import type { SendProbe } from "./probes/send.ts";
 import { closedConnections } from "./quiet.ts";
 import { BackendMeter } from "./route-meter.ts";
 import { type RequestSample, type RouteEvent, RouteWatch } from "./route-watch.ts";
@@ -38,6 +41,7 @@ interface Dependencies {
 	readonly snapshot: () => Snapshot | undefined;
 	/** Undefined for nginx, which has no counters. */
 	readonly driver: Pick<RouteDriver, "ask" | "status" | "loadedBackend"> | undefined;
+	readonly sendProbe: SendProbe;
 	readonly clock: Clock;
 	readonly activity: Activity;
 	readonly log: Logger;
@@ -49,7 +53,9 @@ export class TrafficWatch {
 	readonly history = new History();
 	/** Changes with each regular reading that changes the figures of a route. */
 	version = 0;
+	readonly requestedProbes: RequestedProbes;
 	readonly #dependencies: Dependencies;
+	readonly #prober: Prober;
 	readonly #readings = new InOrder();
 	/** The routes that have had traffic, by key. */
 	readonly #routes = new Map<string, RouteWatch>();
@@ -63,6 +69,8 @@ export class TrafficWatch {
 
 	constructor(dependencies: Dependencies) {
 		this.#dependencies = dependencies;
+		this.#prober = new Prober(dependencies.clock, dependencies.sendProbe);
+		this.requestedProbes = new RequestedProbes(this.#prober, (key) => dependencies.snapshot()?.table.routes.get(key));
 	}
 
 	async run(signal: AbortSignal): Promise<void> {
@@ -85,6 +93,8 @@ export class TrafficWatch {
 			this.#routes.clear();
 			onEjections();
 			throw error;
+		} finally {
+			this.#prober.cancelAll();
 		}
 	}
 

@@ -78,7 +78,7 @@ const requestLog = recordOf({
 	Balancers: listOf(recordOf({ Node: text, Logs: boolean, Bans: boolean, TrustedProxies: listOf(text) })),
 	Silent: listOf(text),
 });
-const trafficQuestion = recordOf({ Routes: listOf(text), Services: listOf(text), View: text });
+const trafficQuestion = recordOf({ Routes: listOf(text), Services: listOf(text), View: text }, { Probe: text });
 const trafficReport = recordOf({
 	Balancers: listOf(recordOf({ Node: text, Routes: listOf(routeTrafficBody) })),
 	Silent: listOf(text),
@@ -159,8 +159,8 @@ export function consumersServed({ consumers }: Endpoints): ServedMethod[] {
 		servedRead(
 			methods.traffic,
 			async ({ Question }, options) => {
-				const { Routes, Services, View } = checkedJson<TrafficQuestion>(Question, trafficQuestion);
-				return consumers.traffic(trafficQuestionOf(Routes, Services, View), options);
+				const { Routes, Services, View, Probe } = checkedJson<TrafficQuestion>(Question, trafficQuestion);
+				return consumers.traffic(trafficQuestionOf(Routes, Services, View, Probe), options);
 			},
 			(value) => ({ Traffic: JSON.stringify(value) }),
 		),

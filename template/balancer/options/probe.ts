@@ -1,0 +1,24 @@
+import type { RouteOption } from "./option.ts";
+import { wrong } from "./values.ts";
+
+const pathLengthMax = 200;
+const pathWithQuery = /^\/[\w.~@:+=/%?&,;-]*$/;
+
+export const probe: RouteOption<string | false> = {
+	label: "PROBE",
+	example: "/login",
+	meaning:
+		"is the path that disco requests after a failure and during a deployment (default: the route's own). `false` turns probes off",
+	read(text) {
+		if (/^(?:true|yes|on|1)$/i.test(text)) return undefined;
+		if (/^(?:false|no|off|0)$/i.test(text)) return false;
+
+		if (text.length > pathLengthMax || !pathWithQuery.test(text)) throw wrong("false or a path such as /login");
+		return text;
+	},
+	worksWithTcp: true,
+	describe: (path) => (path === false ? "no probes" : `probe ${withoutQuery(path)}`),
+};
+
+/** Removes the query from a path that people will see, because it may contain a secret. */
+export const withoutQuery = (path: string) => path.replace(/\?.*/, "");

@@ -1,0 +1,134 @@
+import type { Clock } from "../../../../lib/env/index.ts";
+import type { ProbeRequest } from "./request.ts";
+import { errorOutcome, type ProbeResult, responseOutcome, timeoutOutcome } from "./result.ts";
+import type { SendProbe } from "./send.ts";
+
+/**
+ * Each reason for a probe has slots of its own, so that routes that hang delay neither a new suspicion nor a deployment.
+ * A probe keeps its slot for at least `slotMsMin`, which limits the balancer to 128 probes per second.
+ */
+const slots = { suspicion: 32, problem: 16, deployment: 16 };
+const slotMsMin = 500;
+
+export type ProbeReason = keyof typeof slots;
+
+/** One instance of one route. */
+export interface ProbeTarget {
+	readonly key: string;
+	/** Called when the probe starts, because the instance may have left while it was waiting. */
+	request(): ProbeRequest | undefined;
+}
+
+interface Waiting {
+	readonly target: ProbeTarget;
+	readonly result: Promise<ProbeResult | undefined>;
+	readonly resolve: (result: Promise<ProbeResult | undefined> | undefined) => void;
+}
+
+interface Queue {
+	readonly reason: ProbeReason;
+	freeSlots: number;
+	/** By the target's key, so that it has at most one entry for each instance of each route. */
+	readonly waiting: Map<string, Waiting>;
+}
+
+/** Sends the probes of one balancer: one at a time to each target, and a limited number in all. */
+export class Prober {
+	readonly #clock: Clock;
+	readonly #send: SendProbe;
+	readonly #queues: Readonly<Record<ProbeReason, Queue>> = {
+		suspicion: newQueue("suspicion"),
+		problem: newQueue("problem"),
+		deployment: newQueue("deployment"),
+	};
+	readonly #busyTargets = new Set<string>();
+	readonly #running = new Set<AbortController>();
+
+	constructor(clock: Clock, send: SendProbe) {
+		this.#clock = clock;
+		this.#send = send;
+	}
+
+	/** Resolves with the result of a probe that starts after this call; undefined if none could be sent. */
+	probe(target: ProbeTarget, reason: ProbeReason): Promise<ProbeResult | undefined> {
+		const { waiting } = this.#queues[reason];
+		const entry = waiting.get(target.key) ?? newWaiting(target);
+		waiting.set(target.key, entry);
+
+		this.#startWaiting();
+		return entry.result;
+	}
+
+	/** Ends all probes without a result. */
+	cancelAll(): void {
+		for (const { waiting } of Object.values(this.#queues)) {
+			for (const { resolve } of waiting.values()) resolve(undefined);
+			waiting.clear();
+		}
+		for (const running of this.#running) running.abort();
+	}
+
+	#startWaiting(): void {
+		for (const queue of Object.values(this.#queues)) {
+			for (const [key, entry] of queue.waiting) {
+				if (queue.freeSlots === 0) break;
+				if (this.#busyTargets.has(key)) continue;
+
+				queue.waiting.delete(key);
+				const request = entry.target.request();
+				entry.resolve(request && this.#run(key, request, queue));
+			}
+		}
+	}
+
+	async #run(key: string, request: ProbeRequest, queue: Queue): Promise<ProbeResult | undefined> {
+		queue.freeSlots--;
+		this.#busyTargets.add(key);
+		const result = await this.#exchange(request);
+
+		// Any reader of the API can ask for the probes of a deployment, so their target rests, too.
+		const targetRests = queue.reason === "deployment";
+		if (!targetRests) this.#busyTargets.delete(key);
+
+		this.#clock.after(Math.max(0, slotMsMin - (result?.DurationMs ?? slotMsMin)), () => {
+			queue.freeSlots++;
+			if (targetRests) this.#busyTargets.delete(key);
+			this.#startWaiting();
+		});
+		this.#startWaiting();
+		return result;
+	}
+
+	async #exchange(request: ProbeRequest): Promise<ProbeResult | undefined> {
+		const startMs = this.#clock.monotonicMs();
+		const running = new AbortController();
+		const timer = this.#clock.after(request.timeoutMs, () => running.abort(timedOut));
+		this.#running.add(running);
+
+		const outcome = await this.#send(request, running.signal).then(
+			(response) => responseOutcome(request, response),
+			(error: unknown) => {
+				if (!running.signal.aborted) return errorOutcome(request, error);
+				return running.signal.reason === timedOut ? timeoutOutcome(request) : undefined;
+			},
+		);
+
+		timer.cancel();
+		this.#running.delete(running);
+		return outcome && { ...outcome, DurationMs: Math.round(this.#clock.monotonicMs() - startMs) };
+	}
+}
+
+const timedOut = Symbol("timed out");
+
+function newWaiting(target: ProbeTarget): Waiting {
+	let resolve: Waiting["resolve"] = () => {};
+	const result = new Promise<ProbeResult | undefined>((given) => {
+		resolve = given;
+	});
+	return { target, result, resolve };
+}
+
+function newQueue(reason: ProbeReason): Queue {
+	return { reason, freeSlots: slots[reason], waiting: new Map() };
+}

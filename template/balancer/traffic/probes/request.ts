@@ -1,0 +1,97 @@
+import { instancesOf } from "../../../haproxy/index.ts";
+import type { RouteOptions } from "../../options/list.ts";
+import { withoutQuery } from "../../options/probe.ts";
+import type { Claim } from "../../routes/labels.ts";
+import type { Route } from "../../routes/types.ts";
+
+export const probeTimeoutMs = 10_000;
+
+/** An address for documentation. Applications trust loopback and private addresses, and a probe must get no privilege. */
+const clientAddress = "192.0.2.1";
+
+/** A GET request to one instance, as HAProxy would send it for a visitor. */
+export interface ProbeRequest {
+	readonly address: string;
+	readonly port: number;
+	readonly protocol: "http" | "https" | "h2c";
+	readonly path: string;
+	/** The names are in lower case. */
+	readonly headers: Readonly<Record<string, string>>;
+	readonly timeoutMs: number;
+	/** The path as a visitor would write it. */
+	readonly shownPath: string;
+}
+
+/** Returns whether this balancer probes an instance. Behind the mTLS link, the balancer of the other machine does. */
+export function isProbed({ address }: Route, { instance, problem, redirectTo }: Claim, options: RouteOptions): boolean {
+	const way = instance.Link?.way;
+	const isServed = problem === undefined && redirectTo === undefined && options.redirect === undefined;
+
+	return address.scheme.startsWith("http") && isServed && options.probe !== false && way !== "linked" && way !== "down";
+}
+
+/** Returns undefined for an instance that is not probed, and for a critical one, whose address may have a new owner. */
+export function probeRequest(route: Route, claim: Claim, options: RouteOptions): ProbeRequest | undefined {
+	const [endpoint] = instancesOf([claim.instance]).instances;
+	if (endpoint === undefined || !isProbed(route, claim, options)) return undefined;
+
+	const visited = probedPath(route, options);
+	const { path, prefix } = rewritePath(visited, route.address.path, options);
+
+	const headers = visitorHeaders(route);
+	if (prefix !== "") headers.set("x-forwarded-prefix", prefix);
+	for (const { Name, Value } of options.requestHeaders ?? []) {
+		if (Value === "") headers.delete(Name);
+		else headers.set(Name, Value);
+	}
+
+	return {
+		address: endpoint.address,
+		port: endpoint.port,
+		protocol: options.protocol ?? "http",
+		path: path + visited.slice(withoutQuery(visited).length),
+		headers: Object.fromEntries(headers),
+		timeoutMs: Math.min(probeTimeoutMs, 1_000 * (options.timeout ?? Infinity)),
+		shownPath: withoutQuery(visited),
+	};
+}
+
+/** Returns the path before the route's options have changed it. It may have a query. */
+export function probedPath({ address }: Route, options: RouteOptions): string {
+	return options.probe || options.exact || address.wholePath || address.path || "/";
+}
+
+/** Returns the headers that haproxy.ctmpl adds. */
+function visitorHeaders({ address }: Route): Map<string, string> {
+	const host = address.host.replace("*", "disco-probe");
+
+	return new Map([
+		["host", host],
+		["user-agent", "disco-probe"],
+		["accept", "*/*"],
+		["x-forwarded-for", clientAddress],
+		["x-forwarded-proto", address.scheme],
+		["x-forwarded-host", host],
+		["x-forwarded-port", address.scheme === "https" ? "443" : "80"],
+		["x-real-ip", clientAddress],
+	]);
+}
+
+/** Does what rewrite.ctmpl and strip.ctmpl do, in that order. The result has no query. */
+function rewritePath(visited: string, routePath: string, { rewrite, strip = [] }: RouteOptions) {
+	let path = withoutQuery(visited);
+	let prefix = "";
+
+	const isBelow = (base: string) => `${path}/`.toLowerCase().startsWith(`${base}/`.toLowerCase());
+	const replaceBase = (base: string, replacement: string) => {
+		prefix = path.slice(0, base.length);
+		path = replacement + path.slice(base.length).replace(/^\/+/, "");
+	};
+
+	if (rewrite !== undefined && isBelow(routePath)) replaceBase(routePath, rewrite);
+
+	const stripped = strip.find(isBelow);
+	if (stripped !== undefined) replaceBase(stripped, "/");
+
+	return { path, prefix };
+}

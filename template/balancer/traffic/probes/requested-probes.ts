@@ -1,0 +1,56 @@
+import type { InstanceProbe } from "../../../../lib/api/index.ts";
+import { BoundedMap } from "../../../../lib/bounded-map.ts";
+import { withoutQuery } from "../../options/probe.ts";
+import { serverSuffix } from "../../proxy/backends.ts";
+import type { Claim } from "../../routes/labels.ts";
+import type { Route } from "../../routes/types.ts";
+import type { Prober } from "./prober.ts";
+import { isProbed, probedPath, probeRequest } from "./request.ts";
+
+/** Twice as many as one question can ask for. */
+const resultsMax = 4_000;
+
+/** The probes that `disco deploy` asks for: one for each token and instance. */
+export class RequestedProbes {
+	readonly #prober: Prober;
+	readonly #currentRoute: (key: string) => Route | undefined;
+	readonly #results = new BoundedMap<string, InstanceProbe>({ entriesMax: resultsMax });
+
+	constructor(prober: Prober, currentRoute: (key: string) => Route | undefined) {
+		this.#prober = prober;
+		this.#currentRoute = currentRoute;
+	}
+
+	/**
+	 * Starts the probe unless the token has one, and returns its state; undefined if the instance is not probed. A new
+	 * version may have other labels than its route has so far, so the probe follows the instance's own.
+	 */
+	stateOf(token: string, route: Route, claim: Claim): InstanceProbe | undefined {
+		if (!isProbed(route, claim, claim.options)) return undefined;
+
+		const suffix = serverSuffix(claim.instance);
+		const resultKey = `${route.key} ${suffix} ${claim.instance.CreateIndex} ${token}`;
+		const known = this.#results.get(resultKey);
+		if (known !== undefined) return known;
+
+		const path = withoutQuery(probedPath(route, claim.options));
+		if (probeRequest(route, claim, claim.options) === undefined)
+			return { State: "pending", Text: `GET ${path} waits until the instance is healthy` };
+
+		const pending: InstanceProbe = { State: "pending", Text: `GET ${path} has no response yet` };
+		this.#results.set(resultKey, pending);
+
+		const target = { key: `${route.key} ${suffix}`, request: () => this.#currentRequest(route.key, suffix) };
+		void this.#prober.probe(target, "deployment").then((result) => {
+			if (result === undefined) this.#results.delete(resultKey);
+			else this.#results.set(resultKey, result);
+		});
+		return pending;
+	}
+
+	#currentRequest(routeKey: string, suffix: string) {
+		const route = this.#currentRoute(routeKey);
+		const claim = route?.claims.find(({ instance }) => serverSuffix(instance) === suffix);
+		return route && claim && probeRequest(route, claim, claim.options);
+	}
+}

@@ -1,0 +1,48 @@
+import type { InstanceProbe } from "../../../../lib/api/index.ts";
+import { errorCode, errorMessage } from "../../../../lib/errors.ts";
+import type { ProbeRequest } from "./request.ts";
+import type { ProbeResponse } from "./send.ts";
+
+export interface ProbeResult extends InstanceProbe {
+	readonly State: "works" | "responds" | "fails";
+	readonly DurationMs: number;
+}
+
+type Outcome = Omit<ProbeResult, "DurationMs">;
+
+const reasons: Readonly<Record<string, string>> = {
+	ECONNREFUSED: "connection refused",
+	ECONNRESET: "the connection was closed without a response",
+	EPIPE: "the connection was closed without a response",
+	EHOSTUNREACH: "host unreachable",
+	ENETUNREACH: "network unreachable",
+};
+
+export function responseOutcome({ shownPath }: ProbeRequest, { status, isGrpc }: ProbeResponse): Outcome {
+	if (status === undefined) return { State: "responds", Text: `GET ${shownPath} is refused with a stream reset` };
+
+	const described = { Status: status, Text: `GET ${shownPath} returns ${status}` };
+	// With 501, a server says that it has no GET at all, as a receiver of webhooks may.
+	if (status >= 500 && status !== 501) return { State: "fails", ...described };
+	if (status >= 400) return { State: "responds", ...described };
+
+	// A gRPC server refuses a GET with the HTTP status 200, whether or not its calls work.
+	if (isGrpc) return { State: "responds", Status: status, Text: `GET ${shownPath} returns a gRPC status` };
+	return { State: "works", ...described };
+}
+
+export function timeoutOutcome({ shownPath, timeoutMs }: ProbeRequest): Outcome {
+	return { State: "fails", Text: `GET ${shownPath} gets no response within ${timeoutMs / 1_000} s` };
+}
+
+export function errorOutcome({ shownPath }: ProbeRequest, error: unknown): Outcome {
+	return { State: "fails", Text: `GET ${shownPath} fails: ${describeError(error)}` };
+}
+
+function describeError(error: unknown): string {
+	const code = errorCode(error) ?? "";
+	if (/^(?:HPE_|ERR_HTTP2_)/.test(code)) return "the response is not valid HTTP; check ROUTE_PROTOCOL";
+	if (/^(?:ERR_SSL_|EPROTO$)/.test(code)) return "the TLS handshake failed; check ROUTE_PROTOCOL";
+
+	return reasons[code] ?? errorMessage(error);
+}

@@ -1,0 +1,98 @@
+import { once } from "node:events";
+import { request as httpRequest } from "node:http";
+import { connect, isIP, type Socket } from "node:net";
+import { connect as connectTls } from "node:tls";
+import { errorCode } from "../../../../lib/errors.ts";
+import type { ProbeRequest } from "./request.ts";
+
+/** As much as HAProxy's buffer takes. */
+const headerBytesMax = 98_304;
+
+/** The start of a response. Its body is never read. */
+export interface ProbeResponse {
+	/** Undefined if an HTTP/2 server has reset only this stream, which some gRPC servers do for a GET. */
+	readonly status: number | undefined;
+	readonly isGrpc: boolean;
+}
+
+/** Rejects if the connection fails, and when the signal is aborted. */
+export type SendProbe = (request: ProbeRequest, signal: AbortSignal) => Promise<ProbeResponse>;
+
+/** Sends a probe on a connection of its own, which it closes after the response headers. */
+export const sendProbe: SendProbe = async (request, signal) => {
+	const { address: host, port, protocol } = request;
+	const tls = protocol === "https" ? openTls(request) : undefined;
+	const socket = tls ?? connect({ host, port });
+
+	const ended = new Promise<never>((_, reject) => {
+		socket.on("error", reject);
+		signal.addEventListener("abort", () => reject(signal.reason));
+	});
+	const exchange = async () => {
+		await once(socket, tls ? "secureConnect" : "connect");
+		return protocol === "h2c" || tls?.alpnProtocol === "h2" ? getHttp2(socket, request) : getHttp1(socket, request);
+	};
+
+	try {
+		return await Promise.race([ended, exchange()]);
+	} finally {
+		socket.destroy();
+	}
+};
+
+/** Like HAProxy, this does not verify the certificate. A gRPC server may accept only HTTP/2. */
+function openTls({ address: host, port, headers }: ProbeRequest) {
+	const name = headers["host"]?.replace(/:.*/, "") ?? "";
+	const serverName = name === "" || isIP(name) !== 0 ? {} : { servername: name };
+
+	return connectTls({
+		host,
+		port,
+		...serverName,
+		ca: [],
+		rejectUnauthorized: false,
+		ALPNProtocols: ["http/1.1", "h2"],
+	});
+}
+
+function getHttp1(socket: Socket, { path, headers }: ProbeRequest): Promise<ProbeResponse> {
+	// Some small servers know header names only in their usual spelling.
+	const spelled = Object.entries(headers).map(([name, value]) => [
+		name.replaceAll(/\b[a-z]/g, (letter) => letter.toUpperCase()),
+		value,
+	]);
+	// HAProxy accepts more than Node's strict parser, such as lines that end without a carriage return.
+	const parser = { insecureHTTPParser: true, maxHeaderSize: headerBytesMax };
+
+	return new Promise((resolve, reject) => {
+		httpRequest({ createConnection: () => socket, path, headers: Object.fromEntries(spelled), ...parser })
+			.on("response", (response) => resolve({ status: response.statusCode, isGrpc: "grpc-status" in response.headers }))
+			.on("error", reject)
+			.on("close", () => reject(new Error("the connection was closed without a response")))
+			.end();
+	});
+}
+
+async function getHttp2(socket: Socket, { protocol, path, headers }: ProbeRequest): Promise<ProbeResponse> {
+	const http2 = await import("node:http2");
+	const { host = "localhost", ...others } = headers;
+	const scheme = protocol === "https" ? "https" : "http";
+	const session = http2.connect(`${scheme}://localhost`, { createConnection: () => socket });
+
+	const response = new Promise<ProbeResponse>((resolve, reject) => {
+		session.on("error", reject);
+		session
+			.request({ ":path": path, ":authority": host, ...others })
+			.on("response", (received) => {
+				const isGrpc = "grpc-status" in received || /^application\/grpc/.test(received["content-type"] ?? "");
+				resolve({ status: received[":status"], isGrpc });
+			})
+			.on("error", (error) => {
+				const isStreamReset = errorCode(error) === "ERR_HTTP2_STREAM_ERROR" && !session.destroyed;
+				if (isStreamReset) resolve({ status: undefined, isGrpc: false });
+				else reject(error);
+			})
+			.on("close", () => reject(new Error("the connection was closed without a response")));
+	});
+	return response.finally(() => session.destroy());
+}
