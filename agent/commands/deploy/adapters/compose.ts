@@ -6,8 +6,8 @@ import type { DockerCli } from "./docker-cli.ts";
 
 const withLocalImages = ["--no-build", "--pull=never"];
 
-/** A line of `--progress json`. Compose 2 has the step in `status`, and Compose 5 in `text`. */
-type ProgressEvent = Partial<Record<"id" | "status" | "text" | "message", string>>;
+/** A line of `--progress plain`, such as `Container shop-web-1  Recreate`. Compose 2.26 has no JSON progress. */
+const progressLine = /^\s*(?:DRY-RUN MODE -\s+)?(Container|Network|Volume|Image) (\S+)\s+(\w+)/;
 
 /** The user's Compose, for one project on one host. */
 export class Compose {
@@ -16,7 +16,7 @@ export class Compose {
 
 	constructor(cli: DockerCli, options: readonly string[]) {
 		this.#cli = cli;
-		this.#command = ["compose", ...options];
+		this.#command = ["compose", "--ansi=never", ...options];
 	}
 
 	/** Returns the selected services with their dependencies, and Compose's warnings, such as those about unset variables. */
@@ -44,39 +44,44 @@ export class Compose {
 		});
 		const up = ["up", "--no-start", ...withLocalImages, ...scales, "--", ...services.map(({ name }) => name)];
 		const { stdout, stderr } = await this.#cli
-			.run([...this.#command, "--dry-run", "--progress=json", ...up])
+			.run([...this.#command, "--dry-run", "--progress=plain", ...up])
 			.catch((error: unknown) => {
-				const reason = parseEvents(errorMessage(error)).at(-1)?.message ?? errorMessage(error).split("\n").at(-1);
-				throw deployError(`the dry run of Compose failed: ${reason}`);
+				const lines = withoutLogFields(errorMessage(error)).split("\n");
+				const reason = lines.filter((line) => !progressLine.test(line)).join("\n");
+				throw deployError(`the dry run of Compose failed: ${reason.trim() || lines.at(-1)}`);
 			});
 
-		const events = parseEvents(`${stdout}\n${stderr}`);
-		const subjects = (kind: string, step: RegExp) =>
-			events
-				.filter(
-					({ id, status = "", text = "" }) => id?.startsWith(`${kind} `) && (step.test(status) || step.test(text)),
-				)
-				.map(({ id = "" }) => id.slice(kind.length + 1));
+		const events = `${stdout}\n${stderr}`.split("\n").map((line) => progressLine.exec(line)?.slice(1) ?? []);
+		const subjects = (wanted: string, steps: RegExp) =>
+			events.filter(([kind, , step = ""]) => kind === wanted && steps.test(step)).map(([, name = ""]) => name);
 
+		// Compose 2 finds a network by its name, and Compose 5.2 and later by its key.
 		const [network] = subjects("Network", /^Remov/);
 		if (network !== undefined)
 			throw deployError(
-				`the network ${network} has changed, and Compose would stop all its containers; give it a new name, or run docker compose up -d`,
+				`the network ${network} has changed, and Compose would stop all its containers; rename its key under networks (and its name, if it has one) and list that key in its services, or run docker compose up -d`,
 			);
 
 		// Output that we do not understand must not look like an unchanged project.
 		const mentioned = subjects("Container", /^(?:Running|Recreate|Stop)/);
 		if (mentioned.length === 0 && containers.some((each) => isRunning(each) && each.RestartCount === 0))
-			throw deployError("the dry run of Compose names no running container; disco deploy needs Compose 2.40 or 5");
+			throw deployError("the dry run of Compose names no running container; disco deploy needs Compose 2.26 or later");
 
 		return new Set(subjects("Container", /^(?:Recreate|Remov)/));
 	}
 
+	/** Pulls or builds the images of these services, whatever their `pull_policy` is. */
 	async fetchImages(how: "pull" | "build", services: readonly string[], signal: AbortSignal): Promise<void> {
-		await this.#cli.run(
-			[...this.#command, `--progress=${how === "pull" ? "quiet" : "plain"}`, how, "--", ...services],
-			signal,
-		);
+		const command = how === "pull" ? ["--progress=quiet", "pull", "--policy=always"] : ["--progress=plain", "build"];
+		await this.#cli.run([...this.#command, ...command, "--", ...services], signal).catch((error: unknown) => {
+			throw deployError(withoutLogFields(errorMessage(error)));
+		});
+	}
+
+	/** Pulls a single image, which `docker compose pull` cannot do for a hook or a volume. */
+	async pullImage(image: string, platform: string | undefined, signal: AbortSignal): Promise<void> {
+		const options = platform === undefined ? [] : [`--platform=${platform}`];
+		await this.#cli.run(["pull", "--quiet", ...options, "--", image], signal);
 	}
 
 	/** Is quiet, so that Compose writes to no closed pipe, and completes its work if we are killed. */
@@ -84,10 +89,6 @@ export class Compose {
 		const up = ["up", "--detach", "--no-deps", ...withLocalImages, ...options, "--", service];
 		await this.#cli.run([...this.#command, "--progress=quiet", ...up]);
 	}
-}
-
-function parseEvents(output: string): readonly ProgressEvent[] {
-	return (output.match(/\{".*\}$/gm) ?? []).map((line) => JSON.parse(line) as ProgressEvent);
 }
 
 function withoutLogFields(output: string): string {

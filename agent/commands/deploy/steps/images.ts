@@ -3,6 +3,7 @@ import type { Host } from "../adapters/hosts.ts";
 import type { Context } from "../context.ts";
 import { deployError } from "../errors.ts";
 import { isRunning, serviceName } from "../plan/container.ts";
+import { hookImages, type ImageUse, listImageUses, matchesPlatform } from "../plan/image-uses.ts";
 import type { Project, Service } from "../plan/project.ts";
 
 export interface ImageOptions {
@@ -10,44 +11,122 @@ export interface ImageOptions {
 	readonly pull: boolean;
 }
 
-/** Builds and pulls what `docker compose up` would, so that a missing image stops the command before its first change. */
-export async function fetchImages(
-	project: Project,
-	host: Host,
-	always: ImageOptions,
-	{ output, signal }: Context,
-): Promise<void> {
-	const services = project.services.filter(({ replicas }) => replicas > 0);
-	const isMissing = async ({ image }: Service) => (await host.engine.image(image)) === undefined;
-	const fetched = new Set<string>();
+/**
+ * These policies pull in every run. Compose measures their period from the image's last tag, and the tags that keep an
+ * image for a rollback would start it again each time.
+ */
+const periodicPolicy = /^(?:daily|weekly|every_)/;
 
-	async function fetch(how: "pull" | "build", { name, image }: Service): Promise<void> {
-		if (fetched.has(`${how} ${image}`)) return;
-		fetched.add(`${how} ${image}`);
+/** Pulls and builds what `docker compose up` would, so that a missing image stops the command before its first change. */
+export async function fetchImages(project: Project, host: Host, always: ImageOptions, context: Context): Promise<void> {
+	const uses = listImageUses(project);
+	const fetcher = new ImageFetcher(project, host, always, context);
 
-		await keepRunningImage(project, name, host);
-		output.line(`${how === "pull" ? "Pulling" : "Building"} ${image} on ${host.node}.`);
-		output.waiting("waiting for images");
-		await host.compose.fetchImages(how, [name], signal).catch((error: unknown) => {
-			throw deployError(`failed to ${how} ${image} on ${host.node}: ${errorMessage(error)}`);
+	for (const use of uses) await fetcher.pullIfDue(use);
+	for (const use of uses) await fetcher.buildIfDue(use);
+
+	for (const { image, service } of uses) {
+		if ((await host.engine.image(image)) === undefined)
+			throw deployError(`the image ${image} of ${service.name} is missing on ${host.node}`);
+	}
+}
+
+/** Pulls and builds each image at most once on one host. */
+class ImageFetcher {
+	readonly #project: Project;
+	readonly #host: Host;
+	readonly #always: ImageOptions;
+	readonly #context: Context;
+	/** Has the error of each pull, or undefined after a success. */
+	readonly #pulls = new Map<string, string | undefined>();
+	readonly #built = new Set<string>();
+
+	constructor(project: Project, host: Host, always: ImageOptions, context: Context) {
+		this.#project = project;
+		this.#host = host;
+		this.#always = always;
+		this.#context = context;
+	}
+
+	async pullIfDue(use: ImageUse): Promise<void> {
+		if (!(await this.#isPullDue(use))) return;
+
+		const key = pullKey(use);
+		const isFirst = !this.#pulls.has(key);
+		if (isFirst) this.#pulls.set(key, await this.#pull(use));
+		const failure = this.#pulls.get(key);
+		if (failure === undefined) return;
+
+		const isMissing = await this.#isMissing(use);
+		const isOptional = use.kind === "volume" || use.policy === "never" || periodicPolicy.test(use.policy);
+		if (use.builder === undefined && (isMissing || !isOptional))
+			throw deployError(`failed to pull ${use.image} on ${this.#host.node}: ${failure}`);
+
+		const isBuilt = isMissing || use.builder?.definition.pull_policy === "build";
+		const instead = isBuilt ? "it is built instead" : "the host's own copy is used";
+		if (isFirst)
+			this.#context.output.warn(`failed to pull ${use.image} on ${this.#host.node}, so ${instead}: ${failure}`);
+	}
+
+	async buildIfDue(use: ImageUse): Promise<void> {
+		const { builder } = use;
+		if (builder === undefined) return;
+
+		const key = pullKey(use);
+		const wasPulled = this.#pulls.has(key) && this.#pulls.get(key) === undefined;
+		const isForced = this.#always.build || builder.definition.pull_policy === "build";
+		if (wasPulled || this.#built.has(builder.image) || !(isForced || (await this.#isMissing(use)))) return;
+
+		this.#built.add(builder.image);
+		await this.#prepare("Building", builder.image, builder);
+		await this.#host.compose.fetchImages("build", [builder.name], this.#context.signal).catch((error: unknown) => {
+			throw deployError(`failed to build ${builder.image} on ${this.#host.node}: ${errorMessage(error)}`);
 		});
 	}
 
-	// Services that can be built come first, because others may use their images.
-	const buildable = services.filter(({ definition }) => definition.build !== undefined);
-	for (const service of new Set([...buildable, ...services])) {
-		const { image, build, pull_policy: policy = "missing" } = service.definition;
-		const mustBuild = build !== undefined && (always.build || policy === "build");
-		const isBuiltByOther = build === undefined && buildable.some((other) => other.image === image);
-		const mayPull = image !== undefined && policy !== "never" && !mustBuild && !isBuiltByOther;
-		const mustRefresh = always.pull || /^(?:always|daily|weekly|every_)/.test(policy);
+	async #isPullDue(use: ImageUse): Promise<boolean> {
+		const { builder, policy } = use;
 
-		// Compose ignores a failed pull of an image that it can build.
-		if (mayPull && (mustRefresh || (await isMissing(service)))) await fetch("pull", service);
-		if (mustBuild || (build !== undefined && (await isMissing(service)))) await fetch("build", service);
-		if (await isMissing(service))
-			throw deployError(`the image ${service.image} of ${service.name} is missing on ${host.node}`);
+		// No registry has the name that Compose makes up for a service without `image`.
+		if (builder !== undefined && (this.#always.build || builder.definition.image === undefined)) return false;
+		if (this.#always.pull) return true;
+
+		if (policy === "never" || policy === "build" || builder?.definition.pull_policy === "build") return false;
+		return policy === "always" || periodicPolicy.test(policy) || this.#isMissing(use);
 	}
+
+	/** Returns the reason if the pull fails. */
+	async #pull({ image, service, kind, platform }: ImageUse): Promise<string | undefined> {
+		const { compose } = this.#host;
+		const { signal } = this.#context;
+		await this.#prepare("Pulling", image, service);
+
+		// Compose also reads DOCKER_DEFAULT_PLATFORM from `.env`, but it cannot pull a service's image without those of its hooks.
+		const isForCompose = kind === "service" && hookImages(service).length === 0;
+		try {
+			if (isForCompose) await compose.fetchImages("pull", [service.name], signal);
+			else await compose.pullImage(image, platform, signal);
+			return undefined;
+		} catch (error) {
+			signal.throwIfAborted();
+			return errorMessage(error);
+		}
+	}
+
+	async #prepare(activity: "Pulling" | "Building", image: string, { name }: Service): Promise<void> {
+		await keepRunningImage(this.#project, name, this.#host);
+		this.#context.output.line(`${activity} ${image} on ${this.#host.node}.`);
+		this.#context.output.waiting("waiting for images");
+	}
+
+	async #isMissing({ image, platform }: ImageUse): Promise<boolean> {
+		const local = await this.#host.engine.image(image);
+		return local === undefined || !matchesPlatform(local, platform);
+	}
+}
+
+function pullKey({ image, platform }: ImageUse): string {
+	return `${image} ${platform ?? ""}`;
 }
 
 /** Tags the image that a service runs, because containerd's image store drops an image when its last tag moves. A rollback needs it. */

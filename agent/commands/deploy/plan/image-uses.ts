@@ -1,0 +1,94 @@
+import type { Image } from "./container.ts";
+import type { Project, Service } from "./project.ts";
+
+/** The fields of a service's definition that name images or their platform. */
+interface ImageFields {
+	readonly platform?: string;
+	readonly build?: { readonly tags?: readonly string[] };
+	readonly pre_start?: readonly { readonly image?: string }[];
+}
+
+/** An image that a service needs: its own, that of a `pre_start` hook, or that of a volume. */
+export interface ImageUse {
+	readonly image: string;
+	readonly service: Service;
+	readonly kind: "service" | "hook" | "volume";
+	readonly platform: string | undefined;
+	readonly policy: string;
+	/** The service that can build the image, which may be another one. */
+	readonly builder: Service | undefined;
+}
+
+const architectureAliases: Readonly<Record<string, string>> = {
+	x86_64: "amd64",
+	"x86-64": "amd64",
+	aarch64: "arm64",
+	armhf: "arm",
+	armel: "arm",
+	i386: "386",
+};
+
+/** Lists the images of a project. A service without replicas counts only if it builds, because others may use its image. */
+export function listImageUses(project: Project): readonly ImageUse[] {
+	const builders = project.services.filter(({ definition }) => definition.build !== undefined);
+	const services = project.services.filter((service) => service.replicas > 0 || builders.includes(service));
+
+	return services.flatMap((service) => {
+		const { pull_policy: policy = "missing", volumes = [] } = service.definition;
+		const use = (kind: ImageUse["kind"], image: string, policy: string): ImageUse => {
+			const builder = [service, ...builders].find((each) => builds(each, image));
+			return {
+				image,
+				service,
+				kind,
+				policy,
+				builder,
+				platform: kind === "service" ? fields(service).platform : undefined,
+			};
+		};
+
+		// The source of a volume may also be the name of a service that builds.
+		const volumeImages = volumes
+			.filter(({ type }) => type === "image")
+			.map(({ source = "" }) => builders.find(({ image }) => image === `${project.name}-${source}`)?.image ?? source);
+
+		return [
+			use("service", service.image, policy),
+			...hookImages(service).map((image) => use("hook", image, policy === "build" ? "missing" : policy)),
+			...volumeImages.map((image) => use("volume", image, "missing")),
+		];
+	});
+}
+
+/** Returns the images of a service's hooks, other than its own. */
+export function hookImages(service: Service): readonly string[] {
+	const images = (fields(service).pre_start ?? []).map(({ image }) => image ?? service.image);
+	return images.filter((image) => image !== service.image);
+}
+
+/** Compares an image with a service's `platform`, such as `linux/arm64/v8`. Parts that either side leaves out match. */
+export function matchesPlatform(image: Image, platform: string | undefined): boolean {
+	const { Architecture, Variant } = image as { Architecture?: string; Variant?: string };
+	const [architecture, variant] = (platform ?? "")
+		.toLowerCase()
+		.replace(/^(?:linux|windows)\/?/, "")
+		.split("/");
+
+	const differs = (wanted?: string, actual?: string) => Boolean(wanted && actual && wanted !== actual);
+	return !differs(architectureAliases[architecture ?? ""] ?? architecture, Architecture) && !differs(variant, Variant);
+}
+
+function builds(service: Service, image: string): boolean {
+	const { build } = fields(service);
+	return (
+		build !== undefined && [service.image, ...(build.tags ?? [])].some((tag) => shortName(tag) === shortName(image))
+	);
+}
+
+function shortName(image: string): string {
+	return image.replace(/^docker\.io\/(?:library\/)?/, "").replace(/:latest$/, "");
+}
+
+function fields({ definition }: Service): ImageFields {
+	return definition as ImageFields;
+}
