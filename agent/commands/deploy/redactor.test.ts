@@ -1,5 +1,6 @@
 import { expect, it } from "vitest";
 import { interpolatedVariables } from "./interpolation.ts";
+import { parseProject, type Variables } from "./plan/project.ts";
 import { Redactor } from "./redactor.ts";
 
 it.each([
@@ -14,4 +15,45 @@ it.each([
 	const redactor = new Redactor();
 	redactor.add(interpolatedVariables(env, ["compose.yaml"], [])[0]);
 	expect(redactor.redact(text)).not.toContain("hunter");
+});
+
+function redact(text: string, ...variables: Variables[]): string {
+	const redactor = new Redactor();
+	for (const each of variables) redactor.add(each);
+	return redactor.redact(text);
+}
+
+const route = { SERVICE_80_ROUTE: "https://shop.example.com" };
+
+it.each([
+	[{ NODE_ENV: "production", PASSENGER_APP_ENV: "production" }, "starting in production mode"],
+	[{ SITE: "shop.example.com", APP_URL: "https://shop.example.com/" }, "no certificate for https://shop.example.com/"],
+	[{ DOMAIN: "example.org", DB_HOST: "postgres" }, "example.org cannot reach postgres"],
+	[{ ALLOW_EMPTY_PASSWORD: "true" }, "ready: true"],
+])("shows %j in %j", (variables, text) => {
+	expect(redact(text, variables, route)).toBe(text);
+});
+
+it.each([
+	["DB", "swordfish"],
+	["MODE", "correct-horse-battery"],
+	["LICENSE", "correct.horse.battery"],
+	["DB_PASSWORD", "production"],
+	["DB_PASSWORD", "shop.example.com"],
+	["HOOK", "https://shop.example.com/hooks/swordfish"],
+	["HOOK_HOST", "eo8x1k29fj3.hooks.example.net"],
+])("hides %s=%s, although it is made of words", (name, value) => {
+	expect(redact(`got ${value}`, { [name]: value }, route, { NODE_ENV: "production" })).toBe(`got \${${name}}`);
+});
+
+it("shows the project's images and the domains in its labels", () => {
+	const labels = { "traefik.http.routers.web.rule": "Host(`shop.example.net`) && Header(`X`, `sword.fish`)" };
+	const redactor = new Redactor();
+	redactor.add({ TAG: "2024.10.1", SITE: "shop.example.net", GATE: "sword.fish" });
+	redactor.showNamesOf(
+		parseProject(JSON.stringify({ name: "shop", services: { web: { image: "shop:2024.10.1", labels } } })),
+	);
+
+	expect(redactor.redact("shop:2024.10.1 at shop.example.net")).toBe("shop:2024.10.1 at shop.example.net");
+	expect(redactor.redact("sword.fish")).not.toContain("sword");
 });

@@ -1,32 +1,50 @@
 import { unescape as percentDecode } from "node:querystring";
 import { hidePasswords } from "../../../lib/api/verdict/hide-secrets.ts";
-import type { Variables } from "./plan/project.ts";
+import type { Project, Variables } from "./plan/project.ts";
+import { PlainValues } from "./redactor-plain.ts";
 
 /** Shorter values, such as `1` or `true`, also occur by chance. */
 const lengthMin = 8;
 const secretLengthMin = 3;
 
-export const isSecretName = (name: string) =>
-	/pass|_pwd?$|secret|token|key|credential|salt|auth(?:_config)?$|pin$/i.test(name);
+/** These words contain `key` or `pass`, but name no secret. */
+const lookalikes = /keycloak|keyboard|passenger|bypass/gi;
+const switchValue = /^(?:true|false|yes|off)$/i;
 
-/** Replaces the values of variables by their names in text from other programs. */
+export const isSecretName = (name: string) =>
+	/pass|_pwd?$|secret|token|key|credential|salt|auth(?:_config)?$|pin$/i.test(name.replace(lookalikes, ""));
+
+interface Value {
+	readonly name: string;
+	readonly text: string;
+	/** Is true if the value is hidden even though it looks plain. */
+	readonly isSecret: boolean;
+}
+
+/** Replaces the values of variables by their names in text from other programs, except those that are known to be plain. */
 export class Redactor {
-	readonly #names = new Map<string, string>();
+	readonly #values = new Map<string, Value>();
+	readonly #plain = new PlainValues();
 
 	add(variables: Partial<Variables> = {}): void {
+		this.#plain.addRoutes(variables);
+
 		for (const [name, value] of Object.entries(variables)) {
-			const shortest = isSecretName(name) ? secretLengthMin : lengthMin;
-			for (const line of (value ?? "").split(/\r?\n/)) if (line.length >= shortest) this.#addSpellings(line, name);
+			const isSecret = isSecretName(name);
+			for (const text of (value ?? "").split(/\r?\n/)) {
+				if (text.length >= (isSecret ? secretLengthMin : lengthMin) && !switchValue.test(text))
+					this.#remember({ name, text, isSecret });
+			}
 
 			// A program that has parsed a URL may print its password alone.
 			const [, password = ""] = /:\/\/[^\s/:@]*:([^\s/]+)@/.exec(value ?? "") ?? [];
-			if (password.length >= secretLengthMin) this.#addSpellings(percentDecode(password), name);
+			if (password.length >= secretLengthMin) this.#remember({ name, text: percentDecode(password), isSecret: true });
 		}
 	}
 
-	#addSpellings(value: string, name: string): void {
-		const inJson = JSON.stringify(value).slice(1, -1);
-		for (const spelling of [value, inJson, encodeURIComponent(value)]) this.#names.set(spelling, name);
+	/** Keeps the project's names, images and domains readable, unless a secret has the same value. */
+	showNamesOf(project: Project): void {
+		this.#plain.addProject(project);
 	}
 
 	redact(text: string): string {
@@ -36,8 +54,24 @@ export class Redactor {
 			"$1 ...",
 		);
 
-		const longestFirst = [...this.#names].sort(([a], [b]) => b.length - a.length);
+		const longestFirst = [...this.#hiddenSpellings()].sort(([a], [b]) => b.length - a.length);
 		for (const [value, name] of longestFirst) result = result.replaceAll(value, () => `\${${name}}`);
 		return hidePasswords(result);
+	}
+
+	#remember(value: Value): void {
+		this.#values.set(`${value.name}=${value.text}`, value);
+	}
+
+	/** Maps each spelling of a hidden value to its variable. It is computed late, because a route may follow its domain. */
+	#hiddenSpellings(): ReadonlyMap<string, string> {
+		const names = new Map<string, string>();
+		for (const { name, text, isSecret } of this.#values.values()) {
+			if (!isSecret && this.#plain.has(name, text)) continue;
+
+			const inJson = JSON.stringify(text).slice(1, -1);
+			for (const spelling of [text, inJson, encodeURIComponent(text)]) names.set(spelling, name);
+		}
+		return names;
 	}
 }

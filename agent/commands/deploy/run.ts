@@ -9,8 +9,8 @@ import { connectHosts, type Host } from "./adapters/hosts.ts";
 import type { Context } from "./context.ts";
 import { Deployment } from "./deployment.ts";
 import { describeTarget, reportService } from "./describe.ts";
-import { deployError } from "./errors.ts";
 import { interpolatedVariables } from "./interpolation.ts";
+import { watchInterruption } from "./interruption.ts";
 import { Output, type Report } from "./output.ts";
 import type { Project } from "./plan/project.ts";
 import { fetchImages, type ImageOptions } from "./steps/images.ts";
@@ -33,13 +33,9 @@ export interface DeployOptions extends ImageOptions {
 
 /** Runs the command, and returns its exit code. */
 export async function runDeploy(options: DeployOptions, io: CommandIo): Promise<number> {
-	const output = new Output(io, options.isJson);
+	const interruption = watchInterruption(io);
+	const output = new Output(interruption.io, options.isJson);
 	const opened: { close(): unknown }[] = [];
-
-	// A second signal ends the process.
-	const interruption = new AbortController();
-	const interrupt = () => interruption.abort(deployError("the command was interrupted"));
-	process.once("SIGINT", interrupt).once("SIGTERM", interrupt);
 
 	try {
 		const context = { clock: nodeClock, output, signal: interruption.signal, readyMs: options.readyMs };
@@ -51,10 +47,10 @@ export async function runDeploy(options: DeployOptions, io: CommandIo): Promise<
 		output.refuse(error.message);
 		return 1;
 	} finally {
-		process.off("SIGINT", interrupt).off("SIGTERM", interrupt);
 		for (const closed of await Promise.allSettled(opened.map(async (each) => each.close()))) {
 			if (closed.status === "rejected") output.warn(`failed to release the lock: ${errorMessage(closed.reason)}`);
 		}
+		interruption.release();
 	}
 }
 
@@ -106,6 +102,7 @@ async function readProject(options: DeployOptions, { output }: Context): Promise
 		for (const { environment } of [definition, ...pre_stop, ...post_start]) output.redactor.add(environment);
 	}
 
+	output.redactor.showNamesOf(project);
 	for (const warning of warnings) output.warn(warning);
 	return project;
 }
