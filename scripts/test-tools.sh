@@ -35,9 +35,9 @@ packages=(
 	"dockerd docker.io" "docker docker.io" "haproxy haproxy" "dig dnsutils" "busybox busybox-static" "ip iproute2"
 	"iptables iptables" "nft nftables" "nsenter util-linux" "curl curl" "tar tar" "ps procps" "git git" "openssl openssl" "jq jq" "etcd etcd-server" "nginx nginx-light"
 	"dnsmasq dnsmasq-base" "pg_ctlcluster postgresql" "unbound unbound" "named bind9" "pebble pebble" "knotd knot" "gtlsclient ngtcp2-client"
-	"debootstrap debootstrap" "prometheus prometheus" "check_http monitoring-plugins-basic" "flask python3-flask" "gunicorn gunicorn" "uvicorn uvicorn" "systemd-analyze systemd" "chromium-headless-shell chromium-headless-shell" "zsh zsh" "fish fish"
+	"debootstrap debootstrap" "prometheus prometheus" "check_http monitoring-plugins-basic" "flask python3-flask" "gunicorn gunicorn" "uvicorn uvicorn" "systemd-analyze systemd" "chromium-headless-shell chromium-headless-shell" "zsh zsh" "fish fish" "sshd openssh-server"
 )
-if [ "$suite" = release ]; then packages+=("sshd openssh-server" "patroni patroni" "fail2ban-regex fail2ban" "docker-registry docker-registry"); fi
+if [ "$suite" = release ]; then packages+=("patroni patroni" "fail2ban-regex fail2ban" "docker-registry docker-registry"); fi
 # ZooKeeper is a jar, so there is no program on the PATH to look for.
 zookeeper_jar=/usr/share/java/zookeeper.jar
 

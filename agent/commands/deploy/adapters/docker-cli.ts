@@ -1,8 +1,10 @@
 import { type ChildProcessWithoutNullStreams, spawn } from "node:child_process";
 import { execa } from "execa";
 import { errorCode } from "../../../../lib/errors.ts";
+import { signalGroup } from "../../../../lib/process/group.ts";
 import type { CommandIo } from "../../command.ts";
 import { deployError } from "../errors.ts";
+import { withSharedSsh } from "./shared-ssh.ts";
 
 const errorLengthMax = 4_000;
 const notInstalled = "docker is not on the PATH";
@@ -16,7 +18,7 @@ export class DockerCli {
 	readonly #lost = new AbortController();
 
 	constructor(host: string | undefined, env: CommandIo["env"]) {
-		this.#env = host === undefined ? env : { ...env, DOCKER_HOST: host, DOCKER_CONTEXT: undefined };
+		this.#env = withSharedSsh(host === undefined ? env : { ...env, DOCKER_HOST: host, DOCKER_CONTEXT: undefined });
 	}
 
 	/** Is aborted when the host has stopped responding. */
@@ -27,7 +29,7 @@ export class DockerCli {
 	/** Gives the command no input, so that Compose's offer to delete a changed volume is declined. */
 	async run(args: readonly string[], signal?: AbortSignal): Promise<{ stdout: string; stderr: string }> {
 		const cancelSignal = AbortSignal.any([this.#lost.signal, ...(signal ? [signal] : [])]);
-		const result = await execa("docker", args, {
+		const child = execa("docker", args, {
 			env: { ...this.#env, COMPOSE_REMOVE_ORPHANS: "false" },
 			extendEnv: false,
 			stdin: "ignore",
@@ -35,6 +37,13 @@ export class DockerCli {
 			reject: false,
 			cancelSignal,
 		});
+
+		// Compose would wait for a dead SSH connection to close its streams, and so keep ours open.
+		const killGroup = () => child.pid !== undefined && signalGroup(child.pid, "SIGKILL");
+		this.#lost.signal.addEventListener("abort", killGroup);
+		const result = await child;
+		this.#lost.signal.removeEventListener("abort", killGroup);
+
 		cancelSignal.throwIfAborted();
 		if (!result.failed) return result;
 		if (result.code === "ENOENT") throw deployError(notInstalled);

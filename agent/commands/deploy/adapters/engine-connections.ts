@@ -3,12 +3,12 @@ import { Duplex } from "node:stream";
 import { signalGroup } from "../../../../lib/process/group.ts";
 import type { DockerCli } from "./docker-cli.ts";
 
-/** Reaches Docker's API through `docker system dial-stdio`, and keeps the connections, so that polling needs no new SSH login. */
+/** Reaches Docker's API through `docker system dial-stdio`, and keeps the connections, so that polling starts no new process. */
 export class EngineConnections extends Agent {
 	readonly #cli: DockerCli;
 
 	constructor(cli: DockerCli) {
-		// By default, sshd drops logins when more than ten are in progress.
+		// By default, sshd allows ten sessions on a connection, and Compose needs some of them.
 		super({ keepAlive: true, maxSockets: 4 });
 		this.#cli = cli;
 	}
