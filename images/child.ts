@@ -3,6 +3,7 @@ import { readFileSync } from "node:fs";
 import { connect, type NetConnectOpts } from "node:net";
 import { DiscoError } from "../lib/errors.ts";
 import { signalGroup } from "../lib/process/group.ts";
+import { safeExitFlags } from "../lib/start/exit-flags.ts";
 import { lowPortsLauncher, mayUseLowPorts } from "./low-ports.ts";
 import { handoverReason, type Program } from "./supervisor.ts";
 
@@ -21,7 +22,7 @@ export const waitingForDocker = { DISCO_REGISTRATOR_WAIT_FOR_DOCKER: "true" };
 export const waitingForPorts = { DISCO_BALANCER_WAIT_FOR_PORTS: "true" };
 
 /** The Maglev compiler costs memory, and TurboFan still optimizes hot functions. Sparkplug stays, because it saves idle CPU time. */
-export const smallNode = ["--max-semi-space-size=1", "--v8-pool-size=1", "--no-maglev"];
+export const smallNode = ["--max-semi-space-size=1", "--v8-pool-size=1", "--no-maglev", ...safeExitFlags];
 
 /** A program that hangs is killed this long after it was asked to stop. Docker kills the whole container after 10 s. */
 const stopMs = 7_000;

@@ -2,18 +2,20 @@
 import { setFlagsFromString } from "node:v8";
 import { errorMessage } from "../lib/errors.ts";
 import { nodeClock } from "../lib/node/index.ts";
+import { safeExitFlags } from "../lib/start/exit-flags.ts";
 import { allPrograms } from "./all.ts";
 import { EdgeContainer } from "./edge-container.ts";
 import { edgeUsage } from "./edge-plan.ts";
 import { endedProbe, serveHealth } from "./health.ts";
 import { supervise } from "./supervisor.ts";
 
-for (const flag of ["--optimize-for-size", "--semi-space-growth-factor=1"]) setFlagsFromString(flag);
+for (const flag of ["--optimize-for-size", "--semi-space-growth-factor=1", ...safeExitFlags]) setFlagsFromString(flag);
 
 /** Docker kills the container 10 s after SIGTERM. The kernel ends all other processes together with this one. */
 const patienceMs = 8_000;
 
 const [image, ...args] = process.argv.slice(2);
+const isTools = image === "edge" && args[0] === "tools";
 const log = (line: string) => void process.stderr.write(`${image === "edge" ? "disco-edge" : "all-in-one"}: ${line}\n`);
 // All users of the machine see the process list.
 if (args.some((arg) => arg.includes("disco-join-"))) process.title = "disco-start edge join <hidden>";
@@ -26,8 +28,7 @@ for (const signal of ["SIGTERM", "SIGINT"] as const) process.on(signal, () => st
 
 async function run(): Promise<void> {
 	if (image === "edge" && args.some((arg) => /^--?h(elp)?$/.test(arg))) return void process.stdout.write(edgeUsage);
-	if (image === "edge" && args[0] === "tools")
-		return (await import("./tools.ts")).writeTools(args.slice(1), stop.signal);
+	if (isTools) return (await import("./tools.ts")).writeTools(args.slice(1), stop.signal);
 	if (image === "edge") return new EdgeContainer(args, process.env, log).run(stop.signal);
 	stop.signal.addEventListener("abort", () => setTimeout(() => process.exit(0), patienceMs));
 	const programs = allPrograms(args, process.env);
@@ -38,7 +39,8 @@ async function run(): Promise<void> {
 }
 
 run().then(
-	() => process.exit(),
+	// Writing the archive fills the heap, and an exit without `process.exit()` also ends the threads of the other compilers.
+	() => isTools || process.exit(),
 	(error: unknown) => {
 		log(errorMessage(error));
 		process.exit(1);

@@ -1,9 +1,10 @@
 import { setFlagsFromString } from "node:v8";
+import { safeExitFlags } from "../lib/start/exit-flags.ts";
 import { main } from "./program.ts";
 
 // By default V8 doubles its heap before it collects the garbage of many events. With these flags the program needs 70 MB instead
 // of 125 for 500 containers (bench/registrator.ts).
-for (const flag of ["--optimize-for-size", "--semi-space-growth-factor=1"]) setFlagsFromString(flag);
+for (const flag of ["--optimize-for-size", "--semi-space-growth-factor=1", ...safeExitFlags]) setFlagsFromString(flag);
 
 /** How long the program waits at its end for calls that Docker has not answered yet. */
 const endMsMax = 500;

@@ -8,6 +8,7 @@ import { stopDaemons } from "../../lib/process/daemons.ts";
 import { isMainProcess, zombieWarning } from "../../lib/process/process-one.ts";
 import { commandObstacle } from "../../lib/process/start-failure.ts";
 import type { ProcessSecrets } from "../../lib/secrets/process-secrets.ts";
+import { safeExitFlags } from "../../lib/start/exit-flags.ts";
 import { startTelemetry } from "../../lib/start-telemetry.ts";
 import {
 	type CommandLine,
@@ -56,7 +57,7 @@ const commonFlags = isNode20 ? ["--interrupt-budget=600000"] : [];
  * versions need it to stay below the memory of consul-template.
  */
 const smallHeapFlag = isNode20 ? "--heap-growing-percent=30" : "--optimize-for-size";
-const daemonFlags = [...commonFlags, "--semi-space-growth-factor=1"];
+const daemonFlags = [...commonFlags, "--semi-space-growth-factor=1", ...safeExitFlags];
 
 /** Runs the whole program and resolves with its exit status (RUNNER.md "Exit codes"). */
 export async function runProgram(args: readonly string[]): Promise<number> {
