@@ -11,7 +11,7 @@ import { LoginPage } from "./frame/login-page.tsx";
 import { OpenDialog } from "./parts/dialog.tsx";
 import { Notices, notify } from "./parts/notices.tsx";
 import { Title } from "./parts/page.tsx";
-import { followLinks, linkTo, place } from "./router.ts";
+import { completeAddress, followLinks, linkTo, place } from "./router.ts";
 import { sections } from "./sections.ts";
 
 /** The login replaces the pages for a visitor who may read no service. Otherwise at least the servers' own service is visible. */
@@ -57,6 +57,7 @@ function NoPage() {
 	);
 }
 
+completeAddress(sections.map(({ path }) => path));
 followLinks();
 followVersion();
 followLogin(() => notify("The token is not valid any more. Log in again."));

@@ -1,5 +1,6 @@
 import { computed, signal } from "@preact/signals";
 import { root, settings } from "./settings.ts";
+import { withDatacenter } from "./short-paths.ts";
 
 /** What the URL shows. The paths are those of Consul's UI: `/ui/DATACENTER/services/NAME`. */
 export interface Place {
@@ -52,6 +53,18 @@ export function setParameter(name: string, value: string): void {
 	const url = new URL(location.href);
 	if (value === "") url.searchParams.delete(name);
 	else url.searchParams.set(name, value);
+	history.replaceState(null, "", url);
+	address.value = url.href;
+}
+
+/** Adds the agent's datacenter to a URL that was typed without one, such as `/ui/routes`. */
+export function completeAddress(sections: readonly string[]): void {
+	const url = new URL(location.href);
+	const path = url.pathname.slice(pages.pathname.length);
+	const whole = withDatacenter(path, settings.datacenter, sections);
+	if (whole === path) return;
+
+	url.pathname = pages.pathname + whole;
 	history.replaceState(null, "", url);
 	address.value = url.href;
 }

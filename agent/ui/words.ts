@@ -14,8 +14,3 @@ export function some(names: readonly string[], max = 3): string {
 export function capitalized(text: string): string {
 	return text.charAt(0).toUpperCase() + text.slice(1);
 }
-
-/** Returns an instance's ID without the name of its node, which the registrator puts first. */
-export function shortId(id: string, node: string): string {
-	return id.startsWith(`${node}:`) ? id.slice(node.length + 1) : id;
-}

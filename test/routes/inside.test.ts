@@ -144,7 +144,7 @@ test("all machines use the first instance of a database, unless it asks to be ba
 	for (const machine of [m1, m2]) {
 		const warnings = async () =>
 			(await machine.balancer.status()).Balancer?.Routes.flatMap(({ Warnings = [] }) => Warnings);
-		await expect.poll(warnings).toEqual([expect.stringContaining("only m2:db is used")]);
+		await expect.poll(warnings).toEqual([expect.stringContaining("only m2:db@m2 is used")]);
 		for (let turn = 0; turn < 4; turn++) expect(await db(web, 15432, machine)).toBe("shop");
 	}
 	await m1.run("db/replica", replica, { ...labels, route_balance: "true" });
@@ -163,10 +163,10 @@ test("a database keeps its name through a restart, until it is moved or removed"
 	await m2.run("orders/real", real, labels);
 	await reached().toEqual(["real", "real"]);
 	await m1.run("orders/empty", empty, labels);
-	await status().toMatch(/m1:empty is a second instance.*in project shop/);
+	await status().toMatch(/m1:empty@m1 is a second instance.*in project shop/);
 
 	await m2.remove("real");
-	await m1.balancer.report(route, "orders", ({ Problems }) => Problems.join().includes("stays with real on m2"));
+	await m1.balancer.report(route, "orders", ({ Problems }) => Problems.join().includes("stays with real@m2"));
 	const held = db(web, 15433);
 	await m2.run("orders/real", real, labels);
 	expect(await held).toBe("real");

@@ -445,7 +445,9 @@ describe.each(routeHaproxies())("the rules and options of routes with %s", (prog
 				Traffic.Requests === 2 && Ready === 1 && Instances.some((each) => each.Traffic.Requests === 2),
 		);
 		expect(report).toMatchObject({ State: "degraded", Total: 2, Traffic: { Errors: 1 } });
-		expect(report.Problems).toEqual([expect.stringMatching(/^down: the balancer cannot connect to .*nothing listens/)]);
+		expect(report.Problems).toEqual([
+			expect.stringMatching(/^down@\S+: the balancer cannot connect to .*nothing listens/),
+		]);
 		expect(report.Instances.find(({ ID }) => ID === "up")).toMatchObject({
 			Reachable: true,
 			Traffic: { Requests: 2, Errors: 1 },
@@ -462,7 +464,7 @@ describe.each(routeHaproxies())("the rules and options of routes with %s", (prog
 			exitCode: 2,
 			stdout: expect.stringMatching(/\nshop.example.com +shop +1\/1 +29 days/),
 		});
-		expect(list.stdout).toMatch(/count.example.com +count +1\/2 .* down: the balancer cannot connect/);
+		expect(list.stdout).toMatch(/count.example.com +count +1\/2 .* down@\S+: the balancer cannot connect/);
 		expect(one).toMatchObject({ exitCode: 0, stdout: expect.stringContaining("goes to the service shop") });
 		expect(await routes("reserve", "Count.example.com", "shop")).toMatchObject({ exitCode: 0 });
 		await balancer.report("http://count.example.com", "count", ({ Total }) => Total === 0);

@@ -154,7 +154,7 @@ describe("programs that depend on something, in Chromium", () => {
 			await page.getByRole("button", { name: "shop.example.com" }).click();
 			await page
 				.getByRole("listitem")
-				.filter({ hasText: /web-1 on node-1 30 0%/ })
+				.filter({ hasText: /web-1@node-1 30 0%/ })
 				.waitFor();
 			await page.getByRole("term").filter({ hasText: "To node-1" }).waitFor();
 			await page.getByRole("definition").filter({ hasText: "across the link from edge-1" }).waitFor();

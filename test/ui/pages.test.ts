@@ -91,7 +91,7 @@ describe("services and nodes in Chromium", () => {
 		"dc1/nodes/node-web-12/health-checks",
 		async (page) => {
 			await page.getByRole("heading", { name: "node-web-12" }).waitFor();
-			await page.getByRole("link", { name: "web-12", exact: true }).waitFor();
+			await page.getByRole("link", { name: "web-12@node-web-12", exact: true }).waitFor();
 			await page.getByText("r-web-12").waitFor();
 		},
 	);

@@ -87,8 +87,8 @@ describe("actions for other nodes in Chromium", () => {
 		() => ui,
 		"dc1/services/web",
 		async (page, { name }) => {
-			await button(page, "Details of web-3").click();
-			await button(page, "Maintenance of web-3").click();
+			await button(page, "Details of web-3@node-7").click();
+			await button(page, "Maintenance of web-3@node-7").click();
 			const dialog = page.getByRole("dialog");
 			await dialog.getByText("2 of 3 instances of web remain").waitFor();
 			await dialog.getByLabel("Reason").fill("kernel update");
@@ -99,9 +99,9 @@ describe("actions for other nodes in Chromium", () => {
 			const { value: checks } = await agent.client.health.checks("web");
 			expect(checks.map(({ Notes: notes }) => notes)).toContain("kernel update");
 			await page.getByRole("row", { name: /^In maintenance web-3/ }).waitFor();
-			await button(page, "End maintenance of web-3").click();
+			await button(page, "End maintenance of web-3@node-7").click();
 			await eventually("web-3 to return", async () => (await passing()).includes("web-3"));
-			await button(page, "Maintenance of web-3").waitFor();
+			await button(page, "Maintenance of web-3@node-7").waitFor();
 		},
 	);
 
@@ -204,16 +204,16 @@ describe("actions for other nodes in Chromium", () => {
 		// As if a search had led here.
 		const page = await ui.open("dc1/services/web?filter=web-2");
 		expect(await page.getByRole("searchbox").inputValue()).toBe("web-2");
-		await button(page, "Details of web-2").click();
-		await button(page, "Drain web-2").click();
+		await button(page, "Details of web-2@node-7").click();
+		await button(page, "Drain web-2@node-7").click();
 		await button(page, "Drain").click();
-		await page.getByText("web-2 gets no new clients").waitFor();
+		await page.getByText("web-2@node-7 gets no new clients").waitFor();
 		const { value: checks } = await agent.client.health.checks("web");
 		expect(checks.map(({ Notes: notes }) => notes)).toEqual([expect.stringMatching(/^draining until /)]);
-		await button(page, "Deregister web-2").click();
-		await page.getByRole("dialog").getByText("Removes web-2 from the agent of node-7").waitFor();
+		await button(page, "Deregister web-2@node-7").click();
+		await page.getByRole("dialog").getByText("Removes web-2@node-7 from the agent of node-7").waitFor();
 		await button(page, "Deregister").click();
-		await page.getByText("web-2 was deregistered").waitFor();
+		await page.getByText("web-2@node-7 was deregistered").waitFor();
 		const { value: instances } = await agent.client.catalog.service("web");
 		expect(instances.map(({ ServiceID: id }) => id).sort()).toEqual(["web-1", "web-3"]);
 		await ui.leave();

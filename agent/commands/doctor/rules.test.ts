@@ -322,6 +322,7 @@ it("prints the verdict first, and one line for each service that is not healthy"
 			"STATE     SERVICE    SERVING  SINCE   CAUSE",
 			"DOWN      scheduler  0        4 min   lost with s3",
 			"DOWN      web        0/2      12 min  500 Internal Server Error long long long …",
+			"disco services NAME prints the whole cause",
 			"degraded  api        5/8      12 min  connection refused; some lost with s3",
 			"degraded  cart       3/3      12 min  1 warns: 429 Too Many Requests",
 			"s3 also degrades mailer.",

@@ -1,5 +1,6 @@
 import type { RouteInstanceReport, RouteTraffic } from "../../../lib/api/index.ts";
 import { DiscoError } from "../../../lib/errors.ts";
+import { shortInstanceName } from "../../../lib/instance-name.ts";
 import {
 	certificateText,
 	type MergedRoute,
@@ -121,11 +122,11 @@ export function explanationText({ URL: url, Route: route, Redirected, Others }: 
 		),
 		section(
 			"Instances:",
-			route.Instances.map((one) => [`${one.ID} on ${one.Node}`, one.Address, stateText(one), trafficText(one.Traffic)]),
+			route.Instances.map((one) => [shortInstanceName(one), one.Address, stateText(one), trafficText(one.Traffic)]),
 		),
 		section(
 			"Request paths:",
-			route.Instances.flatMap((one) => waysOf(one).map((way) => [one.ID, way])),
+			route.Instances.flatMap((one) => waysOf(one).map((way) => [shortInstanceName(one), way])),
 		),
 		others,
 	].join("");

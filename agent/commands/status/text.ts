@@ -45,7 +45,7 @@ export function statusText(verdict: Verdict, screen: Screen): string {
 		lostText(lost, { hasNoSpare, ...screen }),
 		findingsText(main.filter(({ Code }) => !inBlocks.includes(Code)).map(findingOf), width),
 		tableText(having(serviceCodes), unlisted(serviceCodes), screen) + reducedText(lost, services, width),
-		routesText(having(routeCodes), unlisted(routeCodes), width),
+		routesText(having(routeCodes), unlisted(routeCodes), screen),
 		overview === undefined
 			? ""
 			: totalsText(overview, verdict.Unchecked, width) + codesText(main, width) + nextText(overview, main),
@@ -66,16 +66,19 @@ function tableText(rows: readonly Problem[], unlistedCount: number, { width, now
 		]);
 	const lines = columns([["STATE", "SERVICE", "SERVING", "SINCE", "CAUSE"], ...cells])
 		.trimEnd()
-		.split("\n")
-		.map((line) => (line.length > width ? `${line.slice(0, width - 1)}…\n` : `${line}\n`));
+		.split("\n");
+	const shown = lines.map((line) => (line.length > width ? `${line.slice(0, width - 1)}…\n` : `${line}\n`));
+	if (lines.some((line) => line.length > width)) shown.push("disco services NAME prints the whole cause\n");
+
 	const moreCount = rows.length - cells.length + unlistedCount;
-	return `${lines.join("")}${moreCount > 0 ? `and ${moreCount} more; disco services lists all\n` : ""}`;
+	return `${shown.join("")}${moreCount > 0 ? `and ${moreCount} more; disco services lists all\n` : ""}`;
 }
 
-function routesText(routes: readonly Problem[], unlistedCount: number, width: number): string {
-	const lines = routes
-		.slice(0, routesMax)
-		.map(({ Subject, Text, Reason }) => oneLine(Subject.Name === "" ? Text : `${Subject.Name}: ${Reason}`));
+function routesText(routes: readonly Problem[], unlistedCount: number, { width, nowMs }: Screen): string {
+	const lines = routes.slice(0, routesMax).map(({ Subject, Text, Reason, Since }) => {
+		const problem = Subject.Name === "" ? Text : `${Subject.Name}: ${Reason}`;
+		return oneLine(`${problem} (for ${ageText(nowMs - Date.parse(Since))})`);
+	});
 	const moreCount = routes.length - lines.length + unlistedCount;
 	if (moreCount > 0) lines.push(`and ${moreCount} more; disco routes lists all`);
 	return lines.map((line) => wrapped(line, { indent: "    ", width }).trimStart()).join("");

@@ -1,5 +1,6 @@
 import type { ComponentChildren } from "preact";
 import { nodeMaintenanceId, serviceMaintenancePrefix } from "../../../lib/api/index.ts";
+import { shortInstanceName } from "../../../lib/instance-name.ts";
 import { agentOf, deregister, drain, forEach, type Instance, maintain, readInstances } from "../api/agents.ts";
 import { messageOf } from "../api/request.ts";
 import { refusalOf } from "../api/rights.ts";
@@ -13,9 +14,8 @@ const isInMaintenance = ({ Service: { ID: id }, Checks: checks }: Instance) =>
 
 const isSame = (a: Instance, b: Instance) => a.Node.Node === b.Node.Node && a.Service.ID === b.Service.ID;
 
-/** Many services have instances whose ID is the service's name. Without the node, an action seems to concern the whole service. */
-function nameOf({ Service: { ID: id, Service: service }, Node: { Node: node } }: Instance): string {
-	return id === service ? `${id} on ${node}` : id;
+function nameOf({ Service: { ID }, Node: { Node } }: Instance): string {
+	return shortInstanceName({ ID, Node });
 }
 
 function mayWrite(service: string): string | undefined {

@@ -49,6 +49,8 @@ export interface HostCertificate {
 	/** The chain and then its private key, which is known to match. It has no empty lines, and at most 14,000 bytes. */
 	readonly pem: string;
 	readonly notAfterMs: number;
+	/** Only files have it, because the balancer obtains no certificate that is not valid yet. */
+	readonly notBeforeMs?: number;
 	/** The names in it. Hosts below a wildcard in this list share one file, and one entry in HAProxy. */
 	readonly names?: readonly string[];
 }

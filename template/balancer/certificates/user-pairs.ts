@@ -58,8 +58,8 @@ export function* pairFiles(files: ReadonlyMap<string, PemFile>): Steps<UserPairs
 	const pairs = new Map<string, UserPair[]>();
 	for (const { path, leaf, pem } of candidates) {
 		if (accepted.get(leaf) !== pem) continue;
-		const certificate = { source: "file", pem, notAfterMs: Date.parse(leaf.validTo) } as const;
 		const notBeforeMs = Date.parse(leaf.validFrom);
+		const certificate = { source: "file", pem, notBeforeMs, notAfterMs: Date.parse(leaf.validTo) } as const;
 		for (const name of namesOf(leaf)) append(pairs, name, { path, notBeforeMs, certificate });
 		yield;
 	}

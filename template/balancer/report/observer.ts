@@ -68,7 +68,7 @@ export class RouteObserver {
 	}
 
 	reports(): readonly RouteReport[] {
-		const { driver, traffic } = this.#options;
+		const { driver, traffic, clock } = this.#options;
 		const [snapshot, outage, partialFaults] = [
 			this.#options.snapshot(),
 			this.#options.outage(),
@@ -77,7 +77,7 @@ export class RouteObserver {
 		if (snapshot === undefined) return [];
 		const sources = [snapshot, outage, partialFaults, driver?.version, traffic.version];
 		if (this.#cache?.sources.every((source, at) => source === sources[at])) return this.#cache.reports;
-		const seen = { traffic, reachability: this.reachability, driver, outage, partialFaults };
+		const seen = { traffic, reachability: this.reachability, driver, outage, partialFaults, nowMs: clock.nowMs() };
 		this.#cache = { sources, reports: routeReports(snapshot, seen) };
 		return this.#cache.reports;
 	}

@@ -1,5 +1,6 @@
 import type { RouteCause, RouteInstanceReport, RouteReport, ToolProblem } from "../../../lib/api/index.ts";
 import { containerKey } from "../../../lib/container-instances.ts";
+import { shortInstanceName } from "../../../lib/instance-name.ts";
 import { hostPort } from "../../../lib/ip-address.ts";
 import { compareRoutes, routeAddressText, routeKeys } from "../../../lib/routes/index.ts";
 import { endpointText, instancesOf, type Server, takesRequests } from "../../haproxy/index.ts";
@@ -29,6 +30,7 @@ export interface Observations {
 	/** Why no route is served. */
 	readonly outage: string | undefined;
 	readonly partialFaults: readonly PartialFault[];
+	readonly nowMs: number;
 }
 
 interface Finding {
@@ -91,7 +93,7 @@ function routeReport(route: Route, snapshot: Snapshot, seen: Observations): Rout
 		return standsBy && route.primary === undefined ? { ...report, State: "ready" } : report;
 	});
 	const ready = instances.filter(({ State, Reachable }) => State === "ready" && Reachable !== false).length;
-	const { Certificate, problem: certificateProblem } = certificateOf(route, snapshot, seen);
+	const { Certificate, problem: certificateProblem, isUnusable = false } = certificateOf(route, snapshot, seen);
 	const found = [
 		finding("not-loaded", seen.outage, true),
 		partialFindings(route, name, seen.partialFaults),
@@ -102,10 +104,10 @@ function routeReport(route: Route, snapshot: Snapshot, seen: Observations): Rout
 		),
 		primaryFindings(route),
 		(options.forwardAuth ?? []).flatMap(({ service }) => loginFinding(service, snapshot, seen)),
-		instances.flatMap(({ ID, State, Problem, Ejected }) =>
+		instances.flatMap(({ ID, Node, State, Problem, Ejected }) =>
 			finding(
 				Ejected ? "ejected" : instanceCauses[State],
-				Problem === "" ? undefined : `${ID}: ${Problem}`,
+				Problem === "" ? undefined : `${shortInstanceName({ ID, Node })}: ${Problem}`,
 				ready === 0,
 			),
 		),
@@ -118,7 +120,7 @@ function routeReport(route: Route, snapshot: Snapshot, seen: Observations): Rout
 		finding("invalid", snapshot.inside?.problems.get(key), false),
 		loadingFinding(route, name, seen),
 		finding("requests-failing", ready === 0 ? undefined : seen.traffic.failure(key), true),
-		finding("certificate", certificateProblem, Certificate?.Source === ""),
+		finding("certificate", certificateProblem, isUnusable),
 		(options.auth ?? []).flatMap((list) => usersFinding(list, snapshot)),
 	].flat();
 	const findings = [...found.filter(({ isFatal }) => isFatal), ...found.filter(({ isFatal }) => !isFatal)];
@@ -128,7 +130,7 @@ function routeReport(route: Route, snapshot: Snapshot, seen: Observations): Rout
 	warnings.push(...gaps.filter((text) => text !== undefined));
 	if (only !== undefined && instances.length > 1)
 		warnings.push(
-			`only ${only.ID} is used, because the instances may have different data; ROUTE_BALANCE=true uses all`,
+			`only ${shortInstanceName(only)} is used, because the instances may have different data; ROUTE_BALANCE=true uses all`,
 		);
 	const origins = route.claims.find((claim) => claim.options === options)?.origins;
 	const texts = optionsIn(options).flatMap((option) => {
@@ -168,7 +170,9 @@ function primaryFindings({ primary, claims }: Route): readonly Finding[] {
 
 	const strays = claims.filter((claim) => claim !== used && claim.options.weight !== 0);
 	const advice = 'remove it, give it ROUTE_WEIGHT=0, or use it with "disco routes move"';
-	return strays.flatMap(({ instance }) => finding("taken", `${instance.ID} is a second instance; ${advice}`, false));
+	return strays.flatMap(({ instance }) =>
+		finding("taken", `${shortInstanceName(instance)} is a second instance; ${advice}`, false),
+	);
 }
 
 function partialFindings(route: Route, backend: string, faults: readonly PartialFault[]): readonly Finding[] {
@@ -217,7 +221,7 @@ function usersFinding(auth: string, { context }: Snapshot): readonly Finding[] {
 	return finding("invalid", leftOut && `a user in ${routeKeys.users}${auth} cannot log in: ${leftOut}`, false);
 }
 
-function certificateOf({ address }: Route, { certificates }: Snapshot, { driver }: Observations) {
+function certificateOf({ address }: Route, { certificates }: Snapshot, { driver, nowMs }: Observations) {
 	if (address.scheme !== "https") return {};
 	const refusal = driver?.certificateRefusal(address.host);
 	const found = refusal === undefined ? certificates.certificates.get(address.host) : undefined;
@@ -226,6 +230,8 @@ function certificateOf({ address }: Route, { certificates }: Snapshot, { driver 
 			Source: found?.source ?? "",
 			NotAfter: found === undefined ? "" : new Date(found.notAfterMs).toISOString(),
 		} as const,
+		// Browsers refuse a certificate that is not valid, so the site is down as if it had none.
+		isUnusable: found === undefined || nowMs >= found.notAfterMs || nowMs < (found.notBeforeMs ?? 0),
 		problem:
 			refusal ??
 			certificates.problems.get(address.host) ??

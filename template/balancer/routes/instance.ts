@@ -63,7 +63,4 @@ export function instanceName({ Node, ID, Meta }: Pick<RouteInstance, "Node" | "I
 	return `${container ?? ID}@${Node}`;
 }
 
-/** Returns `NAME@NODE`. The registrator's IDs have the form HOST:CONTAINER:PORT. */
-export function shortInstanceName({ ID, Node }: RouteInstance): string {
-	return `${/^[^:]+:([^:]+):\d+$/.exec(ID)?.[1] ?? ID}@${Node}`;
-}
+export { shortInstanceName } from "../../../lib/instance-name.ts";

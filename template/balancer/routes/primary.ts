@@ -43,5 +43,5 @@ export function primaryToRecord({ claims, primary }: Route, pinned: Primary | un
 }
 
 export function describePin({ Name, Node }: Primary): string {
-	return `the name stays with ${Name} on ${Node} until that container or machine is removed; "disco routes move" changes that`;
+	return `the name stays with ${Name}@${Node} until that container or machine is removed; "disco routes move" changes that`;
 }

@@ -2,7 +2,9 @@
  * The instances of a route share one backend, and so one set of rules. If their labels differ, these functions decide which protection the
  * route has, and which instances may serve behind it: no instance gets a request that its own labels would refuse.
  */
+
 import { isDeepStrictEqual } from "node:util";
+import { shortInstanceName } from "../../../lib/instance-name.ts";
 import { allOptions, optionsIn, type RouteOptions } from "../options/list.ts";
 import type { Claim } from "./labels.ts";
 import { isPrivate } from "./private-names.ts";
@@ -73,7 +75,7 @@ export function describeDisagreement({ claims }: Route): string | undefined {
 		if (differing.length === 0) continue;
 
 		const labels = differing.map(({ label }) => (label === undefined ? "Traefik's rules" : `ROUTE_${label}`));
-		return `${first.instance.ID} and ${instance.ID} disagree about ${labels.join(", ")}; give all instances the same labels`;
+		return `${shortInstanceName(first.instance)} and ${shortInstanceName(instance)} disagree about ${labels.join(", ")}; give all instances the same labels`;
 	}
 	return undefined;
 }

@@ -1,6 +1,7 @@
 import { useSignal } from "@preact/signals";
 import type { ComponentChildren } from "preact";
 import { stateOfCheck, type TimelineEntry } from "../../../../lib/api/index.ts";
+import { shortInstanceName } from "../../../../lib/instance-name.ts";
 import { folderOf, lastPartOf } from "../../api/key-names.ts";
 import { undoChange } from "../../api/keys.ts";
 import { refusalOf } from "../../api/rights.ts";
@@ -14,7 +15,7 @@ import { Name, Table, toggle } from "../../parts/table.tsx";
 import { clock, Time } from "../../parts/time.tsx";
 import { linkTo } from "../../router.ts";
 import { serversService } from "../../situation.ts";
-import { count, shortId, some } from "../../words.ts";
+import { count, some } from "../../words.ts";
 import { linkToKey } from "../keys/link.ts";
 import { deployedProject, type Group, grouped, isDeploymentLock } from "./change-list.ts";
 import { describeChange } from "./change-words.ts";
@@ -104,10 +105,14 @@ function Subject({ group }: { readonly group: Group }) {
 			/>
 		);
 	}
-	const ids = [...new Set(group.map(({ ServiceID = "", Node = "" }) => shortId(ServiceID, Node)))];
-	const [only = service] = ids.length === 1 && ids[0]?.includes(service) ? ids : [];
-	const which = ids.length > 1 ? count(ids.length, "instance") : ids.filter((id) => id !== only).join("");
-	return <Name icon="services" text={only} kind={`${which} on ${some(nodes, 2)}`} href={linkTo("services", service)} />;
+
+	const names = new Set(group.map(({ ServiceID = "", Node = "" }) => shortInstanceName({ ID: ServiceID, Node })));
+	const [first = ""] = names;
+	const href = linkTo("services", service);
+	if (names.size === 1 && first.includes(service)) return <Name icon="services" text={first} href={href} />;
+
+	const which = names.size === 1 ? first : `${count(names.size, "instance")} on ${some(nodes, 2)}`;
+	return <Name icon="services" text={service} kind={which} href={href} />;
 }
 
 function Change({ group, isShown }: { readonly group: Group; readonly isShown: boolean }) {

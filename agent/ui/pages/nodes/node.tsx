@@ -1,5 +1,6 @@
 import { useRef } from "preact/hooks";
 import { severity } from "../../../../lib/api/index.ts";
+import { shortInstanceName } from "../../../../lib/instance-name.ts";
 import { type BriefNode, useNode, useWholeChecks } from "../../api/catalog.ts";
 import { isServer, programOf, useMembers } from "../../api/members.ts";
 import { lost } from "../../api/situation.ts";
@@ -16,7 +17,6 @@ import { Bars, Legend, Present, spansOfChecks, TimeAxis, TimeChoice, useBars } f
 import { UsedBy } from "../../parts/used-by.tsx";
 import { linkTo } from "../../router.ts";
 import { serversService } from "../../situation.ts";
-import { shortId } from "../../words.ts";
 import { LostServerCard } from "../cluster/lost-servers.tsx";
 import { DashboardLink } from "../dashboard-link.tsx";
 import { useRoundTrips } from "./round-trips.ts";
@@ -152,7 +152,11 @@ function Instances({ node }: { readonly node: BriefNode }) {
 					label: "Instance",
 					width: 170,
 					cell: ({ ID, Service, state }) => (
-						<Name text={shortId(ID, name)} state={state} href={linkTo("services", [Service, "instances", name, ID])} />
+						<Name
+							text={shortInstanceName({ ID, Node: name })}
+							state={state}
+							href={linkTo("services", [Service, "instances", name, ID])}
+						/>
 					),
 				},
 				{ label: "Service", width: 110, cell: ({ Service }) => <a href={linkTo("services", Service)}>{Service}</a> },

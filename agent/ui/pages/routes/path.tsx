@@ -1,12 +1,13 @@
 import type { ComponentChildren } from "preact";
 import type { RouteInstanceReport } from "../../../../lib/api/index.ts";
+import { shortInstanceName } from "../../../../lib/instance-name.ts";
 import { certificateText, type MergedRoute, waysOf } from "../../../../lib/routes/merge.ts";
 import { causeOf } from "../../cause.ts";
 import { Icon, type IconName } from "../../parts/icon.tsx";
 import { StateIcon } from "../../parts/state.tsx";
 import { linkTo } from "../../router.ts";
 import { routeStates } from "../../situation.ts";
-import { capitalized, count, shortId } from "../../words.ts";
+import { capitalized, count } from "../../words.ts";
 import { errorShare, rate } from "./traffic.ts";
 
 const instancesMax = 12;
@@ -28,9 +29,10 @@ export function Path({ route, reason }: { readonly route: MergedRoute; readonly 
 	const { code, lead } = causeOf(Instances.filter(({ State }) => State === "critical").length === 1 ? reason : "");
 	const failure = `${code} ${lead.replace(/[:,]$/, "")}`.trim() || "Check fails";
 	const validity = certificateText(route, Date.now());
-	const drawn = shown.filter(({ State }) => State === "critical").map(({ ID, Problem }) => `${ID}: ${Problem}`);
+	// The rows and the drawing have room only for the beginning of a cause.
 	const others = [
-		...Problems.filter((problem) => !drawn.includes(problem)),
+		...Problems,
+		...(reason === "" ? [] : [reason]),
 		...(route.Warnings ?? []).map((warning) => `Warning: ${warning}`),
 	];
 	const ways = shown.flatMap((each) =>
@@ -147,9 +149,8 @@ function Target({ instance, service, failure }: TargetProps) {
 		<li class={state === "passing" ? "" : `out ${state}`} title={`${Address} ${Problem}`}>
 			<StateIcon state={state} />
 			<a class="tail" href={linkTo("services", [service, "instances", Node, ID])}>
-				<bdi dir="ltr">{shortId(ID, Node)}</bdi>
+				<bdi dir="ltr">{shortInstanceName(instance)}</bdi>
 			</a>{" "}
-			<span class="quiet">on {Node}</span>{" "}
 			{state === "passing" ? (
 				<>
 					<span class="number">{rate(Traffic)}</span> <span class="number quiet">{errorShare(Traffic)}</span>

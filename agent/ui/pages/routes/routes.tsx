@@ -139,7 +139,7 @@ function Certificate({ route }: { readonly route: MergedRoute }) {
 	const text = certificateText(route, Date.now());
 	const isMissing = text === "waiting" || text === "expired";
 	return (
-		<span class={isMissing ? "ink warning" : "quiet"}>
+		<span class={isMissing ? "ink critical" : "quiet"}>
 			{text !== "" && <Icon name={isMissing ? "changes" : "locks"} />} {capitalized(text) || "Not needed"}
 		</span>
 	);

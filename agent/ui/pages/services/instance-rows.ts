@@ -1,9 +1,9 @@
 import type { TimelineEntry } from "../../../../lib/api/index.ts";
+import { shortInstanceName } from "../../../../lib/instance-name.ts";
 import { type BriefEntry, instanceKey } from "../../api/catalog.ts";
 import { type State, stateOfInstance } from "../../health.ts";
 import { pairsOf } from "../../parts/facts.tsx";
 import { isRemovalOf, type Lost } from "../../situation.ts";
-import { shortId } from "../../words.ts";
 
 export interface InstanceRow {
 	readonly key: string;
@@ -21,9 +21,10 @@ export interface InstanceRow {
 export function rowOf(entry: BriefEntry): InstanceRow {
 	const { ID: id, Tags: tags, Meta: meta } = entry.Service;
 	const [node, address] = [entry.Node.Node, addressOf(entry)];
-	const texts = [[id, address, node, ...tags, ...pairsOf(meta)].join("\n").toLowerCase()];
+	const name = shortInstanceName({ ID: id, Node: node });
+	const texts = [[id, name, address, ...tags, ...pairsOf(meta)].join("\n").toLowerCase()];
 	const state = stateOfInstance(entry.Checks);
-	return { key: instanceKey(entry), id, name: shortId(id, node), node, address, state, texts, entry };
+	return { key: instanceKey(entry), id, name, node, address, state, texts, entry };
 }
 
 /** Returns the instances of a lost server. Only the changes have their IDs, so that one row stands for all if the loss is older. */
@@ -32,8 +33,8 @@ export function lostRowsOf(server: Lost, changes: readonly TimelineEntry[]): rea
 	const removed = changes.filter((change) => change.Kind === "service" && isRemovalOf(server, change));
 	const known = new Map(removed.map(({ ServiceID: id = "", Before: before }) => [id, before?.split(" ", 1)[0] ?? ""]));
 	return [...(known.size > 0 ? known : [["", ""] as const])].map(([id, address]) => {
-		const name = shortId(id, node) || "Lost instances";
-		const texts = [`${id} ${node} ${address}`.toLowerCase()];
+		const name = id === "" ? "Lost instances" : shortInstanceName({ ID: id, Node: node });
+		const texts = [`${id} ${name} ${node} ${address}`.toLowerCase()];
 		return { key: `${node}\t${id}\tlost`, id, name, node, address, state: "critical", texts, server };
 	});
 }

@@ -85,7 +85,7 @@ export function Instances({ service, instances, opened }: InstancesProps) {
 					)
 				}
 				columns={[
-					{ label: "Instance", width: "16%", cell: ({ name, state }) => <Name text={name} state={state} /> },
+					{ label: "Instance", width: "19%", cell: ({ name, state }) => <Name text={name} state={state} /> },
 					{ label: "Node", width: "10%", cell: ({ node }) => <a href={linkTo("nodes", node)}>{node}</a> },
 					{
 						label: "Address",

@@ -49,9 +49,16 @@ function routeProblem(
 
 /** The balancer renews other certificates itself, and reports it if that fails. */
 function routeCertificate({ Address, State, Certificate }: MergedRoute, nowMs: number): readonly Found[] {
-	if (State !== "ok" || Certificate?.Source !== "file") return [];
+	if (Certificate === undefined || State === "down" || State === "refused") return [];
+
+	// Balancers up to 0.5.0 call a route with an expired certificate only degraded.
 	const notAfterMs = Date.parse(Certificate.NotAfter);
-	const renew = "replace its file in the balancer's certificate directory";
+	const isFile = Certificate.Source === "file";
+	if (!(notAfterMs <= nowMs || (isFile && State === "ok"))) return [];
+
+	const renew = isFile
+		? "replace its file in the balancer's certificate directory"
+		: `disco routes ${shellWord(Address)}`;
 	return certificateProblems({ source: `the certificate of ${Address}`, notBeforeMs: 0, notAfterMs }, renew, nowMs).map(
 		(found) => ({ ...found, ...about("route", Address) }),
 	);

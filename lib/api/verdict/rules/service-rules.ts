@@ -1,3 +1,4 @@
+import { shortInstanceName } from "../../../instance-name.ts";
 import { isMaintenanceCheck, type ProblemCode } from "../../index.ts";
 import type { Facts } from "../facts.ts";
 import { about, type Found, failure, warning } from "../found.ts";
@@ -122,11 +123,11 @@ const causes: readonly (readonly [RegExp, ProblemCode | undefined, string])[] = 
 ];
 
 function checkProblems(check: Check): readonly Found[] {
-	const { CheckID, Name, Status, ServiceID, ServiceName, Node } = check;
+	const { CheckID, Name, Status, ServiceID, Node } = check;
 	// This check follows gossip, which the rules about members cover.
 	if (CheckID === "serfHealth") return [];
 	const isService = ServiceID !== "";
-	const who = isService ? `service ${instanceName(ServiceName, ServiceID)} on ${Node}` : `node ${Node}`;
+	const who = isService ? describeInstance(check) : `node ${Node}`;
 	if (isMaintenanceCheck(CheckID)) {
 		const disable = isService ? `disco maint -disable -service ${shellWord(ServiceID)}` : "disco maint -disable";
 		return [
@@ -155,8 +156,9 @@ function checkProblems(check: Check): readonly Found[] {
 	return [make(code ?? general, `${effect}: check ${JSON.stringify(Name || CheckID)}: ${lastLine(check)}`, advice)];
 }
 
-function instanceName(name: string, id: string): string {
-	return name === id || name === "" ? id : `${name} (${id})`;
+function describeInstance({ ServiceName, ServiceID, Node }: Check): string {
+	if (ServiceName === ServiceID || ServiceName === "") return `service ${ServiceID} on ${Node}`;
+	return `service ${ServiceName} (${shortInstanceName({ ID: ServiceID, Node })})`;
 }
 
 const outputLengthMax = 160;
