@@ -1,4 +1,5 @@
 import type { Problem } from "../api/index.ts";
+import { duration } from "../api/verdict/duration.ts";
 import { oneLine } from "../api/verdict/one-line.ts";
 import type { Receiver } from "./receivers.ts";
 
@@ -6,6 +7,8 @@ import type { Receiver } from "./receivers.ts";
 export interface Change extends Pick<Problem, "Code" | "Severity" | "Subject" | "Since" | "Text" | "Advice"> {
 	/** `flapping`: it began once more. `removed`: it ended only because its route no longer exists. `occurred`: a deployment failed, which has no end. */
 	readonly Event: "began" | "flapping" | "ended" | "removed" | "occurred";
+	/** When it ended. Only `ended` and `removed` have it. */
+	readonly Until?: string;
 }
 
 /** A message without changes is the sample of `disco notify test`. */
@@ -72,14 +75,38 @@ function titleOf({ Node, Changes }: Message): string {
 	return `disco on ${oneLine(Node)}: ${parts.flat().join(", ") || "test"}`;
 }
 
-function entryOf({ Event, Severity, Subject, Text, Advice }: Change): string {
-	if (Event === "ended") return `Ended: ${Text}`;
+function entryOf(change: Change): string {
+	const { Event, Severity, Subject, Text, Advice } = change;
+	if (Event === "ended") return endedText(change);
 	if (Event === "removed") return `Removed: route ${Subject.Name} no longer exists, so it is not served or watched`;
 	return [
 		`${Severity === "failure" ? "Failure" : "Warning"}: ${Text}`,
 		...(Event === "flapping" ? ["  It comes and goes, so its end is reported only after 30 quiet minutes."] : []),
 		...(Advice ? [`  Next: ${Advice}`] : []),
 	].join("\n");
+}
+
+/** The states of routes and services, as their problems say them, and in the past tense. */
+const pastStates: Readonly<Partial<Record<Problem["Code"], readonly [present: string, past: string]>>> = {
+	"route-down": [" is down", " was down"],
+	"route-refused": [" is refused", " was refused"],
+	"route-degraded": [" has a problem", " had a problem"],
+	"service-down": [" is down", " was down"],
+	"service-degraded": [" is degraded", " was degraded"],
+};
+
+/** Says how long a problem lasted. The cause is quoted and not rewritten, because it may be the output of a check. */
+function endedText({ Code, Subject, Since, Until = "", Text }: Change): string {
+	const lastedMs = Date.parse(Until) - Date.parse(Since);
+	const lasted = lastedMs >= 0 ? ` for ${duration(lastedMs)}` : "";
+
+	const [present, past] = pastStates[Code] ?? [];
+	const [, state = "", cause] = /^(.*?)(?:: (.*))?$/s.exec(Text) ?? [];
+	if (present === undefined || !state.endsWith(present))
+		return `Ended: ${Subject.Kind} ${Subject.Name} had a problem${lasted}\n  The message was: ${Text}`;
+
+	const summary = `Ended: ${state.slice(0, -present.length)}${past}${lasted}`;
+	return cause === undefined ? summary : `${summary}\n  The cause was: ${cause}`;
 }
 
 /** Returns `first` and as many changes as fit. */

@@ -71,3 +71,17 @@ it.each([
 	server.close();
 	expect(failure).toEqual({ reason: expect.stringMatching(`status ${status}(?!.*SECRET)`), waitMs });
 });
+
+it.each([
+	[
+		"route-down",
+		"route tcp://:80 of service a is down: the disk is down",
+		"Ended: route tcp://:80 of service a was down for 4 minutes\n  The cause was: the disk is down",
+	],
+	["crash-loop", "a keeps crashing", "Ended: tool a had a problem for 4 minutes\n  The message was: a keeps crashing"],
+] as const)("the end of %s is in the past tense, with its duration", (Code, Text, expected) => {
+	const times = { Since: "2030-01-01T10:00:00Z", Until: "2030-01-01T10:04:00Z" };
+	const change = { Event: "ended", Code, Severity: "failure", Subject: { Kind: "tool", Name: "a" }, Text } as const;
+
+	expect(payloadOf("ntfy", { Node: "m1", Changes: [{ ...change, ...times }], LeftOut: 0 }).body).toBe(expected);
+});

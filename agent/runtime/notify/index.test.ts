@@ -69,5 +69,5 @@ it("the next agent sends a message that no receiver has accepted, and no other o
 	expect(tags.at(-1)).toMatch(/^.{4}\..{4}\.$/);
 
 	await run("back", [], () => accepted().at(-1)?.includes("Ended") === true);
-	expect(accepted()).toEqual(["200 Failure: shop is down\n  Next: disco status", "200 Ended: shop is down"]);
+	expect(accepted()).toEqual(["200 Failure: shop is down\n  Next: disco status", "200 Ended: shop was down"]);
 }, 60_000);

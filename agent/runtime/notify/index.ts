@@ -94,7 +94,7 @@ export async function startNotifying(
 			({ address, tags }) => hostPort(address, Number(tags["port"])) === verdict.Overview?.Leader,
 		);
 		const peers = peersOf(members, node, group, leader?.name);
-		const changes = tracker.update(verdict, peers, clock.monotonicMs());
+		const changes = tracker.update(verdict, peers, clock.monotonicMs(), clock.nowMs());
 		for (const post of outboxes) post(changes);
 		hasUnsent ||= changes.length > 0;
 		if (hasUnsent) announce();

@@ -2,6 +2,7 @@ import { balancerCodes, type Problem, type ProblemCode, unknownCodes, type Verdi
 import { problemsPerCodeMax } from "../../../lib/api/verdict/found.ts";
 import { hidePasswords } from "../../../lib/api/verdict/hide-secrets.ts";
 import { oneLine } from "../../../lib/api/verdict/one-line.ts";
+import { hasLeader, mayHideRoutes } from "../../../lib/api/verdict/unknown-facts.ts";
 import type { Change } from "../../../lib/notify/message.ts";
 
 /** The part of a problem that messages have. */
@@ -9,8 +10,7 @@ export type Reported = Omit<Change, "Event">;
 
 const textLengthMax = 300;
 const intended: readonly ProblemCode[] = ["maintenance", "service-maintenance"];
-/** With these, the routes of a balancer are missing from the verdict. */
-const hidingRoutes: readonly ProblemCode[] = ["starting", "routes-unknown", "balancer-missing", "balancer-not-ready"];
+const silentCodes: readonly ProblemCode[] = ["balancer-silent", "registrator-silent"];
 
 export function subjectOf({ Subject }: Reported): string {
 	return `${Subject.Kind} ${Subject.Name}`;
@@ -19,10 +19,6 @@ export function subjectOf({ Subject }: Reported): string {
 /** The severity belongs to the key, so that a warning is reported again when it becomes a failure. */
 export function keyOf(problem: Reported): string {
 	return `${problem.Severity} ${problem.Code} ${subjectOf(problem)}`;
-}
-
-export function hasLeader({ Counts, Overview }: Verdict): boolean {
-	return Counts["no-leader"] === undefined && Overview?.Leader !== "";
 }
 
 export function isAboutNode({ Subject }: Reported, node: string): boolean {
@@ -40,13 +36,24 @@ export function isWorthReporting(problem: Problem, verdict: Verdict, node: strin
 }
 
 /** Returns whether a problem may be missing from the verdict only because something could not be read. */
-export function mayBeHidden({ Code, Subject: { Kind } }: Reported, verdict: Verdict): boolean {
+export function mayBeHidden({ Code, Subject: { Kind, Name } }: Reported, verdict: Verdict): boolean {
 	const has = (code: ProblemCode) => verdict.Counts[code] !== undefined;
 	if (!hasLeader(verdict) || (verdict.Counts[Code] ?? 0) > problemsPerCodeMax) return true;
 	if (Code === "no-leader") return false;
-	if (Kind === "route") return verdict.Balancers?.length === 0 || hidingRoutes.some(has);
+	if (Kind === "route") return mayHideRoutes(verdict);
+	if (Kind === "tool" && isOnSilentMachine(Name, Code, verdict)) return true;
 	if (Kind === "tool" || balancerCodes.includes(Code)) return has("starting") || has("routes-unknown");
 	return has(Code.includes("server") ? "servers-unknown" : "services-unknown");
+}
+
+/** The subject of a tool's problem is `NAME on HOST`. A tool that has stopped reporting has not solved its problems. */
+function isOnSilentMachine(subject: string, code: ProblemCode, { Problems, Overview }: Verdict): boolean {
+	const hostOf = (name: string) => name.slice(name.lastIndexOf(" on ") + " on ".length);
+	const host = hostOf(subject);
+	if (Overview?.Agents.Failed.includes(host)) return true;
+
+	const silent = Problems.filter(({ Code }) => silentCodes.includes(Code));
+	return !silentCodes.includes(code) && silent.some(({ Subject }) => hostOf(Subject.Name) === host);
 }
 
 /** A balancer forgets a route ten minutes after its last instance. That ends the problem, but the site is not back. */

@@ -26,7 +26,7 @@ function cluster(...names: string[]) {
 		}));
 		const Counts = Object.fromEntries(Problems.map(({ Code }) => [Code, 1]));
 		const verdict: Verdict = { Status: "failure", Headline: "", Unchecked: [], Problems, Counts };
-		const changes = tracker.update(verdict, peersOf(members, name, "g", members[0]?.name), nowMs);
+		const changes = tracker.update(verdict, peersOf(members, name, "g", members[0]?.name), nowMs, nowMs);
 		return changes.length === 0 ? [] : [`${name}: ${changes.map(({ Event, Text }) => `${Event} ${Text}`).join(", ")}`];
 	}
 	/** Returns the messages of this time. `own` has the problems that only one agent sees. */
@@ -105,6 +105,22 @@ it("does not present a problem that got worse as good news", () => {
 	const { run } = cluster("m1");
 	run(60, [{ ...a, Severity: "warning" }, problem("b", "service-degraded"), problem("r", "route-down", "route")]);
 	expect(run(60, [a, b])).toEqual(["m1: removed r", "m1: began a, began b, ended b"]);
+});
+
+it("does not end the problem of a tool that has stopped reporting", () => {
+	const { run } = cluster("m1");
+	run(60, [problem("shop-1 on m1", "crash-loop", "tool")]);
+	expect(run(200, [problem("registrator on m1", "registrator-silent", "tool")])).toEqual([
+		"m1: began registrator on m1",
+	]);
+});
+
+it("dates an end from the first verdict without the problem", () => {
+	const tracker = new Tracker("m1", [a]);
+	const verdict: Verdict = { Status: "ok", Headline: "", Unchecked: [], Problems: [], Counts: {} };
+	const look = (nowMs: number) => tracker.update(verdict, { claims: new Map(), rank: 0 }, nowMs, 1e12 + nowMs);
+
+	expect([...look(0), ...look(20_000)]).toMatchObject([{ Event: "ended", Until: new Date(1e12).toISOString() }]);
 });
 
 it("sends short lines without passwords and control characters", () => {

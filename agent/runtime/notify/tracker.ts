@@ -1,11 +1,11 @@
 import type { Verdict } from "../../../lib/api/index.ts";
+import { hasLeader } from "../../../lib/api/verdict/unknown-facts.ts";
 import { BoundedMap } from "../../../lib/bounded-map.ts";
 import type { Change } from "../../../lib/notify/message.ts";
 import { type Claims, closedMax, listedMax, markOf, type Peers } from "./peers.ts";
 import {
 	changeOf,
 	endOf,
-	hasLeader,
 	isAboutNode,
 	isWorthReporting,
 	keyOf,
@@ -68,12 +68,12 @@ export class Tracker {
 		return { open: marks.slice(-listedMax), closed: this.#closed, hasMore: marks.length > listedMax };
 	}
 
-	/** Returns the changes for one message, which are usually none. */
-	update(verdict: Verdict, peers: Peers, nowMs: number): readonly Change[] {
+	/** Returns the changes for one message, which are usually none. `nowMs` is monotonic, and `unixMs` is the same moment. */
+	update(verdict: Verdict, peers: Peers, nowMs: number, unixMs: number): readonly Change[] {
 		this.#observe(verdict, peers.rank, nowMs);
 		this.#followPeers(peers, hasLeader(verdict), nowMs);
 		const begun = this.#begin(peers.rank, nowMs);
-		return [...begun, ...this.#end(verdict, begun.length > 0, nowMs)];
+		return [...begun, ...this.#end(verdict, begun.length > 0, nowMs, unixMs)];
 	}
 
 	#ownedBy(owner: string | undefined): readonly Entry[] {
@@ -155,16 +155,19 @@ export class Tracker {
 		return changes.sort((a, b) => Number(b.Severity === "failure") - Number(a.Severity === "failure"));
 	}
 
-	#end(verdict: Verdict, hasMessage: boolean, nowMs: number): readonly Change[] {
+	#end(verdict: Verdict, hasMessage: boolean, nowMs: number, unixMs: number): readonly Change[] {
 		// If a problem turns into another one, as when a failed server is removed, its end alone would look like good news.
 		const unsettled = new Set(this.#ownedBy(undefined).map(({ problem }) => subjectOf(problem)));
 		const own = this.#ownedBy(this.#node).filter(({ problem }) => !unsettled.has(subjectOf(problem)));
 		const dueMs = ({ absentSinceMs = Number.POSITIVE_INFINITY, isFlapping }: Entry) =>
 			absentSinceMs + (isFlapping ? quietMs : endedMs);
-		return dueTogether(own, dueMs, nowMs, hasMessage ? 0 : togetherMs).map(({ problem, mark, origin }) => {
+		return dueTogether(own, dueMs, nowMs, hasMessage ? 0 : togetherMs).map((entry) => {
+			const { problem, mark, origin, absentSinceMs = nowMs } = entry;
 			this.#entries.delete(keyOf(problem));
 			if (origin === "adopted") this.#closed = [...this.#closed, mark].slice(-closedMax);
-			return changeOf(endOf(problem, verdict), problem);
+
+			const Until = new Date(unixMs - (nowMs - absentSinceMs)).toISOString();
+			return { ...changeOf(endOf(problem, verdict), problem), Until };
 		});
 	}
 }
