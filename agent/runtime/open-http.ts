@@ -18,10 +18,11 @@ import { startHandlers } from "./handlers.ts";
 import { httpConfig } from "./listening.ts";
 import { metricFilter } from "./metrics/index.ts";
 import type { OwnDatacenter } from "./own-datacenter.ts";
+import { ownKeys } from "./own-keys.ts";
 import type { RpcTls } from "./rpc-tls.ts";
 import { clusterActions } from "./security/stages/index.ts";
 import { selfBody } from "./self.ts";
-import { countProblems, createJudge } from "./verdict/index.ts";
+import { countProblems, createJudge, incidentRecorder } from "./verdict/index.ts";
 
 /** The parts of the agent that the HTTP API uses. */
 export interface HttpParts {
@@ -115,10 +116,11 @@ export async function openHttp(context: AgentContext, parts: HttpParts): Promise
 	return http;
 }
 
-/** Returns the function that makes verdicts, and starts their metrics on a server. */
+/** Returns the function that makes verdicts, and starts their metrics and the record of incidents on a server. */
 function openVerdict(context: AgentContext, parts: HttpParts, notifyFailures: () => readonly string[]): Judge {
 	const { config, active, consumers, metrics, clock, logger, opened } = context;
 	const { server } = parts.datacenter;
+	const readKeys = ownKeys(context, parts.datacenter);
 	const judge = createJudge({
 		config,
 		self: () => self(context, parts),
@@ -128,15 +130,24 @@ function openVerdict(context: AgentContext, parts: HttpParts, notifyFailures: ()
 			rpc: parts.rpcTls.certificate(),
 			https: config.https.port < 0 ? undefined : active.current().httpTls.files.cert,
 		}),
+		readKeys,
 		notifyFailures,
 		leadership: server?.engine.leadership,
 		clock,
 	});
 	if (server === undefined) return judge;
-	const verdict = () =>
-		server.engine.leadership?.leads() === false && server.cluster.leaderAddress() !== ""
-			? undefined
-			: judge({ endpoints: server.unguarded(), token: "", rights: allowAll, mayReadAgent: true, datacenter: "" });
+
+	const record = incidentRecorder({ readKeys, kv: () => server.unguarded().kv, clock, logger: logger.named("agent") });
+	const follows = () => server.engine.leadership?.leads() === false;
+	const verdict = async () => {
+		if (follows() && server.cluster.leaderAddress() !== "") return undefined;
+
+		const reader = { endpoints: server.unguarded(), token: "", rights: allowAll, mayReadAgent: true };
+		const made = await judge({ ...reader, datacenter: "", withRoutes: true });
+		// The metrics must not wait for a write.
+		if (!follows() && consumers !== undefined) void record(made);
+		return made;
+	};
 	opened.push(countProblems({ verdict, metrics, clock, logger: logger.named("agent") }));
 	return judge;
 }

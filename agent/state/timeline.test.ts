@@ -117,6 +117,17 @@ describe("the timeline", () => {
 		expect(store.timeline({ limit: 1 }).value.sinceMs).toBe(at(1).timeMs);
 	});
 
+	it("lists the balancers' own keys only on request, unless a write has a note", () => {
+		const { store, set, read } = start();
+		set(1, "disco/routes/state/owners/a.test", "a");
+		set(1, "disco/routes/users/staff", "ada:x");
+		const key = "disco/routes/state/deploy/shop/result";
+		store.kvWrite(90, { operation: "set", key, value: new Uint8Array(), flags: 0n }, { ...at(2), note: "deployed" });
+
+		expect(read({ kinds: ["key"] }).map((change) => change.key)).toEqual([key, "disco/routes/users/staff"]);
+		expect(read({ key: "disco/routes/state/owners/" })).toHaveLength(1);
+	});
+
 	it("survives a snapshot", () => {
 		const { store, status, set, read } = start();
 		for (let change = 1; change <= 25; change++) status(change / 10, change % 2 === 1 ? "passing" : "critical");

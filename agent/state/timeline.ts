@@ -1,5 +1,6 @@
 import { foldCase } from "./byte-order.ts";
 import type { WriteOrigin } from "./records.ts";
+import { asksForBookkeeping, isBookkeeping } from "./timeline-bookkeeping.ts";
 import type {
 	ChangeRecord,
 	NewChange,
@@ -375,9 +376,11 @@ function folderChange(changes: readonly Change[]): Change {
 }
 
 function matcher(
-	{ sinceMs = 0, service, node, key, session, kinds, search = "" }: TimelineQuestion,
+	question: TimelineQuestion,
 	{ hosts, mayRead }: Pick<ReadParts, "hosts" | "mayRead">,
 ): (record: ChangeRecord) => boolean {
+	const { sinceMs = 0, service, node, key, session, kinds, search = "" } = question;
+	const hidesBookkeeping = !asksForBookkeeping(question);
 	const serviceName = service === undefined ? undefined : foldCase(service);
 	const nodeName = node === undefined ? undefined : foldCase(node);
 	const words = search.toLowerCase().split(/\s+/);
@@ -388,6 +391,7 @@ function matcher(
 		if (session !== undefined && record.session !== session) return false;
 		if (key !== undefined && !isBelow(record, key)) return false;
 		if (serviceName !== undefined && !concernsService(record, serviceName, hosts)) return false;
+		if (hidesBookkeeping && isBookkeeping(record)) return false;
 		// Search last, so that no answer depends on a text that the token may not read.
 		return mayRead(record) && (search === "" || hasWords(record, words));
 	};

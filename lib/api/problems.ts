@@ -101,7 +101,13 @@ export interface Verdict {
 	/** The routes of all balancers. Present only with `?routes`. */
 	readonly Routes?: readonly MergedRoute[];
 	/** The balancers that report. Present only with `?routes`. */
-	readonly Balancers?: readonly { readonly Host: string; readonly RoutesLeftOut: number }[];
+	readonly Balancers?: readonly {
+		readonly Host: string;
+		readonly RoutesLeftOut: number;
+		/** Agents up to 0.5.0 send neither of these. */
+		readonly Node?: string;
+		readonly StartedAt?: string;
+	}[];
 }
 
 /** The figures that `disco status` prints below the problems. */

@@ -16,6 +16,10 @@ export interface RouteReport {
 	readonly Problems: readonly string[];
 	/** The kind of the first problem. Absent if there is no problem, and in the reports of balancers up to 0.3.0. */
 	readonly Cause?: RouteCause;
+	/** When the problem began. Absent if there is no problem, and in the reports of balancers up to 0.5.0. */
+	readonly Since?: string;
+	/** When requests last succeeded. Absent if none has since the balancer started, and up to 0.5.0. */
+	readonly ServedAt?: string;
 	/** The differences from its labels that weaken no protection. Warnings do not change `State`. */
 	readonly Warnings?: readonly string[];
 	/** The options in words, such as "limit 100/10s". They contain no secrets. */
@@ -89,8 +93,13 @@ export interface RouteTraffic {
 	readonly MeanMs?: number;
 }
 
-/** A route as all balancers together serve it. It has the worst of their states, and the sum of their traffic. */
+/**
+ * A route as all balancers together serve it. It has the sum of their traffic, and the worst of their states, but it is
+ * only degraded while a balancer serves its visitors.
+ */
 export interface MergedRoute extends RouteReport {
+	/** Set if the balancers that found its problem have restarted or are silent, and no success has ended it. */
+	readonly IsUnconfirmed?: true;
 	/** The balancers that report it. */
 	readonly Balancers: readonly {
 		readonly Host: string;

@@ -1,9 +1,12 @@
 import type { MergedRoute, RouteInstanceReport, RouteReport, RouteTraffic, Tool } from "../api/index.ts";
+import { isFoundByTraffic } from "./incidents.ts";
 
 export type { MergedRoute };
 
 const states: readonly RouteReport["State"][] = ["down", "refused", "degraded", "ok"];
 const dayMs = 86_400_000;
+/** A balancer notices a success up to this long after it happened. */
+const readingMs = 10_000;
 
 /** Sorts failing routes first, and then by address. */
 export function compareRoutes(a: RouteReport, b: RouteReport): number {
@@ -38,22 +41,47 @@ function merged(reports: ReadonlyMap<Balancer, RouteReport>, balancers: readonly
 	const all = [...reports.values()].sort(compareRoutes);
 	const worst = all[0] as RouteReport;
 	const hostsOf = (tools: readonly Balancer[]) => tools.map(({ Host }) => Host).join(", ");
+
+	// Balancers that have the same problem may report it with different figures.
+	const isAlike = all.every(
+		({ State, Cause }) => State === worst.State && Cause === worst.Cause && isFoundByTraffic(Cause),
+	);
 	const problems = [...new Set(all.flatMap(({ Problems }) => Problems))].map((problem) => {
 		const having = [...reports].flatMap(([tool, { Problems }]) => (Problems.includes(problem) ? tool : []));
-		return having.length === reports.size ? problem : `${problem} (only at ${hostsOf(having)})`;
+		if (having.length === reports.size) return problem;
+		return `${problem} (${isAlike ? "at" : "only at"} ${hostsOf(having)})`;
 	});
 	const lacking = balancers.filter((tool) => !reports.has(tool) && (tool.RoutesLeftOut ?? 0) === 0);
 	if (lacking.length > 0) problems.push(`the balancers disagree: ${hostsOf(lacking)} does not report this`);
 	const warnings = [...new Set(all.flatMap(({ Warnings = [] }) => Warnings))];
+
+	const [Since] = all.flatMap((report) => (report.State === worst.State && report.Since) || []).sort();
+	const ServedAt = all
+		.flatMap((report) => report.ServedAt ?? [])
+		.sort()
+		.at(-1);
+	const isPartlyDown = worst.State === "down" && all.some((report) => servesVisitors(report, Since));
+	const disagrees = worst.State === "ok" && problems.length > 0;
+
 	return {
 		...worst,
+		...(Since && { Since }),
+		...(ServedAt && { ServedAt }),
 		...(warnings.length > 0 && { Warnings: warnings }),
-		State: worst.State === "ok" && problems.length > 0 ? "degraded" : worst.State,
+		State: isPartlyDown || disagrees ? "degraded" : worst.State,
 		Problems: problems,
 		Traffic: sum(all.map(({ Traffic }) => Traffic)),
 		Instances: mergedInstances(reports),
 		Balancers: [...reports].map(([{ Host }, { State, Traffic }]) => ({ Host, State, Traffic })),
 	};
+}
+
+/** Returns whether a balancer has served visitors while the route was down at another one. An idle one proves nothing. */
+function servesVisitors({ State, Traffic, ServedAt = "" }: RouteReport, downSince = ""): boolean {
+	if (State === "down") return false;
+
+	const isServing = Traffic.RequestsPerSecond > 2 * Traffic.ErrorsPerSecond;
+	return isServing || Date.parse(ServedAt) > Date.parse(downSince) + readingMs;
 }
 
 function mergedInstances(reports: ReadonlyMap<Balancer, RouteReport>): readonly RouteInstanceReport[] {

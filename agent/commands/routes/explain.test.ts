@@ -56,7 +56,7 @@ test("sums the balancers, names those that disagree, and ignores a balancer's fo
 	expect(mergeRoutes(balancersOf(tools))).toMatchObject([
 		{
 			Address: "a.test",
-			State: "down",
+			State: "degraded",
 			Problems: ["no answer (only at two)"],
 			Traffic: { Requests: 4, RequestsPerSecond: 0.2 },
 		},

@@ -41,6 +41,8 @@ export const routeBody = objectOf(
 		Total: integer,
 		Problems: listOf(text),
 		Cause: text,
+		Since: text,
+		ServedAt: text,
 		Warnings: listOf(text),
 		Options: listOf(text),
 		Certificate: objectOf({ Source: text, NotAfter: text }, lenient),
@@ -55,6 +57,7 @@ export function routeOf(given: ReturnType<typeof routeBody>, short: (text: strin
 	const { Certificate: certificate } = given;
 	const source = (["file", "local", "acme"] as const).find((each) => each === certificate?.Source) ?? "";
 	const cause = routeCauses.find((each) => each === given.Cause);
+	const [Since, ServedAt] = [timeOf(given.Since), timeOf(given.ServedAt)];
 	return {
 		Address: short(given.Address),
 		Service: short(given.Service),
@@ -64,6 +67,8 @@ export function routeOf(given: ReturnType<typeof routeBody>, short: (text: strin
 		Total: given.Total ?? 0,
 		Problems: (given.Problems ?? []).map(short),
 		...(cause && { Cause: cause }),
+		...(Since && { Since }),
+		...(ServedAt && { ServedAt }),
 		...(given.Warnings && { Warnings: given.Warnings.map(short) }),
 		Options: (given.Options ?? []).map(short),
 		...(certificate && { Certificate: { Source: source, NotAfter: short(certificate.NotAfter) } }),
@@ -82,6 +87,12 @@ export function routeOf(given: ReturnType<typeof routeBody>, short: (text: strin
 			}),
 		),
 	};
+}
+
+/** Returns a time in the one form that can be compared as a text. */
+function timeOf(given: string | undefined): string | undefined {
+	const timeMs = Date.parse(given ?? "");
+	return Number.isNaN(timeMs) ? undefined : new Date(timeMs).toISOString();
 }
 
 function wayOf(given: string | undefined): Pick<RouteInstanceReport, "Way"> {

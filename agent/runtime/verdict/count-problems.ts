@@ -12,7 +12,7 @@ const intervalMsMax = 30_000;
 
 interface Parts {
 	/** Returns the verdict with all rights, or undefined if another server leads, which then has the metric. */
-	readonly verdict: () => Promise<Verdict> | undefined;
+	readonly verdict: () => Promise<Verdict | undefined>;
 	readonly metrics: Metrics<AgentMetricName>;
 	readonly clock: Clock;
 	readonly logger: Logger;

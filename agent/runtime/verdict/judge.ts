@@ -7,15 +7,18 @@ import { diskOf } from "../../../lib/api/verdict/machine/disk.ts";
 import { processOf } from "../../../lib/api/verdict/machine/process.ts";
 import { verdictOf } from "../../../lib/api/verdict/verdict.ts";
 import type { Clock } from "../../../lib/env/index.ts";
+import { incidentPrefix } from "../../../lib/routes/incidents.ts";
 import { balancersOf, mergeRoutes, withCrashLoops } from "../../../lib/routes/index.ts";
 import { withReadableRoutes } from "../../access/index.ts";
 import { type Authorizer, allowAll } from "../../acl/index.ts";
 import type { RuntimeConfig } from "../../config/index.ts";
 import type { ConsumerLog } from "../../datacenter/index.ts";
-import type { Leadership } from "../../endpoints/index.ts";
+import type { Leadership, ReadOptions } from "../../endpoints/index.ts";
 import { type Judge, memberStatusNumbers } from "../../http/index.ts";
 import type { LocalAgent } from "../../local/index.ts";
+import type { OwnKeys } from "../own-keys.ts";
 import { firstSeen } from "./first-seen.ts";
+import { withIncidents } from "./open-incidents.ts";
 import { certificateReader } from "./read-certificates.ts";
 import { readDatacenter } from "./read-datacenter.ts";
 
@@ -28,9 +31,13 @@ interface JudgeParts {
 	readonly certificates: Parameters<typeof certificateReader>[0]["own"];
 	/** Only servers with a replicated log have it. */
 	readonly leadership: Leadership | undefined;
+	readonly readKeys: OwnKeys;
 	readonly notifyFailures: () => readonly string[];
 	readonly clock: Clock;
 }
+
+/** The balancers report to a new agent or leader within this time. */
+const reportMsMax = 30_000;
 
 /** Stands for the agent if the token may not read it, and in other datacenters. */
 const hiddenAgent = {
@@ -89,9 +96,19 @@ export function createJudge(parts: JudgeParts): Judge {
 			Status: memberStatusNumbers[status],
 		}));
 		const members = pool.filter(({ Name }) => mayRead(rights, "node", Name));
-		const [agent, read] = await Promise.all([
+		// Most tokens that may read routes may read no keys, and an incident only amends a route that the token sees.
+		const readIncidents = (options: ReadOptions) =>
+			isRemote ? endpoints.kv.list(incidentPrefix, options) : parts.readKeys(incidentPrefix, options.signal);
+		const [agent, { incidents, ...read }] = await Promise.all([
 			isAgentShown ? readAgent(members) : hiddenAgent,
-			readDatacenter({ endpoints, token, datacenter: isRemote ? datacenter : "", members: pool, clock }),
+			readDatacenter({
+				endpoints,
+				token,
+				datacenter: isRemote ? datacenter : "",
+				members: pool,
+				readIncidents: consumers && readIncidents,
+				clock,
+			}),
 		]);
 		// The agent knows its own tools without a delay, and without a leader.
 		const own = isAgentShown ? (consumers?.tools() ?? []) : [];
@@ -99,6 +116,15 @@ export function createJudge(parts: JudgeParts): Judge {
 		const hidesRoutes = shown.some((tool, at) => tool !== own[at]);
 		const tools: readonly Tool[] = [...shown, ...read.tools.filter(({ Node }) => !isAgentShown || Node !== node)];
 		const balancers = balancersOf(tools);
+
+		const startedAgoMs =
+			isRemote || consumers === undefined ? Number.POSITIVE_INFINITY : clock.monotonicMs() - startedMs;
+		const isMissed = (name: string) =>
+			startedAgoMs < reportMsMax ||
+			pool.some(({ Name, Status }) => Name === name && Status === memberStatusNumbers.failed) ||
+			tools.some(({ Node, Problems = [] }) => Node === name && Problems.some(({ Code }) => Code === "balancer-silent"));
+		const reported = withCrashLoops(mergedRoutes(balancers), tools);
+
 		const facts: Facts = {
 			...unexamined,
 			...agent,
@@ -106,13 +132,13 @@ export function createJudge(parts: JudgeParts): Judge {
 			...(isRemote ? {} : { members }),
 			datacenter,
 			isRemote,
-			startedAgoMs: isRemote || consumers === undefined ? Number.POSITIVE_INFINITY : clock.monotonicMs() - startedMs,
+			startedAgoMs,
 			clocks: clockAheadMs === undefined || !isAgentShown ? [] : [{ name: node, aheadMs: clockAheadMs }],
 			isOnEtcd: isOnEtcd(pool),
 			services: isAgentShown ? ownServices(local, rights) : [],
 			tools,
 			balancers,
-			routes: withCrashLoops(mergedRoutes(balancers), tools),
+			routes: withIncidents(reported, incidents, { balancers, isMissed, nowMs: clock.nowMs() }),
 			notifyFailures: isAgentShown ? parts.notifyFailures() : [],
 			knowsAllTools: consumers !== undefined && read.knowsAllTools && !hidesRoutes && (mayReadAgent || isRemote),
 			isFiltered: read.isFiltered || hidesRoutes || members.length < pool.length || !mayReadAgent,
@@ -125,7 +151,12 @@ export function createJudge(parts: JudgeParts): Judge {
 			Problems: isRemote ? verdict.Problems : dated(verdict.Problems, isWhole),
 			...(withRoutes && {
 				Routes: facts.routes,
-				Balancers: balancers.map(({ Host, RoutesLeftOut = 0 }) => ({ Host, RoutesLeftOut })),
+				Balancers: balancers.map(({ Host, RoutesLeftOut = 0, Node, StartedAt }) => ({
+					Host,
+					RoutesLeftOut,
+					Node,
+					StartedAt,
+				})),
 			}),
 		};
 	};

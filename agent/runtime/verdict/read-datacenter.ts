@@ -16,6 +16,7 @@ import { forEachInSteps, type Steps } from "../../../lib/steps.ts";
 import type { Answer, AutopilotHealth, Endpoints, ReadOptions } from "../../endpoints/index.ts";
 import { memberStatusNumbers } from "../../http/index.ts";
 import type { CheckRecord, KvRecord } from "../../state/index.ts";
+import { incidentsOf } from "./incident-keys.ts";
 
 /** Longest waits for the leader's address, and then for all other answers. */
 const leaderMsMax = 2_000;
@@ -28,6 +29,8 @@ interface Reading {
 	readonly datacenter: string;
 	/** The whole pool of the agent's own datacenter, so that a server that the token hides does not seem to have failed. */
 	readonly members: readonly MemberFact[];
+	/** Lists the keys of the open incidents. Undefined if no balancer can report to this agent. */
+	readonly readIncidents: ((options: ReadOptions) => Promise<Answer<readonly KvRecord[]>>) | undefined;
 	readonly clock: Clock;
 }
 
@@ -47,7 +50,7 @@ export async function readDatacenter(reading: Reading) {
 	// A client agent that reaches no server would wait for one in each request.
 	const any = asked instanceof Error ? undefined : options;
 	const ofLeader = leader === "" ? undefined : options;
-	const [configuration, autopilot, summaries, critical, warning, tools, deployKeys] = await Promise.all([
+	const [configuration, autopilot, summaries, critical, warning, tools, deployKeys, incidentKeys] = await Promise.all([
 		read(any && operator?.raftConfiguration(any)),
 		read(ofLeader && operator?.autopilotHealth(ofLeader)),
 		read(any && internal?.serviceSummaries(any)),
@@ -55,6 +58,7 @@ export async function readDatacenter(reading: Reading) {
 		read(any && health.state("warning", any)),
 		read(ofLeader && consumers?.tools(ofLeader)),
 		read(any && endpoints.kv.list(deploymentPrefix, any)),
+		read(any && reading.readIncidents?.(any)),
 	]).finally(() => ended.abort());
 
 	const unanswered: Facts["unanswered"][number][] = [];
@@ -69,6 +73,11 @@ export async function readDatacenter(reading: Reading) {
 	// Servers of Consul know no tools, and that is not a fault.
 	const isUnsupported = errorCode(tools) === "CONSUMERS_UNKNOWN";
 	const announced = isUnsupported ? undefined : noted(tools, "routes-unknown", "the tools and their routes");
+	// A client agent's token need not be allowed to read the incidents. The leader still keeps them open.
+	const isDenied = ["PERMISSION_DENIED", "ACL_NOT_FOUND"].some((code) => code === errorCode(incidentKeys));
+	const hasBalancer = announced?.value.some(({ Routes }) => Routes !== undefined) === true;
+	const needsIncidents = hasBalancer && !isDenied && reading.readIncidents !== undefined;
+	const incidents = needsIncidents ? noted(incidentKeys, "routes-unknown", "the incidents of routes") : incidentKeys;
 	const judged = autopilot instanceof Error ? [] : autopilot.servers;
 	const members = datacenter === "" ? reading.members : judged.map(memberOf);
 	return {
@@ -99,11 +108,12 @@ export async function readDatacenter(reading: Reading) {
 		tools: announced?.value ?? [],
 		// Most tokens that may read the status may read no keys, which must not make it unknown.
 		deployments: idleDeployments(deployKeys instanceof Error ? [] : deployKeys.value),
+		incidents: incidentsOf(incidents === undefined || incidents instanceof Error ? [] : incidents.value),
 		knowsAllTools: announced !== undefined && announced.filteredByAcls !== true,
 		isFiltered: [services, failing, warned, announced].some((answer) => answer?.filteredByAcls === true),
 		unanswered,
 		unchecked: isUnsupported ? ["routes"] : [],
-	} satisfies Partial<Facts>;
+	} satisfies Partial<Facts> & { readonly incidents: unknown };
 }
 
 function idleDeployments(records: readonly KvRecord[]): ReadonlyMap<string, DeploymentProgress> {

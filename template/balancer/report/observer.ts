@@ -8,6 +8,7 @@ import type { Snapshot } from "../proxy/snapshot.ts";
 import { regularReadingMs, type TrafficWatch } from "../traffic/watch.ts";
 import { Reachability } from "./reachability.ts";
 import { routeReports } from "./report.ts";
+import { RouteDates } from "./route-dates.ts";
 
 /** How often new and unreachable instances are tried. */
 const poll = { activeMs: 500, idleMs: 6_000 };
@@ -28,6 +29,7 @@ interface Options {
 export class RouteObserver {
 	readonly #options: Options;
 	readonly reachability = new Reachability();
+	readonly #dates = new RouteDates();
 	#cache: { readonly sources: readonly unknown[]; readonly reports: readonly RouteReport[] } | undefined;
 	/** In how many rounds in a row each problem was seen. */
 	#rounds = new Map<string, number>();
@@ -78,7 +80,7 @@ export class RouteObserver {
 		const sources = [snapshot, outage, partialFaults, driver?.version, traffic.version];
 		if (this.#cache?.sources.every((source, at) => source === sources[at])) return this.#cache.reports;
 		const seen = { traffic, reachability: this.reachability, driver, outage, partialFaults, nowMs: clock.nowMs() };
-		this.#cache = { sources, reports: routeReports(snapshot, seen) };
+		this.#cache = { sources, reports: this.#dates.update(routeReports(snapshot, seen), seen.nowMs) };
 		return this.#cache.reports;
 	}
 

@@ -37,13 +37,6 @@ export function deployedProject({ Kind: kind, Key: key = "", Note: note }: Timel
 	return kind === "key" && note ? projectOfKey(key, "result") : undefined;
 }
 
-/** Returns whether a change only concerns the lock of `disco deploy`. */
-export function isDeploymentLock({ Kind: kind, Key: key = "", Before: before, After: after }: TimelineEntry): boolean {
-	return kind === "session"
-		? (after ?? before ?? "").startsWith("disco deploy ")
-		: projectOfKey(key, "lock") !== undefined;
-}
-
 const minuteMs = 60_000;
 
 export type Group = readonly [TimelineEntry, ...TimelineEntry[]];

@@ -17,8 +17,9 @@ import { linkTo } from "../../router.ts";
 import { serversService } from "../../situation.ts";
 import { count, some } from "../../words.ts";
 import { linkToKey } from "../keys/link.ts";
-import { deployedProject, type Group, grouped, isDeploymentLock } from "./change-list.ts";
+import { deployedProject, type Group, grouped } from "./change-list.ts";
 import { describeChange } from "./change-words.ts";
+import { IncidentDetails, IncidentRoute, IncidentSummary, incidentOf } from "./incident.tsx";
 
 interface ChangeRowsProps {
 	readonly entries: readonly TimelineEntry[];
@@ -31,7 +32,7 @@ interface ChangeRowsProps {
 export function ChangeRows({ entries, rowsMax, children }: ChangeRowsProps) {
 	const revealed = useSignal<ReadonlySet<string>>(new Set());
 	const isShown = ({ ID: id }: TimelineEntry) => revealed.value.has(id);
-	const listed = entries.filter((entry) => entry.ServiceName !== serversService && !isDeploymentLock(entry));
+	const listed = entries.filter((entry) => entry.ServiceName !== serversService);
 	const rows = grouped(listed).slice(0, rowsMax);
 	if (rows.length === 0) return <>{children}</>;
 	return (
@@ -42,9 +43,9 @@ export function ChangeRows({ entries, rowsMax, children }: ChangeRowsProps) {
 			keyOf={([{ ID: id }]) => id}
 			open={revealed}
 			details={([entry]) =>
-				!isShort(entry) && (
+				!(hasValues(entry) && isShort(entry)) && (
 					<div class="check">
-						<Values entry={entry} />
+						<Details entry={entry} />
 					</div>
 				)
 			}
@@ -53,15 +54,14 @@ export function ChangeRows({ entries, rowsMax, children }: ChangeRowsProps) {
 				{
 					label: "Change",
 					class: "below quiet",
-					cell: (group) => <Change group={group} isShown={isShown(group[0])} />,
+					cell: (group) => <Change group={group} isShown={isShown(group[0]) && hasValues(group[0])} />,
 				},
 				{
 					label: "Actions",
 					width: 152,
 					class: "after end",
 					cell: ([entry]) =>
-						entry.Kind === "key" &&
-						deployedProject(entry) === undefined && (
+						hasValues(entry) ? (
 							<>
 								{isShown(entry) && entry.FirstTime === undefined && <Undo entry={entry} />}
 								<RevealButton
@@ -71,6 +71,17 @@ export function ChangeRows({ entries, rowsMax, children }: ChangeRowsProps) {
 									onClick={() => toggle(revealed, entry.ID)}
 								/>
 							</>
+						) : (
+							causeOf(entry) !== "" && (
+								<button
+									type="button"
+									class="plain small"
+									aria-expanded={isShown(entry)}
+									onClick={() => toggle(revealed, entry.ID)}
+								>
+									Details
+								</button>
+							)
 						),
 				},
 				{
@@ -84,9 +95,29 @@ export function ChangeRows({ entries, rowsMax, children }: ChangeRowsProps) {
 	);
 }
 
+/** Deployments and incidents are stored in keys, whose values are not meant for people. */
+function hasValues(entry: TimelineEntry): boolean {
+	return entry.Kind === "key" && deployedProject(entry) === undefined && incidentOf(entry) === undefined;
+}
+
+/** Returns the text that a row may have to cut off. */
+function causeOf({ Note = "", Output = "", After }: TimelineEntry): string {
+	return Note || (After === undefined || After === "passing" ? "" : Output);
+}
+
+function Details({ entry }: { readonly entry: TimelineEntry }) {
+	if (hasValues(entry)) return <Values entry={entry} />;
+
+	const incident = incidentOf(entry);
+	return incident === undefined ? <pre>{causeOf(entry)}</pre> : <IncidentDetails incident={incident} />;
+}
+
 /** The changed object, or the names of several. */
 function Subject({ group }: { readonly group: Group }) {
 	const [{ Kind: kind, Node: node = "", ServiceName: service, Key: key, After: after }] = group;
+	const incident = incidentOf(group[0]);
+	if (incident !== undefined) return <IncidentRoute incident={incident} />;
+
 	const project = deployedProject(group[0]);
 	if (project !== undefined)
 		return <Name icon="services" text={project} kind="deployment" href={linkToKey(key ?? "")} />;
@@ -126,6 +157,8 @@ function Change({ group, isShown }: { readonly group: Group; readonly isShown: b
 		Note: note,
 		Output: output,
 	} = entry;
+	const incident = incidentOf(entry);
+	if (incident !== undefined) return <IncidentSummary incident={incident} />;
 	if (deployedProject(entry) !== undefined) return <span title={note}>{note}</span>;
 
 	const state = stateOfCheck(check, after ?? "passing");

@@ -5,7 +5,7 @@ import type { State } from "../../health.ts";
 import { Section } from "../../parts/page.tsx";
 import { Ink, Reason } from "../../parts/state.tsx";
 import { Name, Table } from "../../parts/table.tsx";
-import { Time } from "../../parts/time.tsx";
+import { age, clock, Time } from "../../parts/time.tsx";
 import { linkTo } from "../../router.ts";
 import { stateOfProblem } from "../../situation.ts";
 import { capitalized } from "../../words.ts";
@@ -63,7 +63,16 @@ export function Attention() {
 								</span>
 							),
 					},
-					{ label: "Since", width: 88, class: "end", cell: ({ problem }) => <Time at={problem.Since} isAge /> },
+					{
+						label: "Since",
+						width: main.some(({ Since }) => clock(Since).includes(" ")) ? 184 : 136,
+						class: "after end",
+						cell: ({ problem }) => (
+							<>
+								<Time at={problem.Since} /> <span class="quiet wide">({age(problem.Since)})</span>
+							</>
+						),
+					},
 				]}
 			>
 				{(isCut || main.length > rowsMax) && (

@@ -24,7 +24,7 @@ function routeProblems({ routes }: Facts): readonly Found[] {
 
 /** `isServed`: this or another service answers at the address. */
 function routeProblem(
-	{ Address, Service, Project = "-", State, Ready, Total, Problems, Cause }: MergedRoute,
+	{ Address, Service, Project = "-", State, Ready, Total, Problems, Cause, Since }: MergedRoute,
 	isServed: boolean,
 ): Found {
 	const [reason = "it does not work"] = Problems;
@@ -36,7 +36,12 @@ function routeProblem(
 	const whose = project && ` (service ${Service}${project})`;
 	const isVacant = Cause === "no-instance" && Total === 0;
 	const hint = isVacant ? `; if that is on purpose, run disco routes remove ${shellWord(Address)}` : "";
-	const more = { ...about("route", Address), Reason: reason + whose + hint, Instances: { Ready, Total } };
+	const more = {
+		...about("route", Address),
+		Reason: reason + whose + hint,
+		Instances: { Ready, Total },
+		...(Since && { Since }),
+	};
 	// With blue and green, one version always waits for the reservation.
 	if (Cause === "reserved" && isServed)
 		return warning("route-degraded", `${route} is not in use: ${reason}`, advice, more);

@@ -1,0 +1,177 @@
+import { isDeepStrictEqual } from "node:util";
+import type { MergedRoute, Verdict } from "../../../lib/api/index.ts";
+import { hidePasswords } from "../../../lib/api/verdict/hide-secrets.ts";
+import { mayHideRoutes } from "../../../lib/api/verdict/unknown-facts.ts";
+import { backoffMs } from "../../../lib/backoff.ts";
+import { BoundedMap } from "../../../lib/bounded-map.ts";
+import { shortInstanceName } from "../../../lib/instance-name.ts";
+import {
+	type Incident,
+	incidentKey,
+	incidentNote,
+	incidentsMax,
+	isFoundByTraffic,
+} from "../../../lib/routes/incidents.ts";
+import { isIncident } from "./open-incidents.ts";
+
+/** Other causes than failed requests must last this long, which a deployment or a new certificate usually does not. */
+const lastsMs = 10_000;
+/** An incident has ended when it was absent for this long. The time doubles with each return of the incident. */
+const endLimits = { firstMs: 10_000, maxMs: 1_800_000 };
+/** The pause between two writes about an open incident, which doubles with each one. */
+const updateLimits = { firstMs: 5_000, maxMs: 1_800_000 };
+/** A route is treated as new after this long without a write. */
+const memoryMs = 3_600_000;
+/** An outage that returns within this time keeps its start. An ejected instance may take longer to relapse. */
+const relapseMs = { down: 60_000, degraded: 300_000 };
+
+const writesMax = 50;
+const namesMax = 10;
+const textLengthMax = 1_000;
+
+/** A change of an incident's key. */
+export interface IncidentWrite {
+	readonly key: string;
+	/** Undefined deletes the key. */
+	readonly incident: Incident | undefined;
+	/** Empty if people need not see the change. */
+	readonly note: string;
+}
+
+interface Track {
+	/** The first verdict that had an unrecorded incident, or that lacked a recorded one. */
+	differsSinceMs?: number | undefined;
+	writtenMs: number;
+	updates: number;
+	ends: number;
+	ended?: { readonly incident: Incident; readonly atMs: number };
+}
+
+/** Decides from a series of verdicts when the incidents of routes begin, change and end. */
+export class IncidentLog {
+	readonly #tracks = new BoundedMap<string, Track>({ entriesMax: 4 * incidentsMax });
+	#pending: readonly Track[] = [];
+
+	/** Returns the writes that are due. A write that fails is returned again, because `recorded` has not changed. */
+	update(verdict: Verdict, recorded: ReadonlyMap<string, Incident>, nowMs: number): readonly IncidentWrite[] {
+		const current = currentIncidents(verdict, recorded);
+		const writes: IncidentWrite[] = [];
+		const seen = new Set<Track>();
+
+		for (const key of new Set([...recorded.keys(), ...current.keys()])) {
+			const track = this.#trackOf(key, nowMs);
+			const [before, route] = [recorded.get(key), current.get(key)];
+			const isOver = before !== undefined && (route === undefined || isMilder(route, before));
+			const differs = before === undefined || (isOver && !mayHideRoutes(verdict));
+			track.differsSinceMs = differs ? (track.differsSinceMs ?? nowMs) : undefined;
+			seen.add(track);
+			if (writes.length >= writesMax) continue;
+
+			let write: Omit<IncidentWrite, "key"> | undefined;
+			if (isOver) write = end(before, track, () => isListed(key, verdict), nowMs);
+			else if (route !== undefined && !route.IsUnconfirmed) {
+				const incident = incidentOf(route, verdict, track.differsSinceMs ?? nowMs);
+				write = before === undefined ? begin(incident, track, nowMs) : revise(before, incident, track, nowMs);
+			}
+			if (write === undefined) continue;
+
+			track.writtenMs = nowMs;
+			track.differsSinceMs = undefined;
+			writes.push({ key, ...write });
+		}
+
+		for (const track of this.#pending) if (!seen.has(track)) track.differsSinceMs = undefined;
+		this.#pending = [...seen];
+		return writes;
+	}
+
+	#trackOf(key: string, nowMs: number): Track {
+		const track = this.#tracks.get(key) ?? { writtenMs: -Infinity, updates: 0, ends: 0 };
+		if (nowMs - track.writtenMs > memoryMs) [track.updates, track.ends] = [0, 0];
+		this.#tracks.set(key, track);
+		return track;
+	}
+}
+
+/** Returns the routes that have an incident, by key, as far as they are recorded or there is room for them. */
+function currentIncidents({ Routes = [] }: Verdict, recorded: ReadonlyMap<string, Incident>) {
+	const current = new Map<string, MergedRoute>();
+	let room = incidentsMax - recorded.size;
+
+	for (const route of Routes) {
+		if (!route.IsUnconfirmed && !isIncident(route)) continue;
+		const key = incidentKey(route);
+		if (!current.has(key) && (recorded.has(key) || room-- > 0)) current.set(key, route);
+	}
+	return current;
+}
+
+function isMilder(route: MergedRoute, before: Incident): boolean {
+	return before.State === "down" && route.State !== "down";
+}
+
+/** A balancer with very many routes leaves out those that work. */
+function isListed(key: string, { Routes = [], Balancers = [] }: Verdict): boolean {
+	return (
+		Balancers.some(({ RoutesLeftOut }) => RoutesLeftOut > 0) ||
+		Routes.some((route) => route.State !== "refused" && incidentKey(route) === key)
+	);
+}
+
+function incidentOf(route: MergedRoute, { Balancers = [] }: Verdict, noticedMs: number): Incident {
+	const State = route.State === "down" ? "down" : "degraded";
+	const Ejected = route.Instances.filter((instance) => instance.Ejected).map(shortInstanceName);
+
+	const failing = route.Balancers.filter((balancer) => balancer.State !== "ok");
+	const down = failing.filter((balancer) => balancer.State === "down");
+	const hosts = (down.length > 0 ? down : failing).map(({ Host }) => Host);
+	const reporters = Balancers.filter(({ Host }) => hosts.includes(Host));
+
+	const text = hidePasswords(route.Problems.join("; "));
+	const isOnlyEjection = down.length === 0 && !isFoundByTraffic(route.Cause);
+	return {
+		State,
+		Since: new Date(Math.min(Date.parse(route.Since ?? "") || noticedMs, noticedMs)).toISOString(),
+		Cause: isOnlyEjection ? "ejected" : route.Cause,
+		Text: text.length > textLengthMax ? `${text.slice(0, textLengthMax)}...` : text,
+		Ejected: State === "down" ? [] : Ejected.sort().slice(0, namesMax),
+		Reporters: reporters.slice(0, namesMax).map(({ Node = "", StartedAt = "" }) => ({ Node, StartedAt })),
+	};
+}
+
+function begin(found: Incident, track: Track, nowMs: number) {
+	if (!isFoundByTraffic(found.Cause) && nowMs - (track.differsSinceMs ?? nowMs) < lastsMs) return undefined;
+
+	const { ended } = track;
+	const isRelapse =
+		ended?.incident.State === found.State &&
+		isDeepStrictEqual(ended.incident.Ejected, found.Ejected) &&
+		Date.parse(found.Since) - ended.atMs <= relapseMs[found.State];
+	const incident = isRelapse ? { ...found, Since: ended.incident.Since } : found;
+	return { incident, note: incidentNote(incident) };
+}
+
+/** The text alone causes no write, because its figures may change all the time. */
+function revise(before: Incident, found: Incident, track: Track, nowMs: number) {
+	if (found.State !== before.State) return { incident: found, note: incidentNote(found) };
+
+	const isNews = found.Cause !== before.Cause || found.Ejected.some((name) => !before.Ejected.includes(name));
+	if (!isNews && isDeepStrictEqual(found.Reporters, before.Reporters)) return undefined;
+	if (nowMs - track.writtenMs < backoffMs(updateLimits, track.updates + 1)) return undefined;
+
+	track.updates++;
+	if (!isNews) return { incident: { ...before, Reporters: found.Reporters }, note: "" };
+
+	const incident = { ...found, Since: before.Since };
+	return { incident, note: incidentNote(incident) };
+}
+
+function end(incident: Incident, track: Track, exists: () => boolean, nowMs: number) {
+	const atMs = track.differsSinceMs;
+	if (atMs === undefined || nowMs - atMs < backoffMs(endLimits, track.ends + 1)) return undefined;
+
+	track.ends++;
+	track.ended = { incident, atMs };
+	const End = { Kind: exists() ? "ended" : "removed", Time: new Date(atMs).toISOString() } as const;
+	return { incident: undefined, note: incidentNote({ ...incident, End }) };
+}

@@ -1,0 +1,91 @@
+/**
+ * The keys in which the leader records outages and ejections. A key exists while its incident lasts, and the notes of
+ * its changes are the entries under Changes.
+ */
+
+import { type RouteCause, type RouteReport, routeCauses } from "../api/routes.ts";
+import { routeKeys } from "./keys.ts";
+
+export const incidentPrefix = `${routeKeys.state}incidents/`;
+
+/** Additional incidents are in the status, but are recorded only when others have ended. */
+export const incidentsMax = 1_000;
+
+export interface Incident {
+	readonly State: "down" | "degraded";
+	readonly Since: string;
+	readonly Cause: RouteCause | undefined;
+	readonly Text: string;
+	/** The names of the ejected instances. */
+	readonly Ejected: readonly string[];
+	/** The processes of the balancers that have reported it. */
+	readonly Reporters: readonly { readonly Node: string; readonly StartedAt: string }[];
+}
+
+/** The content of a note. */
+export interface IncidentEvent extends Pick<Incident, "State" | "Since" | "Text"> {
+	/** `removed`: the route no longer exists, so the site is not back. */
+	readonly End?: { readonly Kind: "ended" | "removed"; readonly Time: string };
+}
+
+/** A balancer learns of these causes only from requests, so a new process does not know them. */
+export function isFoundByTraffic(cause: RouteCause | undefined): boolean {
+	return cause === "requests-failing" || cause === "ejected" || cause === "login-service";
+}
+
+export function incidentKey({ Address, Project }: Pick<RouteReport, "Address" | "Project">): string {
+	const parts = Project === undefined ? [Address] : [Address, Project];
+	return incidentPrefix + parts.map((part) => part.replaceAll("%", "%25").replaceAll("/", "%2F")).join("/");
+}
+
+/** Returns undefined for all other keys. */
+export function routeOfIncidentKey(key: string): Pick<RouteReport, "Address" | "Project"> | undefined {
+	if (!key.startsWith(incidentPrefix)) return undefined;
+
+	const parts = key.slice(incidentPrefix.length).split("/");
+	const [Address = "", Project] = parts.map((part) => part.replaceAll("%2F", "/").replaceAll("%25", "%"));
+	return { Address, ...(Project !== undefined && { Project }) };
+}
+
+/** Returns a note that people can read in the API, too: `down since TIME, ended at TIME: TEXT`. */
+export function incidentNote({ State, Since, End, Text }: IncidentEvent): string {
+	return `${State} since ${Since}${End === undefined ? "" : `, ${End.Kind} at ${End.Time}`}: ${Text}`;
+}
+
+/** Returns undefined if another program wrote the note. */
+export function parseIncidentNote(note: string): IncidentEvent | undefined {
+	const [, state, Since, kind, Time, Text = ""] =
+		/^(down|degraded) since (\S+Z)(?:, (ended|removed) at (\S+Z))?: (.*)$/s.exec(note) ?? [];
+	if (!isTime(Since)) return undefined;
+
+	const event = { State: state === "down" ? "down" : "degraded", Since, Text } as const;
+	if (kind === undefined) return event;
+	return isTime(Time) ? { ...event, End: { Kind: kind === "ended" ? "ended" : "removed", Time } } : undefined;
+}
+
+/** Returns undefined if another program wrote the value. */
+export function parseIncident(text: string): Incident | undefined {
+	let given: Readonly<Record<string, unknown>>;
+	try {
+		given = { ...(JSON.parse(text) as object) };
+	} catch {
+		return undefined;
+	}
+
+	const { State, Since, Cause, Text, Ejected, Reporters } = given;
+	if ((State !== "down" && State !== "degraded") || !isTime(Since) || typeof Text !== "string") return undefined;
+	if (!Array.isArray(Ejected) || !Array.isArray(Reporters)) return undefined;
+
+	return {
+		State,
+		Since: new Date(Since).toISOString(),
+		Cause: routeCauses.find((cause) => cause === Cause),
+		Text,
+		Ejected: Ejected.filter((name) => typeof name === "string"),
+		Reporters: Reporters.filter((each) => typeof each?.Node === "string" && typeof each.StartedAt === "string"),
+	};
+}
+
+function isTime(value: unknown): value is string {
+	return typeof value === "string" && !Number.isNaN(Date.parse(value));
+}
