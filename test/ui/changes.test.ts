@@ -1,5 +1,6 @@
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { kvText } from "../../client/index.ts";
+import { incidentKey, incidentNote } from "../../lib/routes/incidents.ts";
 import { newHost } from "../support/addresses.ts";
 import { type DevAgent, discoWords, startDevAgent } from "../support/dev-agents.ts";
 import { eventually } from "../support/programs.ts";
@@ -62,6 +63,20 @@ describe("what changed, in Chromium", () => {
 			expect(places).toEqual(places.toSorted((a, b) => a - b));
 		},
 	);
+
+	it("opens without a datacenter in the path, and shows an outage with its whole cause", async () => {
+		const Text = "GET / returns 500 on <b>shop-1@m1</b>";
+		const End = { Kind: "ended", Time: "2030-01-01T10:04:00.000Z" } as const;
+		const note = incidentNote({ State: "down", Since: "2030-01-01T10:00:00.000Z", End, Text });
+		await agent.client.kv.put(incidentKey({ Address: "shop.test/pay" }), "", { note });
+
+		const page = await ui.open("changes?filter=shop.test");
+		const row = page.getByRole("row").filter({ hasText: /shop.test\/pay.*Recovered.*was down for 4 minutes/ });
+		await row.getByRole("button", { name: "Details" }).click();
+		await page.getByText(Text).waitFor();
+		expect(page.url()).toContain("/ui/dc1/changes?");
+		await ui.leave();
+	});
 
 	inEachView(
 		"Overview shows what needs attention",

@@ -129,7 +129,7 @@ describe("silence", () => {
 		const { run, problems } = leader();
 		run(60, [balancer("m1", failing)]);
 		expect([...run(60, []), ...run(600, [balancer("m1", ok, 120)])]).toEqual([]);
-		expect(problems()).toEqual([expect.stringMatching(/^route-down 0: GET \/ returns 500 .* on m1 restarted/)]);
+		expect(problems()).toEqual([expect.stringMatching(/^route-down 0: GET \/ returns 500; .* on m1 has restarted/)]);
 
 		expect(run(60, [balancer("m1", { ...ok, ServedAt: at(720) }, 120)])).toEqual([
 			"down 0 ended 720: GET / returns 500",
@@ -156,7 +156,7 @@ describe("silence", () => {
 		const { run, problems } = leader();
 		run(60, [balancer("m1", ok), balancer("m2", failing)]);
 		expect([...run(300, [balancer("m1", ok)], ["m2"]), ...run(300, [balancer("m1", ok)])]).toEqual([]);
-		expect(problems()).toEqual([expect.stringMatching(/^route-down 0: .* on m2, which is silent/)]);
+		expect(problems()).toEqual([expect.stringMatching(/^route-down 0: .* on m2 has stopped reporting/)]);
 
 		expect(run(60, [balancer("m1", { ...ok, ServedAt: at(660) })])).toEqual([expect.stringMatching(/ended 660/)]);
 	});

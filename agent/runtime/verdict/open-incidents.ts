@@ -44,7 +44,7 @@ function withIncident(route: MergedRoute, incident: Incident, reporting: Reporti
 	return {
 		...route,
 		State: doubt.mayBeDown ? incident.State : "degraded",
-		Problems: [`${incident.Text} (${doubt.text})`, ...route.Problems],
+		Problems: [`${incident.Text}; ${doubt.text}`, ...route.Problems],
 		...(incident.Cause && { Cause: incident.Cause }),
 		Since: incident.Since,
 		IsUnconfirmed: true,
@@ -77,13 +77,13 @@ function findDoubt(route: MergedRoute, incident: Incident, { balancers, isMissed
 	if (successors.length === 0) {
 		const isAwaited = nodes.some((node) => isMissed(node) || balancers.some(({ Node }) => Node === node));
 		const mayBeDown = isFoundByTraffic(Cause) && !hasRecovered(route, incident, Date.parse(Since));
-		return isAwaited || mayBeDown ? { text: `last reported by ${who}, which is silent`, mayBeDown } : undefined;
+		return isAwaited || mayBeDown ? { text: `${who} has stopped reporting since`, mayBeDown } : undefined;
 	}
 
 	if (!isFoundByTraffic(Cause)) return undefined;
 	const restartMs = Math.max(...successors.map(({ StartedAt }) => Date.parse(StartedAt)));
 	if (nowMs - restartMs >= rediscoveryMs && hasRecovered(route, incident, restartMs)) return undefined;
-	return { text: `reported before ${who} restarted; it ends when requests succeed`, mayBeDown: true };
+	return { text: `${who} has restarted since, and waits for requests to succeed`, mayBeDown: true };
 }
 
 /** Returns whether visitors were served after a time, also by the ejected instances that still exist. */

@@ -27,8 +27,7 @@ function headlineOf({ State, Since, End }: IncidentChange): string {
 	if (End === undefined) return `${State === "down" ? "Down" : "Degraded"} since ${clock(Since)}`;
 
 	const lasted = duration(Date.parse(End.Time) - Date.parse(Since));
-	if (End.Kind === "removed") return `Removed at ${clock(End.Time)}, after it was ${State} for ${lasted}`;
-	return `Recovered at ${clock(End.Time)}, after it was ${State} for ${lasted}`;
+	return `${End.Kind === "removed" ? "Removed" : "Recovered"} at ${clock(End.Time)}, was ${State} for ${lasted}`;
 }
 
 export function IncidentRoute({ incident }: { readonly incident: IncidentChange }) {
@@ -42,9 +41,11 @@ export function IncidentSummary({ incident }: { readonly incident: IncidentChang
 	return (
 		<>
 			<Ink state={stateOf(incident)} text={headlineOf(incident)} />
-			<span class="why" title={incident.Text}>
-				{incident.End === undefined ? <b>{incident.Text}</b> : ` (${incident.Text})`}
-			</span>
+			{incident.End === undefined && (
+				<span class="why" title={incident.Text}>
+					<b>{incident.Text}</b>
+				</span>
+			)}
 		</>
 	);
 }

@@ -145,9 +145,11 @@ interface TargetProps {
 function Target({ instance, service, failure }: TargetProps) {
 	const { ID, Node, Address, State, Problem, Traffic, Ejected } = instance;
 	const state = serves(instance) ? "passing" : State === "draining" && !Ejected ? "maintenance" : "critical";
+	// An instance can pass its checks and still fail its requests.
+	const failsMost = state === "passing" && 2 * Traffic.ErrorsPerSecond > Traffic.RequestsPerSecond;
 	return (
 		<li class={state === "passing" ? "" : `out ${state}`} title={`${Address} ${Problem}`}>
-			<StateIcon state={state} />
+			<StateIcon state={failsMost ? "warning" : state} />
 			<a class="tail" href={linkTo("services", [service, "instances", Node, ID])}>
 				<bdi dir="ltr">{shortInstanceName(instance)}</bdi>
 			</a>{" "}
