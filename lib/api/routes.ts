@@ -47,7 +47,7 @@ export const routeCauses = [
 	"login-service",
 	/** HAProxy does not run, or has not loaded the route's rules. */
 	"not-loaded",
-	/** The instances fail most requests, or leave them unanswered. */
+	/** The instances fail their probes, or most requests fail. */
 	"requests-failing",
 	/** An instance gets no requests for a while, because it did worse than the others. */
 	"ejected",

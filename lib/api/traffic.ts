@@ -6,7 +6,7 @@ export interface TrafficCounts {
 	readonly Responses: number;
 	/** Responses with a 4xx status, which are not failures. */
 	readonly ClientErrors: number;
-	/** Responses with a 5xx status. */
+	/** Responses with a 5xx status or a gRPC failure, and truncated responses to a GET. */
 	readonly ServerErrors: number;
 	/** Resets, time-outs, invalid responses, and failed connections that were not retried. */
 	readonly Broken: number;

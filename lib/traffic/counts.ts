@@ -56,6 +56,14 @@ export function unansweredRequests(counts: TrafficCounts): number {
 	return Math.max(0, counts.Requests - finishedRequests(counts));
 }
 
+/** Returns the share of the finished requests that got 2xx or 3xx; undefined if none has finished. */
+export function servedShare(counts: TrafficCounts): number | undefined {
+	const finished = finishedRequests(counts);
+	return finished === 0
+		? undefined
+		: Math.max(0, counts.Responses - counts.ClientErrors - counts.ServerErrors) / finished;
+}
+
 /** Returns 0 without a response. */
 export function meanResponseMs({ ResponseMs, Responses }: TrafficCounts): number {
 	return Responses === 0 ? 0 : ResponseMs / Responses;

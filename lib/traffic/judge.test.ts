@@ -89,12 +89,22 @@ it("calls only instances with symptoms bad", () => {
 	);
 });
 
-it("ignores 4xx responses, open streams and idle siblings", () => {
+it("prefers no sibling that returns 404, and holds no 404 against an instance", () => {
+	const notFound = served(100, { ClientErrors: 100 });
+	const slow = served(100, { ResponseMs: 100_000, SlowestMs: 1_000 });
+
+	for (const better of [slow, served(100, { ServerErrors: 30 }), served(100, { Responses: 10, Waiting: 90 })]) {
+		expect(states([better, served(100)])).toEqual(["bad", "good"]);
+		expect(states([better, notFound])).not.toContain("bad");
+	}
+	expect(states([notFound, served(100)])).toEqual(["good", "good"]);
+});
+
+it("ignores open streams and idle siblings", () => {
 	fc.assert(
 		fc.property(anyRoute, (route) => {
 			const noisy = route.map((each, at) => ({
 				...each,
-				ClientErrors: each.Responses - each.ServerErrors,
 				Open: each.Open + 1_000 * at,
 			}));
 			expect(judge([noCounts, ...noisy]).slice(1)).toEqual(judge(route));

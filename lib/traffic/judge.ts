@@ -1,6 +1,14 @@
 import type { TrafficCounts } from "../api/index.ts";
 import { chanceOfSplit, type Share } from "./chance.ts";
-import { addCounts, failedRequests, finishedRequests, meanResponseMs, noCounts, unansweredRequests } from "./counts.ts";
+import {
+	addCounts,
+	failedRequests,
+	finishedRequests,
+	meanResponseMs,
+	noCounts,
+	servedShare,
+	unansweredRequests,
+} from "./counts.ts";
 
 export interface BadJudgement {
 	readonly state: "bad";
@@ -25,7 +33,7 @@ const failuresMin = 5;
 const delaysMin = 8;
 /** A bad instance has this many times its siblings' share of a symptom, plus a margin. */
 const factor = 4;
-const margins = { errors: 0.1, unanswered: 0.4, slow: 0.2, slowMs: 250 };
+const margins = { errors: 0.1, unanswered: 0.4, slow: 0.2, slowMs: 250, served: 0.05 };
 /** How rarely chance may explain a difference. A route that always has some failures is judged all day, and needs the lowest limit. */
 const chances = { firstFailures: 2.5e-4, delays: 1e-6, usualFailures: 1e-9 };
 
@@ -41,8 +49,14 @@ export function judge(instances: readonly (TrafficCounts | undefined)[], options
 
 	return instances.map((own) => {
 		if (!isValid(own)) return { state: "unknown" };
-		if (byHealth.length > 3) return judgeAgainst(own, betterHalf, { expectsFailures: true });
-		return judgeAgainst(own, sum(byHealth.filter((_, at) => at !== byHealth.indexOf(own))), options);
+
+		const isLarge = byHealth.length > 3;
+		const siblings = isLarge ? betterHalf : sum(byHealth.filter((_, at) => at !== byHealth.indexOf(own)));
+		const judgement = judgeAgainst(own, siblings, isLarge ? { expectsFailures: true } : options);
+
+		// An instance that fails some requests is still better than siblings that return 404 for most.
+		const failsSome = judgement.state === "bad" && judgement.reason === "errors";
+		return failsSome && !servesAsMany(siblings, own, 0) ? { state: "unknown" } : judgement;
 	});
 }
 
@@ -50,7 +64,7 @@ export function judge(instances: readonly (TrafficCounts | undefined)[], options
 export function judgeAgainst(own: TrafficCounts, siblings: TrafficCounts, options: Options = {}): Judgement {
 	if (!isValid(own) || !isValid(siblings)) return { state: "unknown" };
 
-	const bad = judgeErrors(own, siblings, options) ?? judgeUnanswered(own, siblings) ?? judgeTime(own, siblings);
+	const bad = judgeErrors(own, siblings, options) ?? judgeDelays(own, siblings);
 	if (bad !== undefined) return bad;
 
 	const isSuspect = exceeds(failures(own), failures(siblings), margins.errors);
@@ -80,6 +94,17 @@ function judgeErrors(own: TrafficCounts, siblings: TrafficCounts, options: Optio
 	if (chanceOfSplit(mine, theirs) > chanceMax) return undefined;
 
 	return { state: "bad", reason: "errors", text: `failed ${describe(mine)} requests`, siblingsText: describe(theirs) };
+}
+
+/** Errors are fast, so times are compared only with siblings that serve as many pages. */
+function judgeDelays(own: TrafficCounts, siblings: TrafficCounts): BadJudgement | undefined {
+	if (!servesAsMany(siblings, own, margins.served)) return undefined;
+	return judgeUnanswered(own, siblings) ?? judgeTime(own, siblings);
+}
+
+/** An instance without any response may be about to serve its pages, so its siblings must serve most of theirs. */
+function servesAsMany(siblings: TrafficCounts, own: TrafficCounts, margin: number): boolean {
+	return (servedShare(siblings) ?? 0) + margin >= (servedShare(own) ?? 0.5);
 }
 
 function judgeUnanswered(own: TrafficCounts, siblings: TrafficCounts): BadJudgement | undefined {
@@ -125,7 +150,8 @@ function failures(counts: TrafficCounts): Share {
 /** Orders instances from healthy to unhealthy. A mean response time of ten seconds weighs like failing every request. */
 function troubleShare(counts: TrafficCounts): number {
 	const unanswered = ratio({ hits: unansweredRequests(counts), total: counts.Requests });
-	return ratio(failures(counts)) + unanswered + meanResponseMs(counts) / 10_000;
+	const unserved = 1 - (servedShare(counts) ?? 1);
+	return unserved + unanswered + meanResponseMs(counts) / 10_000;
 }
 
 const ratio = ({ hits, total }: Share) => (total === 0 ? 0 : hits / total);

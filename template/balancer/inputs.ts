@@ -3,6 +3,7 @@ import { type Certificates, createCertificates } from "./certificates/index.ts";
 import { type Compiled, compile } from "./compile.ts";
 import type { PartDependencies } from "./dependencies.ts";
 import { Inside } from "./inside/inside.ts";
+import { linkPemPaths } from "./link/files.ts";
 import { Link } from "./link/link.ts";
 import type { DesiredState, ManagedProxy } from "./proxy/managed-proxy.ts";
 import { hostsOf, type Snapshot, type SnapshotInput, snapshotOf } from "./proxy/snapshot.ts";
@@ -62,7 +63,7 @@ export class Inputs {
 		this.traffic = new TrafficWatch({
 			...given,
 			driver,
-			sendProbe,
+			sendProbe: (request, signal) => sendProbe(request, signal, linkPemPaths(files.paths.run)),
 			snapshot: () => this.#snapshot,
 			onEjections: onChange,
 		});

@@ -12,19 +12,18 @@ export interface Counters {
 	/** The attempts that the balancing algorithm sent here, as opposed to a cookie. */
 	readonly balanced: number;
 	readonly retries: number;
-	/** A server counts a response when its headers arrive, and a backend when it ends. */
+	/** Responses with a status from 200. A server counts one when its headers arrive, and a backend when it ends. */
 	readonly responses: number;
 	readonly clientErrors: number;
 	readonly serverErrors: number;
 	/** Responses with a status from 600. */
 	readonly otherStatuses: number;
-	readonly upgrades: number;
+	/** Upgrades such as WebSockets. A server also counts each interim response, such as 100 and 103. */
+	readonly informational: number;
 	/** Failed connections that were not retried. */
 	readonly connectErrors: number;
 	/** Resets, time-outs and invalid data before the response headers. HAProxy counts some of them twice. */
 	readonly headerErrors: number;
-	/** Responses and WebSockets that the server broke off after the headers. */
-	readonly serverAborts: number;
 	readonly clientAborts: number;
 	/** Requests in progress. */
 	readonly open: number;
@@ -43,7 +42,7 @@ export const countersCommand = backendCountersCommand("-1");
 
 export const frontendCountersCommand = "show stat -1 1 -1";
 
-const statusColumns = ["hrsp_1xx", "hrsp_2xx", "hrsp_3xx", "hrsp_4xx", "hrsp_5xx", "hrsp_other"];
+const statusColumns = ["hrsp_2xx", "hrsp_3xx", "hrsp_4xx", "hrsp_5xx", "hrsp_other"];
 
 /** Reads the answer to `countersCommand`. Error: `HAPROXY_REFUSED`. */
 export function parseCounters(text: string): readonly Counters[] {
@@ -75,10 +74,10 @@ function parseRow(cells: readonly string[], columns: ReadonlyMap<string, number>
 		clientErrors: number("hrsp_4xx"),
 		serverErrors: number("hrsp_5xx"),
 		otherStatuses: number("hrsp_other"),
-		upgrades: number("hrsp_1xx"),
+		informational: number("hrsp_1xx"),
 		connectErrors: number("econ"),
+		// `srv_abrt` also counts complete responses that leave the request's body unread, so it is not a failure.
 		headerErrors: isHttp ? number("eresp") - number("srv_abrt") : 0,
-		serverAborts: isHttp ? number("srv_abrt") : 0,
 		clientAborts: number("cli_abrt"),
 		open: number("scur"),
 		failedConnections: number("econ") + retries,

@@ -6,7 +6,9 @@ export type Behaviour = (request: IncomingMessage, response: ServerResponse) => 
 /** An application whose behaviour can change while its port stays open. */
 export interface Replica extends Application {
 	behaviour: Behaviour;
+	/** The number of requests without the probes. */
 	received: number;
+	readonly probes: IncomingMessage[];
 }
 
 export function respondsAfter(delayMs: number, status = 200): Behaviour {
@@ -20,10 +22,12 @@ export const faults = {
 } satisfies Record<string, Behaviour>;
 
 export async function startReplica(host: string, name: string, behaviour = respondsAfter(0)): Promise<Replica> {
-	const replica = { ...(await startApplication(host, name)), behaviour, received: 0 };
+	const replica = { ...(await startApplication(host, name)), behaviour, received: 0, probes: [] as IncomingMessage[] };
 
 	replica.server.removeAllListeners("request").on("request", (request, response) => {
-		replica.received++;
+		if (request.headers["user-agent"] === "disco-probe") replica.probes.push(request);
+		else replica.received++;
+
 		response.setHeader("x-instance", name);
 		(request.url === "/broken" ? faults["returns 500"] : replica.behaviour)(request, response);
 	});

@@ -17,7 +17,7 @@ import { freezeTree } from "../support/balancer.ts";
 import { faults, startReplica } from "./faulty-replica.ts";
 import { type LinkedMachine, received, useMachines } from "./machines.ts";
 import { startShop } from "./order-shop.ts";
-import { repeat, startApplication, writeCertificate } from "./support.ts";
+import { startApplication, writeCertificate } from "./support.ts";
 
 const { m1, m2, network, agent, causes } = useMachines();
 const host = `${network}.2`;
@@ -243,12 +243,13 @@ test.each(["returns 500", "resets connections"] as const)(
 		await m1.balancer.until(route, "near");
 
 		far.behaviour = faults[fault];
-		const visits = repeat(() => m1.balancer.ask(route));
-		const { Instances } = await m1.balancer
-			.report(route, name, ({ Cause }) => Cause === "ejected")
-			.finally(() => visits.stop());
+		await m1.balancer.until(route, fault === "returns 500" ? 500 : 502);
+		const { Instances } = await m1.balancer.report(route, name, ({ Cause }) => Cause === "ejected");
 
-		expect(Instances.filter(({ Ejected }) => Ejected)).toMatchObject([{ Way: "linked" }]);
+		const evidence = fault === "returns 500" ? "GET / returns 500" : "closed without a response";
+		expect(Instances.filter(({ Ejected }) => Ejected)).toMatchObject([
+			{ Way: "linked", Problem: expect.stringContaining(evidence) },
+		]);
 		expect((await m2.balancer.report(route, name)).Cause).toBeUndefined();
 	},
 );

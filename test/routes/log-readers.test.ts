@@ -79,7 +79,7 @@ describe("-access-log=json", () => {
 
 			await page
 				.getByRole("list", { name: "Events" })
-				.getByText(/-bad@\S+ was ejected because it failed \d+ of/)
+				.getByText(/-bad@\S+ was ejected because it failed /)
 				.first()
 				.waitFor();
 			const errors = page.getByRole("img", { name: "Errors per second" });

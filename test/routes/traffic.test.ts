@@ -54,7 +54,9 @@ describe.each(routeHaproxies())("HAProxy %#", (program) => {
 			const stopped = visits.stop();
 
 			expect(report).toMatchObject({ State: "degraded", Ready: 1, Total: 2, Instances: [{ Ejected: true }, {}] });
-			expect(report.Problems).toEqual([expect.stringMatching(/-1@\S+: ejected: it (failed|left) \d+ of \d+ requests/)]);
+			expect(report.Problems).toEqual([
+				expect.stringMatching(/-1@\S+: ejected: it (failed its probes: GET|(failed|left) \d+ of)/),
+			]);
 			expect(await statuses(10)).toEqual([200]);
 			expect(await balancer.reloads()).toBe(reloads);
 

@@ -25,6 +25,11 @@ export function withPublicPeers(nodes: readonly string[], working: readonly Peer
 
 const privately = { mode: 0o600 };
 
+/** Returns the files with this balancer's certificate and key, and with the certificates of its peers. */
+export function linkPemPaths(runFolder: string): { readonly own: string; readonly peers: string } {
+	return { own: join(runFolder, "link.pem"), peers: join(runFolder, "link-peers.pem") };
+}
+
 export class LinkFiles {
 	readonly #saved: string;
 	/** A separate file, because operators delete the other one to replace the certificate. */
@@ -37,8 +42,8 @@ export class LinkFiles {
 	constructor(dataFolder: string, runFolder: string) {
 		this.#saved = join(dataFolder, "link.json");
 		this.#tlsOnly = join(dataFolder, "link-tls-only.json");
-		this.#own = join(runFolder, "link.pem");
-		this.#peers = join(runFolder, "link-peers.pem");
+		this.#own = linkPemPaths(runFolder).own;
+		this.#peers = linkPemPaths(runFolder).peers;
 		// With its default key exchange, OpenSSL 3.5 needs 40 % longer for each connection.
 		this.tls = `ssl crt ${this.#own} ca-file ${this.#peers} verify required ssl-min-ver TLSv1.3 curves X25519`;
 	}

@@ -23,6 +23,11 @@ function deliveryName({ ID, Name, Meta, Tags }: RouteInstance, protocol: LinkPro
 	return `${protocol}-${shortHash([ID, Name, labels, Tags.filter((tag) => tag.startsWith("urlprefix-"))])}`;
 }
 
+/** Returns the name in SNI with which the balancer `peer` delivers a request to this instance. */
+export function linkServerName(instance: RouteInstance, protocol: LinkProtocol, peer: string): string {
+	return `${deliveryName(instance, protocol)}.${peer}`;
+}
+
 /** Returns the instance with the address and the state that HAProxy's server gets. */
 export function asReached(instance: RouteInstance): RouteInstance {
 	const { Link: link } = instance;
@@ -39,7 +44,7 @@ export function serverWay(instance: RouteInstance, protocol: LinkProtocol): { ma
 	if (link === undefined) return { mark: "" };
 	const cookie = protocol === "tcp" ? "" : `cookie ${shortHash([Node, ID])} `;
 	if (link.way !== "linked") return { mark: "", options: `${cookie}${lineOf(protocol)}`.trim() };
-	const name = `${deliveryName(instance, protocol)}.${link.name}`;
+	const name = linkServerName(instance, protocol, link.name);
 	const options = `${cookie}${link.tls} sni str(${name})${protocol === "h2c" ? " proto h2" : ""}`;
 	return { mark: `.link-${shortHash(name)}`, options };
 }

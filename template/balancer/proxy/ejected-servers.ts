@@ -1,6 +1,6 @@
 import { type Server, takesRequests } from "../../haproxy/index.ts";
 
-/** The ejected instances of a route, by `serverSuffix`. Each has a text with its figures. */
+/** The ejected instances of a route, by `serverSuffix`. Each has its evidence, which is empty during a trial. */
 export type Ejected = ReadonlyMap<string, string>;
 
 /** Returns the part of a server's name that identifies its instance. */

@@ -85,8 +85,12 @@ function routeReport(route: Route, snapshot: Snapshot, seen: Observations): Rout
 		const suffix = serverSuffix(claim.instance);
 		const server = bySuffix.get(suffix);
 		const report = instanceReport(claim, route, server, seen);
-		if (server !== undefined && isEjected(server, ejected))
-			return { ...report, Ejected: true, Problem: `ejected: it ${ejected?.get(suffix)}` };
+		if (server !== undefined && isEjected(server, ejected)) {
+			const evidence = ejected?.get(suffix);
+			return evidence
+				? { ...report, Ejected: true, Problem: `ejected: it ${evidence}` }
+				: { ...report, State: "ready" };
+		}
 
 		const standsBy = report.State === "draining" && claim.instance.Status === "passing" && !isUsed(claim.instance);
 		// With ROUTE_PREFER, it is used as soon as it is needed.
@@ -94,6 +98,7 @@ function routeReport(route: Route, snapshot: Snapshot, seen: Observations): Rout
 	});
 	const ready = instances.filter(({ State, Reachable }) => State === "ready" && Reachable !== false).length;
 	const { Certificate, problem: certificateProblem, isUnusable = false } = certificateOf(route, snapshot, seen);
+	const failure = ready === 0 ? undefined : seen.traffic.failure(key);
 	const found = [
 		finding("not-loaded", seen.outage, true),
 		partialFindings(route, name, seen.partialFaults),
@@ -119,7 +124,7 @@ function routeReport(route: Route, snapshot: Snapshot, seen: Observations): Rout
 			: [],
 		finding("invalid", snapshot.inside?.problems.get(key), false),
 		loadingFinding(route, name, seen),
-		finding("requests-failing", ready === 0 ? undefined : seen.traffic.failure(key), true),
+		finding("requests-failing", failure?.text, failure?.isDown === true),
 		finding("certificate", certificateProblem, isUnusable),
 		(options.auth ?? []).flatMap((list) => usersFinding(list, snapshot)),
 	].flat();
@@ -150,6 +155,7 @@ function routeReport(route: Route, snapshot: Snapshot, seen: Observations): Rout
 		Total: instances.length,
 		Problems: findings.map(({ text }) => text),
 		...(first && { Cause: first.cause }),
+		...(failure && first?.cause === "requests-failing" && { Since: failure.since }),
 		...(warnings.length > 0 && { Warnings: warnings }),
 		Options: redirectTo === undefined ? texts : [`redirect to ${routeAddressText(redirectTo)}`],
 		...(Certificate && { Certificate }),

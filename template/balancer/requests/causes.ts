@@ -52,6 +52,7 @@ export function causeOf(line: LogLine, route: Route | undefined): string {
 	if (rule === "login" && status < 400) return "";
 	if (rule === "login" && status >= 500)
 		return "the forward auth service failed or did not respond (ROUTE_FORWARD_AUTH)";
+	if (rule.startsWith("grpc-")) return `the application returned the gRPC status ${rule.slice("grpc-".length)}`;
 	if (rule !== "") return rules[rule] ?? `refused by the rule ${rule}`;
 	if (line.scheme === "https" && line.method === "" && status === 0)
 		return "the TLS handshake failed: no certificate has the name, or the client rejected it, left or does not speak TLS";

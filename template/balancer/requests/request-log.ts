@@ -17,6 +17,7 @@ import { describeRequest } from "./describe.ts";
 import { parseLogLine } from "./log-line.ts";
 import { LogSocket } from "./log-socket.ts";
 import { RecentRequests } from "./recent-requests.ts";
+import { symptomOf } from "./symptoms.ts";
 
 /** Successful requests are logged for this long after the last question of a follower. */
 const followMs = 6_000;
@@ -87,7 +88,7 @@ export class RequestLog {
 			return;
 		}
 		const request = describeRequest(line, this.#world.snapshot());
-		this.#world.traffic.requestLogged(line, request.Cause !== "");
+		this.#world.traffic.requestLogged(line, symptomOf(line));
 		if (request.Cause !== "" || this.#isFollowed) this.#recent.add(request);
 	}
 

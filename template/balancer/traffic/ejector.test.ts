@@ -19,9 +19,15 @@ function simulate(size: number, { perReading = 6, readingMs = 100 } = {}) {
 		id: "abcdefgh".charAt(at),
 		total: noIncrease,
 		inRotation: true,
+		isSticky: false,
+		failedClients: () => 20,
+		probes: undefined,
 	}));
 	let [nowMs, sent] = [0, 0];
-	let ejected = ejector.update(structuredClone(instances), nowMs);
+	let ejected = ejector.update(
+		instances.map((each) => ({ ...each })),
+		nowMs,
+	);
 
 	/** Returns each change of the ejected instances, with its time in seconds. */
 	function run(seconds: number, outcome: (id: string, request: number) => Outcome) {

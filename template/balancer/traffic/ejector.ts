@@ -8,8 +8,10 @@ import {
 	judge,
 	judgeAgainst,
 	noCounts,
+	servedShare,
 	unansweredRequests,
 } from "../../../lib/traffic/index.ts";
+import { compareProbes, mayReturn, type ProbeState } from "./probes/comparison.ts";
 import type { Increase } from "./server-meter.ts";
 import { type Window, Windows, windowMsMax, withoutPinnedVisitors } from "./windows.ts";
 
@@ -25,15 +27,22 @@ const closeReadingMs = 100;
 const siblingsReadingMs = 500;
 /** No instance is ejected for this long after the failures have moved to the siblings. */
 const restMs = 120_000;
+/** Fewer clients can aim their failures at one instance, by alternating with a working page in step with the round robin. */
+const severalClients = 3;
+/** Shares of served requests that differ by more than this are clearly different. */
+const servedMargin = 0.25;
 
 /** An instance that would get requests if it were not ejected. */
 export interface Candidate {
 	/** Changes when the instance is replaced. */
 	readonly id: string;
 	readonly total: Increase;
-	/** Only with sticky sessions. Returns how many clients have had a failure at this instance since a time. */
-	readonly failedClients?: ((sinceMs: number) => number) | undefined;
+	/** Returns how many clients have had a failure at this instance since a time. */
+	readonly failedClients: (sinceMs: number) => number;
+	readonly isSticky: boolean;
 	readonly inRotation: boolean;
+	/** Undefined with `ROUTE_PROBE=false`. */
+	readonly probes: ProbeState | undefined;
 }
 
 interface Ejection {
@@ -41,6 +50,10 @@ interface Ejection {
 	readonly untilMs: number;
 	/** The share of the route's requests that failed before it; undefined if it had another reason. */
 	readonly failedShare: number | undefined;
+	/** The share of the instance's requests that it served before it. */
+	readonly servedShare: number;
+	/** Set until the siblings have shown that the same clients do not fail there, too. A trial is not reported. */
+	readonly isTrial: boolean;
 }
 
 interface Standing {
@@ -65,7 +78,7 @@ export class Ejector {
 	#windows = new Windows();
 	#restsUntilMs = -Infinity;
 
-	/** Takes a reading. Returns the ejected instances by ID, each with its figures. */
+	/** Takes a reading. Returns the ejected instances by ID, each with its evidence, which is empty during a trial. */
 	update(candidates: readonly Candidate[], nowMs: number): ReadonlyMap<string, string> {
 		const known = new Map(this.#standings.map((standing) => [standing.candidate.id, standing]));
 		this.#standings = candidates.map((candidate) => updateStanding(known.get(candidate.id), candidate, nowMs));
@@ -76,11 +89,14 @@ export class Ejector {
 		this.#trackBacklogs(outliers, nowMs);
 
 		this.#readmit(windows, outliers.size > 0, nowMs);
-		for (const [standing, outlier] of outliers) this.#eject(standing, outlier, nowMs);
+		this.#ejectByProbes(windows, nowMs);
+		for (const [standing, outlier] of outliers) this.#ejectOutlier(standing, outlier, nowMs);
 		this.#restartWindows(nowMs);
 
 		return new Map(
-			this.#standings.flatMap(({ candidate, ejection }) => (ejection ? [[candidate.id, ejection.text]] : [])),
+			this.#standings.flatMap(({ candidate, ejection }) =>
+				ejection ? [[candidate.id, ejection.isTrial ? "" : ejection.text]] : [],
+			),
 		);
 	}
 
@@ -122,10 +138,11 @@ export class Ejector {
 				const [standing, own] = [this.#active[at], window.traffic[at]];
 				if (judgement.state !== "bad" || standing === undefined || own === undefined) continue;
 
-				const clients = standing.candidate.failedClients?.(window.startMs);
+				const { isSticky, failedClients } = standing.candidate;
 				const isProven =
-					clients === undefined ||
-					judgeAgainst(withoutPinnedVisitors(own, clients), sum(counts.toSpliced(at, 1)), options).state === "bad";
+					!isSticky ||
+					judgeAgainst(withoutPinnedVisitors(own, failedClients(window.startMs)), sum(counts.toSpliced(at, 1)), options)
+						.state === "bad";
 				if (isProven) outliers.set(standing, { judgement, window });
 			}
 		}
@@ -144,34 +161,81 @@ export class Ejector {
 	}
 
 	#readmit(windows: readonly Window[], hasOutliers: boolean, nowMs: number): void {
+		const since = windows[0] && routeCounts(windows[0]);
+
 		for (const standing of this.#standings) {
-			const { ejection } = standing;
+			const { ejection, candidate } = standing;
 			if (ejection === undefined) continue;
 
-			const isNeeded = this.#surplus() < 0 || windows.some((window) => allFail(window, nowMs));
-			const wasUseless = !isNeeded && !hasOutliers && haveFailuresMoved(ejection, windows[0]);
-			if (wasUseless) this.#restsUntilMs = nowMs + restMs;
-			if (!isNeeded && !wasUseless && nowMs < ejection.untilMs) continue;
+			const byProbes = mayReturn(candidate.probes, this.#activeProbes());
+			const isHeld = byProbes === "no" && this.#surplus() >= 0;
+			const isNeeded =
+				byProbes === "now" ||
+				this.#surplus() < 0 ||
+				windows.some((window) => allFail(window, nowMs)) ||
+				serveFewer(ejection, since);
 
-			standing.ejection = undefined;
-			standing.readmittedMs = nowMs;
+			const wasUseless = !isHeld && !isNeeded && !hasOutliers && haveFailuresMoved(ejection, since);
+			if (wasUseless) this.#restsUntilMs = nowMs + restMs;
+
+			if (!isHeld && (isNeeded || wasUseless || nowMs >= ejection.untilMs)) {
+				standing.ejection = undefined;
+				standing.readmittedMs = nowMs;
+			} else if (ejection.isTrial && (candidate.probes?.hasFailedTwice || hasPassedTrial(ejection, since))) {
+				standing.ejection = { ...ejection, isTrial: false };
+			}
 		}
 	}
 
-	#eject(standing: Standing, { judgement, window }: Outlier, nowMs: number): void {
-		if (this.#surplus() < 2 || nowMs < this.#restsUntilMs) return;
+	#activeProbes(except?: Standing): readonly ProbeState[] {
+		return this.#standings.flatMap((standing) => {
+			const { ejection, candidate } = standing;
+			return standing !== except && ejection === undefined && candidate.inRotation ? (candidate.probes ?? []) : [];
+		});
+	}
+
+	#ejectByProbes(windows: readonly Window[], nowMs: number): void {
+		for (const [at, standing] of this.#active.entries()) {
+			const { probes } = standing.candidate;
+			const comparison = probes?.hasFailedTwice ? compareProbes(probes, this.#activeProbes(standing)) : undefined;
+			if (comparison === undefined) continue;
+
+			// A sibling that only responds may return 404 for every page, so the visitors' requests must not favour this one.
+			const totals = this.#active.map(({ candidate }) => candidate.total);
+			const periods = [totals, ...windows.map(({ traffic }) => traffic)];
+			if (!comparison.siblingWorks && periods.some((traffic) => servesMost(traffic, at))) continue;
+
+			this.#eject(standing, { text: comparison.text, failedShare: undefined, servedShare: 0, isTrial: false }, nowMs);
+		}
+	}
+
+	#ejectOutlier(standing: Standing, { judgement, window }: Outlier, nowMs: number): void {
+		if (standing.ejection !== undefined || nowMs < this.#restsUntilMs) return;
 		if (judgement.reason === "unanswered" && nowMs - standing.backlogSinceMs < backlogMsMin) return;
+		if (mayReturn(standing.candidate.probes, this.#activeProbes(standing)) === "now") return;
+
+		const all = routeCounts(window);
+		const own = window.traffic[this.#active.indexOf(standing)]?.counts ?? noCounts;
+		const hasErrors = judgement.reason === "errors";
+
+		const ejection = {
+			text: `${judgement.text} (other instances: ${judgement.siblingsText})`,
+			failedShare: hasErrors ? failedRequests(all) / all.Requests : undefined,
+			servedShare: servedShare(own) ?? 0,
+			isTrial: hasErrors && standing.candidate.failedClients(window.startMs) < severalClients,
+		};
+		this.#eject(standing, ejection, nowMs);
+	}
+
+	#eject(standing: Standing, ejection: Omit<Ejection, "untilMs">, nowMs: number): void {
+		if (this.#surplus() < 2) return;
 
 		const isRelapse = nowMs - standing.readmittedMs < ejectionMsMax;
 		standing.ejections = isRelapse ? standing.ejections + 1 : 1;
 		standing.backlogSinceMs = Infinity;
 
-		const all = routeCounts(window);
-		standing.ejection = {
-			text: `${judgement.text} (other instances: ${judgement.siblingsText})`,
-			untilMs: nowMs + backoffMs({ firstMs: firstEjectionMs, maxMs: ejectionMsMax }, standing.ejections),
-			failedShare: judgement.reason === "errors" ? failedRequests(all) / all.Requests : undefined,
-		};
+		const lengthMs = backoffMs({ firstMs: firstEjectionMs, maxMs: ejectionMsMax }, standing.ejections);
+		standing.ejection = { ...ejection, untilMs: nowMs + lengthMs };
 	}
 
 	/** Returns by how many the usable instances outnumber the ejected ones. */
@@ -203,15 +267,31 @@ function allFail({ startMs, traffic }: Window, nowMs: number): boolean {
 	return nowMs - startMs >= siblingsReadingMs && lostInAll >= 5 && traffic.every(losesMost);
 }
 
-/**
- * Returns whether the route fails as often as before the ejection. That happens if a visitor alternates between a working and a
- * broken page in step with the round robin.
- */
-function haveFailuresMoved({ failedShare }: Ejection, since: Window | undefined): boolean {
-	if (failedShare === undefined || since === undefined) return false;
+/** Returns whether one instance serves clearly more of its requests than the others. */
+function servesMost(traffic: readonly Increase[], at: number): boolean {
+	const counts = traffic.map((each) => each.counts);
+	const [own = 0, others = 1] = [counts[at] ?? noCounts, sum(counts.toSpliced(at, 1))].map(servedShare);
 
-	const all = routeCounts(since);
-	return failedRequests(all) >= 20 && failedRequests(all) / all.Requests >= 0.8 * failedShare;
+	return own > others + servedMargin;
+}
+
+/** Returns whether the remaining instances serve clearly fewer visitors than the ejected one did. */
+function serveFewer(ejection: Ejection, since: TrafficCounts = noCounts): boolean {
+	return since.Responses >= 20 && (servedShare(since) ?? 1) < ejection.servedShare - servedMargin;
+}
+
+/** Returns whether the route fails as often as before the ejection, so that the instance was not the cause. */
+function haveFailuresMoved({ failedShare, isTrial }: Ejection, since: TrafficCounts = noCounts): boolean {
+	if (failedShare === undefined) return false;
+
+	const [failuresMin, shareMin] = isTrial ? [3, 0.5 * failedShare] : [20, 0.8 * failedShare];
+	return failedRequests(since) >= failuresMin && failedRequests(since) / since.Requests >= shareMin;
+}
+
+/** Returns whether the siblings have had enough requests that five would have failed as before. */
+function hasPassedTrial({ failedShare = 1 }: Ejection, since: TrafficCounts = noCounts): boolean {
+	const expected = failedShare * since.Responses;
+	return expected >= 5 && failedRequests(since) < expected / 2;
 }
 
 const sum = (all: readonly TrafficCounts[]) => all.reduce(addCounts, noCounts);

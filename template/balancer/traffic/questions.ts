@@ -97,13 +97,14 @@ function instanceCounts(
 		// A redirect needs no connection to its instance.
 		const isRedirect = route.options.redirect !== undefined;
 		const problem = isRedirect ? "" : wanted && reachability.of(wanted);
+		const isOnTrial = ejected?.get(suffix) === "";
 		const Probe = probeOf(claim);
 		return {
 			ID: instance.ID,
 			Node: instance.Node,
 			InRotation: inRotation,
-			Ejected: ejected?.has(suffix) ?? false,
-			StandsBy: isRedirect || (wanted?.state === "ready" && wanted.weight === 0 && !ejected?.has(suffix)),
+			Ejected: Boolean(ejected?.get(suffix)),
+			StandsBy: isRedirect || isOnTrial || (wanted?.state === "ready" && wanted.weight === 0 && !ejected?.has(suffix)),
 			...(problem !== undefined && { Reachable: problem === "" }),
 			Counts: { ...counts, Open, Waiting: isHttp(route) ? counts.Waiting : 0 },
 			...(Probe && { Probe }),

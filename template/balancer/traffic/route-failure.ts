@@ -1,88 +1,154 @@
-import type { TrafficCounts } from "../../../lib/api/index.ts";
-import {
-	addCounts,
-	failedRequests,
-	failsMostRequests,
-	finishedRequests,
-	noCounts,
-	unansweredRequests,
-} from "../../../lib/traffic/index.ts";
+import type { Clock } from "../../../lib/env/index.ts";
+import { clientMemoryMs, type FailedClients } from "./failed-clients.ts";
+import { FailureStreak } from "./failure-streak.ts";
+import type { FailingProbes, ProbeFindings } from "./probes/findings.ts";
+import { RecentVisits, type Visits } from "./visits.ts";
 
-/** Requests must keep failing for this long, which a restart or a scanner's burst does not. */
-const lastsMs = 20_000;
-const requestsMin = 10;
-/** A failure ends after this time without a failed request, or after this many requests that have mostly succeeded. */
-const quietMs = 120_000;
-const recoveryRequests = 5;
+/** Probes must keep failing for this long, so that a restart is not reported, and the visitors can be observed meanwhile. */
+const probesFailMs = 10_000;
+/** Fewer clients may be a scanner or a forgotten tab. They count after some time, because an API may have one caller. */
+const severalClients = 3;
+const fewClientsMs = 300_000;
+/** A streak that is not a problem is forgotten after this time without a failure. */
+const forgetMs = 120_000;
 
-/** The readings since requests began to fail. */
-interface Streak {
-	readonly startMs: number;
-	lastMs: number;
-	/** The length of the periods in which most requests failed. */
-	losingMs: number;
-	counts: TrafficCounts;
-	/** The requests since the last reading in which most failed. */
-	since: TrafficCounts;
+export interface RouteProblem {
+	/** Otherwise it is a warning. */
+	readonly isDown: boolean;
+	readonly text: string;
+	/** The start of the incident, in RFC 3339. */
+	readonly since: string;
 }
 
-/** Decides whether a route as a whole fails most of its requests. */
+interface Verdict extends Omit<RouteProblem, "since"> {
+	readonly sinceMs: number;
+	readonly evidence: "probes" | "instance" | "counts";
+}
+
+/** Decides from the visitors' requests and from the probes whether a route as a whole fails (docs/operate/traffic.md). */
 export class RouteFailure {
-	/** Describes the failure; undefined while the route works. */
-	text: string | undefined;
-	#streak: Streak | undefined;
-	#lastClient: string | undefined;
-	/** When a failure last suggested more than one visitor who tries odd paths. */
-	#widespreadMs = -Infinity;
+	readonly #clients: FailedClients;
+	readonly #recent = new RecentVisits();
+	#streak: FailureStreak | undefined;
+	#verdict: (Verdict & RouteProblem) | undefined;
 
-	requestFailed(client: string, isFrontPage: boolean, nowMs: number): void {
-		if (isFrontPage || client !== (this.#lastClient ?? client)) this.#widespreadMs = nowMs;
-		this.#lastClient = client;
+	constructor(clients: FailedClients) {
+		this.#clients = clients;
 	}
 
-	/** Takes the sum of the instances' counts since the previous call. */
-	update(period: TrafficCounts, lengthMs: number, nowMs: number): void {
-		const isLosing = lostRequests(period) > Math.max(period.Requests, finishedRequests(period)) / 2;
-		if (isLosing)
-			this.#streak ??= { startMs: nowMs - lengthMs, lastMs: nowMs, losingMs: 0, counts: noCounts, since: noCounts };
+	/** Undefined while the route works. It stays the same object until it changes. */
+	get problem(): RouteProblem | undefined {
+		return this.#verdict;
+	}
+
+	/** Whether new instances need a probe. */
+	get isSuspect(): boolean {
+		return this.#verdict !== undefined || this.#streak?.hasLasted === true;
+	}
+
+	get isLoginSuspect(): boolean {
+		return this.#streak !== undefined && isLoginFailure(this.#streak);
+	}
+
+	addPeriod(visits: Visits, nowMs: number): void {
+		this.#recent.add(visits);
+
+		if (this.#streak === undefined) this.#streak = FailureStreak.begin(visits);
+		else this.#streak.add(visits);
+
+		const isForgotten = this.#verdict === undefined && nowMs - (this.#streak?.lastMs ?? nowMs) > forgetMs;
+		if (isForgotten || this.#streak?.hasRecovered(nowMs)) this.#streak = undefined;
+	}
+
+	decide(probes: ProbeFindings, clock: Clock): void {
+		const nowMs = clock.monotonicMs();
+		if (this.#hasProbeEndedStreak(probes)) this.#streak = undefined;
+
+		const previous = this.#verdict;
+		const next = this.#judge(probes, nowMs);
+		if (next?.text === previous?.text && next?.isDown === previous?.isDown) return;
+
+		// An outage keeps its start when its evidence changes, but a warning does not date a later outage.
+		const continues = previous !== undefined && (previous.isDown || !next?.isDown);
+		const since = continues ? previous.since : new Date(clock.nowMs() - nowMs + (next?.sinceMs ?? 0)).toISOString();
+		this.#verdict = next && { ...next, since };
+	}
+
+	/** A probe ends a streak only if something has changed since: the probes had failed, or the instances are new. */
+	#hasProbeEndedStreak(probes: ProbeFindings): boolean {
 		const streak = this.#streak;
-		if (streak === undefined) return;
+		if (streak === undefined || isLoginFailure(streak)) return false;
+		if (probes.state !== "works" && probes.state !== "responds") return false;
 
-		streak.counts = addCounts(streak.counts, period);
-		streak.since = isLosing ? noCounts : addCounts(streak.since, period);
-		if (isLosing) {
-			streak.lastMs = nowMs;
-			streak.losingMs += lengthMs;
-		}
-
-		const hasRecovered =
-			streak.since.Requests >= recoveryRequests && lostRequests(streak.since) < streak.since.Requests / 3;
-		const isMinority = lostRequests(streak.counts) <= streak.counts.Requests / 2;
-		if (hasRecovered || isMinority || nowMs - streak.lastMs > quietMs) this.reset();
-		// The text keeps its first figures, so that it is logged once.
-		else this.text ??= this.#describe(streak);
+		return this.#verdict?.evidence === "probes" || probes.sinceMs > streak.lastMs;
 	}
 
-	reset(): void {
-		this.#streak = undefined;
-		this.text = undefined;
-	}
+	#judge(probes: ProbeFindings, nowMs: number): Verdict | undefined {
+		const hasLasted = ({ sinceMs }: FailingProbes) => nowMs - sinceMs >= probesFailMs;
+		const streak = this.#streak;
 
-	#describe({ startMs, lastMs, losingMs, counts }: Streak): string | undefined {
-		if (losingMs < lastsMs || lostRequests(counts) < requestsMin) return undefined;
-		const period = `within ${Math.round((lastMs - startMs) / 1_000)} s`;
-
-		if (failsMostRequests(counts)) {
-			const failed = failedRequests(counts);
-			const isScanner = this.#widespreadMs < startMs && failed < 0.9 * finishedRequests(counts);
-			return isScanner ? undefined : `most requests fail: ${failed} of ${finishedRequests(counts)} ${period}`;
+		if (probes.state === "fails") return hasLasted(probes) ? this.#judgeFailingProbes(probes) : this.#verdict;
+		if (streak?.hasLasted && isLoginFailure(streak)) return this.#judgeStreak(streak, false);
+		if (probes.state === "unknown") {
+			const hasRecovered = this.#verdict?.evidence === "counts" && streak === undefined;
+			return hasRecovered ? undefined : this.#verdict;
 		}
 
-		// Long polls are unanswered, too, so the wait must be longer than for any response so far.
-		const unanswered = unansweredRequests(counts);
-		if (unanswered < 0.9 * counts.Requests || lastMs - startMs <= counts.SlowestMs) return undefined;
-		return `most requests get no response: ${unanswered} of ${counts.Requests} ${period}`;
+		const byCounts = streak?.hasLasted ? this.#judgeStreak(streak, probes.state === "works") : undefined;
+		const failing = "failing" in probes ? probes.failing : undefined;
+		if (byCounts?.isDown || failing === undefined || !hasLasted(failing)) return byCounts;
+
+		return { evidence: "instance", isDown: false, ...failing };
+	}
+
+	/** The route is down unless its visitors show otherwise. */
+	#judgeFailingProbes({ text, sinceMs }: FailingProbes): Verdict {
+		const { succeeded, lost, lastMs } = this.#recent.since(sinceMs);
+
+		// A change needs clearer figures than the first verdict, so that it does not flap.
+		const previous = this.#verdict?.evidence === "probes" ? this.#verdict : undefined;
+		let mostSucceed = succeeded > lost;
+		if (previous?.isDown) mostSucceed = succeeded >= 5 && succeeded > 3 * lost;
+		else if (previous !== undefined) mostSucceed ||= lost < 3;
+
+		// The style sheets and images of an error page can outnumber it, but not by twenty times.
+		const clients = this.#clients.count(
+			Math.max(sinceMs - probesFailMs, lastMs - clientMemoryMs),
+			(each) => each.isFrontPage,
+		);
+		const failsAtFrontPage = clients >= severalClients && 20 * lost >= succeeded;
+		if (!mostSucceed || failsAtFrontPage) {
+			const downSinceMs = previous?.isDown === false ? Math.max(sinceMs, lastMs) : sinceMs;
+			return { evidence: "probes", isDown: true, text, sinceMs: downSinceMs };
+		}
+
+		const advice = "but most requests succeed; if that path is not meant to work, name another one in ROUTE_PROBE";
+		return { evidence: "probes", isDown: false, text: `${text}, ${advice}`, sinceMs };
+	}
+
+	#judgeStreak(streak: FailureStreak, probeWorks: boolean): Verdict | undefined {
+		const { startMs, lastMs, failed, succeeded } = streak;
+		const hitsSeveral = this.#clients.count(startMs) >= severalClients;
+		const hitsAll = failed >= 9 * succeeded;
+
+		const cause = ownCause(streak);
+		const isDown = (cause !== undefined || !probeWorks) && (hitsSeveral || hitsAll);
+
+		// The text keeps its first figures, so that it is logged once. Only a success makes it milder.
+		const previous = this.#verdict?.evidence === "counts" ? this.#verdict : undefined;
+		if (previous !== undefined && (previous.isDown || !isDown)) return previous;
+		if (!isDown && !hitsSeveral && lastMs - startMs < fewClientsMs) return undefined;
+
+		const remark = cause ?? (probeWorks ? "although the probe works" : undefined);
+		const text = [`most requests fail: ${streak.figures}`, remark].filter(Boolean).join(", ");
+		return { evidence: "counts", isDown, text, sinceMs: startMs };
 	}
 }
 
-const lostRequests = (counts: TrafficCounts) => failedRequests(counts) + unansweredRequests(counts);
+const isLoginFailure = ({ failedLogins, failed }: FailureStreak) => failedLogins > failed / 2;
+
+/** Describes failures that the balancer itself produces. A probe of the instances says nothing about them. */
+function ownCause(streak: FailureStreak): string | undefined {
+	if (isLoginFailure(streak)) return "because the forward auth service fails or does not respond (ROUTE_FORWARD_AUTH)";
+	return streak.expiredHolds > streak.failed / 2 ? "because no instance accepts connections" : undefined;
+}

@@ -1,7 +1,7 @@
 import type { TrafficCounts } from "../../../lib/api/index.ts";
-import { type Counters, endpointText, type Server } from "../../haproxy/index.ts";
+import { type Counters, endpointText, type Server, takesRequests } from "../../haproxy/index.ts";
 import { type RouteBackend, serverSuffix } from "../proxy/backends.ts";
-import { suffixOf } from "../proxy/ejected-servers.ts";
+import { isEjected, suffixOf } from "../proxy/ejected-servers.ts";
 import { shortInstanceName } from "../routes/instance.ts";
 import type { Route } from "../routes/types.ts";
 import { type Increase, ServerMeter } from "./server-meter.ts";
@@ -18,6 +18,8 @@ export interface MeteredInstance {
 	/** Differs for a container that has replaced one with the same name. */
 	readonly id: string;
 	readonly tally: Tally;
+	/** Failures from the log that the counters show as successes. The next reading adds them. */
+	lateFailures: number;
 	inRotation: boolean;
 }
 
@@ -37,14 +39,28 @@ export class RouteMeter {
 		this.instances = new Map(
 			route.claims.map(({ instance }) => {
 				const suffix = serverSuffix(instance);
-				const { tally = new Tally(), inRotation = false } = previous.get(suffix) ?? {};
+				const { tally = new Tally(), inRotation = false, lateFailures = 0 } = previous.get(suffix) ?? {};
 				return [
 					suffix,
-					{ name: shortInstanceName(instance), id: `${suffix} ${instance.CreateIndex}`, tally, inRotation },
+					{
+						name: shortInstanceName(instance),
+						id: `${suffix} ${instance.CreateIndex}`,
+						tally,
+						inRotation,
+						lateFailures,
+					},
 				];
 			}),
 		);
 		return [...this.instances].flatMap(([suffix, each]) => (previous.get(suffix)?.id === each.id ? [] : each));
+	}
+
+	/** Returns the instances that get requests, or would get them if they were not ejected, by `serverSuffix`. */
+	usable({ backend }: ServedRoute): ReadonlyMap<string, MeteredInstance> {
+		const servers = backend.servers.filter((server) => takesRequests(server) || isEjected(server, backend.ejected));
+		const suffixes = new Set(servers.map(({ name }) => suffixOf(name)));
+
+		return new Map([...this.instances].filter(([suffix]) => suffixes.has(suffix)));
 	}
 
 	take(rows: readonly MeteredRow[], { route, backend }: ServedRoute): void {
@@ -57,15 +73,25 @@ export class RouteMeter {
 			if (counters.inRotation) inRotation.add(suffix);
 		}
 
+		let lateFailures = 0;
 		for (const [suffix, instance] of this.instances) {
-			instance.tally.add(increases.get(suffix) ?? noIncrease);
+			instance.tally.add(withFailures(increases.get(suffix) ?? noIncrease, instance.lateFailures));
+			lateFailures += instance.lateFailures;
+			instance.lateFailures = 0;
 			instance.inRotation = inRotation.has(suffix);
 		}
 
 		const own = rows.find(({ counters }) => counters.server === undefined)?.increase ?? noIncrease;
 		const servers = [...increases.values()].reduce(addIncreases, noIncrease);
-		this.total.add({ ...own, counts: routeCounts(route, own.counts, servers.counts) });
+		this.total.add(withFailures({ ...own, counts: routeCounts(route, own.counts, servers.counts) }, lateFailures));
 	}
+}
+
+function withFailures(increase: Increase, failures: number): Increase {
+	const { counts } = increase;
+	return failures === 0
+		? increase
+		: { ...increase, counts: { ...counts, ServerErrors: counts.ServerErrors + failures } };
 }
 
 /** A backend also counts the balancer's own responses, such as 502 for a reset. Response times are those of the instances. */

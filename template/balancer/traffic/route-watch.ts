@@ -1,11 +1,12 @@
 import { isDeepStrictEqual } from "node:util";
 import type { TrafficCounts, TrafficMark } from "../../../lib/api/index.ts";
-import { BoundedMap } from "../../../lib/bounded-map.ts";
+import type { Clock } from "../../../lib/env/index.ts";
 import { addCounts, noCounts } from "../../../lib/traffic/index.ts";
-import { takesRequests } from "../../haproxy/index.ts";
-import { type Ejected, isEjected, suffixOf } from "../proxy/ejected-servers.ts";
+import type { Ejected } from "../proxy/ejected-servers.ts";
+import type { Symptom } from "../requests/symptoms.ts";
 import { type Candidate, Ejector } from "./ejector.ts";
-import { RouteFailure } from "./route-failure.ts";
+import type { Prober } from "./probes/prober.ts";
+import { type FailedRequest, RouteHealth } from "./route-health.ts";
 import { isHttp, type MeteredRow, RouteMeter, type ServedRoute } from "./route-meter.ts";
 
 /** Log lines lead to a reading at most this often. */
@@ -15,40 +16,45 @@ const peakMargin = 4;
 const [peakMsMin, peakMsMax] = [80, 1_000];
 /** Each regular reading moves the usual peak this far towards the present number. */
 const peakDecay = 0.15;
-const failedClientsMax = 64;
 
-/** The part of a line in HAProxy's log that can trigger a reading. */
-export interface RequestSample {
-	readonly client: string;
-	readonly path: string;
+/** The part of a line in HAProxy's log that can trigger a reading or a probe. */
+export interface RequestSample extends FailedRequest {
 	readonly backend: string;
-	readonly server: string;
 	readonly backendOpen: number;
 }
 
 export type RouteEvent = Omit<TrafficMark, "TimeMs">;
 
-/** Follows the traffic of one route, and decides when its counters need an early reading. */
+interface Dependencies {
+	readonly clock: Clock;
+	readonly prober: Pick<Prober, "probe">;
+	readonly onEvent: (event: RouteEvent) => void;
+	readonly onEjections: () => void;
+	/** Called when the route's problem has begun, changed or ended. */
+	readonly onProblem: () => void;
+}
+
+/** Follows the traffic of one route, applies its ejections, and decides when its counters need an early reading. */
 export class RouteWatch {
 	readonly meter = new RouteMeter();
-	readonly failure = new RouteFailure();
+	readonly health: RouteHealth;
 	/** Stays the same object until it changes. */
 	ejected: Ejected | undefined;
 	/** The time of the next early reading; infinity while the regular ones suffice. */
 	dueMs = Infinity;
-	readonly #onEvent: (event: RouteEvent) => void;
+	readonly #dependencies: Dependencies;
 	#served: ServedRoute;
 	#ejector: Ejector | undefined;
 	#readMs = -Infinity;
 	#usualPeak = 0;
 	#abovePeakSinceMs = -Infinity;
-	/** With sticky sessions, the time of the last failure by instance and client. */
-	#failedClients: BoundedMap<string, { readonly suffix: string; readonly atMs: number }> | undefined;
 
-	constructor(served: ServedRoute, onEvent: (event: RouteEvent) => void) {
+	constructor(served: ServedRoute, dependencies: Dependencies) {
 		this.#served = served;
-		this.#onEvent = onEvent;
+		this.#dependencies = dependencies;
 		this.meter.follow(served.route);
+
+		this.health = new RouteHealth(served, this.meter, { ...dependencies, onResult: () => this.#probeEnded() });
 	}
 
 	get served(): ServedRoute {
@@ -56,23 +62,24 @@ export class RouteWatch {
 	}
 
 	follow(served: ServedRoute): void {
+		if (served.route === this.#served.route && served.backend === this.#served.backend) return;
 		this.#served = served;
-		const added = this.meter.follow(served.route);
 
-		for (const { name } of added) this.#onEvent({ Kind: "deployment", Instance: name, Text: "was added" });
-		if (added.length > 0 && added.length === this.meter.instances.size) this.failure.reset();
+		const added = this.meter.follow(served.route);
+		for (const { name } of added) this.#dependencies.onEvent({ Kind: "deployment", Instance: name, Text: "was added" });
+
+		this.health.follow(served);
 	}
 
-	requestFailed({ client, path, server }: RequestSample, nowMs: number): void {
-		const { address, options } = this.#served.route;
-		this.failure.requestFailed(client, path.length <= address.path.length + 1, nowMs);
-		if (!this.#mayEject) return;
+	stop(): void {
+		this.health.stop();
+	}
 
-		this.dueMs = Math.min(this.dueMs, Math.max(nowMs, this.#readMs + earlyReadingMs));
-		if (!options.sticky) return;
+	requestFailed(request: FailedRequest, symptom: Symptom, nowMs: number): void {
+		if (!isHttp(this.#served.route)) return;
 
-		this.#failedClients ??= new BoundedMap({ entriesMax: failedClientsMax });
-		this.#failedClients.set(`${server} ${client}`, { suffix: suffixOf(server), atMs: nowMs });
+		this.health.requestFailed(request, symptom, nowMs);
+		if (this.#mayEject) this.dueMs = Math.min(this.dueMs, Math.max(nowMs, this.#readMs + earlyReadingMs));
 	}
 
 	/** Takes a sample of the number of open requests. A hanging instance logs nothing, so this is the first sign of it. */
@@ -90,22 +97,46 @@ export class RouteWatch {
 		this.meter.take(rows, this.#served);
 		this.#readMs = nowMs;
 
-		this.#ejector = this.#mayEject ? (this.#ejector ?? new Ejector()) : undefined;
-		this.#setEjected(this.#ejector?.update(this.#candidates(), nowMs));
-		this.dueMs = this.#ejector?.nextReadingMs(nowMs) ?? Infinity;
+		this.dueMs = Infinity;
+		this.#updateEjections(nowMs);
 	}
 
 	/** Called after each regular reading. Returns the counts since the previous one. */
 	endPeriod(seconds: number, nowMs: number): { total: TrafficCounts; instances: ReadonlyMap<string, TrafficCounts> } {
 		const total = this.meter.total.endPeriod(seconds);
+		const byId = new Map<string, TrafficCounts>();
 		const instances = new Map<string, TrafficCounts>();
-		for (const { name, tally } of this.meter.instances.values())
-			instances.set(name, addCounts(instances.get(name) ?? noCounts, tally.endPeriod(seconds)));
+		for (const { id, name, tally } of this.meter.instances.values()) {
+			const counts = tally.endPeriod(seconds);
+			byId.set(id, counts);
+			instances.set(name, addCounts(instances.get(name) ?? noCounts, counts));
+		}
 
 		this.#usualPeak = Math.max(total.Open, this.#usualPeak + peakDecay * (total.Open - this.#usualPeak));
-		if (isHttp(this.#served.route) && Number.isFinite(seconds))
-			this.failure.update([...instances.values()].reduce(addCounts, noCounts), 1_000 * seconds, nowMs);
+		if (isHttp(this.#served.route) && Number.isFinite(seconds)) {
+			this.health.endPeriod({ startMs: nowMs - 1_000 * seconds, total, byId }, nowMs);
+			this.#decide();
+		}
 		return { total, instances };
+	}
+
+	#probeEnded(): void {
+		this.#updateEjections(this.#dependencies.clock.monotonicMs());
+		this.#decide();
+	}
+
+	#decide(): void {
+		const { problem } = this.health;
+		this.health.decide(this.ejected);
+		if (this.health.problem !== problem) this.#dependencies.onProblem();
+	}
+
+	#updateEjections(nowMs: number): void {
+		this.#ejector = this.#mayEject ? (this.#ejector ?? new Ejector()) : undefined;
+		const evidenceById = this.#ejector?.update(this.#candidates(), nowMs);
+
+		this.dueMs = Math.min(this.dueMs, this.#ejector?.nextReadingMs(nowMs) ?? Infinity);
+		this.#setEjected(evidenceById);
 	}
 
 	get #mayEject(): boolean {
@@ -114,33 +145,37 @@ export class RouteWatch {
 	}
 
 	#candidates(): readonly Candidate[] {
-		const { route, backend } = this.#served;
+		const { route } = this.#served;
+		const { clients, probes } = this.health;
 
-		return backend.servers.flatMap((server) => {
-			const suffix = suffixOf(server.name);
-			const instance = this.meter.instances.get(suffix);
-			if (instance === undefined || !(takesRequests(server) || isEjected(server, backend.ejected))) return [];
-
-			const failedClients = (sinceMs: number) =>
-				[...(this.#failedClients?.values() ?? [])].filter((each) => each.suffix === suffix && each.atMs >= sinceMs)
-					.length;
-			const { id, tally, inRotation } = instance;
-			return { id, total: tally.total, inRotation, failedClients: route.options.sticky && failedClients };
-		});
+		return [...this.meter.usable(this.#served)].map(([suffix, { id, tally, inRotation }]) => ({
+			id,
+			total: tally.total,
+			inRotation,
+			isSticky: route.options.sticky === true,
+			failedClients: (sinceMs) => clients.count(sinceMs, (failure) => failure.suffix === suffix),
+			probes: probes.of(id),
+		}));
 	}
 
 	#setEjected(byId: ReadonlyMap<string, string> | undefined): void {
 		if (this.ejected === undefined && !byId?.size) return;
+		const { onEvent, onEjections } = this.#dependencies;
 
 		const ejected = new Map<string, string>();
 		for (const [suffix, { id, name }] of this.meter.instances) {
 			const [before, now] = [this.ejected?.get(suffix), byId?.get(id)];
 			if (now !== undefined) ejected.set(suffix, now);
+			// A hanging instance has not been probed yet, and must not return while it hangs.
+			if (now !== undefined && before === undefined) this.health.probes.suspect(id, "new symptom");
 
-			if (now === before) continue;
-			if (now === undefined) this.#onEvent({ Kind: "readmission", Instance: name, Text: "was readmitted" });
-			else this.#onEvent({ Kind: "ejection", Instance: name, Text: `was ejected because it ${now}` });
+			// A trial has no evidence, and leaves no mark.
+			if (before && !now) onEvent({ Kind: "readmission", Instance: name, Text: "was readmitted" });
+			if (now && !before) onEvent({ Kind: "ejection", Instance: name, Text: `was ejected because it ${now}` });
 		}
-		if (!isDeepStrictEqual(ejected, this.ejected)) this.ejected = ejected.size === 0 ? undefined : ejected;
+		if (isDeepStrictEqual(ejected, this.ejected)) return;
+
+		this.ejected = ejected.size === 0 ? undefined : ejected;
+		onEjections();
 	}
 }

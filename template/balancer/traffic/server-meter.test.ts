@@ -29,10 +29,17 @@ it("counts neither WebSockets nor retried connections as waiting", () => {
 	expect(counts).toMatchObject({ Requests: 12, Open: 12, Waiting: 2, Broken: 0 });
 });
 
+it("counts a request with interim responses once", () => {
+	const meter = new ServerMeter();
+	const responses = (cells: Record<string, number>) => meter.take(row({ stot: 10, ...cells })).counts.Responses;
+
+	expect(responses({ scur: 4, hrsp_1xx: 20, hrsp_5xx: 6 }) + responses({ hrsp_1xx: 20, hrsp_5xx: 10 })).toBe(10);
+});
+
 it.each([
 	["resets that HAProxy counts twice", { eresp: 20 }, 10],
 	["time-outs", { eresp: 10 }, 10],
-	["truncated responses", { hrsp_2xx: 10, eresp: 10, srv_abrt: 10 }, 10],
+	["refused uploads", { hrsp_4xx: 10, eresp: 10, srv_abrt: 15 }, 0],
 	["WebSockets that end with a reset", { hrsp_1xx: 10, eresp: 10, srv_abrt: 10 }, 0],
 ])("counts ten %s", (_, cells, broken) => {
 	expect(new ServerMeter().take(row({ stot: 10, hrsp_5xx: 0, ...cells })).counts.Broken).toBe(broken);

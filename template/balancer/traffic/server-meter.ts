@@ -38,16 +38,19 @@ export class ServerMeter {
 		const Requests = Math.max(0, delivered - this.#delivered);
 		this.#delivered += Requests;
 
+		// Interim responses come in addition to the final one, so 1xx counts only for requests that have no other response.
+		const expected = Math.max(0, this.#waiting + Requests - added("connectErrors"));
+		const answered =
+			now.informational === 0 ? added("responses") : Math.min(added("responses") + added("informational"), expected);
+
 		// The balancer at the other end of the link reports a reset with the status 902.
 		const remoteResets = now.server?.includes(".link-") ? added("otherStatuses") : 0;
-		const Responses = Math.max(0, added("responses") - remoteResets);
-		const withoutResponse = this.#waiting + Requests - added("responses") - added("connectErrors");
+		const Responses = Math.max(0, answered - remoteResets);
+		const withoutResponse = this.#waiting + Requests - answered - added("connectErrors");
 
 		// The number of requests that have ended without a response shows whether HAProxy has counted them twice.
 		const headerErrors = clamp(withoutResponse - now.open, Math.ceil(added("headerErrors") / 2), added("headerErrors"));
-		// Many applications end a WebSocket with a reset.
-		const truncated = now.upgrades > 0 ? 0 : added("serverAborts");
-		const Broken = added("connectErrors") + headerErrors + truncated + remoteResets;
+		const Broken = added("connectErrors") + headerErrors + remoteResets;
 
 		// HAProxy does not say whether a client left before the headers. With long polls, too high a number is the safe error.
 		const abandoned = now.averageMs < longPollMs ? added("clientAborts") : 0;

@@ -53,8 +53,9 @@ async function commandsFor(routeCount: number, hasFailed: boolean): Promise<read
 	commands.length = 0;
 	activity.notify();
 	for (let tick = 0; tick < 200; tick++) {
-		const line = { client: "", server: "a", path: "/", backendOpen: 1_000 + (tick % 3) };
-		for (const { number } of routes) watch.requestLogged({ ...line, backend: `route_${number}` }, hasFailed);
+		const line = { client: "", server: "a", path: "/", durationMs: 0, backendOpen: 1_000 + (tick % 3) };
+		for (const { number } of routes)
+			watch.requestLogged({ ...line, backend: `route_${number}` }, hasFailed ? "failed" : undefined);
 		await clock.advanceAsync(50);
 	}
 	return commands;

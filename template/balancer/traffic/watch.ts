@@ -17,12 +17,14 @@ import { numberOf } from "../proxy/backends.ts";
 import type { RouteDriver } from "../proxy/driver.ts";
 import { type Ejected, suffixOf } from "../proxy/ejected-servers.ts";
 import type { Snapshot } from "../proxy/snapshot.ts";
+import type { Symptom } from "../requests/symptoms.ts";
 import type { Route } from "../routes/types.ts";
 import { History } from "./history.ts";
 import { Prober } from "./probes/prober.ts";
 import { RequestedProbes } from "./probes/requested-probes.ts";
 import type { SendProbe } from "./probes/send.ts";
 import { closedConnections } from "./quiet.ts";
+import type { RouteProblem } from "./route-failure.ts";
 import { BackendMeter } from "./route-meter.ts";
 import { type RequestSample, type RouteEvent, RouteWatch } from "./route-watch.ts";
 import { noTraffic } from "./tally.ts";
@@ -51,7 +53,7 @@ interface Dependencies {
 /** Reads all of HAProxy's counters regularly, and those of single routes when their log lines suggest trouble. */
 export class TrafficWatch {
 	readonly history = new History();
-	/** Changes with each regular reading that changes the figures of a route. */
+	/** Changes with the problem of a route, and with each regular reading that changes its figures. */
 	version = 0;
 	readonly requestedProbes: RequestedProbes;
 	readonly #dependencies: Dependencies;
@@ -90,10 +92,11 @@ export class TrafficWatch {
 			}
 		} catch (error) {
 			// Nothing would readmit the ejected instances.
-			this.#routes.clear();
+			for (const key of this.#routes.keys()) this.#forget(key);
 			onEjections();
 			throw error;
 		} finally {
+			for (const watch of this.#routes.values()) watch.stop();
 			this.#prober.cancelAll();
 		}
 	}
@@ -117,12 +120,12 @@ export class TrafficWatch {
 	}
 
 	/** Takes a line of HAProxy's log. */
-	requestLogged(line: RequestSample, hasFailed: boolean): void {
-		const watch = line.server === "" ? undefined : this.#watchOf(line.backend);
+	requestLogged(line: RequestSample, symptom: Symptom | undefined): void {
+		const watch = line.server === "" && symptom === undefined ? undefined : this.#watchOf(line.backend);
 		if (watch === undefined) return;
 
 		const nowMs = this.#dependencies.clock.monotonicMs();
-		if (hasFailed) watch.requestFailed(line, nowMs);
+		if (symptom !== undefined) watch.requestFailed(line, symptom, nowMs);
 		else watch.openRequestsSeen(line.backendOpen, nowMs);
 		if (watch.dueMs < this.#sleep.untilMs) this.#sleep.ended.abort();
 	}
@@ -174,7 +177,7 @@ export class TrafficWatch {
 	}
 
 	#take(backend: string, counters: readonly Counters[]): void {
-		const { clock, activity, onEjections } = this.#dependencies;
+		const { clock, activity } = this.#dependencies;
 		const isUsed = counters.some(({ requests }) => requests > 0);
 		const watch = this.#watchOf(backend, isUsed);
 		if (!isUsed && watch === undefined) return;
@@ -187,9 +190,7 @@ export class TrafficWatch {
 		for (const row of rows) if (row.increase.failedConnections > 0) this.#unconnectable.add(row.counters.server ?? "");
 		if (this.#unconnectable.size > 0) activity.notify();
 
-		const { ejected } = watch;
 		watch.take(rows, clock.monotonicMs());
-		if (watch.ejected !== ejected) onEjections();
 		if (watch.dueMs < this.#sleep.untilMs) this.#sleep.ended.abort();
 	}
 
@@ -201,9 +202,29 @@ export class TrafficWatch {
 		known?.follow({ route, backend });
 		if (known !== undefined || !mayCreate) return known;
 
-		const watch: RouteWatch = new RouteWatch({ route, backend }, (event) => this.#record(watch.served.route, event));
+		const watch: RouteWatch = new RouteWatch(
+			{ route, backend },
+			{
+				clock: this.#dependencies.clock,
+				prober: this.#prober,
+				onEvent: (event) => this.#record(watch.served.route, event),
+				onEjections: () => {
+					this.#dependencies.onEjections();
+					if (watch.dueMs < this.#sleep.untilMs) this.#sleep.ended.abort();
+				},
+				onProblem: () => {
+					this.version++;
+					this.#dependencies.activity.notify();
+				},
+			},
+		);
 		this.#routes.set(route.key, watch);
 		return watch;
+	}
+
+	#forget(key: string): void {
+		this.#routes.get(key)?.stop();
+		this.#routes.delete(key);
 	}
 
 	#record({ key, address }: Route, event: RouteEvent): void {
@@ -225,7 +246,7 @@ export class TrafficWatch {
 		for (const [key, watch] of this.#routes) {
 			const { total, instances } = watch.endPeriod(lengthMs / 1_000, nowMs);
 			if (Number.isFinite(lengthMs)) this.history.add(key, { startMs: endMs - lengthMs, endMs }, total, instances);
-			if (snapshot()?.table.routes.has(key) === false) this.#routes.delete(key);
+			if (snapshot()?.table.routes.has(key) === false) this.#forget(key);
 		}
 
 		if (isDeepStrictEqual(before, this.#figures())) return;
@@ -235,8 +256,7 @@ export class TrafficWatch {
 
 	/** Returns everything that the reports show. */
 	#figures(): readonly unknown[] {
-		return [...this.#routes.values()].flatMap(({ meter, failure }) => [
-			failure.text,
+		return [...this.#routes.values()].flatMap(({ meter }) => [
 			meter.total.report,
 			...[...meter.instances.values()].map(({ tally }) => tally.report),
 		]);
@@ -249,9 +269,9 @@ export class TrafficWatch {
 		return tally?.report ?? noTraffic;
 	}
 
-	/** Describes how a route fails most of its requests; undefined if it does not. */
-	failure(route: string): string | undefined {
-		return this.#routes.get(route)?.failure.text;
+	/** Returns what the visitors and the probes say against a route; undefined if it works. */
+	failure(route: string): RouteProblem | undefined {
+		return this.#routes.get(route)?.health.problem;
 	}
 
 	ejected(route: string): Ejected | undefined {

@@ -1,4 +1,5 @@
 import { instancesOf } from "../../../haproxy/index.ts";
+import { asReached, linkServerName } from "../../link/servers.ts";
 import type { RouteOptions } from "../../options/list.ts";
 import { withoutQuery } from "../../options/probe.ts";
 import type { Claim } from "../../routes/labels.ts";
@@ -14,6 +15,8 @@ export interface ProbeRequest {
 	readonly address: string;
 	readonly port: number;
 	readonly protocol: "http" | "https" | "h2c";
+	/** Set if the address is that of the mTLS link to the instance's machine, which needs this name in SNI. */
+	readonly linkName?: string;
 	readonly path: string;
 	/** The names are in lower case. */
 	readonly headers: Readonly<Record<string, string>>;
@@ -22,17 +25,17 @@ export interface ProbeRequest {
 	readonly shownPath: string;
 }
 
-/** Returns whether this balancer probes an instance. Behind the mTLS link, the balancer of the other machine does. */
-export function isProbed({ address }: Route, { instance, problem, redirectTo }: Claim, options: RouteOptions): boolean {
-	const way = instance.Link?.way;
+/** Returns whether an instance gets HTTP requests for the route, and allows probes. */
+export function isProbed({ address }: Route, { problem, redirectTo }: Claim, options: RouteOptions): boolean {
 	const isServed = problem === undefined && redirectTo === undefined && options.redirect === undefined;
 
-	return address.scheme.startsWith("http") && isServed && options.probe !== false && way !== "linked" && way !== "down";
+	return address.scheme.startsWith("http") && isServed && options.probe !== false;
 }
 
 /** Returns undefined for an instance that is not probed, and for a critical one, whose address may have a new owner. */
 export function probeRequest(route: Route, claim: Claim, options: RouteOptions): ProbeRequest | undefined {
-	const [endpoint] = instancesOf([claim.instance]).instances;
+	const { instance } = claim;
+	const [endpoint] = instancesOf([asReached(instance)]).instances;
 	if (endpoint === undefined || !isProbed(route, claim, options)) return undefined;
 
 	const visited = probedPath(route, options);
@@ -45,10 +48,12 @@ export function probeRequest(route: Route, claim: Claim, options: RouteOptions):
 		else headers.set(Name, Value);
 	}
 
+	const protocol = options.protocol ?? "http";
 	return {
 		address: endpoint.address,
 		port: endpoint.port,
-		protocol: options.protocol ?? "http",
+		protocol,
+		...(instance.Link?.way === "linked" && { linkName: linkServerName(instance, protocol, instance.Link.name) }),
 		path: path + visited.slice(withoutQuery(visited).length),
 		headers: Object.fromEntries(headers),
 		timeoutMs: Math.min(probeTimeoutMs, 1_000 * (options.timeout ?? Infinity)),

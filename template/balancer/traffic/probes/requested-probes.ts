@@ -26,7 +26,9 @@ export class RequestedProbes {
 	 * version may have other labels than its route has so far, so the probe follows the instance's own.
 	 */
 	stateOf(token: string, route: Route, claim: Claim): InstanceProbe | undefined {
-		if (!isProbed(route, claim, claim.options)) return undefined;
+		// The balancer of the instance's machine gets the same question.
+		const isRemote = claim.instance.Link?.way === "linked" || claim.instance.Link?.way === "down";
+		if (isRemote || !isProbed(route, claim, claim.options)) return undefined;
 
 		const suffix = serverSuffix(claim.instance);
 		const resultKey = `${route.key} ${suffix} ${claim.instance.CreateIndex} ${token}`;

@@ -18,7 +18,18 @@ const reasons: Readonly<Record<string, string>> = {
 	ENETUNREACH: "network unreachable",
 };
 
-export function responseOutcome({ shownPath }: ProbeRequest, { status, isGrpc }: ProbeResponse): Outcome {
+/** The balancer at the other end of the mTLS link reports these failures with a status (link.ctmpl). */
+const linkFailures: Readonly<Record<number, string>> = {
+	425: "the balancer of its machine cannot connect to it",
+	902: "the connection was closed without a response",
+};
+
+export function responseOutcome({ shownPath, linkName }: ProbeRequest, response: ProbeResponse): Outcome {
+	const linkFailure = linkName === undefined ? undefined : linkFailures[response.status ?? 0];
+	if (linkFailure !== undefined) return { State: "fails", Text: `GET ${shownPath} fails: ${linkFailure}` };
+
+	const { isGrpc } = response;
+	const status = linkName !== undefined && response.status === 925 ? 425 : response.status;
 	if (status === undefined) return { State: "responds", Text: `GET ${shownPath} is refused with a stream reset` };
 
 	const described = { Status: status, Text: `GET ${shownPath} returns ${status}` };

@@ -1,4 +1,5 @@
 import { once } from "node:events";
+import { readFile } from "node:fs/promises";
 import { request as httpRequest } from "node:http";
 import { connect, isIP, type Socket } from "node:net";
 import { connect as connectTls } from "node:tls";
@@ -18,10 +19,16 @@ export interface ProbeResponse {
 /** Rejects if the connection fails, and when the signal is aborted. */
 export type SendProbe = (request: ProbeRequest, signal: AbortSignal) => Promise<ProbeResponse>;
 
+/** The paths of the mTLS link's certificates. */
+interface LinkPems {
+	readonly own: string;
+	readonly peers: string;
+}
+
 /** Sends a probe on a connection of its own, which it closes after the response headers. */
-export const sendProbe: SendProbe = async (request, signal) => {
+export async function sendProbe(request: ProbeRequest, signal: AbortSignal, link: LinkPems): Promise<ProbeResponse> {
 	const { address: host, port, protocol } = request;
-	const tls = protocol === "https" ? openTls(request) : undefined;
+	const tls = request.linkName === undefined ? openTls(request) : await openLink(request, link, signal);
 	const socket = tls ?? connect({ host, port });
 
 	const ended = new Promise<never>((_, reject) => {
@@ -38,10 +45,19 @@ export const sendProbe: SendProbe = async (request, signal) => {
 	} finally {
 		socket.destroy();
 	}
-};
+}
+
+async function openLink({ address: host, port, linkName = "" }: ProbeRequest, pems: LinkPems, signal: AbortSignal) {
+	const [own, peers] = await Promise.all([readFile(pems.own), readFile(pems.peers)]);
+	signal.throwIfAborted();
+
+	return connectTls({ host, port, servername: linkName, cert: own, key: own, ca: peers });
+}
 
 /** Like HAProxy, this does not verify the certificate. A gRPC server may accept only HTTP/2. */
-function openTls({ address: host, port, headers }: ProbeRequest) {
+function openTls({ address: host, port, protocol, headers }: ProbeRequest) {
+	if (protocol !== "https") return undefined;
+
 	const name = headers["host"]?.replace(/:.*/, "") ?? "";
 	const serverName = name === "" || isIP(name) !== 0 ? {} : { servername: name };
 

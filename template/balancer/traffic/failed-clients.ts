@@ -1,0 +1,33 @@
+import { BoundedMap } from "../../../lib/bounded-map.ts";
+
+const entriesMax = 64;
+/** A client's failures are remembered for this long. */
+export const clientMemoryMs = 300_000;
+
+export interface ClientFailure {
+	readonly client: string;
+	/** The `serverSuffix` of the instance; empty if the request has reached none. */
+	readonly suffix: string;
+	readonly isFrontPage: boolean;
+	readonly atMs: number;
+}
+
+/** The clients whose requests to one route have recently failed. They tell an outage from one visitor's odd requests. */
+export class FailedClients {
+	#failures: BoundedMap<string, ClientFailure> | undefined;
+
+	/** Returns whether this is the first such failure of the client. */
+	add(failure: ClientFailure): boolean {
+		const key = `${failure.client} ${failure.suffix} ${failure.isFrontPage}`;
+		this.#failures ??= new BoundedMap({ entriesMax });
+
+		const previousMs = this.#failures.peek(key)?.atMs ?? -Infinity;
+		this.#failures.set(key, failure);
+		return failure.atMs - previousMs > clientMemoryMs;
+	}
+
+	count(sinceMs: number, matches: (failure: ClientFailure) => boolean = () => true): number {
+		const failures = [...(this.#failures?.values() ?? [])].filter((each) => each.atMs >= sinceMs && matches(each));
+		return new Set(failures.map(({ client }) => client)).size;
+	}
+}

@@ -1,0 +1,66 @@
+import type { Visits } from "./visits.ts";
+
+/** Requests must keep failing for this long, which a restart does not. */
+const lastsMs = 15_000;
+const periodsMin = 3;
+const failuresMin = 5;
+/** This many requests end a streak immediately, if two in three succeed. */
+const recoveryRequests = 5;
+
+/** A time in which most of a route's requests fail. It begins with the first such period. */
+export class FailureStreak {
+	readonly startMs: number;
+	/** The last failure in a period in which most requests failed. */
+	lastMs: number;
+	failed = 0;
+	succeeded = 0;
+	failedLogins = 0;
+	expiredHolds = 0;
+	#periods = 0;
+	/** The requests since `lastMs`. */
+	#later = { failed: 0, succeeded: 0 };
+
+	/** Returns undefined unless most requests have failed. */
+	static begin(visits: Visits): FailureStreak | undefined {
+		return visits.failed > visits.succeeded ? new FailureStreak(visits) : undefined;
+	}
+
+	private constructor(first: Visits) {
+		this.startMs = first.failingSinceMs;
+		this.lastMs = first.failedMs;
+		// The successes of this period probably came before the failures.
+		this.add({ ...first, succeeded: 0 });
+	}
+
+	add({ failed, succeeded, failedLogins, expiredHolds, failedMs }: Visits): void {
+		this.failed += failed;
+		this.succeeded += succeeded;
+		this.failedLogins += failedLogins;
+		this.expiredHolds += expiredHolds;
+
+		if (failed > succeeded) {
+			this.#periods++;
+			this.lastMs = failedMs;
+			this.#later = { failed: 0, succeeded: 0 };
+		} else {
+			this.#later = { failed: this.#later.failed + failed, succeeded: this.#later.succeeded + succeeded };
+		}
+	}
+
+	get hasLasted(): boolean {
+		return this.lastMs - this.startMs >= lastsMs && this.#periods >= periodsMin && this.failed >= failuresMin;
+	}
+
+	/** Returns whether the visitors' requests succeed again. Silence does not count. */
+	hasRecovered(nowMs: number): boolean {
+		const { failed, succeeded } = this.#later;
+		const isEnough = failed + succeeded >= recoveryRequests || nowMs - this.lastMs >= lastsMs;
+
+		return (isEnough && succeeded > 2 * failed) || this.succeeded >= this.failed;
+	}
+
+	get figures(): string {
+		const seconds = Math.round((this.lastMs - this.startMs) / 1_000);
+		return `${this.failed} of ${this.failed + this.succeeded} within ${seconds} s`;
+	}
+}

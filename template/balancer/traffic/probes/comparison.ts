@@ -1,0 +1,38 @@
+import type { InstanceProbes } from "./instance-probes.ts";
+
+/** If a sibling's probe has failed within this time, the page may fail everywhere now and then, which needs more proof. */
+const flakyMs = 120_000;
+const flakyFailuresMin = 6;
+
+export type ProbeState = Pick<
+	InstanceProbes,
+	"last" | "failures" | "hasFailedTwice" | "sinceMs" | "endedMs" | "failedMs"
+>;
+
+const answers = ({ last, failures }: ProbeState) => last !== undefined && failures === 0;
+const works = ({ last }: ProbeState) => last?.State === "works";
+
+/** Returns the evidence against an instance whose probes fail, if a sibling has done better since they began to. */
+export function compareProbes(
+	own: ProbeState,
+	siblings: readonly ProbeState[],
+): { readonly text: string; readonly siblingWorks: boolean } | undefined {
+	const isSteady = ({ failedMs }: ProbeState) => own.failures >= flakyFailuresMin || failedMs < own.sinceMs - flakyMs;
+	const better = siblings.filter((each) => answers(each) && each.endedMs >= own.sinceMs && isSteady(each));
+
+	const best = better.find(works) ?? better[0];
+	if (best === undefined) return undefined;
+
+	const text = `failed its probes: ${own.last?.Text} (other instances: ${best.last?.Text})`;
+	return { text, siblingWorks: works(best) };
+}
+
+/** Says whether the probes keep an ejected instance out, need it back `now`, or leave that to the counts and the time. */
+export function mayReturn(own: ProbeState | undefined, siblings: readonly ProbeState[]): "no" | "now" | "later" {
+	if (own === undefined) return "later";
+	if (siblings.length > 0 && siblings.every(({ hasFailedTwice }) => hasFailedTwice))
+		return own.failures === 0 ? "now" : "later";
+
+	const hasOnlyResponded = own.last?.State === "responds" && siblings.some(works);
+	return own.failures > 0 || hasOnlyResponded ? "no" : "later";
+}

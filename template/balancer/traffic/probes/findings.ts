@@ -1,0 +1,63 @@
+import { groupBy } from "../../../../lib/group-by.ts";
+import type { InstanceProbes } from "./instance-probes.ts";
+
+const namesMax = 3;
+const textsMax = 2;
+
+interface Probed {
+	readonly name: string;
+	readonly probes: Pick<InstanceProbes, "last" | "failures" | "hasFailedTwice" | "sinceMs">;
+}
+
+export interface FailingProbes {
+	/** Such as `GET / returns 500 on shop-1 and shop-2`. */
+	readonly text: string;
+	readonly sinceMs: number;
+}
+
+/** The result of the probes for a whole route. */
+export type ProbeFindings =
+	/** `off` means `ROUTE_PROBE=false`. `unknown` means that no probe has decided yet, or that no instance is left. */
+	| { readonly state: "off" | "unknown" }
+	/** Two probes in a row have failed on every instance. */
+	| ({ readonly state: "fails" } & FailingProbes)
+	/** This is the best result of an instance. `failing` describes those that fail and still get requests. */
+	| { readonly state: "works" | "responds"; readonly sinceMs: number; readonly failing: FailingProbes | undefined };
+
+export function probeFindings<Instance extends Probed>(
+	instances: readonly Instance[],
+	isEjected: (instance: Instance) => boolean,
+): ProbeFindings {
+	const failing = instances.filter(({ probes }) => probes.hasFailedTwice);
+	if (failing.length > 0 && failing.length === instances.length) {
+		const sinceMs = Math.max(...failing.map(({ probes }) => probes.sinceMs));
+		return { state: "fails", text: describe(failing).text, sinceMs };
+	}
+
+	const answering = instances.filter(({ probes }) => probes.last !== undefined && probes.failures === 0);
+	if (answering.length === 0) return { state: "unknown" };
+
+	const inUse = failing.filter((instance) => !isEjected(instance));
+	return {
+		state: answering.some(({ probes }) => probes.last?.State === "works") ? "works" : "responds",
+		sinceMs: earliestMs(answering),
+		failing: inUse.length === 0 ? undefined : describe(inUse),
+	};
+}
+
+function describe(failing: readonly Probed[]): FailingProbes {
+	const byText = [...groupBy(failing, ({ probes }) => probes.last?.Text ?? "")];
+	const texts = byText.slice(0, textsMax).map(([text, instances]) => `${text} on ${listNames(instances)}`);
+
+	return { text: texts.join("; "), sinceMs: earliestMs(failing) };
+}
+
+function listNames(instances: readonly Probed[]): string {
+	const names = instances.map(({ name }) => name).sort();
+	if (names.length > namesMax)
+		return `${names.slice(0, namesMax - 1).join(", ")} and ${names.length - namesMax + 1} others`;
+
+	return [names.slice(0, -1).join(", "), names.at(-1)].filter(Boolean).join(" and ");
+}
+
+const earliestMs = (instances: readonly Probed[]) => Math.min(...instances.map(({ probes }) => probes.sinceMs));

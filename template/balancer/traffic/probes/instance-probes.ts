@@ -1,0 +1,122 @@
+import { backoffMs } from "../../../../lib/backoff.ts";
+import type { Clock, Timer } from "../../../../lib/env/index.ts";
+import type { ProbeReason } from "./prober.ts";
+import type { ProbeResult } from "./result.ts";
+
+/**
+ * The longest pause between two probes for each kind of suspicion. A new symptom is the first failure of a client, for
+ * example, and a known one is its next failure.
+ */
+const pauseMsMax = { comparison: 0, "new symptom": 5_000, "known symptom": 60_000 };
+const firstPauseMs = 1_000;
+/** The backoff starts again after this time without a probe. */
+const calmMs = 120_000;
+/** The siblings are probed when a probe has taken this long, so that their timeouts overlap. */
+const slowMs = 1_000;
+
+export type Suspicion = keyof typeof pauseMsMax;
+
+interface Dependencies {
+	readonly clock: Clock;
+	readonly send: (reason: ProbeReason) => Promise<ProbeResult | undefined>;
+	/** Called when a probe is slow, or has another result than the previous one. */
+	readonly onDoubt: (suspicion: Suspicion) => void;
+	readonly onResult: () => void;
+}
+
+/** Decides when one instance of a route is probed: after a suspicion, and with backoff for as long as its probes fail. */
+export class InstanceProbes {
+	last: ProbeResult | undefined;
+	/** The number of failed probes in a row. */
+	failures = 0;
+	/** The start of the first probe in the current series of failed probes, or of other ones. */
+	sinceMs = Infinity;
+	endedMs = -Infinity;
+	failedMs = -Infinity;
+	suspectedMs = -Infinity;
+	readonly #dependencies: Dependencies;
+	/** The number of probes since the backoff has started. */
+	#probes = 0;
+	#next: { readonly dueMs: number; readonly timer: Timer } | undefined;
+	#running: { suspicion: Suspicion | undefined; readonly slowTimer: Timer } | undefined;
+	#isStopped = false;
+
+	constructor(dependencies: Dependencies) {
+		this.#dependencies = dependencies;
+	}
+
+	get hasFailedTwice(): boolean {
+		return this.failures >= 2;
+	}
+
+	suspect(suspicion: Suspicion): void {
+		const nowMs = this.#dependencies.clock.monotonicMs();
+		this.suspectedMs = nowMs;
+
+		if (this.#running !== undefined) {
+			// The running probe is recent enough for a comparison, but may have passed before this symptom began.
+			if (suspicion !== "comparison" && this.#running.suspicion !== "new symptom") this.#running.suspicion = suspicion;
+			return;
+		}
+
+		if (nowMs - this.endedMs > calmMs) this.#probes = 0;
+		const pauseMs = backoffMs({ firstMs: firstPauseMs, maxMs: pauseMsMax[suspicion] }, this.#probes);
+		this.#schedule(this.endedMs + pauseMs);
+	}
+
+	stop(): void {
+		this.#isStopped = true;
+		this.#next?.timer.cancel();
+		this.#running?.slowTimer.cancel();
+	}
+
+	#schedule(dueMs: number): void {
+		const { clock } = this.#dependencies;
+		if (this.#isStopped || dueMs >= (this.#next?.dueMs ?? Infinity)) return;
+
+		this.#next?.timer.cancel();
+		const delayMs = dueMs - clock.monotonicMs();
+		if (delayMs <= 0) void this.#probe();
+		else this.#next = { dueMs, timer: clock.after(Math.ceil(delayMs), () => void this.#probe()) };
+	}
+
+	async #probe(): Promise<void> {
+		const { clock, send, onDoubt, onResult } = this.#dependencies;
+		const startMs = clock.monotonicMs();
+		const slowTimer = clock.after(slowMs, () => this.failures === 0 && onDoubt("new symptom"));
+		this.#next = undefined;
+		this.#running = { suspicion: undefined, slowTimer };
+
+		const result = await send(this.hasFailedTwice ? "problem" : "suspicion");
+		const { suspicion } = this.#running;
+		slowTimer.cancel();
+		this.#running = undefined;
+		if (result === undefined || this.#isStopped) return;
+
+		const hasChanged = this.last === undefined ? result.State === "fails" : result.State !== this.last.State;
+		this.#record(result, startMs);
+
+		if (this.failures > 0) this.#schedule(this.endedMs + this.#retryMs());
+		else if (suspicion !== undefined) this.suspect(suspicion);
+		if (hasChanged) onDoubt("comparison");
+		onResult();
+	}
+
+	#record(result: ProbeResult, startMs: number): void {
+		const hasFailed = result.State === "fails";
+		if (this.last === undefined || hasFailed !== this.failures > 0) this.sinceMs = startMs;
+		// The next failure of a recovered instance must be probed immediately.
+		this.#probes = this.hasFailedTwice ? 0 : this.#probes + 1;
+
+		this.last = result;
+		this.failures = hasFailed ? this.failures + 1 : 0;
+		this.endedMs = this.#dependencies.clock.monotonicMs();
+		if (hasFailed) this.failedMs = this.endedMs;
+	}
+
+	/** The second probe follows immediately. The pause then doubles every other time, so that a short outage ends soon. */
+	#retryMs(): number {
+		const limits = { firstMs: firstPauseMs, maxMs: pauseMsMax["known symptom"] };
+		return this.hasFailedTwice ? backoffMs(limits, Math.floor(this.failures / 2)) : 0;
+	}
+}

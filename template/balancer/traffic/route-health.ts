@@ -1,0 +1,175 @@
+import type { TrafficCounts } from "../../../lib/api/index.ts";
+import type { Clock } from "../../../lib/env/index.ts";
+import { addCounts, failedRequests, finishedRequests, noCounts } from "../../../lib/traffic/index.ts";
+import { withoutQuery } from "../options/probe.ts";
+import { serverSuffix } from "../proxy/backends.ts";
+import type { Ejected } from "../proxy/ejected-servers.ts";
+import type { Symptom } from "../requests/symptoms.ts";
+import { FailedClients } from "./failed-clients.ts";
+import { type ProbeFindings, probeFindings } from "./probes/findings.ts";
+import type { Prober } from "./probes/prober.ts";
+import { isProbed, probedPath, probeRequest } from "./probes/request.ts";
+import { type ProbedInstance, RouteProbes } from "./probes/route-probes.ts";
+import { RouteFailure, type RouteProblem } from "./route-failure.ts";
+import { instanceSuffix, type MeteredInstance, type RouteMeter, type ServedRoute } from "./route-meter.ts";
+import { CountSuspicions } from "./suspicions.ts";
+import type { Visits } from "./visits.ts";
+
+export interface FailedRequest {
+	readonly client: string;
+	readonly path: string;
+	readonly server: string;
+	readonly durationMs: number;
+}
+
+/** The counts between two regular readings. */
+interface Period {
+	readonly startMs: number;
+	readonly total: TrafficCounts;
+	readonly byId: ReadonlyMap<string, TrafficCounts>;
+}
+
+interface Dependencies {
+	readonly clock: Clock;
+	readonly prober: Pick<Prober, "probe">;
+	/** Called after each probe. */
+	readonly onResult: () => void;
+}
+
+const nothingLogged = () => ({
+	abandoned: 0,
+	"hold-expired": 0,
+	"login-failed": 0,
+	firstMs: Infinity,
+	lastMs: -Infinity,
+});
+
+/** Turns the symptoms of one route into probes, and gives both to `RouteFailure`. */
+export class RouteHealth {
+	readonly clients = new FailedClients();
+	readonly probes: RouteProbes;
+	readonly #failure = new RouteFailure(this.clients);
+	readonly #meter: RouteMeter;
+	readonly #clock: Clock;
+	readonly #suspicions = new WeakMap<MeteredInstance["tally"], CountSuspicions>();
+	#served: ServedRoute;
+	/** The log lines of this period that the counters of the instances do not show. */
+	#logged = nothingLogged();
+	/** The open requests that had reached no instance at the last regular reading. */
+	#atLogin = 0;
+
+	constructor(served: ServedRoute, meter: RouteMeter, { clock, prober, onResult }: Dependencies) {
+		this.#served = served;
+		this.#meter = meter;
+		this.#clock = clock;
+		this.probes = new RouteProbes(clock, prober, onResult);
+		this.follow(served);
+	}
+
+	get problem(): RouteProblem | undefined {
+		return this.#failure.problem;
+	}
+
+	follow(served: ServedRoute): void {
+		const { route } = served;
+		const usable = this.#meter.usable(served);
+		this.#served = served;
+
+		const targets = new Map<string, ProbedInstance>();
+		for (const claim of route.claims) {
+			const suffix = serverSuffix(claim.instance);
+			const instance = usable.get(suffix);
+			if (instance === undefined || !isProbed(route, claim, route.options)) continue;
+
+			const request = () => probeRequest(route, claim, route.options);
+			targets.set(instance.id, { key: `${route.key} ${suffix}`, name: instance.name, request });
+		}
+		this.probes.follow(targets);
+	}
+
+	stop(): void {
+		this.probes.follow(new Map());
+	}
+
+	requestFailed({ client, path, server, durationMs }: FailedRequest, symptom: Symptom, nowMs: number): void {
+		const suffix = instanceSuffix(server, this.#served.backend.servers);
+		const instance = this.#meter.instances.get(suffix);
+		const isFrontPage = this.#isFrontPage(path);
+
+		if (symptom === "failed-late" && instance !== undefined) instance.lateFailures++;
+		if (symptom !== "failed" && symptom !== "failed-late") this.#logged[symptom]++;
+		if (instance === undefined) this.#logged.firstMs = Math.min(this.#logged.firstMs, nowMs - durationMs);
+		this.#logged.lastMs = nowMs;
+
+		const isFirst = this.clients.add({ client, suffix: instance ? suffix : "", isFrontPage, atMs: nowMs });
+		const suspicion = isFirst || isFrontPage ? "new symptom" : "known symptom";
+		if (symptom === "hold-expired") this.probes.suspectAll(suspicion);
+		else if (instance !== undefined) this.probes.suspect(instance.id, suspicion);
+	}
+
+	#isFrontPage(path: string): boolean {
+		const { route } = this.#served;
+		const normal = (text: string) => text.toLowerCase().replace(/\/$/, "");
+
+		return [route.address.path, withoutQuery(probedPath(route, route.options))].map(normal).includes(normal(path));
+	}
+
+	endPeriod(period: Period, nowMs: number): void {
+		const visits = this.#visitsOf(period, nowMs);
+		this.#logged = nothingLogged();
+		this.#failure.addPeriod(visits, nowMs);
+
+		for (const [suffix, instance] of this.#meter.instances) this.#suspect(suffix, instance, period, visits);
+	}
+
+	#suspect(suffix: string, { id, tally }: MeteredInstance, { startMs, byId }: Period, visits: Visits): void {
+		const probes = this.probes.of(id);
+		if (probes === undefined) return;
+
+		const suspicions = this.#suspicions.get(tally) ?? new CountSuspicions();
+		this.#suspicions.set(tally, suspicions);
+		const suspicion = suspicions.take(byId.get(id) ?? noCounts, probes.suspectedMs >= startMs);
+		if (suspicion !== undefined) this.probes.suspect(id, suspicion);
+
+		// An ejected instance that only responds may have to wait until it works.
+		if (this.#served.backend.ejected?.has(suffix) && probes.last?.State === "responds") probes.suspect("known symptom");
+
+		// An open problem needs a result from each instance, and a fresh one when visitors succeed again.
+		const mayHaveRecovered = this.problem?.isDown && probes.failures > 0 && visits.succeeded > visits.failed;
+		const isUnknown = this.#failure.isSuspect && probes.last === undefined && !this.#failure.isLoginSuspect;
+		if (mayHaveRecovered || isUnknown) probes.suspect(isUnknown ? "comparison" : "new symptom");
+	}
+
+	#visitsOf({ startMs, total, byId }: Period, nowMs: number): Visits {
+		const instances = [...byId.values()].reduce(addCounts, noCounts);
+		const { abandoned, "hold-expired": expiredHolds, "login-failed": failedLogins, firstMs, lastMs } = this.#logged;
+
+		// Without probes, only the clients that give up tell a hanging site from long polls.
+		const unanswered = this.#served.route.options.probe === false ? abandoned : 0;
+		const failed = failedRequests(instances) + expiredHolds + failedLogins + unanswered;
+
+		// A forward auth service works if it refuses a client or sends it to the login page.
+		const atLogin = total.Open - instances.Open;
+		const endedAtLogin = total.Requests - instances.Requests - (atLogin - this.#atLogin);
+		const refused = this.#failure.isLoginSuspect || failedLogins > 0 ? endedAtLogin - failed : 0;
+		this.#atLogin = atLogin;
+
+		const succeeded = Math.max(0, finishedRequests(instances) - failedRequests(instances)) + Math.max(0, refused);
+
+		const failedMs = lastMs >= startMs ? lastMs : nowMs;
+		const times = { startMs, failingSinceMs: Math.min(startMs, firstMs), failedMs };
+		return { ...times, begun: instances.Requests, succeeded, failed, failedLogins, expiredHolds };
+	}
+
+	decide(ejected: Ejected | undefined): void {
+		this.#failure.decide(this.#findings(ejected), this.#clock);
+	}
+
+	#findings(ejected: Ejected | undefined): ProbeFindings {
+		const { options } = this.#served.route;
+		if (options.probe === false || options.redirect !== undefined) return { state: "off" };
+
+		const ejectedIds = new Set([...(ejected?.keys() ?? [])].map((suffix) => this.#meter.instances.get(suffix)?.id));
+		return probeFindings(this.probes.all, ({ id }) => ejectedIds.has(id));
+	}
+}

@@ -1,0 +1,322 @@
+import { describe, expect, it } from "vitest";
+import type { RouteOptions } from "../options/list.ts";
+import { type Application, type Reply, SimulatedSite } from "./testing/simulated-site.ts";
+
+const [ok, notFound, error]: readonly [Reply, Reply, Reply] = [{ status: 200 }, { status: 404 }, { status: 500 }];
+const hang: Reply = { status: 200, ms: Infinity };
+
+/** Returns an application from the replies to paths with these beginnings, and the reply to all others. */
+function app(other: Reply, byPrefix: Readonly<Record<string, Reply>> = {}): Application {
+	return (path) => Object.entries(byPrefix).find(([prefix]) => path.startsWith(prefix))?.[1] ?? other;
+}
+
+/** Returns an application whose first replica differs from the others. */
+function firstIs(first: Application, others: Application): Application {
+	return (path, replica) => (replica === 0 ? first : others)(path, replica);
+}
+
+/** Clients take turns. In each turn, one of them requests all of these paths. */
+type Visitors = readonly [clients: number, everyMs: number, ...paths: string[]];
+
+const busy: Visitors = [20, 110, "/item"];
+const quiet: Visitors = [2, 40_000, "/"];
+const scanner: Visitors = [1, 310, "/old.php"];
+
+type Verdict = SimulatedSite["verdict"];
+
+interface Scenario {
+	readonly visitors: readonly Visitors[];
+	readonly healthy: Application;
+	/** The twin, and the verdict that a person would give. */
+	readonly broken: readonly [Application, Verdict];
+	readonly replicas?: number;
+	readonly options?: RouteOptions;
+}
+
+const api = app(notFound, { "/v1": ok });
+const scenarios: Readonly<Record<string, Scenario>> = {
+	"a busy site that fails": { visitors: [busy], replicas: 3, healthy: app(ok), broken: [app(error), "down"] },
+	"a busy site that hangs": { visitors: [busy], replicas: 3, healthy: app(ok), broken: [app(hang), "down"] },
+	"a quiet site that fails": { visitors: [quiet], healthy: app(ok), broken: [app(error), "down"] },
+	"a quiet site that hangs": { visitors: [quiet], replicas: 3, healthy: app(ok), broken: [app(hang), "down"] },
+	"a maintenance page": { visitors: [quiet], healthy: app(ok), broken: [app({ status: 503 }), "down"] },
+	"an error page with style sheets": {
+		visitors: [[20, 800, "/", "/a.css", "/b.css", "/c.css", "/d.css"]],
+		healthy: app(ok),
+		broken: [app(error, { "/a": ok, "/b": ok, "/c": ok, "/d": ok }), "down"],
+	},
+	"an API without a front page, and with one caller": {
+		visitors: [[1, 2_000, "/v1"]],
+		healthy: api,
+		broken: [app(notFound, { "/v1": error }), "down"],
+	},
+	"an API without a front page, and a scanner": {
+		visitors: [[1, 2_000, "/v1"], scanner],
+		healthy: app(notFound, { "/v1": ok, "/old": error }),
+		broken: [app(error), "down"],
+	},
+	"an API whose front page fails": {
+		visitors: [[5, 500, "/v1"], quiet],
+		healthy: api,
+		broken: [app(error, { "/v1": ok }), "warning"],
+	},
+	"a single-page application whose API dies": {
+		visitors: [[10, 1_000, "/", "/api/a", "/api/b", "/api/c"]],
+		healthy: app(ok),
+		broken: [app(ok, { "/api": error }), "warning"],
+	},
+	"a scanner on a quiet site": {
+		visitors: [quiet, scanner],
+		healthy: app(ok, { "/old": error }),
+		broken: [app(error), "down"],
+	},
+	"a forgotten tab": {
+		visitors: [[1, 5_000, "/gone"]],
+		healthy: app(ok, { "/gone": error }),
+		broken: [app(hang), "down"],
+	},
+	"a page that is broken on all replicas": {
+		visitors: [busy, [20, 470, "/broken"]],
+		replicas: 3,
+		healthy: app(ok, { "/broken": error }),
+		broken: [firstIs(app(error), app(ok, { "/broken": error })), "ejected"],
+	},
+	"slow uploads": {
+		visitors: [[4, 2_000, "/upload"]],
+		healthy: app(ok, { "/upload": { status: 201, ms: 50_000 } }),
+		broken: [app(hang), "down"],
+	},
+	"refused uploads": {
+		visitors: [[4, 500, "/up"]],
+		healthy: app(ok, { "/up": { status: 413 } }),
+		broken: [app(error), "down"],
+	},
+	"long polls": {
+		visitors: [[10, 2_500, "/poll"]],
+		replicas: 2,
+		healthy: app(ok, { "/poll": { status: 200, ms: 25_000 } }),
+		broken: [app(hang), "down"],
+	},
+	"long polls at an API without a front page": {
+		visitors: [[10, 2_500, "/poll"]],
+		healthy: app(notFound, { "/poll": { status: 200, ms: 25_000 } }),
+		broken: [app(hang), "down"],
+	},
+	streams: {
+		visitors: [[10, 1_000, "/s"]],
+		healthy: app({ status: 200, isStream: true }),
+		broken: [app(hang), "down"],
+	},
+	"slow reports": {
+		visitors: [[3, 20_000, "/report"]],
+		replicas: 2,
+		healthy: app(ok, { "/report": { status: 200, ms: 45_000 } }),
+		broken: [app(error), "down"],
+	},
+	"sticky sessions": {
+		visitors: [[8, 700, "/"], scanner],
+		replicas: 2,
+		options: { sticky: true },
+		healthy: app(ok, { "/old": error }),
+		broken: [firstIs(app(error), app(ok, { "/old": error })), "ejected"],
+	},
+	"a visitor in step with the round robin": {
+		visitors: [[1, 100, "/broken", "/"]],
+		replicas: 2,
+		healthy: app(ok, { "/broken": error }),
+		broken: [firstIs(app(error), app(ok, { "/broken": error })), "ejected"],
+	},
+	"a replica whose front page works": {
+		visitors: [[1, 110, "/item"]],
+		replicas: 2,
+		healthy: app(ok),
+		broken: [firstIs(app(ok, { "/item": error }), app(ok)), "ejected"],
+	},
+	"a replica that cannot be ejected": {
+		visitors: [busy],
+		replicas: 3,
+		options: { eject: false },
+		healthy: app(ok),
+		broken: [firstIs(app(error), app(ok)), "warning"],
+	},
+	gRPC: {
+		visitors: [[20, 300, "/shop.Cart/Get"]],
+		healthy: app({ status: 415 }, { "/shop": ok }),
+		broken: [app({ status: 200, isGrpcFailure: true }), "down"],
+	},
+	"ROUTE_PROBE=false": { visitors: [busy], options: { probe: false }, healthy: app(ok), broken: [app(error), "down"] },
+	"ROUTE_PROBE=/health": {
+		visitors: [[1, 5_000, "/"]],
+		options: { probe: "/health" },
+		healthy: app(error, { "/health": ok }),
+		broken: [app(error), "down"],
+	},
+};
+
+/** Returns a function that sends the visitors home. */
+function startVisitors(site: SimulatedSite, groups: readonly Visitors[]): () => void {
+	const stops = groups.map(([clients, everyMs, ...paths], group) =>
+		site.every(everyMs, (round) => {
+			for (const path of paths) site.visit(`${group}.${round % clients}`, path);
+		}),
+	);
+	return () => {
+		for (const stop of stops) stop();
+	};
+}
+
+const ejections = (site: SimulatedSite) => site.events.filter(({ Kind }) => Kind === "ejection").length;
+
+describe.each(Object.entries(scenarios))(
+	"%s",
+	(_, { visitors, healthy, broken: [broken, verdict], replicas = 1, options }) => {
+		it(`is all right, becomes "${verdict}" within 30 s, and ends only with a success`, async () => {
+			const site = new SimulatedSite(healthy, replicas, options);
+			const stop = startVisitors(site, visitors);
+
+			await site.run(119);
+			expect([site.verdicts, ejections(site)]).toEqual([[], 0]);
+
+			site.application = broken;
+			const untilVisitMs = Math.min(...visitors.map(([, everyMs]) => everyMs - (119_000 % everyMs)));
+			await site.run(untilVisitMs / 1_000 + (verdict === "ejected" ? 10 : 30));
+			expect(site.verdict).toBe(verdict);
+
+			if (verdict !== "ejected") {
+				stop();
+				await site.run(600);
+				expect(site.verdicts.map((each) => each.verdict)).toEqual([verdict]);
+				startVisitors(site, visitors);
+			}
+
+			site.application = healthy;
+			await site.run(120);
+			expect(site.verdict).toBe("all right");
+		});
+	},
+);
+
+describe("a route", () => {
+	it("names its evidence and the start of the incident, and ends without a visitor", async () => {
+		const site = new SimulatedSite(app(error), 2);
+		await site.run(10);
+		site.visit("ada", "/item");
+		await site.run(20);
+
+		expect(site.problem).toMatchObject({
+			text: expect.stringMatching(/^GET \/ returns 500 on shop-1\S* and shop-2\S*$/),
+			since: expect.stringContaining("T00:00:10."),
+		});
+
+		site.application = api;
+		await site.run(20);
+		expect(site.verdict).toBe("all right");
+	});
+
+	it("is not reported for a restart", async () => {
+		const site = new SimulatedSite(app({ status: 503 }), 1);
+		startVisitors(site, [busy]);
+		await site.run(8);
+		site.application = app(ok);
+		await site.run(30);
+
+		expect(site.verdicts).toEqual([]);
+	});
+
+	it("gets a warning if its only caller has failed for five minutes, which a new version ends", async () => {
+		const site = new SimulatedSite(app(ok, { "/v1": error }), 1);
+		const stop = startVisitors(site, [[1, 10_000, "/v1"]]);
+		await site.run(330);
+		stop();
+		expect(site.problem).toMatchObject({ isDown: false, text: expect.stringContaining("most requests fail") });
+
+		site.replaceInstances();
+		await site.run(10);
+		expect(site.verdict).toBe("all right");
+	});
+
+	it("is down while its forward auth fails, but not for one visitor's failed logins", async () => {
+		const site = new SimulatedSite(app(ok), 1);
+		startVisitors(site, [[5, 2_000, "/"], scanner]);
+		site.login = (client) => (client === "1.0" ? 500 : 302);
+		await site.run(120);
+		expect(site.verdicts).toEqual([]);
+
+		site.login = () => 503;
+		await site.run(30);
+		expect(site.problem).toMatchObject({ isDown: true, text: expect.stringContaining("forward auth") });
+
+		site.login = () => 302;
+		await site.run(10);
+		expect(site.verdict).toBe("all right");
+	});
+});
+
+describe("an instance", () => {
+	it.each([0.05, 1, 60])(
+		"is ejected within three failures at %d requests a second, and has no relapse",
+		async (rate) => {
+			const site = new SimulatedSite(firstIs(app(error), app(ok)), 3);
+			startVisitors(site, [[20, 1_000 / rate, "/item"]]);
+			await site.run(100);
+			expect([site.verdict, ejections(site)]).toEqual(["ejected", 1]);
+			expect(site.failures).toBeLessThanOrEqual(3);
+
+			site.application = app(ok);
+			await site.run(61);
+			expect(site.verdict).toBe("all right");
+		},
+	);
+
+	it.each([
+		["hangs", app(hang)],
+		["has begun to return 404", app(notFound)],
+	])("stays ejected while it %s", async (_, later) => {
+		const site = new SimulatedSite(firstIs(app(error), app(ok)), 2);
+		startVisitors(site, [busy]);
+		await site.run(2);
+		site.application = firstIs(later, app(ok));
+		await site.run(100);
+		expect([site.verdict, ejections(site)]).toEqual(["ejected", 1]);
+
+		site.application = app(ok);
+		await site.run(75);
+		expect(site.verdict).toBe("all right");
+	});
+
+	it.each<[string, Application]>([
+		["is slow", app({ status: 200, ms: 400 })],
+		["is very slow", app({ status: 200, ms: 5_000 })],
+		["fails at some paths", app(error, { "/item": ok })],
+	])("that %s is not ejected in favour of one that returns 404", async (_, better) => {
+		const site = new SimulatedSite(firstIs(better, app(notFound)), 2);
+		startVisitors(site, [busy, [20, 470, "/other"]]);
+		await site.run(60);
+
+		expect(ejections(site)).toBe(0);
+	});
+});
+
+describe("probes", () => {
+	it("are not sent to a healthy site, whether it is idle or busy", async () => {
+		const site = new SimulatedSite(app(ok, { "/old": notFound }), 2);
+		await site.run(600);
+		startVisitors(site, [busy, scanner]);
+		await site.run(60);
+
+		expect(site.probes).toBe(0);
+	});
+
+	it.each([
+		["one client", 1, 12],
+		["ever new clients", 100_000, 65],
+	])("are not multiplied by the errors of %s, and end with them", async (_, clients, probesMax) => {
+		const site = new SimulatedSite(app(ok, { "/old": error }), 1);
+		const stop = startVisitors(site, [[clients, 100, "/old"]]);
+		await site.run(300);
+		stop();
+		await site.run(600);
+
+		expect(site.probes).toBeLessThanOrEqual(probesMax);
+	});
+});

@@ -1,0 +1,237 @@
+import { FakeClock } from "../../../../lib/env/testing/index.ts";
+import { parseRouteAddress } from "../../../../lib/routes/index.ts";
+import type { Counters } from "../../../haproxy/index.ts";
+import { takesRequests } from "../../../haproxy/index.ts";
+import type { RouteOptions } from "../../options/list.ts";
+import { emptyContext } from "../../options/option.ts";
+import { backendOf } from "../../proxy/backends.ts";
+import type { Symptom } from "../../requests/symptoms.ts";
+import type { Claim } from "../../routes/labels.ts";
+import type { Route } from "../../routes/types.ts";
+import { Prober } from "../probes/prober.ts";
+import type { SendProbe } from "../probes/send.ts";
+import { BackendMeter } from "../route-meter.ts";
+import { type RouteEvent, RouteWatch } from "../route-watch.ts";
+
+/** A response after `ms`, which is infinite for an instance that hangs. A stream stays open after its headers. */
+export interface Reply {
+	readonly status: number;
+	readonly ms?: number;
+	readonly isStream?: true;
+	readonly isGrpcFailure?: true;
+}
+
+/** `replica` counts from 0. */
+export type Application = (path: string, replica: number) => Reply;
+
+type Row = { -readonly [Name in keyof Counters]: Counters[Name] };
+
+const readingMs = 3_000;
+const patienceMs = 60_000;
+
+/** One route with its watch, and a model of HAProxy: round robin, counters and log lines. Ejections apply immediately. */
+export class SimulatedSite {
+	readonly clock = new FakeClock();
+	readonly events: RouteEvent[] = [];
+	failures = 0;
+	/** Each change of the verdict. */
+	readonly verdicts: { readonly verdict: string; readonly atMs: number }[] = [];
+	probes = 0;
+	application: Application;
+	/** The status with which the forward auth service answers. */
+	login: (client: string) => number = () => 200;
+	readonly #watch: RouteWatch;
+	readonly #meter = new BackendMeter();
+	readonly #rows = new Map<string | undefined, Row>();
+	readonly #cookies = new Map<string, string>();
+	#route: Route;
+	#turn = 0;
+	#earlyMs = Infinity;
+
+	constructor(application: Application, replicas: number, options: RouteOptions = {}) {
+		this.application = application;
+		this.#route = routeWith(replicas, options, 1);
+
+		this.#watch = new RouteWatch(this.#served(), {
+			clock: this.clock,
+			prober: new Prober(this.clock, this.#sendProbe),
+			onEvent: (event) => this.events.push(event),
+			onEjections: () => this.#watch.follow(this.#served()),
+			onProblem: () => this.verdicts.push({ verdict: this.verdict, atMs: this.clock.monotonicMs() }),
+		});
+		this.every(readingMs, () => {
+			this.#read();
+			this.#watch.endPeriod(readingMs / 1_000, this.clock.monotonicMs());
+		});
+	}
+
+	get problem() {
+		return this.#watch.health.problem;
+	}
+
+	get verdict(): "all right" | "warning" | "down" | "ejected" {
+		if (this.problem !== undefined) return this.problem.isDown ? "down" : "warning";
+		return [...(this.#watch.ejected?.values() ?? [])].some(Boolean) ? "ejected" : "all right";
+	}
+
+	run(seconds: number): Promise<void> {
+		return this.clock.advanceAsync(1_000 * seconds);
+	}
+
+	/** Returns a function that ends the repetition. */
+	every(intervalMs: number, action: (round: number) => void): () => void {
+		let round = 0;
+		const next = () => {
+			timer = this.clock.after(intervalMs, next);
+			action(round++);
+		};
+		let timer = this.clock.after(intervalMs, next);
+		return () => timer.cancel();
+	}
+
+	replaceInstances(): void {
+		const { claims, options } = this.#route;
+		this.#route = routeWith(claims.length, options, (claims[0]?.instance.CreateIndex ?? 0) + 1);
+		this.#watch.follow(this.#served());
+	}
+
+	visit(client: string, path: string): void {
+		const backend = this.#row(undefined);
+		const loginStatus = this.login(client);
+		backend.requests++;
+
+		if (loginStatus >= 500) this.#log({ client, path, server: "", durationMs: 0 }, "login-failed");
+		if (loginStatus !== 200) return;
+
+		const { name, port } = this.#choose(client);
+		const rows = [backend, this.#row(name)];
+		this.#row(name).requests++;
+		for (const row of rows) row.open++;
+
+		const end = (durationMs: number, symptom: Symptom | undefined) => {
+			if (symptom !== undefined) this.#log({ client, path, server: name, durationMs }, symptom);
+		};
+		const durationMs = Math.min(this.application(path, port - 1).ms ?? 10, patienceMs);
+
+		this.clock.after(durationMs, () => {
+			// An application that breaks takes its open requests with it.
+			const reply = this.application(path, port - 1);
+			if (durationMs < patienceMs && reply.ms !== Infinity) end(durationMs, respond(rows, reply, durationMs));
+			else this.clock.after(patienceMs - durationMs, () => end(patienceMs, abandon(rows)));
+		});
+	}
+
+	#choose(client: string) {
+		const servers = this.#watch.served.backend.servers.filter(takesRequests);
+		const pinned = servers.find(({ name }) => name === this.#cookies.get(client));
+		const server = pinned ?? servers[this.#turn++ % servers.length];
+		if (server === undefined) throw new Error("all instances are ejected");
+
+		if (pinned === undefined) this.#row(server.name).balanced++;
+		if (this.#route.options.sticky) this.#cookies.set(client, server.name);
+		return server;
+	}
+
+	#log(request: Parameters<RouteWatch["requestFailed"]>[0], symptom: Symptom): void {
+		this.failures++;
+		this.#watch.requestFailed(request, symptom, this.clock.monotonicMs());
+		this.#readWhenDue();
+	}
+
+	#read(): void {
+		const { servers } = this.#watch.served.backend;
+		const rows = servers.map((server) => ({ ...this.#row(server.name), inRotation: takesRequests(server) }));
+
+		this.#watch.take(this.#meter.take([...rows, { ...this.#row(undefined) }]), this.clock.monotonicMs());
+		this.#readWhenDue();
+	}
+
+	#readWhenDue(): void {
+		const { dueMs } = this.#watch;
+		if (dueMs >= this.#earlyMs) return;
+
+		this.#earlyMs = dueMs;
+		this.clock.after(dueMs - this.clock.monotonicMs(), () => {
+			if (this.#earlyMs !== dueMs) return;
+			this.#earlyMs = Infinity;
+			this.#read();
+		});
+	}
+
+	readonly #sendProbe: SendProbe = ({ path, port }, signal) => {
+		const { status, ms = 10, isGrpcFailure = false } = this.application(path, port - 1);
+		this.probes++;
+
+		return new Promise((resolve, reject) => {
+			signal.addEventListener("abort", () => reject(signal.reason));
+			if (Number.isFinite(ms)) this.clock.after(ms, () => resolve({ status, isGrpc: isGrpcFailure }));
+		});
+	};
+
+	#served() {
+		return { route: this.#route, backend: backendOf(this.#route, emptyContext, this.#watch?.ejected) };
+	}
+
+	#row(server: string | undefined): Row {
+		const row = this.#rows.get(server) ?? { ...emptyRow, server };
+		this.#rows.set(server, row);
+		return row;
+	}
+}
+
+function abandon(rows: readonly Row[]): Symptom {
+	for (const row of rows) {
+		row.open--;
+		row.clientAborts++;
+	}
+	return "abandoned";
+}
+
+function respond(rows: readonly Row[], { status, isStream, isGrpcFailure }: Reply, ms: number): Symptom | undefined {
+	for (const row of rows) {
+		row.responses++;
+		row.averageMs += (ms - row.averageMs) / Math.min(row.responses, 1_024);
+		row.slowestMs = Math.max(row.slowestMs, ms);
+
+		if (status >= 500) row.serverErrors++;
+		else if (status >= 400) row.clientErrors++;
+		if (!isStream) row.open--;
+	}
+
+	if (isGrpcFailure) return "failed-late";
+	return status >= 500 ? "failed" : undefined;
+}
+
+const emptyRow: Row = {
+	backend: "route_1",
+	server: undefined,
+	inRotation: true,
+	requests: 0,
+	balanced: 0,
+	retries: 0,
+	responses: 0,
+	clientErrors: 0,
+	serverErrors: 0,
+	otherStatuses: 0,
+	informational: 0,
+	connectErrors: 0,
+	headerErrors: 0,
+	clientAborts: 0,
+	open: 0,
+	failedConnections: 0,
+	averageMs: 0,
+	slowestMs: 0,
+};
+
+/** Returns a route whose instances have the ports 1, 2 and so on. */
+export function routeWith(replicas: number, options: RouteOptions, CreateIndex = 1, text = "shop.test"): Route {
+	const address = parseRouteAddress(text);
+	const claims = Array.from({ length: replicas }, (_, at): Claim => {
+		const place = { Node: "m1", ID: `shop-${at + 1}`, Name: "shop", Address: "192.0.2.9", Port: at + 1 };
+		const health = { Status: "passing", Failing: "", Weights: { Passing: 1, Warning: 1 } } as const;
+		return { address, options, instance: { ...place, ...health, Tags: [], Meta: {}, CreateIndex, ModifyIndex: 1 } };
+	});
+
+	const unchanged = { previousOptions: [], redirectTo: undefined, vacantSinceMs: undefined, isAvailable: true };
+	return { key: text, address, service: "shop", number: 1, claims, options, ...unchanged };
+}

@@ -1,0 +1,118 @@
+import { once } from "node:events";
+import { createServer } from "node:http2";
+import type { AddressInfo } from "node:net";
+import { expect, onTestFinished, test } from "vitest";
+import { routeHaproxies } from "../support/balancer.ts";
+import { whileRunning } from "../support/programs.ts";
+import { type Behaviour, faults, respondsAfter, startReplica } from "./faulty-replica.ts";
+import { useSite } from "./site.ts";
+import { register } from "./support.ts";
+
+const site = useSite(`-program=${routeHaproxies().at(-1)}`);
+
+async function startSite(name: string, labels: Record<string, string>, behaviour?: Behaviour) {
+	const replica = await startReplica(site.host, name, behaviour);
+	onTestFinished(() => replica.close());
+
+	await register(site.agent.client, name, replica, labels);
+	return replica;
+}
+
+/** Waits until the service's only instance has these properties. */
+function untilInstance(service: string, expected: object, token?: string) {
+	return whileRunning([site.balancer], `the traffic of ${service}`, async () => {
+		const question = { Services: [service], ...(token && { Probe: token }) };
+		const { Balancers } = await site.agent.client.consumers.traffic(question);
+
+		expect(Balancers[0]?.Routes[0]?.Instances).toMatchObject([expected]);
+		return true;
+	});
+}
+
+test.each([
+	["wild", "https://disco-probe.example.com/", { route: "*.example.com" }],
+	[
+		"strip",
+		"http://strip.test/a/b",
+		{ route: "http://strip.test/a/b", route_strip: "/a", route_request_header_x_a: "1" },
+	],
+	[
+		"moved",
+		"http://moved.test/a/up?x=1",
+		{ route: "http://moved.test/a", route_rewrite: "/v2", route_probe: "/a/up?x=1" },
+	],
+])("the probe of the route %s looks like a visitor's request, and is not traffic", async (name, url, labels) => {
+	const seen: object[] = [];
+	const replica = await startSite(name, labels, ({ url: path, headers }, response) => {
+		const {
+			"x-forwarded-for": _for,
+			"x-real-ip": _ip,
+			"user-agent": _agent,
+			accept: _accept,
+			connection: _kept,
+			...rest
+		} = headers;
+		// The balancer of a test has unusual ports.
+		seen.push(JSON.parse(JSON.stringify({ path, ...rest, "x-forwarded-port": "" }).replaceAll(/:\d+"/g, '"')));
+		response.end();
+	});
+	await site.balancer.until(url, 200);
+
+	await untilInstance(
+		name,
+		{ Probe: { State: "works", Status: 200 }, Counts: { Requests: replica.received } },
+		"token",
+	);
+	expect(replica.probes).toHaveLength(1);
+	expect(seen.at(-1)).toEqual(seen.at(-2));
+});
+
+test("one failed visit reports a site as down, and a probe ends that", async () => {
+	const { balancer } = site;
+	const route = "http://club.test";
+	const replica = await startSite("club", { route });
+	await balancer.until(route, 200);
+	expect(replica.probes).toEqual([]);
+
+	replica.behaviour = faults["returns 500"];
+	await balancer.ask(`${route}/secret`, { method: "POST", headers: { cookie: "session=1" } });
+	const { Problems } = await balancer.report(route, "club", ({ State }) => State === "down");
+	expect(Problems).toEqual([expect.stringMatching(/^GET \/ returns 500 on club/)]);
+	expect(replica.probes.filter(({ url, headers }) => url !== "/" || "cookie" in headers)).toEqual([]);
+
+	replica.behaviour = respondsAfter(0);
+	await balancer.report(route, "club", ({ State }) => State === "ok");
+});
+
+test("truncated responses are failures, but interim responses and refused uploads count once", async () => {
+	const route = "http://files.test";
+	const replica = await startSite("files", { route }, (request, response) => {
+		if (request.url === "/hints") response.writeEarlyHints({ link: "</a.css>; rel=preload" });
+		if (request.url === "/cut")
+			response.writeHead(200, { "content-length": 9 }).write("a", () => response.socket?.end());
+		else response.writeHead(request.method === "POST" ? 413 : 200, { connection: "close" }).end();
+	});
+	await site.balancer.until(route, 200);
+
+	await site.balancer.ask(`${route}/hints`);
+	await Promise.allSettled([
+		site.balancer.ask(route, { method: "POST", body: "a".repeat(4_000_000) }),
+		site.balancer.ask(`${route}/cut`),
+	]);
+	await untilInstance("files", { Counts: { Requests: replica.received, ServerErrors: 1, Open: 0 } });
+	await untilInstance("files", { Counts: { Responses: replica.received } });
+});
+
+test("gRPC failures count, but statuses that blame the client do not", async () => {
+	const server = createServer(({ url }, response) => response.writeHead(200, { "grpc-status": url.slice(1) }).end());
+	await once(server.listen(0, site.host), "listening");
+	onTestFinished(() => void server.close());
+
+	const route = "http://calls.test";
+	const place = { Address: site.host, Port: (server.address() as AddressInfo).port };
+	await register(site.agent.client, "calls", place, { route, route_protocol: "h2c" });
+	await site.balancer.until(`${route}/0`, 200);
+
+	for (const status of [5, 16, 2, 13, 14, 15]) await site.balancer.ask(`${route}/${status}`);
+	await untilInstance("calls", { Counts: { ServerErrors: 4 } });
+});
