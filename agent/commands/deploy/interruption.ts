@@ -1,3 +1,6 @@
+import { closeSync, openSync } from "node:fs";
+import { devNull } from "node:os";
+import { isatty } from "node:tty";
 import { errorCode } from "../../../lib/errors.ts";
 import { isUnderNohup } from "../../../lib/process/nohup.ts";
 import type { CommandIo } from "../command.ts";
@@ -8,6 +11,8 @@ const duplicateMs = 500;
 
 /** The errors of a write to a terminal, pipe or socket whose other end is closed. */
 const closedOutput = ["EIO", "EPIPE", "ECONNRESET"];
+
+const terminals = [0, 1, 2].filter((descriptor) => isatty(descriptor));
 
 export interface Interruption {
 	/** Is aborted by the first Ctrl-C, SIGTERM or SIGHUP. */
@@ -44,6 +49,7 @@ export function watchInterruption(io: CommandIo): Interruption {
 
 	// The timer of the current step writes to this stream, which may report an error even after `release`.
 	process.stderr.off("error", unlessClosed).on("error", unlessClosed);
+	process.off("exit", closeLostTerminals).on("exit", closeLostTerminals);
 
 	return { signal: controller.signal, io: withClosableOutput(io), release };
 }
@@ -59,6 +65,16 @@ function withClosableOutput(io: CommandIo): CommandIo {
 
 	// The prototype keeps the getters for the terminal's size.
 	return Object.assign(Object.create(io) as CommandIo, { stdout: writeTo("stdout"), stderr: writeTo("stderr") });
+}
+
+/** Node 20 restores the terminal's settings at its exit, and aborts with a core dump if the terminal is gone. */
+function closeLostTerminals(): void {
+	for (const descriptor of terminals.filter((each) => !isatty(each))) {
+		closeSync(descriptor);
+
+		// This takes the free number, which libuv must not get for anything else.
+		openSync(devNull, "r+");
+	}
 }
 
 function unlessClosed(error: unknown): void {
