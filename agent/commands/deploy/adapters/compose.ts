@@ -6,6 +6,9 @@ import type { DockerCli } from "./docker-cli.ts";
 
 const withLocalImages = ["--no-build", "--pull=never"];
 
+/** Earlier versions include `depends_on` in a service's hash, but not with `--no-deps`, so our containers look outdated. */
+const versionForDependencies = "2.29.3";
+
 /** A line of `--progress plain`, such as `Container shop-web-1  Recreate`. Compose 2.26 has no JSON progress. */
 const progressLine = /^\s*(?:DRY-RUN MODE -\s+)?(Container|Network|Volume|Image) (\S+)\s+(\w+)/;
 
@@ -28,8 +31,11 @@ export class Compose {
 			throw deployError(`failed to read the Compose project: ${reason}`);
 		});
 
+		const project = parseProject(stdout);
+		await this.#requireVersionFor(project);
+
 		const warnings = new Set(withoutLogFields(stderr).split("\n").filter(Boolean));
-		return { project: parseProject(stdout), warnings: [...warnings] };
+		return { project, warnings: [...warnings] };
 	}
 
 	/**
@@ -74,8 +80,29 @@ export class Compose {
 	async fetchImages(how: "pull" | "build", services: readonly string[], signal: AbortSignal): Promise<void> {
 		const command = how === "pull" ? ["--progress=quiet", "pull", "--policy=always"] : ["--progress=plain", "build"];
 		await this.#cli.run([...this.#command, ...command, "--", ...services], signal).catch((error: unknown) => {
-			throw deployError(withoutLogFields(errorMessage(error)));
+			// We build such an image ourselves.
+			const advice = /^.*must be built from source.*\n?(?: +docker compose build .*\n?)?/m;
+			throw deployError(withoutLogFields(errorMessage(error)).replace(advice, ""));
 		});
+	}
+
+	/**
+	 * Builds a service with several `build.platforms` for one platform, as `up` does. `build` has no option for that, so it
+	 * gets the project without these lists on its input.
+	 */
+	async buildForOnePlatform({ services }: Project, service: string, signal: AbortSignal): Promise<void> {
+		const names = services.map(({ name }) => name);
+		const { stdout } = await this.#cli.run([...this.#command, "config", "--format=json", "--", ...names], signal);
+
+		const config = JSON.parse(stdout) as { services: Record<string, { build?: { platforms?: unknown } }> };
+		for (const { build } of Object.values(config.services)) delete build?.platforms;
+
+		const command = this.#command.filter((option) => !option.startsWith("--file="));
+		await this.#cli.run(
+			[...command, "--file=-", "--progress=plain", "build", "--", service],
+			signal,
+			JSON.stringify(config),
+		);
 	}
 
 	/** Pulls a single image, which `docker compose pull` cannot do for a hook or a volume. */
@@ -88,6 +115,18 @@ export class Compose {
 	async up(service: string, options: readonly string[]): Promise<void> {
 		const up = ["up", "--detach", "--no-deps", ...withLocalImages, ...options, "--", service];
 		await this.#cli.run([...this.#command, "--progress=quiet", ...up]);
+	}
+
+	async #requireVersionFor({ services }: Project): Promise<void> {
+		const dependent = services.find(({ definition }) => Object.keys(definition.depends_on ?? {}).length > 0);
+		if (dependent === undefined) return;
+
+		const { stdout } = await this.#cli.run(["compose", "version", "--short"]);
+		const [version] = /\d+\.\d+\.\d+/.exec(stdout) ?? [];
+		if (version !== undefined && version.localeCompare(versionForDependencies, "en", { numeric: true }) < 0)
+			throw deployError(
+				`Compose ${version} would replace ${dependent.name} in every run, because it depends on another service; install Compose ${versionForDependencies} or later, such as Docker's package docker-compose-plugin`,
+			);
 	}
 }
 

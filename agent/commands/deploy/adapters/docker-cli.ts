@@ -26,13 +26,17 @@ export class DockerCli {
 		return this.#lost.signal;
 	}
 
-	/** Gives the command no input, so that Compose's offer to delete a changed volume is declined. */
-	async run(args: readonly string[], signal?: AbortSignal): Promise<{ stdout: string; stderr: string }> {
+	/** Gives the command no input by default, so that Compose's offer to delete a changed volume is declined. */
+	async run(
+		args: readonly string[],
+		signal?: AbortSignal,
+		input?: string,
+	): Promise<{ stdout: string; stderr: string }> {
 		const cancelSignal = AbortSignal.any([this.#lost.signal, ...(signal ? [signal] : [])]);
 		const child = execa("docker", args, {
 			env: { ...this.#env, COMPOSE_REMOVE_ORPHANS: "false" },
 			extendEnv: false,
-			stdin: "ignore",
+			...(input === undefined ? { stdin: "ignore" } : { input }),
 			detached: true,
 			reject: false,
 			cancelSignal,

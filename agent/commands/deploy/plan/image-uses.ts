@@ -4,7 +4,7 @@ import type { Project, Service } from "./project.ts";
 /** The fields of a service's definition that name images or their platform. */
 interface ImageFields {
 	readonly platform?: string;
-	readonly build?: { readonly tags?: readonly string[] };
+	readonly build?: { readonly tags?: readonly string[]; readonly platforms?: readonly string[] };
 	readonly pre_start?: readonly { readonly image?: string }[];
 }
 
@@ -64,6 +64,10 @@ export function listImageUses(project: Project): readonly ImageUse[] {
 export function hookImages(service: Service): readonly string[] {
 	const images = (fields(service).pre_start ?? []).map(({ image }) => image ?? service.image);
 	return images.filter((image) => image !== service.image);
+}
+
+export function buildsSeveralPlatforms(service: Service): boolean {
+	return (fields(service).build?.platforms ?? []).length > 1;
 }
 
 /** Compares an image with a service's `platform`, such as `linux/arm64/v8`. Parts that either side leaves out match. */

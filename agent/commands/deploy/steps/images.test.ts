@@ -30,6 +30,7 @@ async function fetchFor(services: object, { local = [], registry = [], pull = fa
 		compose: {
 			fetchImages: (how: string, [name]: string[]) =>
 				fetch(how, project.services.find((service) => service.name === name)?.image ?? ""),
+			buildForOnePlatform: () => fetch("build one", "a"),
 			pullImage: (image: string) => fetch("pull", image),
 		},
 	} as unknown as Host;
@@ -69,6 +70,7 @@ it.each<[object, Situation, string]>([
 
 	[{ web: { ...plain, platform: "linux/x86_64" } }, everywhere, ""],
 	[{ web: { ...plain, platform: "linux/arm64/v8" } }, everywhere, "pull a"],
+	[{ web: { ...plain, build: { platforms: ["linux/amd64", "linux/arm64"] } } }, { build: true }, "build one a"],
 
 	[{ web: { ...plain, ...hook } }, { local: ["a"], registry: ["b"] }, "pull b"],
 	[{ web: { ...plain, ...hook, pull_policy: "never" } }, everywhere, "the image b of web is missing on m1"],

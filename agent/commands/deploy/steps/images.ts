@@ -3,7 +3,13 @@ import type { Host } from "../adapters/hosts.ts";
 import type { Context } from "../context.ts";
 import { deployError } from "../errors.ts";
 import { isRunning, serviceName } from "../plan/container.ts";
-import { hookImages, type ImageUse, listImageUses, matchesPlatform } from "../plan/image-uses.ts";
+import {
+	buildsSeveralPlatforms,
+	hookImages,
+	type ImageUse,
+	listImageUses,
+	matchesPlatform,
+} from "../plan/image-uses.ts";
 import type { Project, Service } from "../plan/project.ts";
 
 export interface ImageOptions {
@@ -79,7 +85,13 @@ class ImageFetcher {
 
 		this.#built.add(builder.image);
 		await this.#prepare("Building", builder.image, builder);
-		await this.#host.compose.fetchImages("build", [builder.name], this.#context.signal).catch((error: unknown) => {
+
+		const { compose } = this.#host;
+		const { signal } = this.#context;
+		const building = buildsSeveralPlatforms(builder)
+			? compose.buildForOnePlatform(this.#project, builder.name, signal)
+			: compose.fetchImages("build", [builder.name], signal);
+		await building.catch((error: unknown) => {
 			throw deployError(`failed to build ${builder.image} on ${this.#host.node}: ${errorMessage(error)}`);
 		});
 	}
