@@ -123,6 +123,9 @@ describe("what changed, in Chromium", () => {
 			await agent.client.kv.put("typed", key);
 		}
 		expect(await filter.inputValue()).toBe("app/port");
+		// On a busy machine a part of the text is applied first, and the whole text then draws the list again.
+		await page.waitForURL(/filter=app%2Fport$/);
+		await row(/app\/color/).waitFor({ state: "detached" });
 		await row(/web-3/).first().waitFor({ state: "detached" });
 		await row(/app\/port Changed/)
 			.first()

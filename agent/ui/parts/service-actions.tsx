@@ -211,9 +211,9 @@ function askToDeregister(instance: Instance): void {
 	const { Node: node } = instance.Node;
 	const name = nameOf(instance);
 	const effects = {
-		alive: `Removes ${id} from the agent of ${node}, with its checks. It returns when it is registered again.`,
-		failed: `Removes ${id} from the catalog, because the agent of ${node} has failed. If the agent returns, it registers ${id} again.`,
-		none: `Removes ${id} from the catalog. The program that registered it may do so again.`,
+		alive: `Removes ${name} from the agent of ${node}, with its checks. It returns when it is registered again.`,
+		failed: `Removes ${name} from the catalog, because the agent of ${node} has failed. If the agent returns, it registers the instance again.`,
+		none: `Removes ${name} from the catalog. The program that registered it may do so again.`,
 	};
 	askFor({
 		title: `Deregister ${name}`,
