@@ -137,7 +137,12 @@ function openVerdict(context: AgentContext, parts: HttpParts, notifyFailures: ()
 	});
 	if (server === undefined) return judge;
 
-	const record = incidentRecorder({ readKeys, kv: () => server.unguarded().kv, clock, logger: logger.named("agent") });
+	const record = incidentRecorder({
+		readKeys,
+		endpoints: () => server.unguarded(),
+		clock,
+		logger: logger.named("agent"),
+	});
 	const follows = () => server.engine.leadership?.leads() === false;
 	const verdict = async () => {
 		if (follows() && server.cluster.leaderAddress() !== "") return undefined;

@@ -4,9 +4,8 @@
  */
 
 import { type RouteCause, type RouteReport, routeCauses } from "../api/routes.ts";
-import { routeKeys } from "./keys.ts";
 
-export const incidentPrefix = `${routeKeys.state}incidents/`;
+export const incidentPrefix = "disco/routes/state/incidents/";
 
 /** Additional incidents are in the status, but are recorded only when others have ended. */
 export const incidentsMax = 1_000;

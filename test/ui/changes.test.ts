@@ -94,6 +94,8 @@ describe("what changed, in Chromium", () => {
 			await change.getByRole("button", { name: "Show values" }).click();
 			await change.getByText("hunter2").waitFor();
 			await change.getByRole("button", { name: "Undo" }).waitFor();
+			// A link that is half behind the phone's header would count as too small.
+			await page.evaluate("scrollTo(0, 0)");
 		},
 	);
 

@@ -1,17 +1,21 @@
-import type { Verdict } from "../../../lib/api/index.ts";
+import type { TrafficQuestion, TrafficReport, Verdict } from "../../../lib/api/index.ts";
 import { hasLeader } from "../../../lib/api/verdict/unknown-facts.ts";
 import type { Clock } from "../../../lib/env/index.ts";
 import { errorMessage } from "../../../lib/errors.ts";
 import type { Logger } from "../../../lib/log/index.ts";
 import { type Incident, incidentPrefix, incidentsMax, parseIncident } from "../../../lib/routes/incidents.ts";
-import type { KvEndpoints } from "../../endpoints/index.ts";
+import type { Endpoints } from "../../endpoints/index.ts";
 import type { KvRecord } from "../../state/index.ts";
 import type { OwnKeys } from "../own-keys.ts";
 import { IncidentLog, type IncidentWrite } from "./incident-log.ts";
+import { findRecovered } from "./incident-probes.ts";
+
+/** A full disk or quota fails every round, so the failure is logged only this often. */
+const warningPauseMs = 300_000;
 
 interface Parts {
 	readonly readKeys: OwnKeys;
-	readonly kv: () => KvEndpoints;
+	readonly endpoints: () => Endpoints;
 	readonly clock: Clock;
 	readonly logger: Logger;
 }
@@ -27,15 +31,32 @@ export function incidentsOf(records: readonly KvRecord[]): ReadonlyMap<string, I
 }
 
 /** Returns a function that records the incidents of each verdict. Only the leader calls it. */
-export function incidentRecorder({ readKeys, kv, clock, logger }: Parts): (verdict: Verdict) => Promise<void> {
+export function incidentRecorder({ readKeys, endpoints, clock, logger }: Parts): (verdict: Verdict) => Promise<void> {
 	const log = new IncidentLog();
 	const { signal } = new AbortController();
-	let [isBusy, hasFailed] = [false, false];
+	let [isBusy, warnedMs] = [false, -Infinity];
 
 	function write({ key, incident, note }: IncidentWrite): Promise<boolean> {
+		const { kv } = endpoints();
 		const options = { datacenter: "", token: "", note };
-		if (incident === undefined) return kv().write({ operation: "delete", key }, options);
-		return kv().write({ operation: "set", key, value: Buffer.from(JSON.stringify(incident)), flags: 0n }, options);
+		if (incident === undefined) return kv.write({ operation: "delete", key }, options);
+		return kv.write({ operation: "set", key, value: Buffer.from(JSON.stringify(incident)), flags: 0n }, options);
+	}
+
+	async function askBalancers(question: TrafficQuestion): Promise<TrafficReport> {
+		const options = { datacenter: "", token: "", consistency: "default", minIndex: 0, maxWaitMs: 0, signal } as const;
+		const answer = await endpoints().consumers?.traffic(question, options);
+		return answer?.value ?? { Balancers: [], Silent: [] };
+	}
+
+	async function record(verdict: Verdict): Promise<void> {
+		const recorded = incidentsOf((await readKeys(incidentPrefix, signal)).value);
+		await Promise.all(log.update(verdict, recorded, clock.nowMs()).map(write));
+
+		for (const key of await findRecovered(verdict, askBalancers, clock.nowMs())) {
+			const incident = recorded.get(key);
+			if (incident !== undefined) await write(log.recover(key, incident, clock.nowMs()));
+		}
 	}
 
 	return async (verdict) => {
@@ -43,13 +64,11 @@ export function incidentRecorder({ readKeys, kv, clock, logger }: Parts): (verdi
 
 		isBusy = true;
 		try {
-			const recorded = incidentsOf((await readKeys(incidentPrefix, signal)).value);
-			const writes = log.update(verdict, recorded, clock.nowMs());
-			await Promise.all(writes.map(write));
-			if (writes.length > 0) hasFailed = false;
+			await record(verdict);
 		} catch (error) {
-			if (!hasFailed) logger.warn(`failed to record an incident under Changes: ${errorMessage(error)}; retrying`);
-			hasFailed = true;
+			if (clock.monotonicMs() - warnedMs < warningPauseMs) return;
+			warnedMs = clock.monotonicMs();
+			logger.warn(`failed to update the incidents of routes: ${errorMessage(error)}; retrying`);
 		} finally {
 			isBusy = false;
 		}

@@ -85,6 +85,13 @@ export class IncidentLog {
 		return writes;
 	}
 
+	/** Returns the write that ends an incident now, because its probes have succeeded. */
+	recover(key: string, incident: Incident, nowMs: number): IncidentWrite {
+		const track = this.#trackOf(key, nowMs);
+		track.writtenMs = nowMs;
+		return { key, ...close(incident, track, "ended", nowMs) };
+	}
+
 	#trackOf(key: string, nowMs: number): Track {
 		const track = this.#tracks.get(key) ?? { writtenMs: -Infinity, updates: 0, ends: 0 };
 		if (nowMs - track.writtenMs > memoryMs) [track.updates, track.ends] = [0, 0];
@@ -170,8 +177,13 @@ function end(incident: Incident, track: Track, exists: () => boolean, nowMs: num
 	const atMs = track.differsSinceMs;
 	if (atMs === undefined || nowMs - atMs < backoffMs(endLimits, track.ends + 1)) return undefined;
 
+	return close(incident, track, exists() ? "ended" : "removed", atMs);
+}
+
+function close(incident: Incident, track: Track, Kind: "ended" | "removed", atMs: number) {
 	track.ends++;
 	track.ended = { incident, atMs };
-	const End = { Kind: exists() ? "ended" : "removed", Time: new Date(atMs).toISOString() } as const;
+
+	const End = { Kind, Time: new Date(atMs).toISOString() };
 	return { incident: undefined, note: incidentNote({ ...incident, End }) };
 }

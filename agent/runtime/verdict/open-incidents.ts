@@ -83,7 +83,7 @@ function findDoubt(route: MergedRoute, incident: Incident, { balancers, isMissed
 	if (!isFoundByTraffic(Cause)) return undefined;
 	const restartMs = Math.max(...successors.map(({ StartedAt }) => Date.parse(StartedAt)));
 	if (nowMs - restartMs >= rediscoveryMs && hasRecovered(route, incident, restartMs)) return undefined;
-	return { text: `${who} has restarted since, and waits for requests to succeed`, mayBeDown: true };
+	return { text: `${who} has restarted since, and no request or probe has ended it yet`, mayBeDown: true };
 }
 
 /** Returns whether visitors were served after a time, also by the ejected instances that still exist. */

@@ -11,16 +11,19 @@ setInterval(() => {
 type Moment = number | string | Date;
 
 const timeOfDay = new Intl.DateTimeFormat("en-GB", { timeStyle: "short" });
-const withSeconds = new Intl.DateTimeFormat("en-GB", { timeStyle: "medium" });
 const day = new Intl.DateTimeFormat("en-GB", { day: "numeric", month: "short" });
 const exact = new Intl.DateTimeFormat("en-GB", { dateStyle: "medium", timeStyle: "medium" });
 
 /** Returns the time of day, with the date unless it is today: `14:28`, `3 May 14:28`. Other years are named. */
-export function clock(moment: Moment, hasSeconds = false): string {
+export function clock(moment: Moment): string {
 	const [date, today] = [new Date(moment), new Date()];
 	if (Number.isNaN(date.getTime())) return "";
 	const year = date.getFullYear() === today.getFullYear() ? "" : ` ${date.getFullYear()}`;
-	return `${date.toDateString() === today.toDateString() ? "" : `${day.format(date)}${year} `}${(hasSeconds ? withSeconds : timeOfDay).format(date)}`;
+	return `${date.toDateString() === today.toDateString() ? "" : `${day.format(date)}${year} `}${timeOfDay.format(date)}`;
+}
+
+export function exactTime(moment: Moment): string {
+	return exact.format(new Date(moment));
 }
 
 /** Returns how long ago something was: `4 min`, `2 h`. */
@@ -30,19 +33,13 @@ export function age(moment: Moment): string {
 	return minutes >= 60 ? `${Math.floor(minutes / 60)} h` : minutes >= 1 ? `${minutes} min` : "< 1 min";
 }
 
-interface TimeProps {
-	readonly at: Moment | undefined;
-	readonly isAge?: boolean;
-	readonly hasSeconds?: boolean;
-}
-
 /** A time of day, or with `isAge` how long ago it was. The tooltip has the exact time. An unknown time shows nothing. */
-export function Time({ at, isAge, hasSeconds }: TimeProps) {
+export function Time({ at, isAge }: { readonly at: Moment | undefined; readonly isAge?: boolean }) {
 	const date = new Date(at ?? "");
 	if (!(date.getTime() > 0)) return null;
 	return (
-		<time dateTime={date.toISOString()} title={exact.format(date)}>
-			{isAge ? age(date) : clock(date, hasSeconds)}
+		<time dateTime={date.toISOString()} title={exactTime(date)}>
+			{isAge ? age(date) : clock(date)}
 		</time>
 	);
 }

@@ -3,7 +3,7 @@ import { duration } from "../../../../lib/api/verdict/duration.ts";
 import { type IncidentEvent, parseIncidentNote, routeOfIncidentKey } from "../../../../lib/routes/incidents.ts";
 import { Ink } from "../../parts/state.tsx";
 import { Name } from "../../parts/table.tsx";
-import { clock, Time } from "../../parts/time.tsx";
+import { clock, exactTime } from "../../parts/time.tsx";
 import { linkTo } from "../../router.ts";
 
 export interface IncidentChange extends IncidentEvent {
@@ -54,13 +54,7 @@ export function IncidentDetails({ incident: { Since, End, Text } }: { readonly i
 	return (
 		<>
 			<p>
-				It began at <Time at={Since} hasSeconds />
-				{End && (
-					<>
-						, and ended at <Time at={End.Time} hasSeconds />
-					</>
-				)}
-				.
+				From {exactTime(Since)} {End && `until ${exactTime(End.Time)}`}
 			</p>
 			<pre>{Text}</pre>
 		</>

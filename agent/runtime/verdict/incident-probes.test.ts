@@ -1,0 +1,33 @@
+import { expect, it } from "vitest";
+import type { InstanceProbe, TrafficReport, Verdict } from "../../../lib/api/index.ts";
+import { incidentKey } from "../../../lib/routes/incidents.ts";
+import { noCounts } from "../../../lib/traffic/index.ts";
+import { findRecovered } from "./incident-probes.ts";
+
+const route = { Address: "shop.test", Service: "shop", Cause: "requests-failing", IsUnconfirmed: true };
+const verdictWith = (change: object) => ({ Routes: [{ ...route, ...change }] }) as unknown as Verdict;
+
+function report(states: readonly (InstanceProbe["State"] | undefined)[]): TrafficReport {
+	const Instances = states.map((State, at) => ({
+		...{ ID: `shop-${at}`, Node: "m1", InRotation: true, Ejected: false, Counts: noCounts },
+		...(State && { Probe: { State, Text: "" } }),
+	}));
+	return { Balancers: [{ Node: "m1", Routes: [{ ...route, Instances }] }], Silent: [] };
+}
+
+it.each([
+	[["works", "works"], true],
+	[["works", "fails"], false],
+	[["works", "pending"], false],
+	[["works", undefined], false],
+	[["responds"], false],
+	[[], false],
+] as const)("the probes %j end an unconfirmed incident: %s", async (states, ends) => {
+	const keys = await findRecovered(verdictWith({}), async () => report(states), 0);
+	expect(keys).toEqual(ends ? [incidentKey(route)] : []);
+});
+
+it.each([{ IsUnconfirmed: undefined }, { Cause: "login-service" }])("asks for no probe with %j", async (change) => {
+	const refuse = () => Promise.reject(new Error("asked"));
+	expect(await findRecovered(verdictWith(change), refuse, 0)).toEqual([]);
+});

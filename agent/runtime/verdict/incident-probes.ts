@@ -1,0 +1,48 @@
+import {
+	type RouteTrafficDetail,
+	type TrafficQuestion,
+	type TrafficReport,
+	trafficSubjectsMax,
+	type Verdict,
+} from "../../../lib/api/index.ts";
+import { groupBy } from "../../../lib/group-by.ts";
+import { incidentKey } from "../../../lib/routes/incidents.ts";
+
+/** A balancer probes once for each token, and the token changes this often. */
+const roundMs = 30_000;
+
+/**
+ * Asks the balancers to probe the routes whose failures they no longer know, because the one that found them has
+ * restarted or is silent. Returns the keys of the incidents whose instances all work.
+ */
+export async function findRecovered(
+	{ Routes = [] }: Verdict,
+	ask: (question: TrafficQuestion) => Promise<TrafficReport>,
+	nowMs: number,
+): Promise<readonly string[]> {
+	// A probe goes to the instance itself, so it says nothing about forward auth or the balancer.
+	const doubtful = Routes.filter(
+		({ IsUnconfirmed, Cause }) => IsUnconfirmed && (Cause === "requests-failing" || Cause === "ejected"),
+	);
+	if (doubtful.length === 0) return [];
+
+	// More routes than one question can name take turns.
+	const round = Math.floor(nowMs / roundMs);
+	const first = trafficSubjectsMax * (round % Math.ceil(doubtful.length / trafficSubjectsMax));
+	const asked = doubtful.slice(first, first + trafficSubjectsMax);
+
+	const addresses = asked.map(({ Address }) => Address);
+	const { Balancers } = await ask({ Routes: addresses, Services: [], View: "counts", Probe: `incident-${round}` });
+	const details = Balancers.flatMap((balancer) => balancer.Routes);
+	const byKey = groupBy(details, incidentKey);
+	return asked.map(incidentKey).filter((key) => allWork(byKey.get(key) ?? []));
+}
+
+/** Each instance is probed only by the balancers that reach it directly. */
+function allWork(details: readonly RouteTrafficDetail[]): boolean {
+	const used = details.flatMap(({ Instances = [] }) => Instances).filter((each) => each.InRotation || each.Ejected);
+	const instances = [...groupBy(used, ({ Node, ID }) => `${Node} ${ID}`).values()];
+
+	const results = instances.map((reports) => reports.flatMap(({ Probe }) => Probe?.State ?? []));
+	return results.length > 0 && results.every((states) => states.length > 0 && states.every((each) => each === "works"));
+}
