@@ -23,29 +23,32 @@ export const joinCodes = [
 	"node-id-double",
 ] as const;
 
-/** All codes of problems. docs/reference/problems.md explains them, and they stay the same between versions. */
-export const problemCodes = [
-	...unknownCodes,
-	...noAgentCodes,
-	...joinCodes,
-	...toolProblemCodes,
-	...(["balancer-missing", "balancer-not-ready", "balancer-silent", "balancer-problem"] as const),
-	...(["registrator-silent", "tool-not-ready", "tool-problem", "network-not-connected"] as const),
-	...(["route-down", "route-refused", "route-degraded"] as const),
-	...(["deploy-unfinished", "deploy-failed"] as const),
-	...(["service-down", "service-degraded", "service-maintenance", "service-critical", "service-warning"] as const),
-	...(["node-critical", "node-warning", "check-timeout", "ttl-expired", "maintenance", "port-closed"] as const),
-	...(["service-orphaned", "node-orphaned", "node-address-double", "instance-double"] as const),
-	...(["no-leader", "server-failed", "server-lost", "no-spare-server", "servers-even", "server-unhealthy"] as const),
-	...(["server-separate", "server-stopped", "leader-changes-often", "two-incarnations"] as const),
-	...(["backup-old", "backup-failed", "notify-failed", "state-large", "state-full", "disk-full"] as const),
-	...(["etcd-unreachable", "etcd-refused", "etcd-no-space", "etcd-database-large"] as const),
-	...(["member-failed", "version-differs", "advertise-loopback", "clock-differs", "name-double"] as const),
-	...(["address-gone", "gossip-keys-differ", "scripts-open", "remote-exec-open", "api-open"] as const),
-	...(["dns-silent", "dns-node-unknown", "dns-denied", "dns-not-forwarded", "name-not-dns"] as const),
-	...(["node-name-not-dns", "folder-unwritable", "folder-open", "descriptors-few"] as const),
-	...(["certificate-expired", "certificate-early", "certificate-expires"] as const),
-];
+/**
+ * All codes of problems. docs/reference/problems.md explains them, and they stay the same between versions. Unlike
+ * spreads, a pure call lets the bundler leave the list out of the web UI.
+ */
+export const problemCodes = /* @__PURE__ */ [
+	unknownCodes,
+	noAgentCodes,
+	joinCodes,
+	toolProblemCodes,
+	["balancer-missing", "balancer-not-ready", "balancer-silent", "balancer-problem"] as const,
+	["registrator-silent", "tool-not-ready", "tool-problem", "network-not-connected"] as const,
+	["route-down", "route-refused", "route-degraded"] as const,
+	["deploy-unfinished", "deploy-failed"] as const,
+	["service-down", "service-degraded", "service-maintenance", "service-critical", "service-warning"] as const,
+	["node-critical", "node-warning", "check-timeout", "ttl-expired", "maintenance", "port-closed"] as const,
+	["service-orphaned", "node-orphaned", "node-address-double", "instance-double"] as const,
+	["no-leader", "server-failed", "server-lost", "no-spare-server", "servers-even", "server-unhealthy"] as const,
+	["server-separate", "server-stopped", "leader-changes-often", "two-incarnations"] as const,
+	["backup-old", "backup-failed", "notify-failed", "state-large", "state-full", "disk-full"] as const,
+	["etcd-unreachable", "etcd-refused", "etcd-no-space", "etcd-database-large"] as const,
+	["member-failed", "version-differs", "advertise-loopback", "clock-differs", "name-double"] as const,
+	["address-gone", "gossip-keys-differ", "scripts-open", "remote-exec-open", "api-open"] as const,
+	["dns-silent", "dns-node-unknown", "dns-denied", "dns-not-forwarded", "name-not-dns"] as const,
+	["node-name-not-dns", "folder-unwritable", "folder-open", "descriptors-few"] as const,
+	["certificate-expired", "certificate-early", "certificate-expires"] as const,
+].flat();
 
 /** A newer agent may send further codes. */
 export type ProblemCode = (typeof problemCodes)[number];

@@ -112,6 +112,7 @@ describe("the record of incidents", () => {
 		expect(other.run(5, [balancer("m1", many)])).toHaveLength(50);
 
 		const [incident] = other.recorded.values();
+		other.recorded.clear();
 		for (const route of many.slice(0, incidentsMax - 3)) other.recorded.set(incidentKey(route), incident as Incident);
 		expect(other.run(5, [balancer("m1", many)])).toHaveLength(3);
 	});

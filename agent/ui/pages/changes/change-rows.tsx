@@ -50,7 +50,7 @@ export function ChangeRows({ entries, rowsMax, children }: ChangeRowsProps) {
 				)
 			}
 			columns={[
-				{ label: "Object", width: "32%", cell: (group) => <Subject group={group} /> },
+				{ label: "Object", width: "26%", cell: (group) => <Subject group={group} /> },
 				{
 					label: "Change",
 					class: "below quiet",
@@ -58,7 +58,7 @@ export function ChangeRows({ entries, rowsMax, children }: ChangeRowsProps) {
 				},
 				{
 					label: "Actions",
-					width: 152,
+					width: rows.some(([entry]) => hasValues(entry)) ? 152 : 88,
 					class: "after end",
 					cell: ([entry]) =>
 						hasValues(entry) ? (
