@@ -256,7 +256,7 @@ describe.each(routeHaproxies())("the rules and options of routes with %s", (prog
 		await add("wiki", a, { ...labels, route_2_auht: "staff" });
 		expect((await balancer.until(`${site}/admin`, 503)).text).toBe("<p>Back soon</p>");
 		const { Problems } = await balancer.report(`${site}/admin`, "wiki");
-		expect(Problems).toEqual(["wiki: ROUTE_2_AUHT is not an option; did you mean ROUTE_2_AUTH?"]);
+		expect(Problems).toEqual(["wiki@n1: ROUTE_2_AUHT is not an option; did you mean ROUTE_2_AUTH?"]);
 		const statuses = new Set((await load.stop()).map(({ status }) => status));
 		expect([...statuses].filter((status) => ![401, 404, 503].includes(status))).toEqual([]);
 	});
