@@ -61,5 +61,12 @@ export function containerService({ service, drainingUntilMs }: WantedEntry): Con
 	const { id, name, meta, tags, tagOverride, health, check } = service;
 	const { address, port } = service.local ?? service;
 	const status = health?.status === "critical" ? "critical" : drainingUntilMs === undefined ? "passing" : "maintenance";
-	return { id, name, address, port, meta, ...(tagOverride ? {} : { tags }), ...(check && { hasCheck: true }), status };
+	const isStarting = health?.output.startsWith("starting") === true && drainingUntilMs === undefined;
+
+	return {
+		...{ id, name, address, port, meta, status },
+		...(tagOverride ? {} : { tags }),
+		...(check && { hasCheck: true }),
+		...(isStarting && { isStarting }),
+	};
 }

@@ -18,6 +18,18 @@ export const unconfirmedCheck = {
 		"Another container may have this address now. The check is removed when the registrator has compared the service with Docker.",
 } as const;
 
+/** The beginning of the ID of the check that has the state of a container's HEALTHCHECK. */
+export const healthCheckPrefix = "docker:";
+
+/**
+ * Returns whether Docker has not decided yet if a container is healthy. The output begins with Docker's name for the state,
+ * and is empty until the registrator first writes it.
+ */
+export function isStartingCheck(check: Readonly<Record<"CheckID" | "Status" | "Output", string>>): boolean {
+	const { CheckID, Status, Output } = check;
+	return CheckID.startsWith(healthCheckPrefix) && Status === "critical" && /^(?:starting|$)/.test(Output);
+}
+
 type Meta = Readonly<Record<string, string>> | null | undefined;
 
 /**
@@ -66,4 +78,6 @@ export interface ContainerService {
 	readonly hasCheck?: true;
 	/** `critical`: the container is paused, or its HEALTHCHECK does not pass. `maintenance`: it drains. */
 	readonly status: "passing" | "critical" | "maintenance";
+	/** Whether it is critical only because its HEALTHCHECK says `starting`. */
+	readonly isStarting?: true;
 }

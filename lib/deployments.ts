@@ -15,6 +15,25 @@ export interface DeploymentProgress {
 	readonly Since: string;
 	/** For each unfinished `SERVICE@NODE`, the short IDs of the containers that a rollback keeps. */
 	readonly Pending: Readonly<Record<string, readonly string[]>>;
+	/** Absent in the records of 0.5.0. */
+	readonly Gates?: Gates;
+}
+
+/** Tells the balancers which of a project's containers may get requests. lib/deployment-gates.ts applies it. */
+export interface Gates {
+	/** By `SERVICE@NODE`. */
+	readonly Switches: Readonly<Record<string, Switch>>;
+	/** `NAME@NODE` of containers whose requests wait. This ends with the command's lock. */
+	readonly Held: readonly string[];
+	/** `CONTAINER@NODE` of containers whose health command has passed, while Docker still says `starting`. */
+	readonly Healthy: readonly string[];
+}
+
+/** Two versions of a service on one host. A name also stands for the numbered containers `NAME-1`, `NAME-2` and so on. */
+export interface Switch {
+	readonly Names: readonly string[];
+	/** The containers that get the requests. The others stand by for as long as one of these is usable. */
+	readonly Serving: readonly string[];
 }
 
 export interface DeploymentResult {
@@ -42,11 +61,29 @@ export function projectOfKey(key: string, kind: KeyKind): string | undefined {
 
 /** Returns undefined if another program wrote the value. */
 export function parseProgress(text: string): DeploymentProgress | undefined {
-	const { Author, Since, Pending } = parseObject(text);
+	const { Author, Since, Pending, Gates } = parseObject(text);
 	if (typeof Author !== "string" || !isTime(Since) || typeof Pending !== "object" || Pending === null) return undefined;
 
 	const lists = Object.entries(Pending).filter(([, ids]) => Array.isArray(ids));
-	return { Author, Since, Pending: Object.fromEntries(lists) };
+	return { Author, Since, Pending: Object.fromEntries(lists), ...(Gates !== undefined && { Gates: parseGates(Gates) }) };
+}
+
+function parseGates(value: unknown): Gates {
+	const { Switches, Held, Healthy } = fieldsOf(value);
+	const switches = Object.entries(fieldsOf(Switches)).map(([key, each]) => {
+		const { Names, Serving } = fieldsOf(each);
+		return [key, { Names: textsOf(Names), Serving: textsOf(Serving) }] as const;
+	});
+
+	return { Switches: Object.fromEntries(switches), Held: textsOf(Held), Healthy: textsOf(Healthy) };
+}
+
+function fieldsOf(value: unknown): Readonly<Record<string, unknown>> {
+	return typeof value === "object" ? { ...value } : {};
+}
+
+function textsOf(value: unknown): readonly string[] {
+	return Array.isArray(value) ? value.filter((each) => typeof each === "string") : [];
 }
 
 /** Returns undefined if another program wrote the value. */

@@ -62,6 +62,8 @@ export interface InstanceTraffic {
 	readonly Counts: TrafficCounts;
 	/** Absent without a token, and if this balancer does not probe it: TCP, redirects, `ROUTE_PROBE=false`, across the link. */
 	readonly Probe?: InstanceProbe;
+	/** Its part in a deployment, as far as this balancer knows. Balancers of 0.5.0 have no standby, and leave it out. */
+	readonly Role?: "none" | "serves" | "waits" | "held";
 }
 
 /** Columns with one value for each step. */
@@ -102,6 +104,8 @@ export interface RouteTrafficDetail {
 	readonly Service: string;
 	/** Only in the view `counts`. */
 	readonly Instances?: readonly InstanceTraffic[];
+	/** Only in the view `counts`. They include the balancer's own responses, such as 503. */
+	readonly Counts?: TrafficCounts;
 	/** Only in the other views, and only if the route has had traffic. */
 	readonly History?: TrafficHistory;
 }

@@ -1,6 +1,6 @@
 import { type Client, isHttpStatus } from "../../client/index.ts";
 import { type AgentService, serviceMaintenancePrefix } from "../../lib/api/index.ts";
-import { containerKey, unconfirmedPrefix } from "../../lib/container-instances.ts";
+import { containerKey, healthCheckPrefix, unconfirmedPrefix } from "../../lib/container-instances.ts";
 import type { RegistryEntry } from "../reconcile/types.ts";
 import type { WantedService } from "../registration.ts";
 import type { Backend } from "./backend.ts";
@@ -11,7 +11,6 @@ const drainingReason = "draining until ";
 /** How long the registrator can be absent before the health check fails. Changes are written immediately. */
 const healthTtl = "10m";
 const watchMs = 300_000;
-const healthPrefix = "docker:";
 
 /**
  * Creates a backend that writes services to an agent. Entries are identified by their service ids. Only for a registrator that keeps running
@@ -28,7 +27,7 @@ export function createConsulBackend(client: Client, { isLasting } = { isLasting:
 		},
 		register: (service) =>
 			retriedOnce(async () => {
-				const wanted = checkIdsOf(service).filter((id) => isLasting || id.startsWith(healthPrefix));
+				const wanted = checkIdsOf(service).filter((id) => isLasting || id.startsWith(healthCheckPrefix));
 				const obsolete = (ownChecks.get(service.id) ?? []).filter((id) => !wanted.includes(id));
 				ownChecks.set(service.id, [...wanted, ...obsolete]);
 				await client.agent.registerService(registrationBody(service));
@@ -43,7 +42,7 @@ export function createConsulBackend(client: Client, { isLasting } = { isLasting:
 				ownChecks.delete(id);
 			}),
 		async list() {
-			const filter = `CheckID matches "^(service:|${healthPrefix}|${unconfirmedPrefix})"`;
+			const filter = `CheckID matches "^(service:|${healthCheckPrefix}|${unconfirmedPrefix})"`;
 			const [services, checks] = await Promise.all([
 				client.agent.services(),
 				isLasting ? client.agent.checks({ filter }) : {},
@@ -89,7 +88,7 @@ export function createConsulBackend(client: Client, { isLasting } = { isLasting:
 
 /** Returns the id of the check that represents a container's HEALTHCHECK, or its pause. */
 function healthCheckId(serviceId: string): string {
-	return `${healthPrefix}${serviceId}`;
+	return `${healthCheckPrefix}${serviceId}`;
 }
 
 /** The agent numbers the checks of a list, so the ID of a labelled check changes while its container is paused. */

@@ -144,6 +144,7 @@ export class Inputs {
 			records: { ...records, owners: table.owners },
 			numbers: numbersOf(table),
 			backendCount: table.backendCount,
+			gates: this.sources.gates(),
 		});
 		const { isLive } = input;
 		return { snapshot, machine, hasPorts, isLive, saved: isLive ? saved : undefined, expiresAtMs: table.expiresAtMs };

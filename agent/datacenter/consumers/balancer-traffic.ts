@@ -14,6 +14,7 @@ import { short } from "./report.ts";
 
 const lenient = { ignoreUnknown: true };
 const numbers = listOf(number);
+const roles = ["serves", "waits", "held"] as const;
 
 const counts = objectOf(Object.fromEntries(Object.keys(noCounts).map((name) => [name, number])), lenient);
 const probe = objectOf({ State: text, Status: number, Text: text, DurationMs: number }, lenient);
@@ -27,6 +28,7 @@ const instance = objectOf(
 		Reachable: boolean,
 		Counts: counts,
 		Probe: probe,
+		Role: text,
 	},
 	lenient,
 );
@@ -47,14 +49,14 @@ const history = objectOf(
 );
 
 export const routeTrafficBody = objectOf(
-	{ Address: text, Project: text, Service: text, Instances: listOf(instance), History: history },
+	{ Address: text, Project: text, Service: text, Instances: listOf(instance), Counts: counts, History: history },
 	lenient,
 );
 
 /** Completes a route in a balancer's response. */
 export function routeTrafficOf(given: ReturnType<typeof routeTrafficBody>): RouteTrafficDetail {
 	const Instances = given.Instances?.map(
-		({ ID, Node, InRotation = false, Ejected = false, StandsBy, Reachable, Counts, Probe }) => ({
+		({ ID, Node, InRotation = false, Ejected = false, StandsBy, Reachable, Counts, Probe, Role }) => ({
 			ID: short(ID),
 			Node: short(Node),
 			InRotation,
@@ -63,6 +65,7 @@ export function routeTrafficOf(given: ReturnType<typeof routeTrafficBody>): Rout
 			...(Reachable !== undefined && { Reachable }),
 			Counts: { ...noCounts, ...Counts },
 			...(Probe && { Probe: probeOf(Probe) }),
+			...(Role !== undefined && { Role: roles.find((role) => role === Role) ?? "none" }),
 		}),
 	);
 
@@ -71,6 +74,7 @@ export function routeTrafficOf(given: ReturnType<typeof routeTrafficBody>): Rout
 		...(given.Project && { Project: short(given.Project) }),
 		Service: short(given.Service),
 		...(Instances && { Instances }),
+		...(given.Counts && { Counts: { ...noCounts, ...given.Counts } }),
 		...(given.History && { History: historyOf(given.History) }),
 	};
 }

@@ -10,6 +10,7 @@ import { inUse } from "../routes/in-use.ts";
 import type { RouteInstance } from "../routes/instance.ts";
 import type { Claim } from "../routes/labels.ts";
 import { canServeWith, isProtectedBy } from "../routes/protection.ts";
+import { inStandby } from "../routes/standby.ts";
 import type { Route } from "../routes/types.ts";
 import { withConnectChecks } from "./connect-checks.ts";
 import { type Ejected, withEjections } from "./ejected-servers.ts";
@@ -84,14 +85,27 @@ function isServing({ problem, redirectTo }: Claim): boolean {
 }
 
 function claimServers(claims: readonly Claim[], route: Route, ejected?: Ejected): readonly Server[] {
-	const isUsed = inUse(route);
+	const [isUsed, standsBy] = [inUse(route), inStandby(claims)];
 	const instances = claims.map(({ instance, options }) => {
+		if (standsBy(instance)) return asStandby(instance, route);
+
 		const weight = isUsed(instance) ? options.weight : 0;
 		return weight === undefined ? instance : { ...instance, Weights: { Passing: weight, Warning: weight } };
 	});
 	const protocol = protocolOf(claims[0] ?? route);
 	const servers = withEjections(serversOf(instances, protocol), ejected);
 	return protocol === "https" ? [...servers, ...grpcServers(servers)] : servers;
+}
+
+/**
+ * The weight 0 would still let sticky sessions through, so those need maintenance. Only a probe can then find out whether
+ * the instance listens.
+ */
+function asStandby(instance: RouteInstance, { options }: Route): RouteInstance {
+	const movesSessions = options.sticky && options.probe !== false && instance.Status !== "critical";
+	return movesSessions
+		? { ...instance, Status: "maintenance", IsReplaced: true }
+		: { ...instance, Weights: { Passing: 0, Warning: 0 } };
 }
 
 /** HAProxy draws a number below the count of active servers. Calls cross the link only if no instance is reached directly. */

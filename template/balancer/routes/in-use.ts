@@ -12,7 +12,7 @@ export function inUse(route: Route): (instance: RouteInstance) => boolean {
 	const staysLocal =
 		route.options.prefer === "local" &&
 		route.claims
-			.filter((claim) => isProtectedBy(claim, route.options))
+			.filter((claim) => isProtectedBy(claim, route.options) && (claim.instance.Gate?.Role ?? "serves") === "serves")
 			.some(
 				({ instance, problem, options }) =>
 					isLocal(instance) && instance.Status === "passing" && problem === undefined && options.weight !== 0,

@@ -1,5 +1,6 @@
 import type { ServiceEntry } from "../../../lib/api/index.ts";
-import { containerKey, unconfirmedPrefix } from "../../../lib/container-instances.ts";
+import type { Gate } from "../../../lib/deployment-gates.ts";
+import { containerKey, isStartingCheck, unconfirmedPrefix } from "../../../lib/container-instances.ts";
 import { replacementReason } from "../../../lib/deployments.ts";
 import { type ServiceInstanceRecord, worstStatus } from "../../dependencies/index.ts";
 
@@ -15,6 +16,12 @@ export interface RouteInstance
 	readonly IsUnconfirmed?: true;
 	/** `disco deploy` is about to stop it, so that even sticky sessions must move. */
 	readonly IsReplaced?: true;
+	/** Its part in a deployment. */
+	readonly Gate?: Gate;
+	/** The result of its other checks while Docker's health check says `starting`. */
+	readonly OnceStarted?: Pick<RouteInstance, "Status" | "Failing">;
+	/** `disco deploy` has seen its health command pass, so `starting` does not count. */
+	readonly HasStarted?: true;
 	/** The result of its other checks while gossip has declared its agent failed. */
 	readonly WithoutAgent?: Pick<RouteInstance, "Status" | "Failing">;
 	/** Only containers have this, and only at a balancer with a link. */
@@ -52,6 +59,7 @@ export function routeInstance({ Node: node, Service: service, Checks: all }: Ser
 		CreateIndex: service.CreateIndex,
 		ModifyIndex: service.ModifyIndex,
 		...(own.length < checks.length && { WithoutAgent: healthOf(own) }),
+		...(checks.some(isStartingCheck) && { OnceStarted: healthOf(checks.filter((each) => !isStartingCheck(each))) }),
 		...(checks.some(({ Notes }) => Notes === replacementReason) && { IsReplaced: true }),
 		...(checks.length < all.length && { IsUnconfirmed: true }),
 	};

@@ -58,12 +58,19 @@ export function ownerAmong(
 	return oldest?.instance.Name;
 }
 
-/** Returns the claims of a place's owner, followed by those of other services with the same router of Traefik and the same options. */
+/**
+ * Returns the claims of a place's owner, followed by those of other services with the same router of Traefik and the same
+ * options, and by those of a version with another name that is being deployed.
+ */
 export function claimsOfOwner(claims: readonly Claim[], owner: string | undefined): readonly Claim[] {
 	const own = claims.filter(({ instance }) => instance.Name === owner);
 
 	const joined = claims.filter((claim) => {
-		const router = claim.instance.Name === owner ? undefined : routerIdentity(claim);
+		const { Name, Gate } = claim.instance;
+		if (Name === owner) return false;
+		if (Gate !== undefined && own.some(({ instance }) => instance.Gate?.Group === Gate.Group)) return true;
+
+		const router = routerIdentity(claim);
 		const isTwin = (other: Claim) =>
 			routerIdentity(other) === router &&
 			isDeepStrictEqual({ ...other.options, weight: 0 }, { ...claim.options, weight: 0 });

@@ -228,7 +228,8 @@ function withoutRepeats(claims: readonly Claim[]): readonly Claim[] {
 function decidingClaims(claims: readonly Claim[]): readonly Claim[] {
 	const valid = claims.filter(({ problem }) => problem === undefined);
 	const healthy = valid.filter(({ instance }) => instance.Status === "passing" || instance.Status === "warning");
-	const isIdle = ({ instance, options }: Claim) => Number(options.weight === 0 || instance.Link?.way === "down");
+	const isIdle = ({ instance, options }: Claim) =>
+		Number(options.weight === 0 || instance.Link?.way === "down" || instance.Gate?.Role === "waits");
 
 	const candidates = healthy.length > 0 ? healthy : valid;
 	return candidates.sort((a, b) => isIdle(a) - isIdle(b) || b.instance.ModifyIndex - a.instance.ModifyIndex);

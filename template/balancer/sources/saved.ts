@@ -4,6 +4,7 @@ import { errorCode } from "../../../lib/errors.ts";
 import { writeFileAtomic } from "../../../lib/node/index.ts";
 import type { RouteInstance } from "../routes/instance.ts";
 import type { RouteRecords } from "../routes/types.ts";
+import type { ProjectGates } from "./gates.ts";
 
 /** What a balancer keeps on disk, so that it starts without an agent, and its backends keep their numbers. */
 export interface SavedRoutes {
@@ -11,13 +12,14 @@ export interface SavedRoutes {
 	readonly records: RouteRecords;
 	readonly numbers: ReadonlyMap<string, number>;
 	readonly backendCount: number;
+	readonly gates?: ProjectGates | undefined;
 }
 
 const format = 1;
 
 export async function saveRoutes(
 	path: string,
-	{ instances, records, numbers, backendCount }: SavedRoutes,
+	{ instances, records, numbers, backendCount, gates }: SavedRoutes,
 ): Promise<void> {
 	const { users, sets, reserved, owners } = records;
 	const lists = {
@@ -27,7 +29,7 @@ export async function saveRoutes(
 		owners: [...owners],
 		numbers: [...numbers],
 	};
-	await writeFileAtomic(path, JSON.stringify({ format, hasMarks: true, backendCount, instances, ...lists }), {
+	await writeFileAtomic(path, JSON.stringify({ format, hasMarks: true, backendCount, instances, gates, ...lists }), {
 		mode: 0o600,
 	});
 }
@@ -51,6 +53,7 @@ export async function readSavedRoutes(path: string): Promise<SavedRoutes | undef
 		},
 		numbers: new Map(saved.numbers),
 		backendCount: saved.backendCount,
+		gates: saved.gates,
 	};
 }
 

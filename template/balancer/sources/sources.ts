@@ -8,6 +8,7 @@ import type { InstanceLink, RouteInstance } from "../routes/instance.ts";
 import { type Claim, claimsOf } from "../routes/labels.ts";
 import type { RouteRecords, RouteTable } from "../routes/types.ts";
 import { RoutedServices } from "./catalog.ts";
+import { DeploymentGates, type ProjectGates } from "./gates.ts";
 import { HostAddresses } from "./host-addresses.ts";
 import { type LocalView, nextLocalView } from "./local-containers.ts";
 import { StoredRecords } from "./records.ts";
@@ -54,6 +55,7 @@ export class RouteSources {
 	readonly #remote: RemoteTrust;
 	readonly #hosts: HostAddresses;
 	readonly #majority = new Majority();
+	readonly #gates = new DeploymentGates();
 	#saved: SavedRoutes | undefined;
 	#local: LocalView | undefined;
 	#hasWaited = false;
@@ -87,6 +89,8 @@ export class RouteSources {
 			log.warn(`routes: ignoring ${this.#savedPath}: ${errorMessage(error)}`);
 			return undefined;
 		});
+		this.#gates.projects = this.#saved?.gates ?? [];
+
 		const patience = clock.after(patienceMs, () => this.#stopWaiting());
 		const inUse = () => [...(this.#saved?.instances ?? []), ...this.#services.answered()];
 		await Promise.all([
@@ -95,6 +99,11 @@ export class RouteSources {
 			this.#local && this.#config.linkPort > 0 && this.#majority.run(this.#world, () => this.#isBehind()),
 			this.#services.run(),
 			this.#records.run(),
+			this.#gates.run({
+				...this.#world,
+				onChange: () => this.waysChanged(),
+				onError: (what, message) => this.#failed(what, message),
+			}),
 		]);
 		patience.cancel();
 		this.#remote.close();
@@ -121,6 +130,11 @@ export class RouteSources {
 		return this.#majority.isLost && this.#majority.checks !== undefined;
 	}
 
+	/** Returns the gates to save. Holds are left out, because only the agent can say when they end. */
+	gates(): ProjectGates {
+		return this.#gates.projects.map(([project, gates]) => [project, { ...gates, Held: [] }]);
+	}
+
 	get local(): LocalView | undefined {
 		return this.#local;
 	}
@@ -133,7 +147,7 @@ export class RouteSources {
 
 	#trusted(instance: RouteInstance, mayBeOld: boolean): RouteInstance {
 		return this.#hosts.resolved(
-			trusted(instance, { local: this.local, mayBeOld, link: this.#world.wayTo?.(instance) }),
+			trusted(this.#gates.apply(instance), { local: this.local, mayBeOld, link: this.#world.wayTo?.(instance) }),
 		);
 	}
 
@@ -143,7 +157,7 @@ export class RouteSources {
 		const numbers = { numbers: saved.numbers, backendCount: saved.backendCount };
 		const { records } = this.#records;
 		const services = this.#services;
-		if (records !== undefined && services.isComplete) {
+		if (records !== undefined && services.isComplete && this.#gates.isRead) {
 			this.#isLive = true;
 			this.#saved = undefined;
 			this.#remote.catalogResponded(() => this.waysChanged());

@@ -35,7 +35,8 @@ function compared(instance: RouteInstance, running: ContainerService | undefined
 	// A successor with the same name and other labels must not be served with the former rules.
 	if (running === undefined || !hasSameLabels(instance, running)) return doubted(instance);
 	const placed = { ...instance, Address: running.address || instance.Address, Port: running.port };
-	if (running.status === "passing" || instance.Status === "critical") return placed;
+	const isHealthy = running.status === "passing" || (running.isStarting && instance.HasStarted);
+	if (isHealthy || instance.Status === "critical") return placed;
 	return { ...placed, Status: running.status, Failing: instance.Failing || "State of the container" };
 }
 

@@ -62,7 +62,8 @@ export async function answerTraffic(
 		const { route } = watch.served;
 		const probeOf = (claim: Claim) =>
 			token === undefined ? undefined : traffic.requestedProbes.stateOf(token, route, claim);
-		return { ...identify(route), Instances: instanceCounts(watch, previous, reachability, probeOf) };
+		const Instances = instanceCounts(watch, previous, reachability, probeOf);
+		return { ...identify(route), Instances, Counts: watch.meter.total.total.counts };
 	});
 }
 
@@ -108,6 +109,7 @@ function instanceCounts(
 			...(problem !== undefined && { Reachable: problem === "" }),
 			Counts: { ...counts, Open, Waiting: isHttp(route) ? counts.Waiting : 0 },
 			...(Probe && { Probe }),
+			Role: instance.Gate?.Role ?? "none",
 		};
 	});
 }

@@ -1,0 +1,65 @@
+import { isDeepStrictEqual } from "node:util";
+import { kvText, type WatchQuery } from "../../../client/index.ts";
+import type { KvPair } from "../../../lib/api/index.ts";
+import { containerKey } from "../../../lib/container-instances.ts";
+import { GateIndex } from "../../../lib/deployment-gates.ts";
+import { deploymentKeysMax, deploymentPrefix, type Gates, parseProgress, projectOfKey } from "../../../lib/deployments.ts";
+import type { RouteInstance } from "../routes/instance.ts";
+import { answers, type Following } from "./following.ts";
+
+/** This pause is short, because it delays the switch back from a bad version. */
+const burstPauseMs = 10;
+
+export type ProjectGates = readonly (readonly [project: string, gates: Gates])[];
+
+/** Follows the records in which `disco deploy` says which containers may get requests. */
+export class DeploymentGates {
+	/** False until the agent has responded. */
+	isRead = false;
+	#projects: ProjectGates = [];
+	#index = new GateIndex([]);
+
+	/** Resolves after the signal has been aborted. */
+	async run(following: Following): Promise<void> {
+		const read = (query: WatchQuery) => following.client.kv.list(deploymentPrefix, query);
+
+		for await (const pairs of answers(following, deploymentPrefix, read, burstPauseMs)) {
+			const projects = pairs.slice(0, deploymentKeysMax).flatMap(parseLock);
+			if (this.isRead && isDeepStrictEqual(projects, this.#projects)) continue;
+
+			this.isRead = true;
+			this.projects = projects;
+			following.onChange();
+		}
+	}
+
+	get projects(): ProjectGates {
+		return this.#projects;
+	}
+
+	set projects(projects: ProjectGates) {
+		this.#projects = projects;
+		this.#index = new GateIndex(projects);
+	}
+
+	/** Returns the instance with its part in a deployment, or unchanged if it has none. */
+	apply(instance: RouteInstance): RouteInstance {
+		if (this.#projects.length === 0) return instance;
+
+		const { Node, ID, Meta, OnceStarted } = instance;
+		const container = Meta[containerKey]?.split(":").at(-1) ?? ID.split(":")[1] ?? "";
+		const Gate = this.#index.gate(container, Node);
+		const gated = Gate === undefined ? instance : { ...instance, Gate };
+
+		return this.#index.isHealthy(container, Node) ? { ...gated, ...OnceStarted, HasStarted: true } : gated;
+	}
+}
+
+function parseLock(pair: KvPair): ProjectGates {
+	const project = projectOfKey(pair.Key, "lock");
+	const gates = project === undefined ? undefined : parseProgress(kvText(pair))?.Gates;
+	if (project === undefined || gates === undefined) return [];
+
+	// A command that is gone cannot release what it has held.
+	return [[project, pair.Session ? gates : { ...gates, Held: [] }]];
+}
