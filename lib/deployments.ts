@@ -53,6 +53,11 @@ export function deploymentKey(project: string, kind: KeyKind): string {
 	return `${deploymentPrefix}${project}/${kind}`;
 }
 
+/** The releases have another prefix, because every balancer reads all keys of the deployments. */
+export function releasesKey(project: string): string {
+	return `disco/routes/state/releases/${project}`;
+}
+
 /** Returns undefined for all other keys. */
 export function projectOfKey(key: string, kind: KeyKind): string | undefined {
 	const [project = ""] = key.slice(deploymentPrefix.length).split("/");
@@ -78,7 +83,7 @@ function parseGates(value: unknown): Gates {
 	return { Switches: Object.fromEntries(switches), Held: textsOf(Held), Healthy: textsOf(Healthy) };
 }
 
-function fieldsOf(value: unknown): Readonly<Record<string, unknown>> {
+export function fieldsOf(value: unknown): Readonly<Record<string, unknown>> {
 	return typeof value === "object" ? { ...value } : {};
 }
 
@@ -97,7 +102,7 @@ function isTime(value: unknown): value is string {
 	return typeof value === "string" && !Number.isNaN(Date.parse(value));
 }
 
-function parseObject(text: string): Readonly<Record<string, unknown>> {
+export function parseObject(text: string): Readonly<Record<string, unknown>> {
 	try {
 		return { ...(JSON.parse(text) as object) };
 	} catch {

@@ -109,6 +109,10 @@ const commands: Readonly<Record<string, CommandEntry>> = {
 		load: async () => (await import("./routes.ts")).routes,
 	},
 	rtt: { summary: "Estimate the round trip time between nodes", load: async () => (await import("./pool/rtt.ts")).rtt },
+	rollback: {
+		summary: "Go back to the previous release of a Compose project",
+		load: async () => (await import("./rollback.ts")).rollback,
+	},
 	services: {
 		summary: "List, register and deregister services",
 		load: async () => (await import("./services.ts")).services,

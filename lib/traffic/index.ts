@@ -1,2 +1,3 @@
+export * from "./chance.ts";
 export * from "./counts.ts";
 export * from "./judge.ts";

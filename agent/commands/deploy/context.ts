@@ -2,9 +2,6 @@ import { Backoff } from "../../../lib/backoff.ts";
 import type { Clock } from "../../../lib/env/index.ts";
 import type { Output } from "./output.ts";
 
-/** The pauses double, because most waits, such as that for the draining, end almost immediately. */
-const pollDelay = { firstMs: 25, maxMs: 200 };
-
 export interface Context {
 	readonly clock: Clock;
 	readonly output: Output;
@@ -14,13 +11,21 @@ export interface Context {
 	readonly readyMs: number;
 }
 
-/** Yields the elapsed milliseconds, immediately and after each pause, until the caller leaves the loop or Ctrl-C is pressed. */
-export async function* polls({ clock, signal }: Context): AsyncGenerator<number, never> {
+/**
+ * Yields the elapsed milliseconds, immediately and after each pause, until the caller leaves the loop or Ctrl-C is pressed.
+ * The pauses double up to `maxMs`, because most waits, such as that for the draining, end almost immediately.
+ */
+export async function* polls({ clock, signal }: Context, maxMs = 200): AsyncGenerator<number, never> {
 	const startMs = clock.monotonicMs();
-	const backoff = new Backoff(pollDelay);
+	const backoff = new Backoff({ firstMs: 25, maxMs });
 	for (;;) {
 		signal.throwIfAborted();
 		yield clock.monotonicMs() - startMs;
 		await backoff.wait(clock, signal);
 	}
+}
+
+/** Returns the context for steps that Ctrl-C must not cut short. */
+export function uninterrupted<Given extends Context>(context: Given): Given {
+	return { ...context, signal: new AbortController().signal };
 }

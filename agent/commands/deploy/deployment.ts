@@ -1,241 +1,184 @@
 import type { DeploymentResult } from "../../../lib/deployments.ts";
 import { DiscoError, errorMessage } from "../../../lib/errors.ts";
-import { type Context, polls } from "./context.ts";
-import { describeContainers, describeRollback, describeTarget, reportService, summarize } from "./describe.ts";
+import { uninterrupted } from "./context.ts";
+import { describeContainers, describeOutages, describeRollback, reportService, summarize } from "./describe.ts";
 import { BadVersion, Halt } from "./errors.ts";
 import { type Report, type ServiceReport, seconds } from "./output.ts";
-import { isAmong, isRunning, listNames } from "./plan/container.ts";
-import { drain, removeContainers, returnToRotation, setMaintenance } from "./steps/drain.ts";
-import { Job } from "./steps/job.ts";
-import type { Journal } from "./steps/journal.ts";
-import type { Rollout } from "./steps/rollout.ts";
-import { StartFirst } from "./steps/start-first.ts";
-import { StopFirst } from "./steps/stop-first.ts";
-import type { Target } from "./steps/target.ts";
+import { isAmong, isRunning } from "./plan/container.ts";
+import { awaitDockerHealth } from "./steps/docker-health.ts";
+import { restartOrphans } from "./steps/orphans.ts";
+import { printError, Recovery } from "./steps/recovery.ts";
+import type { Outage } from "./steps/routes.ts";
+import type { Run } from "./steps/run-context.ts";
+import { type Plan, Sequence } from "./steps/sequence.ts";
+import { readContainers } from "./steps/target.ts";
 
-/** Streams get this long to end, or the service's `stop_grace_period` if that is longer. */
-const drainMsMin = 30_000;
+/** A route that has just been switched or restored gets this long to respond before it counts as down. */
+const settleMs = 3_000;
 
-const strategies = { job: Job, start: StartFirst, "start-first": StartFirst, "stop-first": StopFirst };
+const unfinished = "The deployment is unfinished. Fix the cause, and run disco deploy again.";
 
-/**
- * Runs a plan in two phases. The first brings all new versions into service, and can be rolled back as a whole.
- * The second removes the old containers.
- */
+/** Runs a plan, rolls it back after a failure, and says truthfully how it has ended (docs/internals/deploy.md). */
 export class Deployment {
-	readonly #targets: readonly Target[];
-	readonly #journal: Journal;
-	readonly #context: Context;
+	readonly #plan: Plan;
+	readonly #sequence: Sequence;
 	/** For the steps that Ctrl-C must not cut short. */
-	readonly #uninterrupted: Context;
-	readonly #begun: Rollout[] = [];
-	/** Says for each target which version it has after a failure. */
-	readonly #fates = new Map<Target, string>();
-	#isCommitted = false;
+	readonly #run: Run;
+	readonly #recovery: Recovery;
+	/** The options with which another command selects the same project and hosts. */
+	readonly #selection: string;
 
-	constructor(targets: readonly Target[], journal: Journal, context: Context) {
-		this.#targets = targets;
-		this.#journal = journal;
-		this.#context = context;
-		this.#uninterrupted = { ...context, signal: new AbortController().signal };
+	constructor(plan: Plan, run: Omit<Run, "checkContainers">, selection: string) {
+		this.#plan = plan;
+		this.#sequence = new Sequence(plan, run);
+		this.#run = uninterrupted(this.#sequence.run);
+		this.#recovery = new Recovery(this.#sequence.begun, this.#run);
+		this.#selection = selection;
+	}
+
+	/** Whether the new versions have stayed. */
+	get isCommitted(): boolean {
+		return this.#sequence.isCommitted;
 	}
 
 	async run(startMs: number): Promise<Report> {
+		const sequence = this.#sequence;
 		try {
-			await this.#applyAll();
-			await this.#drainAll();
-			await this.#commit();
+			await sequence.apply();
+			await sequence.retire();
+			await sequence.commit();
+			return await this.#succeed(startMs);
 		} catch (error) {
 			if (!(error instanceof DiscoError)) throw error;
 			return this.#fail(error);
 		}
-
-		const ignored = this.#begun.find(({ ignoredFailure }) => ignoredFailure)?.ignoredFailure;
-		if (ignored !== undefined) return this.#finish("failed", `Deployed, although ${ignored.message}.`, ignored.message);
-		return this.#finish("deployed", `Deployed in ${seconds(this.#context.clock.monotonicMs() - startMs)}.`);
 	}
 
-	async #applyAll(): Promise<void> {
-		for (const target of this.#targets) {
-			for (const line of describeTarget(target, this.#targets)) this.#context.output.line(line);
-			if (target.action === "none") continue;
+	async #succeed(startMs: number): Promise<Report> {
+		const { routes, output, clock } = this.#run;
+		const ignored = this.#sequence.begun.find(({ ignoredFailure }) => ignoredFailure)?.ignoredFailure;
 
-			const rollout = new strategies[target.action](target, this.#context);
-			await this.#awaitDependencies(rollout);
-			await this.#checkAll();
+		const { outages, doubts, gone } = await routes.findOutages(settleMs, this.#run);
+		for (const route of gone) output.warn(`no container serves ${route} any more`);
+		for (const { route, reason } of doubts)
+			output.warn(`${route} serves its visitors, but ${reason}, as before; name another path with ROUTE_PROBE`);
 
-			this.#journal.open(target.key, target.previous);
-			await this.#journal.save();
-			this.#begun.push(rollout);
-			await rollout.apply();
+		if (ignored !== undefined) {
+			const text = `Deployed, although ${ignored.message}.${outages.length > 0 ? ` ${describeOutages(outages)}` : ""}`;
+			return this.#finish("failed", text, ignored.message);
 		}
-
-		// Services that replace nothing share one watch, so that a first start does not take that time for each.
-		for (const rollout of this.#begun) {
-			if (rollout.target.action === "start") await rollout.verify(rollout.monitor.watch());
+		if (outages.length > 0) {
+			const advice = "It did not work before either. Fix it, or name a path that works with ROUTE_PROBE.";
+			return this.#finish("failed", `Deployed, but ${describeOutages(outages)} ${advice}`, describeOutages(outages));
 		}
-	}
-
-	/** Applies `condition: service_healthy`, which Compose ignores with `--no-deps`. */
-	async #awaitDependencies({ target: { service, host }, monitor }: Rollout): Promise<void> {
-		for (const [name, { condition, required }] of Object.entries(service.definition.depends_on ?? {})) {
-			if (condition !== "service_healthy" || required === false) continue;
-
-			for await (const _ of polls(this.#context)) {
-				const unready = (await host.containers(name)).find(({ State }) => State.Health?.Status !== "healthy");
-				if (unready === undefined) break;
-				if (!isRunning(unready) || unready.State.Health?.Status !== "starting")
-					throw await monitor.failure(unready, `passes no health check, and ${service.name} depends on that`);
-			}
-		}
-	}
-
-	async #checkAll(): Promise<void> {
-		for (const rollout of this.#begun) await rollout.verify(rollout.monitor.check());
-		this.#context.signal.throwIfAborted();
-	}
-
-	async #drainAll(): Promise<void> {
-		const { clock } = this.#context;
-		const startMs = clock.monotonicMs();
-
-		for (const rollout of this.#begun) {
-			const { target } = rollout;
-			const { obsolete } = await rollout.partition();
-			const deadlineMs = Math.max(drainMsMin, target.service.graceMs);
-			const options = { mode: "drain", deadlineMs, startMs, meanwhile: () => this.#checkAll() } as const;
-
-			const unconfirmed = await drain(target, obsolete, options, this.#context);
-			if (unconfirmed.length > 0)
-				throw new Halt(
-					`the balancer on ${unconfirmed.join(", ")} has not confirmed the draining of ${listNames(obsolete)}`,
-				);
-		}
-		await this.#checkAll();
-	}
-
-	async #commit(): Promise<void> {
-		const parts = await Promise.all(
-			this.#begun.map(async (each) => ({ target: each.target, ...(await each.partition()) })),
-		);
-		for (const { target, current } of parts) this.#journal.open(target.key, current);
-		await this.#journal.save();
-		this.#isCommitted = true;
-
-		// An old container may need its dependencies until it has stopped.
-		for (const { target, obsolete } of parts.reverse()) {
-			await removeContainers(target, obsolete, this.#uninterrupted);
-			if (obsolete.length > 0) this.#context.output.line(`  drained and removed ${listNames(obsolete)}${target.where}`);
-			this.#journal.settle(target.key);
-		}
+		return this.#finish("deployed", `Deployed in ${seconds(clock.monotonicMs() - startMs)}.`);
 	}
 
 	async #fail(error: DiscoError): Promise<Report> {
-		this.#printError(error);
-		const isOwnText = error instanceof BadVersion || error instanceof Halt || error === this.#context.signal.reason;
+		const { begun, isCommitted } = this.#sequence;
+		const { output, journal, routes } = this.#run;
+		printError(error, output);
+
+		const isOwnText = error instanceof BadVersion || error instanceof Halt || error === this.#sequence.run.signal.reason;
 		const cause = isOwnText ? error.message : "a host or a balancer failed";
-		const unfinished = "The deployment is unfinished. Fix the cause, and run disco deploy again.";
-		if (error instanceof Halt || this.#isCommitted) return this.#finish("failed", unfinished, cause);
+		if (error instanceof Halt || isCommitted) return this.#finish("failed", unfinished, cause);
 
-		const culprits = this.#begun.filter(
-			({ target }) => error instanceof BadVersion && target.service.name === error.service,
-		);
+		const culprits = begun.filter(({ target }) => error instanceof BadVersion && target.service.name === error.service);
 		const mustPause = culprits.some(({ target }) => target.service.failureAction === "pause");
-		try {
-			await this.#journal.save();
-			if (mustPause) await this.#pause(culprits);
-			else await this.#rollBackAll(culprits);
-		} catch (next) {
-			this.#printError(next);
-		}
+		routes.forgetTraffic();
+		await this.#attempt(() => (mustPause ? this.#recovery.pause(culprits) : this.#recovery.rollBack(this.#plan.targets)));
+		await this.#attempt(() => this.#restoreRoutes());
 
-		const services = this.#begun.filter(({ target }) => target.action !== "job").map(({ target }) => target);
+		const services = begun.filter(({ target }) => target.action !== "job").map(({ target }) => target);
+		const isUnfinished = this.#plan.targets.some(({ key }) => key in journal.pending);
+		const outages = await this.#attempt(() => this.#findOutages());
+		if (outages === undefined) return this.#finish("failed", `${unfinished} The state of the routes is unknown.`, cause);
+		if (outages.length > 0) return this.#finish("failed", this.#describeDown(outages, isUnfinished), cause);
+
 		if (mustPause) return this.#finish("failed", `Paused, as failure_action says. ${unfinished}`, cause);
 		if (services.length === 0) return this.#finish("failed", "Failed before any service was replaced.", cause);
-		if (this.#targets.some(({ key }) => key in this.#journal.pending)) return this.#finish("failed", unfinished, cause);
+		if (isUnfinished) return this.#finish("failed", unfinished, cause);
 		return this.#finish("rolled-back", describeRollback(services), cause);
 	}
 
-	/** Keeps the failed containers for inspection, but sends the requests to the previous version where that still runs. */
-	async #pause(culprits: readonly Rollout[]): Promise<void> {
-		for (const rollout of culprits) {
-			const { target } = rollout;
-			const containers = await rollout.containers();
-			const previous = containers.filter((container) => isAmong(target.previous, container));
-			if (!previous.some(isRunning)) continue;
+	/** Ends everything that still keeps the visitors from the containers that run now. */
+	async #restoreRoutes(): Promise<void> {
+		const run = this.#run;
+		if (this.#sequence.hasStoppedOrphans) for (const orphans of this.#plan.orphans) await restartOrphans(orphans);
 
-			await returnToRotation(target, previous, this.#uninterrupted);
-			await setMaintenance(
-				target,
-				containers.filter((container) => !previous.includes(container)),
-				"pause",
-			);
-		}
+		run.journal.held.clear();
+		await run.journal.save();
+		await awaitDockerHealth(this.#plan.hosts, run, async () => {});
 	}
 
-	async #rollBackAll(culprits: readonly Rollout[]): Promise<void> {
-		// Overlapping versions go first, because that is quick. Recreated containers need their dependencies to start.
-		const overlapping = this.#begun.filter((rollout) => rollout instanceof StartFirst).reverse();
-		const urgent = overlapping.filter((rollout) => culprits.includes(rollout));
+	async #findOutages(): Promise<readonly Outage[]> {
+		const { routes, readyMs } = this.#run;
 
-		for (const rollout of new Set([...urgent, ...overlapping, ...this.#begun])) {
-			const { target } = rollout;
-			try {
-				const obstacle = await rollout.rollBack(this.#uninterrupted);
-				this.#fates.set(target, obstacle === undefined ? "rolled back" : `not rolled back, because ${obstacle}`);
-				if (obstacle === undefined || target.action === "job") this.#journal.settle(target.key);
-			} catch (error) {
-				// The other hosts are still rolled back.
-				this.#printError(error);
-				this.#fates.set(target, "the rollback failed");
-			}
+		// The previous version may need as long to start as any other, but one that was not restored will not come back.
+		const isRestored = [...this.#recovery.fates.values()].some((fate) => fate === "rolled back");
+		const { outages, gone } = await routes.findOutages(settleMs, this.#run, isRestored ? readyMs : settleMs);
+		const found = [...outages, ...gone.map((route) => ({ route, reason: "it has no instance" }))];
+		if (found.length > 0) return found;
+
+		// A service that has never run has no route to report.
+		const missing: Outage[] = [];
+		for (const { target } of this.#sequence.begun) {
+			const isKept = this.#recovery.fates.get(target) !== "rolled back";
+			if (isKept && target.hasRoute && target.service.replicas > 0 && !(await readContainers(target)).some(isRunning))
+				missing.push({ route: target.service.name + target.where, reason: "it has no running container" });
 		}
-
-		for (const target of this.#targets) {
-			if (this.#fates.has(target) || !target.service.definition.network_mode?.startsWith("service:")) continue;
-
-			await new StopFirst(target, this.#context).reattach(this.#uninterrupted).catch((error: unknown) => {
-				this.#printError(error);
-				this.#fates.set(target, "it has lost its network");
-				this.#journal.open(target.key, target.previous);
-			});
-		}
+		return missing;
 	}
 
-	#printError(error: unknown): void {
-		if (!(error instanceof DiscoError)) throw error;
-		const { output } = this.#context;
-		const isBadVersion = error instanceof BadVersion;
-		const message = isBadVersion ? error.message : output.redactor.redact(error.message);
-		const details = isBadVersion ? error.details : [];
+	#describeDown(outages: readonly Outage[], isUnfinished: boolean): string {
+		const command = (name: string, ...words: readonly string[]) => ["disco", name, this.#selection, ...words].filter(Boolean).join(" ");
+		const kept = this.#plan.targets.filter(({ key }) => key in this.#run.journal.pending);
+		const replaced = kept.filter(({ previous, obsolete }) => previous.some((each) => isRunning(each) && isAmong(obsolete, each)));
+		const upgraded = [...new Set(replaced.filter(({ hasNewImage }) => hasNewImage).map(({ service }) => service.name))];
 
-		output.line(`  ${message}${details.length === 0 ? "" : ". Its last output:"}`);
-		output.details(details);
+		const down = describeOutages(outages);
+		if (upgraded.length > 0) return `${down} To run the previous image again: ${command("rollback", ...upgraded)}`;
+		if (replaced.length > 0) return `${down} To bring it back, restore the previous Compose file, and run: ${command("deploy")}`;
+		if (isUnfinished) return `${down} No working version exists. Fix the cause, and run: ${command("deploy")}`;
+
+		const wasDown = outages.every(({ route }) => this.#run.routes.baseline.routes.get(route)?.probe?.State === "fails");
+		const reason = wasDown ? "It was down before, too." : "The previous version runs, but its data may have changed.";
+		return `${down} ${reason} Fix the cause, and run: ${command("deploy")}`;
+	}
+
+	/** Prints a failure instead of passing it on, because the remaining steps are still needed. */
+	async #attempt<Result>(step: () => Promise<Result>): Promise<Result | undefined> {
+		try {
+			return await step();
+		} catch (error) {
+			printError(error, this.#run.output);
+			return undefined;
+		}
 	}
 
 	async #finish(outcome: DeploymentResult["Outcome"], text: string, cause?: string): Promise<Report> {
-		const { output } = this.#context;
-		const changed = this.#targets.filter(({ action }) => action !== "none");
+		const { output, journal } = this.#run;
+		const { targets } = this.#plan;
+		const changed = targets.filter(({ action }) => action !== "none");
+
 		const verb = { deployed: "Deployed", "rolled-back": "Rolled back", failed: "Failed" }[outcome];
-		const summary =
-			cause === undefined ? `${verb} ${summarize(changed)}` : `${verb}: ${cause}. Change: ${summarize(changed)}`;
-		await this.#journal
-			.finish(outcome, summary)
+		const change = summarize(changed) || "the removal of orphans";
+		await journal
+			.finish(outcome, cause === undefined ? `${verb} ${change}` : `${verb}: ${cause}. Change: ${change}`)
 			.catch((error: unknown) => output.warn(`failed to record the result: ${errorMessage(error)}`));
 
 		const needsOverview = outcome === "failed" || (outcome === "rolled-back" && changed.length > 1);
 		if (needsOverview) output.line("Current state:");
 
 		const services: ServiceReport[] = [];
-		for (const target of this.#targets) {
+		for (const target of targets) {
 			// The report says so if a host does not respond.
-			const report = reportService(target, await target.host.containers(target.service.name).catch(() => undefined));
+			const report = reportService(target, await readContainers(target).catch(() => undefined));
 			services.push(report);
 			if (!needsOverview || target.action === "none") continue;
 
-			const fate =
-				this.#fates.get(target) ??
-				(this.#begun.some((each) => each.target === target) ? "not rolled back" : "untouched");
+			const hasBegun = this.#sequence.begun.some((each) => each.target === target);
+			const fate = this.#recovery.fates.get(target) ?? (hasBegun ? "not rolled back" : "untouched");
 			output.line(`  ${target.service.name}${target.where}: ${describeContainers(report.Containers)}; ${fate}`);
 		}
 		return { Outcome: outcome, Text: text, Services: services };

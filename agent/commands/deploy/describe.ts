@@ -1,18 +1,50 @@
 import type { ServiceReport } from "./output.ts";
-import { type Container, isRunning, listImages } from "./plan/container.ts";
-import { isReplacement } from "./plan/plan.ts";
+import { type Container, isRunning, listImages, serviceName } from "./plan/container.ts";
+import { isReplacement, rollbackObstacle } from "./plan/plan.ts";
+import type { Outage } from "./steps/routes.ts";
 import type { Target } from "./steps/target.ts";
 
-/** Returns the lines that announce an update. */
+const namesMax = 8;
+
+/** Returns the lines that announce an update: what changes, whether the versions overlap, and where a failure leads. */
 export function describeTarget(target: Target, all: readonly Target[]): readonly string[] {
 	const title = ({ service, where }: Target) => service.name + where;
 	const width = Math.max(...all.map((each) => title(each).length));
 	const heading = `${title(target).padEnd(width)}   ${describeChange(target)}`;
-	return target.reason === undefined ? [heading] : [heading, `  stop first, because ${target.reason}`];
+	if (!isReplacement(target.action)) return [heading];
+
+	const { changes, reason, obsolete, service } = target;
+	const previousNames = [...new Set(obsolete.map(serviceName))].filter((name) => name !== service.name);
+	const details = [
+		previousNames.length > 0 && `takes over from ${previousNames.join(", ")}, which the file no longer has`,
+		changes.variables.length > 0 && `changed variables: ${listSome(changes.variables)}`,
+		changes.mounts.length > 0 && `changed mounts: ${listSome(changes.mounts)}`,
+		reason === undefined ? "start first, next to the previous version" : `stop first, because ${reason}`,
+		`after a failure: ${describeFailureAction(target)}`,
+	];
+	return [heading, ...details.flatMap((line) => (line ? `  ${line}` : []))];
+}
+
+function listSome(names: readonly string[]): string {
+	return names.slice(0, namesMax).join(", ") + (names.length > namesMax ? ` and ${names.length - namesMax} more` : "");
+}
+
+function describeFailureAction(target: Target): string {
+	const { action, service, previous, containers, dataPath } = target;
+	if (service.failureAction === "pause" || service.failureAction === "continue")
+		return `${service.failureAction}, as failure_action says`;
+	if (containers.length === 0) return "the new containers are removed";
+	if (!previous.some(isRunning)) return "no rollback, because the previous version is not running";
+	if (action === "start-first") return "the previous containers keep serving";
+
+	const obstacle = rollbackObstacle(target);
+	if (obstacle !== undefined) return `no rollback, because ${obstacle}`;
+	return `the previous version starts again${dataPath === undefined ? "" : ", but its volumes are not restored"}`;
 }
 
 function describeChange(target: Target): string {
 	const { action, service, containers } = target;
+	if (target.isImageUnknown) return `${service.image}; whether it changes is known only after the build or pull`;
 	if (action === "none") return "unchanged";
 	if (action === "job") return `${service.image}, runs to completion`;
 
@@ -22,7 +54,7 @@ function describeChange(target: Target): string {
 }
 
 function describeVersion({ action, obsolete, service, hasNewImage }: Target): string {
-	if (!isReplacement(action)) return service.image;
+	if (!isReplacement(action) || obsolete.length === 0) return service.image;
 	if (listImages(obsolete) !== service.image) return `${listImages(obsolete)} -> ${service.image}`;
 	return `${service.image} with ${hasNewImage ? "a new image" : "new settings"}`;
 }
@@ -43,6 +75,11 @@ export function describeRollback(targets: readonly Target[]): string {
 
 	const serving = listImages(retagged.flatMap(({ previous }) => previous));
 	return `Rolled back: ${serving} is serving. The Compose project still names ${wanted[0]}.`;
+}
+
+export function describeOutages(outages: readonly Outage[]): string {
+	const texts = outages.slice(0, 3).map(({ route, reason }) => `${route} is down: ${reason}.`);
+	return [...texts, ...(outages.length > 3 ? [`${outages.length - 3} more routes are down.`] : [])].join(" ");
 }
 
 export function describeContainers(containers: ServiceReport["Containers"]): string {

@@ -4,6 +4,7 @@ import type { DeploymentResult } from "../../../lib/deployments.ts";
 import type { CommandIo } from "../command.ts";
 import { jsonText } from "../output/format.ts";
 import { createWaiting } from "../output/progress.ts";
+import type { Release } from "./plan/releases.ts";
 import { Redactor } from "./redactor.ts";
 
 const detailLengthMax = 500;
@@ -23,6 +24,8 @@ export interface Report {
 	readonly Outcome: DeploymentResult["Outcome"] | "unchanged" | "planned" | "refused";
 	readonly Text: string;
 	readonly Services: readonly ServiceReport[];
+	/** Only for `disco rollback -list`. */
+	readonly Releases?: readonly Release[];
 }
 
 /** Prints the progress. With `-format json` it goes to stderr, and stdout gets one document at the end. */

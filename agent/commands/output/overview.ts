@@ -8,7 +8,7 @@ const groups: readonly {
 	{
 		title: "Services and traffic",
 		main: ["services", "routes", "deploy", "dns", "maint"],
-		more: ["catalog", "connect"],
+		more: ["rollback", "catalog", "connect"],
 	},
 	{ title: "Keys", main: ["kv", "lock"], more: ["watch"] },
 	{

@@ -1,5 +1,6 @@
 import {
 	type InstanceProbe,
+	type InstanceTraffic,
 	probeTokenLengthMax,
 	type RouteTrafficDetail,
 	type TrafficHistory,
@@ -56,7 +57,7 @@ export const routeTrafficBody = objectOf(
 /** Completes a route in a balancer's response. */
 export function routeTrafficOf(given: ReturnType<typeof routeTrafficBody>): RouteTrafficDetail {
 	const Instances = given.Instances?.map(
-		({ ID, Node, InRotation = false, Ejected = false, StandsBy, Reachable, Counts, Probe, Role }) => ({
+		({ ID, Node, InRotation = false, Ejected = false, StandsBy, Reachable, Counts, Probe, Role }): InstanceTraffic => ({
 			ID: short(ID),
 			Node: short(Node),
 			InRotation,

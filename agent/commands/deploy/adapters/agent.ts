@@ -1,11 +1,12 @@
 import { type Client, isClientError, kvText } from "../../../../client/index.ts";
 import type { TrafficReport } from "../../../../lib/api/index.ts";
-import { containerKey } from "../../../../lib/container-instances.ts";
+import { containerKey, isStartingCheck } from "../../../../lib/container-instances.ts";
 import {
 	type DeploymentProgress,
 	type DeploymentResult,
 	deploymentKey,
 	parseProgress,
+	releasesKey,
 	replacementReason,
 } from "../../../../lib/deployments.ts";
 import { hasAddress } from "../../../../registrator/route-keys.ts";
@@ -33,15 +34,16 @@ export class DirectAgent {
 		this.#maintenance = maintenance;
 	}
 
-	/** Returns the node, and the IDs of all nodes in its cluster. Fails without a quorum. */
-	async identify(): Promise<{ node: string; id: string; clusterIds: readonly string[] }> {
+	/** Returns the node, and the IDs and names of all nodes in its cluster. Fails without a quorum. */
+	async identify(): Promise<{ node: string; id: string; clusterIds: readonly string[]; nodes: readonly string[] }> {
 		const { value: nodes } = await this.#client.catalog.nodes(reading).catch((error: unknown) => {
 			if (!isClientError(error) || !/leader|quorum/i.test(error.message)) throw error;
 			throw deployError("the cluster has no quorum, so no server leads; disco status says which servers are missing");
 		});
 
 		const { NodeName, NodeID } = (await this.#client.agent.self()).Config;
-		return { node: NodeName, id: NodeID, clusterIds: [NodeID, ...nodes.map(({ ID }) => ID)] };
+		const clusterIds = [NodeID, ...nodes.map(({ ID }) => ID)];
+		return { node: NodeName, id: NodeID, clusterIds, nodes: nodes.map(({ Node }) => Node) };
 	}
 
 	async instances(): Promise<readonly Instance[]> {
@@ -50,13 +52,18 @@ export class DirectAgent {
 
 		return services.map(({ ID, Service, Meta, Tags }) => {
 			const checks = critical.filter(({ ServiceID }) => ServiceID === ID);
-			const failing = checks.find(({ Notes }) => Notes !== replacementReason);
+			const failing = checks.find((check) => check.Notes !== replacementReason && !isStartingCheck(check));
+
+			const meta = Object.entries(Meta ?? {});
+			const tags = (Tags ?? []).filter((tag) => tag.startsWith("urlprefix-"));
+			const addresses = meta.flatMap(([key, value]) => (/^route(?:_\d+)?$/i.test(key) ? value : []));
 			return {
 				id: ID,
 				service: Service,
 				container: Meta?.[containerKey]?.split(":").at(-1) ?? ID.split(":")[1] ?? "",
-				hasRoute:
-					hasAddress(new Map(Object.entries(Meta ?? {}))) || (Tags ?? []).some((tag) => tag.startsWith("urlprefix-")),
+				hasRoute: hasAddress(new Map(meta)) || tags.length > 0,
+				isHttp: [...addresses, ...tags].some((text) => !/^(?:tcp|tls):|proto=tcp/i.test(text)),
+				isStarting: checks.some(isStartingCheck),
 				isDraining: checks.some(({ Notes }) => Notes === replacementReason),
 				...(failing && { failingCheck: `${failing.Name}: ${failing.Output || failing.Notes}` }),
 			};
@@ -67,13 +74,18 @@ export class DirectAgent {
 		return this.#maintenance.set(ids, mode);
 	}
 
-	/** Asks all balancers. The silence of a machine that has failed or left does not count. */
-	async traffic(services: readonly string[]): Promise<TrafficReport> {
-		const report = await this.#client.consumers.traffic({ Services: services });
+	/** Asks all balancers, and with a token for probes. The silence of a machine that has failed or left does not count. */
+	async traffic(services: readonly string[], probe?: string): Promise<TrafficReport> {
+		const report = await this.#client.consumers.traffic({ Services: services, ...(probe && { Probe: probe }) });
 		if (report.Silent.length === 0) return report;
 
 		const gone = (await this.#client.agent.members()).filter(({ Status }) => Status !== aliveStatus);
 		return { ...report, Silent: report.Silent.filter((node) => !gone.some(({ Name }) => Name === node)) };
+	}
+
+	/** Returns the last hour of the routes of these services. */
+	recentTraffic(services: readonly string[]): Promise<TrafficReport> {
+		return this.#client.consumers.traffic({ Services: services, View: "summary" });
 	}
 
 	async routeProblems(services: readonly string[]): Promise<readonly string[]> {
@@ -99,6 +111,16 @@ export class DirectAgent {
 
 	async writeResult(project: string, result: DeploymentResult, author: string): Promise<void> {
 		await this.#client.kv.put(deploymentKey(project, "result"), JSON.stringify(result), { note: result.Text, author });
+	}
+
+	/** Returns the text of the project's record of releases, which is empty if it has none. */
+	async readReleases(project: string): Promise<string> {
+		const { value: pair } = await this.#client.kv.get(releasesKey(project), reading);
+		return pair ? kvText(pair) : "";
+	}
+
+	async writeReleases(project: string, text: string): Promise<void> {
+		await this.#client.kv.put(releasesKey(project), text);
 	}
 
 	/** Ends the holds, and releases the lock. */

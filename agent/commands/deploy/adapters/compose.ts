@@ -1,7 +1,8 @@
+import { dirname } from "node:path";
 import { errorMessage } from "../../../../lib/errors.ts";
 import { deployError } from "../errors.ts";
 import { type Container, isRunning, serviceName } from "../plan/container.ts";
-import { type Project, parseProject } from "../plan/project.ts";
+import { type Project, parseProject, type Service } from "../plan/project.ts";
 import type { DockerCli } from "./docker-cli.ts";
 
 const withLocalImages = ["--no-build", "--pull=never"];
@@ -15,27 +16,67 @@ const progressLine = /^\s*(?:DRY-RUN MODE -\s+)?(Container|Network|Volume|Image)
 /** The user's Compose, for one project on one host. */
 export class Compose {
 	readonly #cli: DockerCli;
-	readonly #command: readonly string[];
+	readonly #options: readonly string[];
+	readonly #config: string | undefined;
 
-	constructor(cli: DockerCli, options: readonly string[]) {
+	/** `config` takes the place of the user's files. It has secrets, so Compose reads it from its input. */
+	constructor(cli: DockerCli, options: readonly string[], config?: string) {
 		this.#cli = cli;
-		this.#command = ["compose", "--ansi=never", ...options];
+		this.#options = options;
+		this.#config = config;
 	}
 
 	/** Returns the selected services with their dependencies, and Compose's warnings, such as those about unset variables. */
 	async read(selected: readonly string[]): Promise<{ project: Project; warnings: readonly string[] }> {
-		const args = [...this.#command, "config", "--format=json", "--", ...selected];
-		const { stdout, stderr } = await this.#cli.run(args).catch((error: unknown) => {
+		const warnings = new Set<string>();
+
+		// The other services say which ones are jobs, and which depend on the selected ones.
+		const readWhole = () =>
+			this.#readConfig([]).catch((error: unknown) => {
+				warnings.add(`services that depend on the selected ones are unknown: ${errorMessage(error)}`);
+				return undefined;
+			});
+		const [{ stdout, stderr }, whole] = await Promise.all([
+			this.#readConfig(selected),
+			selected.length === 0 ? undefined : readWhole(),
+		]);
+
+		for (const line of withoutLogFields(stderr).split("\n").filter(Boolean)) warnings.add(line);
+		const project = parseProject(stdout, whole?.stdout);
+		await this.#requireVersionFor(project);
+		return { project, warnings: [...warnings] };
+	}
+
+	/** Returns the names of all services, also those of inactive profiles. */
+	async listServices(): Promise<readonly string[]> {
+		const { stdout } = await this.#run(["--profile=*", "config", "--services"]);
+		return stdout.split("\n").map((line) => line.trim());
+	}
+
+	/** Returns a Compose for the same project, in which these services have the given images. */
+	async withImages(services: readonly Service[]): Promise<Compose> {
+		if (services.length === 0) return this;
+
+		const config = JSON.parse((await this.#readConfig(services.map(({ name }) => name))).stdout);
+		for (const { name, image } of services) Object.assign(config.services[name], { image, build: undefined, pull_policy: undefined });
+
+		// The project's directory has the `.env` from which secrets may come.
+		const file = this.#options.find((option) => option.startsWith("--file="))?.slice("--file=".length);
+		const others = this.#options.filter((option) => !option.startsWith("--file="));
+		const options = ["--file=-", `--project-directory=${dirname(file ?? ".")}`, ...others];
+		return new Compose(this.#cli, options, JSON.stringify(config));
+	}
+
+	#readConfig(selected: readonly string[]): Promise<{ stdout: string; stderr: string }> {
+		return this.#run(["config", "--format=json", "--", ...selected]).catch((error: unknown) => {
 			const isMissing = /unknown (?:flag|command)|not a docker command/.test(errorMessage(error));
 			const reason = isMissing ? "install the Compose plugin of Docker" : withoutLogFields(errorMessage(error));
 			throw deployError(`failed to read the Compose project: ${reason}`);
 		});
+	}
 
-		const project = parseProject(stdout);
-		await this.#requireVersionFor(project);
-
-		const warnings = new Set(withoutLogFields(stderr).split("\n").filter(Boolean));
-		return { project, warnings: [...warnings] };
+	#run(words: readonly string[], signal?: AbortSignal): Promise<{ stdout: string; stderr: string }> {
+		return this.#cli.run(["compose", "--ansi=never", ...this.#options, ...words], signal, this.#config);
 	}
 
 	/**
@@ -48,9 +89,12 @@ export class Compose {
 			const count = containers.filter((container) => serviceName(container) === name).length;
 			return `--scale=${name}=${definition.container_name === undefined ? Math.max(count, replicas) : 1}`;
 		});
-		const up = ["up", "--no-start", ...withLocalImages, ...scales, "--", ...services.map(({ name }) => name)];
-		const { stdout, stderr } = await this.#cli
-			.run([...this.#command, "--dry-run", "--progress=plain", ...up])
+		const names = services.map(({ name }) => name);
+		const skipsDependencies = services.some(({ definition }) =>
+			Object.keys(definition.depends_on ?? {}).some((dependency) => !names.includes(dependency)),
+		);
+		const up = ["up", "--no-start", ...(skipsDependencies ? ["--no-deps"] : []), ...withLocalImages, ...scales, "--", ...names];
+		const { stdout, stderr } = await this.#run(["--dry-run", "--progress=plain", ...up])
 			.catch((error: unknown) => {
 				const lines = withoutLogFields(errorMessage(error)).split("\n");
 				const reason = lines.filter((line) => !progressLine.test(line)).join("\n");
@@ -79,7 +123,7 @@ export class Compose {
 	/** Pulls or builds the images of these services, whatever their `pull_policy` is. */
 	async fetchImages(how: "pull" | "build", services: readonly string[], signal: AbortSignal): Promise<void> {
 		const command = how === "pull" ? ["--progress=quiet", "pull", "--policy=always"] : ["--progress=plain", "build"];
-		await this.#cli.run([...this.#command, ...command, "--", ...services], signal).catch((error: unknown) => {
+		await this.#run([...command, "--", ...services], signal).catch((error: unknown) => {
 			// We build such an image ourselves.
 			const advice = /^.*must be built from source.*\n?(?: +docker compose build .*\n?)?/m;
 			throw deployError(withoutLogFields(errorMessage(error)).replace(advice, ""));
@@ -92,7 +136,7 @@ export class Compose {
 	 */
 	async buildForOnePlatform({ services }: Project, service: string, signal: AbortSignal): Promise<void> {
 		const names = services.map(({ name }) => name);
-		const { stdout } = await this.#cli.run([...this.#command, "config", "--format=json", "--", ...names], signal);
+		const { stdout } = await this.#run(["config", "--format=json", "--", ...names], signal);
 
 		const config = JSON.parse(stdout) as { services: Record<string, { build?: { platforms?: unknown } }> };
 		for (const { build } of Object.values(config.services)) delete build?.platforms;
@@ -114,7 +158,7 @@ export class Compose {
 	/** Is quiet, so that Compose writes to no closed pipe, and completes its work if we are killed. */
 	async up(service: string, options: readonly string[]): Promise<void> {
 		const up = ["up", "--detach", "--no-deps", ...withLocalImages, ...options, "--", service];
-		await this.#cli.run([...this.#command, "--progress=quiet", ...up]);
+		await this.#run(["--progress=quiet", ...up]);
 	}
 
 	async #requireVersionFor({ services }: Project): Promise<void> {

@@ -38,9 +38,29 @@ export class Engine {
 		return this.#json<Image>("GET", `/images/${encodeURIComponent(name)}/json`).catch(unlessMissing);
 	}
 
-	/** Does nothing if the image no longer exists. */
-	async tagImage(id: string, repository: string, tag: string): Promise<void> {
-		await this.#call("POST", `/images/${id}/tag?repo=${repository}&tag=${tag}`).catch(unlessMissing);
+	/** Returns false if the image no longer exists. */
+	async tagImage(id: string, name: string): Promise<boolean> {
+		const [repository, tag] = name.split(":");
+		const response = await this.#call("POST", `/images/${id}/tag?repo=${repository}&tag=${tag}`).catch(unlessMissing);
+		return response !== undefined;
+	}
+
+	/** Returns all names of the images that have a name with this pattern. */
+	async imageNames(pattern: string): Promise<readonly string[]> {
+		const filters = encodeURIComponent(JSON.stringify({ reference: [pattern] }));
+		const images = await this.#json<{ RepoTags: string[] | null }[]>("GET", `/images/json?filters=${filters}`);
+		return images.flatMap(({ RepoTags }) => RepoTags ?? []);
+	}
+
+	/** Docker deletes the image with its last name, and refuses that while a container uses it. */
+	async removeImageName(name: string): Promise<void> {
+		await this.#call("DELETE", `/images/${encodeURIComponent(name)}`).catch(unlessMissing);
+	}
+
+	/** Returns the command lines of a running container's processes. */
+	async processes(id: string): Promise<readonly string[]> {
+		const { Processes } = await this.#json<{ Processes: string[][] | null }>("GET", `/containers/${id}/top`);
+		return (Processes ?? []).map((columns) => columns.at(-1) ?? "");
 	}
 
 	/** Returns the host's time, by which Docker dates log lines. */
@@ -77,10 +97,18 @@ export class Engine {
 		await this.#call("POST", `/containers/${id}/start`);
 	}
 
-	async stopAndRemove({ Id, Config }: Container): Promise<void> {
-		const timeoutMs = responseMs + 1_000 * Math.max(0, Config.StopTimeout ?? 0);
-		await this.#call("POST", `/containers/${Id}/stop`, undefined, timeoutMs).catch(unlessMissing);
-		await this.#call("DELETE", `/containers/${Id}`).catch(unlessMissing);
+	async stop({ Id, Config }: Container): Promise<void> {
+		await this.#call("POST", `/containers/${Id}/stop`, undefined, stopTimeoutMs(Config)).catch(unlessMissing);
+	}
+
+	/** Docker completes this even if we are gone. */
+	async restart({ Id, Config }: Container): Promise<void> {
+		await this.#call("POST", `/containers/${Id}/restart`, undefined, stopTimeoutMs(Config));
+	}
+
+	async stopAndRemove(container: Container): Promise<void> {
+		await this.stop(container);
+		await this.#call("DELETE", `/containers/${container.Id}`).catch(unlessMissing);
 	}
 
 	/** Returns a tar archive with the file. */
@@ -92,8 +120,8 @@ export class Engine {
 		await this.#call("PUT", `/containers/${id}/archive?path=${encodeURIComponent(directory)}`, archive);
 	}
 
-	/** Starts a hook. Returns a function that reads its exit code, which is null while it runs. */
-	async startHook(id: string, hook: Hook): Promise<() => Promise<number | null>> {
+	/** Starts a command in a container. Returns a function that reads its exit code, which is null while it runs. */
+	async startCommand(id: string, hook: Hook): Promise<() => Promise<number | null>> {
 		const { Id } = await this.#json<{ Id: string }>("POST", `/containers/${id}/exec`, {
 			Cmd: hook.command,
 			User: hook.user,
@@ -139,6 +167,10 @@ export class Engine {
 		const reason = isJson ? (JSON.parse(content.toString()) as { message: string }).message : statusMessage;
 		throw new DiscoError(statusCode === 404 ? "DOCKER_NOT_FOUND" : "DOCKER_REFUSED", `${this.#name}: ${reason}`);
 	}
+}
+
+function stopTimeoutMs({ StopTimeout = 0 }: Container["Config"]): number {
+	return responseMs + 1_000 * Math.max(0, StopTimeout);
 }
 
 function unlessMissing(error: unknown): undefined {

@@ -12,6 +12,8 @@ import { openTunnel } from "./tunnel.ts";
 /** A Docker engine with its agent. */
 export interface Host {
 	readonly node: string;
+	/** The names of all nodes in its cluster. */
+	readonly nodes: readonly string[];
 	readonly engine: Engine;
 	readonly compose: Compose;
 	readonly agent: DeployAgent;

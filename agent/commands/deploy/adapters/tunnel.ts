@@ -18,8 +18,9 @@ import { Engine } from "./engine.ts";
 import { Maintenance } from "./maintenance.ts";
 import { rescue } from "./rescue.ts";
 
-/** Changes with each incompatible change of `Tunnel`. */
-const protocol = 2;
+/** Changes whenever the command needs more of `Tunnel`. The container also serves the command of 0.5.0. */
+const protocol = 3;
+const oldestProtocol = 2;
 /** Both ends send an empty line this often, and give up after `silenceMs` without a line. */
 const heartbeatMs = 2_000;
 const silenceMs = 30_000;
@@ -83,10 +84,13 @@ export function openTunnel(cli: DockerCli, container: string, hostName: string):
 		instances: remote("instances"),
 		setMaintenance: remote("setMaintenance"),
 		traffic: remote("traffic"),
+		recentTraffic: remote("recentTraffic"),
 		routeProblems: remote("routeProblems"),
 		readLock: remote("readLock"),
 		writeLock: remote("writeLock"),
 		writeResult: remote("writeResult"),
+		readReleases: remote("readReleases"),
+		writeReleases: remote("writeReleases"),
 		guard: remote("guard"),
 		async close() {
 			if (failure === undefined) await remote("close")().finally(() => end("the connection was closed"));
@@ -96,7 +100,8 @@ export function openTunnel(cli: DockerCli, container: string, hostName: string):
 
 /** Runs in disco's container until the command is gone, and then releases what that has held or stopped. */
 export async function serveTunnel(version: number, io: CommandIo): Promise<void> {
-	if (version !== protocol) throw deployError("the command and the container need the same version of disco");
+	if (version < oldestProtocol || version > protocol)
+ throw deployError("the command and the container need the same version of disco");
 
 	const [client, maintainer] = [toolClient("balancer", io), toolClient("registrator", io)];
 	const maintenance = new Maintenance(maintainer);

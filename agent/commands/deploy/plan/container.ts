@@ -25,16 +25,19 @@ export interface Container {
 		readonly Image: string;
 		readonly Hostname: string;
 		readonly StopTimeout?: number;
+		readonly Healthcheck?: { readonly Test?: readonly string[] | null; readonly Timeout?: number } | null;
+		readonly Shell?: readonly string[] | null;
 	};
 	readonly HostConfig: {
 		readonly NetworkMode: string;
 		readonly PidMode: string;
 		readonly IpcMode: string;
 		readonly Binds?: readonly string[] | null;
+		readonly PortBindings?: Readonly<Record<string, readonly { readonly HostPort?: string }[] | null>> | null;
 		readonly VolumesFrom?: readonly string[] | null;
 		readonly Mounts?: readonly { Type: string; Source?: string; Target: string }[] | null;
 	};
-	readonly Mounts: readonly { Type: string; Name?: string; Destination: string; RW: boolean }[];
+	readonly Mounts: readonly { Type: string; Name?: string; Source?: string; Destination: string; RW: boolean }[];
 	readonly NetworkSettings: { readonly Networks: Readonly<Record<string, Readonly<Record<string, unknown>>>> };
 }
 
@@ -44,6 +47,9 @@ export interface Instance {
 	readonly service: string;
 	readonly container: string;
 	readonly hasRoute: boolean;
+	readonly isHttp: boolean;
+	/** Whether Docker's health check has not decided yet. That does not count as a failing check. */
+	readonly isStarting: boolean;
 	/** Whether a deployment has put it into maintenance. */
 	readonly isDraining: boolean;
 	/** The name and the output of another check that is critical. */
@@ -52,6 +58,7 @@ export interface Instance {
 
 export const isRunning = ({ State }: Container) => State.Status === "running";
 export const isUnstarted = ({ State }: Container) => State.Status === "created";
+export const isStarting = (container: Container) => isRunning(container) && container.State.Health?.Status === "starting";
 export const hasCompleted = ({ State }: Container) => State.Status === "exited" && State.ExitCode === 0;
 export const shortId = ({ Id }: Container) => Id.slice(0, 12);
 export const serviceName = ({ Config }: Container) => Config.Labels?.["com.docker.compose.service"] ?? "";
@@ -71,7 +78,14 @@ export function variablesOf(config: ContainerConfig | null | undefined): Readonl
 	return Object.fromEntries(pairs.map(([name = "", value = ""]) => [name, value]));
 }
 
-/** Names the images of containers. One that was restored after its tag had moved has only an ID. */
+/** Returns the addresses of the running containers, as text that can be compared. */
+export function listAddresses(containers: readonly Container[]): string {
+	const endpoints = containers.filter(isRunning).flatMap(({ NetworkSettings }) => Object.values(NetworkSettings.Networks));
+	const addresses = endpoints.flatMap(({ IPAddress, GlobalIPv6Address }) => [IPAddress, GlobalIPv6Address]);
+	return addresses.filter(Boolean).sort().join();
+}
+
+/** Names the images of containers. One that was restored after its tag had moved may have only an ID. */
 export function listImages(containers: readonly Container[]): string {
 	const names = containers.map(({ Config }) => Config.Image.replace(/^sha256:(\w{12})\w+$/, "$1"));
 	return [...new Set(names)].join(" and ");

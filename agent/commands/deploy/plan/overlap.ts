@@ -1,42 +1,21 @@
-import { type Container, type Image, variablesOf } from "./container.ts";
-import type { Service } from "./project.ts";
+import type { Container } from "./container.ts";
+import { newLabels, routeLabel } from "./labels.ts";
+import { anonymousVolumes, isSharedAlready, type Versions, writablePaths } from "./mounts.ts";
 
-/** The new and the previous version of a service on one host. */
-export interface Versions {
-	readonly service: Service;
-	readonly image: Image | undefined;
-	readonly containers: readonly Container[];
-}
-
-const routeLabel = /^SERVICE_(?:\d+_)?ROUTE(?:_\d+)?$/i;
-
-/** Returns why two versions must not run at the same time, or undefined if they may. */
-export function overlapObstacle(versions: Versions, hasRoute: boolean): string | undefined {
+/**
+ * Returns why two versions must not run at the same time, or undefined if they may. `peers` are the containers that show
+ * whether the application can share its data.
+ */
+export function overlapObstacle(versions: Versions, hasRoute: boolean, peers: readonly Container[]): string | undefined {
 	const { order } = versions.service;
 	const conflict = findConflict(versions);
 	if (conflict !== undefined || order === "start-first") return conflict;
 	if (order === "stop-first") return "its update_config says so";
 
 	const advice = "(order: start-first overrides this)";
-	const mount = writableMount(versions);
-	if (mount !== undefined) return `it can write to ${mount} ${advice}`;
+	const path = writablePaths(versions).find((each) => !isSharedAlready(each, versions, peers));
+	if (path !== undefined) return `it can write to ${path} ${advice}`;
 	return hasRoute ? undefined : `it has no route ${advice}`;
-}
-
-/** Returns a path at which one of the versions may keep data. */
-export function writableMount(versions: Versions): string | undefined {
-	const { volumes = [], volumes_from = [] } = versions.service.definition;
-	const declared = volumes.find(({ type, read_only }) => !read_only && type !== "tmpfs" && type !== "image");
-	const mounted = versions.containers.flatMap(({ Mounts }) => Mounts).find(({ Type, RW }) => RW && Type !== "tmpfs");
-	const lender = volumes_from.find((source) => !source.endsWith(":ro"));
-
-	return (
-		declared?.target ?? mounted?.Destination ?? anonymousVolume(versions) ?? (lender && `the volumes of ${lender}`)
-	);
-}
-
-export function declaresRoute(versions: Versions): boolean {
-	return labelsOf(versions).some(([name]) => routeLabel.test(name));
 }
 
 function findConflict(versions: Versions): string | undefined {
@@ -51,11 +30,11 @@ function findConflict(versions: Versions): string | undefined {
 	);
 	if (hasAddress || mac_address !== undefined) return "it has a fixed address";
 
-	const volume = anonymousVolume(versions);
+	const [volume] = anonymousVolumes(versions);
 	if (volume !== undefined) return `an additional container would not get its anonymous volume ${volume}`;
 	if (pre_start !== undefined) return "Compose skips pre_start while a replica runs";
 
-	const labels = labelsOf(versions);
+	const labels = newLabels(versions);
 	if (labels.some(([name]) => /^SERVICE_(?:\d+_)?ID$/i.test(name))) return "it has a fixed SERVICE_ID";
 
 	const hasTcpName = labels.some(([name, value]) => routeLabel.test(name) && /tcp:\/\/[^:]/i.test(value));
@@ -63,26 +42,4 @@ function findConflict(versions: Versions): string | undefined {
 		([name, value]) => /^SERVICE_.*_BALANCE$/i.test(name) && /^(?:true|1|on|yes)$/i.test(value),
 	);
 	return hasTcpName && !isBalanced ? "its TCP name leads to a single instance" : undefined;
-}
-
-function anonymousVolume({ service, image }: Versions): string | undefined {
-	const { volumes = [], tmpfs = [] } = service.definition;
-	const declared = volumes.find(({ type, source }) => type === "volume" && !source);
-
-	const plainPath = (path: string) => path.replace(/\/*(?::.*)?$/, "");
-	const covered = [...volumes.map(({ target }) => target), ...tmpfs].map(plainPath);
-	return (
-		declared?.target ?? Object.keys(image?.Config?.Volumes ?? {}).find((path) => !covered.includes(plainPath(path)))
-	);
-}
-
-/** Returns the variables and labels of the new version that have a value. The registrator reads both. */
-function labelsOf({ service: { definition }, image }: Versions): readonly (readonly [string, string])[] {
-	const all = {
-		...variablesOf(image?.Config),
-		...definition.environment,
-		...image?.Config?.Labels,
-		...definition.labels,
-	};
-	return Object.entries(all).flatMap(([name, value]) => (value ? [[name, value] as const] : []));
 }

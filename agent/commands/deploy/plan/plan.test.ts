@@ -4,7 +4,7 @@ import { type Container, listNames } from "./container.ts";
 import { type HostState, planHost } from "./plan.ts";
 import { type Definition, parseProject } from "./project.ts";
 import { planRescue } from "./rescue.ts";
-import { assess, balancersWithout } from "./traffic.ts";
+import { balancersWithout } from "./readings.ts";
 
 const routed = { image: "shop", environment: { SERVICE_5000_ROUTE: "shop.test" } };
 const startFirst = { deploy: { update_config: { order: "start-first" } } };
@@ -32,6 +32,8 @@ function plan(services: Record<string, Definition>, state: Partial<HostState> = 
 		images,
 		instances: [],
 		pending: {},
+		orphans: [],
+		removesOrphans: false,
 	};
 	return planHost(parseProject(JSON.stringify({ name: "shop", services })), { ...host, ...state });
 }
@@ -115,30 +117,7 @@ describe("a recreation that was cut off", () => {
 	});
 });
 
-describe("the traffic of a new version", () => {
-	const counts = (errors: number, total: number, meanMs = 10) => ({
-		...noCounts,
-		Requests: total,
-		Responses: total,
-		ServerErrors: errors,
-		ResponseMs: total * meanMs,
-		SlowestMs: meanMs,
-	});
-
-	it.each([
-		["good", counts(0, 50), counts(0, 50), false],
-		["good", counts(40, 50), counts(40, 50), false],
-		["unknown", counts(0, 2), counts(0, 2), false],
-		["suspect", counts(2, 2), counts(0, 2), false],
-		["failing", counts(5, 5), counts(0, 5), false],
-		["failing", counts(5, 5), noCounts, false],
-		["failing", counts(30, 100), counts(0, 100), false],
-		["slow", counts(0, 50, 2_000), counts(0, 50), true],
-		["hanging", { ...noCounts, Requests: 4 }, counts(0, 50), true],
-	])("is %s in case %#", (state, own, previous, isEjected) => {
-		expect(assess({ own, previous, isEjected, isSimultaneous: true }).state).toBe(state);
-	});
-
+describe("the rotation of a new version", () => {
 	it("needs every balancer, also a silent one", () => {
 		const balancer = (Node: string, InRotation: boolean) => ({
 			Node,

@@ -1,21 +1,31 @@
 import type { DeploymentProgress } from "../../../../lib/deployments.ts";
+import { findApplication } from "./application.ts";
+import { type Changes, findChanges } from "./changes.ts";
 import {
 	type Container,
 	hasCompleted,
 	type Image,
 	type Instance,
 	instancesOf,
+	isAmong,
 	isRunning,
 	serviceName,
 	shortId,
 } from "./container.ts";
-import { declaresRoute, overlapObstacle, writableMount } from "./overlap.ts";
+import { declaresRoute } from "./labels.ts";
+import { findMovedData, writablePaths } from "./mounts.ts";
+import { overlapObstacle } from "./overlap.ts";
 import type { Project, Service } from "./project.ts";
+import { findPredecessors } from "./renames.ts";
 
 /** The state of the project on one host. */
 export interface HostState {
 	readonly node: string;
+	/** All containers of the project, also those of services that are not selected. */
 	readonly containers: readonly Container[];
+	/** The containers whose services are no longer in the Compose file. */
+	readonly orphans: readonly Container[];
+	readonly removesOrphans: boolean;
 	/** The names of the containers that `docker compose up` would recreate. */
 	readonly outdated: ReadonlySet<string>;
 	readonly images: ReadonlyMap<string, Image | undefined>;
@@ -32,26 +42,40 @@ export interface Update {
 	readonly action: "none" | "job" | "start" | "start-first" | "stop-first";
 	/** Why it stops first. */
 	readonly reason: string | undefined;
+	/** Its containers, and those that it had under its previous name. */
 	readonly containers: readonly Container[];
 	/** The containers that are gone after the update, because they are outdated or too many. */
 	readonly obsolete: readonly Container[];
 	/** The containers that a rollback returns to. An interrupted run has started the others. */
 	readonly previous: readonly Container[];
+	/** Whether an interrupted or failed run has left it unfinished. */
+	readonly isResumed: boolean;
 	readonly hasNewImage: boolean;
+	readonly changes: Changes;
 	/** Whether the previous version has a route, and whether the new one must have one. */
 	readonly hadRoute: boolean;
 	readonly hasRoute: boolean;
 	/** A path at which the new version may migrate data. */
 	readonly dataPath: string | undefined;
+	/** Whether the previous image may be unable to read that data. */
+	readonly isDatabaseUpgrade: boolean;
+	/** Describes the writable mounts that would get another source. */
+	readonly movedData: readonly string[];
 }
 
-/** Returns an update for each service, in the project's order. Pure. */
+/** Returns an update for each selected service, in the project's order. Pure. */
 export function planHost(project: Project, host: HostState): readonly Update[] {
+	const application = findApplication(project, host.containers, host.instances);
+
 	const updates: Update[] = [];
 	for (const service of project.services) {
 		const restartsIt = ({ service: other, action }: Update) =>
 			service.definition.depends_on?.[other.name]?.restart === true && isReplacement(action);
-		updates.push(planService(service, host, updates.some(restartsIt)));
+		const taken = updates.flatMap(({ containers }) => containers);
+		const orphans = host.orphans.filter((orphan) => !isAmong(taken, orphan));
+
+		const traits = { mustRestart: updates.some(restartsIt), isApplication: application.has(service.name) };
+		updates.push(planService(service, project, { ...host, orphans }, traits));
 	}
 
 	// A job also runs before each change of a service that waits for it.
@@ -66,25 +90,49 @@ export function isReplacement(action: Update["action"]): boolean {
 	return action === "start-first" || action === "stop-first";
 }
 
-function planService(service: Service, host: HostState, mustRestart: boolean): Update {
+/** Returns why a version that has run after a stop first must stay, or undefined if it is rolled back. */
+export function rollbackObstacle({ service, dataPath, isDatabaseUpgrade }: Update): string | undefined {
+	if (!isDatabaseUpgrade || service.failureAction === "rollback") return undefined;
+	return `the new version may have migrated the data in ${dataPath} (failure_action: rollback overrides this)`;
+}
+
+function planService(
+	service: Service,
+	project: Project,
+	host: HostState,
+	{ mustRestart, isApplication }: Readonly<Record<"mustRestart" | "isApplication", boolean>>,
+): Update {
 	const key = `${service.name}@${host.node}`;
-	const containers = host.containers.filter((container) => serviceName(container) === service.name);
-	const outdated = containers.filter(({ Name }) => mustRestart || host.outdated.has(Name));
+	const image = host.images.get(service.image);
+	const recorded = host.pending[key];
+
+	const own = host.containers.filter((container) => serviceName(container) === service.name);
+	const mayBeRenamed = (own.length === 0 || recorded !== undefined) && !service.isJob && service.replicas > 0;
+	const renamed = findPredecessors({ service, image, containers: own }, mayBeRenamed ? host.orphans : [], host.removesOrphans);
+	const containers = [...renamed, ...own];
+
+	const outdated = [...renamed, ...own.filter(({ Name }) => mustRestart || host.outdated.has(Name))];
 	const current = containers.filter((container) => !outdated.includes(container));
 	const surplus = current.toSorted((a, b) => Number(isRunning(b)) - Number(isRunning(a))).slice(service.replicas);
 
-	const versions = { service, image: host.images.get(service.image), containers };
-	const hadRoute = instancesOf(containers, host.instances).some((each) => each.hasRoute);
+	const versions = { service, image, containers };
+	const instances = instancesOf(containers, host.instances);
+	const hadRoute = instances.some((each) => each.hasRoute);
 	const hasRoute = hadRoute || declaresRoute(versions);
-	const obstacle = outdated.length === 0 ? undefined : overlapObstacle(versions, hasRoute);
 
-	const recorded = host.pending[key];
-	const survivors = containers.filter((container) => recorded?.includes(shortId(container)) ?? true);
+	const isJob = (container: Container) => project.all.some((each) => each.isJob && each.name === serviceName(container));
+	const peers = host.containers.filter((container) => !isJob(container));
+	const obstacle = outdated.length === 0 ? undefined : overlapObstacle(versions, hasRoute, peers);
 
 	const isComplete =
 		containers.length === service.replicas && containers.every(service.isJob ? hasCompleted : isRunning);
 	let action: Update["action"] = isComplete && recorded === undefined ? "none" : "start";
 	if (outdated.length > 0 && service.replicas > 0) action = obstacle === undefined ? "start-first" : "stop-first";
+
+	const survivors = containers.filter((container) => recorded?.includes(shortId(container)) ?? true);
+	const hasNewImage = outdated.some(({ Image }) => Image !== image?.Id);
+	const [dataPath] = writablePaths(versions);
+	const replaced = { ...versions, containers: outdated };
 
 	return {
 		key,
@@ -95,9 +143,13 @@ function planService(service: Service, host: HostState, mustRestart: boolean): U
 		obsolete: [...outdated, ...surplus],
 		// Without a recorded container that runs, a rollback must not remove those that serve now.
 		previous: survivors.some(isRunning) ? survivors : containers,
-		hasNewImage: outdated.some(({ Image }) => Image !== versions.image?.Id),
+		isResumed: recorded !== undefined,
+		hasNewImage,
+		changes: findChanges(replaced),
 		hadRoute,
 		hasRoute,
-		dataPath: writableMount(versions),
+		dataPath,
+		isDatabaseUpgrade: dataPath !== undefined && hasNewImage && !isApplication && !instances.some(({ isHttp }) => isHttp),
+		movedData: service.replicas > 0 ? findMovedData(replaced) : [],
 	};
 }

@@ -54,25 +54,41 @@ export interface Service {
 	readonly monitorMs: number;
 	readonly parallelism: number;
 	readonly graceMs: number;
+	/** For each path in the container, the host's path or the name of Docker's volume. */
+	readonly sources: ReadonlyMap<string, string>;
 	readonly definition: Definition;
 }
 
 export interface Project {
 	readonly name: string;
-	/** Each service follows those that it depends on. */
+	/** The services to deploy. Each follows those that it depends on. */
 	readonly services: readonly Service[];
+	/** These and the other active services, in the same kind of order. */
+	readonly all: readonly Service[];
 }
 
 interface Config {
 	readonly name: string;
 	readonly services?: Readonly<Record<string, Definition>>;
+	readonly volumes?: Readonly<Record<string, { readonly name?: string } | null>>;
 }
 
-/** Reads the output of `docker compose config --format json`, which doubles each dollar sign. */
-export function parseProject(json: string): Project {
-	const config = JSON.parse(json.replaceAll("$$", "$")) as Config;
-	const definitions = new Map(Object.entries(config.services ?? {}));
-	if (definitions.size === 0) throw deployError("the Compose file has no active service");
+/**
+ * Reads the output of `docker compose config --format json`, which doubles each dollar sign. `wholeJson` is that output
+ * without a selection of services.
+ */
+export function parseProject(json: string, wholeJson = "{}"): Project {
+	const [selected, whole] = [json, wholeJson].map((text) => JSON.parse(text.replaceAll("$$", "$"))) as [Config, Config];
+	const services = { ...whole.services, ...selected.services };
+	const config = { name: selected.name, services, volumes: { ...whole.volumes, ...selected.volumes } };
+
+	const definitions = new Map(Object.entries(services));
+	const names = Object.keys(selected.services ?? {});
+	if (names.length === 0) throw deployError("the Compose file has no active service");
+
+	const provided = names.find((name) => definitions.get(name)?.provider !== undefined);
+	if (provided !== undefined)
+		throw deployError(`service ${provided} has a provider instead of containers; start it with docker compose up -d`);
 
 	// Compose has already refused cycles.
 	const ordered = new Map<string, Service>();
@@ -84,13 +100,20 @@ export function parseProject(json: string): Project {
 	};
 	for (const name of definitions.keys()) visit(name);
 
-	return { name: config.name, services: [...ordered.values()] };
+	const all = [...ordered.values()];
+	return { name: config.name, services: all.filter(({ name }) => names.includes(name)), all };
+}
+
+/** Returns the services that depend on this one, also through others, in the project's order. */
+export function findDependents({ all }: Project, name: string): readonly Service[] {
+	const reached = new Set([name]);
+	for (const { name, definition } of all)
+		if (Object.keys(definition.depends_on ?? {}).some((dependency) => reached.has(dependency))) reached.add(name);
+
+	return all.filter((service) => service.name !== name && reached.has(service.name));
 }
 
 function parseService(name: string, definition: Definition, config: Config): Service {
-	if (definition.provider !== undefined)
-		throw deployError(`service ${name} has a provider instead of containers; start it with docker compose up -d`);
-
 	const settings = definition.deploy?.update_config ?? {};
 	const choice = <Word extends string>(key: "order" | "failure_action", words: readonly Word[]) => {
 		const word = words.find((each) => each === settings[key]);
@@ -99,6 +122,11 @@ function parseService(name: string, definition: Definition, config: Config): Ser
 		return word;
 	};
 	const awaitsExit = ({ depends_on }: Definition) => depends_on?.[name]?.condition === "service_completed_successfully";
+
+	const sources = (definition.volumes ?? []).flatMap(({ type, source, target }) => {
+		if (!source || (type !== "bind" && type !== "volume")) return [];
+		return [[target, type === "bind" ? source : (config.volumes?.[source]?.name ?? source)] as const];
+	});
 
 	return {
 		name,
@@ -110,6 +138,7 @@ function parseService(name: string, definition: Definition, config: Config): Ser
 		monitorMs: parseDurationMs(settings.monitor ?? "10s", `monitor of ${name}`),
 		parallelism: settings.parallelism === 0 ? Number.POSITIVE_INFINITY : (settings.parallelism ?? 1),
 		graceMs: parseDurationMs(definition.stop_grace_period ?? "10s", `stop_grace_period of ${name}`),
+		sources: new Map(sources),
 		definition,
 	};
 }

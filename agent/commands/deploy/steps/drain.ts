@@ -3,13 +3,19 @@ import type { MaintenanceMode } from "../adapters/maintenance.ts";
 import { type Context, polls } from "../context.ts";
 import { seconds } from "../output.ts";
 import { type Container, instancesOf, isRunning, listNames } from "../plan/container.ts";
-import { balancersWithout, readingsOf } from "../plan/traffic.ts";
-import type { Target } from "./target.ts";
+import { balancersWithout, readingsOf } from "../plan/readings.ts";
+import type { Place, Target } from "./target.ts";
 
 /** Templates and DNS clients cannot confirm that they have dropped an instance, so they get this time. */
 const unroutedMs = 2_000;
 const returnMs = 15_000;
 const hookMsMin = 60_000;
+/** A balancer may miss single questions, so its confirmation is awaited for this long after the deadline. */
+const confirmationMs = 5_000;
+
+/** New requests wait meanwhile, by default for 15 seconds at most, so most of that time must remain for the start. */
+export const holding = { mode: "hold", deadlineMs: 5_000 } as const;
+const rollbackDraining = { mode: "drain", deadlineMs: 10_000 } as const;
 
 interface DrainOptions {
 	readonly mode: "drain" | "hold";
@@ -21,7 +27,7 @@ interface DrainOptions {
 }
 
 /** Starts or ends the maintenance of containers, and returns their instances. An operator's maintenance is not ended. */
-export async function setMaintenance({ host }: Target, containers: readonly Container[], mode: MaintenanceMode) {
+export async function setMaintenance({ host }: Place, containers: readonly Container[], mode: MaintenanceMode) {
 	const instances = instancesOf(containers, await host.agent.instances());
 	const ids = instances.map(({ id }) => id);
 	if (ids.length > 0) await host.agent.setMaintenance(ids, mode);
@@ -33,14 +39,16 @@ export async function setMaintenance({ host }: Target, containers: readonly Cont
  * balancers that have not confirmed that they send no new requests.
  */
 export async function drain(
-	target: Target,
+	target: Place,
 	containers: readonly Container[],
 	options: DrainOptions,
 	context: Context,
 ): Promise<readonly string[]> {
 	const { host, where } = target;
 	const { mode, deadlineMs, startMs = context.clock.monotonicMs(), meanwhile } = options;
+	const confirmed = new Set<string>();
 	let unconfirmed: readonly string[] = [];
+	if (containers.length === 0) return [];
 	context.output.waiting(`draining ${listNames(containers)}`);
 
 	for await (const _ of polls(context)) {
@@ -61,11 +69,15 @@ export async function drain(
 			instances.map(({ id }) => id),
 		);
 		const sending = readings.filter(({ InRotation }) => InRotation).map(({ balancer }) => balancer);
-		unconfirmed = report.Balancers.length === 0 ? [host.node] : [...new Set([...report.Silent, ...sending])];
+		for (const { Node } of report.Balancers) confirmed.add(Node);
+		for (const balancer of sending) confirmed.delete(balancer);
+
+		const silent = report.Balancers.length + report.Silent.length === 0 ? [host.node] : report.Silent;
+		unconfirmed = [...new Set([...silent, ...sending])].filter((balancer) => !confirmed.has(balancer));
 
 		const open = readings.reduce((sum, { Counts }) => sum + Counts.Open, 0);
-		if (unconfirmed.length === 0 && open === 0) break;
-		if (elapsedMs < deadlineMs) {
+		if (unconfirmed.length + silent.length + open === 0) break;
+		if (elapsedMs < deadlineMs + (unconfirmed.length > 0 ? confirmationMs : 0)) {
 			await meanwhile?.();
 			continue;
 		}
@@ -83,10 +95,10 @@ export async function drain(
 export async function drainForRollback(
 	target: Target,
 	containers: readonly Container[],
-	options: DrainOptions,
+	mode: DrainOptions["mode"],
 	context: Context,
 ): Promise<void> {
-	await drain(target, containers, options, context).catch((error: unknown) => {
+	await drain(target, containers, mode === "hold" ? holding : rollbackDraining, context).catch((error: unknown) => {
 		if (!(error instanceof DiscoError)) throw error;
 		context.output.warn(`failed to drain ${listNames(containers)}${target.where}: ${error.message}`);
 	});
@@ -124,7 +136,7 @@ export async function runHooks(
 
 	for (const hook of service.definition[kind] ?? []) {
 		try {
-			const readExitCode = await host.engine.startHook(container.Id, hook);
+			const readExitCode = await host.engine.startCommand(container.Id, hook);
 			for await (const elapsedMs of polls(context)) {
 				const code = await readExitCode();
 				if (code === null && elapsedMs < limitMs) continue;
@@ -138,15 +150,17 @@ export async function runHooks(
 	}
 }
 
-export async function removeContainers(
-	target: Target,
-	containers: readonly Container[],
-	context: Context,
-): Promise<void> {
-	if (containers.length > 0) context.output.waiting(`stopping ${listNames(containers)}`);
-	const removals = containers.map(async (container) => {
+export async function stopContainers(target: Target, containers: readonly Container[], context: Context): Promise<void> {
+	if (containers.some(isRunning)) context.output.waiting(`stopping ${listNames(containers)}`);
+
+	const stops = containers.map(async (container) => {
 		await runHooks("pre_stop", target, container, context);
-		await target.host.engine.stopAndRemove(container);
+		await target.host.engine.stop(container);
 	});
-	await Promise.all(removals);
+	await Promise.all(stops);
+}
+
+export async function removeContainers(target: Target, containers: readonly Container[], context: Context): Promise<void> {
+	await stopContainers(target, containers, context);
+	await Promise.all(containers.map((container) => target.host.engine.stopAndRemove(container)));
 }

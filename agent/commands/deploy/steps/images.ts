@@ -2,7 +2,6 @@ import { errorMessage } from "../../../../lib/errors.ts";
 import type { Host } from "../adapters/hosts.ts";
 import type { Context } from "../context.ts";
 import { deployError } from "../errors.ts";
-import { isRunning, serviceName } from "../plan/container.ts";
 import {
 	buildsSeveralPlatforms,
 	hookImages,
@@ -10,7 +9,7 @@ import {
 	listImageUses,
 	matchesPlatform,
 } from "../plan/image-uses.ts";
-import type { Project, Service } from "../plan/project.ts";
+import type { Project } from "../plan/project.ts";
 
 export interface ImageOptions {
 	readonly build: boolean;
@@ -84,7 +83,7 @@ class ImageFetcher {
 		if (wasPulled || this.#built.has(builder.image) || !(isForced || (await this.#isMissing(use)))) return;
 
 		this.#built.add(builder.image);
-		await this.#prepare("Building", builder.image, builder);
+		this.#announce("Building", builder.image);
 
 		const { compose } = this.#host;
 		const { signal } = this.#context;
@@ -111,7 +110,7 @@ class ImageFetcher {
 	async #pull({ image, service, kind, platform }: ImageUse): Promise<string | undefined> {
 		const { compose } = this.#host;
 		const { signal } = this.#context;
-		await this.#prepare("Pulling", image, service);
+		this.#announce("Pulling", image);
 
 		// Compose also reads DOCKER_DEFAULT_PLATFORM from `.env`, but it cannot pull a service's image without those of its hooks.
 		const isForCompose = kind === "service" && hookImages(service).length === 0;
@@ -125,8 +124,7 @@ class ImageFetcher {
 		}
 	}
 
-	async #prepare(activity: "Pulling" | "Building", image: string, { name }: Service): Promise<void> {
-		await keepRunningImage(this.#project, name, this.#host);
+	#announce(activity: "Pulling" | "Building", image: string): void {
 		this.#context.output.line(`${activity} ${image} on ${this.#host.node}.`);
 		this.#context.output.waiting("waiting for images");
 	}
@@ -139,12 +137,4 @@ class ImageFetcher {
 
 function pullKey({ image, platform }: ImageUse): string {
 	return `${image} ${platform ?? ""}`;
-}
-
-/** Tags the image that a service runs, because containerd's image store drops an image when its last tag moves. A rollback needs it. */
-async function keepRunningImage(project: Project, service: string, host: Host): Promise<void> {
-	const running = (await host.containers()).find((each) => isRunning(each) && serviceName(each) === service);
-	if (running === undefined) return;
-
-	await host.engine.tagImage(running.Image, "disco-previous", `${project.name}.${service}`.slice(0, 128));
 }

@@ -6,7 +6,7 @@ import { Rollout } from "./rollout.ts";
 /** Runs a service to its end, such as a migration. It has no time limit, and is never stopped or undone. */
 export class Job extends Rollout {
 	async apply(): Promise<void> {
-		const { clock, output } = this.context;
+		const { clock, output } = this.run;
 		const { containers: before, host, obsolete, where } = this.target;
 		const startMs = clock.monotonicMs();
 
@@ -21,6 +21,8 @@ export class Job extends Rollout {
 		const failed = ended.find((container) => !hasCompleted(container));
 		if (failed !== undefined)
 			throw await this.monitor.failure(failed, `exited with code ${failed.State.ExitCode}`, [], sinceMs);
+
+		this.markReplaced();
 		output.line(`  ${listNames(ended)}${where} completed in ${seconds(clock.monotonicMs() - startMs)}`);
 	}
 
@@ -30,14 +32,14 @@ export class Job extends Rollout {
 
 	async #awaitExit(): Promise<readonly Container[]> {
 		let containers: readonly Container[] = [];
-		this.context.output.waiting(`running ${this.target.service.name}`);
+		this.run.output.waiting(`running ${this.target.service.name}`);
 
-		for await (const elapsedMs of polls(this.context)) {
+		for await (const elapsedMs of polls(this.run)) {
 			containers = await this.containers();
 
 			// With `restart: on-failure`, a migration tries again until its database accepts connections.
 			const willRetry = containers.some(({ State }) => State.Status === "restarting" && State.ExitCode !== 0);
-			if (willRetry && elapsedMs < this.context.readyMs) continue;
+			if (willRetry && elapsedMs < this.run.readyMs) continue;
 			if (!containers.some(isRunning)) break;
 		}
 		return containers;

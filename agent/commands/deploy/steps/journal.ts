@@ -1,5 +1,6 @@
-import type { DeploymentProgress, DeploymentResult } from "../../../../lib/deployments.ts";
+import type { DeploymentProgress, DeploymentResult, Gates, Switch } from "../../../../lib/deployments.ts";
 import { errorMessage } from "../../../../lib/errors.ts";
+import { InOrder } from "../../../../lib/in-order.ts";
 import type { DeployAgent } from "../adapters/agent.ts";
 import { type Context, polls } from "../context.ts";
 import { Halt } from "../errors.ts";
@@ -8,19 +9,28 @@ import { type Container, shortId } from "../plan/container.ts";
 /** The agent limits the note of a change. */
 const resultLengthMax = 500;
 
-/** The project's lock in the cluster, with the record from which the next run continues after an interruption. */
+/**
+ * The project's lock in the cluster, with the record that tells the balancers which containers serve, and from which the
+ * next run continues after an interruption. Changes take effect with `save`.
+ */
 export class Journal {
+	readonly author: string;
+	/** By `SERVICE@NODE`. */
+	readonly switches = new Map<string, Switch>();
+	/** These two have `NAME@NODE`. */
+	readonly held = new Set<string>();
+	readonly healthy = new Set<string>();
 	readonly #agent: DeployAgent;
 	readonly #project: string;
-	readonly #author: string;
 	readonly #context: Context;
+	readonly #writes = new InOrder();
 	#since = "";
 	#pending = new Map<string, readonly string[]>();
 
 	constructor(agent: DeployAgent, project: string, author: string, context: Context) {
+		this.author = author;
 		this.#agent = agent;
 		this.#project = project;
-		this.#author = author;
 		this.#context = context;
 	}
 
@@ -30,7 +40,14 @@ export class Journal {
 
 	async read() {
 		const lock = await this.#agent.readLock(this.#project);
-		this.#pending = new Map(Object.entries(lock.progress?.Pending ?? {}));
+		const { Pending = {}, Gates } = lock.progress ?? {};
+		this.#pending = new Map(Object.entries(Pending));
+
+		this.switches.clear();
+		this.healthy.clear();
+		for (const [key, each] of Object.entries(Gates?.Switches ?? {})) this.switches.set(key, each);
+		for (const name of Gates?.Healthy ?? []) this.healthy.add(name);
+		this.#dropSettledGates();
 		return lock;
 	}
 
@@ -42,7 +59,7 @@ export class Journal {
 		for await (const _ of polls(this.#context)) {
 			const { holder, progress } = await this.read();
 			const deployment = `deployment of ${this.#project}${progress ? ` that ${progress.Author} began at ${progress.Since}` : ""}`;
-			this.#since = this.#now();
+			this.#since = this.now();
 
 			if (holder === "none" && (await this.#write())) {
 				if (this.#pending.size > 0) output.line(`Continuing the unfinished ${deployment}.`);
@@ -63,6 +80,7 @@ export class Journal {
 
 	settle(key: string): void {
 		this.#pending.delete(key);
+		this.switches.delete(key);
 	}
 
 	/** Stores the notes, which also proves that we still have the lock. Fails with `Halt`. */
@@ -74,16 +92,35 @@ export class Journal {
 	}
 
 	async finish(outcome: DeploymentResult["Outcome"], text: string): Promise<void> {
+		this.held.clear();
+		this.#dropSettledGates();
 		await this.save();
-		const result = { Outcome: outcome, Time: this.#now(), Text: text.slice(0, resultLengthMax) };
-		await this.#agent.writeResult(this.#project, result, this.#author);
+
+		const result = { Outcome: outcome, Time: this.now(), Text: text.slice(0, resultLengthMax) };
+		await this.#agent.writeResult(this.#project, result, this.author);
+	}
+
+	now(): string {
+		return new Date(this.#context.clock.nowMs()).toISOString().replace(/\.\d+/, "");
+	}
+
+	/** Gates stay only with an unfinished deployment, so that the status always says why a container stands by. */
+	#dropSettledGates(): void {
+		for (const key of this.switches.keys()) if (!this.#pending.has(key)) this.switches.delete(key);
+		if (this.#pending.size === 0) this.healthy.clear();
 	}
 
 	#write(): Promise<boolean> {
-		return this.#agent.writeLock(this.#project, { Author: this.#author, Since: this.#since, Pending: this.pending });
-	}
+		return this.#writes.run(() => {
+			const gates: Gates = {
+				Switches: Object.fromEntries(this.switches),
+				Held: [...this.held],
+				Healthy: [...this.healthy],
+			};
+			const hasGates = this.switches.size + this.held.size + this.healthy.size > 0;
 
-	#now(): string {
-		return new Date(this.#context.clock.nowMs()).toISOString().replace(/\.\d+/, "");
+			const progress = { Author: this.author, Since: this.#since, Pending: this.pending };
+			return this.#agent.writeLock(this.#project, hasGates ? { ...progress, Gates: gates } : progress);
+		});
 	}
 }

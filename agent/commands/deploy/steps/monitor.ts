@@ -1,236 +1,273 @@
-import type { TrafficReport } from "../../../../lib/api/index.ts";
 import { errorMessage } from "../../../../lib/errors.ts";
-import { type Context, polls } from "../context.ts";
+import { polls } from "../context.ts";
 import { BadVersion } from "../errors.ts";
 import { seconds } from "../output.ts";
-import { type Container, hasCompleted, type Instance, instancesOf, isRunning, listNames } from "../plan/container.ts";
-import { assess, balancersWithout, countsBetween, describeSample, readingsOf, type Sample } from "../plan/traffic.ts";
-import type { Target } from "./target.ts";
+import {
+	type Container,
+	hasCompleted,
+	type Instance,
+	instancesOf,
+	isAmong,
+	isRunning,
+	isStarting,
+	listNames,
+} from "../plan/container.ts";
+import { readingsOf } from "../plan/readings.ts";
+import { listensCommand, RepeatedCommand } from "./commands.ts";
+import { EarlyHealth } from "./docker-health.ts";
+import { Prober } from "./prober.ts";
+import { findProbingObstacle, findRotationObstacle, type Obstacle, routingMs, timedObstacle } from "./readiness.ts";
+import type { Run } from "./run-context.ts";
+import { readContainers, type Target } from "./target.ts";
 
-/** The registrator and the balancers need much less time than this for a container whose labels are right. */
-const routingMs = 20_000;
-/** Requests may stay without a response for this long, because a cold start is slow. */
-const hangingMs = 5_000;
-/** The watch lasts up to this many times as long while a few failures leave the outcome open. */
-const extensionMax = 3;
-
-const noTraffic: TrafficReport = { Balancers: [], Silent: [] };
+/** Obstacles that take turns must not keep a container waiting for longer than this many of their limits. */
+const turnsMax = 4;
 
 interface Candidate {
-	readonly container: Container;
-	/** The last report from before it was ready. Connections that it refused until then do not count. */
-	baseline: TrafficReport;
-	readySinceMs?: number;
-	hangingSinceMs?: number | undefined;
+	container: Container;
+	readonly startMs: number;
+	/** It is `ready` once it may get visitors, and `serving` once all balancers send them. */
+	phase: "starting" | "ready" | "serving";
+	readySinceMs: number;
+	obstacle: { readonly kind: string; readonly sinceMs: number; readonly firstMs: number } | undefined;
+	health: EarlyHealth | undefined;
+	listener: RepeatedCommand | undefined;
 }
 
-/** Why a container is not ready, and how long that may last. */
-type Obstacle = Readonly<{ text: string; limitMs: number; detail?: string }>;
+export interface MonitorOptions {
+	/** Lets a container restart or be unhealthy during its start, because no working version is at stake. */
+	readonly isLenient: boolean;
+}
 
 /** Follows the new containers of one service on one host. Its methods fail with `BadVersion`. */
 export class Monitor {
+	/** Set when the containers may get visitors. */
+	isSwitchedOn = false;
+	/** Set if other services connect to a port of it, for which it has no route. */
+	mustListen = false;
 	readonly #target: Target;
-	readonly #context: Context;
-	readonly #candidates: Candidate[] = [];
-	#containers: readonly Container[] = [];
+	readonly #run: Run;
+	readonly #isLenient: boolean;
+	#prober: Prober;
+	#candidates: Candidate[] = [];
 	#instances: readonly Instance[] = [];
-	#report = noTraffic;
-	/** The previous version's instances, and the report from before the first change. */
-	#previous = { ids: [] as readonly string[], report: noTraffic };
 
-	constructor(target: Target, context: Context) {
+	constructor(target: Target, run: Run, { isLenient }: MonitorOptions) {
 		this.#target = target;
-		this.#context = context;
+		this.#run = run;
+		this.#isLenient = isLenient;
+		this.#prober = new Prober(target.host.agent, run.clock);
 	}
 
-	async recordPreviousVersion(): Promise<void> {
-		await this.#read();
-		const ids = instancesOf(this.#target.obsolete, this.#instances).map(({ id }) => id);
-		this.#previous = { ids, report: this.#report };
+	get containers(): readonly Container[] {
+		return this.#candidates.map(({ container }) => container);
 	}
 
-	/** Waits until the containers are healthy, and every live balancer uses them. */
-	async awaitReady(containers: readonly Container[], startMs: number): Promise<void> {
-		const { clock, output } = this.#context;
-		const starting = new Set<Candidate>(containers.map((container) => ({ container, baseline: this.#report })));
-		const firstSeenMs = new Map<string, number>();
-		this.#candidates.push(...starting);
-		output.waiting(`starting ${listNames(containers)}`);
-
-		for await (const elapsedMs of polls(this.#context)) {
-			await this.check();
-			for (const candidate of starting) {
-				const { container } = candidate;
-				const obstacle = this.#findObstacle(container);
-				if (obstacle === undefined) {
-					candidate.readySinceMs = clock.monotonicMs();
-					starting.delete(candidate);
-					output.line(
-						`  started ${container.Name}${this.#target.where}, ready after ${seconds(clock.monotonicMs() - startMs)}`,
-					);
-					continue;
-				}
-
-				// Requests can arrive before all balancers have noticed that it listens, and their failures count.
-				if (this.#sample(candidate).own.ServerErrors === 0) candidate.baseline = this.#report;
-
-				const key = `${container.Id} ${obstacle.text}`;
-				const sinceMs = firstSeenMs.get(key) ?? elapsedMs;
-				firstSeenMs.set(key, sinceMs);
-				if (elapsedMs - sinceMs > obstacle.limitMs) throw await this.#neverReady(container, obstacle);
-			}
-			if (starting.size === 0) return;
-		}
+	/** Returns how long all containers have been ready; undefined unless all of them serve. */
+	get servingMs(): number | undefined {
+		if (this.#candidates.some(({ phase }) => phase !== "serving")) return undefined;
+		return this.#run.clock.monotonicMs() - Math.max(...this.#candidates.map(({ readySinceMs }) => readySinceMs));
 	}
 
-	/** Watches until the first container has been ready for the service's `monitor` time. */
-	async watch(): Promise<void> {
-		const { clock, output } = this.#context;
-		const { service, where, action } = this.#target;
-		const [first] = this.#candidates;
-		if (first?.readySinceMs === undefined) return;
-		const { Name: name } = first.container;
-		output.waiting(`watching ${name}`);
-
-		for await (const _ of polls(this.#context)) {
-			await this.check();
-			if (this.#containers.every(hasCompleted)) return output.line(`  ${name}${where} has completed`);
-
-			const sample = this.#sample(first);
-			const { state, text } = assess(sample);
-			const watchedMs = clock.monotonicMs() - first.readySinceMs;
-			if (state === "hanging" || watchedMs < service.monitorMs * (state === "suspect" ? extensionMax : 1)) continue;
-
-			const watched = `  watched ${action === "start" ? `${name}${where} ` : ""}for ${seconds(watchedMs)}`;
-			if (this.#routedIds(first.container).length === 0)
-				output.line(`${watched}: no route, so it passed on its checks alone`);
-			else if (state === "good" || state === "slow") output.line(`${watched}: ${describeSample(sample)}`);
-			else
-				output.line(
-					`${watched}: ${describeSample(sample)}; too little traffic to judge, so it passed on its checks alone`,
-				);
-
-			if (state === "slow") output.warn(`${name}${where} ${text}`);
-			return;
-		}
+	get isStarting(): boolean {
+		return this.#candidates.some(({ phase }) => phase === "starting");
 	}
 
-	/** Fails if a new container has exited, fails a check, or serves its requests worse than the previous version. */
-	async check(): Promise<void> {
-		if (this.#candidates.length === 0) return;
-		await this.#read();
-
-		for (const candidate of this.#candidates) {
-			const { container, readySinceMs } = candidate;
-			await this.#checkProcess(container);
-			if (readySinceMs === undefined) continue;
-
-			const failingCheck = this.#failingCheck(container);
-			if (failingCheck !== undefined) throw await this.failure(container, "fails a check", [failingCheck]);
-
-			const { state, text } = assess(this.#sample(candidate));
-			const nowMs = this.#context.clock.monotonicMs();
-			candidate.hangingSinceMs = state === "hanging" ? (candidate.hangingSinceMs ?? nowMs) : undefined;
-			if (state === "failing" || nowMs - (candidate.hangingSinceMs ?? nowMs) > hangingMs)
-				throw await this.failure(container, text);
-		}
+	follow(containers: readonly Container[], startMs: number): void {
+		const fresh = { startMs, readySinceMs: 0, obstacle: undefined, health: undefined, listener: undefined };
+		this.#candidates.push(...containers.map((container): Candidate => ({ container, phase: "starting", ...fresh })));
 	}
 
 	/** Stops checking the containers that were started so far. */
 	forget(): void {
-		this.#candidates.length = 0;
+		this.#candidates = [];
+	}
+
+	/** Waits until all containers have reached a phase. */
+	async await(phase: "ready" | "serving"): Promise<void> {
+		const isBehind = (candidate: Candidate) => candidate.phase !== phase && candidate.phase !== "serving";
+		if (!this.#candidates.some(isBehind)) return;
+		this.#run.output.waiting(`starting ${listNames(this.containers)}`);
+
+		for await (const _ of polls(this.#run)) {
+			await this.check();
+			if (!this.#candidates.some(isBehind)) return;
+		}
+	}
+
+	/** Moves each container on to its next phase if it is ready for that. Fails if one has exited or fails a check. */
+	async check(): Promise<void> {
+		if (this.#candidates.length === 0) return;
+		const [containers, instances] = await Promise.all([readContainers(this.#target), this.#target.host.agent.instances()]);
+		this.#instances = instancesOf(this.containers, instances);
+
+		for (const candidate of this.#candidates) {
+			const now = containers.find(({ Id }) => Id === candidate.container.Id);
+			if (now === undefined) throw await this.failure(candidate.container, "was removed by another program");
+			await this.#checkProcess(candidate, now);
+		}
+
+		const starting = this.#candidates.filter(({ phase }) => phase === "starting");
+		const blocked = new Map<Candidate, Obstacle | undefined>();
+		for (const candidate of starting) blocked.set(candidate, await this.#findStartObstacle(candidate));
+
+		const unblocked = starting.filter((candidate) => blocked.get(candidate) === undefined);
+		const switchedOn = this.#candidates.filter(({ phase }) => phase === "ready" && this.isSwitchedOn);
+		for (const [candidate, obstacle] of [...blocked, ...(await this.#findRouteObstacles([...unblocked, ...switchedOn]))])
+			blocked.set(candidate, obstacle);
+
+		for (const [candidate, obstacle] of blocked) await this.#advance(candidate, obstacle);
 	}
 
 	/** Returns an error with the container's last log lines. */
-	async failure(container: Container, text: string, details: readonly string[] = [], sinceMs = 0): Promise<BadVersion> {
-		const { host, service, where } = this.#target;
-		const log = await host.engine
-			.lastLogLines(container.Id, sinceMs)
-			.catch((error: unknown) => [`failed to read its log: ${errorMessage(error)}`]);
-		return new BadVersion(service.name, `${container.Name}${where} ${text}`, [...details, ...log]);
+	failure(container: Container, text: string, details: readonly string[] = [], sinceMs = 0): Promise<BadVersion> {
+		return this.blame(`${container.Name}${this.#target.where} ${text}`, container, details, sinceMs);
 	}
 
-	async #read(): Promise<void> {
+	async blame(message: string, container = this.containers[0], details: readonly string[] = [], sinceMs = 0) {
 		const { host, service } = this.#target;
-		const [containers, instances] = await Promise.all([host.containers(service.name), host.agent.instances()]);
-		this.#containers = containers;
-		this.#instances = instancesOf(containers, instances);
-
-		const routed = new Set(this.#instances.filter(({ hasRoute }) => hasRoute).map((instance) => instance.service));
-		if (routed.size > 0) this.#report = await host.agent.traffic([...routed]);
+		const log = await (container === undefined ? Promise.resolve([]) : host.engine.lastLogLines(container.Id, sinceMs)).catch(
+			(error: unknown) => [`failed to read its log: ${errorMessage(error)}`],
+		);
+		return new BadVersion(service.name, message, [...details, ...log]);
 	}
 
-	async #checkProcess(started: Container): Promise<void> {
-		const { hasRoute, containers: before } = this.#target;
-		const now = this.#containers.find(({ Id }) => Id === started.Id);
-		if (now === undefined) throw await this.failure(started, "was removed by another program");
-
-		const isOneOff = !hasRoute && !before.some(isRunning);
-		if (isOneOff && hasCompleted(now)) return;
+	async #checkProcess(candidate: Candidate, now: Container): Promise<void> {
+		const hasRestarted = now.RestartCount > candidate.container.RestartCount;
+		candidate.container = now;
+		if (this.#isCompletedTask(now)) return;
 
 		const { Status, ExitCode, OOMKilled, Health } = now.State;
+		const failingCheck = candidate.phase === "starting" ? undefined : this.#failingCheck(now);
+		const isUnhealthy = Health?.Status === "unhealthy";
+
+		const hasTime = this.#isLenient && this.#run.clock.monotonicMs() - candidate.startMs < this.#run.readyMs;
+		const mayRecover = isRunning(now) || Status === "restarting";
+		if (hasTime && mayRecover) {
+			if (hasRestarted || !isRunning(now) || isUnhealthy || failingCheck !== undefined) this.#startAgain(candidate);
+			return;
+		}
+
 		if (Status === "paused") throw await this.failure(now, "is paused");
-		if (!isRunning(now))
-			throw await this.failure(now, OOMKilled ? "ran out of memory" : `exited with code ${ExitCode}`);
-
-		const restartsBefore = before.find(({ Id }) => Id === now.Id)?.RestartCount ?? 0;
-		if (now.RestartCount > restartsBefore) throw await this.failure(now, "exited, and Docker restarted it");
-
-		const lastProbe = Health?.Log?.slice(-1).map(({ Output }) => Output);
-		if (Health?.Status === "unhealthy") throw await this.failure(now, "is unhealthy", lastProbe);
+		if (!isRunning(now)) throw await this.failure(now, OOMKilled ? "ran out of memory" : `exited with code ${ExitCode}`);
+		if (hasRestarted) throw await this.failure(now, "exited, and Docker restarted it");
+		if (isUnhealthy) throw await this.failure(now, "is unhealthy", Health.Log?.slice(-1).map(({ Output }) => Output));
+		if (failingCheck !== undefined) throw await this.failure(now, "fails a check", [failingCheck]);
 	}
 
-	#findObstacle(container: Container): Obstacle | undefined {
-		const { host, hasRoute } = this.#target;
-		const { readyMs } = this.#context;
+	#isCompletedTask(container: Container): boolean {
+		const { hasRoute, containers: before } = this.#target;
+		return !hasRoute && !before.some(isRunning) && hasCompleted(container);
+	}
 
-		// Docker ends this state by itself, after the retries of the health check.
-		const isStarting = this.#containers.some(
-			(now) => now.Id === container.Id && isRunning(now) && now.State.Health?.Status === "starting",
-		);
-		if (isStarting) return { text: "is starting", limitMs: Number.POSITIVE_INFINITY };
+	#startAgain(candidate: Candidate): void {
+		Object.assign(candidate, { phase: "starting", obstacle: undefined, health: undefined, listener: undefined });
+		this.#prober = new Prober(this.#target.host.agent, this.#run.clock);
+	}
+
+	/** Returns why a container cannot be probed yet. */
+	async #findStartObstacle(candidate: Candidate): Promise<Obstacle | undefined> {
+		const { container } = candidate;
+		const { readyMs } = this.#run;
+		if (this.#isCompletedTask(container)) return undefined;
+
+		// `checkProcess` ends the first two states, and Docker the third after the retries of the health check.
+		const isRecovering = !isRunning(container) || container.State.Health?.Status === "unhealthy";
+		if (isRecovering || (isStarting(container) && !(await this.#passesHealthCommand(candidate))))
+			return { kind: "starts", text: "", limitMs: Number.POSITIVE_INFINITY };
 
 		const detail = this.#failingCheck(container);
-		if (detail !== undefined) return { text: "fails a check", limitMs: readyMs, detail };
+		if (detail !== undefined) return timedObstacle("fails a check", readyMs, detail);
 
-		const ids = this.#routedIds(container);
 		const advice = "Check its labels. To remove the last route on purpose, run docker compose up -d.";
-		if (ids.length === 0) return hasRoute ? { text: "has no route", limitMs: routingMs, detail: advice } : undefined;
+		if (this.#routed(container).length > 0) return undefined;
+		if (this.#target.hasRoute) return timedObstacle("has no route", routingMs, advice);
 
-		const readings = readingsOf(this.#report, host.node, ids);
-		if (readings.some(({ Reachable }) => Reachable === false)) return { text: "does not listen", limitMs: readyMs };
-
-		const isReached = (id: string) => readings.some(({ ID, Reachable }) => ID === id && Reachable === true);
-		const lacking = ids.flatMap((id) => (isReached(id) ? balancersWithout(this.#report, host.node, id) : host.node));
-		if (lacking.length === 0) return undefined;
-		return { text: `is not used by the balancer on ${[...new Set(lacking)].sort().join(", ")}`, limitMs: routingMs };
+		return (await this.#listensIfNeeded(candidate)) ? undefined : timedObstacle("does not listen", readyMs);
 	}
 
-	async #neverReady(container: Container, { text, limitMs, detail }: Obstacle): Promise<BadVersion> {
+	#passesHealthCommand(candidate: Candidate): Promise<boolean> {
+		candidate.health ??= new EarlyHealth(this.#target, candidate.container, this.#run);
+		return candidate.health.hasPassed();
+	}
+
+	async #listensIfNeeded(candidate: Candidate): Promise<boolean> {
+		const { container } = candidate;
+		if (!this.mustListen || container.State.Health !== undefined) return true;
+
+		candidate.listener ??= new RepeatedCommand(this.#target.host.engine, container, listensCommand, this.#run.clock);
+		if (await candidate.listener.hasSucceeded()) return true;
+
+		// grep exits with 1 or 2 if it finds nothing. Any other code means that the new image has no grep.
+		return ![undefined, 1, 2].includes(candidate.listener.exitCode);
+	}
+
+	async #findRouteObstacles(candidates: readonly Candidate[]): Promise<readonly [Candidate, Obstacle | undefined][]> {
+		const target = this.#target;
+		const { routes, readyMs } = this.#run;
+		const routed = (phase: Candidate["phase"]) =>
+			candidates.filter((each) => each.phase === phase).flatMap(({ container }) => this.#routed(container));
+		const listServices = (instances: readonly Instance[]) => [...new Set(instances.map(({ service }) => service))];
+
+		// During a rename, the route still has the name of the previous service.
+		const earlier = routes.baseline.members.all.filter(({ container }) => isAmong(target.containers, container));
+		const withEarlier = (instances: readonly Instance[]) =>
+			instances.length === 0 ? [] : listServices([...instances, ...earlier.map(({ instance }) => instance)]);
+
+		const [unprobed, unused] = [routed("starting"), routed("ready")];
+		const probed = await this.#prober.read(withEarlier(unprobed), ({ Node, ID }) =>
+			unprobed.some(({ id }) => id === ID && Node === target.host.node),
+		);
+		const report = unused.length === 0 ? probed.report : await target.host.agent.traffic(withEarlier(unused));
+
+		return candidates.map((candidate) => {
+			const instances = this.#routed(candidate.container);
+			const ids = instances.map(({ id }) => id);
+			const sight = { target, instances, report, baseline: routes.baseline, readyMs };
+
+			const obstacle =
+				candidate.phase === "starting"
+					? findProbingObstacle({ ...sight, readings: probed.readings.filter(({ ID }) => ids.includes(ID)) })
+					: findRotationObstacle({ ...sight, readings: readingsOf(report, target.host.node, ids) });
+			return [candidate, obstacle];
+		});
+	}
+
+	async #advance(candidate: Candidate, obstacle: Obstacle | undefined): Promise<void> {
+		const { container, startMs } = candidate;
+		const { clock, output, readyMs } = this.#run;
+		const nowMs = clock.monotonicMs();
+
+		if (obstacle !== undefined) {
+			const { kind, limitMs } = obstacle;
+			const earlier = candidate.obstacle?.kind === "starts" ? undefined : candidate.obstacle;
+			const sinceMs = earlier?.kind === kind ? earlier.sinceMs : nowMs;
+			candidate.obstacle = { kind, sinceMs, firstMs: earlier?.firstMs ?? nowMs };
+
+			const isEndless = nowMs - candidate.obstacle.firstMs > turnsMax * Math.max(limitMs, readyMs);
+			if (nowMs - sinceMs <= limitMs && !isEndless) return;
+			if (!obstacle.isDoubt) throw await this.#neverReady(container, obstacle);
+		}
+
+		candidate.obstacle = undefined;
+		if (candidate.phase === "ready") {
+			candidate.phase = "serving";
+			return;
+		}
+
+		if (candidate.readySinceMs === 0)
+			output.line(`  started ${container.Name}${this.#target.where}, ready after ${seconds(nowMs - startMs)}`);
+		Object.assign(candidate, { phase: "ready", readySinceMs: nowMs });
+	}
+
+	async #neverReady(container: Container, { text, detail }: Obstacle): Promise<BadVersion> {
 		const services = instancesOf([container], this.#instances).map(({ service }) => service);
 		const details = detail === undefined ? await this.#target.host.agent.routeProblems(services) : [detail];
-		return this.failure(container, `${text} after ${seconds(limitMs)}`, details);
+		return this.failure(container, text, details);
 	}
 
-	#sample({ container, baseline }: Candidate): Sample {
-		const { host, action } = this.#target;
-		const own = (report: TrafficReport) => readingsOf(report, host.node, this.#routedIds(container));
-		const previous = (report: TrafficReport) => readingsOf(report, host.node, this.#previous.ids);
-
-		// If the previous version gets no requests any more, its earlier ones are the comparison.
-		const meanwhile = countsBetween(previous(baseline), previous(this.#report));
-		const isSimultaneous =
-			action === "start-first" && meanwhile.Requests > 0 && previous(this.#report).some(({ InRotation }) => InRotation);
-		return {
-			own: countsBetween(own(baseline), own(this.#report)),
-			previous: isSimultaneous ? meanwhile : countsBetween([], previous(this.#previous.report)),
-			isSimultaneous,
-			isEjected: own(this.#report).some(({ Ejected }) => Ejected),
-		};
-	}
-
-	#routedIds(container: Container): readonly string[] {
-		return instancesOf([container], this.#instances).flatMap(({ id, hasRoute }) => (hasRoute ? id : []));
+	#routed(container: Container): readonly Instance[] {
+		return instancesOf([container], this.#instances).filter(({ hasRoute }) => hasRoute);
 	}
 
 	#failingCheck(container: Container): string | undefined {

@@ -1,32 +1,39 @@
 import { errorMessage } from "../../../../lib/errors.ts";
-import type { Context } from "../context.ts";
 import { BadVersion } from "../errors.ts";
-import { type Container, isAmong } from "../plan/container.ts";
+import { type Container, isAmong, isRunning } from "../plan/container.ts";
+import { Dependents } from "./dependents.ts";
+import { setMaintenance, stopContainers } from "./drain.ts";
 import { Monitor } from "./monitor.ts";
-import type { Target } from "./target.ts";
+import type { Finding } from "./route-probes.ts";
+import type { Run } from "./run-context.ts";
+import { readContainers, type Target } from "./target.ts";
 
 /** The update of one service on one host. */
 export abstract class Rollout {
 	readonly target: Target;
 	readonly monitor: Monitor;
-	/** The first failure that `failure_action: continue` has passed over. */
+	/** The first failure that did not end the deployment, as with `failure_action: continue`. */
 	ignoredFailure: BadVersion | undefined;
-	protected readonly context: Context;
+	/** Set if a route fails until a later service has been replaced, which a watch would only delay. */
+	protected isUrgent = false;
+	protected readonly run: Run;
+	protected readonly dependents: Dependents;
 
-	constructor(target: Target, context: Context) {
+	constructor(target: Target, run: Run, isLenient = !target.previous.some(isRunning)) {
 		this.target = target;
-		this.context = context;
-		this.monitor = new Monitor(target, context);
+		this.run = run;
+		this.monitor = new Monitor(target, run, { isLenient });
+		this.dependents = new Dependents(target);
 	}
 
-	/** Brings the new version into service, in a way that `rollBack` can undo. */
+	/** Starts the new version, in a way that `rollBack` can undo. */
 	abstract apply(): Promise<void>;
 
 	/** Returns why the new version stays, or undefined if the previous state is back. */
-	abstract rollBack(context: Context): Promise<string | undefined>;
+	abstract rollBack(run: Run): Promise<string | undefined>;
 
 	containers(): Promise<readonly Container[]> {
-		return this.target.host.containers(this.target.service.name);
+		return readContainers(this.target);
 	}
 
 	/** Returns the containers that stay after the update, and those that still have to go. */
@@ -36,26 +43,108 @@ export abstract class Rollout {
 		return { obsolete, current: all.filter((container) => !obsolete.includes(container)) };
 	}
 
-	/** Awaits a step of the monitor, and applies `failure_action: continue`. */
+	/**
+	 * Stops the drained containers, but keeps them for a rollback. Returns whether proxies among the dependents were
+	 * restarted, which use the new version only from now on.
+	 */
+	async stopObsolete(run: Run): Promise<boolean> {
+		const obsolete = (await this.partition()).obsolete.filter(({ State }) => State.Status !== "exited");
+		if (obsolete.length === 0) return false;
+
+		const hasProxies = (await this.dependents.findPinned()).length > 0;
+		if (hasProxies) {
+			run.routes.stopCounting();
+			await this.dependents.hold(run);
+		}
+		await stopContainers(this.target, obsolete, run);
+		await this.dependents.refresh(run);
+
+		if (hasProxies) await this.verify(this.requireRoutes(this.dependents.has, run));
+		await this.releaseDependents(run);
+		return hasProxies;
+	}
+
+	/** Restarts a container that may still use this service's previous address. Returns whether it did. */
+	repair(finding: Finding, run: Run): Promise<boolean> {
+		return this.dependents.repair(finding, run);
+	}
+
+	async releaseDependents(run: Run): Promise<void> {
+		if (this.dependents.release(run)) await run.journal.save();
+	}
+
+	/** Fails if a selected route responds worse than before, unless its own container is still going to be replaced. */
+	protected async requireRoutes(isSelected: (finding: Finding) => boolean, run: Run): Promise<void> {
+		const finding = await run.routes.awaitProbes(isSelected, run, (each) => this.repair(each, run));
+		if (finding === undefined) return;
+
+		const text = `${finding.route} fails with the new ${this.target.service.name}${this.target.where}: ${finding.text}`;
+		if (!run.routes.isDue(finding)) throw await this.monitor.blame(text);
+		run.output.warn(`${text}; it is judged again when its own container has been replaced`);
+		this.isUrgent = true;
+	}
+
+	/** Fails because of a route, with the log of the new version. */
+	async fail(text: string): Promise<void> {
+		const failure = await this.monitor.blame(text);
+		await this.verify(Promise.reject(failure));
+	}
+
+	/** Awaits a step, and applies `failure_action: continue`. */
 	async verify(step: Promise<void>): Promise<void> {
 		try {
 			await step;
 		} catch (error) {
-			if (!(error instanceof BadVersion) || this.target.service.failureAction !== "continue") throw error;
-			this.context.output.line(`  ${error.message}; continuing, as failure_action says`);
-			this.context.output.details(error.details);
-			this.ignoredFailure ??= error;
+			if (!(error instanceof BadVersion) || !this.tolerates(error)) throw error;
+			this.run.output.details(error.details);
 			this.monitor.forget();
 		}
 	}
 
+	protected tolerates(failure: BadVersion): boolean {
+		if (this.target.service.failureAction !== "continue") return false;
+
+		this.run.output.line(`  ${failure.message}; continuing, as failure_action says`);
+		this.ignoredFailure ??= failure;
+		this.run.routes.stopJudging();
+		return true;
+	}
+
 	protected async composeUp(...options: readonly string[]): Promise<void> {
 		const { host, service, where } = this.target;
-		this.context.signal.throwIfAborted();
-		this.context.output.waiting(`starting ${service.name}`);
+		this.run.signal.throwIfAborted();
+		this.run.output.waiting(`starting ${service.name}`);
 
 		await host.compose.up(service.name, options).catch((error: unknown) => {
 			throw new BadVersion(service.name, `Compose failed to start ${service.name}${where}`, [errorMessage(error)]);
 		});
+	}
+
+	/** Lets the monitor and the routes follow containers of the new version. */
+	protected follow(containers: readonly Container[], startMs: number): void {
+		this.monitor.follow(containers, startMs);
+		this.run.routes.added.push(...containers);
+	}
+
+	/** Starts the previous containers that `stopObsolete` has stopped, and waits until they are ready. */
+	protected async startAgain(previous: readonly Container[], run: Run): Promise<void> {
+		const { target } = this;
+		const stopped = previous.filter((each) => each.State.Status === "exited" && isAmong(target.previous.filter(isRunning), each));
+		if (stopped.length === 0) return;
+
+		const startMs = run.clock.monotonicMs();
+		for (const { Id } of stopped) await target.host.engine.start(Id);
+		await setMaintenance(target, stopped, "off");
+
+		const monitor = new Monitor({ ...target, hasRoute: target.hadRoute }, run, { isLenient: true });
+		monitor.mustListen = this.monitor.mustListen;
+		monitor.follow(stopped, startMs);
+		await monitor.await("ready");
+	}
+
+	/** Called when the new version is about to get the requests. */
+	protected markReplaced(): void {
+		const { routes } = this.run;
+		routes.due = routes.due.filter((container) => !isAmong(this.target.obsolete, container));
 	}
 }

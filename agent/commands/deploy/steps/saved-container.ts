@@ -2,6 +2,7 @@ import { randomBytes } from "node:crypto";
 import { posix } from "node:path";
 import { encodeTar } from "../../../../lib/tar.ts";
 import { type Container, shortId } from "../plan/container.ts";
+import { findImageName } from "./releases.ts";
 import type { Target } from "./target.ts";
 
 const tarNameBytesMax = 100;
@@ -35,7 +36,8 @@ export async function restoreContainer(
 	{ container, files }: SavedContainer,
 ): Promise<string> {
 	const { Config, HostConfig, NetworkSettings } = container;
-	const hasSameTag = (await engine.image(Config.Image))?.Id === container.Image;
+	const project = Config.Labels?.["com.docker.compose.project"] ?? "";
+	const image = await findImageName(engine, project, { Name: Config.Image, Id: container.Image });
 	const hasOwnHostname = Config.Hostname !== shortId(container) && !HostConfig.NetworkMode.startsWith("container:");
 
 	// A container whose network or volumes it shares may have been recreated, too.
@@ -48,7 +50,7 @@ export async function restoreContainer(
 
 	const id = await engine.create(`${randomBytes(6).toString("hex")}_${container.Name}`, {
 		...Config,
-		Image: hasSameTag ? Config.Image : container.Image,
+		Image: image ?? container.Image,
 		Hostname: hasOwnHostname ? Config.Hostname : "",
 		HostConfig: {
 			...HostConfig,

@@ -1,61 +1,132 @@
-import type { Context } from "../context.ts";
-import { type Container, isAmong, isRunning, listNames } from "../plan/container.ts";
+import { polls } from "../context.ts";
+import { deployError } from "../errors.ts";
+import { type Container, isAmong, isRunning, listNames, serviceName } from "../plan/container.ts";
+import { listReadings } from "../plan/readings.ts";
 import { drainForRollback, removeContainers, returnToRotation, setMaintenance } from "./drain.ts";
+import { routingMs } from "./readiness.ts";
 import { Rollout } from "./rollout.ts";
+import type { Run } from "./run-context.ts";
+import { watch } from "./watch.ts";
 
-const rollbackDrainMs = 10_000;
-
-/** Adds containers next to the obsolete ones, if there are any. Those keep running, so a rollback only ends their maintenance. */
+/** Adds containers in standby next to the obsolete ones. Those keep running, so a rollback only switches back. */
 export class StartFirst extends Rollout {
+	#started: readonly Container[] = [];
+
+	/** Keeps new containers away from the visitors, on all hosts of a service, and waits until every balancer knows that. */
+	static async prepare(rollouts: readonly StartFirst[], run: Run): Promise<void> {
+		const routed = rollouts.filter(({ target }) => target.hasRoute);
+		const [first] = routed;
+		if (first === undefined) return;
+
+		// The version that an interrupted run has switched to keeps serving.
+		for (const rollout of routed) {
+			const { key, containers, previous } = rollout.target;
+			const recorded = run.journal.switches.get(key)?.Serving ?? [];
+			const serving = containers.filter((container) => isRunning(container) && recorded.includes(container.Name));
+			rollout.#serve(serving.length > 0 ? serving : previous);
+		}
+		await run.journal.save();
+
+		const members = run.routes.baseline.members.all.filter(({ container }) =>
+			routed.some(({ target }) => isAmong(target.containers, container)),
+		);
+		const services = [...new Set(members.map(({ instance }) => instance.service))];
+		if (services.length === 0) return;
+
+		for await (const elapsedMs of polls(run)) {
+			const report = await first.target.host.agent.traffic(services);
+			const unaware = listReadings(report).filter(
+				({ Node, ID, Role }) => Role === "none" && members.some(({ host, instance }) => host.node === Node && instance.id === ID),
+			);
+			const lacking = [...new Set([...unaware.map(({ balancer }) => balancer), ...report.Silent])];
+			if (lacking.length === 0) return;
+			if (elapsedMs > routingMs) throw deployError(`the balancer on ${lacking.join(", ")} has not confirmed the standby`);
+		}
+	}
+
+	/** Sends the visitors to the new version on all hosts at once, and watches it. */
+	static async switchOver(rollouts: readonly StartFirst[], run: Run): Promise<void> {
+		for (const rollout of rollouts) rollout.markReplaced();
+		await run.routes.startCounting(run);
+		await run.checkContainers();
+
+		for (const rollout of rollouts) {
+			rollout.#serve(rollout.#started);
+			rollout.monitor.isSwitchedOn = true;
+		}
+		await run.journal.save();
+		await watch(rollouts, run);
+	}
+
+	/** Starts one container alone, so that a bad version costs little, and then the others. */
 	async apply(): Promise<void> {
-		const { target, context, monitor } = this;
-		const { service, action } = target;
-		await monitor.recordPreviousVersion();
+		const { target, run, monitor } = this;
+		const { service } = target;
+		monitor.mustListen = !target.hasRoute && (await this.dependents.observeUse(run)).listens;
 
 		// Compose would start these again.
 		const stopped = target.obsolete.filter(({ State }) => ["created", "exited", "dead"].includes(State.Status));
-		await removeContainers(target, stopped, context);
+		await removeContainers(target, stopped, run);
 
-		let started: readonly Container[] = [];
-		while (started.length < service.replicas) {
-			const isCanary = action === "start-first" && started.length === 0;
-			const step = action === "start" ? service.replicas : isCanary ? 1 : service.parallelism;
-			const startMs = context.clock.monotonicMs();
-			const current = await this.#scaleTo(Math.min(service.replicas, started.length + step));
+		while (this.#started.length < service.replicas) {
+			const step = this.#started.length === 0 ? 1 : service.parallelism;
+			const startMs = run.clock.monotonicMs();
+			const current = await this.#scaleTo(Math.min(service.replicas, this.#started.length + step));
 
-			const added = current.filter((container) => !isAmong(started, container));
-			await this.verify(monitor.awaitReady(added, startMs));
-			if (isCanary) await this.verify(monitor.watch());
-			started = current;
+			const added = current.filter((container) => !isAmong(this.#started, container));
+			if (added.length === 0) throw deployError(`Compose has added no container to ${service.name}${target.where}`);
+			this.#started = current;
+			this.follow(added, startMs);
+			await this.verify(monitor.await("ready"));
 		}
-
-		await setMaintenance(target, target.obsolete, "drain");
 	}
 
 	/** Runs at least `count` containers of the new version. An interrupted run may have left more, also in maintenance. */
 	async #scaleTo(count: number): Promise<readonly Container[]> {
+		const { name } = this.target.service;
 		const before = await this.partition();
 		await setMaintenance(this.target, before.current, "off");
 
-		const total = before.obsolete.length + Math.max(count, before.current.length);
-		await this.composeUp("--no-recreate", `--scale=${this.target.service.name}=${total}`);
+		const obsolete = before.obsolete.filter((container) => serviceName(container) === name);
+		await this.composeUp("--no-recreate", `--scale=${name}=${obsolete.length + Math.max(count, before.current.length)}`);
 		return (await this.partition()).current;
 	}
 
-	async rollBack(context: Context): Promise<string | undefined> {
+	/** Takes effect with the journal's next save. */
+	switchBack(): void {
+		if (this.target.previous.some(isRunning)) this.#serve(this.target.previous);
+	}
+
+	#serve(containers: readonly Container[]): void {
+		const { key, service, hasRoute, containers: before } = this.target;
+		if (!hasRoute) return;
+
+		const Names = [`${this.run.project}-${service.name}`, ...before.map(({ Name }) => Name)];
+		this.run.journal.switches.set(key, { Names, Serving: containers.map(({ Name }) => Name) });
+	}
+
+	async rollBack(run: Run): Promise<string | undefined> {
 		const { target } = this;
 		const containers = await this.containers();
 		const previous = containers.filter((container) => isAmong(target.previous, container));
 		const added = containers.filter((container) => !previous.includes(container));
-		await returnToRotation(target, previous, context);
 
-		if (!previous.some(isRunning) && added.length > 0) return "no previous version runs";
-		if (added.length === 0)
-			return target.action === "start" && target.obsolete.length === 0 ? "it has no other version" : undefined;
+		const hadRun = (container: Container) => isRunning(container) || isAmong(target.previous.filter(isRunning), container);
+		if (target.containers.length > 0 && !previous.some(hadRun) && added.length > 0) {
+			run.journal.switches.delete(target.key);
+			return "no previous version runs";
+		}
 
-		await drainForRollback(target, added, { mode: "drain", deadlineMs: rollbackDrainMs }, context);
-		await removeContainers(target, added, context);
-		context.output.line(`  removed ${listNames(added)}${target.where}`);
+		await this.startAgain(previous, run);
+		await returnToRotation(target, previous, run);
+		if (added.length === 0) return undefined;
+
+		await drainForRollback(target, added, "drain", run);
+		await removeContainers(target, added, run);
+		run.output.line(`  removed ${listNames(added)}${target.where}`);
+
+		await this.dependents.refresh(run);
+		await this.releaseDependents(run);
 		return undefined;
 	}
 }

@@ -1,24 +1,49 @@
-import type { Context } from "../context.ts";
 import { deployError } from "../errors.ts";
-import { type Container, isAmong, isRunning, isUnstarted, listNames } from "../plan/container.ts";
+import { type Container, isAmong, isRunning, isUnstarted, listNames, serviceName } from "../plan/container.ts";
+import { rollbackObstacle } from "../plan/plan.ts";
 import type { Recreation } from "../plan/rescue.ts";
-import { drain, drainForRollback, removeContainers, returnToRotation, runHooks, setMaintenance } from "./drain.ts";
+import { drain, drainForRollback, holding, removeContainers, returnToRotation, runHooks, setMaintenance } from "./drain.ts";
 import { Monitor } from "./monitor.ts";
 import { Rollout } from "./rollout.ts";
+import type { Run } from "./run-context.ts";
 import { restoreContainer, type SavedContainer, saveContainer } from "./saved-container.ts";
+import { recordNames } from "./target.ts";
+import { watch } from "./watch.ts";
 
-/** New requests wait meanwhile, by default for 15 seconds at most, so most of that time must remain for the start. */
-const holding = { mode: "hold", deadlineMs: 5_000 } as const;
 const defaultStopSeconds = 10;
 
-/** Holds new requests, and lets Compose recreate the containers. A rollback creates the previous ones again. */
+/**
+ * Holds new requests, and lets Compose recreate the containers. The requests continue when the new ones have passed their
+ * probes. A rollback creates the previous containers again.
+ */
 export class StopFirst extends Rollout {
 	readonly #saved: SavedContainer[] = [];
+	#use = { listens: false, isNeeded: false };
 
 	async apply(): Promise<void> {
-		const { target, context, monitor } = this;
-		await monitor.recordPreviousVersion();
+		const { target, run, monitor, dependents } = this;
 		await this.#save();
+		this.#use = await dependents.observeUse(run);
+		monitor.mustListen = this.#use.listens;
+
+		await this.#hold(run);
+		await dependents.holdDuring(async () => {
+			await this.#recreate();
+			await this.verify(monitor.await("ready"));
+		}, run);
+
+		this.markReplaced();
+		await dependents.refresh(run);
+		if (target.dependents.length > 0) await this.verify(this.requireRoutes(dependents.has, run));
+
+		// Requests that have waited in vain are the price of the stop, and must not count against the new version.
+		await run.routes.startCounting(run);
+		await this.#release(monitor, run);
+		if (!this.isUrgent) await watch([this], run);
+	}
+
+	async #recreate(): Promise<void> {
+		const { target, run } = this;
 
 		// Only Compose can run these hooks, and copy these files into a successor.
 		const { configs, secrets, pre_start, post_start } = target.service.definition;
@@ -26,45 +51,92 @@ export class StopFirst extends Rollout {
 		const mayStartReplaced = target.containers.some(isRunning);
 		await this.#guard(target.containers, { mayStartReplaced, mayStartSuccessors: !needsCompose });
 
-		const unconfirmed = await drain(target, target.containers, holding, context);
+		const unconfirmed = await drain(target, target.containers, holding, run);
 		if (unconfirmed.length > 0)
 			throw deployError(`the balancer on ${unconfirmed.join(", ")} has not confirmed the draining`);
-		context.output.line(`  stopping ${listNames(target.containers)}${target.where}`);
-		await Promise.all(target.containers.map((container) => runHooks("pre_stop", target, container, context)));
+		run.output.line(`  stopping ${listNames(target.containers)}${target.where}`);
 
-		const startMs = context.clock.monotonicMs();
+		// Compose does not know the containers from before a rename.
+		const renamed = target.containers.filter((container) => serviceName(container) !== target.service.name);
+		const own = target.containers.filter((container) => !renamed.includes(container));
+		await Promise.all(own.map((container) => runHooks("pre_stop", target, container, run)));
+		await removeContainers(target, renamed, run);
+
+		const startMs = run.clock.monotonicMs();
 		await this.composeUp("--force-recreate");
 		await target.host.endGuard();
 
 		// A successor has the same name, and can inherit the maintenance.
 		const containers = await this.containers();
 		await setMaintenance(target, containers, "off");
-		await this.verify(monitor.awaitReady(containers, startMs));
-		await this.verify(monitor.watch());
+		this.follow(containers, startMs);
 	}
 
-	async rollBack(context: Context): Promise<string | undefined> {
+	/** Returns the names of the present containers and of their successors. */
+	#heldNames({ project }: Run): readonly string[] {
+		const { target } = this;
+		const { name, definition } = target.service;
+		const successors = `${definition.container_name ?? `${project}-${name}`}@${target.host.node}`;
+		return [successors, ...recordNames(target, target.containers)];
+	}
+
+	async #hold(run: Run): Promise<void> {
+		const { target, monitor } = this;
+		const { journal } = run;
+		run.routes.stopCounting();
+
+		// A successor must pass its own health command.
+		for (const name of recordNames(target, [...target.containers, ...monitor.containers])) journal.healthy.delete(name);
+		if (target.hasRoute) for (const name of this.#heldNames(run)) journal.held.add(name);
+		await journal.save();
+
+		if (this.#use.isNeeded) await this.dependents.hold(run);
+	}
+
+	async #release(monitor: Monitor, run: Run): Promise<void> {
+		for (const name of this.#heldNames(run)) run.journal.held.delete(name);
+		run.journal.switches.delete(this.target.key);
+		this.dependents.release(run);
+
+		monitor.isSwitchedOn = true;
+		await run.journal.save();
+	}
+
+	async rollBack(run: Run): Promise<string | undefined> {
+		try {
+			return await this.#rollBack(run);
+		} finally {
+			await this.#release(this.monitor, run);
+		}
+	}
+
+	async #rollBack(run: Run): Promise<string | undefined> {
 		const { target } = this;
 		const containers = await this.containers();
 		const added = containers.filter((container) => !isAmong(target.containers, container));
 		if (added.length === 0 && containers.length === target.containers.length && containers.every(isRunning)) {
 			await target.host.endGuard();
-			await returnToRotation(target, containers, context);
+			await this.#release(this.monitor, run);
+			await returnToRotation(target, containers, run);
 			return undefined;
 		}
 
 		if (!target.previous.some(isRunning)) return "the previous version was not running";
 		const hasRun = !added.every(isUnstarted);
-		if (hasRun && target.dataPath !== undefined && target.service.failureAction !== "rollback")
-			return `the new version may have migrated the data in ${target.dataPath} (failure_action: rollback overrides this)`;
+		const obstacle = hasRun ? rollbackObstacle(target) : undefined;
+		if (obstacle !== undefined) return obstacle;
 
-		await drainForRollback(target, added, holding, context);
-		await this.#restore(containers, context);
+		await this.#hold(run);
+		await drainForRollback(target, added, "hold", run);
+		await this.#restore(containers, run);
+
+		if (hasRun && target.dataPath !== undefined)
+			run.output.line(`  the data in ${target.dataPath} is as the new version has left it; volumes are not restored`);
 		return undefined;
 	}
 
 	/** Recreates untouched containers that shared the network of one that a rollback has replaced. */
-	async reattach(context: Context): Promise<void> {
+	async reattach(run: Run): Promise<void> {
 		const { target } = this;
 		const modes = (await target.host.containers()).map(({ Id }) => `container:${Id}`);
 		const isCutOff = ({ HostConfig: { NetworkMode } }: Container) =>
@@ -72,7 +144,7 @@ export class StopFirst extends Rollout {
 		if (!target.previous.filter(isRunning).some(isCutOff)) return;
 
 		await this.#save();
-		await this.#restore(await this.containers(), context);
+		await this.#restore(await this.containers(), run);
 	}
 
 	#guard(
@@ -92,18 +164,18 @@ export class StopFirst extends Rollout {
 		for (const container of this.target.previous) this.#saved.push(await saveContainer(this.target, container));
 	}
 
-	async #restore(present: readonly Container[], context: Context): Promise<void> {
+	async #restore(present: readonly Container[], run: Run): Promise<void> {
 		const { target } = this;
 		const { engine } = target.host;
-		const startMs = context.clock.monotonicMs();
-		context.output.line(`  restoring ${listNames(target.previous)}${target.where}`);
+		const startMs = run.clock.monotonicMs();
+		run.output.line(`  restoring ${listNames(target.previous)}${target.where}`);
 
 		// The copies come first, so that each anonymous volume belongs to a container at all times.
 		const copies = new Map<string, string>();
 		for (const saved of this.#saved) copies.set(await restoreContainer(target, saved), saved.container.Name);
 
 		await this.#guard(present, { mayStartReplaced: false, mayStartSuccessors: true });
-		await removeContainers(target, present, context);
+		await removeContainers(target, present, run);
 		for (const [id, name] of copies) {
 			await engine.rename(id, name);
 			await engine.start(id);
@@ -112,7 +184,15 @@ export class StopFirst extends Rollout {
 
 		const restored = await this.containers();
 		await setMaintenance(target, restored, "off");
-		await Promise.all(restored.map((container) => runHooks("post_start", target, container, context)));
-		await new Monitor({ ...target, hasRoute: target.hadRoute }, context).awaitReady(restored, startMs);
+		await Promise.all(restored.map((container) => runHooks("post_start", target, container, run)));
+
+		const monitor = new Monitor({ ...target, hasRoute: target.hadRoute }, run, { isLenient: true });
+		monitor.mustListen = this.#use.listens;
+		monitor.follow(restored, startMs);
+		await monitor.await("ready");
+
+		await this.dependents.refresh(run);
+		await this.#release(monitor, run);
+		await monitor.await("serving");
 	}
 }

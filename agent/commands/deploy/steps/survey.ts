@@ -1,59 +1,129 @@
+import { errorMessage } from "../../../../lib/errors.ts";
 import type { Host } from "../adapters/hosts.ts";
 import { type Context, polls } from "../context.ts";
-import { deployError } from "../errors.ts";
 import {
 	type Container,
 	finalName,
 	type Image,
+	instancesOf,
 	isAmong,
+	isRunning,
 	isUnstarted,
+	listNames,
 	serviceName,
 	variablesOf,
 } from "../plan/container.ts";
-import { type HostState, planHost, type Update } from "../plan/plan.ts";
-import type { Project } from "../plan/project.ts";
+import { planHost } from "../plan/plan.ts";
+import { findDependents, type Project, type Service } from "../plan/project.ts";
+import { onAllHosts, type Session } from "../session.ts";
+import type { Orphans } from "./orphans.ts";
+import type { Plan } from "./sequence.ts";
+import type { Target } from "./target.ts";
 
-/** A new leader needs some seconds until all balancers have found it. */
-const balancersMs = 15_000;
 const renameMs = 5_000;
 
-/** Reads the state of a host, and returns its plan. It changes nothing. */
-export async function surveyHost(
+/** Reads the state of all hosts, and returns the plan. It changes nothing. A rollback has other images on each host. */
+export async function planProject(session: Session, projectOn: (host: Host) => Project): Promise<Plan> {
+	const { hosts, project } = session;
+	const surveys = await onAllHosts(hosts, (host) => surveyHost(projectOn(host), host, session));
+	const all = surveys.flatMap(({ targets }) => targets);
+
+	// A host that gets the service for the first time must not serve the new version before the others do.
+	const targets = project.services.flatMap(({ name }) => {
+		const own = all.filter(({ service }) => service.name === name);
+		const overlaps = own.some(({ action }) => action === "start-first");
+		const isNew = ({ action, obsolete, hasRoute, containers, isResumed }: Target) =>
+			action === "start" && hasRoute && obsolete.length === 0 && (containers.length === 0 || isResumed);
+		return own.map((target): Target => (overlaps && isNew(target) ? { ...target, action: "start-first" } : target));
+	});
+	return { hosts, targets, orphans: surveys.flatMap(({ orphans }) => orphans ?? []) };
+}
+
+async function surveyHost(
 	project: Project,
 	host: Host,
-	pending: HostState["pending"],
-	{ output }: Context,
-): Promise<readonly Update[]> {
-	const isSelected = (container: Container) => project.services.some(({ name }) => name === serviceName(container));
-	const containers = (await host.containers()).filter(isSelected);
+	session: Session,
+): Promise<{ targets: readonly Target[]; orphans: Orphans | undefined }> {
+	const { output, choices, journal } = session;
+	if (project.services.length === 0) return { targets: [], orphans: undefined };
+
+	const containers = await host.containers();
 	for (const { Config } of containers) output.redactor.add(variablesOf(Config));
 
 	const images = new Map<string, Image | undefined>();
 	for (const { image } of project.services) images.set(image, await host.engine.image(image));
 	for (const image of images.values()) output.redactor.add(variablesOf(image?.Config));
 
-	const outdated = await host.compose.findOutdated(project, containers);
-	const instances = await host.agent.instances();
-	const updates = planHost(project, { node: host.node, containers, outdated, images, instances, pending });
+	const [outdated, orphans, instances] = await Promise.all([
+		findOutdated(project, host, containers, session),
+		// A rollback has only a part of the file, and removes no service.
+		project === session.project ? findOrphans(project, host, containers, session) : [],
+		host.agent.instances(),
+	]);
+	const state = { node: host.node, containers, outdated, orphans, images, instances, pending: journal.pending };
+	const updates = planHost(project, { ...state, removesOrphans: choices.removesOrphans });
 
-	const own = updates.find(({ obsolete }) => host.disco !== undefined && isAmong(obsolete, host.disco))?.service.name;
-	if (own !== undefined)
-		throw deployError(
-			`disco cannot replace its own container; run docker compose up -d ${own} first, or name the other services`,
-		);
-	return updates;
+	const where = session.hosts.length === 1 ? "" : ` on ${host.node}`;
+	const targets = updates.map((update) => ({
+		...update,
+		host,
+		where,
+		neighbours: containers,
+		dependents: findDependents(project, update.service.name).map(({ name }) => name),
+		isImageUnknown: choices.isDryRun && update.action === "none" && mayFetch(update.service, session),
+	}));
+
+	const left = orphans.filter((orphan) => !updates.some((update) => isAmong(update.containers, orphan)));
+	if (left.length === 0) return { targets, orphans: undefined };
+	if (choices.removesOrphans) return { targets, orphans: { host, where, containers: left } };
+
+	const isPublic = instancesOf(left, instances).some(({ hasRoute }) => hasRoute);
+	const fate = isPublic ? "they still run, and keep their routes" : left.some(isRunning) ? "they still run" : "they stay";
+	output.warn(`the Compose file has no service for ${listNames(left)}${where}; ${fate} until you deploy with -remove-orphans`);
+	return { targets, orphans: undefined };
 }
 
-/** Fails unless every live balancer responds, because each has to confirm the draining. */
-export async function requireBalancers({ agent }: Host, project: Project, context: Context): Promise<void> {
-	for await (const elapsedMs of polls(context)) {
-		const { Balancers, Silent } = await agent.traffic([project.name]);
-		if (Balancers.length > 0 && Silent.length === 0) return;
-		if (elapsedMs < balancersMs) continue;
+/** Like Compose, `-force-recreate` applies to the named services, and not to their dependencies. */
+async function findOutdated(
+	project: Project,
+	host: Host,
+	containers: readonly Container[],
+	{ choices }: Session,
+): Promise<ReadonlySet<string>> {
+	const isOf = (names: readonly string[]) => (container: Container) => names.includes(serviceName(container));
+	const selected = containers.filter(isOf(project.services.map(({ name }) => name)));
+	const outdated = await host.compose.findOutdated(project, selected);
+	if (!choices.forcesRecreation) return outdated;
 
-		const which = Silent.length === 0 ? "no balancer reports" : `the balancer on ${Silent.join(", ")} does not report`;
-		throw deployError(`${which} its traffic; each needs a running HAProxy and this version of disco. See disco status`);
+	const forced = choices.services.length === 0 ? selected : selected.filter(isOf(choices.services));
+	return new Set([...outdated, ...forced.map(({ Name }) => Name)]);
+}
+
+/** A service of an inactive profile is not an orphan, and disco's own container is never treated as one. */
+async function findOrphans(
+	project: Project,
+	host: Host,
+	containers: readonly Container[],
+	{ output }: Session,
+): Promise<readonly Container[]> {
+	const isActive = (container: Container) => project.all.some(({ name }) => name === serviceName(container));
+	const unknown = containers.filter((container) => !isActive(container) && container.Id !== host.disco?.Id);
+	if (unknown.length === 0) return [];
+
+	try {
+		const names = await host.compose.listServices();
+		return unknown.filter((container) => !names.includes(serviceName(container)));
+	} catch (error) {
+		output.warn(`cannot tell whether the Compose file still has ${listNames(unknown)}: ${errorMessage(error)}`);
+		return [];
 	}
+}
+
+/** Returns whether a real run would build or pull the service's image, although the host has one. */
+function mayFetch({ image, definition }: Service, { project, choices }: Session): boolean {
+	const builders = project.services.filter((other) => other.image === image && other.definition.build !== undefined);
+	const isBuilt = builders.some((builder) => choices.build || builder.definition.pull_policy === "build");
+	return isBuilt || choices.pull || /^(?:always|daily|weekly|every_)/.test(definition.pull_policy ?? "");
 }
 
 /**

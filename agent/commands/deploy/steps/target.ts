@@ -1,12 +1,30 @@
 import type { Host } from "../adapters/hosts.ts";
-import type { Container } from "../plan/container.ts";
+import { type Container, serviceName } from "../plan/container.ts";
 import type { Update } from "../plan/plan.ts";
 
-/** An update with the host that it applies to. */
-export interface Target extends Update {
+export interface Place {
 	readonly host: Host;
 	/** ` on NODE`, or empty if there is only one host. */
 	readonly where: string;
+}
+
+/** An update with the host that it applies to. */
+export interface Target extends Update, Place {
 	/** The project's containers on the host before the deployment. */
 	readonly neighbours: readonly Container[];
+	/** The services that depend on it, also through others. */
+	readonly dependents: readonly string[];
+	/** Set in a dry run if a build or a pull would come first, and might change the plan. */
+	readonly isImageUnknown: boolean;
+}
+
+/** Returns the containers that the service has now, also under its previous name. */
+export async function readContainers({ host, service, containers }: Target): Promise<readonly Container[]> {
+	const names = new Set([...containers.map(serviceName), service.name]);
+	return (await Promise.all([...names].map((name) => host.containers(name)))).flat();
+}
+
+/** Returns `NAME@NODE` for the deployment's record. */
+export function recordNames({ host }: Place, containers: readonly Container[]): readonly string[] {
+	return containers.map(({ Name }) => `${Name}@${host.node}`);
 }

@@ -1,0 +1,56 @@
+import { Deployment } from "./deployment.ts";
+import { describeOutages, describeTarget, reportService } from "./describe.ts";
+import type { Report } from "./output.ts";
+import { isAmong, listNames } from "./plan/container.ts";
+import type { Session } from "./session.ts";
+import { readBaseline } from "./steps/baseline.ts";
+import { refuseUnsafePlan, requireBalancers, requireStandby } from "./steps/refusals.ts";
+import { ProjectRoutes } from "./steps/routes.ts";
+import type { Plan } from "./steps/sequence.ts";
+
+/** Checks a plan, probes the routes as they are, and runs the deployment. A dry run only prints the plan. */
+export async function executePlan(plan: Plan, session: Session): Promise<{ report: Report; isCommitted: boolean }> {
+	const { project, journal, choices, output } = session;
+	const { hosts, targets } = plan;
+	const changes = targets.filter(({ action }) => action !== "none");
+	const orphans = plan.orphans.flatMap(({ containers }) => containers);
+
+	await refuseUnsafePlan(targets, session);
+	if (changes.some(({ hasRoute }) => hasRoute)) await requireBalancers(hosts[0], session);
+	const hasWork = changes.length + orphans.length > 0;
+	if (choices.isDryRun) return { report: printPlan(plan, hasWork, session), isCommitted: false };
+
+	const unproven = targets.flatMap(({ containers, previous }) => containers.filter((each) => !isAmong(previous, each)));
+	const baseline = await readBaseline(hosts, unproven, session);
+	requireStandby(targets, baseline);
+	session.signal.throwIfAborted();
+
+	const replaced = changes.flatMap(({ obsolete }) => obsolete);
+	const routes = new ProjectRoutes(hosts, baseline, replaced, orphans);
+	if (baseline.members.all.length > 0 && baseline.routes.size === 0 && unproven.length === 0)
+		output.warn("no balancer reports on the project's routes, so they are not judged");
+
+	if (!hasWork) {
+		const report = printPlan(plan, false, session);
+		const outages = routes.findOutagesBefore();
+		const failed = { Outcome: "failed", Text: `Nothing has changed, but ${describeOutages(outages)}` } as const;
+		return { report: outages.length === 0 ? report : { ...report, ...failed }, isCommitted: false };
+	}
+
+	const { clock, signal, readyMs, startMs } = session;
+	const run = { clock, signal, readyMs, output, journal, routes, project: project.name };
+	const deployment = new Deployment(plan, run, choices.selection);
+	return { report: await deployment.run(startMs), isCommitted: deployment.isCommitted };
+}
+
+function printPlan({ targets, orphans }: Plan, hasWork: boolean, { output }: Session): Report {
+	for (const line of targets.flatMap((target) => describeTarget(target, targets))) output.line(line);
+	for (const { containers, where } of orphans) output.line(`Would remove ${listNames(containers)}${where}.`);
+
+	const isUpToDate = !hasWork && !targets.some(({ isImageUnknown }) => isImageUnknown);
+	return {
+		Outcome: isUpToDate ? "unchanged" : "planned",
+		Text: isUpToDate ? "Everything is up to date." : "This was a dry run. Nothing was pulled, built or changed.",
+		Services: targets.map((target) => reportService(target, target.containers)),
+	};
+}

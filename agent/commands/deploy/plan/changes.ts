@@ -1,0 +1,25 @@
+import { variablesOf } from "./container.ts";
+import { changedMounts, type Versions } from "./mounts.ts";
+
+/** The differences between two versions that the plan names. It has no values, because these may be secrets. */
+export interface Changes {
+	readonly variables: readonly string[];
+	readonly mounts: readonly string[];
+}
+
+/** Compares the new version with the first of the outdated containers. */
+export function findChanges(versions: Versions): Changes {
+	const { service, image, containers } = versions;
+	const [container] = containers;
+	if (container === undefined) return { variables: [], mounts: [] };
+
+	const before = variablesOf(container.Config);
+	const declared = Object.entries(service.definition.environment ?? {}).filter(([, value]) => value !== null);
+
+	// The variables of another image are unknown, so a removed one could not be told from these.
+	const isSameImage = container.Image === image?.Id;
+	const after = { ...(isSameImage && variablesOf(image.Config)), ...Object.fromEntries(declared) };
+	const names = Object.keys({ ...(isSameImage && before), ...after });
+
+	return { variables: names.filter((name) => before[name] !== after[name]).sort(), mounts: changedMounts(versions) };
+}

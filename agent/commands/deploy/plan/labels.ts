@@ -1,0 +1,40 @@
+import { type Container, variablesOf } from "./container.ts";
+import type { Versions } from "./mounts.ts";
+
+type Labels = readonly (readonly [name: string, value: string])[];
+
+export const routeLabel = /^SERVICE_(?:\d+_)?ROUTE(?:_\d+)?$/i;
+const foreignRouteLabel = /^(?:VIRTUAL_HOST|caddy(?:_\d+)?)$/;
+const traefikRule = /^traefik\.\w+\.routers\..+\.rule$/i;
+
+/** Returns the variables and labels of the new version that have a value. The registrator reads both. */
+export function newLabels({ service: { definition }, image }: Versions): Labels {
+	const all = {
+		...variablesOf(image?.Config),
+		...definition.environment,
+		...image?.Config?.Labels,
+		...definition.labels,
+	};
+	return Object.entries(all).flatMap(([name, value]) => (value ? [[name, value] as const] : []));
+}
+
+export function declaresRoute(versions: Versions): boolean {
+	return newLabels(versions).some(([name]) => routeLabel.test(name));
+}
+
+/** Returns whether the new version asks for an address of this container. */
+export function claimsRouteOf(versions: Versions, { Config }: Container): boolean {
+	const wanted = listAddresses(newLabels(versions));
+	const present = listAddresses(Object.entries({ ...variablesOf(Config), ...Config.Labels }));
+	return present.some((address) => wanted.includes(address));
+}
+
+function listAddresses(labels: Labels): readonly string[] {
+	return labels.flatMap(([name, value]) => {
+		if (traefikRule.test(name)) return value;
+		if (!routeLabel.test(name) && !foreignRouteLabel.test(name)) return [];
+
+		const addresses = value.toLowerCase().split(/[\s,]+/);
+		return addresses.map((address) => address.replace(/^https?:\/\/|\/$/g, "")).filter(Boolean);
+	});
+}

@@ -1,0 +1,107 @@
+import { posix } from "node:path";
+import { type Container, type Image, isRunning, serviceName } from "./container.ts";
+import type { Service } from "./project.ts";
+
+/** The new and the previous version of a service on one host. */
+export interface Versions {
+	readonly service: Service;
+	readonly image: Image | undefined;
+	readonly containers: readonly Container[];
+}
+
+type Mount = Container["Mounts"][number];
+
+const plainPath = (path: string) => posix.resolve("/", path.replace(/:.*/, ""));
+const isWritable = ({ Type, RW }: Mount) => RW && Type !== "tmpfs";
+const mountSource = ({ Name, Source }: Mount) => Name ?? Source;
+
+/** Returns the paths at which one of the versions may keep data. */
+export function writablePaths(versions: Versions): readonly string[] {
+	const { volumes = [], volumes_from = [] } = versions.service.definition;
+	const declared = volumes.filter(({ type, read_only }) => !read_only && type !== "tmpfs" && type !== "image");
+	const mounted = versions.containers.flatMap(({ Mounts }) => Mounts).filter(isWritable);
+	const lenders = volumes_from.filter((source) => !source.endsWith(":ro"));
+
+	const paths = [
+		...declared.map(({ target }) => plainPath(target)),
+		...mounted.map(({ Destination }) => Destination),
+		...anonymousVolumes(versions),
+	];
+	return [...new Set(paths), ...lenders.map((lender) => `the volumes of ${lender}`)];
+}
+
+/** Returns the paths at which the new version gets a volume without a name. */
+export function anonymousVolumes({ service, image }: Versions): readonly string[] {
+	const { volumes = [], tmpfs = [] } = service.definition;
+	const declared = volumes.filter(({ type, source }) => type === "volume" && !source).map(({ target }) => target);
+
+	const covered = [...volumes.map(({ target }) => target), ...tmpfs].map(plainPath);
+	const fromImage = Object.keys(image?.Config?.Volumes ?? {}).filter((path) => !covered.includes(plainPath(path)));
+	return [...declared, ...fromImage].map(plainPath);
+}
+
+/** Returns whether two running containers of the same image already write to the mount at this path. */
+export function isSharedAlready(path: string, { containers }: Versions, peers: readonly Container[]): boolean {
+	return containers.filter(isRunning).some((own) => {
+		const mount = own.Mounts.find(({ Destination }) => Destination === path);
+		const writesThere = ({ Mounts }: Container) =>
+			mount !== undefined && Mounts.some((other) => isWritable(other) && mountSource(other) === mountSource(mount));
+
+		return peers.some((peer) => peer.Id !== own.Id && peer.Image === own.Image && isRunning(peer) && writesThere(peer));
+	});
+}
+
+/** Returns whether a container has a mount to which the other one writes. */
+export function sharesMount(writer: Container, other: Container): boolean {
+	const sources = writer.Mounts.filter(isWritable).map(mountSource);
+	return other.Mounts.some((mount) => sources.includes(mountSource(mount)));
+}
+
+/** Describes each path at which the new version would no longer find the data of the previous one. */
+export function findMovedData(versions: Versions): readonly string[] {
+	const moves = versions.containers.flatMap((container) =>
+		container.Mounts.filter(isWritable).flatMap((mount) => {
+			const [before, after] = [givenSource(container, mount), nextSource(versions, container, mount)];
+			const isSame = after === undefined || after === before || after === mount.Source;
+			return isSame ? [] : `${mount.Destination} from ${before} to ${after}`;
+		}),
+	);
+	return [...new Set(moves)];
+}
+
+/** Returns the paths that only one of the versions mounts, or that get another source. */
+export function changedMounts({ service, containers: [before] }: Versions): readonly string[] {
+	if (before === undefined) return [];
+	const declared = (service.definition.volumes ?? []).filter(({ type }) => type === "bind" || type === "volume");
+
+	const differing = declared.filter(({ target, source, read_only = false }) => {
+		const mount = before.Mounts.find(({ Destination }) => Destination === plainPath(target));
+		if (mount === undefined || mount.RW === read_only) return true;
+		return Boolean(source) && ![givenSource(before, mount), mount.Source].includes(service.sources.get(target));
+	});
+	return differing.map(({ target }) => target);
+}
+
+/** Returns the volume's name, or the path as Compose gave it, because Docker Desktop reports another one. */
+function givenSource({ HostConfig }: Container, { Name, Source = "", Destination }: Mount): string {
+	const binds = (HostConfig.Binds ?? []).map((bind) => /^(.+?):(\/[^:]*)(?::[^:]*)?$/.exec(bind) ?? []);
+	const fromBinds = binds.find(([, , target = ""]) => plainPath(target) === Destination)?.[1];
+	const fromMounts = HostConfig.Mounts?.find(({ Target }) => plainPath(Target) === Destination)?.Source;
+
+	return Name ?? withoutFinalSlash(fromBinds ?? fromMounts ?? Source);
+}
+
+/** Returns undefined if the new version inherits the mount, or has none at its path. */
+function nextSource(versions: Versions, container: Container, { Type, Destination }: Mount): string | undefined {
+	const { service } = versions;
+	const declared = [...service.sources].find(([target]) => plainPath(target) === Destination);
+	if (declared !== undefined) return withoutFinalSlash(declared[1]);
+
+	// Compose passes a volume on only within one service.
+	const inherits = Type === "volume" && serviceName(container) === service.name;
+	return !inherits && anonymousVolumes(versions).includes(Destination) ? "a new anonymous volume" : undefined;
+}
+
+function withoutFinalSlash(path: string): string {
+	return path.replace(/(?<=.)\/+$/, "");
+}

@@ -1,0 +1,41 @@
+import type { InstanceProbe } from "../../../../lib/api/index.ts";
+import type { Reading } from "./readings.ts";
+
+const ranks = { pending: -1, fails: 0, responds: 1, works: 2 };
+/** With these, an application or its proxy says that it is not ready yet. */
+const startingStatuses = [502, 503, 504];
+const badRequest = 400;
+
+/** Why a probe does not let an instance pass. Only `worse` is unlikely to end by itself. */
+export interface ProbeObstacle {
+	readonly kind: "pending" | "silent" | "starting" | "worse";
+	readonly text: string;
+}
+
+export function bestProbe(probes: readonly (InstanceProbe | undefined)[]): InstanceProbe | undefined {
+	const finished = probes.filter((probe) => probe !== undefined).filter(({ State }) => State !== "pending");
+	return finished.toSorted((a, b) => ranks[b.State] - ranks[a.State])[0];
+}
+
+/** Compares the probe of an instance with that of its route before the deployment. Returns undefined if it is no worse. */
+export function findProbeObstacle(
+	{ Probe: probe, Reachable }: Pick<Reading, "Probe" | "Reachable">,
+	before: InstanceProbe | undefined,
+): ProbeObstacle | undefined {
+	if (probe === undefined) return undefined;
+	const { State, Status, Text } = probe;
+	if (State === "pending") return { kind: "pending", text: Text };
+
+	// Some applications always fail at this path. The visitors' requests then decide.
+	const failsAsBefore = State === "fails" && before?.State === "fails" && Status === before.Status;
+	if (failsAsBefore && (Status !== undefined || Reachable === true)) return undefined;
+	if (State === "fails" && Status === undefined) return { kind: "silent", text: Text };
+
+	const text = before?.Status === undefined ? Text : `${Text} (before the deployment: ${before.Status})`;
+	if (before === undefined || before.State === "fails") return State === "fails" ? { kind: "starting", text } : undefined;
+
+	// An API may have no front page, but 400 says that it rejects the request itself, for example because of its host.
+	const isWorse = ranks[State] < ranks[before.State] || (Status === badRequest && before.Status !== badRequest);
+	if (!isWorse) return undefined;
+	return { kind: startingStatuses.includes(Status ?? 0) ? "starting" : "worse", text };
+}

@@ -1,0 +1,154 @@
+import type { TrafficCounts } from "../../../../lib/api/index.ts";
+import {
+	chanceOfSplit,
+	countsSince,
+	failedRequests,
+	finishedRequests,
+	meanResponseMs,
+	noCounts,
+	unansweredRequests,
+} from "../../../../lib/traffic/index.ts";
+
+const failuresMin = 5;
+const refusalsMin = 10;
+const overdueMin = 3;
+/** How rarely chance may explain more failures than usual. A route that always has some is tested many times in a watch. */
+const chances = { firstFailures: 1e-4, usualFailures: 1e-7 };
+/** A symptom that needs confirmation must appear again in the requests that follow after this time. */
+const burstMs = 1_000;
+/** A cold start is slow, so a request may always take the first time. Without earlier responses, it may take the second. */
+const overdueMs = { min: 5_000, unknown: 30_000 };
+/** The watch lasts up to this many times as long while a few failures leave the outcome open. */
+const extensionMax = 3;
+
+const share = (hits: number, total: number) => (total === 0 ? 0 : hits / total);
+const failedShare = (counts: TrafficCounts) => share(failedRequests(counts), finishedRequests(counts));
+const refusedShare = (counts: TrafficCounts) => share(counts.ClientErrors, finishedRequests(counts));
+
+/** Compares the requests since a switch with those before the deployment. Pure. */
+export class TrafficWindow {
+	/** The requests so far. */
+	counts = noCounts;
+	readonly usual: TrafficCounts;
+	readonly #toleratesBurst: boolean;
+	readonly #startMs: number;
+	/** When the number of requests was read, as far back as a request may wait. */
+	#arrivals: { readonly atMs: number; readonly requests: number }[] = [];
+	#suspicion: { readonly atMs: number; counts: TrafficCounts } | undefined;
+
+	/** `toleratesBurst` is for containers that were not replaced: their pooled connections may fail once. */
+	constructor(usual: TrafficCounts, toleratesBurst: boolean, startMs: number) {
+		this.usual = usual;
+		this.#toleratesBurst = toleratesBurst;
+		this.#startMs = startMs;
+	}
+
+	/** Takes the counts since the window's start. Describes how they are worse than usual, or returns undefined. */
+	update(counts: TrafficCounts, nowMs: number): string | undefined {
+		this.counts = counts;
+
+		const errors = this.#findErrors(counts);
+		if (errors !== undefined && !this.#toleratesBurst) return errors;
+		return this.#confirm(errors ?? this.#findRefusals(counts), nowMs) ?? this.#findOverdue(nowMs);
+	}
+
+	/** Returns whether the watch should go on after its usual time. */
+	isUndecided(monitorMs: number, nowMs: number): boolean {
+		const { counts, usual } = this;
+		const watchedMs = nowMs - this.#startMs;
+
+		const unanswered = unansweredRequests(counts);
+		const isMute = unanswered > 0 && finishedRequests(counts) === 0;
+		const hasBacklog = unanswered >= overdueMin + usual.Waiting && unanswered > counts.Requests / 2;
+		if ((isMute || hasBacklog) && watchedMs < 2 * this.#overdueMs + monitorMs) return true;
+
+		const hasMoreFailures = failedShare(counts) > failedShare(usual) + 0.1;
+		return (hasMoreFailures || this.#suspicion !== undefined) && watchedMs < extensionMax * monitorMs;
+	}
+
+	/** Judges a quiet route at the end of the watch, when no additional requests can be awaited. */
+	conclude(): string | undefined {
+		const { counts, usual } = this;
+		const failsMost = failedRequests(counts) >= 2 && failedShare(counts) > 0.5 && failedShare(usual) <= 0.25;
+		const isPastBurst = this.#toleratesBurst && this.#hasRecovered();
+		return failsMost && !isPastBurst ? this.#describeErrors(counts) : undefined;
+	}
+
+	#hasRecovered(): boolean {
+		const since = countsSince(this.#suspicion?.counts, this.counts);
+		return this.#suspicion !== undefined && finishedRequests(since) > 0 && failedRequests(since) === 0;
+	}
+
+	#findErrors(counts: TrafficCounts): string | undefined {
+		const [now, before] = [failedShare(counts), failedShare(this.usual)];
+		if (failedRequests(counts) < failuresMin) return undefined;
+
+		const chance = chanceOfSplit(
+			{ hits: failedRequests(counts), total: finishedRequests(counts) },
+			{ hits: failedRequests(this.usual), total: finishedRequests(this.usual) },
+		);
+		const isSignificant = chance <= (before === 0 ? chances.firstFailures : chances.usualFailures);
+		const isHigher = now > Math.min(2 * before + 0.02, (1 + before) / 2);
+
+		const failsMost = now > 0.5 && before <= 0.1;
+		return failsMost || (isSignificant && isHigher) ? this.#describeErrors(counts) : undefined;
+	}
+
+	#describeErrors(counts: TrafficCounts): string {
+		const verb = counts.ServerErrors >= counts.Broken ? "returned 5xx for" : "reset or timed out";
+		return `${verb} ${failedRequests(counts)} of ${finishedRequests(counts)} requests${this.#compare(failedRequests)}`;
+	}
+
+	#findRefusals(counts: TrafficCounts): string | undefined {
+		const isKnown = finishedRequests(this.usual) >= refusalsMin && refusedShare(this.usual) < 0.25;
+		if (!isKnown || counts.ClientErrors < refusalsMin || refusedShare(counts) <= 0.5) return undefined;
+
+		const comparison = this.#compare(({ ClientErrors }) => ClientErrors);
+		return `returned 4xx for ${counts.ClientErrors} of ${finishedRequests(counts)} requests${comparison}`;
+	}
+
+	#compare(count: (counts: TrafficCounts) => number): string {
+		const { usual } = this;
+		return usual.Requests === 0 ? "" : ` (previous version: ${count(usual)} of ${finishedRequests(usual)})`;
+	}
+
+	/** One page that asks for the previous version's files, or one pool of stale connections, is over within a moment. */
+	#confirm(symptom: string | undefined, nowMs: number): string | undefined {
+		if (symptom === undefined) {
+			this.#suspicion = undefined;
+			return undefined;
+		}
+
+		this.#suspicion ??= { atMs: nowMs, counts: this.counts };
+		if (nowMs - this.#suspicion.atMs < burstMs) this.#suspicion.counts = this.counts;
+
+		const since = countsSince(this.#suspicion.counts, this.counts);
+		return (this.#findErrors(since) ?? this.#findRefusals(since)) === undefined ? undefined : symptom;
+	}
+
+	#findOverdue(nowMs: number): string | undefined {
+		const { counts, usual } = this;
+		this.#arrivals.push({ atMs: nowMs, requests: counts.Requests });
+
+		const last = this.#arrivals.findLastIndex(({ atMs }) => nowMs - atMs >= this.#overdueMs);
+		const due = this.#arrivals[last]?.requests ?? 0;
+		this.#arrivals = this.#arrivals.slice(Math.max(0, last));
+
+		// Requests that were waiting before the deployment, such as long polls, show how many may wait now.
+		const overdue = due - finishedRequests(counts);
+		if (overdue < overdueMin + usual.Waiting || unansweredRequests(counts) <= counts.Requests / 2) return undefined;
+
+		const limit = `${Math.round(this.#overdueMs / 1_000)} s`;
+		return `left ${unansweredRequests(counts)} of ${counts.Requests} requests unanswered, some for over ${limit}`;
+	}
+
+	/** The slowest response may be one of a kind, so it counts only up to what most requests could plausibly take. */
+	get #overdueMs(): number {
+		const { usual } = this;
+		if (usual.Responses === 0) return overdueMs.unknown;
+
+		const plausibleMs = Math.max(overdueMs.unknown, 4 * meanResponseMs(usual));
+		const slowestMs = Math.max(usual.SlowestMs, meanResponseMs(usual));
+		return Math.max(overdueMs.min, Math.min(2 * slowestMs, plausibleMs));
+	}
+}

@@ -1,0 +1,66 @@
+/** Observes containers through commands that run in them. */
+import { DiscoError } from "../../../../lib/errors.ts";
+import type { Clock } from "../../../../lib/env/index.ts";
+import type { Engine } from "../adapters/engine.ts";
+import type { Container } from "../plan/container.ts";
+
+const intervalMs = 1_000;
+/** Docker's default for the `timeout` of a health check. */
+const timeoutMsDefault = 30_000;
+
+/** Exits with 0 if a TCP port is open on all addresses. Only the exit code can be read without attaching to the command. */
+export const listensCommand = ["grep", "-qsE", " 0+:[0-9A-F]{4} 0+:0000 0A ", "/proc/net/tcp", "/proc/net/tcp6"];
+
+/** Returns the command of a container's health check; undefined if it has none. */
+export function healthCommand({ Config }: Container): readonly string[] | undefined {
+	const [kind, ...words] = Config.Healthcheck?.Test ?? [];
+	if (kind === "CMD-SHELL") return [...(Config.Shell ?? ["/bin/sh", "-c"]), ...words];
+	return kind === "CMD" ? words : undefined;
+}
+
+/** Runs a command in a container once a second, one at a time, until it succeeds. The caller polls, and never waits. */
+export class RepeatedCommand {
+	/** The result of the last attempt. It is -1 if Docker could not run the command. */
+	exitCode: number | undefined;
+	readonly #engine: Engine;
+	readonly #container: Container;
+	readonly #command: readonly string[];
+	readonly #clock: Clock;
+	#readExitCode: (() => Promise<number | null>) | undefined;
+	#startMs = Number.NEGATIVE_INFINITY;
+
+	constructor(engine: Engine, container: Container, command: readonly string[], clock: Clock) {
+		this.#engine = engine;
+		this.#container = container;
+		this.#command = command;
+		this.#clock = clock;
+	}
+
+	async hasSucceeded(): Promise<boolean> {
+		if (this.exitCode === 0) return true;
+
+		try {
+			await this.#advance();
+		} catch (error) {
+			// The container may have stopped meanwhile, which its state will show.
+			if (!(error instanceof DiscoError && error.code.startsWith("DOCKER_"))) throw error;
+			this.#readExitCode = undefined;
+			this.exitCode = -1;
+		}
+		return this.exitCode === 0;
+	}
+
+	async #advance(): Promise<void> {
+		const elapsedMs = this.#clock.monotonicMs() - this.#startMs;
+		const timeoutMs = (this.#container.Config.Healthcheck?.Timeout ?? 0) / 1e6 || timeoutMsDefault;
+
+		if (this.#readExitCode !== undefined) {
+			const code = await this.#readExitCode();
+			if (code !== null) this.exitCode = code;
+			if (code !== null || elapsedMs > timeoutMs) this.#readExitCode = undefined;
+		} else if (elapsedMs >= intervalMs) {
+			this.#startMs = this.#clock.monotonicMs();
+			this.#readExitCode = await this.#engine.startCommand(this.#container.Id, { command: this.#command });
+		}
+	}
+}

@@ -1,0 +1,174 @@
+import { pause } from "../../../../lib/env/index.ts";
+import { DiscoError } from "../../../../lib/errors.ts";
+import { polls } from "../context.ts";
+import { type Container, instancesOf, isAmong, isRunning, listAddresses, serviceName } from "../plan/container.ts";
+import { sharesMount } from "../plan/mounts.ts";
+import { readingsOf } from "../plan/readings.ts";
+import { listensCommand, RepeatedCommand } from "./commands.ts";
+import { EarlyHealth } from "./docker-health.ts";
+import type { Finding } from "./route-probes.ts";
+import type { Run } from "./run-context.ts";
+import { readContainers, recordNames, type Target } from "./target.ts";
+
+/** These proxies look a name up once, when they start. Other programs are restarted only if a probe shows the need. */
+const resolvesOnce = /^(?:\S*\/)?(?:nginx|haproxy)\b/;
+const drainMs = 5_000;
+const listensMs = 3_000;
+/** Requests are held for 15 seconds by default. A site that works without the service is released before that. */
+const releaseMs = 10_000;
+const gatewayErrors = [undefined, 502, 504];
+
+/** The services that depend on one that is replaced, such as the project's own nginx. They reach it past the balancer. */
+export class Dependents {
+	readonly #target: Target;
+	/** The addresses that the dependents have last looked up. */
+	#known: string;
+	#held: readonly string[] = [];
+	#hasMoved = false;
+	/** The containers that were restarted since the last change of addresses. */
+	#restarted: readonly Container[] = [];
+
+	constructor(target: Target) {
+		this.#target = target;
+		this.#known = listAddresses(target.previous);
+	}
+
+	readonly has = ({ containers }: Finding): boolean =>
+		containers.some((container) => this.#target.dependents.includes(serviceName(container)));
+
+	/** Finds out whether the previous version has an open port, and whether the dependents may need it for a request. */
+	async observeUse(run: Run): Promise<{ listens: boolean; isNeeded: boolean }> {
+		const previous = this.#target.previous.find(isRunning);
+		const dependents = await this.#read();
+		if (previous === undefined || dependents.length === 0) return { listens: false, isNeeded: false };
+
+		const command = new RepeatedCommand(this.#target.host.engine, previous, listensCommand, run.clock);
+		for await (const elapsedMs of polls(run)) {
+			await command.hasSucceeded();
+			if (command.exitCode !== undefined || elapsedMs > listensMs) break;
+		}
+
+		// Without a port, it may still have a socket in a shared volume.
+		const hasNoPort = command.exitCode === 1 || command.exitCode === 2;
+		const isNeeded = !hasNoPort || dependents.some((dependent) => sharesMount(previous, dependent));
+		return { listens: command.exitCode === 0, isNeeded };
+	}
+
+	/** Lets the balancers hold the requests of the dependents, and waits for the open ones. */
+	async hold(run: Run): Promise<void> {
+		const { host } = this.#target;
+		const containers = await this.#read();
+		const instances = instancesOf(containers, await host.agent.instances()).filter(({ isHttp }) => isHttp);
+		if (instances.length === 0 || this.#held.length > 0) return;
+
+		const routed = containers.filter((container) => instancesOf([container], instances).length > 0);
+		this.#held = recordNames(this.#target, routed);
+		for (const name of this.#held) run.journal.held.add(name);
+		await run.journal.save();
+
+		// Streams are not awaited, because they may not involve the service at all.
+		const ids = instances.map(({ id }) => id);
+		for await (const elapsedMs of polls(run)) {
+			const report = await host.agent.traffic([...new Set(instances.map(({ service }) => service))]);
+			const readings = readingsOf(report, host.node, ids);
+			if (elapsedMs > drainMs || readings.every(({ InRotation, Counts }) => !InRotation && Counts.Waiting === 0)) return;
+		}
+	}
+
+	/** Returns whether the journal has changed, and needs to be saved. */
+	release({ journal }: Run): boolean {
+		const held = this.#held;
+		for (const name of held) journal.held.delete(name);
+		this.#held = [];
+		return held.length > 0;
+	}
+
+	/** Does some work. If that takes long, it releases the dependents as soon as they pass their probes. */
+	async holdDuring(work: () => Promise<void>, run: Run): Promise<void> {
+		const ended = new AbortController();
+		const early = this.#releaseEarly({ ...run, signal: ended.signal }).catch((error: unknown) => {
+			if (ended.signal.aborted) return;
+			if (!(error instanceof DiscoError)) throw error;
+			run.output.warn(`failed to release the held requests early: ${error.message}`);
+		});
+
+		try {
+			await work();
+		} finally {
+			ended.abort();
+			await early;
+		}
+	}
+
+	async #releaseEarly(run: Run): Promise<void> {
+		await pause(releaseMs, run.clock, run.signal);
+		if (this.#held.length === 0 || (await run.routes.awaitProbes(this.has, run, async () => false))) return;
+
+		this.release(run);
+		await run.journal.save();
+	}
+
+	/** Returns the dependents that would keep using an address after it has changed. */
+	async findPinned(): Promise<readonly Container[]> {
+		const { host, neighbours } = this.#target;
+		const pinned: Container[] = [];
+
+		for (const container of await this.#read()) {
+			const processes = await host.engine.processes(container.Id).catch((error: unknown) => {
+				// It has just stopped, or Docker cannot list processes. A probe then shows whether it needs a restart.
+				if (!(error instanceof DiscoError && error.code.startsWith("DOCKER_"))) throw error;
+				return [];
+			});
+			const lendsNetwork = neighbours.some(({ HostConfig }) => HostConfig.NetworkMode === `container:${container.Id}`);
+			if (!lendsNetwork && processes.some((line) => resolvesOnce.test(line))) pinned.push(container);
+		}
+		return pinned;
+	}
+
+	/** Restarts the proxies among the dependents if the service's addresses have changed. It holds their requests. */
+	async refresh(run: Run): Promise<void> {
+		const addresses = listAddresses(await readContainers(this.#target));
+		if (addresses === this.#known) return;
+		this.#known = addresses;
+		this.#hasMoved = true;
+
+		// A proxy that we have restarted before may have exited, because the service was down.
+		const [running, pinned] = [await this.#read(), await this.findPinned()];
+		const stopped = (await this.#target.host.containers()).filter((each) => isAmong(this.#restarted, each) && !isAmong(running, each));
+		this.#restarted = [];
+		for (const container of [...stopped, ...pinned]) await this.#restart(container, run);
+	}
+
+	/** Restarts a container once if it cannot reach its upstream after a change of addresses. Returns whether it did. */
+	async repair({ member, status }: Finding, run: Run): Promise<boolean> {
+		if (member === undefined || member.host !== this.#target.host || !this.#hasMoved) return false;
+		const { container, instance } = member;
+
+		const isOwn = serviceName(container) === this.#target.service.name;
+		const isStarting = instance.isStarting || (status === undefined && isAmong(run.routes.added, container));
+		if (isOwn || isStarting || isAmong(this.#restarted, container) || !gatewayErrors.includes(status)) return false;
+
+		await this.#restart(container, run);
+		return true;
+	}
+
+	async #restart(container: Container, run: Run): Promise<void> {
+		const { host, service, where } = this.#target;
+		await this.hold(run);
+		this.#restarted = [...this.#restarted, container];
+		run.output.line(`  restarting ${container.Name}${where}, because the address of ${service.name} has changed`);
+
+		await host.engine.restart(container);
+		if (container.State.Health === undefined) return;
+
+		// Its route is judged next, so a health command that never passes needs no error here.
+		const health = new EarlyHealth(this.#target, container, run);
+		for await (const elapsedMs of polls(run)) if ((await health.hasPassed()) || elapsedMs > run.readyMs) return;
+	}
+
+	async #read(): Promise<readonly Container[]> {
+		const { host, dependents } = this.#target;
+		if (dependents.length === 0) return [];
+		return (await host.containers()).filter((each) => isRunning(each) && dependents.includes(serviceName(each)));
+	}
+}

@@ -1,0 +1,54 @@
+/** Bridges the time between a health command that passes and Docker's own next check, which may be 30 seconds away. */
+import type { Host } from "../adapters/hosts.ts";
+import { polls } from "../context.ts";
+import { type Container, instancesOf, isStarting, listNames } from "../plan/container.ts";
+import { healthCommand, RepeatedCommand } from "./commands.ts";
+import type { Run } from "./run-context.ts";
+import { type Place, recordNames } from "./target.ts";
+
+/** The registrator needs much less time than this to pass Docker's result on. */
+const registrationMs = 10_000;
+
+/** Runs a container's health command, and tells the balancers when it has passed. */
+export class EarlyHealth {
+	readonly #command: RepeatedCommand | undefined;
+	readonly #name: string;
+	readonly #run: Run;
+
+	constructor(place: Place, container: Container, run: Run) {
+		const words = healthCommand(container);
+		this.#command = words && new RepeatedCommand(place.host.engine, container, words, run.clock);
+		this.#name = recordNames(place, [container]).join();
+		this.#run = run;
+	}
+
+	async hasPassed(): Promise<boolean> {
+		if (!(await this.#command?.hasSucceeded())) return false;
+
+		const { journal } = this.#run;
+		if (journal.healthy.has(this.#name)) return true;
+		journal.healthy.add(this.#name);
+		await journal.save();
+		return true;
+	}
+}
+
+/** Waits for Docker's own result, because DNS and templates use nothing else, and the balancers need it after the command. */
+export async function awaitDockerHealth(hosts: readonly Host[], run: Run, meanwhile: () => Promise<void>): Promise<void> {
+	for (const host of hosts) {
+		const isEarly = ({ Name }: Container) => run.journal.healthy.has(`${Name}@${host.node}`);
+		if (![...run.journal.healthy].some((name) => name.endsWith(`@${host.node}`))) continue;
+
+		let startingMs = 0;
+		for await (const elapsedMs of polls(run, 500)) {
+			const containers = (await host.containers()).filter(isEarly);
+			const starting = containers.filter(isStarting);
+			if (starting.length > 0) startingMs = elapsedMs;
+			if (starting.length > 0 && elapsedMs === 0) run.output.waiting(`awaiting Docker's check of ${listNames(starting)}`);
+
+			const isRegistered = !instancesOf(containers, await host.agent.instances()).some((each) => each.isStarting);
+			if (starting.length === 0 && (isRegistered || elapsedMs - startingMs > registrationMs)) break;
+			await meanwhile();
+		}
+	}
+}

@@ -1,0 +1,39 @@
+import type { Host } from "../adapters/hosts.ts";
+import { type Container, type Instance, instancesOf, isRunning } from "../plan/container.ts";
+import type { Reading } from "../plan/readings.ts";
+import type { Place } from "./target.ts";
+
+/** An instance with a route, and the running container that it belongs to. */
+export interface Member extends Place {
+	readonly container: Container;
+	readonly instance: Instance;
+}
+
+/** The instances with a route that the project has on its hosts at one moment. */
+export class Members {
+	readonly all: readonly Member[];
+	/** Their names in the catalog. */
+	readonly services: readonly string[];
+
+	constructor(all: readonly Member[]) {
+		this.all = all;
+		this.services = [...new Set(all.map(({ instance }) => instance.service))];
+	}
+
+	static async read(hosts: readonly Host[]): Promise<Members> {
+		const onHosts = hosts.map(async (host) => {
+			const [containers, instances] = await Promise.all([host.containers(), host.agent.instances()]);
+			const where = hosts.length === 1 ? "" : ` on ${host.node}`;
+
+			const routed = instances.filter(({ hasRoute }) => hasRoute);
+			return containers
+				.filter(isRunning)
+				.flatMap((container) => instancesOf([container], routed).map((instance) => ({ host, where, container, instance })));
+		});
+		return new Members((await Promise.all(onHosts)).flat());
+	}
+
+	find({ Node, ID }: Reading): Member | undefined {
+		return this.all.find(({ host, instance }) => host.node === Node && instance.id === ID);
+	}
+}

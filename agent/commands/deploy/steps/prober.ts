@@ -1,0 +1,48 @@
+import type { InstanceProbe, TrafficReport } from "../../../../lib/api/index.ts";
+import type { Clock } from "../../../../lib/env/index.ts";
+import type { DeployAgent } from "../adapters/agent.ts";
+import { listReadings, type Reading, readingKey } from "../plan/readings.ts";
+
+/** An application gets at most this many probes from each balancer. */
+const roundMsMin = 400;
+
+let rounds = 0;
+
+/** Lets the balancers probe instances again and again, without ever waiting for a probe. */
+export class Prober {
+	readonly #agent: DeployAgent;
+	readonly #clock: Clock;
+	readonly #results = new Map<string, InstanceProbe>();
+	#round = { token: "", startMs: Number.NEGATIVE_INFINITY, isOver: true };
+
+	constructor(agent: DeployAgent, clock: Clock) {
+		this.#agent = agent;
+		this.#clock = clock;
+	}
+
+	/** Returns the wanted instances, each with its latest result. A probe is `pending` only until the first one has ended. */
+	async read(
+		services: readonly string[],
+		isWanted: (reading: Reading) => boolean,
+	): Promise<{ report: TrafficReport; readings: readonly Reading[] }> {
+		if (services.length === 0) return { report: { Balancers: [], Silent: [] }, readings: [] };
+
+		const startMs = this.#clock.monotonicMs();
+		if (this.#round.isOver && startMs - this.#round.startMs >= roundMsMin)
+			this.#round = { token: `${Math.round(this.#clock.nowMs())}-${++rounds}`, startMs, isOver: false };
+
+		const report = await this.#agent.traffic(services, this.#round.token);
+		const readings = listReadings(report).filter(isWanted);
+		this.#round.isOver = readings.every(({ Probe }) => Probe?.State !== "pending");
+
+		return { report, readings: readings.map((reading) => this.#withLatestResult(reading)) };
+	}
+
+	#withLatestResult(reading: Reading): Reading {
+		const { Probe } = reading;
+		if (Probe === undefined) return reading;
+
+		if (Probe.State !== "pending") this.#results.set(readingKey(reading), Probe);
+		return { ...reading, Probe: this.#results.get(readingKey(reading)) ?? Probe };
+	}
+}

@@ -1,0 +1,80 @@
+import type { TrafficReport } from "../../../../lib/api/index.ts";
+import { seconds } from "../output.ts";
+import type { Instance } from "../plan/container.ts";
+import { findProbeObstacle } from "../plan/probes.ts";
+import { balancersWithout, type Reading } from "../plan/readings.ts";
+import { type Baseline, probeMsMax } from "./baseline.ts";
+import { worseMs } from "./routes.ts";
+import type { Target } from "./target.ts";
+
+/** The registrator and the balancers need much less time than this for a container whose labels are right. */
+export const routingMs = 20_000;
+/** In standby, no visitor waits, so a cold start may return errors for longer. */
+const worseInStandbyMs = 10_000;
+/** A balancer tries a new instance within this time, unless it can do that only after the switch. */
+const untriedMs = 2_000;
+
+/** Why a container is not ready, and how long that may last. */
+export interface Obstacle {
+	/** The time counts for as long as this stays the same. */
+	readonly kind: string;
+	/** Follows the container's name. */
+	readonly text: string;
+	readonly limitMs: number;
+	readonly detail?: string;
+	/** Whether the container passes when the time is up. */
+	readonly isDoubt?: true;
+}
+
+export function timedObstacle(kind: string, limitMs: number, detail?: string): Obstacle {
+	return { kind, text: `${kind} after ${seconds(limitMs)}`, limitMs, ...(detail !== undefined && { detail }) };
+}
+
+/** The facts about the routed instances of one container. */
+export interface Sight {
+	readonly target: Target;
+	readonly instances: readonly Instance[];
+	readonly report: TrafficReport;
+	readonly readings: readonly Reading[];
+	readonly baseline: Baseline;
+	readonly readyMs: number;
+}
+
+/** Returns why a container must not get visitors yet. */
+export function findProbingObstacle({ target, instances, readings, baseline, readyMs }: Sight): Obstacle | undefined {
+	if (instances.some(({ id }) => !readings.some(({ ID }) => ID === id)))
+		return timedObstacle(`is not used by the balancer on ${target.host.node}`, routingMs);
+
+	for (const reading of readings) {
+		const obstacle = findProbeObstacle(reading, baseline.routes.get(reading.route)?.probe);
+		if (obstacle === undefined) continue;
+
+		const { kind, text } = obstacle;
+		if (kind === "silent" && /refused/.test(text)) return timedObstacle("does not listen", readyMs);
+
+		const quickMs = target.action === "start-first" ? worseInStandbyMs : worseMs;
+		const limitMs = { worse: Math.min(quickMs, readyMs), pending: Math.max(probeMsMax, readyMs) }[kind as string];
+		const detail = "If that is intended, name another path with ROUTE_PROBE.";
+		const described = { kind, text: `fails its probe for ${reading.route}: ${text}`, limitMs: limitMs ?? readyMs };
+		return kind === "worse" || kind === "starting" ? { ...described, detail } : described;
+	}
+
+	const unprobed = readings.filter(({ ID }) => !readings.some((other) => other.ID === ID && other.Probe !== undefined));
+	if (unprobed.some(({ Reachable }) => Reachable === false)) return timedObstacle("does not listen", readyMs);
+
+	const isUntried = ({ ID }: Reading) => !unprobed.some((other) => other.ID === ID && other.Reachable === true);
+	return unprobed.some(isUntried) ? { ...timedObstacle("was not tried", untriedMs), isDoubt: true } : undefined;
+}
+
+/** Returns why a container that has been switched on does not get the requests of all balancers yet. */
+export function findRotationObstacle({ target, instances, report, readings, readyMs }: Sight): Obstacle | undefined {
+	if (readings.some(({ Reachable }) => Reachable === false)) return timedObstacle("does not listen", readyMs);
+
+	const { node } = target.host;
+	const isReached = (id: string) => readings.some(({ ID, Reachable }) => ID === id && Reachable === true);
+	const lacking = instances.flatMap(({ id }) => (isReached(id) ? balancersWithout(report, node, id) : node));
+	if (lacking.length === 0) return undefined;
+
+	const obstacle = timedObstacle(`is not used by the balancer on ${[...new Set(lacking)].sort().join(", ")}`, routingMs);
+	return { ...obstacle, kind: "is not used" };
+}

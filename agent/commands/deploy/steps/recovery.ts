@@ -1,0 +1,91 @@
+import { DiscoError } from "../../../../lib/errors.ts";
+import { BadVersion } from "../errors.ts";
+import type { Output } from "../output.ts";
+import { isAmong, isRunning } from "../plan/container.ts";
+import { returnToRotation, setMaintenance } from "./drain.ts";
+import type { Rollout } from "./rollout.ts";
+import type { Run } from "./run-context.ts";
+import { Start } from "./start.ts";
+import { StartFirst } from "./start-first.ts";
+import { StopFirst } from "./stop-first.ts";
+import type { Target } from "./target.ts";
+
+/** Undoes the rollouts of a deployment that has failed. */
+export class Recovery {
+	/** Says for each target which version it has now. */
+	readonly fates = new Map<Target, string>();
+	readonly #begun: readonly Rollout[];
+	readonly #run: Run;
+
+	constructor(begun: readonly Rollout[], run: Run) {
+		this.#begun = begun;
+		this.#run = run;
+	}
+
+	/** Keeps the failed containers for inspection, but sends the requests to the previous version where that still runs. */
+	async pause(culprits: readonly Rollout[]): Promise<void> {
+		await this.#switchBack(culprits);
+
+		for (const rollout of culprits) {
+			const { target } = rollout;
+			const containers = await rollout.containers();
+			const previous = containers.filter((container) => isAmong(target.previous, container));
+			if (!previous.some(isRunning)) continue;
+
+			await returnToRotation(target, previous, this.#run);
+			const failed = containers.filter((container) => !previous.includes(container));
+			await setMaintenance(target, failed, "pause");
+		}
+	}
+
+	async rollBack(targets: readonly Target[]): Promise<void> {
+		const { journal, output } = this.#run;
+		await this.#switchBack(this.#begun);
+
+		// Recreated containers need their dependencies to start. Containers in standby or without a predecessor can wait.
+		const canWait = (rollout: Rollout) =>
+			rollout instanceof Start || (rollout instanceof StartFirst && rollout.target.dependents.length === 0);
+		const later = this.#begun.filter(canWait).reverse();
+
+		for (const rollout of [...this.#begun.filter((each) => !canWait(each)), ...later]) {
+			const { target } = rollout;
+			try {
+				const obstacle = await rollout.rollBack(this.#run);
+				this.fates.set(target, obstacle === undefined ? "rolled back" : `not rolled back, because ${obstacle}`);
+				if (obstacle === undefined || target.action === "job") journal.settle(target.key);
+			} catch (error) {
+				// The other hosts are still rolled back.
+				printError(error, output);
+				this.fates.set(target, "the rollback failed");
+			}
+		}
+
+		for (const target of targets) await this.#reattach(target);
+	}
+
+	async #switchBack(rollouts: readonly Rollout[]): Promise<void> {
+		for (const rollout of rollouts) if (rollout instanceof StartFirst) rollout.switchBack();
+		await this.#run.journal.save();
+	}
+
+	async #reattach(target: Target): Promise<void> {
+		if (this.fates.has(target) || !target.service.definition.network_mode?.startsWith("service:")) return;
+
+		await new StopFirst(target, this.#run).reattach(this.#run).catch((error: unknown) => {
+			printError(error, this.#run.output);
+			this.fates.set(target, "it has lost its network");
+			this.#run.journal.open(target.key, target.previous);
+		});
+	}
+}
+
+/** Prints an error that we expect, and throws any other. */
+export function printError(error: unknown, output: Output): void {
+	if (!(error instanceof DiscoError)) throw error;
+	const isBadVersion = error instanceof BadVersion;
+	const message = isBadVersion ? error.message : output.redactor.redact(error.message);
+	const details = isBadVersion ? error.details : [];
+
+	output.line(`  ${message}${details.length === 0 ? "" : ". Its last output:"}`);
+	output.details(details);
+}

@@ -1,0 +1,67 @@
+/** The checks that stop a deployment before its first change. */
+import type { Host } from "../adapters/hosts.ts";
+import { polls } from "../context.ts";
+import { deployError } from "../errors.ts";
+import { isAmong, isRunning } from "../plan/container.ts";
+import { isReplacement, rollbackObstacle } from "../plan/plan.ts";
+import { listReadings } from "../plan/readings.ts";
+import type { Session } from "../session.ts";
+import type { Baseline } from "./baseline.ts";
+import type { Target } from "./target.ts";
+
+/** A new leader needs some seconds until all balancers have found it. */
+const balancersMs = 15_000;
+
+export async function refuseUnsafePlan(targets: readonly Target[], { choices }: Session): Promise<void> {
+	for (const target of targets) {
+		const { service, host, where, obsolete, movedData } = target;
+		if (host.disco !== undefined && isAmong(obsolete, host.disco))
+			throw deployError(
+				`disco cannot replace its own container; run docker compose up -d ${service.name} first, or name the other services`,
+			);
+
+		if (movedData.length > 0 && !choices.allowsNewMounts)
+			throw deployError(
+				`${service.name}${where} would leave its data behind, because this moves ${movedData.join(", and ")}; deploy from the same directory as before, or accept that with -allow-new-mounts`,
+			);
+
+		await requirePreviousImage(target);
+	}
+}
+
+/** containerd's image store drops a running container's image when a build outside of disco takes its name. */
+async function requirePreviousImage(target: Target): Promise<void> {
+	const { action, service, host, where, previous } = target;
+	const wouldRollBack = (service.failureAction ?? "rollback") === "rollback" && rollbackObstacle(target) === undefined;
+	if (action !== "stop-first" || !wouldRollBack) return;
+
+	for (const { Name, Image } of previous.filter(isRunning)) {
+		if ((await host.engine.image(Image)) !== undefined) continue;
+		throw deployError(
+			`the image of ${Name}${where} no longer exists, so a failure could not be rolled back; replace it once with docker compose up -d ${service.name}, and from then on build and pull with disco deploy`,
+		);
+	}
+}
+
+/** Fails unless every live balancer responds, because each has to confirm the switch and the draining. */
+export async function requireBalancers({ agent }: Host, session: Session): Promise<void> {
+	for await (const elapsedMs of polls(session)) {
+		const { Balancers, Silent } = await agent.traffic([session.project.name]);
+		if (Balancers.length > 0 && Silent.length === 0) return;
+		if (elapsedMs < balancersMs) continue;
+
+		const which = Silent.length === 0 ? "no balancer reports" : `the balancer on ${Silent.join(", ")} does not report`;
+		throw deployError(`${which} its traffic; each needs a running HAProxy and this version of disco. See disco status`);
+	}
+}
+
+/** A balancer of 0.5.0 would send visitors to a container that has not been probed. */
+export function requireStandby(targets: readonly Target[], { report }: Baseline): void {
+	if (!targets.some(({ action, hadRoute }) => isReplacement(action) && hadRoute)) return;
+
+	const outdated = listReadings(report).flatMap(({ Role, balancer }) => (Role === undefined ? balancer : []));
+	if (outdated.length > 0)
+		throw deployError(
+			`the balancer on ${[...new Set(outdated)].join(", ")} cannot keep a container in standby; upgrade disco on all machines first`,
+		);
+}

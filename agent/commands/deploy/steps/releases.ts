@@ -1,0 +1,138 @@
+import { DiscoError } from "../../../../lib/errors.ts";
+import type { Engine } from "../adapters/engine.ts";
+import type { Host } from "../adapters/hosts.ts";
+import type { Context } from "../context.ts";
+import { type Container, isRunning, serviceName, shortId } from "../plan/container.ts";
+import type { Project } from "../plan/project.ts";
+import {
+	addRelease,
+	formatReleases,
+	isKeptName,
+	keptName,
+	keptRepository,
+	parseReleases,
+	type Release,
+	type ReleasedImage,
+	type ReleasedImages,
+} from "../plan/releases.ts";
+import type { Journal } from "./journal.ts";
+
+/** Keeps the images of a project's last releases on its hosts, and their record in the cluster. */
+export class Releases {
+	list: readonly Release[];
+	readonly #project: Project;
+	readonly #hosts: readonly [Host, ...Host[]];
+	readonly #journal: Journal;
+
+	private constructor(list: readonly Release[], project: Project, hosts: readonly [Host, ...Host[]], journal: Journal) {
+		this.list = list;
+		this.#project = project;
+		this.#hosts = hosts;
+		this.#journal = journal;
+	}
+
+	static async read(project: Project, hosts: readonly [Host, ...Host[]], journal: Journal): Promise<Releases> {
+		return new Releases(parseReleases(await hosts[0].agent.readReleases(project.name)), project, hosts, journal);
+	}
+
+	/** Returns the images of the containers that serve. A stopped one counts if its service has no other. */
+	async readPresent(): Promise<ReleasedImages> {
+		const images: Record<string, ReleasedImage> = {};
+
+		for (const host of this.#hosts) {
+			const containers = await host.containers();
+			for (const { name, image } of this.#project.services.filter(({ isJob }) => !isJob)) {
+				const key = `${name}@${host.node}`;
+				const own = containers.filter((container) => serviceName(container) === name);
+				const serving = own.filter(({ Name }) => this.#journal.switches.get(key)?.Serving.includes(Name));
+
+				const container = serving.find(isRunning) ?? own.find(isRunning) ?? own[0];
+				if (container !== undefined) images[key] = { Name: this.#originalName(container) ?? image, Id: container.Image };
+			}
+		}
+		return images;
+	}
+
+	/** A container that was restored or rolled back has our name for its image, or only the ID. */
+	#originalName({ Config, Image }: Container): string | undefined {
+		if (!Config.Image.startsWith("sha256:") && !isKeptName(this.#project.name, Config.Image)) return Config.Image;
+		return this.list.flatMap(({ Images }) => Object.values(Images)).find(({ Id }) => Id === Image)?.Name;
+	}
+
+	/**
+	 * Tags the running images, because containerd's image store drops an image when a build or a pull takes its last name.
+	 * They are a release if Compose alone has started them.
+	 */
+	async keepRunning(): Promise<void> {
+		const { pending } = this.#journal;
+		const proven: Record<string, ReleasedImage> = {};
+
+		for (const host of this.#hosts) {
+			const containers = (await host.containers()).filter(isRunning);
+			for (const { name, image } of this.#project.services.filter(({ isJob }) => !isJob)) {
+				const key = `${name}@${host.node}`;
+
+				for (const container of containers.filter((each) => serviceName(each) === name)) {
+					const running = { Name: this.#originalName(container) ?? image, Id: container.Image };
+					const exists = await host.engine.tagImage(running.Id, keptName(this.#project.name, running));
+					if (exists && (pending[key]?.includes(shortId(container)) ?? true)) proven[key] ??= running;
+				}
+			}
+		}
+
+		if (Object.keys(proven).length > 0)
+			await this.write(addRelease(this.list, { Time: this.#journal.now(), Author: "", Images: proven }));
+	}
+
+	/** Records the images that run after a deployment, and removes our names of those that are no longer among the last. */
+	async record(removed: readonly string[], hasNewSettings: boolean, context: Context): Promise<void> {
+		const Images = await this.readPresent();
+		for (const host of this.#hosts) {
+			for (const image of imagesOn(host, Images)) await host.engine.tagImage(image.Id, keptName(this.#project.name, image));
+		}
+
+		const release = { Time: this.#journal.now(), Author: this.#journal.author, Images };
+		await this.write(addRelease(this.list, hasNewSettings ? { ...release, HasNewSettings: true } : release, removed));
+		for (const host of this.#hosts) await this.#prune(host, context);
+	}
+
+	async write(list: readonly Release[]): Promise<void> {
+		const text = formatReleases(list);
+		if (text !== formatReleases(this.list)) await this.#hosts[0].agent.writeReleases(this.#project.name, text);
+		this.list = list;
+	}
+
+	async #prune(host: Host, { output }: Context): Promise<void> {
+		const { name: project } = this.#project;
+		const used = (await host.containers()).map(({ Image }) => ({ Name: "", Id: Image }));
+		const tagOf = (name: string) => name.slice(name.indexOf(":"));
+		const kept = [...used, ...this.list.flatMap(({ Images }) => imagesOn(host, Images))].map((image) =>
+			tagOf(keptName(project, image)),
+		);
+
+		const names = await host.engine.imageNames(`${keptRepository}/*`);
+		for (const name of names.filter((each) => isKeptName(project, each) && !kept.includes(tagOf(each)))) {
+			await host.engine.removeImageName(name).catch((error: unknown) => {
+				if (!(error instanceof DiscoError && error.code === "DOCKER_REFUSED")) throw error;
+				output.warn(`failed to remove the old image ${name}: ${error.message}`);
+			});
+		}
+	}
+
+	/** Returns the selected services that ran on a live machine which is not among the hosts, as `SERVICE@NODE`. */
+	findElsewhere(): readonly string[] {
+		const others = this.#hosts[0].nodes.filter((node) => !this.#hosts.some((host) => host.node === node));
+		const keys = this.#project.services.flatMap(({ name }) => others.map((node) => `${name}@${node}`));
+		return keys.filter((key) => this.list[0]?.Images[key] !== undefined);
+	}
+}
+
+function imagesOn({ node }: Host, images: ReleasedImages): readonly ReleasedImage[] {
+	return Object.entries(images).flatMap(([key, image]) => (key.endsWith(`@${node}`) ? image : []));
+}
+
+/** Returns a name that leads to the image now: its original one, or else ours. Returns undefined if neither does. */
+export async function findImageName(engine: Engine, project: string, image: ReleasedImage): Promise<string | undefined> {
+	for (const name of [image.Name, keptName(project, image)]) if ((await engine.image(name))?.Id === image.Id) return name;
+	return undefined;
+}

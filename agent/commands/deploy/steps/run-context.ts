@@ -1,0 +1,12 @@
+import type { Context } from "../context.ts";
+import type { Journal } from "./journal.ts";
+import type { ProjectRoutes } from "./routes.ts";
+
+/** The things that the steps of one deployment share. */
+export interface Run extends Context {
+	readonly project: string;
+	readonly journal: Journal;
+	readonly routes: ProjectRoutes;
+	/** Fails if a container that this deployment has started so far has failed. */
+	checkContainers(): Promise<void>;
+}

@@ -1,0 +1,204 @@
+import { groupBy } from "../../../../lib/group-by.ts";
+import type { Host } from "../adapters/hosts.ts";
+import { polls, uninterrupted } from "../context.ts";
+import { describeTarget } from "../describe.ts";
+import { BadVersion, Halt } from "../errors.ts";
+import { isRunning, listNames } from "../plan/container.ts";
+import { isReplacement } from "../plan/plan.ts";
+import { awaitDockerHealth } from "./docker-health.ts";
+import { drain, removeContainers } from "./drain.ts";
+import { Job } from "./job.ts";
+import { type Orphans, removeOrphans, stopOrphans } from "./orphans.ts";
+import type { Rollout } from "./rollout.ts";
+import type { Finding } from "./route-probes.ts";
+import type { Run } from "./run-context.ts";
+import { Start } from "./start.ts";
+import { StartFirst } from "./start-first.ts";
+import { StopFirst } from "./stop-first.ts";
+import type { Target } from "./target.ts";
+import { watch } from "./watch.ts";
+
+/** Streams get this long to end, or the service's `stop_grace_period` if that is longer. */
+const drainMsMin = 30_000;
+
+const strategies = { job: Job, start: Start, "start-first": StartFirst, "stop-first": StopFirst };
+
+/** The work of a deployment. */
+export interface Plan {
+	readonly hosts: readonly [Host, ...Host[]];
+	/** Each service on all hosts, before the next service. */
+	readonly targets: readonly Target[];
+	/** The orphans to remove. */
+	readonly orphans: readonly Orphans[];
+}
+
+/** The steps of a deployment that succeeds. Everything before `commit` can be rolled back as a whole. */
+export class Sequence {
+	readonly begun: Rollout[] = [];
+	hasStoppedOrphans = false;
+	isCommitted = false;
+	readonly #plan: Plan;
+	readonly #run: Run;
+
+	constructor(plan: Plan, run: Omit<Run, "checkContainers">) {
+		this.#plan = plan;
+		this.#run = { ...run, checkContainers: () => this.#checkContainers() };
+	}
+
+	get run(): Run {
+		return this.#run;
+	}
+
+	/** Brings all new versions into service. */
+	async apply(): Promise<void> {
+		for (const targets of groupBy(this.#plan.targets, ({ service }) => service.name).values())
+			await this.#applyService(targets);
+
+		// Services that replace nothing share one watch, so that a first start does not take that time for each.
+		const starts = this.begun.filter((rollout) => rollout instanceof Start);
+		for (const start of starts) await start.settle();
+		if (starts.length === 0) return;
+
+		await this.#run.routes.startCounting(this.#run);
+		await watch(starts, this.#run);
+	}
+
+	async #applyService(targets: readonly Target[]): Promise<void> {
+		const run = this.#run;
+		const rollouts = targets.flatMap((target) =>
+			target.action === "none" ? [] : new strategies[target.action](target, run),
+		);
+		const overlapping = rollouts.filter((rollout) => rollout instanceof StartFirst);
+
+		for (const target of targets) {
+			for (const line of describeTarget(target, this.#plan.targets)) run.output.line(line);
+			const rollout = rollouts.find((each) => each.target === target);
+			if (rollout === undefined) continue;
+
+			await this.#awaitDependencies(rollout);
+			await this.#checkAll();
+			// A job may disturb the previous version, and a switch counts from its own moment.
+			run.routes.stopCounting();
+
+			run.journal.open(target.key, target.previous);
+			await run.journal.save();
+			this.begun.push(rollout);
+
+			if (rollout === overlapping[0]) await StartFirst.prepare(overlapping, run);
+			await rollout.apply();
+		}
+
+		if (overlapping.length > 0) await StartFirst.switchOver(overlapping, run);
+	}
+
+	/** Applies `condition: service_healthy`, which Compose ignores with `--no-deps`. */
+	async #awaitDependencies({ target, monitor }: Rollout): Promise<void> {
+		const { service, host, action } = target;
+
+		for (const [name, { condition, required }] of Object.entries(service.definition.depends_on ?? {})) {
+			const isDependency = (other: Target) => other.service.name === name && other.host === host;
+			if (!this.#plan.targets.some(isDependency)) continue;
+
+			// A replacement is judged strictly, so it must not fail only because a new dependency is still starting.
+			const started = this.begun.find((rollout) => isDependency(rollout.target));
+			if (started instanceof Start && isReplacement(action)) await started.settle();
+			if (condition !== "service_healthy" || required === false) continue;
+
+			for await (const _ of polls(this.#run)) {
+				const unready = (await host.containers(name)).find(({ State }) => State.Health?.Status !== "healthy");
+				if (unready === undefined) break;
+				if (!isRunning(unready) || unready.State.Health?.Status !== "starting")
+					throw await monitor.failure(unready, `passes no health check, and ${service.name} depends on that`);
+			}
+		}
+	}
+
+	/** Drains and stops the old containers, and makes sure that the routes work without them. */
+	async retire(): Promise<void> {
+		const { hosts, orphans } = this.#plan;
+		await awaitDockerHealth(hosts, this.#run, () => this.#checkAll());
+		await this.#drainAll();
+		await this.#run.journal.save();
+
+		// An old container may need its dependencies until it has stopped.
+		const run = uninterrupted(this.#run);
+		const behindProxies: Rollout[] = [];
+		for (const rollout of this.begun.toReversed()) if (await rollout.stopObsolete(run)) behindProxies.push(rollout);
+
+		this.hasStoppedOrphans = true;
+		for (const each of orphans) await stopOrphans(each, run);
+		await this.#requireRoutes(run);
+
+		if (behindProxies.length > 0) {
+			await run.routes.startCounting(run);
+			await watch(behindProxies, run);
+		}
+		await awaitDockerHealth(hosts, run, () => this.#checkAll());
+	}
+
+	async #drainAll(): Promise<void> {
+		const startMs = this.#run.clock.monotonicMs();
+
+		for (const rollout of this.begun) {
+			const { target } = rollout;
+			const { obsolete } = await rollout.partition();
+			const deadlineMs = Math.max(drainMsMin, target.service.graceMs);
+			const options = { mode: "drain", deadlineMs, startMs, meanwhile: () => this.#checkAll() } as const;
+
+			const unconfirmed = await drain(target, obsolete, options, this.#run);
+			if (unconfirmed.length > 0)
+				throw new Halt(`the balancer on ${unconfirmed.join(", ")} has not confirmed the draining of ${listNames(obsolete)}`);
+		}
+		await this.#checkAll();
+	}
+
+	async #requireRoutes(run: Run): Promise<void> {
+		const repair = async (finding: Finding) => {
+			for (const rollout of this.begun) {
+				if (!(await rollout.repair(finding, run))) continue;
+				await rollout.releaseDependents(run);
+				return true;
+			}
+			return false;
+		};
+
+		run.output.waiting("probing the routes");
+		const finding = await run.routes.awaitProbes(() => true, run, repair);
+		if (finding !== undefined) await this.#blame(`${finding.route} fails after the deployment: ${finding.text}`);
+		for (const rollout of this.begun) await rollout.verify(rollout.monitor.check());
+	}
+
+	/** Removes the old containers. */
+	async commit(): Promise<void> {
+		const run = uninterrupted(this.#run);
+		const parts = await Promise.all(this.begun.map(async (each) => ({ target: each.target, ...(await each.partition()) })));
+		for (const { target, current } of parts) run.journal.open(target.key, current);
+		await run.journal.save();
+		this.isCommitted = true;
+
+		for (const { target, obsolete } of parts.reverse()) {
+			await removeContainers(target, obsolete, run);
+			if (obsolete.length > 0) run.output.line(`  drained and removed ${listNames(obsolete)}${target.where}`);
+			run.journal.settle(target.key);
+		}
+		for (const each of this.#plan.orphans) await removeOrphans(each, run);
+	}
+
+	async #checkAll(): Promise<void> {
+		const failure = await this.#run.routes.checkTraffic(this.#run);
+		if (failure !== undefined) await this.#blame(failure);
+		await this.#checkContainers();
+	}
+
+	async #checkContainers(): Promise<void> {
+		for (const rollout of this.begun) await rollout.verify(rollout.monitor.check());
+		this.#run.signal.throwIfAborted();
+	}
+
+	/** Fails with the log of the service that was replaced last. */
+	async #blame(text: string): Promise<void> {
+		const culprit = this.begun.findLast(({ target }) => isReplacement(target.action)) ?? this.begun.at(-1);
+		if (culprit === undefined) throw new BadVersion("", text, []);
+		await culprit.fail(text);
+	}
+}

@@ -1,0 +1,75 @@
+import type { BadVersion } from "../errors.ts";
+import { isAmong, isRunning, listNames } from "../plan/container.ts";
+import { drainForRollback, removeContainers, returnToRotation, setMaintenance } from "./drain.ts";
+import { Rollout } from "./rollout.ts";
+import type { Run } from "./run-context.ts";
+import type { Target } from "./target.ts";
+
+/** Returns whether the deployment only starts containers again that it has not changed. */
+function isUnchanged({ containers, service, isResumed }: Target): boolean {
+	return containers.length >= service.replicas && !isResumed;
+}
+
+/** Creates, starts or scales a service without replacing a container. It is no stricter than it has to be. */
+export class Start extends Rollout {
+	constructor(target: Target, run: Run) {
+		// Waiting for an unchanged side service that keeps crashing would delay every deployment.
+		super(target, run, target.hasRoute || !isUnchanged(target));
+	}
+
+	/** Does not wait, because the service may need one that starts after it. */
+	async apply(): Promise<void> {
+		const { target, run } = this;
+		const startMs = run.clock.monotonicMs();
+
+		// Compose would start these again.
+		const stopped = target.obsolete.filter(({ State }) => ["created", "exited", "dead"].includes(State.Status));
+		await removeContainers(target, stopped, run);
+		if (target.service.replicas === 0) return this.markReplaced();
+
+		const before = await this.partition();
+		await setMaintenance(target, before.current, "off");
+		const total = before.obsolete.length + target.service.replicas;
+		await this.verify(this.composeUp("--no-recreate", `--scale=${target.service.name}=${total}`));
+
+		this.follow((await this.partition()).current, startMs);
+		this.markReplaced();
+	}
+
+	/** Waits until the containers serve. An interrupted run may have left them in standby. */
+	async settle(): Promise<void> {
+		const { monitor, run, target } = this;
+		await this.verify(monitor.await("ready"));
+
+		if (run.journal.switches.delete(target.key)) await run.journal.save();
+		monitor.isSwitchedOn = true;
+		await this.verify(monitor.await("serving"));
+	}
+
+	protected override tolerates(failure: BadVersion): boolean {
+		if (!isUnchanged(this.target)) return super.tolerates(failure);
+
+		// A rollback of the other services would not help it.
+		if (this.target.hasRoute) this.ignoredFailure ??= failure;
+		this.run.output.warn(`${failure.message}, and this deployment has not changed it`);
+		return true;
+	}
+
+	async rollBack(run: Run): Promise<string | undefined> {
+		const { target } = this;
+		const containers = await this.containers();
+		const previous = containers.filter((container) => isAmong(target.previous, container));
+		const added = containers.filter((container) => !previous.includes(container));
+
+		// The containers of a project's first start stay, as they would with Compose, so that their logs can be read.
+		const isFirstStart = !target.neighbours.some(isRunning);
+		if (isFirstStart || (target.isResumed && added.length === 0)) return "it has no other version";
+
+		await this.startAgain(previous, run);
+		await returnToRotation(target, previous, run);
+		await drainForRollback(target, added, "drain", run);
+		await removeContainers(target, added, run);
+		if (added.length > 0) run.output.line(`  removed ${listNames(added)}${target.where}`);
+		return undefined;
+	}
+}

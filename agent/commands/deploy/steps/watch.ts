@@ -1,0 +1,60 @@
+import { polls } from "../context.ts";
+import { seconds } from "../output.ts";
+import { hasCompleted, listNames } from "../plan/container.ts";
+import type { Rollout } from "./rollout.ts";
+import type { Run } from "./run-context.ts";
+
+/** Visitors meet a bad page right after the switch, so the requests are read more often then. */
+const early = { forMs: 3_000, pollMs: 30 };
+const pollMs = 150;
+const containersMs = 500;
+
+/**
+ * Watches the project's routes and the new containers until each of these has served for its `monitor` time. A failing
+ * route is blamed on the last of the rollouts.
+ */
+export async function watch(rollouts: readonly Rollout[], run: Run): Promise<void> {
+	const { clock, output, routes } = run;
+	const followed = () => rollouts.filter(({ monitor }) => !monitor.containers.every(hasCompleted));
+	const culprit = rollouts.at(-1);
+	if (culprit === undefined || rollouts.every(({ monitor }) => monitor.containers.length === 0)) return;
+
+	const monitorMs = Math.max(...rollouts.map(({ target }) => target.service.monitorMs));
+	const startMs = clock.monotonicMs();
+	const fail = async (text: string | undefined) => {
+		if (text !== undefined) await culprit.fail(text);
+	};
+	output.waiting(`watching ${listNames(rollouts.flatMap(({ monitor }) => monitor.containers))}`);
+
+	let [trafficMs, checkedMs] = [Number.NEGATIVE_INFINITY, Number.NEGATIVE_INFINITY];
+	for await (const elapsedMs of polls(run, early.pollMs)) {
+		if (elapsedMs > early.forMs && elapsedMs - trafficMs < pollMs) continue;
+		trafficMs = elapsedMs;
+		await fail(await routes.checkTraffic(run));
+
+		const isDue = elapsedMs >= monitorMs && checkedMs < monitorMs;
+		if (elapsedMs - checkedMs < containersMs && !isDue) continue;
+		checkedMs = elapsedMs;
+		await run.checkContainers();
+
+		// The requests that a first start has failed before it restarted say nothing about the version.
+		if (followed().some(({ monitor }) => monitor.isStarting)) await routes.startCounting(run);
+
+		const hasServed = ({ monitor, target }: Rollout) => (monitor.servingMs ?? -1) >= target.service.monitorMs;
+		const isOver = followed().length === 0 || (followed().every(hasServed) && elapsedMs >= monitorMs);
+		if (isOver && !routes.traffic?.isUndecided(monitorMs, clock.monotonicMs())) break;
+	}
+
+	await fail(routes.traffic?.conclude());
+	report(rollouts, clock.monotonicMs() - startMs, run);
+}
+
+function report(rollouts: readonly Rollout[], watchedMs: number, { output, routes }: Run): void {
+	for (const { monitor, target } of rollouts)
+		for (const { Name } of monitor.containers.filter(hasCompleted)) output.line(`  ${Name}${target.where} has completed`);
+
+	const { text = "no route, so it passed on its checks alone", warning } = routes.traffic?.describe() ?? {};
+	const running = rollouts.filter(({ monitor }) => !monitor.containers.every(hasCompleted));
+	if (running.length > 0) output.line(`  watched for ${seconds(watchedMs)}: ${text}`);
+	if (warning !== undefined) output.warn(warning);
+}

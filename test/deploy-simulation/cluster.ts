@@ -1,0 +1,190 @@
+import type { InstanceProbe, TrafficCounts, TrafficReport } from "../../lib/api/index.ts";
+import { GateIndex, standsByAmong } from "../../lib/deployment-gates.ts";
+import type { DeploymentProgress } from "../../lib/deployments.ts";
+import { type Clock, pause } from "../../lib/env/index.ts";
+import { addCounts, noCounts } from "../../lib/traffic/index.ts";
+import { type ContainerModel, type DockerModel, serviceOf } from "./docker.ts";
+
+export const route = "http://shop.test";
+const holdMs = 15_000;
+const probeMs = 10_000;
+/** Visitors give up after this time. */
+const patienceMs = 20_000;
+/** A change of the record reaches the balancers after this time. */
+const lagMs = 60;
+
+interface Routed {
+	readonly docker: DockerModel;
+	readonly container: ContainerModel;
+	readonly id: string;
+	readonly key: string;
+}
+
+/** The agents and balancers. The rule for standby is the real one. */
+export class ClusterModel {
+	readonly dockers: readonly DockerModel[];
+	releases = "";
+	progress: DeploymentProgress | undefined;
+	/** Each visit has its result, and the version that served it. */
+	readonly visits: { readonly isFailed: boolean; readonly version?: number }[] = [];
+	readonly #clock: Clock;
+	readonly #counts = new Map<string, TrafficCounts>();
+	readonly #probes = new Map<string, InstanceProbe>();
+	readonly #maintenance = new Map<ContainerModel, string>();
+	#gates = new GateIndex([]);
+	#turn = 0;
+
+	constructor(dockers: readonly DockerModel[], clock: Clock) {
+		this.dockers = dockers;
+		this.#clock = clock;
+	}
+
+	/** The command's process on the host has noticed that the command is gone. */
+	endSession(): void {
+		for (const [container, mode] of this.#maintenance) if (mode !== "pause") this.#maintenance.delete(container);
+		this.#publish(false);
+	}
+
+	#publish(isLocked: boolean): void {
+		const gates = this.progress?.Gates;
+		const index = new GateIndex(gates ? [["shop", isLocked ? gates : { ...gates, Held: [] }]] : []);
+		this.#clock.after(lagMs, () => {
+			this.#gates = index;
+		});
+	}
+
+	#routed(): Routed[] {
+		return this.dockers.flatMap((docker) =>
+			docker
+				.running()
+				.filter(({ description }) => description.Env.some((line: string) => line.startsWith("SERVICE_80_ROUTE=")))
+				.map((container) => ({ docker, container, id: `${container.name}:80`, key: `${docker.node} ${container.name}` })),
+		);
+	}
+
+	#isHealthy({ docker, container }: Routed): boolean {
+		return docker.health(container) !== "starting" || this.#gates.isHealthy(container.name, docker.node);
+	}
+
+	#gate({ docker, container }: Routed) {
+		return this.#gates.gate(container.name, docker.node);
+	}
+
+	#inRotation(): Routed[] {
+		const usable = this.#routed().filter((each) => this.#isHealthy(each) && !this.#maintenance.has(each.container));
+		const standsBy = standsByAmong(usable.map((each) => this.#gate(each)));
+		return usable.filter((each) => !standsBy(this.#gate(each)));
+	}
+
+	/** Returns the responses that visitors would get now. */
+	responses(path: string) {
+		return this.#inRotation().map(({ docker, container }) => docker.respond(container, path));
+	}
+
+	#count(keys: readonly string[], added: Partial<TrafficCounts>): void {
+		for (const key of keys) this.#counts.set(key, addCounts(this.#counts.get(key) ?? noCounts, { ...noCounts, ...added }));
+	}
+
+	async visit(path: string): Promise<void> {
+		this.#count([route], { Requests: 1 });
+
+		for (let waitedMs = 0; waitedMs <= holdMs; waitedMs += 1_000) {
+			const listening = this.#inRotation().filter(({ docker, container }) => docker.listens(container));
+			const chosen = listening[this.#turn++ % listening.length];
+			if (chosen !== undefined) return this.#serve(chosen, path);
+			await pause(1_000, this.#clock);
+		}
+		this.#count([route], { Responses: 1, ServerErrors: 1 });
+		this.visits.push({ isFailed: true });
+	}
+
+	async #serve({ docker, container, key }: Routed, path: string): Promise<void> {
+		const status = docker.respond(container, path);
+		this.#count([key], { Requests: 1 });
+		this.visits.push({ isFailed: status !== 200, version: container.image.version });
+
+		if (typeof status === "number") {
+			const errors = { ClientErrors: Number(status === 400), ServerErrors: Number(status >= 500) };
+			return this.#count([key, route], { Responses: 1, ResponseMs: 10, SlowestMs: 10, ...errors });
+		}
+		this.#count([key], { Open: 1, Waiting: 1 });
+		await pause(patienceMs, this.#clock);
+		this.#count([key], { Open: -1, Waiting: -1 });
+	}
+
+	#probe(instance: Routed, token: string): InstanceProbe {
+		const key = `${instance.container.id} ${token}`;
+		const pending = { State: "pending", Text: "GET / has no response yet" } as const;
+		if (!this.#isHealthy(instance) || this.#probes.has(key)) return this.#probes.get(key) ?? pending;
+
+		const Status = instance.docker.respond(instance.container, "/");
+		const State = Status === 200 ? "works" : Status === 400 ? "responds" : "fails";
+		const result = typeof Status === "number" ? { Status, Text: `GET / returns ${Status}` } : { Text: `GET / ${Status}` };
+
+		this.#probes.set(key, pending);
+		this.#clock.after(Status === "hangs" ? probeMs : 10, () => this.#probes.set(key, { State, ...result }));
+		return pending;
+	}
+
+	/** All visitors enter at the first balancer. Each balancer probes only its own containers. */
+	#report(token: string | undefined): TrafficReport {
+		const [routed, inRotation] = [this.#routed(), this.#inRotation().map(({ key }) => key)];
+
+		const Balancers = this.dockers.map(({ node }, at) => {
+			const counts = (key: string) => (at === 0 ? this.#counts.get(key) : undefined) ?? noCounts;
+			const Instances = routed.map((instance) => {
+				const { docker, container, id, key } = instance;
+				const isLocal = docker.node === node && this.#isHealthy(instance);
+				return {
+					...{ ID: id, Node: docker.node, InRotation: inRotation.includes(key), Ejected: false, Counts: counts(key) },
+					Role: this.#gate(instance)?.Role ?? ("none" as const),
+					...(isLocal && !this.#maintenance.has(container) && { Reachable: docker.listens(container) }),
+					...(docker.node === node && token && { Probe: this.#probe(instance, token) }),
+				};
+			});
+			return { Node: node, Routes: [{ Address: route, Service: "shop", Instances, Counts: counts(route) }] };
+		});
+		return { Balancers, Silent: [] };
+	}
+
+	#recent(): TrafficReport {
+		const { Responses, ClientErrors, ServerErrors } = this.#counts.get(route) ?? noCounts;
+		const Total = { Requests: [Responses], ClientErrors: [ClientErrors], Errors: [ServerErrors], MeanMs: [10], Open: [0] };
+		const History = { StartMs: 0, EndMs: 0, StepMs: 60_000, Total, Instances: [], Marks: [] };
+		return { Balancers: [{ Node: "m1", Routes: [{ Address: route, Service: "shop", History }] }], Silent: [] };
+	}
+
+	/** Returns the calls of `DeployAgent` at one host. */
+	agent(docker: DockerModel) {
+		const own = () => this.#routed().filter((each) => each.docker === docker);
+
+		return {
+			instances: async () =>
+				own().map(({ container, id }) => ({
+					...{ id, service: `shop-${serviceOf(container)}`, container: container.name, hasRoute: true, isHttp: true },
+					isStarting: docker.health(container) === "starting",
+					isDraining: this.#maintenance.has(container),
+				})),
+			setMaintenance: async (ids: readonly string[], mode: string) => {
+				for (const { container } of own().filter(({ id }) => ids.includes(id))) {
+					if (mode === "off") this.#maintenance.delete(container);
+					else this.#maintenance.set(container, mode);
+				}
+			},
+			traffic: async (_services: readonly string[], token?: string) => this.#report(token),
+			recentTraffic: async () => this.#recent(),
+			routeProblems: async () => [],
+			readLock: async () => ({ holder: "none", progress: this.progress }),
+			writeLock: async (_project: string, progress: DeploymentProgress) => {
+				this.progress = progress;
+				this.#publish(true);
+				return true;
+			},
+			writeResult: async () => {},
+			readReleases: async () => this.releases,
+			writeReleases: async (_project: string, text: string) => {
+				this.releases = text;
+			},
+		};
+	}
+}

@@ -1,0 +1,190 @@
+import { expect, test } from "vitest";
+import type { Report } from "../../agent/commands/deploy/output.ts";
+import { fakeRandom } from "../../lib/env/testing/fake-random.ts";
+import { isExploring } from "../support/long.ts";
+import { pick, randomShape, type Shape, type Version } from "./shapes.ts";
+import { type Interruption, World } from "./world.ts";
+
+// docs/internals/deploy.md describes the invariants and the model. SIM_SEED=N prints one seed.
+
+const onlySeed = process.env["SIM_SEED"];
+const firstSeed = isExploring ? Math.floor(Math.random() * 2 ** 30) : 1;
+const seedCount = Number(process.env["SIM_SEEDS"] ?? (isExploring ? 20_000 : 200));
+const batchSize = 100;
+
+const first: Version = { number: 1, behaviour: "good" };
+const plain: Shape = {
+	...{ hosts: 1, replicas: 1, hasUploads: false, hasWorker: false, hasMigration: false, hasDatabase: false },
+	...{ hasNginx: false, hasHealthCheck: false, startsFirst: false, movesTag: false },
+};
+
+function drawScenario(seed: number) {
+	const random = fakeRandom(seed);
+	const shape = randomShape(random);
+	const version: Version = {
+		number: 2,
+		behaviour: pick(random, "good", "good", "good", "slow", "crashes", "hangs", "400", "500", "page"),
+		...(shape.hasDatabase && random.next() < 0.25 && { database: pick(random, "good", "crashes") }),
+		...(!shape.hasNginx && random.next() < 0.1 && { isRenamed: true }),
+		...(random.next() < 0.05 && { directory: "/home/ci/shop" }),
+	};
+	const interruption: Interruption | undefined =
+		random.next() < 0.4 ? { kind: pick(random, "ctrl-c", "kill"), afterMs: 25_000 * random.next() ** 2 } : undefined;
+
+	return { shape, version, interruption, perSecond: pick(random, 0, 0.2, 5), isFoundRunning: random.next() < 0.5 };
+}
+
+type Scenario = ReturnType<typeof drawScenario>;
+
+async function play(world: World, scenario: Scenario): Promise<void> {
+	const { version, interruption, perSecond } = scenario;
+	if (scenario.isFoundRunning) await world.composeUp(first);
+	else expect((await world.deploy(first))?.Outcome).toBe("deployed");
+	await world.wait(31_000);
+	expect((await world.deploy(first))?.Outcome).toBe("unchanged");
+
+	world.sendVisitors(perSecond);
+	await world.wait(10_000);
+	const report = await world.deploy(version, { interruption });
+	await world.wait(1_000);
+
+	if (report === undefined) await checkKilled(world, scenario);
+	else if (report.Outcome === "deployed") await checkSuccess(world, scenario);
+	else await checkFailure(world, scenario, report);
+	expect(world.dataRisks).toEqual([]);
+}
+
+const isGood = ({ behaviour, database }: Version) => ["good", "slow"].includes(behaviour) && database !== "crashes";
+const failedVisits = ({ cluster }: World) => cluster.visits.filter(({ isFailed }) => isFailed).length;
+
+/** "Deployed" is true. */
+async function checkSuccess(world: World, { shape, version, perSecond }: Scenario): Promise<void> {
+	// Neither a probe nor a visitor sees the page on a site without traffic.
+	expect(isGood(version) || (version.behaviour === "page" && perSecond < 1)).toBe(true);
+	expect(world.versions()).toEqual([2]);
+	expect(world.cluster.progress).toEqual(expect.not.objectContaining({ Gates: expect.anything() }));
+
+	for (let second = 0; second < 35; second += 5) {
+		expect(world.works()).toBe(true);
+		await world.wait(5_000);
+	}
+	if (version.behaviour === "good") expect(failedVisits(world)).toBe(0);
+	if (version.isRenamed || !isGood(version) || (version.directory && !shape.hasUploads)) return;
+
+	expect((await world.deploy(version, { isRollback: true }))?.Outcome).toBe("deployed");
+	await world.wait(1_000);
+	expect([world.versions(), world.works()]).toEqual([[1], true]);
+}
+
+/** A failure ends with the previous version serving, or names the command that brings it back. */
+async function checkFailure(world: World, { shape, version, interruption }: Scenario, report: Report): Promise<void> {
+	const movesData = version.directory !== undefined && (shape.hasUploads || shape.hasDatabase);
+	if (movesData) expect(report.Outcome).toBe("refused");
+	if (isGood(version) && !movesData) expect(interruption).toBeDefined();
+
+	if (/ is down: /.test(report.Text)) return expect(report.Text).toMatch(/: disco (?:rollback|deploy)/);
+	expect([world.versions(), world.works(), world.works("/page")]).toEqual([[1], true, true]);
+	await world.wait(35_000);
+	expect(world.works()).toBe(true);
+
+	const startsFirst = !shape.hasNginx && (!shape.hasUploads || shape.replicas > 1 || shape.startsFirst);
+	if (startsFirst && version.behaviour !== "page" && version.database === undefined) expect(failedVisits(world)).toBe(0);
+}
+
+/** A container that was never probed stays out, and the next run or a plain Compose brings the site back. */
+async function checkKilled(world: World, { shape, version, interruption }: Scenario): Promise<void> {
+	expect(interruption?.kind).toBe("kill");
+	await world.wait(35_000);
+
+	const startsFirst = !shape.hasNginx && (!shape.hasUploads || shape.replicas > 1 || shape.startsFirst);
+	if (startsFirst && version.behaviour !== "page") expect(failedVisits(world)).toBe(0);
+
+	const fixed: Version = { ...version, number: 3, behaviour: "good", ...(version.database && { database: "good" }) };
+	if (version.directory !== undefined) return;
+
+	// Compose alone leaves an nginx with the old addresses, and a renamed service with its orphan.
+	const isCompose = !shape.hasNginx && !version.isRenamed && Math.round(interruption?.afterMs ?? 0) % 2 === 0;
+	if (isCompose) await world.composeUp(fixed);
+	else expect((await world.deploy(fixed))?.Outcome).toBe("deployed");
+	await world.wait(31_000);
+	expect([world.versions(), world.works()]).toEqual([[3], true]);
+}
+
+const batches = onlySeed
+	? [[Number(onlySeed), 1]]
+	: Array.from({ length: seedCount / batchSize }, (_, at) => [firstSeed + at * batchSize, batchSize]);
+
+test.each(batches)("the three invariants hold from seed %i", async (start = 0, length = 0) => {
+	const violations: string[] = [];
+
+	for (let seed = start; seed < start + length; seed++) {
+		const scenario = drawScenario(seed);
+		const world = new World(scenario.shape);
+		await play(world, scenario).catch((error: Error) => {
+			const line = /invariants\.test\.ts:\d+/.exec(error.stack ?? "")?.[0];
+			violations.push(`SIM_SEED=${seed}: ${error.message} (${line}) after: ${world.lines.at(-1)}`);
+		});
+		if (onlySeed) process.stdout.write(`${JSON.stringify(scenario)}\n${world.lines.join("\n")}\n`);
+	}
+	expect(violations).toEqual([]);
+});
+
+async function runningWorld(shape: Partial<Shape>): Promise<World> {
+	const world = new World({ ...plain, ...shape });
+	await world.deploy(first);
+	return world;
+}
+
+test("few visitors meet a page that fails, at 100 requests a second", async () => {
+	const world = await runningWorld({});
+	world.sendVisitors(100);
+	await world.wait(3_000);
+
+	expect((await world.deploy({ number: 2, behaviour: "page" }))?.Outcome).toBe("rolled-back");
+	expect(failedVisits(world)).toBeLessThanOrEqual(30);
+});
+
+test("visitors get one version after the other, and never both", async () => {
+	const world = await runningWorld({ hosts: 2, replicas: 2 });
+	world.sendVisitors(20);
+	await world.deploy({ number: 2, behaviour: "good" });
+
+	expect(world.cluster.visits.map(({ version }) => version).join("")).toMatch(/^1+2+$/);
+});
+
+test("a site that failed before is no success, also if nothing has changed", async () => {
+	const world = new World(plain);
+	await world.composeUp({ number: 1, behaviour: "500" });
+	await world.wait(5_000);
+
+	for (const number of [1, 2, 2]) {
+		const report = await world.deploy({ number, behaviour: "500" });
+		expect(report).toMatchObject({ Outcome: "failed", Text: expect.stringContaining("is down: GET / returns 500") });
+	}
+	expect((await world.deploy({ number: 3, behaviour: "good" }))?.Outcome).toBe("deployed");
+});
+
+test("three releases are kept, and each rollback goes further back", async () => {
+	const world = await runningWorld({ movesTag: true, hasUploads: true });
+	const last: Version = { number: 4, behaviour: "good" };
+	for (const number of [2, 3, 4]) await world.deploy({ ...last, number });
+	expect([...(world.dockers[0]?.names.keys() ?? [])].filter((name) => name.startsWith("disco-release/"))).toHaveLength(3);
+
+	for (const number of [3, 2]) {
+		await world.deploy(last, { isRollback: true });
+		expect(world.versions()).toEqual([number]);
+	}
+	expect((await world.deploy(last, { isRollback: true }))?.Outcome).toBe("refused");
+});
+
+test("a database goes back to its older image only if it is named", async () => {
+	const world = await runningWorld({ hasDatabase: true });
+	const version: Version = { number: 2, behaviour: "good", database: "good" };
+	const databaseVersion = () => world.dockers[0]?.running("db")[0]?.image.version;
+	await world.deploy(version);
+
+	await world.deploy(version, { isRollback: true });
+	expect([world.versions(), databaseVersion()]).toEqual([[1], 2]);
+	await world.deploy(version, { isRollback: true, services: ["db"] });
+	expect(databaseVersion()).toBe(1);
+});

@@ -1,0 +1,80 @@
+import { type Definition, type Project, parseProject } from "../../agent/commands/deploy/plan/project.ts";
+import type { Random } from "../../lib/env/index.ts";
+import { route } from "./cluster.ts";
+import type { Behaviour, ImageModel } from "./docker.ts";
+
+/** The features of a project. */
+export interface Shape {
+	readonly hosts: number;
+	readonly replicas: number;
+	readonly hasUploads: boolean;
+	readonly hasWorker: boolean;
+	readonly hasMigration: boolean;
+	readonly hasDatabase: boolean;
+	readonly hasNginx: boolean;
+	readonly hasHealthCheck: boolean;
+	readonly startsFirst: boolean;
+	/** Whether each version takes the name of the previous one's image. */
+	readonly movesTag: boolean;
+}
+
+/** One state of the Compose file. */
+export interface Version {
+	readonly number: number;
+	readonly behaviour: Behaviour;
+	readonly database?: Behaviour;
+	readonly isRenamed?: boolean;
+	readonly directory?: string;
+}
+
+export const pick = <const Choice>(random: Random, ...choices: readonly Choice[]) =>
+	choices[Math.floor(random.next() * choices.length)] as Choice;
+
+export function randomShape(random: Random): Shape {
+	const has = (share: number) => random.next() < share;
+	return {
+		...{ hosts: pick(random, 1, 1, 2), replicas: pick(random, 1, 1, 2) },
+		...{ hasUploads: has(0.5), hasWorker: has(0.3), hasMigration: has(0.3), hasDatabase: has(0.4), hasNginx: has(0.3) },
+		...{ hasHealthCheck: has(0.25), startsFirst: has(0.15), movesTag: has(0.3) },
+	};
+}
+
+/** Returns the project, and the registry with its images. */
+export function describeProject(shape: Shape, version: Version) {
+	const registry = new Map<string, ImageModel>();
+	const image = (role: ImageModel["role"], number: number, behaviour: Behaviour = "good") => {
+		const name = `${role}:${shape.movesTag ? "latest" : number}`;
+		const Id = `sha256:${Buffer.from(`${number}${role}`).toString("hex").padEnd(64, "0")}`;
+		registry.set(name, { Id, role, behaviour, version: number });
+		return { image: name, pull_policy: "always" };
+	};
+
+	const { number, behaviour, database, isRenamed, directory = "/srv/shop" } = version;
+	const routed = { SERVICE_80_ROUTE: route };
+	const depends_on = {
+		...(shape.hasMigration && { migrate: { condition: "service_completed_successfully" } }),
+		...(shape.hasDatabase && { db: { condition: "service_started" } }),
+	};
+	const web = {
+		...image("web", number, behaviour),
+		environment: shape.hasNginx ? {} : routed,
+		volumes: shape.hasUploads ? [{ type: "bind", source: `${directory}/uploads`, target: "/uploads" }] : [],
+		deploy: { replicas: shape.replicas, update_config: shape.startsFirst ? { order: "start-first" } : {} },
+		depends_on,
+		...(shape.hasHealthCheck && { healthcheck: {} }),
+	};
+
+	const services: Record<string, Definition> = { [isRenamed ? "site" : "web"]: web };
+	if (shape.hasMigration) services["migrate"] = image("job", number);
+	if (shape.hasWorker) services["worker"] = { ...image("worker", number), depends_on };
+	if (shape.hasNginx)
+		services["front"] = { ...image("nginx", 1), environment: routed, depends_on: { web: { condition: "service_started" } } };
+	if (shape.hasDatabase)
+		services["db"] = {
+			...image("database", database === undefined ? 1 : number, database),
+			volumes: [{ type: "bind", source: `${directory}/db`, target: "/data" }],
+		};
+
+	const project: Project = parseProject(JSON.stringify({ name: "shop", services }));
+	return { project, registry };
+}

@@ -1,0 +1,167 @@
+import { deployProject } from "../../agent/commands/deploy/deploy-project.ts";
+import { deployError } from "../../agent/commands/deploy/errors.ts";
+import { Output, type Report } from "../../agent/commands/deploy/output.ts";
+import { rollBackProject } from "../../agent/commands/deploy/roll-back-project.ts";
+import type { Choices, Session } from "../../agent/commands/deploy/session.ts";
+import { Journal } from "../../agent/commands/deploy/steps/journal.ts";
+import { pause } from "../../lib/env/index.ts";
+import { FakeClock, settle } from "../../lib/env/testing/fake-clock.ts";
+import { DiscoError } from "../../lib/errors.ts";
+import { ClusterModel } from "./cluster.ts";
+import { ComposeModel } from "./compose.ts";
+import { type ContainerModel, DockerModel, serviceOf } from "./docker.ts";
+import { describeProject, type Shape, type Version } from "./shapes.ts";
+
+const commandMsMax = 900_000;
+
+/** Happens this long after the command's start. */
+export interface Interruption {
+	readonly kind: "ctrl-c" | "kill";
+	readonly afterMs: number;
+}
+
+interface CommandOptions extends Partial<Choices> {
+	readonly isRollback?: boolean;
+	readonly interruption?: Interruption | undefined;
+}
+
+/** Hosts with one project, on which the real planner and steps run. */
+export class World {
+	readonly clock = new FakeClock();
+	readonly dockers: readonly DockerModel[];
+	readonly cluster: ClusterModel;
+	readonly lines: string[] = [];
+	/** Describes each step that has put data at risk. */
+	readonly dataRisks: string[] = [];
+	readonly #shape: Shape;
+
+	constructor(shape: Shape) {
+		this.#shape = shape;
+		this.dockers = Array.from({ length: shape.hosts }, (_, at) => new DockerModel(`m${at + 1}`, this.clock));
+		this.cluster = new ClusterModel(this.dockers, this.clock);
+		for (const docker of this.dockers) this.#guardData(docker);
+	}
+
+	#guardData(docker: DockerModel): void {
+		const sources = new Map<string, string>();
+		let newestDatabase = 0;
+
+		docker.onStart = (container) => {
+			const { role, version } = container.image;
+			for (const { Source, Target } of container.description.HostConfig.Mounts) {
+				if ((sources.get(Target) ?? Source) !== Source) this.dataRisks.push(`${container.name} has other data in ${Target}`);
+				sources.set(Target, Source);
+			}
+
+			const isRival = (other: ContainerModel) => other.image.role === role;
+			const mayShare = role === "web" && (!this.#shape.hasUploads || this.#shape.replicas > 1 || this.#shape.startsFirst);
+			if ((role === "web" || role === "database") && !mayShare && docker.running().some(isRival))
+				this.dataRisks.push(`${container.name} runs next to another writer`);
+
+			if (role !== "database") return;
+			if (version < newestDatabase) this.dataRisks.push(`${container.name} opens the files of a newer version`);
+			newestDatabase = Math.max(newestDatabase, version);
+		};
+	}
+
+	/** Sends visitors from now on. Three of four ask for a page that no probe sees. */
+	sendVisitors(perSecond: number): void {
+		let count = 0;
+		const next = () => {
+			void this.cluster.visit(++count % 4 === 0 ? "/" : "/page");
+			this.clock.after(1_000 / perSecond, next);
+		};
+		if (perSecond > 0) next();
+	}
+
+	/** Returns the versions of the running containers of the application. */
+	versions(): readonly number[] {
+		const containers = this.dockers.flatMap((docker) => docker.running()).filter(({ image }) => image.role === "web");
+		return [...new Set(containers.map(({ image }) => image.version))];
+	}
+
+	works(path = "/"): boolean {
+		const responses = this.cluster.responses(path);
+		return responses.length > 0 && responses.every((status) => status === 200);
+	}
+
+	wait(ms: number): Promise<void> {
+		return this.#until(pause(ms, this.clock));
+	}
+
+	async composeUp(version: Version): Promise<void> {
+		const { project, registry } = describeProject(this.#shape, version);
+		for (const docker of this.dockers) await this.#until(new ComposeModel(docker, project, registry, this.clock).upAll());
+	}
+
+	/** Returns undefined if the command was killed. */
+	async deploy(version: Version, { isRollback, interruption, ...choices }: CommandOptions = {}): Promise<Report | undefined> {
+		const { clock, cluster } = this;
+		const { project, registry } = describeProject(this.#shape, version);
+		const [aborted, killed] = [new AbortController(), new AbortController()];
+
+		// A killed command makes no additional call, but Docker and Compose complete the one that they have got.
+		const mortal = <Calls extends object>(calls: Calls): Calls =>
+			new Proxy(calls, {
+				get(target, name) {
+					const call = Reflect.get(target, name);
+					if (typeof call !== "function") return call;
+					return (...args: unknown[]) => (killed.signal.aborted ? new Promise(() => {}) : call.apply(target, args));
+				},
+			});
+
+		const hosts = this.dockers.map((docker) => ({
+			...{ node: docker.node, nodes: this.dockers.map(({ node }) => node), disco: undefined },
+			engine: mortal(docker.engine()),
+			agent: mortal(cluster.agent(docker)),
+			compose: mortal(new ComposeModel(docker, project, registry, clock)),
+			containers: async (service?: string) =>
+				docker.all.filter((each) => service === undefined || serviceOf(each) === service).map((each) => docker.inspect(each)),
+			guard: async () => {},
+			endGuard: async () => {},
+		})) as unknown as Session["hosts"];
+
+		const print = (text: string) => void this.lines.push(`${(clock.monotonicMs() / 1_000).toFixed(1)} ${text.trimEnd()}`);
+		const output = new Output({ stdout: print, stderr: print } as never, false);
+		const mortalClock = { nowMs: () => clock.nowMs(), monotonicMs: () => clock.monotonicMs(), after: (ms: number, callback: () => void) => clock.after(ms, () => killed.signal.aborted || callback()) };
+		const context = { clock: mortalClock, output, signal: aborted.signal, readyMs: 60_000 };
+		const journal = new Journal(hosts[0].agent, project.name, "test", context);
+
+		const nothing = { build: false, pull: false, forcesRecreation: false, removesOrphans: false, allowsNewMounts: false };
+		const all = { ...nothing, services: [], isDryRun: false, selection: "", ...choices };
+		const session = { ...context, project, hosts, journal, choices: all, startMs: clock.monotonicMs() };
+
+		const timer = clock.after(interruption?.afterMs ?? commandMsMax, () => {
+			print(interruption?.kind ?? "the command does not end");
+			if (interruption?.kind === "ctrl-c") aborted.abort(deployError("the command was interrupted"));
+			else killed.abort();
+		});
+		const run = async (): Promise<Report> => {
+			try {
+				await journal.lock();
+				return await (isRollback ? rollBackProject : deployProject)(session);
+			} catch (error) {
+				if (!(error instanceof DiscoError)) throw error;
+				return { Outcome: "refused", Text: error.message, Services: [] };
+			}
+		};
+		const death = new Promise<undefined>((resolve) => killed.signal.addEventListener("abort", () => resolve(undefined)));
+
+		const report = await this.#until(Promise.race([run(), death]));
+		timer.cancel();
+		cluster.endSession();
+		if (report !== undefined) print(report.Text);
+		return report;
+	}
+
+	async #until<Result>(work: Promise<Result>): Promise<Result> {
+		let isDone = false;
+		const watched = work.finally(() => {
+			isDone = true;
+		});
+		watched.catch(() => {});
+
+		for (await settle(); !isDone; await settle()) if (!this.clock.runNext()) throw new Error("nothing is scheduled");
+		return watched;
+	}
+}
