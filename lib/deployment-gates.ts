@@ -22,7 +22,8 @@ export class GateIndex {
 
 			for (const [key, { Names, Serving }] of Object.entries(Switches)) {
 				const [service, node] = key.split(/@(.*)/s);
-				for (const name of [...Names, ...Serving]) this.#groups.set(normalize(`${name}@${node}`), `${project}/${service}`);
+				for (const name of [...Names, ...Serving])
+					this.#groups.set(normalize(`${name}@${node}`), `${project}/${service}`);
 				for (const name of Serving) this.#serving.add(`${name}@${node}`);
 			}
 		}

@@ -70,7 +70,12 @@ export function parseProgress(text: string): DeploymentProgress | undefined {
 	if (typeof Author !== "string" || !isTime(Since) || typeof Pending !== "object" || Pending === null) return undefined;
 
 	const lists = Object.entries(Pending).filter(([, ids]) => Array.isArray(ids));
-	return { Author, Since, Pending: Object.fromEntries(lists), ...(Gates !== undefined && { Gates: parseGates(Gates) }) };
+	return {
+		Author,
+		Since,
+		Pending: Object.fromEntries(lists),
+		...(Gates !== undefined && { Gates: parseGates(Gates) }),
+	};
 }
 
 function parseGates(value: unknown): Gates {

@@ -58,7 +58,12 @@ export class ClusterModel {
 			docker
 				.running()
 				.filter(({ description }) => description.Env.some((line: string) => line.startsWith("SERVICE_80_ROUTE=")))
-				.map((container) => ({ docker, container, id: `${container.name}:80`, key: `${docker.node} ${container.name}` })),
+				.map((container) => ({
+					docker,
+					container,
+					id: `${container.name}:80`,
+					key: `${docker.node} ${container.name}`,
+				})),
 		);
 	}
 
@@ -82,7 +87,8 @@ export class ClusterModel {
 	}
 
 	#count(keys: readonly string[], added: Partial<TrafficCounts>): void {
-		for (const key of keys) this.#counts.set(key, addCounts(this.#counts.get(key) ?? noCounts, { ...noCounts, ...added }));
+		for (const key of keys)
+			this.#counts.set(key, addCounts(this.#counts.get(key) ?? noCounts, { ...noCounts, ...added }));
 	}
 
 	async visit(path: string): Promise<void> {
@@ -119,7 +125,8 @@ export class ClusterModel {
 
 		const Status = instance.docker.respond(instance.container, "/");
 		const State = Status === 200 ? "works" : Status === 400 ? "responds" : "fails";
-		const result = typeof Status === "number" ? { Status, Text: `GET / returns ${Status}` } : { Text: `GET / ${Status}` };
+		const result =
+			typeof Status === "number" ? { Status, Text: `GET / returns ${Status}` } : { Text: `GET / ${Status}` };
 
 		this.#probes.set(key, pending);
 		this.#clock.after(Status === "hangs" ? probeMs : 10, () => this.#probes.set(key, { State, ...result }));
@@ -149,7 +156,13 @@ export class ClusterModel {
 
 	#recent(): TrafficReport {
 		const { Responses, ClientErrors, ServerErrors } = this.#counts.get(route) ?? noCounts;
-		const Total = { Requests: [Responses], ClientErrors: [ClientErrors], Errors: [ServerErrors], MeanMs: [10], Open: [0] };
+		const Total = {
+			Requests: [Responses],
+			ClientErrors: [ClientErrors],
+			Errors: [ServerErrors],
+			MeanMs: [10],
+			Open: [0],
+		};
 		const History = { StartMs: 0, EndMs: 0, StepMs: 60_000, Total, Instances: [], Marks: [] };
 		return { Balancers: [{ Node: "m1", Routes: [{ Address: route, Service: "shop", History }] }], Silent: [] };
 	}

@@ -33,7 +33,11 @@ export class ComposeModel {
 	}
 
 	async findOutdated({ services }: Project) {
-		return new Set(services.flatMap((service) => this.#own(service).filter((each) => this.#isOutdated(each, service))).map(({ name }) => name));
+		return new Set(
+			services
+				.flatMap((service) => this.#own(service).filter((each) => this.#isOutdated(each, service)))
+				.map(({ name }) => name),
+		);
 	}
 
 	async up(name: string, options: readonly string[]): Promise<void> {
@@ -44,7 +48,9 @@ export class ComposeModel {
 
 		// Scaling down removes the outdated containers first.
 		const isOutdated = (each: ContainerModel) => !options.includes("--no-recreate") && this.#isOutdated(each, service);
-		for (const surplus of this.#own(service).sort((a, b) => Number(isOutdated(a)) - Number(isOutdated(b))).slice(scale)) {
+		for (const surplus of this.#own(service)
+			.sort((a, b) => Number(isOutdated(a)) - Number(isOutdated(b)))
+			.slice(scale)) {
 			await docker.stop(surplus);
 			docker.remove(surplus);
 		}

@@ -46,7 +46,9 @@ export class DockerModel {
 	}
 
 	running(service?: string): ContainerModel[] {
-		return this.all.filter((each) => each.status === "running" && (service === undefined || serviceOf(each) === service));
+		return this.all.filter(
+			(each) => each.status === "running" && (service === undefined || serviceOf(each) === service),
+		);
 	}
 
 	listens(container: ContainerModel): boolean {
@@ -129,7 +131,12 @@ export class DockerModel {
 
 		return {
 			...{ Id: id, Name: name, Image: image.Id, RestartCount: 0, Config, HostConfig },
-			State: { Status: status, ExitCode: exitCode, OOMKilled: false, ...(health && { Health: { Status: health, Log: [] } }) },
+			State: {
+				Status: status,
+				ExitCode: exitCode,
+				OOMKilled: false,
+				...(health && { Health: { Status: health, Log: [] } }),
+			},
 			Mounts: HostConfig.Mounts.map(({ Type, Source, Target }: Record<string, string>) => ({
 				...{ Type, Source, Destination: Target, RW: true },
 				...(Type === "volume" && { Name: Source }),

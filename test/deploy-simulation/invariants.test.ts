@@ -82,13 +82,16 @@ async function checkFailure(world: World, { shape, version, interruption }: Scen
 	if (movesData) expect(report.Outcome).toBe("refused");
 	if (isGood(version) && !movesData) expect(interruption).toBeDefined();
 
-	if (/ is down: /.test(report.Text)) return expect(report.Text).toMatch(/: disco (?:rollback|deploy)/);
+	// Only a database is not rolled back.
+	if (version.database !== undefined && / is down: |version of db stays/.test(report.Text))
+		return expect(report.Text).toMatch(/: disco rollback db/);
 	expect([world.versions(), world.works(), world.works("/page")]).toEqual([[1], true, true]);
 	await world.wait(35_000);
 	expect(world.works()).toBe(true);
 
 	const startsFirst = !shape.hasNginx && (!shape.hasUploads || shape.replicas > 1 || shape.startsFirst);
-	if (startsFirst && version.behaviour !== "page" && version.database === undefined) expect(failedVisits(world)).toBe(0);
+	if (startsFirst && version.behaviour !== "page" && version.database === undefined)
+		expect(failedVisits(world)).toBe(0);
 }
 
 /** A container that was never probed stays out, and the next run or a plain Compose brings the site back. */
@@ -168,7 +171,9 @@ test("three releases are kept, and each rollback goes further back", async () =>
 	const world = await runningWorld({ movesTag: true, hasUploads: true });
 	const last: Version = { number: 4, behaviour: "good" };
 	for (const number of [2, 3, 4]) await world.deploy({ ...last, number });
-	expect([...(world.dockers[0]?.names.keys() ?? [])].filter((name) => name.startsWith("disco-release/"))).toHaveLength(3);
+	expect([...(world.dockers[0]?.names.keys() ?? [])].filter((name) => name.startsWith("disco-release/"))).toHaveLength(
+		3,
+	);
 
 	for (const number of [3, 2]) {
 		await world.deploy(last, { isRollback: true });

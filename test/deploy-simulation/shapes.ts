@@ -68,7 +68,11 @@ export function describeProject(shape: Shape, version: Version) {
 	if (shape.hasMigration) services["migrate"] = image("job", number);
 	if (shape.hasWorker) services["worker"] = { ...image("worker", number), depends_on };
 	if (shape.hasNginx)
-		services["front"] = { ...image("nginx", 1), environment: routed, depends_on: { web: { condition: "service_started" } } };
+		services["front"] = {
+			...image("nginx", 1),
+			environment: routed,
+			depends_on: { web: { condition: "service_started" } },
+		};
 	if (shape.hasDatabase)
 		services["db"] = {
 			...image("database", database === undefined ? 1 : number, database),

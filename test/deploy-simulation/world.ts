@@ -49,12 +49,14 @@ export class World {
 		docker.onStart = (container) => {
 			const { role, version } = container.image;
 			for (const { Source, Target } of container.description.HostConfig.Mounts) {
-				if ((sources.get(Target) ?? Source) !== Source) this.dataRisks.push(`${container.name} has other data in ${Target}`);
+				if ((sources.get(Target) ?? Source) !== Source)
+					this.dataRisks.push(`${container.name} has other data in ${Target}`);
 				sources.set(Target, Source);
 			}
 
 			const isRival = (other: ContainerModel) => other.image.role === role;
-			const mayShare = role === "web" && (!this.#shape.hasUploads || this.#shape.replicas > 1 || this.#shape.startsFirst);
+			const mayShare =
+				role === "web" && (!this.#shape.hasUploads || this.#shape.replicas > 1 || this.#shape.startsFirst);
 			if ((role === "web" || role === "database") && !mayShare && docker.running().some(isRival))
 				this.dataRisks.push(`${container.name} runs next to another writer`);
 
@@ -91,11 +93,15 @@ export class World {
 
 	async composeUp(version: Version): Promise<void> {
 		const { project, registry } = describeProject(this.#shape, version);
-		for (const docker of this.dockers) await this.#until(new ComposeModel(docker, project, registry, this.clock).upAll());
+		for (const docker of this.dockers)
+			await this.#until(new ComposeModel(docker, project, registry, this.clock).upAll());
 	}
 
 	/** Returns undefined if the command was killed. */
-	async deploy(version: Version, { isRollback, interruption, ...choices }: CommandOptions = {}): Promise<Report | undefined> {
+	async deploy(
+		version: Version,
+		{ isRollback, interruption, ...choices }: CommandOptions = {},
+	): Promise<Report | undefined> {
 		const { clock, cluster } = this;
 		const { project, registry } = describeProject(this.#shape, version);
 		const [aborted, killed] = [new AbortController(), new AbortController()];
@@ -116,18 +122,31 @@ export class World {
 			agent: mortal(cluster.agent(docker)),
 			compose: mortal(new ComposeModel(docker, project, registry, clock)),
 			containers: async (service?: string) =>
-				docker.all.filter((each) => service === undefined || serviceOf(each) === service).map((each) => docker.inspect(each)),
+				docker.all
+					.filter((each) => service === undefined || serviceOf(each) === service)
+					.map((each) => docker.inspect(each)),
 			guard: async () => {},
 			endGuard: async () => {},
 		})) as unknown as Session["hosts"];
 
-		const print = (text: string) => void this.lines.push(`${(clock.monotonicMs() / 1_000).toFixed(1)} ${text.trimEnd()}`);
+		const print = (text: string) =>
+			void this.lines.push(`${(clock.monotonicMs() / 1_000).toFixed(1)} ${text.trimEnd()}`);
 		const output = new Output({ stdout: print, stderr: print } as never, false);
-		const mortalClock = { nowMs: () => clock.nowMs(), monotonicMs: () => clock.monotonicMs(), after: (ms: number, callback: () => void) => clock.after(ms, () => killed.signal.aborted || callback()) };
+		const mortalClock = {
+			nowMs: () => clock.nowMs(),
+			monotonicMs: () => clock.monotonicMs(),
+			after: (ms: number, callback: () => void) => clock.after(ms, () => killed.signal.aborted || callback()),
+		};
 		const context = { clock: mortalClock, output, signal: aborted.signal, readyMs: 60_000 };
 		const journal = new Journal(hosts[0].agent, project.name, "test", context);
 
-		const nothing = { build: false, pull: false, forcesRecreation: false, removesOrphans: false, allowsNewMounts: false };
+		const nothing = {
+			build: false,
+			pull: false,
+			forcesRecreation: false,
+			removesOrphans: false,
+			allowsNewMounts: false,
+		};
 		const all = { ...nothing, services: [], isDryRun: false, selection: "", ...choices };
 		const session = { ...context, project, hosts, journal, choices: all, startMs: clock.monotonicMs() };
 
@@ -145,7 +164,9 @@ export class World {
 				return { Outcome: "refused", Text: error.message, Services: [] };
 			}
 		};
-		const death = new Promise<undefined>((resolve) => killed.signal.addEventListener("abort", () => resolve(undefined)));
+		const death = new Promise<undefined>((resolve) =>
+			killed.signal.addEventListener("abort", () => resolve(undefined)),
+		);
 
 		const report = await this.#until(Promise.race([run(), death]));
 		timer.cancel();

@@ -16,7 +16,9 @@ export async function deployProject(session: Session): Promise<Report> {
 
 	const elsewhere = releases.findElsewhere();
 	if (elsewhere.length > 0)
-		output.warn(`the last release also ran as ${elsewhere.join(", ")}; a host that is missing among -H keeps its version`);
+		output.warn(
+			`the last release also ran as ${elsewhere.join(", ")}; a host that is missing among -H keeps its version`,
+		);
 
 	if (!choices.isDryRun) {
 		await releases.keepRunning();

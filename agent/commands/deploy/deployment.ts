@@ -11,6 +11,7 @@ import { printError, Recovery } from "./steps/recovery.ts";
 import type { Outage } from "./steps/routes.ts";
 import type { Run } from "./steps/run-context.ts";
 import { type Plan, Sequence } from "./steps/sequence.ts";
+import { StopFirst } from "./steps/stop-first.ts";
 import { readContainers } from "./steps/target.ts";
 
 /** A route that has just been switched or restored gets this long to respond before it counts as down. */
@@ -79,21 +80,32 @@ export class Deployment {
 		const { output, journal, routes } = this.#run;
 		printError(error, output);
 
-		const isOwnText = error instanceof BadVersion || error instanceof Halt || error === this.#sequence.run.signal.reason;
+		const isOwnText =
+			error instanceof BadVersion || error instanceof Halt || error === this.#sequence.run.signal.reason;
 		const cause = isOwnText ? error.message : "a host or a balancer failed";
 		if (error instanceof Halt || isCommitted) return this.#finish("failed", unfinished, cause);
 
 		const culprits = begun.filter(({ target }) => error instanceof BadVersion && target.service.name === error.service);
 		const mustPause = culprits.some(({ target }) => target.service.failureAction === "pause");
 		routes.forgetTraffic();
-		await this.#attempt(() => (mustPause ? this.#recovery.pause(culprits) : this.#recovery.rollBack(this.#plan.targets)));
+		await this.#attempt(() =>
+			mustPause ? this.#recovery.pause(culprits) : this.#recovery.rollBack(this.#plan.targets),
+		);
 		await this.#attempt(() => this.#restoreRoutes());
 
 		const services = begun.filter(({ target }) => target.action !== "job").map(({ target }) => target);
 		const isUnfinished = this.#plan.targets.some(({ key }) => key in journal.pending);
 		const outages = await this.#attempt(() => this.#findOutages());
-		if (outages === undefined) return this.#finish("failed", `${unfinished} The state of the routes is unknown.`, cause);
-		if (outages.length > 0) return this.#finish("failed", this.#describeDown(outages, isUnfinished), cause);
+		if (outages === undefined)
+			return this.#finish("failed", `${unfinished} The state of the routes is unknown.`, cause);
+		if (outages.length > 0)
+			return this.#finish("failed", `${describeOutages(outages)} ${this.#advise(outages, isUnfinished)}`, cause);
+
+		const stays = culprits.find((rollout) => rollout instanceof StopFirst && rollout.target.key in journal.pending);
+		if (stays?.target.previous.some(isRunning)) {
+			const state = `${mustPause ? "Paused, as failure_action says. " : ""}The failed version of ${stays.target.service.name} stays.`;
+			return this.#finish("failed", `${state} ${this.#advise([], true)}`, cause);
+		}
 
 		if (mustPause) return this.#finish("failed", `Paused, as failure_action says. ${unfinished}`, cause);
 		if (services.length === 0) return this.#finish("failed", "Failed before any service was replaced.", cause);
@@ -116,8 +128,8 @@ export class Deployment {
 
 		// The previous version may need as long to start as any other, but one that was not restored will not come back.
 		const isRestored = [...this.#recovery.fates.values()].some((fate) => fate === "rolled back");
-		const { outages, gone } = await routes.findOutages(settleMs, this.#run, isRestored ? readyMs : settleMs);
-		const found = [...outages, ...gone.map((route) => ({ route, reason: "it has no instance" }))];
+		const { outages, worse } = await routes.findOutages(settleMs, this.#run, isRestored ? readyMs : settleMs);
+		const found = [...new Map([...worse, ...outages].map((outage) => [outage.route, outage])).values()];
 		if (found.length > 0) return found;
 
 		// A service that has never run has no route to report.
@@ -130,20 +142,24 @@ export class Deployment {
 		return missing;
 	}
 
-	#describeDown(outages: readonly Outage[], isUnfinished: boolean): string {
-		const command = (name: string, ...words: readonly string[]) => ["disco", name, this.#selection, ...words].filter(Boolean).join(" ");
+	/** Names the command that brings a working version back. */
+	#advise(outages: readonly Outage[], isUnfinished: boolean): string {
+		const command = (name: string, ...words: readonly string[]) =>
+			["disco", name, this.#selection, ...words].filter(Boolean).join(" ");
 		const kept = this.#plan.targets.filter(({ key }) => key in this.#run.journal.pending);
-		const replaced = kept.filter(({ previous, obsolete }) => previous.some((each) => isRunning(each) && isAmong(obsolete, each)));
+		const replaced = kept.filter(({ previous, obsolete }) =>
+			previous.some((each) => isRunning(each) && isAmong(obsolete, each)),
+		);
 		const upgraded = [...new Set(replaced.filter(({ hasNewImage }) => hasNewImage).map(({ service }) => service.name))];
 
-		const down = describeOutages(outages);
-		if (upgraded.length > 0) return `${down} To run the previous image again: ${command("rollback", ...upgraded)}`;
-		if (replaced.length > 0) return `${down} To bring it back, restore the previous Compose file, and run: ${command("deploy")}`;
-		if (isUnfinished) return `${down} No working version exists. Fix the cause, and run: ${command("deploy")}`;
+		if (upgraded.length > 0) return `To run the previous image again: ${command("rollback", ...upgraded)}`;
+		if (replaced.length > 0)
+			return `To bring it back, restore the previous Compose file, and run: ${command("deploy")}`;
+		if (isUnfinished) return `No working version exists. Fix the cause, and run: ${command("deploy")}`;
 
 		const wasDown = outages.every(({ route }) => this.#run.routes.baseline.routes.get(route)?.probe?.State === "fails");
 		const reason = wasDown ? "It was down before, too." : "The previous version runs, but its data may have changed.";
-		return `${down} ${reason} Fix the cause, and run: ${command("deploy")}`;
+		return `${reason} Fix the cause, and run: ${command("deploy")}`;
 	}
 
 	/** Prints a failure instead of passing it on, because the remaining steps are still needed. */

@@ -24,18 +24,22 @@ export async function rollBackProject(session: Session): Promise<Report> {
 	const release = releases.list.find((each) => differs(present, each));
 	if (release === undefined) {
 		const subject = choices.services.join(", ") || project.name;
-		throw deployError(`no recorded release of ${subject} has other images than those that run now; see disco rollback -list`);
+		throw deployError(
+			`no recorded release of ${subject} has other images than those that run now; see disco rollback -list`,
+		);
 	}
 
 	output.line(`Going back to the images of ${release.Time}.`);
 	if (releases.list[0]?.HasNewSettings)
 		output.warn("the last deployment changed only settings, which a rollback does not restore");
 	const elsewhere = releases.findElsewhere();
-	if (elsewhere.length > 0) output.warn(`${elsewhere.join(", ")} keeps its version, because its host is missing among -H`);
+	if (elsewhere.length > 0)
+		output.warn(`${elsewhere.join(", ")} keeps its version, because its host is missing among -H`);
 
 	const plan = await planRollback(release, present, session);
 	const { report, isCommitted } = await executePlan(plan, session);
-	if (report.Outcome === "rolled-back") return { ...report, Text: "The older images failed, so the newer ones are serving again." };
+	if (report.Outcome === "rolled-back")
+		return { ...report, Text: "The older images failed, so the newer ones are serving again." };
 	if (!isCommitted) return report;
 
 	const changed = plan.targets.filter(({ hasNewImage }) => hasNewImage).map(({ key }) => key);
@@ -56,13 +60,19 @@ async function planRollback(release: Release, present: ReleasedImages, session: 
 
 	const names = [...new Set(databases.map(({ service }) => service.name))];
 	const reason = `the older image of ${names.join(", ")} may be unable to read its data; name the service to roll it back anyway`;
-	if (plan.targets.every(({ service, hasNewImage }) => !hasNewImage || names.includes(service.name))) throw deployError(reason);
+	if (plan.targets.every(({ service, hasNewImage }) => !hasNewImage || names.includes(service.name)))
+		throw deployError(reason);
 
 	session.output.warn(reason);
 	return planImages(release, present, names, session);
 }
 
-async function planImages(release: Release, present: ReleasedImages, skipped: readonly string[], session: Session): Promise<Plan> {
+async function planImages(
+	release: Release,
+	present: ReleasedImages,
+	skipped: readonly string[],
+	session: Session,
+): Promise<Plan> {
 	const projects = new Map<Host, Project>();
 
 	const hosts = await onAllHosts(session.hosts, async (given) => {
@@ -93,7 +103,9 @@ async function chooseServices(
 		const wanted = before ?? now;
 		const image = await findImageName(host.engine, project.name, wanted);
 		if (image === undefined)
-			throw deployError(`the image ${wanted.Name} of ${service.name} from ${release.Time} no longer exists on ${host.node}`);
+			throw deployError(
+				`the image ${wanted.Name} of ${service.name} from ${release.Time} no longer exists on ${host.node}`,
+			);
 		chosen.push({ ...service, image });
 	}
 	return chosen;

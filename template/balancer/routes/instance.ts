@@ -1,6 +1,6 @@
 import type { ServiceEntry } from "../../../lib/api/index.ts";
-import type { Gate } from "../../../lib/deployment-gates.ts";
 import { containerKey, isStartingCheck, unconfirmedPrefix } from "../../../lib/container-instances.ts";
+import type { Gate } from "../../../lib/deployment-gates.ts";
 import { replacementReason } from "../../../lib/deployments.ts";
 import { type ServiceInstanceRecord, worstStatus } from "../../dependencies/index.ts";
 

@@ -3,7 +3,13 @@ import { kvText, type WatchQuery } from "../../../client/index.ts";
 import type { KvPair } from "../../../lib/api/index.ts";
 import { containerKey } from "../../../lib/container-instances.ts";
 import { GateIndex } from "../../../lib/deployment-gates.ts";
-import { deploymentKeysMax, deploymentPrefix, type Gates, parseProgress, projectOfKey } from "../../../lib/deployments.ts";
+import {
+	deploymentKeysMax,
+	deploymentPrefix,
+	type Gates,
+	parseProgress,
+	projectOfKey,
+} from "../../../lib/deployments.ts";
 import type { RouteInstance } from "../routes/instance.ts";
 import { answers, type Following } from "./following.ts";
 

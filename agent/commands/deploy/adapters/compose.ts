@@ -58,8 +58,12 @@ export class Compose {
 		if (services.length === 0) return this;
 
 		const config = JSON.parse((await this.#readConfig(services.map(({ name }) => name))).stdout);
-		for (const { name, image } of services) Object.assign(config.services[name], { image, build: undefined, pull_policy: undefined });
+		for (const { name, image } of services)
+			Object.assign(config.services[name], { image, build: undefined, pull_policy: undefined });
+		return this.#withConfig(config);
+	}
 
+	#withConfig(config: object): Compose {
 		// The project's directory has the `.env` from which secrets may come.
 		const file = this.#options.find((option) => option.startsWith("--file="))?.slice("--file=".length);
 		const others = this.#options.filter((option) => !option.startsWith("--file="));
@@ -93,13 +97,20 @@ export class Compose {
 		const skipsDependencies = services.some(({ definition }) =>
 			Object.keys(definition.depends_on ?? {}).some((dependency) => !names.includes(dependency)),
 		);
-		const up = ["up", "--no-start", ...(skipsDependencies ? ["--no-deps"] : []), ...withLocalImages, ...scales, "--", ...names];
-		const { stdout, stderr } = await this.#run(["--dry-run", "--progress=plain", ...up])
-			.catch((error: unknown) => {
-				const lines = withoutLogFields(errorMessage(error)).split("\n");
-				const reason = lines.filter((line) => !progressLine.test(line)).join("\n");
-				throw deployError(`the dry run of Compose failed: ${reason.trim() || lines.at(-1)}`);
-			});
+		const up = [
+			"up",
+			"--no-start",
+			...(skipsDependencies ? ["--no-deps"] : []),
+			...withLocalImages,
+			...scales,
+			"--",
+			...names,
+		];
+		const { stdout, stderr } = await this.#run(["--dry-run", "--progress=plain", ...up]).catch((error: unknown) => {
+			const lines = withoutLogFields(errorMessage(error)).split("\n");
+			const reason = lines.filter((line) => !progressLine.test(line)).join("\n");
+			throw deployError(`the dry run of Compose failed: ${reason.trim() || lines.at(-1)}`);
+		});
 
 		const events = `${stdout}\n${stderr}`.split("\n").map((line) => progressLine.exec(line)?.slice(1) ?? []);
 		const subjects = (wanted: string, steps: RegExp) =>
@@ -141,12 +152,7 @@ export class Compose {
 		const config = JSON.parse(stdout) as { services: Record<string, { build?: { platforms?: unknown } }> };
 		for (const { build } of Object.values(config.services)) delete build?.platforms;
 
-		const command = this.#command.filter((option) => !option.startsWith("--file="));
-		await this.#cli.run(
-			[...command, "--file=-", "--progress=plain", "build", "--", service],
-			signal,
-			JSON.stringify(config),
-		);
+		await this.#withConfig(config).#run(["--progress=plain", "build", "--", service], signal);
 	}
 
 	/** Pulls a single image, which `docker compose pull` cannot do for a hook or a volume. */

@@ -101,7 +101,7 @@ export function openTunnel(cli: DockerCli, container: string, hostName: string):
 /** Runs in disco's container until the command is gone, and then releases what that has held or stopped. */
 export async function serveTunnel(version: number, io: CommandIo): Promise<void> {
 	if (version < oldestProtocol || version > protocol)
- throw deployError("the command and the container need the same version of disco");
+		throw deployError("the command and the container need the same version of disco");
 
 	const [client, maintainer] = [toolClient("balancer", io), toolClient("registrator", io)];
 	const maintenance = new Maintenance(maintainer);

@@ -1,6 +1,14 @@
-import { type Container, type Instance, instancesOf, serviceName } from "./container.ts";
+import { type Container, type Image, type Instance, instancesOf, serviceName } from "./container.ts";
 import { sharesMount } from "./mounts.ts";
 import type { Project, Service } from "./project.ts";
+
+interface Observed {
+	readonly containers: readonly Container[];
+	readonly instances: readonly Instance[];
+	/** The services whose containers run nothing but a proxy. */
+	readonly proxies: ReadonlySet<string>;
+	readonly images: ReadonlyMap<string, Image | undefined>;
+}
 
 /**
  * Returns the services that make up the application, as opposed to its databases. Only these go back to an older image
@@ -8,20 +16,25 @@ import type { Project, Service } from "./project.ts";
  */
 export function findApplication(
 	{ all }: Project,
-	containers: readonly Container[],
-	instances: readonly Instance[],
+	{ containers, instances, proxies, images }: Observed,
 ): ReadonlySet<string> {
 	const containersOf = ({ name }: Service) => containers.filter((container) => serviceName(container) === name);
+	const dependsOn = ({ definition }: Service, { name }: Service) => definition.depends_on?.[name] !== undefined;
 	const routed = all.filter((service) => instancesOf(containersOf(service), instances).some(({ isHttp }) => isHttp));
 
-	// A database also has a routed service in front of it, but that does not read its files, and it needs no other service.
+	// A database also has a routed service in front of it, so one of three signs must show that this is not one.
 	const isBehindProxy = (service: Service) => {
-		const proxies = routed.filter(({ definition }) => definition.depends_on?.[service.name] !== undefined);
-		const needsServices = all.some(({ name, isJob }) => !isJob && service.definition.depends_on?.[name] !== undefined);
-		const isRead = (own: Container) => proxies.flatMap(containersOf).some((proxy) => sharesMount(own, proxy));
-		return proxies.length > 0 && (needsServices || containersOf(service).some(isRead));
+		const fronts = routed.filter((front) => dependsOn(front, service));
+		const needsServices = all.some((other) => !other.isJob && dependsOn(service, other));
+		const sharesFiles = containersOf(service).some((own) =>
+			fronts.flatMap(containersOf).some((front) => sharesMount(own, front)),
+		);
+
+		const hasDataVolume = Object.keys(images.get(service.image)?.Config?.Volumes ?? {}).length > 0;
+		const servesOnlyProxies = all.every((other) => !dependsOn(other, service) || proxies.has(other.name));
+		return fronts.length > 0 && (needsServices || sharesFiles || (servesOnlyProxies && !hasDataVolume));
 	};
 
-	const images = new Set([...routed, ...all.filter(isBehindProxy)].map(({ image }) => image));
-	return new Set(all.filter(({ image }) => images.has(image)).map(({ name }) => name));
+	const names = new Set([...routed, ...all.filter(isBehindProxy)].map(({ image }) => image));
+	return new Set(all.filter(({ image }) => names.has(image)).map(({ name }) => name));
 }

@@ -58,7 +58,8 @@ export interface Instance {
 
 export const isRunning = ({ State }: Container) => State.Status === "running";
 export const isUnstarted = ({ State }: Container) => State.Status === "created";
-export const isStarting = (container: Container) => isRunning(container) && container.State.Health?.Status === "starting";
+export const isStarting = (container: Container) =>
+	isRunning(container) && container.State.Health?.Status === "starting";
 export const hasCompleted = ({ State }: Container) => State.Status === "exited" && State.ExitCode === 0;
 export const shortId = ({ Id }: Container) => Id.slice(0, 12);
 export const serviceName = ({ Config }: Container) => Config.Labels?.["com.docker.compose.service"] ?? "";
@@ -80,7 +81,9 @@ export function variablesOf(config: ContainerConfig | null | undefined): Readonl
 
 /** Returns the addresses of the running containers, as text that can be compared. */
 export function listAddresses(containers: readonly Container[]): string {
-	const endpoints = containers.filter(isRunning).flatMap(({ NetworkSettings }) => Object.values(NetworkSettings.Networks));
+	const endpoints = containers
+		.filter(isRunning)
+		.flatMap(({ NetworkSettings }) => Object.values(NetworkSettings.Networks));
 	const addresses = endpoints.flatMap(({ IPAddress, GlobalIPv6Address }) => [IPAddress, GlobalIPv6Address]);
 	return addresses.filter(Boolean).sort().join();
 }

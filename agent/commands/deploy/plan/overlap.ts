@@ -6,7 +6,11 @@ import { anonymousVolumes, isSharedAlready, type Versions, writablePaths } from 
  * Returns why two versions must not run at the same time, or undefined if they may. `peers` are the containers that show
  * whether the application can share its data.
  */
-export function overlapObstacle(versions: Versions, hasRoute: boolean, peers: readonly Container[]): string | undefined {
+export function overlapObstacle(
+	versions: Versions,
+	hasRoute: boolean,
+	peers: readonly Container[],
+): string | undefined {
 	const { order } = versions.service;
 	const conflict = findConflict(versions);
 	if (conflict !== undefined || order === "start-first") return conflict;

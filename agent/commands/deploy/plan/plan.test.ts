@@ -3,8 +3,8 @@ import { noCounts } from "../../../../lib/traffic/index.ts";
 import { type Container, listNames } from "./container.ts";
 import { type HostState, planHost } from "./plan.ts";
 import { type Definition, parseProject } from "./project.ts";
-import { planRescue } from "./rescue.ts";
 import { balancersWithout } from "./readings.ts";
+import { planRescue } from "./rescue.ts";
 
 const routed = { image: "shop", environment: { SERVICE_5000_ROUTE: "shop.test" } };
 const startFirst = { deploy: { update_config: { order: "start-first" } } };
@@ -33,6 +33,7 @@ function plan(services: Record<string, Definition>, state: Partial<HostState> = 
 		instances: [],
 		pending: {},
 		orphans: [],
+		proxies: new Set<string>(),
 		removesOrphans: false,
 	};
 	return planHost(parseProject(JSON.stringify({ name: "shop", services })), { ...host, ...state });

@@ -30,6 +30,8 @@ export interface HostState {
 	readonly outdated: ReadonlySet<string>;
 	readonly images: ReadonlyMap<string, Image | undefined>;
 	readonly instances: readonly Instance[];
+	/** The services whose containers run nothing but a proxy. */
+	readonly proxies: ReadonlySet<string>;
 	readonly pending: DeploymentProgress["Pending"];
 }
 
@@ -65,7 +67,7 @@ export interface Update {
 
 /** Returns an update for each selected service, in the project's order. Pure. */
 export function planHost(project: Project, host: HostState): readonly Update[] {
-	const application = findApplication(project, host.containers, host.instances);
+	const application = findApplication(project, host);
 
 	const updates: Update[] = [];
 	for (const service of project.services) {
@@ -108,7 +110,11 @@ function planService(
 
 	const own = host.containers.filter((container) => serviceName(container) === service.name);
 	const mayBeRenamed = (own.length === 0 || recorded !== undefined) && !service.isJob && service.replicas > 0;
-	const renamed = findPredecessors({ service, image, containers: own }, mayBeRenamed ? host.orphans : [], host.removesOrphans);
+	const renamed = findPredecessors(
+		{ service, image, containers: own },
+		mayBeRenamed ? host.orphans : [],
+		host.removesOrphans,
+	);
 	const containers = [...renamed, ...own];
 
 	const outdated = [...renamed, ...own.filter(({ Name }) => mustRestart || host.outdated.has(Name))];
@@ -120,7 +126,8 @@ function planService(
 	const hadRoute = instances.some((each) => each.hasRoute);
 	const hasRoute = hadRoute || declaresRoute(versions);
 
-	const isJob = (container: Container) => project.all.some((each) => each.isJob && each.name === serviceName(container));
+	const isJob = (container: Container) =>
+		project.all.some((each) => each.isJob && each.name === serviceName(container));
 	const peers = host.containers.filter((container) => !isJob(container));
 	const obstacle = outdated.length === 0 ? undefined : overlapObstacle(versions, hasRoute, peers);
 
@@ -149,7 +156,8 @@ function planService(
 		hadRoute,
 		hasRoute,
 		dataPath,
-		isDatabaseUpgrade: dataPath !== undefined && hasNewImage && !isApplication && !instances.some(({ isHttp }) => isHttp),
+		isDatabaseUpgrade:
+			dataPath !== undefined && hasNewImage && !isApplication && !instances.some(({ isHttp }) => isHttp),
 		movedData: service.replicas > 0 ? findMovedData(replaced) : [],
 	};
 }

@@ -62,7 +62,11 @@ export function differs(images: ReleasedImages, { Images }: Release): boolean {
 }
 
 /** Records the images that run now. Services and hosts that this deployment has left alone keep their last ones. */
-export function addRelease(releases: readonly Release[], next: Release, removed: readonly string[] = []): readonly Release[] {
+export function addRelease(
+	releases: readonly Release[],
+	next: Release,
+	removed: readonly string[] = [],
+): readonly Release[] {
 	const [last, ...older] = releases;
 	const kept = Object.entries(last?.Images ?? {}).filter(([key]) => !removed.includes(key));
 	const Images = { ...Object.fromEntries(kept), ...next.Images };
@@ -73,12 +77,17 @@ export function addRelease(releases: readonly Release[], next: Release, removed:
 }
 
 /** Takes the images that were rolled back out of the newer releases, so that another rollback goes further back. */
-export function undoReleases(releases: readonly Release[], target: Release, images: ReleasedImages): readonly Release[] {
+export function undoReleases(
+	releases: readonly Release[],
+	target: Release,
+	images: ReleasedImages,
+): readonly Release[] {
 	const at = releases.findIndex(({ Time, Images }) => Time === target.Time && !differs(Images, target));
 	const rewritten = releases.map((release, index) =>
 		index < at ? { Time: release.Time, Author: release.Author, Images: { ...release.Images, ...images } } : release,
 	);
 
-	const repeatsNext = (release: Release, index: number) => index < at && !differs(release.Images, rewritten[index + 1] ?? target);
+	const repeatsNext = (release: Release, index: number) =>
+		index < at && !differs(release.Images, rewritten[index + 1] ?? target);
 	return rewritten.filter((release, index) => !repeatsNext(release, index));
 }

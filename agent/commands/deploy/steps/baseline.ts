@@ -36,7 +36,10 @@ type Probed = Reading & { readonly container: Container };
 export function withFailingCheck(reading: Reading, { instance }: Member): Reading {
 	if (instance.failingCheck === undefined && !instance.isStarting) return reading;
 	if (instance.failingCheck === undefined && reading.Probe?.State !== "pending") return reading;
-	return { ...reading, Probe: { State: "fails", Text: instance.failingCheck ? "a check fails" : "it is still starting" } };
+	return {
+		...reading,
+		Probe: { State: "fails", Text: instance.failingCheck ? "a check fails" : "it is still starting" },
+	};
 }
 
 /** Probes all routes of the project, and reads their recent requests. `unproven` are the containers of an unfinished run. */

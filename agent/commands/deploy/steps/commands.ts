@@ -1,6 +1,7 @@
 /** Observes containers through commands that run in them. */
-import { DiscoError } from "../../../../lib/errors.ts";
+
 import type { Clock } from "../../../../lib/env/index.ts";
+import { DiscoError } from "../../../../lib/errors.ts";
 import type { Engine } from "../adapters/engine.ts";
 import type { Container } from "../plan/container.ts";
 

@@ -6,12 +6,11 @@ import { sharesMount } from "../plan/mounts.ts";
 import { readingsOf } from "../plan/readings.ts";
 import { listensCommand, RepeatedCommand } from "./commands.ts";
 import { EarlyHealth } from "./docker-health.ts";
+import { keepsAddresses } from "./processes.ts";
 import type { Finding } from "./route-probes.ts";
 import type { Run } from "./run-context.ts";
 import { readContainers, recordNames, type Target } from "./target.ts";
 
-/** These proxies look a name up once, when they start. Other programs are restarted only if a probe shows the need. */
-const resolvesOnce = /^(?:\S*\/)?(?:nginx|haproxy)\b/;
 const drainMs = 5_000;
 const listensMs = 3_000;
 /** Requests are held for 15 seconds by default. A site that works without the service is released before that. */
@@ -71,7 +70,8 @@ export class Dependents {
 		for await (const elapsedMs of polls(run)) {
 			const report = await host.agent.traffic([...new Set(instances.map(({ service }) => service))]);
 			const readings = readingsOf(report, host.node, ids);
-			if (elapsedMs > drainMs || readings.every(({ InRotation, Counts }) => !InRotation && Counts.Waiting === 0)) return;
+			if (elapsedMs > drainMs || readings.every(({ InRotation, Counts }) => !InRotation && Counts.Waiting === 0))
+				return;
 		}
 	}
 
@@ -114,13 +114,9 @@ export class Dependents {
 		const pinned: Container[] = [];
 
 		for (const container of await this.#read()) {
-			const processes = await host.engine.processes(container.Id).catch((error: unknown) => {
-				// It has just stopped, or Docker cannot list processes. A probe then shows whether it needs a restart.
-				if (!(error instanceof DiscoError && error.code.startsWith("DOCKER_"))) throw error;
-				return [];
-			});
+			// A restart would cut off the containers that share its network.
 			const lendsNetwork = neighbours.some(({ HostConfig }) => HostConfig.NetworkMode === `container:${container.Id}`);
-			if (!lendsNetwork && processes.some((line) => resolvesOnce.test(line))) pinned.push(container);
+			if (!lendsNetwork && (await keepsAddresses(host, container))) pinned.push(container);
 		}
 		return pinned;
 	}
@@ -134,7 +130,9 @@ export class Dependents {
 
 		// A proxy that we have restarted before may have exited, because the service was down.
 		const [running, pinned] = [await this.#read(), await this.findPinned()];
-		const stopped = (await this.#target.host.containers()).filter((each) => isAmong(this.#restarted, each) && !isAmong(running, each));
+		const stopped = (await this.#target.host.containers()).filter(
+			(each) => isAmong(this.#restarted, each) && !isAmong(running, each),
+		);
 		this.#restarted = [];
 		for (const container of [...stopped, ...pinned]) await this.#restart(container, run);
 	}

@@ -34,7 +34,11 @@ export class EarlyHealth {
 }
 
 /** Waits for Docker's own result, because DNS and templates use nothing else, and the balancers need it after the command. */
-export async function awaitDockerHealth(hosts: readonly Host[], run: Run, meanwhile: () => Promise<void>): Promise<void> {
+export async function awaitDockerHealth(
+	hosts: readonly Host[],
+	run: Run,
+	meanwhile: () => Promise<void>,
+): Promise<void> {
 	for (const host of hosts) {
 		const isEarly = ({ Name }: Container) => run.journal.healthy.has(`${Name}@${host.node}`);
 		if (![...run.journal.healthy].some((name) => name.endsWith(`@${host.node}`))) continue;
@@ -44,7 +48,8 @@ export async function awaitDockerHealth(hosts: readonly Host[], run: Run, meanwh
 			const containers = (await host.containers()).filter(isEarly);
 			const starting = containers.filter(isStarting);
 			if (starting.length > 0) startingMs = elapsedMs;
-			if (starting.length > 0 && elapsedMs === 0) run.output.waiting(`awaiting Docker's check of ${listNames(starting)}`);
+			if (starting.length > 0 && elapsedMs === 0)
+				run.output.waiting(`awaiting Docker's check of ${listNames(starting)}`);
 
 			const isRegistered = !instancesOf(containers, await host.agent.instances()).some((each) => each.isStarting);
 			if (starting.length === 0 && (isRegistered || elapsedMs - startingMs > registrationMs)) break;

@@ -150,7 +150,11 @@ export async function runHooks(
 	}
 }
 
-export async function stopContainers(target: Target, containers: readonly Container[], context: Context): Promise<void> {
+export async function stopContainers(
+	target: Target,
+	containers: readonly Container[],
+	context: Context,
+): Promise<void> {
 	if (containers.some(isRunning)) context.output.waiting(`stopping ${listNames(containers)}`);
 
 	const stops = containers.map(async (container) => {
@@ -160,7 +164,11 @@ export async function stopContainers(target: Target, containers: readonly Contai
 	await Promise.all(stops);
 }
 
-export async function removeContainers(target: Target, containers: readonly Container[], context: Context): Promise<void> {
+export async function removeContainers(
+	target: Target,
+	containers: readonly Container[],
+	context: Context,
+): Promise<void> {
 	await stopContainers(target, containers, context);
 	await Promise.all(containers.map((container) => target.host.engine.stopAndRemove(container)));
 }

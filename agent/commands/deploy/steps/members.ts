@@ -28,7 +28,9 @@ export class Members {
 			const routed = instances.filter(({ hasRoute }) => hasRoute);
 			return containers
 				.filter(isRunning)
-				.flatMap((container) => instancesOf([container], routed).map((instance) => ({ host, where, container, instance })));
+				.flatMap((container) =>
+					instancesOf([container], routed).map((instance) => ({ host, where, container, instance })),
+				);
 		});
 		return new Members((await Promise.all(onHosts)).flat());
 	}

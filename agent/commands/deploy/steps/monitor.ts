@@ -98,7 +98,10 @@ export class Monitor {
 	/** Moves each container on to its next phase if it is ready for that. Fails if one has exited or fails a check. */
 	async check(): Promise<void> {
 		if (this.#candidates.length === 0) return;
-		const [containers, instances] = await Promise.all([readContainers(this.#target), this.#target.host.agent.instances()]);
+		const [containers, instances] = await Promise.all([
+			readContainers(this.#target),
+			this.#target.host.agent.instances(),
+		]);
 		this.#instances = instancesOf(this.containers, instances);
 
 		for (const candidate of this.#candidates) {
@@ -113,7 +116,10 @@ export class Monitor {
 
 		const unblocked = starting.filter((candidate) => blocked.get(candidate) === undefined);
 		const switchedOn = this.#candidates.filter(({ phase }) => phase === "ready" && this.isSwitchedOn);
-		for (const [candidate, obstacle] of [...blocked, ...(await this.#findRouteObstacles([...unblocked, ...switchedOn]))])
+		for (const [candidate, obstacle] of [
+			...blocked,
+			...(await this.#findRouteObstacles([...unblocked, ...switchedOn])),
+		])
 			blocked.set(candidate, obstacle);
 
 		for (const [candidate, obstacle] of blocked) await this.#advance(candidate, obstacle);
@@ -126,9 +132,10 @@ export class Monitor {
 
 	async blame(message: string, container = this.containers[0], details: readonly string[] = [], sinceMs = 0) {
 		const { host, service } = this.#target;
-		const log = await (container === undefined ? Promise.resolve([]) : host.engine.lastLogLines(container.Id, sinceMs)).catch(
-			(error: unknown) => [`failed to read its log: ${errorMessage(error)}`],
-		);
+		const log = await (container === undefined
+			? Promise.resolve([])
+			: host.engine.lastLogLines(container.Id, sinceMs)
+		).catch((error: unknown) => [`failed to read its log: ${errorMessage(error)}`]);
 		return new BadVersion(service.name, message, [...details, ...log]);
 	}
 
@@ -149,9 +156,15 @@ export class Monitor {
 		}
 
 		if (Status === "paused") throw await this.failure(now, "is paused");
-		if (!isRunning(now)) throw await this.failure(now, OOMKilled ? "ran out of memory" : `exited with code ${ExitCode}`);
+		if (!isRunning(now))
+			throw await this.failure(now, OOMKilled ? "ran out of memory" : `exited with code ${ExitCode}`);
 		if (hasRestarted) throw await this.failure(now, "exited, and Docker restarted it");
-		if (isUnhealthy) throw await this.failure(now, "is unhealthy", Health.Log?.slice(-1).map(({ Output }) => Output));
+		if (isUnhealthy)
+			throw await this.failure(
+				now,
+				"is unhealthy",
+				Health.Log?.slice(-1).map(({ Output }) => Output),
+			);
 		if (failingCheck !== undefined) throw await this.failure(now, "fails a check", [failingCheck]);
 	}
 

@@ -75,6 +75,9 @@ export function findRotationObstacle({ target, instances, report, readings, read
 	const lacking = instances.flatMap(({ id }) => (isReached(id) ? balancersWithout(report, node, id) : node));
 	if (lacking.length === 0) return undefined;
 
-	const obstacle = timedObstacle(`is not used by the balancer on ${[...new Set(lacking)].sort().join(", ")}`, routingMs);
+	const obstacle = timedObstacle(
+		`is not used by the balancer on ${[...new Set(lacking)].sort().join(", ")}`,
+		routingMs,
+	);
 	return { ...obstacle, kind: "is not used" };
 }

@@ -47,7 +47,8 @@ export class Releases {
 				const serving = own.filter(({ Name }) => this.#journal.switches.get(key)?.Serving.includes(Name));
 
 				const container = serving.find(isRunning) ?? own.find(isRunning) ?? own[0];
-				if (container !== undefined) images[key] = { Name: this.#originalName(container) ?? image, Id: container.Image };
+				if (container !== undefined)
+					images[key] = { Name: this.#originalName(container) ?? image, Id: container.Image };
 			}
 		}
 		return images;
@@ -88,7 +89,8 @@ export class Releases {
 	async record(removed: readonly string[], hasNewSettings: boolean, context: Context): Promise<void> {
 		const Images = await this.readPresent();
 		for (const host of this.#hosts) {
-			for (const image of imagesOn(host, Images)) await host.engine.tagImage(image.Id, keptName(this.#project.name, image));
+			for (const image of imagesOn(host, Images))
+				await host.engine.tagImage(image.Id, keptName(this.#project.name, image));
 		}
 
 		const release = { Time: this.#journal.now(), Author: this.#journal.author, Images };
@@ -132,7 +134,12 @@ function imagesOn({ node }: Host, images: ReleasedImages): readonly ReleasedImag
 }
 
 /** Returns a name that leads to the image now: its original one, or else ours. Returns undefined if neither does. */
-export async function findImageName(engine: Engine, project: string, image: ReleasedImage): Promise<string | undefined> {
-	for (const name of [image.Name, keptName(project, image)]) if ((await engine.image(name))?.Id === image.Id) return name;
+export async function findImageName(
+	engine: Engine,
+	project: string,
+	image: ReleasedImage,
+): Promise<string | undefined> {
+	for (const name of [image.Name, keptName(project, image)])
+		if ((await engine.image(name))?.Id === image.Id) return name;
 	return undefined;
 }

@@ -129,7 +129,9 @@ export abstract class Rollout {
 	/** Starts the previous containers that `stopObsolete` has stopped, and waits until they are ready. */
 	protected async startAgain(previous: readonly Container[], run: Run): Promise<void> {
 		const { target } = this;
-		const stopped = previous.filter((each) => each.State.Status === "exited" && isAmong(target.previous.filter(isRunning), each));
+		const stopped = previous.filter(
+			(each) => each.State.Status === "exited" && isAmong(target.previous.filter(isRunning), each),
+		);
 		if (stopped.length === 0) return;
 
 		const startMs = run.clock.monotonicMs();

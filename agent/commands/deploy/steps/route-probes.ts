@@ -61,7 +61,8 @@ export class RouteProbes {
 		}
 
 		for (const [route, { containers }] of this.#baseline.routes) {
-			if (!probes.has(route)) findings.push({ kind: "silent", text: "it has no instance", route, member: undefined, containers });
+			if (!probes.has(route))
+				findings.push({ kind: "silent", text: "it has no instance", route, member: undefined, containers });
 		}
 		return { findings, probes };
 	}

@@ -1,5 +1,11 @@
 import type { TrafficCounts, TrafficReport } from "../../../../lib/api/index.ts";
-import { addCounts, failedRequests, finishedRequests, meanResponseMs, noCounts } from "../../../../lib/traffic/index.ts";
+import {
+	addCounts,
+	failedRequests,
+	finishedRequests,
+	meanResponseMs,
+	noCounts,
+} from "../../../../lib/traffic/index.ts";
 import { type Container, isAmong } from "../plan/container.ts";
 import {
 	type Counters,

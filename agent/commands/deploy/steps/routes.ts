@@ -31,7 +31,12 @@ export class ProjectRoutes {
 	#lastTraffic: RouteTraffic | undefined;
 	#isJudging = true;
 
-	constructor(hosts: readonly [Host, ...Host[]], baseline: Baseline, replaced: readonly Container[], orphans: readonly Container[]) {
+	constructor(
+		hosts: readonly [Host, ...Host[]],
+		baseline: Baseline,
+		replaced: readonly Container[],
+		orphans: readonly Container[],
+	) {
 		this.#hosts = hosts;
 		this.baseline = baseline;
 		this.obsolete = [...replaced, ...orphans];
@@ -116,7 +121,12 @@ export class ProjectRoutes {
 		patienceMs: number,
 		context: Context,
 		startMs = 0,
-	): Promise<{ outages: readonly Outage[]; doubts: readonly Outage[]; gone: readonly string[] }> {
+	): Promise<{
+		outages: readonly Outage[];
+		doubts: readonly Outage[];
+		gone: readonly string[];
+		worse: readonly Outage[];
+	}> {
 		const probes = new RouteProbes(this.#hosts, this.baseline, context);
 		let results: RouteResults = { findings: [], probes: new Map() };
 		const failing = () => [...results.probes].flatMap(([route, probe]) => this.#findOutage(route, probe) ?? []);
@@ -124,7 +134,8 @@ export class ProjectRoutes {
 		for await (const elapsedMs of polls(context)) {
 			results = await probes.read();
 			if (results.findings.some(({ kind }) => kind === "pending") && elapsedMs < probeMsMax) continue;
-			if (results.findings.some(({ kind }) => kind === "silent" || kind === "starting") && elapsedMs < startMs) continue;
+			if (results.findings.some(({ kind }) => kind === "silent" || kind === "starting") && elapsedMs < startMs)
+				continue;
 			if (elapsedMs >= patienceMs || failing().length === 0) break;
 		}
 
@@ -133,7 +144,10 @@ export class ProjectRoutes {
 			probe?.State === "fails" && !outages.some((each) => each.route === route) ? { route, reason: probe.Text } : [],
 		);
 		const gone = [...this.baseline.routes.keys()].filter((route) => !results.probes.has(route));
-		return { outages, doubts, gone };
+		const worse = results.findings
+			.filter(({ kind }) => kind !== "pending")
+			.map(({ route, text }) => ({ route, reason: text }));
+		return { outages, doubts, gone, worse };
 	}
 
 	/** Returns the routes that failed their visitors before the deployment. */

@@ -147,7 +147,9 @@ export class Sequence {
 
 			const unconfirmed = await drain(target, obsolete, options, this.#run);
 			if (unconfirmed.length > 0)
-				throw new Halt(`the balancer on ${unconfirmed.join(", ")} has not confirmed the draining of ${listNames(obsolete)}`);
+				throw new Halt(
+					`the balancer on ${unconfirmed.join(", ")} has not confirmed the draining of ${listNames(obsolete)}`,
+				);
 		}
 		await this.#checkAll();
 	}
@@ -171,7 +173,9 @@ export class Sequence {
 	/** Removes the old containers. */
 	async commit(): Promise<void> {
 		const run = uninterrupted(this.#run);
-		const parts = await Promise.all(this.begun.map(async (each) => ({ target: each.target, ...(await each.partition()) })));
+		const parts = await Promise.all(
+			this.begun.map(async (each) => ({ target: each.target, ...(await each.partition()) })),
+		);
 		for (const { target, current } of parts) run.journal.open(target.key, current);
 		await run.journal.save();
 		this.isCommitted = true;

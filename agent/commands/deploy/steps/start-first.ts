@@ -36,11 +36,13 @@ export class StartFirst extends Rollout {
 		for await (const elapsedMs of polls(run)) {
 			const report = await first.target.host.agent.traffic(services);
 			const unaware = listReadings(report).filter(
-				({ Node, ID, Role }) => Role === "none" && members.some(({ host, instance }) => host.node === Node && instance.id === ID),
+				({ Node, ID, Role }) =>
+					Role === "none" && members.some(({ host, instance }) => host.node === Node && instance.id === ID),
 			);
 			const lacking = [...new Set([...unaware.map(({ balancer }) => balancer), ...report.Silent])];
 			if (lacking.length === 0) return;
-			if (elapsedMs > routingMs) throw deployError(`the balancer on ${lacking.join(", ")} has not confirmed the standby`);
+			if (elapsedMs > routingMs)
+				throw deployError(`the balancer on ${lacking.join(", ")} has not confirmed the standby`);
 		}
 	}
 
@@ -88,7 +90,10 @@ export class StartFirst extends Rollout {
 		await setMaintenance(this.target, before.current, "off");
 
 		const obsolete = before.obsolete.filter((container) => serviceName(container) === name);
-		await this.composeUp("--no-recreate", `--scale=${name}=${obsolete.length + Math.max(count, before.current.length)}`);
+		await this.composeUp(
+			"--no-recreate",
+			`--scale=${name}=${obsolete.length + Math.max(count, before.current.length)}`,
+		);
 		return (await this.partition()).current;
 	}
 
@@ -111,7 +116,8 @@ export class StartFirst extends Rollout {
 		const previous = containers.filter((container) => isAmong(target.previous, container));
 		const added = containers.filter((container) => !previous.includes(container));
 
-		const hadRun = (container: Container) => isRunning(container) || isAmong(target.previous.filter(isRunning), container);
+		const hadRun = (container: Container) =>
+			isRunning(container) || isAmong(target.previous.filter(isRunning), container);
 		if (target.containers.length > 0 && !previous.some(hadRun) && added.length > 0) {
 			run.journal.switches.delete(target.key);
 			return "no previous version runs";

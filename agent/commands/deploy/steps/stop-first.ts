@@ -2,7 +2,15 @@ import { deployError } from "../errors.ts";
 import { type Container, isAmong, isRunning, isUnstarted, listNames, serviceName } from "../plan/container.ts";
 import { rollbackObstacle } from "../plan/plan.ts";
 import type { Recreation } from "../plan/rescue.ts";
-import { drain, drainForRollback, holding, removeContainers, returnToRotation, runHooks, setMaintenance } from "./drain.ts";
+import {
+	drain,
+	drainForRollback,
+	holding,
+	removeContainers,
+	returnToRotation,
+	runHooks,
+	setMaintenance,
+} from "./drain.ts";
 import { Monitor } from "./monitor.ts";
 import { Rollout } from "./rollout.ts";
 import type { Run } from "./run-context.ts";

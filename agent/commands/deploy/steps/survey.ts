@@ -17,6 +17,7 @@ import { planHost } from "../plan/plan.ts";
 import { findDependents, type Project, type Service } from "../plan/project.ts";
 import { onAllHosts, type Session } from "../session.ts";
 import type { Orphans } from "./orphans.ts";
+import { isOnlyProxy } from "./processes.ts";
 import type { Plan } from "./sequence.ts";
 import type { Target } from "./target.ts";
 
@@ -60,7 +61,21 @@ async function surveyHost(
 		project === session.project ? findOrphans(project, host, containers, session) : [],
 		host.agent.instances(),
 	]);
-	const state = { node: host.node, containers, outdated, orphans, images, instances, pending: journal.pending };
+	const proxies = await findProxies(
+		project,
+		host,
+		containers.filter((each) => instancesOf([each], instances).length > 0),
+	);
+	const state = {
+		node: host.node,
+		containers,
+		outdated,
+		orphans,
+		images,
+		instances,
+		proxies,
+		pending: journal.pending,
+	};
 	const updates = planHost(project, { ...state, removesOrphans: choices.removesOrphans });
 
 	const where = session.hosts.length === 1 ? "" : ` on ${host.node}`;
@@ -78,9 +93,30 @@ async function surveyHost(
 	if (choices.removesOrphans) return { targets, orphans: { host, where, containers: left } };
 
 	const isPublic = instancesOf(left, instances).some(({ hasRoute }) => hasRoute);
-	const fate = isPublic ? "they still run, and keep their routes" : left.some(isRunning) ? "they still run" : "they stay";
-	output.warn(`the Compose file has no service for ${listNames(left)}${where}; ${fate} until you deploy with -remove-orphans`);
+	const fate = isPublic
+		? "they still run, and keep their routes"
+		: left.some(isRunning)
+			? "they still run"
+			: "they stay";
+	output.warn(
+		`the Compose file has no service for ${listNames(left)}${where}; ${fate} until you deploy with -remove-orphans`,
+	);
 	return { targets, orphans: undefined };
+}
+
+/** Returns the services with dependencies whose containers run nothing but a proxy. */
+async function findProxies(
+	{ all }: Project,
+	host: Host,
+	containers: readonly Container[],
+): Promise<ReadonlySet<string>> {
+	const proxies = new Set<string>();
+
+	for (const { name } of all.filter(({ definition }) => Object.keys(definition.depends_on ?? {}).length > 0)) {
+		const container = containers.find((each) => serviceName(each) === name && isRunning(each));
+		if (container !== undefined && (await isOnlyProxy(host, container))) proxies.add(name);
+	}
+	return proxies;
 }
 
 /** Like Compose, `-force-recreate` applies to the named services, and not to their dependencies. */

@@ -51,7 +51,8 @@ export async function watch(rollouts: readonly Rollout[], run: Run): Promise<voi
 
 function report(rollouts: readonly Rollout[], watchedMs: number, { output, routes }: Run): void {
 	for (const { monitor, target } of rollouts)
-		for (const { Name } of monitor.containers.filter(hasCompleted)) output.line(`  ${Name}${target.where} has completed`);
+		for (const { Name } of monitor.containers.filter(hasCompleted))
+			output.line(`  ${Name}${target.where} has completed`);
 
 	const { text = "no route, so it passed on its checks alone", warning } = routes.traffic?.describe() ?? {};
 	const running = rollouts.filter(({ monitor }) => !monitor.containers.every(hasCompleted));

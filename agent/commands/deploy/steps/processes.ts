@@ -1,0 +1,26 @@
+/** Recognizes proxies by the processes of their containers. Nothing else shows how a program finds its upstream. */
+import { DiscoError } from "../../../../lib/errors.ts";
+import type { Host } from "../adapters/hosts.ts";
+import type { Container } from "../plan/container.ts";
+
+/** These look a name up once, when they start. Other programs are restarted only if a probe shows the need. */
+const resolvesOnce = /^(?:\S*\/)?(?:nginx|haproxy)\b/;
+const proxy = /^(?:\S*\/)?(?:nginx|haproxy|caddy|traefik|envoy)\b/;
+const init = /^(?:\S*\/)?(?:docker-init|tini|dumb-init)\b/;
+
+export async function keepsAddresses(host: Host, container: Container): Promise<boolean> {
+	return (await readProcesses(host, container)).some((line) => resolvesOnce.test(line));
+}
+
+export async function isOnlyProxy(host: Host, container: Container): Promise<boolean> {
+	const processes = (await readProcesses(host, container)).filter((line) => !init.test(line));
+	return processes.length > 0 && processes.every((line) => proxy.test(line));
+}
+
+/** Returns none if the container has just stopped, or if Docker cannot list them. */
+function readProcesses({ engine }: Host, { Id }: Container): Promise<readonly string[]> {
+	return engine.processes(Id).catch((error: unknown) => {
+		if (!(error instanceof DiscoError && error.code.startsWith("DOCKER_"))) throw error;
+		return [];
+	});
+}
