@@ -91,7 +91,7 @@ async function badVersions(): Promise<void> {
 	write("good");
 	await project.deploy();
 
-	for (const version of ["crashes", "deaf", "fails"]) {
+	for (const version of ["crashes", "deaf", "fails", "posts-fail"]) {
 		write(version, "10s");
 		await measure(`${version}, disco`, ["127.0.0.1"], () => project.failToDeploy(`-timeout=${noticeMs}ms`));
 		if (!parts.includes("compose")) continue;

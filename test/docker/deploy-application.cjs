@@ -11,10 +11,9 @@ if (version === "crashes") {
 const server = require("node:http").createServer((request, response) => {
 	if (DELIVERIES && request.method === "POST") fs.appendFileSync(DELIVERIES, `${request.url}\n`);
 	if (request.url === "/stream") return request.pipe(response);
-	if (version === "hangs") return;
-	request
-		.resume()
-		.on("end", () => setTimeout(() => response.writeHead(version === "fails" ? 500 : 200).end(version), 20));
+	if (version === "hangs" || (version === "posts-hang" && request.method === "POST")) return;
+	const fails = version === "fails" || (version === "posts-fail" && request.method === "POST");
+	request.resume().on("end", () => setTimeout(() => response.writeHead(fails ? 500 : 200).end(version), 20));
 });
 // Closing an idle connection can fail a POST at any time, so only the benchmark sets a timeout.
 server.keepAliveTimeout = Number(KEEP_ALIVE_MS);

@@ -54,6 +54,7 @@ it("follows the guide on three machines over SSH, and changes nothing without a 
 	test.onTestFinished(async () => void (await Promise.all(servers.map((server) => server.stop()))));
 
 	const [bad = "", undo] = commands("Deploy a bad version");
+	const [rollBack, deployAgain] = commands("Go back to the previous release");
 	const [follow = "", badValue, goodValue] = commands("Change a setting");
 	const script = `
 mkdir -p .docker/cli-plugins; ln -s ${programPath("docker-compose")} .docker/cli-plugins/
@@ -69,8 +70,13 @@ ${bad.trim()} >bad.log && exit 1
 grep 'column "vat" does not exist' bad.log
 grep 'web on m2: .* untouched' bad.log
 grep 'Rolled back: shop:2 is serving' bad.log
-test "$(grep -vc ' 200$' visits)" -le 20
 ${undo}
+
+${rollBack}
+shows 'shop:1 EUR' visit
+${deployAgain}
+shows 'shop:2 EUR' visit
+test -z "$(grep -v ' 200$' visits)"
 
 : >visits
 disco login -docker

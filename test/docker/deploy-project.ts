@@ -9,7 +9,8 @@ import { pipeline } from "node:stream";
 import { text } from "node:stream/consumers";
 import { background, outcome, succeed } from "../support/programs.ts";
 
-const deployCommand = [resolve("dist/disco.js"), "deploy"];
+const disco = resolve("dist/disco.js");
+const deployCommand = [disco, "deploy"];
 export const applicationMount = `${resolve("test/docker/deploy-application.cjs")}:/app.cjs:ro`;
 
 interface ServiceOptions {
@@ -48,6 +49,7 @@ export class DeployProject {
 
 	readonly docker = (...words: string[]) => succeed("docker", words, this.#options);
 	readonly deploy = (...words: string[]) => succeed(process.execPath, [...deployCommand, ...words], this.#options);
+	readonly rollBack = (...words: string[]) => succeed(process.execPath, [disco, "rollback", ...words], this.#options);
 	readonly start = (...words: string[]) => background(process.execPath, [...deployCommand, ...words], this.#options);
 
 	/** Runs a deployment that must exit with 1, and returns its output. */

@@ -63,7 +63,7 @@ async function expectComposeAgrees(project: DeployProject): Promise<void> {
 }
 
 it(
-	"rolls back a crash, and finishes a killed deployment, without a failed request",
+	"rolls back a crash and a version that returns 500, and finishes a killed deployment, without a failed request",
 	async () => {
 		const shop = newProject("shop");
 		const write = (version: string) => shop.write({ web: shop.web(version, { environment: { PASSWORD: "hunter2" } }) });
@@ -74,6 +74,10 @@ it(
 		write("crashes");
 		const output = await shop.failToDeploy();
 		expect(output).toMatch(/\| no table "orders" with the password \$\{PASSWORD\}[ -~]*\n.*Rolled back/s);
+		expect(await shop.containers()).toEqual(first);
+
+		write("fails");
+		expect(await shop.failToDeploy("-timeout=3s")).toMatch(/start first.*GET \/ returns 500.*Rolled back/s);
 		expect(await shop.containers()).toEqual(first);
 
 		write("two");
@@ -97,6 +101,42 @@ it(
 	timeoutMs,
 );
 
+it(
+	"rolls back a stop first before any visitor fails, and goes back one release",
+	async () => {
+		const shop = newProject("back");
+		const dockerfile = (version: string) =>
+			writeFileSync(join(shop.directory, "Dockerfile"), `FROM node:24-trixie-slim\nENV VERSION=${version}\n`);
+		const built = { image: "deploy-back", build: ".", environment: { VERSION: undefined } };
+		const healthcheck = { test: ["CMD", "bash", "-c", ": </dev/tcp/127.0.0.1/5000"], interval: "4s" };
+		shop.write(
+			{ web: shop.web("", { ...built, healthcheck, volumes: [applicationMount, "uploads:/uploads"] }) },
+			{ volumes: { uploads: {} } },
+		);
+
+		dockerfile("one");
+		await shop.docker("compose", "up", "-d", "--build", "--wait");
+		await shop.docker("exec", "back-web-1", "touch", "/uploads/picture");
+		await eventually("the route", async () => (await machine.disco("routes")).includes("back.test"));
+		const visitors = visit(shop);
+
+		dockerfile("fails");
+		expect(await shop.failToDeploy("-build")).toMatch(
+			/stop first.*GET \/ returns 500.*volumes are not restored.*Rolled back/s,
+		);
+
+		dockerfile("two");
+		await shop.deploy("-build");
+		await visitors.get("two");
+
+		expect(await shop.rollBack()).toContain("still names the newer images");
+		await visitors.get("one");
+		expect(await shop.docker("exec", "back-web-1", "ls", "/uploads")).toContain("picture");
+		expect(await visitors.failures()).toEqual([]);
+	},
+	timeoutMs,
+);
+
 longIt(
 	"rolls back each kind of bad version",
 	async () => {
@@ -108,8 +148,10 @@ longIt(
 		const update = { monitor: "1m" };
 		const healthcheck = { test: "echo not well; exit 1", interval: "200ms", retries: 2 };
 		for (const [web, cause, failuresMax] of [
-			[shop.web("fails", { update }), /returned 5xx for \d+ of \d+ requests \(previous version: 0 of/, 20],
-			[shop.web("hangs", { update }), /unanswered|responded to none/, 100],
+			[shop.web("fails", { update }), /GET \/ returns 500 \(before the deployment: 200/, 0],
+			[shop.web("posts-fail", { update }), /returned 5xx for \d+ of \d+ requests \(previous version: 0 of/, 20],
+			[shop.web("hangs", { update }), /fails its probe/, 0],
+			[shop.web("posts-hang", { update }), /unanswered/, 150],
 			[shop.web("deaf"), /does not listen after 8 s/, 0],
 			[shop.web("two", { healthcheck }), /is unhealthy.*not well/s, 0],
 			[shop.web("two", { command: ["nothing"] }), /Compose failed to start web|exited/, 0],
@@ -159,7 +201,7 @@ longIt(
 );
 
 longIt(
-	"stops first without losing data, and rolls that back only on request",
+	"stops first without losing data, and says when the site is down",
 	async () => {
 		const shop = newProject("data");
 		const fields = {
@@ -183,7 +225,7 @@ longIt(
 		await shell("printf a >/anonymous/x; printf n >/named/x; printf i >/image/x");
 		const [visitors, firstImage] = [visit(shop), await imageId()];
 
-		write("crashes", { failure_action: "rollback" });
+		write("crashes");
 		dockerfile("2");
 		expect(await shop.failToDeploy("-build")).toMatch(/stop first, because .* anonymous volume.*Rolled back/s);
 		expect([await files(), await imageId()]).toEqual(["anione", firstImage]);
@@ -193,8 +235,8 @@ longIt(
 		await visitors.get("two");
 		expect(await visitors.failures()).toEqual([]);
 
-		write("crashes");
-		expect(await shop.failToDeploy()).toContain("not rolled back, because the new version may have migrated the data");
+		write("crashes", { failure_action: "pause" });
+		expect(await shop.failToDeploy()).toMatch(/data.test is down.*run: disco deploy\n$/);
 		await shop.failToDeploy();
 		write("three");
 		await shop.deploy();
@@ -243,6 +285,46 @@ longIt(
 
 		write("true", "one", "crashes", { failure_action: "continue" });
 		expect(await shop.failToDeploy()).toMatch(/removed whole-web-1.*Deployed, although/s);
+	},
+	timeoutMs,
+);
+
+longIt(
+	"holds and restarts the project's own proxy, renames a service, and removes orphans",
+	async () => {
+		const shop = newProject("proxy");
+		const config =
+			"defaults\n mode http\n timeout client 1m\n timeout server 1m\n timeout connect 1s\nlisten all\n bind :5000\n server web web:5000\n";
+		writeFileSync(join(shop.directory, "haproxy.cfg"), config);
+		const front = {
+			image: "haproxy:3.2-trixie",
+			command: ["haproxy", "-f", "/haproxy.cfg"],
+			stop_signal: "SIGKILL",
+			volumes: ["./haproxy.cfg:/haproxy.cfg:ro"],
+			environment: { SERVICE_5000_ROUTE: "http://proxy.test" },
+			depends_on: ["web"],
+		};
+		const behind = (version: string, update = {}) => ({
+			web: shop.web(version, { environment: noRoute, update }),
+			front,
+		});
+		shop.write(behind("one"));
+		await shop.deploy();
+		const visitors = visit(shop);
+
+		shop.write(behind("fails"));
+		expect(await shop.failToDeploy()).toMatch(/proxy.test fails with the new web.*Rolled back/s);
+
+		shop.write(behind("two", { order: "start-first" }));
+		expect(await shop.deploy()).toContain("restarting proxy-front-1, because the address of web has changed");
+		await visitors.get("two");
+
+		shop.write({ site: shop.web("three") });
+		expect(await shop.deploy()).toMatch(/no service for proxy-web-2.*takes over from front/s);
+		await visitors.get("three");
+		await shop.deploy("-remove-orphans");
+		expect(await shop.containers()).toEqual([expect.stringContaining("proxy-site-1")]);
+		expect(await visitors.failures()).toEqual([]);
 	},
 	timeoutMs,
 );

@@ -23,6 +23,12 @@ function container(name: string, status = "running"): Container {
 	};
 }
 
+const uploads = { type: "bind", source: "/srv/uploads", target: "/uploads" };
+
+function withUploads(name: string): Container {
+	return { ...container(name), Mounts: [{ Type: "bind", Source: "/srv/uploads", Destination: "/uploads", RW: true }] };
+}
+
 function plan(services: Record<string, Definition>, state: Partial<HostState> = {}) {
 	const images = new Map([["stateful", { Id: "sha256:2", Config: { Volumes: { "/data/": {} } } }]]);
 	const host = {
@@ -73,6 +79,45 @@ describe("the planner", () => {
 		{ labels: { SERVICE_5432_ROUTE: "tcp://db.internal:5432", SERVICE_5432_ROUTE_BALANCE: "true" } },
 	])("overlaps %j", (fields) => {
 		expect(plan({ web: { ...routed, ...fields } })[0]?.action).toBe("start-first");
+	});
+
+	it("overlaps with a writable mount only if two containers of the image share it already", () => {
+		const web = { ...routed, volumes: [uploads] };
+		const writer = (name: string, Image = "sha256:1") => ({ ...withUploads(name), Image });
+		const action = (...others: Container[]) => plan({ web }, { containers: [writer("web-1"), ...others] })[0]?.action;
+
+		expect([action(writer("web-2")), action(writer("worker-1"))]).toEqual(["start-first", "start-first"]);
+		expect([action(), action(writer("backup-1", "sha256:9"))]).toEqual(["stop-first", "stop-first"]);
+	});
+
+	it.each<[Definition["volumes"], number]>([
+		[[uploads], 0],
+		[[{ ...uploads, source: "/srv/uploads/", target: "/uploads/" }], 0],
+		[[], 0],
+		[[{ ...uploads, source: "/home/ci/uploads" }], 1],
+		[[{ ...uploads, type: "volume", source: "uploads" }], 1],
+		[[{ type: "volume", target: "/uploads" }], 1],
+	])("with the volumes %j finds %i moves of data", (volumes = [], moves) => {
+		expect(plan({ web: { ...routed, volumes } }, { containers: [withUploads("web-1")] })[0]?.movedData).toHaveLength(
+			moves,
+		);
+	});
+
+	it("names the changed variables, and no value", () => {
+		const before = container("web-1");
+		const containers = [{ ...before, Config: { ...before.Config, Env: ["A=1", "B=1", "PATH=/bin"] } }];
+		const [update] = plan({ web: { image: "shop", environment: { A: "1", B: "2", C: "3" } } }, { containers });
+		expect(update?.changes).toEqual({ variables: ["B", "C"], mounts: [] });
+	});
+
+	it("lets a new service replace the orphan whose route it claims", () => {
+		const orphan = (name: string, route: string) => {
+			const { Config, ...rest } = container(name);
+			return { ...rest, Config: { ...Config, Env: [`SERVICE_80_ROUTE=${route}`] } };
+		};
+		const orphans = [orphan("site-1", "https://shop.test"), orphan("console-1", "console.test")];
+		const [update] = plan({ web: routed }, { containers: orphans, orphans });
+		expect([update?.action, listNames(update?.obsolete ?? [])]).toEqual(["start-first", "site-1"]);
 	});
 
 	it("runs a job before a change of its dependent, and otherwise not", () => {
