@@ -54,9 +54,10 @@ async function measure(site: Site, client: Client | undefined): Promise<string> 
 
 	const bad = visits.filter(({ isGood }) => !isGood);
 	const figures = [
-		`${((100 * bad.length) / visits.length).toFixed(1)} % bad`,
+		`${((100 * bad.length) / Math.max(1, visits.length)).toFixed(1)} % bad`,
 		`requests by replica ${replicas.map(({ received }) => received).join(":")}`,
-		client && (await describeEjections(site, client, bad)),
+		client && visits.length > 0 && (await describeEjections(site, client, bad)),
+		client && `${replicas.flatMap(({ probes }) => probes).length} probes`,
 		status,
 	];
 	return `  ${title}: ${figures.filter(Boolean).join(", ")}`;
@@ -70,7 +71,7 @@ async function describeEjections({ name }: Site, client: Client, bad: readonly V
 	const [first] = ejections;
 	if (first === undefined) return "0 ejections";
 	const before = bad.filter(({ atMs }) => atMs <= first.TimeMs).length;
-	return `${ejections.length} ejections, the first after ${before} bad requests`;
+	return `${ejections.length} ejections, the first after ${before} bad requests, ${bad.length - before} later`;
 }
 
 async function timeUntilDown({ name }: Site, client: Client): Promise<string> {

@@ -41,6 +41,8 @@ export const scenarios: readonly Scenario[] = [
 		perSecond: 2,
 	},
 	{ title: "all return 500, at 2 requests a second", fault: faults["returns 500"], affectsAll: true, perSecond: 2 },
+	{ title: "all hang, at 2 requests a second", fault: faults.hangs, affectsAll: true, perSecond: 2 },
+	{ title: "none; no visitors", perSecond: 0 },
 ];
 
 /** A scenario with its own host name and replicas. */
@@ -100,11 +102,12 @@ export async function sendLoad(site: Site, port: number, lengthMs = durationMs):
 	const endMs = Date.now() + lengthMs;
 	const visits: Promise<Visit>[] = [];
 
-	for (let dueMs = Date.now(); dueMs < endMs; dueMs += (-1_000 * Math.log(1 - Math.random())) / perSecond) {
+	for (let dueMs = Date.now(); perSecond > 0 && dueMs < endMs; dueMs += (-1_000 * Math.log(1 - Math.random())) / perSecond) {
 		if (dueMs > Date.now()) await sleep(dueMs - Date.now());
 		const atMs = Date.now();
 		if (sidePath !== undefined && Math.random() < 0.2) void visit(site, port, sidePath);
 		else visits.push(visit(site, port).then((isGood) => ({ atMs, isGood })));
 	}
+	await sleep(Math.max(0, endMs - Date.now()));
 	return Promise.all(visits);
 }

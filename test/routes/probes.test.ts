@@ -10,6 +10,9 @@ import { register } from "./support.ts";
 
 const site = useSite(`-program=${routeHaproxies().at(-1)}`);
 
+/** The headers in which two visitors differ, too. */
+const ownHeaders = /^(?:x-forwarded-(?:for|port)|x-real-ip|user-agent|accept|connection)$/;
+
 async function startSite(name: string, labels: Record<string, string>, behaviour?: Behaviour) {
 	const replica = await startReplica(site.host, name, behaviour);
 	onTestFinished(() => replica.close());
@@ -44,25 +47,18 @@ test.each([
 ])("the probe of the route %s looks like a visitor's request, and is not traffic", async (name, url, labels) => {
 	const seen: object[] = [];
 	const replica = await startSite(name, labels, ({ url: path, headers }, response) => {
-		const {
-			"x-forwarded-for": _for,
-			"x-real-ip": _ip,
-			"user-agent": _agent,
-			accept: _accept,
-			connection: _kept,
-			...rest
-		} = headers;
+		const shared = Object.entries(headers).filter(([header]) => !ownHeaders.test(header));
 		// The balancer of a test has unusual ports.
-		seen.push(JSON.parse(JSON.stringify({ path, ...rest, "x-forwarded-port": "" }).replaceAll(/:\d+"/g, '"')));
+		seen.push({ path, ...Object.fromEntries(shared.map(([header, value]) => [header, `${value}`.replace(/:\d+$/, "")])) });
 		response.end();
 	});
 	await site.balancer.until(url, 200);
 
-	await untilInstance(
-		name,
-		{ Probe: { State: "works", Status: 200 }, Counts: { Requests: replica.received } },
-		"token",
-	);
+	await untilInstance(name, { InRotation: true });
+	const { Balancers } = await site.agent.client.consumers.traffic({ Services: [name] });
+	const Requests = Balancers[0]?.Routes[0]?.Instances?.[0]?.Counts.Requests;
+
+	await untilInstance(name, { Probe: { State: "works", Status: 200 }, Counts: { Requests } }, "token");
 	expect(replica.probes).toHaveLength(1);
 	expect(seen.at(-1)).toEqual(seen.at(-2));
 });

@@ -8,8 +8,9 @@ import type { Symptom } from "../requests/symptoms.ts";
 import { FailedClients } from "./failed-clients.ts";
 import { type ProbeFindings, probeFindings } from "./probes/findings.ts";
 import type { Prober } from "./probes/prober.ts";
-import { isProbed, probedPath, probeRequest } from "./probes/request.ts";
+import { isProbed, probedPath } from "./probes/request.ts";
 import { type ProbedInstance, RouteProbes } from "./probes/route-probes.ts";
+import { type CurrentRoute, probeTarget } from "./probes/target.ts";
 import { RouteFailure, type RouteProblem } from "./route-failure.ts";
 import { instanceSuffix, type MeteredInstance, type RouteMeter, type ServedRoute } from "./route-meter.ts";
 import { CountSuspicions } from "./suspicions.ts";
@@ -32,6 +33,7 @@ interface Period {
 interface Dependencies {
 	readonly clock: Clock;
 	readonly prober: Pick<Prober, "probe">;
+	readonly currentRoute: CurrentRoute;
 	/** Called after each probe. */
 	readonly onResult: () => void;
 }
@@ -51,6 +53,7 @@ export class RouteHealth {
 	readonly #failure = new RouteFailure(this.clients);
 	readonly #meter: RouteMeter;
 	readonly #clock: Clock;
+	readonly #currentRoute: CurrentRoute;
 	readonly #suspicions = new WeakMap<MeteredInstance["tally"], CountSuspicions>();
 	#served: ServedRoute;
 	/** The log lines of this period that the counters of the instances do not show. */
@@ -58,10 +61,11 @@ export class RouteHealth {
 	/** The open requests that had reached no instance at the last regular reading. */
 	#atLogin = 0;
 
-	constructor(served: ServedRoute, meter: RouteMeter, { clock, prober, onResult }: Dependencies) {
+	constructor(served: ServedRoute, meter: RouteMeter, { clock, prober, currentRoute, onResult }: Dependencies) {
 		this.#served = served;
 		this.#meter = meter;
 		this.#clock = clock;
+		this.#currentRoute = currentRoute;
 		this.probes = new RouteProbes(clock, prober, onResult);
 		this.follow(served);
 	}
@@ -81,8 +85,8 @@ export class RouteHealth {
 			const instance = usable.get(suffix);
 			if (instance === undefined || !isProbed(route, claim, route.options)) continue;
 
-			const request = () => probeRequest(route, claim, route.options);
-			targets.set(instance.id, { key: `${route.key} ${suffix}`, name: instance.name, request });
+			const target = probeTarget(route, claim, this.#currentRoute, ({ options }) => options);
+			targets.set(instance.id, { ...target, name: instance.name });
 		}
 		this.probes.follow(targets);
 	}

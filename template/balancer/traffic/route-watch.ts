@@ -6,6 +6,7 @@ import type { Ejected } from "../proxy/ejected-servers.ts";
 import type { Symptom } from "../requests/symptoms.ts";
 import { type Candidate, Ejector } from "./ejector.ts";
 import type { Prober } from "./probes/prober.ts";
+import type { CurrentRoute } from "./probes/target.ts";
 import { type FailedRequest, RouteHealth } from "./route-health.ts";
 import { isHttp, type MeteredRow, RouteMeter, type ServedRoute } from "./route-meter.ts";
 
@@ -28,6 +29,7 @@ export type RouteEvent = Omit<TrafficMark, "TimeMs">;
 interface Dependencies {
 	readonly clock: Clock;
 	readonly prober: Pick<Prober, "probe">;
+	readonly currentRoute: CurrentRoute;
 	readonly onEvent: (event: RouteEvent) => void;
 	readonly onEjections: () => void;
 	/** Called when the route's problem has begun, changed or ended. */

@@ -72,8 +72,10 @@ export class TrafficWatch {
 	constructor(dependencies: Dependencies) {
 		this.#dependencies = dependencies;
 		this.#prober = new Prober(dependencies.clock, dependencies.sendProbe);
-		this.requestedProbes = new RequestedProbes(this.#prober, (key) => dependencies.snapshot()?.table.routes.get(key));
+		this.requestedProbes = new RequestedProbes(this.#prober, this.#currentRoute);
 	}
+
+	readonly #currentRoute = (key: string) => this.#dependencies.snapshot()?.table.routes.get(key);
 
 	async run(signal: AbortSignal): Promise<void> {
 		const { clock, activity, snapshot, onEjections } = this.#dependencies;
@@ -207,6 +209,7 @@ export class TrafficWatch {
 			{
 				clock: this.#dependencies.clock,
 				prober: this.#prober,
+				currentRoute: this.#currentRoute,
 				onEvent: (event) => this.#record(watch.served.route, event),
 				onEjections: () => {
 					this.#dependencies.onEjections();

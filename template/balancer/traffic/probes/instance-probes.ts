@@ -91,7 +91,13 @@ export class InstanceProbes {
 		const { suspicion } = this.#running;
 		slowTimer.cancel();
 		this.#running = undefined;
-		if (result === undefined || this.#isStopped) return;
+		if (this.#isStopped) return;
+
+		if (result === undefined) {
+			// The instance is unavailable at the moment. If it comes back, its problem still needs a probe to end.
+			if (this.failures > 0) this.#schedule(clock.monotonicMs() + pauseMsMax["new symptom"]);
+			return;
+		}
 
 		const hasChanged = this.last === undefined ? result.State === "fails" : result.State !== this.last.State;
 		this.#record(result, startMs);

@@ -6,6 +6,7 @@ import type { Claim } from "../../routes/labels.ts";
 import type { Route } from "../../routes/types.ts";
 import type { Prober } from "./prober.ts";
 import { isProbed, probedPath, probeRequest } from "./request.ts";
+import { type CurrentRoute, probeTarget } from "./target.ts";
 
 /** Twice as many as one question can ask for. */
 const resultsMax = 4_000;
@@ -13,10 +14,10 @@ const resultsMax = 4_000;
 /** The probes that `disco deploy` asks for: one for each token and instance. */
 export class RequestedProbes {
 	readonly #prober: Prober;
-	readonly #currentRoute: (key: string) => Route | undefined;
+	readonly #currentRoute: CurrentRoute;
 	readonly #results = new BoundedMap<string, InstanceProbe>({ entriesMax: resultsMax });
 
-	constructor(prober: Prober, currentRoute: (key: string) => Route | undefined) {
+	constructor(prober: Prober, currentRoute: CurrentRoute) {
 		this.#prober = prober;
 		this.#currentRoute = currentRoute;
 	}
@@ -42,17 +43,11 @@ export class RequestedProbes {
 		const pending: InstanceProbe = { State: "pending", Text: `GET ${path} has no response yet` };
 		this.#results.set(resultKey, pending);
 
-		const target = { key: `${route.key} ${suffix}`, request: () => this.#currentRequest(route.key, suffix) };
+		const target = probeTarget(route, claim, this.#currentRoute, (_, current) => current.options);
 		void this.#prober.probe(target, "deployment").then((result) => {
 			if (result === undefined) this.#results.delete(resultKey);
 			else this.#results.set(resultKey, result);
 		});
 		return pending;
-	}
-
-	#currentRequest(routeKey: string, suffix: string) {
-		const route = this.#currentRoute(routeKey);
-		const claim = route?.claims.find(({ instance }) => serverSuffix(instance) === suffix);
-		return route && claim && probeRequest(route, claim, claim.options);
 	}
 }

@@ -55,6 +55,7 @@ export class SimulatedSite {
 		this.#watch = new RouteWatch(this.#served(), {
 			clock: this.clock,
 			prober: new Prober(this.clock, this.#sendProbe),
+			currentRoute: () => this.#route,
 			onEvent: (event) => this.events.push(event),
 			onEjections: () => this.#watch.follow(this.#served()),
 			onProblem: () => this.verdicts.push({ verdict: this.verdict, atMs: this.clock.monotonicMs() }),
