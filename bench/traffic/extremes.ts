@@ -28,7 +28,7 @@ const balancer = await startBalancer({
 	dataFolder: join(directory.path, "data"),
 	args: [`-program=${programPath("haproxy-3.2")}`],
 });
-const busy = await startSite({ title: "busy", perSecond: 1_000 }, 0);
+const busy = await startSite({ title: "busy", perSecond: 300 }, 0);
 const failing = await startSite({ title: "failing", weights: [1] }, 1);
 
 try {
@@ -61,8 +61,12 @@ async function measureBusyRoute(): Promise<void> {
 	}
 	await sendLoad(busy, port, 3_000);
 
+	if (failedAtMs.length === 0) throw new Error(`the replica got no requests:\n${balancer.output()}`);
+
 	const lengthMs = Math.round((failedAtMs.at(-1) ?? 0) - (failedAtMs[0] ?? 0));
-	console.log(`one of three replicas at ${busy.perSecond} requests a second: ${failedAtMs.length} failures within ${lengthMs} ms`);
+	console.log(
+		`one of three replicas at ${busy.perSecond} requests a second: ${failedAtMs.length} failures within ${lengthMs} ms`,
+	);
 }
 
 async function measureFailingRoutes(): Promise<void> {
@@ -77,17 +81,23 @@ async function measureFailingRoutes(): Promise<void> {
 	const startMs = Date.now();
 	const areAllDown = async () => {
 		await sleep(2_000);
-		const { Routes = [] } = (await agent.client.consumers.tools()).find((tool) => tool.Routes !== undefined) ?? {};
+		const { Routes = [] } = (await balancer.status()).Balancer ?? {};
 		return Routes.filter(({ State }) => State === "down").length === routeCount || undefined;
 	};
 	await eventually("all routes to be down", areAllDown, patienceMs);
-	console.log(`${routeCount} failing routes: down after ${Math.round((Date.now() - startMs) / 1_000)} s, then ${await observeBalancer()}`);
+	console.log(
+		`${routeCount} failing routes: down after ${Math.round((Date.now() - startMs) / 1_000)} s, then ${await observeBalancer()}`,
+	);
 }
 
 async function observeBalancer(): Promise<string> {
-	const read = (file: string) => readFileSync(`/proc/${balancer.pid}/${file}`, "utf8");
+	const read = (file: string) => readFileSync(`/proc/${balancer.child.pid}/${file}`, "utf8");
 	const cpuMs = () => {
-		const [user = 0, system = 0] = read("stat").replace(/^.*\) /, "").split(" ").slice(11, 13).map(Number);
+		const [user = 0, system = 0] = read("stat")
+			.replace(/^.*\) /, "")
+			.split(" ")
+			.slice(11, 13)
+			.map(Number);
 		return 10 * (user + system);
 	};
 	const probes = () => failing.replicas.flatMap((replica) => replica.probes).length;

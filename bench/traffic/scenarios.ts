@@ -102,7 +102,11 @@ export async function sendLoad(site: Site, port: number, lengthMs = durationMs):
 	const endMs = Date.now() + lengthMs;
 	const visits: Promise<Visit>[] = [];
 
-	for (let dueMs = Date.now(); perSecond > 0 && dueMs < endMs; dueMs += (-1_000 * Math.log(1 - Math.random())) / perSecond) {
+	for (
+		let dueMs = Date.now();
+		perSecond > 0 && dueMs < endMs;
+		dueMs += (-1_000 * Math.log(1 - Math.random())) / perSecond
+	) {
 		if (dueMs > Date.now()) await sleep(dueMs - Date.now());
 		const atMs = Date.now();
 		if (sidePath !== undefined && Math.random() < 0.2) void visit(site, port, sidePath);

@@ -49,7 +49,10 @@ test.each([
 	const replica = await startSite(name, labels, ({ url: path, headers }, response) => {
 		const shared = Object.entries(headers).filter(([header]) => !ownHeaders.test(header));
 		// The balancer of a test has unusual ports.
-		seen.push({ path, ...Object.fromEntries(shared.map(([header, value]) => [header, `${value}`.replace(/:\d+$/, "")])) });
+		seen.push({
+			path,
+			...Object.fromEntries(shared.map(([header, value]) => [header, `${value}`.replace(/:\d+$/, "")])),
+		});
 		response.end();
 	});
 	await site.balancer.until(url, 200);
