@@ -12,7 +12,7 @@ export interface Arrival {
 }
 
 /**
- * Starts an application that records its requests. After reading one, it dies at `/die`, hangs at `/hang`, resets the
+ * Starts an application that records its visitors' requests. After reading one, it dies at `/die`, hangs at `/hang`, resets the
  * HTTP/2 stream at `/cancel`, asks for NTLM at `/challenge`, and otherwise returns 200.
  */
 export async function startShop(host: string, protocol: "http" | "h2c" = "http") {
@@ -24,7 +24,8 @@ export async function startShop(host: string, protocol: "http" | "h2c" = "http")
 		const { method = "", url: path = "" } = request;
 		const port = request.socket.remotePort;
 		request.resume().on("end", () => {
-			arrivals.push({ method, path, isReused: usedPorts.has(port) });
+			const isProbe = request.headers["user-agent"] === "disco-probe";
+			if (!isProbe) arrivals.push({ method, path, isReused: usedPorts.has(port) });
 			usedPorts.add(port);
 
 			if (path === "/die") sockets.get(port)?.destroy();

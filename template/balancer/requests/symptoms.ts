@@ -1,18 +1,8 @@
+import type { Symptom } from "../traffic/symptom.ts";
 import type { LogLine } from "./log-line.ts";
 
 /** A client that leaves earlier has probably just clicked on another link. */
 const patienceMs = 1_000;
-
-/** The meaning of a logged request for the health of its route. */
-export type Symptom =
-	/** The instance has failed, and HAProxy's counters show it. */
-	| "failed"
-	/** The instance has failed, but the counters show a success: a gRPC error, or a truncated response. */
-	| "failed-late"
-	/** The client has given up before the response. */
-	| "abandoned"
-	| "hold-expired"
-	| "login-failed";
 
 /** Returns undefined for a success, a refusal, and a failure that the client has caused. */
 export function symptomOf({ termination, status, server, rule, method, durationMs }: LogLine): Symptom | undefined {

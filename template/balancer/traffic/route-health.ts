@@ -4,7 +4,6 @@ import { addCounts, failedRequests, finishedRequests, noCounts } from "../../../
 import { withoutQuery } from "../options/probe.ts";
 import { serverSuffix } from "../proxy/backends.ts";
 import type { Ejected } from "../proxy/ejected-servers.ts";
-import type { Symptom } from "../requests/symptoms.ts";
 import { FailedClients } from "./failed-clients.ts";
 import { type ProbeFindings, probeFindings } from "./probes/findings.ts";
 import type { Prober } from "./probes/prober.ts";
@@ -14,6 +13,7 @@ import { type CurrentRoute, probeTarget } from "./probes/target.ts";
 import { RouteFailure, type RouteProblem } from "./route-failure.ts";
 import { instanceSuffix, type MeteredInstance, type RouteMeter, type ServedRoute } from "./route-meter.ts";
 import { CountSuspicions } from "./suspicions.ts";
+import type { Symptom } from "./symptom.ts";
 import type { Visits } from "./visits.ts";
 
 export interface FailedRequest {

@@ -3,12 +3,12 @@ import type { TrafficCounts, TrafficMark } from "../../../lib/api/index.ts";
 import type { Clock } from "../../../lib/env/index.ts";
 import { addCounts, noCounts } from "../../../lib/traffic/index.ts";
 import type { Ejected } from "../proxy/ejected-servers.ts";
-import type { Symptom } from "../requests/symptoms.ts";
 import { type Candidate, Ejector } from "./ejector.ts";
 import type { Prober } from "./probes/prober.ts";
 import type { CurrentRoute } from "./probes/target.ts";
 import { type FailedRequest, RouteHealth } from "./route-health.ts";
 import { isHttp, type MeteredRow, RouteMeter, type ServedRoute } from "./route-meter.ts";
+import type { Symptom } from "./symptom.ts";
 
 /** Log lines lead to a reading at most this often. */
 const earlyReadingMs = 100;

@@ -17,7 +17,6 @@ import { numberOf } from "../proxy/backends.ts";
 import type { RouteDriver } from "../proxy/driver.ts";
 import { type Ejected, suffixOf } from "../proxy/ejected-servers.ts";
 import type { Snapshot } from "../proxy/snapshot.ts";
-import type { Symptom } from "../requests/symptoms.ts";
 import type { Route } from "../routes/types.ts";
 import { History } from "./history.ts";
 import { Prober } from "./probes/prober.ts";
@@ -27,6 +26,7 @@ import { closedConnections } from "./quiet.ts";
 import type { RouteProblem } from "./route-failure.ts";
 import { BackendMeter } from "./route-meter.ts";
 import { type RequestSample, type RouteEvent, RouteWatch } from "./route-watch.ts";
+import type { Symptom } from "./symptom.ts";
 import { noTraffic } from "./tally.ts";
 
 /** The pause after each early reading, which limits the CPU time that a flood of failures takes. */

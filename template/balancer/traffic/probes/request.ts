@@ -5,7 +5,7 @@ import { withoutQuery } from "../../options/probe.ts";
 import type { Claim } from "../../routes/labels.ts";
 import type { Route } from "../../routes/types.ts";
 
-export const probeTimeoutMs = 10_000;
+const probeTimeoutMs = 10_000;
 
 /** An address for documentation. Applications trust loopback and private addresses, and a probe must get no privilege. */
 const clientAddress = "192.0.2.1";

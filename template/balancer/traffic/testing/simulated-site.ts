@@ -5,13 +5,13 @@ import { takesRequests } from "../../../haproxy/index.ts";
 import type { RouteOptions } from "../../options/list.ts";
 import { emptyContext } from "../../options/option.ts";
 import { backendOf } from "../../proxy/backends.ts";
-import type { Symptom } from "../../requests/symptoms.ts";
 import type { Claim } from "../../routes/labels.ts";
 import type { Route } from "../../routes/types.ts";
 import { Prober } from "../probes/prober.ts";
 import type { SendProbe } from "../probes/send.ts";
 import { BackendMeter } from "../route-meter.ts";
 import { type RouteEvent, RouteWatch } from "../route-watch.ts";
+import type { Symptom } from "../symptom.ts";
 
 /** A response after `ms`, which is infinite for an instance that hangs. A stream stays open after its headers. */
 export interface Reply {

@@ -1,0 +1,10 @@
+/** The meaning of a logged request for the health of its route. */
+export type Symptom =
+	/** The instance has failed, and HAProxy's counters show it. */
+	| "failed"
+	/** The instance has failed, but the counters show a success: a gRPC error, or a truncated response. */
+	| "failed-late"
+	/** The client has given up before the response. */
+	| "abandoned"
+	| "hold-expired"
+	| "login-failed";
