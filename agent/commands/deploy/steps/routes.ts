@@ -3,6 +3,7 @@ import { failedRequests, finishedRequests, noCounts } from "../../../../lib/traf
 import type { Host } from "../adapters/hosts.ts";
 import { type Context, polls } from "../context.ts";
 import { type Container, isAmong } from "../plan/container.ts";
+import { type Counters, countsBetween, routeCounters } from "../plan/readings.ts";
 import { type Baseline, probeMsMax } from "./baseline.ts";
 import { Members } from "./members.ts";
 import { type Finding, RouteProbes, type RouteResults } from "./route-probes.ts";
@@ -55,6 +56,23 @@ export class ProjectRoutes {
 
 	stopCounting(): void {
 		this.traffic = undefined;
+	}
+
+	/** Returns the counters of all routes that the project had before the deployment. */
+	async readCounters(): Promise<Counters> {
+		const { members, routes } = this.baseline;
+		if (routes.size === 0) return new Map();
+
+		const report = await this.#hosts[0].agent.traffic(members.services);
+		const named = (route: string) =>
+			[...routeCounters(report, route)].map(([node, counts]) => [`${node} ${route}`, counts] as const);
+		return new Map([...routes.keys()].flatMap(named));
+	}
+
+	/** Returns how many requests have failed since `readCounters`. */
+	async countFailures(earlier: Counters): Promise<number> {
+		const now = [...(await this.readCounters())].filter(([name]) => earlier.has(name));
+		return failedRequests(countsBetween(earlier, new Map(now)));
 	}
 
 	/** Called when the user has accepted a failure, which the routes would otherwise report again. */

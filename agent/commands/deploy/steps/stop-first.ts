@@ -34,6 +34,7 @@ export class StopFirst extends Rollout {
 		this.#use = await dependents.observeUse(run);
 		monitor.mustListen = this.#use.listens;
 
+		const earlier = await run.routes.readCounters();
 		await this.#hold(run);
 		await dependents.holdDuring(async () => {
 			await this.#recreate();
@@ -45,8 +46,15 @@ export class StopFirst extends Rollout {
 		if (target.dependents.length > 0) await this.verify(this.requireRoutes(dependents.has, run));
 
 		// Requests that have waited in vain are the price of the stop, and must not count against the new version.
-		await run.routes.startCounting(run);
 		await this.#release(monitor, run);
+		await this.verify(monitor.await("serving"));
+		await run.routes.startCounting(run);
+
+		const failed = await run.routes.countFailures(earlier);
+		if (failed > 0)
+			run.output.warn(
+				`${failed} requests failed while ${target.service.name} was replaced; a longer ROUTE_HOLD may avoid that`,
+			);
 		if (!this.isUrgent) await watch([this], run);
 	}
 
