@@ -98,3 +98,15 @@ test("disables a server again that a reload or a lagging balancer has enabled, a
 	await clock.advanceAsync(60_000);
 	expect(clock.pendingCount).toBe(0);
 });
+
+test("leaves the server of a successor alone that a deployment uses while Docker calls it starting", async () => {
+	const { clock, fence, disabled } = attachedFence();
+	fence.containersChanged([blog]);
+	await clock.advanceAsync(1_000);
+
+	fence.containersChanged([{ ...shop, status: "critical", isStarting: true }, blog]);
+	fence.confirmed();
+	disabled.clear();
+	await clock.advanceAsync(5_000);
+	expect([...disabled]).toEqual([]);
+});

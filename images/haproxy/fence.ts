@@ -39,7 +39,8 @@ export class Fence {
 	}
 
 	containersChanged(services: readonly ContainerService[]): void {
-		const usable = services.filter(({ status }) => status !== "critical");
+		// `disco deploy` lets the balancer use a container that Docker still calls `starting`.
+		const usable = services.filter(({ status, isStarting }) => status !== "critical" || isStarting);
 		const owned = new Map(
 			usable.map(({ id, address, port, meta }) => [
 				JSON.stringify([id, address, port, meta]),

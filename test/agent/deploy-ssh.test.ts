@@ -48,7 +48,7 @@ beforeAll(async () => {
 
 	// The host is only reachable with the user's own configuration.
 	const config = [
-		`Host shop\nHostName 127.0.0.1\nPort ${port}\nIdentityFile ${key}`,
+		`Host shop\nPort ${port}\nIdentityFile ${key}\nHostName 127.0.0.1`,
 		`UserKnownHostsFile ${directory}/known\nStrictHostKeyChecking accept-new\nControlPath ${directory}/own`,
 	];
 	writeFileSync(join(directory, "ssh_config"), config.join("\n"));

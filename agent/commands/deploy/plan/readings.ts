@@ -71,7 +71,7 @@ function lastSteps({ Total }: TrafficHistory): TrafficCounts {
 	};
 }
 
-export const isGated = ({ Role }: InstanceTraffic) => Role === "waits" || Role === "held";
+const isGated = ({ Role }: InstanceTraffic) => Role === "waits" || Role === "held";
 
 /** Returns the balancers that do not use an instance yet, on all of its routes that other instances serve. */
 export function balancersWithout(report: TrafficReport, node: string, id: string): readonly string[] {

@@ -1,7 +1,7 @@
 /** The record of the images that a project has run. It has no variables. Pure. */
 import { fieldsOf, parseObject } from "../../../../lib/deployments.ts";
 
-export const releasesMax = 3;
+const releasesMax = 3;
 export const keptRepository = "disco-release";
 
 export interface ReleasedImage {

@@ -3,6 +3,8 @@ import type { InstanceProbes } from "./instance-probes.ts";
 /** If a sibling's probe has failed within this time, the page may fail everywhere now and then, which needs more proof. */
 const flakyMs = 120_000;
 const flakyFailuresMin = 6;
+/** Instances that recover within this time of each other have recovered together. */
+const recoveryMs = 1_000;
 
 export type ProbeState = Pick<
 	InstanceProbes,
@@ -18,7 +20,14 @@ export function compareProbes(
 	siblings: readonly ProbeState[],
 ): { readonly text: string; readonly siblingWorks: boolean } | undefined {
 	const isSteady = ({ failedMs }: ProbeState) => own.failures >= flakyFailuresMin || failedMs < own.sinceMs - flakyMs;
-	const better = siblings.filter((each) => answers(each) && each.endedMs >= own.sinceMs && isSteady(each));
+
+	// Instances that have failed together also recover together, so an older failure says nothing.
+	const ownStartMs = own.endedMs - (own.last?.DurationMs ?? 0);
+	const isAhead = ({ failedMs, sinceMs }: ProbeState) =>
+		failedMs < own.sinceMs - flakyMs || ownStartMs > sinceMs + recoveryMs;
+	const better = siblings.filter(
+		(each) => answers(each) && each.endedMs >= own.sinceMs && isSteady(each) && isAhead(each),
+	);
 
 	const best = better.find(works) ?? better[0];
 	if (best === undefined) return undefined;
