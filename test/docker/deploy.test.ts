@@ -117,7 +117,7 @@ it(
 		dockerfile("one");
 		await shop.docker("compose", "up", "-d", "--build", "--wait");
 		await shop.docker("exec", "back-web-1", "touch", "/uploads/picture");
-		await eventually("the route", async () => (await machine.disco("routes")).includes("back.test"));
+		await eventually("the route", async () => (await machine.disco("catalog", "services")).includes("back-web"));
 		const visitors = visit(shop);
 
 		dockerfile("fails");

@@ -5,6 +5,8 @@ import { listReadings, type Reading, readingKey } from "../plan/readings.ts";
 
 /** An application gets at most this many probes from each balancer. */
 const roundMsMin = 400;
+/** A refused connection takes less time than this, even behind the previous probe. */
+const refusalMs = 2_000;
 
 let rounds = 0;
 
@@ -43,6 +45,11 @@ export class Prober {
 		if (Probe === undefined) return reading;
 
 		if (Probe.State !== "pending") this.#results.set(readingKey(reading), Probe);
-		return { ...reading, Probe: this.#results.get(readingKey(reading)) ?? Probe };
+		const latest = this.#results.get(readingKey(reading)) ?? Probe;
+
+		// An instance that keeps a probe waiting has stopped refusing connections.
+		const wasRefused = latest.Status === undefined && (latest.DurationMs ?? refusalMs) < refusalMs;
+		const isOutdated = wasRefused && this.#clock.monotonicMs() - this.#round.startMs > refusalMs;
+		return { ...reading, Probe: isOutdated ? Probe : latest };
 	}
 }
