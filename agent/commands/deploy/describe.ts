@@ -66,6 +66,9 @@ export function summarize(targets: readonly Target[]): string {
 
 /** Says what serves after a complete rollback, and that the user's files are still ahead of it. */
 export function describeRollback(targets: readonly Target[]): string {
+	if (targets.every(({ containers }) => containers.length === 0))
+		return "Rolled back: the new containers are removed. Your files still describe them.";
+
 	const retagged = targets.filter(
 		({ previous, service }) => previous.length > 0 && listImages(previous) !== service.image,
 	);

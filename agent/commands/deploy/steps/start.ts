@@ -62,7 +62,7 @@ export class Start extends Rollout {
 		const added = containers.filter((container) => !previous.includes(container));
 
 		// The containers of a project's first start stay, as they would with Compose, so that their logs can be read.
-		const isFirstStart = !target.neighbours.some(isRunning);
+		const isFirstStart = !target.neighbours.some(isRunning) && run.routes.baseline.members.all.length === 0;
 		if (isFirstStart || (target.isResumed && added.length === 0)) return "it has no other version";
 
 		await this.startAgain(previous, run);
