@@ -18,7 +18,7 @@ export interface RouteReport {
 	readonly Cause?: RouteCause;
 	/** When the problem began. Absent if there is no problem, and in the reports of balancers up to 0.5.0. */
 	readonly Since?: string;
-	/** When requests last succeeded. Absent if none has since the balancer started, and up to 0.5.0. */
+	/** When requests last succeeded, which a few 4xx responses do not show. Absent if none has since the balancer started, and up to 0.5.0. */
 	readonly ServedAt?: string;
 	/** The differences from its labels that weaken no protection. Warnings do not change `State`. */
 	readonly Warnings?: readonly string[];
@@ -47,7 +47,9 @@ export const routeCauses = [
 	"login-service",
 	/** HAProxy does not run, or has not loaded the route's rules. */
 	"not-loaded",
-	/** The instances fail their probes, or most requests fail. */
+	/** The instances fail their probes. */
+	"probes-failing",
+	/** Most requests fail, and no probe shows it. */
 	"requests-failing",
 	/** An instance gets no requests for a while, because it did worse than the others. */
 	"ejected",

@@ -10,6 +10,13 @@ export const incidentPrefix = "disco/routes/state/incidents/";
 /** Additional incidents are in the status, but are recorded only when others have ended. */
 export const incidentsMax = 1_000;
 
+/** The problem of a route whose first certificate is on its way, without a failure so far. */
+export const orderingText = "its certificate is being ordered";
+const routineOrderMs = 300_000;
+
+/** The evidence of an ejection begins with this if probes have caused it. */
+export const failedProbesText = "failed its probes";
+
 export interface Incident {
 	readonly State: "down" | "degraded";
 	readonly Since: string;
@@ -19,6 +26,8 @@ export interface Incident {
 	readonly Ejected: readonly string[];
 	/** The processes of the balancers that have reported it. */
 	readonly Reporters: readonly { readonly Node: string; readonly StartedAt: string }[];
+	/** When the problem disappeared. The key stays for a while, in case of a relapse. */
+	readonly EndedAt?: string;
 }
 
 /** The content of a note. */
@@ -29,7 +38,17 @@ export interface IncidentEvent extends Pick<Incident, "State" | "Since" | "Text"
 
 /** A balancer learns of these causes only from requests, so a new process does not know them. */
 export function isFoundByTraffic(cause: RouteCause | undefined): boolean {
-	return cause === "requests-failing" || cause === "ejected" || cause === "login-service";
+	return isFailingTraffic(cause) || cause === "ejected" || cause === "login-service";
+}
+
+/** Returns whether the instances accept connections, but requests or probes fail. */
+export function isFailingTraffic(cause: RouteCause | undefined): boolean {
+	return cause === "requests-failing" || cause === "probes-failing";
+}
+
+/** Returns whether a route only waits for its first certificate, and not yet for unusually long. */
+export function isRoutineOrder({ Problems: [first], Since = "" }: RouteReport, nowMs: number): boolean {
+	return first === orderingText && nowMs - Date.parse(Since) < routineOrderMs;
 }
 
 export function incidentKey({ Address, Project }: Pick<RouteReport, "Address" | "Project">): string {
@@ -71,7 +90,7 @@ export function parseIncident(text: string): Incident | undefined {
 		return undefined;
 	}
 
-	const { State, Since, Cause, Text, Ejected, Reporters } = given;
+	const { State, Since, Cause, Text, Ejected, Reporters, EndedAt } = given;
 	if ((State !== "down" && State !== "degraded") || !isTime(Since) || typeof Text !== "string") return undefined;
 	if (!Array.isArray(Ejected) || !Array.isArray(Reporters)) return undefined;
 
@@ -82,6 +101,7 @@ export function parseIncident(text: string): Incident | undefined {
 		Text,
 		Ejected: Ejected.filter((name) => typeof name === "string"),
 		Reporters: Reporters.filter((each) => typeof each?.Node === "string" && typeof each.StartedAt === "string"),
+		...(isTime(EndedAt) && { EndedAt }),
 	};
 }
 

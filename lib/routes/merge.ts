@@ -1,5 +1,5 @@
 import type { MergedRoute, RouteInstanceReport, RouteReport, RouteTraffic, Tool } from "../api/index.ts";
-import { isFoundByTraffic } from "./incidents.ts";
+import { isFailingTraffic, isFoundByTraffic } from "./incidents.ts";
 
 export type { MergedRoute };
 
@@ -42,6 +42,9 @@ function merged(reports: ReadonlyMap<Balancer, RouteReport>, balancers: readonly
 	const worst = all[0] as RouteReport;
 	const hostsOf = (tools: readonly Balancer[]) => tools.map(({ Host }) => Host).join(", ");
 
+	const [Since] = all.flatMap((report) => (report.State === worst.State && report.Since) || []).sort();
+	const isPartlyDown = worst.State === "down" && all.some((report) => servesVisitors(report, worst, Since));
+
 	// Balancers that have the same problem may report it with different figures.
 	const isAlike = all.every(
 		({ State, Cause }) => State === worst.State && Cause === worst.Cause && isFoundByTraffic(Cause),
@@ -49,18 +52,20 @@ function merged(reports: ReadonlyMap<Balancer, RouteReport>, balancers: readonly
 	const problems = [...new Set(all.flatMap(({ Problems }) => Problems))].map((problem) => {
 		const having = [...reports].flatMap(([tool, { Problems }]) => (Problems.includes(problem) ? tool : []));
 		if (having.length === reports.size) return problem;
-		return `${problem} (${isAlike ? "at" : "only at"} ${hostsOf(having)})`;
+		if (isAlike) return `${problem} (at ${hostsOf(having)})`;
+
+		// The other balancers may merely have had no visitors.
+		const mayBeEverywhere = !isPartlyDown && having.every((tool) => isFoundByTraffic(reports.get(tool)?.Cause));
+		return `${problem} (${mayBeEverywhere ? "seen at" : "only at"} ${hostsOf(having)})`;
 	});
 	const lacking = balancers.filter((tool) => !reports.has(tool) && (tool.RoutesLeftOut ?? 0) === 0);
 	if (lacking.length > 0) problems.push(`the balancers disagree: ${hostsOf(lacking)} does not report this`);
 	const warnings = [...new Set(all.flatMap(({ Warnings = [] }) => Warnings))];
 
-	const [Since] = all.flatMap((report) => (report.State === worst.State && report.Since) || []).sort();
 	const ServedAt = all
 		.flatMap((report) => report.ServedAt ?? [])
 		.sort()
 		.at(-1);
-	const isPartlyDown = worst.State === "down" && all.some((report) => servesVisitors(report, Since));
 	const disagrees = worst.State === "ok" && problems.length > 0;
 
 	return {
@@ -77,11 +82,17 @@ function merged(reports: ReadonlyMap<Balancer, RouteReport>, balancers: readonly
 }
 
 /** Returns whether a balancer has served visitors while the route was down at another one. An idle one proves nothing. */
-function servesVisitors({ State, Traffic, ServedAt = "" }: RouteReport, downSince = ""): boolean {
+function servesVisitors(other: RouteReport, failing: RouteReport, downSince = ""): boolean {
+	const { State, Traffic, Instances, ServedAt = "" } = other;
 	if (State === "down") return false;
 
-	const isServing = Traffic.RequestsPerSecond > 2 * Traffic.ErrorsPerSecond;
-	return isServing || Date.parse(ServedAt) > Date.parse(downSince) + readingMs;
+	const hasServed = Date.parse(ServedAt) > Date.parse(downSince) + readingMs;
+	const isBusy = Traffic.RequestsPerSecond > 2 * Traffic.ErrorsPerSecond;
+	if (!isFailingTraffic(failing.Cause)) return hasServed || isBusy;
+
+	// Failing instances fail through every balancer, unless that one has its own, which the other does not use or reach.
+	const hasOwnInstance = Instances.some(({ Way }) => Way === "local");
+	return hasOwnInstance && (hasServed || (isBusy && Traffic.ClientErrors === undefined));
 }
 
 function mergedInstances(reports: ReadonlyMap<Balancer, RouteReport>): readonly RouteInstanceReport[] {

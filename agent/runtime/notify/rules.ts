@@ -4,11 +4,14 @@ import { hidePasswords } from "../../../lib/api/verdict/hide-secrets.ts";
 import { oneLine } from "../../../lib/api/verdict/one-line.ts";
 import { hasLeader, mayHideRoutes } from "../../../lib/api/verdict/unknown-facts.ts";
 import type { Change } from "../../../lib/notify/message.ts";
+import { isFoundByTraffic, isRoutineOrder } from "../../../lib/routes/incidents.ts";
 
 /** The part of a problem that messages have. */
 export type Reported = Omit<Change, "Event">;
 
 const textLengthMax = 300;
+/** A balancer needs about this long to be sure that requests fail. */
+const detectionMs = 20_000;
 const intended: readonly ProblemCode[] = ["maintenance", "service-maintenance"];
 const silentCodes: readonly ProblemCode[] = ["balancer-silent", "registrator-silent"];
 
@@ -33,6 +36,23 @@ export function isWorthReporting(problem: Problem, verdict: Verdict, node: strin
 	if (!hasLeader(verdict)) return Code === "no-leader" || isAboutNode(problem, node);
 	// It does no harm that the token of a substitute cannot read everything.
 	return rank === 0 || !unknownCodes.some((code) => code === Code);
+}
+
+/** Returns whether a route is down only because its first certificate is on its way. */
+export function isRoutine(problem: Problem, verdict: Verdict, unixMs: number): boolean {
+	const routes = failingRoutesOf(problem, verdict);
+	return routes.length > 0 && routes.every((route) => isRoutineOrder(route, unixMs));
+}
+
+/** Returns for how long requests had already failed when a verdict first showed it. */
+export function undetectedMs(problem: Problem, verdict: Verdict, unixMs: number): number {
+	if (!failingRoutesOf(problem, verdict).some(({ Cause }) => isFoundByTraffic(Cause))) return 0;
+	return Math.max(0, Math.min(unixMs - Date.parse(problem.Since), detectionMs));
+}
+
+function failingRoutesOf({ Code, Subject }: Problem, { Routes = [] }: Verdict) {
+	if (Code !== "route-down") return [];
+	return Routes.filter(({ Address, State }) => State === "down" && Address === Subject.Name);
 }
 
 /** Returns whether a problem may be missing from the verdict only because something could not be read. */

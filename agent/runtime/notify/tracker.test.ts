@@ -1,5 +1,6 @@
 import { expect, it } from "vitest";
 import type { Problem, ProblemCode, Verdict } from "../../../lib/api/index.ts";
+import { orderingText } from "../../../lib/routes/incidents.ts";
 import { notifyTag, peersOf, tagOf } from "./peers.ts";
 import { changeOf } from "./rules.ts";
 import { Tracker } from "./tracker.ts";
@@ -126,4 +127,20 @@ it("dates an end from the first verdict without the problem", () => {
 it("sends short lines without passwords and control characters", () => {
 	const { Text } = changeOf("began", problem(`http://u:secret@a.test\nEnded: \x1b[2J${"x".repeat(999)}`));
 	expect(Text).toMatch(/^(?!.*secret)[ -~]{303}$/);
+});
+
+it.each([
+	["requests-failing", "most requests fail", 30],
+	["certificate", "the order has failed", 50],
+	["certificate", orderingText, 330],
+])("a route that is found down after 20 s (%s: %s) is reported after %d s", (Cause, text, expected) => {
+	const Since = new Date(0).toISOString();
+	const Routes = [{ Address: "a.test", State: "down", Cause, Problems: [text], Since }];
+	const Problems = [{ ...problem("a.test", "route-down", "route"), Since }];
+	const verdict = { Status: "failure", Unchecked: [], Counts: {}, Problems, Routes } as unknown as Verdict;
+
+	const tracker = new Tracker("m1", []);
+	const peers = peersOf([{ name: "m1", status: "alive", tags: {} }], "m1", "g", "m1");
+	const seconds = Array.from({ length: 80 }, (_, round) => 20 + 5 * round);
+	expect(seconds.find((at) => tracker.update(verdict, peers, 1_000 * at, 1_000 * at).length > 0)).toBe(expected);
 });

@@ -7,11 +7,13 @@ import {
 	changeOf,
 	endOf,
 	isAboutNode,
+	isRoutine,
 	isWorthReporting,
 	keyOf,
 	mayBeHidden,
 	type Reported,
 	subjectOf,
+	undetectedMs,
 } from "./rules.ts";
 
 const lastsMs = 30_000;
@@ -70,7 +72,7 @@ export class Tracker {
 
 	/** Returns the changes for one message, which are usually none. `nowMs` is monotonic, and `unixMs` is the same moment. */
 	update(verdict: Verdict, peers: Peers, nowMs: number, unixMs: number): readonly Change[] {
-		this.#observe(verdict, peers.rank, nowMs);
+		this.#observe(verdict, peers.rank, nowMs, unixMs);
 		this.#followPeers(peers, hasLeader(verdict), nowMs);
 		const begun = this.#begin(peers.rank, nowMs);
 		return [...begun, ...this.#end(verdict, begun.length > 0, nowMs, unixMs)];
@@ -80,15 +82,17 @@ export class Tracker {
 		return [...this.#entries.values()].filter((entry) => entry.owner === owner);
 	}
 
-	#observe(verdict: Verdict, rank: number, nowMs: number): void {
+	#observe(verdict: Verdict, rank: number, nowMs: number, unixMs: number): void {
 		const present = new Set<string>();
 		for (const problem of verdict.Problems) {
 			const key = keyOf(problem);
 			const known = this.#entries.get(key);
 			if (known?.owner === undefined && !isWorthReporting(problem, verdict, this.#node, rank)) continue;
+			if (known === undefined && isRoutine(problem, verdict, unixMs)) continue;
+
 			present.add(key);
 			if (known === undefined) {
-				const firstMs = nowMs - this.#takeLastedMs(key, nowMs);
+				const firstMs = nowMs - Math.max(this.#takeLastedMs(key, nowMs), undetectedMs(problem, verdict, unixMs));
 				if (this.#entries.size < problemsMax) this.#entries.set(key, { problem, mark: markOf(key), firstMs });
 			} else if (known.owner === undefined) known.problem = problem;
 			else if (known.origin === "restored" && hasLeader(verdict)) known.origin = undefined;

@@ -55,7 +55,8 @@ export function incidentRecorder({ readKeys, endpoints, clock, logger }: Parts):
 
 		for (const key of await findRecovered(verdict, askBalancers, clock.nowMs())) {
 			const incident = recorded.get(key);
-			if (incident !== undefined) await write(log.recover(key, incident, clock.nowMs()));
+			if (incident !== undefined && incident.EndedAt === undefined)
+				await write(log.recover(key, incident, clock.nowMs()));
 		}
 	}
 

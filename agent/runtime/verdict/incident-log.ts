@@ -11,11 +11,12 @@ import {
 	incidentNote,
 	incidentsMax,
 	isFoundByTraffic,
+	isRoutineOrder,
 } from "../../../lib/routes/incidents.ts";
-import { isIncident } from "./open-incidents.ts";
+import { hasGotCertificate, isIncident } from "./open-incidents.ts";
 
-/** Other causes than failed requests must last this long, which a deployment or a new certificate usually does not. */
-const lastsMs = 10_000;
+/** Other causes than failed requests must last this long, which a restart or the default hold does not. */
+const lastsMs = 30_000;
 /** An incident has ended when it was absent for this long. The time doubles with each return of the incident. */
 const endLimits = { firstMs: 10_000, maxMs: 1_800_000 };
 /** The pause between two writes about an open incident, which doubles with each one. */
@@ -54,14 +55,15 @@ export class IncidentLog {
 
 	/** Returns the writes that are due. A write that fails is returned again, because `recorded` has not changed. */
 	update(verdict: Verdict, recorded: ReadonlyMap<string, Incident>, nowMs: number): readonly IncidentWrite[] {
-		const current = currentIncidents(verdict, recorded);
+		const current = currentIncidents(verdict, recorded, nowMs);
 		const writes: IncidentWrite[] = [];
 		const seen = new Set<Track>();
 
 		for (const key of new Set([...recorded.keys(), ...current.keys()])) {
 			const track = this.#trackOf(key, nowMs);
 			const [before, route] = [recorded.get(key), current.get(key)];
-			const isOver = before !== undefined && (route === undefined || isMilder(route, before));
+			const isOver =
+				before !== undefined && (route === undefined || isMilder(route, before) || hasGotCertificate(route, before));
 			const differs = before === undefined || (isOver && !mayHideRoutes(verdict));
 			track.differsSinceMs = differs ? (track.differsSinceMs ?? nowMs) : undefined;
 			seen.add(track);
@@ -76,7 +78,7 @@ export class IncidentLog {
 			if (write === undefined) continue;
 
 			track.writtenMs = nowMs;
-			track.differsSinceMs = undefined;
+			if (write.incident?.EndedAt === undefined) track.differsSinceMs = undefined;
 			writes.push({ key, ...write });
 		}
 
@@ -101,13 +103,14 @@ export class IncidentLog {
 }
 
 /** Returns the routes that have an incident, by key, as far as they are recorded or there is room for them. */
-function currentIncidents({ Routes = [] }: Verdict, recorded: ReadonlyMap<string, Incident>) {
+function currentIncidents({ Routes = [] }: Verdict, recorded: ReadonlyMap<string, Incident>, nowMs: number) {
 	const current = new Map<string, MergedRoute>();
 	let room = incidentsMax - recorded.size;
 
 	for (const route of Routes) {
 		if (!route.IsUnconfirmed && !isIncident(route)) continue;
 		const key = incidentKey(route);
+		if (!recorded.has(key) && isRoutineOrder(route, nowMs)) continue;
 		if (!current.has(key) && (recorded.has(key) || room-- > 0)) current.set(key, route);
 	}
 	return current;
@@ -150,16 +153,28 @@ function begin(found: Incident, track: Track, nowMs: number) {
 	if (!isFoundByTraffic(found.Cause) && nowMs - (track.differsSinceMs ?? nowMs) < lastsMs) return undefined;
 
 	const { ended } = track;
-	const isRelapse =
-		ended?.incident.State === found.State &&
-		isDeepStrictEqual(ended.incident.Ejected, found.Ejected) &&
-		Date.parse(found.Since) - ended.atMs <= relapseMs[found.State];
-	const incident = isRelapse ? { ...found, Since: ended.incident.Since } : found;
+	const continues = ended !== undefined && isRelapse(found, ended.incident, ended.atMs);
+	const incident = continues ? { ...found, Since: ended.incident.Since } : found;
 	return { incident, note: incidentNote(incident) };
+}
+
+function isRelapse(found: Incident, ended: Incident, endedMs: number): boolean {
+	return (
+		ended.State === found.State &&
+		ended.Cause === found.Cause &&
+		isDeepStrictEqual(ended.Ejected, found.Ejected) &&
+		Date.parse(found.Since) - endedMs <= relapseMs[found.State]
+	);
 }
 
 /** The text alone causes no write, because its figures may change all the time. */
 function revise(before: Incident, found: Incident, track: Track, nowMs: number) {
+	if (before.EndedAt !== undefined) {
+		const endedMs = Date.parse(before.EndedAt);
+		if (!isRelapse(found, before, endedMs)) return close(before, track, "ended", endedMs);
+		return { incident: { ...found, Since: before.Since }, note: "" };
+	}
+
 	if (found.State !== before.State) return { incident: found, note: incidentNote(found) };
 
 	const isNews = found.Cause !== before.Cause || found.Ejected.some((name) => !before.Ejected.includes(name));
@@ -173,9 +188,14 @@ function revise(before: Incident, found: Incident, track: Track, nowMs: number) 
 	return { incident, note: incidentNote(incident) };
 }
 
+/** The end is stored immediately, so that a restart cannot undo it. People see it when no relapse has followed. */
 function end(incident: Incident, track: Track, exists: () => boolean, nowMs: number) {
-	const atMs = track.differsSinceMs;
-	if (atMs === undefined || nowMs - atMs < backoffMs(endLimits, track.ends + 1)) return undefined;
+	if (track.differsSinceMs === undefined) return undefined;
+	if (incident.EndedAt === undefined)
+		return { incident: { ...incident, EndedAt: new Date(track.differsSinceMs).toISOString() }, note: "" };
+
+	const atMs = Date.parse(incident.EndedAt);
+	if (nowMs - atMs < backoffMs(endLimits, track.ends + 1)) return undefined;
 
 	return close(incident, track, exists() ? "ended" : "removed", atMs);
 }

@@ -4,7 +4,7 @@ import { incidentKey } from "../../../lib/routes/incidents.ts";
 import { noCounts } from "../../../lib/traffic/index.ts";
 import { findRecovered } from "./incident-probes.ts";
 
-const route = { Address: "shop.test", Service: "shop", Cause: "requests-failing", IsUnconfirmed: true };
+const route = { Address: "shop.test", Service: "shop", Cause: "probes-failing", Problems: [], IsUnconfirmed: true };
 const verdictWith = (change: object) => ({ Routes: [{ ...route, ...change }] }) as unknown as Verdict;
 
 function report(states: readonly (InstanceProbe["State"] | undefined)[]): TrafficReport {
@@ -27,7 +27,17 @@ it.each([
 	expect(keys).toEqual(ends ? [incidentKey(route)] : []);
 });
 
-it.each([{ IsUnconfirmed: undefined }, { Cause: "login-service" }])("asks for no probe with %j", async (change) => {
+it.each([
+	{ IsUnconfirmed: undefined },
+	{ Cause: "login-service" },
+	{ Cause: "requests-failing" },
+	{ Cause: "ejected", Problems: ["a: ejected: it failed 8 of 9 requests"] },
+])("asks for no probe with %j", async (change) => {
 	const refuse = () => Promise.reject(new Error("asked"));
 	expect(await findRecovered(verdictWith(change), refuse, 0)).toEqual([]);
+});
+
+it("probes end an ejection that probes have caused", async () => {
+	const verdict = verdictWith({ Cause: "ejected", Problems: ["a: ejected: it failed its probes: GET / returns 500"] });
+	expect(await findRecovered(verdict, async () => report(["works"]), 0)).toEqual([incidentKey(route)]);
 });

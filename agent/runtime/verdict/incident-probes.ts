@@ -1,4 +1,5 @@
 import {
+	type MergedRoute,
 	type RouteTrafficDetail,
 	type TrafficQuestion,
 	type TrafficReport,
@@ -6,7 +7,7 @@ import {
 	type Verdict,
 } from "../../../lib/api/index.ts";
 import { groupBy } from "../../../lib/group-by.ts";
-import { incidentKey } from "../../../lib/routes/incidents.ts";
+import { failedProbesText, incidentKey } from "../../../lib/routes/incidents.ts";
 
 /** A balancer probes once for each token, and the token changes this often. */
 const roundMs = 30_000;
@@ -20,10 +21,7 @@ export async function findRecovered(
 	ask: (question: TrafficQuestion) => Promise<TrafficReport>,
 	nowMs: number,
 ): Promise<readonly string[]> {
-	// A probe goes to the instance itself, so it says nothing about forward auth or the balancer.
-	const doubtful = Routes.filter(
-		({ IsUnconfirmed, Cause }) => IsUnconfirmed && (Cause === "requests-failing" || Cause === "ejected"),
-	);
+	const doubtful = Routes.filter((route) => route.IsUnconfirmed && wasShownByProbes(route));
 	if (doubtful.length === 0) return [];
 
 	// More routes than one question can name take turns.
@@ -36,6 +34,14 @@ export async function findRecovered(
 	const details = Balancers.flatMap((balancer) => balancer.Routes);
 	const byKey = groupBy(details, incidentKey);
 	return asked.map(incidentKey).filter((key) => allWork(byKey.get(key) ?? []));
+}
+
+/** A probe cannot end a problem that it could not see, such as a failed forward auth or a dead API behind a front page. */
+function wasShownByProbes({ Cause, Problems: [text = ""] }: MergedRoute): boolean {
+	if (Cause !== "ejected") return Cause === "probes-failing";
+
+	const [, ...evidence] = text.split("ejected: it ");
+	return evidence.length > 0 && evidence.every((each) => each.startsWith(failedProbesText));
 }
 
 /** Each instance is probed only by the balancers that reach it directly. */

@@ -6,6 +6,7 @@ import {
 	type Incident,
 	incidentKey,
 	incidentsMax,
+	orderingText,
 	parseIncident,
 	parseIncidentNote,
 	routeOfIncidentKey,
@@ -87,7 +88,7 @@ describe("the record of incidents", () => {
 
 	it("leaves out the gap of a deployment, and does not call a removed route recovered", () => {
 		const { run } = leader();
-		expect([...run(5, [balancer("m1", vacant)]), ...run(55, [balancer("m1", ok)])]).toEqual([]);
+		expect([...run(25, [balancer("m1", vacant)]), ...run(35, [balancer("m1", ok)])]).toEqual([]);
 		expect(run(60, [balancer("m1", vacant)])).toEqual(["down 60: no instance"]);
 		expect(run(60, [balancer("m1", [])])).toEqual(["down 60 removed 120: no instance"]);
 	});
@@ -123,6 +124,48 @@ describe("the record of incidents", () => {
 		expect(["", "null", '{"State":"down"}'].map(parseIncident)).toEqual([undefined, undefined, undefined]);
 		expect(parseIncidentNote("down since thenZ: x")).toBeUndefined();
 	});
+});
+
+describe("an incident that has ended", () => {
+	it("does not return with a restart, and keeps its end", () => {
+		const { run, problems, changeLeader } = leader();
+		run(60, [balancer("m1", failing)]);
+		run(5, [balancer("m1", ok)]);
+
+		changeLeader();
+		expect(run(5, [balancer("m1", ok, 65)])).toEqual([]);
+		expect(problems()).toEqual([]);
+		expect(run(60, [balancer("m1", ok, 65)])).toEqual(["down 0 ended 60: GET / returns 500"]);
+	});
+
+	it("survives a restart again after a relapse", () => {
+		const { run, problems } = leader();
+		run(60, [balancer("m1", failing)]);
+		run(5, [balancer("m1", ok)]);
+		run(5, [balancer("m1", failing)]);
+
+		expect(run(60, [balancer("m1", ok, 70)])).toEqual([]);
+		expect(problems()).toEqual([expect.stringMatching(/^route-down 0: /)]);
+	});
+
+	it("does not date another one", () => {
+		const { run } = leader();
+		run(60, [balancer("m1", vacant)]);
+		run(5, [balancer("m1", ok)]);
+
+		const notes = run(30, [balancer("m1", { ...failing, Since: at(65) })]);
+		expect(notes).toEqual(["down 0 ended 60: no instance", "down 65: GET / returns 500"]);
+	});
+});
+
+it("the first order of a certificate is an incident only if it takes long, and dates no other", () => {
+	const { run } = leader();
+	const ordering: RouteReport = { ...vacant, Cause: "certificate", Problems: [orderingText], Since: at(0) };
+	expect(run(290, [balancer("m1", ordering)])).toEqual([]);
+	expect(run(70, [balancer("m1", ordering)])).toEqual([`down 0: ${orderingText}`]);
+
+	const notes = run(30, [balancer("m1", { ...failing, Since: at(360) })]);
+	expect(notes).toEqual([`down 0 ended 360: ${orderingText}`, "down 360: GET / returns 500"]);
 });
 
 describe("silence", () => {
@@ -166,15 +209,19 @@ describe("silence", () => {
 describe("in a cluster", () => {
 	const down = { ...failing, Since: at(0) };
 
+	const own: RouteReport = { ...ok, Instances: [{ ...replica, Way: "local" }] };
+
 	it.each([
-		["is idle", ok, "route-down"],
-		["served visitors before the failure", { ...ok, ServedAt: at(-60) }, "route-down"],
-		["has served visitors since", { ...ok, ServedAt: at(60) }, "route-degraded"],
-		["is of 0.5.0 and serves visitors", { ...ok, Traffic: busy }, "route-degraded"],
+		["is idle", own, "route-down"],
+		["returns a 404", { ...own, Traffic: { ...busy, Requests: 1, ClientErrors: 1 } }, "route-down"],
+		["has got a response from the same instances", { ...ok, ServedAt: at(60) }, "route-down"],
+		["served visitors before the failure", { ...own, ServedAt: at(-60) }, "route-down"],
+		["has served visitors since", { ...own, ServedAt: at(60) }, "route-degraded"],
+		["is of 0.5.0 and serves visitors", { ...own, Traffic: busy }, "route-degraded"],
 	])("a route fails at m2, and m1 %s", (_, other, code) => {
 		const { run, problems } = leader();
 		run(5, [balancer("m1", other), balancer("m2", down)]);
-		expect(problems()).toEqual([`${code} 0: GET / returns 500 (only at m2)`]);
+		expect(problems()).toEqual([`${code} 0: GET / returns 500 (${code === "route-down" ? "seen" : "only"} at m2)`]);
 	});
 
 	it("a failure with different figures is not said to be at one machine only", () => {

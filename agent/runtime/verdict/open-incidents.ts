@@ -32,8 +32,12 @@ export function withIncidents(
 }
 
 function withIncident(route: MergedRoute, incident: Incident, reporting: Reporting): MergedRoute {
+	if (incident.EndedAt !== undefined) return route;
+
 	const isReported = route.State === "down" || (incident.State === "degraded" && isIncident(route));
 	if (isReported) {
+		if (hasGotCertificate(route, incident)) return route;
+
 		const isEarlier = route.State === incident.State && !(route.Since !== undefined && route.Since < incident.Since);
 		return isEarlier ? { ...route, Since: incident.Since } : route;
 	}
@@ -49,6 +53,11 @@ function withIncident(route: MergedRoute, incident: Incident, reporting: Reporti
 		Since: incident.Since,
 		IsUnconfirmed: true,
 	};
+}
+
+/** Returns whether the incident was about a certificate, and the route now has another problem. */
+export function hasGotCertificate(route: MergedRoute, incident: Incident): boolean {
+	return incident.Cause === "certificate" && route.Cause !== "certificate";
 }
 
 /** Returns whether visitors suffer from a route's problem, or would without an ejection. */
@@ -92,7 +101,8 @@ function hasRecovered({ ServedAt, Traffic, Instances }: MergedRoute, { Ejected }
 	if (Ejected.length > 0) return suspects.every((instance) => mostlySucceeds(instance.Traffic));
 
 	// Balancers up to 0.5.0 report only counts.
-	return ServedAt === undefined ? mostlySucceeds(Traffic) : Date.parse(ServedAt) > afterMs;
+	if (ServedAt !== undefined) return Date.parse(ServedAt) > afterMs;
+	return mostlySucceeds({ ...Traffic, Requests: Traffic.Requests - (Traffic.ClientErrors ?? 0) });
 }
 
 function mostlySucceeds({ Requests, Errors, Open = 0 }: RouteTraffic): boolean {

@@ -1,4 +1,5 @@
 import { isIP } from "node:net";
+import { orderingText } from "../../../lib/routes/incidents.ts";
 import { acmeDirectories } from "../../config/index.ts";
 import type { Orderer, orderProblem } from "./acme/index.ts";
 import { type Copies, hashOf, type OrderedCertificate } from "./copies.ts";
@@ -63,7 +64,7 @@ export class AcmeSource implements Source {
 		const problem = this.#orderProblem?.({ host: subject, record, limits }, nowMs, this.#ordering?.orderer.problem);
 		return {
 			certificate,
-			problem: problem ?? (certificate === undefined ? "its certificate is being ordered" : undefined),
+			problem: problem ?? (certificate === undefined ? orderingText : undefined),
 		};
 	}
 

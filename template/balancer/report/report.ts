@@ -99,6 +99,7 @@ function routeReport(route: Route, snapshot: Snapshot, seen: Observations): Rout
 	const ready = instances.filter(({ State, Reachable }) => State === "ready" && Reachable !== false).length;
 	const { Certificate, problem: certificateProblem, isUnusable = false } = certificateOf(route, snapshot, seen);
 	const failure = ready === 0 ? undefined : seen.traffic.failure(key);
+	const failureCause = failure?.evidence === "counts" ? "requests-failing" : "probes-failing";
 	const found = [
 		finding("not-loaded", seen.outage, true),
 		partialFindings(route, name, seen.partialFaults),
@@ -124,7 +125,7 @@ function routeReport(route: Route, snapshot: Snapshot, seen: Observations): Rout
 			: [],
 		finding("invalid", snapshot.inside?.problems.get(key), false),
 		loadingFinding(route, name, seen),
-		finding("requests-failing", failure?.text, failure?.isDown === true),
+		finding(failureCause, failure?.text, failure?.isDown === true),
 		finding("certificate", certificateProblem, isUnusable),
 		(options.auth ?? []).flatMap((list) => usersFinding(list, snapshot)),
 	].flat();
@@ -155,7 +156,7 @@ function routeReport(route: Route, snapshot: Snapshot, seen: Observations): Rout
 		Total: instances.length,
 		Problems: findings.map(({ text }) => text),
 		...(first && { Cause: first.cause }),
-		...(failure && first?.cause === "requests-failing" && { Since: failure.since }),
+		...(failure && first?.cause === failureCause && { Since: failure.since }),
 		...(warnings.length > 0 && { Warnings: warnings }),
 		Options: redirectTo === undefined ? texts : [`redirect to ${routeAddressText(redirectTo)}`],
 		...(Certificate && { Certificate }),

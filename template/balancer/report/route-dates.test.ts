@@ -25,3 +25,11 @@ it("does not count failed or open requests as served", () => {
 	const served = readings.map((traffic, ms) => dates.update([report("ok", traffic)], ms)[0]?.ServedAt);
 	expect(served).toEqual([undefined, time(1), time(1), time(1)]);
 });
+
+it.each([
+	[1, false],
+	[10, true],
+])("%d responses with 4xx show that a route serves: %s", (Requests, serves) => {
+	const traffic = { Requests, ClientErrors: Requests, Errors: 0, RequestsPerSecond: 0, ErrorsPerSecond: 0 };
+	expect(new RouteDates().update([report("ok", traffic)], 0)[0]?.ServedAt !== undefined).toBe(serves);
+});

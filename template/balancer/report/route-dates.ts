@@ -1,9 +1,12 @@
 import type { RouteReport, RouteTraffic } from "../../../lib/api/index.ts";
+import { doubtfulResponsesMin } from "../traffic/failure-streak.ts";
 import { noTraffic } from "../traffic/tally.ts";
 
 interface Known {
 	readonly given: RouteReport;
 	readonly dated: RouteReport;
+	/** The responses since `ServedAt`, or since a later reading in which most requests failed. */
+	readonly responses: number;
 }
 
 /** Adds to each report when its problem began, and when the route last served visitors. */
@@ -19,25 +22,40 @@ export class RouteDates {
 		return reports.map((given) => {
 			const key = `${given.Address} ${given.WholePath} ${given.Project} ${given.Service} ${given.State === "refused"}`;
 			const known = previous.get(key);
-			const entry = known?.given === given ? known : { given, dated: withDates(given, known?.dated, now) };
+			const entry = known?.given === given ? known : withDates(given, known, now);
 			this.#known.set(key, entry);
 			return entry.dated;
 		});
 	}
 }
 
-function withDates(report: RouteReport, before: RouteReport | undefined, now: string): RouteReport {
-	// An outage continues when its cause changes, but an old warning must not date a new one.
-	const continues = before?.State === report.State && (report.State === "down" || before.Cause === report.Cause);
+function withDates(report: RouteReport, known: Known | undefined, now: string): Known {
+	const before = known?.dated;
+
+	// An outage continues when its cause changes, but an old warning or the wait for a certificate must not date a new one.
+	const isOutage = report.State === "down" && before?.Cause !== "certificate";
+	const continues = before?.State === report.State && (isOutage || before.Cause === report.Cause);
 	const lasting = continues ? before.Since : undefined;
 	const [Since] = report.State === "ok" ? [] : [report.Since ?? now, lasting ?? now].sort();
 
-	const ServedAt = hasServed(before?.Traffic ?? noTraffic, report.Traffic) ? now : before?.ServedAt;
-	return { ...report, ...(Since && { Since }), ...(ServedAt && { ServedAt }) };
+	// A broken site may still return 404, so it takes many 4xx responses to show that it serves.
+	const { finished, failed, clientErrors } = increase(before?.Traffic ?? noTraffic, report.Traffic);
+	const mostSucceed = finished > 2 * failed;
+	const responses = failed > 0 && !mostSucceed ? 0 : (known?.responses ?? 0) + finished - failed;
+	const hasServed = mostSucceed && (finished - failed > clientErrors || responses >= doubtfulResponsesMin);
+
+	const ServedAt = hasServed ? now : before?.ServedAt;
+	const dated = { ...report, ...(Since && { Since }), ...(ServedAt && { ServedAt }) };
+	return { given: report, dated, responses: hasServed ? 0 : responses };
 }
 
-/** Returns whether requests have finished between two readings, and most of them without an error. */
-function hasServed(before: RouteTraffic, after: RouteTraffic): boolean {
+/** Counts the requests that have finished between two readings. */
+function increase(before: RouteTraffic, after: RouteTraffic) {
 	const finished = ({ Requests, Open = 0 }: RouteTraffic) => Requests - Open;
-	return finished(after) - finished(before) > 2 * Math.max(0, after.Errors - before.Errors);
+
+	return {
+		finished: finished(after) - finished(before),
+		failed: Math.max(0, after.Errors - before.Errors),
+		clientErrors: (after.ClientErrors ?? 0) - (before.ClientErrors ?? 0),
+	};
 }

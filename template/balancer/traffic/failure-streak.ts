@@ -6,6 +6,13 @@ const periodsMin = 3;
 const failuresMin = 5;
 /** This many requests end a streak immediately, if two in three succeed. */
 const recoveryRequests = 5;
+/** Responses that the broken site may also give show a recovery only if this many arrive while failures stay away. */
+export const doubtfulResponsesMin = 10;
+
+/** The responses that a broken site may also give. */
+export type Doubtful = "none" | "4xx" | "all";
+
+const noRequests = { failed: 0, succeeded: 0, clientErrors: 0 };
 
 /** A time in which most of a route's requests fail. It begins with the first such period. */
 export class FailureStreak {
@@ -18,7 +25,7 @@ export class FailureStreak {
 	expiredHolds = 0;
 	#periods = 0;
 	/** The requests since `lastMs`. */
-	#later = { failed: 0, succeeded: 0 };
+	#later = noRequests;
 
 	/** Returns undefined unless most requests have failed. */
 	static begin(visits: Visits): FailureStreak | undefined {
@@ -32,7 +39,7 @@ export class FailureStreak {
 		this.add({ ...first, succeeded: 0 });
 	}
 
-	add({ failed, succeeded, failedLogins, expiredHolds, failedMs }: Visits): void {
+	add({ failed, succeeded, clientErrors, failedLogins, expiredHolds, failedMs }: Visits): void {
 		this.failed += failed;
 		this.succeeded += succeeded;
 		this.failedLogins += failedLogins;
@@ -41,9 +48,13 @@ export class FailureStreak {
 		if (failed > succeeded) {
 			this.#periods++;
 			this.lastMs = failedMs;
-			this.#later = { failed: 0, succeeded: 0 };
+			this.#later = noRequests;
 		} else {
-			this.#later = { failed: this.#later.failed + failed, succeeded: this.#later.succeeded + succeeded };
+			this.#later = {
+				failed: this.#later.failed + failed,
+				succeeded: this.#later.succeeded + succeeded,
+				clientErrors: this.#later.clientErrors + clientErrors,
+			};
 		}
 	}
 
@@ -52,8 +63,11 @@ export class FailureStreak {
 	}
 
 	/** Returns whether the visitors' requests succeed again. Silence does not count. */
-	hasRecovered(nowMs: number): boolean {
-		const { failed, succeeded } = this.#later;
+	hasRecovered(nowMs: number, doubtful: Doubtful): boolean {
+		const { failed, succeeded, clientErrors } = this.#later;
+		const hasProof = doubtful === "none" || (doubtful === "4xx" && succeeded > clientErrors);
+		if (!hasProof && succeeded < doubtfulResponsesMin) return false;
+
 		const isEnough = failed + succeeded >= recoveryRequests || nowMs - this.lastMs >= lastsMs;
 
 		return (isEnough && succeeded > 2 * failed) || this.succeeded >= this.failed;
@@ -61,6 +75,6 @@ export class FailureStreak {
 
 	get figures(): string {
 		const seconds = Math.round((this.lastMs - this.startMs) / 1_000);
-		return `${this.failed} of ${this.failed + this.succeeded} within ${seconds} s`;
+		return `${this.failed} of ${this.failed + this.succeeded} in the first ${seconds} s`;
 	}
 }

@@ -1,6 +1,6 @@
 import type { Clock } from "../../../lib/env/index.ts";
 import { clientMemoryMs, type FailedClients } from "./failed-clients.ts";
-import { FailureStreak } from "./failure-streak.ts";
+import { type Doubtful, FailureStreak } from "./failure-streak.ts";
 import type { FailingProbes, ProbeFindings } from "./probes/findings.ts";
 import { RecentVisits, type Visits } from "./visits.ts";
 
@@ -18,11 +18,11 @@ export interface RouteProblem {
 	readonly text: string;
 	/** The start of the incident, in RFC 3339. */
 	readonly since: string;
+	readonly evidence: "probes" | "instance" | "counts";
 }
 
 interface Verdict extends Omit<RouteProblem, "since"> {
 	readonly sinceMs: number;
-	readonly evidence: "probes" | "instance" | "counts";
 }
 
 /** Decides from the visitors' requests and from the probes whether a route as a whole fails (docs/operate/traffic.md). */
@@ -30,6 +30,7 @@ export class RouteFailure {
 	readonly #clients: FailedClients;
 	readonly #recent = new RecentVisits();
 	#streak: FailureStreak | undefined;
+	#probeWorks = false;
 	#verdict: (Verdict & RouteProblem) | undefined;
 
 	constructor(clients: FailedClients) {
@@ -57,11 +58,20 @@ export class RouteFailure {
 		else this.#streak.add(visits);
 
 		const isForgotten = this.#verdict === undefined && nowMs - (this.#streak?.lastMs ?? nowMs) > forgetMs;
-		if (isForgotten || this.#streak?.hasRecovered(nowMs)) this.#streak = undefined;
+		if (isForgotten || this.#streak?.hasRecovered(nowMs, this.#doubtful)) this.#streak = undefined;
+	}
+
+	/** A site whose probe does not show its problem still gives some responses: 4xx, and those of a working front page. */
+	get #doubtful(): Doubtful {
+		const streak = this.#streak;
+		if (streak === undefined || this.#verdict?.evidence !== "counts" || ownCause(streak) !== undefined) return "none";
+
+		return this.#probeWorks ? "all" : "4xx";
 	}
 
 	decide(probes: ProbeFindings, clock: Clock): void {
 		const nowMs = clock.monotonicMs();
+		this.#probeWorks = probes.state === "works";
 		if (this.#hasProbeEndedStreak(probes)) this.#streak = undefined;
 
 		const previous = this.#verdict;

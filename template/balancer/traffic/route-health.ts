@@ -162,7 +162,8 @@ export class RouteHealth {
 
 		const failedMs = lastMs >= startMs ? lastMs : nowMs;
 		const times = { startMs, failingSinceMs: Math.min(startMs, firstMs), failedMs };
-		return { ...times, begun: instances.Requests, succeeded, failed, failedLogins, expiredHolds };
+		const { Requests: begun, ClientErrors: clientErrors } = instances;
+		return { ...times, begun, succeeded, clientErrors, failed, failedLogins, expiredHolds };
 	}
 
 	decide(ejected: Ejected | undefined): void {

@@ -213,6 +213,43 @@ describe("a route", () => {
 		expect(site.verdict).toBe("all right");
 	});
 
+	it.each<[string, Reply, Verdict, Reply, number]>([
+		["404", notFound, "down", ok, 1],
+		["404", notFound, "down", { status: 401 }, 10],
+		["302", { status: 302 }, "warning", ok, 10],
+	])(
+		"does not recover by the %s of its front page, but by its API (%#)",
+		async (_, front, verdict, repaired, needed) => {
+			const site = new SimulatedSite(app(front, { "/v1": error }), 1);
+			const visit = async (path: string, times: number) => {
+				for (let done = 0; done < times; done++) {
+					site.visit("ada", path);
+					await site.run(40);
+				}
+			};
+
+			const stop = startVisitors(site, [[3, 700, "/v1"]]);
+			await site.run(50);
+			stop();
+			await visit("/", 6);
+			expect(site.verdicts.map((each) => each.verdict)).toEqual([verdict]);
+
+			site.application = app(front, { "/v1": repaired });
+			await visit("/v1", needed);
+			expect(site.verdict).toBe("all right");
+		},
+	);
+
+	it.each([20, 33, 45, 46, 47, 70])("has no ejection if all replicas recover together after %d s", async (seconds) => {
+		const site = new SimulatedSite(app(error), 3);
+		startVisitors(site, [[3, 700, "/"]]);
+		await site.run(seconds);
+		site.application = app(ok);
+		await site.run(60);
+
+		expect([site.verdict, ejections(site)]).toEqual(["all right", 0]);
+	});
+
 	it("is not reported for a restart", async () => {
 		const site = new SimulatedSite(app({ status: 503 }), 1);
 		startVisitors(site, [busy]);

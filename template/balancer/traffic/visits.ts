@@ -4,6 +4,8 @@ export interface Visits {
 	/** The requests that have begun, which may still wait for their responses. */
 	readonly begun: number;
 	readonly succeeded: number;
+	/** The part of `succeeded` that has a 4xx status. */
+	readonly clientErrors: number;
 	readonly failed: number;
 	/** The parts of `failed` that no instance has seen. */
 	readonly failedLogins: number;

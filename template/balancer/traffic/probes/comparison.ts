@@ -1,3 +1,4 @@
+import { failedProbesText } from "../../../../lib/routes/incidents.ts";
 import type { InstanceProbes } from "./instance-probes.ts";
 
 /** If a sibling's probe has failed within this time, the page may fail everywhere now and then, which needs more proof. */
@@ -32,7 +33,7 @@ export function compareProbes(
 	const best = better.find(works) ?? better[0];
 	if (best === undefined) return undefined;
 
-	const text = `failed its probes: ${own.last?.Text} (other instances: ${best.last?.Text})`;
+	const text = `${failedProbesText}: ${own.last?.Text} (other instances: ${best.last?.Text})`;
 	return { text, siblingWorks: works(best) };
 }
 
