@@ -106,6 +106,8 @@ export interface RouteTrafficDetail {
 	readonly Instances?: readonly InstanceTraffic[];
 	/** Only in the view `counts`. They include the balancer's own responses, such as 503. */
 	readonly Counts?: TrafficCounts;
+	/** Set in the view `counts` while the route waits for a reload of HAProxy. */
+	readonly IsLoading?: boolean;
 	/** Only in the other views, and only if the route has had traffic. */
 	readonly History?: TrafficHistory;
 }

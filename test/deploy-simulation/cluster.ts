@@ -33,6 +33,8 @@ export class ClusterModel {
 	readonly #maintenance = new Map<ContainerModel, string>();
 	#gates = new GateIndex([]);
 	#turn = 0;
+	/** The balancers report nothing during these periods. */
+	silence = (_nowMs: number) => false;
 
 	constructor(dockers: readonly DockerModel[], clock: Clock) {
 		this.dockers = dockers;
@@ -135,6 +137,7 @@ export class ClusterModel {
 
 	/** All visitors enter at the first balancer. Each balancer probes only its own containers. */
 	#report(token: string | undefined): TrafficReport {
+		if (this.silence(this.#clock.monotonicMs())) return { Balancers: [], Silent: ["m1"] };
 		const [routed, inRotation] = [this.#routed(), this.#inRotation().map(({ key }) => key)];
 
 		const Balancers = this.dockers.map(({ node }, at) => {

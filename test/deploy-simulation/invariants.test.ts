@@ -193,3 +193,54 @@ test("a database goes back to its older image only if it is named", async () => 
 	await world.deploy(version, { isRollback: true, services: ["db"] });
 	expect(databaseVersion()).toBe(1);
 });
+
+test("a renamed database never runs next to its predecessor", async () => {
+	const world = await runningWorld({ hasDatabase: true });
+	const version: Version = { ...first, isDatabaseRenamed: true };
+
+	expect(await world.deploy(version)).toMatchObject({
+		Outcome: "refused",
+		Text: expect.stringContaining("-remove-orphans"),
+	});
+	expect((await world.deploy(version, { removesOrphans: true }))?.Outcome).toBe("deployed");
+	expect([world.dockers[0]?.all.map(({ name }) => name), world.dataRisks]).toEqual([
+		["shop-web-1", "shop-postgres-1"],
+		[],
+	]);
+});
+
+test.each([{}, { hasUploads: true }, { hasNginx: true }])(
+	"silent balancers let no bad version of %j pass",
+	async (shape) => {
+		for (const behaviour of ["400", "hangs"] as const) {
+			for (const [fromMs, lengthMs] of [
+				[0, 20_000],
+				[0, 1e9],
+				[500, 20_000],
+				[500, 1e9],
+				[3_000, 8_000],
+				[3_000, 1e9],
+			] as const) {
+				const world = await runningWorld(shape);
+				const startMs = world.clock.monotonicMs() + fromMs;
+				world.cluster.silence = (nowMs) => nowMs >= startMs && nowMs < startMs + lengthMs;
+
+				const report = await world.deploy({ number: 2, behaviour });
+				expect([report?.Outcome === "deployed", world.versions()], world.lines.join("\n")).toEqual([false, [1]]);
+			}
+		}
+	},
+);
+
+test("a good version is deployed although the balancers miss questions", async () => {
+	const world = await runningWorld({ hasUploads: true });
+	world.cluster.silence = (nowMs) => nowMs % 3_000 < 1_000;
+	expect((await world.deploy({ number: 2, behaviour: "good" }))?.Outcome).toBe("deployed");
+});
+
+test("the rollback of a worker does not release the requests that wait for the application", async () => {
+	const world = await runningWorld({ hasNginx: true, hasWorker: true, hasUploads: true });
+	world.sendVisitors(10);
+	expect((await world.deploy({ number: 2, behaviour: "400" }))?.Outcome).toBe("rolled-back");
+	expect(failedVisits(world)).toBe(0);
+});

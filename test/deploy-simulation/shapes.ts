@@ -24,6 +24,7 @@ export interface Version {
 	readonly behaviour: Behaviour;
 	readonly database?: Behaviour;
 	readonly isRenamed?: boolean;
+	readonly isDatabaseRenamed?: boolean;
 	readonly directory?: string;
 }
 
@@ -50,10 +51,11 @@ export function describeProject(shape: Shape, version: Version) {
 	};
 
 	const { number, behaviour, database, isRenamed, directory = "/srv/shop" } = version;
+	const databaseName = version.isDatabaseRenamed ? "postgres" : "db";
 	const routed = { SERVICE_80_ROUTE: route };
 	const depends_on = {
 		...(shape.hasMigration && { migrate: { condition: "service_completed_successfully" } }),
-		...(shape.hasDatabase && { db: { condition: "service_started" } }),
+		...(shape.hasDatabase && { [databaseName]: { condition: "service_started" } }),
 	};
 	const web = {
 		...image("web", number, behaviour),
@@ -66,7 +68,8 @@ export function describeProject(shape: Shape, version: Version) {
 
 	const services: Record<string, Definition> = { [isRenamed ? "site" : "web"]: web };
 	if (shape.hasMigration) services["migrate"] = image("job", number);
-	if (shape.hasWorker) services["worker"] = { ...image("worker", number), depends_on };
+	if (shape.hasWorker) services["worker"] = { ...image("worker", number), depends_on: { ...depends_on } };
+	if (shape.hasWorker && shape.hasNginx) Object.assign(depends_on, { worker: { condition: "service_started" } });
 	if (shape.hasNginx)
 		services["front"] = {
 			...image("nginx", 1),
@@ -74,7 +77,7 @@ export function describeProject(shape: Shape, version: Version) {
 			depends_on: { web: { condition: "service_started" } },
 		};
 	if (shape.hasDatabase)
-		services["db"] = {
+		services[databaseName] = {
 			...image("database", database === undefined ? 1 : number, database),
 			volumes: [{ type: "bind", source: `${directory}/db`, target: "/data" }],
 		};

@@ -128,6 +128,7 @@ it(
 		dockerfile("two");
 		await shop.deploy("-build");
 		await visitors.get("two");
+		expect(await shop.deploy("-build")).toContain("Everything is up to date");
 
 		expect(await shop.rollBack()).toContain("still names the newer images");
 		await visitors.get("one");
@@ -323,7 +324,11 @@ longIt(
 		expect(await shop.deploy()).toMatch(/no service for proxy-web-2.*takes over from front/s);
 		await visitors.get("three");
 		await shop.deploy("-remove-orphans");
-		expect(await shop.containers()).toEqual([expect.stringContaining("proxy-site-1")]);
+
+		shop.write({ last: shop.web("four", { update: { order: "stop-first" } }) });
+		expect(await shop.deploy()).toContain("takes over from site");
+		await visitors.get("four");
+		expect(await shop.containers()).toEqual([expect.stringContaining("proxy-last-1")]);
 		expect(await visitors.failures()).toEqual([]);
 	},
 	timeoutMs,

@@ -60,7 +60,7 @@ export class Deployment {
 		const ignored = this.#sequence.begun.find(({ ignoredFailure }) => ignoredFailure)?.ignoredFailure;
 
 		const { outages, doubts, gone } = await routes.findOutages(settleMs, this.#run);
-		for (const route of gone) output.warn(`no container serves ${route} any more`);
+		for (const route of gone) output.line(`Warning: no container serves ${route} any more`);
 		for (const { route, reason } of doubts)
 			output.warn(`${route} serves its visitors, but ${reason}, as before; name another path with ROUTE_PROBE`);
 
@@ -87,9 +87,9 @@ export class Deployment {
 
 		const culprits = begun.filter(({ target }) => error instanceof BadVersion && target.service.name === error.service);
 		const mustPause = culprits.some(({ target }) => target.service.failureAction === "pause");
-		routes.forgetTraffic();
+		routes.forgetNewVersion();
 		await this.#attempt(() =>
-			mustPause ? this.#recovery.pause(culprits) : this.#recovery.rollBack(this.#plan.targets),
+			mustPause ? this.#recovery.pause(culprits) : this.#recovery.rollBack(this.#plan.targets, culprits),
 		);
 		await this.#attempt(() => this.#restoreRoutes());
 
@@ -162,6 +162,15 @@ export class Deployment {
 		return `${reason} Fix the cause, and run: ${command("deploy")}`;
 	}
 
+	async #reportFailedRequests(): Promise<void> {
+		const hasHeld = this.#sequence.begun.some((rollout) => rollout instanceof StopFirst);
+		const failed = hasHeld ? await this.#run.routes.countFailures() : 0;
+		if (failed > 0)
+			this.#run.output.warn(
+				`failed requests during this deployment: ${failed}; if they waited too long for a start, raise ROUTE_HOLD`,
+			);
+	}
+
 	/** Prints a failure instead of passing it on, because the remaining steps are still needed. */
 	async #attempt<Result>(step: () => Promise<Result>): Promise<Result | undefined> {
 		try {
@@ -182,6 +191,8 @@ export class Deployment {
 		await journal
 			.finish(outcome, cause === undefined ? `${verb} ${change}` : `${verb}: ${cause}. Change: ${change}`)
 			.catch((error: unknown) => output.warn(`failed to record the result: ${errorMessage(error)}`));
+
+		await this.#attempt(() => this.#reportFailedRequests());
 
 		const needsOverview = outcome === "failed" || (outcome === "rolled-back" && changed.length > 1);
 		if (needsOverview) output.line("Current state:");

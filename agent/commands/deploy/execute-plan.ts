@@ -4,7 +4,8 @@ import type { Report } from "./output.ts";
 import { isAmong, listNames } from "./plan/container.ts";
 import type { Session } from "./session.ts";
 import { readBaseline } from "./steps/baseline.ts";
-import { refuseUnsafePlan, requireBalancers, requireStandby } from "./steps/refusals.ts";
+import { refuseUnsafePlan, requireStandby } from "./steps/refusals.ts";
+import { readCompleteReport } from "./steps/reports.ts";
 import { ProjectRoutes } from "./steps/routes.ts";
 import type { Plan } from "./steps/sequence.ts";
 
@@ -16,7 +17,7 @@ export async function executePlan(plan: Plan, session: Session): Promise<{ repor
 	const orphans = plan.orphans.flatMap(({ containers }) => containers);
 
 	await refuseUnsafePlan(targets, session);
-	if (changes.some(({ hasRoute }) => hasRoute)) await requireBalancers(hosts[0], session);
+	if (changes.some(({ hasRoute }) => hasRoute)) await readCompleteReport(hosts[0].agent, [project.name], session);
 	const hasWork = changes.length + orphans.length > 0;
 	if (choices.isDryRun) return { report: printPlan(plan, hasWork, session), isCommitted: false };
 
@@ -27,8 +28,6 @@ export async function executePlan(plan: Plan, session: Session): Promise<{ repor
 
 	const replaced = changes.flatMap(({ obsolete }) => obsolete);
 	const routes = new ProjectRoutes(hosts, baseline, replaced, orphans);
-	if (baseline.members.all.length > 0 && baseline.routes.size === 0 && unproven.length === 0)
-		output.warn("no balancer reports on the project's routes, so they are not judged");
 
 	if (!hasWork) {
 		const report = printPlan(plan, false, session);

@@ -13,6 +13,7 @@ import { watchInterruption } from "./interruption.ts";
 import { Output } from "./output.ts";
 import type { Project } from "./plan/project.ts";
 import { listReleases, rollBackProject } from "./roll-back-project.ts";
+import { readSecretFiles } from "./secret-files.ts";
 import type { Choices, Session } from "./session.ts";
 import { Journal } from "./steps/journal.ts";
 
@@ -82,6 +83,7 @@ async function readProject(options: DeployOptions, { output }: Context): Promise
 		for (const { environment } of [definition, ...pre_stop, ...post_start]) output.redactor.add(environment);
 	}
 
+	output.redactor.add(readSecretFiles(project));
 	output.redactor.showNamesOf(project);
 	for (const warning of warnings) output.warn(warning);
 

@@ -50,7 +50,15 @@ const history = objectOf(
 );
 
 export const routeTrafficBody = objectOf(
-	{ Address: text, Project: text, Service: text, Instances: listOf(instance), Counts: counts, History: history },
+	{
+		Address: text,
+		Project: text,
+		Service: text,
+		Instances: listOf(instance),
+		Counts: counts,
+		IsLoading: boolean,
+		History: history,
+	},
 	lenient,
 );
 
@@ -76,6 +84,7 @@ export function routeTrafficOf(given: ReturnType<typeof routeTrafficBody>): Rout
 		Service: short(given.Service),
 		...(Instances && { Instances }),
 		...(given.Counts && { Counts: { ...noCounts, ...given.Counts } }),
+		...(given.IsLoading && { IsLoading: true }),
 		...(given.History && { History: historyOf(given.History) }),
 	};
 }

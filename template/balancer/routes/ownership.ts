@@ -82,10 +82,13 @@ export function claimsOfOwner(claims: readonly Claim[], owner: string | undefine
 /** Returns the claims that may take a route which still holds requests, because an update seems to have renamed its service. */
 function successors(claims: readonly Claim[], route: Route | undefined, nowMs: number): readonly Claim[] {
 	if (route === undefined) return [];
-	const { instances, routers, rivals } = departureOf(route, claims);
+	const { instances, routers, groups, rivals } = departureOf(route, claims);
 
 	const renamed = claims.filter(
-		(claim) => instances.includes(instanceName(claim.instance)) || routers.includes(routerIdentity(claim) ?? ""),
+		(claim) =>
+			instances.includes(instanceName(claim.instance)) ||
+			routers.includes(routerIdentity(claim) ?? "") ||
+			groups.includes(claim.instance.Gate?.Group ?? ""),
 	);
 	if (renamed.length > 0 || nowMs < newcomerTakesOverAtMs(route, nowMs)) return renamed;
 	return claims.filter(({ instance }) => !rivals.includes(instance.Name));
@@ -102,6 +105,7 @@ export function departureOf(route: Route, waiting: readonly Claim[]): Departure 
 	return {
 		instances: route.claims.map(({ instance }) => instanceName(instance)),
 		routers: route.claims.flatMap((claim) => routerIdentity(claim) ?? []),
+		groups: route.claims.flatMap(({ instance }) => instance.Gate?.Group ?? []),
 		rivals: [...new Set(waiting.map(({ instance }) => instance.Name))],
 	};
 }

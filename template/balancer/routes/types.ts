@@ -49,6 +49,8 @@ export interface Departure {
 	readonly rivals: readonly string[];
 	/** The `routerIdentity` of each instance that had labels of Traefik. */
 	readonly routers: readonly string[];
+	/** The group of each instance that `disco deploy` was replacing. */
+	readonly groups: readonly string[];
 }
 
 /** An address with the instances that serve it. */

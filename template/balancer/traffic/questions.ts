@@ -63,7 +63,8 @@ export async function answerTraffic(
 		const probeOf = (claim: Claim) =>
 			token === undefined ? undefined : traffic.requestedProbes.stateOf(token, route, claim);
 		const Instances = instanceCounts(watch, previous, reachability, probeOf);
-		return { ...identify(route), Instances, Counts: watch.meter.total.total.counts };
+		const IsLoading = !traffic.isLoaded(watch.served);
+		return { ...identify(route), Instances, Counts: watch.meter.total.total.counts, ...(IsLoading && { IsLoading }) };
 	});
 }
 

@@ -132,6 +132,11 @@ export class TrafficWatch {
 		if (watch.dueMs < this.#sleep.untilMs) this.#sleep.ended.abort();
 	}
 
+	/** Returns whether the running HAProxy has the route's current rules. */
+	isLoaded({ route, backend }: RouteWatch["served"]): boolean {
+		return this.#dependencies.driver?.loadedBackend(route.number) === backend.name;
+	}
+
 	/** Reads the counters of a route now. Returns undefined if they are unknown. */
 	async read({ number }: Route): Promise<RouteWatch | undefined> {
 		const backend = this.#dependencies.driver?.loadedBackend(number);

@@ -34,7 +34,8 @@ export class DockerCli {
 	): Promise<{ stdout: string; stderr: string }> {
 		const cancelSignal = AbortSignal.any([this.#lost.signal, ...(signal ? [signal] : [])]);
 		const child = execa("docker", args, {
-			env: { ...this.#env, COMPOSE_REMOVE_ORPHANS: "false" },
+			// The default attestation has the time of the build, so an unchanged image would get a new ID.
+			env: { BUILDX_NO_DEFAULT_ATTESTATIONS: "1", ...this.#env, COMPOSE_REMOVE_ORPHANS: "false" },
 			extendEnv: false,
 			...(input === undefined ? { stdin: "ignore" } : { input }),
 			detached: true,

@@ -1,6 +1,6 @@
 import { type Container, type Image, type Instance, instancesOf, serviceName } from "./container.ts";
 import { sharesMount } from "./mounts.ts";
-import type { Project, Service } from "./project.ts";
+import { findDependents, type Project, type Service } from "./project.ts";
 
 interface Observed {
 	readonly containers: readonly Container[];
@@ -15,24 +15,32 @@ interface Observed {
  * although they have data, because a database cannot read the files of its next version.
  */
 export function findApplication(
-	{ all }: Project,
+	project: Project,
 	{ containers, instances, proxies, images }: Observed,
 ): ReadonlySet<string> {
+	const { all } = project;
 	const containersOf = ({ name }: Service) => containers.filter((container) => serviceName(container) === name);
 	const dependsOn = ({ definition }: Service, { name }: Service) => definition.depends_on?.[name] !== undefined;
 	const routed = all.filter((service) => instancesOf(containersOf(service), instances).some(({ isHttp }) => isHttp));
 
-	// A database also has a routed service in front of it, so one of three signs must show that this is not one.
+	const routedProxies = routed.filter(({ name }) => proxies.has(name));
+
+	// A database also has a routed service in front of it, so other signs must show that this is not one.
 	const isBehindProxy = (service: Service) => {
-		const fronts = routed.filter((front) => dependsOn(front, service));
+		const fronts = routed.filter((front) => dependsOn(front, service)).flatMap(containersOf);
+		if (containersOf(service).some((own) => fronts.some((front) => sharesMount(own, front)))) return true;
+
 		const needsServices = all.some((other) => !other.isJob && dependsOn(service, other));
-		const sharesFiles = containersOf(service).some((own) =>
-			fronts.flatMap(containersOf).some((front) => sharesMount(own, front)),
-		);
+		if (needsServices && routedProxies.some((proxy) => dependsOn(proxy, service))) return true;
 
 		const hasDataVolume = Object.keys(images.get(service.image)?.Config?.Volumes ?? {}).length > 0;
-		const servesOnlyProxies = all.every((other) => !dependsOn(other, service) || proxies.has(other.name));
-		return fronts.length > 0 && (needsServices || sharesFiles || (servesOnlyProxies && !hasDataVolume));
+		const dependents = findDependents(project, service.name);
+		const servesOnlyProxies = dependents.every(({ name }) => proxies.has(name));
+		return (
+			!hasDataVolume &&
+			routedProxies.some((proxy) => dependents.includes(proxy)) &&
+			(needsServices || servesOnlyProxies)
+		);
 	};
 
 	const names = new Set([...routed, ...all.filter(isBehindProxy)].map(({ image }) => image));

@@ -1,5 +1,6 @@
 export interface ContainerConfig {
 	readonly Env?: readonly string[] | null;
+	readonly Cmd?: readonly string[] | null;
 	readonly Labels?: Readonly<Record<string, string>> | null;
 	readonly Volumes?: Readonly<Record<string, unknown>> | null;
 }

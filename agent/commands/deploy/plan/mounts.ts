@@ -57,6 +57,16 @@ export function sharesMount(writer: Container, other: Container): boolean {
 	return other.Mounts.some((mount) => sources.includes(mountSource(mount)));
 }
 
+/** Returns a directory or volume to which both the new version and this container write. */
+export function findSharedData({ service }: Versions, container: Container): string | undefined {
+	const writable = (service.definition.volumes ?? []).filter(({ read_only }) => !read_only);
+	const sources = writable.flatMap(({ target }) => service.sources.get(target) ?? []).map(withoutFinalSlash);
+
+	// Docker's socket and the like are mounted by unrelated services.
+	const mounted = container.Mounts.filter(isWritable).map((mount) => givenSource(container, mount));
+	return mounted.find((source) => sources.includes(source) && !source.endsWith(".sock"));
+}
+
 /** Describes each path at which the new version would no longer find the data of the previous one. */
 export function findMovedData(versions: Versions): readonly string[] {
 	const moves = versions.containers.flatMap((container) =>
@@ -70,7 +80,9 @@ export function findMovedData(versions: Versions): readonly string[] {
 }
 
 /** Returns the paths that only one of the versions mounts, or that get another source. */
-export function changedMounts({ service, containers: [before] }: Versions): readonly string[] {
+export function changedMounts(versions: Versions): readonly string[] {
+	const { service, containers } = versions;
+	const [before] = containers;
 	if (before === undefined) return [];
 	const declared = (service.definition.volumes ?? []).filter(({ type }) => type === "bind" || type === "volume");
 
@@ -79,7 +91,16 @@ export function changedMounts({ service, containers: [before] }: Versions): read
 		if (mount === undefined || mount.RW === read_only) return true;
 		return Boolean(source) && ![givenSource(before, mount), mount.Source].includes(service.sources.get(target));
 	});
-	return differing.map(({ target }) => target);
+
+	const kept = [
+		...(service.definition.volumes ?? []).map(({ target }) => plainPath(target)),
+		...anonymousVolumes(versions),
+	];
+	const isBorrowed = service.definition.volumes_from !== undefined;
+	const dropped = before.Mounts.filter(
+		(mount) => isWritable(mount) && !isBorrowed && !kept.includes(mount.Destination),
+	);
+	return [...differing.map(({ target }) => target), ...dropped.map(({ Destination }) => `${Destination} (removed)`)];
 }
 
 /** Returns the volume's name, or the path as Compose gave it, because Docker Desktop reports another one. */

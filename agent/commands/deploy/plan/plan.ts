@@ -7,16 +7,15 @@ import {
 	type Image,
 	type Instance,
 	instancesOf,
-	isAmong,
 	isRunning,
 	serviceName,
 	shortId,
 } from "./container.ts";
-import { declaresRoute } from "./labels.ts";
+import { claimsRouteOf, declaresRoute } from "./labels.ts";
 import { findMovedData, writablePaths } from "./mounts.ts";
 import { overlapObstacle } from "./overlap.ts";
 import type { Project, Service } from "./project.ts";
-import { findPredecessors } from "./renames.ts";
+import { assignOrphans, findRivalWriter } from "./renames.ts";
 
 /** The state of the project on one host. */
 export interface HostState {
@@ -63,21 +62,35 @@ export interface Update {
 	readonly isDatabaseUpgrade: boolean;
 	/** Describes the writable mounts that would get another source. */
 	readonly movedData: readonly string[];
+	/** Describes data that a new service would share with an orphan that keeps running. */
+	readonly rivalWriter: string | undefined;
 }
 
 /** Returns an update for each selected service, in the project's order. Pure. */
 export function planHost(project: Project, host: HostState): readonly Update[] {
 	const application = findApplication(project, host);
 
+	const own = ({ name }: Service) => host.containers.filter((container) => serviceName(container) === name);
+
+	const isNew = (service: Service) => own(service).length === 0 || `${service.name}@${host.node}` in host.pending;
+	const added = project.services
+		.filter((service) => isNew(service) && !service.isJob && service.replicas > 0)
+		.map((service) => ({ service, image: host.images.get(service.image), containers: own(service) }));
+	const successors = assignOrphans(added, host.orphans, host.removesOrphans);
+	const remaining = host.orphans.filter((orphan) => !successors.has(orphan));
+
 	const updates: Update[] = [];
 	for (const service of project.services) {
 		const restartsIt = ({ service: other, action }: Update) =>
 			service.definition.depends_on?.[other.name]?.restart === true && isReplacement(action);
-		const taken = updates.flatMap(({ containers }) => containers);
-		const orphans = host.orphans.filter((orphan) => !isAmong(taken, orphan));
+		const versions = added.find((each) => each.service === service);
 
-		const traits = { mustRestart: updates.some(restartsIt), isApplication: application.has(service.name) };
-		updates.push(planService(service, project, { ...host, orphans }, traits));
+		const update = planService(service, project, host, {
+			mustRestart: updates.some(restartsIt),
+			isApplication: application.has(service.name),
+			renamed: host.orphans.filter((orphan) => successors.get(orphan) === service.name),
+		});
+		updates.push({ ...update, rivalWriter: versions && findRivalWriter(versions, remaining) });
 	}
 
 	// A job also runs before each change of a service that waits for it.
@@ -98,23 +111,24 @@ export function rollbackObstacle({ service, dataPath, isDatabaseUpgrade }: Updat
 	return `the new version may have migrated the data in ${dataPath} (failure_action: rollback overrides this)`;
 }
 
+interface Traits {
+	readonly mustRestart: boolean;
+	readonly isApplication: boolean;
+	/** The orphans that it replaces. */
+	readonly renamed: readonly Container[];
+}
+
 function planService(
 	service: Service,
 	project: Project,
 	host: HostState,
-	{ mustRestart, isApplication }: Readonly<Record<"mustRestart" | "isApplication", boolean>>,
-): Update {
+	{ mustRestart, isApplication, renamed }: Traits,
+): Omit<Update, "rivalWriter"> {
 	const key = `${service.name}@${host.node}`;
 	const image = host.images.get(service.image);
 	const recorded = host.pending[key];
 
 	const own = host.containers.filter((container) => serviceName(container) === service.name);
-	const mayBeRenamed = (own.length === 0 || recorded !== undefined) && !service.isJob && service.replicas > 0;
-	const renamed = findPredecessors(
-		{ service, image, containers: own },
-		mayBeRenamed ? host.orphans : [],
-		host.removesOrphans,
-	);
 	const containers = [...renamed, ...own];
 
 	const outdated = [...renamed, ...own.filter(({ Name }) => mustRestart || host.outdated.has(Name))];
@@ -124,7 +138,8 @@ function planService(
 	const versions = { service, image, containers };
 	const instances = instancesOf(containers, host.instances);
 	const hadRoute = instances.some((each) => each.hasRoute);
-	const hasRoute = hadRoute || declaresRoute(versions);
+	const passingOn = [...own, ...renamed.filter((orphan) => claimsRouteOf(versions, orphan))];
+	const hasRoute = instancesOf(passingOn, instances).some((each) => each.hasRoute) || declaresRoute(versions);
 
 	const isJob = (container: Container) =>
 		project.all.some((each) => each.isJob && each.name === serviceName(container));

@@ -32,8 +32,8 @@ export function findProbeObstacle(
 	if (State === "fails" && Status === undefined) return { kind: "silent", text: Text };
 
 	const text = before?.Status === undefined ? Text : `${Text} (before the deployment: ${before.Status})`;
-	if (before === undefined || before.State === "fails")
-		return State === "fails" ? { kind: "starting", text } : undefined;
+	if (State === "fails" && (before === undefined || before.State === "fails")) return { kind: "starting", text };
+	if (before === undefined) return undefined;
 
 	// An API may have no front page, but 400 says that it rejects the request itself, for example because of its host.
 	const isWorse = ranks[State] < ranks[before.State] || (Status === badRequest && before.Status !== badRequest);

@@ -17,6 +17,7 @@ type FileReferences = readonly { readonly source: string; readonly target?: stri
 export interface Definition {
 	readonly image?: string;
 	readonly build?: { readonly args?: Variables };
+	readonly command?: readonly string[] | null;
 	readonly pull_policy?: string;
 	readonly provider?: unknown;
 	readonly scale?: number;
@@ -65,11 +66,14 @@ export interface Project {
 	readonly services: readonly Service[];
 	/** These and the other active services, in the same kind of order. */
 	readonly all: readonly Service[];
+	/** The paths of the secrets that come from files, by their names. */
+	readonly secretFiles: ReadonlyMap<string, string>;
 }
 
 interface Config {
 	readonly name: string;
 	readonly services?: Readonly<Record<string, Definition>>;
+	readonly secrets?: Readonly<Record<string, { readonly file?: string }>>;
 	readonly volumes?: Readonly<Record<string, { readonly name?: string } | null>>;
 }
 
@@ -101,7 +105,11 @@ export function parseProject(json: string, wholeJson = "{}"): Project {
 	for (const name of definitions.keys()) visit(name);
 
 	const all = [...ordered.values()];
-	return { name: config.name, services: all.filter(({ name }) => names.includes(name)), all };
+	const secrets = Object.entries(selected.secrets ?? {});
+	const secretFiles = new Map(
+		secrets.flatMap(([name, { file }]) => (file === undefined ? [] : [[name, file] as const])),
+	);
+	return { name: config.name, services: all.filter(({ name }) => names.includes(name)), all, secretFiles };
 }
 
 /** Returns the services that depend on this one, also through others, in the project's order. */

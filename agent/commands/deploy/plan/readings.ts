@@ -81,7 +81,8 @@ export function balancersWithout(report: TrafficReport, node: string, id: string
 
 	const lacking = report.Balancers.filter(({ Routes }) => {
 		const served = Routes.flatMap(({ Instances = [] }) => (Instances.some(isLoaded) ? Instances.filter(isOwn) : []));
-		return served.length === 0 || !served.every(isLoaded);
+		const isLoading = Routes.some(({ IsLoading, Instances }) => IsLoading && Instances?.some(isOwn));
+		return isLoading || served.length === 0 || !served.every(isLoaded);
 	});
 	return [...lacking.map(({ Node }) => Node), ...report.Silent];
 }

@@ -1,5 +1,6 @@
 /** The record of the images that a project has run. It has no variables. Pure. */
 import { fieldsOf, parseObject } from "../../../../lib/deployments.ts";
+import { imageBaseName } from "./renames.ts";
 
 const releasesMax = 3;
 export const keptRepository = "disco-release";
@@ -47,7 +48,7 @@ export function formatReleases(releases: readonly Release[]): string {
  * registrator names services after their images.
  */
 export function keptName(project: string, { Name, Id }: ReleasedImage): string {
-	const baseName = /([a-z0-9][a-z0-9._-]*)(?::[^/]*)?$/.exec(Name.replace(/@.*/, ""))?.[1] ?? "image";
+	const baseName = imageBaseName(Name) ?? "image";
 	return `${keptRepository}/${baseName}:${`${Id.replace(/^sha256:/, "").slice(0, 12)}.${project}`.slice(0, 128)}`;
 }
 

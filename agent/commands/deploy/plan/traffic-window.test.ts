@@ -38,6 +38,12 @@ it.each<[string, TrafficCounts, (second: number) => TrafficCounts, RegExp]>([
 		(at) => responses(Math.floor(at / 10), { ServerErrors: Math.floor(at / 10) }),
 		/5xx/,
 	],
+	[
+		"one page of three fails on a quiet site",
+		responses(8),
+		(at) => responses(at, { ServerErrors: Math.floor(at / 3) }),
+		/5xx/,
+	],
 	["one error on a quiet site", responses(3), () => responses(1, { ServerErrors: 1 }), /passes/],
 	["most requests are refused", usual, (at) => responses(20 * at, { ClientErrors: 15 * at }), /4xx/],
 	[

@@ -62,16 +62,25 @@ export class TrafficWindow {
 		const hasBacklog = unanswered >= overdueMin + usual.Waiting && unanswered > counts.Requests / 2;
 		if ((isMute || hasBacklog) && watchedMs < 2 * this.#overdueMs + monitorMs) return true;
 
-		const hasMoreFailures = failedShare(counts) > failedShare(usual) + 0.1;
-		return (hasMoreFailures || this.#suspicion !== undefined) && watchedMs < extensionMax * monitorMs;
+		return (this.hasMoreFailures || this.#suspicion !== undefined) && watchedMs < extensionMax * monitorMs;
 	}
 
 	/** Judges a quiet route at the end of the watch, when no additional requests can be awaited. */
 	conclude(): string | undefined {
 		const { counts, usual } = this;
-		const failsMost = failedRequests(counts) >= 2 && failedShare(counts) > 0.5 && failedShare(usual) <= 0.25;
+		const [failed, now, before] = [failedRequests(counts), failedShare(counts), failedShare(usual)];
+
+		// A quiet site never has enough requests for a statistical test.
+		const failsMost = failed >= 2 && now > 0.5 && before <= 0.25;
+		const failsOften = failed >= 3 && now >= 0.2 && finishedRequests(usual) > 0 && before <= now / 4;
+
 		const isPastBurst = this.#toleratesBurst && this.#hasRecovered();
-		return failsMost && !isPastBurst ? this.#describeErrors(counts) : undefined;
+		return (failsMost || failsOften) && !isPastBurst ? this.#describeErrors(counts) : undefined;
+	}
+
+	/** Whether more requests have failed than usual, although that may be chance. */
+	get hasMoreFailures(): boolean {
+		return failedShare(this.counts) > 2 * failedShare(this.usual) + 0.02;
 	}
 
 	#hasRecovered(): boolean {
@@ -100,7 +109,7 @@ export class TrafficWindow {
 	}
 
 	#findRefusals(counts: TrafficCounts): string | undefined {
-		const isKnown = finishedRequests(this.usual) >= refusalsMin && refusedShare(this.usual) < 0.25;
+		const isKnown = finishedRequests(this.usual) >= failuresMin && refusedShare(this.usual) < 0.25;
 		if (!isKnown || counts.ClientErrors < refusalsMin || refusedShare(counts) <= 0.5) return undefined;
 
 		const comparison = this.#compare(({ ClientErrors }) => ClientErrors);

@@ -1,16 +1,20 @@
 import type { InstanceProbe, TrafficCounts, TrafficReport } from "../../../../lib/api/index.ts";
 import { groupBy } from "../../../../lib/group-by.ts";
 import { unansweredRequests } from "../../../../lib/traffic/index.ts";
+import type { DeployAgent } from "../adapters/agent.ts";
 import type { Host } from "../adapters/hosts.ts";
 import { type Context, polls } from "../context.ts";
 import { type Container, isAmong } from "../plan/container.ts";
 import { bestProbe } from "../plan/probes.ts";
-import { countsBetween, type Reading, recentCounts, routeCounters } from "../plan/readings.ts";
+import { countsBetween, listReadings, type Reading, recentCounts, routeCounters } from "../plan/readings.ts";
 import { type Member, Members } from "./members.ts";
 import { Prober } from "./prober.ts";
+import { describeSilence, silenceError, silenceMsMax } from "./reports.ts";
 
 /** A probe waits ten seconds for its response. */
 export const probeMsMax = 13_000;
+/** An instance that no balancer has after this time was refused. */
+const registrationMs = 5_000;
 
 /** The state of a route before the deployment. */
 export interface RouteBaseline {
@@ -32,16 +36,6 @@ export interface Baseline {
 
 type Probed = Reading & { readonly container: Container };
 
-/** A balancer does not probe an instance whose check fails, and sends it no visitors. */
-export function withFailingCheck(reading: Reading, { instance }: Member): Reading {
-	if (instance.failingCheck === undefined && !instance.isStarting) return reading;
-	if (instance.failingCheck === undefined && reading.Probe?.State !== "pending") return reading;
-	return {
-		...reading,
-		Probe: { State: "fails", Text: instance.failingCheck ? "a check fails" : "it is still starting" },
-	};
-}
-
 /** Probes all routes of the project, and reads their recent requests. `unproven` are the containers of an unfinished run. */
 export async function readBaseline(
 	hosts: readonly [Host, ...Host[]],
@@ -50,21 +44,17 @@ export async function readBaseline(
 ): Promise<Baseline> {
 	const [{ agent }] = hosts;
 	const members = await Members.read(hosts);
-	const prober = new Prober(agent, context.clock);
 	context.output.waiting("probing the routes");
 
-	let report: TrafficReport = { Balancers: [], Silent: [] };
-	let probed: readonly Probed[] = [];
-	for await (const elapsedMs of polls(context)) {
-		const found = await prober.read(members.services, (reading) => members.find(reading) !== undefined);
-		report = found.report;
-		probed = found.readings.flatMap((reading) => {
-			const member = members.find(reading);
-			const isProven = member !== undefined && !isAmong(unproven, member.container);
-			return isProven ? { ...withFailingCheck(reading, member), container: member.container } : [];
-		});
-		if (elapsedMs > probeMsMax || probed.every(({ Probe }) => Probe?.State !== "pending")) break;
-	}
+	// A failure lowers the bar for the new version, so it has to show twice.
+	let { report, probed } = await probeOnce(agent, members, unproven, context);
+	const failed = probed.filter((reading) => reading.Probe?.State === "fails" && !members.isCritical(reading));
+	if (failed.length > 0) ({ report, probed } = await probeOnce(agent, members, unproven, context));
+
+	for (const { container, where } of findUnserved(members, listReadings(report)))
+		context.output.warn(
+			`no balancer serves a route of ${container.Name}${where}, so it is not judged; see disco routes`,
+		);
 
 	const recent = probed.length === 0 ? report : await agent.recentTraffic(members.services);
 	const routes = new Map<string, RouteBaseline>();
@@ -78,6 +68,35 @@ export async function readBaseline(
 		});
 	}
 	return { routes, report, members };
+}
+
+/** Fails unless every balancer reports, because an unknown baseline would let any version pass. */
+async function probeOnce(agent: DeployAgent, members: Members, unproven: readonly Container[], context: Context) {
+	const prober = new Prober(agent, context.clock);
+	let report: TrafficReport = { Balancers: [], Silent: [] };
+	let probed: readonly Probed[] = [];
+	if (members.all.length === 0) return { report, probed };
+
+	for await (const elapsedMs of polls(context)) {
+		const isMember = (reading: Reading) => members.find(reading) !== undefined;
+		const found = await prober.read(members.services, isMember, (reading) => !members.isCritical(reading));
+		report = found.report;
+		probed = found.readings.flatMap((reading) => {
+			const { container } = members.find(reading) as Member;
+			return isAmong(unproven, container) ? [] : { ...members.withChecks(reading), container };
+		});
+
+		const isPending = probed.some(({ Probe }) => Probe?.State === "pending");
+		const silence = describeSilence(report) ?? (isPending ? "a balancer does not finish its probes" : undefined);
+		if (silence !== undefined && elapsedMs > silenceMsMax) throw silenceError(silence);
+		if (silence === undefined && (findUnserved(members, found.readings).length === 0 || elapsedMs > registrationMs))
+			break;
+	}
+	return { report, probed };
+}
+
+function findUnserved(members: Members, readings: readonly Reading[]): readonly Member[] {
+	return members.all.filter((member) => !readings.some((reading) => members.find(reading) === member));
 }
 
 /** The history has neither the slowest response nor the waiting requests, so these come from the present counts. */

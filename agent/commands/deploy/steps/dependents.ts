@@ -22,7 +22,6 @@ export class Dependents {
 	readonly #target: Target;
 	/** The addresses that the dependents have last looked up. */
 	#known: string;
-	#held: readonly string[] = [];
 	#hasMoved = false;
 	/** The containers that were restarted since the last change of addresses. */
 	#restarted: readonly Container[] = [];
@@ -58,11 +57,10 @@ export class Dependents {
 		const { host } = this.#target;
 		const containers = await this.#read();
 		const instances = instancesOf(containers, await host.agent.instances()).filter(({ isHttp }) => isHttp);
-		if (instances.length === 0 || this.#held.length > 0) return;
+		if (instances.length === 0 || run.journal.held.has(this)) return;
 
 		const routed = containers.filter((container) => instancesOf([container], instances).length > 0);
-		this.#held = recordNames(this.#target, routed);
-		for (const name of this.#held) run.journal.held.add(name);
+		run.journal.held.set(this, recordNames(this.#target, routed));
 		await run.journal.save();
 
 		// Streams are not awaited, because they may not involve the service at all.
@@ -77,10 +75,7 @@ export class Dependents {
 
 	/** Returns whether the journal has changed, and needs to be saved. */
 	release({ journal }: Run): boolean {
-		const held = this.#held;
-		for (const name of held) journal.held.delete(name);
-		this.#held = [];
-		return held.length > 0;
+		return journal.held.delete(this);
 	}
 
 	/** Does some work. If that takes long, it releases the dependents as soon as they pass their probes. */
@@ -102,7 +97,7 @@ export class Dependents {
 
 	async #releaseEarly(run: Run): Promise<void> {
 		await pause(releaseMs, run.clock, run.signal);
-		if (this.#held.length === 0 || (await run.routes.awaitProbes(this.has, run, async () => false))) return;
+		if (!run.journal.held.has(this) || (await run.routes.awaitProbes(this.has, run, async () => false))) return;
 
 		this.release(run);
 		await run.journal.save();

@@ -17,8 +17,9 @@ export class Journal {
 	readonly author: string;
 	/** By `SERVICE@NODE`. */
 	readonly switches = new Map<string, Switch>();
-	/** These two have `NAME@NODE`. */
-	readonly held = new Set<string>();
+	/** `NAME@NODE` by the step that holds it, because several steps can hold the same proxy. */
+	readonly held = new Map<object, readonly string[]>();
+	/** `CONTAINER@NODE` */
 	readonly healthy = new Set<string>();
 	readonly #agent: DeployAgent;
 	readonly #project: string;
@@ -114,7 +115,7 @@ export class Journal {
 		return this.#writes.run(() => {
 			const gates: Gates = {
 				Switches: Object.fromEntries(this.switches),
-				Held: [...this.held],
+				Held: [...new Set([...this.held.values()].flat())],
 				Healthy: [...this.healthy],
 			};
 			const hasGates = this.switches.size + this.held.size + this.healthy.size > 0;

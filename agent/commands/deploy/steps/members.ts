@@ -35,6 +35,20 @@ export class Members {
 		return new Members((await Promise.all(onHosts)).flat());
 	}
 
+	/** Returns whether a balancer does not probe the instance, because a check fails. It sends it no visitors either. */
+	isCritical(reading: Reading): boolean {
+		const { failingCheck, isStarting } = this.find(reading)?.instance ?? {};
+		const isUsable = reading.InRotation || reading.StandsBy === true || reading.Probe?.State !== "pending";
+		return failingCheck !== undefined || (isStarting === true && !isUsable);
+	}
+
+	/** Returns the reading with a failed probe if the instance is critical. */
+	withChecks(reading: Reading): Reading {
+		return this.isCritical(reading)
+			? { ...reading, Probe: { State: "fails", Text: "it does not pass its checks" } }
+			: reading;
+	}
+
 	find({ Node, ID }: Reading): Member | undefined {
 		return this.all.find(({ host, instance }) => host.node === Node && instance.id === ID);
 	}

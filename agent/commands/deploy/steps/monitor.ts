@@ -80,6 +80,9 @@ export class Monitor {
 
 	/** Stops checking the containers that were started so far. */
 	forget(): void {
+		const { expected } = this.#run.routes;
+		for (const [route, [owner]] of expected)
+			if (owner !== undefined && isAmong(this.containers, owner)) expected.delete(route);
 		this.#candidates = [];
 	}
 
@@ -236,12 +239,17 @@ export class Monitor {
 		return candidates.map((candidate) => {
 			const instances = this.#routed(candidate.container);
 			const ids = instances.map(({ id }) => id);
-			const sight = { target, instances, report, baseline: routes.baseline, readyMs };
+			const { container, phase } = candidate;
+			const sight = { target, container, instances, baseline: routes.baseline, readyMs };
+			if (phase !== "starting")
+				return [
+					candidate,
+					findRotationObstacle({ ...sight, report, readings: readingsOf(report, target.host.node, ids) }),
+				];
 
-			const obstacle =
-				candidate.phase === "starting"
-					? findProbingObstacle({ ...sight, readings: probed.readings.filter(({ ID }) => ids.includes(ID)) })
-					: findRotationObstacle({ ...sight, readings: readingsOf(report, target.host.node, ids) });
+			const readings = probed.readings.filter(({ ID }) => ids.includes(ID));
+			const obstacle = findProbingObstacle({ ...sight, report: probed.report, readings });
+			if (obstacle === undefined) for (const { route } of readings) routes.expected.set(route, [container]);
 			return [candidate, obstacle];
 		});
 	}

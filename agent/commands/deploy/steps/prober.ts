@@ -2,6 +2,7 @@ import type { InstanceProbe, TrafficReport } from "../../../../lib/api/index.ts"
 import type { Clock } from "../../../../lib/env/index.ts";
 import type { DeployAgent } from "../adapters/agent.ts";
 import { listReadings, type Reading, readingKey } from "../plan/readings.ts";
+import { describeSilence } from "./reports.ts";
 
 /** An application gets at most this many probes from each balancer. */
 const roundMsMin = 400;
@@ -26,6 +27,7 @@ export class Prober {
 	async read(
 		services: readonly string[],
 		isWanted: (reading: Reading) => boolean,
+		isAwaited: (reading: Reading) => boolean = () => true,
 	): Promise<{ report: TrafficReport; readings: readonly Reading[] }> {
 		if (services.length === 0) return { report: { Balancers: [], Silent: [] }, readings: [] };
 
@@ -35,7 +37,8 @@ export class Prober {
 
 		const report = await this.#agent.traffic(services, this.#round.token);
 		const readings = listReadings(report).filter(isWanted);
-		this.#round.isOver = readings.every(({ Probe }) => Probe?.State !== "pending");
+		const isPending = readings.filter(isAwaited).some(({ Probe }) => Probe?.State === "pending");
+		this.#round.isOver = !isPending && describeSilence(report) === undefined;
 
 		return { report, readings: readings.map((reading) => this.#withLatestResult(reading)) };
 	}

@@ -1,9 +1,10 @@
 import type { TrafficReport } from "../../../../lib/api/index.ts";
 import { seconds } from "../output.ts";
-import type { Instance } from "../plan/container.ts";
+import type { Container, Instance } from "../plan/container.ts";
 import { findProbeObstacle } from "../plan/probes.ts";
 import { balancersWithout, type Reading } from "../plan/readings.ts";
 import { type Baseline, probeMsMax } from "./baseline.ts";
+import { describeSilence, silenceMsMax } from "./reports.ts";
 import { worseMs } from "./routes.ts";
 import type { Target } from "./target.ts";
 
@@ -11,6 +12,8 @@ import type { Target } from "./target.ts";
 export const routingMs = 20_000;
 /** In standby, no visitor waits, so a cold start may return errors for longer. */
 const worseInStandbyMs = 10_000;
+/** This leaves time for a second probe after one that has timed out. */
+const hangsMs = 11_000;
 /** A balancer tries a new instance within this time, unless it can do that only after the switch. */
 const untriedMs = 2_000;
 
@@ -33,6 +36,7 @@ export function timedObstacle(kind: string, limitMs: number, detail?: string): O
 /** The facts about the routed instances of one container. */
 export interface Sight {
 	readonly target: Target;
+	readonly container: Container;
 	readonly instances: readonly Instance[];
 	readonly report: TrafficReport;
 	readonly readings: readonly Reading[];
@@ -41,7 +45,13 @@ export interface Sight {
 }
 
 /** Returns why a container must not get visitors yet. */
-export function findProbingObstacle({ target, instances, readings, baseline, readyMs }: Sight): Obstacle | undefined {
+export function findProbingObstacle(sight: Sight): Obstacle | undefined {
+	const { target, container, instances, report, readings, baseline, readyMs } = sight;
+	if (instances.length === 0) return undefined;
+
+	const silence = describeSilence(report);
+	if (silence !== undefined)
+		return { kind: "unknown", text: `cannot be probed, because ${silence}`, limitMs: silenceMsMax };
 	if (instances.some(({ id }) => !readings.some(({ ID }) => ID === id)))
 		return timedObstacle(`is not used by the balancer on ${target.host.node}`, routingMs);
 
@@ -52,11 +62,16 @@ export function findProbingObstacle({ target, instances, readings, baseline, rea
 		const { kind, text } = obstacle;
 		if (kind === "silent" && /refused/.test(text)) return timedObstacle("does not listen", readyMs);
 
-		const quickMs = target.action === "start-first" ? worseInStandbyMs : worseMs;
-		const limitMs = { worse: Math.min(quickMs, readyMs), pending: Math.max(probeMsMax, readyMs) }[kind as string];
-		const detail = "If that is intended, name another path with ROUTE_PROBE.";
-		const described = { kind, text: `fails its probe for ${reading.route}: ${text}`, limitMs: limitMs ?? readyMs };
-		return kind === "worse" || kind === "starting" ? { ...described, detail } : described;
+		// A container that calls itself healthy is not starting any more.
+		const limits = {
+			pending: Math.max(probeMsMax, readyMs),
+			silent: container.State.Health === undefined ? readyMs : Math.min(readyMs, hangsMs),
+			starting: readyMs,
+			worse: Math.min(readyMs, target.action === "start-first" ? worseInStandbyMs : worseMs),
+		};
+		const advice =
+			kind === "worse" || kind === "starting" ? "; if that is intended, name another path with ROUTE_PROBE" : "";
+		return { kind, text: `fails its probe for ${reading.route}: ${text}${advice}`, limitMs: limits[kind] };
 	}
 
 	const unprobed = readings.filter(({ ID }) => !readings.some((other) => other.ID === ID && other.Probe !== undefined));

@@ -38,7 +38,7 @@ export class Recovery {
 		}
 	}
 
-	async rollBack(targets: readonly Target[]): Promise<void> {
+	async rollBack(targets: readonly Target[], culprits: readonly Rollout[]): Promise<void> {
 		const { journal, output } = this.#run;
 		await this.#switchBack(this.#begun);
 
@@ -47,7 +47,12 @@ export class Recovery {
 			rollout instanceof Start || (rollout instanceof StartFirst && rollout.target.dependents.length === 0);
 		const later = this.#begun.filter(canWait).reverse();
 
-		for (const rollout of [...this.#begun.filter((each) => !canWait(each)), ...later]) {
+		// Visitors wait for a failed stop first. The services before it have passed, unless they were not judged yet.
+		const mayGoFirst = (rollout: Rollout) =>
+			rollout instanceof StopFirst && !rollout.target.service.definition.network_mode?.includes(":");
+		const first = this.#begun.some(({ isUrgent }) => isUrgent) ? [] : culprits.filter(mayGoFirst).reverse();
+
+		for (const rollout of new Set([...first, ...this.#begun.filter((each) => !canWait(each)), ...later])) {
 			const { target } = rollout;
 			try {
 				const obstacle = await rollout.rollBack(this.#run);

@@ -1,6 +1,4 @@
 /** The checks that stop a deployment before its first change. */
-import type { Host } from "../adapters/hosts.ts";
-import { polls } from "../context.ts";
 import { deployError } from "../errors.ts";
 import { isAmong, isRunning } from "../plan/container.ts";
 import { isReplacement, rollbackObstacle } from "../plan/plan.ts";
@@ -8,9 +6,6 @@ import { listReadings } from "../plan/readings.ts";
 import type { Session } from "../session.ts";
 import type { Baseline } from "./baseline.ts";
 import type { Target } from "./target.ts";
-
-/** A new leader needs some seconds until all balancers have found it. */
-const balancersMs = 15_000;
 
 export async function refuseUnsafePlan(targets: readonly Target[], { choices }: Session): Promise<void> {
 	for (const target of targets) {
@@ -23,6 +18,11 @@ export async function refuseUnsafePlan(targets: readonly Target[], { choices }: 
 		if (movedData.length > 0 && !choices.allowsNewMounts)
 			throw deployError(
 				`${service.name}${where} would leave its data behind, because this moves ${movedData.join(", and ")}; deploy from the same directory as before, or accept that with -allow-new-mounts`,
+			);
+
+		if (target.rivalWriter !== undefined)
+			throw deployError(
+				`${service.name}${where} would write to ${target.rivalWriter}; if you have renamed that service, deploy with -remove-orphans, and if they can share the data, set order: start-first`,
 			);
 
 		await requirePreviousImage(target);
@@ -40,18 +40,6 @@ async function requirePreviousImage(target: Target): Promise<void> {
 		throw deployError(
 			`the image of ${Name}${where} no longer exists, so a failure could not be rolled back; replace it once with docker compose up -d ${service.name}, and from then on build and pull with disco deploy`,
 		);
-	}
-}
-
-/** Fails unless every live balancer responds, because each has to confirm the switch and the draining. */
-export async function requireBalancers({ agent }: Host, session: Session): Promise<void> {
-	for await (const elapsedMs of polls(session)) {
-		const { Balancers, Silent } = await agent.traffic([session.project.name]);
-		if (Balancers.length > 0 && Silent.length === 0) return;
-		if (elapsedMs < balancersMs) continue;
-
-		const which = Silent.length === 0 ? "no balancer reports" : `the balancer on ${Silent.join(", ")} does not report`;
-		throw deployError(`${which} its traffic; each needs a running HAProxy and this version of disco. See disco status`);
 	}
 }
 

@@ -15,7 +15,7 @@ export abstract class Rollout {
 	/** The first failure that did not end the deployment, as with `failure_action: continue`. */
 	ignoredFailure: BadVersion | undefined;
 	/** Set if a route fails until a later service has been replaced, which a watch would only delay. */
-	protected isUrgent = false;
+	isUrgent = false;
 	protected readonly run: Run;
 	protected readonly dependents: Dependents;
 

@@ -3,9 +3,11 @@ import type { Host } from "../adapters/hosts.ts";
 import type { Context } from "../context.ts";
 import type { Container } from "../plan/container.ts";
 import { bestProbe, findProbeObstacle, type ProbeObstacle } from "../plan/probes.ts";
-import { type Baseline, withFailingCheck } from "./baseline.ts";
+import type { Reading } from "../plan/readings.ts";
+import type { Baseline } from "./baseline.ts";
 import { type Member, Members } from "./members.ts";
 import { Prober } from "./prober.ts";
+import { describeSilence } from "./reports.ts";
 
 /** An instance of a route that responds worse than before the deployment. */
 export interface Finding extends ProbeObstacle {
@@ -23,30 +25,45 @@ export interface RouteResults {
 	readonly probes: ReadonlyMap<string, InstanceProbe | undefined>;
 }
 
+/** The routes of the new containers, each with one of these. */
+type Expected = ReadonlyMap<string, readonly Container[]>;
+
 /** Compares probes of the containers that serve now with the baseline. */
 export class RouteProbes {
 	readonly #hosts: readonly Host[];
 	readonly #baseline: Baseline;
+	readonly #expected: Expected;
 	readonly #prober: Prober;
 
-	constructor(hosts: readonly [Host, ...Host[]], baseline: Baseline, { clock }: Context) {
+	constructor(hosts: readonly [Host, ...Host[]], baseline: Baseline, expected: Expected, { clock }: Context) {
 		this.#hosts = hosts;
 		this.#baseline = baseline;
+		this.#expected = expected;
 		this.#prober = new Prober(hosts[0].agent, clock);
 	}
 
 	async read(): Promise<RouteResults> {
 		const members = await Members.read(this.#hosts);
-		const { readings } = await this.#prober.read(members.services, (reading) => {
-			const instance = members.find(reading)?.instance;
-			return instance !== undefined && (reading.Role !== "waits" || reading.InRotation);
-		});
+		const isServing = (reading: Reading) =>
+			members.find(reading) !== undefined && (reading.Role !== "waits" || reading.InRotation);
+		const { report, readings } = await this.#prober.read(
+			members.services,
+			isServing,
+			(each) => !members.isCritical(each),
+		);
+
+		const silence = members.all.length === 0 ? undefined : describeSilence(report);
+		if (silence !== undefined) {
+			const containers = members.all.map(({ container }) => container);
+			const unknown = { kind: "pending", text: silence, route: "the project", member: undefined, containers } as const;
+			return { findings: [unknown], probes: new Map() };
+		}
 
 		const findings: Finding[] = [];
 		const probes = new Map<string, InstanceProbe | undefined>();
 		for (const given of readings) {
 			const member = members.find(given) as Member;
-			const reading = withFailingCheck(given, member);
+			const reading = members.withChecks(given);
 			const { route, Probe } = reading;
 			probes.set(route, bestProbe([probes.get(route), Probe]));
 
@@ -60,7 +77,9 @@ export class RouteProbes {
 				findings.push({ ...obstacle, route, member, containers: [member.container], status: Probe?.Status });
 		}
 
-		for (const [route, { containers }] of this.#baseline.routes) {
+		// A balancer may lag behind the agent, so a route that a new container had when it was ready must still be there.
+		const owners = [...this.#baseline.routes].map(([route, { containers }]) => [route, containers] as const);
+		for (const [route, containers] of new Map([...owners, ...this.#expected])) {
 			if (!probes.has(route))
 				findings.push({ kind: "silent", text: "it has no instance", route, member: undefined, containers });
 		}

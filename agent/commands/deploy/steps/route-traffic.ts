@@ -18,6 +18,7 @@ import {
 import { TrafficWindow } from "../plan/traffic-window.ts";
 import type { Baseline } from "./baseline.ts";
 import type { Members } from "./members.ts";
+import { describeSilence, silenceMsMax } from "./reports.ts";
 
 /** A route as a whole, or only its new containers. */
 interface Subject {
@@ -41,11 +42,12 @@ interface Selection {
 export class RouteTraffic {
 	readonly services: readonly string[];
 	readonly #subjects: Subject[] = [];
-	readonly #silent: readonly string[];
+	readonly #startMs: number;
+	#isComplete = true;
 
 	constructor(baseline: Baseline, members: Members, { added, due }: Selection, report: TrafficReport, nowMs: number) {
 		this.services = members.services;
-		this.#silent = report.Silent;
+		this.#startMs = nowMs;
 		const isOf = (containers: readonly Container[]) => (reading: Reading) => {
 			const member = members.find(reading);
 			return member !== undefined && isAmong(containers, member.container);
@@ -75,25 +77,22 @@ export class RouteTraffic {
 
 	/** Describes the first route that serves its visitors worse than before. */
 	update(report: TrafficReport, nowMs: number): string | undefined {
+		this.#isComplete = describeSilence(report) === undefined;
+
 		return this.#findFailure((subject) => {
 			// A balancer that is silent for a moment keeps its last counts.
 			subject.latest = new Map([...subject.latest, ...subject.counters(report)]);
-
-			// The earlier requests of a balancer that was silent at the start must not count.
-			const known = [...subject.latest].filter(([name]) => subject.start.has(name) || !this.#wasSilent(name));
-			return subject.window.update(countsBetween(subject.start, new Map(known)), nowMs);
+			return subject.window.update(countsBetween(subject.start, subject.latest), nowMs);
 		});
 	}
 
-	#wasSilent(counterName: string): boolean {
-		return this.#silent.includes(counterName.split(" ")[0] ?? "");
-	}
-
 	isUndecided(monitorMs: number, nowMs: number): boolean {
+		if (!this.#isComplete && nowMs - this.#startMs < monitorMs + silenceMsMax) return true;
 		return this.#subjects.some(({ window }) => window.isUndecided(monitorMs, nowMs));
 	}
 
 	conclude(): string | undefined {
+		if (!this.#isComplete) return "the visitors' requests cannot be judged, because a balancer does not report them";
 		return this.#findFailure(({ window }) => window.conclude());
 	}
 
@@ -103,7 +102,7 @@ export class RouteTraffic {
 	}
 
 	/** Sums up all routes. Returns undefined if the project has none with HTTP. */
-	describe(): { readonly text: string; readonly warning: string | undefined } | undefined {
+	describe(): { readonly text: string; readonly warnings: readonly string[] } | undefined {
 		const windows = [...new Map(this.#subjects.map(({ route, window }) => [route, window])).values()];
 		if (windows.length === 0) return undefined;
 		const now = windows.map(({ counts }) => counts).reduce(addCounts, noCounts);
@@ -115,9 +114,14 @@ export class RouteTraffic {
 		const basis = requests < 5 ? "; too little traffic to judge, so it passed on its probes and checks alone" : "";
 
 		const isSlow = now.Responses >= 8 && usual.Responses >= 8 && meanResponseMs(now) > 4 * meanResponseMs(usual) + 250;
+		const warnings = [
+			isSlow && "responses are much slower than before",
+			windows.some(({ hasMoreFailures }) => hasMoreFailures) &&
+				"more requests have failed than before, but too few to blame the new version",
+		];
 		return {
 			text: `${counted(requests, "request")}, ${describeQuality(now)}${comparison}${basis}`,
-			warning: isSlow ? "responses are much slower than before" : undefined,
+			warnings: warnings.filter((warning) => warning !== false),
 		};
 	}
 

@@ -1,11 +1,13 @@
 import type { InstanceProbe, TrafficCounts } from "../../../../lib/api/index.ts";
-import { failedRequests, finishedRequests, noCounts } from "../../../../lib/traffic/index.ts";
+import { addCounts, failedRequests, finishedRequests, noCounts } from "../../../../lib/traffic/index.ts";
 import type { Host } from "../adapters/hosts.ts";
 import { type Context, polls } from "../context.ts";
+import { deployError } from "../errors.ts";
 import { type Container, isAmong } from "../plan/container.ts";
-import { type Counters, countsBetween, routeCounters } from "../plan/readings.ts";
+import { countsBetween, routeCounters } from "../plan/readings.ts";
 import { type Baseline, probeMsMax } from "./baseline.ts";
 import { Members } from "./members.ts";
+import { readCompleteReport, silenceMsMax } from "./reports.ts";
 import { type Finding, RouteProbes, type RouteResults } from "./route-probes.ts";
 import { RouteTraffic } from "./route-traffic.ts";
 
@@ -24,6 +26,8 @@ export class ProjectRoutes {
 	/** The containers that this deployment has started, and those that it removes. */
 	readonly added: Container[] = [];
 	readonly obsolete: readonly Container[];
+	/** The routes that new containers had when they became ready. */
+	readonly expected = new Map<string, readonly Container[]>();
 	/** The obsolete containers whose turn has not come yet. */
 	due: readonly Container[];
 	/** The requests since the last switch; undefined while a step is expected to disturb them. */
@@ -45,12 +49,12 @@ export class ProjectRoutes {
 	}
 
 	/** Starts to count the visitors' requests again. */
-	async startCounting({ clock }: Context): Promise<void> {
+	async startCounting(context: Context): Promise<void> {
 		const members = await Members.read(this.#hosts);
 		if (members.services.length === 0 || !this.#isJudging) return this.stopCounting();
 
-		const report = await this.#hosts[0].agent.traffic(members.services);
-		this.traffic = new RouteTraffic(this.baseline, members, this, report, clock.monotonicMs());
+		const report = await readCompleteReport(this.#hosts[0].agent, members.services, context);
+		this.traffic = new RouteTraffic(this.baseline, members, this, report, context.clock.monotonicMs());
 		this.#lastTraffic = this.traffic;
 	}
 
@@ -58,21 +62,16 @@ export class ProjectRoutes {
 		this.traffic = undefined;
 	}
 
-	/** Returns the counters of all routes that the project had before the deployment. */
-	async readCounters(): Promise<Counters> {
-		const { members, routes } = this.baseline;
-		if (routes.size === 0) return new Map();
+	/** Returns how many requests to the baseline's routes have failed since it was read. */
+	async countFailures(): Promise<number> {
+		const { members, routes, report: earlier } = this.baseline;
+		if (routes.size === 0) return 0;
 
 		const report = await this.#hosts[0].agent.traffic(members.services);
-		const named = (route: string) =>
-			[...routeCounters(report, route)].map(([node, counts]) => [`${node} ${route}`, counts] as const);
-		return new Map([...routes.keys()].flatMap(named));
-	}
-
-	/** Returns how many requests have failed since `readCounters`. */
-	async countFailures(earlier: Counters): Promise<number> {
-		const now = [...(await this.readCounters())].filter(([name]) => earlier.has(name));
-		return failedRequests(countsBetween(earlier, new Map(now)));
+		const counts = [...routes.keys()].map((route) =>
+			countsBetween(routeCounters(earlier, route), routeCounters(report, route)),
+		);
+		return failedRequests(counts.reduce(addCounts, noCounts));
 	}
 
 	/** Called when the user has accepted a failure, which the routes would otherwise report again. */
@@ -100,7 +99,7 @@ export class ProjectRoutes {
 		repair: (finding: Finding) => Promise<boolean>,
 	): Promise<Finding | undefined> {
 		if (!this.#isJudging) return undefined;
-		let probes = new RouteProbes(this.#hosts, this.baseline, context);
+		let probes = new RouteProbes(this.#hosts, this.baseline, this.expected, context);
 		const sinceMs = new Map<string, number>();
 
 		for await (const elapsedMs of polls(context)) {
@@ -115,11 +114,11 @@ export class ProjectRoutes {
 				sinceMs.set(key, elapsedMs - lastedMs);
 
 				if (kind !== "pending" && lastedMs > worseMs / 3 && (await repair(finding))) {
-					probes = new RouteProbes(this.#hosts, this.baseline, context);
+					probes = new RouteProbes(this.#hosts, this.baseline, this.expected, context);
 					sinceMs.clear();
 					break;
 				}
-				const isQuick = kind === "worse" || (kind !== "pending" && this.isDue(finding));
+				const isQuick = kind === "worse" || this.isDue(finding);
 				if (lastedMs > (isQuick ? worseMs : Math.max(context.readyMs, probeMsMax))) return finding;
 			}
 		}
@@ -127,8 +126,8 @@ export class ProjectRoutes {
 	}
 
 	/** Returns whether a later step replaces the container, which may then cope with the other new ones. */
-	isDue({ containers }: Finding): boolean {
-		return containers.some((container) => isAmong(this.due, container));
+	isDue({ kind, containers }: Finding): boolean {
+		return kind !== "pending" && containers.some((container) => isAmong(this.due, container));
 	}
 
 	/**
@@ -145,13 +144,17 @@ export class ProjectRoutes {
 		gone: readonly string[];
 		worse: readonly Outage[];
 	}> {
-		const probes = new RouteProbes(this.#hosts, this.baseline, context);
+		const probes = new RouteProbes(this.#hosts, this.baseline, this.expected, context);
 		let results: RouteResults = { findings: [], probes: new Map() };
 		const failing = () => [...results.probes].flatMap(([route, probe]) => this.#findOutage(route, probe) ?? []);
 
 		for await (const elapsedMs of polls(context)) {
 			results = await probes.read();
-			if (results.findings.some(({ kind }) => kind === "pending") && elapsedMs < probeMsMax) continue;
+			const pending = results.findings.find(({ kind }) => kind === "pending");
+			if (pending !== undefined && elapsedMs > startMs + silenceMsMax)
+				throw deployError(`cannot probe ${pending.route}: ${pending.text}`);
+			if (pending !== undefined) continue;
+
 			if (results.findings.some(({ kind }) => kind === "silent" || kind === "starting") && elapsedMs < startMs)
 				continue;
 			if (elapsedMs >= patienceMs || failing().length === 0) break;
@@ -161,10 +164,8 @@ export class ProjectRoutes {
 		const doubts = [...results.probes].flatMap(([route, probe]) =>
 			probe?.State === "fails" && !outages.some((each) => each.route === route) ? { route, reason: probe.Text } : [],
 		);
-		const gone = [...this.baseline.routes.keys()].filter((route) => !results.probes.has(route));
-		const worse = results.findings
-			.filter(({ kind }) => kind !== "pending")
-			.map(({ route, text }) => ({ route, reason: text }));
+		const gone = results.findings.filter((finding) => this.#isRemovedOnPurpose(finding)).map(({ route }) => route);
+		const worse = results.findings.map(({ route, text }) => ({ route, reason: text }));
 		return { outages, doubts, gone, worse };
 	}
 
@@ -173,8 +174,9 @@ export class ProjectRoutes {
 		return [...this.baseline.routes].flatMap(([route, { probe }]) => this.#findOutage(route, probe) ?? []);
 	}
 
-	/** Forgets the requests that a version got before it was rolled back. */
-	forgetTraffic(): void {
+	/** Forgets the requests and the routes of a version that is rolled back. */
+	forgetNewVersion(): void {
+		this.expected.clear();
 		this.traffic = undefined;
 		this.#lastTraffic = undefined;
 	}
@@ -193,8 +195,12 @@ export class ProjectRoutes {
 	}
 
 	/** A route is gone on purpose if all its containers were replaced, and no new one asks for it. */
-	#isRemovedOnPurpose({ member, containers }: Finding): boolean {
-		return member === undefined && containers.every((each) => isAmong(this.obsolete, each) && !isAmong(this.due, each));
+	#isRemovedOnPurpose({ kind, member, containers }: Finding): boolean {
+		return (
+			kind !== "pending" &&
+			member === undefined &&
+			containers.every((each) => isAmong(this.obsolete, each) && !isAmong(this.due, each))
+		);
 	}
 }
 

@@ -34,7 +34,6 @@ export class StopFirst extends Rollout {
 		this.#use = await dependents.observeUse(run);
 		monitor.mustListen = this.#use.listens;
 
-		const earlier = await run.routes.readCounters();
 		await this.#hold(run);
 		await dependents.holdDuring(async () => {
 			await this.#recreate();
@@ -49,12 +48,6 @@ export class StopFirst extends Rollout {
 		await this.#release(monitor, run);
 		await this.verify(monitor.await("serving"));
 		await run.routes.startCounting(run);
-
-		const failed = await run.routes.countFailures(earlier);
-		if (failed > 0)
-			run.output.warn(
-				`${failed} requests failed while ${target.service.name} was replaced; a longer ROUTE_HOLD may avoid that`,
-			);
 		if (!this.isUrgent) await watch([this], run);
 	}
 
@@ -89,11 +82,9 @@ export class StopFirst extends Rollout {
 	}
 
 	/** Returns the names of the present containers and of their successors. */
-	#heldNames({ project }: Run): readonly string[] {
-		const { target } = this;
-		const { name, definition } = target.service;
-		const successors = `${definition.container_name ?? `${project}-${name}`}@${target.host.node}`;
-		return [successors, ...recordNames(target, target.containers)];
+	#names({ project }: Run): readonly string[] {
+		const { service, containers } = this.target;
+		return [service.definition.container_name ?? `${project}-${service.name}`, ...containers.map(({ Name }) => Name)];
 	}
 
 	async #hold(run: Run): Promise<void> {
@@ -103,14 +94,22 @@ export class StopFirst extends Rollout {
 
 		// A successor must pass its own health command.
 		for (const name of recordNames(target, [...target.containers, ...monitor.containers])) journal.healthy.delete(name);
-		if (target.hasRoute) for (const name of this.#heldNames(run)) journal.held.add(name);
+		if (target.hasRoute)
+			journal.held.set(
+				this,
+				this.#names(run).map((name) => `${name}@${target.host.node}`),
+			);
+
+		// This shows the balancers that the route passes to another service, which they would otherwise keep waiting.
+		const isRenamed = target.containers.some((container) => serviceName(container) !== target.service.name);
+		if (isRenamed) journal.switches.set(target.key, { Names: this.#names(run), Serving: [] });
 		await journal.save();
 
 		if (this.#use.isNeeded) await this.dependents.hold(run);
 	}
 
 	async #release(monitor: Monitor, run: Run): Promise<void> {
-		for (const name of this.#heldNames(run)) run.journal.held.delete(name);
+		run.journal.held.delete(this);
 		run.journal.switches.delete(this.target.key);
 		this.dependents.release(run);
 

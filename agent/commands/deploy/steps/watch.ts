@@ -54,8 +54,8 @@ function report(rollouts: readonly Rollout[], watchedMs: number, { output, route
 		for (const { Name } of monitor.containers.filter(hasCompleted))
 			output.line(`  ${Name}${target.where} has completed`);
 
-	const { text = "no route, so it passed on its checks alone", warning } = routes.traffic?.describe() ?? {};
+	const { text = "no route, so it passed on its checks alone", warnings = [] } = routes.traffic?.describe() ?? {};
 	const running = rollouts.filter(({ monitor }) => !monitor.containers.every(hasCompleted));
 	if (running.length > 0) output.line(`  watched for ${seconds(watchedMs)}: ${text}`);
-	if (warning !== undefined) output.warn(warning);
+	for (const warning of warnings) output.warn(warning);
 }
