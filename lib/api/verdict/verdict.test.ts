@@ -60,6 +60,15 @@ it.each<[string, Partial<Facts>, string, readonly string[]]>([
 	["hidden balancers", { ...routed, knowsAllTools: false, isFiltered: true }, "unknown", ["token-limited"]],
 	["a balancer that is not ready", balancer({ Ready: false }), "failure", ["balancer-not-ready"]],
 	["a balancer that starts", balancer({ Ready: false, StartedAt: justStarted }), "unknown", ["starting"]],
+	[
+		"routes whose HAProxy is just starting",
+		{
+			...route({ State: "down", Cause: "not-loaded" }),
+			...balancer({ StartedAt: justStarted, Problems: [{ Code: "balancer-down", Text: "" }] }),
+		},
+		"failure",
+		["balancer-down"],
+	],
 	["a code of a newer balancer", balancer({ Problems: [{ Code: "new", Text: "" }] }), "failure", ["balancer-problem"]],
 	[
 		"a tool that uses a code of the agent",

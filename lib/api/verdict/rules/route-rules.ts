@@ -15,11 +15,17 @@ export const routeRules: readonly ((facts: Facts, nowMs: number) => readonly Fou
 	({ routes }, nowMs) => routes.flatMap((route) => routeCertificate(route, nowMs)),
 ];
 
-function routeProblems({ routes }: Facts): readonly Found[] {
+function routeProblems({ routes, balancers }: Facts, nowMs: number): readonly Found[] {
 	const served = new Set(
 		routes.flatMap(({ Address, State }) => (State === "ok" || State === "degraded" ? Address : [])),
 	);
-	return routes.filter(({ State }) => State !== "ok").map((route) => routeProblem(route, served.has(route.Address)));
+
+	// HAProxy serves a moment before its balancer knows that. The balancer's own problem covers that time.
+	const isStarting = balancers.some(
+		(balancer) => isToolStarting(balancer, nowMs) && balancer.Problems?.some(({ Code }) => Code === "balancer-down"),
+	);
+	const failing = routes.filter(({ State, Cause }) => State !== "ok" && !(isStarting && Cause === "not-loaded"));
+	return failing.map((route) => routeProblem(route, served.has(route.Address)));
 }
 
 /** `isServed`: this or another service answers at the address. */
