@@ -17,6 +17,8 @@ export interface DeploymentProgress {
 	readonly Pending: Readonly<Record<string, readonly string[]>>;
 	/** Absent in the records of 0.5.0. */
 	readonly Gates?: Gates;
+	/** The counts of each route from before the deployment. They stay after a failure, whose errors would spoil the next ones. */
+	readonly Usual?: Readonly<Record<string, Readonly<Record<string, number>>>>;
 }
 
 /** Tells the balancers which of a project's containers may get requests. lib/deployment-gates.ts applies it. */
@@ -66,7 +68,7 @@ export function projectOfKey(key: string, kind: KeyKind): string | undefined {
 
 /** Returns undefined if another program wrote the value. */
 export function parseProgress(text: string): DeploymentProgress | undefined {
-	const { Author, Since, Pending, Gates } = parseObject(text);
+	const { Author, Since, Pending, Gates, Usual } = parseObject(text);
 	if (typeof Author !== "string" || !isTime(Since) || typeof Pending !== "object" || Pending === null) return undefined;
 
 	const lists = Object.entries(Pending).filter(([, ids]) => Array.isArray(ids));
@@ -75,7 +77,16 @@ export function parseProgress(text: string): DeploymentProgress | undefined {
 		Since,
 		Pending: Object.fromEntries(lists),
 		...(Gates !== undefined && { Gates: parseGates(Gates) }),
+		...(Usual !== undefined && { Usual: parseUsual(Usual) }),
 	};
+}
+
+function parseUsual(value: unknown): NonNullable<DeploymentProgress["Usual"]> {
+	const numbersOf = (counts: unknown) =>
+		Object.fromEntries(
+			Object.entries(fieldsOf(counts)).filter((entry): entry is [string, number] => Number.isFinite(entry[1])),
+		);
+	return Object.fromEntries(Object.entries(fieldsOf(value)).map(([route, counts]) => [route, numbersOf(counts)]));
 }
 
 function parseGates(value: unknown): Gates {

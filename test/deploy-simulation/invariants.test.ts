@@ -69,7 +69,7 @@ async function checkSuccess(world: World, { shape, version, perSecond }: Scenari
 		await world.wait(5_000);
 	}
 	if (version.behaviour === "good") expect(failedVisits(world)).toBe(0);
-	if (version.isRenamed || !isGood(version) || (version.directory && !shape.hasUploads)) return;
+	if (!isGood(version) || (version.directory && !shape.hasUploads)) return;
 
 	expect((await world.deploy(version, { isRollback: true }))?.Outcome).toBe("deployed");
 	await world.wait(1_000);
@@ -192,6 +192,26 @@ test("a database goes back to its older image only if it is named", async () => 
 	expect([world.versions(), databaseVersion()]).toEqual([[1], 2]);
 	await world.deploy(version, { isRollback: true, services: ["db"] });
 	expect(databaseVersion()).toBe(1);
+});
+
+test("the errors of a version that was rolled back do not let it pass the next time", async () => {
+	const world = await runningWorld({});
+	world.sendVisitors(2);
+	await world.wait(3_000);
+
+	for (let attempt = 0; attempt < 4; attempt++)
+		expect((await world.deploy({ number: 2, behaviour: "page" }))?.Outcome).toBe("rolled-back");
+});
+
+test("a migration that no service awaits is not rolled back, and leaves nothing unfinished", async () => {
+	const world = await runningWorld({ hasMigration: true, ignoresMigration: true });
+	const good: Version = { number: 2, behaviour: "good" };
+	await world.deploy(good);
+
+	expect((await world.deploy({ number: 3, behaviour: "500" }))?.Outcome).toBe("rolled-back");
+	await world.deploy(good, { isRollback: true });
+	const migration = world.dockers[0]?.all.find(({ image }) => image.role === "job");
+	expect([world.versions(), migration?.image.version]).toEqual([[1], 3]);
 });
 
 test("a renamed database never runs next to its predecessor", async () => {

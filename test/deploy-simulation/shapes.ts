@@ -10,6 +10,7 @@ export interface Shape {
 	readonly hasUploads: boolean;
 	readonly hasWorker: boolean;
 	readonly hasMigration: boolean;
+	readonly ignoresMigration?: boolean;
 	readonly hasDatabase: boolean;
 	readonly hasNginx: boolean;
 	readonly hasHealthCheck: boolean;
@@ -54,7 +55,9 @@ export function describeProject(shape: Shape, version: Version) {
 	const databaseName = version.isDatabaseRenamed ? "postgres" : "db";
 	const routed = { SERVICE_80_ROUTE: route };
 	const depends_on = {
-		...(shape.hasMigration && { migrate: { condition: "service_completed_successfully" } }),
+		...(shape.hasMigration && {
+			migrate: { condition: shape.ignoresMigration ? "service_started" : "service_completed_successfully" },
+		}),
 		...(shape.hasDatabase && { [databaseName]: { condition: "service_started" } }),
 	};
 	const web = {

@@ -60,6 +60,9 @@ beforeAll(async () => {
 				{
 					route: `${name},http://${name}`,
 					route_protocol: protocol,
+					// The application records every request as part of the current exchange.
+					route_probe: "false",
+					route_2_probe: "false",
 					route_compress: String(way === "compressed"),
 					route_2: `${name}/MyApp,http://${name}/MyApp`,
 					route_2_protocol: protocol,

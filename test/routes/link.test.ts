@@ -92,7 +92,7 @@ test.each([m1, m2])("no request is repeated after it has reached an application 
 	const answer: RequestListener = ({ url = "", method, socket }, response) => {
 		if (method === "POST") seen.push(url);
 		if (url === "/close") socket.destroy();
-		else response.writeHead(Number(url.slice(1)), { "x-own": "yes" }).end("its own");
+		else response.writeHead(Number(url.slice(1)) || 200, { "x-own": "yes" }).end("its own");
 	};
 	const name = `once-${machine.node.Node}`;
 	await machine.run(name, await listening(createServer(answer)), { route: `http://${name}.test` });

@@ -1,11 +1,12 @@
 import { DiscoError } from "../../../lib/errors.ts";
+import type { Host } from "./adapters/hosts.ts";
 import { executePlan } from "./execute-plan.ts";
 import type { Report } from "./output.ts";
-import { serviceName } from "./plan/container.ts";
+import { type Container, serviceName } from "./plan/container.ts";
 import { isReplacement } from "./plan/plan.ts";
 import { onAllHosts, type Session } from "./session.ts";
 import { fetchImages } from "./steps/images.ts";
-import { Releases } from "./steps/releases.ts";
+import { type ReleaseChanges, Releases } from "./steps/releases.ts";
 import type { Plan } from "./steps/sequence.ts";
 import { planProject, settleRecreations } from "./steps/survey.ts";
 
@@ -28,7 +29,7 @@ export async function deployProject(session: Session): Promise<Report> {
 
 	const plan = await planProject(session, () => project);
 	const { report, isCommitted } = await executePlan(plan, session);
-	if (isCommitted) await orWarn(releases.record(listRemoved(plan), hasOnlyNewSettings(plan), session), session);
+	if (isCommitted) await orWarn(releases.record(summarizeChanges(plan), session), session);
 	return report;
 }
 
@@ -40,13 +41,20 @@ export async function orWarn(recording: Promise<void>, { output }: Session): Pro
 	});
 }
 
-/** Returns `SERVICE@NODE` of the services that have lost containers. */
-function listRemoved({ targets, orphans }: Plan): readonly string[] {
-	const parts = [...targets.map(({ host, obsolete }) => ({ host, containers: obsolete })), ...orphans];
-	return parts.flatMap(({ host, containers }) => containers.map((each) => `${serviceName(each)}@${host.node}`));
-}
-
-function hasOnlyNewSettings({ targets }: Plan): boolean {
+function summarizeChanges({ targets, orphans }: Plan): ReleaseChanges {
+	const listKeys = ({ node }: Host, containers: readonly Container[]) =>
+		containers.map((each) => `${serviceName(each)}@${node}`);
+	const successors = targets.flatMap(({ host, obsolete, key }) =>
+		listKeys(host, obsolete).map((old) => [old, key] as const),
+	);
 	const replaced = targets.filter(({ action }) => isReplacement(action));
-	return replaced.length > 0 && !replaced.some(({ hasNewImage }) => hasNewImage);
+
+	return {
+		removed: [
+			...successors.map(([old]) => old),
+			...orphans.flatMap(({ host, containers }) => listKeys(host, containers)),
+		],
+		renamed: new Map(successors),
+		hasNewSettings: replaced.length > 0 && !replaced.some(({ hasNewImage }) => hasNewImage),
+	};
 }

@@ -5,6 +5,7 @@ import { describeContainers, describeOutages, describeRollback, reportService, s
 import { BadVersion, Halt } from "./errors.ts";
 import { type Report, type ServiceReport, seconds } from "./output.ts";
 import { isAmong, isRunning } from "./plan/container.ts";
+import { isTask } from "./plan/plan.ts";
 import { awaitDockerHealth } from "./steps/docker-health.ts";
 import { restartOrphans } from "./steps/orphans.ts";
 import { printError, Recovery } from "./steps/recovery.ts";
@@ -93,7 +94,7 @@ export class Deployment {
 		);
 		await this.#attempt(() => this.#restoreRoutes());
 
-		const services = begun.filter(({ target }) => target.action !== "job").map(({ target }) => target);
+		const services = begun.filter(({ target }) => !isTask(target)).map(({ target }) => target);
 		const isUnfinished = this.#plan.targets.some(({ key }) => key in journal.pending);
 		const outages = await this.#attempt(() => this.#findOutages());
 		if (outages === undefined)

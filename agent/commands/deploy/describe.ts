@@ -1,6 +1,7 @@
 import type { ServiceReport } from "./output.ts";
 import { type Container, isRunning, listImages, serviceName } from "./plan/container.ts";
 import { isReplacement, rollbackObstacle } from "./plan/plan.ts";
+import { keptRepository } from "./plan/releases.ts";
 import type { Outage } from "./steps/routes.ts";
 import type { Target } from "./steps/target.ts";
 
@@ -73,10 +74,10 @@ export function describeRollback(targets: readonly Target[]): string {
 		({ previous, service }) => previous.length > 0 && listImages(previous) !== service.image,
 	);
 	const wanted = [...new Set(retagged.map(({ service }) => service.image))];
-	if (wanted.length !== 1)
+	const serving = listImages(retagged.flatMap(({ previous }) => previous));
+	if (wanted.length !== 1 || serving.includes(`${keptRepository}/`))
 		return "Rolled back: the previous version is serving. Your files still describe the new one.";
 
-	const serving = listImages(retagged.flatMap(({ previous }) => previous));
 	return `Rolled back: ${serving} is serving. The Compose project still names ${wanted[0]}.`;
 }
 

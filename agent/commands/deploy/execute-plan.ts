@@ -22,7 +22,7 @@ export async function executePlan(plan: Plan, session: Session): Promise<{ repor
 	if (choices.isDryRun) return { report: printPlan(plan, hasWork, session), isCommitted: false };
 
 	const unproven = targets.flatMap(({ containers, previous }) => containers.filter((each) => !isAmong(previous, each)));
-	const baseline = await readBaseline(hosts, unproven, session);
+	const baseline = await readBaseline(hosts, unproven, hasWork ? journal.usual : new Map(), session);
 	requireStandby(targets, baseline);
 	session.signal.throwIfAborted();
 
@@ -35,6 +35,8 @@ export async function executePlan(plan: Plan, session: Session): Promise<{ repor
 		const failed = { Outcome: "failed", Text: `Nothing has changed, but ${describeOutages(outages)}` } as const;
 		return { report: outages.length === 0 ? report : { ...report, ...failed }, isCommitted: false };
 	}
+
+	journal.usual = new Map([...baseline.routes].map(([route, { usual }]) => [route, usual]));
 
 	const { clock, signal, readyMs, startMs } = session;
 	const run = { clock, signal, readyMs, output, journal, routes, project: project.name };

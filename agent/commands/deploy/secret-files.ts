@@ -6,7 +6,14 @@ const sizeBytesMax = 1024 * 1024;
 
 /** Returns the content of the project's secret files, so that a container's log cannot print it. */
 export function readSecretFiles({ secretFiles }: Project): Variables {
-	return Object.fromEntries([...secretFiles].map(([name, path]) => [`secret ${name}`, readSmallFile(path)]));
+	const texts = [...secretFiles].map(([name, path]) => [`secret ${name}`, withValues(readSmallFile(path) ?? "")]);
+	return Object.fromEntries(texts);
+}
+
+/** Adds a line for each value of an env, JSON or YAML file, because a program prints those without their names. */
+function withValues(text: string): string {
+	const values = [...text.matchAll(/[=:]\s*["']?([^\s"',]{8,})/g)].map(([, value]) => value);
+	return [text, ...values].join("\n");
 }
 
 function readSmallFile(path: string): string | null {

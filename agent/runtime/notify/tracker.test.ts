@@ -144,3 +144,26 @@ it.each([
 	const seconds = Array.from({ length: 80 }, (_, round) => 20 + 5 * round);
 	expect(seconds.find((at) => tracker.update(verdict, peers, 1_000 * at, 1_000 * at).length > 0)).toBe(expected);
 });
+
+it("the start of a balancer and the first order count neither as a problem nor towards a later one", () => {
+	const tracker = new Tracker("m1", []);
+	const peers = peersOf([{ name: "m1", status: "alive", tags: {} }], "m1", "g", "m1");
+	const Since = new Date(0).toISOString();
+
+	const phases = [
+		["not-loaded", 25],
+		["certificate", 60],
+		[undefined, 10],
+		["unreachable", 20],
+	] as const;
+	const causes = phases.flatMap(([cause, seconds]) => Array.from({ length: seconds / 5 }, () => cause));
+	const changes = causes.flatMap((Cause, round) => {
+		const Routes = [
+			{ Address: "a.test", State: "down", Cause, Problems: [Cause === "certificate" ? orderingText : ""], Since },
+		];
+		const Problems = Cause === undefined ? [] : [{ ...problem("a.test", "route-down", "route"), Since }];
+		const verdict = { Status: "failure", Unchecked: [], Counts: {}, Problems, Routes } as unknown as Verdict;
+		return tracker.update(verdict, peers, 5_000 * round, 5_000 * round);
+	});
+	expect(changes).toEqual([]);
+});

@@ -88,7 +88,12 @@ export class Tracker {
 			const key = keyOf(problem);
 			const known = this.#entries.get(key);
 			if (known?.owner === undefined && !isWorthReporting(problem, verdict, this.#node, rank)) continue;
-			if (known === undefined && isRoutine(problem, verdict, unixMs)) continue;
+			if (known?.owner === undefined && isRoutine(problem, verdict, unixMs)) {
+				// The start of its balancer may have come before, and must not count towards a later problem.
+				this.#entries.delete(key);
+				this.#lapsed.delete(key);
+				continue;
+			}
 
 			present.add(key);
 			if (known === undefined) {

@@ -134,3 +134,21 @@ it("has an entry in docs/reference/problems.md for each code, and for no other",
 	});
 	expect(codes.sort()).toEqual([...problemCodes].sort());
 });
+
+it("a container that Docker calls starting is no problem while the balancers use it", () => {
+	const check = {
+		Node: "m1",
+		CheckID: "docker:web",
+		Name: "",
+		Status: "critical",
+		Notes: "",
+		ServiceID: "web",
+		ServiceName: "shop",
+	} as const;
+	const summaries = [service("shop", { HasRoutes: true, InstanceCount: 1, InstancesCritical: 1 })];
+	const status = (Output: string, change: Partial<MergedRoute>) =>
+		judged({ ...route(change), summaries, unhealthy: [{ ...check, Output }] }).Status;
+
+	expect(status("starting", {})).toBe("ok");
+	expect([status("unhealthy", {}), status("starting", { State: "down", Ready: 0 })]).toEqual(["failure", "failure"]);
+});

@@ -7,6 +7,7 @@ import { accessRules } from "./rules/access-rules.ts";
 import { backupRules } from "./rules/backup-rules.ts";
 import { conditionRules } from "./rules/condition-rules.ts";
 import { unfinishedDeployments } from "./rules/deploy-rules.ts";
+import { findEarlyServices } from "./rules/early-services.ts";
 import { etcdRules } from "./rules/etcd-rules.ts";
 import { healthProblems } from "./rules/health-rules.ts";
 import { machineRules } from "./rules/machine-rules.ts";
@@ -36,6 +37,8 @@ const rules: readonly Rule[] = [
 	...[...accessRules, ...machineRules].map(aboutOwnNode),
 ];
 
+const healthCodes: readonly Found["Code"][] = ["service-down", "service-degraded", "service-critical"];
+
 function aboutOwnNode(rule: Rule): Rule {
 	return (facts, nowMs) => rule(facts, nowMs).map((found) => ({ ...about("node", facts.node), ...found }));
 }
@@ -44,7 +47,11 @@ function aboutOwnNode(rule: Rule): Rule {
 export function verdictOf(facts: Facts, nowMs: number): Verdict {
 	const health = healthProblems(facts);
 	const defaults = { ...about("cluster", facts.datacenter), Since: new Date(nowMs).toISOString() };
-	const found = [...rules.flatMap((rule) => rule(facts, nowMs)), ...health.found];
+
+	const early = findEarlyServices(facts);
+	const isEarly = ({ Code, Subject }: Found) =>
+		Subject?.Kind === "service" && early.has(Subject.Name) && healthCodes.includes(Code);
+	const found = [...rules.flatMap((rule) => rule(facts, nowMs)), ...health.found].filter((each) => !isEarly(each));
 	return {
 		...summarized(
 			found.map(({ Subject = defaults.Subject, Since = defaults.Since, ...rest }) => ({ ...rest, Subject, Since })),

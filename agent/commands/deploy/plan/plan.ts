@@ -105,6 +105,11 @@ export function isReplacement(action: Update["action"]): boolean {
 	return action === "start-first" || action === "stop-first";
 }
 
+/** Returns whether the service runs to its end, with or without another one that waits for that. */
+export function isTask({ action, hasRoute, previous }: Update): boolean {
+	return action === "job" || (!hasRoute && previous.length > 0 && previous.every(hasCompleted));
+}
+
 /** Returns why a version that has run after a stop first must stay, or undefined if it is rolled back. */
 export function rollbackObstacle({ service, dataPath, isDatabaseUpgrade }: Update): string | undefined {
 	if (!isDatabaseUpgrade || service.failureAction === "rollback") return undefined;

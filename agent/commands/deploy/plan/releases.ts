@@ -92,3 +92,11 @@ export function undoReleases(
 		index < at && !differs(release.Images, rewritten[index + 1] ?? target);
 	return rewritten.filter((release, index) => !repeatsNext(release, index));
 }
+
+/** Gives a renamed service the history of its previous name, so that a rollback finds its images. */
+export function withNewNames(releases: readonly Release[], renamed: ReadonlyMap<string, string>): readonly Release[] {
+	return releases.map((release) => {
+		const images = Object.entries(release.Images).map(([key, image]) => [renamed.get(key) ?? key, image]);
+		return { ...release, Images: Object.fromEntries(images) };
+	});
+}

@@ -36,10 +36,14 @@ export interface Baseline {
 
 type Probed = Reading & { readonly container: Container };
 
-/** Probes all routes of the project, and reads their recent requests. `unproven` are the containers of an unfinished run. */
+/**
+ * Probes all routes of the project, and reads their recent requests. `unproven` are the containers of an unfinished run, and
+ * `earlier` has the requests from before a failed one.
+ */
 export async function readBaseline(
 	hosts: readonly [Host, ...Host[]],
 	unproven: readonly Container[],
+	earlier: ReadonlyMap<string, TrafficCounts>,
 	context: Context,
 ): Promise<Baseline> {
 	const [{ agent }] = hosts;
@@ -64,7 +68,7 @@ export async function readBaseline(
 			probe: bestProbe(own.map(({ Probe }) => Probe)),
 			probes: new Map(byContainer.map(([id, each]) => [id, bestProbe(each.map(({ Probe }) => Probe))])),
 			containers: own.map(({ container }) => container),
-			usual: usualTraffic(route, report, recent, own),
+			usual: earlier.get(route) ?? usualTraffic(route, report, recent, own),
 		});
 	}
 	return { routes, report, members };

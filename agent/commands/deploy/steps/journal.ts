@@ -1,6 +1,8 @@
+import type { TrafficCounts } from "../../../../lib/api/index.ts";
 import type { DeploymentProgress, DeploymentResult, Gates, Switch } from "../../../../lib/deployments.ts";
 import { errorMessage } from "../../../../lib/errors.ts";
 import { InOrder } from "../../../../lib/in-order.ts";
+import { noCounts } from "../../../../lib/traffic/index.ts";
 import type { DeployAgent } from "../adapters/agent.ts";
 import { type Context, polls } from "../context.ts";
 import { Halt } from "../errors.ts";
@@ -8,6 +10,8 @@ import { type Container, shortId } from "../plan/container.ts";
 
 /** The agent limits the note of a change. */
 const resultLengthMax = 500;
+/** The balancers keep the requests of this long a time. */
+const historyMs = 3_600_000;
 
 /**
  * The project's lock in the cluster, with the record that tells the balancers which containers serve, and from which the
@@ -21,6 +25,8 @@ export class Journal {
 	readonly held = new Map<object, readonly string[]>();
 	/** `CONTAINER@NODE` */
 	readonly healthy = new Set<string>();
+	/** The usual requests of each route, as a recent run that did not succeed has found them. */
+	usual: ReadonlyMap<string, TrafficCounts> = new Map();
 	readonly #agent: DeployAgent;
 	readonly #project: string;
 	readonly #context: Context;
@@ -41,8 +47,12 @@ export class Journal {
 
 	async read() {
 		const lock = await this.#agent.readLock(this.#project);
-		const { Pending = {}, Gates } = lock.progress ?? {};
+		const { Pending = {}, Gates, Usual = {}, Since = "" } = lock.progress ?? {};
 		this.#pending = new Map(Object.entries(Pending));
+
+		const isRecent = this.#context.clock.nowMs() - Date.parse(Since) < historyMs;
+		const usual = isRecent ? Object.entries(Usual) : [];
+		this.usual = new Map(usual.map(([route, counts]) => [route, { ...noCounts, ...counts }]));
 
 		this.switches.clear();
 		this.healthy.clear();
@@ -94,6 +104,7 @@ export class Journal {
 
 	async finish(outcome: DeploymentResult["Outcome"], text: string): Promise<void> {
 		this.held.clear();
+		if (outcome === "deployed") this.usual = new Map();
 		this.#dropSettledGates();
 		await this.save();
 
@@ -120,7 +131,13 @@ export class Journal {
 			};
 			const hasGates = this.switches.size + this.held.size + this.healthy.size > 0;
 
-			const progress = { Author: this.author, Since: this.#since, Pending: this.pending };
+			const Usual = Object.fromEntries([...this.usual].map(([route, counts]) => [route, { ...counts }]));
+			const progress = {
+				Author: this.author,
+				Since: this.#since,
+				Pending: this.pending,
+				...(this.usual.size > 0 && { Usual }),
+			};
 			return this.#agent.writeLock(this.#project, hasGates ? { ...progress, Gates: gates } : progress);
 		});
 	}

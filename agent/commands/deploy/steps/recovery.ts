@@ -2,6 +2,7 @@ import { DiscoError } from "../../../../lib/errors.ts";
 import { BadVersion } from "../errors.ts";
 import type { Output } from "../output.ts";
 import { isAmong, isRunning } from "../plan/container.ts";
+import { isTask } from "../plan/plan.ts";
 import { returnToRotation, setMaintenance } from "./drain.ts";
 import type { Rollout } from "./rollout.ts";
 import type { Run } from "./run-context.ts";
@@ -57,7 +58,7 @@ export class Recovery {
 			try {
 				const obstacle = await rollout.rollBack(this.#run);
 				this.fates.set(target, obstacle === undefined ? "rolled back" : `not rolled back, because ${obstacle}`);
-				if (obstacle === undefined || target.action === "job") journal.settle(target.key);
+				if (obstacle === undefined || isTask(target)) journal.settle(target.key);
 			} catch (error) {
 				// The other hosts are still rolled back.
 				printError(error, output);

@@ -2,7 +2,7 @@ import { DiscoError } from "../../../../lib/errors.ts";
 import type { Engine } from "../adapters/engine.ts";
 import type { Host } from "../adapters/hosts.ts";
 import type { Context } from "../context.ts";
-import { type Container, isRunning, serviceName, shortId } from "../plan/container.ts";
+import { type Container, hasCompleted, isRunning, serviceName, shortId } from "../plan/container.ts";
 import type { Project } from "../plan/project.ts";
 import {
 	addRelease,
@@ -14,8 +14,17 @@ import {
 	type Release,
 	type ReleasedImage,
 	type ReleasedImages,
+	withNewNames,
 } from "../plan/releases.ts";
 import type { Journal } from "./journal.ts";
+
+/** The services are named `SERVICE@NODE`. */
+export interface ReleaseChanges {
+	readonly removed: readonly string[];
+	/** The new name for each previous one. */
+	readonly renamed: ReadonlyMap<string, string>;
+	readonly hasNewSettings: boolean;
+}
 
 /** Keeps the images of a project's last releases on its hosts, and their record in the cluster. */
 export class Releases {
@@ -47,7 +56,10 @@ export class Releases {
 				const serving = own.filter(({ Name }) => this.#journal.switches.get(key)?.Serving.includes(Name));
 
 				const container = serving.find(isRunning) ?? own.find(isRunning) ?? own[0];
-				if (container !== undefined)
+
+				// A task that ends by itself, such as a migration, is not part of a release.
+				const isTask = own.every(hasCompleted) && this.list[0]?.Images[key] === undefined;
+				if (container !== undefined && !isTask)
 					images[key] = { Name: this.#originalName(container) ?? image, Id: container.Image };
 			}
 		}
@@ -70,14 +82,17 @@ export class Releases {
 
 		for (const host of this.#hosts) {
 			const containers = (await host.containers()).filter(isRunning);
-			for (const { name, image } of this.#project.services.filter(({ isJob }) => !isJob)) {
-				const key = `${name}@${host.node}`;
 
-				for (const container of containers.filter((each) => serviceName(each) === name)) {
-					const running = { Name: this.#originalName(container) ?? image, Id: container.Image };
-					const exists = await host.engine.tagImage(running.Id, keptName(this.#project.name, running));
-					if (exists && (pending[key]?.includes(shortId(container)) ?? true)) proven[key] ??= running;
-				}
+			for (const container of containers) {
+				// A service that the file no longer has may have been renamed.
+				const name = serviceName(container);
+				const service = this.#project.all.find((each) => each.name === name);
+				if (service !== undefined && (service.isJob || !this.#project.services.includes(service))) continue;
+
+				const key = `${name}@${host.node}`;
+				const running = { Name: this.#originalName(container) ?? service?.image ?? name, Id: container.Image };
+				const exists = await host.engine.tagImage(running.Id, keptName(this.#project.name, running));
+				if (exists && (pending[key]?.includes(shortId(container)) ?? true)) proven[key] ??= running;
 			}
 		}
 
@@ -86,7 +101,7 @@ export class Releases {
 	}
 
 	/** Records the images that run after a deployment, and removes our names of those that are no longer among the last. */
-	async record(removed: readonly string[], hasNewSettings: boolean, context: Context): Promise<void> {
+	async record({ removed, renamed, hasNewSettings }: ReleaseChanges, context: Context): Promise<void> {
 		const Images = await this.readPresent();
 		for (const host of this.#hosts) {
 			for (const image of imagesOn(host, Images))
@@ -94,7 +109,13 @@ export class Releases {
 		}
 
 		const release = { Time: this.#journal.now(), Author: this.#journal.author, Images };
-		await this.write(addRelease(this.list, hasNewSettings ? { ...release, HasNewSettings: true } : release, removed));
+		await this.write(
+			addRelease(
+				withNewNames(this.list, renamed),
+				hasNewSettings ? { ...release, HasNewSettings: true } : release,
+				removed,
+			),
+		);
 		for (const host of this.#hosts) await this.#prune(host, context);
 	}
 

@@ -1,0 +1,18 @@
+import { isStartingCheck } from "../../../container-instances.ts";
+import { groupBy } from "../../../group-by.ts";
+import type { Facts } from "../facts.ts";
+
+/**
+ * Returns the services that fail only because Docker still calls their containers `starting`, while the balancers use them
+ * already. `disco deploy` allows that once it has seen their health commands pass.
+ */
+export function findEarlyServices({ unhealthy, routes }: Facts): ReadonlySet<string> {
+	const checks = [...groupBy(unhealthy, ({ ServiceName }) => ServiceName)];
+	const starting = checks.filter(([, own]) => own.every(isStartingCheck)).map(([name]) => name);
+	if (starting.length === 0) return new Set();
+
+	const routesOf = groupBy(routes, ({ Service }) => Service.toLowerCase());
+	const isServed = (name: string) =>
+		routesOf.get(name.toLowerCase())?.every(({ State, Ready }) => State === "ok" && Ready > 0);
+	return new Set(starting.filter(isServed));
+}
