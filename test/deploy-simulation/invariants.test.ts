@@ -264,3 +264,11 @@ test("the rollback of a worker does not release the requests that wait for the a
 	expect((await world.deploy({ number: 2, behaviour: "400" }))?.Outcome).toBe("rolled-back");
 	expect(failedVisits(world)).toBe(0);
 });
+
+test("each attempt with a database that fails names the way back", async () => {
+	const world = await runningWorld({ hasDatabase: true });
+	const version: Version = { number: 2, behaviour: "good", database: "crashes" };
+
+	for (let attempt = 0; attempt < 2; attempt++)
+		expect((await world.deploy(version))?.Text).toMatch(/: disco rollback db$/);
+});

@@ -27,7 +27,7 @@ export async function deployProject(session: Session): Promise<Report> {
 		await onAllHosts(hosts, (host) => settleRecreations(project, host, session));
 	}
 
-	const plan = await planProject(session, () => project);
+	const plan = { ...(await planProject(session, () => project)), ahead: await releases.findAhead() };
 	const { report, isCommitted } = await executePlan(plan, session);
 	if (isCommitted) await orWarn(releases.record(summarizeChanges(plan), session), session);
 	return report;

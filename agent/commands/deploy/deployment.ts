@@ -9,6 +9,7 @@ import { isTask } from "./plan/plan.ts";
 import { awaitDockerHealth } from "./steps/docker-health.ts";
 import { restartOrphans } from "./steps/orphans.ts";
 import { printError, Recovery } from "./steps/recovery.ts";
+import type { Rollout } from "./steps/rollout.ts";
 import type { Outage } from "./steps/routes.ts";
 import type { Run } from "./steps/run-context.ts";
 import { type Plan, Sequence } from "./steps/sequence.ts";
@@ -102,8 +103,11 @@ export class Deployment {
 		if (outages.length > 0)
 			return this.#finish("failed", `${describeOutages(outages)} ${this.#advise(outages, isUnfinished)}`, cause);
 
-		const stays = culprits.find((rollout) => rollout instanceof StopFirst && rollout.target.key in journal.pending);
-		if (stays?.target.previous.some(isRunning)) {
+		const hasReplaced = (rollout: Rollout) => rollout instanceof StopFirst && rollout.target.previous.some(isRunning);
+		const stays = culprits
+			.filter(({ target }) => target.key in journal.pending)
+			.find((rollout) => hasReplaced(rollout) || this.#plan.ahead?.includes(rollout.target.key));
+		if (stays !== undefined) {
 			const state = `${mustPause ? "Paused, as failure_action says. " : ""}The failed version of ${stays.target.service.name} stays.`;
 			return this.#finish("failed", `${state} ${this.#advise([], true)}`, cause);
 		}
@@ -151,7 +155,10 @@ export class Deployment {
 		const replaced = kept.filter(({ previous, obsolete }) =>
 			previous.some((each) => isRunning(each) && isAmong(obsolete, each)),
 		);
-		const upgraded = [...new Set(replaced.filter(({ hasNewImage }) => hasNewImage).map(({ service }) => service.name))];
+		const ahead = kept.filter(
+			(target) => (target.hasNewImage && replaced.includes(target)) || this.#plan.ahead?.includes(target.key),
+		);
+		const upgraded = [...new Set(ahead.map(({ service }) => service.name))];
 
 		if (upgraded.length > 0) return `To run the previous image again: ${command("rollback", ...upgraded)}`;
 		if (replaced.length > 0)

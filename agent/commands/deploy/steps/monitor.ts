@@ -281,10 +281,12 @@ export class Monitor {
 		Object.assign(candidate, { phase: "ready", readySinceMs: nowMs });
 	}
 
-	async #neverReady(container: Container, { text, detail }: Obstacle): Promise<BadVersion> {
+	async #neverReady(container: Container, { kind, text, detail }: Obstacle): Promise<BadVersion> {
 		const services = instancesOf([container], this.#instances).map(({ service }) => service);
-		const details = detail === undefined ? await this.#target.host.agent.routeProblems(services) : [detail];
-		return this.failure(container, text, details);
+		if (!kind.startsWith("is not used")) return this.failure(container, text, detail === undefined ? [] : [detail]);
+
+		// Only the balancer knows why it has refused a route.
+		return this.failure(container, text, await this.#target.host.agent.routeProblems(services));
 	}
 
 	#routed(container: Container): readonly Instance[] {

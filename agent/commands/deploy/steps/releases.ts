@@ -6,6 +6,7 @@ import { type Container, hasCompleted, isRunning, serviceName, shortId } from ".
 import type { Project } from "../plan/project.ts";
 import {
 	addRelease,
+	differs,
 	formatReleases,
 	isKeptName,
 	keptName,
@@ -140,6 +141,16 @@ export class Releases {
 				output.warn(`failed to remove the old image ${name}: ${error.message}`);
 			});
 		}
+	}
+
+	/** Returns the services that an unfinished deployment has left with another image than that of the last release. */
+	async findAhead(): Promise<readonly string[]> {
+		const [last] = this.list;
+		const pending = Object.keys(this.#journal.pending);
+		if (last === undefined || pending.length === 0) return [];
+
+		const present = Object.entries(await this.readPresent());
+		return present.flatMap(([key, image]) => (pending.includes(key) && differs({ [key]: image }, last) ? key : []));
 	}
 
 	/** Returns the selected services that ran on a live machine which is not among the hosts, as `SERVICE@NODE`. */

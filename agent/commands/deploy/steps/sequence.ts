@@ -30,6 +30,8 @@ export interface Plan {
 	readonly targets: readonly Target[];
 	/** The orphans to remove. */
 	readonly orphans: readonly Orphans[];
+	/** The keys of the targets that an earlier run has left with a newer image than the last release had. */
+	readonly ahead?: readonly string[];
 }
 
 /** The steps of a deployment that succeeds. Everything before `commit` can be rolled back as a whole. */
