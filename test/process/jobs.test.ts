@@ -32,7 +32,7 @@ async function start(args: readonly string[], variables: Readonly<Record<string,
 	});
 
 	const signal = (name: NodeJS.Signals) => process.kill(-(command.pid as number), name);
-	return { signal, exited, isJobAlive: () => readProcess(pid)?.isAlive === true };
+	return { lockPid: command.pid, signal, exited, isJobAlive: () => readProcess(pid)?.isAlive === true };
 }
 
 test.each([
@@ -60,6 +60,10 @@ test.each([
 
 test("the job of a killed disco lock is ended", async () => {
 	const started = await start(["lock", "jobs/killed"]);
+
+	// The watchdog starts a moment after the job.
+	const children = async () => (await outcome("ps", ["-ww", "-o", "args=", "--ppid", String(started.lockPid)])).stdout;
+	await eventually("the watchdog", async () => (await children()).includes("disco-watchdog"));
 
 	started.signal("SIGKILL");
 	expect(await eventually("the end of the job", () => !started.isJobAlive())).toBe(true);
