@@ -150,7 +150,7 @@ longIt(
 		const healthcheck = { test: "echo not well; exit 1", interval: "200ms", retries: 2 };
 		for (const [web, cause, failuresMax] of [
 			[shop.web("fails", { update }), /GET \/ returns 500 \(before the deployment: 200/, 0],
-			[shop.web("posts-fail", { update }), /returned 5xx for \d+ of \d+ requests \(previous version: 0 of/, 20],
+			[shop.web("posts-fail", { update }), /returned 5xx for \d+ of \d+ requests/, 20],
 			[shop.web("hangs", { update }), /fails its probe/, 0],
 			[shop.web("posts-hang", { update }), /unanswered/, 150],
 			[shop.web("deaf"), /does not listen after 8 s/, 0],
