@@ -16,7 +16,7 @@ export interface RouteReport {
 	readonly Problems: readonly string[];
 	/** The kind of the first problem. Absent if there is no problem, and in the reports of balancers up to 0.3.0. */
 	readonly Cause?: RouteCause;
-	/** When the problem began. Absent if there is no problem, and in the reports of balancers up to 0.5.0. */
+	/** The start of the problem. It is absent if the route has none, and balancers up to 0.5.0 never send it. */
 	readonly Since?: string;
 	/** When requests last succeeded, which a few 4xx responses do not show. Absent if none has since the balancer started, and up to 0.5.0. */
 	readonly ServedAt?: string;

@@ -71,7 +71,7 @@ export class Deployment {
 			return this.#finish("failed", text, ignored.message);
 		}
 		if (outages.length > 0) {
-			const advice = "It did not work before either. Fix it, or name a path that works with ROUTE_PROBE.";
+			const advice = "Fix it, or name a path that works with ROUTE_PROBE.";
 			return this.#finish("failed", `Deployed, but ${describeOutages(outages)} ${advice}`, describeOutages(outages));
 		}
 		return this.#finish("deployed", `Deployed in ${seconds(clock.monotonicMs() - startMs)}.`);

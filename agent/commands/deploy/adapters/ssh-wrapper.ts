@@ -13,7 +13,7 @@ const sharingOptions = "-o ControlMaster=auto -o ControlPersist=5 -o ServerAlive
  * Returns a script named `ssh` that runs the user's own ssh from `path`, with a control socket in `directory`.
  *
  * Compose opens a connection for each image at the same time, so the script also queues the sessions. The file `slot.N`
- * has the ID of the process that uses session N. Of the processes that find it ended, the one that first creates
+ * has the ID of the process that uses session N. When that process has ended, the first one to create
  * `slot.N.ID` takes over. Zombies count as ended, because CI containers often have no init process.
  */
 export function sshWrapper(directory: string, path: string): string {

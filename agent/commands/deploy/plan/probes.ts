@@ -17,7 +17,7 @@ export function bestProbe(probes: readonly (InstanceProbe | undefined)[]): Insta
 	return finished.toSorted((a, b) => ranks[b.State] - ranks[a.State])[0];
 }
 
-/** Compares the probe of an instance with that of its route before the deployment. Returns undefined if it is no worse. */
+/** Compares an instance's probe with its route's baseline. Returns undefined if the result is at least as good. */
 export function findProbeObstacle(
 	{ Probe: probe, Reachable }: Pick<Reading, "Probe" | "Reachable">,
 	before: InstanceProbe | undefined,

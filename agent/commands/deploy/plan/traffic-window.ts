@@ -52,7 +52,7 @@ export class TrafficWindow {
 		return this.#confirm(errors ?? this.#findRefusals(counts), nowMs) ?? this.#findOverdue(nowMs);
 	}
 
-	/** Returns whether the watch should go on after its usual time. */
+	/** Returns whether the watch should continue beyond its `monitor` time. */
 	isUndecided(monitorMs: number, nowMs: number): boolean {
 		const { counts, usual } = this;
 		const watchedMs = nowMs - this.#startMs;

@@ -10,7 +10,7 @@ function isUnchanged({ containers, service, isResumed }: Target): boolean {
 	return containers.length >= service.replicas && !isResumed;
 }
 
-/** Creates, starts or scales a service without replacing a container. It is no stricter than it has to be. */
+/** Creates, starts or scales a service without replacing a container. Its containers may restart during their start. */
 export class Start extends Rollout {
 	constructor(target: Target, run: Run) {
 		// Waiting for an unchanged side service that keeps crashing would delay every deployment.

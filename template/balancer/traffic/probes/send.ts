@@ -6,7 +6,7 @@ import { connect as connectTls } from "node:tls";
 import { errorCode } from "../../../../lib/errors.ts";
 import type { ProbeRequest } from "./request.ts";
 
-/** As much as HAProxy's buffer takes. */
+/** This is the size of HAProxy's buffer. */
 const headerBytesMax = 98_304;
 
 /** The start of a response. Its body is never read. */
