@@ -7,7 +7,7 @@ import { toolsPath } from "./test/support/tools.ts";
 // A project says how its files are loaded. test/suites.json says which command runs them.
 
 /** Folders with unit tests. `test/` has the tests that cross folders and start real programs. */
-const sources = "{agent,client,lib,registrator,template,envconsul,images,examples,bench,scripts}";
+const sources = "{agent,cli,client,lib,registrator,template,envconsul,images,examples,bench,scripts}";
 
 /** Same random cases in every run. */
 const propertySeed = "test/support/property-seed.ts";
@@ -38,7 +38,7 @@ export default defineConfig({
 		sequence: { sequencer: ListedOrder },
 		coverage: {
 			provider: "v8",
-			include: ["{agent,client,lib,registrator,template,envconsul,images}/**/*.ts"],
+			include: ["{agent,cli,client,lib,registrator,template,envconsul,images}/**/*.ts"],
 			exclude: ["**/*.{test,sim,bench}.ts"],
 		},
 		projects: [

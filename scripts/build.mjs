@@ -10,7 +10,7 @@ import { build, transform } from "esbuild";
 import { buildUi } from "./build-ui.mjs";
 
 const programs = {
-	disco: "agent/main.ts",
+	disco: "cli/main.ts",
 	"disco-registrator": "registrator/main.ts",
 	"disco-template": "template/main.ts",
 	"disco-env": "envconsul/main.ts",

@@ -5,9 +5,9 @@
  *   node --import ./test/support/load-typescript.mjs scripts/command-line-document.ts --check   fails if the document is not up to date (npm run lint)
  */
 import { readFileSync, writeFileSync } from "node:fs";
-import { runCommandLine } from "../agent/commands/index.ts";
-import { clientFlags } from "../agent/commands/input/connection-flags.ts";
-import { routes } from "../agent/commands/routes.ts";
+import { runCommandLine } from "../cli/command-line.ts";
+import { routes } from "../cli/commands/routes.ts";
+import { clientFlags } from "../cli/input/connection-flags.ts";
 import { usage as envHelp } from "../envconsul/command-line.ts";
 import { flagsHelp } from "../lib/flags.ts";
 import { helpText as registratorHelp } from "../registrator/options.ts";

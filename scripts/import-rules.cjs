@@ -49,10 +49,10 @@ module.exports = {
 		"lib",
 	],
 	"agent/dns": ["agent/config", "agent/local", "agent/endpoints", "agent/datacenter", "agent/acl", "lib"],
-	"agent/runtime": ["agent/(?!commands|sim)[^/]+", "lib"],
+	"agent/runtime": ["agent/(?!sim)[^/]+", "lib"],
 	"agent/watch": ["client", "lib"],
 	"agent/ui": ["lib"],
-	"agent/commands": [
+	cli: [
 		"agent/runtime",
 		"agent/watch",
 		"agent/config",

@@ -7,7 +7,7 @@ const text = readFileSync(document, "utf8");
 const heading = "| folder | may import |\n|---|---|\n";
 
 /** Describes patterns in words, and returns folders unchanged. */
-const shown = (name) => (name.includes("(?!") ? "every `agent` folder except `commands` and `sim`" : `\`${name}\``);
+const shown = (name) => (name.includes("(?!") ? "every `agent` folder except `sim`" : `\`${name}\``);
 const table = Object.entries(rules).map(
 	([folder, allowed]) => `| \`${folder}\` | ${allowed.map(shown).join(", ") || "nothing"} |\n`,
 );

@@ -8,7 +8,7 @@ bin=node_modules/.bin
 source scripts/check.sh
 
 # Tests may import any folder, which is no cycle. If other code imports a test, dependency-cruiser still finds it.
-mapfile -t sources < <(find agent client lib registrator template envconsul images -name '*.ts' -o -name '*.tsx' |
+mapfile -t sources < <(find agent cli client lib registrator template envconsul images -name '*.ts' -o -name '*.tsx' |
 	grep -vE '\.(test|sim|bench)\.ts$|/testing/|^agent/sim/')
 
 check "dead code and dependencies (knip)" "$bin/knip" --no-progress

@@ -74,7 +74,7 @@ const logins = () => count(/Accepted publickey/g);
 
 /** Runs statements in a process of their own, which has connected as `disco deploy` does. */
 function connectAndRun(statements: string, variables: Record<string, string>): Background {
-	const adapters = join(process.cwd(), "agent/commands/deploy/adapters");
+	const adapters = join(process.cwd(), "cli/commands/deploy/adapters");
 	const script = `
 		import { Compose } from "${adapters}/compose.ts";
 		import { DockerCli } from "${adapters}/docker-cli.ts";

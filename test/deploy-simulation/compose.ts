@@ -1,4 +1,4 @@
-import type { Project, Service } from "../../agent/commands/deploy/plan/project.ts";
+import type { Project, Service } from "../../cli/commands/deploy/plan/project.ts";
 import { type Clock, pause } from "../../lib/env/index.ts";
 import { DiscoError } from "../../lib/errors.ts";
 import { type ContainerModel, type DockerModel, type ImageModel, serviceOf } from "./docker.ts";

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import type { Report } from "../../agent/commands/deploy/output.ts";
+import type { Report } from "../../cli/commands/deploy/output.ts";
 import { fakeRandom } from "../../lib/env/testing/fake-random.ts";
 import { isExploring } from "../support/long.ts";
 import { pick, randomShape, type Shape, type Version } from "./shapes.ts";

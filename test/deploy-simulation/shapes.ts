@@ -1,4 +1,4 @@
-import { type Definition, type Project, parseProject } from "../../agent/commands/deploy/plan/project.ts";
+import { type Definition, type Project, parseProject } from "../../cli/commands/deploy/plan/project.ts";
 import type { Random } from "../../lib/env/index.ts";
 import { route } from "./cluster.ts";
 import type { Behaviour, ImageModel } from "./docker.ts";

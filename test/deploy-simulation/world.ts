@@ -1,9 +1,9 @@
-import { deployProject } from "../../agent/commands/deploy/deploy-project.ts";
-import { deployError } from "../../agent/commands/deploy/errors.ts";
-import { Output, type Report } from "../../agent/commands/deploy/output.ts";
-import { rollBackProject } from "../../agent/commands/deploy/roll-back-project.ts";
-import type { Choices, Session } from "../../agent/commands/deploy/session.ts";
-import { Journal } from "../../agent/commands/deploy/steps/journal.ts";
+import { deployProject } from "../../cli/commands/deploy/deploy-project.ts";
+import { deployError } from "../../cli/commands/deploy/errors.ts";
+import { Output, type Report } from "../../cli/commands/deploy/output.ts";
+import { rollBackProject } from "../../cli/commands/deploy/roll-back-project.ts";
+import type { Choices, Session } from "../../cli/commands/deploy/session.ts";
+import { Journal } from "../../cli/commands/deploy/steps/journal.ts";
 import { pause } from "../../lib/env/index.ts";
 import { FakeClock, settle } from "../../lib/env/testing/fake-clock.ts";
 import { DiscoError } from "../../lib/errors.ts";

@@ -2,7 +2,7 @@ import { once } from "node:events";
 import { createServer } from "node:https";
 import type { AddressInfo } from "node:net";
 import { expect, onTestFinished, test } from "vitest";
-import { externalRoute, replacing } from "../../agent/commands/routes/external.ts";
+import { externalRoute, replacing } from "../../cli/commands/routes/external.ts";
 import { useSite } from "./site.ts";
 
 const site = useSite();

@@ -2,7 +2,7 @@ import { X509Certificate } from "node:crypto";
 import { existsSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, test } from "vitest";
-import { importAcme } from "../../agent/commands/routes/import-acme.ts";
+import { importAcme } from "../../cli/commands/routes/import-acme.ts";
 import { type Client, kvText } from "../../client/index.ts";
 import { nodeHaproxyClient } from "../../lib/haproxy/index.ts";
 import { type TestPair, testAuthority } from "../../lib/x509/testing/test-authority.ts";

@@ -6,9 +6,9 @@ import type { Random } from "../../../lib/env/index.ts";
 import { fakeRandom } from "../../../lib/env/testing/index.ts";
 import { longestPassMs } from "./duration.ts";
 
-/** Programs whose expressions are checked. Those of `agent/commands` and `agent/config` read only what the operator writes. */
+/** Programs whose expressions are checked. Those of `cli` and `agent/config` read only what the operator writes. */
 const folders = ["agent", "lib", "registrator", "template"];
-const left = /\.(?:test|sim|bench)\.ts$|\/testing\/|^agent\/(?:commands|config|sim|ui)\/|^lib\/address-templates\//;
+const left = /\.(?:test|sim|bench)\.ts$|\/testing\/|^agent\/(?:config|sim|ui)\/|^lib\/address-templates\//;
 
 /** Expressions that are slow only for longer texts than they get. */
 const shortInputs: ReadonlySet<string> = new Set([

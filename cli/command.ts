@@ -1,0 +1,189 @@
+import { hidePasswords } from "../lib/api/verdict/hide-secrets.ts";
+import { DiscoError } from "../lib/errors.ts";
+import { type FlagSpecs, flagsHelp, type ParsedFlags, parseFlags } from "../lib/flags.ts";
+import { clientFlags } from "./input/connection-flags.ts";
+import { type LiteralArguments, parseCommandLine } from "./input/late-options.ts";
+import { adviceFor } from "./output/error-advice.ts";
+import { meantCommand } from "./output/meant-command.ts";
+import { outputWidth, wrapped } from "./output/wrap.ts";
+
+/** The parts of the process that a command may use. */
+export interface CommandIo {
+	readonly stdout: (text: string | Uint8Array) => void;
+	readonly stderr: (text: string) => void;
+	/** Returns everything on standard input. Fails with `STDIN_TOO_LARGE` above the limit (default: 64 MiB). */
+	readonly stdin: (maxBytes?: number) => Promise<Buffer>;
+	readonly env: Readonly<Record<string, string | undefined>>;
+	/** Width of the terminal; undefined when standard output is not one. */
+	readonly columns?: number | undefined;
+	/** Height of the terminal. */
+	readonly rows?: number | undefined;
+}
+
+/** A command, or a group of commands such as `kv`. Its code is loaded only when it runs, so that short commands do not load the agent. */
+export interface CommandEntry {
+	/** One line for the list of commands. */
+	readonly summary: string;
+	readonly load: () => Promise<Command>;
+	/** Whether it is left out of the list of commands. */
+	readonly hidden?: boolean;
+}
+
+export interface Command {
+	/** Returns the exit code. A `DiscoError` becomes one line on stderr and exit code 1. */
+	run(args: readonly string[], io: CommandIo, path: string): Promise<number>;
+	/** Its options, for completion. */
+	readonly flags?: FlagSpecs;
+	/** Its subcommands, for completion. */
+	readonly commands?: Readonly<Record<string, CommandEntry>>;
+}
+
+/**
+ * Makes a command without subcommands. Wrong options lead to `Error: ...` and exit code 1. `-h` prints the help and leads to exit code 0.
+ */
+export function simpleCommand<const Specs extends FlagSpecs>(definition: {
+	/** The words after the command's name, for example `[options] KEY [VALUE]`. */
+	readonly usage: string;
+	/** A description of one or two sentences. */
+	readonly about: string;
+	/** Command lines that the help shows. */
+	readonly examples?: readonly string[];
+	readonly flags: Specs;
+	/** Needed if an argument other than the first may begin with a dash, so that it is not read as an option. */
+	readonly literal?: LiteralArguments;
+	readonly run: (parsed: ParsedFlags<Specs>, io: CommandIo) => Promise<number>;
+}): Command {
+	return {
+		flags: definition.flags,
+		async run(args, io, path) {
+			const parsed = isCompatible(io)
+				? parseFlags(args, definition.flags)
+				: parseCommandLine(args, definition, (text) => io.stderr(`Warning: ${text}\n`));
+			if (parsed.help) {
+				io.stdout(helpText(`${path} ${definition.usage}`, definition, outputWidth(io)));
+				return 0;
+			}
+			return definition.run(parsed, io);
+		},
+	};
+}
+
+/** Returns usage, description, examples and options, in lines that fit the terminal. */
+export function helpText(
+	usage: string,
+	{
+		about,
+		examples = [],
+		flags,
+	}: { readonly about: string; readonly examples?: readonly string[]; readonly flags: FlagSpecs },
+	width: number,
+): string {
+	// Join the lines of each paragraph, so that they can be wrapped again. Indented paragraphs are examples and stay as they are.
+	const paragraphs = about
+		.split("\n\n")
+		.map((text) => (text.startsWith("  ") ? `${text}\n` : wrapped(text.replaceAll("\n", " "), { indent: "", width })));
+	return [
+		`Usage: ${usage.trim()}\n`,
+		...paragraphs,
+		...(examples.length === 0 ? [] : [examples.map((line) => `  ${line}\n`).join("")]),
+		...optionGroups(flags, width),
+	].join("\n");
+}
+
+const connectionFlags: FlagSpecs = clientFlags;
+
+/** Returns the command's own options, followed by those that nearly every command has. */
+function optionGroups(flags: FlagSpecs, width: number): readonly string[] {
+	const entries = Object.entries(flags);
+	const isShared = ([name, spec]: (typeof entries)[number]) => connectionFlags[name] === spec;
+	const own = entries.filter((entry) => !isShared(entry));
+	const shared = entries.filter(isShared);
+	return [
+		...(own.length === 0 ? [] : [optionLines(Object.fromEntries(own), width)]),
+		...(shared.length === 0
+			? []
+			: [`Options for the connection to the agent:\n${optionLines(Object.fromEntries(shared), width)}`]),
+	];
+}
+
+/** Returns the options in two columns. A long description continues below itself. */
+function optionLines(flags: FlagSpecs, width: number): string {
+	return flagsHelp(flags)
+		.split("\n")
+		.map((line) => {
+			const [, before, text] = /^( {2}-.*? {2,}| {8,})(\S.*)$/.exec(line) ?? [];
+			if (before === undefined || text === undefined || line.length <= width) return `${line}\n`;
+			return `${before}${wrapped(text, { indent: " ".repeat(before.length), width }).trimStart()}`;
+		})
+		.join("");
+}
+
+/** Makes a group of commands. The first argument chooses one; without it, the list is printed and the exit code is 1. */
+export function commandGroup(about: string, commands: Readonly<Record<string, CommandEntry>>): Command {
+	return {
+		commands,
+		async run(args, io, path) {
+			const [name, ...rest] = args;
+			// `disco kv help get`
+			if (name === "help" && rest.length > 0) return this.run([...rest, "-h"], io, path);
+			const entry = name !== undefined && Object.hasOwn(commands, name) ? commands[name] : undefined;
+			if (entry !== undefined) return (await entry.load()).run(rest, io, `${path} ${name}`);
+			const help = `Usage: ${path} COMMAND [options] [arguments]\n\n${about}\n\n${commandList(commands)}\n`;
+			if (name !== undefined && isHelp(name)) {
+				io.stdout(help);
+				return 0;
+			}
+			io.stderr(
+				name === undefined
+					? help
+					: (unknownCommand(path, name, commands) ?? `Error: unknown command "${path} ${name}"\n\n${help}`),
+			);
+			return 1;
+		},
+	};
+}
+
+/** Returns whether a word in the place of a command asks for help. */
+export function isHelp(word: string): boolean {
+	return ["-h", "-help", "--help", "help"].includes(word);
+}
+
+/** Returns a short answer to a mistyped command, or undefined if no command has a similar name. */
+export function unknownCommand(
+	path: string,
+	name: string,
+	commands: Readonly<Record<string, CommandEntry>>,
+): string | undefined {
+	const known = Object.entries(commands).flatMap(([each, { hidden }]) => (hidden === true ? [] : [each]));
+	const meant = meantCommand(path, name, known);
+	const typed = path === "disco" ? name : `${path} ${name}`;
+	if (meant === undefined) return undefined;
+	const listing = path === "disco" ? "disco help -all" : `${path} -h`;
+	return `Error: unknown command "${typed}"; ${meant}${meant.endsWith("?") ? "" : "."} ${listing} lists all commands\n`;
+}
+
+/** Returns names and summaries in two columns. */
+export function commandList(commands: Readonly<Record<string, CommandEntry>>): string {
+	const shown = Object.entries(commands).filter(([, { hidden }]) => hidden !== true);
+	const width = Math.max(...shown.map(([name]) => name.length));
+	return shown.map(([name, { summary }]) => `  ${name.padEnd(width + 2)}${summary}`).join("\n");
+}
+
+/** Fails with `ARGUMENT_INVALID` unless there are `min` to `max` words; `what` says what they are. */
+export function requireArguments(rest: readonly string[], min: number, max: number, what: string): void {
+	if (rest.length > max) {
+		const hint = rest[max]?.startsWith("-") === true ? " (options come before the arguments)" : "";
+		throw new DiscoError("ARGUMENT_INVALID", `too many arguments: "${rest[max]}" is not expected; give ${what}${hint}`);
+	}
+	if (rest.length < min) throw new DiscoError("ARGUMENT_INVALID", `an argument is missing; give ${what}`);
+}
+
+/** Returns whether `DISCO_COMPAT` requests Consul's behaviour where disco's default differs. */
+export function isCompatible({ env }: Pick<CommandIo, "env">): boolean {
+	return env["DISCO_COMPAT"] === "1";
+}
+
+/** Returns the line that a failing command ends with. */
+export function errorLine(error: unknown): string {
+	return `Error: ${hidePasswords(adviceFor(error))}\n`;
+}

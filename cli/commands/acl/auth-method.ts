@@ -1,0 +1,193 @@
+import type { AclAuthMethod, AclAuthMethodRequest, Client } from "../../../client/index.ts";
+import { formatDuration } from "../../../lib/duration.ts";
+import { DiscoError, errorMessage } from "../../../lib/errors.ts";
+import { decodeText } from "../../../lib/text/index.ts";
+import { type CommandIo, commandGroup, requireArguments, simpleCommand } from "../../command.ts";
+import { serverFlags, withClient } from "../../input/client-flags.ts";
+import { dataArgument } from "../../input/data-argument.ts";
+import { secretArgument } from "../../input/secret-argument.ts";
+import { requireOption, unknown } from "./find.ts";
+import { fieldLines, indented, metaFields, show, shownFlags } from "./shown.ts";
+
+const configBytesMax = 1024 * 1024;
+
+const contentFlags = {
+	config: { kind: "string", usage: "Settings in JSON; @FILE, or - for standard input", placeholder: "json" },
+	description: { kind: "string", usage: "Description", placeholder: "text" },
+	"display-name": { kind: "string", usage: "Name for user interfaces", placeholder: "name" },
+	"max-token-ttl": { kind: "duration", usage: "Delete tokens after this time", placeholder: "duration" },
+	"token-locality": { kind: "string", usage: "Where its tokens are valid: local or global", placeholder: "where" },
+	"kubernetes-host": { kind: "string", usage: "Address of the Kubernetes API", placeholder: "url", hidden: true },
+	"kubernetes-ca-cert": { kind: "string", usage: "Its CA certificate; @FILE", placeholder: "pem", hidden: true },
+	"kubernetes-service-account-jwt": {
+		kind: "string",
+		usage: "Credential for the Kubernetes API; @FILE",
+		placeholder: "jwt",
+		hidden: true,
+	},
+} as const;
+
+const nameFlag = { name: { kind: "string", usage: "Name of the auth method", placeholder: "name" } } as const;
+
+const create = simpleCommand({
+	usage: "-name NAME -type TYPE [options]",
+	about: "Create an auth method, which lets programs log in with credentials of another system.",
+	examples: ["disco acl auth-method create -name ci -type jwt -config @ci.json -max-token-ttl 1h"],
+	flags: {
+		...nameFlag,
+		type: { kind: "string", usage: "Type of the credentials; disco's agents support jwt", placeholder: "type" },
+		...contentFlags,
+		...shownFlags,
+	},
+	async run({ values, rest }, io) {
+		requireArguments(rest, 0, 0, "options only");
+		const Name = requireOption(values.name, "-name");
+		const Type = requireOption(values.type, "-type");
+		const method = { Name, Type, ...(await contentOf(values, io)) };
+		return show(await withClient(values, io, ({ acl }) => acl.createAuthMethod(method)), values, io, {
+			text: methodText,
+		});
+	},
+});
+
+const read = simpleCommand({
+	usage: "-name NAME [options]",
+	about: "Print an auth method.",
+	flags: { ...nameFlag, ...shownFlags },
+	async run({ values, rest }, io) {
+		requireArguments(rest, 0, 0, "options only");
+		const name = requireOption(values.name, "-name");
+		return show(await withClient(values, io, (client) => named(client, name)), values, io, { text: methodText });
+	},
+});
+
+const update = simpleCommand({
+	usage: "-name NAME [options]",
+	about: "Change an auth method. Options that are not given keep their value. -config replaces all settings.",
+	flags: {
+		...nameFlag,
+		...contentFlags,
+		"no-merge": { kind: "bool", usage: "Clear what is not given instead of keeping it" },
+		...shownFlags,
+	},
+	async run({ values, rest }, io) {
+		requireArguments(rest, 0, 0, "options only");
+		const name = requireOption(values.name, "-name");
+		const content = await contentOf(values, io);
+		const changed = await withClient(values, io, async (client) => {
+			const { CreateIndex, ModifyIndex, ...present } = await named(client, name);
+			const kept = values["no-merge"] === true ? { Type: present.Type } : present;
+			return client.acl.updateAuthMethod(name, { ...kept, ...content });
+		});
+		return show(changed, values, io, { text: methodText });
+	},
+});
+
+const remove = simpleCommand({
+	usage: "-name NAME [options]",
+	about: "Delete an auth method, with its binding rules and all tokens that it created.",
+	flags: { ...nameFlag, ...serverFlags },
+	async run({ values, rest }, io) {
+		requireArguments(rest, 0, 0, "options only");
+		const name = requireOption(values.name, "-name");
+		await withClient(values, io, ({ acl }) => acl.deleteAuthMethod(name));
+		io.stdout(`Deleted: auth method ${name}\n`);
+		return 0;
+	},
+});
+
+const list = simpleCommand({
+	usage: "[options]",
+	about: "Print all auth methods without their settings.",
+	flags: shownFlags,
+	async run({ values, rest }, io) {
+		requireArguments(rest, 0, 0, "options only");
+		const methods = await withClient(values, io, async ({ acl }, options) => (await acl.authMethods(options)).value);
+		return show(methods, values, io, { text: methodsText });
+	},
+});
+
+export const authMethod = commandGroup("Manage auth methods, which let programs log in with other credentials.", {
+	create: { summary: "Create an auth method", load: async () => create },
+	delete: { summary: "Delete an auth method", load: async () => remove },
+	list: { summary: "Print all auth methods", load: async () => list },
+	read: { summary: "Print an auth method", load: async () => read },
+	update: { summary: "Change an auth method", load: async () => update },
+});
+
+type ContentValues = { readonly [Name in Exclude<keyof typeof contentFlags, "max-token-ttl">]?: string } & {
+	readonly "max-token-ttl"?: number;
+};
+
+/** Returns the given part of an auth method. */
+async function contentOf(values: ContentValues, io: CommandIo): Promise<AclAuthMethodRequest> {
+	const given = {
+		DisplayName: values["display-name"],
+		Description: values.description,
+		MaxTokenTTL: values["max-token-ttl"] === undefined ? undefined : formatDuration(values["max-token-ttl"]),
+		TokenLocality: values["token-locality"],
+		Config: values.config === undefined ? await kubernetesConfig(values, io) : await configOf(values.config, io),
+	};
+	return Object.fromEntries(Object.entries(given).filter(([, value]) => value !== undefined));
+}
+
+async function configOf(given: string, io: CommandIo): Promise<Readonly<Record<string, unknown>>> {
+	const text = decodeText(await dataArgument(given, io, { maxBytes: configBytesMax }), "option -config");
+	let config: unknown;
+	try {
+		config = JSON.parse(text);
+	} catch (error) {
+		throw new DiscoError("FLAG_VALUE_INVALID", `option -config: not JSON: ${errorMessage(error)}`);
+	}
+	if (typeof config === "object" && config !== null && !Array.isArray(config)) return { ...config };
+	throw new DiscoError("FLAG_VALUE_INVALID", 'option -config: must be an object such as {"BoundIssuer": "ci"}');
+}
+
+/** Returns the settings for Kubernetes, whose options Consul's agents need; undefined without them. */
+async function kubernetesConfig(
+	values: ContentValues,
+	io: CommandIo,
+): Promise<Readonly<Record<string, unknown>> | undefined> {
+	const certificate = values["kubernetes-ca-cert"];
+	const credential = values["kubernetes-service-account-jwt"];
+	const given = {
+		Host: values["kubernetes-host"],
+		CACert: certificate === undefined ? undefined : (await dataArgument(certificate, io)).toString("utf8"),
+		ServiceAccountJWT: credential === undefined ? undefined : await secretArgument(credential, io),
+	};
+	const settings = Object.entries(given).filter(([, value]) => value !== undefined);
+	return settings.length === 0 ? undefined : Object.fromEntries(settings);
+}
+
+async function named({ acl }: Client, name: string): Promise<AclAuthMethod> {
+	const { value } = await acl.authMethod(name);
+	if (value === undefined) throw unknown("auth method", name);
+	return value;
+}
+
+function methodText(method: AclAuthMethod, meta: boolean): string {
+	const optional = (label: string, value: string | undefined) => (value === undefined ? [] : [[label, value] as const]);
+	const fields = [
+		["Name", method.Name],
+		["Type", method.Type],
+		...optional("DisplayName", method.DisplayName),
+		["Description", method.Description ?? ""],
+		...optional("MaxTokenTTL", method.MaxTokenTTL),
+		...optional("TokenLocality", method.TokenLocality),
+		...metaFields(method, meta),
+	] as const;
+	return `${fieldLines(fields, 15)}Config:\n${JSON.stringify(method.Config ?? {}, undefined, "  ")}\n`;
+}
+
+function methodsText(methods: readonly AclAuthMethod[], meta: boolean): string {
+	return methods
+		.map((method) => {
+			const fields = [
+				["Type", method.Type],
+				["Description", method.Description ?? ""],
+				...metaFields(method, meta),
+			] as const;
+			return `${method.Name}:\n${indented(fieldLines(fields, 14), "   ")}`;
+		})
+		.join("");
+}

@@ -1,0 +1,72 @@
+import { rm } from "node:fs/promises";
+import { join } from "node:path";
+import { type AclToken, type Client, isHttpStatus } from "../../../client/index.ts";
+import { DiscoError } from "../../../lib/errors.ts";
+import { writeFileAtomic } from "../../../lib/node/index.ts";
+import { requireArguments, simpleCommand } from "../../command.ts";
+import { clientFlags, withClient } from "../../input/client-flags.ts";
+import { secretArgument } from "../../input/secret-argument.ts";
+import { fileReason } from "../../output/file-reason.ts";
+import { formatFlags } from "../../output/format.ts";
+import { show } from "./shown.ts";
+import { tokenForm } from "./token-text.ts";
+
+/** The server reads this file in its data folder, and allows another bootstrap if it contains the right index. */
+const resetFile = "acl-bootstrap-reset";
+
+export const bootstrap = simpleCommand({
+	usage: "[options] [FILE]",
+	about: `Create the first token, which may do everything, and print it with its secret. It works once in a cluster. FILE contains the secret that the
+token gets, a UUID; - is standard input.
+
+If all management tokens are lost, run it with -reset on the leader's machine, as a user that may write its data directory.`,
+	examples: ["disco acl bootstrap", "disco acl bootstrap -reset -data-dir /var/lib/disco"],
+	flags: {
+		reset: { kind: "bool", usage: "Create another management token although a first one exists" },
+		"data-dir": { kind: "string", usage: "Data directory of the leader, for -reset", placeholder: "dir" },
+		...formatFlags,
+		...clientFlags,
+	},
+	async run({ values, rest }, io) {
+		requireArguments(rest, 0, 1, "at most one FILE");
+		const [file] = rest;
+		const secretId = file === undefined ? undefined : await secretArgument(file === "-" ? file : `@${file}`, io);
+		const token = await withClient(values, io, (client) => {
+			const create = () => client.acl.bootstrap(secretId === undefined ? {} : { secretId });
+			return values.reset === true ? reset(client, values["data-dir"], create) : create();
+		});
+		return show(token, values, io, tokenForm);
+	},
+});
+
+/** Tries to bootstrap. If it was done before, writes the index from the refusal where the leader looks for it, and tries again. */
+async function reset(client: Client, folder: string | undefined, create: () => Promise<AclToken>): Promise<AclToken> {
+	const index = await create().then(
+		(token) => token,
+		(error: unknown) => {
+			const [, found] = isHttpStatus(error, 403) ? (/reset index: (\d+)/.exec(error.body) ?? []) : [];
+			if (found === undefined) throw error;
+			return found;
+		},
+	);
+	if (typeof index !== "string") return index;
+	if (folder === undefined) {
+		throw new DiscoError("ARGUMENT_INVALID", "-reset needs -data-dir, the data directory of the leader");
+	}
+	const path = join(folder, resetFile);
+	await writeFileAtomic(path, index, { mode: 0o600 }).catch((error: unknown) => {
+		throw new DiscoError("FILE_UNWRITABLE", `cannot write ${path}: ${fileReason(error)}`);
+	});
+	try {
+		return await create();
+	} catch (error) {
+		// It would allow whoever comes next to bootstrap.
+		await rm(path, { force: true });
+		if (!isHttpStatus(error, 403)) throw error;
+		const leader = await client.status.leader();
+		throw new DiscoError(
+			"ACL_RESET_REFUSED",
+			`${path} has no effect: it must be in the data directory of the leader, ${leader}`,
+		);
+	}
+}

@@ -1,0 +1,128 @@
+import { type DefaultPolicy, explainedNeeds, type NamedNeed } from "../../../agent/acl/index.ts";
+import { type AclExplainRequest, type AclExplanation, type Client, isHttpStatus } from "../../../client/index.ts";
+import { DiscoError } from "../../../lib/errors.ts";
+import { simpleCommand } from "../../command.ts";
+import { clientFlags, withClient } from "../../input/client-flags.ts";
+import { formatFlags, jsonText, wantsJson } from "../../output/format.ts";
+import { outputWidth } from "../../output/wrap.ts";
+import { explanationText } from "./explained.ts";
+import { accessorId } from "./find.ts";
+import { hasDashesOnlyInNames, parseNeeds } from "./needs.ts";
+import { givenPolicies, policyFlags } from "./policies.ts";
+
+const exitCodeDenied = 2;
+
+export const aclExplain = simpleCommand({
+	usage: "[options] METHOD PATH | PERMISSION [NAME] ...",
+	about: `Print whether a token may send a request, which rule decides, which rules it overrules, and the smallest policy that would allow a denied
+request. The request is not carried out. Without -accessor-id, it is about the token that this command uses. With -rules or an identity, the
+command evaluates these policies without an agent.
+
+Instead of a request, give permissions. A PERMISSION is a resource and an access, such as key:write or service:read. NAME is the key, service, node,
+session's node, event or query; acl, keyring and operator have none. key:write-prefix asks whether everything below a prefix may be deleted. The exit
+code is 0 if everything is allowed and 2 if something is denied.`,
+	examples: [
+		"disco acl explain -accessor-id 7090591a PUT /v1/kv/app/color",
+		"disco acl explain key:write app/db operator:read",
+		"disco acl explain -rules web.hcl -rules base.hcl key:write app/db",
+		"disco acl explain -service-identity web service:write web node:read n1",
+	],
+	flags: {
+		"accessor-id": {
+			kind: "string",
+			usage: "Accessor ID of the token, or its first characters",
+			placeholder: "id",
+			aliases: ["accessor", "id"],
+		},
+		data: { kind: "string", usage: "Body of the request", placeholder: "text" },
+		...policyFlags,
+		"default-policy": {
+			kind: "string",
+			usage: "What applies without a rule, for -rules: allow or deny (default: deny)",
+			placeholder: "policy",
+		},
+		...formatFlags,
+		...clientFlags,
+	},
+	literal: hasDashesOnlyInNames,
+	async run({ values, rest }, io) {
+		const json = wantsJson(values.format);
+		const defaultPolicy = defaultPolicyOf(values["default-policy"]);
+		const request = requestOf(rest);
+		const asked = request === undefined ? parseNeeds(rest) : [];
+		const policies = await givenPolicies(values, io);
+		if (policies !== undefined && (request !== undefined || values["accessor-id"] !== undefined)) {
+			throw new DiscoError(
+				"ARGUMENT_INVALID",
+				"-rules and identities explain permissions such as key:write app/db only",
+			);
+		}
+		for (const warning of (policies ?? []).flatMap(({ warnings }) => warnings)) io.stderr(`Warning: ${warning}\n`);
+		const explanation: AclExplanation =
+			policies === undefined
+				? await withClient(values, io, async (client) => {
+						const { "accessor-id": accessor, data } = values;
+						const token = accessor === undefined ? {} : { AccessorID: await accessorId(client, accessor) };
+						const body = data === undefined ? {} : { Body: data };
+						return ask(client, { ...token, ...body, ...request }, asked);
+					})
+				: explainedNeeds(policies, defaultPolicy, asked);
+		io.stdout(json ? jsonText(explanation) : explanationText(explanation, outputWidth(io)));
+		const { Allowed, Needs, Lists = [], OtherError } = explanation;
+		// The request is invalid, so nothing is known about its permissions.
+		if (OtherError !== undefined && Needs.length + Lists.length === 0) return 1;
+		return Allowed ? 0 : exitCodeDenied;
+	},
+});
+
+function defaultPolicyOf(text = "deny"): DefaultPolicy {
+	if (text === "allow" || text === "deny") return text;
+	throw new DiscoError("FLAG_VALUE_INVALID", `option -default-policy: "${text}" is not allow or deny`);
+}
+
+/** Reads `PUT /v1/kv/a`. Returns undefined if the words are not a request. */
+function requestOf(words: readonly string[]): Pick<AclExplainRequest, "Method" | "Path"> | undefined {
+	const [method = "", path = "", ...more] = words;
+	if (!/^[a-z]+$/i.test(method) || !/^(?:https?:\/)?\//i.test(path)) return undefined;
+	if (more.length > 0) throw new DiscoError("ARGUMENT_INVALID", `"${more[0]}" is not expected after METHOD and PATH`);
+	return { Method: method.toUpperCase(), Path: path };
+}
+
+/** Asks the agent. Consul's agents can only say whether the caller's own token has some permissions. */
+async function ask(client: Client, question: AclExplainRequest, needs: readonly NamedNeed[]): Promise<AclExplanation> {
+	const permissions = needs.map(({ permissionName, name }) => ({ Permission: permissionName, Name: name }));
+	try {
+		return await client.acl.explain({ ...question, ...(needs.length === 0 ? {} : { Permissions: permissions }) });
+	} catch (error) {
+		if (!isHttpStatus(error, 404)) throw error;
+		if (needs.length > 0 && question.AccessorID === undefined) return authorized(client, needs);
+		throw new DiscoError(
+			"ACL_EXPLAIN_UNKNOWN",
+			"this agent cannot explain requests; it can say whether your own token has permissions such as key:write app/db",
+		);
+	}
+}
+
+async function authorized({ acl }: Client, needs: readonly NamedNeed[]): Promise<AclExplanation> {
+	const answers = await acl.authorize(
+		needs.map(({ permission, name }) => {
+			if (permission === "tree") throw new DiscoError("ARGUMENT_INVALID", "this agent cannot explain key:write-prefix");
+			return { Resource: permission.resource, Access: permission.access, Segment: name };
+		}),
+	);
+	return {
+		Allowed: answers.every(({ Allow }) => Allow),
+		Smallest: "",
+		DefaultPolicy: "",
+		Needs: needs.map(({ permissionName, name }, at) => ({
+			Permission: permissionName,
+			Name: name,
+			Allowed: answers[at]?.Allow ?? false,
+			Rule: null,
+			Overruled: [],
+			Blocking: [],
+			Missing: "",
+			TooNarrow: null,
+		})),
+	};
+}

@@ -1,0 +1,106 @@
+import {
+	isIdentityName,
+	nodeIdentityRules,
+	type Policy,
+	parsePolicy,
+	policyTemplates,
+	serviceIdentityRules,
+} from "../../../agent/acl/index.ts";
+import { DiscoError, errorCode, errorMessage } from "../../../lib/errors.ts";
+import type { FlagSpecs } from "../../../lib/flags.ts";
+import { readTextFile } from "../../../lib/node/index.ts";
+import { decodeText } from "../../../lib/text/index.ts";
+import type { CommandIo } from "../../command.ts";
+import { printedPolicy } from "./printed-policy.ts";
+
+/** Options that name the policies to evaluate. */
+export const policyFlags = {
+	rules: {
+		kind: "list",
+		usage: "File with a policy's rules in HCL or JSON, or the rules; - is standard input",
+		placeholder: "file",
+	},
+	"service-identity": { kind: "list", usage: "Add the rules of this service's identity", placeholder: "name" },
+	"node-identity": { kind: "list", usage: "Add the rules of this node's identity", placeholder: "name" },
+	"templated-policy": {
+		kind: "list",
+		usage: "Add a policy that is built in, such as builtin/dns or disco/registrator",
+		placeholder: "name",
+	},
+} as const satisfies FlagSpecs;
+
+type PolicyValues = { readonly [Name in keyof typeof policyFlags]?: readonly string[] };
+
+/** Limits the size of a policy, which normally has about a page of text. A larger file is probably not a policy. */
+const rulesBytesMax = 1024 * 1024;
+
+/** Returns the policies that the options name; undefined without such an option. */
+export async function givenPolicies(values: PolicyValues, io: CommandIo): Promise<readonly Policy[] | undefined> {
+	if (Object.keys(policyFlags).every((name) => values[name as keyof PolicyValues] === undefined)) return undefined;
+	return [
+		...(await readPolicies(values.rules ?? [], io)),
+		...(values["service-identity"] ?? []).map((name) => identity("service", name, serviceIdentityRules)),
+		...(values["node-identity"] ?? []).map((name) => identity("node", name, nodeIdentityRules)),
+		...(values["templated-policy"] ?? []).map(templated),
+	];
+}
+
+async function readPolicies(given: readonly string[], io: CommandIo): Promise<Policy[]> {
+	const policies: Policy[] = [];
+	for (const each of given) {
+		const { place, text } = await textOf(each, io);
+		const printed = printedPolicy(text);
+		const policy =
+			printed === undefined ? parsePolicy(text, place) : parsePolicy(printed.rules, `policy ${printed.name}`);
+		if (policy.rules.length === 0 && policy.warnings.length === 0) {
+			io.stderr(`Warning: ${place} has no rules that take effect\n`);
+		}
+		policies.push(policy);
+	}
+	return policies;
+}
+
+/**
+ * Returns the text of a `-rules` option. It accepts `@FILE` and rules themselves, too, as `acl policy create` does. Every rule has a
+ * brace or an equals sign.
+ */
+async function textOf(given: string, io: CommandIo): Promise<{ readonly place: string; readonly text: string }> {
+	if (given === "-") {
+		const place = "standard input";
+		return { place, text: decodeText(await io.stdin(rulesBytesMax), place) };
+	}
+	if (!given.startsWith("@") && /[{=]/.test(given)) return { place: "-rules", text: given };
+	const place = given.replace(/^@/, "");
+	return { place, text: await read(place) };
+}
+
+async function read(path: string): Promise<string> {
+	try {
+		return await readTextFile(path, { maxBytes: rulesBytesMax });
+	} catch (error) {
+		const code = errorCode(error);
+		if (code === "FILE_TOO_LARGE" || code === "TEXT_ENCODING") throw error;
+		throw new DiscoError("FILE_UNREADABLE", `file ${path} cannot be read: ${errorMessage(error)}`);
+	}
+}
+
+function identity(kind: "service" | "node", name: string, rules: (name: string) => string): Policy {
+	if (!isIdentityName(name)) {
+		const allowed = "lower-case letters, digits, - and _, with a letter or digit at both ends";
+		throw new DiscoError("FLAG_VALUE_INVALID", `option -${kind}-identity: "${name}" is not a name of ${allowed}`);
+	}
+	return parsePolicy(rules(name), `${kind} identity ${name}`);
+}
+
+function templated(name: string): Policy {
+	const template = policyTemplates.find((each) => each.name === name);
+	if (template === undefined) {
+		const known = policyTemplates.filter(({ needsName }) => !needsName).map((each) => each.name);
+		throw new DiscoError("FLAG_VALUE_INVALID", `option -templated-policy: "${name}" is not one of ${known.join(", ")}`);
+	}
+	if (template.needsName) {
+		const option = name === "builtin/service" ? "-service-identity" : "-node-identity";
+		throw new DiscoError("FLAG_VALUE_INVALID", `option -templated-policy: ${name} needs a name; use ${option} NAME`);
+	}
+	return parsePolicy(template.rules(""), name);
+}

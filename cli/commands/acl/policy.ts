@@ -1,0 +1,186 @@
+import type { AclPolicy, AclPolicyRequest, Client } from "../../../client/index.ts";
+import { DiscoError } from "../../../lib/errors.ts";
+import { decodeText } from "../../../lib/text/index.ts";
+import { type CommandIo, commandGroup, isCompatible, requireArguments, simpleCommand } from "../../command.ts";
+import { serverFlags, withClient } from "../../input/client-flags.ts";
+import { dataArgument } from "../../input/data-argument.ts";
+import { found, policyId, requireOption } from "./find.ts";
+import { fieldLines, indented, metaFields, show, shownFlags } from "./shown.ts";
+
+const rulesBytesMax = 1024 * 1024;
+
+const contentFlags = {
+	description: { kind: "string", usage: "Description", placeholder: "text" },
+	rules: { kind: "string", usage: "Rules in HCL or JSON; @FILE, or - for standard input", placeholder: "rules" },
+	"valid-datacenter": {
+		kind: "list",
+		usage: "Datacenter where the policy applies (default: all); may be repeated",
+		placeholder: "name",
+	},
+} as const;
+
+const selectFlags = {
+	id: { kind: "string", usage: "ID of the policy, or its first characters", placeholder: "id" },
+	name: { kind: "string", usage: "Name of the policy", placeholder: "name" },
+} as const;
+
+const create = simpleCommand({
+	usage: "-name NAME [options]",
+	about: "Create a policy. Its rules say what tokens with the policy may read and write.",
+	examples: [
+		"disco acl policy create -name web -rules @web.hcl",
+		`disco acl policy create -name metrics -rules 'agent_prefix "" { policy = "read" }'`,
+	],
+	flags: {
+		name: { kind: "string", usage: "Name of the new policy", placeholder: "name" },
+		...contentFlags,
+		...shownFlags,
+	},
+	async run({ values, rest }, io) {
+		requireArguments(rest, 0, 0, "options only");
+		const Name = requireOption(values.name, "-name");
+		const policy = { Name, ...(await contentOf(values, io)) };
+		return show(await withClient(values, io, ({ acl }) => acl.createPolicy(policy)), values, io, policyForm);
+	},
+});
+
+const read = simpleCommand({
+	usage: "-id ID | -name NAME [options]",
+	about: "Print a policy.",
+	examples: ["disco acl policy read -name web"],
+	flags: { ...selectFlags, ...shownFlags },
+	async run({ values, rest }, io) {
+		requireArguments(rest, 0, 0, "options only");
+		return show(await withClient(values, io, (client) => selected(client, values)), values, io, policyForm);
+	},
+});
+
+const update = simpleCommand({
+	usage: "-id ID | -name NAME [options]",
+	about: "Change a policy. Options that are not given keep their value. With -id, -name is the new name.",
+	examples: [
+		"disco acl policy update -name web -rules @web.hcl",
+		"disco acl policy update -id 7090591a -name web-read",
+	],
+	flags: {
+		...selectFlags,
+		...contentFlags,
+		"no-merge": { kind: "bool", usage: "Clear what is not given instead of keeping it" },
+		...shownFlags,
+	},
+	async run({ values, rest }, io) {
+		requireArguments(rest, 0, 0, "options only");
+		const content = await contentOf(values, io);
+		const changed = await withClient(values, io, async (client) => {
+			const present = await selected(client, values);
+			const { Name, Description, Rules = "", Datacenters = null } = present;
+			const kept = values["no-merge"] === true ? {} : { Description, Rules, Datacenters };
+			return client.acl.updatePolicy(present.ID, { Name: values.name ?? Name, ...kept, ...content });
+		});
+		return show(changed, values, io, policyForm);
+	},
+});
+
+const remove = simpleCommand({
+	usage: "-id ID | -name NAME [options]",
+	about: "Delete a policy. Tokens and roles lose its rules immediately.",
+	flags: { ...selectFlags, ...serverFlags },
+	async run({ values, rest }, io) {
+		requireArguments(rest, 0, 0, "options only");
+		const id = await withClient(values, io, async (client) => {
+			const wanted = values.id === undefined ? (await selected(client, values)).ID : await policyId(client, values.id);
+			await client.acl.deletePolicy(wanted);
+			return wanted;
+		});
+		io.stdout(`Deleted: policy ${id}\n`);
+		return 0;
+	},
+});
+
+const list = simpleCommand({
+	usage: "[options]",
+	about: "Print all policies without their rules.",
+	flags: shownFlags,
+	async run({ values, rest }, io) {
+		requireArguments(rest, 0, 0, "options only");
+		const policies = await withClient(values, io, async ({ acl }, options) => (await acl.policies(options)).value);
+		return show(policies, values, io, { text: policiesText });
+	},
+});
+
+export const policy = commandGroup("Manage policies, which are sets of rules.", {
+	create: { summary: "Create a policy", load: async () => create },
+	delete: { summary: "Delete a policy", load: async () => remove },
+	list: { summary: "Print all policies", load: async () => list },
+	read: { summary: "Print a policy", load: async () => read },
+	update: { summary: "Change a policy", load: async () => update },
+});
+
+/** Returns the given part of a policy's content. */
+async function contentOf(
+	values: { readonly description?: string; readonly rules?: string; readonly "valid-datacenter"?: readonly string[] },
+	io: CommandIo,
+): Promise<AclPolicyRequest> {
+	const { description, rules, "valid-datacenter": datacenters } = values;
+	return {
+		...(description === undefined ? {} : { Description: description }),
+		...(rules === undefined ? {} : { Rules: await readRules(rules, io) }),
+		...(datacenters === undefined ? {} : { Datacenters: datacenters }),
+	};
+}
+
+/** Refuses an empty file or input, which usually comes from a failed command and would revoke all permissions of the policy. */
+async function readRules(given: string, io: CommandIo): Promise<string> {
+	const rules = decodeText(await dataArgument(given, io, { maxBytes: rulesBytesMax }), "option -rules");
+	if (rules.trim() !== "" || given.trim() === "" || isCompatible(io)) return rules;
+
+	const source = given === "-" ? "standard input" : given.slice(1);
+	throw new DiscoError(
+		"ARGUMENT_INVALID",
+		`option -rules: ${source} is empty, so nothing was changed; for a policy without rules, write -rules ''`,
+	);
+}
+
+/** Reads the policy that `-id` or `-name` selects. */
+async function selected(
+	client: Client,
+	{ id, name }: { readonly id?: string; readonly name?: string },
+): Promise<AclPolicy> {
+	if (id !== undefined) {
+		const whole = await policyId(client, id);
+		return found(client, "policy", whole, async () => (await client.acl.policy(whole)).value);
+	}
+	if (name === undefined) throw new DiscoError("ARGUMENT_INVALID", "no policy given; add -id or -name");
+	return found(client, "policy", name, async () => (await client.acl.policyByName(name)).value);
+}
+
+export const policyForm = {
+	text: (policy: AclPolicy, meta: boolean) => {
+		const fields = [
+			["ID", policy.ID],
+			["Name", policy.Name],
+			["Description", policy.Description],
+			["Datacenters", (policy.Datacenters ?? []).join(", ")],
+			...metaFields(policy, meta),
+		] as const;
+		return `${fieldLines(fields, 14)}Rules:\n${policy.Rules ?? ""}\n`;
+	},
+	json: (policy: AclPolicy) => {
+		const { ID, Name, Description, Rules = "", Datacenters = null, ...meta } = policy;
+		return { ID, Name, Description, Rules, Datacenters, ...meta };
+	},
+};
+
+function policiesText(policies: readonly AclPolicy[], meta: boolean): string {
+	return policies
+		.map((policy) => {
+			const fields = [
+				["ID", policy.ID],
+				["Description", policy.Description],
+				["Datacenters", (policy.Datacenters ?? []).join(", ")],
+				...metaFields(policy, meta),
+			] as const;
+			return `${policy.Name}:\n${indented(fieldLines(fields, 14), "   ")}`;
+		})
+		.join("");
+}

@@ -1,0 +1,150 @@
+import type { AclGrants, AclRole, Client } from "../../../client/index.ts";
+import { DiscoError } from "../../../lib/errors.ts";
+import { commandGroup, requireArguments, simpleCommand } from "../../command.ts";
+import { serverFlags, withClient } from "../../input/client-flags.ts";
+import { requireOption, roleId, unknown } from "./find.ts";
+import { grantsFlags, grantsOf, requireGrants } from "./grants-options.ts";
+import { grantsText } from "./grants-text.ts";
+import { added } from "./merge-grants.ts";
+import { fieldLines, indented, metaFields, show, shownFlags } from "./shown.ts";
+
+const descriptionFlag = { kind: "string", usage: "Description", placeholder: "text" } as const;
+
+const selectFlags = {
+	id: { kind: "string", usage: "ID of the role, or its first characters", placeholder: "id" },
+	name: { kind: "string", usage: "Name of the role", placeholder: "name" },
+} as const;
+
+const create = simpleCommand({
+	usage: "-name NAME [options]",
+	about: "Create a role: a set of permissions that several tokens share.",
+	examples: ["disco acl role create -name web -policy-name web-read -service-identity web"],
+	flags: {
+		name: { kind: "string", usage: "Name of the new role", placeholder: "name" },
+		description: descriptionFlag,
+		...grantsFlags,
+		...shownFlags,
+	},
+	async run({ values, rest }, io) {
+		requireArguments(rest, 0, 0, "options only");
+		const Name = requireOption(values.name, "-name");
+		const created = await withClient(values, io, async (client) => {
+			const grants = await grantsOf(client, values);
+			requireGrants(grants, "role");
+			return client.acl.createRole({ Name, Description: values.description ?? "", ...grants });
+		});
+		return show(created, values, io, { text: roleText });
+	},
+});
+
+const read = simpleCommand({
+	usage: "-id ID | -name NAME [options]",
+	about: "Print a role.",
+	examples: ["disco acl role read -name web"],
+	flags: { ...selectFlags, ...shownFlags },
+	async run({ values, rest }, io) {
+		requireArguments(rest, 0, 0, "options only");
+		const role = await withClient(values, io, (client) => selected(client, values));
+		return show(role, values, io, { text: roleText });
+	},
+});
+
+const update = simpleCommand({
+	usage: "-id ID | -name NAME [options]",
+	about: "Change a role. Policies and identities are added to those that it has. With -id, -name is the new name.",
+	examples: ["disco acl role update -name web -policy-name web-write"],
+	flags: {
+		...selectFlags,
+		description: descriptionFlag,
+		...grantsFlags,
+		"no-merge": { kind: "bool", usage: "Replace everything instead of adding to it" },
+		...shownFlags,
+	},
+	async run({ values, rest }, io) {
+		requireArguments(rest, 0, 0, "options only");
+		const changed = await withClient(values, io, async (client) => {
+			const present = await selected(client, values);
+			const grants = await grantsOf(client, values);
+			const isReplaced = values["no-merge"] === true;
+			return client.acl.updateRole(present.ID, {
+				Name: values.name ?? present.Name,
+				Description: values.description ?? (isReplaced ? "" : present.Description),
+				...(isReplaced ? grants : added(grantsIn(present), grants)),
+			});
+		});
+		return show(changed, values, io, { text: roleText });
+	},
+});
+
+const remove = simpleCommand({
+	usage: "-id ID | -name NAME [options]",
+	about: "Delete a role. Tokens lose its permissions immediately.",
+	flags: { ...selectFlags, ...serverFlags },
+	async run({ values, rest }, io) {
+		requireArguments(rest, 0, 0, "options only");
+		const id = await withClient(values, io, async (client) => {
+			const wanted = values.id === undefined ? (await selected(client, values)).ID : await roleId(client, values.id);
+			await client.acl.deleteRole(wanted);
+			return wanted;
+		});
+		io.stdout(`Deleted: role ${id}\n`);
+		return 0;
+	},
+});
+
+const list = simpleCommand({
+	usage: "[options]",
+	about: "Print all roles.",
+	flags: shownFlags,
+	async run({ values, rest }, io) {
+		requireArguments(rest, 0, 0, "options only");
+		const roles = await withClient(values, io, async ({ acl }, options) => (await acl.roles(options)).value);
+		return show(roles, values, io, { text: rolesText });
+	},
+});
+
+export const role = commandGroup("Manage roles, which are sets of permissions that several tokens share.", {
+	create: { summary: "Create a role", load: async () => create },
+	delete: { summary: "Delete a role", load: async () => remove },
+	list: { summary: "Print all roles", load: async () => list },
+	read: { summary: "Print a role", load: async () => read },
+	update: { summary: "Change a role", load: async () => update },
+});
+
+/** Reads the role that `-id` or `-name` selects. */
+async function selected(
+	client: Client,
+	{ id, name }: { readonly id?: string; readonly name?: string },
+): Promise<AclRole> {
+	if (id === undefined && name === undefined) {
+		throw new DiscoError("ARGUMENT_INVALID", "no role given; add -id or -name");
+	}
+	const { value } =
+		id === undefined ? await client.acl.roleByName(name ?? "") : await client.acl.role(await roleId(client, id));
+	if (value === undefined) throw unknown("role", id ?? name ?? "");
+	return value;
+}
+
+function grantsIn({ Policies, ServiceIdentities, NodeIdentities, TemplatedPolicies }: AclRole): AclGrants {
+	const grants = { Policies, ServiceIdentities, NodeIdentities, TemplatedPolicies };
+	return Object.fromEntries(Object.entries(grants).filter(([, items]) => items !== undefined));
+}
+
+function roleText(role: AclRole, meta: boolean): string {
+	const fields = [
+		["ID", role.ID],
+		["Name", role.Name],
+		["Description", role.Description],
+		...metaFields(role, meta),
+	] as const;
+	return fieldLines(fields, 14) + grantsText(role);
+}
+
+function rolesText(roles: readonly AclRole[], meta: boolean): string {
+	return roles
+		.map((role) => {
+			const fields = [["ID", role.ID], ["Description", role.Description], ...metaFields(role, meta)] as const;
+			return `${role.Name}:\n${indented(fieldLines(fields, 14) + grantsText(role), "   ")}`;
+		})
+		.join("");
+}

@@ -1,0 +1,62 @@
+import type { FlagSpecs } from "../../../lib/flags.ts";
+import type { CommandIo } from "../../command.ts";
+import { serverFlags } from "../../input/client-flags.ts";
+import { formatFlags, jsonText, wantsJson } from "../../output/format.ts";
+
+/** Options of commands that print an object of access control. */
+export const shownFlags = {
+	...formatFlags,
+	meta: { kind: "bool", usage: "Also print the hash of the content and the indexes" },
+	...serverFlags,
+} as const satisfies FlagSpecs;
+
+interface ShownValues {
+	readonly format?: string;
+	readonly meta?: boolean;
+}
+
+/** Prints a value as `-format` and `-meta` request. `text` makes the pretty form, `json` the value for JSON. */
+export function show<Value>(
+	value: Value,
+	{ format, meta = false }: ShownValues,
+	io: CommandIo,
+	form: { readonly text: (value: Value, meta: boolean) => string; readonly json?: (value: Value) => unknown },
+): number {
+	io.stdout(wantsJson(format) ? jsonText((form.json ?? same)(value)) : form.text(value, meta));
+	return 0;
+}
+
+function same<Value>(value: Value): Value {
+	return value;
+}
+
+/** Returns `Name:    value` lines. The values are in one column, which begins after `width` characters. */
+export function fieldLines(fields: readonly (readonly [name: string, value: string])[], width: number): string {
+	return fields.map(([name, value]) => `${`${name}:`.padEnd(width)}${value}\n`).join("");
+}
+
+interface Meta {
+	readonly Hash?: string;
+	readonly CreateIndex: number;
+	readonly ModifyIndex: number;
+}
+
+/** Returns the fields that `-meta` adds. */
+export function metaFields(value: Meta, meta: boolean): readonly (readonly [string, string])[] {
+	if (!meta) return [];
+	return [
+		...(value.Hash === undefined ? [] : [["Hash", Buffer.from(value.Hash, "base64").toString("hex")] as const]),
+		["Create Index", String(value.CreateIndex)],
+		["Modify Index", String(value.ModifyIndex)],
+	];
+}
+
+/** Indents every line. */
+export function indented(text: string, by: string): string {
+	return text.replace(/^(?=.)/gm, by);
+}
+
+/** Returns a time of the API as Go prints it: `2026-12-24 03:00:55.34 +0000 UTC`. */
+export function goTime(time: string): string {
+	return time.replace("T", " ").replace(/Z$/, " +0000 UTC");
+}

@@ -1,0 +1,74 @@
+import { ruleText, suggestedPolicy } from "../../../agent/acl/index.ts";
+import type { AclToken, AclTokenUses } from "../../../client/index.ts";
+import { requireArguments, simpleCommand } from "../../command.ts";
+import { serverFlags, withClient } from "../../input/client-flags.ts";
+import { formatFlags, jsonText, wantsJson } from "../../output/format.ts";
+import { accessorId } from "./find.ts";
+
+export const aclSuggest = simpleCommand({
+	usage: "[options]",
+	about: `Print a policy for each token that does something which no rule allows yet. Servers and agents observe this while acl.default_policy is
+allow, and in stage "counted" of disco cluster secure, where they also name the machine whose programs do it. After the tokens have these policies, the default policy can be deny.
+
+The policies allow what was observed since the agents started, and similar names: other keys under the same prefix, and all services if there were many. Check
+them before you create them.`,
+	examples: ["disco acl suggest", "disco acl suggest -accessor-id 7090591a > web.hcl"],
+	flags: {
+		"accessor-id": {
+			kind: "string",
+			usage: "Print only the policy of this token; anonymous for requests without one",
+			placeholder: "id",
+			aliases: ["accessor", "id"],
+		},
+		...formatFlags,
+		...serverFlags,
+	},
+	async run({ values, rest }, io) {
+		requireArguments(rest, 0, 0, "options only");
+		const json = wantsJson(values.format);
+		const { uses, tokens } = await withClient(values, io, async (client) => {
+			const given = values["accessor-id"];
+			const wanted = given === undefined ? undefined : await accessorId(client, given);
+			return {
+				uses: (await client.acl.uses()).filter(({ AccessorID: id }) => wanted === undefined || id === wanted),
+				tokens: new Map((await client.acl.tokens()).value.map((token) => [token.AccessorID, token])),
+			};
+		});
+		// Nobody can use a deleted token any more.
+		const suggestions = uses.filter(({ AccessorID: id }) => tokens.has(id)).map((seen) => suggestion(seen, tokens));
+		if (json) io.stdout(jsonText(suggestions));
+		else if (suggestions.length > 0) io.stdout(suggestions.map(suggestionText).join("\n"));
+		else io.stderr("No token needs another rule, as far as agents have observed\n");
+		return 0;
+	},
+});
+
+interface Suggestion {
+	readonly AccessorID: string;
+	readonly Address?: string;
+	readonly Description: string;
+	readonly Rules: string;
+}
+
+function suggestion({ AccessorID, Address, Uses }: AclTokenUses, tokens: ReadonlyMap<string, AclToken>): Suggestion {
+	const uses = Uses.map(({ Permission, Names, HasMore }) => ({
+		permission: Permission,
+		names: Names,
+		hasMore: HasMore,
+	}));
+	const Rules = suggestedPolicy(uses).map(ruleText).join("\n");
+	const Description = tokens.get(AccessorID)?.Description ?? "";
+	return { AccessorID, ...(Address === undefined ? {} : { Address }), Description, Rules };
+}
+
+/** Returns a policy in HCL. The token is a comment, so that the output can be used as a file. */
+function suggestionText({
+	AccessorID: id,
+	Address: address,
+	Description: description,
+	Rules: rules,
+}: Suggestion): string {
+	const from = address === undefined ? "" : `, from ${address}`;
+	const head = `${`# ${id} ${description.replaceAll(/\s+/g, " ")}`.trimEnd()}${from}`;
+	return `${head}\n${rules}\n`;
+}

@@ -1,0 +1,94 @@
+import type { AclTemplatedPolicy } from "../../../client/index.ts";
+import { DiscoError } from "../../../lib/errors.ts";
+import { commandGroup, requireArguments, simpleCommand } from "../../command.ts";
+import { withClient } from "../../input/client-flags.ts";
+import { requireOption, unknown } from "./find.ts";
+import { templateVariables } from "./grants-options.ts";
+import { policyForm } from "./policy.ts";
+import { fieldLines, show, shownFlags } from "./shown.ts";
+import { readTemplatedPolicies } from "./templated-policy-file.ts";
+
+const nameFlag = { name: { kind: "string", usage: "Name of the templated policy", placeholder: "name" } } as const;
+
+const list = simpleCommand({
+	usage: "[options]",
+	about: "Print the names of all templated policies.",
+	flags: shownFlags,
+	async run({ values, rest }, io) {
+		requireArguments(rest, 0, 0, "options only");
+		const policies = await withClient(values, io, ({ acl }) => acl.templatedPolicies());
+		return show(policies, values, io, {
+			text: (all) =>
+				Object.keys(all)
+					.sort()
+					.map((name) => `${name}\n`)
+					.join(""),
+		});
+	},
+});
+
+const read = simpleCommand({
+	usage: "-name NAME [options]",
+	about: "Print what a templated policy is for, and the variables that it needs. -meta prints its rules, too.",
+	examples: ["disco acl templated-policy read -name builtin/service -meta"],
+	flags: { ...nameFlag, ...shownFlags },
+	async run({ values, rest }, io) {
+		requireArguments(rest, 0, 0, "options only");
+		const name = requireOption(values.name, "-name");
+		const policy = await withClient(values, io, ({ acl }) => acl.templatedPolicy(name));
+		if (policy === undefined) throw unknown("templated policy", name);
+		return show(policy, values, io, { text: templateText });
+	},
+});
+
+const preview = simpleCommand({
+	usage: "-name NAME | -file FILE [options]",
+	about: "Print the policy that a templated policy makes.",
+	examples: ["disco acl templated-policy preview -name builtin/service -var name:web"],
+	flags: {
+		...nameFlag,
+		var: { kind: "list", usage: "Variable, such as name:web", placeholder: "name:value" },
+		file: { kind: "string", usage: "File with the templated policy and its variables", placeholder: "file" },
+		...shownFlags,
+	},
+	async run({ values, rest }, io) {
+		requireArguments(rest, 0, 0, "options only");
+		const { name, variables } = await templateOf(values);
+		const policy = await withClient(values, io, ({ acl }) => acl.previewTemplatedPolicy(name, variables));
+		return show(policy, values, io, policyForm);
+	},
+});
+
+export const templatedPolicy = commandGroup("Show the policies that are built in.", {
+	list: { summary: "Print the names of all templated policies", load: async () => list },
+	preview: { summary: "Print the policy that a templated policy makes", load: async () => preview },
+	read: { summary: "Print a templated policy", load: async () => read },
+});
+
+async function templateOf(values: {
+	readonly name?: string;
+	readonly var?: readonly string[];
+	readonly file?: string;
+}): Promise<{ readonly name: string; readonly variables: { readonly Name?: string } }> {
+	if (values.file === undefined) {
+		return { name: requireOption(values.name, "-name or -file"), variables: templateVariables(values.var ?? []) };
+	}
+	const [policy, another] = await readTemplatedPolicies(values.file);
+	if (policy === undefined || another !== undefined) {
+		throw new DiscoError("ARGUMENT_INVALID", `${values.file} has more than one templated policy; use -name`);
+	}
+	return { name: policy.TemplateName, variables: policy.TemplateVariables ?? {} };
+}
+
+function templateText(policy: AclTemplatedPolicy, meta: boolean): string {
+	const { TemplateName: name, Schema: schema, Template: rules, Description: about = "" } = policy;
+	const needsName = schema !== "";
+	const fields = [
+		["Name", name],
+		["Description", about],
+		["Input variables", needsName ? "name" : "None"],
+		["Example usage", `disco acl token create -templated-policy ${name}${needsName ? " -var name:web" : ""}`],
+	] as const;
+	const schemaText = needsName ? `Schema:\n${schema}\n` : "";
+	return `${fieldLines(fields, 17)}${meta ? `${schemaText}Raw Template:\n${rules.trim()}\n` : ""}`;
+}

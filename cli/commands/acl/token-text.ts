@@ -1,0 +1,106 @@
+import { nodeIdentityRules, policyTemplates, serviceIdentityRules } from "../../../agent/acl/index.ts";
+import type { AclPolicy, AclRole, AclToken } from "../../../client/index.ts";
+import { datacentersText, grantsText } from "./grants-text.ts";
+import { policyForm } from "./policy.ts";
+import { fieldLines, goTime, indented, metaFields } from "./shown.ts";
+
+const width = 18;
+
+export const tokenForm = { text: tokenText, json: tokenJson };
+
+function tokenText(token: AclToken, meta: boolean): string {
+	return fieldLines(tokenFields(token, meta), width) + grantsText(token);
+}
+
+/** Returns a token with its fields in the order of Consul's command. */
+function tokenJson({ CreateIndex, ModifyIndex, ...token }: AclToken): object {
+	return { CreateIndex, ModifyIndex, ...token };
+}
+
+export const tokensForm = {
+	text: (tokens: readonly AclToken[], meta: boolean) => tokens.map((token) => listedText(token, meta)).join("\n"),
+	json: (tokens: readonly AclToken[]) => tokens.map((token) => ({ ...tokenJson(token), Legacy: false })),
+};
+
+function listedText(token: AclToken, meta: boolean): string {
+	const [head, metaLines] = [tokenFields(token, false), metaFields(token, meta)];
+	return fieldLines([...head, ["Legacy", "false"], ...metaLines], width) + grantsText(token);
+}
+
+function tokenFields(token: AclToken, meta: boolean): readonly (readonly [string, string])[] {
+	return [
+		["AccessorID", token.AccessorID],
+		["SecretID", token.SecretID],
+		...(token.Name === undefined ? [] : [["Name", token.Name] as const]),
+		["Description", token.Description],
+		["Local", String(token.Local)],
+		...(token.AuthMethod === undefined ? [] : [["Auth Method", token.AuthMethod] as const]),
+		["Create Time", goTime(token.CreateTime)],
+		...(token.ExpirationTime === undefined ? [] : [["Expiration Time", goTime(token.ExpirationTime)] as const]),
+		...metaFields(token, meta),
+	];
+}
+
+export const expandedTokenForm = { text: expandedText, json: expandedJson };
+
+/** Returns a token with the rules of everything that it refers to. */
+function expandedText(token: AclToken, meta: boolean): string {
+	const policies = new Map((token.ExpandedPolicies ?? []).map((policy) => [policy.ID, policy]));
+	const roles = (token.ExpandedRoles ?? []).map(
+		(role) =>
+			`\tRole Name: ${role.Name}\n\t\tID: ${role.ID}\n\t\tDescription: ${role.Description}\n${indented(rulesOf(role, policies), "\t\t")}`,
+	);
+	return [
+		fieldLines(tokenFields(token, meta), width),
+		rulesOf(token, policies),
+		...(roles.length === 0 ? [] : [`Roles:\n${roles.join("")}`]),
+		`Without a matching rule, agent ${token.ResolvedByAgent ?? ""} decides:\n`,
+		fieldLines(
+			[
+				["Default Policy", token.AgentACLDefaultPolicy ?? ""],
+				["Down Policy", token.AgentACLDownPolicy ?? ""],
+			],
+			width,
+		),
+	].join("");
+}
+
+function rulesOf(grants: AclToken | AclRole, policies: ReadonlyMap<string, AclPolicy>): string {
+	return [
+		section("Policies", grants.Policies, ({ ID: id = "", Name: name = "" }) => {
+			const policy = policies.get(id);
+			const head = `Policy Name: ${name}\n\tID: ${id}\n\tDescription: ${policy?.Description ?? ""}\n`;
+			return head + rulesText(policy?.Rules ?? "");
+		}),
+		section(
+			"Service Identities",
+			grants.ServiceIdentities,
+			({ ServiceName: name, Datacenters: datacenters }) =>
+				`Name: ${name} (Datacenters: ${datacentersText(datacenters)})\n${rulesText(serviceIdentityRules(name))}`,
+		),
+		section(
+			"Node Identities",
+			grants.NodeIdentities,
+			({ NodeName: name, Datacenter: datacenter }) =>
+				`Name: ${name} (Datacenter: ${datacenter})\n${rulesText(nodeIdentityRules(name))}`,
+		),
+		section("Templated Policies", grants.TemplatedPolicies, ({ TemplateName: name, TemplateVariables: variables }) => {
+			const template = policyTemplates.find((each) => each.name === name);
+			return `Name: ${name}\n${rulesText(template?.rules(variables?.Name ?? "") ?? "")}`;
+		}),
+	].join("");
+}
+
+function section<Item>(title: string, items: readonly Item[] | undefined, text: (item: Item) => string): string {
+	if (items === undefined || items.length === 0) return "";
+	return `${title}:\n${items.map((item) => indented(text(item), "\t")).join("\n")}\n`;
+}
+
+function rulesText(rules: string): string {
+	return `\tRules:\n${indented(rules.trim(), "\t\t")}\n`;
+}
+
+function expandedJson(token: AclToken): object {
+	const { ExpandedPolicies = null, ...others } = token;
+	return { ExpandedPolicies: ExpandedPolicies?.map(policyForm.json) ?? null, ...tokenJson(others) };
+}

@@ -1,0 +1,218 @@
+import type { AclToken } from "../../../client/index.ts";
+import { formatDuration } from "../../../lib/duration.ts";
+import { DiscoError } from "../../../lib/errors.ts";
+import { commandGroup, isCompatible, requireArguments, simpleCommand } from "../../command.ts";
+import { serverFlags, withClient } from "../../input/client-flags.ts";
+import { secretArgument } from "../../input/secret-argument.ts";
+import { accessorId, found, requireOption } from "./find.ts";
+import { requireGrants } from "./grants-options.ts";
+import { changed, type GrantKind } from "./merge-grants.ts";
+import { show, shownFlags } from "./shown.ts";
+import { appendedGrants, appendFlags, tokenGrantsFlags, tokenGrantsOf } from "./token-grants.ts";
+import { expandedTokenForm, tokenForm, tokensForm } from "./token-text.ts";
+
+const descriptionFlag = { kind: "string", usage: "Description", placeholder: "text" } as const;
+
+const accessorFlag = {
+	"accessor-id": {
+		kind: "string",
+		usage: "Accessor ID of the token, its first characters, or anonymous",
+		placeholder: "id",
+		aliases: ["id"],
+	},
+} as const;
+
+const create = simpleCommand({
+	usage: "[options]",
+	about: "Create a token, and print it with its secret. Programs send the secret with each request.",
+	examples: [
+		"disco acl token create -description 'web servers' -policy-name web",
+		"disco acl token create -service-identity web -expires-ttl 24h",
+		"disco acl token create -templated-policy disco/registrator",
+	],
+	flags: {
+		description: descriptionFlag,
+		...tokenGrantsFlags,
+		"expires-ttl": { kind: "duration", usage: "Delete the token after this time, 1m to 24h", placeholder: "duration" },
+		local: { kind: "bool", usage: "Make the token valid only in this datacenter" },
+		name: { kind: "string", usage: "Name of the token", placeholder: "name" },
+		accessor: { kind: "string", usage: "Accessor ID, a UUID (default: a new one)", placeholder: "uuid" },
+		secret: {
+			kind: "string",
+			usage: "Secret, a UUID (default: a new one); @FILE, or - for standard input",
+			placeholder: "uuid",
+		},
+		...shownFlags,
+	},
+	async run({ values, rest }, io) {
+		requireArguments(rest, 0, 0, "options only");
+		const secret = values.secret === undefined ? undefined : await secretArgument(values.secret, io);
+		const created = await withClient(values, io, async (client) => {
+			const grants = await tokenGrantsOf(client, values);
+			requireGrants(grants, "token");
+			return client.acl.createToken({
+				...(values.accessor === undefined ? {} : { AccessorID: values.accessor }),
+				...(secret === undefined ? {} : { SecretID: secret }),
+				...(values.name === undefined ? {} : { Name: values.name }),
+				Description: values.description ?? "",
+				...grants,
+				Local: values.local ?? false,
+				...(values["expires-ttl"] === undefined ? {} : { ExpirationTTL: formatDuration(values["expires-ttl"]) }),
+			});
+		});
+		return show(created, values, io, tokenForm);
+	},
+});
+
+const read = simpleCommand({
+	usage: "-accessor-id ID | -self [options]",
+	about: "Print a token. Its secret is hidden if your own token may not change access control.",
+	examples: ["disco acl token read -self", "disco acl token read -accessor-id 7090591a -expanded"],
+	flags: {
+		...accessorFlag,
+		self: { kind: "bool", usage: "Print the token that this command uses" },
+		expanded: { kind: "bool", usage: "Print the rules of its policies, roles and identities, too" },
+		...shownFlags,
+	},
+	async run({ values, rest }, io) {
+		requireArguments(rest, 0, 0, "options only");
+		const { "accessor-id": given, self = false, expanded = false } = values;
+		if (given === undefined && !self) {
+			throw new DiscoError("ARGUMENT_INVALID", "no token given; add -accessor-id, or -self for your own");
+		}
+		const token = await withClient(values, io, async (client, options) => {
+			const own = self ? (await client.acl.selfToken(options)).value : undefined;
+			if (own !== undefined && !expanded) return own;
+			const id = own?.AccessorID ?? (await accessorId(client, given ?? ""));
+			return found(client, "token", id, async () => (await client.acl.token(id, { ...options, expanded })).value);
+		});
+		return show(token, values, io, expanded ? expandedTokenForm : tokenForm);
+	},
+});
+
+const mergeFlags = {
+	"merge-policies": { kind: "bool", usage: "Add policies instead of replacing them", hidden: true },
+	"merge-roles": { kind: "bool", usage: "Add roles instead of replacing them", hidden: true },
+	"merge-service-identities": { kind: "bool", usage: "Add services instead of replacing them", hidden: true },
+	"merge-node-identities": { kind: "bool", usage: "Add nodes instead of replacing them", hidden: true },
+} as const;
+
+const mergeOptions: Readonly<Record<GrantKind, keyof typeof mergeFlags | undefined>> = {
+	Policies: "merge-policies",
+	Roles: "merge-roles",
+	ServiceIdentities: "merge-service-identities",
+	NodeIdentities: "merge-node-identities",
+	TemplatedPolicies: undefined,
+};
+
+const update = simpleCommand({
+	usage: "-accessor-id ID [options]",
+	about: `Change a token. -policy-name and similar options replace the permissions of the same kind, -append-policy-name and similar ones add to
+them. Everything else stays as it is.`,
+	examples: [
+		"disco acl token update -accessor-id 7090591a -append-policy-name web-write",
+		"disco acl token update -accessor-id anonymous -templated-policy builtin/dns",
+	],
+	flags: {
+		...accessorFlag,
+		description: descriptionFlag,
+		...tokenGrantsFlags,
+		...appendFlags,
+		...mergeFlags,
+		...shownFlags,
+	},
+	async run({ values, rest }, io) {
+		requireArguments(rest, 0, 0, "options only");
+		const given = requireOption(values["accessor-id"], "-accessor-id");
+		const updated = await withClient(values, io, async (client) => {
+			const id = await accessorId(client, given);
+			const token = await found(client, "token", id, async () => (await client.acl.token(id)).value);
+			const hasAppended = values["append-templated-policy"] !== undefined;
+			const { var: variables, ...others } = values;
+			const grants = changed(
+				token,
+				{
+					given: await tokenGrantsOf(client, hasAppended ? others : values),
+					more: await appendedGrants(client, { ...others, ...(variables === undefined ? {} : { var: variables }) }),
+				},
+				{
+					isAddedTo: (kind) => {
+						const option = mergeOptions[kind];
+						return option !== undefined && values[option] === true;
+					},
+					// Consul removes the rights that the command line does not mention.
+					keepsOthers: !isCompatible(io),
+				},
+			);
+			return client.acl.updateToken(id, {
+				...withoutGrants(token),
+				Description: values.description ?? token.Description,
+				...grants,
+			});
+		});
+		return show(updated, values, io, tokenForm);
+	},
+});
+
+/** Returns the parts of a token that an update must repeat. */
+function withoutGrants({ SecretID, Name, Local, ExpirationTime, AuthMethod }: AclToken) {
+	return {
+		SecretID,
+		...(Name === undefined ? {} : { Name }),
+		Local,
+		...(ExpirationTime === undefined ? {} : { ExpirationTime }),
+		...(AuthMethod === undefined ? {} : { AuthMethod }),
+	};
+}
+
+const clone = simpleCommand({
+	usage: "-accessor-id ID [options]",
+	about: "Create a token with the permissions of another one, and print it with its secret.",
+	flags: { ...accessorFlag, description: descriptionFlag, ...shownFlags },
+	async run({ values, rest }, io) {
+		requireArguments(rest, 0, 0, "options only");
+		const given = requireOption(values["accessor-id"], "-accessor-id");
+		const cloned = await withClient(values, io, async (client) => {
+			const id = await accessorId(client, given);
+			return found(client, "token", id, () => client.acl.cloneToken(id, values.description ?? ""));
+		});
+		return show(cloned, values, io, tokenForm);
+	},
+});
+
+const remove = simpleCommand({
+	usage: "-accessor-id ID [options]",
+	about: "Delete a token. Requests with its secret are refused immediately.",
+	flags: { ...accessorFlag, ...serverFlags },
+	async run({ values, rest }, io) {
+		requireArguments(rest, 0, 0, "options only");
+		const given = requireOption(values["accessor-id"], "-accessor-id");
+		const id = await withClient(values, io, async (client) => {
+			const wanted = await accessorId(client, given);
+			await client.acl.deleteToken(wanted);
+			return wanted;
+		});
+		io.stdout(`Deleted: token ${id}\n`);
+		return 0;
+	},
+});
+
+const list = simpleCommand({
+	usage: "[options]",
+	about: "Print all tokens. Their secrets are hidden if your own token may not change access control.",
+	flags: shownFlags,
+	async run({ values, rest }, io) {
+		requireArguments(rest, 0, 0, "options only");
+		const tokens = await withClient(values, io, async ({ acl }, options) => (await acl.tokens(options)).value);
+		return show(tokens, values, io, tokensForm);
+	},
+});
+
+export const token = commandGroup("Manage tokens, which programs send with their requests.", {
+	clone: { summary: "Create a token with the permissions of another one", load: async () => clone },
+	create: { summary: "Create a token", load: async () => create },
+	delete: { summary: "Delete a token", load: async () => remove },
+	list: { summary: "Print all tokens", load: async () => list },
+	read: { summary: "Print a token", load: async () => read },
+	update: { summary: "Change a token", load: async () => update },
+});

@@ -1,0 +1,119 @@
+import { hostname } from "node:os";
+import {
+	agentFlags,
+	configPaths,
+	loadAgentConfig,
+	loadAgentConfigAside,
+	type RuntimeConfig,
+} from "../../agent/config/index.ts";
+import { banner, catchSignals, type RunningAgent, startAgent, untilEnded } from "../../agent/runtime/index.ts";
+import { errorCode, errorMessage } from "../../lib/errors.ts";
+import { createLogger, type Logger } from "../../lib/log/index.ts";
+import { openSyslog } from "../../lib/log/syslog.ts";
+import { nodeClock, tellSystemdReady } from "../../lib/node/index.ts";
+import { edgeQuietVariable } from "../../lib/process/edge-start.ts";
+import { type Command, type CommandIo, helpText } from "../command.ts";
+import { outputWidth } from "../output/wrap.ts";
+import { watchConfig } from "./agent/config-watch.ts";
+import { openLogFile } from "./agent/log-file.ts";
+
+const about = `Run an agent until it gets SIGINT or SIGTERM. Options take precedence over configuration files, and -hcl over both.`;
+const examples = [
+	"disco agent -dev",
+	"disco agent -server -bootstrap -data-dir /var/lib/disco",
+	"disco agent -config-dir /etc/disco",
+];
+
+/** Time for printing the error of a failed start. */
+const failedStartMs = 100;
+
+/** Runs an agent until it gets a signal or leaves. */
+export const agent: Command = {
+	flags: agentFlags,
+	run: (args, io, path) => runAgent(args, io, path),
+};
+
+/** Runs an agent like `disco agent`. `onReady` is called when it answers requests. */
+export async function runAgent(
+	args: readonly string[],
+	io: CommandIo,
+	path: string,
+	onReady: (running: RunningAgent) => Promise<void> = async () => {},
+): Promise<number> {
+	const host = { hostName: hostname(), env: io.env };
+	const watched = watchConfig(configPaths(args, io.env));
+	const config = loadAgentConfig(args, host);
+	if (config === undefined) {
+		io.stdout(helpText(`${path} [options]`, { about, examples, flags: agentFlags }, outputWidth(io)));
+		return 0;
+	}
+	const logFile =
+		config.log.file === undefined
+			? undefined
+			: openLogFile(config.log.file, {
+					clock: nodeClock,
+					compat: config.compat,
+					onProblem: (text) => io.stderr(`${text}\n`),
+				});
+	const syslog =
+		config.log.syslogFacility === undefined
+			? undefined
+			: openSyslog(config.log.syslogFacility, (text) => io.stderr(`${text}\n`));
+	const logger = agentLogger(config, (line) => {
+		io.stdout(line);
+		logFile?.write(line);
+		syslog?.write(line);
+	});
+	// With JSON logs, standard output must contain nothing else.
+	const say = (text: string) => {
+		if (config.log.format === "text" && !io.env[edgeQuietVariable]) io.stdout(text);
+	};
+	const signals = catchSignals();
+	const running = await startAgent(config, {
+		logger,
+		reloadConfig: async () => (await loadAgentConfigAside(args, host, watched.bytes())) ?? config,
+		stopping: signals.first.then(() => undefined),
+		writeMetrics: (text) => io.stderr(text),
+		onIdentity: (nodeId) => say(banner(config, nodeId)),
+	}).catch((error: unknown) => {
+		if (errorCode(error) === "LOG_CLOSED") return undefined;
+		// The process does not always end by itself, and its supervisor would then not notice the failure.
+		setTimeout(() => process.exit(), failedStartMs);
+		throw error;
+	});
+	// A signal has ended the start, while the log was waiting for etcd.
+	if (running === undefined) return (await signals.first) === "SIGTERM" && !config.compat ? 0 : 1;
+	try {
+		await onReady(running);
+	} catch (error) {
+		await running.close();
+		throw error;
+	}
+	tellSystemdReady(io.env, ({ message }) => {
+		logger.warn("failed to notify systemd that the agent is ready", { error: message });
+	});
+	if (config.autoReload) {
+		watched.start(() => {
+			running.reload().catch((error: unknown) => {
+				logger.error("the new configuration is invalid; the agent keeps the old one", { error: errorMessage(error) });
+			});
+		});
+	}
+	const exitCode = await untilEnded(running, config, logger, signals);
+	watched.stop();
+	logFile?.close();
+	syslog?.close();
+	// Closing has a time limit; whatever still hangs must not keep the process alive.
+	process.exit(exitCode);
+}
+
+function agentLogger(config: RuntimeConfig, write: (line: string) => void): Logger {
+	return createLogger({
+		level: config.log.level,
+		ofModules: config.log.ofModules,
+		format: config.log.format,
+		clock: nodeClock,
+		module: "agent",
+		write,
+	});
+}

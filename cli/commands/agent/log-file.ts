@@ -1,0 +1,123 @@
+import { closeSync, fstatSync, openSync, readdirSync, renameSync, statSync, unlinkSync, writeSync } from "node:fs";
+import { basename, dirname, extname, join } from "node:path";
+import type { RuntimeConfig } from "../../../agent/config/index.ts";
+import type { Clock } from "../../../lib/env/index.ts";
+import { DiscoError, errorMessage } from "../../../lib/errors.ts";
+import { oldFileName, oldFileNames } from "../../../lib/log/index.ts";
+
+type Settings = NonNullable<RuntimeConfig["log"]["file"]>;
+
+/** A log that starts a new file when the current one is too large or too old. */
+export interface LogFile {
+	/** Writes a line. It never fails; the first of several failures is reported through `onProblem`. */
+	write(line: string): void;
+	close(): void;
+}
+
+interface LogFileParts {
+	readonly clock: Clock;
+	readonly onProblem: (text: string) => void;
+	/** Whether every file has a time in its name, including the current one, as with Consul. */
+	readonly compat?: boolean;
+}
+
+/** How often to check whether another program, such as logrotate, has moved the file. */
+const lookMs = 1_000;
+
+interface OpenFile {
+	readonly path: string;
+	readonly fd: number;
+	readonly inode: number;
+	readonly sinceMs: number;
+	sizeBytes: number;
+	lookedMs: number;
+}
+
+/**
+ * Opens the log file. The newest lines are always in the file with the configured name (`disco.log`); older files carry the time at which
+ * they were replaced, in nanoseconds (`disco-1690000000000000000.log`), and the oldest of them are removed. Fails with
+ * `LOG_FILE_UNUSABLE`.
+ */
+export function openLogFile(settings: Settings, { clock, onProblem, compat = false }: LogFileParts): LogFile {
+	const folder = dirname(settings.path);
+	const ending = extname(settings.path) || ".log";
+	const stem = basename(settings.path, extname(settings.path));
+	const plainPath = join(folder, `${stem}${ending}`);
+	let current: OpenFile | undefined;
+	let hasFailed = false;
+
+	/** Returns a path with the current time that no file has. */
+	function timedPath(): string {
+		const nowMs = clock.nowMs();
+		for (let count = 0; ; count++) {
+			const path = join(folder, oldFileName(stem, ending, nowMs, count));
+			if (statSync(path, { throwIfNoEntry: false }) === undefined) return path;
+		}
+	}
+
+	function open(): void {
+		const path = compat ? timedPath() : plainPath;
+		const fd = openSync(path, "a", 0o640);
+		if (current !== undefined) closeSync(current.fd);
+		const { size, ino, birthtimeMs } = fstatSync(fd);
+		// Lines of an earlier run count, too, if the file system stores the creation time.
+		const ageMs = size > 0 && birthtimeMs > 0 ? Math.max(0, clock.nowMs() - birthtimeMs) : 0;
+		const nowMs = clock.monotonicMs();
+		current = { path, fd, inode: ino, sinceMs: nowMs - ageMs, sizeBytes: size, lookedMs: nowMs };
+		removeOld();
+	}
+
+	function replace(): void {
+		if (!compat) renameSync(plainPath, timedPath());
+		open();
+	}
+
+	/** Removes all but the newest `filesMax` old files. */
+	function removeOld(): void {
+		if (settings.filesMax === 0) return;
+		const names = oldFileNames(readdirSync(folder), stem, ending);
+		const keep = Math.max(0, settings.filesMax) + (compat ? 1 : 0);
+		for (const name of names.slice(0, Math.max(0, names.length - keep))) unlinkSync(join(folder, name));
+	}
+
+	/** Returns whether the open file was moved or replaced by another program. */
+	function wasMoved(file: OpenFile): boolean {
+		const nowMs = clock.monotonicMs();
+		if (nowMs - file.lookedMs < lookMs) return false;
+		file.lookedMs = nowMs;
+		return statSync(file.path, { throwIfNoEntry: false })?.ino !== file.inode;
+	}
+
+	function isDone({ sinceMs, sizeBytes }: OpenFile): boolean {
+		const isOld = clock.monotonicMs() - sinceMs >= settings.ageMsMax;
+		return sizeBytes > 0 && (isOld || (settings.sizeBytesMax > 0 && sizeBytes >= settings.sizeBytesMax));
+	}
+
+	try {
+		open();
+	} catch (error) {
+		throw new DiscoError(
+			"LOG_FILE_UNUSABLE",
+			`log_file ${settings.path} cannot be written: ${errorMessage(error)}; give a path in a folder that exists (-log-file)`,
+		);
+	}
+	return {
+		write(line) {
+			if (current === undefined) return;
+			try {
+				if (wasMoved(current)) open();
+				else if (isDone(current)) replace();
+				current.sizeBytes += writeSync(current.fd, line);
+				hasFailed = false;
+			} catch (error) {
+				// A full disk must neither end the agent nor fill the other log with errors.
+				if (!hasFailed) onProblem(`log_file ${settings.path} cannot be written: ${errorMessage(error)}`);
+				hasFailed = true;
+			}
+		},
+		close() {
+			if (current !== undefined) closeSync(current.fd);
+			current = undefined;
+		},
+	};
+}

@@ -1,0 +1,76 @@
+import { homedir, hostname } from "node:os";
+import { join } from "node:path";
+import { isIdentityName } from "../../../agent/acl/index.ts";
+import { agentFlags, loadAgentConfig, type RuntimeConfig } from "../../../agent/config/index.ts";
+import { nodeNameInvalid } from "../../../agent/identity/index.ts";
+import { DiscoError } from "../../../lib/errors.ts";
+import type { FlagSpecs } from "../../../lib/flags.ts";
+import type { CommandIo } from "../../command.ts";
+
+/** The agent's options that matter most for these commands; the others work, too, but the help does not list them. */
+const shown: ReadonlySet<string> = new Set([
+	"advertise",
+	"bind",
+	"client",
+	"config-dir",
+	"config-file",
+	"data-dir",
+	"datacenter",
+	"log-level",
+	"node",
+]);
+
+/** The options of `disco agent`, most of them hidden from the help. Only here, the data folder has a default. */
+export const passedFlags: FlagSpecs = {
+	...Object.fromEntries(
+		Object.entries(agentFlags).map(([name, spec]) => [name, shown.has(name) ? spec : { ...spec, hidden: true }]),
+	),
+	"data-dir": {
+		...agentFlags["data-dir"],
+		usage: "Data directory (default: /var/lib/disco, or ~/.local/share/disco for other users than root)",
+	},
+};
+
+/** Returns the options for `disco agent`: those that are not in `own`, and a data folder if none is configured. */
+export function agentArguments(
+	inOrder: readonly { readonly name: string; readonly text: string }[],
+	own: FlagSpecs,
+	io: CommandIo,
+): { readonly args: readonly string[]; readonly config: RuntimeConfig } {
+	const args = inOrder.filter(({ name }) => !Object.hasOwn(own, name)).map(({ name, text }) => `-${name}=${text}`);
+	try {
+		const config = load(args, io);
+		if (config.dataFolder !== "") return { args, config };
+	} catch (error) {
+		if (!(error instanceof DiscoError) || !error.message.startsWith("data_dir is missing")) throw error;
+	}
+	const complete = [...args, `-data-dir=${defaultDataFolder(io)}`];
+	return { args: complete, config: load(complete, io) };
+}
+
+function load(args: readonly string[], io: CommandIo): RuntimeConfig {
+	const config = loadAgentConfig(args, { hostName: nodeNameOf(hostname()), env: io.env });
+	if (config === undefined || config.dev)
+		throw new DiscoError("ARGUMENT_INVALID", "a secure cluster needs a data directory; leave out -dev");
+	return config;
+}
+
+/** Returns the default name of a node whose machine has this name. Machines are often called `Web1.example.com`. */
+function nodeNameOf(hostName: string): string {
+	return (
+		hostName
+			.toLowerCase()
+			.replaceAll(/[^a-z0-9]+/g, "-")
+			.replaceAll(/^-|-$/g, "") || "node"
+	);
+}
+
+/** Fails with `ARGUMENT_INVALID` if the agent's token cannot be made for this name. */
+export function requireNodeName(node: string): void {
+	if (!isIdentityName(node)) throw new DiscoError("ARGUMENT_INVALID", nodeNameInvalid(node));
+}
+
+export function defaultDataFolder({ env }: CommandIo): string {
+	if (process.getuid?.() === 0) return "/var/lib/disco";
+	return join(env["XDG_DATA_HOME"] || join(homedir(), ".local", "share"), "disco");
+}

@@ -1,0 +1,94 @@
+import { randomBytes } from "node:crypto";
+import type { RuntimeConfig } from "../../../agent/config/index.ts";
+import {
+	changeIdentity,
+	createSealKey,
+	createSigner,
+	type Founding,
+	type Identity,
+	writeIdentity,
+} from "../../../agent/identity/index.ts";
+import { restoreCluster } from "../../../agent/runtime/index.ts";
+import { uuid } from "../../../lib/env/index.ts";
+import { DiscoError } from "../../../lib/errors.ts";
+import { nodeClock, nodeRandom } from "../../../lib/node/index.ts";
+import { firstServer, requireNewServer } from "./first-server.ts";
+import {
+	type FormerCluster,
+	formerCluster,
+	readBackup,
+	requireFreeName,
+	requireLostServers,
+} from "./former-cluster.ts";
+
+/** The options with which a cluster begins with the data of another one. */
+export const restoreFlags = {
+	restore: { kind: "string", usage: "Begin with the data of this snapshot", placeholder: "file" },
+	"restore-identity": {
+		kind: "string",
+		usage:
+			"With -restore: cluster/identity.json of a lost server, so that the clients of its cluster return by themselves",
+		placeholder: "file",
+	},
+	force: { kind: "bool", usage: "With -restore-identity: continue although a previous server can be reached" },
+} as const;
+
+/** Writes the files of a new cluster, unless they exist. An interrupted call can be repeated with the same options. */
+export async function beginCluster(
+	config: RuntimeConfig,
+	values: {
+		readonly restore?: string | undefined;
+		readonly "restore-identity"?: string | undefined;
+		readonly force?: boolean | undefined;
+		readonly balancers?: boolean | undefined;
+	},
+): Promise<void> {
+	const { dataFolder, identity: present } = config;
+	if (present !== undefined && present.founding?.isRestoring !== true) return;
+	const { restore: backup, "restore-identity": formerIdentity } = values;
+	const routes = values.balancers === true ? { routesKey: createSealKey() } : {};
+	if (backup === undefined) {
+		if (formerIdentity !== undefined) throw new DiscoError("ARGUMENT_INVALID", "-restore-identity needs -restore");
+		if (present === undefined) await writeIdentity(dataFolder, newCluster(config, routes));
+		// Otherwise the agent does not start, and says why.
+		return;
+	}
+	const snapshot = await readBackup(backup);
+	const former = formerIdentity === undefined ? undefined : await formerCluster(formerIdentity, snapshot);
+	const keepsAgents = former !== undefined;
+	if (keepsAgents) requireFreeName(config.nodeName, snapshot);
+	if (keepsAgents && values.force !== true) await requireLostServers(former);
+	const identity = present ?? newCluster(config, routes, former, { isRestoring: true });
+	if (present === undefined) await writeIdentity(dataFolder, identity);
+	await restoreCluster(config, { snapshot, nodeId: identity.nodeId, keepsAgents });
+	await changeIdentity(dataFolder, ({ founding, ...others }) => {
+		const { isRestoring: _, ...restored } = founding ?? { managementToken: "" };
+		return { ...others, founding: restored };
+	});
+}
+
+/** Creates all keys and tokens of a new cluster. With `former`, its authority and its gossip key are those of a cluster that was lost. */
+function newCluster(
+	config: RuntimeConfig,
+	routes: Pick<Identity, "routesKey">,
+	former?: FormerCluster,
+	founding: Pick<Founding, "isRestoring"> = {},
+): Identity {
+	requireNewServer(config, "that was started without disco cluster init");
+	const { join, servers: _, ...shared } = former ?? createdCluster(config);
+	const managementToken = uuid(nodeRandom);
+	return { ...firstServer(config, { ...routes, ...shared, founding: { managementToken, ...founding } }), join };
+}
+
+function createdCluster({ datacenter, dns }: RuntimeConfig): FormerCluster {
+	const signer = createSigner(`disco ${datacenter}`, { nowMs: nodeClock.nowMs(), servers: {} });
+	return {
+		datacenter,
+		domain: dns.domain,
+		join: [],
+		servers: [],
+		signer,
+		authorities: [signer.certificate],
+		gossipKey: randomBytes(32).toString("base64"),
+	};
+}

@@ -1,0 +1,49 @@
+import { isAbsolute } from "node:path";
+import { DiscoError } from "../../../lib/errors.ts";
+import { createKeyPair } from "../../../lib/x509/index.ts";
+import type { CommandIo } from "../../command.ts";
+import { withClient } from "../../input/client-flags.ts";
+import { jsonText, wantsJson } from "../../output/format.ts";
+import { consulFiles, installScript } from "./consul-configuration.ts";
+
+const folderDefault = "/etc/consul.d";
+
+/** Admits a client agent of Consul, and prints a script that writes its configuration. */
+export async function createConsulClient(
+	kind: string,
+	values: Parameters<typeof withClient>[0] & {
+		readonly node?: string;
+		readonly ttl?: string;
+		readonly uses?: number;
+		readonly "auto-encrypt"?: boolean;
+		readonly "config-dir"?: string;
+		readonly format?: string;
+	},
+	io: CommandIo,
+): Promise<number> {
+	const { node, ttl, uses, "config-dir": given = folderDefault } = values;
+	if (kind !== "client") throw invalid("only client agents of Consul can join this cluster; write client");
+	if (node === undefined) throw invalid("name the node of the Consul agent: -node=NAME");
+	if (ttl !== undefined || uses !== undefined) throw invalid("options -ttl and -uses have no meaning with -consul");
+	if (!isAbsolute(given)) throw invalid(`option -config-dir: "${given}" is not an absolute path`);
+	const folder = given.replace(/(?<=.)\/+$/, "");
+	const isAsking = values["auto-encrypt"] === true;
+	const isJson = wantsJson(values.format);
+	// The private key is created here, so that the servers never have it.
+	const keys = isAsking ? undefined : createKeyPair();
+	const agent = { Node: node, ...(keys === undefined ? {} : { PublicKey: keys.publicKey }) };
+	const admission = await withClient(values, io, ({ membership }) => membership.admitConsulAgent(agent));
+	const files = consulFiles(admission, { folder, privateKey: keys?.privateKey });
+	io.stdout(
+		isJson
+			? jsonText({
+					Files: Object.fromEntries(Object.entries(files).map(([name, text]) => [`${folder}/${name}`, text])),
+				})
+			: installScript(files, { folder, node }),
+	);
+	return 0;
+}
+
+function invalid(why: string): DiscoError {
+	return new DiscoError("ARGUMENT_INVALID", why);
+}

@@ -1,0 +1,27 @@
+import { existsSync } from "node:fs";
+import { join } from "node:path";
+import type { RuntimeConfig } from "../../../agent/config/index.ts";
+import { type FirstServer, firstIdentity, type Identity } from "../../../agent/identity/index.ts";
+import { uuid } from "../../../lib/env/index.ts";
+import { DiscoError } from "../../../lib/errors.ts";
+import { nodeClock, nodeRandom } from "../../../lib/node/index.ts";
+import { requireNodeName } from "./agent-arguments.ts";
+
+/** Returns the identity of a datacenter's first server, which has this configuration. */
+export function firstServer(
+	{ nodeName, nodeId, advertiseAddress }: RuntimeConfig,
+	datacenter: Omit<FirstServer, "node" | "nodeId" | "addresses" | "nowMs">,
+): Identity {
+	const agent = { node: nodeName, nodeId: nodeId || uuid(nodeRandom), addresses: [advertiseAddress] };
+	return firstIdentity({ ...datacenter, ...agent, nowMs: nodeClock.nowMs() });
+}
+
+/** Fails with `CLUSTER_EXISTS` if the data folder has a server's data, or with `ARGUMENT_INVALID` if the node's name cannot be used. */
+export function requireNewServer({ dataFolder, nodeName }: RuntimeConfig, owner: string): void {
+	if (existsSync(join(dataFolder, "raft")))
+		throw new DiscoError(
+			"CLUSTER_EXISTS",
+			`${dataFolder} has the data of a server ${owner}; choose another one with -data-dir`,
+		);
+	requireNodeName(nodeName);
+}

@@ -1,0 +1,52 @@
+import type { RunningAgent } from "../../../agent/runtime/index.ts";
+import type { Client } from "../../../client/index.ts";
+import { pause } from "../../../lib/env/index.ts";
+import { DiscoError, errorMessage } from "../../../lib/errors.ts";
+import { hostPort } from "../../../lib/ip-address.ts";
+import { nodeClock } from "../../../lib/node/index.ts";
+
+const readyMsMax = 30_000;
+
+export const addServersAdvice = "Add two servers, so that one of the three may fail.";
+
+/** How many machines can join with the lines of a new cluster, so that the same line works on each of them. */
+const firstUses = { server: 2, client: 10 } as const;
+
+/** Returns the lines that say how other machines join. Without `withTokens`, they contain no secrets. */
+export async function joinLines({ membership }: Client, withTokens: boolean): Promise<readonly string[]> {
+	const joinLine = async (kind: "server" | "client") => {
+		const { Token: token } = await membership.createJoinToken({ Kind: kind, Uses: firstUses[kind] });
+		return `${`To add ${firstUses[kind]} ${kind}s, within 1 hour:`.padEnd(35)}disco cluster join ${token}`;
+	};
+	if (withTokens) return [await joinLine("server"), await joinLine("client")];
+	return [
+		"These commands print the lines for other machines:",
+		`  disco cluster token create -uses=${firstUses.server} server`,
+		`  disco cluster token create -uses=${firstUses.client} client`,
+	];
+}
+
+/** Repeats a call until the first leader has written the tokens of the cluster. */
+export async function untilFounded<T>(call: () => Promise<T>): Promise<T> {
+	const untilMs = nodeClock.monotonicMs() + readyMsMax;
+	for (;;) {
+		try {
+			return await call();
+		} catch (error) {
+			if (nodeClock.monotonicMs() > untilMs)
+				throw new DiscoError(
+					"CLUSTER_INCOMPLETE",
+					`the cluster is not complete: ${errorMessage(error)}; run the same command again`,
+				);
+			await pause(100, nodeClock);
+		}
+	}
+}
+
+/** Returns the address at which this machine's programs reach the agent. */
+export function localAddress({ http }: Pick<RunningAgent, "http">): string {
+	const found = http.find((each) => !("path" in each) && each.secure !== true);
+	if (found === undefined || "path" in found) return "127.0.0.1:8500";
+	const host = ["0.0.0.0", "::", ""].includes(found.host) ? "127.0.0.1" : found.host;
+	return hostPort(host, found.port);
+}

@@ -1,0 +1,117 @@
+import { createReadStream } from "node:fs";
+import { readFile } from "node:fs/promises";
+import {
+	authorityId,
+	authorityKeyOf,
+	type Identity,
+	ownSigner,
+	parseIdentity,
+	type Signer,
+	sealKeyOf,
+	signerAccess,
+	unsealRoutesKey,
+} from "../../../agent/identity/index.ts";
+import { reachableServers, type SnapshotContent, savedServers, snapshotContent } from "../../../agent/runtime/index.ts";
+import { DiscoError, errorCode } from "../../../lib/errors.ts";
+import { nodeClock, nodeNetwork } from "../../../lib/node/index.ts";
+import { fileReason } from "../../output/file-reason.ts";
+
+/** What `disco cluster init -restore` takes over from the identity file of a lost server. */
+export interface FormerCluster
+	extends Pick<
+		Identity,
+		"authorities" | "gossipKey" | "datacenter" | "domain" | "join" | "servers" | "routesKey" | "incarnation"
+	> {
+	readonly signer: Signer & { readonly sealKey: string };
+}
+
+/** Agents of the former cluster that the new server tries to reach by gossip. */
+const joinMax = 20;
+
+/** Reads a snapshot. Fails with `FILE_UNREADABLE`, `SNAPSHOT_INVALID` or `SNAPSHOT_TOO_LARGE`. */
+export async function readBackup(file: string): Promise<SnapshotContent> {
+	const stream = createReadStream(file);
+	try {
+		return await snapshotContent(stream);
+	} catch (error) {
+		if (stream.errored === null) throw error;
+		throw new DiscoError("FILE_UNREADABLE", `snapshot ${file} cannot be read: ${fileReason(stream.errored)}`);
+	}
+}
+
+/** Reads the identity file of a server of the former cluster. Fails with `IDENTITY_INVALID`; with `mustMatch` also if it is of another cluster. */
+export async function formerCluster(
+	file: string,
+	snapshot: SnapshotContent,
+	{ mustMatch = false } = {},
+): Promise<FormerCluster> {
+	const { records } = snapshot;
+	const text = await readFile(file, "utf8").catch((error: unknown) => {
+		throw new DiscoError("FILE_UNREADABLE", `${file} cannot be read: ${fileReason(error)}`);
+	});
+	const identity = parseIdentity(file, text);
+	const access = signerAccess(identity);
+	const own = ownSigner(identity);
+	if (own === undefined)
+		throw new DiscoError(
+			"IDENTITY_INVALID",
+			`${file} belongs to a client; use that of a server, which has the key of the authority`,
+		);
+	const stored = records.find(({ kind }) => kind === "membership");
+	const content = stored?.kind === "membership" ? stored.value : undefined;
+	const isListed = records.some(({ kind, value }) => kind === "admission" && value.nodeId === identity.nodeId);
+	const trusted = new Set(identity.authorities.map(authorityId));
+	if (mustMatch && !isListed && content?.authorities?.some((each) => trusted.has(authorityId(each))) !== true)
+		throw new DiscoError(
+			"IDENTITY_INVALID",
+			`${file} does not belong to the cluster of this snapshot; copy that of one of its servers`,
+		);
+	// The authority may have been replaced after the identity file or the snapshot was written.
+	const signer = content?.signer !== undefined && isOpen(content.signer, access) ? content.signer : own;
+	const { sealKey } = authorityKeyOf(signer, access);
+	const { datacenter, domain, gossipKey } = identity;
+	const routesKey = unsealRoutesKey(content?.routesKey, access) ?? identity.routesKey;
+	const nodes = records.flatMap(({ kind, value }) => (kind === "node" ? [value.address] : []));
+	return {
+		datacenter,
+		domain,
+		gossipKey,
+		...(routesKey === undefined ? {} : { routesKey }),
+		signer: { ...signer, sealKey },
+		authorities: signer === own ? identity.authorities : (content?.authorities ?? identity.authorities),
+		join: [...new Set([...identity.join, ...nodes])].slice(0, joinMax),
+		servers: [...new Set([...savedServers(snapshot).map(({ Address }) => Address), ...identity.servers])],
+		incarnation: Math.max(Math.floor(nodeClock.nowMs()), (identity.incarnation ?? 0) + 1),
+	};
+}
+
+/** Fails with `SERVERS_ALIVE` if a server of the former cluster can be reached, because its agents would then see two clusters. */
+export async function requireLostServers({ servers }: FormerCluster): Promise<void> {
+	const [first] = await reachableServers(servers, nodeNetwork);
+	if (first === undefined) return;
+	throw new DiscoError(
+		"SERVERS_ALIVE",
+		`the server at ${first} can be reached, so the cluster of this snapshot still runs. To try the backup, run disco snapshot verify FILE, or leave out -restore-identity. To replace the cluster, stop its servers first. If another program answers there, use -force`,
+	);
+}
+
+function isOpen(signer: Signer, access: Parameters<typeof sealKeyOf>[1]): boolean {
+	try {
+		return sealKeyOf(signer, access) !== "";
+	} catch (error) {
+		if (errorCode(error) === "SEAL_BROKEN") return false;
+		throw error;
+	}
+}
+
+/** Fails with `ARGUMENT_INVALID` if a client that returns has the name of the new server. */
+export function requireFreeName(node: string, { records }: SnapshotContent): void {
+	const isTaken = records.some(
+		({ kind, value }) => kind === "admission" && value.node === node && value.kind !== "server" && !value.isRemoved,
+	);
+	if (isTaken)
+		throw new DiscoError(
+			"ARGUMENT_INVALID",
+			`a client in the snapshot has the name "${node}"; choose another one with -node`,
+		);
+}

@@ -1,0 +1,112 @@
+import type { RuntimeConfig } from "../../../agent/config/index.ts";
+import { changeIdentity, type Identity } from "../../../agent/identity/index.ts";
+import type { RunningAgent } from "../../../agent/runtime/index.ts";
+import { createClient, type Profile } from "../../../client/index.ts";
+import { type FlagSpecs, parseFlags } from "../../../lib/flags.ts";
+import { edgeQuietVariable } from "../../../lib/process/edge-start.ts";
+import { type Command, type CommandIo, helpText, requireArguments } from "../../command.ts";
+import { outputWidth } from "../../output/wrap.ts";
+import { runAgent } from "../agent.ts";
+import { writeProfile } from "../profile.ts";
+import { agentArguments, passedFlags } from "./agent-arguments.ts";
+import { beginCluster, restoreFlags } from "./begin-cluster.ts";
+import { addServersAdvice, joinLines, localAddress, untilFounded } from "./first-start.ts";
+import { machineLines } from "./machine-lines.ts";
+import { portsNote } from "./network-notes.ts";
+
+const own = {
+	prepare: { kind: "bool", usage: "Only write the files; then disco agent -data-dir=DIR runs the server" },
+	balancers: {
+		kind: "bool",
+		usage:
+			"Give every machine a token for disco-template balancer, and the secret that encrypts the private keys of certificates",
+	},
+	...restoreFlags,
+	"no-profile": { kind: "bool", usage: "Do not keep the management token for this user's commands" },
+} as const satisfies FlagSpecs;
+
+const about = `Create a cluster, and run its first server. Connections between agents use TLS, gossip is encrypted, and access control denies by default. The
+command prints the line with which other machines join. If the data directory already belongs to a cluster, it only runs the agent.`;
+
+export const init: Command = {
+	flags: { ...own, ...passedFlags },
+	async run(given, io, path) {
+		const flags = { ...passedFlags, ...own };
+		const { inOrder, rest, help, values } = parseFlags(given, flags);
+		if (help) {
+			const examples = ["disco cluster init", "disco cluster init -datacenter=home -data-dir=/srv/disco"];
+			io.stdout(helpText(`${path} [options]`, { about, examples, flags }, outputWidth(io)));
+			return 0;
+		}
+		requireArguments(rest, 0, 0, "options only");
+		await beginCluster(agentArguments(inOrder, own, io).config, values);
+		// The identity changes the configuration.
+		const { args, config } = agentArguments(inOrder, own, io);
+		const { identity } = config;
+		io.stdout(portsNote(config, io.env));
+		// It is empty in the folder of a datacenter that joined another one.
+		const managementToken = identity?.founding?.managementToken || undefined;
+		const keepsProfile = values["no-profile"] !== true;
+		if (values.prepare === true) {
+			io.stdout(`The server is prepared. Run it with: disco agent -data-dir=${config.dataFolder}\n`);
+			if (managementToken === undefined) return 0;
+			const { addresses, port } = config.http;
+			const http = addresses.filter((host) => !host.startsWith("unix://")).map((host) => ({ host, port }));
+			const authorities = identity?.authorities ?? [];
+			const profile = { address: localAddress({ http }), token: managementToken, authorities };
+			io.stdout(`${(await keepToken(profile, keepsProfile, io)).line}\n`);
+			return 0;
+		}
+		const onReady = async (running: RunningAgent) => {
+			if (identity === undefined || managementToken === undefined) return;
+			await complete(identity, { running, config, managementToken, keepsProfile }, io);
+		};
+		return runAgent(args, io, path, onReady);
+	},
+};
+
+/** Prints the tokens when the new cluster is complete, and removes what only its foundation needed from the identity. */
+async function complete(
+	identity: Identity,
+	parts: {
+		readonly running: RunningAgent;
+		readonly config: RuntimeConfig;
+		readonly managementToken: string;
+		readonly keepsProfile: boolean;
+	},
+	io: CommandIo,
+): Promise<void> {
+	const { running, config, managementToken, keepsProfile } = parts;
+	const address = localAddress(running);
+	const client = createClient({ address, token: managementToken });
+	try {
+		await untilFounded(() => client.membership.joinTokens());
+		const { authorities } = identity;
+		const { line, isShown } = await keepToken({ address, token: managementToken, authorities }, keepsProfile, io);
+		const name = `Cluster ${identity.datacenter} is ready: TLS, encrypted gossip, access control that denies by default.`;
+		const lines = await joinLines(client, isShown);
+		if (io.env[edgeQuietVariable] !== "single" || isShown)
+			io.stdout(`\n${[name, line, ...machineLines(running, config), ...lines, addServersAdvice].join("\n")}\n\n`);
+		// This comes last, so that the tokens are printed again if the command was killed before.
+		await changeIdentity(config.dataFolder, ({ founding: _, ...founded }) => founded);
+	} finally {
+		client.close();
+	}
+}
+
+/**
+ * Stores the management token for this user's commands, unless that is not wanted, and returns a line about it. Standard output that is not a
+ * terminal is usually a log, so the line then contains the token only if it is stored nowhere else.
+ */
+async function keepToken(
+	profile: Profile,
+	keepsProfile: boolean,
+	io: CommandIo,
+): Promise<{ readonly line: string; readonly isShown: boolean }> {
+	const advice = "set HOME, or run the command again with -no-profile, which prints the token";
+	const path = keepsProfile ? await writeProfile(io.env, profile, advice) : undefined;
+	if (io.columns === undefined && path !== undefined)
+		return { line: `The management token is in ${path}.`, isShown: false };
+	const place = path === undefined ? "" : `  (kept for this user in ${path})`;
+	return { line: `Management token, shown once:      ${profile.token}${place}`, isShown: true };
+}

@@ -1,0 +1,102 @@
+import type { RuntimeConfig } from "../../../agent/config/index.ts";
+import {
+	askToJoin,
+	decodeJoinToken,
+	forgetNewAgent,
+	type Identity,
+	joinedIdentity,
+	keptNewAgent,
+	writeIdentity,
+} from "../../../agent/identity/index.ts";
+import { DiscoError } from "../../../lib/errors.ts";
+import { type FlagSpecs, parseFlags } from "../../../lib/flags.ts";
+import { type Command, type CommandIo, helpText, requireArguments } from "../../command.ts";
+import { dataArgument } from "../../input/data-argument.ts";
+import { outputWidth } from "../../output/wrap.ts";
+import { runAgent } from "../agent.ts";
+import { agentArguments, passedFlags } from "./agent-arguments.ts";
+import { requireNewServer } from "./first-server.ts";
+import { joinRunningAgent } from "./join-running-agent.ts";
+import { machineLines } from "./machine-lines.ts";
+import { portsNote, secondServerNote } from "./network-notes.ts";
+import { completeDatacenter, newDatacenter } from "./new-datacenter.ts";
+import { keepReadingProfile } from "./reading-profile.ts";
+
+const own = {
+	prepare: { kind: "bool", usage: "Only write the files; then disco agent -data-dir=DIR runs the agent" },
+	"token-file": { kind: "string", usage: "File with the join token; - is standard input", placeholder: "file" },
+} as const satisfies FlagSpecs;
+
+const about = `Add this machine to a cluster, and run its agent. A server prints the token with "disco cluster init" or "disco cluster token create"; it can also be in
+DISCO_JOIN_TOKEN. If the agent runs already, and its cluster is becoming secure, it continues without a restart. If the data directory already belongs to a cluster, the token is not used, and the command only runs the agent.`;
+
+/** Limits the file with the token. */
+const tokenBytesMax = 16 * 1024;
+
+export const join: Command = {
+	flags: { ...own, ...passedFlags },
+	async run(given, io, path) {
+		const flags = { ...passedFlags, ...own };
+		const first = parseFlags(given, flags);
+		// The token may stand before the options.
+		const [token, ...after] = first.rest;
+		const second = parseFlags(after, flags);
+		if (first.help || second.help) {
+			const examples = ["disco cluster join disco-join-1-AQFk...", "disco cluster join -token-file=/run/secrets/join"];
+			io.stdout(helpText(`${path} [options] [TOKEN]`, { about, examples, flags }, outputWidth(io)));
+			return 0;
+		}
+		requireArguments(second.rest, 0, 0, "one join token");
+		const values = { ...first.values, ...second.values };
+		const inOrder = [...first.inOrder, ...second.inOrder];
+		const { args, config } = agentArguments(inOrder, own, io);
+		const isNew = config.identity === undefined;
+		if (isNew) {
+			const text = await tokenText(token, values["token-file"], io);
+			if (values.prepare !== true && !isForDatacenter(text) && (await joinRunningAgent(text, config, io))) return 0;
+			const identity = await admitted(text, config);
+			await writeIdentity(config.dataFolder, identity);
+			io.stdout(portsNote({ ...config, identity }, io.env) + (isForDatacenter(text) ? "" : secondServerNote(identity)));
+		}
+		await forgetNewAgent(config.dataFolder);
+		if (values.prepare === true) {
+			io.stdout(`The agent is prepared. Run it with: disco agent -data-dir=${config.dataFolder}\n`);
+			return 0;
+		}
+		return runAgent(args, io, path, async (running) => {
+			await completeDatacenter(running, config.dataFolder, io);
+			await keepReadingProfile(running, config.dataFolder, io);
+			if (!isNew) return;
+			// The identity changes the configuration.
+			const lines = machineLines(running, agentArguments(inOrder, own, io).config);
+			if (lines.length > 0) io.stdout(`${lines.join("\n")}\n\n`);
+		});
+	},
+};
+
+async function tokenText(argument: string | undefined, file: string | undefined, io: CommandIo): Promise<string> {
+	const fromFile = file === undefined ? undefined : file === "-" ? file : `@${file}`;
+	const given = fromFile ?? argument ?? io.env["DISCO_JOIN_TOKEN"];
+	if (given === undefined || given === "")
+		throw new DiscoError(
+			"ARGUMENT_INVALID",
+			"the join token is missing; on a server, disco cluster token create client prints one",
+		);
+	const text = (await dataArgument(given, io, { maxBytes: tokenBytesMax })).toString("utf8");
+	// Users also save the whole line that a server prints.
+	return /disco-join-[\w-]+/.exec(text)?.[0] ?? text;
+}
+
+/** Returns whether a token creates a datacenter, which always begins with a new agent. */
+function isForDatacenter(text: string): boolean {
+	return decodeJoinToken(text).kind === "datacenter";
+}
+
+async function admitted(text: string, config: RuntimeConfig): Promise<Identity> {
+	const token = decodeJoinToken(text);
+	requireNewServer(config, "of another cluster");
+	if (token.kind === "datacenter") return newDatacenter(token, config);
+	const { dataFolder, nodeName, nodeId } = config;
+	const agent = await keptNewAgent(dataFolder, nodeId);
+	return joinedIdentity(nodeName, agent, await askToJoin(token, { node: nodeName, ...agent }));
+}

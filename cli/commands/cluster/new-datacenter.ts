@@ -1,0 +1,71 @@
+import { X509Certificate } from "node:crypto";
+import type { RuntimeConfig } from "../../../agent/config/index.ts";
+import {
+	askToJoin,
+	changeIdentity,
+	datacenterEntry,
+	datacenterSigner,
+	type Identity,
+	type JoinToken,
+	keptNewAgent,
+	readIdentity,
+} from "../../../agent/identity/index.ts";
+import type { RunningAgent } from "../../../agent/runtime/index.ts";
+import { createClient } from "../../../client/index.ts";
+import { DiscoError, errorMessage } from "../../../lib/errors.ts";
+import type { CommandIo } from "../../command.ts";
+import { firstServer } from "./first-server.ts";
+import { addServersAdvice, joinLines, localAddress, untilFounded } from "./first-start.ts";
+
+/**
+ * Creates the authority of a new datacenter, lets the primary datacenter sign it, and returns the identity of the first server. The authority's
+ * private key never leaves this machine.
+ */
+export async function newDatacenter(token: JoinToken, config: RuntimeConfig): Promise<Identity> {
+	const { nodeId, privateKey } = await keptNewAgent(config.dataFolder, "", "datacenter");
+	const node = datacenterEntry(token.newDatacenter ?? "");
+	const admission = await askToJoin(token, { node, nodeId, privateKey });
+	const { datacenter, domain, authorities, certificate, gossipKey, primary, tokens } = admission;
+	if (!new X509Certificate(certificate).ca || primary === undefined || tokens?.replication === undefined)
+		throw new DiscoError(
+			"SERVERS_OUTDATED",
+			`the servers of ${token.datacenter} cannot admit datacenters; update disco on all of them`,
+		);
+	return firstServer(config, {
+		datacenter,
+		domain,
+		authorities,
+		gossipKey,
+		primary,
+		replication: tokens.replication,
+		signer: datacenterSigner(certificate, privateKey.export({ type: "pkcs8", format: "pem" }).toString()),
+		founding: { managementToken: "" },
+	});
+}
+
+/**
+ * On the first server of a new datacenter, prints how other machines join it. This is possible when the datacenter has the tokens of the primary
+ * one; until then it refuses all requests, so the command also reports if they do not arrive.
+ */
+export async function completeDatacenter(running: RunningAgent, dataFolder: string, io: CommandIo): Promise<void> {
+	const { datacenter, primary, tokens, founding } = readIdentity(dataFolder) ?? {};
+	if (primary === undefined || founding === undefined) return;
+	const client = createClient({ address: localAddress(running), token: tokens?.replication ?? "" });
+	try {
+		await untilFounded(() => client.membership.joinTokens());
+		const lines = [
+			`Datacenter ${datacenter} is ready. The tokens of ${primary.datacenter} work here, too.`,
+			...(await joinLines(client, io.columns !== undefined)),
+			addServersAdvice,
+		];
+		io.stdout(`\n${lines.join("\n")}\n\n`);
+		// This comes last, so that the lines are printed again if the command was killed before.
+		await changeIdentity(dataFolder, ({ founding: _, ...founded }) => founded);
+	} catch (error) {
+		io.stderr(
+			`Datacenter ${datacenter} has no tokens yet, because it has not reached ${primary.datacenter}: ${errorMessage(error)}. The server keeps trying. Servers of different datacenters need ports 8300 (TCP) and 8302 (TCP and UDP).\n`,
+		);
+	} finally {
+		client.close();
+	}
+}

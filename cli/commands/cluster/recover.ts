@@ -1,0 +1,48 @@
+import { recoverServer } from "../../../agent/runtime/index.ts";
+import { type FlagSpecs, parseFlags } from "../../../lib/flags.ts";
+import { silentLogger } from "../../../lib/log/index.ts";
+import { nodeNetwork } from "../../../lib/node/index.ts";
+import { type Command, helpText, requireArguments } from "../../command.ts";
+import { outputWidth } from "../../output/wrap.ts";
+import { runAgent } from "../agent.ts";
+import { agentArguments, passedFlags } from "./agent-arguments.ts";
+
+const own = {
+	prepare: { kind: "bool", usage: "Only write the files; then disco agent -data-dir=DIR runs the server" },
+	force: { kind: "bool", usage: "Continue although another server can be reached" },
+} as const satisfies FlagSpecs;
+
+const about = `Continue with this server alone after all other servers were permanently lost, and run it. Stop its agent first. The command copies the server's data
+before it changes anything. The lost servers cannot return with their old data; add new ones instead. If one of them can still start, start it
+instead of using this command.`;
+
+export const recover: Command = {
+	flags: { ...own, ...passedFlags },
+	async run(given, io, path) {
+		const flags = { ...passedFlags, ...own };
+		const { inOrder, rest, help, values } = parseFlags(given, flags);
+		if (help) {
+			const examples = ["disco cluster recover", "disco cluster recover -data-dir=/srv/disco"];
+			io.stdout(helpText(`${path} [options]`, { about, examples, flags }, outputWidth(io)));
+			return 0;
+		}
+		requireArguments(rest, 0, 0, "options only");
+		const { args, config } = agentArguments(inOrder, own, io);
+		const parts = { network: nodeNetwork, force: values.force === true, logger: silentLogger };
+		const recovered = await recoverServer(config, parts);
+		const lines =
+			recovered === undefined
+				? ["This server is already the only one of its cluster."]
+				: [
+						`The cluster continues with this server alone. Lost servers: ${recovered.lost.join(", ")}`,
+						`Its former data is in ${recovered.copy}; remove that folder when everything works.`,
+						config.identity === undefined
+							? "Next: add new servers with -server and -retry-join."
+							: "Next: run disco cluster remove NODE for each lost server, then disco cluster token create server for new ones.",
+					];
+		io.stdout(`${lines.join("\n")}\n`);
+		if (values.prepare !== true) return runAgent(args, io, path);
+		io.stdout(`Run it with: disco agent -data-dir=${config.dataFolder}\n`);
+		return 0;
+	},
+};

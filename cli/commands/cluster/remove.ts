@@ -1,0 +1,145 @@
+import { loginTokenDescription } from "../../../agent/identity/index.ts";
+import { type Client, isHttpStatus } from "../../../client/index.ts";
+import { pause } from "../../../lib/env/index.ts";
+import { DiscoError, errorMessage } from "../../../lib/errors.ts";
+import { nodeClock } from "../../../lib/node/index.ts";
+import { routeKeys } from "../../../lib/routes/index.ts";
+import { type CommandIo, requireArguments, simpleCommand } from "../../command.ts";
+import { clientFlags, withClient } from "../../input/client-flags.ts";
+import { forceFlags, guardQuorum } from "../pool/quorum-guard.ts";
+import { releasePrimaries } from "../routes/owners.ts";
+import { replaceGossipKey } from "./replace-gossip-key.ts";
+
+const attemptsMax = 4;
+const retryMs = 500;
+
+export const remove = simpleCommand({
+	usage: "[options] NODE",
+	about: `Remove an agent from the cluster, also while it runs: servers close its connections and refuse its certificate, its tokens are deleted, and the others
+replace the gossip key, which it knows. Run this on another machine. To add the machine again, empty its data directory and join with a new token. '*.dc2' removes
+datacenter dc2 with all its agents.`,
+	flags: {
+		"keep-gossip-key": { kind: "bool", usage: "Do not replace the gossip key" },
+		...forceFlags,
+		...clientFlags,
+	},
+	async run({ values, rest }, io) {
+		requireArguments(rest, 1, 1, "the name of a node, or '*.NAME' for a datacenter");
+		const [node = ""] = rest;
+		await withClient(values, io, async (client) => {
+			const { Config: own } = await client.agent.self();
+			if (own.NodeName === node)
+				throw new DiscoError(
+					"AGENT_SELF",
+					`this agent is "${node}", and would lose its connection before the end; run the command on another machine, or use -http-addr`,
+				);
+			await guardQuorum(client, ({ name }) => name === node, { io, force: values.force });
+			await removeAgent(client, node);
+			await closeLink(client, node, io);
+			if (values["keep-gossip-key"] !== true) await replaceKey(client, node, io);
+			// This comes last, because an agent that still runs and has the gossip key can return to the pool.
+			await forceOut(client, node);
+			await releaseNames(client, node, io);
+			await deleteLoginToken(client, node, io);
+			await warnAboutToken(client, node, io);
+			await warnAboutAuthority(client, node, io);
+		});
+		io.stdout(`Removed: ${node}\n`);
+		return 0;
+	},
+});
+
+/** Retries, because the request may pass through the server that it removes, whose connections close before the response arrives. */
+async function removeAgent({ membership }: Client, node: string): Promise<void> {
+	for (let attempt = 1; ; attempt++) {
+		try {
+			return await membership.removeAgent(node);
+		} catch (error) {
+			if (!isHttpStatus(error, 500) || attempt === attemptsMax) throw error;
+			await pause(retryMs, nodeClock);
+		}
+	}
+}
+
+/** Makes balancers forget the machine's certificate. An agent that still has the gossip key would otherwise return to the link with its node. */
+async function closeLink({ kv }: Client, node: string, io: CommandIo): Promise<void> {
+	const key = routeKeys.links + node;
+	try {
+		await kv.delete(key);
+	} catch (error) {
+		io.stderr(
+			`Failed to delete the certificate of its balancer: ${errorMessage(error)}. If it ran disco-edge, run disco kv delete ${key}\n`,
+		);
+	}
+}
+
+async function releaseNames(client: Client, node: string, io: CommandIo): Promise<void> {
+	try {
+		await releasePrimaries(client, (each) => each === node);
+	} catch (error) {
+		io.stderr(`Failed to free the internal names of its containers: ${errorMessage(error)}. Use disco routes move\n`);
+	}
+}
+
+/** Deletes the token that `disco login -server` created on the node, unless that would lock the caller out. */
+async function deleteLoginToken({ acl }: Client, node: string, io: CommandIo): Promise<void> {
+	const description = loginTokenDescription(node);
+	const warn = (reason: string) =>
+		io.stderr(`If there is a "${description}", it is still valid: ${reason}. Remove it with disco acl token delete\n`);
+
+	try {
+		const { value: tokens } = await acl.tokens();
+		const token = tokens.find((each) => each.Description === description);
+		if (token === undefined) return;
+
+		const { value: own } = await acl.selfToken();
+		if (own.AccessorID === token.AccessorID) warn("you are using it, so first run disco login on another server");
+		else await acl.deleteToken(token.AccessorID);
+	} catch (error) {
+		warn(errorMessage(error));
+	}
+}
+
+/** Removes an agent, or all servers of a datacenter (`*.NAME`), from the gossip pools. */
+async function forceOut({ agent }: Client, node: string): Promise<void> {
+	const wan = node.startsWith("*.");
+	const members = wan ? (await agent.members({ wan })).map(({ Name: name }) => name) : [node];
+	for (const name of members.filter((each) => !wan || each.endsWith(node.slice(1)))) {
+		await agent.forceLeave(name, { prune: true, wan }).catch((error: unknown) => {
+			// An agent that never started, or that left long ago, is not in the pool.
+			if (!errorMessage(error).includes("No node found")) throw error;
+		});
+	}
+}
+
+async function replaceKey(client: Client, node: string, io: CommandIo): Promise<void> {
+	try {
+		const sentByGossip = await replaceGossipKey(client);
+		if (sentByGossip === undefined) return;
+		io.stderr(
+			`${sentByGossip} If "${node}" still runs, it may know the key: stop it, then run disco cluster rotate gossip\n`,
+		);
+	} catch (error) {
+		io.stderr(
+			`The agent is removed, but it still knows the gossip key, which was not replaced: ${errorMessage(error)}. Try again with disco cluster rotate gossip\n`,
+		);
+	}
+}
+
+async function warnAboutAuthority({ membership }: Client, node: string, io: CommandIo): Promise<void> {
+	if (!(await membership.agents()).some((each) => each.Node === node && each.Kind === "server")) return;
+	io.stderr(
+		`"${node}" was a server, and has the key that signs certificates. If its data may be in other hands, run disco cluster rotate ca -now\n`,
+	);
+}
+
+/** A machine that was stolen may have the line with the join token in a unit file. */
+async function warnAboutToken({ membership }: Client, node: string, io: CommandIo): Promise<void> {
+	const used = new Set((await membership.agents()).filter((each) => each.Node === node).map((each) => each.JoinToken));
+	for (const { ID: id, UsesLeft: usesLeft, Expires: expires } of await membership.joinTokens()) {
+		if (!used.has(id) || usesLeft === 0 || Date.parse(expires) < nodeClock.nowMs()) continue;
+		io.stderr(
+			`The join token ${id}, which admitted "${node}", can admit ${usesLeft} more. If others may know it, run disco cluster token revoke ${id}\n`,
+		);
+	}
+}

@@ -1,0 +1,72 @@
+import type { Client, ClusterAuthority } from "../../../client/index.ts";
+import { pause } from "../../../lib/env/index.ts";
+import { DiscoError } from "../../../lib/errors.ts";
+import { nodeClock } from "../../../lib/node/index.ts";
+import { requireArguments, simpleCommand } from "../../command.ts";
+import { clientFlags, withClient } from "../../input/client-flags.ts";
+import { followAuthorities } from "../profile.ts";
+import { progressText } from "./authority-progress.ts";
+
+const pauseMs = 1_000;
+/** A replacement normally takes some seconds, and about three minutes with -now if agents are off. */
+const waitMsMax = 300_000;
+/** Questions in a row that may fail, for example because the leader changes. */
+const failuresMax = 30;
+
+export const rotateAuthority = simpleCommand({
+	usage: "[options]",
+	about: `Replace the CA that signs the agents' certificates, and the key with which the servers protect it. The agents learn the new CA and get new
+certificates without an interruption. The old CA is removed when no agent needs it any more; agents that are off renew their certificates
+when they return.
+
+After the theft of a server's data directory, run "disco cluster remove NODE" first, and then this command with -now. The new CA then has no
+connection with the old one, agents that are off have to join again, and all join tokens are revoked.`,
+	flags: {
+		now: { kind: "bool", usage: "Remove the old CA in about three minutes, because its key was stolen" },
+		...clientFlags,
+	},
+	async run({ values, rest }, io) {
+		requireArguments(rest, 0, 0, "options only");
+		const isUrgent = values.now === true;
+		const last = await withClient(values, io, async (client) => {
+			const keepAuthorities = await followAuthorities(client, io.env);
+			await client.membership.rotateAuthority({ Now: isUrgent });
+			const status = await untilReady(client);
+			await keepAuthorities();
+			return status;
+		});
+		io.stdout(
+			last.Step === "none" ? "Every agent uses the new authority. The old one is removed.\n" : progressText(last),
+		);
+		if (isUrgent)
+			io.stdout(
+				"The thief may also know the gossip key and the tokens: run disco cluster rotate gossip, and replace the management token.\n",
+			);
+		return 0;
+	},
+});
+
+/** Waits until the old authority is removed, or only agents that are not connected need it. */
+async function untilReady({ membership }: Client): Promise<ClusterAuthority> {
+	const untilMs = nodeClock.monotonicMs() + waitMsMax;
+	for (let failures = 0; ; ) {
+		await pause(pauseMs, nodeClock);
+		let status: ClusterAuthority;
+		try {
+			status = await membership.authority();
+			failures = 0;
+		} catch (error) {
+			if (++failures > failuresMax) throw error;
+			continue;
+		}
+		const { Step: step, Waiting: waiting, Now: isUrgent } = status;
+		if (step === "none") return status;
+		if (step === "renew" && !isUrgent && waiting.length > 0 && !waiting.some((each) => each.Reachable)) return status;
+		if (nodeClock.monotonicMs() < untilMs) continue;
+		const names = waiting.map((each) => each.Node).join(", ");
+		throw new DiscoError(
+			"AUTHORITY_NOT_EVERYWHERE",
+			`some agents are not ready: ${names}; see their logs. The old authority still works, and the replacement continues by itself; disco cluster status shows it`,
+		);
+	}
+}

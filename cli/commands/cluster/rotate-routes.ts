@@ -1,0 +1,95 @@
+import { existsSync } from "node:fs";
+import { readFile, realpath, writeFile } from "node:fs/promises";
+import { dirname } from "node:path";
+import { readIdentity, routesKeyPath } from "../../../agent/identity/index.ts";
+import type { Client } from "../../../client/index.ts";
+import { pause } from "../../../lib/env/index.ts";
+import { DiscoError } from "../../../lib/errors.ts";
+import { nodeClock, nodeRandom } from "../../../lib/node/index.ts";
+import { type Rotation, rotateRouteKeys } from "../../../template/balancer/index.ts";
+import { requireArguments, simpleCommand } from "../../command.ts";
+import { clientFlags, withClient } from "../../input/client-flags.ts";
+import { usualKeyFiles } from "../routes/key-files.ts";
+
+/** An agent that fails to fetch the secret retries within 90 seconds. */
+const fetchMsMax = 120_000;
+const pollMs = 200;
+
+export const rotateRoutes = simpleCommand({
+	usage: "[options]",
+	about: `Replace what a lost machine's balancer knew: the secret in routes.key, the key of the ACME account, the local CA, and the private keys of all ordered
+and imported certificates. Sites keep their certificates until new ones arrive within the CA's rate limits. Run this on a machine with a balancer, after
+"disco cluster remove". If it is interrupted, run it again on the same machine.`,
+	flags: {
+		"key-file": { kind: "string", usage: "The balancer's routes.key (default: its usual places)", placeholder: "file" },
+		force: { kind: "bool", usage: "Continue although the key file does not open the stored keys" },
+		...clientFlags,
+	},
+	async run({ values, rest }, io) {
+		requireArguments(rest, 0, 0, "options only");
+		const given = values["key-file"];
+		const keyFile = await findKeyFile(given === undefined ? usualKeyFiles(io.env) : [given]);
+		const isShared = belongsToAgent(keyFile);
+
+		const rotation = await withClient(values, io, (client) =>
+			rotateRouteKeys({
+				client,
+				clock: nodeClock,
+				random: nodeRandom,
+				keyFile,
+				force: values.force === true,
+				// Overwriting keeps the file's owner, and works if it is a bind mount.
+				distribute: (key) =>
+					isShared ? sendToAgents(key, keyFile, client) : writeFile(keyFile, `${key}\n`, { flush: true }),
+			}),
+		);
+
+		const others = isShared
+			? "Machines that are off fetch it when they return."
+			: "Copy the file to all other balancers.";
+		io.stdout(`Replaced the secret in ${keyFile}. ${others}\n${summary(rotation)}`);
+		return 0;
+	},
+});
+
+function findKeyFile(paths: readonly string[]): Promise<string> {
+	const found = paths.find((path) => existsSync(path));
+	if (found !== undefined) return realpath(found);
+
+	throw new DiscoError(
+		"ROUTES_SECRET",
+		`no key file is at ${paths.join(" or ")}; name the balancer's routes.key with -key-file`,
+	);
+}
+
+function belongsToAgent(keyFile: string): boolean {
+	const dataFolder = dirname(dirname(keyFile));
+	return routesKeyPath(dataFolder) === keyFile && readIdentity(dataFolder)?.routesKey !== undefined;
+}
+
+async function sendToAgents(key: string, keyFile: string, { membership }: Client): Promise<void> {
+	await membership.replaceRoutesKey(key);
+
+	const endMs = nodeClock.monotonicMs() + fetchMsMax;
+	while ((await readFile(keyFile, "utf8")).trim() !== key) {
+		if (nodeClock.monotonicMs() > endMs) {
+			throw new DiscoError(
+				"ROUTES_SECRET",
+				"this machine's agent has not fetched the new secret; its log says why. Then run this command again",
+			);
+		}
+		await pause(pollMs, nodeClock);
+	}
+}
+
+function summary({ subjects, hasImports, hasLocalAuthority }: Rotation): string {
+	const lines: string[] = [];
+	if (hasLocalAuthority)
+		lines.push("Replaced the local CA. On your clients, replace the old one with the output of disco routes ca.");
+	if (subjects.length > 0)
+		lines.push(`Certificates to renew with new keys: ${subjects.length}. disco routes shows those that have to wait.`);
+	if (hasImports) lines.push("Hosts with imported certificates now order their own.");
+
+	lines.push("Old certificates are not revoked. Replace your own certificate files and DNS credentials yourself.");
+	return `${lines.join("\n")}\n`;
+}

@@ -1,0 +1,22 @@
+import { requireArguments, simpleCommand } from "../../command.ts";
+import { clientFlags, withClient } from "../../input/client-flags.ts";
+import { replaceGossipKey } from "./replace-gossip-key.ts";
+
+export const rotateGossip = simpleCommand({
+	usage: "[options]",
+	about: `Replace the key that encrypts gossip. The old key is removed when every agent uses the new one. Agents that are off get the new key from a
+server when they start again.`,
+	flags: {
+		"by-gossip": { kind: "bool", usage: "Send the key by gossip, for agents that cannot fetch it from a server" },
+		...clientFlags,
+	},
+	async run({ values, rest }, io) {
+		requireArguments(rest, 0, 0, "options only");
+		const byGossip = values["by-gossip"] === true;
+		const sentByGossip = await withClient(values, io, (client) => replaceGossipKey(client, { byGossip }));
+		if (sentByGossip !== undefined)
+			io.stderr(`${sentByGossip} An agent that was removed but still runs may know it: stop it, and run this again.\n`);
+		io.stdout("Every agent uses the new key.\n");
+		return 0;
+	},
+});

@@ -1,0 +1,150 @@
+import { randomUUID } from "node:crypto";
+import { rm } from "node:fs/promises";
+import { type Client, type ClusterStageReport, isHttpStatus, readProfile } from "../../../client/index.ts";
+import { type ClusterStage, clusterStages } from "../../../lib/api/index.ts";
+import { pause } from "../../../lib/env/index.ts";
+import { DiscoError } from "../../../lib/errors.ts";
+import { nodeClock } from "../../../lib/node/index.ts";
+import { type CommandIo, requireArguments, simpleCommand } from "../../command.ts";
+import { clientFlags, withClient } from "../../input/client-flags.ts";
+import { dataArgument } from "../../input/data-argument.ts";
+import { columns } from "../../output/columns.ts";
+import { formatFlags, jsonText, wantsJson } from "../../output/format.ts";
+import { writeProfile } from "../profile.ts";
+import { presentRefusals } from "./present-refusals.ts";
+
+/** The command waits this long for agents that follow by themselves. */
+const movingMsMax = 60_000;
+const pauseMs = 500;
+const pemBytesMax = 1024 * 1024;
+
+const meanings: Readonly<Record<ClusterStage, string>> = {
+	offered: "The cluster has an authority, keys and tokens. Nothing is required yet. The other servers join now.",
+	joined:
+		"Agents understand TLS and encrypted gossip, and still send everything as before. The client agents join now.",
+	used: "Agents encrypt everything that they send, and still accept what is not encrypted.",
+	required: "Agents accept only what is encrypted.",
+	counted:
+		"Access control is on, but refuses only requests about access control itself. It counts what it would refuse: disco acl suggest prints policies for it.",
+	enforced: "Access control denies by default. The cluster is secure.",
+};
+
+export const secure = simpleCommand({
+	usage: "[options]",
+	about: `Make an open cluster secure, in six stages and without a restart. The first call creates the cluster's CA, and has to run on the
+leader. Later calls print the current stage, and which agents are not ready for the next one.`,
+	examples: ["disco cluster secure", "disco cluster secure -next", "disco cluster secure -back"],
+	flags: {
+		next: { kind: "bool", usage: "Begin the next stage, if all agents are ready for it" },
+		back: { kind: "bool", usage: "Go back to the previous stage" },
+		force: {
+			kind: "bool",
+			usage:
+				"Begin the next stage although agents are not ready, programs would be refused, or the counting has just begun",
+		},
+		...formatFlags,
+		...clientFlags,
+		"ca-file": {
+			kind: "string",
+			usage:
+				"With -ca-key-file: the existing CA that issued the agents' certificates. Otherwise: CA certificates to trust",
+			placeholder: "path",
+		},
+		"ca-key-file": { kind: "string", usage: "Private key of the CA to keep", placeholder: "path" },
+	},
+	async run({ values, rest }, io) {
+		requireArguments(rest, 0, 0, "options only");
+		const { next = false, back = false, force = false } = values;
+		if (next && back) throw new DiscoError("ARGUMENT_INVALID", "-next and -back exclude each other");
+		const report = await withClient(values, io, async (client) => {
+			if (!next && !back) return (await presentStage(client)) ?? begin(client, values, io);
+			if (next && !force) {
+				await untilStill(client);
+				await requireNoRefusals(client);
+			}
+			await client.membership.changeStage({ Direction: next ? "next" : "back", Force: force });
+			return untilStill(client);
+		});
+		io.stdout(wantsJson(values.format) ? jsonText(report) : reportText(report));
+		return 0;
+	},
+});
+
+/** Returns undefined if the cluster has no authority. */
+async function presentStage({ membership }: Client): Promise<ClusterStageReport | undefined> {
+	try {
+		return await membership.stage();
+	} catch (error) {
+		if (isHttpStatus(error, 404) && error.body.includes("not created with disco cluster init")) return undefined;
+		throw error;
+	}
+}
+
+/** Creates the authority, and keeps the management token for this user's commands. */
+async function begin(
+	client: Client,
+	given: { readonly "ca-file"?: string; readonly "ca-key-file"?: string; readonly "http-addr"?: string },
+	io: CommandIo,
+): Promise<ClusterStageReport> {
+	const { "ca-file": caFile, "ca-key-file": keyFile } = given;
+	const pem = async (path: string) => (await dataArgument(`@${path}`, io, { maxBytes: pemBytesMax })).toString();
+	if (keyFile !== undefined && caFile === undefined)
+		throw new DiscoError("ARGUMENT_INVALID", "-ca-file is missing; -ca-key-file is the key of that authority");
+	const authority =
+		keyFile === undefined || caFile === undefined
+			? {}
+			: { Authority: await pem(caFile), AuthorityKey: await pem(keyFile) };
+	const token = randomUUID();
+	const former = readProfile(io.env);
+	// This comes first: if the command is killed or gets no answer, the authority may exist, and nobody else knows the token.
+	const path = await writeProfile(io.env, { address: addressOf(given, io), token });
+	try {
+		await client.membership.secure({ ManagementToken: token, ...authority });
+	} catch (error) {
+		// Other answers mean that the authority is not stored yet.
+		const isRefused = isHttpStatus(error, 409) || isHttpStatus(error, 400) || isHttpStatus(error, 403);
+		if (isRefused && former !== undefined) await writeProfile(io.env, former);
+		else if (isRefused) await rm(path, { force: true });
+		throw error;
+	}
+	io.stderr(`The management token is in ${path}.\n`);
+	return client.membership.stage({ token });
+}
+
+function addressOf(given: { readonly "http-addr"?: string }, { env }: CommandIo): string {
+	return given["http-addr"] ?? env["CONSUL_HTTP_ADDR"] ?? "127.0.0.1:8500";
+}
+
+/** Fails if access control would refuse what programs do now. */
+async function requireNoRefusals({ membership, acl }: Client): Promise<void> {
+	if ((await membership.stage()).Stage !== "counted") return;
+	const lines = presentRefusals(await acl.uses(), (await acl.tokens()).value);
+	if (lines.length === 0) return;
+	throw new DiscoError(
+		"STAGE_REFUSED",
+		`access control would refuse what programs still do:
+  ${lines.join("\n  ")}
+disco acl suggest prints policies for this. The next stage can begin when tokens have them, or when a program has not done it for 6 minutes; -force begins it now`,
+	);
+}
+
+/** Waits for agents that follow by themselves. */
+async function untilStill({ membership }: Client): Promise<ClusterStageReport> {
+	const untilMs = nodeClock.monotonicMs() + movingMsMax;
+	for (;;) {
+		const report = await membership.stage();
+		if (!report.Agents.some(({ Moving }) => Moving) || nodeClock.monotonicMs() > untilMs) return report;
+		await pause(pauseMs, nodeClock);
+	}
+}
+
+function reportText({ Stage: stage, Agents: agents }: ClusterStageReport): string {
+	const head = `Stage ${clusterStages.indexOf(stage) + 1} of ${clusterStages.length}, ${stage}: ${meanings[stage]}\n`;
+	const unready = agents.filter(({ Lacks: lacks }) => lacks !== "");
+	if (unready.length > 0) {
+		const rows = unready.map(({ Node: node, Lacks: lacks }) => [node, lacks]);
+		return `${head}\nNot ready for the next stage:\n${columns([["Node", "Reason"], ...rows])}`;
+	}
+	if (stage === "counted") return `${head}Let it count for at least 6 minutes, then run: disco cluster secure -next\n`;
+	return stage === "enforced" ? head : `${head}All agents are ready: disco cluster secure -next\n`;
+}

@@ -1,0 +1,72 @@
+import { type AdmittedAgent, type Client, isHttpStatus } from "../../../client/index.ts";
+import { requireArguments, simpleCommand } from "../../command.ts";
+import { clientFlags, withClient } from "../../input/client-flags.ts";
+import { columns } from "../../output/columns.ts";
+import { formatFlags, jsonText, wantsJson } from "../../output/format.ts";
+import { progressText } from "./authority-progress.ts";
+
+export const status = simpleCommand({
+	usage: "[options]",
+	about:
+		"Print the agents of the cluster, when their certificates expire, and the progress of a CA rotation. Agents renew their certificates after 30 of 90 days.",
+	flags: { ...formatFlags, ...clientFlags },
+	async run({ values, rest }, io) {
+		requireArguments(rest, 0, 0, "options only");
+		const { agents, members, wanMembers, authority, stage } = await withClient(
+			values,
+			io,
+			async ({ membership, agent }) => ({
+				agents: await membership.agents(),
+				authority: await membership.authority(),
+				stage: await unfinishedStage(membership),
+				members: await agent.members(),
+				// Only servers know the members of other datacenters.
+				wanMembers: await agent.members({ wan: true }),
+			}),
+		);
+		const alive = new Map(
+			members.map(({ Name: name, Status: code }) => [name, code === 1 ? "alive" : "not reachable"]),
+		);
+		const hidesDatacenters = ({ Kind: kind }: AdmittedAgent) => kind === "datacenter" && wanMembers.length === 0;
+		// A datacenter has one entry, and can be reached if one of its servers can.
+		for (const { Status: code, Tags: tags } of wanMembers) {
+			const entry = `*.${tags["dc"]}`;
+			if (code === 1 || !alive.has(entry)) alive.set(entry, code === 1 ? "alive" : "not reachable");
+		}
+		const stateOf = (each: AdmittedAgent) =>
+			each.Removed
+				? "removed"
+				: (alive.get(each.Node) ?? (hidesDatacenters(each) ? "unknown here" : "not in the pool"));
+		if (wantsJson(values.format)) {
+			const Agents = agents.map((each) => ({ ...each, State: stateOf(each) }));
+			io.stdout(jsonText({ Agents, Authority: authority, ...(stage === undefined ? {} : { Stage: stage }) }));
+			return 0;
+		}
+		const rows = agents.map((each) => [
+			each.Node,
+			each.Consul ? `${each.Kind} (Consul)` : each.Kind,
+			stateOf(each),
+			each.CertificateExpires.slice(0, 10),
+			each.JoinToken || "-",
+		]);
+		io.stdout(columns([["Node", "Kind", "State", "Certificate until", "Join token"], ...rows]));
+		if (stage !== undefined)
+			io.stdout(
+				`\nThis cluster is not secure yet. It is in stage "${stage}"; disco cluster secure shows the next step.\n`,
+			);
+		const progress = progressText(authority);
+		if (progress !== "") io.stdout(`\n${progress}`);
+		return 0;
+	},
+});
+
+/** Returns the stage of a cluster that was open before; undefined if it is secure. */
+async function unfinishedStage(membership: Client["membership"]): Promise<string | undefined> {
+	try {
+		const { Stage: stage } = await membership.stage();
+		return stage === "enforced" ? undefined : stage;
+	} catch (error) {
+		if (isHttpStatus(error, 404)) return undefined;
+		throw error;
+	}
+}

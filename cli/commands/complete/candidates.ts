@@ -1,0 +1,112 @@
+import type { FlagSpecs } from "../../../lib/flags.ts";
+import type { Command, CommandEntry } from "../../command.ts";
+
+/** The kinds of names that an agent knows. An `id` belongs to a service of the agent itself. */
+export type NameKind = "service" | "id" | "key";
+
+/** Returns the names of a kind. `options` has the values of the options on the line. */
+export type LookUp = (
+	kind: NameKind,
+	begun: string,
+	options: Readonly<Record<string, string>>,
+) => Promise<readonly string[]>;
+
+/** The kinds of names in the arguments of commands (by position) and in the values of their options. */
+const nameKinds: Readonly<Record<string, Readonly<Record<string, NameKind>>>> = {
+	connect: { "-service": "service" },
+	dns: { 0: "service" },
+	"kv cp": { 0: "key", 1: "key" },
+	"kv delete": { 0: "key" },
+	"kv diff": { 0: "key", 1: "key" },
+	"kv edit": { 0: "key" },
+	"kv export": { 0: "key" },
+	"kv get": { 0: "key" },
+	"kv import": { "-prefix": "key" },
+	"kv log": { 0: "key" },
+	"kv mv": { 0: "key", 1: "key" },
+	"kv put": { 0: "key" },
+	"kv rollback": { 0: "key" },
+	"kv search": { "-prefix": "key" },
+	lock: { 0: "key" },
+	maint: { "-service": "id" },
+	"routes reserve": { 1: "service" },
+	services: { 0: "service" },
+	"services deregister": { "-id": "id" },
+	trace: { 0: "service" },
+	watch: { "-key": "key", "-prefix": "key", "-service": "service" },
+};
+
+/**
+ * Returns the words that the last, unfinished word may become: subcommands, options, or names from `lookUp`. Returns none if something
+ * else is expected; the shell then offers files.
+ */
+export async function candidates(
+	words: readonly string[],
+	commands: Readonly<Record<string, CommandEntry>>,
+	lookUp: LookUp,
+): Promise<readonly string[]> {
+	const begun = words.at(-1) ?? "";
+	// `disco help kv get` has the same subcommands as `disco kv get`.
+	const before = words.slice(words[0] === "help" && words.length > 1 ? 1 : 0, -1);
+	const { path, command, rest } = await findCommand(before, commands);
+	const flags = command.flags ?? {};
+	const { options, argumentCount, waiting, isEnded } = readWords(rest, flags);
+	const names = async (place: string, prefix = "") => {
+		const kind = nameKinds[path]?.[place];
+		const found = kind === undefined ? [] : await lookUp(kind, begun.slice(prefix.length), options);
+		// A line break or an escape sequence must not reach the shell, and a name with a dash would become an option.
+		const isUsable = (name: string) => !/\p{Cc}/u.test(name) && (isEnded || !name.startsWith("-"));
+		return found.filter(isUsable).map((name) => `${prefix}${name}`);
+	};
+	const matching = (all: readonly string[], start = begun) =>
+		[...new Set(all)].filter((each) => each.startsWith(start));
+	if (waiting !== undefined) return matching(await names(`-${waiting}`));
+	if (begun.startsWith("-") && !isEnded) {
+		const [prefix, name] = /^--?([^=]+)=/.exec(begun) ?? [];
+		if (prefix !== undefined) return matching(await names(`-${name}`, prefix));
+		return matching(
+			shown(flags).map((each) => `-${each}`),
+			begun.replace(/^--/, "-"),
+		);
+	}
+	const subcommands = rest.length === 0 ? shown(command.commands ?? {}) : [];
+	return matching([...subcommands, ...(await names(String(argumentCount)))]);
+}
+
+function shown(entries: Readonly<Record<string, { readonly hidden?: boolean }>>): readonly string[] {
+	return Object.entries(entries).flatMap(([name, { hidden }]) => (hidden === true ? [] : [name]));
+}
+
+/** Follows the subcommands at the beginning of the words. `rest` has the words after them. */
+async function findCommand(words: readonly string[], commands: Readonly<Record<string, CommandEntry>>) {
+	let command: Pick<Command, "flags" | "commands"> = { commands };
+	let depth = 0;
+	for (const word of words) {
+		const known = command.commands ?? {};
+		const entry = Object.hasOwn(known, word) ? known[word] : undefined;
+		if (entry === undefined) break;
+		command = await entry.load();
+		depth++;
+	}
+	return { path: words.slice(0, depth).join(" "), command, rest: words.slice(depth) };
+}
+
+/** Reads an unfinished command line, which `parseFlags` would refuse. `waiting` is the option whose value comes next. */
+function readWords(words: readonly string[], flags: FlagSpecs) {
+	const options: Record<string, string> = {};
+	let argumentCount = 0;
+	let waiting: string | undefined;
+	let isEnded = false;
+	for (const word of words) {
+		const [, name, value] = /^--?([^-=][^=]*)(?:=(.*))?$/s.exec(word) ?? [];
+		if (waiting !== undefined) {
+			options[waiting] = word;
+			waiting = undefined;
+		} else if (word === "--" && !isEnded) isEnded = true;
+		else if (name === undefined || isEnded) argumentCount++;
+		else if (!Object.hasOwn(flags, name) || flags[name]?.kind === "bool") continue;
+		else if (value === undefined) waiting = name;
+		else options[name] = value;
+	}
+	return { options, argumentCount, waiting, isEnded };
+}

@@ -1,0 +1,209 @@
+import { type Client, watch } from "../../client/index.ts";
+import { DiscoError } from "../../lib/errors.ts";
+import { hiddenEntriesLog } from "../../lib/hidden-entries.ts";
+import { nodeClock, nodeRandom } from "../../lib/node/index.ts";
+import { createRefusals } from "../../lib/refusals.ts";
+import { type CommandIo, simpleCommand } from "../command.ts";
+import { clientFlags, serverFlags, withClient } from "../input/client-flags.ts";
+import { untilSignals } from "../signals.ts";
+import { type Balancer, createBalancer, targetsOf } from "./connect/balancer.ts";
+import { type PortProxy, startProxy } from "./connect/proxy.ts";
+
+const connectionsMaxDefault = 1_024;
+const connectTimeoutMsDefault = 5_000;
+const graceMsDefault = 5_000;
+/** Pause between two lines about refused connections. */
+const tellAgainMs = 10_000;
+
+export const connect = simpleCommand({
+	usage: "-listen ADDRESS:PORT -service [TAG.]NAME[@DATACENTER] ...",
+	about: `Listen on local TCP ports and forward connections to the healthy instances of services, so that a program needs to know only
+127.0.0.1. Changes of the services apply to new connections only: an open one is never cut. Ctrl-C ends the command.`,
+	examples: [
+		"disco connect -listen 127.0.0.1:6379 -service redis",
+		"disco connect -listen :5432 -service primary.postgres -listen :8080 -service web@dc2",
+	],
+	flags: {
+		listen: {
+			kind: "list",
+			usage: "Address to listen on for the next -service (default host: 127.0.0.1); may be repeated",
+			placeholder: "address:port",
+		},
+		service: { kind: "list", usage: "Service for the -listen in front of it", placeholder: "name" },
+		"max-connections": {
+			kind: "int",
+			usage: "Connections per port; additional ones are closed immediately (default: 1024)",
+		},
+		"connect-timeout": {
+			kind: "duration",
+			usage: "Time to reach an instance before the next one is tried (default: 5s)",
+		},
+		grace: { kind: "duration", usage: "Time that open connections get when the command ends (default: 5s)" },
+		...serverFlags,
+		...clientFlags,
+	},
+	async run({ values, inOrder, rest }, io) {
+		if (rest.length > 0) {
+			throw new DiscoError("ARGUMENT_INVALID", `"${rest[0]}" is not expected; give options only`);
+		}
+		const routes = parseRoutes(inOrder);
+		const connectionsMax = values["max-connections"] ?? connectionsMaxDefault;
+		if (connectionsMax < 1) {
+			throw new DiscoError("FLAG_VALUE_INVALID", `option -max-connections: ${connectionsMax} is below 1`);
+		}
+		const hidden = { onAllHidden: hiddenEntriesLog({ warn: (line) => io.stderr(`${line}\n`) }) };
+		const forward = async (client: Client, read: { readonly consistency?: "stale" }) => {
+			const signals = untilSignals();
+			const ending = new AbortController();
+			signals.signal.addEventListener("abort", () => ending.abort(), { once: true });
+			const proxies: PortProxy[] = [];
+			try {
+				const started = routes.map(async (route) => {
+					const balancer = createBalancer(() => nodeClock.monotonicMs(), Math.random);
+					const tell = seldom(io);
+					const open = async () => {
+						const proxy = await startProxy({
+							listen: route.listen,
+							balancer,
+							connectionsMax,
+							connectTimeoutMs: values["connect-timeout"] ?? connectTimeoutMsDefault,
+							onRefused: (reason) => tell(`${route.service.text}: a connection was refused: ${reason}`),
+						});
+						proxies.push(proxy);
+						io.stdout(`${route.listen.host}:${proxy.port} -> ${route.service.text}\n`);
+					};
+					await follow({ client, route, balancer, read, io, signal: ending.signal, onFirst: open });
+				});
+				// The first failure ends all ports.
+				await Promise.all(started);
+			} finally {
+				ending.abort();
+				const graceMs = values.grace ?? graceMsDefault;
+				// A second signal ends the wait.
+				const again = untilSignals();
+				signals.release();
+				await Promise.all(proxies.map((proxy) => proxy.close(signals.signal.aborted ? graceMs : 0, again.signal)));
+				again.release();
+			}
+			return 0;
+		};
+		return withClient(values, io, forward, hidden);
+	},
+});
+
+interface Route {
+	readonly listen: { readonly host: string; readonly port: number };
+	readonly service: {
+		readonly text: string;
+		readonly name: string;
+		readonly tag?: string | undefined;
+		readonly datacenter?: string | undefined;
+	};
+}
+
+/** Returns the pairs of addresses and services. Each `-service` belongs to the `-listen` before it. */
+function parseRoutes(inOrder: readonly { readonly name: string; readonly text: string }[]): readonly Route[] {
+	const routes: Route[] = [];
+	let listen: string | undefined;
+	for (const { name, text } of inOrder) {
+		if (name !== "listen" && name !== "service") continue;
+		if ((name === "listen") === (listen !== undefined)) {
+			throw new DiscoError(
+				"FLAG_VALUE_INVALID",
+				`option -${name} ${text}: give pairs, first -listen and then its -service`,
+			);
+		}
+		if (name === "listen") listen = text;
+		else {
+			routes.push({ listen: parseListen(listen ?? ""), service: parseService(text) });
+			listen = undefined;
+		}
+	}
+	if (listen !== undefined || routes.length === 0) {
+		throw new DiscoError("FLAG_VALUE_MISSING", "give -listen ADDRESS:PORT and then -service NAME");
+	}
+	return routes;
+}
+
+function parseListen(text: string): Route["listen"] {
+	const match = /^(?:(?:\[([0-9A-Fa-f:.%\w]+)\]|([^:[\]]*)):)?(\d{1,5})$/.exec(text);
+	const port = Number(match?.[3]);
+	if (match === null || port > 65_535) {
+		throw new DiscoError("FLAG_VALUE_INVALID", `option -listen: "${text}" is not ADDRESS:PORT, such as 127.0.0.1:6379`);
+	}
+	return { host: match[1] ?? (match[2] || "127.0.0.1"), port };
+}
+
+function parseService(text: string): Route["service"] {
+	const match = /^(?:([\w=:.-]+)\.)?([\w-]+)(?:@([\w.-]+))?$/.exec(text);
+	if (match === null) {
+		throw new DiscoError("FLAG_VALUE_INVALID", `option -service: "${text}" is not [TAG.]NAME[@DATACENTER]`);
+	}
+	const [, tag, name = "", datacenter] = match;
+	return {
+		text,
+		name,
+		tag,
+		datacenter,
+	};
+}
+
+/** Keeps the balancer up to date until the signal. While the agent does not answer, the last known instances stay. */
+async function follow(options: {
+	readonly client: Client;
+	readonly route: Route;
+	readonly balancer: Balancer;
+	readonly read: { readonly consistency?: "stale" };
+	readonly io: CommandIo;
+	readonly signal: AbortSignal;
+	readonly onFirst: () => Promise<void>;
+}): Promise<void> {
+	const { client, route, balancer, io, signal } = options;
+	const { name, tag, datacenter, text } = route.service;
+	const refusals = createRefusals();
+	const answers = watch(
+		(query) =>
+			client.health.service(name, {
+				...query,
+				...options.read,
+				...(tag === undefined ? {} : { tags: [tag] }),
+				...(datacenter === undefined ? {} : { datacenter }),
+			}),
+		{
+			clock: nodeClock,
+			random: nodeRandom,
+			signal,
+			backoff: { maxMs: 10_000 },
+			onError({ error, retryInMs }) {
+				// If the first request fails with an error that a retry cannot fix, the user made a mistake.
+				if (!error.retryable && !listening) return "stop";
+				if (refusals.isNews(text, error))
+					io.stderr(`${text}: ${error.message}; retrying in ${Math.ceil(retryInMs / 1000)} s\n`);
+				return "retry";
+			},
+		},
+	);
+	let listening = false;
+	for await (const { value } of answers) {
+		refusals.answered(text);
+		balancer.update(targetsOf(value));
+		if (!listening) await options.onFirst();
+		listening = true;
+	}
+}
+
+/** Returns a function that prints a line on stderr. It skips lines that follow too soon, and the next printed line has their number. */
+function seldom(io: CommandIo): (line: string) => void {
+	let toldAtMs = Number.NEGATIVE_INFINITY;
+	let unsaid = 0;
+	return (line) => {
+		const nowMs = nodeClock.monotonicMs();
+		if (nowMs - toldAtMs < tellAgainMs) {
+			unsaid++;
+			return;
+		}
+		io.stderr(`${line}${unsaid === 0 ? "" : ` (and ${unsaid} more)`}\n`);
+		toldAtMs = nowMs;
+		unsaid = 0;
+	};
+}

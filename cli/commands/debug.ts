@@ -1,0 +1,156 @@
+import { open, rename, unlink } from "node:fs/promises";
+import { setTimeout as pause } from "node:timers/promises";
+import { promisify } from "node:util";
+import { gzip } from "node:zlib";
+import type { Client } from "../../client/index.ts";
+import { hideSecretFields, hideSecrets } from "../../lib/api/verdict/hide-secrets.ts";
+import { DiscoError, errorMessage } from "../../lib/errors.ts";
+import { encodeTar } from "../../lib/tar.ts";
+import { requireArguments, simpleCommand } from "../command.ts";
+import { clientFlags, withClient } from "../input/client-flags.ts";
+import { fileReason } from "../output/file-reason.ts";
+import { jsonText } from "../output/format.ts";
+import { findingsOf } from "./doctor/finding.ts";
+import { gatherVerdict } from "./doctor/gather.ts";
+import { findingsJson } from "./doctor/report.ts";
+
+/** The path of the API for each file of the archive. */
+const snapshots = {
+	"agent.json": "/v1/agent/self",
+	"host.json": "/v1/agent/host",
+	"members.json": "/v1/agent/members",
+	"services.json": "/v1/agent/services",
+	"checks.json": "/v1/agent/checks",
+	"nodes.json": "/v1/catalog/nodes",
+	"autopilot.json": "/v1/operator/autopilot/health",
+	"raft.json": "/v1/operator/raft/configuration",
+} as const;
+
+const durationMsDefault = 10_000;
+const intervalMsDefault = 2_000;
+/** Limits the size of the log in the archive. The end of a longer log is left out. */
+const logBytesMax = 16 * 1024 * 1024;
+
+export const debug = simpleCommand({
+	usage: "[options]",
+	about: `Collect diagnostics in one archive: the agent's configuration, host, members, services and checks, the findings of disco doctor, metrics,
+and the log at debug level. Values of keys are not in it; passwords and tokens are hidden.`,
+	examples: ["disco debug -duration 1m -output incident"],
+	flags: {
+		duration: { kind: "duration", usage: "How long to collect metrics and log (default: 10s)" },
+		interval: { kind: "duration", usage: "Pause between two readings of the metrics (default: 2s)" },
+		output: {
+			kind: "string",
+			usage: "Name of the archive without .tar.gz (default: disco-debug-TIME)",
+			placeholder: "path",
+		},
+		...clientFlags,
+	},
+	async run({ values, rest }, io) {
+		requireArguments(rest, 0, 0, "options only");
+		const durationMs = values.duration ?? durationMsDefault;
+		const intervalMs = values.interval ?? intervalMsDefault;
+		if (intervalMs <= 0 || intervalMs > durationMs) {
+			throw new DiscoError("FLAG_VALUE_INVALID", "option -interval: give more than 0, and at most the -duration");
+		}
+		const output = `${values.output ?? `disco-debug-${Math.floor(Date.now() / 1_000)}`}.tar.gz`;
+		const files = await withClient(values, io, async (client) => {
+			// Fails early, with the reason, if the agent does not answer.
+			await client.agent.self();
+			const [log, metrics] = await Promise.all([
+				followLog(client, durationMs),
+				readMetrics(client, durationMs, intervalMs),
+			]);
+			return { ...(await readAll(client)), "doctor.json": await readFindings(client), "agent.log": log, ...metrics };
+		});
+		await writeArchive(output, files);
+		io.stdout(`Saved: ${output} (${Object.keys(files).length} files)\n`);
+		return 0;
+	},
+});
+
+type Files = Readonly<Record<string, Uint8Array>>;
+
+/** Reads an answer without its secrets. An error becomes the file's content, because half an archive helps more than none. */
+async function readOne(client: Client, path: string): Promise<Uint8Array> {
+	try {
+		const { body } = await client.request({ path, timeoutMs: 10_000 });
+		return Buffer.from(withoutSecrets(body.toString("utf8")));
+	} catch (error) {
+		return Buffer.from(`${path}: ${hideSecrets(errorMessage(error))}\n`);
+	}
+}
+
+/** Hides the secrets in an answer. An answer that is not JSON is the text of an error. */
+function withoutSecrets(body: string): string {
+	try {
+		return JSON.stringify(hideSecretFields(JSON.parse(body)), null, 2);
+	} catch {
+		return hideSecrets(body);
+	}
+}
+
+async function readFindings(client: Client): Promise<Uint8Array> {
+	const verdict = await gatherVerdict(client, {
+		nowMs: Date.now,
+		resolver: undefined,
+		certificates: [],
+		isThorough: true,
+	});
+	return Buffer.from(jsonText(findingsJson(findingsOf(verdict))));
+}
+
+async function readAll(client: Client): Promise<Files> {
+	const read = await Promise.all(
+		Object.entries(snapshots).map(async ([name, path]) => [name, await readOne(client, path)] as const),
+	);
+	return Object.fromEntries(read);
+}
+
+async function readMetrics(client: Client, durationMs: number, intervalMs: number): Promise<Files> {
+	const files: Record<string, Uint8Array> = {};
+	for (let atMs = 0; atMs < durationMs; atMs += intervalMs) {
+		files[`metrics/${String(atMs / 1_000).padStart(4, "0")}s.json`] = await readOne(client, "/v1/agent/metrics");
+		await pause(intervalMs);
+	}
+	return files;
+}
+
+async function followLog(client: Client, durationMs: number): Promise<Uint8Array> {
+	const end = new AbortController();
+	const timer = setTimeout(() => end.abort(), durationMs);
+	const chunks: Buffer[] = [];
+	let sizeBytes = 0;
+	try {
+		const answer = await client.stream({ path: "/v1/agent/monitor", query: { loglevel: "debug" }, signal: end.signal });
+		for await (const chunk of answer.body) {
+			sizeBytes += chunk.length;
+			if (sizeBytes <= logBytesMax) chunks.push(chunk);
+		}
+	} catch (error) {
+		if (!end.signal.aborted) chunks.push(Buffer.from(`/v1/agent/monitor: ${errorMessage(error)}\n`));
+	} finally {
+		clearTimeout(timer);
+	}
+	// Hide secrets in the whole text, because the end of a chunk may split one.
+	return Buffer.from(hideSecrets(Buffer.concat(chunks).toString("utf8")));
+}
+
+async function writeArchive(output: string, files: Files): Promise<void> {
+	const entries = Object.entries(files).map(([name, content]) => ({ name, pieces: [content] }));
+	const archive = await promisify(gzip)(Buffer.concat([...encodeTar(entries, Date.now())]));
+	const unfinished = `${output}.unfinished.${process.pid}`;
+	try {
+		const handle = await open(unfinished, "w", 0o600);
+		try {
+			await handle.writeFile(archive);
+			await handle.sync();
+		} finally {
+			await handle.close();
+		}
+		await rename(unfinished, output);
+	} catch (error) {
+		await unlink(unfinished).catch(() => undefined);
+		throw new DiscoError("FILE_UNWRITABLE", `${output} cannot be written: ${fileReason(error)}`);
+	}
+}

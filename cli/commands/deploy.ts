@@ -1,0 +1,35 @@
+import { simpleCommand } from "../command.ts";
+import { serveTunnel } from "./deploy/adapters/tunnel.ts";
+import { projectFlags, runFlags, runTask } from "./deploy/command.ts";
+
+export const deploy = simpleCommand({
+	usage: "[options] [SERVICE...]",
+	about: `Deploy a Compose project with zero downtime, in place of docker compose up -d. It starts and probes the new version,
+switches the visitors to it, watches their requests, and rolls back if it fails. The exit code is 0 only if everything is
+deployed and every route of the project works.
+
+It needs only access to Docker, where it finds disco-edge or disco-all. With -http-addr, it uses a separate agent.`,
+	examples: ["disco deploy", "disco deploy -dry-run", "disco deploy -f production.yaml -H ssh://m2 -H ssh://m3 web"],
+	flags: {
+		...projectFlags,
+		build: { kind: "bool", usage: "Build images even if they exist" },
+		pull: { kind: "bool", usage: "Pull images even if they exist" },
+		"no-deps": { kind: "bool", usage: "Leave out the services and jobs that the named ones depend on" },
+		"force-recreate": { kind: "bool", usage: "Replace containers even if their image and settings are unchanged" },
+		"remove-orphans": { kind: "bool", usage: "Remove the containers of services that the file no longer has" },
+		serve: { kind: "int", usage: "Serve the calls of a deployment on standard input", hidden: true },
+		...runFlags,
+	},
+	async run({ values, rest: services }, io) {
+		if (values.serve !== undefined) return serveTunnel(values.serve, io).then(() => 0);
+
+		const choices = {
+			build: values.build === true,
+			pull: values.pull === true,
+			skipsDependencies: values["no-deps"] === true,
+			forcesRecreation: values["force-recreate"] === true,
+			removesOrphans: values["remove-orphans"] === true,
+		};
+		return runTask({ task: "deploy", services, ...choices }, values, io);
+	},
+});

@@ -1,0 +1,78 @@
+import { type ChildProcessWithoutNullStreams, spawn } from "node:child_process";
+import { execa } from "execa";
+import { errorCode } from "../../../../lib/errors.ts";
+import { signalGroup } from "../../../../lib/process/group.ts";
+import type { CommandIo } from "../../../command.ts";
+import { deployError } from "../errors.ts";
+import { withSharedSsh } from "./shared-ssh.ts";
+
+const errorLengthMax = 4_000;
+const notInstalled = "docker is not on the PATH";
+
+/**
+ * Runs Docker's own client, which knows contexts, TLS and `ssh://`. Each process has its own group, so that Ctrl-C
+ * neither interrupts Compose between two steps nor cuts the connections that the rollback needs.
+ */
+export class DockerCli {
+	readonly #env: CommandIo["env"];
+	readonly #lost = new AbortController();
+
+	constructor(host: string | undefined, env: CommandIo["env"]) {
+		this.#env = withSharedSsh(host === undefined ? env : { ...env, DOCKER_HOST: host, DOCKER_CONTEXT: undefined });
+	}
+
+	/** Is aborted when the host has stopped responding. */
+	get lost(): AbortSignal {
+		return this.#lost.signal;
+	}
+
+	/** Gives the command no input by default, so that Compose's offer to delete a changed volume is declined. */
+	async run(
+		args: readonly string[],
+		signal?: AbortSignal,
+		input?: string,
+	): Promise<{ stdout: string; stderr: string }> {
+		const cancelSignal = AbortSignal.any([this.#lost.signal, ...(signal ? [signal] : [])]);
+		const child = execa("docker", args, {
+			// The default attestation has the time of the build, so an unchanged image would get a new ID.
+			env: { BUILDX_NO_DEFAULT_ATTESTATIONS: "1", ...this.#env, COMPOSE_REMOVE_ORPHANS: "false" },
+			extendEnv: false,
+			...(input === undefined ? { stdin: "ignore" } : { input }),
+			detached: true,
+			reject: false,
+			cancelSignal,
+		});
+
+		// Compose would wait for a dead SSH connection to close its streams, and so keep ours open.
+		const killGroup = () => child.pid !== undefined && signalGroup(child.pid, "SIGKILL");
+		this.#lost.signal.addEventListener("abort", killGroup);
+		const result = await child;
+		this.#lost.signal.removeEventListener("abort", killGroup);
+
+		cancelSignal.throwIfAborted();
+		if (!result.failed) return result;
+		if (result.code === "ENOENT") throw deployError(notInstalled);
+
+		const lastLines = result.stderr.trim().split("\n").slice(-30).join("\n");
+		throw deployError(lastLines || `docker ended with ${result.signal ?? `exit code ${result.exitCode}`}`);
+	}
+
+	/** Ends all commands, because they have no time limit of their own. */
+	hostIsLost(): void {
+		this.#lost.abort(deployError("the host does not respond"));
+	}
+
+	/** Starts a command that exits when its input ends. `onEnd` gets the reason. */
+	open(args: readonly string[], onEnd: (reason: string) => void): ChildProcessWithoutNullStreams {
+		const child = spawn("docker", args, { env: this.#env, detached: true });
+
+		let reason = "";
+		child.stderr.setEncoding("utf8").on("data", (text: string) => {
+			reason = (reason + text).slice(0, errorLengthMax);
+		});
+		child.stdin.on("error", () => child.stdin.destroy());
+		child.on("error", (error) => onEnd(errorCode(error) === "ENOENT" ? notInstalled : error.message));
+		child.on("close", () => onEnd(reason.trim() || "the connection was closed"));
+		return child;
+	}
+}

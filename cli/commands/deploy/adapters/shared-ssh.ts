@@ -1,0 +1,71 @@
+import { spawn, spawnSync } from "node:child_process";
+import { existsSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { errorCode } from "../../../../lib/errors.ts";
+import type { CommandIo } from "../../../command.ts";
+import { sshWrapper } from "./ssh-wrapper.ts";
+
+type Environment = CommandIo["env"];
+
+/** A socket's path has at most 103 bytes on macOS, and ssh gives spaces and `%` a meaning. */
+const usableParent = /^\/[\w./-]{1,27}$/;
+const unwritable = ["EACCES", "ENOENT", "ENOSPC", "EPERM", "EROFS"];
+const stopMs = 1_000;
+
+/** Waits for the end of its input, which also comes after `kill -9`. The pause lets an ssh that has just started bind its socket. */
+const janitorScript = 'read -r _; [ -d "$1" ] || exit 0; rm -f "$1/ssh"; sleep 2; rm -rf "$1"';
+
+/** Each host has its own directory, because ssh gives one socket name to equal addresses behind different jump hosts. */
+const directories = new Map<string | undefined, string | undefined>();
+
+/**
+ * Returns an environment in which Docker's client, Compose and buildx share one SSH connection until this process ends.
+ * They all find `ssh` on the PATH, so it does not matter whether the host comes from DOCKER_HOST or a context.
+ */
+export function withSharedSsh(env: Environment): Environment {
+	const { DOCKER_HOST: host, DOCKER_CONTEXT: context, PATH: path } = env;
+	const mayUseSsh = !host || Boolean(context) || host.startsWith("ssh://");
+
+	// OpenSSH for Windows cannot share a connection.
+	if (!mayUseSsh || path === undefined || process.platform === "win32") return env;
+
+	if (!directories.has(host)) directories.set(host, createDirectory(env, path));
+	const directory = directories.get(host);
+	return directory === undefined ? env : { ...env, PATH: `${directory}:${path}` };
+}
+
+/** Creates a private directory with the wrapper. Returns undefined on a read-only system, where each command logs in itself. */
+function createDirectory(env: Environment, path: string): string | undefined {
+	let directory: string;
+	try {
+		directory = mkdtempSync(join(usableParent.test(tmpdir()) ? tmpdir() : "/tmp", "disco-ssh-"));
+	} catch (error) {
+		if (unwritable.includes(errorCode(error) ?? "")) return undefined;
+		throw error;
+	}
+
+	if (![...directories.values()].some(Boolean)) process.once("exit", () => removeDirectories(env));
+	spawn("/bin/sh", ["-c", janitorScript, "disco-ssh-janitor", directory], {
+		env: { PATH: path },
+		stdio: ["pipe", "ignore", "ignore"],
+		detached: true,
+	}).unref();
+
+	writeFileSync(join(directory, "ssh"), sshWrapper(directory, path), { mode: 0o700 });
+	return directory;
+}
+
+/** Lets each connection end with its last session. One that does not respond ends by its own time limits. */
+function removeDirectories(env: Environment): void {
+	for (const directory of directories.values()) {
+		if (directory === undefined || !existsSync(directory)) continue;
+
+		const sockets = readdirSync(directory, { withFileTypes: true }).filter((entry) => entry.isSocket());
+		for (const { name } of sockets) {
+			const args = ["-S", join(directory, name), "-O", "stop", "host"];
+			spawnSync("ssh", args, { env, stdio: "ignore", timeout: stopMs, killSignal: "SIGKILL" });
+		}
+		rmSync(directory, { recursive: true, force: true, maxRetries: 3 });
+	}
+}

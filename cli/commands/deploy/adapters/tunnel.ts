@@ -1,0 +1,162 @@
+/** Carries the calls of a `DeployAgent` through `docker exec` as lines of JSON, so that no token leaves disco's container. */
+
+import { existsSync, readFileSync } from "node:fs";
+import { Agent } from "node:http";
+import { connect } from "node:net";
+import { createInterface } from "node:readline";
+import { clientOptionsFromEnvironment, createClient } from "../../../../client/index.ts";
+import { errorMessage } from "../../../../lib/errors.ts";
+import { nodeClock } from "../../../../lib/node/index.ts";
+import { signalGroup } from "../../../../lib/process/group.ts";
+import { dockerAddress } from "../../../../registrator/docker-address.ts";
+import type { CommandIo } from "../../../command.ts";
+import { deployError } from "../errors.ts";
+import type { Recreation } from "../plan/rescue.ts";
+import { type DeployAgent, DirectAgent } from "./agent.ts";
+import type { DockerCli } from "./docker-cli.ts";
+import { Engine } from "./engine.ts";
+import { Maintenance } from "./maintenance.ts";
+import { rescue } from "./rescue.ts";
+
+/** Changes whenever the command needs more of `Tunnel`. The container also serves the command of 0.5.0. */
+const protocol = 3;
+const oldestProtocol = 2;
+/** Both ends send an empty line this often, and give up after `silenceMs` without a line. */
+const heartbeatMs = 2_000;
+const silenceMs = 30_000;
+/** During a recreation, the host gives up sooner, because the balancers hold requests for only 15 seconds. */
+const guardedSilenceMs = 10_000;
+
+interface Tunnel extends DeployAgent {
+	/** Announces a recreation, or with null its end. */
+	guard(recreation: Recreation | null): Promise<void>;
+}
+
+type Call = Readonly<{ id: number; method: keyof Tunnel; args: readonly unknown[] }>;
+type Reply = Readonly<{ id: number; result?: unknown; error?: string }>;
+
+export function openTunnel(cli: DockerCli, container: string, hostName: string): Tunnel {
+	const waiting = new Map<number, (reply: Reply) => void>();
+	let lastId = 0;
+	let failure: string | undefined;
+
+	const child = cli.open(["exec", "--interactive", container, "disco", "deploy", `-serve=${protocol}`], end);
+	const heartbeat = setInterval(() => child.stdin.write("\n"), heartbeatMs);
+	const silence = setTimeout(() => {
+		end("it does not respond");
+		cli.hostIsLost();
+	}, silenceMs);
+
+	function end(reason: string): void {
+		failure ??= /unknown command/.test(reason) ? "this version has no disco deploy; upgrade its container" : reason;
+		clearInterval(heartbeat);
+		clearTimeout(silence);
+		if (child.pid !== undefined && child.exitCode === null) signalGroup(child.pid, "SIGKILL");
+		for (const [id, settle] of waiting) settle({ id, error: failure });
+	}
+
+	createInterface(child.stdout).on("line", (line) => {
+		silence.refresh();
+		if (line === "") return;
+		// Docker prints some of its own errors here.
+		if (!/^\{"id":.*\}$/s.test(line)) return end(line);
+
+		const reply = JSON.parse(line) as Reply;
+		waiting.get(reply.id)?.(reply);
+	});
+
+	const remote = <Method extends keyof Tunnel>(method: Method) =>
+		(async (...args: readonly unknown[]) => {
+			const id = ++lastId;
+			const { result, error } = await new Promise<Reply>((resolve) => {
+				if (failure !== undefined) return resolve({ id, error: failure });
+				waiting.set(id, resolve);
+				child.stdin.write(`${JSON.stringify({ id, method, args })}\n`);
+			});
+
+			waiting.delete(id);
+			if (error !== undefined) throw deployError(`disco on ${hostName}: ${error}`);
+			return result;
+		}) as Tunnel[Method];
+
+	return {
+		identify: remote("identify"),
+		instances: remote("instances"),
+		setMaintenance: remote("setMaintenance"),
+		traffic: remote("traffic"),
+		recentTraffic: remote("recentTraffic"),
+		routeProblems: remote("routeProblems"),
+		readLock: remote("readLock"),
+		writeLock: remote("writeLock"),
+		writeResult: remote("writeResult"),
+		readReleases: remote("readReleases"),
+		writeReleases: remote("writeReleases"),
+		guard: remote("guard"),
+		async close() {
+			if (failure === undefined) await remote("close")().finally(() => end("the connection was closed"));
+		},
+	};
+}
+
+/** Runs in disco's container until the command is gone, and then releases what that has held or stopped. */
+export async function serveTunnel(version: number, io: CommandIo): Promise<void> {
+	if (version < oldestProtocol || version > protocol)
+		throw deployError("the command and the container need the same version of disco");
+
+	const [client, maintainer] = [toolClient("balancer", io), toolClient("registrator", io)];
+	const maintenance = new Maintenance(maintainer);
+	const lines = createInterface(process.stdin);
+	const heartbeat = setInterval(() => io.stdout("\n"), heartbeatMs);
+	let silence = setTimeout(() => lines.close(), silenceMs);
+	lines.on("line", () => silence.refresh());
+
+	let unfinished: Recreation | null = null;
+	const agent: Tunnel = Object.assign(new DirectAgent(client, maintenance), {
+		async guard(recreation: Recreation | null) {
+			unfinished = recreation;
+			clearTimeout(silence);
+			silence = setTimeout(() => lines.close(), recreation === null ? silenceMs : guardedSilenceMs);
+		},
+	});
+
+	try {
+		for await (const line of lines) {
+			if (line === "") continue;
+			const { id, method, args } = JSON.parse(line) as Call;
+			const reply = await (Reflect.apply(agent[method], agent, args) as Promise<unknown>).then(
+				(result) => ({ id, result }),
+				(error: unknown) => ({ id, error: errorMessage(error) }),
+			);
+			io.stdout(`${JSON.stringify(reply)}\n`);
+		}
+	} finally {
+		clearInterval(heartbeat);
+		clearTimeout(silence);
+		process.stdin.destroy();
+
+		// The lock is released last, so that the next run waits for the rescue.
+		const cleanups = [maintenance.close(), rescueLocally(unfinished, io)];
+		await Promise.allSettled(cleanups);
+		await agent.close();
+		client.close();
+		maintainer.close();
+		await Promise.all(cleanups);
+	}
+}
+
+/** Uses Docker's socket if the container has it anyway. It sends nothing to a socket proxy at a TCP address. */
+async function rescueLocally(recreation: Recreation | null, { env }: CommandIo): Promise<void> {
+	if (recreation === null) return;
+	const address = dockerAddress(env, { exists: existsSync, readText: (path) => readFileSync(path, "utf8") }, false);
+	if (address.kind !== "socket") return;
+
+	const connections = Object.assign(new Agent(), { createConnection: () => connect(address.path) });
+	await rescue(recreation, new Engine(connections, address.text), nodeClock);
+}
+
+/** Every machine with disco-edge has the tokens of these tools, also one without a management token. disco-all has none. */
+function toolClient(tool: string, { env }: CommandIo) {
+	const tokenFile = `/data/agent/cluster/${tool}.token`;
+	const access = existsSync(tokenFile) ? { tokenFile } : clientOptionsFromEnvironment(env);
+	return createClient({ ...access, retry: { attemptsMax: 3 } });
+}

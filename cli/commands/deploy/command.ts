@@ -1,0 +1,83 @@
+/** The options that `disco deploy` and `disco rollback` share. */
+import { shellWord } from "../../../lib/api/verdict/shell-word.ts";
+import { DiscoError } from "../../../lib/errors.ts";
+import type { ParsedFlags } from "../../../lib/flags.ts";
+import type { CommandIo } from "../../command.ts";
+import { clientFlags, withClient } from "../../input/client-flags.ts";
+import { formatFlags, wantsJson } from "../../output/format.ts";
+import { DirectAgent } from "./adapters/agent.ts";
+import { Maintenance } from "./adapters/maintenance.ts";
+import type { DeployOptions } from "./run.ts";
+
+export const projectFlags = {
+	f: { kind: "list", aliases: ["file"], usage: "Compose file; can be repeated", placeholder: "file" },
+	p: { kind: "string", aliases: ["project-name"], usage: "Name of the project", placeholder: "name" },
+	H: {
+		kind: "list",
+		aliases: ["host"],
+		usage: "Docker host, such as ssh://m2; can be repeated (default: Docker's own)",
+		placeholder: "host",
+	},
+	"env-file": {
+		kind: "list",
+		usage: "File with variables for the Compose file (default: .env)",
+		placeholder: "file",
+	},
+	profile: { kind: "list", usage: "Compose profile to enable; can be repeated", placeholder: "name" },
+} as const;
+
+export const runFlags = {
+	"allow-new-mounts": { kind: "bool", usage: "Accept that a writable mount gets another directory or volume" },
+	timeout: { kind: "duration", usage: "Time for a new container to listen and pass its checks (default: 1m)" },
+	"dry-run": { kind: "bool", usage: "Print the plan, and change nothing" },
+	...formatFlags,
+	...clientFlags,
+} as const;
+
+type Values = ParsedFlags<typeof projectFlags & typeof runFlags>["values"];
+type Task = Pick<DeployOptions, "task" | "services"> & Partial<DeployOptions>;
+
+/** Checks the shared options, runs a task, and returns its exit code. */
+export async function runTask(task: Task, values: Values, io: CommandIo): Promise<number> {
+	const { f: files = [], H: hosts = [], "env-file": envFiles = [], profile: profiles = [], timeout = 60_000 } = values;
+
+	const hasAgent = values["http-addr"] !== undefined;
+	const unused = Object.keys(clientFlags).find((name) => name in values && !hasAgent);
+	if (unused !== undefined) throw invalid(`-${unused} needs -http-addr`);
+	if (hasAgent && hosts.length > 1) throw invalid("-http-addr names the agent of one host, so give only one -H");
+	if ([...hosts, ...files, values.p].includes("")) throw invalid("-H, -f and -p must not be empty");
+	if (files.includes("-")) throw invalid("-f needs a file, because Compose reads it several times");
+	if (timeout <= 0) throw invalid("-timeout must be positive");
+
+	const composeOptions = [
+		...files.map((file) => `--file=${file}`),
+		...envFiles.map((file) => `--env-file=${file}`),
+		...profiles.map((profile) => `--profile=${profile}`),
+		...(values.p === undefined ? [] : [`--project-name=${values.p}`]),
+	];
+	const options = {
+		...{ files, envFiles, composeOptions, hosts, env: io.env, readyMs: timeout },
+		...{ build: false, pull: false, forcesRecreation: false, removesOrphans: false, skipsDependencies: false },
+		allowsNewMounts: values["allow-new-mounts"] === true,
+		isDryRun: values["dry-run"] === true,
+		isJson: wantsJson(values.format),
+		selection: formatSelection(values),
+		...task,
+	};
+
+	const { runDeploy } = await import("./run.ts");
+	if (!hasAgent) return runDeploy({ ...options, separateAgent: undefined }, io);
+	return withClient(values, io, (client) =>
+		runDeploy({ ...options, separateAgent: new DirectAgent(client, new Maintenance(client)) }, io),
+	);
+}
+
+/** Leaves the token out, because the result is printed. */
+function formatSelection(values: Values): string {
+	const names = ["f", "p", "env-file", "profile", "H", "http-addr"] as const;
+	return names.flatMap((name) => [values[name] ?? []].flat().map((value) => `-${name} ${shellWord(value)}`)).join(" ");
+}
+
+function invalid(text: string): DiscoError {
+	return new DiscoError("ARGUMENT_INVALID", text);
+}

@@ -1,0 +1,43 @@
+import { readFileSync, statSync } from "node:fs";
+import { delimiter, dirname, join } from "node:path";
+import { parseEnv } from "node:util";
+import type { CommandIo } from "../../command.ts";
+import { isSecretName } from "./redactor.ts";
+
+type Environment = CommandIo["env"];
+
+/** Returns the variables that Compose may fill into the project, and may therefore quote in an error. */
+export function interpolatedVariables(
+	env: Environment,
+	composeFiles: readonly string[],
+	envFiles: readonly string[],
+): readonly Environment[] {
+	// Hiding paths and hosts would make the errors useless.
+	const isPrivate = ([name, value]: [string, string | undefined]) =>
+		isSecretName(name) || !(/^(?:DOCKER|COMPOSE)_/.test(name) || value?.startsWith("/"));
+
+	// Without a file name, Compose also looks for the project in the parent directories.
+	const composeFile = composeFiles[0] ?? env["COMPOSE_FILE"]?.split(delimiter)[0];
+	const directories = composeFile ? [".", dirname(composeFile)] : withParents(process.cwd());
+	const paths = [
+		...envFiles,
+		...(env["COMPOSE_ENV_FILES"]?.split(",") ?? []),
+		...directories.map((directory) => join(directory, ".env")),
+	];
+
+	return [Object.fromEntries(Object.entries(env).filter(isPrivate)), ...paths.map(readVariables)];
+}
+
+function withParents(directory: string): readonly string[] {
+	const parent = dirname(directory);
+	return parent === directory ? [directory] : [directory, ...withParents(parent)];
+}
+
+function readVariables(path: string): Environment {
+	try {
+		return statSync(path).isFile() ? parseEnv(readFileSync(path, "utf8")) : {};
+	} catch {
+		// Compose reports this if it needs the file.
+		return {};
+	}
+}

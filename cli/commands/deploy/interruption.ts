@@ -1,0 +1,82 @@
+import { closeSync, openSync } from "node:fs";
+import { devNull } from "node:os";
+import { isatty } from "node:tty";
+import { errorCode } from "../../../lib/errors.ts";
+import { isUnderNohup } from "../../../lib/process/nohup.ts";
+import type { CommandIo } from "../../command.ts";
+import { deployError } from "./errors.ts";
+
+/** `npx` passes on a Ctrl-C that the terminal has also sent to us. Signals this close to the first one count as one. */
+const duplicateMs = 500;
+
+/** The errors of a write to a terminal, pipe or socket whose other end is closed. */
+const closedOutput = ["EIO", "EPIPE", "ECONNRESET"];
+
+const terminals = [0, 1, 2].filter((descriptor) => isatty(descriptor));
+
+export interface Interruption {
+	/** Is aborted by the first Ctrl-C, SIGTERM or SIGHUP. */
+	readonly signal: AbortSignal;
+	/** Drops the output after the terminal has closed, so that the rollback continues. */
+	readonly io: CommandIo;
+	/** Lets signals end the process again. */
+	release(): void;
+}
+
+/** Turns signals into a request to roll back. A later second Ctrl-C or SIGTERM ends the process immediately. */
+export function watchInterruption(io: CommandIo): Interruption {
+	const controller = new AbortController();
+	const interrupt = () => controller.abort(deployError("the command was interrupted"));
+	let firstMs: number | undefined;
+
+	function onStop(signal: NodeJS.Signals): void {
+		firstMs ??= performance.now();
+		interrupt();
+		if (performance.now() - firstMs < duplicateMs) return;
+
+		release();
+		process.kill(process.pid, signal);
+	}
+
+	// A closing terminal causes several hangups, so none of them ends the process. Under `nohup`, the deployment continues.
+	const onHangup = isUnderNohup() ? () => {} : interrupt;
+
+	function release(): void {
+		process.off("SIGINT", onStop).off("SIGTERM", onStop).off("SIGHUP", onHangup);
+	}
+
+	process.on("SIGINT", onStop).on("SIGTERM", onStop).on("SIGHUP", onHangup);
+
+	// The timer of the current step writes to this stream, which may report an error even after `release`.
+	process.stderr.off("error", unlessClosed).on("error", unlessClosed);
+	process.off("exit", closeLostTerminals).on("exit", closeLostTerminals);
+
+	return { signal: controller.signal, io: withClosableOutput(io), release };
+}
+
+function withClosableOutput(io: CommandIo): CommandIo {
+	const writeTo = (stream: "stdout" | "stderr") => (text: string) => {
+		try {
+			io[stream](text);
+		} catch (error) {
+			unlessClosed(error);
+		}
+	};
+
+	// The prototype keeps the getters for the terminal's size.
+	return Object.assign(Object.create(io) as CommandIo, { stdout: writeTo("stdout"), stderr: writeTo("stderr") });
+}
+
+/** Node 20 restores the terminal's settings at its exit, and aborts with a core dump if the terminal is gone. */
+function closeLostTerminals(): void {
+	for (const descriptor of terminals.filter((each) => !isatty(each))) {
+		closeSync(descriptor);
+
+		// This takes the free number, which libuv must not get for anything else.
+		openSync(devNull, "r+");
+	}
+}
+
+function unlessClosed(error: unknown): void {
+	if (!closedOutput.includes(errorCode(error) ?? "")) throw error;
+}

@@ -1,0 +1,90 @@
+import { stripVTControlCharacters } from "node:util";
+import { oneLine } from "../../../lib/api/verdict/one-line.ts";
+import type { DeploymentResult } from "../../../lib/deployments.ts";
+import type { CommandIo } from "../../command.ts";
+import { jsonText } from "../../output/format.ts";
+import { createWaiting } from "../../output/progress.ts";
+import type { Release } from "./plan/releases.ts";
+import { Redactor } from "./redactor.ts";
+
+const detailLengthMax = 500;
+
+export interface ServiceReport {
+	readonly Service: string;
+	readonly Node: string;
+	readonly Action: string;
+	readonly Reason?: string;
+	readonly Image: string;
+	/** The containers at the end; null if the host could not be asked. */
+	readonly Containers: readonly Readonly<Record<"Name" | "Image" | "State", string>>[] | null;
+}
+
+/** The end of a run, as `-format json` prints it. */
+export interface Report {
+	readonly Outcome: DeploymentResult["Outcome"] | "unchanged" | "planned" | "refused";
+	readonly Text: string;
+	readonly Services: readonly ServiceReport[];
+	/** Only for `disco rollback -list`. */
+	readonly Releases?: readonly Release[];
+}
+
+/** Prints the progress. With `-format json` it goes to stderr, and stdout gets one document at the end. */
+export class Output {
+	readonly redactor = new Redactor();
+	readonly #io: CommandIo;
+	readonly #isJson: boolean;
+	readonly #lines: string[] = [];
+	#waiting: { end(): void } | undefined;
+
+	constructor(io: CommandIo, isJson: boolean) {
+		this.#io = io;
+		this.#isJson = isJson;
+	}
+
+	line(text: string): void {
+		this.#waiting?.end();
+		const line = oneLine(text);
+		this.#lines.push(line);
+		(this.#isJson ? this.#io.stderr : this.#io.stdout)(`${line}\n`);
+	}
+
+	/** Prints text from another program. The bar keeps CI systems from reading a line as their own command. */
+	details(texts: readonly string[]): void {
+		for (const line of texts.flatMap((text) => this.#clean(text))) this.line(`    | ${line.slice(0, detailLengthMax)}`);
+	}
+
+	warn(text: string): void {
+		this.line(`Warning: ${this.#clean(text).join(" ")}`);
+	}
+
+	/** Shows a timer on a terminal until the next line. */
+	waiting(what: string): void {
+		this.#waiting?.end();
+		this.#waiting = createWaiting(oneLine(what).slice(0, (this.#io.columns || 80) - 10));
+	}
+
+	finish(report: Report): void {
+		this.line(report.Text);
+		this.#printJson(report);
+	}
+
+	/** Ends a run that has changed nothing. */
+	refuse(reason: string): void {
+		this.#waiting?.end();
+		const text = this.#clean(reason).map(oneLine).join("\n  ");
+		this.#io.stderr(`Error: ${text}\n`);
+		this.#printJson({ Outcome: "refused", Text: text, Services: [] });
+	}
+
+	#printJson(report: Report): void {
+		if (this.#isJson) this.#io.stdout(jsonText({ ...report, Log: this.#lines }));
+	}
+
+	#clean(text: string): readonly string[] {
+		return this.redactor.redact(stripVTControlCharacters(text)).replaceAll("\t", "  ").trimEnd().split(/\r?\n/);
+	}
+}
+
+export function seconds(durationMs: number): string {
+	return `${Number((durationMs / 1_000).toFixed(durationMs < 10_000 ? 1 : 0))} s`;
+}

@@ -1,0 +1,55 @@
+import { requireArguments, simpleCommand } from "../command.ts";
+import { clientFlags, withClient } from "../input/client-flags.ts";
+import { formatFlags, jsonText, wantsJson } from "../output/format.ts";
+import { outputWidth } from "../output/wrap.ts";
+import { findingsOf } from "./doctor/finding.ts";
+import { gatherVerdict } from "./doctor/gather.ts";
+import { findingsJson, findingsText, uncheckedText } from "./doctor/report.ts";
+
+const exitCodeFaults = 1;
+
+export const doctor = simpleCommand({
+	usage: "[options]",
+	about: `Diagnose problems with the agent, the servers, the services, the catalog, DNS and this machine. Each finding has a code, which stays the
+same between versions, and the safe next step. The exit code is 0 when nothing is wrong and 1 otherwise.`,
+	examples: [
+		"disco doctor",
+		"disco doctor -resolver 127.0.0.53:53 -certificate /etc/disco/dc1-server-consul-0.pem",
+		"disco doctor -format=json | jq -r '.[].Code'",
+	],
+	flags: {
+		resolver: {
+			kind: "string",
+			usage: "Also ask this resolver, which should forward the domain to the agent",
+			placeholder: "address",
+		},
+		certificate: {
+			kind: "list",
+			usage: "Also check the dates of this certificate; may be repeated",
+			placeholder: "file",
+		},
+		...formatFlags,
+		...clientFlags,
+	},
+	async run({ values, rest }, io) {
+		requireArguments(rest, 0, 0, "options only");
+		const json = wantsJson(values.format);
+		const verdict = await withClient(values, io, (client) =>
+			gatherVerdict(client, {
+				nowMs: Date.now,
+				resolver: values.resolver,
+				certificates: values.certificate ?? [],
+				isThorough: true,
+			}),
+		);
+		const found = findingsOf(verdict);
+		const width = outputWidth(io);
+		const unchecked = uncheckedText(verdict.Unchecked, width);
+		if (json) {
+			io.stdout(jsonText(findingsJson(found)));
+			if (unchecked !== "") io.stderr(unchecked);
+		} else if (unchecked === "") io.stdout(found.length === 0 ? "Nothing is wrong.\n" : findingsText(found, width));
+		else io.stdout(`${found.length === 0 ? "No problem was found.\n" : findingsText(found, width)}\n${unchecked}`);
+		return found.length === 0 ? 0 : exitCodeFaults;
+	},
+});

@@ -1,0 +1,313 @@
+import { readFileSync } from "node:fs";
+import { type AgentSelf, type Client, HttpStatusError, isHttpStatus } from "../../../client/index.ts";
+import type { AgentMember, AgentService, Verdict } from "../../../lib/api/index.ts";
+import { isOnEtcd, securedServers, selfFacts, texts } from "../../../lib/api/verdict/agent-facts.ts";
+import type { Facts, NodeFact, NoFacts } from "../../../lib/api/verdict/facts.ts";
+import { ownAddresses } from "../../../lib/api/verdict/machine/addresses.ts";
+import {
+	type CertificateFact,
+	certificateFact,
+	servedCertificate,
+} from "../../../lib/api/verdict/machine/certificates.ts";
+import { diskOf } from "../../../lib/api/verdict/machine/disk.ts";
+import { processOf } from "../../../lib/api/verdict/machine/process.ts";
+import { verdictOf, verdictWithoutFacts } from "../../../lib/api/verdict/verdict.ts";
+import { DiscoError, errorCode, errorMessage } from "../../../lib/errors.ts";
+import { hostPort } from "../../../lib/ip-address.ts";
+import { fileReason } from "../../output/file-reason.ts";
+import { ifUnanswered } from "../unanswered.ts";
+import { askDns } from "./ask-dns.ts";
+import { Gaps, readCatalog } from "./catalog.ts";
+import { clockAhead, serverClocks } from "./clocks.ts";
+import { inTurns } from "./in-turns.ts";
+import { isOpen } from "./is-open.ts";
+import { gatherKeyrings, readLostServers, readServers } from "./servers.ts";
+import { takenPort } from "./taken-port.ts";
+
+export interface GatherOptions {
+	readonly nowMs: () => number;
+	/** `host:port` of the machine's resolver, which should forward the domain to the agent. */
+	readonly resolver: string | undefined;
+	/** Certificate files to check. */
+	readonly certificates: readonly string[];
+	/** Whether to read every node of the catalog, and to test DNS and the services' ports, too. */
+	readonly isThorough: boolean;
+}
+
+/** Longest wait for one answer. */
+const answerMsMax = 5_000;
+
+/** Reads the facts through the HTTP API, which also works with Consul and older agents, and returns their verdict. */
+export async function gatherVerdict(client: Client, options: GatherOptions): Promise<Verdict> {
+	try {
+		return verdictOf(await gather(client, options), options.nowMs());
+	} catch (error) {
+		const found = noFacts(error);
+		if (found === undefined) throw error;
+		const taken = found.code === "agent-unreachable" ? await takenPort(client.address) : undefined;
+		return verdictWithoutFacts(taken === undefined ? found : { code: "port-taken", text: taken }, options.nowMs());
+	}
+}
+
+function noFacts(error: unknown): NoFacts | undefined {
+	const text = errorMessage(error);
+	if (error instanceof HttpStatusError) {
+		if (error.status === 401 || error.status === 403) return { code: "token-refused", text };
+		return { code: "not-an-agent", text };
+	}
+	if (!(error instanceof DiscoError)) return undefined;
+	if (errorCode(error) === "AGENT_UNREACHABLE") return { code: "agent-unreachable", text };
+	if (errorCode(error) === "REQUEST_TIMEOUT") return { code: "agent-silent", text };
+	return errorCode(error) === "ANSWER_INVALID" ? { code: "not-an-agent", text } : undefined;
+}
+
+/** Reads the first certificate of a PEM file. Fails with `FILE_UNREADABLE`. */
+function readCertificate(file: string): CertificateFact {
+	try {
+		return certificateFact(file, readFileSync(file));
+	} catch (error) {
+		throw new DiscoError("FILE_UNREADABLE", `-certificate ${file} cannot be read: ${fileReason(error)}`);
+	}
+}
+
+async function gather(client: Client, options: GatherOptions): Promise<Facts> {
+	const limit = { timeoutMs: answerMsMax };
+	const askedAtMs = options.nowMs();
+	const { leader, date } = await askLeader(client, limit);
+	const ownClock = clockAhead(date, askedAtMs, options.nowMs());
+	const self = await client.agent.self(limit);
+	if (self.Config?.NodeName === undefined) {
+		throw new DiscoError("ANSWER_INVALID", `the program at ${client.address} is not an agent: it has no node name`);
+	}
+	const [services, checks, members] = await Promise.all([
+		client.agent.services(limit).then((found) => Object.values(found)),
+		client.agent.checks(limit).then((found) => Object.values(found)),
+		client.agent.members(limit),
+	]);
+	const own = selfFacts(self);
+	const { dataFolder, domain } = own;
+	const runningHere = dataFolder === "" ? undefined : await processOf(dataFolder);
+	const read = { ...limit, ...(leader === "" ? { consistency: "stale" as const } : {}) };
+	const isEncrypted = self.Stats?.["serf_lan"]?.["encrypted"] === "true";
+	const gaps = new Gaps();
+	const [servers, lostServers, catalog, clocks, certificates, keyrings] = await Promise.all([
+		readServers(client, members, { hasLeader: leader !== "", ...limit }).catch(failureOf),
+		leader === "" ? { error: "no server leads" } : readLostServers(client, limit).catch(failureOf),
+		readCatalog(client, { own: checks, read, gaps }),
+		options.isThorough ? serverClocks(client, members, self, options.nowMs) : [],
+		servedCertificates(client, self, members, gaps),
+		options.isThorough && isEncrypted && leader !== "" ? keyringsIfAllowed(client, gaps) : [],
+	]);
+	const nodes =
+		leader === "" || !options.isThorough
+			? []
+			: await nodesOf(client, limit).catch(gaps.note("nodes-unknown", "the nodes of the catalog", []));
+	if (options.isThorough)
+		gaps.unchecked.push(
+			...uncheckedHere(self, { members, clocks, isHere: dataFolder === "" || runningHere !== undefined }),
+		);
+	const stats = self.Stats ?? {};
+	return {
+		...own,
+		isRemote: false,
+		startedAgoMs: Number.POSITIVE_INFINITY,
+		clocks: [...(ownClock === undefined ? [] : [{ name: self.Config.NodeName, aheadMs: ownClock }]), ...clocks],
+		leader,
+		machineAddresses: [self.Member.Addr, ...(runningHere === undefined ? [] : ownAddresses())],
+		...(await gatherDns(client, self, domain, options)),
+		members,
+		servers: "error" in servers ? [] : servers,
+		serversError: "error" in servers ? servers.error : undefined,
+		lostServers,
+		isOnEtcd: isOnEtcd(members),
+		keyrings,
+		services,
+		checks,
+		...catalog,
+		// Answers to requests without a token do not say that entries are missing, but every catalog has the servers' own service.
+		isFiltered:
+			catalog.isFiltered ||
+			!members.some(({ Name }) => Name === self.Member.Name) ||
+			(stats["consul"]?.["acl"] === "enabled" &&
+				leader !== "" &&
+				catalog.summaries?.some(({ Name }) => Name === "consul") === false),
+		unanswered: gaps.unanswered,
+		unchecked: gaps.unchecked,
+		closedPorts: options.isThorough ? await closedPorts(services, self.Member.Addr) : [],
+		nodes,
+		disk: dataFolder === "" ? undefined : await diskOf(dataFolder),
+		process: runningHere,
+		certificates: [...certificates, ...options.certificates.map(readCertificate)],
+	};
+}
+
+/** Reads the gossip keys. The tokens of a machine that has joined may not. */
+function keyringsIfAllowed(client: Client, gaps: Gaps): Promise<Facts["keyrings"]> {
+	return gatherKeyrings(client, { timeoutMs: answerMsMax }).catch((error: unknown) => {
+		if (!isHttpStatus(error, 403)) return gaps.note("gossip-keys-unknown", "the gossip keys of the members", [])(error);
+		gaps.unchecked.push("the gossip keys, which need a token with keyring:read");
+		return [];
+	});
+}
+
+/** Returns the things that `disco doctor` can check only on other machines. */
+function uncheckedHere(
+	self: AgentSelf,
+	{ members, clocks, isHere }: Pick<Facts, "members" | "clocks"> & { readonly isHere: boolean },
+): readonly string[] {
+	const read = new Set([self.Member.Name, ...clocks.map(({ name }) => name)]);
+	const unread = members
+		.filter(({ Name, Tags, Status }) => Tags["role"] === "consul" && Status === 1 && !read.has(Name))
+		.map(({ Name }) => Name);
+	return [
+		...(isHere ? [] : ["the agent's data directory and open files; run disco doctor on its machine, as its user"]),
+		...(unread.length === 0 ? [] : [`the clocks of ${unread.join(", ")}; run disco doctor there`]),
+		...(self.Config.Server ? [] : ["how often the leader changes; run disco doctor on a server"]),
+	];
+}
+
+/** Returns the reason why a request failed. Throws all other errors. */
+function failureOf(error: unknown): { readonly error: string } {
+	return ifUnanswered({ error: errorMessage(error) })(error);
+}
+
+/**
+ * Returns the leader. An agent that reaches no server answers 500, which counts as no leader. Its other answers show whether it is an
+ * agent.
+ */
+async function askLeader(
+	client: Client,
+	limit: { readonly timeoutMs: number },
+): Promise<{ readonly leader: string; readonly date?: string | undefined }> {
+	try {
+		const { body, headers } = await client.call({ path: "/v1/status/leader", ...limit });
+		return { leader: leaderOf(body), date: headers.date };
+	} catch (error) {
+		if (error instanceof HttpStatusError && error.status >= 500) return { leader: "" };
+		throw error;
+	}
+}
+
+/** Parses the leader's address. If another program answers, the body may be anything. */
+function leaderOf(body: Buffer): string {
+	try {
+		const leader: unknown = JSON.parse(body.toString("utf8"));
+		if (typeof leader === "string") return leader;
+	} catch {
+		// Reported below.
+	}
+	throw new DiscoError("ANSWER_INVALID", "the program that answers is not an agent: it does not know the leader");
+}
+
+async function gatherDns(
+	client: Client,
+	self: AgentSelf,
+	domain: string,
+	{ resolver, isThorough }: GatherOptions,
+): Promise<Pick<Facts, "dns" | "resolver">> {
+	const [address] = texts(self.DebugConfig?.["DNSAddrs"]).filter((each) => each.startsWith("udp://"));
+	const name = `${self.Config.NodeName}.node.${domain}`;
+	return {
+		dns:
+			address === undefined || !isThorough
+				? undefined
+				: await askDns(reachable(address.replace("udp://", ""), client.address), name),
+		resolver: resolver === undefined ? undefined : { address: resolver, answer: await askDns(resolver, name) },
+	};
+}
+
+/**
+ * Returns the address at which to query a listener. `0.0.0.0:8600` stands for every address of the agent's machine, so the one of its
+ * HTTP API is used.
+ */
+function reachable(listening: string, httpAddress: string): string {
+	return listening.replace(/^(?:0\.0\.0\.0|\[::\])(?=:)/, hostOf(httpAddress));
+}
+
+function hostOf(httpAddress: string): string {
+	return /^(?:https?:\/\/)?(\[[^\]]+\]|[^:/]+)/.exec(httpAddress)?.[1] ?? "127.0.0.1";
+}
+
+/** Reads the certificates that the agent presents to HTTPS clients, and those that the servers present to other agents. */
+async function servedCertificates(
+	client: Client,
+	self: AgentSelf,
+	members: readonly AgentMember[],
+	gaps: Gaps,
+): Promise<readonly CertificateFact[]> {
+	const https = texts(self.DebugConfig?.["HTTPSAddrs"]).flatMap((address) => {
+		const [, host, port] = /^tcp:\/\/(.+):(\d+)$/.exec(reachableUrl(address, client.address)) ?? [];
+		return host === undefined ? [] : [{ host: bare(host), port: Number(port), isServerPort: false }];
+	});
+	const rpc = securedServers(members).map((server) => ({ ...server, isServerPort: true }));
+	const found = await inTurns([...https, ...rpc], async ({ host, port, isServerPort }) => {
+		const source = `the certificate at ${hostPort(host, port)}`;
+		const certificate = await servedCertificate(host, port, { source, isServerPort });
+		if (certificate === undefined) gaps.unchecked.push(source);
+		return certificate;
+	});
+	// No port of a client agent shows the certificate with which it connects to the servers.
+	const shown = self.Config.Server
+		? []
+		: await ownCertificates(client, self.Config.NodeName, rpc.length > 0 ? gaps : undefined);
+	return [...found.filter((each) => each !== undefined), ...shown];
+}
+
+/** Reads the certificate that an agent shows to servers. Consul's agents do not report it, which is noted in `gaps` if the servers use TLS. */
+async function ownCertificates(client: Client, node: string, gaps?: Gaps): Promise<readonly CertificateFact[]> {
+	const source = `the certificate that ${node} shows to servers`;
+	const certificates = await client.agent.certificates({ timeoutMs: answerMsMax }).catch((error: unknown) => {
+		gaps?.unchecked.push(source);
+		return ifUnanswered([])(error);
+	});
+	return certificates
+		.filter(({ subtype }) => subtype === "server")
+		.map(({ not_after: end }) => ({
+			source,
+			notBeforeMs: 0,
+			notAfterMs: Date.parse(end),
+		}));
+}
+
+function reachableUrl(address: string, httpAddress: string): string {
+	return `tcp://${reachable(address.replace(/^tcp:\/\//, ""), httpAddress)}`;
+}
+
+function bare(host: string): string {
+	return host.replace(/^\[(.*)\]$/, "$1");
+}
+
+/**
+ * Returns the IDs of services that refuse connections. Only TCP can be tested, so services with `udp` in their ID or tags are left out.
+ */
+async function closedPorts(services: readonly AgentService[], nodeAddress: string): Promise<readonly string[]> {
+	const tcp = services.filter(
+		({ ID, Port, Service, Tags }) =>
+			Port > 0 && Service !== "consul" && !/\budp\b/i.test(ID) && !(Tags ?? []).some((tag) => /^udp$/i.test(tag)),
+	);
+	const tried = await inTurns(tcp, async ({ ID, Address, Port }) =>
+		(await isOpen(Address || nodeAddress, Port)) ? undefined : ID,
+	);
+	return tried.filter((id) => id !== undefined);
+}
+
+async function nodesOf(client: Client, limit: { readonly timeoutMs: number }): Promise<readonly NodeFact[]> {
+	const nodes = (await client.catalog.nodes(limit)).value;
+	const checks = (await client.health.state("any", limit)).value;
+	const withAgent = new Set(checks.filter(({ CheckID }) => CheckID === "serfHealth").map(({ Node }) => Node));
+	return inTurns(nodes, async ({ Node: node, Address: address, Meta: meta }) => {
+		const services = Object.values((await client.catalog.node(node, limit)).value?.Services ?? {});
+		return {
+			node,
+			address,
+			isExternal: meta?.["external-node"] === "true",
+			hasAgentCheck: withAgent.has(node),
+			services: services.map(({ ID, Service, Address, Port }) => ({
+				id: ID,
+				name: Service,
+				address: Address,
+				port: Port,
+			})),
+		};
+	});
+}

@@ -1,0 +1,127 @@
+import { setTimeout as sleep } from "node:timers/promises";
+import { type ExecAnnouncement, type ExecJob, execEvent } from "../../agent/watch/index.ts";
+import { type Client, kvText } from "../../client/index.ts";
+import { errorMessage } from "../../lib/errors.ts";
+import { type CommandIo, requireArguments, simpleCommand } from "../command.ts";
+import { clientFlags, serverFlags, withClient } from "../input/client-flags.ts";
+import { untilSignals } from "../signals.ts";
+import { requireFilters } from "./event.ts";
+
+const exitCodeFailedSomewhere = 2;
+const sessionTtl = "15s";
+const renewMs = 7_000;
+/** Pause between two checks for new output. */
+const lookMs = 100;
+
+export const exec = simpleCommand({
+	usage: "[options] COMMAND ... or -",
+	about: `Run a command on every agent that allows it (disable_remote_exec = false) and print the output. With -, the command is a
+script on standard input. The exit code is 2 if the command failed on any agent.
+
+  disco exec -service=web uptime`,
+	flags: {
+		node: { kind: "string", usage: "Only on nodes whose name matches", placeholder: "regex" },
+		prefix: { kind: "string", usage: "Prefix of the keys that carry the job (default: _rexec)" },
+		service: { kind: "string", usage: "Only on nodes with a service whose name matches", placeholder: "regex" },
+		shell: { kind: "bool", usage: "Run the command with a shell (default: true)" },
+		tag: { kind: "string", usage: "Only on nodes whose -service has a matching tag", placeholder: "regex" },
+		verbose: { kind: "bool", usage: "Print each step" },
+		wait: { kind: "duration", usage: "End after this time without new output (default: 2s)" },
+		"wait-repl": { kind: "duration", usage: "Pause before the agents are notified (default: 200ms)" },
+		...serverFlags,
+		...clientFlags,
+	},
+	literal: "command",
+	async run({ values, rest }, io) {
+		requireArguments(rest, 1, Number.POSITIVE_INFINITY, "the COMMAND, or - for a script on standard input");
+		const { node, service, tag } = values;
+		requireFilters({ node, service, tag });
+		const waitMs = values.wait ?? 2_000;
+		const script = rest[0] === "-" ? (await io.stdin()).toString("base64") : null;
+		const job: ExecJob = {
+			Command: script === null && values.shell !== false ? rest.join(" ") : "",
+			Args: script === null && values.shell === false ? rest : null,
+			Script: script,
+			Wait: waitMs * 1_000_000,
+		};
+		const tell = (text: string) => {
+			if (values.verbose === true) io.stderr(`${text}\n`);
+		};
+		return withClient(values, io, async (client) => {
+			const prefix = values.prefix ?? "_rexec";
+			const session = await client.session.create({ Name: "disco exec", TTL: sessionTtl, Behavior: "delete" });
+			const folder = `${prefix}/${session}/`;
+			const renewing = setInterval(() => void client.session.renew(session).catch(() => undefined), renewMs);
+			const signals = untilSignals();
+			try {
+				tell(`Session ${session} owns the job`);
+				await client.kv.put(`${folder}job`, JSON.stringify(job), { acquire: session });
+				await sleep(values["wait-repl"] ?? 200);
+				const announcement: ExecAnnouncement = { Prefix: prefix, Session: session };
+				await client.event.fire(execEvent, {
+					payload: JSON.stringify(announcement),
+					node,
+					service,
+					tag,
+				});
+				tell("The agents are notified");
+				return await gather(client, folder, { waitMs, signal: signals.signal, io, tell });
+			} finally {
+				signals.release();
+				clearInterval(renewing);
+				await client.kv
+					.delete(folder, { recurse: true })
+					.catch((error: unknown) => io.stderr(`${errorMessage(error)}\n`));
+				await client.session.destroy(session).catch(() => undefined);
+			}
+		});
+	},
+});
+
+/** Prints the agents' output until none has arrived for a while. */
+async function gather(
+	client: Client,
+	folder: string,
+	parts: {
+		readonly waitMs: number;
+		readonly signal: AbortSignal;
+		readonly io: CommandIo;
+		readonly tell: (text: string) => void;
+	},
+): Promise<number> {
+	const { io, waitMs, signal } = parts;
+	const seen = new Set<string>();
+	const acknowledged = new Set<string>();
+	const exitCodes = new Map<string, string>();
+	let quietSince = performance.now();
+	while (!signal.aborted) {
+		const askedAt = performance.now();
+		for (const pair of (await client.kv.list(folder)).value) {
+			if (seen.has(pair.Key)) continue;
+			seen.add(pair.Key);
+			const [node = "", kind] = pair.Key.slice(folder.length).split("/");
+			if (kind === undefined) continue;
+			quietSince = performance.now();
+			if (kind === "ack") {
+				acknowledged.add(node);
+				parts.tell(`${node} has started the command`);
+			} else if (kind === "exit") exitCodes.set(node, kvText(pair));
+			else for (const line of kvText(pair).split("\n")) io.stdout(`    ${node}: ${line}\n`);
+		}
+		for (const [node, code] of exitCodes) {
+			if (seen.has(`told ${node}`)) continue;
+			seen.add(`told ${node}`);
+			io.stdout(`==> ${node}: finished with exit code ${code}\n`);
+		}
+		// Wait twice as long while a command still runs, because it may print nothing for some time.
+		const patienceMs = acknowledged.size > exitCodes.size ? waitMs * 2 : waitMs;
+		// Give up only after a read that began late enough, so that a pause of this process loses no output.
+		if (askedAt - quietSince >= patienceMs) break;
+		await sleep(lookMs);
+	}
+	io.stdout(`${exitCodes.size} / ${acknowledged.size} node(s) completed / acknowledged\n`);
+	if (acknowledged.size === 0) {
+		io.stderr("No agent ran the command. Agents run it only if their configuration has disable_remote_exec = false\n");
+	}
+	return [...exitCodes.values()].some((code) => code !== "0") ? exitCodeFailedSomewhere : 0;
+}

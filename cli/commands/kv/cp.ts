@@ -1,0 +1,124 @@
+import type { Client, TxnKvOperation } from "../../../client/index.ts";
+import { cleanKey, isHttpStatus, kvBytes } from "../../../client/index.ts";
+import type { KvPair } from "../../../lib/api/index.ts";
+import { DiscoError } from "../../../lib/errors.ts";
+import { type Command, requireArguments, simpleCommand } from "../../command.ts";
+import { clientFlags, withClient } from "../../input/client-flags.ts";
+
+/** The API's limit of operations in one transaction. */
+const operationsMax = 64;
+
+const flags = {
+	force: { kind: "bool", usage: "Overwrite existing keys" },
+	recurse: { kind: "bool", usage: "Copy everything below FROM to below TO" },
+	datacenter: { kind: "string", usage: "Datacenter to use (default: the agent's own)", placeholder: "name" },
+	...clientFlags,
+} as const;
+
+export const kvCp = copyCommand("cp", "Copy a key, or everything below a prefix, with its flags.", false);
+export const kvMv = copyCommand(
+	"mv",
+	"Rename a key, or everything below a prefix. A single key is renamed in one step.",
+	true,
+);
+
+function copyCommand(name: string, about: string, move: boolean): Command {
+	return simpleCommand({
+		usage: "[options] FROM TO",
+		about: `${about} An existing key is overwritten only with -force.`,
+		examples: [`disco kv ${name} app/old app/new`, `disco kv ${name} -recurse staging/ production/`],
+		flags,
+		literal: (words) => words.length <= 2,
+		async run({ values, rest }, io) {
+			requireArguments(rest, 2, 2, "FROM and TO");
+			const [from = "", to = ""] = rest.map(cleanKey);
+			if (from === to) throw new DiscoError("ARGUMENT_INVALID", `FROM and TO are both ${from}`);
+			const recurse = values.recurse === true;
+			if (move && recurse && to.startsWith(from)) {
+				throw new DiscoError("ARGUMENT_INVALID", `${to} is below ${from}: the keys would be moved into themselves`);
+			}
+			return withClient(values, io, async (client) => {
+				const pairs = recurse ? (await client.kv.list(from)).value : await one(client, from);
+				if (pairs.length === 0) {
+					const hasMore = !recurse && (await client.kv.keys(from, { separator: "/" })).value.length > 0;
+					const hint = hasMore ? `; -recurse ${move ? "renames" : "copies"} the keys that begin with it` : "";
+					throw new DiscoError("KV_NOT_FOUND", recurse ? `no key begins with ${from}` : `no key ${from} exists${hint}`);
+				}
+				if (pairs.length > 1 && (await copyAtOnce(client, { from, to, move, force: values.force === true }))) {
+					for (const { Key } of pairs) io.stdout(doneLine(move, Key, to + Key.slice(from.length)));
+					return 0;
+				}
+				// Copying takes up to two operations for each key, and moving three. All operations of a key must be in the same transaction.
+				const step = Math.floor(operationsMax / (move ? 3 : 2));
+				for (let start = 0; start < pairs.length; start += step) {
+					const slice = pairs
+						.slice(start, start + step)
+						.map((pair) => ({ pair, to: to + pair.Key.slice(from.length) }));
+					const operations = slice.flatMap((each) => operationsOf(each, { move, force: values.force === true }));
+					const result = await client.txn.kv(operations);
+					if (!result.committed) {
+						const reasons = [...new Set(result.errors.map(({ What }) => What))].join("; ");
+						const done = start === 0 ? "nothing was written" : `${start} keys were written before`;
+						throw new DiscoError("KV_CONFLICT", `${reasons} (${done}); -force overwrites existing keys`);
+					}
+					for (const each of slice) io.stdout(doneLine(move, each.pair.Key, each.to));
+				}
+				return 0;
+			});
+		},
+	});
+}
+
+/**
+ * Copies all keys in one step. Returns false if the agent cannot do this: Consul's agents have no such request, and one step has a limited
+ * size.
+ */
+async function copyAtOnce(
+	client: Client,
+	{
+		from,
+		to,
+		move,
+		force,
+	}: { readonly from: string; readonly to: string; readonly move: boolean; readonly force: boolean },
+): Promise<boolean> {
+	const options = { recurse: true, move, overwrite: force };
+	try {
+		if (!force) {
+			const { Changed, Equal } = await client.kv.copy(from, to, { ...options, dry: true });
+			const [existing] = [...Changed, ...Equal];
+			if (existing !== undefined) {
+				const reason = `key ${JSON.stringify(existing)} exists`;
+				throw new DiscoError("KV_CONFLICT", `${reason} (nothing was written); -force overwrites existing keys`);
+			}
+		}
+		await client.kv.copy(from, to, options);
+		return true;
+	} catch (error) {
+		if (isHttpStatus(error, 404) || isHttpStatus(error, 413)) return false;
+		throw error;
+	}
+}
+
+function doneLine(move: boolean, from: string, to: string): string {
+	return `${move ? "Moved" : "Copied"}: ${from} -> ${to}\n`;
+}
+
+async function one(client: Client, key: string): Promise<readonly KvPair[]> {
+	const { value } = await client.kv.get(key);
+	return value === undefined ? [] : [value];
+}
+
+/**
+ * Returns the operations for one key. A move deletes the source only if it has not changed since it was read, so that no write is lost.
+ */
+function operationsOf(
+	{ pair, to }: { readonly pair: KvPair; readonly to: string },
+	{ move, force }: { readonly move: boolean; readonly force: boolean },
+): TxnKvOperation[] {
+	return [
+		...(force ? [] : [{ verb: "check-not-exists" as const, key: to }]),
+		{ verb: "set", key: to, value: kvBytes(pair), flags: pair.Flags },
+		...(move ? [{ verb: "delete-cas" as const, key: pair.Key, index: pair.ModifyIndex }] : []),
+	];
+}

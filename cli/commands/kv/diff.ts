@@ -1,0 +1,137 @@
+import { existsSync } from "node:fs";
+import { cleanKey } from "../../../client/index.ts";
+import { DiscoError, errorCode } from "../../../lib/errors.ts";
+import { exportBytesMax, fromBase64 } from "../../../lib/kv-export.ts";
+import { readBytes } from "../../../lib/node/index.ts";
+import { decodeText } from "../../../lib/text/index.ts";
+import { requireArguments, simpleCommand } from "../../command.ts";
+import { clientFlags, serverFlags, withClient } from "../../input/client-flags.ts";
+import { fileReason } from "../../output/file-reason.ts";
+import { formatFlags, jsonText, wantsJson } from "../../output/format.ts";
+import { isPrintedJson, parsePrinted } from "./printed.ts";
+import { shownValue } from "./shown.ts";
+
+const exitCodeDifferent = 1;
+
+/** Maps keys to values in base64. */
+type Entries = ReadonlyMap<string, string>;
+
+export const kvDiff = simpleCommand({
+	usage: "[options] FROM TO",
+	about: `Compare two prefixes, or a prefix with a file (@FILE) that has the output of kv export, kv get -recurse, kv get -detailed or the API.
+The exit code is 0 when they are equal and 1 when not. Lines begin with - (only in FROM), + (only in TO) or ~ (another value).`,
+	examples: ["disco kv diff staging/ production/", "disco kv diff @backup.json app/"],
+	flags: {
+		base64: { kind: "bool", usage: "Decode the values of the file, as kv get -base64 prints them" },
+		quiet: { kind: "bool", usage: "Print nothing: only the exit code counts" },
+		...formatFlags,
+		...serverFlags,
+		...clientFlags,
+	},
+	literal: (words) => words.length <= 2,
+	async run({ values, rest }, io) {
+		requireArguments(rest, 2, 2, "FROM and TO");
+		const json = wantsJson(values.format);
+		const [from = "", to = ""] = rest.map((each) => (each.startsWith("@") ? each : cleanKey(each)));
+		return withClient(values, io, async (client, read) => {
+			const list = async (given: string): Promise<Entries | undefined> => {
+				if (given.startsWith("@")) return undefined;
+				const { value } = await client.kv.list(given, read);
+				return new Map(value.map(({ Key, Value }) => [Key, Value ?? ""]));
+			};
+			const [storedLeft, storedRight] = [await list(from), await list(to)];
+			const isBase64 = values.base64 === true;
+			const left = storedLeft ?? (await fileEntries(from.slice(1), { other: to, stored: storedRight, isBase64 }));
+			const right = storedRight ?? (await fileEntries(to.slice(1), { other: from, stored: storedLeft, isBase64 }));
+			for (const [at, stored] of [storedLeft, storedRight].entries()) {
+				if (stored?.size === 0) io.stderr(`${nothingBelow(rest[at] ?? "")}\n`);
+			}
+			// To compare two prefixes, remove them from the keys. A file has whole keys, so the other side keeps them, too.
+			const whole = from.startsWith("@") || to.startsWith("@");
+			const changes = difference(whole ? left : below(left, from), whole ? right : below(right, to));
+			if (values.quiet !== true) {
+				io.stdout(json ? jsonText(changes.map(changeJson)) : changes.map((change) => `${lineOf(change)}\n`).join(""));
+			}
+			return changes.length === 0 ? 0 : exitCodeDifferent;
+		});
+	},
+});
+
+/** A key that differs, with its values in base64. The value is undefined on the side that does not have the key. */
+interface Change {
+	readonly key: string;
+	readonly before: string | undefined;
+	readonly after: string | undefined;
+}
+
+/** Returns the keys that differ, sorted. */
+export function difference(left: Entries, right: Entries): readonly Change[] {
+	const keys = [...new Set([...left.keys(), ...right.keys()])].sort();
+	return keys
+		.map((key) => ({ key, before: left.get(key), after: right.get(key) }))
+		.filter(({ before, after }) => before !== after);
+}
+
+function lineOf({ key, before, after }: Change): string {
+	if (after === undefined) return `- ${key}: ${shownValue(before)}`;
+	if (before === undefined) return `+ ${key}: ${shownValue(after)}`;
+	return `~ ${key}: ${shownValue(before)} -> ${shownValue(after)}`;
+}
+
+function changeJson({ key, before, after }: Change): object {
+	return { Key: key, From: before ?? null, To: after ?? null };
+}
+
+function below(entries: Entries, prefix: string): Entries {
+	return new Map([...entries].map(([key, value]) => [key.slice(prefix.length), value]));
+}
+
+/** Returns the warning for a prefix without keys. A mistyped prefix would otherwise look like a real difference, or like none. */
+function nothingBelow(prefix: string): string {
+	return `No key begins with ${prefix}${existsSync(prefix) ? `; write @${prefix} to read the file` : ""}`;
+}
+
+interface FileOptions {
+	/** The prefix or file that it is compared with. */
+	readonly other: string;
+	/** The keys below that prefix, or undefined if it is a file, too. */
+	readonly stored: Entries | undefined;
+	readonly isBase64: boolean;
+}
+
+async function fileEntries(path: string, { other, stored, isBase64 }: FileOptions): Promise<Entries> {
+	const bytes = await readBytes(path, { maxBytes: exportBytesMax }).catch((error: unknown) => {
+		if (errorCode(error) === "FILE_TOO_LARGE") throw error;
+		throw new DiscoError("FILE_UNREADABLE", `file ${path} cannot be read: ${fileReason(error)}`);
+	});
+	const { text, encoding } = textOf(bytes, path);
+	const inText = (name: string) => Buffer.from(name).toString(encoding);
+	const entries = parsePrinted(text, {
+		name: path,
+		prefix: stored === undefined ? "" : inText(other),
+		known: new Set([...(stored?.keys() ?? [])].map(inText)),
+		encoding,
+	});
+	return new Map(
+		entries.map(({ key, value }) => {
+			const name = cleanKey(Buffer.from(key, encoding).toString());
+			if (!isBase64) return [name, value.toString("base64")];
+			const decoded = fromBase64(value.toString("latin1"));
+			if (decoded === undefined) {
+				throw new DiscoError("KV_EXPORT_INVALID", `${path}: the value of key ${JSON.stringify(name)} is not base64`);
+			}
+			return [name, decoded.toString("base64")];
+		}),
+	);
+}
+
+/** Decodes a file. `kv get -recurse` also prints values that are not text; their bytes are kept as Latin-1. */
+function textOf(bytes: Buffer, path: string): { readonly text: string; readonly encoding: "utf8" | "latin1" } {
+	try {
+		return { text: decodeText(bytes, path), encoding: "utf8" };
+	} catch (error) {
+		const text = bytes.toString("latin1");
+		if (isPrintedJson(text)) throw error;
+		return { text, encoding: "latin1" };
+	}
+}

@@ -1,0 +1,78 @@
+import { spawn } from "node:child_process";
+import { once } from "node:events";
+import { mkdtemp, rm, writeFile } from "node:fs/promises";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { kvBytes } from "../../../client/index.ts";
+import { DiscoError } from "../../../lib/errors.ts";
+import { readBytes } from "../../../lib/node/index.ts";
+import { requireArguments, simpleCommand } from "../../command.ts";
+import { clientFlags, withClient } from "../../input/client-flags.ts";
+
+export const kvEdit = simpleCommand({
+	usage: "[options] KEY",
+	about: `Change a value in the editor that VISUAL or EDITOR names (default: vi). A key that does not exist is created. The value is written only if
+no other client changed it in the meantime.`,
+	examples: ["disco kv edit app/config", "EDITOR='code --wait' disco kv edit app/config"],
+	flags: {
+		datacenter: { kind: "string", usage: "Datacenter to use (default: the agent's own)", placeholder: "name" },
+		...clientFlags,
+	},
+	async run({ values, rest }, io) {
+		requireArguments(rest, 1, 1, "one KEY");
+		const [key = ""] = rest;
+		const editor = io.env["VISUAL"] || io.env["EDITOR"] || "vi";
+		return withClient(values, io, async (client) => {
+			const present = (await client.kv.get(key)).value;
+			const before = present === undefined ? Buffer.alloc(0) : kvBytes(present);
+			// Only this user may read the folder, because a value may be a secret.
+			const folder = await mkdtemp(join(tmpdir(), "disco-edit-"));
+			// Keep the name, because editors choose the highlighting by it.
+			const file = join(folder, key.replace(/^.*\//, "").replace(/[^\w.-]/g, "_") || "value");
+			let isDone = false;
+			try {
+				await writeFile(file, before, { mode: 0o600 });
+				await runEditor(editor, file);
+				const after = await readBytes(file);
+				isDone = present !== undefined && after.equals(before);
+				if (isDone) {
+					io.stdout(`Unchanged: ${key}\n`);
+					return 0;
+				}
+				isDone = await client.kv.put(key, after, {
+					cas: present?.ModifyIndex ?? 0,
+					...(present === undefined ? {} : { flags: present.Flags }),
+				});
+				if (!isDone) throw new DiscoError("KV_CONFLICT", `another client changed ${key} in the meantime`);
+				io.stdout(`Written: ${key}\n`);
+				return 0;
+			} catch (error) {
+				// Text that could not be written is kept, because it may be much work.
+				isDone = isDone || (await readBytes(file).catch(() => before)).equals(before);
+				if (!isDone) io.stderr(`Your text is kept in ${file}\n`);
+				throw error;
+			} finally {
+				if (isDone) await rm(folder, { recursive: true, force: true });
+			}
+		});
+	},
+});
+
+/** The exit code of a shell that cannot find its command. */
+const commandNotFound = 127;
+
+/** Runs the editor. The variable may contain options, so a shell parses it. */
+async function runEditor(editor: string, file: string): Promise<void> {
+	const child = spawn("/bin/sh", ["-c", `${editor} "$1"`, "sh", file], { stdio: "inherit" });
+	const [exitCode] = (await once(child, "exit")) as [number | null];
+
+	if (exitCode === commandNotFound) {
+		const advice = `set EDITOR, or use "disco kv get KEY >FILE" and "disco kv put KEY - <FILE" (in a container, with docker exec -i)`;
+		throw new DiscoError("EDITOR_FAILED", `the editor (${editor}) is not installed; ${advice}`);
+	}
+	if (exitCode !== 0)
+		throw new DiscoError(
+			"EDITOR_FAILED",
+			`the editor (${editor}) ended with ${exitCode ?? "a signal"}; nothing was written`,
+		);
+}

@@ -1,0 +1,88 @@
+import { DiscoError, errorMessage } from "../../../lib/errors.ts";
+import type { KvEntry } from "../../../lib/kv-export.ts";
+import { decodeText } from "../../../lib/text/index.ts";
+import { type Assignment, readAssignments } from "../../../registrator/sources/compose/env-file.ts";
+import { fillIn, type Lookup } from "../../../registrator/sources/compose/variables.ts";
+import type { CommandIo } from "../../command.ts";
+import { dataArgument } from "../../input/data-argument.ts";
+
+const fileBytesMax = 1024 * 1024;
+const quotingAdvice = "to keep a dollar sign, put the value in single quotes";
+
+/** Reads the variables of a `.env` file as keys. `given` is its path, with or without `@`, or `-`. Errors: `FILE_*`, `ARGUMENT_INVALID`. */
+export async function readEnvEntries(given: string, io: CommandIo): Promise<readonly KvEntry[]> {
+	const name = given === "-" ? "standard input" : given.replace(/^@/, "");
+	const data = await dataArgument(given === "-" ? given : `@${name}`, io, { maxBytes: fileBytesMax });
+	const text = decodeText(data, name);
+
+	try {
+		const { variables, warnings } = parseVariables(text, io.env);
+		for (const warning of warnings) io.stderr(`Warning: ${name}: ${warning}\n`);
+		return [...variables].map(([key, value]) => ({ key, flags: 0n, value: Buffer.from(value) }));
+	} catch (error) {
+		throw new DiscoError("ARGUMENT_INVALID", `${name}: ${errorMessage(error)}; nothing was written`, { cause: error });
+	}
+}
+
+/**
+ * Reads a `.env` file like Compose, but refuses the lines from which Compose would drop a part of a value. Messages
+ * name only lines and keys, because even the name after a dollar sign can be the rest of a password.
+ */
+export function parseVariables(
+	text: string,
+	env: CommandIo["env"],
+): { readonly variables: ReadonlyMap<string, string>; readonly warnings: readonly string[] } {
+	const environment = new Map(Object.entries(env));
+	const variables = new Map<string, string>();
+	const warnings: string[] = [];
+	const lookUp: Lookup = (name) => environment.get(name) ?? variables.get(name);
+
+	for (const assignment of readAssignments(text)) {
+		const { name, line, text: written } = assignment;
+		const { value, warning } =
+			written === undefined ? inheritValue(environment.get(name)) : expandValue(assignment, written, lookUp);
+
+		if (value !== undefined) variables.set(name, value);
+		if (warning !== undefined) warnings.push(`line ${line}: ${warning}`);
+	}
+	return { variables, warnings };
+}
+
+interface Expanded {
+	readonly value?: string;
+	readonly warning?: string;
+}
+
+function inheritValue(value: string | undefined): Expanded {
+	if (value !== undefined) return { value };
+	return { warning: "skipped, because it has no value; write NAME=value, with quotes around a value of several lines" };
+}
+
+function expandValue({ name, line, isLiteral, hasTail }: Assignment, written: string, lookUp: Lookup): Expanded {
+	const refuse = (problem: string) =>
+		new DiscoError("ARGUMENT_INVALID", `line ${line}: the value of ${name} ${problem}`);
+	if (hasTail) throw refuse("continues after its closing quote; write a backslash before a quote that belongs to it");
+	if (isLiteral) return { value: written };
+
+	// Braces show that a variable is meant, but `$word` and `$$` also occur in passwords and their hashes.
+	let mayBeAccident = written.includes("$$");
+	let lacksVariable = false;
+	const recordingLookUp: Lookup = (variable, reference) => {
+		const found = lookUp(variable);
+		mayBeAccident ||= reference === "bare";
+		lacksVariable ||= found === undefined && reference !== "conditional";
+		return found;
+	};
+
+	let value: string;
+	try {
+		value = fillIn(written, recordingLookUp);
+	} catch {
+		// The original error quotes the value.
+		throw refuse(`has a variable that is malformed, too long, or required but not set; ${quotingAdvice}`);
+	}
+
+	if (lacksVariable) throw refuse(`uses a variable that is not set; set it, or, ${quotingAdvice}`);
+	if (!mayBeAccident) return { value };
+	return { value, warning: `$NAME or $$ in the value of ${name} was replaced; ${quotingAdvice}` };
+}

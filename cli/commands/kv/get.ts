@@ -1,0 +1,79 @@
+import { kvBytes } from "../../../client/index.ts";
+import type { KvPair } from "../../../lib/api/index.ts";
+import { requireArguments, simpleCommand } from "../../command.ts";
+import { clientFlags, serverFlags, withClient } from "../../input/client-flags.ts";
+import { columns } from "../../output/columns.ts";
+import { formatFlags, jsonText, wantsJson } from "../../output/format.ts";
+
+export const kvGet = simpleCommand({
+	usage: "[options] [KEY or PREFIX]",
+	about: "Print the value of a key, or with -recurse or -keys everything below a prefix.",
+	examples: ["disco kv get app/version", "disco kv get -recurse app/", "disco kv get -keys app/"],
+	flags: {
+		base64: { kind: "bool", usage: "Print values in base64" },
+		detailed: { kind: "bool", usage: "Print indexes, flags and session, too" },
+		keys: { kind: "bool", usage: "Print names only" },
+		recurse: { kind: "bool", usage: "Print everything below the prefix" },
+		separator: { kind: "string", usage: "Text at which -keys folds names (default: /)" },
+		...formatFlags,
+		...serverFlags,
+		...clientFlags,
+	},
+	async run({ values, rest }, io) {
+		const json = wantsJson(values.format);
+		const many = values.keys === true || values.recurse === true;
+		requireArguments(rest, many ? 0 : 1, 1, many ? "at most one PREFIX" : "one KEY");
+		const key = rest[0] ?? "";
+		const shown = (pair: KvPair) => (values.base64 === true ? (pair.Value ?? "") : kvBytes(pair));
+		// An empty list may be correct, so the exit code stays 0.
+		const noKeys = () => io.stderr(key === "" ? "No keys exist\n" : `No key begins with ${key}\n`);
+		return withClient(values, io, async (client, read) => {
+			if (values.keys === true) {
+				const names = await client.kv.keys(key, { ...read, separator: values.separator ?? "/" });
+				if (names.value.length === 0) noKeys();
+				io.stdout(json ? jsonText(names.value) : names.value.map((name) => `${name}\n`).join(""));
+				return 0;
+			}
+			if (values.recurse === true) {
+				const entries = (await client.kv.list(key, read)).value;
+				if (entries.length === 0) noKeys();
+				if (json) io.stdout(jsonText(entries));
+				else
+					entries.forEach((pair, index) => {
+						if (values.detailed === true) line(io.stdout, `${index > 0 ? "\n" : ""}${details(pair)}`, shown(pair));
+						else line(io.stdout, `${pair.Key}:`, shown(pair));
+					});
+				return 0;
+			}
+			const found = (await client.kv.get(key, read)).value;
+			if (found === undefined) {
+				const hasMore = (await client.kv.keys(key, { ...read, separator: "/" })).value.length > 0;
+				io.stderr(`Error: no key ${key} exists${hasMore ? "; -recurse prints the keys that begin with it" : ""}\n`);
+				return 1;
+			}
+			if (json) io.stdout(jsonText(found));
+			else if (values.detailed === true) line(io.stdout, details(found), shown(found));
+			else line(io.stdout, "", shown(found));
+			return 0;
+		});
+	},
+});
+
+/** Writes a value unchanged, because values are bytes and not always text. */
+function line(stdout: (text: string | Uint8Array) => void, before: string, value: string | Uint8Array): void {
+	stdout(Buffer.concat([Buffer.from(before), Buffer.from(value), Buffer.from("\n")]));
+}
+
+/** Returns everything about a key up to its value, which the caller prints in the last column. */
+function details(pair: KvPair): string {
+	const rows = columns([
+		["CreateIndex", String(pair.CreateIndex)],
+		["Flags", String(pair.Flags)],
+		["Key", pair.Key],
+		["LockIndex", String(pair.LockIndex)],
+		["ModifyIndex", String(pair.ModifyIndex)],
+		["Session", pair.Session ?? "-"],
+		["Value", "|"],
+	]);
+	return rows.slice(0, rows.lastIndexOf("|"));
+}

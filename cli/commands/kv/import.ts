@@ -1,0 +1,122 @@
+import { existsSync } from "node:fs";
+import { type Client, cleanKey, isHttpStatus } from "../../../client/index.ts";
+import { DiscoError } from "../../../lib/errors.ts";
+import { exportBytesMax, type KvEntry, parseExport } from "../../../lib/kv-export.ts";
+import { decodeText } from "../../../lib/text/index.ts";
+import { type CommandIo, isCompatible, requireArguments, simpleCommand } from "../../command.ts";
+import { clientFlags, withClient } from "../../input/client-flags.ts";
+import { dataArgument } from "../../input/data-argument.ts";
+import { adviceFor } from "../../output/error-advice.ts";
+import { createProgress } from "../../output/progress.ts";
+
+export const kvImport = simpleCommand({
+	usage: "[options] DATA",
+	about: `Write keys and values that kv export or the API printed. DATA is the JSON itself, @FILE, or - for standard input. All of it is checked
+before the first key is written. Existing keys are overwritten.
+
+With -format env, DATA is a file with NAME=value lines, or -. Quotes, comments and variables follow the rules of Docker Compose.`,
+	examples: [
+		"disco kv import @app.json",
+		"disco kv export app/ | disco kv import -prefix copy/ -",
+		"disco kv import -format env -prefix service/api/prod .env",
+	],
+	flags: {
+		format: { kind: "string", usage: "Format of DATA: json (default) or env", placeholder: "format" },
+		prefix: {
+			kind: "string",
+			usage: "Directory for the keys, with or without a slash at its end",
+			placeholder: "prefix",
+		},
+		...clientFlags,
+		datacenter: { kind: "string", usage: "Datacenter to use (default: the agent's own)", placeholder: "name" },
+	},
+	async run({ values, rest }, io) {
+		requireArguments(rest, 1, 1, "the DATA");
+		const { format = "json", prefix = "" } = values;
+		const read = await readEntries(rest[0] ?? "", format, io);
+		const entries = read.map((entry) => ({ ...entry, key: cleanKey(`${prefix}/${entry.key}`) }));
+		if (entries.length === 0 && !isCompatible(io)) io.stderr("Nothing was written: the data has no keys\n");
+
+		return withClient(values, io, async (client) => {
+			if (await importAtOnce(client, entries)) {
+				for (const { key } of entries) io.stdout(`Written: ${key}\n`);
+				return 0;
+			}
+			await tryDoubtful(client, entries);
+			const progress = createProgress("keys written", entries.length);
+			for (const [at, { key, flags, value }] of entries.entries()) {
+				await client.kv.put(key, value, { flags }).catch((error: unknown) => {
+					progress.end();
+					throw stopped(key, error, at === 0 ? "nothing was written" : `${at} of ${entries.length} keys were written`);
+				});
+				io.stdout(`Written: ${key}\n`);
+				progress.add(1);
+			}
+			progress.end();
+			return 0;
+		});
+	},
+});
+
+async function readEntries(given: string, format: string, io: CommandIo): Promise<readonly KvEntry[]> {
+	if (format === "env") return (await import("./env-entries.ts")).readEnvEntries(given, io);
+	if (format !== "json")
+		throw new DiscoError("FLAG_VALUE_INVALID", `option -format: "${format}" is neither json nor env`);
+
+	if (!/^\s*(?:[[{@]|-$|$)/.test(given) && existsSync(given))
+		throw new DiscoError("ARGUMENT_INVALID", `DATA is the name of a file; write @${given} to read it`);
+
+	const name = given.startsWith("@") ? given.slice(1) : "the data";
+	const text = decodeText(await dataArgument(given, io, { maxBytes: exportBytesMax }), name);
+	if (/^(?:export )?\w+=/m.test(text))
+		throw new DiscoError("ARGUMENT_INVALID", `${name} has NAME=value lines instead of JSON; add -format env`);
+	return parseExport(text, name);
+}
+
+/** Writes all keys in one step. Returns false if the agent cannot do this, because it is Consul's or because they are too large. */
+async function importAtOnce(client: Client, entries: readonly KvEntry[]): Promise<boolean> {
+	const sizeBytes = entries.reduce((sum, { value }) => sum + value.length, 0);
+	if (entries.length < 2 || entries.length > entriesAtOnceMax || sizeBytes > bytesAtOnceMax) return false;
+	const pairs = entries.map(({ key, value, flags }) => ({ Key: key, Value: value.toString("base64"), Flags: flags }));
+	try {
+		// Consul closes the connection while it gets a large body for an unknown path, so its refusal would be lost. Ask with a small one first.
+		const [first] = entries;
+		await client.kv.import([{ Key: first?.key ?? "", Value: "", Flags: 0 }], { overwrite: true, dry: true });
+		await client.kv.import(pairs, { overwrite: true });
+		return true;
+	} catch (error) {
+		// If the agent refuses an entry, the next steps find out which one.
+		if ([400, 404, 413].some((status) => isHttpStatus(error, status))) return false;
+		throw error;
+	}
+}
+
+/** More keys or larger values are never written in one step, so they are not sent for nothing. */
+const entriesAtOnceMax = 4_096;
+const bytesAtOnceMax = 2 * 1024 * 1024;
+
+/** An index that no key has: the agent checks the request, but writes nothing. */
+const indexOfNoKey = Number.MAX_SAFE_INTEGER;
+
+/**
+ * Asks the agent whether it accepts the entries that it is most likely to refuse: the largest value, and a key with control characters.
+ * This way, an import fails before the first key is written, not halfway.
+ */
+async function tryDoubtful(client: Client, entries: readonly KvEntry[]): Promise<void> {
+	if (entries.length < 2) return;
+	const largest = entries.reduce((found, each) => (each.value.length > found.value.length ? each : found));
+	const unprintable = entries.find(({ key }) => /\p{Cc}/u.test(key));
+	for (const { key, value } of new Set([largest, ...(unprintable === undefined ? [] : [unprintable])])) {
+		await client.kv.put(key, value, { cas: indexOfNoKey }).catch((error: unknown) => {
+			throw stopped(key, error, "nothing was written");
+		});
+	}
+}
+
+function stopped(key: string, error: unknown, done: string): DiscoError {
+	return new DiscoError(
+		"KV_IMPORT_STOPPED",
+		`failed to write key ${JSON.stringify(key)}: ${adviceFor(error)}; ${done}`,
+		{ cause: error },
+	);
+}

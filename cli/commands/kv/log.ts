@@ -1,0 +1,66 @@
+import type { Client, KvRevision } from "../../../client/index.ts";
+import { isHttpStatus } from "../../../client/index.ts";
+import { DiscoError } from "../../../lib/errors.ts";
+import { requireArguments, simpleCommand } from "../../command.ts";
+import { clientFlags, serverFlags, withClient } from "../../input/client-flags.ts";
+import { fittedColumns } from "../../output/columns.ts";
+import { formatFlags, jsonText, wantsJson } from "../../output/format.ts";
+import { shownValue } from "./shown.ts";
+
+export const kvLog = simpleCommand({
+	usage: "[options] KEY",
+	about:
+		"Print the latest values of a key, oldest first, with their authors and notes. kv rollback takes the index of the value that you want back.",
+	examples: ["disco kv log app/config", "disco kv log -format=json app/config"],
+	flags: {
+		...formatFlags,
+		...serverFlags,
+		...clientFlags,
+	},
+	async run({ values, rest }, io) {
+		requireArguments(rest, 1, 1, "one KEY");
+		const json = wantsJson(values.format);
+		const revisions = await withClient(values, io, (client) => kvRevisions(client, rest[0] ?? ""));
+		if (json) {
+			io.stdout(jsonText(revisions));
+			return 0;
+		}
+		if (revisions.length === 0) io.stderr(`No earlier value of ${rest[0]} is kept; ${historyAdvice}\n`);
+		else
+			io.stdout(
+				fittedColumns(withNotes([["Index", "Time", "Author", "Value"], ...revisions.map(row)], revisions), {
+					width: io.columns,
+					expendable: ["Author"],
+				}),
+			);
+		return 0;
+	},
+});
+
+/** Explains which keys have a history. */
+export const historyAdvice =
+	'agents keep 10 values of each key, unless their setting kv_history says otherwise, for example kv_history { "app/" = "20" }';
+
+/** Reads the revisions of a key. Fails with `NOT_SUPPORTED` if the agent keeps no history, like Consul's agents. */
+export async function kvRevisions(client: Client, key: string): Promise<readonly KvRevision[]> {
+	try {
+		return (await client.kv.history(key)).value;
+	} catch (error) {
+		if (isHttpStatus(error, 404)) throw new DiscoError("NOT_SUPPORTED", "this agent keeps no history of keys");
+		throw error;
+	}
+}
+
+/** Adds a column with notes, if there are any. */
+function withNotes(
+	rows: readonly (readonly string[])[],
+	revisions: readonly KvRevision[],
+): readonly (readonly string[])[] {
+	if (!revisions.some(({ Note }) => Note)) return rows;
+	return rows.map((cells, at) => [...cells, at === 0 ? "Note" : revisions[at - 1]?.Note || "-"]);
+}
+
+function row({ Index, Time, Author, Deleted, Value }: KvRevision): readonly string[] {
+	const time = Time.startsWith("1970-") ? "-" : Time;
+	return [String(Index), time, Author || "-", Deleted ? "(deleted)" : shownValue(Value)];
+}

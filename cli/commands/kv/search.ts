@@ -1,0 +1,52 @@
+import { isHttpStatus, type ReadResult } from "../../../client/index.ts";
+import type { KvPage, KvPageEntry } from "../../../lib/api/index.ts";
+import { DiscoError } from "../../../lib/errors.ts";
+import { requireArguments, simpleCommand } from "../../command.ts";
+import { clientFlags, serverFlags, withClient } from "../../input/client-flags.ts";
+import { formatFlags, jsonText, wantsJson } from "../../output/format.ts";
+
+const exitCodeNothingFound = 1;
+
+export const kvSearch = simpleCommand({
+	usage: "[options] WORD...",
+	about: `Print the keys whose names contain all words. With -values, the words may also be in the value, and the line that contains one of them is
+printed. The search is case-insensitive. The exit code is 1 if no key was found.`,
+	examples: ["disco kv search smtp", "disco kv search -values -prefix=app/ smtp.example.com"],
+	flags: {
+		prefix: { kind: "string", usage: "Search only keys that begin with this", placeholder: "prefix" },
+		values: { kind: "bool", usage: "Search the values, too" },
+		...formatFlags,
+		...serverFlags,
+		...clientFlags,
+	},
+	literal: () => true,
+	async run({ values, rest }, io) {
+		requireArguments(rest, 1, 100, "at least one WORD");
+		const json = wantsJson(values.format);
+		const found: KvPageEntry[] = [];
+		await withClient(values, io, async (client, read) => {
+			const options = { ...read, search: rest.join(" "), values: values.values === true };
+			for (let after: string | null = ""; after !== null; ) {
+				const page: ReadResult<KvPage> = await client.kv
+					.page(values.prefix ?? "", { ...options, after })
+					.catch(refuseOther);
+				found.push(...page.value.Entries);
+				if (!json) for (const entry of page.value.Entries) io.stdout(lineOf(entry));
+				after = page.value.Next;
+			}
+			return 0;
+		});
+		if (json) io.stdout(jsonText(found));
+		return found.length === 0 ? exitCodeNothingFound : 0;
+	},
+});
+
+function lineOf({ Name, Line }: KvPageEntry): string {
+	// A value can contain control characters, which would change the terminal.
+	return `${Name}${Line === undefined ? "" : `: ${Line.replace(/\p{Cc}/gu, "\ufffd")}`}\n`;
+}
+
+function refuseOther(error: unknown): never {
+	if (!isHttpStatus(error, 404)) throw error;
+	throw new DiscoError("NOT_SUPPORTED", "this agent cannot search keys; print all names with kv get -keys");
+}

@@ -1,0 +1,127 @@
+import { jobStop, runUntil, shellCommand } from "../../agent/watch/index.ts";
+import { acquireLock, type Client } from "../../client/index.ts";
+import { formatDuration } from "../../lib/duration.ts";
+import { DiscoError } from "../../lib/errors.ts";
+import { createLimit } from "../../lib/limit.ts";
+import { nodeClock } from "../../lib/node/clock.ts";
+import { invocationOf } from "../../lib/process/command.ts";
+import { SupervisedProgram } from "../../lib/process/supervisor.ts";
+import { startWatchdog } from "../../lib/process/watchdog.ts";
+import { type CommandIo, simpleCommand } from "../command.ts";
+import { clientFlags, serverFlags, withClient } from "../input/client-flags.ts";
+import { fileReason } from "../output/file-reason.ts";
+import { untilFatalSignals } from "../signals.ts";
+
+const exitCodeChildFailed = 2;
+
+export const lock = simpleCommand({
+	usage: "[options] PREFIX COMMAND ...",
+	about: `Run a command while holding a lock. In the whole datacenter only one command (or -n) runs at a time for the same PREFIX. The command is stopped
+if the lock is lost. Its environment contains CONSUL_LOCK_HELD=true.
+
+  disco lock jobs/backup ./backup.sh
+  disco lock -n=3 -timeout=10s jobs/crawl ./crawl`,
+	flags: {
+		"child-exit-code": { kind: "bool", usage: "Exit with 2 if the command fails" },
+		"monitor-retry": { kind: "int", usage: "Attempts to check the lock before it counts as lost (default: 3)" },
+		n: { kind: "int", usage: "Number of commands that may run at the same time (default: 1)" },
+		name: { kind: "string", usage: "Name of the session (default: made from the program's name)" },
+		"pass-stdin": { kind: "bool", usage: "Pass standard input to the command" },
+		shell: { kind: "bool", usage: "Run the command with a shell (default: true)" },
+		timeout: { kind: "duration", usage: "Give up after this time (default: never)", aliases: ["try"] },
+		verbose: { kind: "bool", usage: "Print each step" },
+		...serverFlags,
+		...clientFlags,
+	},
+	literal: "command",
+	async run({ values, rest }, io) {
+		const [prefix, ...words] = rest;
+		if (prefix === undefined || words.length === 0) {
+			throw new DiscoError("ARGUMENT_INVALID", "an argument is missing: give a PREFIX and the COMMAND to run");
+		}
+		const holders = values.n ?? 1;
+		const monitorRetries = values["monitor-retry"] ?? 3;
+		if (holders < 1) throw new DiscoError("FLAG_VALUE_INVALID", `option -n: ${holders} is below 1`);
+		if (monitorRetries < 0) {
+			throw new DiscoError("FLAG_VALUE_INVALID", `option -monitor-retry: ${monitorRetries} is below 0`);
+		}
+		const tell = (text: string) => {
+			if (values.verbose === true) io.stdout(`${text}\n`);
+		};
+		const run = async (client: Client) => {
+			const signals = untilFatalSignals();
+			const patience = values.timeout || undefined;
+			const limit = patience === undefined ? undefined : createLimit(signals.signal, patience);
+			try {
+				tell(`Waiting for the lock at ${prefix} ...`);
+				const held = await acquireLock({
+					client,
+					prefix: prefix.replace(/^\/+|\/+$/g, ""),
+					holders,
+					name: values.name ?? `disco lock for "${invocationOf({ text: words.join(" ") }).shown}" at ${prefix}`,
+					monitorRetries,
+					signal: limit?.signal ?? signals.signal,
+					tell,
+				});
+				limit?.end();
+				if (held === undefined) {
+					if (signals.signal.aborted) return 0;
+					throw new DiscoError(
+						"LOCK_TIMEOUT",
+						`another command holds the lock at ${prefix}; it was not released within ${formatDuration(patience ?? 0)}`,
+					);
+				}
+				tell("The lock is held, the command starts");
+				let exitCode: number | undefined;
+				try {
+					const command = { words, shell: values.shell !== false, passStdin: values["pass-stdin"] === true };
+					exitCode = await runWhile(command, io, AbortSignal.any([held.lost, signals.signal]));
+				} finally {
+					tell("The lock is released");
+					await held.release();
+				}
+				if (held.lost.aborted) io.stderr("Error: the lock was lost, the command was ended\n");
+				if (signals.signal.aborted) return 0;
+				if (exitCode !== 0) io.stderr(`Error: the command ended with ${exitCode ?? "a signal"}\n`);
+				if (held.lost.aborted) return 1;
+				return exitCode !== 0 && values["child-exit-code"] === true ? exitCodeChildFailed : 0;
+			} finally {
+				signals.release();
+			}
+		};
+		return withClient(values, io, run, { userAgent: "disco lock" });
+	},
+});
+
+/**
+ * Runs the command and returns its exit code, or undefined if a signal ended it. When `signal` aborts, all its processes
+ * are stopped.
+ */
+async function runWhile(
+	command: { readonly words: readonly string[]; readonly shell: boolean; readonly passStdin: boolean },
+	io: CommandIo,
+	signal: AbortSignal,
+): Promise<number | undefined> {
+	const [file, args] = shellCommand(command, io.env);
+	const env = { ...io.env, CONSUL_LOCK_HELD: "true", DISCO_LOCK_HELD: "true" };
+
+	// A separate process group can be ended as a whole, but only our own group may read from the terminal.
+	const hasOwnGroup = !command.passStdin;
+	const spec = { ...jobStop, file, args, env, shell: hasOwnGroup, stdin: hasOwnGroup ? "ignore" : "inherit" } as const;
+	const job = await SupervisedProgram.start(spec, nodeClock).catch((error: unknown) => {
+		throw new DiscoError("CHILD_FAILED", `${file} cannot be started: ${fileReason(error)}`);
+	});
+
+	const releaseWatchdog = startWatchdog(hasOwnGroup ? -job.pid : job.pid, jobStop.killTimeoutMs, ({ message }) =>
+		io.stderr(`Warning: the command would outlive a killed disco lock: ${message}\n`),
+	);
+
+	// Ctrl-Z would suspend only the renewal of the lock, and not a job in another group.
+	const refuseSuspension = () => io.stderr("Warning: disco lock cannot be suspended while it holds the lock\n");
+	if (hasOwnGroup) process.on("SIGTSTP", refuseSuspension);
+
+	const { code } = await runUntil(job, signal);
+	process.off("SIGTSTP", refuseSuspension);
+	releaseWatchdog();
+	return code ?? undefined;
+}

@@ -1,0 +1,95 @@
+import { DiscoError } from "../../lib/errors.ts";
+import type { FlagSpecs } from "../../lib/flags.ts";
+import { writeFileAtomic } from "../../lib/node/index.ts";
+import { requireArguments, simpleCommand } from "../command.ts";
+import { serverFlags, withClient } from "../input/client-flags.ts";
+import { secretArgument } from "../input/secret-argument.ts";
+import { fileReason } from "../output/file-reason.ts";
+import { requireOption } from "./acl/find.ts";
+
+/** Consul's options for AWS. They are known so that the error can say why they do not work. */
+const awsFlags = {
+	"aws-auto-bearer-token": { kind: "bool", usage: "Not supported", hidden: true },
+	"aws-include-entity": { kind: "bool", usage: "Not supported", hidden: true },
+	"aws-access-key-id": { kind: "string", usage: "Not supported", hidden: true },
+	"aws-secret-access-key": { kind: "string", usage: "Not supported", hidden: true },
+	"aws-session-token": { kind: "string", usage: "Not supported", hidden: true },
+	"aws-region": { kind: "string", usage: "Not supported", hidden: true },
+	"aws-server-id-header-value": { kind: "string", usage: "Not supported", hidden: true },
+	"aws-sts-endpoint": { kind: "string", usage: "Not supported", hidden: true },
+} as const satisfies FlagSpecs;
+
+export const login = simpleCommand({
+	usage: "-docker | -server | -method NAME -bearer-token-file FILE -token-sink-file FILE [options]",
+	about: `Get a token. -docker stores that of disco-edge on this machine in your profile, where all four programs find it. -server stores a management
+token on any server of a secure cluster, and needs access to its data directory.
+
+With -method, exchange a credential of another system, such as a JWT, for a token. The token's secret is written to a file that only you can read; other
+commands use it with -token-file. "disco logout" deletes the token.`,
+	examples: [
+		"disco login -docker",
+		"disco login -server",
+		"disco login -method ci -bearer-token-file jwt.txt -token-sink-file disco.token",
+	],
+	flags: {
+		docker: { kind: "bool", usage: "Use the token of the disco-edge container" },
+		container: { kind: "string", usage: "Name of that container (default: disco)", placeholder: "name" },
+		server: { kind: "bool", usage: "Get a management token from the server on this machine" },
+		"data-dir": {
+			kind: "string",
+			usage: "Data directory of that server (default: that of disco cluster join)",
+			placeholder: "dir",
+		},
+		method: { kind: "string", usage: "Name of the auth method", placeholder: "name" },
+		"bearer-token-file": {
+			kind: "string",
+			usage: "File with the credential; - is standard input",
+			placeholder: "file",
+		},
+		"token-sink-file": { kind: "string", usage: "File to write the token's secret to", placeholder: "file" },
+		meta: { kind: "list", usage: "Metadata of the login, as name=value; may be repeated", placeholder: "name=value" },
+		type: { kind: "string", usage: "Type of the auth method", placeholder: "type", hidden: true },
+		...awsFlags,
+		...serverFlags,
+	},
+	async run({ values, rest }, io) {
+		requireArguments(rest, 0, 0, "options only");
+		if (values.docker === true || values.container !== undefined) {
+			allowOnly(values, "docker", "container");
+			return (await import("./login/docker.ts")).loginWithDocker(values.container ?? "disco", io);
+		}
+		if (values.server === true || values["data-dir"] !== undefined) {
+			allowOnly(values, "server", "data-dir", "http-addr");
+			return (await import("./login/server.ts")).loginAtServer(values["data-dir"], values["http-addr"], io);
+		}
+
+		if (Object.keys(awsFlags).some((name) => name in values) || values.type === "aws-iam") {
+			throw new DiscoError("ARGUMENT_INVALID", "disco cannot log in with AWS IAM; use an auth method of type jwt");
+		}
+		const authMethod = requireOption(values.method, "-docker, -server or -method");
+		const sink = requireOption(values["token-sink-file"], "-token-sink-file");
+		const file = requireOption(values["bearer-token-file"], "-bearer-token-file");
+		const bearerToken = await secretArgument(file === "-" ? file : `@${file}`, io);
+		const meta = metaOf(values.meta ?? []);
+		const token = await withClient(values, io, ({ acl }) => acl.login({ authMethod, bearerToken, meta }));
+		await writeFileAtomic(sink, token.SecretID, { mode: 0o600 }).catch((error: unknown) => {
+			throw new DiscoError("FILE_UNWRITABLE", `cannot write ${sink}: ${fileReason(error)}`);
+		});
+		return 0;
+	},
+});
+
+function allowOnly(values: object, mode: string, ...options: readonly string[]): void {
+	const other = Object.keys(values).find((name) => name !== mode && !options.includes(name));
+	if (other !== undefined)
+		throw new DiscoError("ARGUMENT_INVALID", `-${other} has no effect with -${mode}; leave it out`);
+}
+
+function metaOf(given: readonly string[]): Readonly<Record<string, string>> {
+	const pairs = given.map((each) => {
+		const at = each.indexOf("=");
+		if (at < 1) throw new DiscoError("FLAG_VALUE_INVALID", `option -meta: "${each}" must have the form name=value`);
+		return [each.slice(0, at), each.slice(at + 1)] as const;
+	});
+	return Object.fromEntries(pairs);
+}

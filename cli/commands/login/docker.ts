@@ -1,0 +1,100 @@
+import { execFile } from "node:child_process";
+import type { Profile } from "../../../client/index.ts";
+import { pause } from "../../../lib/env/index.ts";
+import { DiscoError, errorMessage } from "../../../lib/errors.ts";
+import { nodeClock } from "../../../lib/node/index.ts";
+import type { CommandIo } from "../../command.ts";
+import { writeProfile } from "../profile.ts";
+import { reportLogin, requireReplaceable, tokenKind } from "./profiles.ts";
+
+const configFolder = "/data/agent/config";
+const profileFile = `${configFolder}/disco/profile.json`;
+const timeoutMs = 30_000;
+const retryMs = 500;
+
+interface Inspected {
+	readonly State: { readonly Running: boolean };
+	readonly Config: { readonly Env: readonly string[] | null };
+	readonly HostConfig: { readonly NetworkMode: string };
+}
+
+/** Copies the profile of a disco-edge container to this user. A server that has joined its cluster first gets a management token. */
+export async function loginWithDocker(container: string, io: CommandIo): Promise<number> {
+	await requireEdge(container, io);
+	const { profile, kind } = await awaitProfile(container, io);
+
+	const login = `docker:${container}`;
+	requireReplaceable(io, (present) => present.login === login || present.token === profile.token);
+
+	if (kind !== "management") {
+		await docker(["exec", "--", container, "disco", "login", "-server"], io).catch((error: unknown) => {
+			if (kind === "unknown") throw error;
+			io.stderr(`Warning: the token cannot manage the cluster or read your keys: ${errorMessage(error)}\n`);
+		});
+	}
+
+	await writeProfile(io.env, { ...(await readContainerProfile(container, io)), login });
+	reportLogin(io);
+	return 0;
+}
+
+async function requireEdge(container: string, io: CommandIo): Promise<void> {
+	const text = await docker(["container", "inspect", "--format={{json .}}", "--", container], io).catch(
+		(error: unknown) => {
+			if (!/no such/i.test(errorMessage(error)) || /connect/i.test(errorMessage(error))) throw error;
+			throw failed(`no container "${container}" exists; start disco-edge, or name it with -container`);
+		},
+	);
+	const { State, Config, HostConfig } = JSON.parse(text) as Inspected;
+
+	if (!Config.Env?.includes(`XDG_CONFIG_HOME=${configFolder}`))
+		throw failed(`container "${container}" is not disco-edge; name the right one with -container`);
+	if (!State.Running) throw failed(`container "${container}" is not running; run: docker start ${container}`);
+	if (HostConfig.NetworkMode !== "host")
+		throw failed(
+			`this machine cannot reach the agent, because "${container}" runs without --network host; use docker exec ${container} disco`,
+		);
+}
+
+/** A container that has just started needs a few seconds for its profile and its agent. */
+async function awaitProfile(container: string, io: CommandIo) {
+	const endMs = nodeClock.monotonicMs() + timeoutMs;
+	for (;;) {
+		try {
+			const profile = await readContainerProfile(container, io);
+			return { profile, kind: await tokenKind(profile) };
+		} catch (error) {
+			if (nodeClock.monotonicMs() > endMs)
+				throw failed(`${errorMessage(error)}; docker logs ${container} may show why`);
+			await pause(retryMs, nodeClock);
+		}
+	}
+}
+
+async function readContainerProfile(container: string, io: CommandIo): Promise<Profile> {
+	const text = await docker(["exec", "--", container, "cat", profileFile], io);
+	try {
+		return JSON.parse(text.trim()) as Profile;
+	} catch {
+		// The parser's message would quote the token.
+		throw failed(`${profileFile} in the container is not JSON`);
+	}
+}
+
+/** Runs Docker's own client, so that it finds the same engine as the user's other commands. */
+function docker(args: readonly string[], { env }: CommandIo): Promise<string> {
+	return new Promise((resolve, reject) => {
+		execFile("docker", args, { env, timeout: timeoutMs }, (error, stdout, stderr) => {
+			if (error === null) return resolve(stdout);
+			if (error.code === "ENOENT") return reject(failed("docker is not on the PATH"));
+
+			const reason = stderr.trim().replace(/^Error: /, "") || error.message;
+			const advice = /permission denied while/i.test(reason) ? "; join the group docker, or run disco with sudo" : "";
+			reject(failed(reason + advice));
+		});
+	});
+}
+
+function failed(message: string): DiscoError {
+	return new DiscoError("LOGIN_FAILED", message);
+}

@@ -1,0 +1,45 @@
+import { existsSync } from "node:fs";
+import { globalManagement } from "../../../agent/acl/index.ts";
+import { createClient, isHttpStatus, type Profile, profilePath, readProfile } from "../../../client/index.ts";
+import { DiscoError } from "../../../lib/errors.ts";
+import type { CommandIo } from "../../command.ts";
+
+/** Asks the profile's agent what its token is. */
+export async function tokenKind({
+	address,
+	token,
+	authorities = [],
+}: Profile): Promise<"management" | "limited" | "unknown"> {
+	const client = createClient({ address, token, tls: { moreAuthorities: authorities }, timeoutMs: 10_000 });
+	try {
+		// A stale read works without a leader, but a server that has just restarted does not know all tokens yet.
+		const { value } = await client.acl
+			.selfToken({ consistency: "stale" })
+			.catch(() => client.acl.selfToken({ consistency: "consistent" }));
+		return value.Policies?.some(({ ID }) => ID === globalManagement.id) ? "management" : "limited";
+	} catch (error) {
+		if (isHttpStatus(error, 403)) return "unknown";
+		throw error;
+	} finally {
+		client.close();
+	}
+}
+
+/** Fails with `PROFILE_UNWRITABLE` if the user has a profile that is not `isOwn`, because it may have the only copy of a token. */
+export function requireReplaceable({ env }: CommandIo, isOwn: (present: Profile) => boolean): void {
+	const path = profilePath(env);
+	const present = readProfile(env);
+	if (!existsSync(path) || (present !== undefined && isOwn(present))) return;
+
+	throw new DiscoError(
+		"PROFILE_UNWRITABLE",
+		`${path} has another token, and is not overwritten; move it away, or set XDG_CONFIG_HOME to another directory`,
+	);
+}
+
+export function reportLogin(io: CommandIo): void {
+	io.stdout(`Logged in. The token is in ${profilePath(io.env)}\n`);
+	for (const variable of ["CONSUL_HTTP_TOKEN", "CONSUL_HTTP_TOKEN_FILE"]) {
+		if (io.env[variable]) io.stderr(`Warning: ${variable} takes precedence over this token; unset it\n`);
+	}
+}

@@ -1,0 +1,70 @@
+import { randomUUID } from "node:crypto";
+import { existsSync } from "node:fs";
+import { rm, writeFile } from "node:fs/promises";
+import { loginProofPath, readIdentity } from "../../../agent/identity/index.ts";
+import { createClient, type Profile, readProfile } from "../../../client/index.ts";
+import { DiscoError } from "../../../lib/errors.ts";
+import type { CommandIo } from "../../command.ts";
+import { fileReason } from "../../output/file-reason.ts";
+import { defaultDataFolder } from "../cluster/agent-arguments.ts";
+import { writeProfile } from "../profile.ts";
+import { reportLogin, requireReplaceable, tokenKind } from "./profiles.ts";
+
+const edgeDataFolder = "/data/agent";
+
+/** Stores a management token of the server on this machine in the user's profile, unless the profile has one already. */
+export async function loginAtServer(
+	givenFolder: string | undefined,
+	givenAddress: string | undefined,
+	io: CommandIo,
+): Promise<number> {
+	const folder = givenFolder ?? (existsSync(`${edgeDataFolder}/cluster`) ? edgeDataFolder : defaultDataFolder(io));
+	const identity = readIdentity(folder);
+	if (identity === undefined)
+		throw new DiscoError(
+			"ARGUMENT_INVALID",
+			`${folder} does not belong to a secure cluster; give -data-dir, or with disco-edge run disco login -docker`,
+		);
+	if (identity.kind !== "server")
+		throw new DiscoError(
+			"ARGUMENT_INVALID",
+			"this machine is a client, which knows no management token; log in on a server",
+		);
+
+	const { node, tokens, authorities } = identity;
+	const present = readProfile(io.env);
+	const ofCluster = present?.authorities?.some((each) => authorities.includes(each)) ? present : undefined;
+
+	if (ofCluster === undefined || (await tokenKind(ofCluster)) !== "management") {
+		const login = `server:${node}`;
+		requireReplaceable(
+			io,
+			(profile) => profile.login === login || [tokens.dns, tokens.balancer].includes(profile.token),
+		);
+
+		const address = givenAddress || io.env["CONSUL_HTTP_ADDR"] || present?.address || "127.0.0.1:8500";
+		const token = await requestToken(folder, { address, authorities });
+		await writeProfile(io.env, { address, token, authorities, login });
+	}
+	reportLogin(io);
+	return 0;
+}
+
+async function requestToken(folder: string, { address, authorities = [] }: Omit<Profile, "token">): Promise<string> {
+	const client = createClient({ address, tls: { moreAuthorities: authorities } });
+	const proof = randomUUID();
+	const path = loginProofPath(folder, proof);
+	await writeFile(path, "", { mode: 0o600, flag: "wx" }).catch((error: unknown) => {
+		throw new DiscoError(
+			"FILE_UNWRITABLE",
+			`cannot write to ${folder}: ${fileReason(error)}; run this as the agent's user`,
+		);
+	});
+
+	try {
+		return (await client.membership.login(proof)).SecretID;
+	} finally {
+		client.close();
+		await rm(path, { force: true });
+	}
+}

@@ -1,0 +1,93 @@
+import { type Client, isHttpStatus } from "../../client/index.ts";
+import { nodeMaintenanceId, serviceMaintenancePrefix } from "../../lib/api/index.ts";
+import { DiscoError } from "../../lib/errors.ts";
+import { requireArguments, simpleCommand } from "../command.ts";
+import { clientFlags, withClient } from "../input/client-flags.ts";
+import { formatFlags, jsonText, wantsJson } from "../output/format.ts";
+import { unknownService } from "../output/unknown-service.ts";
+
+export const maint = simpleCommand({
+	usage: "[options]",
+	about:
+		"Begin or end the maintenance of the node or of a service. DNS and health queries leave it out in the meantime. Without options, print what is in maintenance.",
+	examples: [
+		"disco maint -enable -reason 'new disk'",
+		"disco maint -enable -service api-1",
+		"disco maint -enable -node db-2",
+		"disco maint",
+	],
+	flags: {
+		disable: { kind: "bool", usage: "End the maintenance" },
+		enable: { kind: "bool", usage: "Begin the maintenance" },
+		node: { kind: "string", usage: "Name of another node (default: the agent's own)", placeholder: "name" },
+		reason: { kind: "string", usage: "Reason to show in the check", placeholder: "text" },
+		service: { kind: "string", usage: "ID of a service (default: the whole node)", placeholder: "id" },
+		...formatFlags,
+		...clientFlags,
+	},
+	async run({ values, rest }, io) {
+		requireArguments(rest, 0, 0, "options only");
+		const { enable = false, disable = false, reason, service, node } = values;
+		if (enable && disable) throw invalid("give either -enable or -disable, not both");
+		if (!enable && reason !== undefined) throw invalid("-reason needs -enable");
+		if (!enable && !disable && service !== undefined) throw invalid("-service needs -enable or -disable");
+		if (!enable && !disable && node !== undefined) throw invalid("-node needs -enable or -disable");
+		return withClient(values, io, async (client) => {
+			if (!enable && !disable) {
+				const found = await inMaintenance(client.agent);
+				if (found.length === 0) io.stderr("Neither the node nor a service is in maintenance\n");
+				io.stdout(wantsJson(values.format) ? jsonText(found) : found.map(block).join("\n"));
+				return 0;
+			}
+			const options = reason === undefined ? {} : { reason };
+			if (node !== undefined) await maintainOther(client.agents, { node, service, enable }, options);
+			else if (service === undefined) await client.agent.maintenance(enable, options);
+			else {
+				await client.agent.serviceMaintenance(service, enable, options).catch(async (error: unknown) => {
+					throw isHttpStatus(error, 404) ? await unknownService(client, service) : error;
+				});
+			}
+			const what = service === undefined ? `Node${node === undefined ? "" : ` ${node}`}` : `Service ${service}`;
+			io.stdout(`${what} is ${enable ? "in maintenance" : "back from maintenance"}\n`);
+			return 0;
+		});
+	},
+});
+
+function maintainOther(
+	agents: Client["agents"],
+	{ node, service, enable }: { readonly node: string; readonly service: string | undefined; readonly enable: boolean },
+	options: { readonly reason?: string },
+): Promise<void> {
+	if (service === undefined) return agents.maintenance(node, enable, options);
+	return agents.serviceMaintenance(node, service, enable, options);
+}
+
+/** A node or service in maintenance. Only services have a `ServiceID`. */
+interface Maintained {
+	readonly Node?: string;
+	readonly ServiceID?: string;
+	readonly Reason: string;
+}
+
+async function inMaintenance(agent: Client["agent"]): Promise<readonly Maintained[]> {
+	// Fails without `agent:read`. The list of checks would only be empty, as if nothing was in maintenance.
+	const { NodeName } = (await agent.self()).Config;
+	const checks = Object.values(await agent.checks());
+	const node = checks.find((check) => check.CheckID === nodeMaintenanceId);
+	const services = checks
+		.filter((check) => check.CheckID.startsWith(serviceMaintenancePrefix))
+		.map((check) => ({ ServiceID: check.CheckID.slice(serviceMaintenancePrefix.length), Reason: check.Notes }));
+	if (node === undefined) return services;
+	return [{ Node: NodeName, Reason: node.Notes }, ...services];
+}
+
+function block({ Node: node, ServiceID: id, Reason: reason }: Maintained): string {
+	return node === undefined
+		? `Service:\n  ID:     ${id}\n  Reason: ${reason}\n`
+		: `Node:\n  Name:   ${node}\n  Reason: ${reason}\n`;
+}
+
+function invalid(text: string): DiscoError {
+	return new DiscoError("ARGUMENT_INVALID", text);
+}

@@ -1,0 +1,214 @@
+import { mkdtemp, open, rm, unlink, writeFile } from "node:fs/promises";
+import { tmpdir } from "node:os";
+import { join, resolve } from "node:path";
+import { type Client, isHttpStatus } from "../../client/index.ts";
+import { DiscoError } from "../../lib/errors.ts";
+import { nodeClock } from "../../lib/node/index.ts";
+import { type CommandIo, requireArguments, simpleCommand } from "../command.ts";
+import { clientFlags, withClient } from "../input/client-flags.ts";
+import { fileReason } from "../output/file-reason.ts";
+import { outputWidth } from "../output/wrap.ts";
+import { warning } from "./doctor/finding.ts";
+import { findingsText } from "./doctor/report.ts";
+import { certificateObstacles } from "./migrate/certificates.ts";
+import { reachedServers } from "./migrate/freeze.ts";
+import { type LeftOut, obstacles, unreached } from "./migrate/obstacles.ts";
+import { completeMembers, programOf, readSide, type Side } from "./migrate/side.ts";
+import { move } from "./migrate/steps.ts";
+import { portState } from "./port-state.ts";
+import { leftOutOf, type Unusable, unusableOf } from "./snapshot/left-out.ts";
+import { readSnapshot } from "./snapshot/read-snapshot.ts";
+
+export const migrate = simpleCommand({
+	usage: "-from=ADDRESS [options]",
+	about: `Move a datacenter from the servers of Consul to those of disco, or back, while the other agents keep running. Without -run, the command only checks
+whether the move can begin, and prints its steps. -from is the HTTP address of the leader of the old servers. The options for the connection name one of the new servers.`,
+	examples: [
+		"disco migrate -from=10.0.0.1:8500",
+		"disco migrate -from=10.0.0.1:8500 -run -stop='ssh \"$ADDRESS\" sudo systemctl stop consul'",
+	],
+	flags: {
+		from: { kind: "string", usage: "HTTP address of the leader of the old servers", placeholder: "address" },
+		"from-token": {
+			kind: "string",
+			usage: "ACL token for the old servers (default: the one of -token)",
+			placeholder: "token",
+		},
+		"from-token-file": {
+			kind: "string",
+			usage: "File that contains the ACL token for the old servers; other users cannot see it in the list of processes",
+			placeholder: "path",
+		},
+		run: { kind: "bool", usage: "Move the datacenter" },
+		"trusts-both": {
+			kind: "bool",
+			usage: "Accept another CA for the certificates of the new servers, because all agents trust both",
+		},
+		stop: {
+			kind: "string",
+			usage:
+				"Command that stops an old server, whose name and address are in $NODE and $ADDRESS (default: the command asks you to do it). It must not ask for a password",
+			placeholder: "command",
+		},
+		file: {
+			kind: "string",
+			usage: "File for the state of the old servers (default: migrated-DATACENTER-TIME.snap)",
+			placeholder: "path",
+		},
+		...clientFlags,
+	},
+	async run({ values, rest }, io) {
+		requireArguments(rest, 0, 0, "options only");
+		const { from: address, stop, file } = values;
+		if (address === undefined)
+			throw new DiscoError("ARGUMENT_INVALID", "-from is missing: the HTTP address of the leader of the old servers");
+		const moved = withFromToken(values);
+		return withClient({ ...moved, "http-addr": address }, io, (fromClient) =>
+			withClient(moved, io, (movedClient) =>
+				withClient(values, io, async (toClient) => {
+					await completeMembers(fromClient);
+					const [from, to] = await Promise.all([
+						readSide(fromClient, address),
+						readSide(toClient, values["http-addr"] ?? "the agent"),
+					]);
+					await assertMayRestore(toClient);
+					const others = from.servers.filter(({ Node }) => Node !== from.node);
+					const { leftOut, unusable } = await losses(fromClient, { from, to });
+					const found = [
+						...obstacles(from, to, leftOut),
+						...unusable.map(({ code, text, advice }) => warning(code, text, advice)),
+						...unreached(others, await reachedServers({ portState }, others)),
+					];
+					const trust = { nowMs: nodeClock.nowMs(), trustsBoth: values["trusts-both"] === true };
+					for await (const finding of certificateObstacles(from, to, trust)) found.push(finding);
+					io.stdout(findingsText(found, outputWidth(io)));
+					if (found.some(({ severity }) => severity === "critical")) return 1;
+					if (values.run !== true) {
+						io.stdout(planOf(from, to));
+						return 0;
+					}
+					const time = new Date(nodeClock.nowMs()).toISOString().replaceAll(/[-:]|\..*/g, "");
+					await withNewFile(resolve(file ?? `migrated-${from.datacenter}-${time}.snap`), io, (keep) =>
+						move({
+							from,
+							to,
+							fromClient,
+							toClient,
+							movedClient,
+							keep,
+							stopCommand: stop,
+							clock: nodeClock,
+							portState,
+							print: io.stdout,
+							environment: environmentOf(io),
+						}),
+					);
+					io.stdout(doneText(to));
+					return 0;
+				}),
+			),
+		);
+	},
+});
+
+/** Fails if the token may not restore snapshots, because the move would then fail after it stopped the writes. Saving needs the same permission. */
+async function assertMayRestore(client: Client): Promise<void> {
+	try {
+		(await client.snapshot.save({ stale: true })).cancel();
+	} catch (error) {
+		// Servers of Consul cannot save a snapshot in their first seconds, but they can restore one.
+		if (isHttpStatus(error, 403)) throw error;
+	}
+}
+
+type TokenFlag = "token" | "token-file" | "from-token" | "from-token-file";
+type Tokens = { readonly [Name in TokenFlag]?: string };
+
+/** Returns the options with the token of the old servers. */
+export function withFromToken<Values extends Tokens>(values: Values): Omit<Values, TokenFlag> & Tokens {
+	const { token, "token-file": tokenFile, "from-token": fromToken, "from-token-file": fromFile, ...others } = values;
+	if (fromFile !== undefined) return { ...others, "token-file": fromFile };
+	if (fromToken !== undefined) return { ...others, token: fromToken };
+	return values;
+}
+
+/**
+ * Creates the file before anything is stopped, so that a full disk or a missing permission is found in time. It replaces no file, because that may be
+ * the only copy of an earlier state.
+ */
+async function withNewFile(
+	path: string,
+	io: CommandIo,
+	use: (keep: (content: Uint8Array) => Promise<void>) => Promise<void>,
+): Promise<void> {
+	const handle = await open(path, "wx", 0o600).catch((error: unknown) => {
+		throw new DiscoError(
+			"FILE_UNWRITABLE",
+			`${path} cannot be written: ${fileReason(error)}; choose another with -file`,
+		);
+	});
+	let isKept = false;
+	try {
+		await use(async (content) => {
+			await handle.writeFile(content);
+			isKept = true;
+			io.stdout(`The state of the old servers is in ${path}.\n`);
+		});
+	} finally {
+		await handle.close();
+		if (!isKept) await unlink(path);
+	}
+}
+
+/** Saves a snapshot of the old servers to find what the new ones do not have, or cannot use. */
+async function losses(
+	client: Client,
+	{ from, to }: { readonly from: Side; readonly to: Side },
+): Promise<{ readonly leftOut: LeftOut; readonly unusable: readonly Unusable[] }> {
+	const isForConsul = !from.isConsul && to.isConsul;
+	const answer = await client.snapshot.save({ stale: true, ...(isForConsul ? { format: "consul" } : {}) });
+	const pieces: Buffer[] = [];
+	for await (const piece of answer.body) pieces.push(piece);
+	const named = answer.headers["x-disco-left-out"];
+	if (typeof named === "string" || to.isConsul) {
+		const counts = typeof named === "string" ? named.split(",").map((each) => each.split("=")) : [];
+		return { leftOut: new Map(counts.map(([kind = "", count]) => [kind, Number(count)])), unusable: [] };
+	}
+	const folder = await mkdtemp(join(tmpdir(), "disco-migrate-"));
+	try {
+		const file = join(folder, "state.snap");
+		await writeFile(file, Buffer.concat(pieces), { mode: 0o600 });
+		const { state } = await readSnapshot(file);
+		return { leftOut: leftOutOf(state), unusable: unusableOf(state) };
+	} finally {
+		await rm(folder, { recursive: true, force: true });
+	}
+}
+
+function environmentOf({ env }: CommandIo): Readonly<Record<string, string>> {
+	return Object.fromEntries(
+		Object.entries(env).flatMap(([name, value]) => (value === undefined ? [] : [[name, value]])),
+	);
+}
+
+function planOf(from: Side, to: Side): string {
+	const others = from.servers.filter(({ Node }) => Node !== from.node).map(({ Node }) => Node);
+	const agents = from.clients.length === 1 ? "the other agent" : `the ${from.clients.length} other agents`;
+	const steps = [
+		`Copy the state of ${from.node} to the new servers (${to.servers.map(({ Node }) => Node).join(", ")}) while everything continues.`,
+		...(others.length === 0
+			? []
+			: [`Stop ${programOf(from)} on ${others.join(" and ")}. From here on, writes fail; reads and DNS continue.`]),
+		`Copy the state of ${from.node} again.`,
+		...(from.clients.length === 0 ? [] : [`Connect ${agents} with the new servers, which accept writes from then on.`]),
+		`Stop ${programOf(from)} on ${from.node}. Until then, writes that other agents send there wait or fail.`,
+	];
+	const lines = steps.map((step, at) => `  ${at + 1}. ${step}\n`);
+	return `The move can begin. It has these steps; -run starts it:\n${lines.join("")}`;
+}
+
+function doneText(to: Side): string {
+	return `Done: the datacenter uses the new servers. Keep the data directories of the old ones until you are sure.
+Change retry_join of the other agents to the new servers: ${to.joinAddresses.join(", ")}
+`;
+}

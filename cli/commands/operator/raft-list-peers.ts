@@ -1,0 +1,54 @@
+import type { AutopilotHealth, RaftConfiguration } from "../../../client/index.ts";
+import { isCompatible, requireArguments, simpleCommand } from "../../command.ts";
+import { clientFlags, serverFlags, withClient } from "../../input/client-flags.ts";
+import { fittedColumns } from "../../output/columns.ts";
+import { formatFlags, jsonText, wantsJson } from "../../output/format.ts";
+import { ifUnanswered } from "../unanswered.ts";
+
+export const raftListPeers = simpleCommand({
+	usage: "[options]",
+	about: "Print the servers of the replicated log, and how many entries each one lacks compared with the leader.",
+	examples: ["disco operator raft list-peers"],
+	flags: { ...formatFlags, ...serverFlags, ...clientFlags },
+	async run({ values, rest }, io) {
+		requireArguments(rest, 0, 0, "options only");
+		const json = wantsJson(values.format);
+		const options = values.stale === true ? { stale: true } : {};
+		const [{ Servers }, health] = await withClient(values, io, async ({ operator }) => [
+			await operator.raftConfiguration(options),
+			// Consul 1.14 does not print how far the servers are behind.
+			isCompatible(io) || json ? undefined : await operator.autopilotHealth().catch(ifUnanswered(undefined)),
+		]);
+		if (json) {
+			io.stdout(jsonText(Servers));
+			return 0;
+		}
+		const titles = ["Node", "ID", "Address", "State", "Voter", "RaftProtocol"];
+		const rows = Servers.map((server) => [
+			server.Node,
+			server.ID,
+			server.Address,
+			server.Leader ? "leader" : "follower",
+			String(server.Voter),
+			server.ProtocolVersion,
+			...(health === undefined ? [] : distance(server, health)),
+		]);
+		io.stdout(
+			fittedColumns([health === undefined ? titles : [...titles, "Commit Index", "Trails Leader By"], ...rows], {
+				width: io.columns,
+				expendable: ["RaftProtocol", "ID", "Commit Index"],
+			}),
+		);
+		return 0;
+	},
+});
+
+/** Returns the last entry of a server and how far it is behind the leader, in the form of newer versions of Consul. */
+function distance(server: RaftConfiguration["Servers"][number], { Servers }: AutopilotHealth): readonly string[] {
+	const indexOf = (wanted: (each: AutopilotHealth["Servers"][number]) => boolean) => Servers.find(wanted)?.LastIndex;
+	const own = indexOf(({ ID }) => ID === server.ID);
+	if (own === undefined) return ["-", "-"];
+	if (server.Leader) return [String(own), "-"];
+	const behind = Math.max(0, (indexOf(({ Leader }) => Leader) ?? own) - own);
+	return [String(own), `${behind} ${behind === 1 ? "commit" : "commits"}`];
+}

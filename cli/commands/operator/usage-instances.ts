@@ -1,0 +1,78 @@
+import { requireArguments, simpleCommand } from "../../command.ts";
+import { clientFlags, serverFlags, withClient } from "../../input/client-flags.ts";
+import { columns } from "../../output/columns.ts";
+import { formatFlags, jsonText, wantsJson } from "../../output/format.ts";
+
+/** The counts of one datacenter in `/v1/operator/usage`. */
+interface ServiceUsage {
+	readonly Services: number;
+	readonly ServiceInstances: number;
+	/** Number of mesh services of each kind. disco stores them, but they have no effect. */
+	readonly ConnectServiceInstances: Readonly<Record<string, number>>;
+	/** Number of services that do not belong to a mesh, without the servers themselves. */
+	readonly BillableServiceInstances: number;
+	readonly Nodes: number;
+}
+
+type Rows = readonly (readonly [datacenter: string, usage: ServiceUsage])[];
+
+export const usageInstances = simpleCommand({
+	usage: "[options]",
+	about: "Print how many services, instances and nodes are registered.",
+	examples: ["disco operator usage instances", "disco operator usage instances -all-datacenters"],
+	flags: {
+		"all-datacenters": { kind: "bool", usage: "Count in all datacenters" },
+		billable: { kind: "bool", usage: "Only services that do not belong to a mesh" },
+		connect: { kind: "bool", usage: "Only services of a mesh" },
+		...formatFlags,
+		...serverFlags,
+		...clientFlags,
+	},
+	async run({ values, rest }, io) {
+		requireArguments(rest, 0, 0, "options only");
+		const json = wantsJson(values.format);
+		const query = { global: values["all-datacenters"], stale: values.stale };
+		const answer = await withClient(values, io, (client) => client.call({ path: "/v1/operator/usage", query }));
+		const { Usage } = JSON.parse(answer.body.toString("utf8")) as {
+			readonly Usage: Readonly<Record<string, ServiceUsage>>;
+		};
+		if (json) {
+			io.stdout(jsonText(Usage));
+			return 0;
+		}
+		const rows = Object.entries(Usage).sort(([a], [b]) => (a < b ? -1 : 1));
+		if (values.connect !== true) io.stdout(`${ordinary(rows)}\n`);
+		if (values.billable !== true) io.stdout(mesh(rows));
+		return 0;
+	},
+});
+
+function ordinary(rows: Rows): string {
+	const total = (count: (usage: ServiceUsage) => number) =>
+		String(rows.reduce((sum, [, usage]) => sum + count(usage), 0));
+	const instances = total(({ BillableServiceInstances }) => BillableServiceInstances);
+	return [
+		`Billable Service Instances Total: ${instances}\n`,
+		...rows.map(([name, usage]) => `${name} Billable Service Instances: ${usage.BillableServiceInstances}\n`),
+		"\n",
+		columns([
+			["Datacenter", "Nodes", "Services", "Service instances"],
+			...rows.map(([name, usage]) => [
+				name,
+				String(usage.Nodes),
+				String(usage.Services),
+				String(usage.BillableServiceInstances),
+			]),
+			...(rows.length > 1
+				? [["Total", total(({ Nodes }) => Nodes), total(({ Services }) => Services), instances]]
+				: []),
+		]),
+	].join("");
+}
+
+function mesh(rows: Rows): string {
+	const found = rows.flatMap(([name, usage]) =>
+		Object.entries(usage.ConnectServiceInstances).map(([kind, count]) => [name, kind, String(count)]),
+	);
+	return `Connect Services\n${columns([["Datacenter", "Type", "Service instances"], ...found])}`;
+}

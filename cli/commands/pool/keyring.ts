@@ -1,0 +1,92 @@
+import type { Client } from "../../../client/index.ts";
+import { DiscoError, errorMessage } from "../../../lib/errors.ts";
+import { requireArguments, simpleCommand } from "../../command.ts";
+import { clientFlags, withClient } from "../../input/client-flags.ts";
+import { formatFlags, jsonText, wantsJson } from "../../output/format.ts";
+
+/** The keys of one pool in the answer of `GET /v1/operator/keyring`. */
+interface Keyring {
+	readonly WAN: boolean;
+	readonly Datacenter: string;
+	readonly Segment: string;
+	/** Maps a key to the number of nodes that have it. */
+	readonly Keys: Readonly<Record<string, number>> | null;
+	readonly PrimaryKeys: Readonly<Record<string, number>> | null;
+	readonly NumNodes: number;
+}
+
+const path = "/v1/operator/keyring";
+
+export const keyring = simpleCommand({
+	usage: "[options]",
+	about: `Manage the keys that encrypt gossip. To replace a key, install the new one everywhere, then use it, then remove the
+old one.`,
+	examples: ["disco keyring -list", "disco keyring -install $(disco keygen)"],
+	flags: {
+		install: { kind: "string", usage: "Install this key on every member", placeholder: "key" },
+		list: { kind: "bool", usage: "Print the keys" },
+		"list-primary": { kind: "bool", usage: "Print the keys in use for encryption" },
+		"local-only": { kind: "bool", usage: "With -list: query only this datacenter" },
+		"relay-factor": { kind: "int", usage: "Number of members that relay each response, 0 to 5" },
+		remove: { kind: "string", usage: "Remove this key from every member", placeholder: "key" },
+		use: { kind: "string", usage: "Use this key for encryption from now on", placeholder: "key" },
+		...formatFlags,
+		...clientFlags,
+	},
+	async run({ values, rest }, io) {
+		requireArguments(rest, 0, 0, "options only");
+		const relay = values["relay-factor"] ?? 0;
+		if (relay < 0 || relay > 5)
+			throw new DiscoError("FLAG_VALUE_INVALID", `option -relay-factor: ${relay} is not 0 to 5`);
+		const given = (["install", "use", "remove"] as const).filter((each) => values[each] !== undefined);
+		const listing = values.list === true || values["list-primary"] === true;
+		const actions = given.length + (values.list === true ? 1 : 0) + (values["list-primary"] === true ? 1 : 0);
+		if (actions !== 1) {
+			throw new DiscoError("ARGUMENT_INVALID", "give exactly one of -install, -use, -remove, -list and -list-primary");
+		}
+		if (values["local-only"] === true && !listing) {
+			throw new DiscoError("ARGUMENT_INVALID", "-local-only is for -list and -list-primary");
+		}
+		const query = { "relay-factor": relay === 0 ? undefined : relay, "local-only": values["local-only"] };
+		return withClient(values, io, async (client) => {
+			const [action] = given;
+			if (action === undefined) {
+				if (wantsJson(values.format)) {
+					io.stdout(jsonText(await list(client, query)));
+					return 0;
+				}
+				io.stdout("==> Gathering the keys ...\n");
+				io.stdout(shown(await list(client, query), values["list-primary"] === true));
+				return 0;
+			}
+			io.stdout(`==> ${{ install: "Installing", use: "Changing", remove: "Removing" }[action]} the key ...\n`);
+			const method = { install: "POST", use: "PUT", remove: "DELETE" }[action];
+			await client.call({ method, path, query, json: { Key: values[action] } }).catch(explain);
+			return 0;
+		});
+	},
+});
+
+/** Replaces the agent's error if gossip is not encrypted, because it repeats the same line for each member. */
+function explain(error: unknown): never {
+	if (!/Keyring is empty/.test(errorMessage(error))) throw error;
+	throw new DiscoError(
+		"GOSSIP_NOT_ENCRYPTED",
+		"gossip is not encrypted, so no keys exist; start every agent with -encrypt and the same key (disco keygen makes one)",
+	);
+}
+
+async function list(client: Client, query: Parameters<Client["call"]>[0]["query"]): Promise<readonly Keyring[]> {
+	const answer = await client.call({ path, query }).catch(explain);
+	return JSON.parse(answer.body.toString("utf8")) as readonly Keyring[];
+}
+
+function shown(rings: readonly Keyring[], primary: boolean): string {
+	return rings
+		.map((ring) => {
+			const pool = ring.WAN ? "WAN" : `${ring.Datacenter} (LAN)${ring.Segment === "" ? "" : ` [${ring.Segment}]`}`;
+			const keys = Object.entries((primary ? ring.PrimaryKeys : ring.Keys) ?? {});
+			return `\n${pool}:\n${keys.map(([key, have]) => `  ${key} [${have}/${ring.NumNodes}]\n`).join("")}`;
+		})
+		.join("");
+}

@@ -1,0 +1,127 @@
+import type { AgentMember } from "../../../lib/api/index.ts";
+import { DiscoError } from "../../../lib/errors.ts";
+import { hostPort } from "../../../lib/ip-address.ts";
+import { type CommandIo, isCompatible, simpleCommand } from "../../command.ts";
+import { clientFlags, withClient } from "../../input/client-flags.ts";
+import { fittedColumns, pairs } from "../../output/columns.ts";
+import { formatFlags, jsonText, wantsJson } from "../../output/format.ts";
+
+const statusNames: Readonly<Record<number, string>> = { 1: "alive", 2: "leaving", 3: "left", 4: "failed" };
+
+export const members = simpleCommand({
+	usage: "[options]",
+	about: "Print the agents of the pool with their state and versions. The exit code is 2 when none matches.",
+	examples: ["disco members", "disco members -detailed -status 'alive|failed'"],
+	flags: {
+		...formatFlags,
+		detailed: { kind: "bool", usage: "Print all tags" },
+		filter: { kind: "string", usage: "Only members that match this expression", placeholder: "expression" },
+		segment: { kind: "string", usage: "Accepted for compatibility", hidden: true },
+		status: {
+			kind: "string",
+			usage: "Only members whose status matches this regular expression",
+			placeholder: "regex",
+		},
+		wan: { kind: "bool", usage: "Print the servers of all datacenters" },
+		...clientFlags,
+	},
+	async run({ values }, io) {
+		const json = wantsJson(values.format);
+		const status = anchored(values.status ?? ".*");
+		const query = { wan: values.wan === true ? "1" : undefined, filter: values.filter };
+		const answer = await withClient(values, io, (client) => client.call({ path: "/v1/agent/members", query }));
+		// An agent that is not in the WAN pool answers null.
+		const all = (JSON.parse(answer.body.toString("utf8")) as readonly AgentMember[] | null) ?? [];
+		const shown = all
+			.filter((member) => status.test(statusNames[member.Status] ?? "none"))
+			.map((member) => ({ member, segment: segmentOf(member) }))
+			.sort((a, b) => compare(a.segment, b.segment) || compare(a.member.Name, b.member.Name));
+		if (shown.length === 0) {
+			// Every agent knows itself, so an empty answer to this question is the effect of access control.
+			const isDenied = all.length === 0 && values.wan !== true && values.filter === undefined;
+			io.stderr(
+				isDenied
+					? "The agent shows no members, because the request had no token that may read nodes; give one with -token\n"
+					: "No member matches\n",
+			);
+			return 2;
+		}
+		if (json) {
+			io.stdout(jsonText(shown.map(({ member }) => member)));
+			return 0;
+		}
+		io.stdout(
+			values.detailed === true
+				? fittedColumns(
+						[
+							["Node", "Address", "Status", "Tags"],
+							...shown.map(({ member, segment }) => [
+								member.Name,
+								addressOf(member),
+								statusNames[member.Status] ?? "none",
+								pairs({ ap: "default", ...member.Tags, segment }, io.columns === undefined ? "," : ", "),
+							]),
+						],
+						{ width: io.columns, expendable: [] },
+					)
+				: table(shown, io),
+		);
+		return 0;
+	},
+});
+
+interface Shown {
+	readonly member: AgentMember;
+	readonly segment: string;
+}
+
+/** Returns the table of members. With DISCO_COMPAT=1, it has only Consul's columns. */
+function table(shown: readonly Shown[], io: CommandIo): string {
+	const withOwnVersion = !isCompatible(io);
+	const titles = ["Node", "Address", "Status", "Type", "Build", "Protocol", "DC", "Partition", "Segment"];
+	return fittedColumns(
+		[
+			withOwnVersion ? [...titles, "Disco"] : titles,
+			...shown.map(({ member, segment }) => [
+				member.Name,
+				addressOf(member),
+				statusNames[member.Status] ?? "none",
+				member.Tags["role"] === "consul" ? "server" : "client",
+				(member.Tags["build"] ?? "").split(":")[0] ?? "",
+				member.Tags["vsn"] ?? "",
+				member.Tags["dc"] ?? "",
+				member.Tags["ap"] ?? "default",
+				segment,
+				...(withOwnVersion ? [ownVersion(member)] : []),
+			]),
+		],
+		{ width: io.columns, expendable: ["Partition", "Protocol", "Segment", "DC", "Build"] },
+	);
+}
+
+/** Returns disco's own version, which follows that of the API in the tag `build`. Consul's agents do not have one. */
+function ownVersion({ Tags }: AgentMember): string {
+	const [, own = ""] = (Tags["build"] ?? "").split(":");
+	return /^\d/.test(own) ? own : "-";
+}
+
+function anchored(pattern: string): RegExp {
+	try {
+		return new RegExp(`^(?:${pattern})$`);
+	} catch {
+		throw new DiscoError("FLAG_VALUE_INVALID", `option -status: "${pattern}" is not a regular expression`);
+	}
+}
+
+/** Returns the segment of a member. Servers are in every segment. */
+function segmentOf(member: AgentMember): string {
+	return member.Tags["role"] === "consul" ? "<all>" : member.Tags["segment"] || "<default>";
+}
+
+function addressOf(member: AgentMember): string {
+	return hostPort(member.Addr, member.Port);
+}
+
+function compare(a: string, b: string): number {
+	return a < b ? -1 : a > b ? 1 : 0;
+}

@@ -1,0 +1,80 @@
+import type { MemberReachability } from "../../../client/index.ts";
+import { hostPort } from "../../../lib/ip-address.ts";
+import { requireArguments, simpleCommand } from "../../command.ts";
+import { clientFlags, withClient } from "../../input/client-flags.ts";
+import { formatFlags, jsonText, wantsJson } from "../../output/format.ts";
+
+const exitCodeNotAll = 2;
+const alive = 1;
+
+export const reachability = simpleCommand({
+	usage: "[options]",
+	about: `Send a gossip message to every agent of the pool, print the agents that did not acknowledge it in time, and explain what
+that means. The exit code is 0 if exactly the living agents acknowledged it, and 2 otherwise.`,
+	examples: ["disco reachability", "disco reachability -timeout=10s -verbose"],
+	flags: {
+		...formatFlags,
+		timeout: { kind: "duration", usage: "Time to wait for the responses (default: by the size of the pool)" },
+		verbose: { kind: "bool", usage: "Print the agents that acknowledged it, with the time that it took" },
+		wan: { kind: "bool", usage: "Use the servers of all datacenters" },
+		...clientFlags,
+	},
+	async run({ values, rest }, io) {
+		requireArguments(rest, 0, 0, "options only");
+		const json = wantsJson(values.format);
+		const { Members, Unknown } = await withClient(values, io, (client) =>
+			client.agent.reachability({
+				forMs: values.timeout,
+				wan: values.wan === true,
+			}),
+		);
+		const living = Members.filter(({ Status }) => Status === alive);
+		const silent = living.filter(({ AckMs }) => AckMs === null);
+		const gone = Members.filter(({ Status, AckMs }) => Status !== alive && AckMs !== null);
+		const isWhole = silent.length === 0 && gone.length === 0 && Unknown.length === 0;
+		if (json) {
+			io.stdout(jsonText({ Members, Unknown }));
+			return isWhole ? 0 : exitCodeNotAll;
+		}
+		if (values.verbose === true) io.stdout(lines(Members.filter(({ AckMs }) => AckMs !== null).sort(byTime)));
+		io.stdout(`${living.length - silent.length} of ${living.length} living members acknowledged.\n`);
+		if (silent.length > 0) io.stdout(`\nNo acknowledgement from:\n${lines(silent)}${silentMeans}`);
+		if (gone.length > 0)
+			io.stdout(`\nAcknowledged, although they count as failed or left:\n${lines(gone)}${goneMeans}`);
+		if (Unknown.length > 0)
+			io.stdout(
+				`\nAcknowledged, but not in the pool:\n${Unknown.map((name) => `  ${name}\n`).join("")}${unknownMeans}`,
+			);
+		return isWhole ? 0 : exitCodeNotAll;
+	},
+});
+
+const silentMeans = `
+They count as alive, but the message or their answer was lost. Either they
+failed in the last seconds ("disco members" will show it soon), or packets get
+lost. Look for a firewall that passes TCP but not UDP, for an advertised address
+that some members cannot reach, and for members that are too busy to answer.
+`;
+
+const goneMeans = `
+They receive gossip and answer, but probes of them failed. Either they have just
+come back, or packets get lost in one direction. Compare the address above with
+the one they listen on, and look for lost UDP packets between them and others.
+`;
+
+const unknownMeans = `
+Two members may use the same name, or a member was just removed from the list
+("disco force-leave -prune").
+`;
+
+function lines(members: readonly MemberReachability[]): string {
+	return members
+		.map(({ Name, Addr, Port, AckMs }) => {
+			return `  ${Name}  ${hostPort(Addr, Port)}${AckMs === null ? "" : `  ${AckMs.toFixed(1)} ms`}\n`;
+		})
+		.join("");
+}
+
+function byTime(a: MemberReachability, b: MemberReachability): number {
+	return (a.AckMs ?? 0) - (b.AckMs ?? 0);
+}

@@ -1,0 +1,50 @@
+import type { Coordinate } from "../../../client/index.ts";
+import { roundTripSeconds } from "../../../lib/api/index.ts";
+import { DiscoError } from "../../../lib/errors.ts";
+import { nearest } from "../../../lib/nearest.ts";
+import { requireArguments, simpleCommand } from "../../command.ts";
+import { clientFlags, withClient } from "../../input/client-flags.ts";
+
+export const rtt = simpleCommand({
+	usage: "[options] NODE [NODE]",
+	about: "Estimate the round trip time between two nodes. The default for the second one is the agent's own node.",
+	examples: ["disco rtt node-1 node-2"],
+	flags: {
+		wan: { kind: "bool", usage: "Use the servers of all datacenters, written as NODE.DATACENTER" },
+		...clientFlags,
+	},
+	async run({ values, rest }, io) {
+		requireArguments(rest, 1, 2, "one or two NODEs");
+		return withClient(values, io, async (client) => {
+			const [first = "", given] = rest;
+			const places = new Map<string, Coordinate>();
+			let own: string;
+			if (values.wan === true) {
+				const { NodeName, Datacenter } = (await client.agent.self()).Config;
+				own = `${NodeName}.${Datacenter}`;
+				for (const each of await client.coordinate.datacenters()) {
+					for (const { Node, Coord } of each.Coordinates ?? []) places.set(`${Node}.${each.Datacenter}`, Coord);
+				}
+			} else {
+				own = given === undefined ? (await client.agent.self()).Config.NodeName : "";
+				for (const { Node, Coord } of (await client.coordinate.nodes()).value) places.set(Node, Coord);
+			}
+			const second = given ?? own;
+			const [from, to] = [first, second].map((node) => {
+				const place = places.get(node);
+				if (place === undefined) {
+					const similar = nearest(node, places.keys());
+					const next =
+						similar === undefined ? "a new agent needs some seconds to measure it" : `did you mean ${similar}?`;
+					throw new DiscoError("COORDINATE_MISSING", `no coordinate of node "${node}" is known; ${next}`);
+				}
+				return place;
+			}) as [Coordinate, Coordinate];
+			const ms = roundTripSeconds(from, to) * 1000;
+			io.stdout(
+				`Estimated ${first} <-> ${second} rtt: ${ms.toFixed(3)} ms (using ${values.wan === true ? "WAN" : "LAN"} coordinates)\n`,
+			);
+			return 0;
+		});
+	},
+});

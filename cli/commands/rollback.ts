@@ -1,0 +1,18 @@
+import { simpleCommand } from "../command.ts";
+import { projectFlags, runFlags, runTask } from "./deploy/command.ts";
+
+export const rollback = simpleCommand({
+	usage: "[options] [SERVICE...]",
+	about: `Deploy the images of a Compose project's previous release, in the same way as disco deploy. It runs no jobs, restores
+no volumes, and uses the settings that the Compose file has now. A database goes back only if you name it.`,
+	examples: ["disco rollback", "disco rollback -list", "disco rollback -H ssh://m2 -H ssh://m3 web"],
+	flags: {
+		...projectFlags,
+		list: { kind: "bool", usage: "Print the last three releases" },
+		...runFlags,
+	},
+	async run({ values, rest: services }, io) {
+		if (values.list === true) return runTask({ task: "list", services, isDryRun: true }, values, io);
+		return runTask({ task: "rollback", services, skipsDependencies: true }, values, io);
+	},
+});

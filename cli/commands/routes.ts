@@ -1,0 +1,69 @@
+import { type Command, type CommandEntry, commandGroup } from "../command.ts";
+import { routesList } from "./routes/list.ts";
+
+const commands: Readonly<Record<string, CommandEntry>> = {
+	add: {
+		summary: "Put a host outside Docker on a domain",
+		load: async () => (await import("./routes/add.ts")).routesAdd,
+	},
+	adopt: {
+		summary: "Let existing DNS records follow the machines",
+		load: async () => (await import("./routes/adopt.ts")).routesAdopt,
+	},
+	ban: {
+		summary: "Keep an address or a network out",
+		load: async () => (await import("./routes/ban.ts")).routesBan,
+	},
+	bans: {
+		summary: "List the banned addresses and networks",
+		load: async () => (await import("./routes/ban.ts")).routesBans,
+	},
+	ca: {
+		summary: "Print the certificate of the local CA for .localhost, .test and .internal",
+		load: async () => (await import("./routes/ca.ts")).routesCa,
+	},
+	import: {
+		summary: "Import the files of Traefik",
+		load: async () => (await import("./routes/import/command.ts")).routesImport,
+	},
+	log: {
+		summary: "Print failed requests with their causes",
+		load: async () => (await import("./routes/log.ts")).routesLog,
+	},
+	move: {
+		summary: "Move the internal name of a database to another instance",
+		load: async () => (await import("./routes/move.ts")).routesMove,
+	},
+	options: {
+		summary: "List, write or delete option sets",
+		load: async () => (await import("./routes/options.ts")).routesOptions,
+	},
+	release: {
+		summary: "End the reservation of a host",
+		load: async () => (await import("./routes/reserve.ts")).routesRelease,
+	},
+	remove: {
+		summary: "Remove an added route, or one whose containers are gone",
+		load: async () => (await import("./routes/add.ts")).routesRemove,
+	},
+	renew: {
+		summary: "Order a new certificate for a host",
+		load: async () => (await import("./routes/renew.ts")).routesRenew,
+	},
+	reserve: {
+		summary: "Limit a host to some services",
+		load: async () => (await import("./routes/reserve.ts")).routesReserve,
+	},
+	unban: {
+		summary: "End a ban",
+		load: async () => (await import("./routes/ban.ts")).routesUnban,
+	},
+};
+const group = commandGroup("", commands);
+
+/** Without one of its subcommands, it lists or explains routes. */
+export const routes: Command = {
+	...routesList,
+	commands,
+	run: (args, io, path) => (Object.hasOwn(commands, args[0] ?? "") ? group : routesList).run(args, io, path),
+};

@@ -1,0 +1,133 @@
+import { type Client, HttpStatusError, isHttpStatus } from "../../../client/index.ts";
+import { formatDuration } from "../../../lib/duration.ts";
+import { DiscoError } from "../../../lib/errors.ts";
+import { bannedNetwork, networkOf, networksOverlap } from "../../../lib/routes/index.ts";
+import { decodeText } from "../../../lib/text/index.ts";
+import { type CommandIo, requireArguments, simpleCommand } from "../../command.ts";
+import { clientFlags, serverFlags, withClient } from "../../input/client-flags.ts";
+import { columns, oneLine } from "../../output/columns.ts";
+import { formatFlags, jsonText, wantsJson } from "../../output/format.ts";
+import { addBans, readBans, removeBans } from "./ban-store.ts";
+
+const forMsMax = 3_653 * 24 * 3_600_000;
+const flags = { datacenter: serverFlags.datacenter, ...clientFlags };
+
+export const routesBan = simpleCommand({
+	usage: "[options] NETWORK...",
+	about: `Refuse an address or a network at all balancers, without a reload. Its requests get 403. "-" reads networks from standard input, one on
+each line. A trusted proxy and a network that is wider than /8 cannot be banned.`,
+	examples: [
+		"disco routes ban 198.51.100.7 -for 1h",
+		"disco routes ban 2001:db8:5::/48",
+		"disco routes ban - < networks.txt",
+	],
+	flags: {
+		for: { kind: "duration", usage: "End the ban after this time, such as 30m or 24h (default: never)" },
+		...flags,
+	},
+	async run({ values, rest }, io) {
+		const { for: forMs = Number.POSITIVE_INFINITY } = values;
+		if (values.for !== undefined && (forMs <= 0 || forMs > forMsMax))
+			throw new DiscoError(
+				"FLAG_VALUE_INVALID",
+				"option -for must be positive and at most ten years; omit it for a permanent ban",
+			);
+		const networks = await givenNetworks(rest, io);
+		await withClient(values, io, async (client) => {
+			for (const warning of await checkWithBalancers(client, networks)) io.stderr(`Warning: ${oneLine(warning)}\n`);
+			await addBans(client, networks, Date.now() + forMs);
+		});
+		io.stdout(`Banned ${named(networks)}${Number.isFinite(forMs) ? ` for ${formatDuration(forMs)}` : ""}\n`);
+		return 0;
+	},
+});
+
+export const routesUnban = simpleCommand({
+	usage: "[options] NETWORK...",
+	about: 'End the ban of an address or a network. "-" reads networks from standard input.',
+	examples: ["disco routes unban 198.51.100.7"],
+	flags,
+	async run({ values, rest }, io) {
+		const networks = new Set(await givenNetworks(rest, io));
+		const before = await withClient(values, io, async (client) => {
+			const stored = await readBans(client);
+			await removeBans(client, networks, stored);
+			return [...stored.values()].flatMap((bans) => [...bans.keys()]);
+		});
+		const removed = before.filter((network) => networks.has(network));
+		const [only] = networks.size === 1 ? [...networks].map(networkOf) : [];
+		const other = only && before.find((network) => !networks.has(network) && networksOverlap(only, networkOf(network)));
+		const remark = other === undefined ? "" : `; ${other} overlaps it and is still banned`;
+		if (removed.length === 0) throw new DiscoError("NOT_BANNED", `no ban exists for ${named([...networks])}${remark}`);
+		io.stdout(`Ended the ban of ${named(removed)}${remark}\n`);
+		return 0;
+	},
+});
+
+export const routesBans = simpleCommand({
+	usage: "[options]",
+	about: "List the banned addresses and networks.",
+	examples: ["disco routes bans"],
+	flags: { ...formatFlags, json: { kind: "bool", usage: "Print JSON, like -format=json" }, ...flags },
+	async run({ values, rest }, io) {
+		requireArguments(rest, 0, 0, "no arguments");
+		const json = wantsJson(values.format) || values.json;
+		const bans = [...(await withClient(values, io, readBans)).values()]
+			.flatMap((own) => [...own])
+			.sort(([a], [b]) => (a < b ? -1 : 1))
+			.map(([Network, endMs]) => ({ Network, Ends: Number.isFinite(endMs) ? new Date(endMs).toISOString() : null }));
+		if (json) io.stdout(jsonText(bans));
+		else if (bans.length === 0) io.stdout("No client is banned.\n");
+		else
+			io.stdout(
+				columns([
+					["NETWORK", "ENDS"],
+					...bans.map(({ Network, Ends }) => [Network, Ends?.replace(/\.\d+/, "") ?? "never"]),
+				]),
+			);
+		return 0;
+	},
+});
+
+const named = (networks: readonly string[]) =>
+	networks.length === 1 ? networks.join() : `${networks.length} networks`;
+
+/** Published lists have comments after `#` or `;`. Error: `NETWORK_INVALID`. */
+async function givenNetworks(words: readonly string[], io: CommandIo): Promise<readonly string[]> {
+	requireArguments(words, 1, Number.POSITIVE_INFINITY, "at least one NETWORK");
+	const input = words.includes("-") ? decodeText(await io.stdin(), "standard input") : "";
+	const all = [...words.filter((word) => word !== "-"), ...(input.replaceAll(/[#;].*/g, "").match(/\S+/g) ?? [])];
+	if (all.length === 0)
+		throw new DiscoError("NETWORK_INVALID", 'standard input has no network; "docker exec" needs -i to pass it on');
+	return [...new Set(all.map(bannedNetwork))];
+}
+
+/** Fails with `BAN_REFUSED` if a network includes a trusted proxy. Returns warnings about balancers that could not be asked, or cannot ban. */
+async function checkWithBalancers(client: Client, networks: readonly string[]): Promise<readonly string[]> {
+	const unchecked = "so trusted proxies were not checked";
+	const log = await client.consumers.requests({ limit: 0 }).catch((error: unknown) => {
+		// Bans also work with Consul, which cannot ask balancers.
+		if (isHttpStatus(error, 404) || (error instanceof HttpStatusError && error.message.includes("older disco")))
+			return undefined;
+		throw error;
+	});
+	if (log === undefined || log.Balancers.length === 0) return [`no balancer has responded, ${unchecked}`];
+	const parsed = networks.map(networkOf);
+	for (const proxy of new Set(log.Balancers.flatMap(({ TrustedProxies }) => TrustedProxies))) {
+		const trusted = networkOf(proxy);
+		const network = networks[parsed.findIndex((each) => networksOverlap(each, trusted))];
+		if (network !== undefined)
+			throw new DiscoError(
+				"BAN_REFUSED",
+				`cannot ban ${network}, because it overlaps the trusted proxy ${proxy}; ban the client that "disco routes log" shows`,
+			);
+	}
+	return [
+		...log.Silent.map(
+			(node) => `the balancer on ${node} did not respond, ${unchecked} there; versions up to 0.3.0 ignore bans`,
+		),
+		...log.Balancers.filter(({ Bans }) => !Bans).map(
+			({ Node }) => `the balancer on ${Node} ignores bans, because it runs nginx or an older template`,
+		),
+	];
+}

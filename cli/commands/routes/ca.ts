@@ -1,0 +1,24 @@
+import { DiscoError } from "../../../lib/errors.ts";
+import { routeKeys } from "../../../lib/routes/index.ts";
+import { requireArguments, simpleCommand } from "../../command.ts";
+import { clientFlags, serverFlags, withClient } from "../../input/client-flags.ts";
+
+export const routesCa = simpleCommand({
+	usage: "[options]",
+	about:
+		"Print the certificate of the local CA for names that end in .localhost, .test or .internal. It is valid for no other names.",
+	examples: ["disco routes ca > disco-ca.pem"],
+	flags: { datacenter: serverFlags.datacenter, ...clientFlags },
+	async run({ values, rest }, io) {
+		requireArguments(rest, 0, 0, "options only");
+		const { value } = await withClient(values, io, ({ kv }) => kv.raw(routeKeys.localAuthority));
+		if (value === undefined) {
+			throw new DiscoError(
+				"NO_AUTHORITY",
+				"the local CA does not exist yet; a balancer creates it for the first route with such a name",
+			);
+		}
+		io.stdout(`${value.toString().trimEnd()}\n`);
+		return 0;
+	},
+});

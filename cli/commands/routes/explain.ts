@@ -1,0 +1,146 @@
+import type { RouteInstanceReport, RouteTraffic } from "../../../lib/api/index.ts";
+import { DiscoError } from "../../../lib/errors.ts";
+import { shortInstanceName } from "../../../lib/instance-name.ts";
+import {
+	certificateText,
+	type MergedRoute,
+	parseRouteAddress,
+	type RouteAddress,
+	waysOf,
+	wildcardOf,
+} from "../../../lib/routes/index.ts";
+import { showInvisible } from "../../../lib/text/index.ts";
+import { lookupPath, matchRoute, routeKey } from "../../../template/balancer/index.ts";
+import { columns } from "../../output/columns.ts";
+
+/** The route that answers a URL, and why the others of its host do not. */
+export interface RouteMatch {
+	readonly URL: string;
+	readonly Route: MergedRoute | null;
+	/** Whether the request is first redirected to HTTPS. */
+	readonly Redirected: boolean;
+	readonly Others: readonly { readonly Address: string; readonly Service: string; readonly Reason: string }[];
+}
+
+/** HTTP is redirected to HTTPS, and a client of HTTPS may be forwarded by its server name. */
+const reachedSchemes = { http: ["http", "https"], https: ["https", "tls"], tls: ["tls"], tcp: ["tcp"] } as const;
+
+interface Candidate {
+	readonly route: MergedRoute;
+	readonly address: RouteAddress;
+}
+
+/** Applies the balancers' rules to a URL. Without a scheme it means HTTPS, or HTTP if only that has a route. Error: `ROUTE_INVALID`. */
+export function matchRoutes(url: string, routes: readonly MergedRoute[]): RouteMatch {
+	const asked = askedAddress(url);
+	const schemes: readonly RouteAddress["scheme"][] = url.includes("://")
+		? reachedSchemes[asked.scheme]
+		: ["https", "http", "tls"];
+	const ofHost = routes.flatMap((route): Candidate[] => {
+		const address = addressOf(route);
+		const isOfHost = address?.port === asked.port && [asked.host, wildcardOf(asked.host)].includes(address.host);
+		return isOfHost ? [{ route, address }] : [];
+	});
+
+	// Several projects may have one address, and the first one is shown.
+	const served = ofHost.filter(({ route }) => route.State !== "refused").reverse();
+	const winner = matchRoute(new Map(served.map((one) => [routeKey(one.address), one])), asked, schemes);
+
+	const obstacle = ({ route, address }: Candidate) => {
+		if (route.State === "refused") return route.Problems[0] ?? "it was refused";
+		if (!`${asked.path}/`.startsWith(`${address.path}/`)) return "its path does not match";
+		if (route.WholePath !== undefined && route.WholePath !== (asked.path || "/"))
+			return "it serves only its exact path";
+		return schemes.includes(address.scheme) ? undefined : `it serves only ${address.scheme}://`;
+	};
+	const loss = ({ address }: Candidate) =>
+		address.host !== winner?.address.host
+			? "an exact host beats a wildcard"
+			: address.path !== (winner.route.WholePath ?? winner.address.path)
+				? "a longer path wins"
+				: address.scheme === winner.address.scheme
+					? "it has other callers"
+					: "it has another scheme";
+	return {
+		URL: url,
+		Route: winner?.route ?? null,
+		Redirected: asked.scheme === "http" && winner?.address.scheme === "https",
+		Others: ofHost
+			.filter((one) => one !== winner)
+			.map((one) => ({ Address: one.route.Address, Service: one.route.Service, Reason: obstacle(one) ?? loss(one) })),
+	};
+}
+
+/** Reads a URL as the balancer's lookup does. */
+function askedAddress(url: string): RouteAddress {
+	if (/^tcp:/i.test(url)) return parseRouteAddress(url);
+	const [, origin = "", path = ""] = /^((?:\w+:\/\/)?[^/?#]*)([^?#]*)/s.exec(url) ?? [];
+	const plain = lookupPath(path || "/");
+	if (/\/\.\.?(?:\/|$)/.test(plain))
+		throw new DiscoError("ROUTE_INVALID", 'balancers return 400 for a path with ".." or an encoded "."');
+	return { ...parseRouteAddress(origin.replace(/:\d+$/, "")), path: plain };
+}
+
+/** Returns undefined for a claim without a valid address. */
+function addressOf({ Address, WholePath }: MergedRoute): RouteAddress | undefined {
+	try {
+		return { ...parseRouteAddress(Address), ...(WholePath !== undefined && { wholePath: WholePath }) };
+	} catch (error) {
+		if (error instanceof DiscoError) return undefined;
+		throw error;
+	}
+}
+
+export function explanationText({ URL: url, Route: route, Redirected, Others }: RouteMatch, nowMs: number): string {
+	const section = (title: string, rows: readonly (readonly string[])[]) =>
+		rows.length === 0 ? "" : `\n${title}\n${columns(rows.map((row) => ["", ...row.map(showInvisible)]))}`;
+	const others = section(
+		"Other routes of this host:",
+		Others.map(({ Address, Service, Reason }) => [Address, Service, Reason]),
+	);
+	if (route === null) return `No route matches ${showInvisible(url)}.\n${others}`;
+	const certificate = certificateText(route, nowMs);
+	const how = Redirected ? "is redirected to HTTPS, and then goes" : "goes";
+	return [
+		`${showInvisible(`${url} ${how} to the service ${route.Service} by the route ${route.Address}.`)}\n`,
+		section(
+			"Problems:",
+			route.Problems.map((problem) => [problem]),
+		),
+		section(
+			"Warnings:",
+			(route.Warnings ?? []).map((warning) => [warning]),
+		),
+		section(
+			"Options:",
+			route.Options.map((option) => [option]),
+		),
+		section("Certificate:", certificate === "" ? [] : [[certificate, route.Certificate?.Source ?? ""]]),
+		section(
+			"Balancers:",
+			route.Balancers.map(({ Host, State, Traffic }) => [Host, State, trafficText(Traffic)]),
+		),
+		section(
+			"Instances:",
+			route.Instances.map((one) => [shortInstanceName(one), one.Address, stateText(one), trafficText(one.Traffic)]),
+		),
+		section(
+			"Request paths:",
+			route.Instances.flatMap((one) => waysOf(one).map((way) => [shortInstanceName(one), way])),
+		),
+		others,
+	].join("");
+}
+
+function stateText({ State, Reachable, Ejected }: RouteInstanceReport): string {
+	if (Ejected) return "ejected";
+	return Reachable === undefined ? State : `${State}, ${Reachable ? "reachable" : "not reachable"}`;
+}
+
+function trafficText({ Requests, Errors, RequestsPerSecond, ClientErrors, MeanMs, Open }: RouteTraffic): string {
+	const parts = [`${Requests} requests (${RequestsPerSecond}/s)`, `${Errors} errors`];
+	if (ClientErrors) parts.push(`${ClientErrors} with 4xx`);
+	if (MeanMs !== undefined) parts.push(`mean ${MeanMs} ms`);
+	if (Open) parts.push(`${Open} open`);
+	return parts.join(", ");
+}

@@ -1,0 +1,31 @@
+import type { Client } from "../../../client/index.ts";
+import { nodeClock, nodeRandom } from "../../../lib/node/index.ts";
+import { readTraefikStore, storeImport, timeText } from "../../../template/balancer/index.ts";
+import type { CommandIo } from "../../command.ts";
+import { usualKeyFiles } from "./key-files.ts";
+
+interface Context {
+	readonly client: Client;
+	readonly io: CommandIo;
+	readonly dry: boolean;
+	/** The option `-key-file`. */
+	readonly keyFile: string | undefined;
+}
+
+/**
+ * Takes over all usable certificates of Traefik's `acme.json`, or none, and returns lines for the user. Errors: `IMPORT_INVALID`, and those of
+ * `storeImport`.
+ */
+export async function importAcme(
+	document: unknown,
+	{ client, io, dry, keyFile }: Context,
+): Promise<{ imported: readonly string[]; leftOut: readonly string[] }> {
+	const { certificates, leftOut } = readTraefikStore(document, nodeClock.nowMs());
+	const keyFiles = keyFile === undefined ? usualKeyFiles(io.env) : [keyFile];
+	if (certificates.length > 0)
+		await storeImport(certificates, { client, clock: nodeClock, random: nodeRandom, keyFiles, dry });
+	const imported = certificates.map(
+		({ names, notAfterMs }) => `certificate for ${names.join(", ")}, valid until ${timeText(notAfterMs)}`,
+	);
+	return { imported, leftOut };
+}

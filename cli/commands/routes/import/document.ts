@@ -1,0 +1,78 @@
+import { parse as parseToml, TomlError } from "smol-toml";
+import { jsonMistake } from "../../../../lib/json/index.ts";
+import { decodeText } from "../../../../lib/text/index.ts";
+import { plainYaml, readYamlDocuments } from "../../../../lib/yaml/index.ts";
+import { ruleFunctions } from "../../../../registrator/labels/traefik-default-rule.ts";
+import { sprigDictFunctions } from "../../../../template/functions/sprig/dicts.ts";
+import { sprigListFunctions } from "../../../../template/functions/sprig/lists.ts";
+import { sprigMathFunctions } from "../../../../template/functions/sprig/math.ts";
+import { stringFunctions } from "../../../../template/functions/sprig/strings.ts";
+import { goFunc, parse } from "../../../../template/gotmpl/index.ts";
+import type { CommandIo } from "../../../command.ts";
+import { invalid } from "./tree.ts";
+
+export interface InputFile {
+	readonly name: string;
+	readonly bytes: Uint8Array;
+	/** Set if the user named only its folder, which may have files of other programs. */
+	readonly isInFolder?: boolean;
+}
+
+export interface Variables {
+	readonly values: CommandIo["env"];
+	/** Whether these include those of Traefik, so that a missing one was empty there, too. */
+	readonly isComplete: boolean;
+}
+
+/** Traefik executes only dynamic files as templates. These keys begin a static file or a Compose file. */
+const plainFile = /^(?:["']?(?:entrypoints|providers|services)["']?\s*:|[ \t]*\[(?:entrypoints|providers)\b)/im;
+
+/** Returns whether a file begins like the output of `docker inspect`. */
+export function isInspection({ name, bytes }: InputFile): boolean {
+	return /^\s*\[\s*[{\]]/.test(decodeText(bytes, name));
+}
+
+/** Parses YAML, JSON or TOML. Errors name the file and the line. */
+export function parseDocument(file: InputFile, variables: Variables): unknown {
+	const { name } = file;
+	const written = decodeText(file.bytes, name);
+	const isTemplate = written.includes("{{") && !plainFile.test(written) && !isInspection(file);
+	const text = isTemplate ? executed(written, name, variables) : written;
+	if (/^\s*\[?\s*\{\s*"/.test(text) && jsonMistake(text) === undefined) return JSON.parse(text);
+	const pasted = text.split("\n").findIndex((line) => /^[^#"']*\u00a0/.test(line));
+	if (pasted >= 0) throw invalid(`${name}, line ${pasted + 1}: it has a no-break space; replace that by a normal one`);
+	const firstLine = /^[ \t]*[^#\s].*/m.exec(text)?.[0] ?? "";
+	if (/^\s*(?:\[+\s*["\w]|[\w."-]+\s*=)/.test(firstLine) || /\.toml$/i.test(name)) return fromToml(text, name);
+	const documents = readYamlDocuments(text, { name, scalars: "source" }).filter((each) => each !== null);
+	if (documents.length > 1 && !file.isInFolder)
+		throw invalid(`${name} has several documents, and Traefik reads only the first; give each one as a file`);
+	return plainYaml(documents[0] ?? null);
+}
+
+function fromToml(text: string, name: string): unknown {
+	try {
+		return parseToml(text, { maxDepth: 100, integersAsBigInt: "asNeeded" });
+	} catch (error) {
+		if (!(error instanceof TomlError)) throw error;
+		// The further lines quote the file, which may have secrets.
+		throw invalid(`${name}, line ${error.line}: ${error.message.split("\n")[0]}`);
+	}
+}
+
+function executed(written: string, name: string, { values, isComplete }: Variables): string {
+	const missing = new Set<string>();
+	const env = goFunc("func(string) string", (variable: string) => {
+		if (values[variable] === undefined && !isComplete) missing.add(variable);
+		return values[variable] ?? "";
+	});
+	// Traefik replaces sprig's split by Go's, and adds normalize.
+	const split = goFunc("func(string, string) []string", (text: string, separator: string) => text.split(separator));
+	const { normalize } = ruleFunctions;
+	const sprig = { ...stringFunctions, ...sprigListFunctions, ...sprigDictFunctions, ...sprigMathFunctions };
+	const functions = new Map(Object.entries({ ...sprig, env, split, normalize }));
+	const text = parse({ name, text: written, functions }).execute({ functions, data: false });
+	if (missing.size === 0) return text;
+	throw invalid(
+		`${name} is a template that reads ${[...missing].join(", ")}; set each variable as Traefik had it, even if it was empty, or add the output of "docker inspect" for Traefik's container`,
+	);
+}

@@ -1,0 +1,40 @@
+import { readdir, stat } from "node:fs/promises";
+import { join } from "node:path";
+import { DiscoError } from "../../../../lib/errors.ts";
+import type { CommandIo } from "../../../command.ts";
+import { dataArgument } from "../../../input/data-argument.ts";
+import { fileReason } from "../../../output/file-reason.ts";
+import type { InputFile } from "./document.ts";
+import { invalid } from "./tree.ts";
+
+const limit = { maxBytes: 16 * 1024 * 1024 };
+const filesMax = 1_000;
+
+export const readFile = (path: string, io: CommandIo) => dataArgument(`@${path}`, io, limit);
+
+/** Reads the files and folders of the command line, and standard input for `-`. */
+export async function readInputs(paths: readonly string[], io: CommandIo): Promise<readonly InputFile[]> {
+	const files: InputFile[] = [];
+	for (const path of new Set(paths)) {
+		if (path === "-") {
+			files.push({ name: "standard input", bytes: await io.stdin(limit.maxBytes) });
+			continue;
+		}
+		const names = await namesAt(path).catch((error: unknown) => {
+			throw new DiscoError("FILE_UNREADABLE", `${path} cannot be read: ${fileReason(error)}`, { cause: error });
+		});
+		if (names.length === 0) throw invalid(`${path} has no file *.yml, *.yaml, *.toml or acme*.json`);
+		if (files.length + names.length > filesMax) throw invalid(`${path}: an import reads at most ${filesMax} files`);
+		for (const name of names) files.push({ name, bytes: await readFile(name, io), isInFolder: name !== path });
+	}
+	return files;
+}
+
+async function namesAt(path: string): Promise<readonly string[]> {
+	if (!(await stat(path)).isDirectory()) return [path];
+	const isWanted = (name: string) => /\.(?:ya?ml|toml)$|acme[^/]*\.json$/i.test(name) && !/(?:^|\/)\._/.test(name);
+	return (await readdir(path, { recursive: true }))
+		.filter(isWanted)
+		.sort()
+		.map((name) => join(path, name));
+}

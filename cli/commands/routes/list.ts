@@ -1,0 +1,135 @@
+import { existsSync, readFileSync, statSync } from "node:fs";
+import { type Client, isHttpStatus } from "../../../client/index.ts";
+import { balancerCodes, type Problem } from "../../../lib/api/index.ts";
+import { balancersOf, certificateText, type MergedRoute, mergeRoutes } from "../../../lib/routes/index.ts";
+import { edgeBalancerFolder, type LocalRoutes, localRoutesFile } from "../../../lib/routes/local-routes.ts";
+import { showInvisible } from "../../../lib/text/index.ts";
+import { type CommandIo, requireArguments, simpleCommand } from "../../command.ts";
+import { clientFlags, serverFlags, withClient } from "../../input/client-flags.ts";
+import { fittedColumns, oneLine } from "../../output/columns.ts";
+import { formatFlags, jsonText, wantsJson } from "../../output/format.ts";
+import { readVerdict } from "../status/read-verdict.ts";
+import { explanationText, matchRoutes, type RouteMatch } from "./explain.ts";
+
+const problemsCode = 2;
+const localRoutesAgeMsMax = 10_000;
+
+export const routesList = simpleCommand({
+	usage: "[options] [URL]",
+	about: `Print the routes of all balancers with their certificates, problems and warnings, or explain which route matches a URL. Exits with 2
+if there is a problem. The subcommands add and remove serve hosts outside Docker, options defines option sets, import reads
+the files of Traefik, reserve and release decide who may use a host, and ca prints the CA for local names. log shows why requests
+failed, and ban, unban and bans keep clients out. move gives the internal name of a database to another instance.`,
+	examples: [
+		"disco routes",
+		"disco routes https://shop.example.com/cart",
+		"disco routes add nas.example.com https://192.168.1.20:5001",
+		"disco routes log shop.example.com",
+		"disco routes options set home allow=lan",
+		"disco routes reserve shop.example.com shop",
+		"disco routes ca > disco-ca.pem",
+	],
+	flags: { ...formatFlags, datacenter: serverFlags.datacenter, ...clientFlags },
+	async run({ values, rest }, io) {
+		requireArguments(rest, 0, 1, "at most one URL");
+		const json = wantsJson(values.format);
+		const { routes, problems, balancers } = await withClient(values, io, readRoutes).catch(localRoutes);
+		for (const problem of problems) io.stderr(problem);
+		for (const { Host, RoutesLeftOut = 0 } of balancers) {
+			if (RoutesLeftOut > 0)
+				io.stderr(
+					`The balancer on ${oneLine(Host)} has ${RoutesLeftOut} more routes; "disco-template status" lists all.\n`,
+				);
+		}
+		if (balancers.length === 0 && problems.length === 0)
+			io.stderr('No balancer reports, or the token may not read its agent. "disco-template balancer" starts one.\n');
+		const isFine = balancers.length > 0 && problems.length === 0;
+		const [url] = rest;
+		if (url !== undefined) {
+			const match = await checked(matchRoutes(url, routes), io);
+			if (json) io.stdout(jsonText(match));
+			// The route may exist although no balancer reports it.
+			else if (match.Route === null && !isFine) io.stdout(`It is unknown which route serves ${oneLine(url)}.\n`);
+			else io.stdout(explanationText(match, Date.now()));
+			return isFine && match.Route?.State === "ok" ? 0 : problemsCode;
+		}
+		if (json) io.stdout(jsonText(routes));
+		else if (routes.length > 0) io.stdout(table(routes, io) + warningsText(routes));
+		else if (isFine) io.stdout("No routes yet. Add one: docker run -d -e SERVICE_80_ROUTE=shop.example.com IMAGE\n");
+		return isFine && routes.every(({ State }) => State === "ok") ? 0 : problemsCode;
+	},
+});
+
+async function checked(match: RouteMatch, { env }: CommandIo): Promise<RouteMatch> {
+	if (match.Route?.Project === undefined) return match;
+	const { withFirewallCheck } = await import("./firewall-check.ts");
+	return { ...match, Route: await withFirewallCheck(match.Route, env) };
+}
+
+interface RoutesState {
+	readonly routes: readonly MergedRoute[];
+	readonly balancers: readonly { readonly Host: string; readonly RoutesLeftOut?: number }[];
+	/** The reasons why routes may not work or may be missing, as lines. */
+	readonly problems: readonly string[];
+}
+
+async function readRoutes(client: Client): Promise<RoutesState> {
+	try {
+		const {
+			Routes: routes = [],
+			Balancers: balancers = [],
+			Problems: all,
+		} = await readVerdict(client, { routes: true });
+		// Without a leader, only the balancers of the queried agent are known. An empty list may also be due to the token.
+		const codes = [...balancerCodes, "no-leader", ...(routes.length === 0 ? ["token-limited"] : [])];
+		return { routes, balancers, problems: all.filter(({ Code }) => codes.includes(Code)).map(problemLines) };
+	} catch (error) {
+		if (!isHttpStatus(error, 404)) throw error;
+	}
+	// Agents up to 0.3.0 have no verdict.
+	const balancers = balancersOf(await client.consumers.tools());
+	const problems = balancers
+		.filter(({ Ready }) => !Ready)
+		.map(({ Host, Summary }) => problemLines({ Text: `the balancer on ${Host} is not ready: ${Summary}` }));
+	return { routes: mergeRoutes(balancers), balancers, problems };
+}
+
+/** Returns what the balancer of this disco-edge reports while it has no majority. Otherwise, throws the agent's error. */
+function localRoutes(error: unknown): RoutesState {
+	const path = `${edgeBalancerFolder}/${localRoutesFile}`;
+	if (!existsSync(path) || Date.now() - statSync(path).mtimeMs > localRoutesAgeMsMax) throw error;
+	const own = JSON.parse(readFileSync(path, "utf8")) as LocalRoutes;
+	return { routes: mergeRoutes([own]), balancers: [own], problems: own.Causes.map(problemLines) };
+}
+
+function problemLines({ Text: text, Advice: advice = "" }: Pick<Problem, "Text" | "Advice">): string {
+	const steps = advice === "" ? [] : advice.split("\n").map((line) => `    ${oneLine(line)}\n`);
+	return `${oneLine(`${text.charAt(0).toUpperCase()}${text.slice(1)}`)}\n${steps.join("")}`;
+}
+
+/** Returns a line for each warning. They are below the table, because they are long and change no state. */
+function warningsText(routes: readonly MergedRoute[]): string {
+	const lines = routes.flatMap(({ Address, Service, Warnings = [] }) =>
+		Warnings.map((warning) => `Warning: ${oneLine(`${Address || Service}: ${warning}`)}\n`),
+	);
+	return lines.length === 0 ? "" : `\n${lines.join("")}`;
+}
+
+function table(routes: readonly MergedRoute[], { columns: width }: CommandIo): string {
+	const nowMs = Date.now();
+	const rows = routes.map((route) => {
+		const [problem = "", ...more] = route.Problems;
+		return [
+			route.Address || "(no address)",
+			route.Service,
+			route.State === "refused" ? "refused" : `${route.Ready}/${route.Total}`,
+			certificateText(route, nowMs) || "-",
+			String(route.Traffic.RequestsPerSecond),
+			String(route.Traffic.ErrorsPerSecond),
+			route.Traffic.MeanMs === undefined ? "-" : `${route.Traffic.MeanMs} ms`,
+			more.length === 0 ? problem : `${problem} (and ${more.length} more)`,
+		].map(showInvisible);
+	});
+	const titles = ["ROUTE", "SERVICE", "INSTANCES", "CERTIFICATE", "REQ/S", "ERR/S", "MEAN", "PROBLEM"];
+	return fittedColumns([titles, ...rows], { width, expendable: ["MEAN", "ERR/S", "REQ/S"] });
+}

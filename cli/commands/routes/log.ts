@@ -1,0 +1,120 @@
+import { type Client, isClientError, isHttpStatus } from "../../../client/index.ts";
+import { type LoggedRequest, loggedRequestsMax, type RequestLog } from "../../../lib/api/index.ts";
+import { pause } from "../../../lib/env/index.ts";
+import { DiscoError } from "../../../lib/errors.ts";
+import { nodeClock } from "../../../lib/node/index.ts";
+import { parseRouteAddress } from "../../../lib/routes/index.ts";
+import { logNotices } from "../../../lib/routes/log-notices.ts";
+import { type CommandIo, requireArguments, simpleCommand } from "../../command.ts";
+import { clientFlags, serverFlags, withClient } from "../../input/client-flags.ts";
+import { oneLine } from "../../output/columns.ts";
+import { untilSignals } from "../../signals.ts";
+
+const pollMs = 300;
+/** Number of earlier failures of each balancer that `-follow` begins with. */
+const earlierMax = 10;
+/** A longer cell does not widen its column. */
+const widthMax = 48;
+
+type Print = (requests: readonly LoggedRequest[]) => void;
+
+export const routesLog = simpleCommand({
+	usage: "[options] [HOST[/PATH]]",
+	about: `Print the failed and refused requests of all balancers with their causes. Each balancer keeps its last ${loggedRequestsMax}, without query strings.`,
+	examples: ["disco routes log", "disco routes log shop.example.com/pay", "disco routes log -follow shop.example.com"],
+	flags: {
+		follow: { kind: "bool", aliases: ["f"], usage: "Keep running, and print all requests, including successful ones" },
+		json: { kind: "bool", usage: "Print each request as one line of JSON" },
+		datacenter: serverFlags.datacenter,
+		...clientFlags,
+	},
+	async run({ values, rest }, io) {
+		requireArguments(rest, 0, 1, "at most one HOST");
+		// A URL that was copied from a browser may have a port and a query string.
+		const address = (rest[0] ?? "").replace(/[?#].*/s, "").replace(/^((?:https?:\/\/)?[^/:]+):\d+/, "$1");
+		const showsHost = address === "" || parseRouteAddress(address).host.startsWith("*");
+		const print: Print = values.json
+			? (requests) => io.stdout(requests.map((each) => `${JSON.stringify(each)}\n`).join(""))
+			: tablePrinter(io, showsHost);
+		return withClient(values, io, async (client) => {
+			const first = await client.consumers
+				.requests({ address, ...(values.follow && { follow: true, limit: earlierMax }) })
+				.catch(explainUnknown);
+			for (const notice of logNotices(first)) io.stderr(`${oneLine(notice)}\n`);
+			print(first.Requests);
+			if (values.follow) await follow(client, { address, first, print }, io);
+			else if (first.Requests.length === 0 && !values.json && logNotices(first).length === 0)
+				io.stdout("No failed or refused requests.\n");
+			return 0;
+		});
+	},
+});
+
+function explainUnknown(error: unknown): never {
+	if (!isHttpStatus(error, 404)) throw error;
+	throw new DiscoError("REQUEST_LOG_UNKNOWN", "the agent is Consul or an older disco, which has no request log", {
+		cause: error,
+	});
+}
+
+/** Prints new requests until the command is interrupted. It continues while the agent or the leader is away. */
+async function follow(
+	client: Client,
+	start: { address: string; first: RequestLog; print: Print },
+	io: CommandIo,
+): Promise<void> {
+	const { address, first, print } = start;
+	const { signal, release } = untilSignals();
+	let [after, shown] = [first.Cursor, logNotices(first)];
+	const notify = (notices: readonly string[]) => {
+		for (const notice of notices) if (!shown.includes(notice)) io.stderr(`${oneLine(notice)}\n`);
+		shown = notices;
+	};
+	io.stderr("Following all requests. Press Ctrl-C to stop.\n");
+	try {
+		while (!signal.aborted) {
+			const log = await client.consumers.requests({ address, after, follow: true, signal }).catch((error: unknown) => {
+				if (!isClientError(error) || isHttpStatus(error, 403)) throw error;
+				if (!signal.aborted) notify([`Failed to read the log: ${error.message}; trying again.`]);
+			});
+			if (log !== undefined) {
+				notify(logNotices(log));
+				print(log.Requests);
+				after = log.Cursor;
+			}
+			await pause(pollMs, nodeClock, signal);
+		}
+	} finally {
+		release();
+	}
+}
+
+/** Returns a function that continues one table. Its columns only grow, so that later rows line up with earlier ones. */
+function tablePrinter(io: CommandIo, showsHost: boolean): Print {
+	const titles = [["TIME", "CLIENT", "REQUEST", "STATUS", "TIME", "INSTANCE", "CAUSE"]];
+	const widths: number[] = [];
+	return (requests) => {
+		if (requests.length === 0) return;
+		const rows = [...titles.splice(0), ...requests.map((request) => cellsOf(request, showsHost).map(oneLine))];
+		for (const row of rows)
+			for (const [at, cell] of row.entries()) widths[at] = Math.max(widths[at] ?? 0, Math.min(cell.length, widthMax));
+		const lines = rows.map((row) => row.map((cell, at) => cell.padEnd(widths[at] ?? 0)).join("  "));
+		io.stdout(lines.map((line) => `${line.trimEnd()}\n`).join(""));
+	};
+}
+
+function cellsOf(request: LoggedRequest, showsHost: boolean): string[] {
+	const { Time, Client: client, Method, Host, Path, Status, DurationMs, Instance, Cause } = request;
+	const time = new Date(Time);
+	const day = time.toDateString() === new Date().toDateString() ? "" : time.toDateString().slice(4, 11);
+	const asked = Method === "" ? Host : `${Method} ${showsHost ? Host : ""}${Path}`;
+	return [
+		day + time.toTimeString().slice(0, 8),
+		client,
+		asked || "-",
+		String(Status || "-"),
+		`${DurationMs} ms`,
+		Instance,
+		Cause,
+	];
+}

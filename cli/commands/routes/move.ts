@@ -1,0 +1,93 @@
+import type { Client } from "../../../client/index.ts";
+import type { MergedRoute } from "../../../lib/api/index.ts";
+import { DiscoError } from "../../../lib/errors.ts";
+import { parseRouteAddress, routeAddressText } from "../../../lib/routes/index.ts";
+import { asPrimary, ownerKey, placeOf } from "../../../template/balancer/index.ts";
+import { requireArguments, simpleCommand } from "../../command.ts";
+import { clientFlags, serverFlags, withClient } from "../../input/client-flags.ts";
+import { projectFlag, routesAt } from "./owners.ts";
+
+export const routesMove = simpleCommand({
+	usage: "[options] ADDRESS INSTANCE",
+	about: `Move an internal TCP name, such as that of a database, to another running instance. INSTANCE is a container, a machine, CONTAINER@MACHINE or
+an instance's ID. Open connections stay with the previous instance, and no data is copied.`,
+	examples: ["disco routes move tcp://db.internal:5432 shop-db-1@m2"],
+	flags: { ...projectFlag, datacenter: serverFlags.datacenter, ...clientFlags },
+	async run({ values, rest }, io) {
+		requireArguments(rest, 2, 2, "an ADDRESS and an INSTANCE");
+		const [given = "", wanted = ""] = rest;
+		const address = parseRouteAddress(/^[^/]+:\d+$/.test(given) ? `tcp://${given}` : given);
+		const text = routeAddressText(address);
+		if (address.scheme !== "tcp" || address.host === "")
+			throw new DiscoError(
+				"ROUTE_INVALID",
+				`only an address such as tcp://db.internal:5432 can be moved; "disco routes reserve" gives a host to another service`,
+			);
+
+		await withClient(values, io, async (client) => {
+			const routes = await routesAt(client, address, values.project);
+			const { route, primary, title, obstacle } = choose(await readCandidates(client, routes), wanted, text);
+			if (obstacle !== undefined) throw new DiscoError("ROUTE_REFUSED", `cannot move ${text} to ${title}: ${obstacle}`);
+
+			const { Service, Project = "-" } = route;
+			const key = ownerKey(placeOf({ ...address, scope: Project }));
+			await client.kv.put(key, JSON.stringify({ Service, Address: text, Project, Primary: primary }));
+			io.stdout(`New connections to ${text} now go to ${title}. Stop the previous instance to end the open ones\n`);
+		});
+		return 0;
+	},
+});
+
+/** Returns the instances of the routes, each with the names by which a user can choose it. */
+async function readCandidates(client: Client, routes: readonly MergedRoute[]) {
+	const candidates = [];
+	for (const route of routes) {
+		const { value: entries } = await client.health.service(route.Service);
+
+		for (const {
+			Node: { Node },
+			Service: service,
+		} of entries) {
+			const { ID } = service;
+			if (!route.Instances.some((instance) => instance.Node === Node && instance.ID === ID)) continue;
+
+			const Meta = service.Meta ?? {};
+			const primary = asPrimary({ Node, ID, Meta });
+			const title = `${primary.Name}@${Node}`;
+			candidates.push({
+				route,
+				primary,
+				title,
+				names: [title, primary.Name, Node, ID],
+				obstacle: findObstacle(route, Meta),
+			});
+		}
+	}
+	return candidates;
+}
+
+/** Returns why the balancers would not keep the name with an instance that has this Meta. */
+function findObstacle({ Address, Cause, Options, Problems }: MergedRoute, meta: Readonly<Record<string, string>>) {
+	if (Cause === "reserved") return Problems[0];
+	if (Options.some((option) => /^(?:balance|failover)\b/.test(option)))
+		return "with ROUTE_BALANCE or ROUTE_FAILOVER, the name stays with no instance";
+
+	const isStandby = Object.entries(meta).some(
+		([key, value]) => value.toLowerCase().includes(Address) && meta[`${key}_weight`] === "0",
+	);
+	return isStandby ? "it has ROUTE_WEIGHT=0; remove that label first" : undefined;
+}
+
+function choose(candidates: Awaited<ReturnType<typeof readCandidates>>, wanted: string, address: string) {
+	const matching = candidates.filter(({ names }) => names.includes(wanted));
+	const [only] = matching;
+	if (only !== undefined && matching.length === 1) return only;
+
+	if (candidates.length === 0)
+		throw new DiscoError("ROUTE_UNKNOWN", `no running instance has ${address}, or the token may not read it`);
+	const choices = (only === undefined ? candidates : matching).map(({ title }) => title).join(", ");
+	throw new DiscoError(
+		"ARGUMENT_INVALID",
+		`"${wanted}" does not name exactly one instance of ${address}; choose from ${choices}`,
+	);
+}

@@ -1,0 +1,80 @@
+import { reservedWords, servicesCommand } from "../../lib/api/verdict/services-command.ts";
+import { DiscoError } from "../../lib/errors.ts";
+import {
+	type Command,
+	type CommandEntry,
+	commandGroup,
+	commandList,
+	isCompatible,
+	requireArguments,
+	simpleCommand,
+} from "../command.ts";
+import { clientFlags, serverFlags } from "../input/client-flags.ts";
+import { formatFlags, wantsJson } from "../output/format.ts";
+import { meantCommand } from "../output/meant-command.ts";
+
+const commands: Readonly<Record<string, CommandEntry>> = {
+	deregister: {
+		summary: "Deregister services",
+		load: async () => (await import("./services/deregister.ts")).servicesDeregister,
+	},
+	list: {
+		summary: "List the services of this agent with IDs and health",
+		load: async () => (await import("./services/list.ts")).servicesList,
+	},
+	register: {
+		summary: "Register services from options or files",
+		load: async () => (await import("./services/register.ts")).servicesRegister,
+	},
+};
+const group = commandGroup("List, register and deregister services.", commands);
+
+/** Makes the command without a subcommand. `args` shows whether a name follows `--`. */
+const show = (args: readonly string[]) =>
+	simpleCommand({
+		usage: "[options] [NAME]",
+		about: `List the services of the datacenter, worst first, or the instances of one service. Write -- before a NAME that is also one of these
+subcommands:
+
+${commandList(commands)}`,
+		examples: ["disco services", "disco services api", "disco services register -name api -port 8080"],
+		flags: { ...formatFlags, ...serverFlags, ...clientFlags },
+		async run({ values, rest }, io) {
+			requireArguments(rest, 0, 1, "at most one NAME");
+			const [name] = rest;
+			if (name === "") throw new DiscoError("ARGUMENT_INVALID", "the NAME is empty");
+			if (name !== undefined && reservedWords.includes(name) && !args.includes("--")) {
+				throw new DiscoError(
+					"ARGUMENT_INVALID",
+					`write the options after "disco services ${name}", or "${servicesCommand(name)}" for a service with this name`,
+				);
+			}
+			const { showServices } = await import("./services/show.ts");
+			return showServices(name, { values, json: wantsJson(values.format), io, otherwise: subcommandHint(name) });
+		},
+	});
+
+function subcommandHint(word: string | undefined): string | undefined {
+	return word === undefined || word.startsWith("-")
+		? undefined
+		: meantCommand("disco services", word, Object.keys(commands));
+}
+
+export const services: Command = {
+	...show([]),
+	commands,
+	async run(args, io, path) {
+		const [first, ...rest] = args;
+		if (first === "help" && rest.length === 0) return show([]).run(["-h"], io, path);
+		// Consul prints its subcommands and fails if none is given.
+		if (first === undefined ? isCompatible(io) : reservedWords.includes(first)) return group.run(args, io, path);
+		return show(args)
+			.run(args, io, path)
+			.catch((error: unknown) => {
+				const isUsage = error instanceof DiscoError && ["FLAG_UNKNOWN", "ARGUMENT_INVALID"].includes(error.code);
+				// A mistyped subcommand has options or arguments that do not fit the name of a service.
+				if (isUsage && subcommandHint(first) !== undefined) return group.run(args, io, path);
+				throw error;
+			});
+	},
+};

@@ -1,0 +1,62 @@
+import { isHttpStatus } from "../../../client/index.ts";
+import { DiscoError } from "../../../lib/errors.ts";
+import { simpleCommand } from "../../command.ts";
+import { clientFlags, withClient } from "../../input/client-flags.ts";
+import { existingFiles } from "../../input/late-options.ts";
+import { unknownService } from "../../output/unknown-service.ts";
+import { readDefinitions, requireFiles, tokenOptions } from "./files.ts";
+
+export const servicesDeregister = simpleCommand({
+	usage: "[options] [FILE or DIR ...]",
+	about: "Deregister a service by its ID, or the services in files, from the local agent or from that of another node.",
+	examples: [
+		"disco services deregister -id api-1",
+		"disco services deregister -id api-1 -node web-3",
+		"disco services deregister api.hcl",
+	],
+	flags: {
+		id: { kind: "string", usage: "ID of the service", placeholder: "id" },
+		node: { kind: "string", usage: "Name of the service's node (default: the agent's own)", placeholder: "name" },
+		...clientFlags,
+	},
+	literal: existingFiles,
+	async run({ values, rest }, io) {
+		if (values.id !== undefined && rest.length > 0) {
+			throw new DiscoError("ARGUMENT_INVALID", "give either -id or files, not both");
+		}
+		if (values.id === undefined && rest.length === 0) {
+			throw new DiscoError("ARGUMENT_INVALID", "nothing to remove: give -id ID, or files");
+		}
+		requireFiles(rest, "-id");
+		const inFiles = readDefinitions(rest, io);
+		const services =
+			values.id === undefined
+				? inFiles.services.map(({ registration, token }) => ({
+						id: registration.ID ?? registration.Name,
+						token,
+					}))
+				: [{ id: values.id, token: "" }];
+		return withClient(values, io, async (client) => {
+			for (const { id, token } of services) {
+				const options = tokenOptions(token);
+				if (values.node !== undefined) await client.agents.deregisterService(values.node, id, options);
+				else {
+					await client.agent.deregisterService(id, options).catch(async (error: unknown) => {
+						throw isHttpStatus(error, 404) ? await unknownService(client, id) : error;
+					});
+				}
+				io.stdout(`Removed: ${id}\n`);
+			}
+
+			for (const { id, token } of inFiles.checks) {
+				if (values.node !== undefined)
+					io.stderr(`Warning: with -node, check "${id}" is removed only together with its service\n`);
+				else if (Object.hasOwn(await client.agent.checks(tokenOptions(token)), id)) {
+					await client.agent.deregisterCheck(id, tokenOptions(token));
+					io.stdout(`Removed check: ${id}\n`);
+				}
+			}
+			return 0;
+		});
+	},
+});

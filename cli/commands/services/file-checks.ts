@@ -1,0 +1,58 @@
+import type { Client } from "../../../client/index.ts";
+import { DiscoError } from "../../../lib/errors.ts";
+import type { CommandIo } from "../../command.ts";
+import { adviceFor } from "../../output/error-advice.ts";
+import { type FileDefinitions, type FileService, tokenOptions } from "./files.ts";
+
+/** Registers the checks that stand next to the services, and removes those of an earlier version of the files. The services must be registered. */
+export async function applyFileChecks(
+	client: Client,
+	{ services, checks }: FileDefinitions,
+	io: CommandIo,
+): Promise<void> {
+	for (const { id, registration, token } of checks) {
+		await client.agent.registerCheck(registration, tokenOptions(token)).catch((error: unknown) => {
+			throw new DiscoError("SERVICE_INVALID", `failed to register check "${id}": ${adviceFor(error)}`, {
+				cause: error,
+			});
+		});
+		const scope = registration.ServiceID ? "" : " (for the whole node, because it has no service_id)";
+		io.stdout(`Registered check: ${id}${scope}\n`);
+	}
+
+	const wanted = new Set([...checks.map(({ id }) => id), ...services.flatMap(nestedCheckIds)]);
+	for (const service of services) await removeOldChecks(client, service, wanted, io);
+}
+
+/** Returns the IDs that the agent gives to the checks inside a service. */
+function nestedCheckIds({ registration }: FileService): readonly string[] {
+	const base = `service:${registration.ID || registration.Name}`;
+	const nested = registration.Checks ?? [];
+	return nested.map(({ CheckID, ID }, at) => CheckID || ID || (nested.length > 1 ? `${base}:${at + 1}` : base));
+}
+
+/** Only checks with generated IDs are removed, because another file or program may have registered the others. */
+async function removeOldChecks(
+	client: Client,
+	{ registration, token }: FileService,
+	wanted: ReadonlySet<string>,
+	io: CommandIo,
+): Promise<void> {
+	const serviceId = registration.ID || registration.Name;
+	const options = tokenOptions(token);
+
+	for (const { CheckID: id, ServiceID } of Object.values(await client.agent.checks(options))) {
+		// The agent's own checks, such as maintenance, begin with an underscore.
+		if (ServiceID !== serviceId || wanted.has(id) || id.startsWith("_")) continue;
+
+		const isGenerated = [id, id.replace(/:\d+$/, "")].includes(`service:${serviceId}`);
+		if (isGenerated) {
+			await client.agent.deregisterCheck(id, options);
+			io.stdout(`Removed check: ${id}\n`);
+		} else {
+			io.stderr(
+				`Warning: ${serviceId} keeps its check "${id}", which is not in the files; to remove it, deregister the service first\n`,
+			);
+		}
+	}
+}

@@ -1,0 +1,121 @@
+import { existsSync } from "node:fs";
+import {
+	type CheckDefinition,
+	checkFieldsOf,
+	readFragments,
+	type ServiceDefinition,
+	serviceFieldsOf,
+} from "../../../agent/config/index.ts";
+import { writtenCheck, writtenService } from "../../../agent/registration/index.ts";
+import type { AgentCheckRegistration, AgentServiceRegistration } from "../../../lib/api/index.ts";
+import { shellWord } from "../../../lib/api/verdict/shell-word.ts";
+import { DiscoError, errorMessage } from "../../../lib/errors.ts";
+import { type CommandIo, isCompatible } from "../../command.ts";
+
+/** A service from a file, with its token. */
+export interface FileService {
+	readonly registration: AgentServiceRegistration;
+	readonly token: string;
+}
+
+/** A check that a file has next to its services. Without `ServiceID`, it belongs to the node. */
+interface FileCheck {
+	readonly id: string;
+	readonly registration: AgentCheckRegistration;
+	readonly token: string;
+}
+
+export interface FileDefinitions {
+	readonly services: readonly FileService[];
+	readonly checks: readonly FileCheck[];
+}
+
+/** Returns the options of a call with a definition's own token, if it has one. */
+export function tokenOptions(token: string): { readonly token?: string } {
+	return token === "" ? {} : { token };
+}
+
+/** Fails if a word is not a file or folder. Many users give a service's name instead; `flag` is the option for that. */
+export function requireFiles(paths: readonly string[], flag: string): void {
+	for (const path of paths) {
+		if (!existsSync(path)) {
+			throw new DiscoError(
+				"FILE_UNREADABLE",
+				`no file or folder ${path} exists; for a service write ${flag} ${shellWord(path)}`,
+			);
+		}
+	}
+}
+
+const definitionKeys = ["service", "services", "check", "checks"];
+
+/**
+ * Reads the services and checks in files and directories (HCL or JSON), and warns about everything else. With DISCO_COMPAT=1, it reads only the
+ * services, like Consul. Errors: those of the configuration's reader, and `SERVICE_INVALID`.
+ */
+export function readDefinitions(paths: readonly string[], io: CommandIo): FileDefinitions {
+	const warn = (text: string) => io.stderr(`Warning: ${text}\n`);
+	const services: FileService[] = [];
+	const checks: FileCheck[] = [];
+	const emptyPaths: string[] = [];
+
+	for (const path of paths) {
+		const countBefore = services.length + checks.length;
+		for (const fragment of fragmentsOf(path, warn)) {
+			services.push(
+				...[...(fragment.service ?? []), ...(fragment.services ?? [])].map((each) => fileService(each, path)),
+			);
+			if (isCompatible(io)) continue;
+			checks.push(...[...(fragment.check ?? []), ...(fragment.checks ?? [])].map((each) => fileCheck(each, path)));
+
+			const ignored = Object.keys(fragment).filter((key) => !definitionKeys.includes(key));
+			if (ignored.length > 0)
+				warn(`${path}: ignored ${ignored.join(", ")}, because this command reads only services and checks`);
+		}
+		if (services.length + checks.length === countBefore) emptyPaths.push(path);
+	}
+
+	if (emptyPaths.length > 0) {
+		const problem = `no service is in ${emptyPaths.join(", ")}`;
+		if (emptyPaths.length === paths.length && !isCompatible(io))
+			throw new DiscoError("SERVICE_INVALID", `${problem}; write service { name = "web", port = 80 }`);
+		warn(problem);
+	}
+	return { services, checks };
+}
+
+function fileService(definition: ServiceDefinition, path: string): FileService {
+	const { name = "", token = "" } = definition;
+	if (name === "") throw new DiscoError("SERVICE_INVALID", `${path}: a service has no name; set name`);
+	return { registration: { ...fieldsOf(definition, `${path}: service "${name}"`), Name: name }, token };
+}
+
+function fileCheck(definition: CheckDefinition, path: string): FileCheck {
+	const fields = checkFieldsOf(definition);
+	const id = fields.ID || fields.CheckID || fields.Name;
+	if (!id) throw new DiscoError("SERVICE_INVALID", `${path}: a check has no name; set name`);
+
+	const registration = { ...writtenCheck(fields), Name: fields.Name || id } as AgentCheckRegistration;
+	return { id, registration, token: fields.Token ?? "" };
+}
+
+function fieldsOf(definition: ServiceDefinition, where: string): Readonly<Record<string, unknown>> {
+	try {
+		return writtenService(serviceFieldsOf(definition));
+	} catch (error) {
+		throw new DiscoError("SERVICE_INVALID", `${where}: ${errorMessage(error)}`, { cause: error });
+	}
+}
+
+function fragmentsOf(path: string, warn: (text: string) => void): ReturnType<typeof readFragments> {
+	try {
+		return readFragments(path, undefined, warn);
+	} catch (error) {
+		// The file has a request body for the API, without the block that configuration files need.
+		if (!/unknown key "(?:name|id|port)"/i.test(errorMessage(error))) throw error;
+		throw new DiscoError(
+			"SERVICE_INVALID",
+			`${errorMessage(error)}\nWrite the service inside of service { ... }, or {"service": {...}} in JSON`,
+		);
+	}
+}

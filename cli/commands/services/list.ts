@@ -1,0 +1,67 @@
+import type { AgentCheck } from "../../../lib/api/index.ts";
+import { hostPort } from "../../../lib/ip-address.ts";
+import { requireArguments, simpleCommand } from "../../command.ts";
+import { clientFlags, withClient } from "../../input/client-flags.ts";
+import { fittedColumns } from "../../output/columns.ts";
+import { formatFlags, jsonText, wantsJson } from "../../output/format.ts";
+
+/** The states from best to worst. A service has the state of its worst check. */
+const states = ["passing", "warning", "critical"];
+
+export const servicesList = simpleCommand({
+	usage: "[options]",
+	about: `Print the services that are registered at the agent, with their IDs, addresses and health. "disco services" lists those of the whole
+datacenter.`,
+	examples: ["disco services list", "disco services list -format=json | jq -r '.[].ID'"],
+	flags: { ...formatFlags, ...clientFlags },
+	async run({ values, rest }, io) {
+		requireArguments(rest, 0, 0, "options only");
+		const json = wantsJson(values.format);
+		const { services, checks, address } = await withClient(values, io, async ({ agent }) => ({
+			services: Object.values(await agent.services()),
+			checks: Object.values(await agent.checks()),
+			address: (await agent.self()).Member.Addr,
+		}));
+		const found = services
+			.map((service) => ({
+				ID: service.ID,
+				Service: service.Service,
+				Address: service.Address || address,
+				Port: service.Port || 0,
+				Status: worst(checks.filter(({ ServiceID }) => ServiceID === service.ID)),
+				Tags: service.Tags ?? [],
+			}))
+			.sort((a, b) => (a.Service === b.Service ? compare(a.ID, b.ID) : compare(a.Service, b.Service)));
+		if (json) io.stdout(jsonText(found));
+		else if (found.length === 0) io.stderr("No service is registered at this agent\n");
+		else {
+			const rows = found.map((each) => [
+				each.ID,
+				each.Service,
+				place(each.Address, each.Port),
+				each.Status,
+				each.Tags.join(","),
+			]);
+			io.stdout(
+				fittedColumns([["ID", "Service", "Address", "Status", "Tags"], ...rows], {
+					width: io.columns,
+					expendable: ["Tags"],
+				}),
+			);
+		}
+		return 0;
+	},
+});
+
+/** Returns the address of a service, with the port if it has one. */
+function place(address: string, port: number): string {
+	return port === 0 ? address : hostPort(address, port);
+}
+
+function worst(checks: readonly AgentCheck[]): string {
+	return states[Math.max(0, ...checks.map(({ Status }) => states.indexOf(Status)))] ?? "passing";
+}
+
+function compare(a: string, b: string): number {
+	return a < b ? -1 : a > b ? 1 : 0;
+}

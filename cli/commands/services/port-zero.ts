@@ -1,0 +1,36 @@
+import type { Client, ReadOptions } from "../../../client/index.ts";
+import type { ServiceEntry } from "../../../lib/api/index.ts";
+import { containerKey } from "../../../lib/container-instances.ts";
+import { portZeroAdvice } from "../../../lib/port-zero.ts";
+import { oneLine } from "../../output/columns.ts";
+import { inTurns } from "../doctor/in-turns.ts";
+import type { RoutedService } from "./text.ts";
+
+/** The summaries have no ports, so each service costs a request. */
+const servicesMax = 50;
+
+/** Returns a warning if a container of the service can be reached neither by a port nor by a route. */
+export function portZeroWarnings({ name, routes }: RoutedService, entries: readonly ServiceEntry[]): readonly string[] {
+	const hidden = entries.find(
+		({ Node, Service }) =>
+			!Service.Port && Service.Address === Node.Address && Service.Meta?.[containerKey] !== undefined,
+	);
+	if (hidden === undefined || routes.length > 0) return [];
+
+	const [, innerPort = "<port>"] = /:(\d+)$/.exec(hidden.Service.ID) ?? [];
+	return innerPort === "0" ? [] : [oneLine(portZeroAdvice(name, hidden.Node.Address, innerPort))];
+}
+
+/** Returns these warnings for the first services without routes. */
+export async function readPortZeroWarnings(
+	client: Client,
+	services: readonly RoutedService[],
+	read: ReadOptions,
+): Promise<readonly string[]> {
+	const unrouted = services.filter(({ routes }) => routes.length === 0).slice(0, servicesMax);
+	const warnings = await inTurns(unrouted, async (service) => {
+		const { value } = await client.health.service(service.name, { ...read, filter: "Service.Port == 0" });
+		return portZeroWarnings(service, value);
+	});
+	return warnings.flat();
+}

@@ -1,0 +1,115 @@
+import { type Client, isHttpStatus } from "../../../client/index.ts";
+import type { AgentServiceRegistration, ServiceAddress } from "../../../lib/api/index.ts";
+import { hidePasswords } from "../../../lib/api/verdict/hide-secrets.ts";
+import { DiscoError } from "../../../lib/errors.ts";
+import { isCompatible, simpleCommand } from "../../command.ts";
+import { clientFlags, withClient } from "../../input/client-flags.ts";
+import { existingFiles } from "../../input/late-options.ts";
+import { keyValues } from "../../input/node-meta.ts";
+import { checkFlags, checkOf } from "./check-flags.ts";
+import { applyFileChecks } from "./file-checks.ts";
+import { type FileService, readDefinitions, requireFiles, tokenOptions } from "./files.ts";
+
+export const servicesRegister = simpleCommand({
+	usage: "[options] [FILE or DIR ...]",
+	about: "Register a service from options, or the services and checks in files, at the local agent.",
+	examples: [
+		"disco services register -name api -port 8080 -tag v1",
+		"disco services register -name api -port 8080 -check-http /health",
+		"disco services register -name db -port 5432 -check-tcp 5432",
+		"disco services register api.hcl",
+	],
+	flags: {
+		address: { kind: "string", usage: "Address of the service (default: the node's)", placeholder: "address" },
+		id: { kind: "string", usage: "ID of the service (default: its name)", placeholder: "id" },
+		kind: { kind: "string", usage: "Kind of the service", placeholder: "kind" },
+		meta: { kind: "list", usage: "Metadata; may be repeated", placeholder: "key=value" },
+		name: { kind: "string", usage: "Name of the service", placeholder: "name" },
+		port: { kind: "int", usage: "Port of the service", placeholder: "port" },
+		socket: { kind: "string", usage: "Unix socket of the service", placeholder: "path" },
+		tag: { kind: "list", usage: "Tag; may be repeated", placeholder: "tag" },
+		"tagged-address": { kind: "list", usage: "Additional address; may be repeated", placeholder: "name=address:port" },
+		...checkFlags,
+		...clientFlags,
+	},
+	literal: existingFiles,
+	async run({ values, rest }, io) {
+		const { address, id, kind, meta, name, port, socket, tag } = values;
+		const tagged = values["tagged-address"];
+		const fromOptions = Object.keys(values).some((each) => !Object.hasOwn(clientFlags, each));
+		if (fromOptions && rest.length > 0) {
+			throw new DiscoError("ARGUMENT_INVALID", "give either options of one service or files, not both");
+		}
+		if (!fromOptions && rest.length === 0) {
+			throw new DiscoError("ARGUMENT_INVALID", "nothing to register: give -name NAME, or files");
+		}
+		if (fromOptions && (name ?? "") === "")
+			throw new DiscoError("ARGUMENT_INVALID", "the service has no name; give one with -name");
+		requireFiles(rest, "-name");
+		// Consul also registers invalid addresses and ports, which no client can use.
+		if (!isCompatible(io)) requireReachable(address, port);
+		const registration: AgentServiceRegistration & { readonly Kind?: string; readonly SocketPath?: string } = {
+			Name: name ?? "",
+			...(id === undefined ? {} : { ID: id }),
+			...(tag === undefined ? {} : { Tags: tag }),
+			...(address === undefined ? {} : { Address: address.trim() }),
+			...(port === undefined ? {} : { Port: port }),
+			...(meta === undefined ? {} : { Meta: keyValues(meta, "meta") }),
+			...(kind === undefined ? {} : { Kind: kind }),
+			...(socket === undefined ? {} : { SocketPath: socket }),
+			...(tagged === undefined ? {} : { TaggedAddresses: taggedAddresses(tagged) }),
+		};
+		const inFiles = readDefinitions(rest, io);
+		return withClient(values, io, async (client) => {
+			const check = await checkOf(values, async () => address?.trim() || (await nodeAddress(client)));
+			const services: readonly FileService[] = fromOptions
+				? [{ registration: { ...registration, ...(check === undefined ? {} : { Check: check }) }, token: "" }]
+				: inFiles.services;
+			for (const service of services) {
+				await client.agent.registerService(service.registration, tokenOptions(service.token));
+				io.stdout(`Registered: ${service.registration.Name}\n`);
+			}
+			if (!isCompatible(io)) await applyFileChecks(client, inFiles, io);
+			if (check !== undefined)
+				io.stdout(`Check: ${hidePasswords(check.HTTP ?? check.TCP ?? "")} every ${check.Interval}\n`);
+			return 0;
+		});
+	},
+});
+
+/** Returns the address that clients get for a service without one of its own. */
+async function nodeAddress(client: Client): Promise<string> {
+	try {
+		return (await client.agent.self()).Member.Addr;
+	} catch (error) {
+		if (!isHttpStatus(error, 403)) throw error;
+		throw new DiscoError(
+			"ARGUMENT_INVALID",
+			"the check needs the node's address, which this token may not read; give -address",
+			{ cause: error },
+		);
+	}
+}
+
+function requireReachable(address: string | undefined, port: number | undefined): void {
+	if (port !== undefined && (port < 0 || port > 65_535))
+		throw new DiscoError("FLAG_VALUE_INVALID", `option -port: ${port} is not 0 to 65535`);
+	if (address !== undefined && /[\s/]/.test(address.trim())) {
+		throw new DiscoError(
+			"FLAG_VALUE_INVALID",
+			`option -address: ${JSON.stringify(address)} is not an IP address or host name; give the port with -port`,
+		);
+	}
+}
+
+function taggedAddresses(words: readonly string[]): Readonly<Record<string, ServiceAddress>> {
+	return Object.fromEntries(
+		Object.entries(keyValues(words, "tagged-address")).map(([name, text]) => {
+			const match = /^(?:\[([^\]]+)\]|([^:]+))(?::(\d+))?$/.exec(text);
+			if (match === null) {
+				throw new DiscoError("FLAG_VALUE_INVALID", `option -tagged-address: "${text}" is not address:port`);
+			}
+			return [name, { Address: match[1] ?? match[2] ?? "", Port: Number(match[3] ?? 0) }];
+		}),
+	);
+}

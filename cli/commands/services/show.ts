@@ -1,0 +1,136 @@
+import { type Client, isHttpStatus, type ReadOptions } from "../../../client/index.ts";
+import type { LostServer } from "../../../lib/api/index.ts";
+import {
+	hasCounts,
+	isOfUser,
+	rowsOf,
+	type ServiceCounts,
+	type ServiceRow,
+} from "../../../lib/api/verdict/service-rows.ts";
+import { DiscoError, errorMessage } from "../../../lib/errors.ts";
+import { balancersOf, mergeRoutes } from "../../../lib/routes/index.ts";
+import type { CommandIo } from "../../command.ts";
+import { withClient } from "../../input/client-flags.ts";
+import { jsonText } from "../../output/format.ts";
+import { missingService } from "../../output/unknown-service.ts";
+import { labelled, outputWidth } from "../../output/wrap.ts";
+import { inTurns } from "../doctor/in-turns.ts";
+import { readLostServers } from "../doctor/servers.ts";
+import { ifUnanswered } from "../unanswered.ts";
+import { countsOf, instancesOf } from "./instances.ts";
+import { portZeroWarnings, readPortZeroWarnings } from "./port-zero.ts";
+import { type RoutedService, servicesText, serviceText } from "./text.ts";
+
+/** Limits the wait for lost servers and routes, because the list is useful without them. */
+const limit = { timeoutMs: 3_000 };
+const hiddenWarning = "access control hides some services or instances from this token";
+
+/** Prints all services, or the instances of the one with `name`. `otherwise` is the advice if no service has a similar name. */
+export function showServices(
+	name: string | undefined,
+	{
+		values,
+		json,
+		io,
+		otherwise,
+	}: {
+		readonly values: Parameters<typeof withClient>[0];
+		readonly json: boolean;
+		readonly io: CommandIo;
+		readonly otherwise: string | undefined;
+	},
+): Promise<number> {
+	const width = outputWidth(io);
+	const warn = (text: string) => io.stderr(labelled("Warning: ", text, width));
+	return withClient(values, io, async (client, read) => {
+		if (name === undefined) {
+			const { counts, isFiltered } = await readCounts(client, read);
+			const { lost, routed, hasBalancers } = await readContext(client, warn);
+			const services = rowsOf(counts, lost).map(routed);
+			if (isFiltered) warn(hiddenWarning);
+			if (json) io.stdout(jsonText(services.map(serviceJson)));
+			else if (services.length > 0 || !isFiltered) io.stdout(servicesText(services, width));
+			if (hasBalancers) for (const text of await readPortZeroWarnings(client, services, read)) warn(text);
+			return 0;
+		}
+		const { value: entries, filteredByAcls } = await client.health.service(name, read);
+		const context = await readContext(client, warn);
+		// The catalog ignores the letter case of names.
+		const spelled = entries[0]?.Service.Service ?? name;
+		const lost = context.lost.filter(({ Services }) => Services.includes(spelled));
+		const row = rowsOf(entries.length === 0 ? [] : [countsOf(spelled, entries)], lost).find(
+			(each) => each.name === spelled,
+		);
+		if (row === undefined) {
+			const missing = await missingService(client, name, { read, otherwise });
+			throw new DiscoError(
+				"SERVICE_UNKNOWN",
+				missing ?? `no instance of "${name}" is visible; the token needs node:read`,
+			);
+		}
+		if (filteredByAcls) warn(hiddenWarning);
+		const service = context.routed(row);
+		const instances = instancesOf(entries);
+		if (json) io.stdout(jsonText({ ...serviceJson(service), Instances: instances }));
+		else io.stdout(serviceText(service, { instances, lost, width, nowMs: Date.now() }));
+		for (const text of portZeroWarnings(service, entries)) warn(text);
+		return 0;
+	});
+}
+
+/** Reads how many instances of each service work. Consul's agents have to be asked for each service. */
+async function readCounts(
+	client: Client,
+	read: ReadOptions,
+): Promise<{ readonly counts: readonly ServiceCounts[]; readonly isFiltered: boolean }> {
+	const { value, filteredByAcls } = await client.summaries.briefServices(read);
+	const summaries = value.filter(isOfUser);
+	const counts = hasCounts(summaries)
+		? summaries
+		: await inTurns(summaries, async ({ Name }) => countsOf(Name, (await client.health.service(Name, read)).value));
+	return { counts: counts.filter(({ InstanceCount }) => InstanceCount > 0), isFiltered: filteredByAcls === true };
+}
+
+/** Reads the lost servers and the routes. If that fails, it warns and continues without them. */
+async function readContext(
+	client: Client,
+	warn: (text: string) => void,
+): Promise<{
+	readonly lost: readonly LostServer[];
+	readonly hasBalancers: boolean;
+	readonly routed: (row: ServiceRow) => RoutedService;
+}> {
+	const without = (subject: string) => (error: unknown) => {
+		const none = ifUnanswered([])(error);
+		// Consul, and agents with `-compat`, know no balancers.
+		if (!isHttpStatus(error, 404))
+			warn(`${subject} are unknown: ${isHttpStatus(error, 403) ? "the token may not read them" : errorMessage(error)}`);
+		return none;
+	};
+	const [lost, tools] = await Promise.all([
+		readLostServers(client, limit).catch(without("lost servers")),
+		client.consumers.tools(limit).catch(without("routes")),
+	]);
+	const balancers = balancersOf(tools);
+	const routes = new Map<string, readonly string[]>();
+	for (const { Service, Address, State } of mergeRoutes(balancers)) {
+		if (State !== "refused") routes.set(Service, [...(routes.get(Service) ?? []), Address]);
+	}
+	return {
+		lost,
+		hasBalancers: balancers.length > 0,
+		routed: (row) => ({ ...row, routes: (routes.get(row.name) ?? []).toSorted() }),
+	};
+}
+
+function serviceJson({ name, state, servingCount, instanceCount, cause, routes, tags }: RoutedService): object {
+	return {
+		Name: name,
+		State: state,
+		Serving: servingCount,
+		Total: instanceCount,
+		Cause: cause,
+		Routes: routes,
+		Tags: tags,
+	};
+}

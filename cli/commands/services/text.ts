@@ -1,0 +1,90 @@
+import type { LostServer } from "../../../lib/api/index.ts";
+import { type ServiceRow, servingText } from "../../../lib/api/verdict/service-rows.ts";
+import { hostPort } from "../../../lib/ip-address.ts";
+import { clippedLines, oneLine } from "../../output/columns.ts";
+import { labelled, wrapped } from "../../output/wrap.ts";
+import { lostLine } from "../status/lost-text.ts";
+import type { Instance } from "./instances.ts";
+
+/** A service with the addresses of its routes. */
+export interface RoutedService extends ServiceRow {
+	readonly routes: readonly string[];
+}
+
+/** Returns the text of `disco services`: a line for each service, and the totals. */
+export function servicesText(services: readonly RoutedService[], width: number): string {
+	if (services.length === 0) return 'No services yet. Add one: "disco services register -name api -port 8080"\n';
+	const rows = services.map((each) => {
+		const [route = "-", ...more] = each.routes;
+		const routes = more.length === 0 ? route : `${route} +${more.length}`;
+		return [each.name, each.state, servingText(each), routes, each.tags.join(",") || "-"];
+	});
+	const lines = clippedLines([["SERVICE", "STATE", "SERVING", "ROUTE", "TAGS"], ...rows], {
+		width,
+		clips: [
+			{ title: "TAGS", min: 8, keeps: "beginning" },
+			{ title: "ROUTE", min: 16, keeps: "beginning" },
+			{ title: "SERVICE", min: 12, keeps: "end" },
+		],
+	});
+	const words = { DOWN: "down", degraded: "degraded", maint: "in maintenance", healthy: "healthy" };
+	const counts = Object.entries(words).flatMap(([wanted, word]) => {
+		const count = services.filter(({ state }) => state === wanted).length;
+		return count === 0 ? [] : [`${count} ${word}`];
+	});
+	return `${lines.join("")}\n${services.length} ${services.length === 1 ? "service" : "services"}: ${counts.join(", ")}\n`;
+}
+
+/** Returns the text of `disco services NAME`: the verdict, the lost servers, the instances with their causes, and the routes. */
+export function serviceText(
+	service: RoutedService,
+	{
+		instances,
+		lost,
+		width,
+		nowMs,
+	}: {
+		readonly instances: readonly Instance[];
+		readonly lost: readonly LostServer[];
+		readonly width: number;
+		readonly nowMs: number;
+	},
+): string {
+	const { name, state, servingCount, instanceCount, routes } = service;
+	const serving =
+		instanceCount === 0
+			? "no instance is left"
+			: `${servingCount} of ${instanceCount} ${instanceCount === 1 ? "instance" : "instances"} serving`;
+	const blocks = [
+		wrapped(`${oneLine(name)} is ${state === "maint" ? "in maintenance" : state}: ${serving}.`, { indent: "", width }),
+		lost.map((each) => lostLine({ ...each, Instances: 0 }, { width, nowMs })).join(""),
+		instancesText(instances, width),
+		routes.length === 0 ? "" : labelled("Routes: ", oneLine(routes.join(", ")), width),
+	];
+	return blocks.filter((block) => block !== "").join("\n");
+}
+
+/** Returns a line for each instance. The causes are below it, so that they need not be cut. */
+function instancesText(instances: readonly Instance[], width: number): string {
+	if (instances.length === 0) return "";
+	const rows = instances.map(({ ID, State, Node, Address, Port, Tags }) => [
+		ID,
+		State,
+		Node,
+		Port === 0 ? Address : hostPort(Address, Port),
+		Tags.join(",") || "-",
+	]);
+	const [titles, ...lines] = clippedLines([["INSTANCE", "STATE", "NODE", "ADDRESS", "TAGS"], ...rows], {
+		width,
+		clips: [
+			{ title: "TAGS", min: 8, keeps: "beginning" },
+			{ title: "NODE", min: 12, keeps: "end" },
+			{ title: "INSTANCE", min: 20, keeps: "end" },
+			{ title: "ADDRESS", min: 21, keeps: "end" },
+		],
+	});
+	const causes = instances.map(({ Causes }) =>
+		Causes.map((cause) => wrapped(oneLine(cause), { indent: "    ", width })).join(""),
+	);
+	return `${titles}${lines.map((line, at) => `${line}${causes[at]}`).join("")}`;
+}

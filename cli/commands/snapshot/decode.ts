@@ -1,0 +1,39 @@
+import { type Encodable, encodeJson } from "../../../lib/json/index.ts";
+import type { Value } from "../../../lib/msgpack/index.ts";
+import { requireArguments, simpleCommand } from "../../command.ts";
+import { consulRecords } from "./consul-records.ts";
+import { readSnapshot } from "./read-snapshot.ts";
+import { contentOf, isDiscoState, stateRecords } from "./state-records.ts";
+
+export const snapshotDecode = simpleCommand({
+	usage: "FILE",
+	about: `Print the content of a snapshot file, of disco or of Consul, as lines of JSON: first the header, then a line for each record. Values of keys
+are in base64. No agent is asked.`,
+	examples: [
+		"disco snapshot decode backup.snap | jq -r 'select(.Type == \"kv\").Data.Key'",
+		'disco snapshot decode backup.snap | grep \'"Type":"service"\'',
+	],
+	flags: {},
+	async run({ rest }, io) {
+		requireArguments(rest, 1, 1, "one FILE");
+		const { meta, state } = await readSnapshot(rest[0] ?? "");
+		const line = (Type: string, Data: unknown) => io.stdout(`${encodeJson({ Type, Data } as Encodable)}\n`);
+		line("SnapshotHeader", meta);
+		if (isDiscoState(state)) for (const record of stateRecords(state)) line(record.name, contentOf(record));
+		else for (const { name, value } of consulRecords(state)) line(name, readable(value));
+		return 0;
+	},
+});
+
+/** Fields that contain bytes. Other raw values are text. */
+const byteFields = new Set(["Value", "Peers", "Payload"]);
+
+function readable(value: Value, field = ""): Encodable {
+	if (value instanceof Uint8Array) {
+		const bytes = Buffer.from(value.buffer, value.byteOffset, value.byteLength);
+		return byteFields.has(field) ? bytes.toString("base64") : bytes.toString("utf8");
+	}
+	if (Array.isArray(value)) return value.map((each: Value) => readable(each, field));
+	if (typeof value !== "object" || value === null) return value as Encodable;
+	return Object.fromEntries(Object.entries(value).map(([name, each]) => [name, readable(each, name)]));
+}

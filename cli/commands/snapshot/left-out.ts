@@ -1,0 +1,132 @@
+import { policyTemplates } from "../../../agent/acl/index.ts";
+import { consulRecordsOfServers, consulRecordsRestored } from "../../../lib/consul-records.ts";
+import { Reader, readValue, type Value } from "../../../lib/msgpack/index.ts";
+import { consulRecords } from "./consul-records.ts";
+import { isDiscoState } from "./state-records.ts";
+
+/**
+ * Returns what disco leaves out when it restores the state of a snapshot of Consul, by kind, with the number of records. It does not name records that
+ * Consul's servers create for themselves.
+ */
+export function leftOutOf(state: Uint8Array): ReadonlyMap<string, number> {
+	const counts = new Map<string, number>();
+	if (isDiscoState(state)) return counts;
+	for (const { name, value } of consulRecords(state)) {
+		const kind = lostKind(name, value);
+		if (kind !== undefined) counts.set(kind, (counts.get(kind) ?? 0) + 1);
+	}
+	return counts;
+}
+
+/** A record of Consul that disco restores, but that does not work as before. */
+export interface Unusable {
+	readonly code: string;
+	readonly text: string;
+	readonly advice: string;
+}
+
+/** Limits the names in one line. */
+const namesMax = 5;
+
+/** Returns the auth methods, tokens and roles in a snapshot of Consul that will not work as before, one entry for each cause. */
+export function unusableOf(state: Uint8Array): readonly Unusable[] {
+	if (isDiscoState(state)) return [];
+	const found = new Map<string, { readonly cause: Unusable; readonly names: string[] }>();
+	for (const { name: type, value } of consulRecords(state)) {
+		for (const cause of causesOf(type, value)) {
+			const entry = found.get(cause.text) ?? { cause, names: [] };
+			entry.names.push(JSON.stringify(textIn(value, type === "ACLToken" ? "AccessorID" : "Name")));
+			found.set(cause.text, entry);
+		}
+	}
+	return [...found.values()].map(({ cause, names }) => {
+		const more = names.length > namesMax ? ` and ${names.length - namesMax} more` : "";
+		return { ...cause, text: `${cause.text}: ${names.slice(0, namesMax).join(", ")}${more}` };
+	});
+}
+
+function* causesOf(type: string, value: Value): Generator<Unusable> {
+	if (type === "ACLAuthMethod") yield* authMethodCauses(value);
+	if (type !== "ACLToken" && type !== "ACLRole") return;
+	for (const link of listOf(fieldOf(value, "TemplatedPolicies"))) {
+		const template = textIn(link, "TemplateName");
+		if (policyTemplates.some(({ name }) => name === template)) continue;
+		yield {
+			code: "TEMPLATE_UNKNOWN",
+			text: `these ${type === "ACLToken" ? "tokens" : "roles"} get no rights from the template ${JSON.stringify(template)}, which disco does not have`,
+			advice: "give them a policy with the rules that they need",
+		};
+	}
+}
+
+function* authMethodCauses(method: Value): Generator<Unusable> {
+	const type = textIn(method, "Type");
+	if (type !== "jwt") {
+		yield {
+			code: "AUTH_METHOD_UNSUPPORTED",
+			text: `logins with these auth methods will fail, because disco does not support the type ${JSON.stringify(type)}`,
+			advice: 'move their programs to an auth method of the type "jwt", or give them tokens',
+		};
+		return;
+	}
+	// Consul ignores the case of these keys.
+	const config = Object.entries(mapOf(fieldOf(method, "Config")));
+	const setting = (wanted: string) => config.find(([key]) => key.toLowerCase() === wanted)?.[1];
+	const audiences = setting("boundaudiences");
+	if (textOf(setting("oidcdiscoveryurl")) === "" || listOf(audiences).length > 0 || textOf(audiences) !== "") return;
+	yield {
+		code: "AUTH_METHOD_AUDIENCES",
+		text: "these auth methods will refuse logins whose token has an audience (aud), because they use discovery without BoundAudiences",
+		advice: "add BoundAudiences to each of them, or start the servers with -compat",
+	};
+}
+
+/** Returns a line for each part of a snapshot that disco leaves out, or that will not work. */
+export function lossesText(state: Uint8Array): string {
+	const kinds = [...leftOutOf(state)].map(([name, count]) => `${name}=${count}`).join(", ");
+	return [
+		...(kinds === "" ? [] : [`Left out, because disco has no service mesh: ${kinds}\n`]),
+		...unusableOf(state).map(({ text, advice }) => `Warning: ${text}; ${advice}\n`),
+	].join("");
+}
+
+function lostKind(name: string, value: Value): string | undefined {
+	if (name === "Register") return lostRegistration(value);
+	if (name === "ConfigEntry") return `ConfigEntry ${kindOfEntry(value)}`;
+	// Tokens of versions before 1.4 have no accessor ID.
+	if (name === "ACLToken") return textIn(value, "AccessorID") === "" ? "legacy ACLToken" : undefined;
+	return consulRecordsRestored.has(name) || consulRecordsOfServers.has(name) ? undefined : name;
+}
+
+/** The services of other clusters are left out, and the settings of proxies and gateways. */
+function lostRegistration(value: Value): string | undefined {
+	if (textIn(value, "PeerName") !== "") return "Register of a peer";
+	const kind = textIn(fieldOf(value, "Service"), "Kind");
+	return kind === "" ? undefined : `settings of ${kind}`;
+}
+
+/** A configuration entry is encoded as bytes that begin with its kind. */
+function kindOfEntry(value: Value): string {
+	return value instanceof Uint8Array ? textOf(readValue(new Reader(value))) : "";
+}
+
+function fieldOf(value: Value | undefined, name: string): Value | undefined {
+	return mapOf(value)[name];
+}
+
+function listOf(value: Value | undefined): readonly Value[] {
+	return Array.isArray(value) ? value : [];
+}
+
+function mapOf(value: Value | undefined): { readonly [key: string]: Value } {
+	const isMap = typeof value === "object" && value !== null && !Array.isArray(value) && !(value instanceof Uint8Array);
+	return isMap ? (value as { readonly [key: string]: Value }) : {};
+}
+
+function textIn(value: Value | undefined, name: string): string {
+	return textOf(fieldOf(value, name));
+}
+
+function textOf(value: Value | undefined): string {
+	return value instanceof Uint8Array ? Buffer.from(value).toString() : "";
+}

@@ -1,0 +1,70 @@
+import { createHash } from "node:crypto";
+import { readFile } from "node:fs/promises";
+import { promisify } from "node:util";
+import { gunzip } from "node:zlib";
+import { DiscoError, errorCode, errorMessage } from "../../../lib/errors.ts";
+import { fileReason } from "../../output/file-reason.ts";
+
+/** The content of `meta.json` in a snapshot's archive. */
+export interface SnapshotMeta {
+	readonly ID: string;
+	/** Size of the state in bytes. */
+	readonly Size: number;
+	readonly Index: number;
+	readonly Term: number;
+	readonly Version: number;
+}
+
+/** Limits the size of the unpacked content. Only the servers can read a larger snapshot, because they unpack it in pieces. */
+const unpackedBytesMax = 2 * 1024 * 1024 * 1024;
+
+/**
+ * Reads a snapshot file of disco or Consul: a gzip tar archive with `meta.json`, `state.bin` and their `SHA256SUMS`. Errors:
+ * `FILE_UNREADABLE`, and `SNAPSHOT_INVALID` if the file is not a snapshot or a checksum is wrong.
+ */
+export async function readSnapshot(file: string): Promise<{ readonly meta: SnapshotMeta; readonly state: Uint8Array }> {
+	const packed = await readFile(file).catch((error: unknown) => {
+		throw new DiscoError("FILE_UNREADABLE", `snapshot ${file} cannot be read: ${fileReason(error)}`);
+	});
+	const invalid = (why: string) =>
+		new DiscoError("SNAPSHOT_INVALID", `${file} is not a snapshot, or it is damaged: ${why}`);
+	const unpacked = await promisify(gunzip)(packed, { maxOutputLength: unpackedBytesMax }).catch((error: unknown) => {
+		throw invalid(errorCode(error) === "Z_DATA_ERROR" ? "it is not a gzip archive" : errorMessage(error));
+	});
+	const files = tarFiles(unpacked);
+	const [meta, state, sums] = ["meta.json", "state.bin", "SHA256SUMS"].map((name) => files.get(name));
+	if (meta === undefined || state === undefined || sums === undefined) {
+		throw invalid("meta.json, state.bin or SHA256SUMS is missing");
+	}
+	for (const line of Buffer.from(sums).toString("utf8").trim().split("\n")) {
+		const [sum, name = ""] = line.split(/\s+/);
+		const content = files.get(name);
+		if (content === undefined || createHash("sha256").update(content).digest("hex") !== sum) {
+			throw invalid(`${name} does not have its checksum`);
+		}
+	}
+	try {
+		return { meta: JSON.parse(Buffer.from(meta).toString("utf8")) as SnapshotMeta, state };
+	} catch (error) {
+		throw invalid(`meta.json: ${errorMessage(error)}`);
+	}
+}
+
+const blockBytes = 512;
+
+/**
+ * Returns the files of a POSIX ustar archive. Each has a block with its name (at byte 0) and octal size (at byte 124), and then its
+ * content in whole blocks.
+ */
+function tarFiles(bytes: Buffer): ReadonlyMap<string, Uint8Array> {
+	const files = new Map<string, Uint8Array>();
+	for (let at = 0; at + blockBytes <= bytes.length && bytes[at] !== 0; ) {
+		const name = bytes.toString("utf8", at, at + 100).replace(/\0[\s\S]*$/, "");
+		const sizeBytes = Number.parseInt(bytes.toString("latin1", at + 124, at + 136).trim(), 8);
+		if (!Number.isSafeInteger(sizeBytes)) break;
+		const start = at + blockBytes;
+		files.set(name, bytes.subarray(start, start + sizeBytes));
+		at = start + Math.ceil(sizeBytes / blockBytes) * blockBytes;
+	}
+	return files;
+}

@@ -1,0 +1,81 @@
+import { readFile } from "node:fs/promises";
+import { tmpdir } from "node:os";
+import { dirname, join } from "node:path";
+import type { Client } from "../../../client/index.ts";
+import { shellWord } from "../../../lib/api/verdict/shell-word.ts";
+import { DiscoError, errorMessage } from "../../../lib/errors.ts";
+import { isCompatible, requireArguments, simpleCommand } from "../../command.ts";
+import { clientFlags, withClient } from "../../input/client-flags.ts";
+import { fileReason } from "../../output/file-reason.ts";
+import { createWaiting } from "../../output/progress.ts";
+import { lossesText } from "./left-out.ts";
+import { readSnapshot } from "./read-snapshot.ts";
+import { saveState } from "./save-state.ts";
+
+export const snapshotRestore = simpleCommand({
+	usage: "[options] FILE",
+	about:
+		"Replace the whole state of the datacenter with that of a snapshot, also of Consul. All changes since the snapshot are undone. The command first saves the current state to a file, from which you can restore it. The agents of a secure cluster, and its join tokens, stay as they are.",
+	examples: ["disco snapshot restore backup.snap", "disco snapshot restore -dry-run from-consul.snap"],
+	flags: {
+		"dry-run": { kind: "bool", usage: "Only check the file, and print what would be left out or would not work" },
+		datacenter: { kind: "string", usage: "Datacenter to use (default: the agent's own)", placeholder: "name" },
+		...clientFlags,
+	},
+	async run({ values, rest }, io) {
+		requireArguments(rest, 1, 1, "one FILE");
+		const [file = ""] = rest;
+		const content = await readFile(file).catch((error: unknown) => {
+			throw new DiscoError("FILE_UNREADABLE", `snapshot ${file} cannot be read: ${fileReason(error)}`);
+		});
+		io.stderr(lossesText((await readSnapshot(file)).state));
+		if (values["dry-run"] === true) {
+			io.stdout(`${file} can be restored.\n`);
+			return 0;
+		}
+		// Restoring a large state may take long, so there is no time-out.
+		const waiting = createWaiting(`restoring ${content.length} bytes`);
+		const revived = await withClient(values, io, async (client) => {
+			const before = await accessorsOf(client);
+			if (!isCompatible(io)) io.stderr(await savePresent(client, file));
+			await client.snapshot.restore(content, { timeoutMs: 0 });
+			const after = await accessorsOf(client);
+			return before === undefined ? 0 : (after ?? []).filter((id) => !before.includes(id)).length;
+		}).finally(waiting.end);
+		io.stdout(`Restored: ${file}\n`);
+		if (revived > 0) {
+			io.stderr(
+				`Tokens that were deleted after the snapshot are valid again: ${revived}. See them with disco acl token list\n`,
+			);
+		}
+		return 0;
+	},
+});
+
+/**
+ * Saves the state that is about to be replaced, next to the snapshot or in the folder for temporary files. Returns a line that says where. It never
+ * fails, because a restore must also work if neither folder can be written, or if the datacenter has lost its state.
+ */
+async function savePresent(client: Client, file: string): Promise<string> {
+	const time = new Date().toISOString().replaceAll(/[:.]/g, "-");
+	let reason = "";
+	for (const folder of [dirname(file), tmpdir()]) {
+		const path = join(folder, `before-restore-${time}.snap`);
+		try {
+			await saveState(client, path);
+			return `Saved the state before the restore to ${path}. To undo the restore: disco snapshot restore ${shellWord(path)}\n`;
+		} catch (error) {
+			reason = errorMessage(error);
+		}
+	}
+	return `The state before the restore was not saved: ${reason}\n`;
+}
+
+/** Returns the accessor IDs of all tokens, or undefined if the datacenter has no access control or does not show them to the caller. */
+async function accessorsOf(client: Client): Promise<readonly string[] | undefined> {
+	try {
+		return (await client.acl.tokens()).value.map(({ AccessorID }) => AccessorID);
+	} catch {
+		return undefined;
+	}
+}

@@ -1,0 +1,53 @@
+import { open, rename, unlink } from "node:fs/promises";
+import type { Client } from "../../../client/index.ts";
+import { DiscoError } from "../../../lib/errors.ts";
+import { fileReason } from "../../output/file-reason.ts";
+import { createProgress } from "../../output/progress.ts";
+import { readSnapshot } from "./read-snapshot.ts";
+import { isDiscoState } from "./state-records.ts";
+
+/** A written snapshot. */
+interface SavedState {
+	/** Newest index of the state. */
+	readonly index: number;
+	/** Kinds of records that Consul does not have, with their numbers; undefined if nothing was left out. */
+	readonly leftOut: string | undefined;
+}
+
+/**
+ * Writes the state of the datacenter to a file that only its owner may read. An existing file is replaced when the new one is complete and
+ * was checked, because a broken backup is worse than an old one. Fails with `FILE_UNWRITABLE` or `AGENT_OUTDATED`.
+ */
+export async function saveState(
+	client: Client,
+	file: string,
+	{ stale = false, format }: { readonly stale?: boolean; readonly format?: "consul" | undefined } = {},
+): Promise<SavedState> {
+	const unfinished = `${file}.unfinished.${process.pid}`;
+	const answer = await client.snapshot.save({ stale, format });
+	try {
+		const handle = await open(unfinished, "w", 0o600).catch((error: unknown) => {
+			answer.cancel();
+			throw new DiscoError("FILE_UNWRITABLE", `${file} cannot be written: ${fileReason(error)}`);
+		});
+		try {
+			const progress = createProgress("bytes saved");
+			for await (const chunk of answer.body) {
+				await handle.writeFile(chunk);
+				progress.add(chunk.length);
+			}
+			progress.end();
+			await handle.sync();
+		} finally {
+			await handle.close();
+		}
+		const { meta, state } = await readSnapshot(unfinished);
+		if (format === "consul" && isDiscoState(state))
+			throw new DiscoError("AGENT_OUTDATED", "the agent cannot write snapshots for Consul; upgrade it first");
+		await rename(unfinished, file);
+		const leftOut = answer.headers["x-disco-left-out"];
+		return { index: meta.Index, leftOut: typeof leftOut === "string" ? leftOut : undefined };
+	} finally {
+		await unlink(unfinished).catch(() => undefined);
+	}
+}

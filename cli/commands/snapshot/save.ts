@@ -1,0 +1,73 @@
+import { extname } from "node:path";
+import type { Client } from "../../../client/index.ts";
+import { DiscoError } from "../../../lib/errors.ts";
+import { requireArguments, simpleCommand } from "../../command.ts";
+import { clientFlags, serverFlags, withClient } from "../../input/client-flags.ts";
+import { saveState } from "./save-state.ts";
+
+export const snapshotSave = simpleCommand({
+	usage: "[options] FILE",
+	about:
+		"Write the whole state of the datacenter to a file that only its owner may read. An existing file is replaced when the new one is complete.",
+	examples: ["disco snapshot save backup.snap", "disco snapshot save -format=consul for-consul.snap"],
+	flags: {
+		"append-filename": {
+			kind: "string",
+			usage: "Add these to the file name, separated by commas: version, dc, node, status",
+			placeholder: "parts",
+		},
+		format: { kind: "string", usage: "consul: write a file that Consul can restore", placeholder: "name" },
+		...serverFlags,
+		...clientFlags,
+	},
+	async run({ values, rest }, io) {
+		requireArguments(rest, 1, 1, "one FILE");
+		const [given = ""] = rest;
+		const parts = partsOf(values["append-filename"]);
+		const { format } = values;
+		if (format !== undefined && format !== "consul")
+			throw new DiscoError("FLAG_VALUE_INVALID", `option -format: "${format}" is not consul`);
+		return withClient(values, io, async (client) => {
+			const file = parts.length === 0 ? given : withParts(given, await fileParts(client), parts);
+			const { index, leftOut } = await saveState(client, file, { stale: values.stale === true, format });
+			io.stdout(`Saved: ${file} (index ${index})\n`);
+			if (leftOut !== undefined)
+				io.stderr(`Left out, because Consul has no such records: ${leftOut.replaceAll(",", ", ")}\n`);
+			return 0;
+		});
+	},
+});
+
+const partNames = ["version", "dc", "node", "status"] as const;
+type FileParts = Readonly<Record<(typeof partNames)[number], string>>;
+
+function partsOf(text: string | undefined): readonly (keyof FileParts)[] {
+	const given = (text ?? "").split(",").filter((each) => each !== "");
+	const unknown = given.find((each) => !partNames.some((name) => name === each));
+	if (unknown !== undefined) {
+		throw new DiscoError(
+			"FLAG_VALUE_INVALID",
+			`option -append-filename: "${unknown}" is not version, dc, node or status`,
+		);
+	}
+	// The parts always have this order, as in Consul.
+	return partNames.filter((name) => given.includes(name));
+}
+
+async function fileParts(client: Client): Promise<FileParts> {
+	const { Config, Stats } = await client.agent.self();
+	const isLeader = Stats?.["consul"]?.["leader"] === "true";
+	return {
+		version: Config.Version,
+		dc: Config.Datacenter,
+		node: Config.NodeName,
+		status: isLeader ? "leader" : "follower",
+	};
+}
+
+/** Adds the parts to a file name: `backup.snap` becomes `backup-1.14.4-dc1.snap`. */
+function withParts(file: string, values: FileParts, parts: readonly (keyof FileParts)[]): string {
+	const extension = extname(file);
+	const stem = extension === "" ? file : file.slice(0, -extension.length);
+	return `${[stem, ...parts.map((part) => values[part].replaceAll("/", "_"))].join("-")}${extension}`;
+}

@@ -1,0 +1,55 @@
+import { summarizeSnapshot } from "../../../agent/runtime/index.ts";
+import { duration } from "../../../lib/api/verdict/duration.ts";
+import { requireArguments, simpleCommand } from "../../command.ts";
+import { columns } from "../../output/columns.ts";
+import { formatFlags, jsonText, wantsJson } from "../../output/format.ts";
+import { formerCluster, readBackup } from "../cluster/former-cluster.ts";
+import { lossesText } from "./left-out.ts";
+import { readSnapshot } from "./read-snapshot.ts";
+
+export const snapshotVerify = simpleCommand({
+	usage: "[options] FILE",
+	about:
+		"Verify a backup: load it as a server would, and print what it holds. The command uses no network and writes nothing, so it cannot disturb a cluster.",
+	examples: ["disco snapshot verify backup.snap", "disco snapshot verify -identity=identity.json backup.snap"],
+	flags: {
+		identity: {
+			kind: "string",
+			usage: "Also check that this copy of a server's cluster/identity.json belongs to the backup",
+			placeholder: "file",
+		},
+		...formatFlags,
+	},
+	async run({ values, rest }, io) {
+		requireArguments(rest, 1, 1, "one FILE");
+		const [file = ""] = rest;
+		const asJson = wantsJson(values.format);
+		const { meta, state } = await readSnapshot(file);
+		io.stderr(lossesText(state));
+		const content = await readBackup(file);
+		const summary = summarizeSnapshot(content);
+		if (values.identity !== undefined) await formerCluster(values.identity, content, { mustMatch: true });
+		// The ID is TERM-INDEX-TIME, also in Consul.
+		const savedMs = Number(/^\d+-\d+-(\d{1,15})$/.exec(meta.ID)?.[1]);
+		const saved = Number.isNaN(savedMs) ? null : new Date(savedMs).toISOString();
+		if (asJson) {
+			io.stdout(jsonText({ Saved: saved, Index: meta.Index, ...summary }));
+			return 0;
+		}
+		const rows = [
+			["Saved", saved === null ? "unknown" : `${saved}, ${duration(Math.max(0, Date.now() - savedMs))} ago`],
+			["Index", String(meta.Index)],
+			["Servers", summary.Servers.map(({ Node, Address }) => `${Node} (${Address})`).join(", ") || "none"],
+			["Nodes", String(summary.Nodes)],
+			["Services", String(summary.Services)],
+			["Instances", String(summary.Instances)],
+			["Keys", String(summary.Keys)],
+			["Sessions", String(summary.Sessions)],
+			["Prepared queries", String(summary.Queries)],
+			["Access control", `${summary.Tokens} tokens, ${summary.Policies} policies, ${summary.Roles} roles`],
+			...(values.identity === undefined ? [] : [["Identity", `${values.identity} belongs to this cluster`]]),
+		];
+		io.stdout(`${columns(rows)}\n${file} can be restored.\n`);
+		return 0;
+	},
+});

@@ -1,0 +1,99 @@
+import { setTimeout as pause } from "node:timers/promises";
+import type { Client } from "../../client/index.ts";
+import type { Verdict } from "../../lib/api/index.ts";
+import { verdictWithoutFacts } from "../../lib/api/verdict/verdict.ts";
+import { DiscoError, errorCode } from "../../lib/errors.ts";
+import { type CommandIo, requireArguments, simpleCommand } from "../command.ts";
+import { clientFlags, withClient } from "../input/client-flags.ts";
+import { formatFlags, jsonText, wantsJson } from "../output/format.ts";
+import { outputWidth } from "../output/wrap.ts";
+import { untilSignals } from "../signals.ts";
+import { findingsOf } from "./doctor/finding.ts";
+import { findingsJson } from "./doctor/report.ts";
+import { readVerdict } from "./status/read-verdict.ts";
+import { statusText } from "./status/text.ts";
+
+const exitCodes = { ok: 0, unknown: 1, warning: 1, failure: 2 } as const;
+const words = { ok: "healthy", unknown: "warning", warning: "warning", failure: "critical" } as const;
+const intervalMsDefault = 2_000;
+
+export const status = simpleCommand({
+	usage: "[options]",
+	about: `Show on one screen whether servers, agents, services, routes, tools and certificates are healthy, and what to do if not. "disco doctor" also
+checks DNS, ports and every node.
+
+The exit code is 0 when everything is all right, 1 when there are only warnings or something is unknown, and 2 when something is
+critical or the agent cannot be asked.`,
+	examples: ["disco status", "disco status -watch", "disco status -format=json | jq .FailureTolerance"],
+	flags: {
+		watch: { kind: "bool", usage: "Repeat until Ctrl-C" },
+		interval: { kind: "duration", usage: "Pause between two checks with -watch (default: 2s)" },
+		...formatFlags,
+		...clientFlags,
+	},
+	async run({ values, rest }, io) {
+		requireArguments(rest, 0, 0, "options only");
+		const json = wantsJson(values.format);
+		const intervalMs = values.interval ?? intervalMsDefault;
+		if (intervalMs <= 0) throw new DiscoError("FLAG_VALUE_INVALID", "option -interval: give more than 0");
+		return withClient(values, io, async (client) => {
+			if (values.watch !== true) {
+				const seen = await look(client);
+				io.stdout(shownText(seen, { json, io }));
+				return exitCodes[seen.Status];
+			}
+			const signals = untilSignals();
+			try {
+				while (!signals.signal.aborted) {
+					const seen = await look(client);
+					// Clear the screen only now, so that the old text stays until the new one is ready. In a pipe, a line with the time separates
+					// the texts.
+					if (!json) io.stdout(io.columns === undefined ? `--- ${new Date().toISOString()}\n` : "\u001b[H\u001b[J");
+					const text = shownText(seen, { json, io });
+					io.stdout(json || io.rows === undefined ? text : fitted(text, io.rows));
+					await pause(intervalMs, undefined, { signal: signals.signal }).catch(() => undefined);
+				}
+			} finally {
+				signals.release();
+			}
+			return exitCodes.ok;
+		});
+	},
+});
+
+/** Asks the agent for its verdict. If it has none, such as Consul or an agent up to 0.3.0, the same rules judge its other answers. */
+async function look(client: Client): Promise<Verdict> {
+	try {
+		const verdict = await readVerdict(client, { compareClock: true });
+		if (verdict.Overview !== undefined) return verdict;
+	} catch (error) {
+		if (!(error instanceof DiscoError)) throw error;
+		if (errorCode(error) === "REQUEST_TIMEOUT")
+			return verdictWithoutFacts({ code: "agent-silent", text: error.message }, Date.now());
+	}
+	// This also finds out why the agent has refused the token, or cannot be reached.
+	const { gatherVerdict } = await import("./doctor/gather.ts");
+	return gatherVerdict(client, { nowMs: Date.now, resolver: undefined, certificates: [], isThorough: false });
+}
+
+function shownText(verdict: Verdict, { json, io }: { readonly json: boolean; readonly io: CommandIo }): string {
+	if (!json) return statusText(verdict, { width: outputWidth(io), nowMs: Date.now() });
+	const { Status, Headline, Overview, Unchecked, Problems } = verdict;
+	const figures = Overview && { ...Overview, Unchecked };
+	return jsonText({
+		Status: words[Status],
+		Headline,
+		...figures,
+		Findings: findingsJson(findingsOf(verdict)),
+		Problems,
+	});
+}
+
+/** Cuts the text at the end of the screen, because its beginning would scroll away. */
+function fitted(text: string, rows: number): string {
+	const lines = text.trimEnd().split("\n");
+	// The cursor needs the last line.
+	if (lines.length < rows) return text;
+	const shown = lines.slice(0, Math.max(1, rows - 2));
+	return `${shown.join("\n")}\n... ${lines.length - shown.length} more lines; disco status prints all\n`;
+}

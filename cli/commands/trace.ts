@@ -1,0 +1,63 @@
+import type { Trace, TraceStepName } from "../../client/index.ts";
+import { requireArguments, simpleCommand } from "../command.ts";
+import { clientFlags, serverFlags, withClient } from "../input/client-flags.ts";
+import { columns } from "../output/columns.ts";
+import { formatFlags, jsonText, wantsJson } from "../output/format.ts";
+import { missingService } from "../output/unknown-service.ts";
+import { ifUnanswered } from "./unanswered.ts";
+
+const stepTexts: Readonly<Record<TraceStepName, string>> = {
+	event: "inspected the container",
+	register: "wrote the service",
+	raft: "stored the change",
+	watch: "got the change",
+	render: "wrote files",
+	command: "ran the command",
+	runtime: "changed HAProxy's servers",
+};
+
+export const trace = simpleCommand({
+	usage: "[options] SERVICE",
+	about: "Print the last changes of a service, with the time of each step until programs used them.",
+	examples: ["disco trace api", "disco trace -limit=1 -format=json api"],
+	flags: {
+		limit: { kind: "int", usage: "Number of changes (default: 5)" },
+		...formatFlags,
+		datacenter: serverFlags.datacenter,
+		...clientFlags,
+	},
+	async run({ values, rest }, io) {
+		requireArguments(rest, 1, 1, "one SERVICE");
+		const [service = ""] = rest;
+		const json = wantsJson(values.format);
+		return withClient(values, io, async (client) => {
+			const traces = await client.consumers.traces(service, { limit: values.limit ?? 5 });
+			if (json) io.stdout(jsonText(traces));
+			else if (traces.length === 0) io.stdout(`No changes of ${service} in the last 24 hours\n`);
+			else io.stdout(traces.map(textOf).join("\n"));
+			// A service that is gone may still have changes, so the name is doubted only if there are none.
+			const missing =
+				traces.length === 0 ? await missingService(client, service).catch(ifUnanswered(undefined)) : undefined;
+			if (missing !== undefined) io.stderr(`Warning: ${missing}\n`);
+			return 0;
+		});
+	},
+});
+
+function textOf(change: Trace): string {
+	const { Time, Instance, Node, Index, TotalMs, Steps } = change;
+	const rows = Steps.map(({ Name, Program, Host, Target, StartMs, DurationMs }) => [
+		`  +${StartMs.toFixed(1)} ms`,
+		`${DurationMs.toFixed(1)} ms`,
+		`${Program} on ${Host}`,
+		`${stepTexts[Name]}${Target === "" ? "" : ` (${Target})`}`,
+	]);
+	const place = Instance === "" ? Node : `${Instance} on ${Node}`;
+	return `${Time}  ${place} ${whatChanged(change)} (index ${Index}, ${TotalMs.toFixed(1)} ms)\n${columns(rows)}`;
+}
+
+function whatChanged({ Kind, Check, Before, After }: Trace): string {
+	if (Kind === "check") return `has check "${Check}" ${Before ?? "new"} -> ${After ?? "removed"}`;
+	if (Before === undefined) return "was registered";
+	return After === undefined ? "was deregistered" : "was changed";
+}

@@ -1,0 +1,67 @@
+import { DiscoError } from "../../lib/errors.ts";
+import { requireArguments, simpleCommand } from "../command.ts";
+import { columns } from "../output/columns.ts";
+import { formatFlags, jsonText, wantsJson } from "../output/format.ts";
+import { portState } from "./port-state.ts";
+
+/** The default TCP ports of an agent. */
+const usual: readonly (readonly [port: number, use: string])[] = [
+	[8300, "servers: RPC and Raft"],
+	[8301, "gossip of the datacenter"],
+	[8302, "gossip between datacenters"],
+	[8500, "HTTP API"],
+	[8501, "HTTPS API, if enabled"],
+	[8502, "gRPC, if enabled"],
+	[8503, "gRPC over TLS, if enabled"],
+	[8600, "DNS"],
+];
+
+export const troubleshootPorts = simpleCommand({
+	usage: "[options]",
+	about: `Test the TCP ports of an agent from this machine. "closed" means that the host refuses the connection, "filtered" that it does not answer,
+usually because of a firewall. "disco reachability" tests UDP between the agents.`,
+	examples: ["disco troubleshoot ports -host 10.0.0.7", "disco troubleshoot ports -host 10.0.0.7 -ports 8300,8301"],
+	flags: {
+		host: {
+			kind: "string",
+			usage: "Host to test (default: that of CONSUL_HTTP_ADDR, or this machine)",
+			placeholder: "address",
+		},
+		ports: {
+			kind: "string",
+			usage: "Ports to test, separated by commas (default: those of an agent)",
+			placeholder: "ports",
+		},
+		...formatFlags,
+	},
+	async run({ values, rest }, io) {
+		requireArguments(rest, 0, 0, "options only");
+		const json = wantsJson(values.format);
+		const host = hostOf(values.host ?? io.env["DISCO_HTTP_ADDR"] ?? io.env["CONSUL_HTTP_ADDR"] ?? "127.0.0.1");
+		const ports = values.ports === undefined ? usual : givenPorts(values.ports);
+		const found = await Promise.all(
+			ports.map(async ([port, use]) => ({ Port: port, Use: use, State: await portState(host, port) })),
+		);
+		io.stdout(
+			json
+				? jsonText(found)
+				: columns([["Port", "State", "Use"], ...found.map(({ Port, State, Use }) => [String(Port), State, Use])]),
+		);
+		return 0;
+	},
+});
+
+/** Returns the host of an address such as `10.0.0.7`, `10.0.0.7:8500`, `http://[::1]:8500` or `::1`. */
+function hostOf(address: string): string {
+	const rest = address.replace(/^[a-z]+:\/\//, "").replace(/\/.*$/, "");
+	return /^\[(.*)\]/.exec(rest)?.[1] ?? (rest.split(":").length === 2 ? rest.replace(/:\d+$/, "") : rest);
+}
+
+function givenPorts(text: string): readonly (readonly [number, string])[] {
+	return text.split(",").map((each) => {
+		const port = /^\s*\d{1,5}\s*$/.test(each) ? Number(each) : 0;
+		if (port < 1 || port > 65_535)
+			throw new DiscoError("FLAG_VALUE_INVALID", `option -ports: "${each}" is not a port; separate ports with commas`);
+		return [port, usual.find(([known]) => known === port)?.[1] ?? ""];
+	});
+}

@@ -1,0 +1,8 @@
+import { commandGroup } from "../command.ts";
+
+export const troubleshoot = commandGroup('Find network problems. "disco doctor" finds all others.', {
+	ports: {
+		summary: "Test the TCP ports of an agent",
+		load: async () => (await import("./troubleshoot-ports.ts")).troubleshootPorts,
+	},
+});

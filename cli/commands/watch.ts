@@ -1,0 +1,77 @@
+import { followWatch, parseWatch, readWatched, runHandlerCommand } from "../../agent/watch/index.ts";
+import { type Encodable, encodeJson } from "../../lib/json/index.ts";
+import { nodeClock, nodeRandom } from "../../lib/node/index.ts";
+import { hideUrlSecrets } from "../../lib/url-secrets.ts";
+import { simpleCommand } from "../command.ts";
+import { clientFlags, serverFlags, withClient } from "../input/client-flags.ts";
+import { untilFatalSignals } from "../signals.ts";
+
+export const watch = simpleCommand({
+	usage: "[options] [COMMAND ...]",
+	about: `Print keys, services, nodes, checks or events as JSON, or run a command for the first result and each new one until Ctrl-C. The command gets the
+result on standard input and the index in CONSUL_INDEX. If the command fails, the watch ends with exit code 1.`,
+	examples: [
+		"disco watch -type checks -service api /usr/local/bin/check.sh",
+		"disco watch -type key -key app/version 'cat; echo'",
+	],
+	flags: {
+		filter: {
+			kind: "string",
+			usage: "Expression that selects services, nodes or checks",
+			placeholder: "expression",
+		},
+		key: { kind: "string", usage: "Key to watch (type key)" },
+		name: { kind: "string", usage: "Only events of this name (type event)" },
+		passingonly: { kind: "bool", usage: "Only instances whose checks all pass (type service)" },
+		prefix: { kind: "string", usage: "Prefix of the keys to watch (type keyprefix)" },
+		service: { kind: "string", usage: "Service to watch (types service and checks)" },
+		shell: { kind: "bool", usage: "Run the command with a shell (default: true)" },
+		state: { kind: "string", usage: "State of the checks to watch (type checks)" },
+		tag: { kind: "list", usage: "Only instances with this tag (type service); may be repeated" },
+		type: {
+			kind: "string",
+			usage: "What to watch: key, keyprefix, services, nodes, service, checks or event",
+		},
+		...serverFlags,
+		...clientFlags,
+	},
+	literal: "command",
+	async run({ values, rest }, io) {
+		const definition = parseWatch({ ...values, tags: values.tag, passingOnly: values.passingonly });
+		return withClient(values, io, async (client, read) => {
+			if (rest.length === 0) {
+				const { value } = await readWatched(client, definition, read);
+				io.stdout(`${hideUrlSecrets(encodeJson(value as Encodable, true))}\n`);
+				return 0;
+			}
+			const signals = untilFatalSignals();
+			try {
+				await followWatch({
+					client,
+					definition,
+					read,
+					clock: nodeClock,
+					random: nodeRandom,
+					signal: signals.signal,
+					handle: ({ json, index }, signal) =>
+						runHandlerCommand({
+							command: { words: rest, shell: values.shell !== false },
+							env: io.env,
+							json,
+							index,
+							signal,
+						}),
+					// An error before the first answer is a mistake of the user. Later ones are temporary.
+					onError: ({ error, retryInMs }, answered) => {
+						if (!answered) return "stop";
+						io.stderr(`${error.message}; retrying in ${Math.ceil(retryInMs / 1000)} s\n`);
+						return "retry";
+					},
+				});
+			} finally {
+				signals.release();
+			}
+			return 0;
+		});
+	},
+});

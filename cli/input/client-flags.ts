@@ -1,0 +1,84 @@
+import {
+	type Client,
+	type ClientOptions,
+	clientOptionsFromEnvironment,
+	createClient,
+	readTokenFile,
+	withProfile,
+} from "../../client/index.ts";
+import type { FlagSpecs } from "../../lib/flags.ts";
+import type { CommandIo } from "../command.ts";
+import { clientFlags } from "./connection-flags.ts";
+
+export { clientFlags };
+
+/** Options of commands that read from the servers. */
+export const serverFlags = {
+	...clientFlags,
+	datacenter: { kind: "string", usage: "Datacenter to query (default: the agent's own)", placeholder: "name" },
+	stale: { kind: "bool", usage: "Accept a response from any server; it may be slightly out of date" },
+} as const satisfies FlagSpecs;
+
+type ClientFlagValues = { readonly [Name in keyof typeof clientFlags]?: string } & {
+	readonly datacenter?: string;
+	readonly stale?: boolean;
+};
+
+/**
+ * Runs `use` with a client, which is configured by the environment and by the options. Options take precedence. Closes the client
+ * afterwards.
+ */
+export async function withClient<Result>(
+	values: ClientFlagValues,
+	io: CommandIo,
+	use: (client: Client, read: { readonly consistency?: "stale" }) => Promise<Result>,
+	more: Pick<ClientOptions, "onAllHidden" | "userAgent"> = {},
+): Promise<Result> {
+	const connection = connectionOf(values, io);
+	const tls = Object.fromEntries(
+		Object.entries({
+			caFile: values["ca-file"],
+			caFolder: values["ca-path"],
+			certFile: values["client-cert"],
+			keyFile: values["client-key"],
+			serverName: values["tls-server-name"],
+		}).filter(([, value]) => value !== undefined),
+	);
+	const options: ClientOptions = {
+		...connection,
+		...more,
+		...(values.datacenter === undefined ? {} : { datacenter: values.datacenter }),
+		tls: { ...connection.tls, ...tls },
+		quickReads: true,
+	};
+	const client = createClient(options);
+	try {
+		return await use(client, values.stale === true ? { consistency: "stale" } : {});
+	} finally {
+		client.close();
+	}
+}
+
+/** Returns the token that `withClient` sends, or an empty text. */
+export function tokenOf(values: ClientFlagValues, io: CommandIo): string {
+	const { token = "", tokenFile } = connectionOf(values, io);
+	return tokenFile === undefined ? token : readTokenFile(tokenFile);
+}
+
+/** Returns the agent's address and the token, from the options, the environment or the user's profile. */
+function connectionOf(values: ClientFlagValues, io: CommandIo): ClientOptions {
+	const options = withToken(clientOptionsFromEnvironment(io.env, { followsTokenFile: true }), values);
+	const address = values["http-addr"];
+	return withProfile(address === undefined ? options : { ...options, address }, io.env);
+}
+
+/** Replaces the token of the environment by the one of the options. */
+function withToken(environment: ClientOptions, values: ClientFlagValues): ClientOptions {
+	const tokenFile = values["token-file"];
+	if (tokenFile === undefined)
+		return values.token === undefined ? environment : { ...environment, token: values.token };
+	// Only for the error, which names the option.
+	readTokenFile(tokenFile, "-token-file");
+	const { token: _, ...others } = environment;
+	return { ...others, tokenFile };
+}

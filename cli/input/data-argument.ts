@@ -1,0 +1,20 @@
+import { DiscoError, errorCode } from "../../lib/errors.ts";
+import { type ReadLimit, readBytes } from "../../lib/node/index.ts";
+import type { CommandIo } from "../command.ts";
+import { fileReason } from "../output/file-reason.ts";
+
+/**
+ * Returns a value from the command line: the content of `@FILE`, standard input for `-`, and otherwise the word itself.
+ * Errors: `FILE_UNREADABLE`, `FILE_TOO_LARGE`.
+ */
+export async function dataArgument(text: string, io: CommandIo, limit: ReadLimit = {}): Promise<Buffer> {
+	if (text === "-") return io.stdin(limit.maxBytes);
+	if (!text.startsWith("@")) return Buffer.from(text);
+	const path = text.slice(1);
+	try {
+		return await readBytes(path, limit);
+	} catch (error) {
+		if (errorCode(error) === "FILE_TOO_LARGE") throw error;
+		throw new DiscoError("FILE_UNREADABLE", `file ${path} cannot be read: ${fileReason(error)}`);
+	}
+}

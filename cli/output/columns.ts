@@ -1,0 +1,98 @@
+import { oneLine } from "../../lib/api/verdict/one-line.ts";
+import { wrapped } from "./wrap.ts";
+
+/** Returns rows as a text table. Two spaces separate the columns, and lines have no spaces at the end. */
+export function columns(given: readonly (readonly string[])[]): string {
+	const rows = given.map((row) => row.map(oneLine));
+	const widths: number[] = [];
+	for (const row of rows) {
+		for (const [index, cell] of row.entries()) widths[index] = Math.max(widths[index] ?? 0, cell.length);
+	}
+	return rows
+		.map(
+			(row) =>
+				`${row
+					.map((cell, index) => cell.padEnd(widths[index] ?? 0))
+					.join("  ")
+					.trimEnd()}\n`,
+		)
+		.join("");
+}
+
+/**
+ * Returns a table like `columns`. The first row has the titles. If the terminal is too narrow, the columns with the titles in
+ * `expendable` are left out, one after another, until the rest fits. If it never fits, each row becomes a block of lines. If the output
+ * is not a terminal, the table keeps all columns, because programs may read it.
+ */
+export function fittedColumns(
+	rows: readonly (readonly string[])[],
+	{ width, expendable }: { readonly width: number | undefined; readonly expendable: readonly string[] },
+): string {
+	let shown = rows;
+	for (const title of expendable) {
+		const text = columns(shown);
+		if (width === undefined || fits(text, width)) return text;
+		const at = shown[0]?.indexOf(title) ?? -1;
+		if (at >= 0) shown = shown.map((row) => row.filter((_, index) => index !== at));
+	}
+	const text = columns(shown);
+	return width === undefined || fits(text, width)
+		? text
+		: blocks(
+				rows.map((row) => row.map(oneLine)),
+				width,
+			);
+}
+
+/** A column that may be shortened down to `min` characters. Names keep their end, because that is where they usually differ. */
+interface Clip {
+	readonly title: string;
+	readonly min: number;
+	readonly keeps: "beginning" | "end";
+}
+
+/** Returns the lines of a table with one line for each row. The columns in `clips` are shortened, in this order, until it fits. */
+export function clippedLines(
+	given: readonly (readonly string[])[],
+	{ width, clips }: { readonly width: number; readonly clips: readonly Clip[] },
+): readonly string[] {
+	let rows = given.map((row) => row.map(oneLine));
+	const titles = given[0] ?? [];
+	for (const { title, min, keeps } of clips) {
+		const widths = titles.map((_, at) => rows.reduce((most, row) => Math.max(most, row[at]?.length ?? 0), 0));
+		const excess = widths.reduce((sum, each) => sum + each + 2, -2) - width;
+		const at = titles.indexOf(title);
+		const max = Math.max(min, (widths[at] ?? 0) - excess);
+		const clip = (cell: string) => (keeps === "end" ? `…${cell.slice(1 - max)}` : `${cell.slice(0, max - 1)}…`);
+		rows = rows.map((row) => row.map((cell, index) => (index === at && cell.length > max ? clip(cell) : cell)));
+	}
+	return columns(rows).split(/(?<=\n)/);
+}
+
+export { oneLine };
+
+function fits(text: string, width: number): boolean {
+	return text.split("\n").every((line) => line.length <= width);
+}
+
+/** Returns a block for each row: the first cell, and below it the others with their titles. */
+function blocks([titles = [], ...rows]: readonly (readonly string[])[], width: number): string {
+	const indent = " ".repeat(Math.max(...titles.slice(1).map((title) => title.length)) + 4);
+	return rows
+		.map(([name = "", ...cells]) => {
+			const lines = cells.map((cell, at) => {
+				const title = `  ${titles[at + 1] ?? ""}`.padEnd(indent.length);
+				return `${title}${wrapped(cell, { indent, width }).trimStart()}`;
+			});
+			return `${name}\n${lines.map((line) => (line.endsWith("\n") ? line : `${line.trimEnd()}\n`)).join("")}`;
+		})
+		.join("\n");
+}
+
+/** Returns the pairs as `k=v, k=v`, sorted by key. */
+export function pairs(map: Readonly<Record<string, string>> | null, separator = ", "): string {
+	return Object.entries(map ?? {})
+		.sort(([a], [b]) => (a < b ? -1 : 1))
+		.map(([key, value]) => `${key}=${value}`)
+		.join(separator);
+}

@@ -1,0 +1,20 @@
+import { DiscoError } from "../../lib/errors.ts";
+import type { FlagSpecs } from "../../lib/flags.ts";
+import { type Encodable, encodeJson } from "../../lib/json/index.ts";
+
+/** The option of all commands that print lists. */
+export const formatFlags = {
+	format: { kind: "string", usage: "Output format: pretty or json (default: pretty)", placeholder: "format" },
+} as const satisfies FlagSpecs;
+
+/** Returns whether JSON is requested. Fails with `FLAG_VALUE_INVALID`. */
+export function wantsJson(format: string | undefined): boolean {
+	if (format === undefined || format === "pretty") return false;
+	if (format === "json") return true;
+	throw new DiscoError("FLAG_VALUE_INVALID", `option -format: "${format}" is not pretty or json`);
+}
+
+/** Returns a value of the API as indented JSON, for `-format=json`. */
+export function jsonText(value: unknown): string {
+	return `${encodeJson(value as Encodable, true)}\n`;
+}

@@ -1,0 +1,49 @@
+import { writeSync } from "node:fs";
+import { DiscoError, errorCode } from "../lib/errors.ts";
+import type { CommandIo } from "./command.ts";
+
+/** Limits standard input to the same size as files. */
+const stdinBytesMax = 64 * 1024 * 1024;
+
+/** The streams and environment of this process. Output is written before the call returns, so that an immediate exit loses nothing. */
+export const processIo: CommandIo = {
+	stdout: (text) => writeAll(1, text),
+	stderr: (text) => writeAll(2, text),
+	async stdin(maxBytes = stdinBytesMax) {
+		const chunks: Buffer[] = [];
+		let sizeBytes = 0;
+		for await (const chunk of process.stdin) {
+			chunks.push(chunk as Buffer);
+			sizeBytes += (chunk as Buffer).length;
+			if (sizeBytes > maxBytes) {
+				throw new DiscoError("STDIN_TOO_LARGE", `standard input is larger than the limit of ${maxBytes} bytes`);
+			}
+		}
+		return Buffer.concat(chunks);
+	},
+	env: process.env,
+	get columns() {
+		return process.stdout.isTTY ? process.stdout.columns : undefined;
+	},
+	get rows() {
+		return process.stdout.isTTY ? process.stdout.rows : undefined;
+	},
+};
+
+function writeAll(fd: number, text: string | Uint8Array): void {
+	let rest = typeof text === "string" ? Buffer.from(text) : text;
+	while (rest.length > 0) {
+		try {
+			rest = rest.subarray(writeSync(fd, rest));
+		} catch (error) {
+			// The pipe is full and does not block, so wait a moment for its reader.
+			if (errorCode(error) === "EAGAIN") {
+				Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 2);
+				continue;
+			}
+			// The reader has ended (`disco kv get ... | head`), so the rest is not needed.
+			if (errorCode(error) === "EPIPE") return;
+			throw error;
+		}
+	}
+}
