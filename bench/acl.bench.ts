@@ -4,7 +4,7 @@
  *
  *     npm run build && node --import tsx bench/acl.bench.ts            BENCH_ROUNDS=9 BENCH_SECONDS=3
  */
-import { compileRights, parsePolicy, type Rights } from "../agent/acl/index.ts";
+import { compileRights, parsePolicy, type Rights } from "../agent/security/policy/index.ts";
 import { type Agent, exchange, startAgent, toolsFolder } from "./agents.ts";
 import { getsPerSecond } from "./load.ts";
 import { cpuMs } from "./process-figures.ts";

@@ -4,9 +4,6 @@
  *     node --import tsx bench/guard.bench.ts
  */
 
-import { guardEndpoints } from "../agent/access/guard/guard-endpoints.ts";
-import { createServerRights } from "../agent/access/guard/server-rights.ts";
-import { token } from "../agent/access/guard/testing/acl-records.ts";
 import {
 	bytes,
 	read,
@@ -16,7 +13,10 @@ import {
 	write,
 } from "../agent/datacenter/testing/test-server.ts";
 import type { Endpoints, ReadOptions } from "../agent/endpoints/index.ts";
-import { cacheHashes } from "../agent/runtime/security/index.ts";
+import { cacheHashes } from "../agent/runtime/credentials/index.ts";
+import { guardEndpoints } from "../agent/security/authorization/guard/guard-endpoints.ts";
+import { createServerRights } from "../agent/security/authorization/guard/server-rights.ts";
+import { token } from "../agent/security/authorization/guard/testing/acl-records.ts";
 import { nodeClock, sha256 } from "../lib/node/index.ts";
 import { formatSpread, spread } from "./statistics.ts";
 

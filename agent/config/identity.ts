@@ -1,6 +1,6 @@
 import { join } from "node:path";
 import { type ClusterStage, includesStage } from "../../lib/api/index.ts";
-import { type Identity, readIdentity } from "../identity/index.ts";
+import { type Identity, readIdentity } from "../security/identity/index.ts";
 import type { AclConfig } from "./acl.ts";
 import type { Fragment } from "./keys.ts";
 import { mergeFragments } from "./merge.ts";

@@ -3,7 +3,7 @@ import type { InterfaceAddress } from "../../lib/address-templates/index.ts";
 import { DiscoError } from "../../lib/errors.ts";
 import { parseFlags } from "../../lib/flags.ts";
 import { parseReceivers } from "../../lib/notify/receivers.ts";
-import type { Identity } from "../identity/index.ts";
+import type { Identity } from "../security/identity/index.ts";
 import { aclConfig } from "./acl.ts";
 import { hostAddresses, singleAddress } from "./addresses.ts";
 import { advertisedAddresses } from "./advertise.ts";

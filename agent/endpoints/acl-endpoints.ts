@@ -1,4 +1,4 @@
-import type { TokenUses } from "../acl/index.ts";
+import type { TokenUses } from "../security/policy/index.ts";
 import type {
 	AclAuthMethodContent,
 	AclAuthMethodRecord,

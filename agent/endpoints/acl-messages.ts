@@ -1,4 +1,4 @@
-import { policyHash, roleHash, tokenHash } from "../acl/index.ts";
+import { policyHash, roleHash, tokenHash } from "../security/policy/index.ts";
 import type { AclPolicyRecord } from "../state/index.ts";
 import {
 	contentOf,

@@ -1,5 +1,5 @@
 import type { ClusterStage } from "../../lib/api/index.ts";
-import type { Admission, BoundJoinRequest } from "../identity/index.ts";
+import type { Admission, BoundJoinRequest } from "../security/identity/index.ts";
 import type { AdmissionRecord, AgentKind, JoinTokenRecord } from "../state/index.ts";
 import type { Answer, ReadOptions, WriteOptions } from "./options.ts";
 

@@ -1,4 +1,4 @@
-import type { Authorizer } from "../acl/index.ts";
+import type { Authorizer } from "../security/policy/index.ts";
 import type { Endpoints, EventEndpoints } from "./endpoints.ts";
 import type { Explain } from "./explain.ts";
 

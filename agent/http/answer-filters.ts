@@ -1,6 +1,6 @@
 import type { Encodable } from "../../lib/json/index.ts";
-import type { SelectorFilter } from "../access/index.ts";
 import type { AnswerFilters } from "../endpoints/index.ts";
+import type { SelectorFilter } from "../security/authorization/index.ts";
 import {
 	catalogServiceJson,
 	checkJson,

@@ -3,7 +3,7 @@ import { DiscoError } from "../../lib/errors.ts";
 import { createLogger } from "../../lib/log/index.ts";
 import { createMetrics } from "../../lib/metrics/index.ts";
 import { nodeClock } from "../../lib/node/index.ts";
-import { allowAll, type RightsSource } from "../acl/index.ts";
+import { allowAll, type RightsSource } from "../security/policy/index.ts";
 import { withoutSecrets } from "./server/request-log.ts";
 import { agent, closeAgents } from "./testing/test-agent.ts";
 

@@ -1,6 +1,10 @@
 import type { Clock } from "../../lib/env/index.ts";
 import type { Logger } from "../../lib/log/index.ts";
 import { sha256 } from "../../lib/node/index.ts";
+import type { AclConfig, RuntimeConfig } from "../config/index.ts";
+import { type Endpoints, type GuardedEndpoints, openToAll } from "../endpoints/index.ts";
+import { answerFilters } from "../http/index.ts";
+import type { AgentTokens } from "../local/index.ts";
 import {
 	createServerRights,
 	guardEndpoints,
@@ -8,14 +12,10 @@ import {
 	requireEvent,
 	type ServerRights,
 	switchEndpoints,
-} from "../access/index.ts";
-import type { UseLog } from "../acl/index.ts";
-import type { AclConfig, RuntimeConfig } from "../config/index.ts";
-import { type Endpoints, type GuardedEndpoints, openToAll } from "../endpoints/index.ts";
-import { answerFilters } from "../http/index.ts";
-import type { AgentTokens } from "../local/index.ts";
+} from "../security/authorization/index.ts";
+import type { UseLog } from "../security/policy/index.ts";
 import type { StateStore } from "../state/index.ts";
-import { cacheHashes, primaryRights, withServerRecoveryToken } from "./security/index.ts";
+import { cacheHashes, primaryRights, withServerRecoveryToken } from "./credentials/index.ts";
 
 /** Access control of a server. */
 export interface Access {

@@ -3,10 +3,10 @@ import type { Disk } from "../../lib/env/index.ts";
 import { errorMessage } from "../../lib/errors.ts";
 import type { Logger } from "../../lib/log/index.ts";
 import { nodeDisk } from "../../lib/node/index.ts";
-import type { AclSettings, ResetFile } from "../access/index.ts";
 import type { RuntimeConfig } from "../config/index.ts";
 import type { AclEndpoints } from "../endpoints/index.ts";
 import { selectorFilter } from "../http/index.ts";
+import type { AclSettings, ResetFile } from "../security/authorization/index.ts";
 import { type StateStore, WatchSet } from "../state/index.ts";
 
 /**

@@ -1,16 +1,16 @@
 import type { Clock, Network, Random } from "../../lib/env/index.ts";
 import type { Logger } from "../../lib/log/index.ts";
-import { guardEvents, orAnonymous } from "../access/index.ts";
-import { allowAll, observer, type RightsSource, type UseLog } from "../acl/index.ts";
 import type { AclConfig, RuntimeConfig } from "../config/index.ts";
 import { type EventAudience, eventEndpoints } from "../datacenter/index.ts";
 import { type UserEvent, type WriteOptions, withAclSwitch } from "../endpoints/index.ts";
 import type { AgentTokens } from "../local/index.ts";
 import { createForwardingEndpoints, type ForwardingEndpoints } from "../rpc/index.ts";
+import { guardEvents, orAnonymous } from "../security/authorization/index.ts";
+import { allowAll, observer, type RightsSource, type UseLog } from "../security/policy/index.ts";
 import { observesUses } from "./access.ts";
 import { aliveServers, serversOf } from "./cluster/index.ts";
+import { createClientRights, withRecoveryToken } from "./credentials/index.ts";
 import { encodeUserEvent, type LanPool } from "./pool/index.ts";
-import { createClientRights, withRecoveryToken } from "./security/index.ts";
 
 /** Any server may answer, also while the datacenter has no leader. */
 const readToken = { datacenter: "", consistency: "stale", minIndex: 0, maxWaitMs: 0 } as const;

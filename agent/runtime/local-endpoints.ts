@@ -1,14 +1,14 @@
-import type { AclSettings } from "../access/index.ts";
 import type { RuntimeConfig } from "../config/index.ts";
 import type { AclEndpoints, Endpoints } from "../endpoints/index.ts";
 import { askKeyrings } from "../rpc/index.ts";
+import type { AclSettings } from "../security/authorization/index.ts";
 import { aclSettings } from "./acl-settings.ts";
 import { agentPool } from "./agent-actions.ts";
 import type { CommonClock } from "./cluster/index.ts";
+import { enrollmentSettings, removedNodes } from "./credentials/index.ts";
 import { timeWrites } from "./metrics/index.ts";
 import { encodeUserEvent } from "./pool/index.ts";
 import { protectServices } from "./protect-services.ts";
-import { enrollmentSettings, removedNodes } from "./security/index.ts";
 import { createServerEndpoints } from "./server-endpoints.ts";
 import type { ServerCore, ServerParts } from "./server-parts.ts";
 

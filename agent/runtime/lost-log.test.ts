@@ -3,7 +3,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterEach, beforeEach, expect, it } from "vitest";
 import type { ClusterStage } from "../../lib/api/index.ts";
-import type { Identity } from "../identity/index.ts";
+import type { Identity } from "../security/identity/index.ts";
 import { requireLog } from "./lost-log.ts";
 
 let folder: string;

@@ -2,8 +2,8 @@ import { apiVersion, version as programVersion } from "../../lib/version.ts";
 import type { RuntimeConfig } from "../config/index.ts";
 import type { CheckContent, ServiceContent } from "../endpoints/index.ts";
 import { dataFormat } from "../fsm/index.ts";
-import { incarnationTags } from "../identity/index.ts";
 import type { AgentMemberRecord, NodeIdentity } from "../local/index.ts";
+import { incarnationTags } from "../security/identity/index.ts";
 import { emptyCheck } from "../structs/index.ts";
 
 /** Returns this node's data for the catalog. */

@@ -1,19 +1,19 @@
 import { DiscoError } from "../../lib/errors.ts";
 import { nodeDisk, nodeNetwork, recordSources, requestSource, withSource } from "../../lib/node/index.ts";
-import { type RightsSource, UseLog } from "../acl/index.ts";
 import type { RuntimeConfig } from "../config/index.ts";
 import type { EventAudience } from "../datacenter/index.ts";
 import type { GuardedEndpoints, UserEvent } from "../endpoints/index.ts";
-import { changeIdentity } from "../identity/index.ts";
 import type { AgentMemberRecord, LocalAgent } from "../local/index.ts";
+import { changeIdentity } from "../security/identity/index.ts";
+import { type RightsSource, UseLog } from "../security/policy/index.ts";
 import { observesUses } from "./access.ts";
 import type { AgentContext } from "./agent-context.ts";
 import { type ClientConnection, clientEndpoints } from "./client-endpoints.ts";
+import { noteRegistrations, reportUses } from "./credentials/index.ts";
 import { countClientCalls, countMemberEvents } from "./metrics/index.ts";
 import { behindTag, ownMember } from "./node-entry.ts";
 import { type LanPool, openPool } from "./pool/index.ts";
 import type { RpcTls } from "./rpc-tls.ts";
-import { noteRegistrations, reportUses } from "./security/index.ts";
 import { tracesTo } from "./send-telemetry.ts";
 import { type RunningServer, startServer } from "./server.ts";
 

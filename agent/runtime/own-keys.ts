@@ -1,5 +1,5 @@
-import { anonymousToken } from "../acl/index.ts";
 import type { Answer, ReadOptions } from "../endpoints/index.ts";
+import { anonymousToken } from "../security/policy/index.ts";
 import type { KvRecord } from "../state/index.ts";
 import type { AgentContext } from "./agent-context.ts";
 import type { OwnDatacenter } from "./own-datacenter.ts";

@@ -13,8 +13,8 @@ import {
 	type TlsFiles,
 } from "../../lib/tls/index.ts";
 import type { RuntimeConfig } from "../config/index.ts";
-import { bindingBytes, bindingLabel, joinProtocol } from "../identity/index.ts";
 import { type AdmittedConnection, firstBytes, nativeProtocols } from "../rpc/index.ts";
+import { bindingBytes, bindingLabel, joinProtocol } from "../security/identity/index.ts";
 
 /** The first byte of a TLS record with a handshake (RFC 8446, 5.1). A connection that begins with it uses native TLS. */
 const tlsRecord = 0x16;

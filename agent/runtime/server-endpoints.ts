@@ -1,7 +1,6 @@
 import type { Clock, Random } from "../../lib/env/index.ts";
 import { DiscoError } from "../../lib/errors.ts";
 import { type Logger, silentLogger } from "../../lib/log/index.ts";
-import { type AclSettings, aclEndpoints } from "../access/index.ts";
 import {
 	type AgentPool,
 	agentsEndpoints,
@@ -42,7 +41,8 @@ import {
 } from "../endpoints/index.ts";
 import { type Command, type CommandResult, encodeCommand, type StateQuota } from "../fsm/index.ts";
 import { paced, type ReplicatedLog } from "../raft/index.ts";
-import { authorityEndpoints, type EnrollmentSettings, enrollmentEndpoints } from "../secure/index.ts";
+import { type AclSettings, aclEndpoints } from "../security/authorization/index.ts";
+import { authorityEndpoints, type EnrollmentSettings, enrollmentEndpoints } from "../security/enrollment/index.ts";
 import { snapshotEndpoints } from "../snapshot/index.ts";
 import type { StateStore } from "../state/index.ts";
 

@@ -4,8 +4,8 @@ import type { Explain, GuardedEndpoints } from "../endpoints/index.ts";
 import { answerFilters } from "../http/index.ts";
 import { createServedMethods, type GrpcService, listenOnServerPort, serveSnapshots } from "../rpc/index.ts";
 import type { Access } from "./access.ts";
+import { currentSealKey, removedIds, serveJoin } from "./credentials/index.ts";
 import { countServedCalls } from "./metrics/index.ts";
-import { currentSealKey, removedIds, serveJoin } from "./security/index.ts";
 import type { ServerCore, ServerParts } from "./server-parts.ts";
 
 interface Served {

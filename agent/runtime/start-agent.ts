@@ -6,8 +6,8 @@ import type { RuntimeConfig } from "../config/index.ts";
 import { ConsumerLog } from "../datacenter/index.ts";
 import { createDnsServer, type DnsServer, type DnsServerParts } from "../dns/index.ts";
 import type { HttpListenAddress } from "../http/index.ts";
-import { withoutOtherIncarnations } from "../identity/index.ts";
 import type { AgentTokens, LocalAgent, RunningLocalAgent } from "../local/index.ts";
+import { withoutOtherIncarnations } from "../security/identity/index.ts";
 import { type ActiveConfig, createActiveConfig } from "./active-config.ts";
 import { createActionRunner } from "./agent-actions.ts";
 import type { AgentContext } from "./agent-context.ts";
@@ -16,6 +16,18 @@ import { startBackups } from "./backups/index.ts";
 import { type Closer, closeAll } from "./closers.ts";
 import { aliveServers, serversOf } from "./cluster/index.ts";
 import { openContainerDns } from "./container-listeners.ts";
+import {
+	type AutoEncrypt,
+	gossipAddresses,
+	keepIdentity,
+	keepIncarnation,
+	openAgentTokens,
+	openTokensFile,
+	renewalByServers,
+	renewalOfFiles,
+	startAutoEncrypt,
+	watchCertificates,
+} from "./credentials/index.ts";
 import { type DataFolder, openDataFolder } from "./data-folder.ts";
 import { derivedNodeId } from "./derived-node-id.ts";
 import { guardFolder } from "./guard-folder.ts";
@@ -30,18 +42,6 @@ import { preparedQueries } from "./prepared-queries.ts";
 import { reportConsumers } from "./report-consumers.ts";
 import { createRequestQueue } from "./request-queue.ts";
 import { createRpcTls, type RpcTls } from "./rpc-tls.ts";
-import {
-	type AutoEncrypt,
-	gossipAddresses,
-	keepIdentity,
-	keepIncarnation,
-	openAgentTokens,
-	openTokensFile,
-	renewalByServers,
-	renewalOfFiles,
-	startAutoEncrypt,
-	watchCertificates,
-} from "./security/index.ts";
 import { sendMetrics } from "./send-telemetry.ts";
 import { catchUnhandled } from "./unhandled.ts";
 

@@ -7,7 +7,7 @@ import {
 	incarnationOf,
 	incarnationTags,
 	withoutOtherIncarnations,
-} from "../identity/index.ts";
+} from "../security/identity/index.ts";
 import { Simulation } from "./index.ts";
 
 const port = 8301;

@@ -6,10 +6,10 @@ import { inSlices } from "../../lib/in-slices.ts";
 import type { Logger } from "../../lib/log/index.ts";
 import { nodeClock } from "../../lib/node/index.ts";
 import { collectInSteps, pauseCounter, type Steps } from "../../lib/steps.ts";
-import { globalManagement } from "../acl/index.ts";
 import { requireDataFormat, type Server, type ServerPool, type SnapshotEndpoints } from "../endpoints/index.ts";
 import { type CommandResult, keepingEnrollment, snapshotRecordsOf, stateMachine } from "../fsm/index.ts";
 import type { ReplicatedLog } from "../raft/index.ts";
+import { globalManagement } from "../security/policy/index.ts";
 import { decodeArchive, encodeArchive } from "./archive.ts";
 import { encodeConsulState, isConsulState } from "./consul/consul-state.ts";
 

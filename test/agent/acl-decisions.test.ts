@@ -11,12 +11,12 @@ import {
 	ruleText,
 	serviceIdentityRules,
 	smallestPolicy,
-} from "../../agent/acl/index.ts";
-import * as random from "../../agent/acl/testing/random-policies.ts";
+} from "../../agent/security/policy/index.ts";
+import * as random from "../../agent/security/policy/testing/random-policies.ts";
 import { newHost } from "../support/addresses.ts";
 import { consulProgram, type DevAgent, startDevAgent } from "../support/dev-agents.ts";
 
-// The real Consul evaluates random policies and must decide like agent/acl. It must also allow everything with the smallest
+// The real Consul evaluates random policies and must decide like agent/security/policy. It must also allow everything with the smallest
 // policy.
 
 const consul = consulProgram();

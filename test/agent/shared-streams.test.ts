@@ -1,9 +1,9 @@
 import { once } from "node:events";
 import { Agent, get, type IncomingMessage } from "node:http";
 import { afterEach, describe, expect, it, vi } from "vitest";
-import { allowAll } from "../../agent/acl/index.ts";
 import { RawClient, request } from "../../agent/http/testing/raw-client.ts";
 import { agent, closeAgents, put } from "../../agent/http/testing/test-agent.ts";
+import { allowAll } from "../../agent/security/policy/index.ts";
 import { DiscoError } from "../../lib/errors.ts";
 import { eventually } from "../support/programs.ts";
 

@@ -1,4 +1,4 @@
-import { type Permission, requirePermission } from "../../acl/index.ts";
+import { type Permission, requirePermission } from "../../security/policy/index.ts";
 import type { ApiRequest } from "./route.ts";
 
 /**

@@ -5,11 +5,11 @@ import type { Logger } from "../../../lib/log/index.ts";
 import type { Metrics } from "../../../lib/metrics/index.ts";
 import type { SocketRights } from "../../../lib/node/index.ts";
 import type { TlsFiles } from "../../../lib/tls/index.ts";
-import type { Authorizer, RightsSource } from "../../acl/index.ts";
 import type { HttpSettings, UiMetricsConfig } from "../../config/index.ts";
 import type { ConsumerLog } from "../../datacenter/index.ts";
 import type { ChangeListener, Endpoints, Explain, GuardedEndpoints } from "../../endpoints/index.ts";
 import type { AgentTokens, LocalAgent, MemberPool } from "../../local/index.ts";
+import type { Authorizer, RightsSource } from "../../security/policy/index.ts";
 import type { RecordWrite } from "./write-event.ts";
 
 /** An address to listen on, for HTTP or (`secure`) HTTPS. Port 0 selects a free port. `path` is a Unix socket with its owner and mode. */

@@ -2,7 +2,7 @@ import type { IncomingHttpHeaders } from "node:http";
 import { isIP } from "node:net";
 import { isLoopback } from "../../../lib/api/verdict/rules/addresses.ts";
 import { outsideHeader } from "../../../lib/routes/web-ui.ts";
-import { anonymousToken } from "../../acl/index.ts";
+import { anonymousToken } from "../../security/policy/index.ts";
 import type { HttpServerOptions } from "./options.ts";
 import { plainText, type Reply } from "./reply.ts";
 

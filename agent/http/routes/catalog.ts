@@ -3,7 +3,6 @@ import { inSlices } from "../../../lib/in-slices.ts";
 import { encodeJson } from "../../../lib/json/index.ts";
 import { nodeClock } from "../../../lib/node/index.ts";
 import { filterInSteps } from "../../../lib/steps.ts";
-import type { MethodName } from "../../access/index.ts";
 import type { Answer, NodeRecord, ServiceRecord, TaggedService } from "../../endpoints/index.ts";
 import {
 	deregistrationObject,
@@ -11,6 +10,7 @@ import {
 	parseRegistration,
 	registrationObject,
 } from "../../registration/index.ts";
+import type { MethodName } from "../../security/authorization/index.ts";
 import { catalogServiceJson, listedServiceShape, nodeJson, serviceJson } from "../../structs/index.ts";
 import type { Predicate } from "../filter/index.ts";
 import { cacheHeaders, catalogHeaders } from "../handler/answer-headers.ts";

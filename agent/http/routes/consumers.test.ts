@@ -1,11 +1,16 @@
 import { afterEach, expect, it } from "vitest";
 import { createClient } from "../../../client/index.ts";
-import { initialManagement, policy, startAclServer, token } from "../../access/acl/testing/acl-server.ts";
-import { guardEndpoints } from "../../access/guard/guard-endpoints.ts";
-import { createServerRights } from "../../access/guard/server-rights.ts";
-import { anonymousToken } from "../../acl/index.ts";
 import { ConsumerLog } from "../../datacenter/index.ts";
 import { write } from "../../datacenter/testing/test-server.ts";
+import {
+	initialManagement,
+	policy,
+	startAclServer,
+	token,
+} from "../../security/authorization/acl/testing/acl-server.ts";
+import { guardEndpoints } from "../../security/authorization/guard/guard-endpoints.ts";
+import { createServerRights } from "../../security/authorization/guard/server-rights.ts";
+import { anonymousToken } from "../../security/policy/index.ts";
 import { answerFilters } from "../answer-filters.ts";
 import { agent, closeAgents, put } from "../testing/test-agent.ts";
 

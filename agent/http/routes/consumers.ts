@@ -1,7 +1,7 @@
 import type { Use } from "../../../lib/api/index.ts";
 import type { Encodable } from "../../../lib/json/index.ts";
-import { anonymousToken } from "../../acl/index.ts";
 import { announcementBody, announcementOf } from "../../datacenter/index.ts";
+import { anonymousToken } from "../../security/policy/index.ts";
 import { filteredHeader } from "../handler/answer-headers.ts";
 import { decodeBodyOr, jsonBody } from "../handler/body.ts";
 import { badRequest } from "../handler/failures.ts";

@@ -1,7 +1,7 @@
 import { DiscoError } from "../../../lib/errors.ts";
 import { anything, decodeBody, objectOf, text } from "../../../lib/json/index.ts";
-import type { MethodName } from "../../access/index.ts";
 import type { Answer, CoordinateRecord } from "../../endpoints/index.ts";
+import type { MethodName } from "../../security/authorization/index.ts";
 import { coordinateInput, coordinateJson } from "../../structs/index.ts";
 import { indexHeaders } from "../handler/answer-headers.ts";
 import { jsonBody } from "../handler/body.ts";

@@ -1,6 +1,6 @@
 import { afterEach, beforeEach, expect, it } from "vitest";
 import type { ServiceChanges, ServiceInstances } from "../../../lib/api/index.ts";
-import { compileRights, parsePolicy } from "../../acl/index.ts";
+import { compileRights, parsePolicy } from "../../security/policy/index.ts";
 import { agent, closeAgents, put } from "../testing/test-agent.ts";
 
 let base: string;

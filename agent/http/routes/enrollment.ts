@@ -1,7 +1,7 @@
 import { X509Certificate } from "node:crypto";
 import { boolean, decodeBody, durationMs, integer, objectOf, text } from "../../../lib/json/index.ts";
-import type { MethodName } from "../../access/index.ts";
 import type { AuthorityStatus, EnrollmentEndpoints } from "../../endpoints/index.ts";
+import type { MethodName } from "../../security/authorization/index.ts";
 import { jsonBody } from "../handler/body.ts";
 import { badRequest } from "../handler/failures.ts";
 import { writeOptions } from "../handler/read-options.ts";

@@ -1,5 +1,5 @@
-import type { MethodName } from "../../access/index.ts";
 import { type Answer, type CheckRecord, hasProtected, type InstanceRecord } from "../../endpoints/index.ts";
+import type { MethodName } from "../../security/authorization/index.ts";
 import { checkJson, healthEntryJson } from "../../structs/index.ts";
 import { catalogHeaders } from "../handler/answer-headers.ts";
 import { badRequest } from "../handler/failures.ts";

@@ -1,7 +1,7 @@
 import { createServer, type Server } from "node:http";
 import type { AddressInfo } from "node:net";
 import { afterAll, afterEach, beforeAll, describe, expect, it } from "vitest";
-import { compileRights, parsePolicy } from "../../acl/index.ts";
+import { compileRights, parsePolicy } from "../../security/policy/index.ts";
 import { agent, closeAgents } from "../testing/test-agent.ts";
 
 let server: Server;

@@ -11,8 +11,8 @@ import {
 	text,
 	withSchema,
 } from "../../../lib/json/index.ts";
-import type { MethodName } from "../../access/index.ts";
 import type { Answer, SessionEndpoints, SessionRecord, SessionRequest } from "../../endpoints/index.ts";
+import type { MethodName } from "../../security/authorization/index.ts";
 import { sessionJson } from "../../structs/index.ts";
 import { indexHeaders } from "../handler/answer-headers.ts";
 import { isBlank, jsonBody } from "../handler/body.ts";

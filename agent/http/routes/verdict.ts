@@ -1,7 +1,7 @@
 import { problemsPerCodeMax } from "../../../lib/api/verdict/found.ts";
 import { firstOfEachCode } from "../../../lib/api/verdict/verdict.ts";
 import type { Encodable } from "../../../lib/json/index.ts";
-import { allowAll, anonymousToken } from "../../acl/index.ts";
+import { allowAll, anonymousToken } from "../../security/policy/index.ts";
 import { badRequest } from "../handler/failures.ts";
 import type { Judge } from "../handler/options.ts";
 import { empty, json } from "../handler/reply.ts";

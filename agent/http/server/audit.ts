@@ -1,5 +1,5 @@
 import type { Clock } from "../../../lib/env/index.ts";
-import type { RightsSource } from "../../acl/index.ts";
+import type { RightsSource } from "../../security/policy/index.ts";
 import type { RecordWrite } from "../handler/write-event.ts";
 import type { Exchange } from "../wire/exchange.ts";
 import { remoteOf, requestId, withoutSecrets } from "./request-log.ts";

@@ -1,7 +1,7 @@
 import { DiscoError } from "../../../lib/errors.ts";
 import { encodeJson } from "../../../lib/json/index.ts";
-import { compileRights } from "../../acl/index.ts";
 import type { Explain, ExplainQuestion } from "../../endpoints/index.ts";
+import { compileRights } from "../../security/policy/index.ts";
 import type { HttpServerOptions } from "../handler/options.ts";
 import { noParameters } from "../handler/query-string.ts";
 import type { ApiRequest } from "../handler/route.ts";

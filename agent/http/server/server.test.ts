@@ -3,8 +3,8 @@ import { connect } from "node:net";
 import { afterEach, describe, expect, it } from "vitest";
 import { createLogger } from "../../../lib/log/index.ts";
 import { nodeClock } from "../../../lib/node/index.ts";
-import type { RightsSource } from "../../acl/index.ts";
 import { noAgentTokens } from "../../local/index.ts";
+import type { RightsSource } from "../../security/policy/index.ts";
 import { agent, closeAgents, put } from "../testing/test-agent.ts";
 
 afterEach(closeAgents);

@@ -1,12 +1,12 @@
 import type { Clock } from "../../../lib/env/index.ts";
 import { silentLogger } from "../../../lib/log/index.ts";
 import { nodeClock, nodeRandom } from "../../../lib/node/index.ts";
-import { type GuardParts, guardEndpoints } from "../../access/guard/guard-endpoints.ts";
 import { openToAll } from "../../endpoints/index.ts";
 import { type CommandResult, stateMachine } from "../../fsm/index.ts";
 import { createLocalAgent, memoryStore } from "../../local/index.ts";
 import { MemoryLog } from "../../raft/index.ts";
 import { createServerEndpoints } from "../../runtime/server-endpoints.ts";
+import { type GuardParts, guardEndpoints } from "../../security/authorization/guard/guard-endpoints.ts";
 import { StateStore } from "../../state/index.ts";
 import { answerFilters, createHttpServer, type HttpConfig, type HttpServer, type HttpServerOptions } from "../index.ts";
 

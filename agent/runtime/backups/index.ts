@@ -2,8 +2,8 @@ import { type BackupState, backupStateOf, backupTag, backupTagOf, isFromFuture }
 import { runCommand } from "../../../lib/process/run-command.ts";
 import type { BackupConfig } from "../../config/index.ts";
 import { stateMachine } from "../../fsm/index.ts";
-import { withoutOtherIncarnations } from "../../identity/index.ts";
 import type { AgentMemberRecord } from "../../local/index.ts";
+import { withoutOtherIncarnations } from "../../security/identity/index.ts";
 import { backupFolder } from "../../snapshot/index.ts";
 import type { AgentContext } from "../agent-context.ts";
 import type { StateEngine } from "../state-engine.ts";

@@ -1,6 +1,6 @@
 import { hostPort } from "../../../lib/ip-address.ts";
-import { withoutOtherIncarnations } from "../../identity/index.ts";
 import type { AgentMemberRecord } from "../../local/index.ts";
+import { withoutOtherIncarnations } from "../../security/identity/index.ts";
 
 /** A server as a member of the gossip pool. */
 export interface ServerMember {

@@ -2,8 +2,8 @@ import type { Timer } from "../../../lib/env/index.ts";
 import { errorMessage } from "../../../lib/errors.ts";
 import type { GossipConfig } from "../../config/index.ts";
 import { type Coordinate, decodeTags, type RemoteNode } from "../../gossip/index.ts";
-import { withoutOtherIncarnations } from "../../identity/index.ts";
 import type { AgentMemberRecord, WanPool } from "../../local/index.ts";
+import { withoutOtherIncarnations } from "../../security/identity/index.ts";
 import { serverMember } from "../cluster/index.ts";
 import { openGossipPool, outsideOf, type PoolSurroundings, swimSettings } from "./gossip-pool.ts";
 

@@ -1,10 +1,10 @@
 import { errorCode, errorMessage } from "../../../lib/errors.ts";
-import type { AclSettings } from "../../access/acl/family.ts";
-import type { ServerRights } from "../../access/guard/found-rights.ts";
-import { guardEndpoints } from "../../access/guard/guard-endpoints.ts";
-import { createServerRights } from "../../access/guard/server-rights.ts";
 import type { AclTokenInput, Endpoints, ReadOptions } from "../../endpoints/index.ts";
 import { answerFilters } from "../../http/answer-filters.ts";
+import type { AclSettings } from "../../security/authorization/acl/family.ts";
+import type { ServerRights } from "../../security/authorization/guard/found-rights.ts";
+import { guardEndpoints } from "../../security/authorization/guard/guard-endpoints.ts";
+import { createServerRights } from "../../security/authorization/guard/server-rights.ts";
 import { type AskedServer, type AskedWorld, Client, notLeading } from "./clients.ts";
 import type { Guest, StartedServer } from "./guests.ts";
 import { comparable } from "./judge-stores.ts";

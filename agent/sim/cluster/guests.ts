@@ -1,9 +1,9 @@
 import type { Clock } from "../../../lib/env/index.ts";
-import type { AclSettings } from "../../access/acl/family.ts";
 import type { Leadership, Endpoints as ServerEndpoints } from "../../endpoints/index.ts";
 import type { CommandResult, StateQuota } from "../../fsm/index.ts";
 import type { ReplicatedLog } from "../../raft/index.ts";
 import { createServerEndpoints } from "../../runtime/server-endpoints.ts";
+import type { AclSettings } from "../../security/authorization/acl/family.ts";
 import type { StateStore } from "../../state/index.ts";
 import type { AskedServer, AskedWorld, Endpoints } from "./clients.ts";
 import type { World } from "./world.ts";

@@ -1,11 +1,11 @@
 import { silentLogger } from "../../../lib/log/index.ts";
-import type { ServerRights } from "../../access/guard/found-rights.ts";
 import type { GuardedEndpoints } from "../../endpoints/index.ts";
 import { createReadCache, type ReadCache, type Take, Versions } from "../../http/cache/index.ts";
 import type { CacheOptions, HttpServerOptions } from "../../http/handler/options.ts";
 import { QuickConnection, type QuickParts } from "../../http/quick/quick-connection.ts";
 import { createDispatcher, createQuickTake } from "../../http/server/listener.ts";
 import { createOpenRequests } from "../../http/server/open-requests.ts";
+import type { ServerRights } from "../../security/authorization/guard/found-rights.ts";
 import type { AskedWorld } from "./clients.ts";
 import type { StartedServer } from "./guests.ts";
 import { type HttpAnswer, SimulatedSocket } from "./simulated-socket.ts";

@@ -1,6 +1,6 @@
 import { describe, expect, it } from "vitest";
-import type { ServerRights } from "../../access/guard/found-rights.ts";
 import { raftRules } from "../../raft/index.ts";
+import type { ServerRights } from "../../security/authorization/guard/found-rights.ts";
 import type { StateStore } from "../../state/index.ts";
 import { accessGuest } from "./access.ts";
 import { cachedAnswersGuest } from "./cached-answers.ts";

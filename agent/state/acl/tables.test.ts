@@ -1,6 +1,6 @@
 import fc from "fast-check";
 import { describe, expect, it } from "vitest";
-import { RightsCache } from "../../acl/index.ts";
+import { RightsCache } from "../../security/policy/index.ts";
 import { Journal } from "../journal.ts";
 import { WatchSet } from "../watch-set.ts";
 import { Watches } from "../watches.ts";

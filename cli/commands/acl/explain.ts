@@ -1,4 +1,4 @@
-import { type DefaultPolicy, explainedNeeds, type NamedNeed } from "../../../agent/acl/index.ts";
+import { type DefaultPolicy, explainedNeeds, type NamedNeed } from "../../../agent/security/policy/index.ts";
 import { type AclExplainRequest, type AclExplanation, type Client, isHttpStatus } from "../../../client/index.ts";
 import { DiscoError } from "../../../lib/errors.ts";
 import { simpleCommand } from "../../command.ts";

@@ -1,4 +1,4 @@
-import { hasName, permissionNames } from "../../../agent/acl/index.ts";
+import { hasName, permissionNames } from "../../../agent/security/policy/index.ts";
 import type { AclExplainedList, AclExplainedNeed, AclExplainedRule, AclExplanation } from "../../../client/index.ts";
 import { quoteText } from "../../../lib/text/index.ts";
 import { wrapped } from "../../output/wrap.ts";

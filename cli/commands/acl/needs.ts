@@ -1,4 +1,4 @@
-import { hasName, type NamedNeed, permissionNames } from "../../../agent/acl/index.ts";
+import { hasName, type NamedNeed, permissionNames } from "../../../agent/security/policy/index.ts";
 import { DiscoError } from "../../../lib/errors.ts";
 import { nearest } from "../../../lib/nearest.ts";
 

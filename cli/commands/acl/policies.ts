@@ -5,7 +5,7 @@ import {
 	parsePolicy,
 	policyTemplates,
 	serviceIdentityRules,
-} from "../../../agent/acl/index.ts";
+} from "../../../agent/security/policy/index.ts";
 import { DiscoError, errorCode, errorMessage } from "../../../lib/errors.ts";
 import type { FlagSpecs } from "../../../lib/flags.ts";
 import { readTextFile } from "../../../lib/node/index.ts";

@@ -1,4 +1,4 @@
-import { ruleText, suggestedPolicy } from "../../../agent/acl/index.ts";
+import { ruleText, suggestedPolicy } from "../../../agent/security/policy/index.ts";
 import type { AclToken, AclTokenUses } from "../../../client/index.ts";
 import { requireArguments, simpleCommand } from "../../command.ts";
 import { serverFlags, withClient } from "../../input/client-flags.ts";

@@ -1,4 +1,4 @@
-import { nodeIdentityRules, policyTemplates, serviceIdentityRules } from "../../../agent/acl/index.ts";
+import { nodeIdentityRules, policyTemplates, serviceIdentityRules } from "../../../agent/security/policy/index.ts";
 import type { AclPolicy, AclRole, AclToken } from "../../../client/index.ts";
 import { datacentersText, grantsText } from "./grants-text.ts";
 import { policyForm } from "./policy.ts";

@@ -1,8 +1,8 @@
 import { homedir, hostname } from "node:os";
 import { join } from "node:path";
-import { isIdentityName } from "../../../agent/acl/index.ts";
 import { agentFlags, loadAgentConfig, type RuntimeConfig } from "../../../agent/config/index.ts";
-import { nodeNameInvalid } from "../../../agent/identity/index.ts";
+import { nodeNameInvalid } from "../../../agent/security/identity/index.ts";
+import { isIdentityName } from "../../../agent/security/policy/index.ts";
 import { DiscoError } from "../../../lib/errors.ts";
 import type { FlagSpecs } from "../../../lib/flags.ts";
 import type { CommandIo } from "../../command.ts";

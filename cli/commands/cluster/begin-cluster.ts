@@ -1,5 +1,6 @@
 import { randomBytes } from "node:crypto";
 import type { RuntimeConfig } from "../../../agent/config/index.ts";
+import { restoreCluster } from "../../../agent/runtime/index.ts";
 import {
 	changeIdentity,
 	createSealKey,
@@ -7,8 +8,7 @@ import {
 	type Founding,
 	type Identity,
 	writeIdentity,
-} from "../../../agent/identity/index.ts";
-import { restoreCluster } from "../../../agent/runtime/index.ts";
+} from "../../../agent/security/identity/index.ts";
 import { uuid } from "../../../lib/env/index.ts";
 import { DiscoError } from "../../../lib/errors.ts";
 import { nodeClock, nodeRandom } from "../../../lib/node/index.ts";

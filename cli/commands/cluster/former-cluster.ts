@@ -1,5 +1,6 @@
 import { createReadStream } from "node:fs";
 import { readFile } from "node:fs/promises";
+import { reachableServers, type SnapshotContent, savedServers, snapshotContent } from "../../../agent/runtime/index.ts";
 import {
 	authorityId,
 	authorityKeyOf,
@@ -10,8 +11,7 @@ import {
 	sealKeyOf,
 	signerAccess,
 	unsealRoutesKey,
-} from "../../../agent/identity/index.ts";
-import { reachableServers, type SnapshotContent, savedServers, snapshotContent } from "../../../agent/runtime/index.ts";
+} from "../../../agent/security/identity/index.ts";
 import { DiscoError, errorCode } from "../../../lib/errors.ts";
 import { nodeClock, nodeNetwork } from "../../../lib/node/index.ts";
 import { fileReason } from "../../output/file-reason.ts";

@@ -1,6 +1,6 @@
 import type { RuntimeConfig } from "../../../agent/config/index.ts";
-import { changeIdentity, type Identity } from "../../../agent/identity/index.ts";
 import type { RunningAgent } from "../../../agent/runtime/index.ts";
+import { changeIdentity, type Identity } from "../../../agent/security/identity/index.ts";
 import { createClient, type Profile } from "../../../client/index.ts";
 import { type FlagSpecs, parseFlags } from "../../../lib/flags.ts";
 import { edgeQuietVariable } from "../../../lib/process/edge-start.ts";

@@ -7,7 +7,7 @@ import {
 	joinedIdentity,
 	keptNewAgent,
 	writeIdentity,
-} from "../../../agent/identity/index.ts";
+} from "../../../agent/security/identity/index.ts";
 import { DiscoError } from "../../../lib/errors.ts";
 import { type FlagSpecs, parseFlags } from "../../../lib/flags.ts";
 import { type Command, type CommandIo, helpText, requireArguments } from "../../command.ts";

@@ -1,7 +1,7 @@
 import { existsSync } from "node:fs";
 import type { RuntimeConfig } from "../../../agent/config/index.ts";
-import { routesKeyPath, toolName, tools, toolTokenPath } from "../../../agent/identity/index.ts";
 import type { RunningAgent } from "../../../agent/runtime/index.ts";
+import { routesKeyPath, toolName, tools, toolTokenPath } from "../../../agent/security/identity/index.ts";
 import { edgeQuietVariable } from "../../../lib/process/edge-start.ts";
 import { localAddress } from "./first-start.ts";
 

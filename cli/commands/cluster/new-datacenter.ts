@@ -1,5 +1,6 @@
 import { X509Certificate } from "node:crypto";
 import type { RuntimeConfig } from "../../../agent/config/index.ts";
+import type { RunningAgent } from "../../../agent/runtime/index.ts";
 import {
 	askToJoin,
 	changeIdentity,
@@ -9,8 +10,7 @@ import {
 	type JoinToken,
 	keptNewAgent,
 	readIdentity,
-} from "../../../agent/identity/index.ts";
-import type { RunningAgent } from "../../../agent/runtime/index.ts";
+} from "../../../agent/security/identity/index.ts";
 import { createClient } from "../../../client/index.ts";
 import { DiscoError, errorMessage } from "../../../lib/errors.ts";
 import type { CommandIo } from "../../command.ts";

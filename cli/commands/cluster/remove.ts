@@ -1,4 +1,4 @@
-import { loginTokenDescription } from "../../../agent/identity/index.ts";
+import { loginTokenDescription } from "../../../agent/security/identity/index.ts";
 import { type Client, isHttpStatus } from "../../../client/index.ts";
 import { pause } from "../../../lib/env/index.ts";
 import { DiscoError, errorMessage } from "../../../lib/errors.ts";

@@ -1,5 +1,5 @@
 import { existsSync } from "node:fs";
-import { globalManagement } from "../../../agent/acl/index.ts";
+import { globalManagement } from "../../../agent/security/policy/index.ts";
 import { createClient, isHttpStatus, type Profile, profilePath, readProfile } from "../../../client/index.ts";
 import { DiscoError } from "../../../lib/errors.ts";
 import type { CommandIo } from "../../command.ts";

@@ -1,7 +1,7 @@
 import { randomUUID } from "node:crypto";
 import { existsSync } from "node:fs";
 import { rm, writeFile } from "node:fs/promises";
-import { loginProofPath, readIdentity } from "../../../agent/identity/index.ts";
+import { loginProofPath, readIdentity } from "../../../agent/security/identity/index.ts";
 import { createClient, type Profile, readProfile } from "../../../client/index.ts";
 import { DiscoError } from "../../../lib/errors.ts";
 import type { CommandIo } from "../../command.ts";

@@ -1,4 +1,4 @@
-import { policyTemplates } from "../../../agent/acl/index.ts";
+import { policyTemplates } from "../../../agent/security/policy/index.ts";
 import { consulRecordsOfServers, consulRecordsRestored } from "../../../lib/consul-records.ts";
 import { Reader, readValue, type Value } from "../../../lib/msgpack/index.ts";
 import { consulRecords } from "./consul-records.ts";

@@ -1,4 +1,4 @@
-import { compileInSteps, readPolicy } from "../../../agent/acl/index.ts";
+import { compileInSteps, readPolicy } from "../../../agent/security/policy/index.ts";
 import { readConfig } from "../../../lib/hcl/index.ts";
 import { filesIn, filled } from "../samples.ts";
 import { inPasses, refused, type Target } from "../target.ts";

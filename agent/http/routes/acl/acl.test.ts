@@ -1,7 +1,6 @@
 import { afterEach, describe, expect, it, vi } from "vitest";
 import { FakeClock } from "../../../../lib/env/testing/index.ts";
 import { DiscoError } from "../../../../lib/errors.ts";
-import type { Permission } from "../../../acl/index.ts";
 import {
 	type AclEndpoints,
 	type AclPolicyRecord,
@@ -9,6 +8,7 @@ import {
 	type Endpoints,
 	openToAll,
 } from "../../../endpoints/index.ts";
+import type { Permission } from "../../../security/policy/index.ts";
 import { agent, closeAgents } from "../../testing/test-agent.ts";
 
 afterEach(closeAgents);

@@ -1,5 +1,5 @@
 import { listOf, objectOf, text } from "../../../../lib/json/index.ts";
-import { type Access, namedResources, type Permission, wholeResources } from "../../../acl/index.ts";
+import { type Access, namedResources, type Permission, wholeResources } from "../../../security/policy/index.ts";
 import { decodeBodyOr, jsonBody } from "../../handler/body.ts";
 import { badRequest } from "../../handler/failures.ts";
 import { json, type Reply } from "../../handler/reply.ts";

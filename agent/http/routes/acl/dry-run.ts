@@ -1,7 +1,7 @@
 import { assert, DiscoError, errorCode } from "../../../../lib/errors.ts";
-import type { Need, TokenRights } from "../../../acl/index.ts";
 import { dryRun, openToAll } from "../../../endpoints/index.ts";
 import type { LocalAgent } from "../../../local/index.ts";
+import type { Need, TokenRights } from "../../../security/policy/index.ts";
 import { authorize } from "../../handler/authorize.ts";
 import { badRequest, failureReply } from "../../handler/failures.ts";
 import { decodePercent, parseQueryString } from "../../handler/query-string.ts";

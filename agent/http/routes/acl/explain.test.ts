@@ -1,9 +1,14 @@
 import { afterEach, expect, it } from "vitest";
 import { withoutPause } from "../../../../lib/steps.ts";
-import { initialManagement, policy, startAclServer, token } from "../../../access/acl/testing/acl-server.ts";
-import { guardEndpoints } from "../../../access/guard/guard-endpoints.ts";
-import { createServerRights } from "../../../access/guard/server-rights.ts";
 import { write } from "../../../datacenter/testing/test-server.ts";
+import {
+	initialManagement,
+	policy,
+	startAclServer,
+	token,
+} from "../../../security/authorization/acl/testing/acl-server.ts";
+import { guardEndpoints } from "../../../security/authorization/guard/guard-endpoints.ts";
+import { createServerRights } from "../../../security/authorization/guard/server-rights.ts";
 import { answerFilters } from "../../answer-filters.ts";
 import { agent, closeAgents } from "../../testing/test-agent.ts";
 

@@ -2,6 +2,12 @@ import { inSlices } from "../../../../lib/in-slices.ts";
 import { listOf, objectOf, text, textOfBody } from "../../../../lib/json/index.ts";
 import type { Steps } from "../../../../lib/steps.ts";
 import {
+	type AclEndpoints,
+	type AclExpandedToken,
+	type AclPolicyRecord,
+	explainAtServer,
+} from "../../../endpoints/index.ts";
+import {
 	anonymousToken,
 	compileInSteps,
 	type DefaultPolicy,
@@ -13,13 +19,7 @@ import {
 	type Policy,
 	permissionNames,
 	readPolicy,
-} from "../../../acl/index.ts";
-import {
-	type AclEndpoints,
-	type AclExpandedToken,
-	type AclPolicyRecord,
-	explainAtServer,
-} from "../../../endpoints/index.ts";
+} from "../../../security/policy/index.ts";
 import { decodeBodyOr, jsonBody } from "../../handler/body.ts";
 import { badRequest } from "../../handler/failures.ts";
 import { readOptions } from "../../handler/read-options.ts";

@@ -1,6 +1,6 @@
-import { hashingPolicies } from "../../../access/index.ts";
 import type { AclEndpoints, AclReference } from "../../../endpoints/index.ts";
 import { type AclPolicyRecord, policyMessage } from "../../../endpoints/index.ts";
+import { hashingPolicies } from "../../../security/authorization/index.ts";
 import { listedPolicyJson, policyInput, policyJson } from "../../../structs/index.ts";
 import { indexHeaders } from "../../handler/answer-headers.ts";
 import { decodeBodyOr, jsonBody } from "../../handler/body.ts";

@@ -1,5 +1,5 @@
 import { DiscoError } from "../../../../lib/errors.ts";
-import type { Authorizer, Need, Permission } from "../../../acl/index.ts";
+import type { Authorizer, Need, Permission } from "../../../security/policy/index.ts";
 
 /** Limits the names that are remembered for one permission. A request may ask about a million keys. */
 const namesMax = 10_000;

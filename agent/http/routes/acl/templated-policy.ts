@@ -1,5 +1,5 @@
 import { type Encodable, objectOf, text } from "../../../../lib/json/index.ts";
-import { type PolicyTemplate, policyHash, policyTemplates } from "../../../acl/index.ts";
+import { type PolicyTemplate, policyHash, policyTemplates } from "../../../security/policy/index.ts";
 import { decodeBodyOr, isBlank, jsonBody } from "../../handler/body.ts";
 import { badRequest } from "../../handler/failures.ts";
 import { empty, json, type Reply } from "../../handler/reply.ts";

@@ -1,7 +1,7 @@
 import { DiscoError } from "../../../../lib/errors.ts";
-import { hashingPolicies } from "../../../access/index.ts";
 import type { AclEndpoints, AclTokenFilter } from "../../../endpoints/index.ts";
 import { requestedToken } from "../../../endpoints/index.ts";
+import { hashingPolicies } from "../../../security/authorization/index.ts";
 import { tokenInput } from "../../../structs/index.ts";
 import { indexHeaders } from "../../handler/answer-headers.ts";
 import { decodeBodyOr, jsonBody } from "../../handler/body.ts";

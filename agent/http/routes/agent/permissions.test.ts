@@ -2,8 +2,8 @@ import { afterEach, describe, expect, it } from "vitest";
 import { FakeClock } from "../../../../lib/env/testing/index.ts";
 import { DiscoError } from "../../../../lib/errors.ts";
 import { silentLogger } from "../../../../lib/log/index.ts";
-import { compileRights, parsePolicy, type RightsSource } from "../../../acl/index.ts";
 import { type AgentTokens, type LocalAgent, noAgentTokens } from "../../../local/index.ts";
+import { compileRights, parsePolicy, type RightsSource } from "../../../security/policy/index.ts";
 import type { HttpServerOptions } from "../../index.ts";
 import { agent, closeAgents } from "../../testing/test-agent.ts";
 

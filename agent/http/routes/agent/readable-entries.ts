@@ -1,4 +1,4 @@
-import { allowAll, type Resource } from "../../../acl/index.ts";
+import { allowAll, type Resource } from "../../../security/policy/index.ts";
 import type { ApiRequest } from "../../handler/route.ts";
 
 /**

@@ -1,8 +1,14 @@
 import { DiscoError } from "../../../../lib/errors.ts";
 import { inSlices } from "../../../../lib/in-slices.ts";
 import { nodeClock } from "../../../../lib/node/index.ts";
-import { type Access, namedResources, type Resource, RightsCache, wholeResources } from "../../../acl/index.ts";
 import type { AclExpandedToken } from "../../../endpoints/index.ts";
+import {
+	type Access,
+	namedResources,
+	type Resource,
+	RightsCache,
+	wholeResources,
+} from "../../../security/policy/index.ts";
 
 interface Question {
 	readonly Resource: string;

@@ -1,13 +1,13 @@
 import { inSlices } from "../../../../lib/in-slices.ts";
 import { nodeClock } from "../../../../lib/node/index.ts";
 import { flatMapInSteps } from "../../../../lib/steps.ts";
-import { anonymousToken, hashPolicies } from "../../../acl/index.ts";
 import {
 	type AclEndpoints,
 	type AclExpandedToken,
 	type AclTokenInput,
 	policyMessage,
 } from "../../../endpoints/index.ts";
+import { anonymousToken, hashPolicies } from "../../../security/policy/index.ts";
 import {
 	newRecord,
 	roleMsgpack,

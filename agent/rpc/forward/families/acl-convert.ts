@@ -1,5 +1,3 @@
-import { generatedPolicies } from "../../../access/index.ts";
-import type { TokenUses } from "../../../acl/index.ts";
 import {
 	type AclLink,
 	type AclReference,
@@ -8,6 +6,8 @@ import {
 	roleMessage,
 	tokenMessage,
 } from "../../../endpoints/index.ts";
+import { generatedPolicies } from "../../../security/authorization/index.ts";
+import type { TokenUses } from "../../../security/policy/index.ts";
 import type { AclGrants, AclRoleRecord, AclTokenRecord } from "../../../state/index.ts";
 import { type LinksMessage, type RoleMessage, type TokenMessage, withoutHash } from "../../../structs/index.ts";
 import type { WireTokenUses } from "../../wire/acl-structs.ts";

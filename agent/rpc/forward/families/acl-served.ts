@@ -1,5 +1,4 @@
 import { DiscoError } from "../../../../lib/errors.ts";
-import { hashingPolicies } from "../../../access/index.ts";
 import {
 	type AclEndpoints,
 	type AclExpandedToken,
@@ -13,6 +12,7 @@ import {
 	roleMessage,
 	tokenMessage,
 } from "../../../endpoints/index.ts";
+import { hashingPolicies } from "../../../security/authorization/index.ts";
 import { contentOf, timeBytes, withoutHash } from "../../../structs/index.ts";
 import { methods } from "../../wire/methods.ts";
 import { type ServedMethod, served } from "../../wire/rpc.ts";

@@ -1,4 +1,6 @@
 import { describe, expect, it } from "vitest";
+import { read, write } from "../../../datacenter/testing/test-server.ts";
+import type { AclEndpoints } from "../../../endpoints/acl-endpoints.ts";
 import {
 	aclTestSettings,
 	initialManagement,
@@ -6,10 +8,8 @@ import {
 	role,
 	token,
 	unknownId,
-} from "../../../access/acl/testing/acl-server.ts";
-import { anonymousToken, globalManagement } from "../../../acl/index.ts";
-import { read, write } from "../../../datacenter/testing/test-server.ts";
-import type { AclEndpoints } from "../../../endpoints/acl-endpoints.ts";
+} from "../../../security/authorization/acl/testing/acl-server.ts";
+import { anonymousToken, globalManagement } from "../../../security/policy/index.ts";
 import { methods } from "../../wire/methods.ts";
 import type { Method } from "../../wire/rpc.ts";
 import { callServer } from "../servers.ts";

@@ -2,7 +2,7 @@ import { clusterStages } from "../../../../lib/api/index.ts";
 import { DiscoError } from "../../../../lib/errors.ts";
 import { boolean, decodeBody, integer, listOf, objectOf, text } from "../../../../lib/json/index.ts";
 import type { Endpoints, EnrollmentEndpoints, FollowReport, WriteOptions } from "../../../endpoints/index.ts";
-import { decodeBoundJoinRequest, decodeJoinToken } from "../../../identity/index.ts";
+import { decodeBoundJoinRequest, decodeJoinToken } from "../../../security/identity/index.ts";
 import { methods } from "../../wire/methods.ts";
 import { type ServedMethod, served } from "../../wire/rpc.ts";
 import { ask, type Caller, command, servedRead, writeOptionsOf } from "../caller.ts";

@@ -8,7 +8,7 @@ import type {
 	OperatorEndpoints,
 	WriteOptions,
 } from "../../../endpoints/index.ts";
-import { datacenterEntry } from "../../../identity/index.ts";
+import { datacenterEntry } from "../../../security/identity/index.ts";
 import { methods } from "../../wire/methods.ts";
 import { type ServedMethod, served } from "../../wire/rpc.ts";
 import { type Caller, metaOf, writeOptionsOf } from "../caller.ts";

@@ -1,0 +1,176 @@
+import type { X509Certificate } from "node:crypto";
+import { DiscoError } from "../../../lib/errors.ts";
+import { hostPort } from "../../../lib/ip-address.ts";
+import type { RuntimeConfig } from "../../config/index.ts";
+import type { EnrollmentEndpoints, OperatorEndpoints } from "../../endpoints/index.ts";
+import type { AgentMemberRecord } from "../../local/index.ts";
+import type {
+	EnrollmentElsewhere,
+	EnrollmentSettings,
+	PoolAgent,
+	WanAddresses,
+} from "../../security/enrollment/index.ts";
+import {
+	askToRenew,
+	readIdentity,
+	sealKeyOf,
+	signerAccess,
+	withoutOtherIncarnations,
+} from "../../security/identity/index.ts";
+import type { StateStore } from "../../state/index.ts";
+import { aliveServers, serversOf } from "../cluster/index.ts";
+import type { LanPool } from "../pool/index.ts";
+
+/** Agents whose gossip addresses a new agent gets. */
+const addressesMax = 10;
+
+/** Returns what a server needs to admit agents; undefined if the cluster was not created with `disco cluster init`. */
+export function enrollmentSettings(
+	config: RuntimeConfig,
+	parts: {
+		/** Return `host:port` of the servers' server ports, and the members of the gossip pool. */
+		readonly servers: () => readonly string[];
+		readonly members: () => readonly AgentMemberRecord[];
+		readonly keyring: () => OperatorEndpoints["keyring"];
+		readonly pool: () => Pick<LanPool, "createKey" | "keyWithReference"> | undefined;
+		/** Returns the members of the WAN pool. */
+		readonly wanMembers: () => readonly AgentMemberRecord[];
+		readonly replicationToken: () => string;
+		/** Returns the endpoints of another datacenter. Fails with `DATACENTER_UNKNOWN`. */
+		readonly enrollmentOf: (datacenter: string) => EnrollmentEndpoints;
+	},
+): EnrollmentSettings | undefined {
+	const { identity, gossip, dataFolder } = config;
+	if (identity?.authorityKey === undefined) return undefined;
+	return {
+		// The file changes when the authority is replaced.
+		signerAccess: () => signerAccess(readIdentity(dataFolder) ?? identity),
+		routesKey: identity.routesKey,
+		incarnation: identity.incarnation,
+		servers: parts.servers,
+		joinAddresses: () => gossipAddresses(withoutOtherIncarnations(parts.members())),
+		elsewhere: enrollmentElsewhere(config, parts),
+		async gossipKey() {
+			const question = { operation: "list-keys", relayFactor: 0, localOnly: true, isForwarded: false } as const;
+			const [report] = (await parts.keyring()?.(question, { datacenter: "", token: "" })) ?? [];
+			// Maps each key to the number of agents that encrypt with it.
+			const inUse = Object.entries(report?.primaryKeys ?? {}).toSorted(([, a], [, b]) => b - a);
+			return inUse[0]?.[0] ?? gossip.key;
+		},
+		async createGossipKey() {
+			const pool = parts.pool();
+			if (pool === undefined) throw new DiscoError("GOSSIP_OFF", "gossip has not started yet; try again");
+			return pool.createKey();
+		},
+		gossipKeyWithReference: (reference) => parts.pool()?.keyWithReference(reference),
+		agents: () =>
+			parts
+				.members()
+				.filter(({ status }) => status !== "left")
+				.map(poolAgent),
+		async withoutKey() {
+			const question = { operation: "list-keys", relayFactor: 0, localOnly: true, isForwarded: false } as const;
+			const [report] = (await parts.keyring()?.(question, { datacenter: "", token: "" })) ?? [];
+			return new Set(Object.keys(report?.messages ?? {}));
+		},
+	};
+}
+
+function poolAgent({ name, address, status, tags }: AgentMemberRecord): PoolAgent {
+	return {
+		node: name,
+		address,
+		nodeId: tags["id"] ?? "",
+		isServer: tags["role"] === "consul",
+		isDisco: tags["build"]?.endsWith(":disco") === true,
+		isAlive: status === "alive",
+	};
+}
+
+/** Returns the seal key of the key that signs certificates at the moment; undefined in other clusters. */
+export function currentSealKey({ identity, dataFolder }: RuntimeConfig, store: StateStore): string | undefined {
+	const signer = store.enrollment.get().value?.signer;
+	if (identity?.authorityKey === undefined || signer === undefined) return identity?.authorityKey?.sealKey;
+	return sealKeyOf(signer, signerAccess(readIdentity(dataFolder) ?? identity));
+}
+
+function enrollmentElsewhere(
+	{ identity, datacenter }: RuntimeConfig,
+	parts: Pick<Parameters<typeof enrollmentSettings>[1], "wanMembers" | "replicationToken" | "enrollmentOf">,
+): EnrollmentElsewhere {
+	return {
+		own: () => wanAddresses(parts.wanMembers(), datacenter),
+		primary() {
+			if (identity?.primary === undefined) return undefined;
+			const { primary, domain } = identity;
+			const reached = wanAddresses(parts.wanMembers(), primary.datacenter);
+			const known = reached.join.length === 0 ? primary : reached;
+			const token = parts.replicationToken();
+			return {
+				datacenter: { ...primary, ...known },
+				token,
+				enrollment: () => parts.enrollmentOf(primary.datacenter),
+				renew: (authority, authorities) =>
+					askToRenew({ authorities, datacenter: primary.datacenter, domain }, known.servers, authority, token),
+			};
+		},
+	};
+}
+
+/** Returns the addresses of some servers of a datacenter that are alive in the WAN pool. */
+function wanAddresses(members: readonly AgentMemberRecord[], datacenter: string): WanAddresses {
+	const inDatacenter = withoutOtherIncarnations(members).filter(({ tags }) => tags["dc"] === datacenter);
+	return {
+		join: gossipAddresses(inDatacenter),
+		servers: aliveServers(serversOf(members, datacenter), "").slice(0, addressesMax),
+	};
+}
+
+/** Returns the gossip addresses of some servers that are alive. */
+export function gossipAddresses(members: readonly AgentMemberRecord[]): readonly string[] {
+	return members
+		.filter(({ status, tags }) => status === "alive" && tags["role"] === "consul")
+		.slice(0, addressesMax)
+		.map(({ address, port }) => hostPort(address, port));
+}
+
+/** Returns the names of nodes whose agents were removed, except those that another agent has now. */
+export function removedNodes({ enrollment }: StateStore): ReadonlySet<string> {
+	const admissions = enrollment.admissions();
+	const present = new Set(admissions.filter(({ isRemoved }) => !isRemoved).map(({ node }) => node));
+	return new Set(admissions.map(({ node }) => node).filter((node) => !present.has(node)));
+}
+
+/** Returns a function that says why a certificate is refused although the authority has signed it: its agent was removed, or it is a service's. */
+export function refuseRemoved(store: StateStore): (certificate: X509Certificate) => string | undefined {
+	const isRemoved = (id: string | undefined) => id !== undefined && store.enrollment.admission(id)?.isRemoved === true;
+	return (certificate) => {
+		const { subjectAltName = "", issuer } = certificate;
+		if (/URI:spiffe:\/\/[^,]*\/svc\//.test(subjectAltName))
+			return "it has the certificate of a service; agents need their own";
+		if (isRemoved(/URI:urn:uuid:([\da-f-]{36})/i.exec(subjectAltName)?.[1]))
+			return "its agent was removed from the cluster";
+		const { revoked = [] } = store.enrollment.get().value ?? {};
+		if (revoked.length > 0 && issuersOf(certificate).some((each) => revoked.includes(each)))
+			return "its authority was replaced after a theft";
+		// The authorities of other datacenters have their IDs in their names.
+		return isRemoved(/^CN=disco \S+ ([\da-f-]{36})$/im.exec(issuer)?.[1])
+			? "its datacenter was removed from the cluster"
+			: undefined;
+	};
+}
+
+/** Returns the names of all authorities that lead from a certificate to its root. Other datacenters have an authority of their own in between. */
+function issuersOf(leaf: X509Certificate): readonly string[] {
+	// An agent sends all authorities that it trusts, also those that have not signed its certificate.
+	const sent = new Set<X509Certificate>();
+	for (let next = leaf.issuerCertificate; next !== undefined; next = next.issuerCertificate) sent.add(next);
+	const names: string[] = [];
+	for (let at: X509Certificate | undefined = leaf; at !== undefined; ) {
+		const present: X509Certificate = at;
+		names.push(present.issuer);
+		at = [...sent].find((each) => present.checkIssued(each));
+		if (at !== undefined) sent.delete(at);
+	}
+	return names;
+}

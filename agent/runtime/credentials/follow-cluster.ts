@@ -1,0 +1,126 @@
+import { backoffMs } from "../../../lib/backoff.ts";
+import { type Clock, pause, type Random } from "../../../lib/env/index.ts";
+import { errorMessage } from "../../../lib/errors.ts";
+import type { Logger } from "../../../lib/log/index.ts";
+import { publicKeyOf } from "../../../lib/x509/index.ts";
+import type { EnrollmentEndpoints, FollowAnswer, FollowReport } from "../../endpoints/index.ts";
+import {
+	authorityId,
+	changeIdentity,
+	type Identity,
+	readIdentity,
+	routesKeyAbility,
+	signerIdOf,
+} from "../../security/identity/index.ts";
+
+/** How long a call waits for a change. */
+const waitMsMax = 300_000;
+const plainWaitMsMax = 5_000;
+/** Pause after the first failure. It doubles each time, up to the maximum. */
+const retryDelay = { firstMs: 1_000, maxMs: 60_000 };
+/** Number of failures in a row after which one is logged as a warning. */
+const failuresQuiet = 8;
+/** Number of failures in a row after which the agent may have missed a change without which no server understands it. */
+const failuresLost = 3;
+
+export interface Following {
+	stop(): void;
+	/** Reports to the leader immediately that the certificate has changed. */
+	reportAgain(): void;
+}
+
+/**
+ * Follows the changes of the cluster's enrollment: learns which authorities to trust, stores them in the identity file, and reports to the leader
+ * what this agent uses.
+ */
+export function followCluster(
+	dataFolder: string,
+	parts: {
+		readonly enrollment: () => EnrollmentEndpoints | undefined;
+		/** Returns the agent's own token. */
+		readonly token: () => string;
+		/** Makes the agent use the changed identity. */
+		readonly onChanged: () => Promise<void>;
+		/** Returns what else to report. Servers that report agents without TLS do so again soon. */
+		readonly report: () => Pick<FollowReport, "stage" | "plainPeers">;
+		/** Called with each answer, after its authorities are in use. */
+		readonly onFollowed: (answer: FollowAnswer) => Promise<void> | void;
+		/** Called after some failures in a row, with the reason of the last one. */
+		readonly onLost: (why: string) => void;
+		readonly clock: Clock;
+		readonly random: Random;
+		readonly logger: Logger;
+	},
+): Following {
+	const { enrollment, token, onChanged, onFollowed, onLost, clock, random, logger } = parts;
+	const stopping = new AbortController();
+	const { signal: stopped } = stopping;
+	/** Ends the present call. */
+	let asking = new AbortController();
+	let index = 0;
+	/** The authorities that connections use. They can differ from those in the file if a reload has failed. */
+	let trusted = readIdentity(dataFolder)?.authorities ?? [];
+
+	async function once(): Promise<void> {
+		asking = new AbortController();
+		const { signal } = asking;
+		const identity = readIdentity(dataFolder);
+		const endpoints = enrollment();
+		if (identity === undefined || endpoints === undefined) return;
+		const report = { ...reportOf(identity, trusted), ...parts.report() };
+		const maxWaitMs = report.plainPeers === undefined ? waitMsMax : plainWaitMsMax;
+		const options = { datacenter: "", token: token(), consistency: "default", maxWaitMs, signal } as const;
+		const answer = await endpoints.follow(report, { ...options, minIndex: index });
+		const { authorities } = answer.value;
+		if (authorities.join() !== trusted.join()) {
+			await changeIdentity(dataFolder, (present) => ({ ...present, authorities }));
+			await onChanged();
+			trusted = authorities;
+			logger.info("the authorities of the cluster have changed", { authorities: authorities.length });
+		}
+		await onFollowed(answer.value);
+		// A restored snapshot can have a smaller index. Only now, so that a failed step is repeated.
+		index = answer.index < index ? 0 : answer.index;
+	}
+
+	async function run(): Promise<void> {
+		let failures = 0;
+		while (!stopped.aborted) {
+			try {
+				await once();
+				failures = 0;
+				// The index is 0 before the first answer, and without an identity.
+				if (index > 0) continue;
+			} catch (error) {
+				if (asking.signal.aborted) continue;
+				failures++;
+				const why = errorMessage(error);
+				if (failures % failuresLost === 0) onLost(why);
+				// Short interruptions are normal when the leader changes, and while the servers are upgraded.
+				const level = failures === failuresQuiet ? "warn" : "debug";
+				logger[level]("failed to follow the changes of the cluster; trying again", { error: why });
+			}
+			const pauseMs = backoffMs(retryDelay, failures + 1);
+			await pause(pauseMs * (0.5 + random.next()), clock, stopped);
+		}
+	}
+
+	void run();
+	return {
+		stop() {
+			stopping.abort();
+			asking.abort();
+		},
+		reportAgain: () => asking.abort(),
+	};
+}
+
+function reportOf(identity: Identity, trusted: readonly string[]): FollowReport {
+	return {
+		nodeId: identity.nodeId,
+		node: identity.node,
+		trusts: [...trusted.map(authorityId), routesKeyAbility],
+		signerId: signerIdOf(identity),
+		publicKey: publicKeyOf(identity.privateKey),
+	};
+}

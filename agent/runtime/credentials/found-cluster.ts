@@ -1,0 +1,151 @@
+import { X509Certificate } from "node:crypto";
+import type { Clock } from "../../../lib/env/index.ts";
+import { errorMessage } from "../../../lib/errors.ts";
+import type { Logger } from "../../../lib/log/index.ts";
+import { publicKeyOf } from "../../../lib/x509/index.ts";
+import type { RuntimeConfig } from "../../config/index.ts";
+import type { AclEndpoints, AclTokenInput, Leadership } from "../../endpoints/index.ts";
+import { deleteTokens, nodeGrants, toolTokenInput, trustDomainOf } from "../../security/enrollment/index.ts";
+import { authorityId, type Identity, ownSigner, tools } from "../../security/identity/index.ts";
+import { globalManagement } from "../../security/policy/index.ts";
+import type { EnrollmentChange, StateStore } from "../../state/index.ts";
+
+const retryMs = 200;
+const own = { datacenter: "", token: "" };
+export const managementInput = {
+	accessorId: "",
+	name: "",
+	description: "Management token of disco cluster secure",
+	local: false,
+	policies: [{ id: globalManagement.id }],
+	roles: [],
+	serviceIdentities: [],
+	nodeIdentities: [],
+	templatedPolicies: [],
+};
+
+/**
+ * Writes the authority and the tokens of the first server into the state of a new cluster. It may be called at every start: what exists
+ * stays. `disco cluster init` has chosen the secrets, so that the identity file is complete before the first start.
+ */
+export function foundCluster(
+	{ identity, nodeName, datacenter }: RuntimeConfig,
+	parts: {
+		readonly store: StateStore;
+		readonly acl: AclEndpoints;
+		readonly leadership: Leadership | undefined;
+		readonly write: (change: EnrollmentChange) => Promise<unknown>;
+		readonly clock: Clock;
+		readonly logger: Logger;
+	},
+): void {
+	if (identity?.founding === undefined) return;
+	const { store, acl, leadership, write, clock, logger } = parts;
+
+	async function found(): Promise<void> {
+		if (store.enrollment.get().value !== undefined) return;
+		const agent = await tokenOf(identity as Identity, "agent");
+		const dns = await tokenOf(identity as Identity, "dns");
+		const ofTools = await toolTokensOf(identity as Identity);
+		await write({
+			kind: "admit",
+			admission: firstAdmission(identity as Identity, [agent, dns, ...ofTools], clock.nowMs()),
+			usedToken: "",
+		});
+		// Until access control is on, only this token can create join tokens in a cluster that was open before.
+		if (identity?.stage !== undefined) await addManagementToken(identity.founding?.managementToken ?? "", store, acl);
+		await forgetOthers();
+		const signer = ownSigner(identity as Identity);
+		if (signer === undefined) return;
+		const { authorities, domain, stage } = identity as Identity;
+		// This comes last, because its presence means that everything exists.
+		await write({
+			kind: "create",
+			content: {
+				authorities,
+				signer,
+				domain,
+				trustDomain: trustDomainOf({ authorities }),
+				...(stage === undefined ? {} : { stage }),
+			},
+		});
+		logger.info("created the cluster", { datacenter });
+	}
+
+	/** Forgets the servers that were killed while they created an authority for this cluster. */
+	async function forgetOthers(): Promise<void> {
+		if (identity?.stage === undefined) return;
+		const others = store.enrollment.admissions().filter(({ nodeId }) => nodeId !== identity.nodeId);
+		if (others.length === 0) return;
+		const accessorIds = others.flatMap((each) => each.accessorIds);
+		await deleteTokens(acl, accessorIds);
+		await write({ kind: "forget", nodeIds: others.map(({ nodeId }) => nodeId) });
+	}
+
+	/** Creates one of the tokens whose secrets are in the identity, and returns its accessor ID. */
+	async function tokenOf({ tokens }: Identity, purpose: "agent" | "dns"): Promise<string> {
+		const secretId = tokens[purpose];
+		const known = store.acl.tokens.withSecret(secretId).value;
+		if (known !== undefined) return known.accessorId;
+		const grants =
+			purpose === "agent" ? await nodeGrants(acl, nodeName, datacenter) : { nodeIdentities: [], policies: [] };
+		const input: AclTokenInput = {
+			accessorId: "",
+			secretId,
+			name: "",
+			policies: grants.policies,
+			roles: [],
+			serviceIdentities: [],
+			local: true,
+			description: `${purpose === "agent" ? "Agent" : "DNS"} of node ${nodeName}`,
+			nodeIdentities: grants.nodeIdentities,
+			templatedPolicies: purpose === "dns" ? [{ template: "builtin/dns", name: "", datacenters: [] }] : [],
+		};
+		return (await acl.setToken(input, true, own)).accessorId;
+	}
+
+	/** Creates the tokens of the tools on this machine, and returns their accessor IDs. */
+	async function toolTokensOf({ tokens }: Identity): Promise<readonly string[]> {
+		const accessorIds: string[] = [];
+		for (const tool of tools) {
+			const secretId = tokens[tool];
+			if (secretId === undefined) continue;
+			const known = store.acl.tokens.withSecret(secretId).value;
+			accessorIds.push((known ?? (await acl.setToken(toolTokenInput(tool, nodeName, secretId), true, own))).accessorId);
+		}
+		return accessorIds;
+	}
+
+	const attempt = (): void => {
+		if (leadership?.leads() === false) return;
+		found().catch((error: unknown) => {
+			logger.debug("the cluster is not complete yet; trying again", { error: errorMessage(error) });
+			clock.after(retryMs, attempt);
+		});
+	};
+	leadership?.observe(attempt);
+	attempt();
+}
+
+/** Creates a token that may do everything, unless the secret exists. */
+export async function addManagementToken(secretId: string, store: StateStore, acl: AclEndpoints): Promise<void> {
+	if (secretId === "" || store.acl.tokens.withSecret(secretId).value !== undefined) return;
+	await acl.setToken({ ...managementInput, secretId }, true, own);
+}
+
+function firstAdmission(identity: Identity, accessorIds: readonly string[], nowMs: number) {
+	const certificate = new X509Certificate(identity.certificate);
+	return {
+		nodeId: identity.nodeId,
+		node: identity.node,
+		kind: "server" as const,
+		tokenId: "",
+		accessorIds,
+		keyHash: authorityId(identity.certificate),
+		admittedMs: nowMs,
+		expiresMs: Date.parse(certificate.validTo),
+		signerId: authorityId(ownSigner(identity)?.certificate ?? ""),
+		publicKey: publicKeyOf(identity.certificate),
+		isRemoved: false,
+	};
+}

@@ -1,0 +1,72 @@
+import type { RuntimeConfig } from "../../config/index.ts";
+import { authorityKeyOf, changeIdentity, signerAccess } from "../../security/identity/index.ts";
+import type { StateStore } from "../../state/index.ts";
+import type { RpcTls } from "../rpc-tls.ts";
+import { followCluster } from "./follow-cluster.ts";
+import { renewCertificate } from "./renew-certificate.ts";
+import { followStage } from "./stages/follow-stage.ts";
+
+type RenewalParts = Parameters<typeof renewCertificate>[1];
+type FollowParts = Parameters<typeof followCluster>[1];
+
+/**
+ * Keeps the identity file of an agent up to date: its certificate, the authorities that it trusts, and on a server the key that signs
+ * certificates. Returns a function that stops this.
+ */
+export function keepIdentity(
+	config: RuntimeConfig,
+	parts: Omit<RenewalParts, "onRenewed" | "isFounded"> &
+		Pick<FollowParts, "enrollment" | "token"> & {
+			/** Only on servers. */
+			readonly store: StateStore | undefined;
+			/** Makes the agent use the changed identity. */
+			readonly onChanged: () => Promise<void>;
+			readonly connections: Pick<RpcTls, "replaced" | "plainPeers">;
+		},
+): () => void {
+	if (config.identity === undefined) return () => {};
+	const { store, onChanged } = parts;
+	const { dataFolder } = config;
+	const current = () => store?.enrollment.get().value;
+
+	/** Stores the key that signs certificates, so that a server can renew its own one when no other server answers. */
+	async function keepAuthorityKey(): Promise<void> {
+		const signer = current()?.signer;
+		if (signer === undefined) return;
+		await changeIdentity(dataFolder, (identity) =>
+			identity.authorityKey === undefined || identity.authorityKey.sealed === signer.sealedKey
+				? identity
+				: { ...identity, authorityKey: authorityKeyOf(signer, signerAccess(identity)) },
+		);
+	}
+
+	const renewal = renewCertificate(config, {
+		...parts,
+		isFounded: () => current() !== undefined,
+		onRenewed: async () => {
+			await keepAuthorityKey();
+			await onChanged();
+			following.reportAgain();
+		},
+	});
+	const stages = followStage(config.identity, { ...parts, dataFolder });
+	const following = followCluster(dataFolder, {
+		...parts,
+		report: stages.report,
+		onLost: (why) => {
+			// An agent that was killed while it renewed its certificate may have one whose authority was removed meanwhile. Otherwise, only another
+			// stage can separate an agent from the servers that it sees.
+			if (stages.report().stage !== undefined || why.includes("certificate")) renewal.lost();
+		},
+		onFollowed: async ({ signerId, spreadMs, stage, routesKeyId }) => {
+			renewal.signedBy(signerId, spreadMs);
+			renewal.routesKeyIs(routesKeyId, spreadMs);
+			await keepAuthorityKey();
+			await stages.enter(stage);
+		},
+	});
+	return () => {
+		following.stop();
+		renewal.stop();
+	};
+}

@@ -1,0 +1,21 @@
+import { changeIdentity, followIncarnations, incarnationTag } from "../../security/identity/index.ts";
+import type { AgentContext } from "../agent-context.ts";
+import type { LanPool } from "../pool/index.ts";
+
+/** Keeps the incarnation of the cluster in the agent's identity file and in its gossip tags, from which all parts choose their servers. */
+export function keepIncarnation({ config, active, clock, logger, opened }: AgentContext, pool: LanPool): void {
+	const follower = followIncarnations(config.identity ?? {}, {
+		isServer: config.server,
+		// Only agents with an identity can belong to a restored cluster.
+		members: () => (active.current().config.identity === undefined ? [] : pool.members()),
+		async keep(allegiance) {
+			await changeIdentity(config.dataFolder, (identity) => ({ ...identity, ...allegiance }));
+			if (allegiance.incarnation !== 0) pool.setTag(incarnationTag, String(allegiance.incarnation));
+		},
+		clock,
+		logger: logger.named("agent"),
+	});
+	opened.push(follower.close);
+	pool.onServers(follower.changed);
+	follower.changed();
+}

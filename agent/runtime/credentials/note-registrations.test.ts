@@ -1,0 +1,35 @@
+import { expect, it } from "vitest";
+import type { LocalAgent } from "../../local/index.ts";
+import { compileRights, observer, parsePolicy, UseLog } from "../../security/policy/index.ts";
+import { noteRegistrations } from "./note-registrations.ts";
+
+it("notes registrations that their tokens may not write", async () => {
+	const uses = new UseLog();
+	const observe = observer(uses, true);
+	const rules = new Map([["web-token", 'service "web" { policy = "write" }']]);
+	const rightsOf = (secret: string) =>
+		observe({ accessorId: secret, rights: compileRights([parsePolicy(rules.get(secret) ?? "", "")], "deny") });
+	const service = (name: string, token: string, source = "api") => ({ content: { service: name }, token, source });
+	const check = (serviceId: string) => ({ current: { serviceId }, token: "", source: "api" });
+	const local = {
+		services: () =>
+			new Map([
+				["1", service("web", "web-token")],
+				["2", service("db", "")],
+				["3", service("old cache", "", "file")],
+			]),
+		checks: () => new Map([["disk", check("")]]),
+	} as unknown as LocalAgent;
+	const tokens = { forRequests: () => "anonymous", forFileRegistrations: () => "files" };
+	await noteRegistrations(local, { rights: { rightsOf }, tokens, nodeName: "n1" });
+	expect(uses.list()).toMatchObject([
+		{
+			accessorId: "anonymous",
+			uses: [
+				{ permission: "service:write", names: ["db"] },
+				{ permission: "node:write", names: ["n1"] },
+			],
+		},
+		{ accessorId: "files", uses: [{ permission: "service:write", names: ["old cache"] }] },
+	]);
+});

@@ -1,0 +1,48 @@
+import type { Clock } from "../../../lib/env/index.ts";
+import type { MaybeLater } from "../../../lib/in-slices.ts";
+import type { Logger } from "../../../lib/log/index.ts";
+import type { RuntimeConfig } from "../../config/index.ts";
+import type { AclEndpoints, AclExpandedToken } from "../../endpoints/index.ts";
+import type { RightsElsewhere } from "../../security/authorization/index.ts";
+import type { Granted } from "../../security/policy/index.ts";
+import type { AclTables } from "../../state/index.ts";
+import { createClientRights } from "./client-rights.ts";
+
+const fromThisServer = { datacenter: "", consistency: "stale", minIndex: 0, maxWaitMs: 0 } as const;
+
+/**
+ * Returns the rights of global tokens for a server that does not copy them from the primary datacenter. `acl` reads them there. The policies
+ * and roles are this server's copies, so that their changes count as soon as they are copied.
+ */
+export function primaryRights({
+	config,
+	acl,
+	tables,
+	...parts
+}: {
+	readonly config: RuntimeConfig;
+	readonly acl: AclEndpoints;
+	readonly tables: () => AclTables;
+	readonly clock: Clock;
+	readonly logger: Logger;
+}): (secret: string) => MaybeLater<RightsElsewhere> {
+	const source = createClientRights({
+		...parts,
+		config: config.acl,
+		datacenter: config.datacenter,
+		readToken: async (token) => (await acl.expandedToken(undefined, { ...fromThisServer, token })).value,
+		copiedGrants: (answer) => copiedGrants(tables(), answer),
+	});
+	return (secret) => source.rightsOf(secret);
+}
+
+function copiedGrants(tables: AclTables, { token, policies }: AclExpandedToken): Granted | undefined {
+	const idsOf = (links: readonly { readonly id: string }[]) => links.map(({ id }) => id);
+	// Policies that stand for identities and templates are in no table.
+	const stored = policies.filter(({ createIndex }) => createIndex > 0);
+	const content = { ...token, policies: idsOf(token.policies), roles: idsOf(token.roles) };
+	const isCopied =
+		[...content.policies, ...idsOf(stored)].every((id) => tables.policies.get(id).value !== undefined) &&
+		content.roles.every((id) => tables.roles.get(id).value !== undefined);
+	return isCopied ? tables.resolve(content) : undefined;
+}

@@ -1,0 +1,226 @@
+import { createPrivateKey, X509Certificate } from "node:crypto";
+import { Backoff } from "../../../lib/backoff.ts";
+import type { Clock, Random } from "../../../lib/env/index.ts";
+import { DiscoError, errorCode, errorMessage } from "../../../lib/errors.ts";
+import { hostPort } from "../../../lib/ip-address.ts";
+import type { Logger } from "../../../lib/log/index.ts";
+import { publicKeyOf } from "../../../lib/x509/index.ts";
+import type { RuntimeConfig } from "../../config/index.ts";
+import {
+	askToRenew,
+	certificateOf,
+	changeIdentity,
+	type Identity,
+	ownSigner,
+	readIdentity,
+	routesKeyId,
+	type Signer,
+	signerAccess,
+	signerIdOf,
+} from "../../security/identity/index.ts";
+
+const dayMs = 86_400_000;
+const checkMs = 60_000;
+/** An agent that reaches no server by gossip this long after its start asks the servers that it knows. */
+const joinMs = 1_000;
+/** Pause after the first failure. It doubles each time, up to the maximum. */
+const retryDelay = { firstMs: 5_000, maxMs: 300_000 };
+/** Time until the other servers know a new authority, too. */
+const renewalPauseMs = 1_000;
+/** The certificate is renewed when this part of its time has passed. */
+const renewedPart = 1 / 3;
+
+export interface Renewal {
+	stop(): void;
+	/** Gets a new certificate within this time, at random, if another authority has signed the present one. */
+	signedBy(signerId: string, withinMs: number): void;
+	/** Does the same if the agent has another routes key, because the response to a renewal contains the present one. */
+	routesKeyIs(id: string | undefined, withinMs: number): void;
+	/**
+	 * Asks the servers of the identity file soon. For an agent that no server understands any more, because the cluster has entered another stage
+	 * while the agent was off.
+	 */
+	lost(): void;
+}
+
+/**
+ * Renews the certificate of an agent whose cluster was created with `disco cluster init`, and stores it in the identity file. An agent that
+ * finds no server by gossip also gets the current gossip key in this way, because the key may have been replaced while the agent was off.
+ */
+export function renewCertificate(
+	{ identity: given, dataFolder, advertiseAddress, ports }: RuntimeConfig,
+	parts: {
+		/** Returns `host:port` of the server ports of all other servers that gossip reaches. */
+		readonly servers: () => readonly string[];
+		/** Returns the gossip addresses of such servers. */
+		readonly join: () => readonly string[];
+		/** Whether the state has what `Identity.founding` is for. */
+		readonly isFounded: () => boolean;
+		/** Makes gossip use a key, and joins these agents. */
+		readonly rejoin: (gossipKey: string, addresses: readonly string[]) => Promise<void>;
+		/** Makes the agent use the new certificate. */
+		readonly onRenewed: () => Promise<void>;
+		readonly clock: Clock;
+		readonly random: Random;
+		readonly logger: Logger;
+	},
+): Renewal {
+	if (given === undefined) return { stop() {}, signedBy() {}, routesKeyIs() {}, lost() {} };
+	const { servers, join, isFounded, rejoin, onRenewed, clock, random, logger } = parts;
+	/** A server also asks itself, so that the state has the new date if it is the only one. */
+	const own = given.kind === "server" ? [hostPort(advertiseAddress, ports.server)] : [];
+	/** Agents that were admitted together do not ask together. */
+	const delayMs = random.next() * dayMs;
+	/** The authority that has to sign the certificate; undefined if any may. */
+	let signerId: string | undefined;
+	let wantedKeyId: string | undefined;
+	let soonMs: number | undefined;
+	let isLost = false;
+	let isRunning = false;
+	let isStopped = false;
+	let isStarting = true;
+	const backoff = new Backoff(retryDelay);
+
+	/** Returns whether the agent is connected to the other servers, as far as it knows any. */
+	async function check(): Promise<boolean> {
+		// `disco cluster init` changes the file, too.
+		const identity = readIdentity(dataFolder);
+		if (identity === undefined) return true;
+		const reached = servers();
+		const isCutOff = (isLost || reached.length === 0) && identity.servers.length > 0;
+		const isOfOther = signerId !== undefined && signerId !== signerIdOf(identity);
+		const hasOldKey =
+			wantedKeyId !== undefined && identity.routesKey !== undefined && routesKeyId(identity.routesKey) !== wantedKeyId;
+		const isDue = isOfOther || hasOldKey || clock.nowMs() >= dueMs(identity) + delayMs;
+		const addresses = [...(isCutOff ? identity.servers : reached), ...own];
+		if (isDue || (isCutOff && !isStarting)) await renew(identity, [...new Set(addresses)], isCutOff);
+		else await update(identity, reached);
+		isLost = false;
+		return !isCutOff;
+	}
+
+	async function renew(identity: Identity, addresses: readonly string[], isCutOff: boolean): Promise<void> {
+		const change = await renewedParts(identity, addresses, { nowMs: clock.nowMs(), advertiseAddress });
+		const renewed = { ...identity, ...change };
+		await changeIdentity(dataFolder, (present) => ({ ...present, ...change }));
+		await onRenewed();
+		logger.info("renewed the certificate", { expires: new X509Certificate(renewed.certificate).validTo });
+		if (isCutOff) await rejoin(renewed.gossipKey, renewed.join);
+	}
+
+	/**
+	 * Stores the present servers, so that the next start does not depend on those that are gone, and removes what only the first start of the
+	 * cluster needed.
+	 */
+	async function update(identity: Identity, reached: readonly string[]): Promise<void> {
+		const isDone = identity.founding !== undefined && !isStarting && isFounded();
+		const isSame = reached.length === 0 || reached.toSorted().join() === identity.servers.toSorted().join();
+		if (isSame && !isDone) return;
+		const present = isSame ? {} : { servers: reached, join: join() };
+		await changeIdentity(dataFolder, ({ founding, ...others }) => ({
+			...others,
+			...(founding === undefined || isDone ? {} : { founding }),
+			...present,
+		}));
+	}
+
+	let timer = clock.after(0, run);
+	function run(): void {
+		isRunning = true;
+		soonMs = undefined;
+		void check()
+			.catch((error: unknown) => {
+				logger.warn("failed to renew the certificate; trying again", { error: errorMessage(error) });
+				return false;
+			})
+			.then((isWell) => {
+				isRunning = false;
+				if (isStopped) return;
+				const nextMs = isWell ? checkMs : isStarting ? joinMs : backoff.nextMs();
+				if (isWell || isStarting) backoff.reset();
+				isStarting = false;
+				timer = clock.after(soonMs ?? nextMs * (0.5 + random.next()), run);
+			});
+	}
+	function hurry(withinMs: number): void {
+		soonMs = renewalPauseMs + random.next() * withinMs;
+		if (isRunning) return;
+		timer.cancel();
+		timer = clock.after(soonMs, run);
+	}
+
+	return {
+		stop() {
+			isStopped = true;
+			timer.cancel();
+		},
+		signedBy(wanted, withinMs) {
+			if (isStopped || wanted === signerId) return;
+			signerId = wanted;
+			hurry(withinMs);
+		},
+		routesKeyIs(id, withinMs) {
+			if (isStopped || id === wantedKeyId) return;
+			wantedKeyId = id;
+			hurry(withinMs);
+		},
+		lost() {
+			if (isStopped || isLost) return;
+			isLost = true;
+			hurry(renewalPauseMs);
+		},
+	};
+}
+
+/**
+ * Gets a new certificate, and returns the fields of the identity that change with it. A server signs it itself if no other one answers, because
+ * after a long time without power no server could ask another one.
+ */
+async function renewedParts(
+	identity: Identity,
+	servers: readonly string[],
+	own: { readonly nowMs: number; readonly advertiseAddress: string },
+): Promise<Partial<Identity>> {
+	const { node, nodeId, tokens } = identity;
+	const applicant = { node, nodeId, privateKey: createPrivateKey(identity.privateKey) };
+	try {
+		const admission = await askToRenew(identity, servers, applicant, tokens.agent);
+		// Its gossip key and addresses would separate this agent from its own servers.
+		if ((admission.incarnation ?? 0) < (identity.incarnation ?? 0))
+			throw new DiscoError(
+				"INCARNATION_FORMER",
+				"a server answered that has the data from before this cluster was restored; stop it",
+			);
+		const { authorities, certificate, gossipKey, join, stage, routesKey } = admission;
+		return {
+			authorities,
+			certificate,
+			gossipKey,
+			join,
+			servers: admission.servers,
+			...(routesKey === undefined ? {} : { routesKey }),
+			...(stage === undefined ? {} : { stage }),
+		};
+	} catch (error) {
+		const signer = ownSigner(identity);
+		if (signer === undefined || errorCode(error) === "JOIN_REFUSED") throw error;
+		return { certificate: ownCertificate(identity, signer, own) };
+	}
+}
+
+function ownCertificate(
+	identity: Identity,
+	signer: Signer,
+	{ nowMs, advertiseAddress }: { readonly nowMs: number; readonly advertiseAddress: string },
+): string {
+	const { domain, node, nodeId, datacenter, privateKey } = identity;
+	const publicKey = publicKeyOf(privateKey);
+	const agent = { node, nodeId, kind: "server", datacenter, publicKey, nowMs, addresses: [advertiseAddress] } as const;
+	return certificateOf({ signer, domain }, agent, signerAccess(identity));
+}
+
+function dueMs({ certificate }: Identity): number {
+	const { validFrom, validTo } = new X509Certificate(certificate);
+	const fromMs = Date.parse(validFrom);
+	return fromMs + (Date.parse(validTo) - fromMs) * renewedPart;
+}

@@ -1,0 +1,84 @@
+import { ClientRates } from "../../../lib/client-rates.ts";
+import type { Clock, Connection } from "../../../lib/env/index.ts";
+import { DiscoError, errorCode, errorMessage } from "../../../lib/errors.ts";
+import type { Logger } from "../../../lib/log/index.ts";
+import type { EnrollmentEndpoints } from "../../endpoints/index.ts";
+import {
+	addressProof,
+	decodeJoinRequest,
+	type JoinAnswer,
+	type JoinRequest,
+	requestBytesMax,
+} from "../../security/identity/index.ts";
+import { refusalLog } from "./refusal-log.ts";
+
+/** A new agent sends its request within this time. */
+const requestMsMax = 5_000;
+/** Limits the requests of one address, because admitting an agent takes several writes. */
+const requestsPerSecondMax = 10;
+const newline = 0x0a;
+
+/**
+ * Returns a function that answers one request of a new agent. `binding` is a value that only the two sides of the connection know. The agent
+ * has signed it with its key, and the leader checks the signature, so a request that was recorded elsewhere is refused.
+ */
+export function serveJoin(parts: {
+	readonly enrollment: () => EnrollmentEndpoints | undefined;
+	/** Returns the key that only servers have; undefined if this server does not have it. */
+	readonly sealKey: () => string | undefined;
+	readonly clock: Clock;
+	readonly logger: Logger;
+}): (connection: Connection, binding: Uint8Array) => Promise<void> {
+	const { enrollment, sealKey, clock } = parts;
+	const rates = new ClientRates(clock);
+	const logRefusal = refusalLog(clock, parts.logger);
+
+	async function answer(request: JoinRequest, value: Uint8Array, from: string): Promise<JoinAnswer> {
+		const endpoints = enrollment();
+		const key = sealKey();
+		if (endpoints === undefined || key === undefined)
+			return { error: "this server does not admit new agents", mayChange: true };
+		const seen = { binding: Buffer.from(value).toString("base64"), from: from.replace(/^::ffff:/i, "") };
+		const applicant = { ...request, ...seen, fromProof: addressProof(seen, key) };
+		return { error: "", admission: await endpoints.admit(applicant, { datacenter: "", token: "" }) };
+	}
+
+	return async (connection, binding) => {
+		const timer = clock.after(requestMsMax, () => void connection.close());
+		let reply: JoinAnswer;
+		try {
+			const line = await firstLine(connection);
+			timer.cancel();
+			// The agent has only looked at the certificates.
+			if (line === "") return;
+			if (!rates.allows(connection.remote.host, requestsPerSecondMax))
+				throw new DiscoError(
+					"JOIN_LIMITED",
+					"too many agents ask to join from this address; try again in some seconds",
+				);
+			reply = await answer(decodeJoinRequest(line), binding, connection.remote.host);
+		} catch (error) {
+			timer.cancel();
+			const why = errorMessage(error);
+			logRefusal(connection.remote.host, why);
+			// Other errors than ours may say more than a stranger should know.
+			reply = {
+				error: error instanceof DiscoError ? why : "the server failed; its log says why",
+				mayChange: errorCode(error) !== "JOIN_REFUSED",
+			};
+		}
+		await connection.write(Buffer.from(JSON.stringify(reply)));
+	};
+}
+
+async function firstLine(connection: Connection): Promise<string> {
+	const pieces: Uint8Array[] = [];
+	let sizeBytes = 0;
+	for await (const piece of connection.incoming) {
+		pieces.push(piece);
+		sizeBytes += piece.length;
+		if (sizeBytes > requestBytesMax) throw new DiscoError("JOIN_REFUSED", "the request is too long");
+		if (piece.includes(newline)) break;
+	}
+	return Buffer.concat(pieces).toString();
+}

@@ -1,0 +1,71 @@
+import { unlink } from "node:fs/promises";
+import { type Clock, pause } from "../../../lib/env/index.ts";
+import { DiscoError, errorCode } from "../../../lib/errors.ts";
+import type { AclEndpoints, AclToken } from "../../endpoints/index.ts";
+import { loginProofPath, loginTokenDescription } from "../../security/identity/index.ts";
+import { globalManagement } from "../../security/policy/index.ts";
+import type { AclTokenContent } from "../../state/index.ts";
+import type { AgentContext } from "../agent-context.ts";
+import type { RunningServer } from "../server.ts";
+import { managementInput } from "./found-cluster.ts";
+
+const replicationMsMax = 10_000;
+const pollMs = 50;
+
+/**
+ * Returns this server's own management token, and creates it at the first call. Access to the data directory is enough, because a server stores
+ * the secrets of all tokens there. Error: `PERMISSION_DENIED`.
+ */
+export async function serverLogin(
+	proof: string,
+	{ config, clock, logger }: AgentContext,
+	server: RunningServer | undefined,
+): Promise<string> {
+	const acl = server?.endpoints.acl;
+	if (server === undefined || acl === undefined || config.dataFolder === "")
+		throw denied("this agent is not a server of a secure cluster");
+	await unlink(loginProofPath(config.dataFolder, proof)).catch((error: unknown) => {
+		throw errorCode(error) === "ENOENT" ? denied("the proof is not in this server's data directory") : error;
+	});
+
+	// With an existing token, the leader checks the next requests like any other, so it may run an older release.
+	const localTokens = () => server.engine.store.acl.tokens;
+	const sponsor = await replicated(() => localTokens().list().value.find(isLastingManager), clock);
+	if (sponsor === undefined) throw denied("this server knows no management token; see disco acl bootstrap -h");
+
+	const token = await ownToken(acl, loginTokenDescription(config.nodeName), sponsor.secretId);
+	logger.warn("gave a management token to disco login", { accessor: token.accessorId });
+
+	await replicated(() => localTokens().get(token.accessorId).value, clock);
+	return token.secretId;
+}
+
+/** Finds or creates the token at the leader, because this server's state is incomplete after a restart. */
+async function ownToken(acl: AclEndpoints, description: string, sponsor: string): Promise<AclToken> {
+	const options = { datacenter: "", token: sponsor };
+	const filter = { policy: globalManagement.id, includeGlobal: true };
+	const { value: managers } = await acl.tokens(filter, {
+		...options,
+		consistency: "consistent",
+		minIndex: 0,
+		maxWaitMs: 0,
+	});
+
+	const known = managers.find((token) => token.description === description);
+	return known ?? acl.setToken({ ...managementInput, description, secretId: "" }, true, options);
+}
+
+function isLastingManager({ policies, local, expiresMs }: AclTokenContent): boolean {
+	return policies.includes(globalManagement.id) && !local && expiresMs === undefined;
+}
+
+/** Waits until a token has reached this server, which may be a follower that has just joined. */
+async function replicated(find: () => AclTokenContent | undefined, clock: Clock): Promise<AclTokenContent | undefined> {
+	const endMs = clock.monotonicMs() + replicationMsMax;
+	while (find() === undefined && clock.monotonicMs() < endMs) await pause(pollMs, clock);
+	return find();
+}
+
+function denied(reason: string): DiscoError {
+	return new DiscoError("PERMISSION_DENIED", `Permission denied: ${reason}`);
+}

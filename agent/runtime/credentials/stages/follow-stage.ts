@@ -1,0 +1,45 @@
+import type { ClusterStage } from "../../../../lib/api/index.ts";
+import type { Logger } from "../../../../lib/log/index.ts";
+import type { FollowReport } from "../../../endpoints/index.ts";
+import { changeIdentity, type Identity } from "../../../security/identity/index.ts";
+import type { RpcTls } from "../../rpc-tls.ts";
+
+/** An agent's way through the stages of a cluster that was open before. */
+export interface StageFollower {
+	/** Returns what the agent reports to the leader. */
+	report(): Pick<FollowReport, "stage" | "plainPeers">;
+	/**
+	 * Uses the settings of a stage, and stores it, so that the agent also starts with them. Resolves when no connection has former settings. Does
+	 * nothing if the cluster was secure from the start.
+	 */
+	enter(stage: ClusterStage | undefined): Promise<void>;
+}
+
+export function followStage(
+	{ kind, stage: first }: Identity,
+	parts: {
+		readonly dataFolder: string;
+		/** Makes the agent use the changed identity. */
+		readonly onChanged: () => Promise<void>;
+		readonly connections: Pick<RpcTls, "replaced" | "plainPeers">;
+		readonly logger: Logger;
+	},
+): StageFollower {
+	const { dataFolder, onChanged, connections, logger } = parts;
+	let present = first;
+	return {
+		report: () => ({
+			...(present === undefined ? {} : { stage: present }),
+			// The next stage refuses these agents, so the leader has to know them.
+			...(kind === "server" && present === "used" ? { plainPeers: connections.plainPeers() } : {}),
+		}),
+		async enter(stage) {
+			if (stage === undefined || stage === present) return;
+			await changeIdentity(dataFolder, (identity) => ({ ...identity, stage }));
+			await onChanged();
+			await connections.replaced();
+			present = stage;
+			logger.info("this agent has followed the cluster into another stage", { stage });
+		},
+	};
+}

@@ -1,0 +1,55 @@
+import { DiscoError } from "../../../../lib/errors.ts";
+import type { EnrollmentEndpoints } from "../../../endpoints/index.ts";
+import {
+	askToJoin,
+	decodeJoinToken,
+	forgetNewAgent,
+	joinedIdentity,
+	keptNewAgent,
+	writeIdentity,
+} from "../../../security/identity/index.ts";
+import type { ActiveConfig } from "../../active-config.ts";
+import type { LanPool } from "../../pool/index.ts";
+
+const own = { datacenter: "", token: "" };
+
+/**
+ * Gives this agent an identity in its own cluster, which is on its way to becoming secure. The agent uses it immediately. Fails with
+ * `JOIN_TOKEN_INVALID`, `JOIN_FAILED` or `JOIN_REFUSED`.
+ */
+export async function joinCluster(
+	text: string,
+	parts: {
+		readonly active: ActiveConfig;
+		readonly nodeId: string;
+		readonly enrollment: EnrollmentEndpoints | undefined;
+		readonly pool: Pick<LanPool, "rejoin"> | undefined;
+	},
+): Promise<void> {
+	const { active, nodeId, enrollment, pool } = parts;
+	const { config } = active.current();
+	const { dataFolder, nodeName: node, server } = config;
+	if (dataFolder === "") throw refused("it has no data directory");
+	const token = decodeJoinToken(text);
+	const kind = server ? "server" : "client";
+	if (token.kind !== kind)
+		throw refused(`it is a ${kind}; create a token for it with disco cluster token create ${kind}`);
+	// Otherwise the agent would trust servers that are not its own.
+	const known = await enrollment?.stage(own);
+	if (known?.authorityIds.includes(Buffer.from(token.authorityHash).toString("hex")) !== true)
+		throw refused("the token is for another cluster than the agent's own one");
+	// A server that was killed while it created an authority has an identity of that one, although the cluster may have got another one since.
+	const present = known.agents.find((each) => each.node === node);
+	const isAdmitted = present === undefined || present.lacks === "" || present.isMoving;
+	if (config.identity !== undefined && isAdmitted) throw refused("it has joined already");
+	const agent = await keptNewAgent(dataFolder, nodeId);
+	const identity = joinedIdentity(node, agent, await askToJoin(token, { node, ...agent }));
+	await writeIdentity(dataFolder, identity);
+	await forgetNewAgent(dataFolder);
+	await active.reload();
+	if (config.identity !== undefined) await pool?.rejoin(identity.gossipKey, identity.join);
+}
+
+function refused(why: string): DiscoError {
+	return new DiscoError("JOIN_REFUSED", `the agent that runs here cannot join: ${why}`);
+}

@@ -1,0 +1,95 @@
+import { randomBytes } from "node:crypto";
+import { type Clock, pause } from "../../../../lib/env/index.ts";
+import { DiscoError } from "../../../../lib/errors.ts";
+import { requireDataFormat } from "../../../endpoints/index.ts";
+import {
+	createSigner,
+	firstIdentity,
+	type GivenAuthority,
+	givenSigner,
+	writeIdentity,
+} from "../../../security/identity/index.ts";
+import type { ActiveConfig } from "../../active-config.ts";
+import type { RunningServer } from "../../server.ts";
+
+const foundedMsMax = 30_000;
+const pollMs = 50;
+
+export interface SecureRequest {
+	/** The secret of the cluster's first management token. */
+	readonly managementToken: string;
+	readonly authority: GivenAuthority | undefined;
+}
+
+/**
+ * Begins the way of an open cluster to a secure one: creates its authority, keys and first tokens, without requiring anything from an agent. Fails
+ * with `SECURE_REFUSED`, `SERVERS_OUTDATED`, `AUTHORITY_INVALID` or `CLUSTER_INCOMPLETE`.
+ */
+export async function secureCluster(
+	{ managementToken, authority }: SecureRequest,
+	parts: {
+		readonly active: ActiveConfig;
+		readonly nodeId: string;
+		/** Undefined on a client agent. */
+		readonly server: RunningServer | undefined;
+		readonly clock: Clock;
+	},
+): Promise<void> {
+	const { active, nodeId, server, clock } = parts;
+	const { config } = active.current();
+	const { nodeName: node, datacenter, dns, advertiseAddress, gossip, tls } = config;
+	if (server?.engine.leadership === undefined || config.dataFolder === "")
+		throw refused("this agent is not a server with a data directory; run the command on a server");
+	const { store, leadership } = server.engine;
+	if (store.enrollment.get().value !== undefined)
+		throw refused("the cluster has an authority already; disco cluster secure -next begins the next stage");
+	if (!leadership.leads()) throw refused(`this server does not lead; run the command on ${leaderOf(server)}`);
+	requireDataFormat(server.cluster.serverPool, 4, "a cluster that becomes secure");
+	const others = server.datacenters.names().filter((name) => name !== datacenter);
+	if (others.length > 0)
+		throw refused(`it is connected to other datacenters (${others.join(", ")}), which is not supported`);
+	const usesTls = tls.internalRpc.certFile !== "" || tls.internalRpc.caFile !== "" || tls.internalRpc.caFolder !== "";
+	if (usesTls && authority === undefined)
+		throw refused("its agents use TLS; keep their authority with -ca-file and -ca-key-file");
+	// After a call that was interrupted, the identity exists, and the agent continues with it by itself.
+	if (config.identity === undefined) {
+		const nowMs = clock.nowMs();
+		const signer =
+			authority === undefined ? createSigner(`disco ${datacenter}`, { nowMs, servers: {} }) : givenSigner(authority);
+		const identity = firstIdentity({
+			datacenter,
+			domain: dns.domain,
+			node,
+			nodeId,
+			addresses: [advertiseAddress],
+			nowMs,
+			signer,
+			authorities: [signer.certificate],
+			founding: { managementToken },
+			gossipKey: gossip.key || randomBytes(32).toString("base64"),
+		});
+		await writeIdentity(config.dataFolder, { ...identity, stage: "offered" });
+		await active.reload();
+	}
+	const untilMs = clock.monotonicMs() + foundedMsMax;
+	while (store.enrollment.get().value === undefined) {
+		if (clock.monotonicMs() > untilMs)
+			throw new DiscoError(
+				"CLUSTER_INCOMPLETE",
+				"the authority is not stored yet; disco cluster secure shows when it is",
+			);
+		await pause(pollMs, clock);
+	}
+	await server.addManagementToken(managementToken);
+}
+
+function leaderOf({ cluster }: RunningServer): string {
+	const address = cluster.leaderAddress();
+	return (
+		cluster.servers().find((each) => each.address === address)?.name ?? "the leader (disco operator raft list-peers)"
+	);
+}
+
+function refused(why: string): DiscoError {
+	return new DiscoError("SECURE_REFUSED", `this cluster cannot become secure from here: ${why}`);
+}

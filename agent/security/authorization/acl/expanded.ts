@@ -1,0 +1,51 @@
+import type { AclExpandedToken } from "../../../endpoints/index.ts";
+import type { AclGrants, AclPolicyRecord, AclTables, AclTokenRecord } from "../../../state/index.ts";
+import { nodeIdentityRules, policyTemplates, serviceIdentityRules } from "../../policy/index.ts";
+import type { AclSettings } from "./family.ts";
+import { shownRole, shownToken } from "./links.ts";
+
+/** Returns a token with all policies that decide about its rights, including those generated from identities and templates. */
+export function expandedToken(
+	tables: AclTables,
+	token: AclTokenRecord,
+	{ defaultPolicy, downPolicy }: Pick<AclSettings, "defaultPolicy" | "downPolicy">,
+): AclExpandedToken {
+	const { policies, ...identities } = tables.resolve(token);
+	return {
+		token: shownToken(tables, token),
+		policies: [...policies, ...generatedPolicies(identities)],
+		roles: token.roles.flatMap((id) => {
+			const role = tables.roles.get(id).value;
+			return role === undefined ? [] : [shownRole(tables, role)];
+		}),
+		defaultPolicy,
+		downPolicy,
+	};
+}
+
+/** Returns the policies that identities and templates stand for, each once. They are in no table, so their indexes are 0. */
+export function generatedPolicies(grants: Omit<AclGrants, "policies">): readonly AclPolicyRecord[] {
+	const generated = [
+		...grants.serviceIdentities.map(({ service, datacenters }) =>
+			generatedPolicy(serviceIdentityRules(service), `service identity ${JSON.stringify(service)}`, datacenters),
+		),
+		...grants.nodeIdentities.map(({ node, datacenter }) =>
+			generatedPolicy(nodeIdentityRules(node), `node identity ${JSON.stringify(node)}`, [datacenter]),
+		),
+		...grants.templatedPolicies.flatMap(({ template, name, datacenters }) => {
+			const rules = policyTemplates.find((each) => each.name === template)?.rules(name);
+			if (rules === undefined) return [];
+			return [generatedPolicy(rules, `templated policy ${JSON.stringify(template)}`, datacenters)];
+		}),
+	];
+	return [...new Map(generated.map((policy) => [policy.id, policy])).values()];
+}
+
+/** Consul's IDs of such policies are the rules in hexadecimal digits, followed by the FNV-1a hash of an empty text. */
+const emptyHash = "6c62272e07bb014262b821756295c58d";
+
+function generatedPolicy(rules: string, source: string, datacenters: readonly string[]): AclPolicyRecord {
+	const id = `${Buffer.from(rules).toString("hex")}${emptyHash}`;
+	const description = `synthetic policy for ${source}`;
+	return { id, name: `synthetic-policy-${id}`, description, rules, datacenters, createIndex: 0, modifyIndex: 0 };
+}

@@ -1,0 +1,58 @@
+import type { AclGrants } from "../../../state/index.ts";
+import { isIdentityName, policyTemplates } from "../../policy/index.ts";
+import { aclInvalid } from "./errors.ts";
+
+type Identities = Omit<AclGrants, "policies">;
+
+/** Validates the identities and templates of a token or role, and merges duplicates. */
+export function checkedIdentities(given: Identities, owner: "token" | "role", isLocal: boolean): Identities {
+	for (const { service, datacenters } of given.serviceIdentities) {
+		if (service === "") throw aclInvalid(`Service identity is missing the service name field on this ${owner}`);
+		if (isLocal && datacenters.length > 0) {
+			const name = JSON.stringify(service);
+			throw aclInvalid(`Service identity ${name} cannot specify a list of datacenters on a local token`);
+		}
+		if (!isIdentityName(service)) throw aclInvalid(`Service identity ${JSON.stringify(service)} ${invalidName}`);
+	}
+	for (const { node, datacenter } of given.nodeIdentities) {
+		if (node === "") throw aclInvalid(`Node identity is missing the node name field on this ${owner}`);
+		if (datacenter === "") throw aclInvalid(`Node identity is missing the datacenter field on this ${owner}`);
+		if (!isIdentityName(node)) throw aclInvalid(`Node identity ${invalidName}`);
+	}
+	for (const { template, name } of given.templatedPolicies) requireTemplate(template, name, owner);
+	return {
+		serviceIdentities: mergedServices(given.serviceIdentities),
+		nodeIdentities: unique(given.nodeIdentities),
+		templatedPolicies: unique(given.templatedPolicies),
+	};
+}
+
+const invalidName = "has an invalid name. Only lowercase alphanumeric characters, '-' and '_' are allowed";
+
+function requireTemplate(template: string, name: string, owner: "token" | "role"): void {
+	if (template === "") throw aclInvalid(`templated policy is missing the template name field on this ${owner}`);
+	const shown = JSON.stringify(template);
+	const found = policyTemplates.find((each) => each.name === template);
+	if (found === undefined) throw aclInvalid(`no such ACL templated policy with Name ${shown}`);
+	if (found.needsName && !isIdentityName(name)) {
+		throw aclInvalid(`validation error for templated policy ${shown}: the variable Name ${invalidName}`);
+	}
+	if (!found.needsName && name !== "") {
+		throw aclInvalid(`validation error for templated policy ${shown}: it has no variables`);
+	}
+}
+
+/** Merges identities of the same service. One without datacenters stays valid everywhere. */
+function mergedServices(given: AclGrants["serviceIdentities"]): AclGrants["serviceIdentities"] {
+	const merged = new Map<string, ReadonlySet<string>>();
+	for (const { service, datacenters } of given) {
+		const known = merged.get(service);
+		const isEverywhere = datacenters.length === 0 || known?.size === 0;
+		merged.set(service, new Set(isEverywhere ? [] : [...(known ?? []), ...datacenters]));
+	}
+	return [...merged].map(([service, datacenters]) => ({ service, datacenters: [...datacenters].sort() }));
+}
+
+function unique<Item>(items: readonly Item[]): readonly Item[] {
+	return [...new Map(items.map((item) => [JSON.stringify(item), item])).values()];
+}

@@ -1,0 +1,81 @@
+import type { Clock, Random } from "../../../../lib/env/index.ts";
+import { DiscoError } from "../../../../lib/errors.ts";
+import type { Logger } from "../../../../lib/log/index.ts";
+import type { AclEndpoints, AclReplicationStatus, Leadership, Server, ServerPool } from "../../../endpoints/index.ts";
+import { bootstrapEndpoint } from "./bootstrap.ts";
+import type { AclFamily, AclSettings } from "./family.ts";
+import { runLeaderDuties } from "./leader-duties.ts";
+import { authMethodEndpoints, createValidators } from "./login/auth-methods.ts";
+import { bindingRuleEndpoints } from "./login/binding-rules.ts";
+import { loginEndpoints } from "./login/login.ts";
+import { policyEndpoints } from "./policies.ts";
+import { withPrimary } from "./primary/global-writes.ts";
+import { startReplication } from "./primary/replication.ts";
+import { roleEndpoints } from "./roles.ts";
+import { tokenEndpoints, tokenWriter } from "./tokens.ts";
+import { useEndpoints } from "./uses.ts";
+
+export type { AclSettings, ResetFile } from "./family.ts";
+export type { Claims, SelectorFilter } from "./login/claims.ts";
+
+const noReplication: AclReplicationStatus = {
+	enabled: false,
+	running: false,
+	sourceDatacenter: "",
+	type: "",
+	replicatedIndex: 0,
+	replicatedRoleIndex: 0,
+	replicatedTokenIndex: 0,
+	lastSuccessMs: undefined,
+	lastErrorMs: undefined,
+	lastError: "",
+};
+
+/** Returns the ACL endpoints of a server. They check no permissions: the guard in front of them does. */
+export function aclEndpoints(
+	server: Server,
+	parts: {
+		readonly settings: AclSettings;
+		readonly datacenter: string;
+		readonly clock: Clock;
+		readonly isClockCompared: () => boolean;
+		readonly random: Random;
+		readonly logger: Logger;
+		readonly leadership: Leadership | undefined;
+		readonly pool: ServerPool | undefined;
+	},
+): AclEndpoints {
+	const { pool, leadership, clock } = parts;
+	const family: AclFamily = {
+		...parts,
+		server,
+		tables: () => server.store.acl,
+		async change(options, ...changes) {
+			if (pool?.knowNewCommands?.() === false) {
+				const text = "access control needs a newer disco on all servers; upgrade them first";
+				throw new DiscoError("SERVERS_OUTDATED", text, { retryable: true });
+			}
+			return server.write(options, { kind: "acl", changes });
+		},
+	};
+	const writer = tokenWriter(family);
+	const validatorOf = createValidators(clock);
+	runLeaderDuties(family, leadership);
+	const { primary } = parts.settings;
+	const replication = primary === undefined ? undefined : startReplication(family, primary, leadership);
+	const own: AclEndpoints = {
+		...bootstrapEndpoint(family),
+		replication: async (options) => {
+			await server.admit(options);
+			return replication?.status() ?? noReplication;
+		},
+		...policyEndpoints(family),
+		...roleEndpoints(family),
+		...tokenEndpoints(family, writer),
+		...authMethodEndpoints(family),
+		...bindingRuleEndpoints(family, validatorOf),
+		...loginEndpoints(family, validatorOf, writer),
+		...useEndpoints(family),
+	};
+	return primary === undefined ? own : withPrimary(own, primary, family);
+}

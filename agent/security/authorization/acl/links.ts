@@ -1,0 +1,66 @@
+import type { AclLink, AclReference, AclRole, AclToken } from "../../../endpoints/index.ts";
+import type { AclPolicyRecord, AclRoleRecord, AclTables, AclTokenRecord } from "../../../state/index.ts";
+import { aclInvalid } from "./errors.ts";
+import { requireKey } from "./ids.ts";
+
+/** Returns the IDs of the policies or roles that a token refers to, each once. */
+export function linkedIds(tables: AclTables, kind: "policy" | "role", links: readonly AclReference[]): string[] {
+	const table = kind === "policy" ? tables.policies : tables.roles;
+	const ids = links.map((link) => {
+		if ("name" in link) {
+			const found = table.named(link.name).value;
+			if (found === undefined) throw aclInvalid(`No such ACL ${kind} with name ${JSON.stringify(link.name)}`);
+			return found.id;
+		}
+		const { id } = link;
+		try {
+			requireKey(id, kind);
+		} catch (error) {
+			throw aclInvalid(`Error looking up ${kind} for ID: ${JSON.stringify(id)}: ${(error as Error).message}`);
+		}
+		const found = table.get(id).value;
+		if (found === undefined) throw aclInvalid(`No such ACL ${kind} with ID ${JSON.stringify(id)}`);
+		return found.id;
+	});
+	return [...new Set(ids)];
+}
+
+/** Returns the IDs of the policies that a role refers to, each once. The texts of errors differ from those for tokens. */
+export function linkedPolicyIds(tables: AclTables, links: readonly AclReference[]): string[] {
+	const ids = links.map((link) => {
+		if ("name" in link) return linkedIds(tables, "policy", [link])[0] as string;
+		try {
+			requireKey(link.id, "policy");
+		} catch (error) {
+			throw aclInvalid(`Failed to apply role upsert request: ${(error as Error).message}`);
+		}
+		const found = tables.policies.get(link.id).value;
+		if (found !== undefined) return found.id;
+		throw aclInvalid(`Failed to apply role upsert request: No such policy with ID: ${link.id}`);
+	});
+	return [...new Set(ids)];
+}
+
+/** Returns a role with the names of its policies, without deleted ones. */
+export function shownRole(tables: AclTables, role: AclRoleRecord): AclRole {
+	return { ...role, policies: linksTo(tables.policies, role.policies) };
+}
+
+/** Returns a token with the names of its policies and roles, without deleted ones. */
+export function shownToken(tables: AclTables, token: AclTokenRecord): AclToken {
+	return {
+		...token,
+		policies: linksTo(tables.policies, token.policies),
+		roles: linksTo(tables.roles, token.roles),
+	};
+}
+
+function linksTo(
+	table: { get(id: string): { readonly value: AclPolicyRecord | AclRoleRecord | undefined } },
+	ids: readonly string[],
+): AclLink[] {
+	return ids.flatMap((id) => {
+		const found = table.get(id).value;
+		return found === undefined ? [] : [{ id: found.id, name: found.name }];
+	});
+}

@@ -1,0 +1,92 @@
+import { formatDuration } from "../../../../../lib/duration.ts";
+import type { Clock } from "../../../../../lib/env/index.ts";
+import { errorMessage } from "../../../../../lib/errors.ts";
+import type { AclEndpoints } from "../../../../endpoints/index.ts";
+import type { AclAuthMethodContent, AclAuthMethodRecord } from "../../../../state/index.ts";
+import { aclInvalid } from "../errors.ts";
+import type { AclFamily } from "../family.ts";
+import { written } from "../policies.ts";
+import { expiryMsMax, expiryMsMin } from "../tokens.ts";
+import { type JwtConfig, jwtConfig } from "./jwt-config.ts";
+import { type KeySource, keySource } from "./key-source.ts";
+
+/** An auth method whose settings were read. */
+export interface Validator {
+	readonly config: JwtConfig;
+	readonly keys: KeySource;
+}
+
+/** Returns a function that reads the settings of a method once, as long as it does not change. */
+export function createValidators(clock: Clock): (method: AclAuthMethodRecord) => Validator {
+	const cache = new WeakMap<AclAuthMethodRecord, Validator>();
+	return (method) => {
+		const found = cache.get(method) ?? validatorOf(method, clock);
+		cache.set(method, found);
+		return found;
+	};
+}
+
+function validatorOf(method: AclAuthMethodContent, clock: Clock): Validator {
+	const config = jwtConfig(method.config);
+	return { config, keys: keySource(config.source, clock) };
+}
+
+/** Returns the endpoints for auth methods. */
+export function authMethodEndpoints({
+	server,
+	tables,
+	change,
+	clock,
+}: AclFamily): Pick<AclEndpoints, "authMethod" | "authMethods" | "setAuthMethod" | "deleteAuthMethod"> {
+	return {
+		authMethod: (name, options) => server.read(options, (watchSet) => tables().authMethods.get(name, watchSet)),
+		authMethods: (options) => server.read(options, (watchSet) => tables().authMethods.list(watchSet)),
+		async setAuthMethod(given, options) {
+			requireName(given.name);
+			const former = tables().authMethods.get(given.name).value;
+			const authMethod = { ...given, type: given.type || (former?.type ?? "") };
+			if (former !== undefined && former.type !== authMethod.type) {
+				throw aclInvalid("the Type field of an Auth Method is immutable");
+			}
+			requireJwt(authMethod.type);
+			requireTtl(authMethod.maxTokenTtlMs);
+			if (!["", "local", "global"].includes(authMethod.tokenLocality)) {
+				throw aclInvalid("Invalid Auth Method: TokenLocality should be one of 'local' or 'global'");
+			}
+			const { config, keys } = validatorOf(authMethod, clock);
+			const field = config.source.kind === "jwks" ? "JWKSURL" : "OIDCDiscoveryURL";
+			await keys.check().catch((error: unknown) => {
+				throw aclInvalid(`Invalid Auth Method: error checking ${field}: ${errorMessage(error)}`);
+			});
+			await change(options, { kind: "auth-method-set", authMethod });
+			return written(tables().authMethods.get(authMethod.name).value, "auth method");
+		},
+		async deleteAuthMethod(name, options) {
+			if (tables().authMethods.get(name).value !== undefined) {
+				await change(options, { kind: "auth-method-delete", name });
+			}
+		},
+	};
+}
+
+function requireName(name: string): void {
+	if (name === "") throw aclInvalid("Invalid Auth Method: no Name is set");
+	if (!/^[\w-]{1,128}$/.test(name)) {
+		throw aclInvalid("Invalid Auth Method: invalid Name. Only alphanumeric characters, '-' and '_' are allowed");
+	}
+}
+
+function requireJwt(type: string): void {
+	if (type === "jwt") return;
+	if (["oidc", "kubernetes", "aws-iam"].includes(type)) {
+		throw aclInvalid(`Invalid Auth Method: disco does not support the type ${JSON.stringify(type)}; use "jwt"`);
+	}
+	throw aclInvalid("Invalid Auth Method: Type should be one of: [jwt]");
+}
+
+function requireTtl(ttlMs: number): void {
+	if (ttlMs === 0) return;
+	const text = `MaxTokenTTL ${formatDuration(ttlMs)} cannot be`;
+	if (ttlMs > expiryMsMax) throw aclInvalid(`${text} more than ${formatDuration(expiryMsMax)}`);
+	if (ttlMs < expiryMsMin) throw aclInvalid(`${text} less than ${formatDuration(expiryMsMin)}`);
+}

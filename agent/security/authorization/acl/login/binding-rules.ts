@@ -1,0 +1,83 @@
+import { uuid } from "../../../../../lib/env/index.ts";
+import { errorMessage } from "../../../../../lib/errors.ts";
+import type { AclEndpoints } from "../../../../endpoints/index.ts";
+import type { AclAuthMethodRecord, AclBindingRuleContent } from "../../../../state/index.ts";
+import { aclInvalid } from "../errors.ts";
+import type { AclFamily } from "../family.ts";
+import { isUuid, requireKey } from "../ids.ts";
+import { written } from "../policies.ts";
+import type { Validator } from "./auth-methods.ts";
+import { type BindType, bindTypes, filledName, isBindName } from "./bind-name.ts";
+
+/** Returns the endpoints for binding rules. */
+export function bindingRuleEndpoints(
+	{ server, tables, change, random, settings }: AclFamily,
+	validatorOf: (method: AclAuthMethodRecord) => Validator,
+): Pick<AclEndpoints, "bindingRule" | "bindingRules" | "setBindingRule" | "deleteBindingRule"> {
+	/** Adds the ID of a new rule, and the method that an existing one belongs to. */
+	function completed(rule: AclBindingRuleContent): AclBindingRuleContent {
+		if (rule.id === "") return { ...rule, id: uuid(random) };
+		if (!isUuid(rule.id)) throw aclInvalid("Binding Rule ID invalid UUID");
+		const former = tables().bindingRules.get(rule.id).value;
+		if (former === undefined) throw aclInvalid(`cannot find binding rule ${rule.id}`);
+		if (rule.authMethod !== "" && rule.authMethod !== former.authMethod) {
+			throw aclInvalid("the AuthMethod field of an Binding Rule is immutable");
+		}
+		return { ...rule, authMethod: former.authMethod };
+	}
+
+	function requireValid(rule: AclBindingRuleContent): void {
+		const { authMethod, selector, bindType, bindName } = rule;
+		if (authMethod === "") throw aclInvalid("Invalid Binding Rule: no AuthMethod is set");
+		const method = tables().authMethods.get(authMethod).value;
+		if (method === undefined) throw aclInvalid(`cannot find auth method with name ${JSON.stringify(authMethod)}`);
+		try {
+			if (selector !== "") settings.selectorFilter(selector);
+		} catch (error) {
+			throw aclInvalid(`invalid Binding Rule: Selector is invalid: ${errorMessage(error)}`);
+		}
+		if (bindType === "") throw aclInvalid("Invalid Binding Rule: no BindType is set");
+		if (bindName === "") throw aclInvalid("Invalid Binding Rule: no BindName is set");
+		const type = bindTypes.find((each) => each === bindType);
+		if (type === undefined) throw aclInvalid(`Invalid Binding Rule: unknown BindType ${JSON.stringify(bindType)}`);
+		const names = [...validatorOf(method).config.claimMappings.values()];
+		requireNames(type, rule, new Map(names.map((name) => [name, "fake"])));
+	}
+
+	return {
+		async bindingRule(id, options) {
+			requireKey(id, "binding rule");
+			return server.read(options, (watchSet) => tables().bindingRules.get(id, watchSet));
+		},
+		bindingRules: ({ authMethod }, options) =>
+			server.read(options, (watchSet) =>
+				authMethod === undefined
+					? tables().bindingRules.list(watchSet)
+					: tables().bindingRules.ofMethod(authMethod, watchSet),
+			),
+		async setBindingRule(given, options) {
+			const bindingRule = completed(given);
+			requireValid(bindingRule);
+			await change(options, { kind: "binding-rule-set", bindingRule });
+			return written(tables().bindingRules.get(bindingRule.id).value, "binding rule");
+		},
+		async deleteBindingRule(id, options) {
+			requireKey(id, "binding rule");
+			if (tables().bindingRules.get(id).value !== undefined) {
+				await change(options, { kind: "binding-rule-delete", id });
+			}
+		},
+	};
+}
+
+/** Fails if the rule's names are invalid whatever the claims of a login are. */
+function requireNames(type: BindType, rule: AclBindingRuleContent, values: ReadonlyMap<string, string>): void {
+	let isValid: boolean;
+	try {
+		isValid = isBindName(type, filledName(rule.bindName, values));
+		filledName(rule.bindVariable, values);
+	} catch (error) {
+		throw aclInvalid(`Invalid Binding Rule: invalid BindName: ${errorMessage(error)}`);
+	}
+	if (!isValid) throw aclInvalid("Invalid Binding Rule: invalid BindName");
+}

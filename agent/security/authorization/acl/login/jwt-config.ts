@@ -1,0 +1,169 @@
+import { createPublicKey, type KeyObject } from "node:crypto";
+import { tryParseDurationMs } from "../../../../../lib/duration.ts";
+import { isZero } from "../../../../../lib/json/index.ts";
+import { aclInvalid } from "../errors.ts";
+
+/** The settings of an auth method of type `jwt`. */
+export interface JwtConfig {
+	/** The public keys that verify a token's signature, or the address from which they are read. */
+	readonly source:
+		| { readonly kind: "configured"; readonly keys: readonly KeyObject[] }
+		/** The URL is that of a JSON Web Key Set, or of an OpenID Connect provider that names one. */
+		| { readonly kind: "jwks" | "discovery"; readonly url: string; readonly caCertificate: string };
+	/** The accepted signature algorithms. If the list is empty, all that `jwt.ts` knows are accepted. */
+	readonly algorithms: readonly string[];
+	readonly boundAudiences: readonly string[];
+	/** Empty for any issuer. */
+	readonly boundIssuer: string;
+	/** Maps a claim to its name in selectors. A claim that begins with `/` is a JSON pointer. */
+	readonly claimMappings: ReadonlyMap<string, string>;
+	readonly listClaimMappings: ReadonlyMap<string, string>;
+	/** How long a token is valid if it lacks the claim `exp`, and how long before `exp` it becomes valid if it lacks `nbf` and `iat`. */
+	readonly expirationLeewayMs: number;
+	readonly notBeforeLeewayMs: number;
+	/** Accepted difference between clocks. */
+	readonly clockSkewMs: number;
+}
+
+const claimLeewayMsDefault = 150_000;
+const clockSkewMsDefault = 60_000;
+
+const fields = [
+	"JWTSupportedAlgs",
+	"BoundAudiences",
+	"ClaimMappings",
+	"ListClaimMappings",
+	"OIDCDiscoveryURL",
+	"OIDCDiscoveryCACert",
+	"JWKSURL",
+	"JWKSCACert",
+	"JWTValidationPubKeys",
+	"BoundIssuer",
+	"ExpirationLeeway",
+	"NotBeforeLeeway",
+	"ClockSkewLeeway",
+] as const;
+
+type Given = Readonly<Partial<Record<(typeof fields)[number], unknown>>>;
+
+const algorithms = ["RS256", "RS384", "RS512", "ES256", "ES384", "ES512", "PS256", "PS384", "PS512"];
+
+/** Reads the settings of an auth method. Fails with `ACL_INVALID` and Consul's texts. */
+export function jwtConfig(config: Readonly<Record<string, unknown>>): JwtConfig {
+	const given = givenIn(config);
+	const supported = textsOf(given, "JWTSupportedAlgs");
+	const source = sourceOf(given);
+	const wrong = supported.find((each) => !algorithms.includes(each));
+	if (wrong !== undefined) throw invalid(`Invalid supported algorithm: ${wrong}`);
+	return {
+		source,
+		algorithms: supported,
+		boundAudiences: textsOf(given, "BoundAudiences"),
+		boundIssuer: textOf(given, "BoundIssuer"),
+		claimMappings: mappingsOf(given, "ClaimMappings"),
+		listClaimMappings: mappingsOf(given, "ListClaimMappings"),
+		expirationLeewayMs: leewayOf(given, "ExpirationLeeway", claimLeewayMsDefault),
+		notBeforeLeewayMs: leewayOf(given, "NotBeforeLeeway", claimLeewayMsDefault),
+		clockSkewMs: leewayOf(given, "ClockSkewLeeway", clockSkewMsDefault),
+	};
+}
+
+/** Finds the fields in any letter case. If a field has several spellings, all but one are refused, as in Consul. */
+function givenIn(config: Readonly<Record<string, unknown>>): Given {
+	const unused = new Set(Object.keys(config));
+	const given = fields.flatMap((field) => {
+		const name = unused.has(field) ? field : [...unused].find((each) => each.toLowerCase() === field.toLowerCase());
+		if (name === undefined) return [];
+		unused.delete(name);
+		return [[field, config[name]] as const];
+	});
+	if (unused.size > 0) throw undecodable(`'' has invalid keys: ${[...unused].sort().join(", ")}`);
+	return Object.fromEntries(given);
+}
+
+function invalid(text: string) {
+	return aclInvalid(`Invalid Auth Method: ${text}`);
+}
+
+function undecodable(text: string) {
+	return invalid(`error decoding config: 1 error(s) decoding:\n\n* ${text}`);
+}
+
+function sourceOf(given: Given): JwtConfig["source"] {
+	const keys = textsOf(given, "JWTValidationPubKeys");
+	const jwksUrl = textOf(given, "JWKSURL");
+	const discoveryUrl = textOf(given, "OIDCDiscoveryURL");
+	if ([keys.length > 0, jwksUrl !== "", discoveryUrl !== ""].filter(Boolean).length !== 1) {
+		throw invalid(`exactly one of 'JWTValidationPubKeys', 'JWKSURL', or 'OIDCDiscoveryURL' must be set for type "jwt"`);
+	}
+	const [jwksCertificate, discoveryCertificate] = [textOf(given, "JWKSCACert"), textOf(given, "OIDCDiscoveryCACert")];
+	if (jwksCertificate !== "" && jwksUrl === "") {
+		throw invalid("'JWKSCACert' should not be set unless 'JWKSURL' is set");
+	}
+	if (discoveryCertificate !== "" && discoveryUrl === "") {
+		throw invalid("'OIDCDiscoveryCACert' should not be set unless 'OIDCDiscoveryURL' is set");
+	}
+	if (jwksUrl !== "") return { kind: "jwks", url: jwksUrl, caCertificate: jwksCertificate };
+	if (discoveryUrl !== "") return { kind: "discovery", url: discoveryUrl, caCertificate: discoveryCertificate };
+	return { kind: "configured", keys: keys.map(publicKeyOf) };
+}
+
+/** Reads a public key or a certificate in PEM. */
+function publicKeyOf(pem: string, at: number): KeyObject {
+	const text = "data does not contain any valid RSA, ECDSA, or ED25519 public keys";
+	const fault = invalid(`error parsing public key JWTValidationPubKeys[${at}]: ${text}`);
+	// `createPublicKey` would also accept a private key, which must not be in a configuration that others may read.
+	if (!/-----BEGIN (?:RSA )?(?:PUBLIC KEY|CERTIFICATE)-----/.test(pem)) throw fault;
+	try {
+		const key = createPublicKey(pem);
+		if (["rsa", "ec", "ed25519"].includes(key.asymmetricKeyType ?? "")) return key;
+	} catch {
+		// `fault`, which is thrown below, names the key.
+	}
+	throw fault;
+}
+
+function textOf(given: Given, name: keyof Given): string {
+	const value = given[name] ?? "";
+	if (typeof value !== "string") throw undecodable(`'${name}' expected type 'string', got another one`);
+	return value;
+}
+
+/** Returns a list of texts. A single text counts as a list with one element, and null in a list as an empty text. */
+function textsOf(given: Given, name: keyof Given): readonly string[] {
+	const value = given[name] ?? [];
+	const list: readonly unknown[] = Array.isArray(value)
+		? value.map((each) => each ?? "")
+		: isZero(value)
+			? []
+			: [value];
+	if (!list.every((each) => typeof each === "string")) {
+		throw undecodable(`'${name}' expected a list of strings, got another type`);
+	}
+	return list;
+}
+
+function mappingsOf(given: Given, name: keyof Given): ReadonlyMap<string, string> {
+	const value = given[name] ?? {};
+	const mappings =
+		typeof value === "object"
+			? Object.entries(value).map(([claim, key]): [string, unknown] => [claim, key ?? ""])
+			: undefined;
+	if (mappings === undefined || !mappings.every((each): each is [string, string] => typeof each[1] === "string")) {
+		throw undecodable(`'${name}' expected a map of strings, got another type`);
+	}
+	const seen = new Set<string>();
+	for (const [, key] of mappings) {
+		if (seen.has(key)) throw invalid(`${name} contains multiple mappings for key ${JSON.stringify(key)}`);
+		seen.add(key);
+	}
+	return new Map(mappings);
+}
+
+/** Returns a duration that is given as text or in nanoseconds. 0 means the default, a negative one means none. */
+function leewayOf(given: Given, name: keyof Given, defaultMs: number): number {
+	const value = given[name] ?? 0;
+	const leewayMs = typeof value === "number" ? value / 1e6 : tryParseDurationMs(String(value));
+	if (leewayMs === undefined) throw undecodable(`'${name}' is not a duration; write it like 10s or 1m30s`);
+	return leewayMs === 0 ? defaultMs : Math.max(0, leewayMs);
+}

@@ -1,0 +1,137 @@
+import { createPublicKey, type JsonWebKey, type KeyObject } from "node:crypto";
+import type { Clock } from "../../../../../lib/env/index.ts";
+import { DiscoError } from "../../../../../lib/errors.ts";
+import { fetchJson } from "./fetch-json.ts";
+import { isSignedByAny, type ParsedJwt } from "./jwt.ts";
+import type { JwtConfig } from "./jwt-config.ts";
+
+/** Finds the keys that may sign the tokens of an auth method. */
+export interface KeySource {
+	/** Returns whether one of the keys signed the token. Fails if the keys cannot be fetched. */
+	verifies(token: ParsedJwt): Promise<boolean>;
+	/** The issuer that the keys belong to, or an empty string if it is not known. */
+	readonly issuer: string;
+	/** Fetches the keys, so that a wrong address is noticed when the method is created. */
+	check(): Promise<void>;
+}
+
+interface FetchedKeys {
+	readonly keys: readonly { readonly id: string; readonly key: KeyObject }[];
+	readonly atMs: number;
+}
+
+/** Keys are fetched again after this time, so that withdrawn ones lose their effect. */
+const keptMs = 5 * 60_000;
+/** The pause after each fetch, so that wrong tokens and outages do not cause a request for each login. */
+const refetchMs = 10_000;
+/** While the provider is unavailable, the last keys are used up to this age. */
+const outageMsMax = 24 * 3_600_000;
+/** A login waits this long for newer keys before it uses the last ones. Nomad gives up after 5 s. */
+const refreshWaitMs = 2_000;
+const keysMax = 100;
+
+export function keySource(source: JwtConfig["source"], clock: Clock): KeySource {
+	if (source.kind === "configured") {
+		const { keys } = source;
+		return {
+			verifies: (token) => isSignedByAny(token, keys),
+			issuer: "",
+			check: async () => undefined,
+		};
+	}
+	const remote = new RemoteKeys(() => fetchKeys(source, clock), clock);
+	return {
+		async verifies(token) {
+			const isSignedBy = ({ keys }: FetchedKeys) => {
+				const named = keys.filter(({ id }) => token.keyId === "" || id === token.keyId);
+				return isSignedByAny(
+					token,
+					named.map(({ key }) => key),
+				);
+			};
+			const usual = await remote.usual();
+			if (await isSignedBy(usual)) return true;
+			const newest = await remote.newest();
+			return newest !== usual && isSignedBy(newest);
+		},
+		// The document of the provider must name this issuer.
+		issuer: source.kind === "discovery" ? source.url : "",
+		check: async () => void (await remote.newest()),
+	};
+}
+
+/** The keys of a provider. All logins share one fetch, and the last keys stay valid during an outage. */
+class RemoteKeys {
+	readonly #fetch: () => Promise<FetchedKeys>;
+	readonly #clock: Clock;
+	#good: FetchedKeys | undefined;
+	/** The latest fetch, which may have failed. `endMs` is undefined while it runs. */
+	#latest: { readonly keys: Promise<FetchedKeys>; readonly endMs?: number } | undefined;
+
+	constructor(fetch: () => Promise<FetchedKeys>, clock: Clock) {
+		this.#fetch = fetch;
+		this.#clock = clock;
+	}
+
+	/** Returns the keys for a login. Fails only if the provider is unavailable and no keys are left. */
+	async usual(): Promise<FetchedKeys> {
+		const good = this.#good;
+		const ageMs = this.#clock.monotonicMs() - (good?.atMs ?? 0);
+		if (good === undefined || ageMs >= outageMsMax) return this.newest();
+		if (ageMs < keptMs) return good;
+		return new Promise((resolve) => {
+			const timer = this.#clock.after(refreshWaitMs, () => resolve(good));
+			// Tokens of other keys get the error.
+			void this.newest()
+				.catch(() => good)
+				.then(resolve)
+				.finally(() => timer.cancel());
+		});
+	}
+
+	/** Returns the result of a new fetch, or that of one that is running or has just ended. */
+	newest(): Promise<FetchedKeys> {
+		const nowMs = this.#clock.monotonicMs();
+		if (this.#latest !== undefined && nowMs - (this.#latest.endMs ?? nowMs) < refetchMs) return this.#latest.keys;
+		const keys = this.#fetch()
+			.then((fetched) => {
+				this.#good = fetched;
+				return fetched;
+			})
+			.finally(() => {
+				this.#latest = { keys, endMs: this.#clock.monotonicMs() };
+			});
+		this.#latest = { keys };
+		return keys;
+	}
+}
+
+type Remote = Exclude<JwtConfig["source"], { kind: "configured" }>;
+
+async function fetchKeys({ kind, url, caCertificate }: Remote, clock: Clock): Promise<FetchedKeys> {
+	const atMs = clock.monotonicMs();
+	if (kind === "jwks") return { keys: keysIn(await fetchJson(url, caCertificate)), atMs };
+	const document = await fetchJson(`${url.replace(/\/$/, "")}/.well-known/openid-configuration`, caCertificate);
+	const { issuer, jwks_uri: keysUrl } = (document ?? {}) as { readonly issuer?: unknown; readonly jwks_uri?: unknown };
+	if (issuer !== url || typeof keysUrl !== "string") {
+		throw new DiscoError(
+			"KEYS_INVALID",
+			`the issuer did not match the issuer returned by the provider, or it has no keys`,
+		);
+	}
+	return { keys: keysIn(await fetchJson(keysUrl, caCertificate)), atMs };
+}
+
+function keysIn(document: unknown): FetchedKeys["keys"] {
+	const { keys } = (document ?? {}) as { readonly keys?: unknown };
+	if (!Array.isArray(keys)) throw new DiscoError("KEYS_INVALID", "the answer is not a JSON Web Key Set");
+	return keys.slice(0, keysMax).flatMap((key: JsonWebKey) => {
+		if (key["use"] === "enc") return [];
+		try {
+			return [{ id: String(key["kid"] ?? ""), key: createPublicKey({ key, format: "jwk" }) }];
+		} catch {
+			// Key sets may have keys of types that are not known here.
+			return [];
+		}
+	});
+}

@@ -1,0 +1,125 @@
+import { DiscoError, errorMessage } from "../../../../../lib/errors.ts";
+import { compareUtf8, encodeJson } from "../../../../../lib/json/index.ts";
+import type { AclEndpoints, AclReference } from "../../../../endpoints/index.ts";
+import type { AclAuthMethodRecord, AclBindingRuleRecord, AclGrants } from "../../../../state/index.ts";
+import { aclInvalid, aclNotFound } from "../errors.ts";
+import type { AclFamily } from "../family.ts";
+import type { TokenWriter } from "../tokens.ts";
+import type { Validator } from "./auth-methods.ts";
+import { type BindType, filledName, isBindName } from "./bind-name.ts";
+import { type Claims, mappedClaims } from "./claims.ts";
+import { parseJwt, requireValidClaims } from "./jwt.ts";
+
+/** Everything that the matching binding rules grant. */
+interface Bindings extends Omit<AclGrants, "policies"> {
+	readonly policies: readonly AclReference[];
+	readonly roles: readonly AclReference[];
+}
+
+/** Returns the endpoints that exchange a credential for a token, and end such a token. */
+export function loginEndpoints(
+	family: AclFamily,
+	validatorOf: (method: AclAuthMethodRecord) => Validator,
+	writer: TokenWriter,
+): Pick<AclEndpoints, "login" | "logout"> {
+	const { tables, change } = family;
+
+	return {
+		async login({ authMethod: name, bearerToken, meta }, options) {
+			const method = tables().authMethods.get(name).value;
+			if (method === undefined) throw aclNotFound(`: auth method ${JSON.stringify(name)} not found`);
+			const validator = validatorOf(method);
+			const claims = await verifiedClaims(bearerToken, validator, family);
+			const grants = bindingsOf(family, method, withEmptyValues(claims, validator));
+			if (Object.values(grants).every((each) => each.length === 0)) {
+				throw new DiscoError("PERMISSION_DENIED", "Permission denied");
+			}
+			const input = {
+				...grants,
+				accessorId: "",
+				secretId: "",
+				name: "",
+				description: descriptionOf(meta),
+				local: method.tokenLocality !== "global",
+				...(method.maxTokenTtlMs === 0 ? {} : { expiresAfterMs: method.maxTokenTtlMs }),
+			};
+			return writer.create(input, method.name, options);
+		},
+		async logout(options) {
+			const token = tables().tokens.withSecret(options.token).value;
+			if (token === undefined) throw aclNotFound();
+			if (token.authMethod === "") {
+				throw new DiscoError("PERMISSION_DENIED", "Permission denied: token wasn't created via login");
+			}
+			await change(options, { kind: "token-delete", accessorId: token.accessorId });
+		},
+	};
+}
+
+/** Verifies a JSON Web Token, and returns the claims that the method's mappings name. */
+async function verifiedClaims(
+	token: string,
+	{ config, keys }: Validator,
+	{ clock, settings }: AclFamily,
+): Promise<Claims> {
+	const parsed = parseJwt(token);
+	const isKnown = config.algorithms.length === 0 || config.algorithms.includes(parsed.algorithm);
+	const isVerified = await keys.verifies(parsed).catch((error: unknown) => {
+		throw aclInvalid(`error verifying token: fetching keys ${errorMessage(error)}`);
+	});
+	if (!isKnown || !isVerified) throw aclInvalid("no known key successfully validated the token signature");
+	requireValidClaims(parsed.claims, {
+		...config,
+		issuer: keys.issuer || config.boundIssuer,
+		nowMs: clock.nowMs(),
+		allowsAnyAudience: settings.allowsAnyAudience === true && config.source.kind === "discovery",
+	});
+	return mappedClaims(parsed.claims, config);
+}
+
+/** Adds empty texts for the claims that this login does not have, for the names of binding rules. */
+function withEmptyValues(claims: Claims, { config }: Validator): Claims & { readonly names: Claims["values"] } {
+	const empty = [...config.claimMappings.values()].map((name): [string, string] => [name, ""]);
+	return { ...claims, names: new Map([...empty, ...claims.values]) };
+}
+
+function bindingsOf(
+	{ tables, settings, datacenter }: AclFamily,
+	method: AclAuthMethodRecord,
+	claims: Claims & { readonly names: Claims["values"] },
+): Bindings {
+	const rules = tables().bindingRules.ofMethod(method.name).value;
+	const matching = rules.filter(({ selector }) => selector === "" || settings.selectorFilter(selector)(claims));
+	const bound = matching.map((rule) => ({ type: rule.bindType, name: boundName(rule, claims.names), rule }));
+	const named = (type: BindType) => bound.filter((each) => each.type === type).map(({ name }) => name);
+	// Roles and policies that do not exist grant nothing.
+	const existing = (table: "roles" | "policies", names: readonly string[]) =>
+		names.flatMap((name) => {
+			const found = tables()[table].named(name).value;
+			return found === undefined ? [] : [{ id: found.id }];
+		});
+	return {
+		roles: existing("roles", named("role")),
+		policies: existing("policies", named("policy")),
+		serviceIdentities: named("service").map((service) => ({ service, datacenters: [] })),
+		nodeIdentities: named("node").map((node) => ({ node, datacenter })),
+		templatedPolicies: bound
+			.filter(({ type }) => type === "templated-policy")
+			.map(({ name: template, rule }) => {
+				return { template, name: filledName(rule.bindVariable, claims.names), datacenters: [] };
+			}),
+	};
+}
+
+function boundName({ bindType, bindName }: AclBindingRuleRecord, values: Claims["values"]): string {
+	const name = filledName(bindName, values);
+	if (isBindName(bindType as BindType, name)) return name;
+	const type = JSON.stringify(bindType);
+	throw aclInvalid(`computed ${type} bind name for bind target is invalid: ${JSON.stringify(name)}`);
+}
+
+function descriptionOf(meta: Readonly<Record<string, string>>): string {
+	const entries = Object.entries(meta).sort(([a], [b]) => compareUtf8(a, b));
+	const text = "token created via login";
+	return entries.length === 0 ? text : `${text}: ${encodeJson(new Map(entries))}`;
+}

@@ -1,0 +1,98 @@
+import { uuid } from "../../../../lib/env/index.ts";
+import { errorMessage } from "../../../../lib/errors.ts";
+import { inSlices } from "../../../../lib/in-slices.ts";
+import { nodeClock } from "../../../../lib/node/index.ts";
+import type { Steps } from "../../../../lib/steps.ts";
+import type { AclEndpoints, AclPolicyInput } from "../../../endpoints/index.ts";
+import type { AclPolicyRecord } from "../../../state/index.ts";
+import { globalManagement, globalReadOnly, isPolicyName, readPolicy } from "../../policy/index.ts";
+import { aclInvalid } from "./errors.ts";
+import type { AclFamily } from "./family.ts";
+import { isUuid, requireKey } from "./ids.ts";
+
+const builtin = [globalManagement, globalReadOnly];
+
+/** Returns the endpoints for policies. */
+export function policyEndpoints({
+	server,
+	tables,
+	change,
+	random,
+}: AclFamily): Pick<AclEndpoints, "policy" | "policies" | "setPolicy" | "deletePolicy"> {
+	/** Returns the policy that the input replaces, or undefined for a new one. */
+	function replaced({ id, name }: AclPolicyInput): AclPolicyRecord | undefined {
+		if (name === "") throw aclInvalid("Invalid Policy: no Name is set");
+		if (!isPolicyName(name)) {
+			throw aclInvalid("Invalid Policy: invalid Name. Only alphanumeric characters, '-' and '_' are allowed");
+		}
+		if (id !== "" && !isUuid(id)) throw aclInvalid("Policy ID invalid UUID");
+		const holder = tables().policies.named(name).value;
+		if (id === "") {
+			if (holder === undefined) return undefined;
+			throw aclInvalid(`Invalid Policy: A Policy with Name ${JSON.stringify(name)} already exists`);
+		}
+		const former = tables().policies.get(id).value;
+		if (former === undefined) throw aclInvalid(`cannot find policy ${id}`);
+		if (holder !== undefined && holder.id !== former.id) {
+			throw aclInvalid(`Invalid Policy: A policy with name ${JSON.stringify(name)} already exists`);
+		}
+		return former;
+	}
+
+	return {
+		async policy(reference, options) {
+			if ("id" in reference) requireKey(reference.id, "policy");
+			return server.read(options, (watchSet) =>
+				"id" in reference
+					? tables().policies.get(reference.id, watchSet)
+					: tables().policies.named(reference.name, watchSet),
+			);
+		},
+		policies: (options) => server.read(options, (watchSet) => tables().policies.list(watchSet)),
+		async setPolicy(policy, options) {
+			// This comes first, so that no other write takes the name between its check and the change.
+			const mistake = await inSlices(mistakeIn(policy.rules), nodeClock);
+			const former = replaced(policy);
+			requireSameBuiltin(policy, former);
+			if (mistake !== undefined) throw aclInvalid(`Failed to parse ACL rules: ${mistake}`);
+			const id = former?.id ?? uuid(random);
+			await change(options, { kind: "policy-set", policy: { ...policy, id } });
+			return written(tables().policies.get(id).value, "policy");
+		},
+		async deletePolicy(id, options) {
+			requireKey(id, "policy");
+			const found = tables().policies.get(id).value;
+			if (found === undefined) return;
+			const name = builtin.find((each) => each.id === found.id)?.name;
+			if (name !== undefined) throw aclInvalid(`Delete operation not permitted on the builtin ${name} policy`);
+			await change(options, { kind: "policy-delete", id });
+		},
+	};
+}
+
+/** Returns the record that a write has stored. Another client may have deleted it since. */
+export function written<Value>(record: Value | undefined, kind: string): Value {
+	if (record === undefined) throw aclInvalid(`Failed to retrieve ${kind} after insertion`);
+	return record;
+}
+
+function requireSameBuiltin(policy: AclPolicyInput, former: AclPolicyRecord | undefined): void {
+	const name = builtin.find((each) => each.id === former?.id)?.name;
+	if (name === undefined) return;
+	if (policy.datacenters.length > 0) {
+		throw aclInvalid(`Changing the Datacenters of the builtin ${name} policy is not permitted`);
+	}
+	if (policy.rules !== former?.rules) {
+		throw aclInvalid(`Changing the Rules for the builtin ${name} policy is not permitted`);
+	}
+}
+
+/** Returns why the rules are invalid, or undefined. */
+function* mistakeIn(rules: string): Steps<string | undefined> {
+	try {
+		yield* readPolicy(rules, "rules");
+		return undefined;
+	} catch (error) {
+		return errorMessage(error);
+	}
+}

@@ -1,0 +1,77 @@
+import type { AclEndpoints, ReadOptions } from "../../../../endpoints/index.ts";
+import { anonymousToken } from "../../../policy/index.ts";
+import { aclInvalid } from "../errors.ts";
+import type { AclFamily, PrimaryDatacenter } from "../family.ts";
+import { globalTokens } from "./global-tokens.ts";
+
+/**
+ * Returns the endpoints of a server outside of the primary datacenter: it writes local tokens and the settings for logins itself, and sends
+ * all other changes to the primary datacenter, from which they are copied back.
+ */
+export function withPrimary(own: AclEndpoints, primary: PrimaryDatacenter, family: AclFamily): AclEndpoints {
+	const { tables } = family;
+	const there = () => primary.endpoints();
+	const at = <Options extends object>(options: Options) => ({ ...options, datacenter: primary.name });
+	const isLocal = (accessorId: string) => tables().tokens.get(accessorId).value?.local === true;
+
+	return {
+		...own,
+		...(primary.copiesTokens ? {} : uncopiedTokens(own, primary, family)),
+		bootstrap: (secretId, options) => there().bootstrap(secretId, at(options)),
+		setPolicy: (policy, options) => there().setPolicy(policy, at(options)),
+		deletePolicy: (id, options) => there().deletePolicy(id, at(options)),
+		setRole: (role, options) => there().setRole(role, at(options)),
+		deleteRole: (id, options) => there().deleteRole(id, at(options)),
+		setToken: (token, isNew, options) =>
+			token.local ? own.setToken(token, isNew, options) : there().setToken(token, isNew, at(options)),
+		cloneToken: (accessorId, description, options) =>
+			isLocal(accessorId)
+				? own.cloneToken(accessorId, description, options)
+				: there().cloneToken(accessorId, description, at(options)),
+		deleteToken: (accessorId, options) =>
+			isLocal(accessorId) ? own.deleteToken(accessorId, options) : there().deleteToken(accessorId, at(options)),
+		async setAuthMethod(method, options) {
+			if (method.tokenLocality === "global") {
+				throw aclInvalid("Invalid Auth Method: TokenLocality 'global' can only be used in the primary datacenter");
+			}
+			return own.setAuthMethod(method, options);
+		},
+		async logout(options) {
+			const token = tables().tokens.withSecret(options.token).value;
+			const isGlobal = token === undefined ? !primary.copiesTokens : !token.local;
+			return isGlobal ? there().logout(at(options)) : own.logout(options);
+		},
+	};
+}
+
+/** Returns the methods that read one token. They find global tokens in the primary datacenter, because they are not copied. */
+function uncopiedTokens(
+	own: AclEndpoints,
+	primary: PrimaryDatacenter,
+	family: AclFamily,
+): Pick<AclEndpoints, "token" | "ownToken" | "expandedToken"> {
+	const { defaultPolicy, downPolicy } = family.settings;
+	const globalToken = globalTokens(primary, family);
+	// Indexes of the primary datacenter mean nothing here.
+	const at = (options: ReadOptions) => ({ ...options, datacenter: primary.name, minIndex: 0 });
+	return {
+		async token(accessorId, options) {
+			const answer = await own.token(accessorId, options);
+			if (answer.value !== undefined) return answer;
+			return { ...answer, value: (await primary.endpoints().token(accessorId, at(options))).value };
+		},
+		async ownToken(options) {
+			const answer = await own.ownToken(options);
+			return answer.value === undefined ? { ...answer, value: (await globalToken(options.token))?.token } : answer;
+		},
+		async expandedToken(accessorId, options) {
+			const answer = await own.expandedToken(accessorId, options);
+			if (answer.value !== undefined) return answer;
+			const value =
+				accessorId === undefined
+					? await globalToken(options.token || anonymousToken.secretId)
+					: (await primary.endpoints().expandedToken(accessorId, at(options))).value;
+			return { ...answer, value: value && { ...value, defaultPolicy, downPolicy } };
+		},
+	};
+}

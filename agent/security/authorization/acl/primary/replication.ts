@@ -1,0 +1,193 @@
+import { backoffMs } from "../../../../../lib/backoff.ts";
+import { pause } from "../../../../../lib/env/index.ts";
+import { DiscoError, errorMessage } from "../../../../../lib/errors.ts";
+import { inSlices } from "../../../../../lib/in-slices.ts";
+import type {
+	AclEndpoints,
+	AclReplicationStatus,
+	AclRole,
+	AclToken,
+	Answer,
+	Leadership,
+	ReadOptions,
+} from "../../../../endpoints/index.ts";
+import type { AclChange, AclPolicyRecord, AclRoleRecord, AclTokenRecord } from "../../../../state/index.ts";
+import type { AclFamily, PrimaryDatacenter } from "../family.ts";
+import { type CopiedIndexes, changeBatches, difference, renamedHolders } from "./difference.ts";
+
+type Kind = "policies" | "roles" | "tokens";
+
+/** Longest wait of a blocking query for the next change. */
+const waitMs = 300_000;
+/** Pause after each round, so that many changes are copied together. */
+const pauseMs = 1_000;
+const pauseMsMax = 10_000;
+const local = { datacenter: "", token: "" };
+
+/** Copies policies, roles and tokens from the primary datacenter while this server leads. */
+export interface Replication {
+	status(): AclReplicationStatus;
+}
+
+export function startReplication(
+	family: AclFamily,
+	primary: PrimaryDatacenter,
+	leadership: Leadership | undefined,
+): Replication {
+	const { clock, logger } = family;
+	const leads = () => leadership?.leads() ?? true;
+	const kinds: readonly Kind[] = primary.copiesTokens ? ["policies", "roles", "tokens"] : ["policies", "roles"];
+	let status = idleStatus(primary);
+	let ending: AbortController | undefined;
+
+	/** Copies one kind of records, and then waits for the next change of it. */
+	async function follow(kind: Kind, { signal }: AbortController): Promise<void> {
+		let index = 0;
+		let indexes: CopiedIndexes = new Map();
+		let failures = 0;
+		let logged = "";
+		while (!signal.aborted && leads()) {
+			try {
+				const options = { ...local, datacenter: primary.name, token: primary.token(), signal };
+				const read: ReadOptions = { ...options, consistency: "stale", minIndex: index, maxWaitMs: waitMs };
+				const copied = await copies[kind](family, primary.endpoints(), read, indexes);
+				indexes = copied.indexes;
+				// After a restore in the primary datacenter, its index may be lower than before.
+				index = copied.index < index ? 0 : copied.index;
+				failures = 0;
+				logged = "";
+				status = { ...status, [indexFields[kind]]: copied.index, lastSuccessMs: clock.nowMs() };
+			} catch (error) {
+				if (signal.aborted) return;
+				index = 0;
+				indexes = new Map();
+				failures++;
+				const lastError = `failed to copy ACL ${kind} from ${primary.name}: ${errorMessage(error)}`;
+				// After a start, the other datacenter becomes known a moment later. It may also be away for days.
+				if (failures > 1 && lastError !== logged) {
+					logger.warn(lastError);
+					logged = lastError;
+				}
+				status = { ...status, lastErrorMs: clock.nowMs(), lastError };
+			}
+			await pause(backoffMs({ firstMs: pauseMs, maxMs: pauseMsMax }, failures), clock, signal);
+		}
+	}
+
+	function begin(): void {
+		ending?.abort();
+		ending = new AbortController();
+		status = { ...idleStatus(primary), running: leads() };
+		if (leads()) for (const kind of kinds) void follow(kind, ending);
+	}
+
+	leadership?.observe(begin);
+	begin();
+	return { status: () => status };
+}
+
+const indexFields = {
+	policies: "replicatedIndex",
+	roles: "replicatedRoleIndex",
+	tokens: "replicatedTokenIndex",
+} as const satisfies Readonly<Record<Kind, keyof AclReplicationStatus>>;
+
+function idleStatus({ name, copiesTokens }: PrimaryDatacenter): AclReplicationStatus {
+	return {
+		enabled: true,
+		running: false,
+		sourceDatacenter: name,
+		type: copiesTokens ? "tokens" : "policies",
+		replicatedIndex: 0,
+		replicatedRoleIndex: 0,
+		replicatedTokenIndex: 0,
+		lastSuccessMs: undefined,
+		lastErrorMs: undefined,
+		lastError: "",
+	};
+}
+
+/** Copies what has changed, and returns the index of the list that was read, and those of its records. */
+type Copy = (
+	family: AclFamily,
+	from: AclEndpoints,
+	read: ReadOptions,
+	copied: CopiedIndexes,
+) => Promise<{ readonly index: number; readonly indexes: CopiedIndexes }>;
+
+const idOf = ({ id }: { readonly id: string }) => id;
+const accessorIdOf = ({ accessorId }: { readonly accessorId: string }) => accessorId;
+
+const copies: Readonly<Record<Kind, Copy>> = {
+	async policies(family, from, read, copied) {
+		const { index, value } = await from.policies(read);
+		const known = family.tables().policies;
+		// Consul's lists of policies have no rules, so those of changed policies are read one by one.
+		const complete: AclPolicyRecord[] = [];
+		for (const policy of value) {
+			const isCopied = copied.get(policy.id) === policy.modifyIndex && known.get(policy.id).value !== undefined;
+			const isComplete = policy.rules !== "" || isCopied;
+			const found = isComplete ? policy : (await from.policy({ id: policy.id }, { ...read, minIndex: 0 })).value;
+			// The servers that answered differ; without its rules, the policy must not be written.
+			if (found === undefined) throw new DiscoError("ACL_CHANGED", `policy ${policy.name} has changed meanwhile`);
+			complete.push(found);
+		}
+		const here = known.list().value;
+		const recordOf = (policy: AclPolicyRecord) => policy;
+		const { changed, deleted, indexes } = await inSlices(
+			difference(here, complete, { idOf, recordOf, copied }),
+			family.clock,
+		);
+		const outdated = [...deleted, ...renamedHolders(here, changed)];
+		await write(family, outdated, ({ id }) => ({ kind: "policy-delete", id }));
+		await write(family, changed, (policy) => ({ kind: "policy-set", policy }));
+		return { index, indexes };
+	},
+	async roles(family, from, read, copied) {
+		const { index, value } = await from.roles({}, read);
+		const here = family.tables().roles.list().value;
+		const recordOf = (role: AclRole): AclRoleRecord => ({ ...role, policies: role.policies.map(idOf) });
+		const { changed, deleted, indexes } = await inSlices(
+			difference(here, value, { idOf, recordOf, copied }),
+			family.clock,
+		);
+		const outdated = [...deleted, ...renamedHolders(here, changed)];
+		await write(family, outdated, ({ id }) => ({ kind: "role-delete", id }));
+		await write(family, changed, (role) => ({ kind: "role-set", role }));
+		return { index, indexes };
+	},
+	async tokens(family, from, read, copied) {
+		const answer: Answer<readonly AclToken[]> = await from.tokens({ includeLocal: false, includeGlobal: true }, read);
+		const { tokens } = family.tables();
+		const known = tokens.list().value.filter(({ local: isLocal }) => !isLocal);
+		const compared = { idOf: accessorIdOf, recordOf, copied };
+		const { changed, deleted, indexes } = await inSlices(difference(known, answer.value, compared), family.clock);
+		await write(family, deleted, ({ accessorId }) => ({ kind: "token-delete", accessorId }));
+		await write(family, changed, (token) => {
+			const expectedIndex = tokens.get(token.accessorId).value?.modifyIndex ?? 0;
+			return { kind: "token-set", token, expectedIndex };
+		});
+		return { index: answer.index, indexes };
+	},
+};
+
+/** Returns a token as it is stored. Fails if its secret is hidden, because such a copy would lock out its owner. */
+function recordOf(token: AclToken): AclTokenRecord {
+	if (token.secretId === "<hidden>") {
+		throw new DiscoError("ACL_SECRETS_HIDDEN", "the secrets are hidden; the replication token needs acl:write there");
+	}
+	const idsOf = (links: AclToken["policies"]) => links.map(({ id }) => id);
+	return { ...token, policies: idsOf(token.policies), roles: idsOf(token.roles) };
+}
+
+/** Writes one change for each record. Callers delete first, so that a name is free before another record gets it. */
+async function write<Item>(
+	{ change }: AclFamily,
+	records: readonly Item[],
+	changeOf: (record: Item) => AclChange,
+): Promise<void> {
+	for (const batch of changeBatches(records, changeOf)) {
+		if (await change(local, ...batch)) continue;
+		throw new DiscoError("ACL_CHANGED", "a token has changed here meanwhile; it is copied again");
+	}
+}

@@ -1,0 +1,69 @@
+import { uuid } from "../../../../lib/env/index.ts";
+import type { AclEndpoints, AclRoleInput } from "../../../endpoints/index.ts";
+import type { AclRoleRecord } from "../../../state/index.ts";
+import { isRoleName } from "../../policy/index.ts";
+import { aclInvalid } from "./errors.ts";
+import type { AclFamily } from "./family.ts";
+import { checkedIdentities } from "./grants.ts";
+import { isUuid, requireKey } from "./ids.ts";
+import { linkedPolicyIds, shownRole } from "./links.ts";
+import { written } from "./policies.ts";
+
+/** Returns the endpoints for roles. */
+export function roleEndpoints({
+	server,
+	tables,
+	change,
+	random,
+}: AclFamily): Pick<AclEndpoints, "role" | "roles" | "setRole" | "deleteRole"> {
+	/** Returns the role that the input replaces, or undefined for a new one. */
+	function replaced({ id, name }: AclRoleInput): AclRoleRecord | undefined {
+		if (name === "") throw aclInvalid("Invalid Role: no Name is set");
+		if (!isRoleName(name)) {
+			throw aclInvalid("Invalid Role: invalid Name. Only alphanumeric characters, '-' and '_' are allowed");
+		}
+		const holder = tables().roles.named(name).value;
+		if (id === "") {
+			if (holder === undefined) return undefined;
+			throw aclInvalid(`Invalid Role: A Role with Name ${JSON.stringify(name)} already exists`);
+		}
+		if (!isUuid(id)) throw aclInvalid("Role ID invalid UUID");
+		const former = tables().roles.get(id).value;
+		if (former === undefined) throw aclInvalid(`cannot find role ${id}`);
+		if (holder !== undefined && holder.id !== former.id) {
+			throw aclInvalid(`Invalid Role: A role with name ${JSON.stringify(name)} already exists`);
+		}
+		return former;
+	}
+
+	return {
+		async role(reference, options) {
+			if ("id" in reference) requireKey(reference.id, "role");
+			return server.read(options, (watchSet) => {
+				const { roles } = tables();
+				const { index, value } =
+					"id" in reference ? roles.get(reference.id, watchSet) : roles.named(reference.name, watchSet);
+				return { index, value: value === undefined ? undefined : shownRole(tables(), value) };
+			});
+		},
+		async roles({ policy }, options) {
+			if (policy !== undefined) requireKey(policy, "role");
+			return server.read(options, (watchSet) => {
+				const { index, value } = tables().roles.list(watchSet);
+				const shown = value.filter(({ policies }) => policy === undefined || policies.includes(policy.toLowerCase()));
+				return { index, value: shown.map((role) => shownRole(tables(), role)) };
+			});
+		},
+		async setRole(role, options) {
+			const id = replaced(role)?.id ?? uuid(random);
+			const policies = linkedPolicyIds(tables(), role.policies);
+			const content = { ...role, ...checkedIdentities(role, "role", false), id, policies };
+			await change(options, { kind: "role-set", role: content });
+			return shownRole(tables(), written(tables().roles.get(id).value, "role"));
+		},
+		async deleteRole(id, options) {
+			requireKey(id, "role");
+			if (tables().roles.get(id).value !== undefined) await change(options, { kind: "role-delete", id });
+		},
+	};
+}

@@ -1,0 +1,74 @@
+import { FakeClock } from "../../../../../lib/env/testing/index.ts";
+import { startServer } from "../../../../datacenter/testing/test-server.ts";
+import type { AclPolicyInput, AclRoleInput, AclTokenInput } from "../../../../endpoints/acl-endpoints.ts";
+import type { ServerPool } from "../../../../endpoints/server-pool.ts";
+import type { AclSettings } from "../index.ts";
+
+export const initialManagement = "11111111-1111-1111-1111-111111111111";
+export const unknownId = "9c1bb9d7-29b4-4cf1-92f4-5b2eb1d0a1b5";
+
+const noIdentities = { serviceIdentities: [], nodeIdentities: [], templatedPolicies: [] };
+
+export function policy(name: string, fields: Partial<AclPolicyInput> = {}): AclPolicyInput {
+	return { id: "", name, description: "", rules: "", datacenters: [], ...fields };
+}
+
+export function role(name: string, fields: Partial<AclRoleInput> = {}): AclRoleInput {
+	return { id: "", name, description: "", policies: [], ...noIdentities, ...fields };
+}
+
+export function token(fields: Partial<AclTokenInput> = {}): AclTokenInput {
+	const texts = { accessorId: "", secretId: "", name: "", description: "" };
+	return { ...texts, policies: [], roles: [], local: false, ...noIdentities, ...fields };
+}
+
+const lonelyPool: ServerPool = {
+	servers: () => [],
+	changeIndex: () => 0,
+	health: () => [],
+	remove: async () => undefined,
+	transferLeadership: async () => undefined,
+};
+
+/** Returns settings for tests, with which no operator allows another bootstrap. */
+export function aclTestSettings(settings: Partial<AclSettings> = {}): AclSettings {
+	return {
+		defaultPolicy: "deny",
+		downPolicy: "extend-cache",
+		initialManagement,
+		hasReadOnlyPolicy: true,
+		resetFile: { read: async () => 0, remove: async () => undefined },
+		selectorFilter: () => () => true,
+		...settings,
+	};
+}
+
+/** Starts a server with access control in memory, and waits until it has created the built-in policies and tokens. */
+export async function startAclServer(
+	settings: Partial<AclSettings> = {},
+	pool: Partial<ServerPool> = {},
+	{ fakeClock: clock = new FakeClock(), ...options }: NonNullable<Parameters<typeof startServer>[0]> = {},
+) {
+	let resetIndex = 0;
+	const resetFile = {
+		read: async () => resetIndex,
+		remove: async () => {
+			resetIndex = 0;
+		},
+	};
+	const server = await startServer({
+		...options,
+		fakeClock: clock,
+		serverPool: { ...lonelyPool, ...pool },
+		acl: aclTestSettings({ resetFile, ...settings }),
+	});
+	await clock.advanceAsync(0);
+	return {
+		...server,
+		acl: server.endpoints.acl,
+		/** Writes the file that allows another bootstrap. */
+		allowBootstrap(index: number) {
+			resetIndex = index;
+		},
+	};
+}

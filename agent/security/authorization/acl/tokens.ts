@@ -1,0 +1,221 @@
+import { formatDuration } from "../../../../lib/duration.ts";
+import { uuid } from "../../../../lib/env/index.ts";
+import { DiscoError } from "../../../../lib/errors.ts";
+import type { AclEndpoints, AclToken, AclTokenFilter, AclTokenInput, WriteOptions } from "../../../endpoints/index.ts";
+import type { AclTokenContent, AclTokenRecord } from "../../../state/index.ts";
+import { anonymousToken } from "../../policy/index.ts";
+import { aclInvalid, aclNotFound } from "./errors.ts";
+import { expandedToken } from "./expanded.ts";
+import type { AclFamily } from "./family.ts";
+import { checkedIdentities } from "./grants.ts";
+import { isReserved, isUuid, requireKey, reservedText } from "./ids.ts";
+import { linkedIds, shownToken } from "./links.ts";
+import { written } from "./policies.ts";
+
+export const expiryMsMin = 60_000;
+export const expiryMsMax = 24 * 3600_000;
+
+/** Names of built-in rights before Consul 1.4. A token with such a secret could be mistaken for them. */
+const rootSecrets: readonly string[] = ["allow", "deny", "manage"];
+
+/** Creates and changes tokens. */
+export interface TokenWriter {
+	/** Creates a token. Only a login sets `authMethod`. */
+	create(input: AclTokenInput, authMethod: string, options: WriteOptions): Promise<AclToken>;
+	update(input: AclTokenInput, options: WriteOptions): Promise<AclToken>;
+}
+
+export function tokenWriter({ tables, change, clock, random }: AclFamily): TokenWriter {
+	function isTaken(id: string): boolean {
+		const { tokens } = tables();
+		return tokens.get(id).value !== undefined || tokens.withSecret(id).value !== undefined;
+	}
+
+	/** Returns an ID or secret that the client chose, or a new one. */
+	function newId(given: string, field: "AccessorID" | "SecretID"): string {
+		if (given === "") return uuid(random);
+		if (isReserved(given)) throw aclInvalid(`Invalid Token: ${field} - ${reservedText()}`);
+		if (!isUuid(given)) throw aclInvalid(`Invalid Token: ${field} - not a valid UUID`);
+		if (isTaken(given)) throw aclInvalid(`Invalid Token: ${field} is already in use`);
+		return given;
+	}
+
+	/** Replaces the references by IDs, and validates the rest of what the token grants. */
+	function grantsOf(input: AclTokenInput) {
+		const roles = linkedIds(tables(), "role", input.roles);
+		const policies = linkedIds(tables(), "policy", input.policies);
+		return { roles, policies, ...checkedIdentities(input, "token", input.local) };
+	}
+
+	async function write(content: AclTokenContent, expectedIndex: number, options: WriteOptions): Promise<boolean> {
+		return change(options, { kind: "token-set", token: content, expectedIndex });
+	}
+
+	function result(accessorId: string): AclToken {
+		return shownToken(tables(), written(tables().tokens.get(accessorId).value, "token"));
+	}
+
+	async function update(input: AclTokenInput, options: WriteOptions): Promise<AclToken> {
+		const { accessorId, name, description, local } = input;
+		if (!isUuid(accessorId)) throw aclInvalid("AccessorID is not a valid UUID");
+		if (rootSecrets.includes(input.secretId)) {
+			throw new DiscoError("PERMISSION_DENIED", "Permission denied: Cannot modify root ACL");
+		}
+		const former = tables().tokens.get(accessorId).value;
+		if (former === undefined || isExpired(former, clock.nowMs())) {
+			throw aclInvalid(`Cannot find token ${JSON.stringify(accessorId)}`);
+		}
+		requireSameNature(input, former);
+		const content = { ...contentOf(former), name, description, local, ...grantsOf(input) };
+		// Another client changed or deleted the token since it was read above.
+		if (!(await write(content, former.modifyIndex, options))) return update(input, options);
+		return result(accessorId);
+	}
+
+	return {
+		async create(input, authMethod, options) {
+			const accessorId = newId(input.accessorId, "AccessorID");
+			const secretId = newId(input.secretId, "SecretID");
+			const { name, description, local } = input;
+			const createdMs = clock.nowMs();
+			const expiresMs = expiryOf(input, createdMs);
+			if ((input.authMethod ?? "") !== "") throw aclInvalid("AuthMethod field is disallowed outside of login");
+			const content: AclTokenContent = {
+				accessorId,
+				secretId,
+				name,
+				description,
+				local,
+				authMethod,
+				createdMs,
+				...(expiresMs === undefined ? {} : { expiresMs }),
+				...grantsOf(input),
+			};
+			if (!(await write(content, 0, options))) throw aclInvalid("Invalid Token: AccessorID is already in use");
+			return result(accessorId);
+		},
+		update,
+	};
+}
+
+/** Returns the endpoints for tokens. */
+export function tokenEndpoints(
+	family: AclFamily,
+	writer: TokenWriter,
+): Pick<AclEndpoints, "token" | "ownToken" | "expandedToken" | "tokens" | "setToken" | "cloneToken" | "deleteToken"> {
+	const { server, tables, change, clock } = family;
+
+	function shown(token: AclTokenRecord | undefined): AclToken | undefined {
+		return token === undefined || isExpired(token, clock.nowMs()) ? undefined : shownToken(tables(), token);
+	}
+
+	return {
+		async token(accessorId, options) {
+			requireKey(accessorId, "token");
+			return server.read(options, (watchSet) => {
+				const { index, value } = tables().tokens.get(accessorId, watchSet);
+				return { index, value: shown(value) };
+			});
+		},
+		ownToken: (options) =>
+			server.read(options, (watchSet) => {
+				const { index, value } = tables().tokens.withSecret(options.token, watchSet);
+				return { index, value: shown(value) };
+			}),
+		async expandedToken(accessorId, options) {
+			if (accessorId !== undefined) requireKey(accessorId, "token");
+			return server.read(options, (watchSet) => {
+				const { tokens } = tables();
+				const { index, value } =
+					accessorId === undefined
+						? tokens.withSecret(options.token || anonymousToken.secretId, watchSet)
+						: tokens.get(accessorId, watchSet);
+				const isKnown = value !== undefined && !isExpired(value, clock.nowMs());
+				return { index, value: isKnown ? expandedToken(tables(), value, family.settings) : undefined };
+			});
+		},
+		async tokens(filter, options) {
+			const matches = tokenFilter(filter);
+			return server.read(options, (watchSet) => {
+				const { index, value } = tables().tokens.list(watchSet);
+				const nowMs = clock.nowMs();
+				const found = value.filter((token) => !isExpired(token, nowMs) && matches(token));
+				return { index, value: found.map((token) => shownToken(tables(), token)) };
+			});
+		},
+		setToken: (token, isNew, options) =>
+			isNew || token.accessorId === "" ? writer.create(token, "", options) : writer.update(token, options),
+		async cloneToken(accessorId, description, options) {
+			requireKey(accessorId, "token");
+			const token = shown(tables().tokens.get(accessorId).value);
+			if (token === undefined) throw aclNotFound();
+			if (token.authMethod !== "") throw aclInvalid("Cannot clone a token created from an auth method");
+			const clone = { ...token, accessorId: "", secretId: "", description: description || token.description };
+			return writer.create(clone, "", options);
+		},
+		async deleteToken(accessorId, options) {
+			if (!isUuid(accessorId)) throw aclInvalid("Accessor ID is missing or an invalid UUID");
+			if (accessorId === anonymousToken.accessorId) {
+				throw aclInvalid("Delete operation not permitted on the anonymous token");
+			}
+			const token = tables().tokens.get(accessorId).value;
+			if (token === undefined) return;
+			if (token.secretId === options.token) {
+				throw aclInvalid("Deletion of the request's authorization token is not permitted");
+			}
+			await change(options, { kind: "token-delete", accessorId });
+		},
+	};
+}
+
+function isExpired({ expiresMs }: Pick<AclTokenRecord, "expiresMs">, nowMs: number): boolean {
+	return expiresMs !== undefined && expiresMs <= nowMs;
+}
+
+function contentOf({ createIndex: _, modifyIndex: __, ...content }: AclTokenRecord): AclTokenContent {
+	return content;
+}
+
+/** Fails if the input changes something that stays the same for a token's whole life. */
+function requireSameNature(input: AclTokenInput, former: AclTokenRecord): void {
+	const { accessorId, secretId, local, authMethod = "", expiresAfterMs, expiresMs } = input;
+	if (secretId !== "" && secretId !== former.secretId) throw aclInvalid("Changing a token's SecretID is not permitted");
+	if (local !== former.local) throw aclInvalid(`Cannot toggle local mode of ${accessorId}`);
+	if (authMethod !== "" && authMethod !== former.authMethod) {
+		throw aclInvalid(`Cannot change AuthMethod of ${accessorId}`);
+	}
+	if ((expiresAfterMs ?? 0) !== 0 || (expiresMs !== undefined && expiresMs !== former.expiresMs)) {
+		throw aclInvalid(`Cannot change expiration time of ${accessorId}`);
+	}
+}
+
+/** Returns the moment at which a new token expires, or undefined if it does not. */
+function expiryOf({ expiresAfterMs = 0, expiresMs }: AclTokenInput, createdMs: number): number | undefined {
+	if (expiresAfterMs < 0) throw aclInvalid(`Token Expiration TTL '${formatDuration(expiresAfterMs)}' should be > 0`);
+	if (expiresAfterMs > 0 && expiresMs !== undefined) {
+		throw aclInvalid("Token Expiration TTL and Expiration Time cannot both be set");
+	}
+	if (expiresAfterMs === 0 && expiresMs === undefined) return undefined;
+	const lifeMs = expiresMs === undefined ? expiresAfterMs : expiresMs - createdMs;
+	if (lifeMs < 0) throw aclInvalid("ExpirationTime cannot be before CreateTime");
+	const was = `in the future (was ${formatDuration(lifeMs)})`;
+	if (lifeMs > expiryMsMax)
+		throw aclInvalid(`ExpirationTime cannot be more than ${formatDuration(expiryMsMax)} ${was}`);
+	if (lifeMs < expiryMsMin)
+		throw aclInvalid(`ExpirationTime cannot be less than ${formatDuration(expiryMsMin)} ${was}`);
+	return createdMs + lifeMs;
+}
+
+function tokenFilter(filter: AclTokenFilter): (token: AclTokenRecord) => boolean {
+	const { policy, role, authMethod, serviceName, includeLocal = true, includeGlobal = true } = filter;
+	if ([policy, role, authMethod, serviceName].filter((each) => each !== undefined).length > 1) {
+		throw aclInvalid("can only filter by one of policy, role, or methodName at a time");
+	}
+	for (const id of [policy, role]) if (id !== undefined) requireKey(id, "token");
+	return (token) =>
+		(token.local ? includeLocal : includeGlobal) &&
+		(policy === undefined || token.policies.includes(policy.toLowerCase())) &&
+		(role === undefined || token.roles.includes(role.toLowerCase())) &&
+		(authMethod === undefined || token.authMethod.toLowerCase() === authMethod.toLowerCase()) &&
+		(serviceName === undefined || token.serviceIdentities.some(({ service }) => service === serviceName));
+}

@@ -1,0 +1,36 @@
+import type { AclEndpoints } from "../../../endpoints/index.ts";
+import { RightsCache, UseLog, usesWithoutRule } from "../../policy/index.ts";
+import type { AclFamily } from "./family.ts";
+
+/** Limits the policies that are cached, and the sets of them. */
+const cachedMax = 1_000;
+
+/**
+ * Returns the endpoints for what tokens do without a rule. The leader collects it in memory; agents report it again to the next leader. What the
+ * policies of a token allow by now is left out.
+ */
+export function useEndpoints({
+	server,
+	settings,
+	datacenter,
+	tables,
+}: AclFamily): Pick<AclEndpoints, "reportUses" | "uses"> {
+	const log = settings.uses ?? new UseLog();
+	const compiled = new RightsCache({ datacenter, defaultPolicy: "deny", countMax: cachedMax });
+	return {
+		async reportUses(uses) {
+			log.merge(uses);
+		},
+		async uses(options) {
+			await server.admit(options);
+			const { tokens } = tables();
+			const value = log.list().flatMap((seen) => {
+				const token = tokens.get(seen.accessorId).value;
+				if (token === undefined) return [seen];
+				const uses = usesWithoutRule(seen.uses, compiled.rightsOf(tables().resolve(token)));
+				return uses.length === 0 ? [] : [{ ...seen, uses }];
+			});
+			return { value, index: 1, knownLeader: true, lastContactMs: 0 };
+		},
+	};
+}

@@ -1,0 +1,63 @@
+import { hiddenToken } from "../../../datacenter/index.ts";
+import type { AclExpandedToken, AclToken } from "../../../endpoints/index.ts";
+import { aclRead, aclWrite, type Requester } from "./requester.ts";
+import type { FamilyRules } from "./rule.ts";
+
+const reads = { needs: (by: Requester) => by.require(aclRead) };
+const writes = { needs: (by: Requester) => by.require(aclWrite) };
+
+export const aclRules: FamilyRules<"acl"> = {
+	bootstrap: { open: "it creates the first token, and works once" },
+	replication: { open: "monitoring reads it without a token, as in Consul" },
+	policy: reads,
+	policies: reads,
+	setPolicy: writes,
+	deletePolicy: writes,
+	role: reads,
+	roles: reads,
+	setRole: writes,
+	deleteRole: writes,
+	token: {
+		...reads,
+		shows: (by, answer) =>
+			answer.value === undefined ? answer : { ...answer, value: withoutSecret(by, answer.value) },
+	},
+	ownToken: { open: "the caller has the token already" },
+	expandedToken: {
+		needs: (by, accessorId) => {
+			if (accessorId !== undefined) by.require(aclRead);
+		},
+		shows: (by, answer, accessorId) =>
+			answer.value === undefined || accessorId === undefined
+				? answer
+				: { ...answer, value: expandedWithoutSecret(by, answer.value) },
+	},
+	tokens: {
+		...reads,
+		shows: (by, answer) => ({ ...answer, value: answer.value.map((each) => withoutSecret(by, each)) }),
+	},
+	setToken: writes,
+	cloneToken: writes,
+	deleteToken: writes,
+	authMethod: reads,
+	authMethods: reads,
+	setAuthMethod: writes,
+	deleteAuthMethod: writes,
+	bindingRule: reads,
+	bindingRules: reads,
+	setBindingRule: writes,
+	deleteBindingRule: writes,
+	login: { open: "the caller does not have a token yet" },
+	logout: { open: "it deletes only the caller's own token" },
+	reportUses: { open: "it changes only suggestions, like every request that needs the default policy" },
+	uses: reads,
+};
+
+/** Secrets are shown to those who could create tokens anyway. */
+function withoutSecret(by: Requester, token: AclToken): AclToken {
+	return by.may(aclWrite, "") ? token : { ...token, secretId: hiddenToken };
+}
+
+function expandedWithoutSecret(by: Requester, expanded: AclExpandedToken): AclExpandedToken {
+	return { ...expanded, token: withoutSecret(by, expanded.token) };
+}

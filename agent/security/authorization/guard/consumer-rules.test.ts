@@ -1,0 +1,112 @@
+import { expect, test } from "vitest";
+import { turnOf } from "../../../datacenter/index.ts";
+import { read, registration, serviceContent, startServer, write } from "../../../datacenter/testing/test-server.ts";
+import { compileRights, parsePolicy } from "../../policy/index.ts";
+import { consumerRules } from "./consumer-rules.ts";
+import { Requester, type RuleParts } from "./requester.ts";
+
+test("the programs that read keys reveal no other keys, services and nodes", async () => {
+	const { endpoints, store } = await startServer();
+	await endpoints.catalog.register(registration("n2", { address: "10.0.0.9", service: serviceContent("shop") }), write);
+	const reader = (key: string) => ({ Address: "10.0.0.9", Request: `/v1/kv/${key}`, Use: { Kind: "key", Name: key } });
+	const Clients = [reader("app/a"), reader("app/secret")];
+	await endpoints.consumers.report("n1", JSON.stringify({ Clients }), write);
+	const subject = { Kind: "prefix", Name: "app/" } as const;
+	const answer = await endpoints.consumers.list(subject, read);
+	expect(answer.value).toMatchObject([{ Host: "n2", Service: "shop" }, { Request: "/v1/kv/app/secret" }]);
+	const rules =
+		'key_prefix "app/" { policy = "read" } key "app/secret" { policy = "deny" } node "n1" { policy = "read" }';
+	const rights = compileRights([parsePolicy(rules, "test")], "deny");
+	const by = new Requester({ accessorId: "", rights }, true, { state: store } as RuleParts);
+	const { list } = consumerRules;
+	if (!("shows" in list) || list.shows === undefined) throw new Error("the rule shows a part of the answer");
+	expect(await list.shows(by, answer, subject, read)).toMatchObject({
+		filteredByAcls: true,
+		value: [{ Request: "/v1/kv/app/a", Host: "10.0.0.9", Service: "" }],
+	});
+});
+
+test("a balancer's routes reveal no other services and nodes", async () => {
+	const { endpoints, store } = await startServer();
+	const route = (Service: string, Node: string) => ({ Service, Instances: [{ Node }] });
+	const Tools = [{ Name: "disco-template", Routes: [route("shop", "n1"), route("secret", "n1"), route("shop", "n2")] }];
+	await endpoints.consumers.report("n1", JSON.stringify({ Tools }), write);
+	const rules = 'agent "n1" { policy = "read" } node "n1" { policy = "read" } service "shop" { policy = "read" }';
+	const rights = compileRights([parsePolicy(rules, "test")], "deny");
+	const by = new Requester({ accessorId: "", rights }, true, { state: store } as RuleParts);
+	const { tools } = consumerRules;
+	if (!("shows" in tools) || tools.shows === undefined) throw new Error("the rule shows a part of the answer");
+	expect(await tools.shows(by, await endpoints.consumers.tools(read), read)).toMatchObject({
+		filteredByAcls: true,
+		value: [{ Routes: [route("shop", "n1")] }],
+	});
+});
+
+test("the token of a machine sees the state of all tools, but nothing about their files", async () => {
+	const { endpoints } = await startServer();
+	const Files = [{ Name: "secret", State: "failed", Diff: "secret", Uses: [{ Kind: "key", Name: "secret" }] }];
+	await endpoints.consumers.report("n1", JSON.stringify({ Tools: [{ Name: "disco-template", Files }] }), write);
+	const rights = compileRights([parsePolicy('node_prefix "" { policy = "read" }', "test")], "deny");
+	const state = { enrollment: { admissions: () => [{ accessorIds: ["machine"], isRemoved: false }] } };
+	const { tools } = consumerRules;
+	const seenBy = async (accessorId: string) => {
+		if (!("shows" in tools) || tools.shows === undefined) throw new Error("the rule shows a part of the answer");
+		const by = new Requester({ accessorId, rights }, true, { state } as unknown as RuleParts);
+		return tools.shows(by, await endpoints.consumers.tools(read), read);
+	};
+	const answer = await seenBy("machine");
+	expect(answer).toMatchObject({ value: [{ Files: [{ State: "failed" }] }] });
+	expect(JSON.stringify(answer)).not.toMatch(/secret|filteredByAcls/);
+	expect(await seenBy("other")).toMatchObject({ value: [], filteredByAcls: true });
+});
+
+test("the request log reveals no other services, nodes and proxies", async () => {
+	const {
+		endpoints: { consumers },
+		store,
+	} = await startServer();
+	const question = { Address: "", Route: "", After: "", Follow: false, Limit: 10 };
+	const turn = consumers.balancerTurn("n1", { Balancer: "b" }, { ...read, maxWaitMs: 5_000 });
+	const answer = consumers.requests(question, read);
+	const Log = {
+		TrustedProxies: ["10.0.0.1"],
+		Requests: ["shop", "secret", ""].map((Service) => ({ Service, Instance: "web@n2" })),
+	};
+	await consumers.balancerTurn("n1", turnOf({ Balancer: "b", Question: (await turn).value?.ID ?? 0, Log }), {
+		...read,
+		signal: AbortSignal.abort(),
+	});
+	const rights = compileRights([parsePolicy('service "shop" { policy = "read" }', "test")], "deny");
+	const by = new Requester({ accessorId: "", rights }, true, { state: store } as RuleParts);
+	const { requests } = consumerRules;
+	if (!("shows" in requests) || requests.shows === undefined) throw new Error("the rule shows a part of the answer");
+	const shown = await requests.shows(by, await answer, question, read);
+	expect(shown).toMatchObject({ filteredByAcls: true, value: { Requests: [{ Service: "shop", Instance: "web" }] } });
+	expect(JSON.stringify(shown)).not.toMatch(/n1|n2|10\.0/);
+});
+
+test("the traffic reveals no other services and nodes", async () => {
+	const { store } = await startServer();
+	const Traffic = [
+		{ Service: "shop" },
+		{ Service: "secret" },
+		{ Service: "shop", Instances: [{ Node: "n2" }] },
+		{ Service: "shop", History: { Instances: [{ Name: "web@n2" }] } },
+	];
+	const Routes = turnOf({ Balancer: "b", Log: { Traffic } }).Log?.Traffic ?? [];
+	const answer = {
+		value: { Balancers: [{ Node: "n1", Routes }], Silent: ["n2"] },
+		index: 1,
+		knownLeader: true,
+		lastContactMs: 0,
+	};
+
+	const rights = compileRights([parsePolicy('service "shop" { policy = "read" }', "test")], "deny");
+	const by = new Requester({ accessorId: "", rights }, true, { state: store } as RuleParts);
+	const { traffic } = consumerRules;
+	if (!("shows" in traffic) || traffic.shows === undefined) throw new Error("the rule shows a part of the answer");
+	const shown = await traffic.shows(by, answer, { Routes: ["a"], Services: [], View: "counts" }, read);
+
+	expect(shown).toMatchObject({ filteredByAcls: true, value: { Balancers: [{ Routes: [{ Service: "shop" }] }] } });
+	expect(JSON.stringify(shown)).not.toMatch(/n1|n2|secret/);
+});

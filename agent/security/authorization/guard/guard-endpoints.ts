@@ -1,0 +1,197 @@
+import { DiscoError } from "../../../../lib/errors.ts";
+import { andThen, type MaybeLater } from "../../../../lib/in-slices.ts";
+import { isReadOnlyTxn } from "../../../datacenter/index.ts";
+import {
+	type AnyMethod,
+	type Endpoints,
+	type EventEndpoints,
+	type GuardedEndpoints,
+	type GuardedEvents,
+	guard,
+	type KvEndpoints,
+	kindOf,
+	type ReadOptions,
+	type WriteOptions,
+	wrapMethods,
+} from "../../../endpoints/index.ts";
+import type { TxnOperation } from "../../../state/index.ts";
+import type { Authorizer, RightsSource } from "../../policy/index.ts";
+import { type AnyRule, apply, type Rights, tokenOf } from "./any-rule.ts";
+import { guardRead } from "./guard-read.ts";
+import { Requester, type RuleParts } from "./requester.ts";
+import { rules } from "./rules.ts";
+
+export interface GuardParts extends Omit<RuleParts, "rightsOf" | "requesterRights"> {
+	/** This agent's datacenter. */
+	readonly datacenter: string;
+	/** Usually `ServerRights`. */
+	readonly rights: Rights;
+}
+
+/**
+ * Returns a server's own endpoints with a check of each request: what its token may not do fails with `PERMISSION_DENIED`, and what it may not
+ * read is left out. Unknown and expired tokens fail with `ACL_NOT_FOUND`.
+ */
+export function guardEndpoints<Own extends Endpoints>(own: Own, parts: GuardParts): Own & GuardedEndpoints {
+	const { rights, datacenter } = parts;
+	const rightsOf = (secret: string) => rights.rightsOf(secret);
+	const ruleParts: RuleParts = { ...parts, rightsOf, requesterRights: rightsOf };
+	return {
+		...guardWith(own, { rights, datacenter, parts: ruleParts }),
+		[guard]: {
+			dryRun: (given: Authorizer) => {
+				const requesterRights = (secret: string) => andThen(rightsOf(secret), (found) => ({ ...found, rights: given }));
+				const by = { rights: { rightsOf: requesterRights }, datacenter, parts: { ...ruleParts, requesterRights } };
+				return guardWith(withoutWrites(own), by);
+			},
+		},
+	};
+}
+
+/** Guards the user events of a client agent, which keeps them itself. Without `rights`, ACLs are off. */
+export function guardEvents(
+	events: EventEndpoints,
+	{ datacenter, rights }: { readonly datacenter: string; readonly rights: RightsSource | undefined },
+): GuardedEvents {
+	if (rights === undefined) return { ...events, [guard]: {} };
+	// The rules for events use only the requester's rights.
+	const parts = undefined as unknown as RuleParts;
+	return { ...guardOwnEvents(events, { rights, datacenter, parts }), [guard]: {} };
+}
+
+type Family = keyof Endpoints;
+
+interface Guard {
+	readonly rights: Rights;
+	readonly datacenter: string;
+	readonly parts: RuleParts;
+}
+
+function guardWith<Own extends Endpoints>(own: Own, by: Guard): Own {
+	const guarded = (Object.keys(rules) as Family[]).flatMap((family) => {
+		const methods = own[family];
+		return methods === undefined ? [] : [[family, guardFamily(family, methods, by)]];
+	});
+	const { event } = own;
+	return {
+		...own,
+		...Object.fromEntries(guarded),
+		...(event === undefined ? {} : { event: guardOwnEvents(event, by) }),
+	};
+}
+
+/** Events for other datacenters are checked there, because this one may not know their tokens. */
+function guardOwnEvents(events: EventEndpoints, by: Guard): EventEndpoints {
+	const guarded = guardFamily("event", events, by);
+	return {
+		...guarded,
+		fire: (event, options) => {
+			const isOwn = options.datacenter === "" || options.datacenter === by.datacenter;
+			return (isOwn ? guarded : events).fire(event, options);
+		},
+	};
+}
+
+function guardFamily<Methods extends object>(family: Family, methods: Methods, by: Guard): Methods {
+	// Only methods that have a rule exist in the result, even if the object has others.
+	const named = methods as Readonly<Record<string, AnyMethod | undefined>>;
+	const guarded = Object.entries(rules[family] as unknown as Readonly<Record<string, AnyRule>>).flatMap(
+		([name, rule]) => {
+			const method = named[name];
+			return method === undefined ? [] : [[name, guardMethod({ family, name, method, rule }, by)]];
+		},
+	);
+	return Object.fromEntries(guarded) as Methods;
+}
+
+interface Guarded {
+	readonly family: Family;
+	readonly name: string;
+	readonly method: AnyMethod;
+	readonly rule: AnyRule;
+}
+
+function guardMethod({ family, name, method, rule }: Guarded, { rights, parts }: Guard): AnyMethod {
+	const { open, finds } = rule;
+	if (open !== undefined) return method;
+	if (finds !== undefined) return (...asked) => finds(parts, method, ...asked);
+	const requesterOf = (token: string): MaybeLater<Requester> =>
+		andThen(rights.rightsOf(token), (found) => new Requester(found, token !== "", parts));
+	if (name === "serviceNow") return immediately(method, rule, requesterOf);
+	if (!isRead(family, name)) {
+		return async (...asked) => {
+			const by = await requesterOf(tokenOf(asked));
+			// User events have no author. On client agents, their guard knows no tokens.
+			return apply(method, rule, by, kindOf(family, name) === undefined ? asked : signed(asked, by));
+		};
+	}
+	// `event.list` has another name for the index.
+	const withoutWait = family === "event" ? { index: 0n } : { minIndex: 0 };
+	return guardRead({ method, rule, rights, parts, withoutWait });
+}
+
+/** Returns own endpoints of which only those methods work that write nothing. They answer immediately, from this server's state. */
+function withoutWrites<Own extends Endpoints>(own: Own): Own {
+	const refuse = async () => {
+		throw new DiscoError("DRY_RUN", "this is a dry run: nothing was written");
+	};
+	const reading = wrapMethods(own, (method, kind) => {
+		const reads = (asked: readonly unknown[]) =>
+			kind === "read" || (kind === "transaction" && isReadOnlyTxn(asked[0] as readonly TxnOperation[]));
+		return (...asked) =>
+			reads(asked)
+				? method(...asked.slice(0, -1), { ...(asked.at(-1) as ReadOptions), consistency: "stale", minIndex: 0 })
+				: refuse();
+	});
+	// These two are not routed, so they were not wrapped.
+	const { event, operator, consumers } = reading;
+	const change = own.kv.change?.bind(own.kv);
+	const dry = { isDry: true, consistency: "stale" } as const;
+	const planned: KvEndpoints["change"] = (asked, options) => change?.(asked, { ...options, ...dry }) ?? refuse();
+	return {
+		...reading,
+		// The keys that a change needs are known only when it is planned.
+		...(change === undefined ? {} : { kv: { ...reading.kv, change: planned } }),
+		...(consumers === undefined ? {} : { consumers: withoutBalancerEffects(consumers) }),
+		...(event === undefined ? {} : { event: { ...event, fire: refuse } }),
+		...(operator === undefined ? {} : { operator: { ...operator, keyring: refuse } }),
+	};
+}
+
+/** A dry run must neither act as a balancer nor make the balancers log all requests. */
+function withoutBalancerEffects(own: NonNullable<Endpoints["consumers"]>): typeof own {
+	return {
+		...own,
+		requests: (question, options) => own.requests({ ...question, Follow: false, Limit: 0 }, options),
+		balancerTurn: (node, { Balancer }, options) => own.balancerTurn(node, { Balancer }, { ...options, maxWaitMs: 0 }),
+	};
+}
+
+/** Returns the arguments of a write with the name of the requester's token in its options. */
+function signed(asked: readonly unknown[], by: Requester): unknown[] {
+	const options = asked.at(-1) as WriteOptions;
+	if (!by.hasToken) return [...asked];
+	return [...asked.slice(0, -1), { ...options, author: { name: by.name, isVerified: true } }];
+}
+
+/** Reads can be repeated after the rights of their token have changed. */
+function isRead(family: Family, name: string): boolean {
+	return family === "event" ? name === "list" : kindOf(family, name) === "read";
+}
+
+/** Guards a method that returns undefined if it cannot answer immediately. The caller then uses another one, which reports errors. */
+function immediately(
+	method: AnyMethod,
+	rule: AnyRule,
+	requesterOf: (token: string) => MaybeLater<Requester>,
+): AnyMethod {
+	return (...asked) => {
+		try {
+			const by = requesterOf(tokenOf(asked));
+			return by instanceof Promise ? undefined : apply(method, rule, by, asked);
+		} catch (error) {
+			if (error instanceof DiscoError) return undefined;
+			throw error;
+		}
+	};
+}

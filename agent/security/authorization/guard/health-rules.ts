@@ -1,0 +1,30 @@
+import type { Answer, ReadOptions } from "../../../endpoints/index.ts";
+import type { CheckRecord, InstanceRecord } from "../../../state/index.ts";
+import type { Requester } from "./requester.ts";
+import type { FamilyRules } from "./rule.ts";
+import { mayReadCheck, mayReadInstance, shownList } from "./shown.ts";
+
+export const healthRules: FamilyRules<"health"> = {
+	node: { shows: checks },
+	checks: { shows: checks },
+	state: { shows: checks },
+	service: { shows: instances },
+	serviceNow: { shows: (by, answer, name, options) => answer && nowOnly(instances(by, answer, name, options)) },
+	byAddress: {
+		shows: (by, answer, _address, { filter: expression }) =>
+			shownList(by, answer, mayReadInstance(by), { expression, compile: by.parts.filters.catalogService }),
+	},
+};
+
+function checks(by: Requester, answer: Answer<readonly CheckRecord[]>, _name: string, options: ReadOptions) {
+	return shownList(by, answer, mayReadCheck(by), { expression: options.filter, compile: by.parts.filters.check });
+}
+
+function instances(by: Requester, answer: Answer<readonly InstanceRecord[]>, _name: string, options: ReadOptions) {
+	return shownList(by, answer, mayReadInstance(by), { expression: options.filter, compile: by.parts.filters.instance });
+}
+
+/** Returns undefined for an answer that is not ready, so that the caller asks again in the usual way. */
+function nowOnly<Value>(value: Value | Promise<Value>): Value | undefined {
+	return value instanceof Promise ? undefined : value;
+}

@@ -1,0 +1,198 @@
+import type { BriefNodeSummary } from "../../../../lib/api/index.ts";
+import { andThen, inSlices, type MaybeLater } from "../../../../lib/in-slices.ts";
+import { nodeClock } from "../../../../lib/node/index.ts";
+import { forEachInSteps, someInSteps } from "../../../../lib/steps.ts";
+import { nodeDigests, type ServiceDigest, serviceDigests } from "../../../endpoints/index.ts";
+import type { InstanceRecord, NodeInfoRecord } from "../../../state/index.ts";
+import { nodeRead, operatorRead, type Requester, serviceRead } from "./requester.ts";
+import type { FamilyRules } from "./rule.ts";
+import { mayReadCheck, mayReadInstance, withView } from "./shown.ts";
+import { listView, type View, viewOf } from "./views.ts";
+
+export const internalRules: FamilyRules<"internal"> = {
+	serviceDump: {
+		shows: (by, answer, { filter = "" }) =>
+			andThen(
+				viewOf(answer.value, by.rights, () => readableServices(by, answer.value)),
+				(view) =>
+					withView(by, answer, view, () => {
+						if (filter === "") return true;
+						const passes = by.parts.filters.instance(filter);
+						const mayRead = mayReadInstance(by);
+						return inSlices(
+							someInSteps(instancesOf(answer.value), (each) => !mayRead(each) && passes(each)),
+							nodeClock,
+						);
+					}),
+			),
+	},
+	serviceChanges: {
+		shows: (by, answer) => {
+			const changes = answer.value;
+			if (changes === undefined) return answer;
+			return andThen(
+				listView(changes.Services, by.rights, ({ Service }) => by.may(serviceRead, Service)),
+				({ value, isPartial }) => withView(by, answer, { value: { ...changes, Services: value }, isPartial }),
+			);
+		},
+	},
+	serviceSummaries: {
+		shows: (by, answer) =>
+			andThen(
+				viewOf(answer.value, by.rights, () => readableSummaries(by, answer.value)),
+				(view) => withView(by, answer, view),
+			),
+	},
+	nodeSummaries: {
+		shows: (by, answer) =>
+			andThen(
+				viewOf(answer.value, by.rights, () => readableNodeSummaries(by, answer.value)),
+				(view) => withView(by, answer, view),
+			),
+	},
+	nodeDump: {
+		shows: (by, answer, { filter = "" }) =>
+			andThen(
+				viewOf(answer.value, by.rights, () => readableNodes(by, answer.value)),
+				(view) =>
+					withView(by, answer, view, () => {
+						if (filter === "") return true;
+						const passes = by.parts.filters.nodeInfo(filter);
+						return inSlices(
+							someInSteps(answer.value, (info) => readableInfo(by, info).isPartial && passes(info)),
+							nodeClock,
+						);
+					}),
+			),
+	},
+	nodeInfo: {
+		shows: (by, answer) => {
+			if (answer.value === undefined) return answer;
+			const { value, isPartial } = readableInfo(by, answer.value);
+			return withView<NodeInfoRecord | undefined>(by, answer, {
+				value: value === hidden ? undefined : value,
+				isPartial,
+			});
+		},
+	},
+	catalogOverview: { needs: (by) => by.require(operatorRead) },
+};
+
+/** Summarizes only the instances that may be read. */
+function readableSummaries(
+	by: Requester,
+	summaries: readonly ServiceDigest[],
+): MaybeLater<View<readonly ServiceDigest[]>> {
+	const changedMs = changedMsIn(summaries, ({ Name }) => Name);
+	const services = summaries.flatMap((summary) => [serviceDigests.sourceOf(summary) ?? []]);
+	return andThen(readableServices(by, services), ({ value, isPartial }) =>
+		isPartial
+			? andThen(
+					serviceDigests.all(value, ([first]) => changedMs(first?.service.service ?? "")),
+					(readable) => ({ value: readable, isPartial }),
+				)
+			: { value: summaries, isPartial },
+	);
+}
+
+/** Returns when something last changed from the summary of the whole. */
+function changedMsIn<Summary extends { readonly ChangedAt?: string }>(
+	summaries: readonly Summary[],
+	nameOf: (summary: Summary) => string,
+): (name: string) => number | undefined {
+	const times = new Map(summaries.map((summary) => [nameOf(summary), summary.ChangedAt]));
+	return (name) => {
+		const time = times.get(name);
+		return time === undefined ? undefined : Date.parse(time);
+	};
+}
+
+function readableNodeSummaries(
+	by: Requester,
+	summaries: readonly BriefNodeSummary[],
+): MaybeLater<View<readonly BriefNodeSummary[]>> {
+	const changedMs = changedMsIn(summaries, ({ Node }) => Node);
+	const nodes = summaries.flatMap((summary) => nodeDigests.sourceOf(summary) ?? []);
+	return andThen(readableNodes(by, nodes), ({ value, isPartial }) =>
+		isPartial
+			? andThen(
+					nodeDigests.all(value, ({ node }) => changedMs(node.node)),
+					(readable) => ({ value: readable, isPartial }),
+				)
+			: { value: summaries, isPartial },
+	);
+}
+
+type Services = readonly (readonly InstanceRecord[])[];
+
+function* instancesOf(services: Services): Generator<InstanceRecord> {
+	for (const instances of services) yield* instances;
+}
+
+/** Leaves out instances that may not be read, and services without any other instance. */
+function readableServices(by: Requester, services: Services): MaybeLater<View<Services>> {
+	const mayRead = mayReadInstance(by);
+	const readable: (readonly InstanceRecord[])[] = [];
+	// Views of long lists are made in slices, and so are promises.
+	const later: Promise<void>[] = [];
+	let isPartial = false;
+	const visited = inSlices(
+		forEachInSteps(services, (service) => {
+			const at = readable.push([]) - 1;
+			const made = andThen(listView(service, by.rights, mayRead), (view) => {
+				readable[at] = view.value;
+				isPartial ||= view.isPartial;
+			});
+			if (made instanceof Promise) later.push(made);
+		}),
+		nodeClock,
+	);
+	const result = () =>
+		isPartial
+			? { value: Object.freeze(readable.filter(({ length }) => length > 0)), isPartial }
+			: { value: services, isPartial };
+	return andThen(visited, () => (later.length === 0 ? result() : Promise.all(later).then(result)));
+}
+
+function readableNodes(by: Requester, nodes: readonly NodeInfoRecord[]): MaybeLater<View<readonly NodeInfoRecord[]>> {
+	const readable: NodeInfoRecord[] = [];
+	let isPartial = false;
+	const visited = inSlices(
+		forEachInSteps(nodes, (info) => {
+			const view = readableInfo(by, info);
+			isPartial ||= view.isPartial;
+			if (view.value !== hidden) readable.push(view.value);
+		}),
+		nodeClock,
+	);
+	return andThen(visited, () =>
+		isPartial ? { value: Object.freeze(readable), isPartial } : { value: nodes, isPartial },
+	);
+}
+
+/** Stands for a node that the requester may not read, because only objects can be cached. */
+const hidden = { services: [], checks: [] } as unknown as NodeInfoRecord;
+
+const infoViews = new WeakMap<NodeInfoRecord, WeakMap<Requester["rights"], View<NodeInfoRecord>>>();
+
+/** Returns a node with the services and checks that may be read, or `hidden`. The result is cached until the node changes. */
+function readableInfo(by: Requester, info: NodeInfoRecord): View<NodeInfoRecord> {
+	const byRights = infoViews.get(info) ?? new WeakMap<Requester["rights"], View<NodeInfoRecord>>();
+	infoViews.set(info, byRights);
+	let view = byRights.get(by.rights);
+	if (view === undefined) {
+		view = makeInfoView(by, info);
+		byRights.set(by.rights, view);
+	}
+	return view;
+}
+
+function makeInfoView(by: Requester, info: NodeInfoRecord): View<NodeInfoRecord> {
+	if (!by.may(nodeRead, info.node.node)) return { value: hidden, isPartial: true };
+	const services = info.services.filter(({ service }) => by.may(serviceRead, service));
+	const checks = info.checks.filter(mayReadCheck(by));
+	if (services.length === info.services.length && checks.length === info.checks.length) {
+		return { value: info, isPartial: false };
+	}
+	return { value: Object.freeze({ node: info.node, services, checks }), isPartial: true };
+}

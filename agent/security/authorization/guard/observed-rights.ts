@@ -1,0 +1,45 @@
+import { errorCode } from "../../../../lib/errors.ts";
+import { andThen, type MaybeLater } from "../../../../lib/in-slices.ts";
+import { observer, type UseLog } from "../../policy/index.ts";
+import type { FoundRights, ServerRights } from "./found-rights.ts";
+
+/**
+ * Notes in the log what tokens may do only because of the default policy. With `countsOnly`, it notes refusals and allows them, and requests with
+ * unknown tokens have the rights of those without a token.
+ */
+export function observeServerRights(source: ServerRights, uses: UseLog, countsOnly = false): ServerRights {
+	const observe = observer(uses, countsOnly);
+	const originals = new WeakMap<FoundRights, FoundRights>();
+	const originalOf = (found: FoundRights) => originals.get(found) ?? found;
+	function observeFound(found: FoundRights): FoundRights {
+		const observed = observe(found);
+		originals.set(observed, found);
+		return observed;
+	}
+	const rightsOf = countsOnly
+		? (secret: string) => orAnonymous(source, secret)
+		: (secret: string) => source.rightsOf(secret);
+	return {
+		countsOnly,
+		rightsOf: (secret) => andThen(rightsOf(secret), observeFound),
+		isCurrent: (found) => source.isCurrent(originalOf(found)),
+		whenChanged: (secret, found, onChange) => source.whenChanged(secret, originalOf(found), onChange),
+	};
+}
+
+/** Returns the rights of a token, or those of requests without one if it is unknown. */
+export function orAnonymous<Found>(
+	source: { readonly rightsOf: (secret: string) => MaybeLater<Found> },
+	secret: string,
+): MaybeLater<Found> {
+	const anonymous = (error: unknown) => {
+		if (errorCode(error) !== "ACL_NOT_FOUND") throw error;
+		return source.rightsOf("");
+	};
+	try {
+		const found = source.rightsOf(secret);
+		return found instanceof Promise ? found.catch(anonymous) : found;
+	} catch (error) {
+		return anonymous(error);
+	}
+}

@@ -1,0 +1,74 @@
+import type { MaybeLater } from "../../../../lib/in-slices.ts";
+import type { AnswerFilters } from "../../../endpoints/index.ts";
+import type { StateStore } from "../../../state/index.ts";
+import { type Permission, permissionDenied, type TokenRights } from "../../policy/index.ts";
+
+/** Facts that the rules need in addition to the request. */
+export interface RuleParts {
+	/** The state of this server. Some permissions depend on it, for example on the node that a session belongs to. */
+	readonly state: StateStore;
+	/** Compiles the expressions of `?filter=`. */
+	readonly filters: AnswerFilters;
+	/** Whether listing keys needs `key:list` on the prefix (`acl.enable_key_list_policy`). */
+	readonly keyListPolicy: boolean;
+	/** Returns the rights of the requester's token. */
+	readonly requesterRights: (secret: string) => MaybeLater<TokenRights>;
+	/** Returns the rights of a token in the state: a prepared query can have one. */
+	readonly rightsOf: (secret: string) => MaybeLater<TokenRights>;
+}
+
+/** The program that sent a request, with its rights. */
+export class Requester implements TokenRights {
+	readonly accessorId: string;
+	readonly rights: TokenRights["rights"];
+	/** Whether the request has a token. Requests without one are not told that entries are missing in an answer. */
+	readonly hasToken: boolean;
+	readonly parts: RuleParts;
+
+	constructor({ accessorId, rights }: TokenRights, hasToken: boolean, parts: RuleParts) {
+		this.accessorId = accessorId;
+		this.rights = rights;
+		this.hasToken = hasToken;
+		this.parts = parts;
+	}
+
+	/** The description of the token, or its accessor ID if it has none. */
+	get name(): string {
+		return this.parts.state.acl.tokens.get(this.accessorId).value?.description || this.accessorId;
+	}
+
+	may(permission: Permission, name: string): boolean {
+		return this.rights.allows(permission, name);
+	}
+
+	/** Fails with `PERMISSION_DENIED`. */
+	require(permission: Permission, name = ""): void {
+		if (!this.rights.allows(permission, name)) throw permissionDenied(this.accessorId, permission, name);
+	}
+
+	/** Requires the permission to delete all keys that begin with `prefix`. */
+	requireTree(prefix: string): void {
+		if (!this.rights.allowsTree(prefix)) throw permissionDenied(this.accessorId, keyWrite, prefix);
+	}
+}
+
+export const keyRead: Permission = { resource: "key", access: "read" };
+export const keyList: Permission = { resource: "key", access: "list" };
+export const keyWrite: Permission = { resource: "key", access: "write" };
+export const nodeRead: Permission = { resource: "node", access: "read" };
+export const nodeWrite: Permission = { resource: "node", access: "write" };
+export const serviceRead: Permission = { resource: "service", access: "read" };
+export const serviceWrite: Permission = { resource: "service", access: "write" };
+export const sessionRead: Permission = { resource: "session", access: "read" };
+export const sessionWrite: Permission = { resource: "session", access: "write" };
+export const eventRead: Permission = { resource: "event", access: "read" };
+export const eventWrite: Permission = { resource: "event", access: "write" };
+export const queryRead: Permission = { resource: "query", access: "read" };
+export const queryWrite: Permission = { resource: "query", access: "write" };
+export const operatorRead: Permission = { resource: "operator", access: "read" };
+export const operatorWrite: Permission = { resource: "operator", access: "write" };
+export const keyringRead: Permission = { resource: "keyring", access: "read" };
+export const keyringWrite: Permission = { resource: "keyring", access: "write" };
+export const agentRead: Permission = { resource: "agent", access: "read" };
+export const aclRead: Permission = { resource: "acl", access: "read" };
+export const aclWrite: Permission = { resource: "acl", access: "write" };

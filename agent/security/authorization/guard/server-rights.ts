@@ -1,0 +1,134 @@
+import { BoundedMap } from "../../../../lib/bounded-map.ts";
+import type { Clock } from "../../../../lib/env/index.ts";
+import { DiscoError, errorCode } from "../../../../lib/errors.ts";
+import { inSlices, type MaybeLater } from "../../../../lib/in-slices.ts";
+import type { AclTables, AclTokenRecord, HashSecret } from "../../../state/index.ts";
+import { anonymousToken, type DefaultPolicy, RightsCache, type TokenRights } from "../../policy/index.ts";
+import type { FoundRights, ServerRights } from "./found-rights.ts";
+import { watchRights } from "./watch-rights.ts";
+
+/** Limits the tokens whose rights are cached, and the compiled policies. */
+const cachedMax = 4096;
+
+/** Names of built-in rights before Consul 1.4. No token can have one of these secrets. */
+const rootSecrets: ReadonlySet<string> = new Set(["allow", "deny", "manage"]);
+
+/** The rights of a token that is not stored in this datacenter. */
+export interface RightsElsewhere extends TokenRights {
+	/** Wall-clock time at which they have to be looked up again. */
+	readonly untilMs: number;
+}
+
+/**
+ * Returns the source of rights of a server. A token's rights are compiled when it is first used, and again after any change of a policy,
+ * role or token. `hash` must be the function that the tables use.
+ */
+export function createServerRights(parts: {
+	/** Returns the present tables, because restoring a snapshot replaces them. */
+	readonly tables: () => AclTables;
+	readonly hash: HashSecret;
+	readonly datacenter: string;
+	readonly defaultPolicy: DefaultPolicy;
+	readonly clock: Clock;
+	/** Finds tokens that are not in the tables. Fails with `ACL_NOT_FOUND`. Without this function, such tokens are unknown. */
+	readonly elsewhere?: ((secret: string) => MaybeLater<RightsElsewhere>) | undefined;
+}): ServerRights {
+	const { hash, clock, elsewhere } = parts;
+	const compiled = new RightsCache({ ...parts, countMax: cachedMax });
+	/** Rights by the hash of the secret, as of `tables` and `index`. */
+	const cache = new BoundedMap<string, FoundRights>({ entriesMax: cachedMax });
+	let tables = parts.tables();
+	let index = tables.index;
+	let generation = 0;
+
+	function forgetOutdated(): void {
+		const present = parts.tables();
+		if (present === tables && present.index === index) return;
+		cache.clear();
+		generation++;
+		tables = present;
+		index = present.index;
+	}
+
+	function compile(token: AclTokenRecord, secret: string): MaybeLater<FoundRights> {
+		const { accessorId, expiresMs = Number.POSITIVE_INFINITY } = token;
+		const rights = inSlices(compiled.rightsInSteps(tables.resolve(token)), clock);
+		// The token can change while large policies are compiled. If it has not, the second attempt finds them in the cache.
+		if (rights instanceof Promise) return rights.then(() => rightsOf(secret));
+		return { accessorId, rights, expiresMs, generation };
+	}
+
+	function find(secret: string, key: string): MaybeLater<FoundRights> {
+		if (rootSecrets.has(secret)) throw new DiscoError("ACL_ROOT_DENIED", "Cannot resolve root ACL");
+		const token = tables.tokens.withSecret(secret).value;
+		if (token !== undefined) return compile(token, secret);
+		if (elsewhere !== undefined) return findElsewhere(elsewhere(secret), key);
+		if (secret !== anonymousToken.secretId) throw tokenNotFound();
+		return anonymousRights();
+	}
+
+	function findElsewhere(asked: MaybeLater<RightsElsewhere>, key: string): MaybeLater<FoundRights> {
+		const found = ({ accessorId, rights, untilMs: expiresMs }: RightsElsewhere) => {
+			return { accessorId, rights, expiresMs, generation };
+		};
+		if (!(asked instanceof Promise)) return found(asked);
+		return asked.then(
+			(answer) => {
+				forgetOutdated();
+				return cached(key, found(answer));
+			},
+			(error: unknown) => {
+				const isAnonymous = key === hash(anonymousToken.secretId);
+				if (isAnonymous && errorCode(error) === "ACL_NOT_FOUND") return anonymousRights();
+				throw error;
+			},
+		);
+	}
+
+	/** The first leader creates the anonymous token. Until then, it has no policies. */
+	function anonymousRights(): FoundRights {
+		return {
+			accessorId: anonymousToken.accessorId,
+			rights: compiled.rightsOf(nothing),
+			expiresMs: Number.POSITIVE_INFINITY,
+			generation,
+		};
+	}
+
+	function hasExpired({ expiresMs }: FoundRights): boolean {
+		return expiresMs !== Number.POSITIVE_INFINITY && expiresMs <= clock.nowMs();
+	}
+
+	function cached(key: string, found: FoundRights): FoundRights {
+		cache.set(key, found);
+		return found;
+	}
+
+	function rightsOf(given: string): MaybeLater<FoundRights> {
+		forgetOutdated();
+		const secret = given === "" ? anonymousToken.secretId : given;
+		const key = hash(secret);
+		const before = cache.peek(key);
+		if (before !== undefined && !hasExpired(before)) return before;
+		const found = find(secret, key);
+		if (found instanceof Promise) return found;
+		if (hasExpired(found)) throw tokenNotFound();
+		return cached(key, found);
+	}
+
+	return {
+		rightsOf,
+		isCurrent(found) {
+			forgetOutdated();
+			return found.generation === generation && !hasExpired(found);
+		},
+		whenChanged: watchRights({ tables: parts.tables, rightsOf, clock }),
+	};
+}
+
+const nothing = { policies: [], serviceIdentities: [], nodeIdentities: [], templatedPolicies: [] };
+
+/** The text is Consul's. Its agents compare it to decide whether to ask again. */
+function tokenNotFound(): DiscoError {
+	return new DiscoError("ACL_NOT_FOUND", "ACL not found");
+}

@@ -1,0 +1,43 @@
+import type { SessionLocks } from "../../../endpoints/index.ts";
+import type { SessionRecord } from "../../../state/index.ts";
+import { keyRead, type Requester, sessionRead, sessionWrite } from "./requester.ts";
+import type { FamilyRules } from "./rule.ts";
+import { shownList, withView } from "./shown.ts";
+
+export const sessionRules: FamilyRules<"session"> = {
+	create: { needs: (by, { node }) => by.require(sessionWrite, node) },
+	destroy: { needs: requireSession },
+	renew: { needs: requireSession },
+	get: {
+		shows: (by, answer) =>
+			answer.value === undefined || mayRead(by)(answer.value)
+				? answer
+				: withView<SessionRecord | undefined>(by, answer, { value: undefined, isPartial: true }),
+	},
+	list: { shows: (by, answer) => shownList(by, answer, mayRead(by)) },
+	node: { shows: (by, answer) => shownList(by, answer, mayRead(by)) },
+	locks: {
+		shows: (by, answer) => {
+			const sessions = answer.value.filter(({ node }) => by.may(sessionRead, node));
+			const value = sessions.map((each) => withReadableKeys(by, each));
+			const isPartial = sessions.length < answer.value.length || value.some((each, at) => each !== sessions[at]);
+			return withView(by, answer, { value, isPartial });
+		},
+	},
+	nodeChecksOf: { open: "it only reads a session that the caller already has" },
+};
+
+function withReadableKeys(by: Requester, session: SessionLocks): SessionLocks {
+	const keys = session.keys.filter((key) => by.may(keyRead, key));
+	return keys.length === session.keys.length ? session : { ...session, keys };
+}
+
+function mayRead(by: Requester): (session: SessionRecord) => boolean {
+	return ({ node }) => by.may(sessionRead, node);
+}
+
+/** Requires the permission to write sessions of the node that a session belongs to. Unknown sessions need none. */
+function requireSession(by: Requester, id: string): void {
+	const session = by.parts.state.session(id).value;
+	if (session !== undefined) by.require(sessionWrite, session.node);
+}

@@ -1,0 +1,66 @@
+import { andThen, inSlices, type MaybeLater } from "../../../../lib/in-slices.ts";
+import { nodeClock } from "../../../../lib/node/index.ts";
+import { forEachInSteps } from "../../../../lib/steps.ts";
+import type { Authorizer } from "../../policy/index.ts";
+
+/** The part of a value that some rights allow to read. */
+export interface View<Value> {
+	readonly value: Value;
+	/** Whether something is missing. Otherwise, `value` is the original object, so that everything made from it is shared. */
+	readonly isPartial: boolean;
+}
+
+/** By rights first, because there are far fewer of them than values, and each weak map slows garbage collection. */
+const views = new WeakMap<Authorizer, WeakMap<object, MaybeLater<View<unknown>>>>();
+
+/**
+ * Returns the part of a value that these rights allow to read. `make` is called once for all tokens with the same rights, and its result is
+ * kept as long as the state keeps the value. So every call for a value must pass an equivalent `make`.
+ */
+export function viewOf<Value extends object>(
+	whole: Value,
+	rights: Authorizer,
+	make: () => MaybeLater<View<Value>>,
+): MaybeLater<View<Value>> {
+	let byValue = views.get(rights);
+	if (byValue === undefined) {
+		byValue = new WeakMap();
+		views.set(rights, byValue);
+	}
+	// Views that are stored for a value were made from it, so they have its type.
+	const known = byValue.get(whole) as MaybeLater<View<Value>> | undefined;
+	if (known !== undefined) return known;
+	const made = make();
+	byValue.set(whole, made);
+	if (made instanceof Promise) {
+		const stored = byValue;
+		made.then(
+			(view) => stored.set(whole, view),
+			() => stored.delete(whole),
+		);
+	}
+	return made;
+}
+
+/** Returns the view of a list with the elements that `mayRead` accepts. */
+export function listView<Item>(
+	list: readonly Item[],
+	rights: Authorizer,
+	mayRead: (item: Item) => boolean,
+): MaybeLater<View<readonly Item[]>> {
+	if (list.length === 0) return { value: list, isPartial: false };
+	return viewOf(list, rights, () => {
+		const readable: Item[] = [];
+		const visited = inSlices(
+			forEachInSteps(list, (item) => {
+				if (mayRead(item)) readable.push(item);
+			}),
+			nodeClock,
+		);
+		return andThen(visited, () =>
+			readable.length === list.length
+				? { value: list, isPartial: false }
+				: { value: Object.freeze(readable), isPartial: true },
+		);
+	});
+}

@@ -1,0 +1,91 @@
+import type { Clock, Timer } from "../../../../lib/env/index.ts";
+import { DiscoError } from "../../../../lib/errors.ts";
+import { andThen, inSlices, type MaybeLater } from "../../../../lib/in-slices.ts";
+import type { Steps } from "../../../../lib/steps.ts";
+import { type AclTables, WatchSet } from "../../../state/index.ts";
+import type { FoundRights, ServerRights } from "./found-rights.ts";
+
+interface Waiting {
+	/** Ends the wait if these rights of the token are not those that the request began with. */
+	readonly compare: (present: FoundRights | undefined) => void;
+}
+
+/** Returns `ServerRights.whenChanged`. It watches the ACL tables only while requests wait. */
+export function watchRights(parts: {
+	readonly tables: () => AclTables;
+	readonly rightsOf: ServerRights["rightsOf"];
+	readonly clock: Clock;
+}): ServerRights["whenChanged"] {
+	const { tables, rightsOf, clock } = parts;
+	/** The requests that wait, by secret, so that each token is looked up once. */
+	const waiting = new Map<string, Set<Waiting>>();
+	let isWatching = false;
+
+	function watch(): void {
+		if (isWatching || waiting.size === 0) return;
+		isWatching = true;
+		const watchSet = new WatchSet();
+		const { policies, roles, tokens } = tables();
+		for (const table of [policies, roles, tokens]) table.get("", watchSet);
+		watchSet.wait(() => {
+			isWatching = false;
+			watch();
+			void inSlices(notify(), clock);
+		});
+	}
+
+	function* notify(): Steps<void> {
+		for (const [secret, requests] of [...waiting]) {
+			const present = presentRights(secret);
+			for (const each of [...requests]) {
+				if (requests.has(each)) void andThen(present, (found) => each.compare(found));
+				yield;
+			}
+		}
+	}
+
+	/** Returns undefined if the token does not exist any more. */
+	function presentRights(secret: string): MaybeLater<FoundRights | undefined> {
+		try {
+			const found = rightsOf(secret);
+			return found instanceof Promise ? found.catch(noRights) : found;
+		} catch (error) {
+			return noRights(error);
+		}
+	}
+
+	return (secret, { rights, expiresMs }, onChange) => {
+		let timer: Timer | undefined;
+		const requests = waiting.get(secret) ?? new Set();
+		const request: Waiting = {
+			compare(present) {
+				if (!requests.has(request)) return;
+				if (present?.rights === rights) {
+					lookAgainAt(present.expiresMs);
+					return;
+				}
+				forget();
+				onChange();
+			},
+		};
+		const forget = () => {
+			timer?.cancel();
+			requests.delete(request);
+			if (requests.size === 0 && waiting.get(secret) === requests) waiting.delete(secret);
+		};
+		const lookAgainAt = (timeMs: number) => {
+			timer?.cancel();
+			if (timeMs === Number.POSITIVE_INFINITY) return;
+			timer = clock.after(timeMs - clock.nowMs(), () => void andThen(presentRights(secret), request.compare));
+		};
+		waiting.set(secret, requests.add(request));
+		lookAgainAt(expiresMs);
+		watch();
+		return forget;
+	};
+}
+
+function noRights(error: unknown): undefined {
+	if (error instanceof DiscoError) return undefined;
+	throw error;
+}

@@ -1,0 +1,171 @@
+import type { Clock, Random } from "../../../lib/env/index.ts";
+import { uuid } from "../../../lib/env/index.ts";
+import { DiscoError } from "../../../lib/errors.ts";
+import { type Authority, createAuthority, type Subject, signCertificate } from "../../../lib/x509/index.ts";
+import {
+	type AuthorityEndpoints,
+	type AuthorityRoots,
+	type Server,
+	type ServerPool,
+	signingKeyId,
+	type WriteOptions,
+} from "../../endpoints/index.ts";
+import type { AuthorityRecord, EnrollmentRecord } from "../../state/index.ts";
+import { authorityId, issuerOf } from "../identity/index.ts";
+import { refuseServerNames } from "./agent-names.ts";
+import { certifyConsul, trustDomainOf } from "./consul-clients.ts";
+import type { EnrollmentSettings } from "./enrollment.ts";
+
+const rootDays = 3650;
+/** Days that the certificate of a service or agent is valid, as in Consul. */
+const leafDays = 3;
+/** Limits the length of a public key to sign, in PEM. */
+const publicKeyLengthMax = 4096;
+
+/** Signs certificates of services and of Consul's agents. */
+interface Issuer {
+	readonly trustDomain: string;
+	readonly authority: Authority;
+	/** Certificates (PEM) that lead from this authority to others. They follow each certificate. */
+	readonly chain: string;
+	readonly modifyIndex: number;
+}
+
+/**
+ * Returns the endpoints of the datacenter's certificate authority. In a cluster that `disco cluster init` created, it is the one that signs the
+ * agents' certificates. In others, the leader creates an authority on the first request and stores it in the replicated state, so that all servers
+ * have the same one. No answer contains its private key.
+ */
+export function authorityEndpoints(
+	server: Server,
+	parts: {
+		readonly clock: Clock;
+		readonly random: Random;
+		readonly datacenter: string;
+		/** The domain of DNS names. Certificates of servers are recognised by their names in it. */
+		readonly domain: string;
+		readonly pool: ServerPool | undefined;
+		/** Returns the settings of a cluster that `disco cluster init` created. */
+		readonly enrollment: () => EnrollmentSettings | undefined;
+	},
+): AuthorityEndpoints {
+	const { clock, random, datacenter, domain, pool, enrollment } = parts;
+	const { store } = server;
+
+	async function existing(options: WriteOptions): Promise<AuthorityRecord> {
+		const known = store.authority().value;
+		if (known !== undefined) return known;
+		if (pool?.knowNewCommands?.() === false) {
+			throw new DiscoError(
+				"SERVERS_OUTDATED",
+				"the certificate authority needs a newer disco on all servers; upgrade them first",
+				{ retryable: true },
+			);
+		}
+		const trustDomain = `${uuid(random)}.consul`;
+		const subject = { commonName: `disco CA ${trustDomain.slice(0, 8)}`, uris: [`spiffe://${trustDomain}`] };
+		const authority = createAuthority(subject, { days: rootDays, nowMs: clock.nowMs() });
+		// If several are created at the same time, the first one in the log is kept.
+		await server.write(options, { kind: "authority", content: { trustDomain, ...authority } });
+		const created = store.authority().value;
+		if (created === undefined)
+			throw new DiscoError("NO_LEADER", "the certificate authority was not created; try again");
+		return created;
+	}
+
+	async function issuer(options: WriteOptions): Promise<Issuer> {
+		const cluster = store.enrollment.get().value;
+		const settings = enrollment();
+		if (cluster !== undefined && settings !== undefined) {
+			const { signer, modifyIndex } = cluster;
+			const authority = issuerOf(signer, settings.signerAccess());
+			return { trustDomain: trustDomainOf(cluster), authority, chain: signer.chain.join(""), modifyIndex };
+		}
+		const authority = await existing(options);
+		return { trustDomain: authority.trustDomain, authority, chain: "", modifyIndex: authority.modifyIndex };
+	}
+
+	function sign({ authority, chain }: Issuer, publicKey: string, subject: Subject): string {
+		try {
+			return signCertificate(authority, { publicKey, subject, days: leafDays, nowMs: clock.nowMs() }) + chain;
+		} catch (error) {
+			throw invalidKey(error);
+		}
+	}
+
+	return {
+		async roots(options) {
+			if (store.enrollment.get().value === undefined) await existing(options);
+			return server.read(options, (watchSet) => {
+				const cluster = store.enrollment.get(watchSet);
+				if (cluster.value !== undefined) return { index: cluster.index, value: rootsOfCluster(cluster.value) };
+				const { index, value } = store.authority(watchSet);
+				return { index, value: value === undefined ? undefined : rootsOf(value) };
+			});
+		},
+		async signService({ service, publicKey }, options) {
+			await server.admit(options);
+			if (publicKey.length > publicKeyLengthMax) throw invalidKey();
+			const by = await issuer(options);
+			const uri = `spiffe://${by.trustDomain}/ns/default/dc/${datacenter}/svc/${encodeURIComponent(service)}`;
+			// A common name has at most 64 characters.
+			const subject = { commonName: `${service.slice(0, 48)}.svc`, uris: [uri] };
+			return { uri, certificate: sign(by, publicKey, subject), index: by.modifyIndex };
+		},
+		async signAgent({ node, publicKey, dnsNames, ipAddresses }, options) {
+			await server.admit(options);
+			if (publicKey.length > publicKeyLengthMax) throw invalidKey();
+			const record = store.enrollment.get().value;
+			const settings = enrollment();
+			if (record !== undefined && settings !== undefined) {
+				// The names that the agent wants cannot be verified, so its certificate contains only those that follow from its node name.
+				const own = { settings, record, datacenter, clock, random };
+				return { ...(await certifyConsul(server, own, { node, publicKey }, options)), index: record.modifyIndex };
+			}
+			refuseServerNames(dnsNames, domain);
+			const by = await issuer(options);
+			const uri = `spiffe://${by.trustDomain}/agent/client/dc/${datacenter}/id/${encodeURIComponent(node)}`;
+			const subject = { commonName: `${node.slice(0, 50)} client`, uris: [uri], dnsNames, ipAddresses };
+			return { uri, certificate: sign(by, publicKey, subject), index: by.modifyIndex };
+		},
+	};
+}
+
+const cache = new WeakMap<AuthorityRecord | EnrollmentRecord, AuthorityRoots>();
+
+/** Returns the same object for the same record, as all answers do (see `Answer.value`). */
+function cached<Key extends AuthorityRecord | EnrollmentRecord>(record: Key, make: (record: Key) => AuthorityRoots) {
+	const roots = cache.get(record) ?? Object.freeze(make(record));
+	cache.set(record, roots);
+	return roots;
+}
+
+function rootsOf(given: AuthorityRecord): AuthorityRoots {
+	return cached(given, ({ privateKey: _, trustDomain, ...root }) => ({
+		trustDomain,
+		roots: [{ ...root, signingKeyId: signingKeyId(root.certificate) }],
+	}));
+}
+
+function rootsOfCluster(given: EnrollmentRecord): AuthorityRoots {
+	return cached(given, (record) => {
+		const { authorities, signer, createIndex, modifyIndex } = record;
+		const signerId = authorityId(signer.certificate);
+		const active = authorities.find((each) => authorityId(each) === signerId) ?? authorities[0];
+		const ordered = authorities.toSorted((a, b) => Number(b === active) - Number(a === active));
+		return {
+			trustDomain: trustDomainOf(record),
+			roots: ordered.map((certificate) => ({
+				certificate,
+				// The signer can be an intermediate authority.
+				signingKeyId: signingKeyId(certificate === active ? signer.certificate : certificate),
+				createIndex,
+				modifyIndex,
+			})),
+		};
+	});
+}
+
+function invalidKey(cause?: unknown): DiscoError {
+	return new DiscoError("PUBLIC_KEY_INVALID", "the public key to sign cannot be read; it must be PEM", { cause });
+}

@@ -1,0 +1,176 @@
+import type { Clock, Random } from "../../../lib/env/index.ts";
+import { uuid } from "../../../lib/env/index.ts";
+import { DiscoError } from "../../../lib/errors.ts";
+import type { Logger } from "../../../lib/log/index.ts";
+import type { AclEndpoints, ConsulAgent, Server, WriteOptions } from "../../endpoints/index.ts";
+import type { AdmissionRecord, EnrollmentContent, EnrollmentRecord } from "../../state/index.ts";
+import { type Admission, authorityId, certificateOf, nodeNameInvalid, type SignerAccess } from "../identity/index.ts";
+import { isIdentityName } from "../policy/index.ts";
+import { type AgentAclTokens, createAgentTokens, deleteTokens } from "./agent-acl-tokens.ts";
+import { hashOfKey } from "./join-permission.ts";
+
+const dayMs = 86_400_000;
+const agentsMax = 50_000;
+/** Days that the certificate of an agent is valid that cannot renew it. */
+const yearDays = 365;
+/** Days that a certificate of `auto_encrypt` is valid, as in Consul. Agents renew it themselves. */
+const renewedDays = 3;
+
+/** The settings with which a server admits agents. */
+export interface AdmissionSettings {
+	/** Returns what decrypts the key that signs certificates. */
+	readonly signerAccess: () => SignerAccess;
+	/** Returns `host:port` of some servers' server ports, and of some agents' gossip ports. */
+	readonly servers: () => readonly string[];
+	readonly joinAddresses: () => readonly string[];
+	/** Returns the key of the gossip encryption that is in use. */
+	readonly gossipKey: () => Promise<string>;
+}
+
+interface Parts {
+	readonly settings: AdmissionSettings;
+	readonly record: EnrollmentRecord;
+	readonly datacenter: string;
+	readonly clock: Clock;
+	readonly random: Random;
+}
+
+/** Admits a client agent of Consul, or renews its certificate. It keeps its tokens, so that it can run until it has the new certificate. */
+export async function admitConsul(
+	server: Server,
+	parts: Parts & { readonly acl: AclEndpoints; readonly logger: Logger },
+	{ node, publicKey }: ConsulAgent,
+	options: WriteOptions,
+): Promise<Admission> {
+	const { settings, acl, record, datacenter, logger } = parts;
+	// Nodes of a cluster that was open before keep their names.
+	if (record.stage === undefined && !isIdentityName(node)) throw refused(nodeNameInvalid(node));
+	const former = admissionOf(server, node);
+	const present = await presentTokens(acl, former);
+	const tokens = present ?? (await createAgentTokens(acl, node, datacenter));
+	const accessorIds = [tokens.agent.accessorId, tokens.dns.accessorId];
+	const days = publicKey === "" ? renewedDays : yearDays;
+	const agent = { node, publicKey, days, former, accessorIds };
+	const { certificate } = await certify(server, parts, agent, options).catch(async (error: unknown) => {
+		if (present === undefined) await deleteTokens(acl, accessorIds);
+		throw error;
+	});
+	// One of them may be left if an operator has deleted the other one.
+	if (present === undefined) await deleteTokens(acl, former?.accessorIds ?? []);
+	logger.info("admitted an agent", { node, kind: "client", program: "Consul" });
+	return {
+		kind: "client",
+		datacenter,
+		domain: record.domain,
+		authorities: record.authorities,
+		certificate,
+		...(record.stage === undefined ? {} : { stage: record.stage }),
+		gossipKey: await settings.gossipKey(),
+		join: settings.joinAddresses(),
+		servers: settings.servers(),
+		tokens: { agent: tokens.agent.secretId, dns: tokens.dns.secretId },
+	};
+}
+
+/** Signs the certificate that a client agent of Consul asks for itself (`auto_encrypt`), with a token that may write its node. */
+export async function certifyConsul(
+	server: Server,
+	parts: Parts,
+	agent: ConsulAgent,
+	options: WriteOptions,
+): Promise<{ readonly certificate: string; readonly uri: string }> {
+	const { node } = agent;
+	const former = admissionOf(server, node);
+	const wasRemoved = server.store.enrollment.admissions().some((each) => each.node === node);
+	if (former === undefined && wasRemoved)
+		throw refused(
+			`this agent was removed from the cluster; to add it again: disco cluster token create -consul -node=${node} client`,
+		);
+	return certify(
+		server,
+		parts,
+		{ ...agent, days: renewedDays, former, accessorIds: former?.accessorIds ?? [] },
+		options,
+	);
+}
+
+/** Returns the record of the Consul agent with this name; undefined if no agent has it. Fails if another agent has the name. */
+function admissionOf({ store }: Server, node: string): AdmissionRecord | undefined {
+	const found = store.enrollment.admissions().find((each) => each.node === node && !each.isRemoved);
+	if (found === undefined || found.isConsul === true) return found;
+	throw refused(`another agent has the name "${node}"; choose another one, or run: disco cluster remove ${node}`);
+}
+
+/** Signs a certificate, and records the agent like those that joined by themselves. */
+async function certify(
+	server: Server,
+	{ settings, record, datacenter, clock, random }: Parts,
+	agent: ConsulAgent & {
+		readonly days: number;
+		readonly former: AdmissionRecord | undefined;
+		readonly accessorIds: readonly string[];
+	},
+	options: WriteOptions,
+) {
+	const { node, publicKey, days, former, accessorIds } = agent;
+	if (former === undefined) requireRoom(server);
+	const keyHash = publicKey === "" ? "" : hashOfKey(publicKey);
+	const nowMs = clock.nowMs();
+	const nodeId = former?.nodeId ?? uuid(random);
+	const uri = `spiffe://${trustDomainOf(record)}/agent/client/dc/${datacenter}/id/${encodeURIComponent(node)}`;
+	const certificate =
+		publicKey === ""
+			? ""
+			: certificateOf(
+					record,
+					{ node, nodeId, kind: "client", datacenter, publicKey, nowMs, days, uris: [uri] },
+					settings.signerAccess(),
+				);
+	const admission: AdmissionRecord = {
+		nodeId,
+		node,
+		kind: "client",
+		isConsul: true,
+		tokenId: "",
+		accessorIds,
+		isRemoved: false,
+		keyHash,
+		admittedMs: former?.admittedMs ?? nowMs,
+		expiresMs: nowMs + days * dayMs,
+		signerId: authorityId(record.signer.certificate),
+	};
+	if (!(await server.write(options, { kind: "enrollment", change: { kind: "admit", admission, usedToken: "" } })))
+		throw refused("another agent took the name at the same moment; try again");
+	return { certificate, uri };
+}
+
+/** Fails with `JOIN_REFUSED` if the cluster cannot have another agent. */
+export function requireRoom({ store }: Server): void {
+	if (store.enrollment.admissions().length >= agentsMax)
+		throw refused(`the cluster has ${agentsMax} agents; remove those that are gone: disco cluster remove NODE`);
+}
+
+/** Returns the agent's tokens, or undefined if one of them was deleted. */
+async function presentTokens(
+	acl: AclEndpoints,
+	former: AdmissionRecord | undefined,
+): Promise<AgentAclTokens | undefined> {
+	const read = { datacenter: "", token: "", consistency: "default", minIndex: 0, maxWaitMs: 0 } as const;
+	const found = (former?.accessorIds ?? []).map(async (id) => (await acl.token(id, read)).value);
+	const [agent, dns] = await Promise.all(found);
+	return agent === undefined || dns === undefined ? undefined : { agent, dns };
+}
+
+/** Returns the host in the URIs of a cluster's certificates. */
+export function trustDomainOf({
+	trustDomain,
+	authorities,
+}: Pick<EnrollmentContent, "trustDomain" | "authorities">): string {
+	if (trustDomain !== undefined) return trustDomain;
+	const id = authorityId(authorities.at(-1) ?? "").replace(/^(.{8})(.{4})(.{4})(.{4})(.{12}).*$/, "$1-$2-$3-$4-$5");
+	return `${id}.consul`;
+}
+
+function refused(why: string): DiscoError {
+	return new DiscoError("JOIN_REFUSED", why);
+}

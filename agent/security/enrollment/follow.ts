@@ -1,0 +1,103 @@
+import type { Clock } from "../../../lib/env/index.ts";
+import { DiscoError } from "../../../lib/errors.ts";
+import type { EnrollmentEndpoints, FollowAnswer, FollowReport, Leadership, Server } from "../../endpoints/index.ts";
+import type { EnrollmentRecord } from "../../state/index.ts";
+import { authorityId } from "../identity/index.ts";
+
+/** An agent still counts as reachable for this time after its last call, because it needs a moment between two calls. */
+const pauseMsMax = 30_000;
+/** Part of the time in which agents ask for new certificates, for each of them. */
+const spreadMsEach = 10;
+
+/** Returns the time in which the agents of a cluster ask for new certificates. */
+export function renewalMsOf({ store }: Server): number {
+	return store.enrollment.admissions().length * spreadMsEach;
+}
+
+/** An agent that follows the changes of the enrollment. */
+export interface Follower {
+	readonly report: FollowReport;
+	/** Whether it is connected to this cluster at the moment. */
+	readonly isReachable: boolean;
+}
+
+export interface Followers {
+	readonly follow: EnrollmentEndpoints["follow"];
+	/** Returns what the agents have reported to this server since it leads, by node ID. */
+	all(): ReadonlyMap<string, Follower>;
+}
+
+/** Remembers what agents report about themselves. Only the leader does, and a new leader soon hears from all agents again. */
+export function createFollowers(
+	server: Server,
+	parts: {
+		readonly clock: Clock;
+		readonly leadership: Leadership | undefined;
+	},
+): Followers {
+	const { clock, leadership } = parts;
+	const known = new Map<string, { report: FollowReport; calls: number; endedMs: number }>();
+	/** End the calls that wait. */
+	const waiting = new Set<(error: DiscoError) => void>();
+	let last: { readonly record: EnrollmentRecord; readonly answer: FollowAnswer } | undefined;
+
+	leadership?.observe((leads) => {
+		if (leads) return;
+		known.clear();
+		const error = new DiscoError("NO_LEADER", "this server does not lead any more", { retryable: true });
+		for (const end of waiting) end(error);
+	});
+
+	function answerOf(record: EnrollmentRecord): FollowAnswer {
+		if (last?.record === record) return last.answer;
+		const answer = Object.freeze({
+			authorities: record.authorities,
+			signerId: authorityId(record.signer.certificate),
+			spreadMs: renewalMsOf(server),
+			...(record.routesKey === undefined ? {} : { routesKeyId: record.routesKey.id }),
+			...(record.stage === undefined ? {} : { stage: record.stage }),
+		});
+		last = { record, answer };
+		return answer;
+	}
+
+	return {
+		async follow(report, options) {
+			await server.admit(options);
+			const { enrollment } = server.store;
+			const admission = enrollment.admission(report.nodeId);
+			if (admission === undefined || admission.isRemoved || admission.node !== report.node)
+				throw new DiscoError("AGENT_UNKNOWN", `no agent of this cluster has the name "${report.node}" and this ID`);
+			const follower = known.get(report.nodeId) ?? { report, calls: 0, endedMs: 0 };
+			follower.report = report;
+			follower.calls++;
+			known.set(report.nodeId, follower);
+			let end: (error: DiscoError) => void = () => {};
+			try {
+				return await new Promise((resolve, reject) => {
+					end = reject;
+					waiting.add(end);
+					const answer = server.read(options, (watchSet) => {
+						const { index, value: record } = enrollment.get(watchSet);
+						if (record === undefined) throw new DiscoError("MEMBERSHIP_OFF", "the cluster has no authority");
+						return { index, value: answerOf(record) };
+					});
+					answer.then(resolve, reject);
+				});
+			} finally {
+				waiting.delete(end);
+				follower.calls--;
+				follower.endedMs = clock.monotonicMs();
+			}
+		},
+		all() {
+			const sinceMs = clock.monotonicMs() - pauseMsMax;
+			return new Map(
+				[...known].map(([id, { report, calls, endedMs }]) => [
+					id,
+					{ report, isReachable: calls > 0 || endedMs >= sinceMs },
+				]),
+			);
+		},
+	};
+}

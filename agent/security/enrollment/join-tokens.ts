@@ -1,0 +1,109 @@
+import { createHash, randomBytes } from "node:crypto";
+import type { Clock } from "../../../lib/env/index.ts";
+import { DiscoError } from "../../../lib/errors.ts";
+import type { EnrollmentEndpoints, Server, ShownJoinToken, WriteOptions } from "../../endpoints/index.ts";
+import type { EnrollmentRecord } from "../../state/index.ts";
+import { authorityHash, encodeJoinToken, nodeNameInvalid } from "../identity/index.ts";
+import { isIdentityName } from "../policy/index.ts";
+import { type EnrollmentElsewhere, newDatacenterEntry } from "./datacenter.ts";
+
+const dayMs = 86_400_000;
+/** Longest life and highest number of uses of a join token. */
+const tokenMsMax = 30 * dayMs;
+const usesMax = 10_000;
+const tokensMax = 1_000;
+/** Servers that a join token names. */
+const addressesMax = 3;
+
+interface Open {
+	readonly settings: { readonly servers: () => readonly string[]; readonly elsewhere: EnrollmentElsewhere };
+	readonly record: EnrollmentRecord;
+}
+
+/** Returns the endpoints that manage join tokens. `open` fails if this server cannot admit agents. */
+export function joinTokenEndpoints(
+	server: Server,
+	parts: {
+		readonly open: (options: WriteOptions) => Promise<Open>;
+		readonly datacenter: string;
+		readonly clock: Clock;
+	},
+): Pick<EnrollmentEndpoints, "createToken" | "tokens" | "deleteToken"> {
+	const { open, datacenter, clock } = parts;
+	const table = () => server.store.enrollment;
+	return {
+		async createToken({ kind, ttlMs, uses, node: name, noBalancer }, options) {
+			const { settings, record } = await open(options);
+			if (!(ttlMs > 0 && ttlMs <= tokenMsMax)) throw invalid("a join token is valid for at most 30 days");
+			if (!(uses >= 1 && uses <= usesMax)) throw invalid(`a join token can be used 1 to ${usesMax} times`);
+			if (noBalancer && kind !== "client")
+				throw invalid("-no-balancer is only for clients, because other tokens give control of the cluster");
+			const isDatacenter = kind === "datacenter";
+			const node = isDatacenter
+				? newDatacenterEntry(name, {
+						...settings.elsewhere,
+						datacenter,
+						uses,
+						isTaken: (each) => table().isNameTaken(each, ""),
+					})
+				: name;
+			// No agent could use the token, unless it is one of a cluster that was open before.
+			if (!isDatacenter && name !== "" && record.stage === undefined && !isIdentityName(name))
+				throw invalid(nodeNameInvalid(name));
+			const nowMs = clock.nowMs();
+			// Forget those that cannot be used any more.
+			for (const { id, expiresMs } of table().tokens()) {
+				if (expiresMs < nowMs - dayMs)
+					await server.write(options, { kind: "enrollment", change: { kind: "token-delete", id } });
+			}
+			if (table().tokens().length >= tokensMax) throw invalid(`there are ${tokensMax} join tokens; revoke some`);
+			const id = randomBytes(4).toString("hex");
+			const secret = randomBytes(16);
+			const token = {
+				id,
+				kind,
+				secretHash: hashOf(secret),
+				node,
+				createdMs: nowMs,
+				expiresMs: nowMs + ttlMs,
+				usesLeft: uses,
+				...(noBalancer && { noBalancer }),
+			};
+			await server.write(options, { kind: "enrollment", change: { kind: "token-set", token } });
+			const text = encodeJoinToken({
+				kind,
+				id,
+				secret,
+				datacenter,
+				domain: record.domain,
+				...(isDatacenter ? { newDatacenter: name } : {}),
+				authorityHash: authorityHash(record.signer.certificate),
+				servers: (isDatacenter ? settings.elsewhere.own().servers : settings.servers()).slice(0, addressesMax),
+			});
+			return { id, token: text };
+		},
+		async tokens(options) {
+			await open(options);
+			return table()
+				.tokens()
+				.map(({ secretHash: _, ...token }): ShownJoinToken => token);
+		},
+		async deleteToken(id, options) {
+			await open(options);
+			if (!(await server.write(options, { kind: "enrollment", change: { kind: "token-delete", id } })))
+				throw new DiscoError(
+					"JOIN_TOKEN_UNKNOWN",
+					`there is no join token with ID "${id}"; disco cluster token list shows them`,
+				);
+		},
+	};
+}
+
+/** Returns the SHA-256 of some bytes in hexadecimal digits. */
+export function hashOf(bytes: Uint8Array): string {
+	return createHash("sha256").update(bytes).digest("hex");
+}
+
+function invalid(why: string): DiscoError {
+	return new DiscoError("JOIN_TOKEN_INVALID", why);
+}

@@ -1,0 +1,281 @@
+import { X509Certificate } from "node:crypto";
+import type { Clock, Timer } from "../../../lib/env/index.ts";
+import { DiscoError, errorMessage } from "../../../lib/errors.ts";
+import type { Logger } from "../../../lib/log/index.ts";
+import {
+	type AgentNeed,
+	type AuthorityStatus,
+	type Leadership,
+	requireDataFormat,
+	type Server,
+	type ServerPool,
+	type WriteOptions,
+} from "../../endpoints/index.ts";
+import type { AdmissionRecord, EnrollmentContent, EnrollmentRecord, SignerContent } from "../../state/index.ts";
+import { authorityId, createSigner, type SignerAccess, sealFor, sealKeyOf } from "../identity/index.ts";
+import { trustDomainOf } from "./consul-clients.ts";
+import { type Follower, type Followers, renewalMsOf } from "./follow.ts";
+
+/** A new leader knows which agents are reachable after this time. */
+const settleMs = 10_000;
+/** Before it removes those that are not, it waits longer, because an agent that has lost its leader pauses between its attempts. */
+const removalSettleMs = 60_000;
+/** After a theft, agents have this time to trust the new authority, and until the second one to get certificates from it, or longer if there are many. */
+const urgentTrustMs = 60_000;
+const urgentRenewMs = 180_000;
+/** Pause between two looks at the agents. It grows with the age of the rotation, because agents can be off for months. */
+const pauseMsMin = 500;
+const pauseMsMax = 30_000;
+const pausePart = 20;
+/** Connections of a revoked authority are closed when it is revoked, so old ones can be forgotten. */
+const revokedMax = 8;
+const own: WriteOptions = { datacenter: "", token: "" };
+
+/**
+ * Returns what an agent still has to do until the old authority can be removed; undefined if that is nothing. Agents that are not reachable need
+ * not trust the new authority first, because it is signed by the old one.
+ */
+export function needOf(
+	{ signer, rotation }: EnrollmentContent,
+	admission: AdmissionRecord,
+	follower: Follower | undefined,
+	nowMs: number,
+): AgentNeed | undefined {
+	if (rotation === undefined || admission.isRemoved) return undefined;
+	const report = follower?.isReachable === true ? follower.report : undefined;
+	if (rotation.next !== undefined)
+		return report === undefined || report.trusts.includes(authorityId(rotation.next.certificate)) ? undefined : "trust";
+	// An agent that was killed while it renewed its certificate may still have the old one, so its own word counts.
+	const signerId = report?.signerId ?? admission.signerId;
+	return signerId === authorityId(signer.certificate) || admission.expiresMs <= nowMs ? undefined : "certificate";
+}
+
+/** Returns whether an agent may get its new certificate soon. Other datacenters and Consul's agents do not report whether they are reachable. */
+function mayStillRenew(waiting: { readonly admission: AdmissionRecord; readonly isReachable: boolean }): boolean {
+	const { kind, isConsul } = waiting.admission;
+	return waiting.isReachable || kind === "datacenter" || isConsul === true;
+}
+
+function revocation({ revoked = [], signer }: EnrollmentContent, authorities: readonly string[]) {
+	const subjectOf = (certificate: string) => new X509Certificate(certificate).subject;
+	// Otherwise, the servers would refuse every agent.
+	const subjects = authorities.map(subjectOf).filter((each) => each !== subjectOf(signer.certificate));
+	return { revoked: [...subjects, ...revoked].slice(0, revokedMax) };
+}
+
+/** Returns the public keys of all servers, for which the key of a new authority is encrypted. Fails with `ROTATION_REFUSED`. */
+export function serverKeys(
+	admissions: readonly AdmissionRecord[],
+	known: ReadonlyMap<string, Follower>,
+	isUrgent: boolean,
+): Readonly<Record<string, string>> {
+	const keys: Record<string, string> = {};
+	for (const { nodeId, node, kind, isRemoved, publicKey, keyHash } of admissions) {
+		if (kind !== "server" || isRemoved) continue;
+		// Older versions did not store the key, but the server reports it.
+		const key = publicKey ?? known.get(nodeId)?.report.publicKey;
+		if (key !== undefined && authorityId(key) === keyHash) keys[nodeId] = key;
+		else if (!isUrgent)
+			throw new DiscoError(
+				"ROTATION_REFUSED",
+				`server "${node}" is not connected; start it, or remove it with disco cluster remove ${node}, and try again`,
+				{ retryable: true },
+			);
+	}
+	return keys;
+}
+
+interface RotationParts {
+	readonly datacenter: string;
+	readonly signerAccess: () => SignerAccess;
+	readonly followers: Followers;
+	/** Deletes the tokens of an agent, and refuses its certificate. */
+	readonly removeAgent: (node: string) => Promise<void>;
+	readonly pool: ServerPool | undefined;
+	readonly leadership: Leadership | undefined;
+	readonly clock: Clock;
+	readonly logger: Logger;
+}
+
+/** Replaces the authority of a cluster. The leader takes each step when the agents are ready for it, so a rotation continues after every crash. */
+export function authorityRotation(server: Server, parts: RotationParts) {
+	const { leadership, clock, logger } = parts;
+	const table = () => server.store.enrollment;
+	const leads = () => leadership?.leads() !== false;
+	let leadsSinceMs = clock.monotonicMs();
+	let timer: Timer | undefined;
+
+	/** Looks at the agents again and again while a rotation is in progress. */
+	function watch(): void {
+		timer?.cancel();
+		const startedMs = table().get().value?.rotation?.startedMs;
+		if (startedMs === undefined || !leads()) return;
+		const pauseMs = Math.min(Math.max((clock.nowMs() - startedMs) / pausePart, pauseMsMin), pauseMsMax);
+		timer = clock.after(pauseMs, () => {
+			const record = table().get().value;
+			if (record === undefined || !leads()) return;
+			step(server, parts, record, leadsSinceMs)
+				.catch((error: unknown) =>
+					logger.warn("failed to replace the authority of the cluster; trying again", { error: errorMessage(error) }),
+				)
+				.finally(watch);
+		});
+	}
+	leadership?.observe((isLeading) => {
+		leadsSinceMs = clock.monotonicMs();
+		if (isLeading) watch();
+	});
+	server.store.observe({ restored: watch });
+	watch();
+
+	return {
+		share: (admission: AdmissionRecord, known: SignerContent) => share(server, parts, admission, known),
+		async begin(record: EnrollmentRecord, isUrgent: boolean): Promise<void> {
+			if (await begin(server, parts, record, isUrgent)) watch();
+		},
+		status: (record: EnrollmentRecord) => status(server, parts, record),
+	};
+}
+
+/** Returns false if the record has changed since it was read. */
+export function replace(
+	server: Server,
+	{ modifyIndex, ...record }: EnrollmentRecord,
+	change: Partial<EnrollmentContent>,
+): Promise<boolean> {
+	const content = { ...record, ...change };
+	return server.write(own, { kind: "enrollment", change: { kind: "set", content, index: modifyIndex } });
+}
+
+function needs(server: Server, { followers, clock }: RotationParts, record: EnrollmentRecord) {
+	const known = followers.all();
+	return server.store.enrollment.admissions().flatMap((admission) => {
+		const follower = known.get(admission.nodeId);
+		const need = needOf(record, admission, follower, clock.nowMs());
+		return need === undefined ? [] : [{ admission, need, isReachable: follower?.isReachable === true }];
+	});
+}
+
+/** Takes the next step of a rotation if the agents are ready for it. */
+async function step(
+	server: Server,
+	parts: RotationParts,
+	record: EnrollmentRecord,
+	leadsSinceMs: number,
+): Promise<void> {
+	const { signerAccess, removeAgent, clock, logger } = parts;
+	const { rotation } = record;
+	if (rotation === undefined || clock.monotonicMs() < leadsSinceMs + settleMs) return;
+	const { next, ...rest } = rotation;
+	const ageMs = clock.nowMs() - rotation.startedMs;
+	const waiting = needs(server, parts, record);
+	if (next !== undefined) {
+		if (waiting.length > 0 && !(rotation.isUrgent && ageMs > urgentTrustMs)) return;
+		// Fails if this server could not sign afterwards.
+		sealKeyOf(next, signerAccess());
+		if (await replace(server, record, { signer: next, rotation: rest }))
+			logger.info("a new authority signs the certificates of the cluster");
+		return;
+	}
+	const isSettled = clock.monotonicMs() >= leadsSinceMs + removalSettleMs;
+	const isLate = ageMs > urgentRenewMs + renewalMsOf(server);
+	const isOver = rotation.isUrgent && isSettled && (isLate || !waiting.some(mayStillRenew));
+	if (waiting.length > 0 && !isOver) return;
+	for (const { admission } of waiting) await removeAgent(admission.node);
+	const { rotation: _, ...others } = record;
+	const { certificate } = record.signer;
+	const removed = record.authorities.filter((each) => each !== certificate);
+	const content = {
+		...others,
+		authorities: [certificate],
+		...(rotation.isUrgent ? revocation(record, removed) : {}),
+	};
+	const change = { kind: "set", content } as const;
+	if (await server.write(own, { kind: "enrollment", change: { ...change, index: record.modifyIndex } }))
+		logger.info("removed the old authority of the cluster", { "agents-removed": waiting.length });
+}
+
+/**
+ * Lets a new server, which has the key of `known`, sign with the next authority, too. That one may have begun to sign while the server was
+ * admitted.
+ */
+async function share(
+	server: Server,
+	{ signerAccess }: RotationParts,
+	{ nodeId, publicKey = "" }: AdmissionRecord,
+	known: SignerContent,
+): Promise<void> {
+	const shared = (signer: SignerContent): SignerContent => {
+		const sealKey = sealFor(publicKey, sealKeyOf(signer, signerAccess()));
+		return { ...signer, sealKeys: { ...signer.sealKeys, [nodeId]: sealKey } };
+	};
+	for (;;) {
+		const record = server.store.enrollment.get().value;
+		if (record === undefined) return;
+		const { signer, rotation } = record;
+		const isOther = signer.sealedKey !== known.sealedKey;
+		if (!isOther && rotation?.next === undefined) return;
+		const change = {
+			...(isOther ? { signer: shared(signer) } : {}),
+			...(rotation?.next === undefined ? {} : { rotation: { ...rotation, next: shared(rotation.next) } }),
+		};
+		if (await replace(server, record, change)) return;
+	}
+}
+
+/** Begins a rotation, and returns whether it did. One that is in progress continues, unless the new one is urgent. */
+async function begin(
+	server: Server,
+	parts: RotationParts,
+	record: EnrollmentRecord,
+	isUrgent: boolean,
+): Promise<boolean> {
+	const { datacenter, signerAccess, followers, pool, clock, logger } = parts;
+	requireDataFormat(pool, 4, "replacing the authority");
+	const { signer, authorities, rotation } = record;
+	if (rotation !== undefined && (!isUrgent || rotation.isUrgent)) return false;
+	if (!authorities.includes(signer.certificate))
+		throw new DiscoError("ROTATION_REFUSED", "the authority belongs to the primary datacenter; run this command there");
+	const nowMs = clock.nowMs();
+	// Two authorities must not have the same name, because connections are closed by it.
+	const commonName = `disco ${datacenter} ${new Date(nowMs).toISOString()}`;
+	const { sealKey: _, ...next } = createSigner(commonName, {
+		nowMs,
+		servers: serverKeys(server.store.enrollment.admissions(), followers.all(), isUrgent),
+		...(isUrgent ? {} : { former: { signer, access: signerAccess() } }),
+	});
+	if (isUrgent) {
+		// They name the old authority, with which a thief could pose as a server.
+		for (const { id } of server.store.enrollment.tokens())
+			await server.write(own, { kind: "enrollment", change: { kind: "token-delete", id } });
+	}
+	const trusted = authorities.filter((each) => each !== rotation?.next?.certificate);
+	const change = {
+		authorities: [next.certificate, ...trusted],
+		trustDomain: trustDomainOf(record),
+		rotation: { startedMs: nowMs, isUrgent, next },
+	};
+	if (!(await replace(server, record, change)))
+		throw new DiscoError("ROTATION_REFUSED", "another change was made at the same moment; try again", {
+			retryable: true,
+		});
+	logger.info("began to replace the authority of the cluster", { urgent: isUrgent });
+	return true;
+}
+
+function status(server: Server, parts: RotationParts, record: EnrollmentRecord): AuthorityStatus {
+	const { signer, rotation } = record;
+	return {
+		signerId: authorityId(signer.certificate),
+		step: rotation === undefined ? "none" : rotation.next === undefined ? "renew" : "trust",
+		startedMs: rotation?.startedMs ?? 0,
+		isUrgent: rotation?.isUrgent === true,
+		waiting: needs(server, parts, record).map(({ admission, need, isReachable }) => ({
+			node: admission.node,
+			need,
+			isReachable,
+			isConsul: admission.isConsul === true,
+			expiresMs: admission.expiresMs,
+		})),
+	};
+}

@@ -1,0 +1,43 @@
+import { DiscoError } from "../../../lib/errors.ts";
+import type { Server } from "../../endpoints/index.ts";
+import type { AdmissionRecord, EnrollmentRecord } from "../../state/index.ts";
+import { routesKeyAbility, routesKeyId, sealFor } from "../identity/index.ts";
+import type { Followers } from "./follow.ts";
+import { replace, serverKeys } from "./rotation.ts";
+import { isToolToken } from "./tool-tokens.ts";
+
+/**
+ * Stores a new secret for the balancers, encrypted for each server that is still a member. Agents see its ID change, and fetch it by renewing their
+ * certificates, which a removed agent cannot do. Fails with `ROTATION_REFUSED`.
+ */
+export async function replaceRoutesKey(
+	key: string,
+	server: Server,
+	record: EnrollmentRecord,
+	followers: Followers,
+): Promise<void> {
+	if (!/^[A-Za-z\d+/]{43}=$/.test(key)) throw refused("the key must be 32 bytes in base64");
+
+	const admissions = server.store.enrollment.admissions();
+	const known = followers.all();
+	const outdated = admissions.find(
+		(each) => known.get(each.nodeId)?.report.trusts.includes(routesKeyAbility) === false && runsBalancer(each, server),
+	);
+	if (outdated !== undefined)
+		throw refused(`"${outdated.node}" cannot fetch a new key; upgrade disco on all machines first`);
+
+	const publicKeys = Object.entries(serverKeys(admissions, known, false));
+	const sealed = Object.fromEntries(publicKeys.map(([nodeId, publicKey]) => [nodeId, sealFor(publicKey, key)]));
+
+	const isStored = await replace(server, record, { routesKey: { id: routesKeyId(key), sealed } });
+	if (!isStored) throw refused("another change was made at the same moment; try again");
+}
+
+/** Returns whether an agent may have the balancers' secret, because it was admitted with a balancer's token. */
+export function runsBalancer({ accessorIds }: AdmissionRecord, { store }: Server): boolean {
+	return accessorIds.some((id) => isToolToken("balancer", store.acl.tokens.get(id).value));
+}
+
+function refused(why: string): DiscoError {
+	return new DiscoError("ROTATION_REFUSED", why);
+}

@@ -1,0 +1,184 @@
+import { type ClusterStage, clusterStages } from "../../../lib/api/index.ts";
+import type { Clock } from "../../../lib/env/index.ts";
+import { DiscoError } from "../../../lib/errors.ts";
+import type { Logger } from "../../../lib/log/index.ts";
+import {
+	type EnrollmentEndpoints,
+	type Leadership,
+	requireDataFormat,
+	type Server,
+	type ServerPool,
+	type StagedAgent,
+	type StageReport,
+	type WriteOptions,
+} from "../../endpoints/index.ts";
+import type { AdmissionRecord, EnrollmentRecord } from "../../state/index.ts";
+import { authorityId } from "../identity/index.ts";
+import type { Follower, Followers } from "./follow.ts";
+
+/** An agent in the gossip pool. */
+export interface PoolAgent {
+	readonly nodeId: string;
+	readonly node: string;
+	readonly address: string;
+	readonly isServer: boolean;
+	/** False for Consul's agents, which report nothing about themselves. */
+	readonly isDisco: boolean;
+	readonly isAlive: boolean;
+}
+
+/** The leader's knowledge about an agent, in addition to its entry in the pool. */
+export interface AgentFacts {
+	readonly admission: Pick<AdmissionRecord, "isRemoved"> | undefined;
+	readonly follower: Follower | undefined;
+	/** Whether it has the key that encrypts gossip. */
+	readonly hasKey: boolean;
+	/** Whether it is connected to a server without TLS. */
+	readonly isPlain: boolean;
+}
+
+/** Names in errors. */
+const namesMax = 10;
+/** Access control counts at least this long before it refuses, because a blocking query may be repeated only after 5:20 minutes. */
+const countedMsMin = 6 * 60_000;
+
+interface Open {
+	readonly settings: {
+		readonly agents: () => readonly PoolAgent[];
+		readonly withoutKey: () => Promise<ReadonlySet<string>>;
+	};
+	readonly record: EnrollmentRecord;
+}
+
+/** Returns the endpoints that lead an open cluster to a secure one, stage by stage. */
+export function stageEndpoints(
+	server: Server,
+	{
+		open,
+		followers,
+		pool,
+		leadership,
+		clock,
+		logger,
+	}: {
+		readonly open: (options: WriteOptions) => Promise<Open>;
+		readonly followers: Pick<Followers, "all">;
+		readonly pool: ServerPool | undefined;
+		readonly leadership: Leadership | undefined;
+		readonly clock: Clock;
+		readonly logger: Logger;
+	},
+): Pick<EnrollmentEndpoints, "stage" | "changeStage"> {
+	/** Only the leader has the counts, so a new leader begins again. */
+	let stageSinceMs = clock.monotonicMs();
+	leadership?.observe(() => {
+		stageSinceMs = clock.monotonicMs();
+	});
+
+	async function report({ settings, record }: Open): Promise<StageReport> {
+		const stage = stageOf(record);
+		const { enrollment } = server.store;
+		const reports = followers.all();
+		const plain = new Set([...reports.values()].flatMap(({ report: { plainPeers = [] } }) => plainPeers));
+		// Every member of the pool is asked for this, so it is only done before the first one encrypts.
+		const withoutKey = stage === "joined" ? await settings.withoutKey() : new Set<string>();
+		const agents = settings.agents().map((agent) => {
+			const facts: AgentFacts = {
+				admission: enrollment.admission(agent.nodeId),
+				follower: reports.get(agent.nodeId),
+				hasKey: !withoutKey.has(agent.node),
+				isPlain: plain.has(agent.address),
+			};
+			return { node: agent.node, isMoving: false, ...readiness(stage, agent, facts) };
+		});
+		return {
+			stage,
+			authorityIds: record.authorities.map(authorityId),
+			agents: agents.toSorted((a, b) => (a.node < b.node ? -1 : 1)),
+		};
+	}
+
+	return {
+		stage: async (options) => report(await open(options)),
+		async changeStage({ direction, isForced }, options) {
+			const opened = await open(options);
+			const { record } = opened;
+			const before = await report(opened);
+			const stage = clusterStages[clusterStages.indexOf(before.stage) + (direction === "next" ? 1 : -1)];
+			if (stage === undefined)
+				throw refused(
+					direction === "next"
+						? "the cluster is secure: this was the last stage"
+						: "this is the first stage: nothing is required from any agent yet",
+				);
+			const unready = before.agents.filter(({ lacks }) => lacks !== "");
+			// Agents that stop to use TLS need servers that accept plain traffic. All other ways back are safe at any time.
+			const waits = direction === "next" || before.stage === "used";
+			if (waits && !isForced && unready.length > 0) throw refused(notReady(unready, stage));
+			if (stage === "enforced" && !isForced) requireCounted(clock.monotonicMs() - stageSinceMs);
+			requireDataFormat(pool, 4, "a cluster that becomes secure");
+			const { createIndex: _, modifyIndex: index, ...content } = record;
+			const change = { kind: "set", content: { ...content, stage }, index } as const;
+			if (!(await server.write(options, { kind: "enrollment", change })))
+				throw new DiscoError("STAGE_REFUSED", "the cluster was changed at the same moment; try again", {
+					retryable: true,
+				});
+			stageSinceMs = clock.monotonicMs();
+			logger.info("the cluster has entered another stage", { stage });
+			return report({ ...opened, record: server.store.enrollment.get().value ?? record });
+		},
+	};
+}
+
+function requireCounted(countedMs: number): void {
+	if (countedMs >= countedMsMin) return;
+	const [counted, left] = [Math.floor(countedMs / 1000), Math.ceil((countedMsMin - countedMs) / 1000)];
+	throw refused(
+		`access control has counted requests for only ${counted} s, and a program that waits for changes may ask only every 6 minutes; try again in ${left} s, or begin the last stage now with -force`,
+	);
+}
+
+function stageOf({ stage }: EnrollmentRecord): ClusterStage {
+	if (stage !== undefined) return stage;
+	throw new DiscoError("STAGE_NONE", "this cluster was secure from the start; disco cluster status shows its agents");
+}
+
+type Readiness = Pick<StagedAgent, "lacks"> & Partial<StagedAgent>;
+
+/** Returns what an agent lacks for the stage after this one. */
+export function readiness(
+	stage: ClusterStage,
+	{ isServer, isDisco, isAlive }: PoolAgent,
+	{ admission, follower, hasKey, isPlain }: AgentFacts,
+): Readiness {
+	// In the first stage only servers join, because each of them must be able to admit agents.
+	if (stage === "offered" && !isServer) return { lacks: "" };
+	if (!isAlive) return { lacks: "it is not reachable; start it, or remove it with disco force-leave" };
+	if (!isDisco) return { lacks: consulLacks(stage, { hasKey, isPlain }) };
+	if (admission === undefined || admission.isRemoved) {
+		const kind = isServer ? "server" : "client";
+		return { lacks: `it has not joined; run on it the line that disco cluster token create ${kind} prints` };
+	}
+	if (follower?.isReachable !== true) return { lacks: "it has not reported to the leader yet", isMoving: true };
+	const { stage: present = "none" } = follower.report;
+	if (present !== stage) return { lacks: `it is still in stage "${present}"`, isMoving: true };
+	return hasKey ? { lacks: "" } : { lacks: "it does not have the gossip key yet", isMoving: true };
+}
+
+/** Consul's agents report nothing, but the pool knows their keys, and the servers their connections. */
+function consulLacks(stage: ClusterStage, { hasKey, isPlain }: Pick<AgentFacts, "hasKey" | "isPlain">): string {
+	const advice =
+		"it is a Consul agent; write its configuration with disco cluster token create -consul, and restart it";
+	if (stage === "joined" && !hasKey) return `it does not have the gossip key: ${advice}`;
+	return stage === "used" && isPlain ? `it connects without TLS: ${advice}` : "";
+}
+
+function notReady(agents: StageReport["agents"], stage: ClusterStage): string {
+	const named = agents.slice(0, namesMax).map(({ node, lacks }) => `\n  ${node}: ${lacks}`);
+	const more = agents.length > namesMax ? `\n  and ${agents.length - namesMax} more` : "";
+	return `some agents are not ready for stage "${stage}":${named.join("")}${more}`;
+}
+
+function refused(why: string): DiscoError {
+	return new DiscoError("STAGE_REFUSED", why);
+}

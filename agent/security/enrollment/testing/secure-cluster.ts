@@ -1,0 +1,120 @@
+import { createPublicKey, randomBytes, sign } from "node:crypto";
+import type { FakeClock } from "../../../../lib/env/testing/index.ts";
+import { read, write } from "../../../datacenter/testing/test-server.ts";
+import type { EnrollmentEndpoints } from "../../../endpoints/enrollment-endpoints.ts";
+import type { Leadership } from "../../../endpoints/leadership.ts";
+import type { ServerPool } from "../../../endpoints/server-pool.ts";
+import type { AgentKind } from "../../../state/index.ts";
+import { aclTestSettings, startAclServer } from "../../authorization/acl/testing/acl-server.ts";
+import {
+	authorityId,
+	type BoundJoinRequest,
+	createAgentKey,
+	createSigner,
+	decodeJoinToken,
+	type Signer,
+	signerIdOf,
+} from "../../identity/index.ts";
+import type { PrimaryConnection } from "../datacenter.ts";
+
+/** Returns the node ID of an agent. */
+export const idOf = (number: number) => `00000000-0000-4000-8000-${String(number).padStart(12, "0")}`;
+export const pemOf = (key: ReturnType<typeof createAgentKey>) =>
+	key.export({ type: "pkcs8", format: "pem" }).toString();
+
+/** Starts a leader whose cluster has an authority. Its own agent has number 1. */
+export async function startCluster(
+	pool: Partial<ServerPool> = {},
+	leadership?: Leadership,
+	/** For another datacenter than the primary one. */
+	other?: {
+		readonly datacenter: string;
+		readonly fakeClock: FakeClock;
+		readonly signer: Signer & { readonly sealKey: string };
+		readonly authorities: readonly string[];
+		readonly primary: PrimaryConnection;
+	},
+) {
+	const access = { nodeId: idOf(1), privateKey: pemOf(createAgentKey()), sealKey: "" };
+	const settings = {
+		signerAccess: () => access,
+		servers: () => [],
+		joinAddresses: () => [],
+		gossipKey: async () => "key",
+		agents: () => [],
+		createGossipKey: async () => Uint8Array.of(),
+		gossipKeyWithReference: () => undefined,
+		withoutKey: async () => new Set<string>(),
+		elsewhere: {
+			own: () => ({ join: ["10.0.0.1:8302"], servers: ["10.0.0.1:8300"] }),
+			primary: () => other?.primary,
+		},
+	};
+	const { datacenter = "dc1", fakeClock } = other ?? {};
+	const options = {
+		enrollment: () => settings,
+		datacenter,
+		...(fakeClock === undefined ? {} : { fakeClock }),
+		...(leadership === undefined ? {} : { leadership }),
+	};
+	const { endpoints, clock, store } = await startAclServer(aclTestSettings(), pool, options);
+	const made = other?.signer ?? createSigner("disco dc1", { nowMs: clock.nowMs(), servers: {} });
+	const { sealKey, ...signer } = made;
+	access.sealKey = sealKey;
+	const content = { authorities: other?.authorities ?? [signer.certificate], signer, domain: "consul" };
+	store.enrollmentChange(1_000, { kind: "create", content });
+	const { enrollment } = endpoints;
+	const first = await join(enrollment, clock, { number: 1, kind: "server", key: access.privateKey });
+	return { enrollment, clock, store, first, former: authorityId(signer.certificate) };
+}
+
+/** Returns the fields that prove that an agent has its key (PEM). */
+export function proofOf(key: string): Pick<BoundJoinRequest, "publicKey" | "binding" | "signature"> {
+	const binding = randomBytes(32);
+	return {
+		publicKey: createPublicKey(key).export({ type: "spki", format: "pem" }).toString(),
+		binding: binding.toString("base64"),
+		signature: sign("sha256", binding, key).toString("base64"),
+	};
+}
+
+export type Agent = Awaited<ReturnType<typeof join>>;
+
+/** Adds an agent, which then does the same as a real one when `look` is called. */
+export async function join(
+	enrollment: EnrollmentEndpoints,
+	clock: FakeClock,
+	{ number, kind, key = pemOf(createAgentKey()) }: { number: number; kind: "server" | "client"; key?: string },
+) {
+	const [nodeId, node] = [idOf(number), `n${number}`];
+	const publicKey = createPublicKey(key).export({ type: "spki", format: "pem" }).toString();
+	const ask = (credentials: Pick<BoundJoinRequest, "tokenId" | "secret" | "agentToken">) =>
+		enrollment.admit({ ...credentials, nodeId, node, ...proofOf(key), clockMs: clock.nowMs() }, write);
+	const input = { kind: kind satisfies AgentKind, ttlMs: 60_000, uses: 1, node: "" };
+	const token = decodeJoinToken((await enrollment.createToken(input, write)).token);
+	const secret = Buffer.from(token.secret).toString("base64");
+	let { authorities, certificate, tokens, authorityKey } = await ask({ tokenId: token.id, secret, agentToken: "" });
+	return {
+		node,
+		authorityKey,
+		trusts: () => authorities.map(authorityId),
+		signerId: () => signerIdOf({ authorities, certificate }),
+		/** Reports, and adopts what has changed. */
+		async look() {
+			const report = { nodeId, node, trusts: authorities.map(authorityId), publicKey };
+			const signerId = signerIdOf({ authorities, certificate });
+			const { value } = await enrollment.follow({ ...report, signerId }, read);
+			({ authorities } = value);
+			if (value.signerId === signerId) return;
+			({ authorities, certificate } = await ask({ tokenId: "", secret: "", agentToken: tokens?.agent ?? "" }));
+		},
+	};
+}
+
+/** Lets time pass, in which these agents do their part. */
+export async function pass(clock: FakeClock, ms: number, agents: readonly Agent[]) {
+	for (let passedMs = 0; passedMs < ms; passedMs += 5_000) {
+		for (const each of agents) await each.look();
+		await clock.advanceAsync(5_000);
+	}
+}

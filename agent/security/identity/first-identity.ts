@@ -1,0 +1,87 @@
+import { createPrivateKey, randomUUID, X509Certificate } from "node:crypto";
+import { DiscoError } from "../../../lib/errors.ts";
+import { createKeyPair } from "../../../lib/x509/index.ts";
+import type { Identity } from "./identity.ts";
+import { createSealKey, seal } from "./seal.ts";
+import { authorityKeyOf, certificateOf, type Signer } from "./signer.ts";
+
+/** The first server of a datacenter. */
+export interface FirstServer
+	extends Pick<
+		Identity,
+		| "datacenter"
+		| "domain"
+		| "node"
+		| "nodeId"
+		| "authorities"
+		| "gossipKey"
+		| "founding"
+		| "primary"
+		| "routesKey"
+		| "incarnation"
+	> {
+	readonly signer: Signer & { readonly sealKey: string };
+	/** See `CertifiedAgent.addresses`. */
+	readonly addresses: readonly string[];
+	readonly nowMs: number;
+	/** The token with which the datacenter copies from the primary one. */
+	readonly replication?: string;
+}
+
+/** An authority that agents use already, in PEM. */
+export interface GivenAuthority {
+	readonly certificate: string;
+	readonly privateKey: string;
+}
+
+/** Returns the identity of the first server of a datacenter, with new keys and tokens. */
+export function firstIdentity({ signer, addresses, nowMs, replication, ...shared }: FirstServer): Identity {
+	const { datacenter, domain, node, nodeId } = shared;
+	const { publicKey, privateKey } = createKeyPair();
+	const access = { nodeId, privateKey, sealKey: signer.sealKey };
+	const agent = { node, nodeId, kind: "server", datacenter, nowMs, addresses, publicKey } as const;
+	return {
+		format: 1,
+		kind: "server",
+		...shared,
+		join: [],
+		servers: [],
+		certificate: certificateOf({ signer, domain }, agent, access),
+		privateKey,
+		tokens: {
+			agent: randomUUID(),
+			dns: randomUUID(),
+			registrator: randomUUID(),
+			template: randomUUID(),
+			...(shared.routesKey === undefined ? {} : { balancer: randomUUID() }),
+			...(replication === undefined ? {} : { replication }),
+		},
+		authorityKey: authorityKeyOf(signer, access),
+	};
+}
+
+/** Returns a signer that uses an existing authority. Fails with `AUTHORITY_INVALID` if that one cannot sign certificates. */
+export function givenSigner({ certificate: text, privateKey }: GivenAuthority): Signer & { readonly sealKey: string } {
+	let certificate: X509Certificate;
+	let isOwnKey: boolean;
+	try {
+		certificate = new X509Certificate(text);
+		isOwnKey = certificate.checkPrivateKey(createPrivateKey(privateKey));
+	} catch (error) {
+		throw invalid("its certificate or key cannot be read; give both as PEM, and the key without a passphrase", error);
+	}
+	if (!isOwnKey) throw invalid("the key belongs to another certificate");
+	if (!certificate.ca) throw invalid("the certificate may not sign others; give the authority's own one");
+	const sealKey = createSealKey();
+	return {
+		certificate: certificate.toString(),
+		chain: [],
+		sealedKey: seal(privateKey, sealKey),
+		sealKeys: {},
+		sealKey,
+	};
+}
+
+function invalid(why: string, cause?: unknown): DiscoError {
+	return new DiscoError("AUTHORITY_INVALID", `this authority cannot be used: ${why}`, { cause });
+}

@@ -1,0 +1,74 @@
+/** How agents get into a cluster that `disco cluster init` created, and what they know about it. */
+
+export {
+	incarnationOf,
+	incarnationTag,
+	incarnationTags,
+	type TaggedMember,
+	withoutOtherIncarnations,
+} from "../../../lib/api/incarnation.ts";
+export {
+	type Applicant,
+	askToJoin,
+	askToRenew,
+	authorityHash,
+	clockHint,
+	createAgentKey,
+} from "./ask-to-join.ts";
+export { type FirstServer, firstIdentity, type GivenAuthority, givenSigner } from "./first-identity.ts";
+export { type Allegiance, followIncarnations, type IncarnationFollower } from "./follow-incarnations.ts";
+export {
+	type AuthorityKey,
+	changeIdentity,
+	type Founding,
+	type Identity,
+	type IdentityTokens,
+	type PrimaryDatacenter,
+	parseIdentity,
+	readIdentity,
+	routesKeyPath,
+	type Tool,
+	toolName,
+	tools,
+	toolTokenPath,
+	writeIdentity,
+} from "./identity.ts";
+export { decodeJoinToken, encodeJoinToken, type JoinToken } from "./join-token.ts";
+export { joinedIdentity } from "./joined-identity.ts";
+export { loginProofPath, loginTokenDescription } from "./login-proof.ts";
+export {
+	type Admission,
+	addressProof,
+	type BoundJoinRequest,
+	bindingBytes,
+	bindingLabel,
+	decodeBoundJoinRequest,
+	decodeJoinRequest,
+	isSigned,
+	type JoinAnswer,
+	type JoinRequest,
+	joinProtocol,
+	provenAddresses,
+	requestBytesMax,
+} from "./messages.ts";
+export { datacenterEntry, datacenterOfEntry, nodeNameInvalid } from "./names.ts";
+export { forgetNewAgent, keptNewAgent } from "./new-agent.ts";
+export { routesKeyAbility, routesKeyId, unsealRoutesKey } from "./routes-key.ts";
+export { createSealKey, seal, sealFor } from "./seal.ts";
+export {
+	authorityId,
+	authorityKeyOf,
+	type CertifiedAgent,
+	certificateOf,
+	createSigner,
+	datacenterCertificateOf,
+	datacenterIdOf,
+	datacenterSigner,
+	issuerOf,
+	ownSigner,
+	type Signer,
+	type SignerAccess,
+	sealKeyOf,
+	signerAccess,
+	signerIdOf,
+} from "./signer.ts";

@@ -1,0 +1,77 @@
+import {
+	createCipheriv,
+	createDecipheriv,
+	createPrivateKey,
+	createPublicKey,
+	diffieHellman,
+	generateKeyPairSync,
+	hkdfSync,
+	type KeyObject,
+	randomBytes,
+} from "node:crypto";
+import { DiscoError } from "../../../lib/errors.ts";
+
+const algorithm = "aes-256-gcm";
+const nonceBytes = 12;
+const tagBytes = 16;
+
+/** Returns a new key for `seal`, in base64. */
+export function createSealKey(): string {
+	return randomBytes(32).toString("base64");
+}
+
+/** Encrypts a text, so that a snapshot of the state alone does not reveal it. */
+export function seal(text: string, key: string): string {
+	const nonce = randomBytes(nonceBytes);
+	const cipher = createCipheriv(algorithm, Buffer.from(key, "base64"), nonce);
+	const sealed = Buffer.concat([cipher.update(text, "utf8"), cipher.final()]);
+	return Buffer.concat([nonce, cipher.getAuthTag(), sealed]).toString("base64");
+}
+
+/** Decrypts the output of `seal`. Fails with `SEAL_BROKEN` if the key is another one or the text was changed. */
+export function unseal(sealed: string, key: string): string {
+	const bytes = Buffer.from(sealed, "base64");
+	try {
+		const decipher = createDecipheriv(algorithm, Buffer.from(key, "base64"), bytes.subarray(0, nonceBytes));
+		decipher.setAuthTag(bytes.subarray(nonceBytes, nonceBytes + tagBytes));
+		return decipher.update(bytes.subarray(nonceBytes + tagBytes), undefined, "utf8") + decipher.final("utf8");
+	} catch (error) {
+		throw broken(error);
+	}
+}
+
+/**
+ * Encrypts a text so that only the agent with this public key (P-256, PEM) can read it. Each text has a key of its own, which is agreed
+ * between a new key pair and the agent's.
+ */
+export function sealFor(publicKey: string, text: string): string {
+	const own = generateKeyPairSync("ec", { namedCurve: "P-256" });
+	const shown = own.publicKey.export({ type: "spki", format: "der" });
+	const key = agreedKey(own.privateKey, createPublicKey(publicKey), shown);
+	return `${shown.toString("base64")}.${seal(text, key)}`;
+}
+
+/** Decrypts the output of `sealFor` with the agent's private key (PEM). Fails with `SEAL_BROKEN`. */
+export function unsealOwn(sealed: string, privateKey: string): string {
+	const [shown = "", text = ""] = sealed.split(".");
+	const bytes = Buffer.from(shown, "base64");
+	try {
+		const theirs = createPublicKey({ key: bytes, type: "spki", format: "der" });
+		return unseal(text, agreedKey(createPrivateKey(privateKey), theirs, bytes));
+	} catch (error) {
+		throw broken(error);
+	}
+}
+
+function agreedKey(privateKey: KeyObject, publicKey: KeyObject, salt: Uint8Array): string {
+	const secret = diffieHellman({ privateKey, publicKey });
+	return Buffer.from(hkdfSync("sha256", secret, salt, "disco seal", 32)).toString("base64");
+}
+
+function broken(cause: unknown): DiscoError {
+	return new DiscoError(
+		"SEAL_BROKEN",
+		"this server cannot decrypt the key of the cluster's authority: its identity file belongs to another cluster; join it again",
+		{ cause },
+	);
+}

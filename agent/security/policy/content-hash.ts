@@ -1,0 +1,91 @@
+import { blake2b256, blake2b256InSteps } from "../../../lib/checksum/index.ts";
+import { type Steps, sharedSteps, withoutPause } from "../../../lib/steps.ts";
+
+/** The parts of policies, roles and tokens that their hash covers. */
+interface HashedPolicy {
+	readonly name: string;
+	readonly description: string;
+	readonly rules: string;
+	readonly datacenters: readonly string[];
+}
+
+interface HashedGrants {
+	/** IDs. */
+	readonly policies: readonly string[];
+	readonly serviceIdentities: readonly { readonly service: string; readonly datacenters: readonly string[] }[];
+	readonly nodeIdentities: readonly { readonly node: string; readonly datacenter: string }[];
+	readonly templatedPolicies: readonly {
+		readonly template: string;
+		readonly name: string;
+		readonly datacenters: readonly string[];
+	}[];
+}
+
+interface HashedRole extends HashedGrants {
+	readonly name: string;
+	readonly description: string;
+}
+
+interface HashedToken extends HashedGrants {
+	readonly description: string;
+	readonly local: boolean;
+	/** IDs. */
+	readonly roles: readonly string[];
+}
+
+/**
+ * Returns the hash that the API and replication show for a policy. Clients compare it to see whether the content has changed, so it is the
+ * same as Consul's.
+ */
+export function policyHash(policy: HashedPolicy): Uint8Array {
+	return withoutPause(policyHashInSteps(policy));
+}
+
+/** Computes hashes in advance, so that `policyHash` returns immediately for these objects. */
+export function* hashPolicies(policies: readonly HashedPolicy[]): Steps<void> {
+	for (const [at, policy] of policies.entries()) {
+		if (at % policiesPerStep === policiesPerStep - 1) yield;
+		yield* policyHashInSteps(policy);
+	}
+}
+
+/** Number of short policies that are hashed between two pauses. */
+const policiesPerStep = 16;
+
+function policyHashInSteps(policy: HashedPolicy): Steps<Uint8Array> {
+	const steps =
+		policyHashes.get(policy) ??
+		sharedSteps(blake2b256InSteps(bytesOf([policy.name, policy.description, policy.rules, ...policy.datacenters])));
+	policyHashes.set(policy, steps);
+	return steps();
+}
+
+/** Rules can be long, and client agents ask for the policies of each token again and again. */
+const policyHashes = new WeakMap<HashedPolicy, () => Steps<Uint8Array>>();
+
+/** Works like `policyHash`, for a role. */
+export function roleHash(role: HashedRole): Uint8Array {
+	return hashOf([role.name, role.description, ...role.policies, ...identityTexts(role)]);
+}
+
+/** Works like `policyHash`, for a token. The hash does not cover the secret. */
+export function tokenHash(token: HashedToken): Uint8Array {
+	const scope = token.local ? "local" : "global";
+	return hashOf([token.description, scope, ...token.policies, ...token.roles, ...identityTexts(token)]);
+}
+
+function identityTexts(grants: HashedGrants): readonly string[] {
+	return [
+		...grants.serviceIdentities.flatMap(({ service, datacenters }) => [service, ...datacenters]),
+		...grants.nodeIdentities.flatMap(({ node, datacenter }) => [node, datacenter]),
+		...grants.templatedPolicies.flatMap(({ template, name, datacenters }) => [template, name, ...datacenters]),
+	];
+}
+
+function hashOf(texts: readonly string[]): Uint8Array {
+	return blake2b256(bytesOf(texts));
+}
+
+function bytesOf(texts: readonly string[]): Uint8Array {
+	return new TextEncoder().encode(texts.join(""));
+}

@@ -1,0 +1,190 @@
+import { DiscoError } from "../../../lib/errors.ts";
+import {
+	type ConfigEntry,
+	type ConfigNode,
+	type ConfigObject,
+	type Position,
+	readLenientConfig,
+} from "../../../lib/hcl/index.ts";
+import { nearest } from "../../../lib/nearest.ts";
+import { type Steps, withoutPause } from "../../../lib/steps.ts";
+import { quoteShort } from "../../../lib/text/index.ts";
+import type { Resource } from "./authorizer.ts";
+import { type Level, namedResources, type Policy, type Rule, wholeResources } from "./rule.ts";
+
+/** Accepted, because policies of clusters with a service mesh have them; disco has nothing that they could protect. */
+const withoutEffect: readonly string[] = ["mesh", "peering"];
+const wholeKeys: readonly string[] = [...wholeResources, ...withoutEffect];
+const knownKeys: readonly string[] = [
+	...namedResources,
+	...namedResources.map((each) => `${each}_prefix`),
+	...wholeKeys,
+];
+
+/** Limits the number of faults that one error lists. */
+const faultsMax = 20;
+/** Limits the number of warnings about a policy. */
+const warningsMax = 100;
+/** Number of entries, blocks and strings that are looked at between two pauses. */
+const perStep = 512;
+
+/**
+ * Reads the rules of a policy, in HCL or JSON. Unknown resources are accepted with a warning, because Consul accepts them, too.
+ *
+ * Errors: `CONFIG_SYNTAX`, and `CONFIG_VALUE_INVALID` with a line for each fault. Every line begins with `NAME:LINE:COLUMN: `.
+ */
+export function parsePolicy(text: string, name: string): Policy {
+	return withoutPause(readPolicy(text, name));
+}
+
+/** Works like `parsePolicy`, in steps. */
+export function* readPolicy(text: string, name: string): Steps<Policy> {
+	const reader = new RuleReader(name);
+	if (/\S/.test(text)) yield* reader.readAll(yield* readLenientConfig(text, name));
+	if (reader.faults.length > 0) {
+		const { faults } = reader;
+		const lines = faults.length > faultsMax ? [...faults.slice(0, faultsMax), "and more"] : faults;
+		throw new DiscoError("CONFIG_VALUE_INVALID", lines.join("\n"));
+	}
+	return { name, rules: reader.rules, warnings: reader.warnings };
+}
+
+class RuleReader {
+	readonly rules: Rule[] = [];
+	readonly faults: string[] = [];
+	readonly warnings: string[] = [];
+	readonly #policy: string;
+	#count = 0;
+
+	constructor(policy: string) {
+		this.#policy = policy;
+	}
+
+	*readAll(top: ConfigObject): Steps<void> {
+		const wholes: ConfigEntry[] = [];
+		for (const entry of top.entries) {
+			if (this.#isPauseDue()) yield;
+			const key = entry.key.toLowerCase();
+			const resource = namedResources.find((each) => key === each || key === `${each}_prefix`);
+			if (resource !== undefined) yield* this.#readNamed(entry, resource, key === resource ? "exact" : "prefix");
+			else if (wholeKeys.includes(key)) wholes.push(entry);
+			else this.#unknown(entry, "resource", knownKeys);
+		}
+		for (const key of wholeKeys) this.#readWhole(lastOf(wholes, key, this.#replaced), key);
+	}
+
+	#isPauseDue(): boolean {
+		return ++this.#count % perStep === 0;
+	}
+
+	/** Reads a rule without a name, such as `operator = "read"`. An empty string is the same as no rule. */
+	#readWhole(entry: ConfigEntry | undefined, key: string): void {
+		if (entry === undefined || entry.value.kind === "null") return;
+		if (entry.value.kind === "string" && entry.value.value === "") return;
+		const level = this.#level(entry.value, key, false);
+		const resource = wholeResources.find((each) => each === key);
+		if (level === undefined || resource === undefined) return;
+		this.rules.push({ resource, match: "whole", name: "", level, policy: this.#policy, line: entry.at.line });
+	}
+
+	/** Reads the blocks of a resource with names: `key "a" { ... }`, `{"key": {"a": { ... }}}`, and lists of these objects. */
+	*#readNamed({ key, value, at }: ConfigEntry, resource: Resource, match: "exact" | "prefix"): Steps<void> {
+		if (value.kind === "null") return;
+		const objects = value.kind === "list" ? value.items : [value];
+		for (const object of objects) {
+			if (this.#isPauseDue()) yield;
+			if (object.kind !== "object") {
+				this.#fault(at, `${key} needs a name and a block, as in ${key} "web" { policy = "read" }`);
+				continue;
+			}
+			for (const entry of object.entries) yield* this.#readBlocks(entry, key, resource, match);
+		}
+	}
+
+	*#readBlocks(entry: ConfigEntry, key: string, resource: Resource, match: "exact" | "prefix"): Steps<void> {
+		if (this.#isPauseDue()) yield;
+		const { key: name, value, at } = entry;
+		const path = `${key} ${quoteShort(name)}`;
+		if (value.kind === "string" && name.toLowerCase() === "policy") {
+			// `key_prefix { policy = "read" }` lacks its name, and Consul reads it as a rule for the name "policy".
+			this.#warn(at, `${key} has no name, so the rule is for the name "${name}"; write ${key} "NAME" { ... }`);
+			this.#add(this.#level(value, path, resource === "key"), { resource, match, name, at });
+			return;
+		}
+		for (const block of value.kind === "list" ? value.items : [value]) {
+			if (this.#isPauseDue()) yield;
+			if (block.kind === "object") yield* this.#readBlock(block, path, { resource, match, name, at });
+			else this.#fault(at, `${path} needs a block, as in ${path} { policy = "read" }`);
+		}
+	}
+
+	*#readBlock(block: ConfigObject, path: string, rule: RulePlace): Steps<void> {
+		const fields = rule.resource === "service" ? ["policy", "intentions"] : ["policy"];
+		for (const entry of block.entries) {
+			if (this.#isPauseDue()) yield;
+			if (!fields.includes(entry.key.toLowerCase())) this.#unknown(entry, `field in ${path}:`, fields);
+		}
+		const policy = lastOf(block.entries, "policy", this.#replaced);
+		if (policy === undefined || policy.value.kind === "null") {
+			this.#fault(rule.at, `${path} has no policy; write ${path} { policy = "read" }`);
+		} else this.#add(this.#level(policy.value, path, rule.resource === "key"), rule);
+		const intentions = rule.resource === "service" ? lastOf(block.entries, "intentions", this.#replaced) : undefined;
+		const isSet = intentions?.value.kind !== "string" || intentions.value.value !== "";
+		if (intentions !== undefined && isSet) this.#level(intentions.value, `intentions of ${path}`, false);
+	}
+
+	#add(level: Level | undefined, { resource, match, name, at }: RulePlace): void {
+		if (level === undefined) return;
+		this.rules.push({ resource, match, name, level, policy: this.#policy, line: at.line });
+	}
+
+	/** Reads a level without regard to case, as Consul does. */
+	#level(node: ConfigNode, path: string, hasList: boolean): Level | undefined {
+		const level = node.kind === "string" ? node.value.toLowerCase() : undefined;
+		if (level === "deny" || level === "read" || level === "write" || (hasList && level === "list")) return level;
+		const found =
+			node.kind === "string" ? quoteShort(node.value) : node.kind === "number" ? node.text : kinds[node.kind];
+		this.#fault(node.at, `${path}: ${found} is not ${hasList ? "deny, read, list or write" : "deny, read or write"}`);
+		return undefined;
+	}
+
+	#unknown(entry: ConfigEntry, kind: string, known: readonly string[]): void {
+		// People write comments in JSON as {"//": "..."}.
+		if (entry.key === "//" || this.warnings.length >= warningsMax) return;
+		const meant = nearest(entry.key.toLowerCase(), known);
+		const advice = meant === undefined ? "" : `; did you mean ${meant}?`;
+		this.#warn(entry.at, `unknown ${kind} ${quoteShort(entry.key)} has no effect${advice}`);
+	}
+
+	readonly #replaced = (entry: ConfigEntry, last: ConfigEntry) => {
+		this.#warn(entry.at, `${entry.key} is set again in line ${last.at.line}, and only the last one counts`);
+	};
+
+	#fault(at: Position, text: string): void {
+		if (this.faults.length <= faultsMax) this.faults.push(`${place(at)}: ${text}`);
+	}
+
+	#warn(at: Position, text: string): void {
+		if (this.warnings.length < warningsMax) this.warnings.push(`${place(at)}: ${text}`);
+	}
+}
+
+const kinds = { bool: "a boolean", null: "null", list: "a list", object: "a block" } as const;
+
+type RulePlace = Pick<Rule, "resource" | "match" | "name"> & { readonly at: Position };
+
+function place({ file, line, column }: Position): string {
+	return `${file}:${line}:${column}`;
+}
+
+/** Returns the last entry with this key, and reports each earlier one. */
+function lastOf(
+	entries: readonly ConfigEntry[],
+	key: string,
+	replaced: (entry: ConfigEntry, last: ConfigEntry) => void,
+): ConfigEntry | undefined {
+	const same = entries.filter((entry) => entry.key.toLowerCase() === key);
+	const last = same.at(-1);
+	if (last !== undefined) for (const entry of same.slice(0, -1)) replaced(entry, last);
+	return last;
+}

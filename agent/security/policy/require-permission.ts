@@ -1,0 +1,28 @@
+import { DiscoError } from "../../../lib/errors.ts";
+import type { Authorizer, Permission } from "./authorizer.ts";
+import type { Rights } from "./rights.ts";
+import type { TokenRights } from "./rights-source.ts";
+
+/** Fails with `PERMISSION_DENIED` if the token does not have the permission. `name` is empty for resources without names. */
+export function requirePermission({ accessorId, rights }: TokenRights, permission: Permission, name: string): void {
+	if (!rights.allows(permission, name)) throw permissionDenied(accessorId, permission, name);
+}
+
+/** Fails with `PERMISSION_DENIED` if the token does not have the permission for all names, such as all nodes. */
+export function requireEvery({ accessorId, rights }: TokenRights, permission: Permission): void {
+	const isAllowed = isCompiled(rights) ? rights.allowsEvery(permission) : rights.allows(permission, "");
+	if (!isAllowed) throw permissionDenied(accessorId, permission, `all ${permission.resource}s`);
+}
+
+function isCompiled(rights: Authorizer): rights is Rights {
+	return "allowsEvery" in rights;
+}
+
+/** Returns the error for a request that a token does not allow. The text is Consul's, and never contains the token's secret. */
+export function permissionDenied(accessorId: string, { resource, access }: Permission, name: string): DiscoError {
+	const on = name === "" ? "" : ` on ${JSON.stringify(name)}`;
+	return new DiscoError(
+		"PERMISSION_DENIED",
+		`Permission denied: token with AccessorID '${accessorId}' lacks permission '${resource}:${access}'${on}`,
+	);
+}

@@ -1,0 +1,69 @@
+import { BoundedMap } from "../../../lib/bounded-map.ts";
+import { type Steps, sharedSteps, withoutPause } from "../../../lib/steps.ts";
+import { type Granted, grantedPolicies, type PolicyText } from "./granted-policies.ts";
+import { readPolicy } from "./parse-policy.ts";
+import { compileInSteps, type DefaultPolicy, type Rights } from "./rights.ts";
+import type { Policy } from "./rule.ts";
+
+/**
+ * Compiles the rights of tokens. Tokens with the same policies get the same object, so that lists filtered with it can be shared, too.
+ * Policies are looked up by their text, so that nothing has to be removed from the cache when a policy changes.
+ */
+export class RightsCache {
+	readonly #datacenter: string;
+	readonly #defaultPolicy: DefaultPolicy;
+	readonly #policies: BoundedMap<string, () => Steps<Policy>>;
+	readonly #rights: BoundedMap<string, () => Steps<Rights>>;
+
+	/** Keeps at most `countMax` policies and `countMax` sets of policies, and removes the least recently used ones first. */
+	constructor(options: {
+		readonly datacenter: string;
+		readonly defaultPolicy: DefaultPolicy;
+		readonly countMax: number;
+	}) {
+		this.#datacenter = options.datacenter;
+		this.#defaultPolicy = options.defaultPolicy;
+		this.#policies = new BoundedMap({ entriesMax: options.countMax });
+		this.#rights = new BoundedMap({ entriesMax: options.countMax });
+	}
+
+	/** Fails with an error of `parsePolicy` if a stored policy cannot be read, because leaving it out could leave out a `deny`. */
+	rightsOf(granted: Granted): Rights {
+		return withoutPause(this.rightsInSteps(granted));
+	}
+
+	/** Works like `rightsOf`, in steps. Callers that need the same policy at the same time parse it only once. */
+	rightsInSteps(granted: Granted): Steps<Rights> {
+		// The order of policies does not influence a decision.
+		const texts = new Map(grantedPolicies(granted, this.#datacenter).map((text) => [keyOf(text), text]));
+		const keys = [...texts.keys()].sort();
+		return cached(this.#rights, JSON.stringify(keys), () => this.#compile(keys, texts));
+	}
+
+	*#compile(keys: readonly string[], texts: ReadonlyMap<string, PolicyText>): Steps<Rights> {
+		const policies: Policy[] = [];
+		for (const key of keys) {
+			const { name, rules } = texts.get(key) as PolicyText;
+			policies.push(yield* cached(this.#policies, key, () => readPolicy(rules, name)));
+			if (policies.length % policiesPerStep === 0) yield;
+		}
+		return yield* compileInSteps(policies, this.#defaultPolicy);
+	}
+}
+
+function cached<Value>(
+	cache: BoundedMap<string, () => Steps<Value>>,
+	key: string,
+	make: () => Steps<Value>,
+): Steps<Value> {
+	const steps = cache.peek(key) ?? sharedSteps(make());
+	cache.set(key, steps);
+	return steps();
+}
+
+/** Number of small policies that are parsed between two pauses. */
+const policiesPerStep = 16;
+
+function keyOf({ name, rules }: PolicyText): string {
+	return JSON.stringify([name, rules]);
+}

@@ -1,0 +1,104 @@
+import { type Steps, withoutPause } from "../../../lib/steps.ts";
+import type { Access, Authorizer, Permission, Resource } from "./authorizer.ts";
+import { type Level, namedResources, type Policy, wholeResources } from "./rule.ts";
+import { type Decision, RuleTable } from "./rule-table.ts";
+
+/** The decision for names that no rule matches (`acl.default_policy`). */
+export type DefaultPolicy = "allow" | "deny";
+
+/** Compiled policies. The functions that explain a decision use the same look-ups as those that take it. */
+export interface Rights extends Authorizer {
+	readonly defaultPolicy: DefaultPolicy;
+	/** Returns the decision that applies to a name, or undefined if the default policy applies. */
+	find(resource: Resource, name: string): Decision | undefined;
+	/**
+	 * Returns the decision of the longest exact rule for a shorter name that `name` begins with. It does not apply to `name`, but explains a
+	 * denial.
+	 */
+	findNarrow(resource: Resource, name: string): Decision | undefined;
+	/** Returns whether the permission applies to all names, including those that do not exist yet. */
+	allowsEvery(permission: Permission): boolean;
+	/** Returns the decisions that apply to deleting a tree of keys. */
+	findTree(prefix: string): TreeDecisions;
+}
+
+export interface TreeDecisions {
+	/** The decision of the longest prefix rule that covers the whole tree, or undefined if the default policy applies. */
+	readonly base: Decision | undefined;
+	/** Decisions within the tree with a lower level than `write`. A rule for the tree's own prefix can be `base`, too. */
+	readonly weaker: readonly Decision[];
+}
+
+const strengths: Readonly<Record<Level | Access, number>> = { deny: 0, read: 1, list: 2, write: 3 };
+
+/** Compiles the policies of a token. A rule for exactly the name decides, then the longest prefix, then the default policy. */
+export function compileRights(policies: readonly Policy[], defaultPolicy: DefaultPolicy): Rights {
+	return withoutPause(compileInSteps(policies, defaultPolicy));
+}
+
+type Tables = Readonly<Record<Resource, RuleTable>>;
+
+/** Works like `compileRights`, in steps. */
+export function* compileInSteps(policies: readonly Policy[], defaultPolicy: DefaultPolicy): Steps<Rights> {
+	const rules = policies.flatMap((policy) => policy.rules);
+	const tables: Partial<Record<Resource, RuleTable>> = {};
+	for (const resource of [...namedResources, ...wholeResources])
+		tables[resource] = yield* RuleTable.of(rules.filter((rule) => rule.resource === resource));
+	return new CompiledRights(tables as Tables, defaultPolicy);
+}
+
+/**
+ * Returns whether the default policy allows access to a resource. It never covers `acl`, because a token that may write ACLs can grant
+ * itself everything.
+ */
+export function defaultAllows(defaultPolicy: DefaultPolicy, resource: Resource): boolean {
+	return defaultPolicy === "allow" && resource !== "acl";
+}
+
+/** Returns whether a level includes an access. */
+export function includes(level: Level, access: Access): boolean {
+	return strengths[level] >= strengths[access];
+}
+
+class CompiledRights implements Rights {
+	readonly defaultPolicy: DefaultPolicy;
+	readonly #tables: Tables;
+
+	constructor(tables: Tables, defaultPolicy: DefaultPolicy) {
+		this.defaultPolicy = defaultPolicy;
+		this.#tables = tables;
+	}
+
+	allows({ resource, access }: Permission, name: string): boolean {
+		const decision = this.find(resource, name);
+		return decision === undefined ? defaultAllows(this.defaultPolicy, resource) : includes(decision.level, access);
+	}
+
+	allowsTree(prefix: string): boolean {
+		const { base, weaker } = this.findTree(prefix);
+		const covered = base === undefined ? defaultAllows(this.defaultPolicy, "key") : includes(base.level, "write");
+		return covered && weaker.length === 0;
+	}
+
+	allowsEvery({ resource, access }: Permission): boolean {
+		const table = this.#tables[resource];
+		return (
+			(table.longestPrefix("") !== undefined || defaultAllows(this.defaultPolicy, resource)) &&
+			table.within("").every(({ level }) => includes(level, access))
+		);
+	}
+
+	find(resource: Resource, name: string): Decision | undefined {
+		return this.#tables[resource].find(name);
+	}
+
+	findNarrow(resource: Resource, name: string): Decision | undefined {
+		return this.#tables[resource].narrow(name);
+	}
+
+	findTree(prefix: string): TreeDecisions {
+		const table = this.#tables.key;
+		const weaker = table.within(prefix).filter(({ level }) => !includes(level, "write"));
+		return { base: table.longestPrefix(prefix), weaker };
+	}
+}
